@@ -1,0 +1,312 @@
+// The requests for one key of a hold: the acquire, and then renewals and the release, or a cancel.
+
+import { randomUUID } from 'node:crypto';
+import { type Answer, type Body, type Fields, type Headers, failure, isTemporary } from './api';
+import type { Client } from './client';
+import { AlreadyDoneError, HeldError, LockError, NestedError, PausedError, PeriodOverError } from './errors';
+import { StoppedError, UnavailableError, messageOf } from './errors';
+import type { Lease } from './lease';
+import { Request } from './request';
+import { variable } from './settings';
+import { type Terms, duration } from './terms';
+import { DAY, HOUR, MINUTE, SECOND, TICK, now, sleep, within } from './time';
+
+const FIRST_POLL = 250; // the first answer shows that the node works, and brings the stamp that keeps the place
+const POLL_GROWTH = 3; // a poll is at most this multiple of the wait so far, because a node can freeze during it
+const MAX_WAIT = 365 * DAY; // of one request
+const TRY_TIMEOUT = 30 * SECOND; // for finding a server with a wait of 0
+const PERIOD_MARGIN = SECOND; // a wait ends this long before its period, so that the scheduler's next call can start
+const MIN_PERIOD_WAIT = 2 * SECOND; // for finding a server at the very end of a period
+const FIRST_OUTAGE_WARNING = 2 * SECOND;
+const FIRST_WAIT_WARNING = 10 * SECOND;
+const RENEW_PAUSE = 250;
+const DELIVERY = 5 * MINUTE; // for a release or cancel, because leases don't expire while no node serves
+const MAX_HOLDING = 16;
+
+/** What the claims of one hold have in common. */
+export interface Call {
+  client: Client;
+  terms: Terms;
+  trace: Headers;
+  began: number;
+  /** The same time by the wall clock. */
+  startedAt: number;
+}
+
+export class Claim {
+  #id = randomUUID();
+  #stamp?: string;
+  #token?: string;
+  #mayHold = false; // an attempt may have been granted
+  #isUnanswered = false; // an attempt may still arrive at the leader
+  #periodEnd = Infinity; // by the wall clock
+  #ancestors = tokensOfAncestors();
+  #waitWarning = FIRST_WAIT_WARNING; // after this much of the wait
+  #outageWarning = now() + FIRST_OUTAGE_WARNING;
+
+  constructor(
+    private readonly call: Call,
+    private readonly lease: Lease,
+    readonly key: string,
+  ) {
+    const { terms, startedAt } = call;
+    if (terms.isPeriodic && terms.wait === Infinity) this.#periodEnd = terms.earliestEnd(startedAt);
+  }
+
+  /** Waits for the grant, and then renews it until the lease has ended. `holding` has the caller's other tokens. */
+  async acquire(holding: string[]): Promise<Body> {
+    const { client, trace } = this.call;
+    const place = client.join(this.key);
+    const request = new Request(client.servers, 'acquire', this.lease.signal, trace);
+    try {
+      await within(this.#waitLeft(), place.turn, this.lease.signal);
+      const grant = await this.#awaitGrant(request, [...this.#ancestors, ...holding], place.isFirst);
+      this.#token = grant.body.token;
+      this.#count(grant);
+      this.#renew().catch((error) => this.lease.lose(this.key, messageOf(error)));
+      return grant.body;
+    } finally {
+      request.close();
+      place.leave();
+    }
+  }
+
+  /** Frees the key of a claim whose work never starts. Unlike a release, it voids a minimum and records no run. */
+  async cancel(): Promise<void> {
+    if (this.#mayHold) await this.#deliver('cancel', { claim: this.#id });
+  }
+
+  /** Returns "ok", "not_current" for a loss, "gone" if the lock ended after the work, or a failure. */
+  release(fields: Fields): Promise<Answer> {
+    return this.#deliver('release', { token: this.#token, ...fields });
+  }
+
+  #waited(): number {
+    return now() - this.call.began;
+  }
+
+  #periodLeft(): number {
+    return this.call.terms.options.again ? Infinity : this.#periodEnd - PERIOD_MARGIN - Date.now();
+  }
+
+  #waitLeft(): number {
+    return Math.max(0, Math.min(this.call.terms.wait - this.#waited(), this.#periodLeft()));
+  }
+
+  #warn(message: string): void {
+    this.call.client.warn(`lock ${JSON.stringify(this.key)}: ${message}`);
+  }
+
+  /** Only the first of a client's waiters for the key logs why it takes long. */
+  async #awaitGrant(request: Request, holding: string[], isFirst: () => boolean): Promise<Answer> {
+    const giveUpAfter = this.call.terms.wait || TRY_TIMEOUT;
+    let lateFailures = 0;
+    for (;;) {
+      this.lease.signal.throwIfAborted();
+      const answer = await this.#attempt(request, holding);
+      this.lease.signal.throwIfAborted();
+      if (answer.code === 'ok') return answer;
+      if (answer.code === 'waiting' || answer.code === 'held') await this.#checkAncestors();
+      if (answer.code === 'waiting') {
+        await this.#explainWait(answer, isFirst());
+        continue;
+      }
+      if (['held', 'done', 'period_over'].includes(answer.code)) throw this.#verdict(answer);
+      request.throwIfHopeless(this.key, answer);
+
+      // After the caller's wait, each node gets one more attempt: a silent one may have used up the time.
+      if (this.#waited() >= giveUpAfter) lateFailures++;
+      const isPeriodOver = this.#periodLeft() <= 0 && this.#waited() >= MIN_PERIOD_WAIT;
+      if (isPeriodOver || lateFailures > request.round) {
+        throw new UnavailableError(this.key, answer.code, answer.message, answer.cause && { cause: answer.cause });
+      }
+      if (now() >= this.#outageWarning && isFirst()) {
+        this.#warn(`still trying: ${answer.message}`);
+        this.#outageWarning = now() + MINUTE;
+      }
+      const periodLeft = Math.max(this.#periodLeft(), MIN_PERIOD_WAIT - this.#waited());
+      await request.pause(Math.min(giveUpAfter - this.#waited(), periodLeft));
+    }
+  }
+
+  /** Sends one attempt, and notes what its answer says about the claim. */
+  async #attempt(request: Request, holding: string[]): Promise<Answer> {
+    const { client, terms, startedAt } = this.call;
+    const [waited, wait] = [this.#waited(), Math.min(this.#waitLeft(), MAX_WAIT)];
+    const useful = this.#stamp && !request.failures ? Math.min(POLL_GROWTH * waited, this.#waitWarning - waited) : 0;
+    const poll = Math.min(Math.max(useful, FIRST_POLL), client.poll);
+    const fields: Fields = { ...terms.fields, key: this.key, name: client.name, claim: this.#id, stamp: this.#stamp };
+    fields.wait = duration(wait);
+    fields.poll = duration(poll);
+    fields.waited = duration(Math.min(waited, MAX_WAIT));
+    if (holding.length > 0) fields.holding = holding.slice(-MAX_HOLDING);
+    if (terms.isPeriodic) fields.clock = new Date().toISOString();
+    if (terms.isPeriodic && !fields.scheduled_at) fields.started_at = new Date(startedAt).toISOString();
+
+    const limit = Math.max(this.#periodLeft(), MIN_PERIOD_WAIT - waited, 0) + PERIOD_MARGIN / 2;
+    const sent = await within(limit, request.send(fields, Math.min(wait, poll)));
+    const answer = sent ?? failure('unknown', 'no server answered before the end of the period');
+    const { code, body } = answer;
+    this.#stamp = body.stamp ?? this.#stamp;
+    if (body.period_end) this.#periodEnd = Date.parse(body.period_end);
+    this.#mayHold ||= ['ok', 'waiting', 'unknown', 'superseded'].includes(code);
+    this.#isUnanswered ||= code === 'unknown';
+
+    // That cancel may still be on its way, and would end a later grant of the same claim.
+    if (answer.isTakenBack) {
+      void this.cancel();
+      this.#id = randomUUID();
+    }
+    const isTooShort = code === 'ok' && validUntil(answer) - now() <= this.lease.length / 3;
+    if (isTooShort) return failure('unknown', 'the grant arrived with too little of its lease left'); // a repeat renews
+    if (code !== 'waiting' && body.warning) this.#warn(`the job may miss a run: ${body.warning}`);
+    if (body.ignored) this.#warn(body.ignored);
+    return answer;
+  }
+
+  /** Returns the error for an answer which proves that the claim has no grant. */
+  #verdict({ code, message, body }: Answer): LockError {
+    this.#mayHold = this.#isUnanswered;
+    if (code === 'done') {
+      const done = new AlreadyDoneError(this.key, code, message);
+      done.expected = body.success?.expected ?? true;
+      const success = `${JSON.stringify(body.success?.by)} succeeded for ${body.success?.for}`;
+      if (!done.expected) this.#warn(`skipped, perhaps by mistake: ${success}; check the schedule, or pass again`);
+      return done;
+    }
+    if (code === 'held' && body.paused_until) {
+      this.#warn(`skipped: ${describePause(body)}`);
+      return new PausedError(this.key, code, describePause(body));
+    }
+    const hasWaitedForPeriod = this.#periodLeft() <= FIRST_POLL && this.#waited() < this.call.terms.wait;
+    if (code === 'held' && !hasWaitedForPeriod) return new HeldError(this.key, code, message);
+    return new PeriodOverError(this.key, 'period_over', 'the key stayed locked until the end of the period');
+  }
+
+  /** Asks once who holds the key. The claim keeps its place for 2 s meanwhile. */
+  async #look(): Promise<Body> {
+    const attempt = { operation: 'holders', fields: { key: this.key }, timeout: SECOND } as const;
+    const answer = await this.call.client.servers.send({ ...attempt, signal: this.lease.signal });
+    return answer.body;
+  }
+
+  /** Throws if the wait is for a process that started this one. Only the server knows whether that still holds. */
+  async #checkAncestors(): Promise<void> {
+    if (this.#ancestors.length === 0) return;
+    const { holders, count } = await this.#look();
+    if (!holders) return;
+    const theirs = holders.filter(({ token }) => this.#ancestors.includes(token));
+    this.#ancestors = [];
+    const { slots = 1, shared } = this.call.terms.options;
+    const isExclusive = slots === 1 && !shared;
+    if (!theirs[0] || !(isExclusive || theirs.length === count)) return;
+    const problem = `${JSON.stringify(theirs[0].name)} holds it, and has started this process`;
+    throw new NestedError(this.key, 'nested', `${problem}: locks are not reentrant, so use another key`);
+  }
+
+  async #explainWait({ body }: Answer, isFirst: boolean): Promise<void> {
+    const waited = this.#waited();
+    this.#outageWarning = now() + FIRST_OUTAGE_WARNING;
+    if (waited < this.#waitWarning) return;
+    this.#waitWarning = waited + Math.min(2 * waited, HOUR);
+    if (!isFirst) return;
+    const cause = body.paused_until ? describePause(body) : describeHolders(await this.#look());
+    this.#warn(`still waiting after ${Math.round(waited / SECOND)} s: ${cause}`);
+  }
+
+  #count(answer: Answer): void {
+    const { stop, by = '', reason = '' } = answer.body;
+    this.lease.extend(this.key, validUntil(answer));
+    if (!stop) return;
+    const message = `stopped by ${JSON.stringify(by)}: ${JSON.stringify(reason)}`;
+    this.lease.askToStop(new StoppedError(this.key, 'stopped', message));
+  }
+
+  /** Renews until the work ends, also after a stop or the loss of another key. */
+  async #renew(): Promise<void> {
+    const { lease, key } = this;
+    const { servers, name } = this.call.client;
+    const fields = { key, name, token: this.#token, lease: duration(lease.length) };
+    const isHeld = () => !lease.ended.aborted && lease.left(key) > 0;
+    while (isHeld()) {
+      const untilDue = lease.left(key) - (lease.length * 2) / 3;
+      if (untilDue > 0) {
+        await sleep(Math.min(untilDue, TICK), lease.ended);
+        continue;
+      }
+
+      const request = new Request(servers, 'renew', lease.ended);
+      const send = () => request.send(fields, 0, Math.max(lease.left(key) / 4, 100)); // leaves time for other nodes
+      let answer = await send();
+      while (isTemporary(answer) && isHeld()) {
+        lease.obstacle = answer.message;
+        await request.pause(RENEW_PAUSE);
+        answer = await send();
+      }
+      request.close();
+
+      if (answer.code === 'not_current') return lease.lose(key, answer.message);
+      if (answer.code === 'ok') {
+        this.#count(answer);
+      } else {
+        lease.obstacle = answer.message;
+        await sleep(RENEW_PAUSE, lease.ended);
+      }
+    }
+  }
+
+  /** Repeats a release or cancel until a server decides. Its pauses don't keep the process alive. */
+  async #deliver(operation: 'release' | 'cancel', own: Fields): Promise<Answer> {
+    const { client, trace } = this.call;
+    const fields = { key: this.key, name: client.name, ...own };
+    const deadline = now() + DELIVERY;
+    const request = new Request(client.servers, operation, undefined, trace);
+    let firstSent: number | undefined; // of the first attempt that may have arrived
+    let answer: Answer;
+    for (;;) {
+      const began = now();
+      answer = await request.send(fields);
+      if (answer.code === 'unknown' || !isTemporary(answer)) firstSent ??= began;
+      if (!isTemporary(answer) || now() >= deadline) break;
+      this.lease.obstacle = answer.message;
+      await request.pause(SECOND);
+    }
+    request.close();
+
+    const { code, body } = answer;
+    if (code === 'not_current' && !body.lost) return this.#explainNotCurrent(answer, now() - (firstSent ?? 0));
+    const mayRejectOutput = own.output !== undefined && code !== 'ok' && code !== 'not_current' && !isTemporary(answer);
+    if (!mayRejectOutput) return answer;
+    this.#warn(`releasing without the output: ${answer.message}`);
+    return this.#deliver(operation, { ...own, output: undefined });
+  }
+
+  /** Tells a loss from a lock that is "gone": it ended after the work, by a copy of this release or by expiry. */
+  #explainNotCurrent(answer: Answer, elapsed: number): Answer {
+    const mayBeByCopy = elapsed >= (answer.body.known_ms ?? Infinity);
+    if (!mayBeByCopy && this.lease.left(this.key) > 0) return answer;
+    if (mayBeByCopy && !this.lease.loss()) this.#warn('release not confirmed: the leader changed; the lock is free');
+    return { ...answer, code: 'gone' };
+  }
+}
+
+function validUntil({ sent, body }: Answer): number {
+  return sent + (Number(body.valid_ms) || 0);
+}
+
+/** Returns the tokens of the enclosing `ticketing run` commands. */
+function tokensOfAncestors(): string[] {
+  const tokens = variable('TICKETING_HOLDING').split(',');
+  return tokens.filter((token) => /^[1-9]\d{0,19}$/.test(token) && BigInt(token) < 2n ** 64n);
+}
+
+function describePause({ by, paused_until, reason }: Body): string {
+  return `${JSON.stringify(by)} has paused the job until ${paused_until}: ${JSON.stringify(reason ?? '')}`;
+}
+
+function describeHolders({ holders, count = 0 }: Body): string {
+  if (!holders) return 'no server says who holds it';
+  if (!holders[0]) return 'it has no holder, so it may be cooling down';
+  const { name, note } = holders[0];
+  return `held by ${JSON.stringify(note ? `${name} (${note})` : name)}${count > 1 ? ` and ${count - 1} more` : ''}`;
+}

@@ -1,0 +1,183 @@
+// The real servers: which node gets an attempt, and whether its answer counts.
+
+import { type Answer, type Attempt, type Headers, NODE_FAILURES, type Servers, failure, isExclusive } from './api';
+import type { Endpoint, Reply } from './endpoint';
+import { Choice, type Identity, NONE, type Route, originOf } from './identity';
+import { CLUSTER_REQUIRED, Roster } from './roster';
+import type { Settings } from './settings';
+import { MINUTE, SECOND, now, within } from './time';
+
+const ANSWER_TIMEOUT = 10 * SECOND; // a working server answers within this time
+const PROBE_TIMEOUT = 2 * SECOND; // a node that is silent for this long doesn't serve
+const MIN_STRAGGLE = 50; // how long a round goes on after its first serving answer
+const MAX_STRAGGLE = 250;
+const AVOID_FAILED = MINUTE; // for how long other nodes are preferred
+const REFRESH = MINUTE; // between searches for a leader that didn't serve during the last round
+
+/** Only a leader gives these answers, so one without an identity proves that its cluster has none. */
+const DECISIONS = ['ok', 'waiting', 'held', 'done', 'period_over', 'not_current', 'other_cluster'];
+const LOST_DATA = 'the server has lost its data, or was restored or replaced, and no longer knows this grant';
+
+export class Cluster implements Servers {
+  readonly #choice: Choice;
+  readonly #roster: Roster;
+  readonly #probes = new Map<Endpoint, Promise<Identity | undefined>>(); // those under way
+  #urls: string[] = [];
+  #needsRound = true;
+  #lastRound = -Infinity;
+
+  constructor(settings: Settings, warn: (message: string) => void) {
+    this.#choice = new Choice(warn);
+    this.#roster = new Roster(settings, this, warn);
+  }
+
+  get followed(): Identity {
+    return this.#choice.followed;
+  }
+
+  get urls(): string[] {
+    return this.#roster.urls;
+  }
+
+  async findFollowed(): Promise<Endpoint | undefined> {
+    await this.#round(PROBE_TIMEOUT);
+    return this.#best(this.#choice.own());
+  }
+
+  async send(attempt: Attempt): Promise<Answer> {
+    const { operation, timeout, onAnswer } = attempt;
+    await this.#roster.update(attempt.isRepeat ?? false);
+    const route = await this.#route(attempt);
+    const endpoint = this.#best(route.urls);
+    if (!endpoint) return failure(route.refusal?.code ?? 'unreachable', route.refusal?.message ?? 'no URL is in use');
+
+    const headers: Headers = { ...attempt.headers, ...(this.urls.length > 1 && CLUSTER_REQUIRED) };
+    if (isExclusive(operation) && this.followed !== NONE) headers['Ticketing-Identity'] = this.followed;
+    const { token } = this.#roster;
+    const answered = endpoint
+      .send({ ...attempt, headers, timeout: onAnswer ? ANSWER_TIMEOUT : timeout })
+      .then((reply) => this.#checkIdentity(attempt, endpoint, route, reply))
+      .then((reply) => (reply.code === 'unauthorized' ? this.#checkToken(reply, token) : reply))
+      .then((reply) => this.#note(attempt, endpoint, reply));
+    if (!onAnswer) return answered;
+
+    void answered.then(onAnswer);
+    const answer = await within(timeout, answered);
+    return answer ?? this.#note(attempt, endpoint, failure('unknown', `no answer within ${Math.round(timeout)} ms`));
+  }
+
+  async #route({ operation, timeout }: Attempt): Promise<Route> {
+    const current = () => {
+      this.#takeUrls();
+      return isExclusive(operation) ? this.#choice.forAcquire(this.urls, now()) : this.#choice.forHolder(this.urls);
+    };
+    const route = current();
+    const isDue = this.#needsRound && isExclusive(operation) && this.urls.length > 1;
+    if (!isDue && !route.refusal && !route.isDetour) return route;
+    await this.#round(timeout);
+    return current();
+  }
+
+  /** Takes over what a replaced client file has added or dropped. */
+  #takeUrls(): void {
+    const { urls } = this;
+    if (urls.join() === this.#urls.join()) return;
+    for (const url of this.#urls) if (!urls.includes(url)) this.#choice.forget(url);
+    this.#urls = urls;
+    this.#needsRound = true;
+  }
+
+  /** Prefers nodes that haven't failed, and among those the leader. */
+  #best(urls: string[]): Endpoint | undefined {
+    const recent = now() - AVOID_FAILED;
+    const failed = (endpoint: Endpoint) => Math.max(endpoint.failed, recent);
+    const endpoints = this.#roster.endpoints.filter((endpoint) => urls.includes(endpoint.url));
+    return endpoints.sort((a, b) => failed(a) - failed(b) || a.notLeader - b.notLeader || 0)[0];
+  }
+
+  /** Asks all URLs for their identities, and waits for those that are about as fast as the first one that serves. */
+  async #round(limit: number): Promise<void> {
+    this.#takeUrls();
+    const began = now();
+    this.#lastRound = began;
+    const probes = this.#roster.endpoints.map((endpoint) => this.#probe(endpoint));
+    const all = Promise.all(probes);
+    const firstServing = Promise.race(probes.map(async (probe) => (await probe) ?? all));
+    await within(limit, firstServing);
+    await within(Math.min(Math.max(now() - began, MIN_STRAGGLE), MAX_STRAGGLE), all);
+    this.#choice.settle(now());
+    this.#needsRound = false;
+  }
+
+  #probe(endpoint: Endpoint): Promise<Identity | undefined> {
+    const ask = async () => {
+      const identity = await endpoint.identify(PROBE_TIMEOUT);
+      this.#probes.delete(endpoint);
+      if (identity) this.#see(endpoint, identity);
+      else this.#choice.forget(endpoint.url);
+      return identity;
+    };
+    const probe = this.#probes.get(endpoint) ?? ask();
+    this.#probes.set(endpoint, probe);
+    return probe;
+  }
+
+  #see(endpoint: Endpoint, identity: Identity): void {
+    if (this.urls.includes(endpoint.url)) this.#choice.see(endpoint.url, identity); // a dropped URL can still answer
+    const isForeign = this.followed !== NONE && identity !== this.followed;
+    if (isForeign) endpoint.closeIdle(); // a load balancer may know the followed cluster too
+  }
+
+  /** Returns the reply if it counts, and otherwise "other_cluster". */
+  async #checkIdentity(attempt: Attempt, endpoint: Endpoint, route: Route, reply: Reply): Promise<Reply> {
+    const { operation, fields } = attempt;
+    const { code, identity = NONE } = reply;
+    if (!DECISIONS.includes(code)) return reply;
+    if (identity !== this.followed) this.#needsRound = true;
+    this.#see(endpoint, identity);
+    this.#choice.settle(now());
+
+    if (identity === this.followed || this.#countsForHolder(attempt, route, reply)) {
+      const isDataLost = code === 'not_current' && (reply.body.lost || identity !== this.followed);
+      return isDataLost ? { ...reply, message: LOST_DATA, body: { lost: true } } : reply;
+    }
+
+    // An older server ignores the followed identity. If this cancel fails, the lease ends the grant.
+    const isTakenBack = operation === 'acquire' && (code === 'ok' || code === 'waiting');
+    const cancel = { key: fields.key, name: fields.name, claim: fields.claim };
+    if (isTakenBack) await endpoint.send({ operation: 'cancel', fields: cancel, timeout: SECOND });
+    const problem = `the server has the identity ${identity}, but this client follows ${this.followed}`;
+    return { ...failure('other_cluster', problem), isTakenBack };
+  }
+
+  /** Another origin can end a lock if the followed cluster serves nowhere, but it can never prolong one. */
+  #countsForHolder({ operation }: Attempt, route: Route, { code, identity = NONE }: Reply): boolean {
+    if (isExclusive(operation)) return false;
+    if (this.followed === NONE) return true;
+    const isLastResort = route.isDetour || this.urls.length === 1;
+    const prolongs = operation === 'renew' && code === 'ok';
+    return originOf(identity) !== originOf(this.followed) && isLastResort && !prolongs;
+  }
+
+  /** A token that was replaced while its request was under way is no reason to give up. */
+  async #checkToken(reply: Reply, token: string): Promise<Reply> {
+    await this.#roster.update(true);
+    if (token !== this.#roster.token) return failure('no_leader', 'the client token was replaced during the request');
+    return { ...reply, message: this.#roster.explainRejection() };
+  }
+
+  /** Notes what a reply says about its node, and names the node in the message. */
+  #note({ operation, signal }: Attempt, endpoint: Endpoint, reply: Reply): Answer {
+    if (!NODE_FAILURES.includes(reply.code)) {
+      endpoint.failed = -Infinity;
+      endpoint.notLeader = reply.isForwarded ? now() : -Infinity;
+    } else if (!signal?.aborted) {
+      endpoint.failed = endpoint.notLeader = now();
+      endpoint.closeIdle();
+      if (reply.code !== 'other_cluster') this.#choice.forget(endpoint.url);
+      this.#needsRound = true;
+    }
+    if (reply.isForwarded && now() >= this.#lastRound + REFRESH) this.#needsRound = true;
+    return { ...reply, message: `${operation} at ${endpoint.url}: ${reply.message}` };
+  }
+}

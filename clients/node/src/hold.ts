@@ -1,0 +1,184 @@
+// One hold: it acquires all keys, runs the work, releases the keys, and judges the result.
+
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { inspect } from 'node:util';
+import { type Answer, type Body, type Fields, failure } from './api';
+import { type Call, Claim } from './claim';
+import { type Client, traceHeaders } from './client';
+import { LockLostError, NestedError, PeriodOverError, StoppedError } from './errors';
+import { UnavailableError, UnconfirmedError } from './errors';
+import { Lease } from './lease';
+import { Lock, type Outcome, type Tenure } from './lock';
+import { type Terms, duration } from './terms';
+import { SECOND, now, onAbort, within } from './time';
+
+// How long the caller waits for a release or cancel. Afterwards, that goes on in the background.
+const RELEASE_WAIT = 5 * SECOND;
+const REPORT_WAIT = 30 * SECOND; // it completes a period or starts a cooldown
+const CLEANUP_WAIT = SECOND; // the result is already an error
+const OUTAGE_WAIT = 250; // no server has answered the acquire either
+
+const PROMPT_GRANT = SECOND; // a run that gets its grant this fast may start, although its period has just ended
+const MAX_OUTPUT = 4096; // bytes
+
+/** The work under a lock. The lock is released when its result has settled. */
+export type Work<T> = (lock: Lock) => T | PromiseLike<T>;
+
+/** The holds inside whose work the current code runs, or was started. */
+const enclosing = new AsyncLocalStorage<{ client: Client; tenure: Tenure }[]>();
+
+export async function hold<T>(client: Client, terms: Terms, work: Work<T>): Promise<T> {
+  const call = { client, terms, trace: traceHeaders(), began: now(), startedAt: Date.now() };
+  const { signal } = terms.options;
+  const holding = enclosingTokens(call);
+  for (;;) {
+    signal?.throwIfAborted();
+    const lease = new Lease(terms.lease, client.warn);
+    const ignoreSignal = onAbort(signal, () => lease.cancel(signal?.reason));
+    const claims = inByteOrder(terms.keys).map((key) => new Claim(call, lease, key));
+    const tenure: Tenure = { lease, grants: new Map() };
+    client.leases.add(lease);
+    try {
+      for (const claim of claims) tenure.grants.set(claim.key, await claim.acquire([...holding, ...tokensOf(tenure)]));
+      lease.signal.throwIfAborted();
+      checkPeriod(call, tenure.grants.get(terms.keys[0]));
+    } catch (error) {
+      leave();
+      const cancels = Promise.all(claims.map((claim) => claim.cancel()));
+      await within(error instanceof UnavailableError ? OUTAGE_WAIT : CLEANUP_WAIT, cancels);
+      if (error !== lease.loss()) throw error;
+      if (now() - call.began >= terms.wait) throw lostTooEarly(lease.loss());
+      client.warn(`lock ${JSON.stringify(terms.keys[0])}: the work has not begun, so the wait starts again`);
+      continue;
+    }
+
+    const result = await run(call, tenure, work);
+    leave();
+    return finish(call, tenure, claims, result);
+
+    function leave() {
+      ignoreSignal();
+      lease.end(terms.keys[0]);
+      client.leases.delete(lease);
+    }
+  }
+}
+
+/** All libraries acquire keys in this order, so that two callers can't deadlock. */
+function inByteOrder(keys: string[]): string[] {
+  return keys.toSorted((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
+}
+
+function tokensOf({ grants }: Tenure): string[] {
+  return [...grants.values()].map((grant) => String(grant.token));
+}
+
+function activeHolds() {
+  return (enclosing.getStore() ?? []).filter(({ tenure }) => !tenure.lease.ended.aborted);
+}
+
+/** Returns the tokens that the caller keeps while it waits. It throws if the caller would wait for itself. */
+function enclosingTokens({ client, terms }: Call): string[] {
+  const sharesServers = (other: Client) => other.servers.urls.some((url) => client.servers.urls.includes(url));
+  const outer = activeHolds().filter((other) => sharesServers(other.client));
+  const own = terms.keys.find((key) => outer.some(({ tenure }) => tenure.grants.has(key)));
+  if (own) throw new NestedError(own, 'nested', 'locks are not reentrant: call the work directly, or use another key');
+  return outer.flatMap(({ tenure }) => tokensOf(tenure));
+}
+
+function lostTooEarly(cause: LockLostError | undefined): UnavailableError {
+  return new UnavailableError(cause?.key ?? '', 'unknown', 'lost before the work began', { cause });
+}
+
+/** Throws if the period ended during the wait. The server grants a free key even then. */
+function checkPeriod({ terms, startedAt }: Call, grant: Body | undefined): void {
+  const end = Date.parse(grant?.period_end ?? '');
+  const hasEnded = startedAt < end && end <= Date.now();
+  if (!hasEnded || terms.options.again || Date.now() - startedAt < PROMPT_GRANT) return;
+  throw new PeriodOverError(terms.keys[0], 'period_over', 'the period ended before the lock was granted');
+}
+
+interface Result<T> {
+  settled: PromiseSettledResult<T>;
+  /** The stop or the caller's abort, if the work may have ended early because of it. */
+  interruption?: { reason: unknown };
+}
+
+async function run<T>({ client, terms }: Call, tenure: Tenure, work: Work<T>): Promise<Result<T>> {
+  const start = async () => work(new Lock(tenure, terms.keys[0]));
+  const [settled] = await Promise.allSettled([enclosing.run([...activeHolds(), { client, tenure }], start)]);
+  const { stop } = tenure.lease;
+  const { signal } = terms.options;
+  if (stop && tenure.isListening) return { settled, interruption: { reason: stop } };
+  return { settled, interruption: signal?.aborted ? { reason: signal.reason } : undefined };
+}
+
+/** Reports whether an error is the reason of a signal, or the AbortError that Node makes of it. */
+function stemsFrom(error: unknown, reason: unknown): boolean {
+  return error === reason || (error as Error | undefined)?.cause === reason;
+}
+
+const isSuccess = (outcome: Outcome) => outcome === 'succeeded' || outcome === 'cut_short';
+
+function outcomeOf({ lease, reported }: Tenure, { settled, interruption }: Result<unknown>): Outcome {
+  if (lease.loss()) return 'failed';
+  const error: unknown = settled.status === 'rejected' ? settled.reason : undefined;
+  const endedCleanly = settled.status === 'fulfilled' || (interruption && stemsFrom(error, interruption.reason));
+  if (reported && (endedCleanly || !isSuccess(reported))) return reported;
+  if (!interruption && endedCleanly) return 'succeeded';
+
+  const reason = (interruption ? interruption.reason : error) as Error | undefined;
+  const reasons = [reason, reason?.cause as Error | undefined];
+  if (reasons.some((one) => one?.name === 'TimeoutError')) return 'timed_out';
+  return interruption || reasons.some((one) => one instanceof StoppedError) ? 'interrupted' : 'failed';
+}
+
+function releaseFields({ isJob, options }: Terms, outcome: Outcome, { settled }: Result<unknown>): Fields {
+  const fields: Fields = isJob ? { outcome } : {};
+  if (isSuccess(outcome) && options.cooldown) fields.cooldown = duration(options.cooldown);
+  if (settled.status === 'rejected' && options.keepOutput) {
+    // The message is at the start of a stack trace.
+    fields.output = Buffer.from(inspect(settled.reason))
+      .subarray(0, MAX_OUTPUT)
+      .toString()
+      .replace(/\ufffd$/, '');
+  }
+  return fields;
+}
+
+/** Releases the keys, and returns the work's value or throws. A loss wins over all other errors. */
+async function finish<T>({ client, terms }: Call, tenure: Tenure, claims: Claim[], result: Result<T>): Promise<T> {
+  const { lease } = tenure;
+  const { settled, interruption } = result;
+  const outcome = outcomeOf(tenure, result);
+  const fields = releaseFields(terms, outcome, result);
+  const needsRecord = isSuccess(outcome) && Boolean(terms.isPeriodic || terms.options.cooldown);
+  const usualWait = needsRecord ? REPORT_WAIT : RELEASE_WAIT;
+  const release = async (claim: Claim): Promise<Answer & { key: string }> => {
+    const answer = await within(lease.loss() ? CLEANUP_WAIT : usualWait, claim.release(fields));
+    return { key: claim.key, ...(answer ?? failure('unknown', lease.obstacle || 'no server answered')) };
+  };
+  const answers = await Promise.all(claims.map(release));
+
+  const taken = answers.find(({ code }) => code === 'not_current');
+  const loss = lease.loss() ?? (taken && new LockLostError(taken.key, 'lost', `lost: ${taken.message}`));
+  if (loss && settled.status === 'rejected') {
+    if (settled.reason instanceof LockLostError) throw settled.reason;
+    if (!stemsFrom(settled.reason, loss)) loss.cause = settled.reason;
+  }
+  if (loss) throw loss;
+
+  for (const { key, code, message } of answers.filter(({ code }) => code !== 'ok')) {
+    if (needsRecord) throw new UnconfirmedError(key, code, `the job succeeded, but may run again: ${message}`);
+    if (code !== 'gone') client.warn(`lock ${JSON.stringify(key)} may stay locked until its lease expires: ${message}`);
+  }
+
+  if (settled.status === 'rejected') {
+    const isInterruption = interruption && stemsFrom(settled.reason, interruption.reason);
+    throw isInterruption ? interruption.reason : settled.reason;
+  }
+  // Work that was told to stop often returns normally, although it is incomplete.
+  const mustTell = terms.isJob || interruption?.reason instanceof StoppedError;
+  if (interruption && mustTell && !isSuccess(outcome)) throw interruption.reason;
+  return settled.value;
+}

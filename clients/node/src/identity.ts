@@ -1,0 +1,167 @@
+// Which cluster a client follows (docs/CLIENT.md). It passes the cases in clients/testdata, and does no I/O.
+
+import { SECOND } from './time';
+
+/** ORIGIN-LIFE-GENERATION, or NONE. A restore keeps the origin, and has a new life and a higher generation. */
+export type Identity = string;
+
+/** The identity of a server in memory, or of one below feature level 8. */
+export const NONE = 'none';
+
+const SWITCH_AFTER = 250 * SECOND; // the longest lease, so no holder of the followed cluster still relies on its lock
+
+export const originOf = (identity: Identity) => identity.split('-')[0];
+const generationOf = (identity: Identity) => BigInt(identity.split('-')[2] ?? -1);
+const succeeds = (a: Identity, b: Identity) => originOf(a) === originOf(b) && generationOf(a) > generationOf(b);
+
+function areRivals(a: Identity, b: Identity): boolean {
+  return a !== b && a !== NONE && b !== NONE && !succeeds(a, b) && !succeeds(b, a);
+}
+
+/** The URLs that may get a request. If there are none, `refusal` says why. */
+export interface Route {
+  urls: string[];
+  refusal?: { code: string; message: string };
+  /** The followed identity serves nowhere, but another one does. */
+  isDetour?: boolean;
+}
+
+export class Choice {
+  followed: Identity = NONE;
+  readonly #serving = new Map<string, Identity>();
+  readonly #warn: (message: string) => void;
+  #candidate?: { identity: Identity; since: number }; // nothing else has served since then
+  #announced?: Identity;
+
+  constructor(warn: (message: string) => void) {
+    this.#warn = warn;
+  }
+
+  /** Notes that a URL serves. */
+  see(url: string, identity: Identity): void {
+    this.#serving.set(url, identity);
+    if (identity !== this.#candidate?.identity) this.#candidate = undefined;
+    if (succeeds(identity, this.followed)) this.#follow(identity, 'the cluster was restored or recovered');
+  }
+
+  /** Notes that a URL doesn't serve. */
+  forget(url: string): void {
+    this.#serving.delete(url);
+  }
+
+  /** Follows another identity if the rules allow it. Call it only when all URLs have had time to answer. */
+  settle(now: number): void {
+    const identities = new Set(this.#serving.values());
+    if (identities.size === 0) return;
+    const [, newest] = this.#newest();
+    if (this.followed === NONE) {
+      if (!this.#rivals()) this.followed = newest;
+      return;
+    }
+    if (identities.size > 1 || identities.has(this.followed)) {
+      this.#candidate = undefined;
+      return;
+    }
+
+    this.#candidate ??= { identity: newest, since: now };
+    if (now - this.#candidate.since >= SWITCH_AFTER) {
+      this.#follow(newest, `nothing else has served for ${SWITCH_AFTER / SECOND} s`);
+    } else if (newest !== this.#announced) {
+      this.#announced = newest;
+      this.#warn(this.#whyNot(now));
+    }
+  }
+
+  /** Returns the URLs at which the followed identity serves. */
+  own(): string[] {
+    return this.#urlsOf((identity) => identity === this.followed);
+  }
+
+  /** Returns the route of an acquire or observation. */
+  forAcquire(urls: string[], now: number): Route {
+    const rivals = this.#rivals();
+    if (rivals) {
+      const problem = `${rivals} are different clusters, and both would grant the same lock`;
+      return { urls: [], refusal: { code: 'not_cluster', message: `${problem}: list only the nodes of one cluster` } };
+    }
+    if (this.#serving.size === 0) return { urls }; // the request itself shows what is wrong
+    if (this.own().length > 0) return { urls: this.own() };
+    return { urls: [], refusal: { code: 'other_cluster', message: this.#whyNot(now) }, isDetour: true };
+  }
+
+  /** Returns the route of a renewal, release or cancel. */
+  forHolder(urls: string[]): Route {
+    if (this.own().length > 0) return { urls: this.own() };
+    const strangers = this.#urlsOf((identity) => originOf(identity) !== originOf(this.followed));
+    if (strangers.length > 0) return { urls: strangers, isDetour: true };
+    const silent = urls.filter((url) => !this.#serving.has(url));
+    if (silent.length > 0) return { urls: silent, isDetour: this.#serving.size > 0 };
+    const message = `only another life of the cluster ${this.followed} serves`;
+    return { urls: [], refusal: { code: 'other_cluster', message }, isDetour: true };
+  }
+
+  #urlsOf(matches: (identity: Identity) => boolean): string[] {
+    return [...this.#serving].filter(([, identity]) => matches(identity)).map(([url]) => url);
+  }
+
+  #follow(identity: Identity, reason: string): void {
+    this.#warn(`following the identity ${identity} instead of ${this.followed}: ${reason}`);
+    this.followed = identity;
+    this.#candidate = this.#announced = undefined;
+  }
+
+  #newest(): [string, Identity] {
+    return [...this.#serving].reduce((a, b) => (generationOf(b[1]) > generationOf(a[1]) ? b : a));
+  }
+
+  /** Names two URLs of different clusters, if there are any. */
+  #rivals(): string | undefined {
+    for (const [url, identity] of this.#serving) {
+      const rival = [...this.#serving].find(([, other]) => areRivals(identity, other));
+      if (rival) return `${url} (identity ${identity}) and ${rival[0]} (identity ${rival[1]})`;
+    }
+    return undefined;
+  }
+
+  #whyNot(now: number): string {
+    const [url, identity] = this.#newest();
+    const left = Math.ceil((SWITCH_AFTER - now + (this.#candidate?.since ?? now)) / SECOND);
+    return (
+      `${url} has the identity ${identity}, but this client follows ${this.followed}: the server has lost its data ` +
+      `or is another cluster, so earlier holders may still work; ` +
+      `this client uses it in ${left} s if nothing else serves`
+    );
+  }
+}
+
+/** What a URL in a replaced client file has shown, beside what the client knows about the servers in use. */
+export interface Newcomer {
+  shown: Identity;
+  isSingle: boolean;
+  /** The client uses this URL already. */
+  isListed: boolean;
+  /** The file has a CA, and it is the one in use. */
+  hasSameCa: boolean;
+  followed: Identity;
+  followsCluster: boolean;
+  followedServes: boolean;
+}
+
+/** Returns why the client must not take a URL from a replaced file, or "" if it may. */
+export function objection(newcomer: Newcomer): string {
+  const { shown, followed, isSingle, isListed } = newcomer;
+  if (followed === NONE) {
+    if (isListed) return '';
+    if (shown !== NONE) return `it has the identity ${shown}, but this client has seen none`;
+    if (!newcomer.hasSameCa) return 'without an identity, only an unchanged CA shows that it is the same cluster';
+    return isSingle || !newcomer.followsCluster ? 'a single server shares its locks with no other server' : '';
+  }
+
+  const isAnotherSingle = isSingle && !isListed;
+  if (shown === followed && !isAnotherSingle) return '';
+  const isRelated = shown === followed || succeeds(shown, followed);
+  if (!isRelated) return `it has the identity ${shown}, but this client follows ${followed}`;
+  // A client can't tell an outage from a move, so the original may still grant the same locks.
+  if (!isListed) return 'it has a copy of the data; restart this program if the copy has replaced the original';
+  return newcomer.followedServes ? 'it has a copy of the data, and the cluster in use still serves' : '';
+}

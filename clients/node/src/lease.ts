@@ -1,0 +1,98 @@
+import { LockLostError, type StoppedError } from './errors';
+import { TICK, after, now } from './time';
+
+const MARGIN = 1 / 20; // the part of the lease that the work gets for stopping
+
+/**
+ * The count of a hold's time. The loss of one key is the loss of the hold, and a lost lock stays lost.
+ * Readers compare the count with the clock themselves, so a late timer can't hide a loss.
+ */
+export class Lease {
+  /** An operator's request to stop. It ends neither the lock nor its renewals. */
+  stop?: StoppedError;
+  /** Why the last request failed, or "". */
+  obstacle = '';
+  readonly #ends = new Map<string, number>();
+  readonly #work = new AbortController();
+  readonly #renewals = new AbortController();
+  #loss?: LockLostError;
+  #cancelTimer = () => {};
+
+  constructor(
+    readonly length: number,
+    private readonly warn: (message: string) => void,
+  ) {}
+
+  /** Aborts when the wait or the work must end. */
+  get signal(): AbortSignal {
+    this.loss();
+    return this.#work.signal;
+  }
+
+  /** Aborts when the work has ended, or will never start. */
+  get ended(): AbortSignal {
+    return this.#renewals.signal;
+  }
+
+  has(key: string): boolean {
+    return this.#ends.has(key);
+  }
+
+  /** Returns the time that a key has left, or the key that ends first. */
+  left(key?: string): number {
+    const end = key === undefined ? Math.min(...this.#ends.values()) : this.#ends.get(key);
+    return (end ?? Infinity) - now();
+  }
+
+  /** Reads the clock, and returns the loss if there is one. */
+  loss(): LockLostError | undefined {
+    for (const key of this.#ends.keys()) {
+      if (this.left(key) > 0) continue;
+      const reason = this.obstacle || 'this process was paused, or its event loop was blocked';
+      this.lose(key, `the lease was not renewed in time: ${reason}`);
+    }
+    return this.#loss;
+  }
+
+  /** Counts a grant or a renewal. A key that has expired stays expired. */
+  extend(key: string, validUntil: number): void {
+    this.loss();
+    if (this.left(key) <= 0) return;
+    this.#ends.set(key, validUntil - this.length * MARGIN);
+    this.obstacle = '';
+    this.#watch();
+  }
+
+  lose(key: string, reason: string): void {
+    if (this.#loss || this.ended.aborted) return;
+    this.#loss = new LockLostError(key, 'lost', `lost: ${reason}`);
+    this.warn(this.#loss.message);
+    this.#work.abort(this.#loss);
+  }
+
+  askToStop(stop: StoppedError): void {
+    if (this.stop || this.ended.aborted) return;
+    this.stop = stop;
+    this.warn(stop.message);
+    this.#work.abort(stop);
+  }
+
+  /** Passes on the abort of the caller's own signal. */
+  cancel(reason: unknown): void {
+    this.#work.abort(reason);
+  }
+
+  /** Ends the renewals, and tells whatever the work has left running. */
+  end(key: string): void {
+    this.loss();
+    this.#cancelTimer();
+    this.#renewals.abort(null);
+    this.#work.abort(new LockLostError(key, 'released', 'released: await all work inside the function of hold'));
+  }
+
+  #watch(): void {
+    this.#cancelTimer();
+    if (this.loss() || this.ended.aborted) return;
+    this.#cancelTimer = after(Math.min(this.left(), TICK), () => this.#watch());
+  }
+}

@@ -1,0 +1,90 @@
+import { type Answer, type Fields, type Headers, type Operation, REFUSALS, type Servers } from './api';
+import { isExclusive, isTemporary } from './api';
+import { RejectedError } from './errors';
+import { SECOND, now, onAbort, sleep } from './time';
+
+const FIRST_TIMEOUT = SECOND; // an answer that is this late gets another attempt
+const MAX_TIMEOUT = 10 * SECOND;
+const MIN_ROUND = 3; // attempts that count as trying every node; one URL can be a load balancer
+const PAUSE_STEP = 50; // the pause grows by this after each round
+const CROWDED_PAUSE = 2 * SECOND; // after the server had no room for a waiter
+
+/**
+ * The attempts of one request. Its user decides whether to send another one, and must close it.
+ *
+ * A frozen node looks like a slow one. So a holder's next attempt starts early, and the earlier ones stay open: the
+ * first final answer counts. An acquire closes each attempt, because it may accept only the grant of its latest.
+ */
+export class Request {
+  /** The temporary answers since the last other one. */
+  failures = 0;
+  readonly #closer = new AbortController();
+  readonly #ignoreSignal: () => void;
+  #latest: Answer[] = []; // the last failures, one for each URL
+  #timeouts = 0;
+  #final?: Answer;
+  #onFinal?: (answer: Answer) => void;
+
+  constructor(
+    private readonly servers: Servers,
+    private readonly operation: Operation,
+    signal?: AbortSignal,
+    private readonly headers?: Headers,
+  ) {
+    this.#ignoreSignal = onAbort(signal, () => this.close());
+    if (signal?.aborted) this.close();
+  }
+
+  /** The number of attempts that count as trying every node. */
+  get round(): number {
+    return Math.max(this.servers.urls.length, MIN_ROUND);
+  }
+
+  /** Makes one attempt. The server may wait for `poll`, and the answer may be up to `limit` late. */
+  async send(fields: Fields, poll = 0, limit = MAX_TIMEOUT): Promise<Answer> {
+    if (this.#final) return this.#final;
+    const { operation, headers } = this;
+    const began = now();
+    const timeout = Math.min(FIRST_TIMEOUT * 2 ** Math.floor(this.#timeouts / MIN_ROUND), limit);
+    const attempt = { operation, fields, headers, poll, timeout, signal: this.#closer.signal };
+    const onAnswer = isExclusive(operation) ? undefined : (late: Answer) => this.#offer(late);
+    const answer = await new Promise<Answer>((resolve, reject) => {
+      this.#onFinal = resolve;
+      this.servers.send({ ...attempt, onAnswer, isRepeat: this.failures > 0 }).then(resolve, reject);
+    });
+
+    const hasFailed = isTemporary(answer);
+    if (hasFailed && now() - began >= timeout) this.#timeouts++;
+    this.failures = hasFailed ? this.failures + 1 : 0;
+    this.#latest = hasFailed ? [...this.#latest, answer].slice(-this.servers.urls.length) : [];
+    return answer;
+  }
+
+  /** Waits before the next attempt, but only after each node has had its turn. */
+  async pause(longest: number): Promise<void> {
+    const rounds = this.failures / this.servers.urls.length;
+    const usual = Number.isInteger(rounds) ? Math.min(PAUSE_STEP * rounds, SECOND) : 0;
+    const pause = this.#latest.at(-1)?.body.reason === 'crowded' ? CROWDED_PAUSE : usual;
+    await sleep(Math.min(pause * (0.5 + Math.random() / 2), longest), this.#closer.signal);
+  }
+
+  /** Throws if no repeat can help: the failure is final, or each node that can be reached refuses this client. */
+  throwIfHopeless(key: string, answer: Answer): void {
+    const reached = this.#latest.filter(({ code }) => code !== 'unreachable');
+    const isRefused = this.failures >= this.servers.urls.length && reached.every(({ code }) => REFUSALS.includes(code));
+    if (isTemporary(answer) && (!isRefused || reached.length === 0)) return;
+    const { code, message, cause } = reached.at(-1) ?? answer;
+    throw new RejectedError(key, code, message, cause && { cause });
+  }
+
+  close(): void {
+    this.#ignoreSignal();
+    this.#closer.abort(null);
+  }
+
+  #offer(answer: Answer): void {
+    if (isTemporary(answer)) return;
+    this.#final ??= answer;
+    this.#onFinal?.(answer);
+  }
+}

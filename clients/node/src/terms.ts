@@ -1,0 +1,207 @@
+// The options of a hold, and their checks.
+
+import type { Fields } from './api';
+import { variable } from './settings';
+import { DAY, HOUR, MINUTE, SECOND } from './time';
+
+/** Durations are milliseconds. */
+export interface HoldOptions {
+  /** The limit of the wait. 0 tries once. Default: no limit, except the end of a job's period. */
+  wait?: number;
+  /** How long the key stays locked if this process dies: 1 to 250 s. Default: 15 s. */
+  lease?: number;
+  /** Ends the wait, and aborts `lock.signal`. */
+  signal?: AbortSignal;
+  /** How many may hold the key at once. */
+  slots?: number;
+  /** Any number may hold the key, but not beside an exclusive holder. */
+  shared?: boolean;
+  /** Text for observers, such as this holder's address. */
+  note?: string;
+  /** False tells operators that the work can't be asked to stop. */
+  stoppable?: boolean;
+  /** The key stays unavailable for this long after the grant, whatever happens. */
+  minimum?: number;
+  /** Reports the outcome to the Jobs page. All options below imply it. */
+  job?: boolean;
+  /** Five crontab fields, such as "0 2 * * mon-fri". The job succeeds once per tick. */
+  schedule?: string;
+  /** The job succeeds once per period. A number must divide a day. */
+  oncePer?: 'minute' | 'hour' | 'day' | 'week' | number;
+  /** The calendar of `schedule` or `oncePer`, such as "Europe/Berlin". Default: the local one. */
+  zone?: string;
+  /** When the run was due. It selects the tick or period. Default: now. */
+  scheduledAt?: Date;
+  /** Runs although the tick or period is done. */
+  again?: boolean;
+  /** Alerts if nobody asks for the lock this soon after a tick. Default: 5 minutes. */
+  lateAfter?: number;
+  /** Alerts if the job has no success for this long. Infinity removes an earlier limit. */
+  overdue?: number;
+  /** Alerts if a run takes longer. The default depends on the recent successes. */
+  warnAfter?: number;
+  /** Alerts only after failures in this many periods in a row. */
+  alertAfter?: number;
+  /** Sends the work's error to the page of the run. */
+  keepOutput?: boolean;
+  /** The key stays unavailable for this long after a success. */
+  cooldown?: number;
+}
+
+const DEFAULT_LEASE = 15 * SECOND;
+const MAX_KEY = 128; // bytes
+const EARLY = 6 * SECOND; // how early a scheduler may fire
+const PERIODS = { minute: MINUTE, hour: HOUR, day: DAY, week: 7 * DAY };
+
+/** The type of each option, or the range of its number. */
+const RULES: Record<keyof HoldOptions, string | [number, number]> = {
+  wait: [0, Infinity],
+  lease: [SECOND, 250 * SECOND],
+  signal: 'object',
+  slots: [1, 2 ** 32 - 1],
+  shared: 'boolean',
+  note: 'string',
+  stoppable: 'boolean',
+  minimum: [0, 7 * DAY],
+  job: 'boolean',
+  schedule: 'string',
+  oncePer: [SECOND, 7 * DAY],
+  zone: 'string',
+  scheduledAt: 'object',
+  again: 'boolean',
+  lateAfter: [SECOND, 400 * DAY],
+  overdue: [0, Infinity],
+  warnAfter: [0, 365 * DAY],
+  alertAfter: [1, 1000],
+  keepOutput: 'boolean',
+  cooldown: [0, 7 * DAY],
+};
+
+export const duration = (time: number) => `${Math.ceil(time)}ms`;
+
+export function checkKey(key: string): void {
+  if (typeof key === 'string' && /^[^ \r\n\p{Cs}]+$/u.test(key) && Buffer.byteLength(key) <= MAX_KEY) return;
+  throw new TypeError(`invalid key ${JSON.stringify(key)}: use 1 to ${MAX_KEY} bytes without spaces and line ends`);
+}
+
+/** The checked arguments of a hold. */
+export class Terms {
+  readonly keys: [string, ...string[]];
+  readonly options: HoldOptions;
+  readonly lease: number;
+  readonly wait: number;
+  readonly isJob: boolean;
+  /** The job has a schedule or a period. */
+  readonly isPeriodic: boolean;
+  /** The fields that all acquires of the hold have. */
+  readonly fields: Fields;
+  readonly #period?: number;
+  readonly #zone?: string;
+
+  constructor(keys: string | readonly string[], options: HoldOptions) {
+    const [first, ...others] = new Set<string>(Array.isArray(keys) ? keys : [keys]);
+    this.keys = [first ?? '', ...others];
+    this.keys.forEach(checkKey);
+    const { schedule, oncePer, overdue, minimum, warnAfter, alertAfter, slots = 1, shared } = options;
+    this.#period = typeof oncePer === 'string' ? (PERIODS[oncePer] ?? oncePer) : oncePer;
+    for (const [name, value] of Object.entries({ ...options, oncePer: this.#period })) checkOption(name, value);
+
+    this.options = { ...options };
+    this.lease = options.lease ?? DEFAULT_LEASE;
+    this.wait = options.wait ?? Infinity;
+    this.isPeriodic = schedule !== undefined || oncePer !== undefined;
+    const impliesJob = overdue || warnAfter || alertAfter || options.keepOutput || options.cooldown;
+    this.isJob = Boolean(options.job || this.isPeriodic || impliesJob);
+    this.#checkCombinations();
+
+    const zone = options.zone || (schedule && variable('CRON_TZ'));
+    this.#zone = this.isPeriodic ? zone || localZone() : undefined;
+    const fields = {
+      lease: duration(this.lease),
+      slots: slots > 1 && slots,
+      shared,
+      note: options.note,
+      stoppable: options.stoppable ?? true,
+      minimum: minimum && duration(minimum),
+      job: this.isJob,
+      schedule,
+      once_per: this.#period && duration(this.#period),
+      zone: this.#zone,
+      scheduled_at: options.scheduledAt?.toISOString(),
+      again: options.again,
+      skip_paused: this.isPeriodic,
+      late_after: options.lateAfter && duration(options.lateAfter),
+      overdue: overdue && duration(overdue === Infinity ? 0 : overdue),
+      warn_after: warnAfter && duration(warnAfter),
+      alert_after: alertAfter,
+    };
+    this.fields = Object.fromEntries(Object.entries(fields).filter(([, value]) => value));
+  }
+
+  /** Returns how soon after a time the job's period can end. It counts until a server names the real end. */
+  earliestEnd(time: number): number {
+    if (!this.#period) {
+      const minute = Math.floor((time + EARLY) / MINUTE) * MINUTE;
+      return minute + shortestGap(this.options.schedule ?? '') * MINUTE;
+    }
+    const clock = new Date(time).toLocaleTimeString('en-GB', { timeZone: this.#zone });
+    const sinceMidnight = Date.parse(`1970-01-01T${clock}Z`) + (time % SECOND);
+    const period = Math.min(this.#period, DAY);
+    return time + period - (sinceMidnight % period);
+  }
+
+  #checkCombinations(): void {
+    const { schedule, oncePer, lateAfter, zone, scheduledAt, again, shared, slots = 1, minimum } = this.options;
+    const period = this.#period ?? DAY;
+    const mistakes = {
+      'schedule is empty': schedule?.trim() === '',
+      'use either schedule or oncePer': schedule && oncePer,
+      'oncePer must be a week, or whole seconds that divide a day':
+        period !== PERIODS.week && (DAY % period || period % SECOND),
+      'lateAfter needs schedule': lateAfter && !schedule,
+      'zone, scheduledAt and again need schedule or oncePer': (zone || scheduledAt || again) && !this.isPeriodic,
+      'schedule and oncePer need exactly one key': this.isPeriodic && this.keys.length > 1,
+      'use either slots or shared': shared && slots > 1,
+      'a job and a minimum need an exclusive lock': (shared || slots > 1) && (this.isJob || minimum),
+    };
+    for (const [mistake, isMade] of Object.entries(mistakes)) {
+      if (isMade) throw new TypeError(`invalid options: ${mistake}`);
+    }
+  }
+}
+
+function checkOption(name: string, value: unknown): void {
+  // A misspelled option would let a job run on every instance.
+  if (!Object.hasOwn(RULES, name)) throw new TypeError(`unknown option ${name}: use ${Object.keys(RULES).join(', ')}`);
+  const rule = RULES[name as keyof HoldOptions];
+  if (value === undefined) return;
+  if (typeof rule === 'string') {
+    if (typeof value !== rule || value === null) throw new TypeError(`invalid ${name}: its type must be ${rule}`);
+    return;
+  }
+  const [low, high] = rule;
+  if (typeof value === 'number' && value >= low && value <= high) return;
+  throw new RangeError(`invalid ${name} ${String(value)}: use a number from ${low} to ${high}; times are milliseconds`);
+}
+
+function localZone(): string {
+  const zone: string | undefined = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+  if (zone && zone !== 'Etc/Unknown') return zone;
+  throw new TypeError('cannot find the name of the local time zone: pass it, as in zone: "Europe/Berlin"');
+}
+
+/** Returns the shortest distance between two minutes of a schedule's first field. Only the server reads the rest. */
+export function shortestGap(schedule: string): number {
+  const minutes = new Set<number>();
+  for (const part of schedule.split(';')) {
+    const [field = ''] = part.trim().split(/\s/);
+    for (const item of field.startsWith('@') ? ['0'] : field.split(',')) {
+      const [, low, high, step] = /^(\d+)(?:-(\d+))?(?:\/(\d+))?$/.exec(item.replace(/^[*?]/, '0-59')) ?? [];
+      const [first, last, stride] = [Number(low), Number(high ?? (step ? 59 : low)), Number(step ?? 1)];
+      if (!(first <= last && last <= 59 && stride >= 1)) return 1;
+      for (let minute = first; minute <= last; minute += stride) minutes.add(minute);
+    }
+  }
+  const sorted = [...minutes].sort((a, b) => a - b);
+  return Math.min(...sorted.map((minute, i) => (sorted[i + 1] ?? Math.min(...sorted) + 60) - minute));
+}

@@ -1,0 +1,174 @@
+// A fake for unit tests.
+
+import { EventEmitter, once } from 'node:events';
+import { type Answer, type Attempt, type Body, type Servers } from './api';
+import { StoppedError } from './errors';
+import type { Outcome } from './lock';
+import { Locks, type LocksOptions, SERVERS } from './locks';
+import { DAY, now, within } from './time';
+
+/** The fields of the requests that the fake reads. */
+interface Fields {
+  key: string;
+  name: string;
+  claim?: string;
+  token?: string;
+  version?: string;
+  wait?: string;
+  note?: string;
+  slots?: number;
+  shared?: boolean;
+  stoppable?: boolean;
+  schedule?: string;
+  zone?: string;
+  scheduled_at?: string;
+  started_at?: string;
+  again?: boolean;
+  skip_paused?: boolean;
+  outcome?: Outcome;
+}
+
+class Key {
+  grants: (Fields & { token: string })[] = [];
+  outcomes: Outcome[] = [];
+  isDone = false;
+  isPaused = false;
+  version = 0;
+}
+
+let fakes = 0;
+let lastToken = BigInt(Date.now()) * 1000n; // a fence's table can outlive a test
+
+const answer = (code: string, body: Body = {}): Answer => ({
+  code,
+  message: `the fake says ${code}`,
+  body,
+  sent: now(),
+});
+const slotsOf = ({ shared, slots = 1 }: Fields) => (shared ? Infinity : slots);
+
+class FakeServer implements Servers {
+  readonly urls = [`fake:${++fakes}`];
+  readonly #keys = new Map<string, Key>();
+  readonly #changes = new EventEmitter().setMaxListeners(0);
+
+  key(name: string): Key {
+    const key = this.#keys.get(name) ?? new Key();
+    this.#keys.set(name, key);
+    return key;
+  }
+
+  change(name: string, change: Partial<Key>): void {
+    const key = this.key(name);
+    Object.assign(key, change, { version: key.version + 1 });
+    this.#changes.emit('change');
+  }
+
+  grant(fields: Fields): Body {
+    const token = String(++lastToken);
+    this.change(fields.key, { grants: [...this.key(fields.key).grants, { ...fields, token }] });
+    const tick = fields.schedule && (fields.scheduled_at ?? fields.started_at?.replace(/[\d.]+Z$/, '00Z'));
+    return { token, valid_ms: Infinity, exclusive: slotsOf(fields) === 1, durable: true, tick };
+  }
+
+  async send({ operation, fields: untyped, poll = 0, signal }: Attempt): Promise<Answer> {
+    const fields = untyped as unknown as Fields;
+    const key = this.key(fields.key);
+    const awaitChange = async () => {
+      const listening = new AbortController();
+      await within(poll, once(this.#changes, 'change', { signal: listening.signal }), signal);
+      listening.abort();
+    };
+
+    if (operation === 'acquire') {
+      const result = this.#acquire(key, fields);
+      if (result.code === 'waiting') await awaitChange();
+      return result;
+    }
+    if (operation === 'holders') {
+      if (fields.version === String(key.version)) await awaitChange();
+      const holders = key.grants.map(({ token, name, note = '' }) => ({ token, name, note }));
+      return answer('ok', { holders, count: holders.length, version: String(key.version) });
+    }
+    return this.#release(key, fields);
+  }
+
+  #acquire(key: Key, fields: Fields): Answer {
+    if (key.isDone && fields.zone && !fields.again) return answer('done');
+    const isFree = key.grants.length < Math.min(slotsOf(fields), ...key.grants.map(slotsOf));
+    if (isFree && !key.isPaused) return answer('ok', this.grant(fields));
+    const pause = key.isPaused ? { paused_until: new Date(Date.now() + DAY).toISOString(), by: 'a test' } : {};
+    const isOver = fields.wait === '0ms' || (key.isPaused && fields.skip_paused);
+    return answer(isOver ? 'held' : 'waiting', pause);
+  }
+
+  /** Also cancels. The leases are endless, so nothing renews. */
+  #release(key: Key, { key: name, token, claim, outcome }: Fields): Answer {
+    const grant = key.grants.find((one) => (token ? one.token === token : one.claim === claim));
+    if (outcome) key.outcomes.push(outcome);
+    if (!grant) return answer('not_current');
+    if (grant.zone && (outcome === 'succeeded' || outcome === 'cut_short')) key.isDone = true;
+    this.change(name, { grants: key.grants.filter((other) => other !== grant) });
+    return answer('ok');
+  }
+}
+
+/**
+ * Locks in memory, which need no server. They exclude each other, but waiters have no order. Leases never expire,
+ * a period lasts until `nextPeriod`, and `cooldown` and `minimum` have no effect.
+ */
+export class FakeLocks extends Locks {
+  readonly #server: FakeServer;
+
+  constructor(options: Pick<LocksOptions, 'name' | 'logger'> = {}) {
+    const server = new FakeServer();
+    super({ ...options, [SERVERS]: server } as LocksOptions);
+    this.#server = server;
+  }
+
+  /** Lets another client hold a free key, until the returned function is called. */
+  occupy(key: string): () => void {
+    if (this.#server.key(key).grants.length > 0) throw new Error(`cannot occupy "${key}": it is held`);
+    const { token } = this.#server.grant({ key, name: 'another client' });
+    return () => this.#server.change(key, { grants: this.#server.key(key).grants.filter((g) => g.token !== token) });
+  }
+
+  /** Takes a lock away from its holders. They see the loss before this call returns. */
+  lose(key: string): void {
+    for (const lease of this.#leasesOf(key)) lease.lose(key, 'the test took it away');
+    this.#server.change(key, { grants: [] });
+  }
+
+  /** Asks the holders of a key to stop, as an operator would. They see that before this call returns. */
+  stop(key: string): void {
+    const leases = this.#leasesOf(key);
+    const isStoppable = this.#server.key(key).grants.every((grant) => grant.stoppable);
+    if (!isStoppable) throw new Error(`cannot stop "${key}": its holder is not stoppable`);
+    for (const lease of leases) lease.askToStop(new StoppedError(key, 'stopped', 'stopped by a test'));
+  }
+
+  /** Pauses a job until `resume`. A run in progress goes on. */
+  pause(key: string): void {
+    this.#server.change(key, { isPaused: true });
+  }
+
+  resume(key: string): void {
+    this.#server.change(key, { isPaused: false });
+  }
+
+  /** Begins a job's next period or tick, so that it runs again. */
+  nextPeriod(key: string): void {
+    this.#server.change(key, { isDone: false });
+  }
+
+  /** Returns the outcomes of a job's runs, the oldest first. */
+  outcomes(key: string): Outcome[] {
+    return [...this.#server.key(key).outcomes];
+  }
+
+  #leasesOf(key: string) {
+    const leases = [...this.client.leases].filter((lease) => lease.has(key));
+    if (leases.length === 0) throw new Error(`the code under test doesn't hold "${key}"`);
+    return leases;
+  }
+}

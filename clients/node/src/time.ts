@@ -1,0 +1,82 @@
+// The clock, timers and signals. All times are milliseconds. No timer here keeps the process alive but keepAlive's.
+
+import { uptime } from 'node:os';
+import { performance } from 'node:perf_hooks';
+
+export const SECOND = 1000;
+export const MINUTE = 60 * SECOND;
+export const HOUR = 60 * MINUTE;
+export const DAY = 24 * HOUR;
+
+/** Timers stand still while the machine is suspended, so a holder reads the clock at least this often. */
+export const TICK = SECOND;
+
+const UPTIME_STEP = 10;
+let wallOffset = -Infinity;
+let bootOffset = 0;
+
+/**
+ * Reads a monotonic clock that also counts while the machine is suspended. On Linux, only the uptime does. Reading it
+ * is slow, so that happens only after the wall clock has jumped, as it does when the machine wakes up.
+ */
+export function now(): number {
+  const offset = Date.now() - performance.now();
+  if (process.platform === 'linux' && Math.abs(offset - wallOffset) > UPTIME_STEP) {
+    wallOffset = offset;
+    bootOffset = Math.max(bootOffset, uptime() * SECOND - performance.now());
+  }
+  return performance.now() + bootOffset;
+}
+
+/** Keeps the process alive until a promise has settled. */
+export function keepAlive<T>(promise: Promise<T>): Promise<T> {
+  const timer = setInterval(() => {}, HOUR);
+  return promise.finally(() => clearInterval(timer));
+}
+
+/** Calls back after a time, and returns a function that cancels that. Data that has arrived by then is read first. */
+export function after(time: number, callback: () => void): () => void {
+  if (time > 2 ** 31 - 1) return () => {}; // Node would call back at once
+  let immediate: NodeJS.Immediate | undefined;
+  const timer = setTimeout(() => (immediate = setImmediate(callback)), Math.max(1, time)).unref();
+  return () => {
+    clearTimeout(timer);
+    clearImmediate(immediate);
+  };
+}
+
+/** Returns the result of a promise, or undefined once the time is up or the signal aborts. */
+export function within<T>(time: number, promise: Promise<T>, signal?: AbortSignal): Promise<T | undefined> {
+  if (signal?.aborted) return Promise.resolve(undefined);
+  let giveUp = () => {};
+  const nothing = new Promise<undefined>((resolve) => (giveUp = () => resolve(undefined)));
+  const cancel = after(time, giveUp);
+  const ignore = onAbort(signal, giveUp);
+  return Promise.race([promise, nothing]).finally(() => {
+    cancel();
+    ignore();
+  });
+}
+
+/** Waits until the time is up or the signal aborts. It never rejects. */
+export function sleep(time: number, signal?: AbortSignal): Promise<unknown> {
+  return within(time, new Promise(() => {}), signal);
+}
+
+// Each signal gets one listener, because Node warns of a leak if many calls listen to the same signal.
+const listeners = new WeakMap<AbortSignal, Set<() => void>>();
+
+/** Calls back when a signal aborts later, and returns a function that cancels that. */
+export function onAbort(signal: AbortSignal | undefined, callback: () => void): () => void {
+  if (!signal) return () => {};
+  const callbacks = listeners.get(signal) ?? listen(signal);
+  callbacks.add(callback);
+  return () => callbacks.delete(callback);
+}
+
+function listen(signal: AbortSignal): Set<() => void> {
+  const callbacks = new Set<() => void>();
+  listeners.set(signal, callbacks);
+  signal.addEventListener('abort', () => callbacks.forEach((callback) => callback()), { once: true });
+  return callbacks;
+}
