@@ -104,14 +104,8 @@ func testPoolOfOne(t *testing.T, db, small *sql.DB) {
 	small.SetMaxOpenConns(1)
 	f := fence.PostgreSQL(small)
 	f.FrozenAfter = 10 * time.Millisecond
-	ctx, cancel := context.WithCancel(t.Context())
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 	defer cancel()
-	go func() {
-		for small.Stats().WaitCount == 0 && ctx.Err() == nil {
-			time.Sleep(10 * time.Millisecond)
-		}
-		cancel()
-	}()
 	err := f.Once(ctx, ticket{t.Name(), 2}, noWork)
 	if err == nil || !strings.Contains(err.Error(), "no second connection") {
 		t.Errorf("got %v", err)
