@@ -29,6 +29,7 @@ var layers = map[string][]string{
 	"dashboards":        {},
 	"client":            {"client", "core/wire"},
 	"client/clienttest": {"client", "core/server", "core/service", "core/local"},
+	"clients/fence-sql": {},
 	"core/node":         {"core/server", "core/service", "core/local", "core/replica", "core/control", "core/link", "core/config", "core/wire", "core/lock", "core/internal/httpapi"},
 	"core/server":       {"core/service", "core/wire", "core/lock", "core/internal"},
 	"core/service":      {"core/wire", "core/lock", "core/internal"},
