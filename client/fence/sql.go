@@ -87,6 +87,15 @@ const postgreSQLUndo = `ROLLBACK TO SAVEPOINT ticketing_fence`
 // Fails the transaction, so that its commit fails too.
 const postgreSQLFail = `SELECT CAST('the fence has rejected this transaction' AS integer)`
 
+// Rolls the transaction back and begins another one, unknown to the driver. Fails outside a transaction.
+const postgreSQLRestart = `ROLLBACK AND CHAIN`
+
+// Makes the current transaction read-only.
+const postgreSQLForbidWrites = `SET TRANSACTION READ ONLY`
+
+// Fails inside a savepoint.
+const postgreSQLRequireOutermost = `SELECT pg_export_snapshot()`
+
 // Creates the table, also in MariaDB.
 const MySQLTable = `CREATE TABLE IF NOT EXISTS ticketing_fences (
   lock_key varchar(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PRIMARY KEY,
@@ -182,3 +191,12 @@ WHERE type = 'table' AND rootpage > 0 AND name NOT GLOB 'sqlite_*'`
 // Returns statements that remove the triggers of seal_triggers.
 const sqliteUnsealTriggers = `SELECT 'DROP TRIGGER temp.' || quote(name) FROM sqlite_temp_master
 WHERE type = 'trigger' AND name GLOB 'ticketing_seal *'`
+
+// Makes the connection read-only, for a driver that can see the end of the transaction.
+const sqliteForbidWrites = `PRAGMA query_only = ON`
+
+// Undoes forbid_writes.
+const sqliteAllowWrites = `PRAGMA query_only = OFF`
+
+// Returns 1 after forbid_writes, otherwise 0.
+const sqliteWritesForbidden = `PRAGMA query_only`

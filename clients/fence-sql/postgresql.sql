@@ -76,3 +76,12 @@ ROLLBACK TO SAVEPOINT ticketing_fence;
 
 -- fail: Fails the transaction, so that its commit fails too.
 SELECT CAST('the fence has rejected this transaction' AS integer);
+
+-- restart: Rolls the transaction back and begins another one, unknown to the driver. Fails outside a transaction.
+ROLLBACK AND CHAIN;
+
+-- forbid_writes: Makes the current transaction read-only.
+SET TRANSACTION READ ONLY;
+
+-- require_outermost: Fails inside a savepoint.
+SELECT pg_export_snapshot();

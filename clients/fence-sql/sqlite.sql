@@ -35,3 +35,12 @@ WHERE type = 'table' AND rootpage > 0 AND name NOT GLOB 'sqlite_*';
 -- unseal_triggers: Returns statements that remove the triggers of seal_triggers.
 SELECT 'DROP TRIGGER temp.' || quote(name) FROM sqlite_temp_master
 WHERE type = 'trigger' AND name GLOB 'ticketing_seal *';
+
+-- forbid_writes: Makes the connection read-only, for a driver that can see the end of the transaction.
+PRAGMA query_only = ON;
+
+-- allow_writes: Undoes forbid_writes.
+PRAGMA query_only = OFF;
+
+-- writes_forbidden: Returns 1 after forbid_writes, otherwise 0.
+PRAGMA query_only;

@@ -104,6 +104,18 @@ ROLLBACK TO SAVEPOINT ticketing_fence";
 pub(super) const POSTGRESQL_FAIL: &str = "\
 SELECT CAST('the fence has rejected this transaction' AS integer)";
 
+// Rolls the transaction back and begins another one, unknown to the driver. Fails outside a transaction.
+pub(super) const POSTGRESQL_RESTART: &str = "\
+ROLLBACK AND CHAIN";
+
+// Makes the current transaction read-only.
+pub(super) const POSTGRESQL_FORBID_WRITES: &str = "\
+SET TRANSACTION READ ONLY";
+
+// Fails inside a savepoint.
+pub(super) const POSTGRESQL_REQUIRE_OUTERMOST: &str = "\
+SELECT pg_export_snapshot()";
+
 // Creates the table, also in MariaDB.
 pub(super) const MYSQL_TABLE: &str = "\
 CREATE TABLE IF NOT EXISTS ticketing_fences (
@@ -220,3 +232,15 @@ WHERE type = 'table' AND rootpage > 0 AND name NOT GLOB 'sqlite_*'";
 pub(super) const SQLITE_UNSEAL_TRIGGERS: &str = "\
 SELECT 'DROP TRIGGER temp.' || quote(name) FROM sqlite_temp_master
 WHERE type = 'trigger' AND name GLOB 'ticketing_seal *'";
+
+// Makes the connection read-only, for a driver that can see the end of the transaction.
+pub(super) const SQLITE_FORBID_WRITES: &str = "\
+PRAGMA query_only = ON";
+
+// Undoes forbid_writes.
+pub(super) const SQLITE_ALLOW_WRITES: &str = "\
+PRAGMA query_only = OFF";
+
+// Returns 1 after forbid_writes, otherwise 0.
+pub(super) const SQLITE_WRITES_FORBIDDEN: &str = "\
+PRAGMA query_only";

@@ -1,60 +1,48 @@
 """The fence for PostgreSQL."""
 
+import asyncio
+import inspect
 import logging
 import math
 import struct
 import threading
-from collections.abc import Callable, Iterator
-from contextlib import closing, contextmanager
+from collections.abc import AsyncIterator, Callable, Coroutine, Sequence
+from contextlib import asynccontextmanager, closing
 from typing import Any
 
+from .._threads import Thread
 from .._values import DAY, Duration, seconds
-from ._guard import Connection, Fence, Grant
-from ._transactions import Plain, Transaction
+from . import _sql
+from ._guard import Connection, Fence
+from ._locks import Grant, first_ended
+from ._transactions import Plain, Transaction, async_transaction_of
 
+log = logging.getLogger("ticketing_locks")
+
+# In seconds.
 FROZEN_INTERVAL = 1
+FROZEN_TIMEOUT = 10  # for one attempt with an asynchronous connection
+
 _OPEN_STATES = (1, 2, 3)  # libpq's PQTRANS_ACTIVE, PQTRANS_INTRANS and PQTRANS_INERROR
 
-# A transaction keeps a lock on each table that it has used. Smaller numbers belong to the system's catalogs.
-_HAS_USED_TABLES = """SELECT count(*) FROM pg_locks
-WHERE pid = pg_backend_pid() AND locktype = 'relation' AND relation >= 16384"""
-
-# Shows other sessions the key's hash and the halves of the token, which they can't read from the uncommitted row.
-_MARK_HOLDER = """SELECT pg_backend_pid(),
-  pg_try_advisory_xact_lock_shared(1953195520, hashtext(%s)) AND
-  pg_try_advisory_xact_lock_shared(1953195521, %s) AND
-  pg_try_advisory_xact_lock_shared(1953195522, %s)"""
-
-# Ends the idle sessions that block a session and have a smaller token of its key.
-_END_FROZEN = """WITH RECURSIVE blockers (pid) AS (
-  SELECT %s::integer UNION SELECT unnest(pg_blocking_pids(pid)) FROM blockers
-), marks AS (
-  SELECT pid, array_agg(objid::bigint ORDER BY classid) AS mark FROM pg_locks
-  WHERE locktype = 'advisory' AND objsubid = 2 AND classid BETWEEN 1953195520 AND 1953195522
-  GROUP BY pid HAVING count(*) = 3
-)
-SELECT pg_terminate_backend(theirs.pid)
-FROM blockers JOIN marks theirs USING (pid) JOIN pg_stat_activity USING (pid), marks mine
-WHERE mine.pid = %s::integer AND theirs.mark[1] = mine.mark[1] AND theirs.mark < mine.mark
-  AND wait_event_type = 'Client' AND extract(epoch FROM clock_timestamp() - state_change) >= %s::float8"""
+Connect = Callable[[], Connection | Coroutine[Any, Any, object]]
 
 
 class PostgreSQL(Fence):
     """The fence for PostgreSQL.
 
     `connect` opens a second connection, which ends the session of an older holder that blocks this one and has been
-    idle for `frozen_after`. None turns that off. `idle_timeout` sets idle_in_transaction_session_timeout.
+    idle for `frozen_after`. It is called in another thread, and may return a coroutine. None turns that off.
+    `idle_timeout` sets idle_in_transaction_session_timeout.
     """
 
-    TABLE = """CREATE TABLE IF NOT EXISTS ticketing_fences (
-  lock_key text PRIMARY KEY,
-  token    numeric(20) NOT NULL
-)"""
+    TABLE = _sql.POSTGRESQL_TABLE
     _DATABASE = "postgresql"
+    _ONCE, _MANY, _STORED = _sql.POSTGRESQL_ONCE, _sql.POSTGRESQL_MANY, _sql.POSTGRESQL_RESULT
 
     def __init__(
         self,
-        connect: Callable[[], Connection] | None,
+        connect: Connect | None,
         *,
         frozen_after: Duration = 10,
         idle_timeout: Duration = 0,
@@ -67,42 +55,65 @@ class PostgreSQL(Fence):
         self._frozen_after = seconds("frozen_after", frozen_after, 0.001, DAY)
         self._idle_ms = math.ceil(seconds("idle_timeout", idle_timeout, 0, DAY) * 1000)
 
-    def _is_open(self, transaction: Plain) -> bool:
+    async def _is_open(self, transaction: Plain) -> bool:
         return transaction.connection.info.transaction_status in _OPEN_STATES
 
     def _needs_begin(self, connection: Any) -> bool:
         return bool(connection.autocommit)
 
-    def _keeps_transaction(self, transaction: Transaction) -> bool:
-        transaction.execute("SELECT set_config('ticketing.in_transaction', '1', true)")  # until the transaction ends
-        row = transaction.execute("SELECT length(current_setting('ticketing.in_transaction', true))").row
-        if not row:
+    async def _keeps_transaction(self, transaction: Transaction) -> bool:
+        await transaction.execute(_sql.POSTGRESQL_SET_FLAG)
+        flag = await transaction.execute(_sql.POSTGRESQL_HAS_FLAG)
+        if not flag.row:
             raise ValueError("the driver returned no result: don't use the fence in a pipeline")
-        return bool(row[0])
+        return bool(flag.row[0])
 
-    def _has_used_tables(self, transaction: Transaction) -> bool:
-        return int(transaction.execute(_HAS_USED_TABLES).row[0]) > 0
+    async def _has_used_tables(self, transaction: Transaction) -> bool:
+        return await transaction.number(_sql.POSTGRESQL_USED_TABLES) > 0
 
-    @contextmanager
-    def _watch(self, transaction: Transaction, lock: Grant) -> Iterator[None]:
+    @asynccontextmanager
+    async def _watch(self, transaction: Transaction, locks: Sequence[Grant]) -> AsyncIterator[None]:
+        if self._idle_ms:
+            await transaction.execute(_sql.POSTGRESQL_LIMIT_IDLE, str(self._idle_ms))
+        connect = self._connect
+        if not connect:
+            yield
+            return
+
+        halves = struct.unpack(">ii", locks[0].token.to_bytes(8, "big"))
+        pid = await transaction.number(_sql.POSTGRESQL_MARK_HOLDER, locks[0].key, *halves)
         passed = threading.Event()
+
+        def watch() -> None:
+            while not passed.wait(min(FROZEN_INTERVAL, self._frozen_after)):
+                if first_ended(locks):
+                    return  # it has no right to go first
+                try:
+                    self._end_frozen(connect(), pid)
+                except Exception as error:
+                    log.warning("fence: cannot end a frozen holder: %s", str(error) or type(error).__name__)
+
+        thread = Thread("fence", watch)
         try:
-            if self._idle_ms:
-                transaction.execute(f"SET LOCAL idle_in_transaction_session_timeout = {self._idle_ms}")
-            if self._connect:
-                halves = struct.unpack(">ii", lock.token.to_bytes(8, "big"))
-                pid = int(transaction.execute(_MARK_HOLDER, lock.key, *halves).row[0])
-                args = (self._connect, pid, passed)
-                threading.Thread(target=self._end_frozen, args=args, name="ticketing fence", daemon=True).start()
+            thread.start()
             yield
         finally:
             passed.set()
+            thread.expect_end()
 
-    def _end_frozen(self, connect: Callable[[], Connection], pid: int, passed: threading.Event) -> None:
-        while not passed.wait(min(FROZEN_INTERVAL, self._frozen_after)):
-            try:
-                with closing(connect()) as connection:
-                    connection.cursor().execute(_END_FROZEN, (pid, pid, self._frozen_after))
-                    connection.rollback()
-            except Exception as error:
-                logging.getLogger("ticketing_locks").warning("fence: cannot end a frozen holder: %s", error)
+    def _end_frozen(self, opened: Any, pid: int) -> None:
+        if inspect.iscoroutine(opened):
+            asyncio.run(asyncio.wait_for(self._end_frozen_async(opened, pid), FROZEN_TIMEOUT))
+            return
+        if not hasattr(opened, "cursor"):
+            raise TypeError(f"connect returned a {type(opened).__name__}: it must open a new connection")
+        with closing(opened) as connection:
+            connection.cursor().execute(_sql.POSTGRESQL_END_FROZEN, (pid, self._frozen_after))
+            connection.rollback()
+
+    async def _end_frozen_async(self, opening: Coroutine[Any, Any, Any], pid: int) -> None:
+        connection = await opening
+        try:
+            await async_transaction_of(connection).execute(_sql.POSTGRESQL_END_FROZEN, pid, self._frozen_after)
+        finally:
+            await connection.close()

@@ -102,6 +102,18 @@ ROLLBACK TO SAVEPOINT ticketing_fence"""
 POSTGRESQL_FAIL = """\
 SELECT CAST('the fence has rejected this transaction' AS integer)"""
 
+# Rolls the transaction back and begins another one, unknown to the driver. Fails outside a transaction.
+POSTGRESQL_RESTART = """\
+ROLLBACK AND CHAIN"""
+
+# Makes the current transaction read-only.
+POSTGRESQL_FORBID_WRITES = """\
+SET TRANSACTION READ ONLY"""
+
+# Fails inside a savepoint.
+POSTGRESQL_REQUIRE_OUTERMOST = """\
+SELECT pg_export_snapshot()"""
+
 # Creates the table, also in MariaDB.
 MYSQL_TABLE = """\
 CREATE TABLE IF NOT EXISTS ticketing_fences (
@@ -218,3 +230,15 @@ WHERE type = 'table' AND rootpage > 0 AND name NOT GLOB 'sqlite_*'"""
 SQLITE_UNSEAL_TRIGGERS = """\
 SELECT 'DROP TRIGGER temp.' || quote(name) FROM sqlite_temp_master
 WHERE type = 'trigger' AND name GLOB 'ticketing_seal *'"""
+
+# Makes the connection read-only, for a driver that can see the end of the transaction.
+SQLITE_FORBID_WRITES = """\
+PRAGMA query_only = ON"""
+
+# Undoes forbid_writes.
+SQLITE_ALLOW_WRITES = """\
+PRAGMA query_only = OFF"""
+
+# Returns 1 after forbid_writes, otherwise 0.
+SQLITE_WRITES_FORBIDDEN = """\
+PRAGMA query_only"""

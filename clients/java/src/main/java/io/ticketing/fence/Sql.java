@@ -108,6 +108,18 @@ final class Sql {
     static final String POSTGRESQL_FAIL = """
     SELECT CAST('the fence has rejected this transaction' AS integer)""";
 
+    // Rolls the transaction back and begins another one, unknown to the driver. Fails outside a transaction.
+    static final String POSTGRESQL_RESTART = """
+    ROLLBACK AND CHAIN""";
+
+    // Makes the current transaction read-only.
+    static final String POSTGRESQL_FORBID_WRITES = """
+    SET TRANSACTION READ ONLY""";
+
+    // Fails inside a savepoint.
+    static final String POSTGRESQL_REQUIRE_OUTERMOST = """
+    SELECT pg_export_snapshot()""";
+
     // Creates the table, also in MariaDB.
     static final String MYSQL_TABLE = """
     CREATE TABLE IF NOT EXISTS ticketing_fences (
@@ -224,4 +236,16 @@ final class Sql {
     static final String SQLITE_UNSEAL_TRIGGERS = """
     SELECT 'DROP TRIGGER temp.' || quote(name) FROM sqlite_temp_master
     WHERE type = 'trigger' AND name GLOB 'ticketing_seal *'""";
+
+    // Makes the connection read-only, for a driver that can see the end of the transaction.
+    static final String SQLITE_FORBID_WRITES = """
+    PRAGMA query_only = ON""";
+
+    // Undoes forbid_writes.
+    static final String SQLITE_ALLOW_WRITES = """
+    PRAGMA query_only = OFF""";
+
+    // Returns 1 after forbid_writes, otherwise 0.
+    static final String SQLITE_WRITES_FORBIDDEN = """
+    PRAGMA query_only""";
 }
