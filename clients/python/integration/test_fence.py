@@ -1,7 +1,6 @@
 """Transactions that the fence begins and commits."""
 
 import importlib
-import re
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, suppress
 from types import SimpleNamespace
@@ -9,11 +8,9 @@ from unittest import mock
 
 import psycopg
 import pytest
-from conftest import ROOT
 from databases import Database
 
 from ticketing_locks import fence
-from ticketing_locks.fence import _guard, _mysql, _postgresql
 
 POSTGRES = ["psycopg", "psycopg autocommit", "psycopg2", "psycopg2 autocommit"]
 MYSQL = ["pymysql", "pymysql autocommit", "MySQLdb", "MySQLdb autocommit"]
@@ -145,11 +142,3 @@ def test_migrate_leaves_an_open_transaction_alone(db):
         pytest.raises(ValueError, db.fence.migrate, db.connection).match("must begin")
     db.fence.migrate(db.connection)
     pytest.raises(fence.AlreadyApplied, pay, db.fence.once(db.connection, grant(1)))
-
-
-def test_the_statements_are_those_of_the_go_library():
-    source = re.sub(r"\$\d|\?", "%s", "".join(file.read_text() for file in (ROOT / "client/fence").glob("*.go")))
-    tables = [fence.PostgreSQL.TABLE, fence.MySQL.TABLE, fence.SQLite.TABLE]
-    upserts = [upsert.format(comparison) for upsert in (_guard.UPSERT, _mysql._UPSERT) for comparison in ("<", "<=")]
-    for statement in (*tables, *upserts, _postgresql._MARK_HOLDER, _postgresql._END_FROZEN):
-        assert f"`{statement}`" in source

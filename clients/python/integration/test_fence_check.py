@@ -233,7 +233,7 @@ def test_transaction_blocks_of_psycopg(db):
             db.fence.check(connection, grant(3))
         with connection.transaction():
             pytest.raises(fence.Stale, db.fence.check, connection, grant(1))
-            pytest.raises(psycopg.errors.InFailedSqlTransaction, connection.execute, "UPDATE accounts SET balance = 1")
+            pytest.raises(psycopg.errors.ReadOnlySqlTransaction, connection.execute, "UPDATE accounts SET balance = 1")
     assert (db.balance(), db.tokens()) == (0, [2])
 
 

@@ -3,6 +3,7 @@
 import http.client
 import json
 import os
+import shutil
 import subprocess
 import sys
 import threading
@@ -223,3 +224,14 @@ def suspend(monkeypatch):
     real, slept = time.clock_gettime, []
     monkeypatch.setattr(time, "clock_gettime", lambda clock: real(clock) + sum(slept) * (clock == time.CLOCK_BOOTTIME))
     return slept.append
+
+
+@pytest.fixture
+def certificates(tmp_path, monkeypatch):
+    """Create the self-signed pairs cert and key, and cert2 and key2, in the working directory."""
+    if not shutil.which("openssl"):
+        pytest.skip("needs openssl")
+    monkeypatch.chdir(tmp_path)
+    for pair in ("", "2"):
+        command = f"openssl req -x509 -newkey ed25519 -nodes -keyout key{pair} -out cert{pair} -subj /CN=test -addext"
+        subprocess.run([*command.split(), "subjectAltName=IP:127.0.0.1"], check=True, capture_output=True)

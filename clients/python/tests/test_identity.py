@@ -277,7 +277,7 @@ def test_a_child_inherits_neither_the_mutex_nor_the_probes(proxy, second, both, 
     proxy.once["ready"] = second.once["ready"] = lambda send: thaw.wait(TIMEOUT) and send()
 
     def keep_mutex():
-        with _scout._process.mutex:
+        with _scout._process.get().mutex:
             is_locked.set()
             thaw.wait(TIMEOUT)
 

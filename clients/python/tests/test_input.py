@@ -4,8 +4,6 @@ import json
 import math
 import random
 import re
-import shutil
-import subprocess
 import time
 from datetime import datetime
 
@@ -132,17 +130,6 @@ def test_a_wrong_port_or_scheme_is_raised_at_once(tmp_path):
     with serve(tmp_path) as address:
         fails(Rejected, Locks(lock_port(tmp_path)).hold("a"), "not the lock port")
         fails(Rejected, Locks("https://" + address).hold("a"), "use http://")
-
-
-@pytest.fixture
-def certificates(tmp_path, monkeypatch):
-    """Create the self-signed pairs cert and key, and cert2 and key2, in the working directory."""
-    if not shutil.which("openssl"):
-        pytest.skip("needs openssl")
-    monkeypatch.chdir(tmp_path)
-    for pair in ("", "2"):
-        command = f"openssl req -x509 -newkey ed25519 -nodes -keyout key{pair} -out cert{pair} -subj /CN=test -addext"
-        subprocess.run([*command.split(), "subjectAltName=IP:127.0.0.1"], check=True, capture_output=True)
 
 
 def test_client_certificates(certificates, tmp_path, monkeypatch):

@@ -133,7 +133,7 @@ def test_surplus_waiters_are_woken_in_order(locks, key, other, monkeypatch):
         tasks = []
         for number in range(20):
             tasks.append(asyncio.create_task(work(number)))
-            await asyncio.to_thread(eventually, lambda: sum(map(len, _turns._lines.lines.values())) == len(tasks))
+            await asyncio.to_thread(eventually, lambda: sum(map(len, _turns._lines.get().lines.values())) == len(tasks))
         tasks.pop(5).cancel()
         other()
         await asyncio.wait_for(asyncio.gather(*tasks), TIMEOUT)

@@ -6,11 +6,13 @@ import inspect
 import logging
 import re
 from collections.abc import Callable, Iterator, Sequence
-from typing import Any
+from typing import Any, TypeVar
 
 from ._values import checked_keys, key_for
 
 log = logging.getLogger("ticketing_locks")
+
+R = TypeVar("R")
 
 Keys = str | Sequence[str]
 KeyFunction = Callable[..., Keys]
@@ -23,15 +25,10 @@ def keys_of_call(source: Sequence[str] | KeyFunction, function: Callable[..., ob
         _warn_of_braces(source, function)
         return lambda args, kwargs: source
 
-    wanted, offered = _signature(source), _signature(function)
-    by_name = wanted and offered and all(_can_pass(name, wanted, offered) for name in wanted.parameters)
+    call_source = with_arguments(source, function)
 
     def keys(args: tuple[Any, ...], kwargs: dict[str, Any]) -> Sequence[str]:
-        if by_name and wanted and offered:
-            bound = offered.bind(*args, **kwargs)
-            bound.apply_defaults()
-            args, kwargs = (), {name: bound.arguments[name] for name in wanted.parameters}
-        names = source(*args, **kwargs)
+        names = call_source(args, kwargs)
         if isinstance(names, str):
             names = [names]
         if not isinstance(names, list | tuple | set | frozenset) or not all(isinstance(name, str) for name in names):
@@ -39,6 +36,23 @@ def keys_of_call(source: Sequence[str] | KeyFunction, function: Callable[..., ob
         return checked_keys([key_for(name) for name in names])  # arguments can contain any text
 
     return keys
+
+
+def with_arguments(
+    source: Callable[..., R], function: Callable[..., object]
+) -> Callable[[tuple[Any, ...], dict[str, Any]], R]:
+    """Return a function that calls `source` with the arguments of a call that it names, or else with all."""
+    wanted, offered = _signature(source), _signature(function)
+    by_name = wanted and offered and all(_can_pass(name, wanted, offered) for name in wanted.parameters)
+
+    def call(args: tuple[Any, ...], kwargs: dict[str, Any]) -> R:
+        if by_name and wanted and offered:
+            bound = offered.bind(*args, **kwargs)
+            bound.apply_defaults()
+            args, kwargs = (), {name: bound.arguments[name] for name in wanted.parameters}
+        return source(*args, **kwargs)
+
+    return call
 
 
 def _signature(function: Callable[..., object]) -> inspect.Signature | None:

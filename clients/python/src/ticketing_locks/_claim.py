@@ -1,8 +1,8 @@
 """The requests for one key of a hold: acquire, renew, and then release or cancel."""
 
 import logging
+import math
 import secrets
-import threading
 import time
 from collections.abc import Callable
 from contextlib import suppress
@@ -13,9 +13,11 @@ from typing import Any
 from ._errors import AlreadyDone, Error, Held, Nested, Paused, PeriodOver, Rejected, Unavailable
 from ._lease import MARGIN, Lease, Stop
 from ._lock import Grant
+from ._next_tick import WaitLimit
 from ._observe import Observation, parse_observation
 from ._options import Options
 from ._outcome import FAILED
+from ._threads import Thread
 from ._trace import Headers
 from ._transport import TEMPORARY, Answer, Breaker, Request, Transport
 from ._turns import turn
@@ -34,6 +36,7 @@ RELEASE_RETRIES = 300  # in the background, because leases don't expire while no
 FIRST_WARNING, NEXT_WARNING = 2, 60  # about a wait without a server
 FIRST_REPORT, MAX_REPORT_INTERVAL = 10, 3600  # about the holders
 LOOK_TIMEOUT = 1  # for asking who holds the key; the claim keeps its place for 2 s
+STUCK_AFTER = 45  # beyond its poll; the timeouts of one attempt add up to less
 OLD_SERVER_MEMORY = 60  # how long a server that rejects NEW_FIELDS counts as not upgraded
 
 MAX_HOLDING = 16
@@ -56,6 +59,7 @@ class Caller:
     trace: Headers
     began: float
     started_at: datetime
+    limit: WaitLimit
     ancestors: frozenset[int]  # the tokens of processes that started this one under a lock
 
 
@@ -79,9 +83,23 @@ class Claim:
         self._ancestors_checked = not caller.ancestors
         self._report_after: float = FIRST_REPORT
         self._warn_at = caller.began + FIRST_WARNING
+        self._stuck_at = math.inf
+        self._thread = Thread(key, self._run)
 
     def start(self) -> None:
-        threading.Thread(target=self._run, name=f"ticketing {self.key}", daemon=True).start()
+        self._thread.start()
+
+    def warn_if_stuck(self) -> None:
+        """Log from the caller's thread, because a stuck thread can't log why the wait takes long."""
+        if now() < self._stuck_at:
+            return
+        self._stuck_at = now() + NEXT_WARNING
+        log.warning(
+            "lock %r: still waiting after %.0f s: the library's thread makes no progress: a name lookup hangs, or this "
+            "process was forked while a thread used OpenSSL; if this repeats, restart the process",
+            self.key,
+            self._waited(),
+        )
 
     def _run(self) -> None:
         lease = self._lease
@@ -107,6 +125,7 @@ class Claim:
             elif self._may_hold:
                 self._deliver("cancel", {"claim": self._id})
         finally:
+            self._thread.expect_end()
             self.running = False
             lease.notify()
 
@@ -119,12 +138,11 @@ class Claim:
         return now() - self._caller.began
 
     def _wait_left(self) -> float:
-        return max(0, self._options.wait - self._waited())
+        return max(0, self._caller.limit.seconds - self._waited())
 
     def _acquire(self, request: Request, is_first: Callable[[], bool]) -> Grant:
         """Wait for the grant. Only the first of a client's waiters for the key logs why it takes long."""
         lease, options, body = self._lease, self._options, self._acquire_fields()
-        give_up_after = min(options.wait or TRY_TIMEOUT, max(options.period, TRY_TIMEOUT))
         late_failures = 0
         while not lease.over():
             answer = self._ask(request, body)
@@ -155,6 +173,7 @@ class Claim:
             if refusal := request.refusal():
                 raise Rejected(self.key, refusal.message, refusal.code)
             # After the wait, each node gets one more attempt: a silent one may have used up the time.
+            give_up_after = min(self._caller.limit.seconds or TRY_TIMEOUT, max(options.period, TRY_TIMEOUT))
             late_failures += self._waited() >= give_up_after
             if late_failures > request.round:
                 raise Unavailable(self.key, answer.message, answer.code)
@@ -192,7 +211,9 @@ class Claim:
         if self._options.periodic:
             body["clock"] = datetime.now(timezone.utc).isoformat()
 
+        self._stuck_at = now() + poll + STUCK_AFTER
         answer = request.send(body, hold=min(left, poll))
+        self._caller.limit.learn(parse_time(answer.body.get("period_end")))
         if "stamp" in answer.body:
             body["stamp"] = answer.body["stamp"]
         if request.took_back:  # that cancel may still be on its way, and would end a later grant of the same claim

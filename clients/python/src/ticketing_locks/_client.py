@@ -17,6 +17,7 @@ from ._input import File
 from ._observe import Holder, Observer, look
 from ._options import Options, alert_fields, calendar_fields, limit_fields, note_fields, period_length, sharing_fields
 from ._tenure import Tenure
+from ._threads import settle
 from ._trace import current_traceparent, trace_headers
 from ._transport import Transport
 from ._values import DAY, Duration, checked_key, checked_keys, seconds
@@ -107,7 +108,7 @@ class Locks:
         schedule: str | None = None,
         late_after: Duration | None = None,
         zone: str | None = None,
-        scheduled_at: datetime | None = None,
+        scheduled_at: datetime | Callable[..., datetime] | None = None,
         again: bool = False,
         overdue: Duration = 0,
         cooldown: Duration = 0,
@@ -133,6 +134,7 @@ class Locks:
             once_per: Raise AlreadyDone if the job has succeeded in the period of `scheduled_at` (now), by the
                 calendar of `zone` (the local one).
             schedule: The same for the ticks of five crontab fields, such as "0 2 * * 1-5".
+            scheduled_at: For a decorator also a function, which gets the arguments as a key function does.
             late_after: Alert if nobody asks for the lock this soon after a tick. The default is 5 minutes.
             again: Run although the period or tick is done.
             overdue: Alert if the job has no success for this long. `math.inf` removes an earlier limit.
@@ -165,11 +167,13 @@ class Locks:
         options = Options(seconds("lease", lease, 1, 250), wait, cooldown, period, fields, keep_output, bool(stoppable))
         if not callable(keys):
             options.check_keys(keys)
-        return Hold(functools.partial(self._new_tenure, options), keys)
+        return Hold(self._new_tenure, options, keys, scheduled_at if callable(scheduled_at) else None)
 
     def holders(self, key: str) -> list[Holder]:
         """Ask who holds a key, and return the oldest 64. The call blocks, and retries for 10 seconds."""
-        return list(look(self._transport(), checked_key(key)).holders)
+        seen = look(self._transport(), checked_key(key))
+        settle()
+        return list(seen.holders)
 
     def observe(self, key: str) -> Observer:
         """Follow the holders of a key with `for` or `async for`: the current state, and then each newer one.

@@ -3,18 +3,24 @@
 import asyncio
 import functools
 import inspect
+import logging
 import sys
 import threading
 import weakref
 from collections.abc import Callable, Coroutine, Sequence
+from dataclasses import replace
+from datetime import datetime
 from types import FrameType
 from typing import TYPE_CHECKING, Any, NoReturn, ParamSpec, TypeVar, cast, overload
 
 from . import _generators, _nesting
-from ._calls import KeyFunction, check_complete, keys_of_call
-from ._errors import AlreadyDone, Held, LockLost, Stopped
+from ._calls import KeyFunction, check_complete, keys_of_call, with_arguments
+from ._errors import AlreadyDone, Error, Held, LockLost, Paused, Stopped
 from ._lock import Lock
+from ._options import Options
 from ._tenure import Tenure
+
+log = logging.getLogger("ticketing_locks")
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -86,20 +92,31 @@ def _cancels(task: "asyncio.Task[Any]") -> int:
 class Hold:
     """The result of `Locks.hold`. Use it for one block, or as a decorator."""
 
-    def __init__(self, new_tenure: Callable[[Sequence[str]], Tenure], keys: Sequence[str] | KeyFunction) -> None:
-        self._new_tenure, self._keys = new_tenure, keys
+    def __init__(
+        self,
+        new_tenure: Callable[[Options, Sequence[str]], Tenure],
+        options: Options,
+        keys: Sequence[str] | KeyFunction,
+        due: Callable[..., datetime] | None = None,
+    ) -> None:
+        self._new_tenure, self._options, self._keys, self._due = new_tenure, options, keys, due
         self._used = threading.Lock()
         self._exits: dict[int, weakref.ref[Any]] = {}
 
     def __reduce__(self) -> NoReturn:
         raise TypeError("cannot pickle or copy a Hold: pass the Locks and the key, and call hold() there")
 
+    def _tenure_of(self, keys: Sequence[str]) -> Tenure:
+        return self._new_tenure(self._options, keys)
+
     def _prepare(self) -> Tenure:
         if callable(self._keys):
             raise TypeError("a key function needs the arguments of a call: use this hold as a decorator")
+        if self._due:
+            raise TypeError("a function as scheduled_at needs the arguments of a call: use this hold as a decorator")
         if not self._used.acquire(blocking=False):
             raise RuntimeError("this hold was already used: call hold() for each block")
-        self._tenure = self._new_tenure(self._keys)
+        self._tenure = self._tenure_of(self._keys)
         self._tenure.outer_leases = _nesting.stoppable_leases()
         return self._tenure
 
@@ -155,7 +172,7 @@ class Hold:
 
     def __call__(self, function: Callable[P, R]) -> Callable[P, R]:
         """Hold the lock during each call of a function or coroutine function."""
-        return self._decorate(function, skip_after=())
+        return self._decorate(function, self._options, Hold._raising)
 
     @overload
     def or_skip(self, function: Callable[P, Coroutine[Any, Any, R]]) -> Callable[P, Coroutine[Any, Any, R | None]]: ...
@@ -165,9 +182,50 @@ class Hold:
 
     def or_skip(self, function: Callable[P, Any]) -> Callable[P, Any]:
         """Decorate like the hold itself, but return None instead of raising its own Held, Paused or AlreadyDone."""
-        return self._decorate(function, skip_after=(Held, AlreadyDone))
+        return self._decorate(function, self._options, Hold._skipping)
 
-    def _decorate(self, function: Callable[P, R], skip_after: tuple[type[Exception], ...]) -> Callable[P, R]:
+    @overload
+    def for_scheduler(
+        self, function: Callable[P, Coroutine[Any, Any, R]]
+    ) -> Callable[P, Coroutine[Any, Any, R | None]]: ...
+
+    @overload
+    def for_scheduler(self, function: Callable[P, R]) -> Callable[P, R | None]: ...
+
+    def for_scheduler(self, function: Callable[P, Any]) -> Callable[P, Any]:
+        """Decorate a job that a scheduler calls. It skips like `or_skip`, and logs each other Exception.
+
+        The call then returns None, so it never ends the schedule. It stops waiting just before the next tick or period.
+        """
+        return self._decorate(function, replace(self._options, for_scheduler=True), Hold._logging)
+
+    # Each of these reports whether a decorated call returns None instead of raising an exception.
+
+    def _raising(self, error: Exception) -> bool:
+        return False
+
+    def _skipping(self, error: Exception) -> bool:
+        is_own_skip = isinstance(error, Held | AlreadyDone) and not self._has_run()
+        if is_own_skip:
+            log.info("skipped: %s", error)
+        return is_own_skip
+
+    def _logging(self, error: Exception) -> bool:
+        key = cast(Sequence[str], self._keys)[0]
+        if self._has_run():
+            log.error("lock %r: the job ended with an error: %s", key, error, exc_info=error)
+        elif isinstance(error, Paused | AlreadyDone):  # the claim has warned of a pause, and of a doubtful skip
+            log.info("skipped: %s", error)
+        else:
+            log.warning("lock %r: the job did not run: %s", key, error.message if isinstance(error, Error) else error)
+        return True
+
+    def _has_run(self) -> bool:
+        return hasattr(self, "_tenure") and self._tenure.lock is not None
+
+    def _decorate(
+        self, function: Callable[P, R], options: Options, handle: Callable[["Hold", Exception], bool]
+    ) -> Callable[P, R]:
         if not callable(function):  # after a bare @locks.hold, each call of the job arrives here and would do nothing
             raise TypeError(f'cannot decorate {type(function).__name__}: write @locks.hold("key") above a function')
         inner = inspect.unwrap(function)
@@ -177,27 +235,33 @@ class Hold:
                 "and call lock.check() after each yield"
             )
         keys = keys_of_call(self._keys, function)
+        due = with_arguments(self._due, function) if self._due else None
+
+        def hold_for(args: tuple[Any, ...], kwargs: dict[str, Any]) -> Hold:
+            return Hold(self._new_tenure, options.due_at(due(args, kwargs)) if due else options, keys(args, kwargs))
 
         def call(*args: P.args, **kwargs: P.kwargs) -> Any:
-            hold = Hold(self._new_tenure, keys(args, kwargs))
+            hold = hold_for(args, kwargs)
             try:
                 with hold:
                     result = function(*args, **kwargs)
                     check_complete(result)
                     return result
-            except skip_after:
-                if hold._tenure.lock:  # from a hold inside the function
+            except Exception as error:
+                is_handled = handle(hold, error)
+                if not is_handled:
                     raise
 
         async def call_async(*args: P.args, **kwargs: P.kwargs) -> Any:
-            hold = Hold(self._new_tenure, keys(args, kwargs))
+            hold = hold_for(args, kwargs)
             try:
                 async with hold:
                     result = await cast(Any, function(*args, **kwargs))
                     check_complete(result)
                     return result
-            except skip_after:
-                if hold._tenure.lock:
+            except Exception as error:
+                is_handled = handle(hold, error)
+                if not is_handled:
                     raise
 
         wrapper = cast(Callable[P, R], call_async if inspect.iscoroutinefunction(function) else call)

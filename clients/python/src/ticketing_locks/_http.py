@@ -17,6 +17,7 @@ from http.client import HTTPException, HTTPResponse, IncompleteRead
 from typing import cast
 from urllib.parse import SplitResult
 
+from ._threads import waiting
 from ._tls import Tls
 from ._values import now
 
@@ -59,12 +60,15 @@ class Connection:
         """Connect to one of the host's addresses. Another `rotation` begins with another one."""
         secure = url.scheme == "https"
         context = tls.context() if secure else None
-        sock = _dial(url.hostname, url.port or (443 if secure else 80), timeout, rotation)
+        with waiting():
+            sock = _dial(url.hostname, url.port or (443 if secure else 80), timeout, rotation)
         try:
             sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, True)
-            if context:
-                sock = context.wrap_socket(sock, server_hostname=tls.server_name or url.hostname)
             sock.setblocking(False)
+            if context:
+                name = tls.server_name or url.hostname
+                sock = context.wrap_socket(sock, server_hostname=name, do_handshake_on_connect=False)
+                _shake_hands(sock, timeout)
         except BaseException:
             sock.close()
             raise
@@ -130,17 +134,35 @@ def _dial(host: str | None, port: int, timeout: float, rotation: int) -> socket.
     return socket.create_connection((last, port), timeout)
 
 
+def _shake_hands(sock: ssl.SSLSocket, timeout: float) -> None:
+    """Wait outside the ssl module, so that other threads can tell a silent server from work in OpenSSL."""
+    deadline = now() + timeout
+    while True:
+        is_late = now() >= deadline  # read before the socket, so that a pause of this process is not a timeout
+        try:
+            sock.do_handshake()
+            return
+        except (ssl.SSLWantReadError, ssl.SSLWantWriteError) as error:
+            if is_late:
+                raise TimeoutError("the TLS handshake timed out") from None
+            _wait([sock], max(0, deadline - now()), to_write=isinstance(error, ssl.SSLWantWriteError))
+
+
 def wait_readable(connections: Sequence[Connection], timeout: float) -> None:
-    sockets = [connection.socket for connection in connections]
+    _wait([connection.socket for connection in connections], timeout, to_write=False)
+
+
+def _wait(sockets: Sequence[socket.socket], timeout: float, to_write: bool) -> None:
     if any(sock.fileno() < 0 for sock in sockets):  # after a fork
         return
-    if not hasattr(select, "poll"):
-        select.select(sockets, [], [], timeout)
-        return
-    poller = select.poll()  # select can't take descriptors above 1023
-    for sock in sockets:
-        poller.register(sock, select.POLLIN)
-    poller.poll(math.ceil(timeout * 1000))
+    with waiting():
+        if not hasattr(select, "poll"):
+            select.select([] if to_write else sockets, sockets if to_write else [], [], timeout)
+            return
+        poller = select.poll()  # select can't take descriptors above 1023
+        for sock in sockets:
+            poller.register(sock, select.POLLOUT if to_write else select.POLLIN)
+        poller.poll(math.ceil(timeout * 1000))
 
 
 class _Recording:

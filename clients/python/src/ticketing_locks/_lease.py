@@ -79,6 +79,11 @@ class Lease:
     def over(self) -> bool:
         return self.ended or bool(self.loss())
 
+    def known_end(self) -> str:
+        """Return why the lock has ended, or "". A forked child knows only what happened before the fork."""
+        loss = self._loss if self.inherited() else self.loss()
+        return loss or ("its block has ended" if self.ended else "")
+
     def must_stop(self) -> bool:
         return self.over() or self.stop is not None
 

@@ -3,7 +3,6 @@
 import asyncio
 import concurrent.futures
 import math
-import threading
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
@@ -13,6 +12,7 @@ from typing import Any, NoReturn, TypeVar, get_args
 from ._errors import LockLost
 from ._lease import Lease, Stop, stop_error
 from ._outcome import MAX_EXIT, Ending, Outcome
+from ._threads import Thread
 from ._values import Duration, seconds
 
 F = TypeVar("F", bound="asyncio.Future[Any] | concurrent.futures.Future[Any]")
@@ -60,7 +60,10 @@ class Lock:
         return f"<Lock {self.key!r} token={self.token}>"
 
     def __reduce__(self) -> NoReturn:
-        raise TypeError("cannot pickle or copy a Lock, which only its process renews: pass lock.key and lock.token")
+        raise TypeError(
+            "cannot pickle or copy a Lock, which only its process renews: "
+            "pass lock.key and lock.token, or fence.detach(lock) for a fence"
+        )
 
     @property
     def tokens(self) -> dict[str, int]:
@@ -115,11 +118,13 @@ class Lock:
                 lease.see_stop()
                 callback()
             finally:
+                thread.expect_end()
                 lease.watchers.remove(watch)
                 lease.notify()
 
         lease.watchers.append(watch)
-        threading.Thread(target=watch, name=f"ticketing watch {self.key}", daemon=True).start()
+        thread = Thread(f"watch {self.key}", watch)
+        thread.start()
 
     def on_lost(self, callback: Callable[[], object]) -> None:
         """Like `on_end`, but only if the lock is `lost`."""

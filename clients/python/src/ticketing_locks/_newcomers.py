@@ -7,9 +7,9 @@ call nor blocks one.
 import json
 import logging
 import math
-import threading
 from contextlib import closing, suppress
 from dataclasses import dataclass, field
+from functools import partial
 from http.client import HTTPException
 from urllib.parse import SplitResult
 
@@ -17,6 +17,7 @@ from ._config import Credentials, FromClientFile, Version
 from ._http import Connection, NotHTTP
 from ._identity import NO_IDENTITY, Identity, InUse, Newcomer
 from ._scout import Scout, fetch_identity
+from ._threads import Thread, waiting
 from ._values import now
 
 log = logging.getLogger("ticketing_locks")
@@ -47,13 +48,13 @@ class Vetting:
     def __init__(self, file: FromClientFile, scout: Scout) -> None:
         self._file, self._scout = file, scout
         self._progress = _Progress(file.newest)
-        self._thread: threading.Thread | None = None
+        self._thread: Thread | None = None
 
     def advance(self, is_urgent: bool, limit: float) -> None:
         """Start the checks that are due. An urgent caller waits a moment for them, but no longer than `limit`."""
-        if not (self._thread and self._thread.is_alive()):
+        if not (self._thread and self._thread.is_running()):
             self._start(URGENT_INTERVAL if is_urgent else CHECK_INTERVAL)
-        if is_urgent and self._thread:
+        if is_urgent and self._thread and self._thread.is_running():
             self._thread.join(min(limit, URGENT_INTERVAL))
 
     def _start(self, interval: float) -> None:
@@ -64,9 +65,7 @@ class Vetting:
         urls = [url for url in unchecked if progress.refused.get(url) != self._scout.followed]
         if not urls or now() < progress.ended + interval:
             return
-        thread = threading.Thread(
-            target=self._check_all, args=(progress, urls[:MAX_CHECKS]), name="ticketing check", daemon=True
-        )
+        thread = Thread("check", partial(self._check_all, progress, urls[:MAX_CHECKS]), is_brief=True)
         with suppress(RuntimeError):  # the interpreter exits, or has too many threads
             thread.start()
             self._thread = thread
@@ -80,12 +79,13 @@ class Vetting:
             except FAILURES as error:
                 problems[url] = str(error) or type(error).__name__
 
-        threads = [threading.Thread(target=check, args=(url,), name="ticketing check", daemon=True) for url in urls]
+        threads = [Thread("check", partial(check, url), is_brief=True) for url in urls]
         with suppress(RuntimeError):
             for thread in threads:
                 thread.start()
-            for thread in threads:
-                thread.join()
+            with waiting():
+                for thread in threads:
+                    thread.join()
         progress.ended = now()
 
         # A new node that doesn't run yet needs no warning, if another URL shows that the file is the right one.

@@ -4,13 +4,14 @@ import asyncio
 import concurrent.futures
 import dataclasses
 import random
-import threading
 import time
 from collections.abc import AsyncIterator, Iterator
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
 from ._errors import Rejected, Unavailable
+from ._threads import Thread
 from ._transport import ANSWER_TIMEOUT, TEMPORARY, Answer, Breaker, Request, Transport
 from ._values import millis, now
 
@@ -86,9 +87,7 @@ class Observer:
             while True:
                 # A thread of its own: a wait can be endless, and would block the event loop's pool.
                 result: concurrent.futures.Future[Observation | None] = concurrent.futures.Future()
-                threading.Thread(
-                    target=fetch, args=[result], name=f"ticketing observe {self._key}", daemon=True
-                ).start()
+                Thread(f"observe {self._key}", partial(fetch, result)).start()
                 state = await asyncio.wrap_future(result)
                 assert state
                 yield state

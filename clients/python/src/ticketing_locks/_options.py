@@ -1,7 +1,7 @@
 """The options of a hold, and their checks."""
 
 import math
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timezone
 from typing import Any
@@ -24,6 +24,7 @@ class Options:
     fields: dict[str, Any]  # more fields of the acquire
     keep_output: bool
     stop_breaks_off: bool  # a stop may end the block at a point that the program has not chosen
+    for_scheduler: bool = False  # the wait ends before the scheduler's next call
 
     def for_task(self) -> "Options":
         """Return the options for an async block, which a stop cancels.
@@ -34,6 +35,9 @@ class Options:
         if self.stop_breaks_off:
             return self
         return replace(self, fields={name: value for name, value in self.fields.items() if name != "stoppable"})
+
+    def due_at(self, scheduled_at: datetime) -> "Options":
+        return replace(self, fields=self.fields | due_fields(scheduled_at))
 
     @property
     def is_job(self) -> bool:
@@ -71,7 +75,7 @@ def calendar_fields(
     schedule: str | None,
     late_after: Duration | None,
     zone: str | None,
-    scheduled_at: datetime | None,
+    scheduled_at: datetime | Callable[..., datetime] | None,
     again: bool,
 ) -> dict[str, Any]:
     """Return the fields of a job that succeeds once per period or tick."""
@@ -94,13 +98,19 @@ def calendar_fields(
 
     if late_after is not None:
         fields["late_after"] = millis(seconds("late_after", late_after, 1, 400 * DAY))
-    if scheduled_at is not None:
-        if scheduled_at.utcoffset() is None:
-            raise ValueError("scheduled_at needs a time zone")
-        fields["scheduled_at"] = scheduled_at.astimezone(timezone.utc).isoformat()
+    if scheduled_at is not None and not callable(scheduled_at):
+        fields |= due_fields(scheduled_at)
     if again:
         fields["again"] = True
     return fields
+
+
+def due_fields(scheduled_at: datetime) -> dict[str, Any]:
+    if not isinstance(scheduled_at, datetime):
+        raise TypeError(f"scheduled_at must be a datetime, not {type(scheduled_at).__name__}")
+    if scheduled_at.utcoffset() is None:
+        raise ValueError("scheduled_at needs a time zone")
+    return {"scheduled_at": scheduled_at.astimezone(timezone.utc).isoformat()}
 
 
 def limit_fields(overdue: Duration, minimum: Duration) -> dict[str, Any]:

@@ -17,6 +17,12 @@ MAX_OUTPUT = 4096  # bytes
 # The first three are one class from Python 3.11 on.
 _TIMEOUTS = (TimeoutError, asyncio.TimeoutError, concurrent.futures.TimeoutError, subprocess.TimeoutExpired)
 
+# The time limits of RQ and Celery. They derive from none of the above.
+_QUEUE_TIMEOUTS = {
+    ("rq.timeouts", "JobTimeoutException"),
+    ("billiard.exceptions", "SoftTimeLimitExceeded"),
+}
+
 
 @dataclass(frozen=True)
 class Ending:
@@ -47,7 +53,8 @@ def ending_of(error: BaseException | None) -> Ending:
         return SUCCEEDED
     if isinstance(error, Stopped):  # also that of an enclosing hold
         return INTERRUPTED
-    if isinstance(error, _TIMEOUTS):
+    classes = {(base.__module__, base.__name__) for base in type(error).__mro__}
+    if isinstance(error, _TIMEOUTS) or classes & _QUEUE_TIMEOUTS:
         return Ending("timed_out", broken_off=True)
     if isinstance(error, subprocess.CalledProcessError) and isinstance(error.returncode, int):
         return Ending("signalled" if error.returncode < 0 else "failed", _exit_code(abs(error.returncode)))

@@ -3,7 +3,6 @@
 import json
 import logging
 import math
-import os
 import queue
 import threading
 from collections import Counter
@@ -16,6 +15,7 @@ from urllib.parse import SplitResult
 from ._config import Config
 from ._http import Connection, NotHTTP
 from ._identity import NO_IDENTITY, Choice, Identity, Route, parse_identity
+from ._threads import PerProcess, Thread
 from ._tls import Tls
 from ._values import now
 
@@ -51,16 +51,7 @@ class _Process:
         self.probes: dict[tuple[Scout, str], _Probe] = {}  # those under way, so at most one for each address
 
 
-_process = _Process()
-
-
-def _forget_parent() -> None:
-    global _process
-    _process = _Process()
-
-
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_forget_parent)
+_process = PerProcess(_Process)
 
 
 class Scout:
@@ -102,7 +93,7 @@ class Scout:
 
     def admits(self, op: str, address: str, identity: Identity, route: Route, is_success: bool) -> bool:
         """Note the identity of an answer, and report whether the answer counts."""
-        with _process.mutex:
+        with _process.get().mutex:
             if identity != self.followed:
                 self._needs_round = self._is_list
             self._choice.see(address, identity)
@@ -123,7 +114,7 @@ class Scout:
 
     def lose(self, address: str) -> None:
         """Note that a request to an address has failed."""
-        with _process.mutex:
+        with _process.get().mutex:
             self._choice.forget(address)
             self._needs_round = self._is_list
 
@@ -138,12 +129,12 @@ class Scout:
         """Ask all addresses, and return those at which the followed identity serves."""
         self._update()
         self._end_round(self._round(MAX_ROUND, lambda: False))
-        with _process.mutex:
+        with _process.get().mutex:
             return [self._urls[address] for address in self._choice.own()]
 
     def _update(self) -> None:
         """Take over the URLs that a replaced client file has added or dropped."""
-        with _process.mutex:
+        with _process.get().mutex:
             listed = self._config.urls
             if listed != self._listed:
                 self._urls.update({url.geturl(): url for url in listed})
@@ -152,13 +143,13 @@ class Scout:
             self._choice.set_addresses(self._addresses)  # each time, because a dropped URL can still answer
 
     def _log_warnings(self) -> None:
-        with _process.mutex:
+        with _process.get().mutex:
             warnings = self._choice.take_warnings()
         for warning in warnings:  # a slow handler must not delay the renewals of other threads
             log.warning("%s", warning)
 
     def _current_route(self, op: str) -> Route:
-        with _process.mutex:
+        with _process.get().mutex:
             return self._choice.for_acquire(now()) if op in EXCLUSIVE else self._choice.for_holder()
 
     def _round(self, limit: float, is_cancelled: Callable[[], bool]) -> list[_Probe]:
@@ -181,7 +172,7 @@ class Scout:
 
     def _end_round(self, probes: list[_Probe]) -> None:
         """A silent address doesn't count. One that is known to be slow counts until its probe fails."""
-        with _process.mutex:
+        with _process.get().mutex:
             for probe in probes:
                 probe.is_late = not probe.done
                 if probe.is_late and probe.address not in self._slow:
@@ -192,14 +183,14 @@ class Scout:
 
     def _ask(self, address: str, listener: "queue.SimpleQueue[None] | None" = None) -> _Probe:
         """Return the probe of an address that is under way, or start one."""
-        process, new = _process, _Probe(address)
+        process, new = _process.get(), _Probe(address)
         try:
             with process.mutex:
                 probe = process.probes.setdefault((self, address), new)
                 if listener:
                     probe.listeners.append(listener)
             if probe is new:
-                threading.Thread(target=self._run, args=(process, new), name="ticketing probe", daemon=True).start()
+                Thread("probe", lambda: self._run(process, new), is_brief=True).start()
             return probe
         except RuntimeError:  # the interpreter exits, or has too many threads
             self._finish(process, new, None)

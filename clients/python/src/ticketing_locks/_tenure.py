@@ -10,9 +10,11 @@ from ._claim import TRY_TIMEOUT, Caller, Claim
 from ._errors import LockLost, PeriodOver, Stopped, Unavailable, Unconfirmed
 from ._lease import Lease, stop_error
 from ._lock import Grant, Lock, Work
+from ._next_tick import WaitLimit
 from ._options import Options
 from ._outcome import INTERRUPTED, STOPPED, Ending, ending_of, is_clean_exit, output_of
 from ._pools import spare_thread
+from ._threads import settle, settle_async
 from ._trace import Headers
 from ._transport import Answer, Transport
 from ._values import now
@@ -22,10 +24,12 @@ log = logging.getLogger("ticketing_locks")
 # In seconds.
 LATE_ANSWER = 5  # how long the caller waits for an answer after the wait
 SHORT_WAIT = 0.05  # a longer wait must not take a thread away from its pool
+STUCK_CHECK = 5  # how often a waiting caller looks whether the library's thread makes progress
 PROMPT_GRANT = 1  # a run that gets its grant this fast may start, although its period has just ended
 RELEASE_WAIT = 5  # how long the caller waits for a release
 REPORT_WAIT = 30  # the same if it completes a period, which is lost if the process exits first
 CLEANUP_WAIT = 1  # the same if the result is already an error
+HURRIED_WAIT = 0.3  # replaces LATE_ANSWER and CLEANUP_WAIT just before a scheduler's next call
 
 
 class Tenure:
@@ -36,32 +40,58 @@ class Tenure:
         self.left_context = False  # only work that outlives the block still has this hold in its context
         self.outer_leases: list[Lease] = []  # of the enclosing holds whose stop ends the wait
         self._name, self._trace = name, trace
-        self._deadline = now() + (options.wait or TRY_TIMEOUT) + LATE_ANSWER
+        self._began, self._started_at = now(), datetime.now(timezone.utc)
+        self._limit = WaitLimit(options, self._started_at)
         self._claims: list[Claim] = []
         self._work: Work | None = None
         self._ended = False
 
     # Acquire.
 
+    @property
+    def _is_hurried(self) -> bool:
+        return self._limit.ends_with_period and self._limit.seconds > 0
+
+    @property
+    def _deadline(self) -> float:
+        late = HURRIED_WAIT if self._is_hurried else LATE_ANSWER
+        return self._began + (self._limit.seconds or TRY_TIMEOUT) + late
+
     def acquire(self, holding: Sequence[int] = (), ancestors: Sequence[int] = ()) -> Lock:
         for condition in self._steps(holding, ancestors):
             if not self.lease.wait(condition, SHORT_WAIT):
                 with spare_thread(self.keys[0]):
-                    self.lease.wait(condition, self._deadline - now())
+                    for timeout in self._timeouts(condition):
+                        self.lease.wait(condition, timeout)
         assert self.lock
         return self.lock
 
     async def acquire_async(self, holding: Sequence[int], ancestors: Sequence[int]) -> Lock:
         self.options = self.options.for_task()
         for condition in self._steps(holding, ancestors):
-            await self.lease.wait_async(condition, self._deadline - now())
+            for timeout in self._timeouts(condition):
+                await self.lease.wait_async(condition, timeout)
         assert self.lock
         return self.lock
 
+    def _timeouts(self, condition: Callable[[], bool]) -> Iterator[float]:
+        """Divide the wait for a condition into parts, between which the caller looks at the thread."""
+        while not condition() and now() < self._deadline:
+            self._claims[-1].warn_if_stuck()
+            yield min(STUCK_CHECK, self._deadline - now())
+
     def _steps(self, holding: Sequence[int], ancestors: Sequence[int]) -> Iterator[Callable[[], bool]]:
         """Acquire all keys. Each step is a condition for which the caller waits, as a thread or as a task."""
-        started_at = datetime.now(timezone.utc)
-        caller = Caller(self.transport, self.options, self._name, self._trace, now(), started_at, frozenset(ancestors))
+        caller = Caller(
+            self.transport,
+            self.options,
+            self._name,
+            self._trace,
+            self._began,
+            self._started_at,
+            self._limit,
+            frozenset(ancestors),
+        )
         while True:
             grants: dict[str, Grant] = {}
             for key in sorted(self.keys):  # the order of their bytes, as in all libraries, so that none deadlock
@@ -76,7 +106,7 @@ class Tenure:
                     raise claim.error or Unavailable(key, self.lease.obstacle or "no server answered", "unknown")
                 grants[key] = claim.grant
             else:
-                self._accept(grants, started_at)
+                self._accept(grants, self._started_at)
                 return
 
             # A key was lost before the work began, so nothing is harmed by starting again.
@@ -168,15 +198,19 @@ class Tenure:
     def finish(self, ending: Ending = INTERRUPTED) -> None:
         self.end(ending)
         self.lease.wait(self._finished, self._finish_timeout())
+        settle()
 
     async def finish_async(self) -> None:
         self.end()
         await self.lease.wait_async(self._finished, self._finish_timeout())
+        await settle_async()
 
     def _finished(self) -> bool:
         return self.lease.inherited() or not any(claim.running for claim in self._claims)
 
     def _finish_timeout(self) -> float:
+        if not self.lock and self._is_hurried:
+            return HURRIED_WAIT
         if not self.lock or self.lease.loss():
             return CLEANUP_WAIT
         return REPORT_WAIT if self.lease.ending.succeeded and self.options.periodic else RELEASE_WAIT

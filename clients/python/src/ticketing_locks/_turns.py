@@ -1,12 +1,12 @@
 """The line in which a process's waiters for one key stand before they get a connection."""
 
 import itertools
-import os
 import threading
 from collections.abc import Callable, Hashable, Iterator
 from contextlib import contextmanager
 
 from ._lease import Lease
+from ._threads import PerProcess
 
 MAX_WAITERS = 64  # for one key; each needs a connection, and renewals must still get one
 
@@ -17,16 +17,7 @@ class _Lines:
         self.lines: dict[Hashable, dict[Lease, bool]] = {}  # in order of arrival; True if it has its turn
 
 
-_lines = _Lines()
-
-
-def _forget_parent() -> None:
-    global _lines
-    _lines = _Lines()
-
-
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_forget_parent)
+_lines = PerProcess(_Lines)
 
 
 @contextmanager
@@ -35,7 +26,7 @@ def turn(name: Hashable, lease: Lease, timeout: float) -> Iterator[Callable[[], 
 
     The block gets a function that reports whether the caller is the very first.
     """
-    shared = _lines
+    shared = _lines.get()
 
     def is_first() -> bool:
         with shared.mutex:

@@ -59,7 +59,7 @@ class Lock(locking.Lock):
 
     def acquire(self, blocking: bool | float = True, shared: bool = False, timeout: float | None = None) -> bool:
         wait = timeout if blocking is True else float(blocking)
-        tenure = self._driver._hold(self._key, wait=wait, shared=shared)._new_tenure([self._key])
+        tenure = self._driver._hold(self._key, wait=wait, shared=shared)._tenure_of([self._key])
         try:
             self._driver._tenures.add(tenure)
             tenure.acquire()

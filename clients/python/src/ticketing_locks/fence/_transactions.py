@@ -4,12 +4,18 @@ Only known classes are accepted. An unknown wrapper may reconnect, or keep write
 No driver or framework is imported: an object of its classes can exist only if the application has imported it.
 """
 
+import gc
 import itertools
 import re
 import sys
-from collections.abc import Mapping, Sequence
+import weakref
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing, suppress
-from typing import Any, NamedTuple
+from typing import Any, ClassVar, NamedTuple
+
+from . import _sql
+
+_UNKNOWN_SAVEPOINT = 1305  # MySQL's error
 
 # For each driver: the database, the class of its connections, and the class of its cursors.
 _DRIVERS = [
@@ -19,6 +25,7 @@ _DRIVERS = [
     ("mysql", "MySQLdb.connections.Connection", "MySQLdb.cursors.BaseCursor"),
     ("sqlite", "sqlite3.Connection", "sqlite3.Cursor"),
 ]
+_ASYNC_DRIVERS = ("asyncpg.Connection", "psycopg.AsyncConnection", "psycopg.AsyncCursor")
 
 
 class Result(NamedTuple):
@@ -34,20 +41,52 @@ class Transaction:
     in_savepoint = False
     in_test_case = False  # a test has opened a transaction around the application's, and never commits it
 
-    def execute(self, statement: str, *parameters: object) -> Result:
+    async def execute(self, statement: str, *parameters: object) -> Result:
         """Run a statement whose parameters are written as %s."""
         with closing(self.connection.cursor()) as cursor:
             cursor.execute(statement, parameters)
             rows = cursor.fetchall() if cursor.description else []
-            row = rows[0] if rows else ()
-            return Result(list(row.values()) if isinstance(row, Mapping) else row, cursor.rowcount)
+            return Result(_values(rows[0] if rows else ()), cursor.rowcount)
+
+    async def number(self, statement: str, *parameters: object) -> int:
+        """Return the first value of a query, or 0 if it has no row."""
+        result = await self.execute(statement, *parameters)
+        return int(result.row[0]) if result.row else 0
+
+    async def keeps_savepoint(self) -> bool:
+        """In MySQL, try whether a transaction lasts from one statement to the next."""
+        await self.execute(_sql.MYSQL_SAVEPOINT)
+        try:
+            await self.execute(_sql.MYSQL_RELEASE)
+        except Exception as error:
+            driver_error = getattr(error, "orig", error)  # SQLAlchemy wraps it
+            if _UNKNOWN_SAVEPOINT in driver_error.args:
+                return False
+            raise
+        return True
 
     def driver_connection(self) -> Any:
-        raise NotImplementedError
+        return self.connection
 
-    def abort(self) -> None:
-        """Make sure that nothing is committed, even if the application catches the fence's exception."""
-        raise NotImplementedError
+    def trace(self, callback_for: Callable[[Any], Callable[[str], None]]) -> None:
+        """In SQLite, set the trace callback that a function returns for the connection of sqlite3."""
+        connection = self.driver_connection()
+        connection.set_trace_callback(callback_for(connection))
+
+    async def stored_in_savepoint(self) -> bool:
+        """After an accepted token, report a savepoint that `in_savepoint` doesn't show."""
+        return False
+
+    async def savepoints(self) -> list[str]:
+        """Return the savepoints of the owner's open blocks, from the outermost one. The rollback must follow."""
+        return []
+
+    def abandon(self) -> "Transaction | None":
+        """Tell the owner of a rejection. Return the transaction in which the application could still write."""
+        return self
+
+    def start_over(self) -> None:
+        """Leave the read-only transaction that `abandon` has begun."""
 
     def forget_reads(self) -> None:
         """Drop cached rows, which an earlier holder may have changed since."""
@@ -61,22 +100,60 @@ class Plain(Transaction):
         self.database = database
         self.in_savepoint = getattr(connection, "_num_transactions", 0) > 1  # nested transaction blocks of psycopg
 
-    def execute(self, statement: str, *parameters: object) -> Result:
+    async def execute(self, statement: str, *parameters: object) -> Result:
         if self.database == "sqlite":
             statement = statement.replace("%s", "?")
-        return super().execute(statement, *parameters)
+        return await super().execute(statement, *parameters)
 
-    def driver_connection(self) -> Any:
-        return self.connection
+    async def savepoints(self) -> list[str]:
+        return [f"_pg3_{depth + 1}" for depth in range(getattr(self.connection, "_num_transactions", 0))]
 
-    def abort(self) -> None:
-        if self.database == "postgresql":
-            # psycopg forbids a rollback in its transaction blocks. After an error, the server commits nothing.
-            self.execute("SELECT 'the fence has rejected this transaction'::integer")
-        elif getattr(self.connection, "autocommit", None) is True:
-            self.execute("ROLLBACK")  # sqlite3 ignores rollback() in this mode
+    async def roll_back(self) -> None:
+        if getattr(self.connection, "autocommit", None) is True:
+            await self.execute("ROLLBACK")  # sqlite3 ignores rollback() in this mode
         else:
             self.connection.rollback()
+
+
+class AsyncPsycopg(Plain):
+    async def execute(self, statement: str, *parameters: object) -> Result:
+        async with self.connection.cursor() as cursor:
+            await cursor.execute(statement, parameters)
+            row = await cursor.fetchone() if cursor.description else None
+            return Result(_values(row or ()), cursor.rowcount)
+
+    async def stored_in_savepoint(self) -> bool:
+        return await self.number(_sql.POSTGRESQL_IN_SAVEPOINT) > 0
+
+
+class Asyncpg(Transaction):
+    database = "postgresql"
+
+    def __init__(self, connection: Any) -> None:
+        self.connection = connection
+
+    async def execute(self, statement: str, *parameters: object) -> Result:
+        numbers = itertools.count(1)
+        numbered = re.sub("%s", lambda _: f"${next(numbers)}", statement)
+        if statement.startswith(("SELECT", "WITH")):
+            row = await self.connection.fetchrow(numbered, *parameters)
+            return Result(tuple(row or ()), -1)
+        status = await self.connection.execute(numbered, *parameters)  # such as "INSERT 0 1"
+        count = status.split()[-1]
+        return Result((), int(count) if count.isdigit() else -1)
+
+    async def stored_in_savepoint(self) -> bool:
+        return await self.number(_sql.POSTGRESQL_IN_SAVEPOINT) > 0
+
+    async def savepoints(self) -> list[str]:
+        """The connection doesn't list its blocks. A search of the heap is slow, so only a savepoint causes one."""
+        with suppress(Exception):
+            await self.execute(_sql.POSTGRESQL_REQUIRE_OUTERMOST)
+            return []
+        connection = getattr(self.connection, "_con", self.connection)  # behind a pool's proxy
+        blocks = [block for block in gc.get_referrers(connection) if _is(block, "asyncpg.transaction.Transaction")]
+        names = [block._id for block in blocks if block._id and block._state.name == "STARTED"]
+        return sorted(names, key=lambda name: (len(name), name))  # they contain a counter
 
 
 class Django(Transaction):
@@ -94,20 +171,30 @@ class Django(Transaction):
     def driver_connection(self) -> Any:
         return self.connection.connection
 
-    def abort(self) -> None:
-        self.connection.set_rollback(True)
+    def abandon(self) -> Transaction | None:
+        # A block without a savepoint passes the mark on to the block around it. A test's data must survive.
+        wrapper = self.connection
+        wrapper.set_rollback(True)
+        own_blocks = sum(not getattr(block, "_from_testcase", False) for block in wrapper.atomic_blocks)
+        kept = len(wrapper.savepoint_ids) - own_blocks + 1 if self.in_test_case else 0
+        wrapper.savepoint_ids[kept:] = [None] * len(wrapper.savepoint_ids[kept:])
+
+        # The application can clear the mark, or use the driver's connection.
+        return None if self.in_test_case else Plain(wrapper.connection, self.database)
 
 
 class SQLAlchemy(Transaction):
+    _replacements: ClassVar[weakref.WeakSet[Any]] = weakref.WeakSet()  # they follow rejected transactions
+
     def __init__(self, connection: Any, session: Any) -> None:
         self.connection = connection
         self.database = connection.dialect.name.replace("mariadb", "mysql")
         self.in_savepoint = connection.in_nested_transaction()
         self._session = session
 
-    def execute(self, statement: str, *parameters: object) -> Result:
+    async def execute(self, statement: str, *parameters: object) -> Result:
         numbers = itertools.count()
-        named = re.sub("%s", lambda _: f":p{next(numbers)}", statement)
+        named = re.sub("%s", lambda _: f"(:p{next(numbers)})", statement)  # "::" must not follow a name
         values = {f"p{number}": value for number, value in enumerate(parameters)}
         result = self.connection.execute(sys.modules["sqlalchemy"].text(named), values)
         changed = result.rowcount
@@ -117,9 +204,43 @@ class SQLAlchemy(Transaction):
     def driver_connection(self) -> Any:
         return self.connection.connection.driver_connection
 
-    def abort(self) -> None:
-        owner = self.connection if self._session is None else self._session
-        owner.rollback()
+    def trace(self, callback_for: Callable[[Any], Callable[[str], None]]) -> None:
+        if not self.connection.dialect.is_async:
+            super().trace(callback_for)
+            return
+        adapter = self.connection.connection.dbapi_connection  # of aiosqlite, whose thread also runs the callback
+        adapter.run_async(lambda driver: driver.set_trace_callback(callback_for(driver._conn)))
+
+    async def savepoints(self) -> list[str]:
+        names: list[str] = []
+        nested = self.connection.get_nested_transaction()
+        while nested:
+            names.insert(0, nested._savepoint)
+            nested = nested._previous_nested
+        return names
+
+    def abandon(self) -> Transaction | None:
+        if self.in_savepoint:
+            return self  # after SQLAlchemy's own rollback, no transaction could begin until the nested block has ended
+        try:
+            self._restart()
+        except sys.modules["sqlalchemy.exc"].InvalidRequestError:
+            return None  # inside `with begin()`, which refuses all further work
+        self._replacements.add(self.connection.get_transaction())
+        return self
+
+    def start_over(self) -> None:
+        if not self.in_savepoint and self.connection.get_transaction() in self._replacements:
+            self._restart()
+
+    def _restart(self) -> None:
+        if self._session is None:
+            self.connection.rollback()
+            self.connection.begin()
+            return
+        bind = self.connection if self._session.bind is self.connection else self.connection.engine
+        self._session.rollback()
+        self.connection = self._session.connection(bind_arguments={"bind": bind})
 
     def forget_reads(self) -> None:
         if self._session is None:
@@ -155,7 +276,7 @@ def transaction_of(target: Any) -> Transaction:
             return Django(owner)
         return _sqlalchemy_owner(target) or Plain(target, database)
 
-    if _is_async_sqlalchemy(target):
+    if _is_async_sqlalchemy(target) or any(_is(target, name) for name in _ASYNC_DRIVERS):
         raise TypeError(f"{_name(target)} is asynchronous: use await check_async(...)")
     raise TypeError(
         f"the fence cannot verify the transaction of a {_name(target)}: pass Django's connection, SQLAlchemy's session "
@@ -177,11 +298,25 @@ def plain(connection: Any) -> Plain:
     return Plain(connection, database)
 
 
-def awaitable_of(target: Any) -> Any:
-    """Return SQLAlchemy's object that has the method run_sync."""
+def sqlalchemy_async(target: Any) -> Any:
+    """Return SQLAlchemy's object that has the method run_sync, or None for any other target."""
     if not _is_async_sqlalchemy(target):
-        raise TypeError(f"check_async needs SQLAlchemy's AsyncSession or AsyncConnection, not a {_name(target)}")
+        return None
     return target() if _is(target, "sqlalchemy.ext.asyncio.async_scoped_session") else target
+
+
+def async_transaction_of(target: Any) -> Transaction:
+    """Return the transaction of an asynchronous driver's connection or cursor."""
+    if _is(target, "asyncpg.Connection"):  # a pool's proxy counts as one
+        return Asyncpg(target)
+    if _is(target, "psycopg.AsyncCursor"):
+        target = target.connection
+    if _is(target, "psycopg.AsyncConnection"):
+        return AsyncPsycopg(target, "postgresql")
+    raise TypeError(
+        f"check_async cannot verify the transaction of a {_name(target)}: pass a connection of asyncpg, "
+        "psycopg's AsyncConnection, or SQLAlchemy's AsyncSession or AsyncConnection"
+    )
 
 
 def database_of(connection: object) -> str:
@@ -218,6 +353,10 @@ def _sqlalchemy_owner(connection: object) -> SQLAlchemy | None:
                 if connection is used or connection is driver_connection:
                     return SQLAlchemy(used, session)
     return None
+
+
+def _values(row: Sequence[Any] | Mapping[str, Any]) -> Sequence[Any]:
+    return list(row.values()) if isinstance(row, Mapping) else row
 
 
 def _is_async_sqlalchemy(value: object) -> bool:

@@ -1,0 +1,83 @@
+"""When a scheduler's call stops waiting, so that it has returned before the scheduler calls again."""
+
+import math
+import re
+from datetime import datetime
+from itertools import pairwise
+from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
+
+from ._options import Options
+from ._values import DAY
+
+# In seconds.
+BEFORE_NEXT = 1  # the wait ends this long before the period does
+EARLY_CALL = 6  # a scheduler may call this long before its tick
+MONDAY = -3 * DAY  # the last one before the Unix epoch; periods count from it
+
+_ITEM = re.compile(r"(?:[*?]|([0-9]{1,2})(?:-([0-9]{1,2}))?)(?:/([0-9]{1,9}))?")
+
+
+class WaitLimit:
+    """The length of a hold's wait. For a scheduler, it also ends with the period, whose end a server can name later."""
+
+    def __init__(self, options: Options, started_at: datetime) -> None:
+        self.seconds = options.wait
+        self.ends_with_period = False
+        self._options, self._started = options, started_at.timestamp()
+        self._follows_period = options.for_scheduler and options.periodic and "again" not in options.fields
+        if not self._follows_period:
+            return
+        if "schedule" not in options.fields:
+            self._end_at(_period_end(options, started_at))
+        elif options.wait == math.inf:
+            minute = (self._started + EARLY_CALL) // 60 * 60
+            self._end_at(minute + 60 * shortest_gap(options.fields["schedule"]))
+
+    def learn(self, period_end: datetime | None) -> None:
+        if period_end and self._follows_period:
+            self._end_at(period_end.timestamp())
+
+    def _end_at(self, period_end: float) -> None:
+        left = max(0, period_end - BEFORE_NEXT - self._started)
+        self.seconds = min(left, self._options.wait)
+        self.ends_with_period = left < self._options.wait
+
+
+def _period_end(options: Options, started_at: datetime) -> float:
+    """Return the end of a period of once_per. A change of the local time can make it wrong, until a server answers."""
+    due = options.fields.get("scheduled_at")
+    start = datetime.fromisoformat(due) if due else started_at
+    try:
+        offset = start.astimezone(ZoneInfo(options.fields["zone"])).utcoffset()
+    except (ZoneInfoNotFoundError, ValueError, OSError):  # the server judges the name
+        offset = None
+    wall = start.timestamp() + (offset.total_seconds() if offset else 0)
+    return start.timestamp() + options.period - (wall - MONDAY) % options.period
+
+
+def shortest_gap(schedule: str) -> int:
+    """Return the least number of minutes between two ticks, as far as the fields for the minute show it."""
+    minutes: set[int] = set()
+    for part in schedule.split(";"):
+        field = (part.split() or [""])[0]
+        for item in ("0" if field.startswith("@") else field).split(","):
+            named = _minutes_of(item)
+            if named is None:
+                return 1  # the server judges the text
+            minutes.update(named)
+    ordered = sorted(minutes)
+    if not ordered:
+        return 1
+    return min(later - earlier for earlier, later in pairwise([*ordered, ordered[0] + 60]))
+
+
+def _minutes_of(item: str) -> range | None:
+    match = _ITEM.fullmatch(item)
+    if not match:
+        return None
+    low, high, step = match.groups()
+    is_single = low and not high and not step
+    last = int(low) if is_single else int(high or 59)
+    if last > 59 or int(step or 1) < 1:
+        return None
+    return range(int(low or 0), last + 1, int(step or 1))
