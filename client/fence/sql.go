@@ -181,12 +181,15 @@ const sqliteSeal = `PRAGMA defer_foreign_keys = ON`
 
 // Returns statements that make each write fail while the flag of seal is set.
 // SQLite has no read-only transaction, and query_only would stay on when the connection returns to its pool.
+// Virtual tables can't have triggers, and their shadow tables must not: FTS5 then reports a corrupt database.
 const sqliteSealTriggers = `SELECT 'CREATE TEMP TRIGGER IF NOT EXISTS ' || quote('ticketing_seal ' || event || ' ' || name)
   || ' BEFORE ' || event || ' ON main.' || quote(name)
   || ' WHEN (SELECT defer_foreign_keys FROM pragma_defer_foreign_keys)'
   || ' BEGIN SELECT RAISE(ABORT, ''the fence has rejected this transaction, so it is read-only''); END'
-FROM main.sqlite_master, (SELECT 'INSERT' AS event UNION SELECT 'UPDATE' UNION SELECT 'DELETE')
-WHERE type = 'table' AND rootpage > 0 AND name NOT GLOB 'sqlite_*'`
+FROM main.sqlite_master AS own, (SELECT 'INSERT' AS event UNION SELECT 'UPDATE' UNION SELECT 'DELETE')
+WHERE type = 'table' AND rootpage > 0 AND name NOT GLOB 'sqlite_*' AND NOT EXISTS (
+  SELECT 1 FROM main.sqlite_master WHERE type = 'table' AND rootpage = 0 AND instr(own.name, name || '_') = 1
+)`
 
 // Returns statements that remove the triggers of seal_triggers.
 const sqliteUnsealTriggers = `SELECT 'DROP TRIGGER temp.' || quote(name) FROM sqlite_temp_master

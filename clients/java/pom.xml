@@ -16,8 +16,11 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <hibernate.version>6.6.33.Final</hibernate.version>
     <shedlock.version>6.6.1</shedlock.version>
     <spring-boot.version>3.5.16</spring-boot.version>
+    <!-- That of Spring Boot. -->
+    <spring.version>6.2.19</spring.version>
     <!-- Tests that run at the same time build in different directories. -->
     <ticketing.target>${project.basedir}/target</ticketing.target>
   </properties>
@@ -69,6 +72,37 @@
       <groupId>org.xerial</groupId>
       <artifactId>sqlite-jdbc</artifactId>
       <version>3.53.4.0</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-orm</artifactId>
+      <version>${spring.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.hibernate.orm</groupId>
+      <artifactId>hibernate-core</artifactId>
+      <version>${hibernate.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.hibernate.orm</groupId>
+      <artifactId>hibernate-community-dialects</artifactId>
+      <version>${hibernate.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <!-- Later versions need Java 21. -->
+    <dependency>
+      <groupId>org.jooq</groupId>
+      <artifactId>jooq</artifactId>
+      <version>3.19.27</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.quartz-scheduler</groupId>
+      <artifactId>quartz</artifactId>
+      <version>2.5.1</version>
       <scope>test</scope>
     </dependency>
     <!-- Later versions of ShedLock don't publish their suite. It brings JUnit and AssertJ. -->
@@ -170,6 +204,17 @@
             <configuration>
               <includeScope>runtime</includeScope>
               <outputDirectory>${project.build.directory}/lib</outputDirectory>
+            </configuration>
+          </execution>
+          <!-- Lists all jars, for the test programs that other suites start. -->
+          <execution>
+            <id>test-jars</id>
+            <phase>process-test-resources</phase>
+            <goals>
+              <goal>build-classpath</goal>
+            </goals>
+            <configuration>
+              <outputFile>${project.build.directory}/test-jars</outputFile>
             </configuration>
           </execution>
         </executions>

@@ -26,9 +26,7 @@ func goDriver(t *testing.T) []string {
 }
 
 func javaDriver(t *testing.T) []string {
-	target := testenv.JavaLibrary(t, testenv.Root(t))
-	path := target + "/classes:" + target + "/test-classes:" + target + "/lib/*"
-	return []string{"java", "-XX:TieredStopAtLevel=1", "-cp", path, "Scenario"}
+	return testenv.JavaTestProgram(t, "cases.Driver", "/logback/") // it would print the frameworks' debug lines
 }
 
 func nodeDriver(t *testing.T) []string {

@@ -8,8 +8,6 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
-	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -31,8 +29,7 @@ func TestJDBCFenceAndSpringBoot(t *testing.T) {
 	cluster := testcluster.Start(t, testcluster.Options{Flags: testcluster.SlowTimers})
 	env := append(cluster.Env(), "TEST_POSTGRES="+testdb.PostgreSQL(t), "TEST_MARIADB="+testdb.MariaDB(t))
 
-	jars := filepath.Join(t.TempDir(), "jars")
-	target := testenv.Maven(t, env, "-Dtest=FenceIT", "-Dmdep.outputFile="+jars, "test", "dependency:build-classpath")
+	target := testenv.Maven(t, env, "-Dtest=FenceIT", "test")
 	var report struct {
 		Tests   int `xml:"tests,attr"`
 		Skipped int `xml:"skipped,attr"`
@@ -42,16 +39,14 @@ func TestJDBCFenceAndSpringBoot(t *testing.T) {
 		t.Errorf("the tests of the fence: got %+v, %v", report, err)
 	}
 
-	classPath := target + "/classes:" + target + "/test-classes:" + load(t, jars)
 	t.Run("the fence and the provider need no Spring", func(t *testing.T) {
-		isSpring := func(jar string) bool { return strings.Contains(jar, "/springframework/") }
-		plain := strings.Join(slices.DeleteFunc(strings.Split(classPath, ":"), isSpring), ":")
-		out := testenv.Run(t, t.TempDir(), env, "java", "-XX:TieredStopAtLevel=1", "-cp", plain, "WithoutSpring")
+		command := testenv.JavaTestProgram(t, "WithoutSpring", "/springframework/")
+		out := testenv.Run(t, t.TempDir(), env, command...)
 		if !strings.Contains(out, "committed") {
 			t.Errorf("got %q", out)
 		}
 	})
-	testBank(t, cluster, env, classPath)
+	testBank(t, cluster, env)
 }
 
 // bank is two instances of a Spring Boot application.
@@ -60,8 +55,8 @@ type bank struct {
 	a, b    *instance
 }
 
-func testBank(t *testing.T, cluster *testcluster.Cluster, env []string, classPath string) {
-	k := &bank{cluster, startInstance(t, cluster, env, classPath), startInstance(t, cluster, env, classPath)}
+func testBank(t *testing.T, cluster *testcluster.Cluster, env []string) {
+	k := &bank{cluster, startInstance(t, cluster, env), startInstance(t, cluster, env)}
 	k.a.await(t, "ready")
 	k.b.await(t, "ready")
 	t.Run("outcomes appear among the jobs", k.testOutcomes)
@@ -171,9 +166,11 @@ type instance struct {
 	input io.Writer
 }
 
-func startInstance(t *testing.T, cluster *testcluster.Cluster, env []string, classPath string) *instance {
+func startInstance(t *testing.T, cluster *testcluster.Cluster, env []string) *instance {
 	i := &instance{route: newRoute(t, cluster)}
-	cmd := exec.Command("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", classPath, "bank.Bank")
+	// Spring Boot would set up each framework that it finds.
+	command := testenv.JavaTestProgram(t, "bank.Bank", "/hibernate/", "/jooq/", "/r2dbc/", "/spring-orm/", "/quartz/")
+	cmd := exec.Command(command[0], command[1:]...)
 	cmd.Env = append(append(cmd.Environ(), env...), "TICKETING_URL="+i.route.urls)
 	var err error
 	i.input, err = cmd.StdinPipe()

@@ -27,6 +27,25 @@ func JavaLibrary(t testing.TB, source string) string {
 	return target
 }
 
+// JavaTestProgram returns the command line of a class in clients/java/src/test. It gets the jars of the tests, except
+// those whose path contains one of the words.
+func JavaTestProgram(t testing.TB, class string, without ...string) []string {
+	t.Helper()
+	target := JavaLibrary(t, Root(t))
+	jars, err := os.ReadFile(filepath.Join(target, "test-jars"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	path := []string{target + "/classes", target + "/test-classes"}
+	for jar := range strings.SplitSeq(string(jars), ":") {
+		isLeftOut := slices.ContainsFunc(without, func(word string) bool { return strings.Contains(jar, word) })
+		if !isLeftOut {
+			path = append(path, jar)
+		}
+	}
+	return []string{"java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", strings.Join(path, ":"), class}
+}
+
 // Maven runs goals such as "test" on today's library, in a new target directory, which it returns. That starts as a
 // copy of JavaLibrary, so Maven has nothing left to compile.
 func Maven(t testing.TB, env []string, args ...string) string {

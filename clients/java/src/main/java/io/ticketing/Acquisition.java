@@ -20,6 +20,8 @@ final class Acquisition {
     /** How long a caller that gives up waits for its cancel. A minimum would block the key for longer. */
     private static final Duration CANCEL_WAIT = Duration.ofSeconds(1);
     private static final Duration CANCEL_WAIT_WITH_MINIMUM = Duration.ofSeconds(5);
+    /** What the last attempt and the cancel may each add to a wait that yields to a scheduler's next call. */
+    private static final Duration YIELD_OVERRUN = Duration.ofMillis(300);
 
     private final Locks locks;
     private final Terms terms;
@@ -91,7 +93,8 @@ final class Acquisition {
                 if (!accepted) {
                     hold.abandon();
                     Duration wait = terms.minimum().isZero() ? CANCEL_WAIT : CANCEL_WAIT_WITH_MINIMUM;
-                    Claim.cancelAll(claims, Deadline.min(wait, limits.untilStartBy()));
+                    Duration left = Deadline.min(limits.untilStartBy(), untilYield().plus(YIELD_OVERRUN));
+                    Claim.cancelAll(claims, Deadline.min(wait, left));
                 }
             }
         }
@@ -155,11 +158,15 @@ final class Acquisition {
     /** Repeats a claim until it has a final answer. That is "waiting" only if the hold is lost or stopped. */
     private Answer decide(Claim claim, Hold hold) throws InterruptedException {
         boolean mayBeOwn = !suspects.isEmpty();
+        boolean triesOnce = untilYield().isZero();
         try (WaitLog log = new WaitLog(locks, claim.key)) {
             while (true) {
                 Duration poll = Deadline.min(locks.poll, log.untilNext());
                 Duration limit = Deadline.min(limits.graceEnd().left().plusSeconds(1), limits.untilStartBy());
-                Answer answer = claim.attempt(limits.waitEnd().left(), poll, limit);
+                if (!triesOnce) {
+                    limit = Deadline.min(limit, untilYield().plus(YIELD_OVERRUN));
+                }
+                Answer answer = claim.attempt(Deadline.min(limits.waitEnd().left(), untilYield()), poll, limit);
                 if (terms.period() != null) {
                     terms.period().learn(answer);
                 }
@@ -179,11 +186,21 @@ final class Acquisition {
                 }
                 log.report(answer);
                 if (!isWaiting) {
-                    claim.attempts.pause(Deadline.min(retryEnd.left(), limits.untilStartBy()));
+                    Duration left = Deadline.min(limits.untilStartBy(), untilYield());
+                    claim.attempts.pause(Deadline.min(retryEnd.left(), left));
                     checkInTime(claim.key, answer.toString(), answer.cause());
+                }
+                if (untilYield().isZero()) {
+                    throw new TicketingException("acquire", claim.key, "period_over",
+                            "the scheduler's next call may be due, and the work has not started: " + answer,
+                            answer.cause());
                 }
             }
         }
+    }
+
+    private Duration untilYield() {
+        return terms.period() == null ? Deadline.FOREVER : terms.period().untilYield();
     }
 
     /** Throws if the caller is in its own way. Returns false if no server says who holds the key. */

@@ -1,5 +1,6 @@
 package io.ticketing;
 
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -144,7 +145,8 @@ public final class Lock implements AutoCloseable {
 
     /**
      * Releases the lock, within about 10 s. If no server answers, it logs a warning, and the lease frees the key.
-     * Further calls do nothing. A run with a period or a schedule counts as failed: see {@link #close(Outcome)}.
+     * Further calls do nothing. A run with a period or a schedule counts as failed, and that is logged: see
+     * {@link #close(Outcome)}.
      *
      * @throws TicketingException with the code {@code lost} if another holder may have worked at the same time, and
      *     with {@code stopped} after a {@link #stopRequest}
@@ -178,7 +180,14 @@ public final class Lock implements AutoCloseable {
      * @throws TicketingException also with the code {@code unconfirmed} if no server confirmed the cooldown
      */
     public void closeWithCooldown(Duration cooldown) {
-        hold.close(hold.terms.period() == null ? null : Outcome.FAILED, checkCooldown(cooldown));
+        checkCooldown(cooldown);
+        boolean needsOutcome = hold.terms.period() != null;
+        if (needsOutcome && hold.mayWork()) {
+            Transport.LOG.log(Level.WARNING, "release \"{0}\": the lock was closed without an outcome, so the run "
+                    + "counts as failed, and another instance may repeat it: after a success, call "
+                    + "close(Outcome.SUCCEEDED), or use run instead of hold", key());
+        }
+        hold.close(needsOutcome ? Outcome.FAILED : null, cooldown);
     }
 
     /**

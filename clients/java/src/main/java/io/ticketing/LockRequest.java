@@ -183,7 +183,8 @@ public final class LockRequest {
 
     /**
      * Lets the job succeed once for each tick of a crontab schedule with five fields, such as {@code "0 2 * * 1-5"}.
-     * It starts nothing: call it from a scheduler with the same times. The wait ends at the next tick.
+     * It starts nothing: give {@link #asRunnable} to a scheduler with the same times. The wait ends at the next
+     * tick.
      */
     public LockRequest schedule(String crontab) {
         options.addProperty("schedule", Objects.requireNonNull(crontab));
@@ -320,6 +321,66 @@ public final class LockRequest {
         return runUnder(granted.get(), task);
     }
 
+    /**
+     * Returns the job for a scheduler. Each of its calls does what {@link #run} does, but it never throws, because that
+     * would end the schedule of a {@link java.util.concurrent.ScheduledExecutorService}. It logs each failure instead,
+     * and leaves an interrupt set. With a period or a schedule, it stops waiting 1 s before the next call is due, also
+     * if no server answers.
+     *
+     * @throws IllegalArgumentException now, if the options don't fit together
+     */
+    public Runnable asRunnable(Task<?> task) {
+        return asRunnable(Deadline.FOREVER, task);
+    }
+
+    /** Like {@link #asRunnable(Task)}, but each call waits for at most this time. */
+    public Runnable asRunnable(Duration wait, Task<?> task) {
+        Objects.requireNonNull(task);
+        Durations.checkNotNegative(named("wait"), wait);
+        terms(); // checks the options
+        return () -> runForScheduler(wait, task);
+    }
+
+    private void runForScheduler(Duration wait, Task<?> task) {
+        String job = "job \"" + String.join("\", \"", keys) + "\": ";
+        try {
+            Optional<Lock> granted = acquireForScheduler(job, wait);
+            if (granted.isPresent()) {
+                runUnder(granted.get(), task);
+            }
+        } catch (InterruptedException e) {
+            Transport.LOG.log(Level.WARNING, job + "interrupted");
+            Thread.currentThread().interrupt();
+        } catch (TicketingException e) {
+            Transport.LOG.log(Level.WARNING, job + "this call ended without a success: " + e.getMessage(), e);
+        } catch (Throwable e) {
+            Transport.LOG.log(Level.ERROR, job + "failed: " + e, e);
+        }
+    }
+
+    /** Returns nothing if the call is skipped, and the log then has the reason. */
+    private Optional<Lock> acquireForScheduler(String job, Duration wait) throws InterruptedException {
+        Terms terms = terms();
+        if (terms.period() != null) {
+            terms.period().yieldToNextCall();
+        }
+        boolean hasOwnLimit = !wait.equals(Deadline.FOREVER) || startBy != null;
+        if (options.has("schedule") && !hasOwnLimit) {
+            terms.period().assumeEnd(options.get("schedule").getAsString());
+        }
+
+        try {
+            Optional<Lock> granted = acquire(terms, wait);
+            if (granted.isEmpty()) {
+                Transport.LOG.log(wait.isZero() ? Level.DEBUG : Level.WARNING,
+                        job + "skipped: the key stayed locked for the entire wait");
+            }
+            return granted;
+        } catch (AlreadyDoneException | PausedException e) {
+            return Optional.empty();
+        }
+    }
+
     private static <E extends Exception> boolean runUnder(Lock granted, Task<E> task) throws E, InterruptedException {
         return Runner.call(granted, lock -> {
             task.run(lock);
@@ -327,7 +388,7 @@ public final class LockRequest {
         });
     }
 
-    private Optional<Lock> acquire(Duration wait) throws InterruptedException {
+    private Terms terms() {
         JsonObject fields = options.deepCopy();
         Period period = choosePeriod(fields);
         if (period != null) {
@@ -340,6 +401,14 @@ public final class LockRequest {
         boolean mustRecord = period != null || !overdue.isZero();
         Terms terms = new Terms(keys, fields, lease, minimum, maximum, cooldown, period, mustRecord, keepsOutput);
         require(!terms.isShared() || cooldown.isZero(), "a cooldown needs an exclusive lock");
+        return terms;
+    }
+
+    private Optional<Lock> acquire(Duration wait) throws InterruptedException {
+        return acquire(terms(), wait);
+    }
+
+    private Optional<Lock> acquire(Terms terms, Duration wait) throws InterruptedException {
         try {
             return new Acquisition(locks, terms, Acquisition.Limits.of(wait, retryTime, startBy), onCooldown).acquire();
         } catch (PausedException e) {

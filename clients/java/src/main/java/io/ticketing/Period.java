@@ -19,6 +19,10 @@ final class Period {
     private static final Duration SHORTEST_WAIT = Duration.ofMillis(250);
     private static final Duration LATE_CALL_TIME = Duration.ofSeconds(30);
     private static final Duration MAX_EARLY = Duration.ofMinutes(1);
+    /** A scheduler may call this much before a tick. */
+    private static final Duration EARLY_CALL = Duration.ofSeconds(6);
+    /** A scheduler's call stops waiting this long before the next tick, so that it has returned by then. */
+    private static final Duration RETURN_TIME = Duration.ofSeconds(1);
 
     private final Instant called = Instant.now();
     private final Instant start;
@@ -27,6 +31,10 @@ final class Period {
     private final boolean again;
     /** Null until a server has named the next tick. */
     private Instant end;
+    /** A scheduler makes the call, and will make another one when the period ends. */
+    private boolean yields;
+    /** Stands in for the end while that is unknown. It may be null. */
+    private Instant earliestEnd;
 
     Period(Duration length, Instant start, ZoneId zone, boolean again) {
         this.length = length;
@@ -96,6 +104,25 @@ final class Period {
         if (end == null) {
             end = answer.time("period_end").orElse(null);
         }
+    }
+
+    /** Ends the wait in time for a scheduler's next call. */
+    void yieldToNextCall() {
+        yields = !again;
+    }
+
+    /** Assumes the earliest next tick that a schedule can have, until a server names the real one. */
+    void assumeEnd(String schedule) {
+        earliestEnd = called.plus(EARLY_CALL).truncatedTo(ChronoUnit.MINUTES).plus(Crontab.shortestGap(schedule));
+    }
+
+    /** Returns how long the call may wait before it must return to its scheduler. */
+    Duration untilYield() {
+        Instant nextCall = end != null ? end : earliestEnd;
+        if (!yields || nextCall == null) {
+            return Deadline.FOREVER;
+        }
+        return Deadline.max(Duration.between(Instant.now(), nextCall.minus(RETURN_TIME)), Duration.ZERO);
     }
 
     /** Throws if it is too late for the work to start. The reason says what has delayed it. */

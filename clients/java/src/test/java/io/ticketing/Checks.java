@@ -12,7 +12,7 @@ import java.util.logging.SimpleFormatter;
 import org.junit.jupiter.api.function.Executable;
 
 /** Assertions about errors and the log. */
-final class Checks {
+public final class Checks {
     private static final List<String> LINES = new CopyOnWriteArrayList<>();
     /** Keeps the logger, and so its handler, from being collected. */
     private static final Logger LOGGER = Logger.getLogger("io.ticketing");
@@ -27,7 +27,7 @@ final class Checks {
     }
 
     /** Starts to record the log. */
-    static synchronized void recordLog() {
+    public static synchronized void recordLog() {
         if (LOGGER.getHandlers().length > 0) {
             return;
         }
@@ -47,7 +47,8 @@ final class Checks {
         });
     }
 
-    static List<String> logged(String key) {
+    /** Returns the recorded lines that name a key. */
+    public static List<String> logged(String key) {
         return LINES.stream().filter(line -> line.contains(key)).toList();
     }
 }

@@ -1,79 +1,103 @@
 package io.ticketing.fence;
 
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
 
-/** The statements for one kind of database. The tables and comparisons are those of the other libraries. */
+/** What differs between the databases. The tables and comparisons are those of the other libraries. */
 enum Dialect {
-    POSTGRESQL("""
-            CREATE TABLE IF NOT EXISTS ticketing_fences (
-              lock_key text PRIMARY KEY,
-              token    numeric(20) NOT NULL
-            )""", """
-            INSERT INTO ticketing_fences (lock_key, token) VALUES (?, CAST(? AS numeric))
-            ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
-            WHERE ticketing_fences.token %s excluded.token""",
-            "SELECT token FROM ticketing_fences WHERE lock_key = ?") {
-        /** Each statement on a table leaves a lock until its transaction ends. Lower numbers are the catalog. */
-        private static final String USED_TABLE = """
-                SELECT 1 FROM pg_locks
-                WHERE pid = pg_backend_pid() AND locktype = 'relation' AND relation >= 16384 LIMIT 1""";
+    POSTGRESQL(Sql.POSTGRESQL_TABLE, Sql.POSTGRESQL_ONCE, Sql.POSTGRESQL_MANY, Sql.POSTGRESQL_RESULT,
+            Sql.POSTGRESQL_RESULT) {
+        private static final String STATE =
+                "SELECT (" + Sql.POSTGRESQL_USED_TABLES + "), (" + Sql.POSTGRESQL_READ_ONLY + ")";
         private static final String NO_ACTIVE_TRANSACTION = "25P01";
+        private static final String READ_ONLY_TRANSACTION = "25006";
 
         @Override
         void requireNewTransaction(Statement statement) throws SQLException {
             try {
-                statement.execute("SAVEPOINT ticketing_fence");
+                statement.execute(Sql.POSTGRESQL_SAVEPOINT);
             } catch (SQLException e) {
                 if (NO_ACTIVE_TRANSACTION.equals(e.getSQLState())) {
                     throw noTransaction();
                 }
                 throw e;
             }
-            statement.execute("RELEASE SAVEPOINT ticketing_fence");
-            if (firstValue(statement, USED_TABLE) != null) {
-                throw tooLate();
+            statement.execute(Sql.POSTGRESQL_RELEASE);
+
+            boolean isReadOnly;
+            try (ResultSet state = statement.executeQuery(STATE)) {
+                state.next();
+                if (state.getInt(1) > 0) {
+                    throw tooLate();
+                }
+                isReadOnly = "on".equals(state.getString(2));
+            }
+            if (!isReadOnly) {
+                return;
+            }
+            boolean wasSealed = Seal.lift(statement);
+            if (!wasSealed) { // not a refusal: after a failover, a retry can reach the new primary
+                throw new SQLException(READ_ONLY, READ_ONLY_TRANSACTION);
+            }
+        }
+
+        /** Without autocommit, the driver would first begin a transaction of its own, and perhaps a savepoint. */
+        @Override
+        void beginReadOnly(Statement statement) throws SQLException {
+            statement.getConnection().setAutoCommit(true);
+            statement.execute(Sql.POSTGRESQL_SEAL);
+            statement.getConnection().setAutoCommit(false);
+        }
+
+        @Override
+        boolean isInSavepoint(Connection connection) throws SQLException {
+            try (Statement statement = connection.createStatement()) {
+                return !column(statement, Sql.POSTGRESQL_IN_SAVEPOINT, 1).contains("0");
             }
         }
     },
 
-    /**
-     * The table stores whether the token was accepted, because the number of changed rows depends on an option of the
-     * driver. The read of that result locks, because a plain read would take the snapshot before the next key's check.
-     */
-    MYSQL("""
-            CREATE TABLE IF NOT EXISTS ticketing_fences (
-              lock_key varchar(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PRIMARY KEY,
-              token    bigint unsigned NOT NULL,
-              accepted boolean NOT NULL
-            ) ENGINE=InnoDB""", """
-            INSERT INTO ticketing_fences (lock_key, token, accepted) VALUES (?, ?, TRUE)
-            ON DUPLICATE KEY UPDATE accepted = token %s VALUES(token), token = GREATEST(token, VALUES(token))""",
-            "SELECT token, accepted FROM ticketing_fences WHERE lock_key = ? FOR UPDATE") {
-        private static final String ENGINE = """
-                SELECT engine FROM information_schema.tables
-                WHERE table_schema = DATABASE() AND table_name = 'ticketing_fences'""";
+    MYSQL(Sql.MYSQL_TABLE, Sql.MYSQL_ONCE, Sql.MYSQL_MANY, Sql.MYSQL_RESULT, Sql.MYSQL_STORED) {
         private static final String TRANSACTION_IN_PROGRESS = "25001";
 
         @Override
         void requireNewTransaction(Statement statement) throws SQLException {
-            if (!"0".equals(firstValue(statement, "SELECT @@autocommit + 0"))) {
+            if (!column(statement, Sql.MYSQL_AUTOCOMMIT, 1).contains("0")) {
                 throw noTransaction();
             }
             if (statement.getConnection().isReadOnly()) {
-                throw FenceException.refused("the transaction is read-only, but the fence must store the token");
+                throw FenceException.refused(READ_ONLY);
             }
             try {
-                statement.execute("SET TRANSACTION READ WRITE"); // allowed only before the first use of a table
+                statement.execute(Sql.MYSQL_REQUIRE_UNUSED);
+                return;
             } catch (SQLException e) {
-                if (TRANSACTION_IN_PROGRESS.equals(e.getSQLState())) {
-                    throw tooLate();
+                if (!TRANSACTION_IN_PROGRESS.equals(e.getSQLState())) {
+                    throw e;
                 }
-                throw e;
             }
+            if (hasUsedTable(statement)) {
+                throw tooLate();
+            }
+            boolean wasSealed = Seal.lift(statement);
+            if (!wasSealed) {
+                throw tooLate();
+            }
+        }
+
+        private boolean hasUsedTable(Statement statement) throws SQLException {
+            List<String> before = column(statement, Sql.MYSQL_SAVEPOINT_CALLS, 2);
+            statement.execute(Sql.MYSQL_SAVEPOINT);
+            return !before.equals(column(statement, Sql.MYSQL_SAVEPOINT_CALLS, 2));
+        }
+
+        @Override
+        void beginReadOnly(Statement statement) throws SQLException {
+            statement.execute(Sql.MYSQL_SEAL);
         }
 
         @Override
@@ -83,7 +107,7 @@ enum Dialect {
 
         @Override
         void requireRowLocks(Statement statement) throws SQLException {
-            String engine = firstValue(statement, ENGINE);
+            String engine = String.join(", ", column(statement, Sql.MYSQL_ENGINE, 1));
             if (!"InnoDB".equalsIgnoreCase(engine)) {
                 throw FenceException.refused("the table ticketing_fences has the engine " + engine
                         + ", which may have no transactions: run ALTER TABLE ticketing_fences ENGINE=InnoDB");
@@ -91,22 +115,22 @@ enum Dialect {
         }
     },
 
-    /** Tokens are text with 20 digits, because SQLite's integers are too small. */
-    SQLITE("""
-            CREATE TABLE IF NOT EXISTS ticketing_fences (
-              lock_key text NOT NULL PRIMARY KEY,
-              token    text NOT NULL CHECK (length(token) = 20)
-            )""", """
-            INSERT INTO ticketing_fences (lock_key, token) VALUES (?, substr('00000000000000000000' || ?, -20))
-            ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
-            WHERE ticketing_fences.token %s excluded.token""",
-            "SELECT token FROM ticketing_fences WHERE lock_key = ?") {
+    SQLITE(Sql.SQLITE_TABLE, Sql.SQLITE_ONCE, Sql.SQLITE_MANY, Sql.SQLITE_RESULT, Sql.SQLITE_RESULT) {
         /**
-         * Some errors roll a transaction back. The driver doesn't notice that, and each later statement commits itself.
-         * Earlier reads do no harm here: SQLite rejects a write if another one was committed since.
+         * Earlier reads do no harm here: SQLite rejects a write if another one was committed since. The triggers of a
+         * seal are still there, without an effect, if its transaction ended with a commit.
          */
         @Override
         void requireNewTransaction(Statement statement) throws SQLException {
+            requireTransaction(statement);
+            if (!column(statement, Sql.SQLITE_UNSEAL_TRIGGERS, 1).isEmpty()) {
+                Seal.lift(statement);
+                executeResults(statement, Sql.SQLITE_UNSEAL_TRIGGERS);
+            }
+        }
+
+        /** Some errors roll a transaction back. The driver doesn't notice that, and later statements commit at once. */
+        private void requireTransaction(Statement statement) throws SQLException {
             try {
                 statement.execute("BEGIN");
             } catch (SQLException e) {
@@ -117,17 +141,41 @@ enum Dialect {
             }
             throw noTransaction(); // the rollback that follows ends the transaction that has just begun
         }
+
+        /** The query of the tables gets a transaction of its own, because its lock would block other writers. */
+        @Override
+        void beginReadOnly(Statement statement) throws SQLException {
+            List<String> triggers = column(statement, Sql.SQLITE_SEAL_TRIGGERS, 1);
+            statement.getConnection().rollback();
+            for (String trigger : triggers) {
+                statement.execute(trigger);
+            }
+            statement.execute(Sql.SQLITE_SEAL);
+        }
+
+        private void executeResults(Statement statement, String query) throws SQLException {
+            for (String result : column(statement, query, 1)) {
+                statement.execute(result);
+            }
+        }
     };
 
-    final String table;
-    /** Compares and stores a token, and locks the row of its key until the transaction ends. */
-    private final String upsert;
-    private final String result;
+    private static final String READ_ONLY = "the transaction is read-only, but the fence must store the token";
 
-    Dialect(String table, String upsert, String result) {
+    final String table;
+    /** Reads a key's row after {@link #upsert}. */
+    final String result;
+    /** Reads a key's token, and doesn't wait for its row. */
+    final String stored;
+    private final String once;
+    private final String many;
+
+    Dialect(String table, String once, String many, String result, String stored) {
         this.table = table;
-        this.upsert = upsert;
+        this.once = once;
+        this.many = many;
         this.result = result;
+        this.stored = stored;
     }
 
     static Dialect of(Connection connection) throws SQLException {
@@ -143,68 +191,39 @@ enum Dialect {
 
     /**
      * Asks the database whether a transaction is open and has read nothing yet. Pools and drivers answer
-     * {@code getAutoCommit} from memory, which can be wrong.
+     * {@code getAutoCommit} from memory, which can be wrong. It lifts the {@link Seal} of an earlier check.
      */
     abstract void requireNewTransaction(Statement statement) throws SQLException;
 
+    /** After a rollback, begins a transaction in which writes fail. The one after it is normal again. */
+    abstract void beginReadOnly(Statement statement) throws SQLException;
+
     /** Verifies that the rows which the upserts have written stay locked. */
     void requireRowLocks(Statement statement) throws SQLException {
+    }
+
+    /** Reports whether an accepted token was stored inside a savepoint. It is false if the database can't tell. */
+    boolean isInSavepoint(Connection connection) throws SQLException {
+        return false;
     }
 
     boolean accepted(int changedRows, ResultSet row) throws SQLException {
         return changedRows == 1;
     }
 
-    /** Stores the token if it is accepted, and otherwise throws. With once, an equal token is not accepted. */
-    void raise(Connection connection, Ticket ticket, boolean once, int timeoutSeconds) throws SQLException {
-        int changedRows;
-        try (PreparedStatement statement = connection.prepareStatement(upsert.formatted(once ? "<" : "<="))) {
-            statement.setQueryTimeout(timeoutSeconds);
-            statement.setString(1, ticket.key());
-            statement.setString(2, ticket.digits());
-            changedRows = statement.executeUpdate();
-        }
-        try (PreparedStatement statement = connection.prepareStatement(result)) {
-            statement.setString(1, ticket.key());
-            try (ResultSet rows = statement.executeQuery()) {
-                judge(ticket, changedRows, rows);
+    /** Returns the statement that compares and stores a token, and locks its row until the transaction ends. */
+    String upsert(boolean rejectsEqual) {
+        return rejectsEqual ? once : many;
+    }
+
+    private static List<String> column(Statement statement, String query, int column) throws SQLException {
+        List<String> values = new ArrayList<>();
+        try (ResultSet rows = statement.executeQuery(query)) {
+            while (rows.next()) {
+                values.add(rows.getString(column));
             }
         }
-    }
-
-    /** The row is read also after a success, so that a table with other columns or keys can't accept every token. */
-    private void judge(Ticket ticket, int changedRows, ResultSet rows) throws SQLException {
-        if (!rows.next()) {
-            throw wrongTable(ticket);
-        }
-        long stored = parseToken(ticket, rows.getString("token"));
-        boolean accepted = accepted(changedRows, rows);
-        int order = Long.compareUnsigned(stored, ticket.token());
-        if (rows.next() || order < 0) {
-            throw wrongTable(ticket);
-        }
-        if (order > 0) {
-            throw new FenceException(FenceException.Reason.STALE, "stale fencing token: " + ticket
-                    + ": a newer holder has written with token " + Long.toUnsignedString(stored), null);
-        }
-        if (!accepted) {
-            throw new FenceException(FenceException.Reason.ALREADY_APPLIED,
-                    "already applied: " + ticket + ": a transaction with this token was committed before", null);
-        }
-    }
-
-    private static long parseToken(Ticket ticket, String text) {
-        try {
-            return Long.parseUnsignedLong(text);
-        } catch (NumberFormatException e) {
-            throw wrongTable(ticket);
-        }
-    }
-
-    private static String firstValue(Statement statement, String query) throws SQLException {
-        try (ResultSet rows = statement.executeQuery(query)) {
-            return rows.next() ? rows.getString(1) : null;
-        }
+        return values;
     }
 
     static FenceException noTransaction() {
@@ -215,10 +234,5 @@ enum Dialect {
     private static FenceException tooLate() {
         return FenceException.refused("the transaction has already used a table, and an earlier holder may have "
                 + "changed it since: check once, as the first statement, with all locks in one call");
-    }
-
-    private static FenceException wrongTable(Ticket ticket) {
-        return FenceException.refused(ticket + ": the table ticketing_fences doesn't keep one row with the highest "
-                + "token: create it with Fence.migrate");
     }
 }

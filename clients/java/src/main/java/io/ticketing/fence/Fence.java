@@ -1,20 +1,22 @@
 package io.ticketing.fence;
 
 import io.ticketing.Lock;
+import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 
 /**
- * Rejects the transactions of holders that have lost their lock, in PostgreSQL, MySQL, MariaDB and SQLite. It is
- * immutable and thread-safe.
+ * Rejects the transactions of holders that know they have lost their lock, or whose successor has written. It supports
+ * PostgreSQL, MySQL, MariaDB and SQLite, and is thread-safe.
  *
  * <pre>{@code
  * connection.setAutoCommit(false);
@@ -25,8 +27,12 @@ import javax.sql.DataSource;
  *
  * <p>The check must be the first statement of the transaction. Other holders of the key wait at their own check until
  * the transaction ends. A commit or a rollback ends the protection, so check again in the next transaction.
+ *
+ * <p>A failed check rolls the transaction back, and writes then fail until the caller commits or rolls back.
  */
 public final class Fence {
+    static final System.Logger LOG = System.getLogger("io.ticketing");
+
     private static final Duration DEFAULT_FROZEN_AFTER = Duration.ofSeconds(10);
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
     private static final Duration MAX_TIME = Duration.ofDays(1);
@@ -38,6 +44,7 @@ public final class Fence {
     /** Null if frozen holders are left alone. */
     private final Duration frozenAfter;
     private final int timeoutSeconds;
+    private final AtomicBoolean hasWarnedOfSavepoint = new AtomicBoolean();
 
     /** Returns a fence for the database of this data source. It doesn't connect. */
     public Fence(DataSource dataSource) {
@@ -108,7 +115,8 @@ public final class Fence {
     /**
      * Checks and raises the tokens in the connection's transaction. One lock can have any number of transactions.
      *
-     * @throws FenceException if a newer holder has written, or if the fence can't protect the transaction
+     * @throws FenceException if a newer holder has written, a lock has ended, or the fence can't protect the
+     *     transaction
      */
     public void check(Connection connection, Lock... locks) {
         pass(connection, locks, false);
@@ -138,12 +146,11 @@ public final class Fence {
                 + "method that another bean calls, or pass your own connection"));
     }
 
-    /** Any failure rolls back, so that a caller who catches it can't commit earlier writes or some of the tokens. */
     private void pass(Connection connection, Lock[] locks, boolean once) {
         try {
             raise(connection, tickets(locks), once);
         } catch (RuntimeException e) {
-            rollBack(connection, e);
+            seal(connection, e);
             throw e;
         }
     }
@@ -153,12 +160,15 @@ public final class Fence {
         if (locks.length == 0) {
             throw FenceException.refused("no lock was given");
         }
-        return Arrays.stream(locks).flatMap(lock -> lock.keys().stream().map(lock::forKey))
-                .map(this::ticket).distinct().sorted(Comparator.comparing(Ticket::key)).toList();
+        var tickets = new TreeSet<>(Comparator.comparing(Ticket::key).thenComparing(Ticket::token));
+        for (Lock lock : locks) {
+            lock.keys().forEach(key -> tickets.add(ticket(lock.forKey(key))));
+        }
+        return List.copyOf(tickets);
     }
 
     private Ticket ticket(Lock lock) {
-        Ticket ticket = new Ticket(lock.key(), lock.token());
+        Ticket ticket = new Ticket(lock, lock.key(), lock.token());
         if (!lock.exclusive()) {
             throw FenceException.refused(ticket + ": the lock is not exclusive: acquire it without shared and slots");
         }
@@ -171,57 +181,56 @@ public final class Fence {
     }
 
     void raise(Connection connection, List<Ticket> tickets, boolean once) {
-        try (Statement statement = connection.createStatement()) {
-            Dialect dialect = Dialect.of(connection);
+        try {
+            FrozenHolders frozen = frozenAfter == null ? null : new FrozenHolders(dataSource, frozenAfter);
+            Check check = new Check(connection, tickets, once, timeoutSeconds, frozen);
             if (connection.getAutoCommit()) {
                 throw Dialect.noTransaction();
             }
-            requireNoOtherTransaction(connection);
-            dialect.requireNewTransaction(statement);
-            for (Ticket ticket : tickets) {
-                raiseOne(connection, dialect, ticket, once, ticket == tickets.get(0));
+            if (otherTransaction(connection).isPresent()) {
+                throw FenceException.refused("the connection is not that of Spring's current transaction, so the "
+                        + "check would not protect its writes: leave the connection out of the call");
             }
-            dialect.requireRowLocks(statement);
+            check.run();
+            if (!hasWarnedOfSavepoint.get() && check.isInSavepoint()) {
+                warnOfSavepoint(tickets);
+            }
         } catch (SQLException e) {
             throw new FenceException(FenceException.Reason.DATABASE, "check " + tickets + ": " + e.getMessage(), e);
         }
     }
 
-    /** A session can carry the mark of only one key. That is the first one, at which successors wait. */
-    private void raiseOne(Connection connection, Dialect dialect, Ticket ticket, boolean once, boolean first)
-            throws SQLException {
-        FrozenHolders frozen = new FrozenHolders(dataSource, frozenAfter);
-        try {
-            if (first && dialect == Dialect.POSTGRESQL && frozenAfter != null) {
-                frozen.watch(connection, ticket);
-            }
-            dialect.raise(connection, ticket, once, timeoutSeconds);
-        } finally {
-            frozen.stop();
-        }
+    /** It can't be a refusal: a program is correct if all its protected writes are inside that savepoint. */
+    private void warnOfSavepoint(List<Ticket> tickets) {
+        hasWarnedOfSavepoint.set(true);
+        LOG.log(Level.WARNING, "fence: check {0}: the check is inside a savepoint, whose rollback would end the "
+                + "protection: check in the outermost transaction; with the driver option autosave, ignore this",
+                tickets);
     }
 
     /**
-     * Inside a transaction of Spring, {@code dataSource.getConnection()} returns a second connection. If the pool turns
-     * autocommit off, a check on it would pass and protect nothing. The metadata sees through Spring's proxies.
+     * Returns the connection of Spring's transaction, if that is another one. Inside such a transaction,
+     * {@code dataSource.getConnection()} returns a second connection. If the pool turns autocommit off, a check on it
+     * would pass and protect nothing. The metadata sees through Spring's proxies.
      */
-    private void requireNoOtherTransaction(Connection connection) throws SQLException {
+    private Optional<Connection> otherTransaction(Connection connection) throws SQLException {
         Optional<Connection> managed = SpringTransactions.connection(dataSource);
-        if (managed.isEmpty()) {
-            return;
-        }
-        if (managed.get().getMetaData().getConnection() != connection.getMetaData().getConnection()) {
-            throw FenceException.refused("the connection is not that of Spring's current transaction, so the check "
-                    + "would not protect its writes: leave the connection out of the call");
-        }
+        boolean isOther = managed.isPresent()
+                && managed.get().getMetaData().getConnection() != connection.getMetaData().getConnection();
+        return isOther ? managed : Optional.empty();
     }
 
-    private static void rollBack(Connection connection, RuntimeException failure) {
+    /** Spring's transaction is the one in which the caller would go on, even if it has passed another connection. */
+    private void seal(Connection connection, RuntimeException failure) {
+        var reason = failure instanceof FenceException known ? known.reason() : FenceException.Reason.REFUSED;
         try {
-            if (!connection.getAutoCommit()) {
-                connection.rollback();
+            Seal.apply(connection, reason, timeoutSeconds);
+            Optional<Connection> other = otherTransaction(connection);
+            if (other.isPresent()) {
+                Seal.apply(other.get(), reason, timeoutSeconds);
             }
-        } catch (SQLException e) {
+            SpringTransactions.restoreSavepoints(dataSource);
+        } catch (SQLException | RuntimeException e) {
             failure.addSuppressed(e);
         }
     }

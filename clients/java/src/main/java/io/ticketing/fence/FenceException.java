@@ -1,7 +1,8 @@
 package io.ticketing.fence;
 
 /**
- * The transaction has not passed the fence, and must not write. The fence has rolled it back.
+ * The transaction has not passed the fence, and must not write. The fence has rolled it back, and further writes fail
+ * until the caller commits or rolls back.
  *
  * <p>The exception is unchecked, so that Spring's {@code @Transactional} rolls back too.
  */
@@ -12,7 +13,10 @@ public final class FenceException extends RuntimeException {
 
     /** Why a transaction has not passed. */
     public enum Reason {
-        /** A newer holder of the lock has written. Stop the work, because that holder does it. */
+        /**
+         * A newer holder of the lock has written, or the lock is lost or released. In the second case, the cause is the
+         * lock's {@link io.ticketing.TicketingException}. Stop the work.
+         */
         STALE,
         /** A transaction with this token was committed before. Only {@code checkOnce} reports it. */
         ALREADY_APPLIED,

@@ -1,6 +1,7 @@
 package io.ticketing.fence;
 
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.Optional;
 import javax.sql.DataSource;
 import org.springframework.jdbc.datasource.ConnectionHolder;
@@ -19,6 +20,16 @@ final class SpringTransactions {
         return PRESENT ? Lookup.connection(dataSource) : Optional.empty();
     }
 
+    /**
+     * Sets the savepoints of nested transactions again, after a {@link Seal} has removed them. Otherwise Spring would
+     * fail to end them, and its exception would replace that of the fence.
+     */
+    static void restoreSavepoints(DataSource dataSource) throws SQLException {
+        if (PRESENT) {
+            Lookup.restoreSavepoints(dataSource);
+        }
+    }
+
     private static boolean isPresent() {
         try {
             ClassLoader loader = SpringTransactions.class.getClassLoader();
@@ -32,6 +43,23 @@ final class SpringTransactions {
     /** A class of its own, so that Java loads it only if Spring is present. */
     private static final class Lookup {
         static Optional<Connection> connection(DataSource dataSource) {
+            return holder(dataSource).map(ConnectionHolder::getConnection);
+        }
+
+        /** Spring numbers its savepoints, and only a new one shows how many there have been. */
+        static void restoreSavepoints(DataSource dataSource) throws SQLException {
+            Optional<ConnectionHolder> holder = holder(dataSource);
+            if (holder.isEmpty()) {
+                return;
+            }
+            String prefix = ConnectionHolder.SAVEPOINT_NAME_PREFIX;
+            int next = Integer.parseInt(holder.get().createSavepoint().getSavepointName().substring(prefix.length()));
+            for (int number = 1; number < next; number++) {
+                holder.get().getConnection().setSavepoint(prefix + number);
+            }
+        }
+
+        private static Optional<ConnectionHolder> holder(DataSource dataSource) {
             if (!TransactionSynchronizationManager.isActualTransactionActive()) {
                 return Optional.empty();
             }
@@ -40,7 +68,7 @@ final class SpringTransactions {
                 target = proxy.getTargetDataSource();
             }
             if (TransactionSynchronizationManager.getResource(target) instanceof ConnectionHolder holder) {
-                return Optional.of(holder.getConnection());
+                return Optional.of(holder);
             }
             return Optional.empty();
         }

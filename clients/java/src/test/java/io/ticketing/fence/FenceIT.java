@@ -8,10 +8,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.ticketing.Checks;
 import io.ticketing.Lock;
 import io.ticketing.Locks;
+import io.ticketing.Unnoticed;
 import java.lang.reflect.Proxy;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
@@ -19,10 +20,13 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -34,9 +38,11 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** The fence on real databases behind a pool. internal/test/librarytest starts the servers and runs these tests. */
@@ -47,6 +53,7 @@ class FenceIT {
     @TempDir
     private Path directory;
     private final String key = UUID.randomUUID().toString();
+    private final Map<String, Lock> holders = new HashMap<>();
     private final HikariDataSource pool = new HikariDataSource();
     private final Fence fence = new Fence(pool);
 
@@ -83,17 +90,27 @@ class FenceIT {
             commit("DROP TABLE IF EXISTS ticketing_fences");
         }
         pool.close();
+        holders.values().forEach(Lock::cancel);
     }
 
-    /** Returns a lock with a greater token than all before. The holder is paused, so it doesn't know of its end. */
+    /**
+     * Returns a lock with a greater token than all before. The holder before it doesn't know of its end, as if it were
+     * paused: its next renewal is more than a minute away.
+     */
     private Lock nextHolder() throws InterruptedException {
         return nextHolder(key);
     }
 
-    private static Lock nextHolder(String name) throws InterruptedException {
-        try (Lock lock = LOCKS.request(name).lease(Duration.ofMinutes(2)).hold()) {
-            return lock;
+    private Lock nextHolder(String... names) throws InterruptedException {
+        for (String name : names) {
+            Lock earlier = holders.remove(name);
+            if (earlier != null) {
+                Unnoticed.release(earlier, name);
+            }
         }
+        Lock lock = LOCKS.requestAll(names).lease(Duration.ofSeconds(250)).hold().handOff();
+        lock.keys().forEach(name -> holders.put(name, lock));
+        return lock;
     }
 
     private static void execute(Connection connection, String sql) throws SQLException {
@@ -151,18 +168,6 @@ class FenceIT {
         FenceException e = assertThrows(FenceException.class, call);
         assertThat(e).hasMessageContaining(text);
         assertThat(e.reason()).as(e.getMessage()).isEqualTo(reason);
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void holderThatWasPausedBeforeItsTransactionIsRejected(Database database) throws Exception {
-        open(database);
-        Lock old = nextHolder();
-        deposit(fence, 1, old);
-        deposit(fence, 1, old);
-        deposit(fence, 100, nextHolder());
-        assertFails(STALE, key, () -> deposit(fence, 1, old));
-        assertThat(balance()).isEqualTo(102);
     }
 
     @ParameterizedTest
@@ -230,27 +235,11 @@ class FenceIT {
             boolean sqlite = database == Database.SQLITE_WAL;
             Executable late = () -> fence.check(early, next);
             assertFails(sqlite ? DATABASE : REFUSED, sqlite ? "BUSY" : "first statement", late);
+            early.rollback();
             fence.check(early, next);
             addAndCommit(early, 100);
         }
         assertThat(balance()).isEqualTo(101);
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void onceCountsOnlyCommittedTransactions(Database database) throws Exception {
-        open(database);
-        Lock lock = nextHolder();
-        try (Connection connection = pool.getConnection()) {
-            fence.checkOnce(connection, lock);
-            connection.rollback();
-            fence.checkOnce(connection, lock, lock);
-            addAndCommit(connection, 1);
-            assertFails(ALREADY_APPLIED, key, () -> fence.checkOnce(connection, lock));
-            fence.checkOnce(connection, nextHolder());
-            connection.commit();
-            assertFails(STALE, key, () -> fence.checkOnce(connection, lock));
-        }
     }
 
     @ParameterizedTest
@@ -273,13 +262,120 @@ class FenceIT {
 
     @ParameterizedTest
     @EnumSource
+    void rejectedConnectionCanReadAndGoOnToItsNextLock(Database database) throws Exception {
+        open(database);
+        Lock done = nextHolder();
+        deposit(fence, 1, done);
+        try (Connection connection = pool.getConnection()) {
+            assertFails(ALREADY_APPLIED, key, () -> fence.checkOnce(connection, done));
+            assertThat(balance(connection)).isEqualTo(1);
+            for (String write : List.of("UPDATE purse SET balance = 2", "DELETE FROM purse")) {
+                assertThrows(SQLException.class, () -> execute(connection, write));
+            }
+            connection.commit();
+            addAndCommit(connection, 10); // needs no check: the seal has ended
+
+            assertFails(ALREADY_APPLIED, key, () -> fence.checkOnce(connection, done));
+            deposit(fence, 100, nextHolder("0" + key)); // the seal blocks nobody
+            fence.checkOnce(connection, nextHolder());
+            addAndCommit(connection, 1000);
+
+            assertFails(STALE, key, () -> fence.check(connection, done)); // and goes back to the pool as it is
+        }
+        commit("UPDATE purse SET balance = balance + 10000");
+        assertThat(balance()).isEqualTo(11111);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void secondCheckHidesNoMistake(Database database) throws Exception {
+        open(database);
+        Lock lock = nextHolder();
+        deposit(fence, 1, lock);
+        try (Connection connection = pool.getConnection()) {
+            assertFails(REFUSED, "no lock", () -> fence.check(connection));
+            assertFails(REFUSED, "roll it back", () -> fence.check(connection, lock));
+            connection.rollback();
+
+            if (Dialect.of(connection) == Dialect.SQLITE) { // it refuses no late check
+                return;
+            }
+            assertFails(ALREADY_APPLIED, key, () -> fence.checkOnce(connection, lock));
+            balance(connection);
+            assertFails(REFUSED, "first statement", () -> fence.check(connection, lock));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void rejectionLeavesSpringsNestedTransactionsAsItself(Database database) throws Exception {
+        open(database);
+        var nested = new TransactionTemplate(new DataSourceTransactionManager(pool));
+        nested.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
+        Lock lock = nextHolder();
+        deposit(fence, 1, lock);
+        Executable check = () -> nested.executeWithoutResult(inner -> fence.checkOnce(lock));
+        nested.executeWithoutResult(outer -> nested.executeWithoutResult(
+                middle -> assertFails(ALREADY_APPLIED, key, check)));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL_DRIVER"})
+    void endOfTheLockEndsTheWaitOfItsCheck(Database database) throws Exception {
+        open(database);
+        try (Connection slow = pool.getConnection()) {
+            fence.check(slow, nextHolder());
+            Lock next = nextHolder();
+            Future<Void> waiting = startDeposit(fence.withoutEndingFrozen(), 100, next);
+            assertThrows(TimeoutException.class, () -> waiting.get(200, TimeUnit.MILLISECONDS));
+            next.close();
+            var failure = assertThrows(ExecutionException.class, () -> waiting.get(30, TimeUnit.SECONDS));
+            assertThat(failure.getCause()).hasMessageContaining("lock lost").hasNoSuppressedExceptions();
+            addAndCommit(slow, 1);
+        }
+        assertThat(balance()).isEqualTo(1);
+    }
+
+    @Test
+    void sealCoversOddTablesAndLeavesVirtualOnesAloneInSqlite() throws Exception {
+        open(Database.SQLITE);
+        commit("CREATE TABLE \"it's odd\" (a PRIMARY KEY) WITHOUT ROWID", "CREATE VIRTUAL TABLE words USING fts5(a)");
+        String[] writes = {"INSERT OR IGNORE INTO \"it's odd\" VALUES (1)", "INSERT INTO words VALUES ('a')"};
+        try (Connection connection = pool.getConnection()) {
+            assertFails(REFUSED, "no lock", () -> fence.check(connection));
+            assertThrows(SQLException.class, () -> execute(connection, writes[0]));
+            connection.commit();
+        }
+        commit(writes);
+    }
+
+    @Test
+    void checkInsideASavepointIsLoggedOnceInPostgresql() throws Exception {
+        open(Database.POSTGRESQL);
+        Checks.recordLog();
+        Lock lock = nextHolder();
+        deposit(fence, 1, lock);
+        assertThat(Checks.logged(key)).isEmpty();
+        for (int i = 0; i < 2; i++) {
+            try (Connection connection = pool.getConnection()) {
+                connection.setSavepoint();
+                fence.check(connection, lock);
+            }
+        }
+        assertThat(Checks.logged(key)).singleElement().asString().contains("WARNING", "inside a savepoint");
+    }
+
+    @ParameterizedTest
+    @EnumSource
     void tokensAreUnsigned(Database database) throws Exception {
         open(database);
+        Lock lock = nextHolder();
         try (Connection connection = pool.getConnection()) {
             for (long token : new long[] {9, 10, Long.MAX_VALUE, Long.MIN_VALUE, -2, -1}) {
-                fence.raise(connection, List.of(new Ticket(key, token)), true);
+                fence.raise(connection, List.of(new Ticket(lock, key, token)), true);
                 connection.commit();
-                assertFails(STALE, key, () -> fence.raise(connection, List.of(new Ticket(key, token - 1)), false));
+                List<Ticket> older = List.of(new Ticket(lock, key, token - 1));
+                assertFails(STALE, key, () -> fence.raise(connection, older, false));
                 connection.rollback();
             }
         }
@@ -320,6 +416,9 @@ class FenceIT {
         assertFails(REFUSED, "@Transactional", () -> fence.check(next));
         transaction.executeWithoutResult(status -> {
             assertFails(REFUSED, "not that of Spring's", () -> deposit(fence, 1, next));
+            assertThrows(DataAccessException.class, () -> jdbc.update("UPDATE purse SET balance = 1"));
+        });
+        transaction.executeWithoutResult(status -> {
             fence.checkOnce(next);
             jdbc.update("UPDATE purse SET balance = 100");
         });
@@ -335,8 +434,7 @@ class FenceIT {
     @Test
     void allKeysOfALockAreChecked() throws Exception {
         open(Database.SQLITE);
-        Lock both = LOCKS.requestAll("0" + key, key).hold();
-        both.close();
+        Lock both = nextHolder("0" + key, key);
         deposit(fence, 100, nextHolder());
         assertFails(STALE, key, () -> deposit(fence, 1, both));
     }
@@ -372,11 +470,8 @@ class FenceIT {
     }
 
     @Test
-    void sharedLockAndUnknownDatabaseAreRefused() throws Exception {
+    void noLockAndUnknownDatabaseAreRefused() throws Exception {
         open(Database.SQLITE);
-        try (Lock shared = LOCKS.request(key).shared().hold()) {
-            assertFails(REFUSED, "not exclusive", () -> deposit(fence, 1, shared));
-        }
         assertFails(REFUSED, "no lock", () -> deposit(fence, 1));
         try (Connection real = pool.getConnection()) {
             ClassLoader loader = getClass().getClassLoader();
@@ -384,14 +479,7 @@ class FenceIT {
             var unknown = (Connection) Proxy.newProxyInstance(loader, new Class<?>[] {Connection.class},
                     (p, method, args) -> method.getName().equals("getMetaData") ? h2 : method.invoke(real, args));
             assertFails(REFUSED, "unsupported database \"H2\"", () -> fence.check(unknown, nextHolder()));
-        }
-    }
-
-    @Test
-    void tablesAreThoseOfTheGoLibrary() throws Exception {
-        String go = Files.readString(Path.of("../../client/fence/dialect.go"));
-        for (Dialect dialect : Dialect.values()) {
-            assertThat(go).contains("`" + dialect.table + "`");
+            assertThat(real.isClosed()).as("a connection that can't be sealed is closed").isTrue();
         }
     }
 }

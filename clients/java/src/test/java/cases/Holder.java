@@ -1,0 +1,180 @@
+package cases;
+
+import io.ticketing.AlreadyDoneException;
+import io.ticketing.Lock;
+import io.ticketing.LockRequest;
+import io.ticketing.Locks;
+import io.ticketing.PausedException;
+import io.ticketing.TicketingException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** One "hold" command, with the commands of its work. */
+final class Holder {
+    /** The first lock of each ID. It stays here after its end. */
+    static final Map<String, Lock> GRANTED = new ConcurrentHashMap<>();
+
+    private static final Locks LOCKS = Locks.fromEnvironment();
+    private static final Duration ENDLESS = Duration.ofDays(1);
+
+    private final Driver driver;
+    private final String[] keys;
+    private final Map<String, String> options = new HashMap<>();
+    private final String form;
+    private final Optional<Duration> wait;
+    private boolean isPaused;
+    private Throwable ownFailure;
+
+    Holder(Driver driver, List<String> command) {
+        this.driver = driver;
+        keys = command.get(1).split(",");
+        command.stream().skip(2).map(word -> word.split("=", 2)).forEach(pair -> options.put(pair[0], pair[1]));
+        form = options.remove("form");
+        wait = Optional.ofNullable(options.remove("wait")).map(Holder::seconds);
+    }
+
+    void hold() {
+        String end;
+        try {
+            end = call(request());
+        } catch (Throwable failure) {
+            end = describe(failure);
+        }
+        driver.say("end " + end);
+    }
+
+    private static Duration seconds(String number) {
+        return Duration.ofSeconds(Long.parseLong(number));
+    }
+
+    private LockRequest request() {
+        String file = options.remove("client");
+        Locks locks = file == null ? LOCKS : Locks.builder().clientFile(Path.of(file)).build();
+        LockRequest request = locks.requestAll(keys).onPause(pause -> isPaused = true);
+        options.forEach((name, value) -> set(request, name, value));
+        return request;
+    }
+
+    private static void set(LockRequest request, String name, String value) {
+        switch (name) {
+            case "lease" -> request.lease(seconds(value));
+            case "slots" -> request.slots(Integer.parseInt(value));
+            case "shared" -> request.shared();
+            case "job" -> request.job();
+            case "schedule" -> request.schedule(value.replace('_', ' ')).zone(ZoneOffset.UTC);
+            case "period" -> request.oncePer(seconds(value)).zone(ZoneOffset.UTC);
+            case "at" -> request.scheduledAt(Instant.EPOCH.plus(seconds(value)));
+            case "again" -> request.again();
+            case "cooldown" -> request.cooldown(seconds(value));
+            case "minimum" -> request.minimum(seconds(value));
+            case "stoppable" -> request.stoppable(Boolean.parseBoolean(value));
+            default -> throw new IllegalStateException("unknown option " + name);
+        }
+    }
+
+    private String call(LockRequest request) throws Exception {
+        switch (form) {
+            case "run" -> {
+                boolean ran = wait.isPresent() ? request.tryRun(wait.get(), this::work) : request.run(this::work);
+                return ran ? "ok" : whySkipped();
+            }
+            case "block" -> {
+                Optional<Lock> granted = wait.isPresent() ? request.tryHold(wait.get()) : Optional.of(request.hold());
+                if (granted.isEmpty()) {
+                    return whySkipped();
+                }
+                try (Lock lock = granted.get()) {
+                    work(lock);
+                }
+                return "ok";
+            }
+            case "scheduler" -> {
+                (wait.isPresent() ? request.asRunnable(wait.get(), this::work) : request.asRunnable(this::work)).run();
+                return "ok";
+            }
+            default -> throw new IllegalStateException("unknown form " + form);
+        }
+    }
+
+    private String whySkipped() {
+        if (isPaused) {
+            return "paused";
+        }
+        return wait.isPresent() ? "held" : "done";
+    }
+
+    private void work(Lock lock) throws Exception {
+        GRANTED.putIfAbsent(driver.id, lock);
+        String tokens = Stream.of(keys).map(key -> Long.toUnsignedString(lock.forKey(key).token()))
+                .collect(Collectors.joining(","));
+        driver.say("held " + tokens + " " + lock.tick().map(tick -> Long.toString(tick.getEpochSecond())).orElse("-"));
+        while (true) {
+            List<String> command = driver.next();
+            switch (command.get(0)) {
+                case "return" -> {
+                    return;
+                }
+                case "fail" -> throw own(new Exception("the work has failed"));
+                case "panic" -> throw own(new AssertionError("the work has crashed"));
+                case "timeout" -> throw own(new TimeoutException("the work took too long"));
+                case "check" -> {
+                    lock.check();
+                    driver.say("valid");
+                }
+                case "await" -> await(lock);
+                case "hold" -> new Holder(driver, command).hold();
+                default -> driver.say("unsupported");
+            }
+        }
+    }
+
+    private <T extends Throwable> T own(T failure) {
+        ownFailure = failure;
+        return failure;
+    }
+
+    /** Only a lambda gets an interrupt from the library. */
+    private void await(Lock lock) throws InterruptedException {
+        if (form.equals("block")) {
+            lock.awaitEnd(ENDLESS);
+            lock.check();
+        } else {
+            Thread.sleep(ENDLESS.toMillis());
+        }
+    }
+
+    private String describe(Throwable failure) {
+        List<String> codes = Stream.concat(Stream.of(failure), Stream.of(failure.getSuppressed()))
+                .flatMap(each -> each instanceof TicketingException e ? Stream.of(e.code()) : Stream.empty()).toList();
+        for (String code : List.of("stopped", "lost")) {
+            if (codes.contains(code)) {
+                return code;
+            }
+        }
+        if (failure == ownFailure) {
+            return "failed";
+        }
+        if (failure instanceof TicketingException e) {
+            return switch (e.code()) {
+                case "nested", "unauthorized", "invalid", "unconfirmed" -> e.code();
+                case "period_over" -> "period-over";
+                case "unreachable", "unknown", "no_leader" -> "unavailable";
+                case "not_recorded" -> "unconfirmed";
+                default -> Driver.error(e);
+            };
+        }
+        return Map.<Class<?>, String>of(InterruptedException.class, "cancelled", PausedException.class, "paused",
+                AlreadyDoneException.class, "done", IllegalArgumentException.class, "invalid")
+                .getOrDefault(failure.getClass(), Driver.error(failure));
+    }
+}
