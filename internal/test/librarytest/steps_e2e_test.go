@@ -140,7 +140,7 @@ func (p *play) actOnHolder(action, key string) string {
 func (p *play) act(action string, request object) string {
 	request["reason"] = "a case of the table"
 	r := p.askAsOperator("actions/"+action, request)
-	if r.Code == "rejected" {
+	if r.Error.Code == "rejected" {
 		return "refused"
 	}
 	return r.result()

@@ -86,6 +86,7 @@ type reply struct {
 	body   string
 
 	Code, Token string
+	Error       struct{ Code string } // of the admin API
 	Holders     []struct{ Token string }
 	QueueTotal  int                      `json:"queue_total"`
 	LastRun     struct{ Outcome string } `json:"last_run"`
