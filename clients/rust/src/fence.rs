@@ -2,7 +2,7 @@
 //!
 //! A lease can expire while its holder is paused. The holder then resumes and writes, although another
 //! client has the lock. Only the database can prevent this. It stores the highest fencing token of each
-//! key, and rejects transactions with a smaller one.
+//! key, and rejects transactions with a smaller one. The fence also rejects a lock that is known to be lost.
 //!
 //! ```no_run
 //! # #[cfg(feature = "postgres")]
@@ -27,12 +27,22 @@
 
 #[cfg(feature = "postgres")]
 mod frozen;
+mod late;
+#[cfg(feature = "mysql")]
+mod mysql;
+#[cfg(feature = "postgres")]
+mod postgres;
+mod sql;
+#[cfg(feature = "sqlite")]
+mod sqlite;
 
 use std::{fmt, time::Duration};
 
-use sqlx::{Database, Pool, Transaction};
+use sqlx::{AssertSqlSafe, Database, Pool, RawSql, Transaction, raw_sql};
+use sqlx_core::transaction::{TransactionManager, begin_ansi_transaction_sql};
 
-use crate::{Domain, Lock, Token};
+use self::private::{Progress, Verdict};
+use crate::{Domain, Lock, log};
 
 /// The default of `Fence::frozen_after`.
 const FROZEN_AFTER: Duration = Duration::from_secs(10);
@@ -57,8 +67,7 @@ impl<DB: Database> Clone for Fence<DB> {
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum FenceError {
-    /// A newer holder of the same lock has already written. Stop the work, because the other holder
-    /// does it.
+    /// The lock is lost or released, or a newer holder of it has already written. Stop the work.
     Stale,
     /// A transaction with this ticket was already committed. If you retried after an error, the earlier
     /// attempt succeeded.
@@ -78,7 +87,7 @@ pub enum FenceError {
 impl fmt::Display for FenceError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Stale => f.write_str("stale fencing token: a newer holder has written"),
+            Self::Stale => f.write_str("stale fencing token: the lock has ended, or a newer holder has written"),
             Self::Applied => f.write_str("already applied: a transaction with this fencing token was committed"),
             Self::SingleProcess => f.write_str(
                 "the lock server has no data directory: start it with \"ticketing serve --data-dir DIR\", \
@@ -110,26 +119,47 @@ impl From<sqlx::Error> for FenceError {
 pub trait Dialect: Database + private::Statements {}
 
 mod private {
-    use std::future::Future;
+    use sqlx::{Database, Result};
 
-    use sqlx::Database;
+    use crate::Lock;
+
+    /// How far the caller's transaction is.
+    #[derive(Debug, PartialEq)]
+    pub enum Progress {
+        /// The database can end a transaction without the driver's knowledge.
+        Ended,
+        Fresh,
+        /// It may have read what an earlier holder changes before the check passes.
+        Used,
+    }
+
+    #[derive(Debug)]
+    pub enum Verdict {
+        Accepted,
+        /// With the stored token.
+        Rejected(Option<String>),
+    }
 
     pub trait Statements: Database {
         /// Creates the table `ticketing_fences`.
-        fn migrate(connection: &mut Self::Connection) -> impl Future<Output = sqlx::Result<()>> + Send;
+        fn migrate(db: &mut Self::Connection) -> impl Future<Output = Result<()>> + Send;
 
-        /// Asks the database whether a transaction is open. It can end one without the driver's knowledge.
-        fn is_in_transaction(connection: &mut Self::Connection) -> impl Future<Output = sqlx::Result<bool>> + Send;
+        fn progress(db: &mut Self::Connection) -> impl Future<Output = Result<Progress>> + Send;
 
         /// Compares the token with the stored one and stores it, in one step. With `again`, an equal one
-        /// is accepted too. Returns the stored token if it was not accepted.
-        fn check(
+        /// is accepted too.
+        fn store(
             fence: &super::Fence<Self>,
-            connection: &mut Self::Connection,
-            key: &str,
-            token: u64,
+            db: &mut Self::Connection,
+            lock: &Lock,
             again: bool,
-        ) -> impl Future<Output = sqlx::Result<Option<u64>>> + Send;
+        ) -> impl Future<Output = Result<Verdict>> + Send;
+
+        /// Reads the stored token, without a lock on its row.
+        fn stored(db: &mut Self::Connection, lock: &Lock) -> impl Future<Output = Result<Option<String>>> + Send;
+
+        /// Replaces the transaction by a read-only one with as many savepoints, so that the caller can end it as usual.
+        fn seal(db: &mut Self::Connection, savepoints: usize) -> impl Future<Output = Result<()>> + Send;
     }
 }
 
@@ -193,21 +223,23 @@ impl<DB: Dialect> Fence<DB> {
         self.begin(lock, true).await
     }
 
-    /// Like [`begin_once`](Self::begin_once), for a transaction that you have begun. Call it before the first read.
+    /// Like [`begin_once`](Self::begin_once), for a transaction that you have begun. Call it before the first read,
+    /// and outside of nested transactions. A later check can lose an update, so it logs a warning.
     ///
     /// # Errors
     ///
-    /// See [`FenceError`]. Roll the transaction back after any error.
+    /// See [`FenceError`]. After any error, the transaction is rolled back and rejects further writes, and so do those
+    /// around it. Its commit or rollback then stores nothing.
     pub async fn check_once(&self, tx: &mut Transaction<'_, DB>, lock: &Lock) -> Result<(), FenceError> {
         self.join(tx, lock, false).await
     }
 
-    /// Like [`begin_one_of_many`](Self::begin_one_of_many), for a transaction that you have begun. Call it before
-    /// the first read.
+    /// Like [`begin_one_of_many`](Self::begin_one_of_many), for a transaction that you have begun. The rules of
+    /// [`check_once`](Self::check_once) apply.
     ///
     /// # Errors
     ///
-    /// See [`FenceError`]. Roll the transaction back after any error.
+    /// See [`check_once`](Self::check_once). `Applied` is never returned.
     pub async fn check(&self, tx: &mut Transaction<'_, DB>, lock: &Lock) -> Result<(), FenceError> {
         self.join(tx, lock, true).await
     }
@@ -220,12 +252,38 @@ impl<DB: Dialect> Fence<DB> {
         Ok(tx)
     }
 
+    /// Checks the caller's transaction. After an error, the caller has one that can commit no write.
     async fn join(&self, tx: &mut Transaction<'_, DB>, lock: &Lock, again: bool) -> Result<(), FenceError> {
+        let savepoints = DB::TransactionManager::get_transaction_depth(tx).saturating_sub(1);
+        let result = self.check_joined(tx, lock, again, savepoints).await;
+        if result.is_ok() {
+            return result;
+        }
+        if let Err(err) = DB::seal(tx, savepoints).await {
+            log::always("cannot make a rejected transaction read-only: roll it back", lock.key(), &err);
+        }
+        result
+    }
+
+    async fn check_joined(
+        &self,
+        tx: &mut Transaction<'_, DB>,
+        lock: &Lock,
+        again: bool,
+        savepoints: usize,
+    ) -> Result<(), FenceError> {
         self.check_lock(lock)?;
-        if !DB::is_in_transaction(tx).await? {
+        let progress = DB::progress(tx).await?;
+        if progress == Progress::Ended {
             return Err(FenceError::NoTransaction);
         }
-        self.check_token(tx, lock, again).await
+        self.check_token(tx, lock, again).await?;
+        if savepoints > 0 {
+            late::warn(lock, late::IN_SAVEPOINT);
+        } else if progress == Progress::Used {
+            late::warn(lock, late::AFTER_USE);
+        }
+        Ok(())
     }
 
     fn check_lock(&self, lock: &Lock) -> Result<(), FenceError> {
@@ -239,12 +297,35 @@ impl<DB: Dialect> Fence<DB> {
     }
 
     async fn check_token(&self, tx: &mut Transaction<'_, DB>, lock: &Lock, again: bool) -> Result<(), FenceError> {
-        match DB::check(self, tx, lock.key(), lock.token().get(), again).await? {
-            None => Ok(()),
-            Some(stored) if Token::new(stored) == Some(lock.token()) => Err(FenceError::Applied),
-            Some(_) => Err(FenceError::Stale),
-        }
+        // A lost lock only reads, so it waits for no other transaction. It can still learn that a retry is needless.
+        let verdict = if is_lost(lock) {
+            Verdict::Rejected(DB::stored(tx, lock).await?)
+        } else {
+            DB::store(self, tx, lock, again).await?
+        };
+        let Verdict::Rejected(stored) = verdict else {
+            // The statement may have waited, so the lock is asked again.
+            return if is_lost(lock) { Err(FenceError::Stale) } else { Ok(()) };
+        };
+
+        let stored = stored.map(|text| parse_stored(lock.key(), &text)).transpose()?;
+        let is_applied = !again && stored == Some(lock.token().get());
+        Err(if is_applied { FenceError::Applied } else { FenceError::Stale })
     }
+}
+
+fn is_lost(lock: &Lock) -> bool {
+    lock.remaining().is_zero()
+}
+
+/// Returns these statements, and those for the savepoints that sqlx expects. They are sent together, so that a dropped
+/// future can't leave the connection between two of them.
+fn with_savepoints(statements: &[&str], savepoints: usize) -> RawSql {
+    let mut script = statements.join("; ");
+    for depth in 1..=savepoints {
+        script = format!("{script}; {}", begin_ansi_transaction_sql(depth).as_str());
+    }
+    raw_sql(AssertSqlSafe(script))
 }
 
 /// Reports whether the database has rejected a statement with this SQLSTATE. Returns any other error.
@@ -257,144 +338,8 @@ fn failed_with<T>(result: sqlx::Result<T>, state: &str) -> sqlx::Result<bool> {
     }
 }
 
-#[cfg(any(feature = "postgres", feature = "sqlite"))]
 fn parse_stored(key: &str, stored: &str) -> sqlx::Result<u64> {
     stored.parse().map_err(|_| {
         sqlx::Error::Decode(format!("invalid token {stored:?} for key {key:?} in the table ticketing_fences").into())
     })
-}
-
-#[cfg(feature = "postgres")]
-mod postgres {
-    use sqlx::{PgConnection, Postgres, query, query_scalar};
-
-    impl super::Dialect for Postgres {}
-
-    impl super::private::Statements for Postgres {
-        async fn migrate(connection: &mut PgConnection) -> sqlx::Result<()> {
-            let table = "CREATE TABLE IF NOT EXISTS ticketing_fences (
-                lock_key text PRIMARY KEY,
-                token    numeric(20) NOT NULL
-            )";
-            query(table).execute(connection).await.map(drop)
-        }
-
-        async fn is_in_transaction(db: &mut PgConnection) -> sqlx::Result<bool> {
-            if super::failed_with(query("SAVEPOINT ticketing_fence").execute(&mut *db).await, "25P01")? {
-                return Ok(false);
-            }
-            query("RELEASE SAVEPOINT ticketing_fence").execute(db).await?;
-            Ok(true)
-        }
-
-        async fn check(
-            fence: &super::Fence<Self>,
-            db: &mut PgConnection,
-            key: &str,
-            token: u64,
-            again: bool,
-        ) -> sqlx::Result<Option<u64>> {
-            let check = "INSERT INTO ticketing_fences (lock_key, token) VALUES ($1, $2::text::numeric)
-                ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
-                WHERE ticketing_fences.token < excluded.token OR $3 AND ticketing_fences.token = excluded.token";
-            let pid = fence.mark_holder(db, key, token).await?;
-            let result = tokio::select! {
-                result = query(check).bind(key).bind(token.to_string()).bind(again).execute(&mut *db) => result?,
-                never = fence.end_frozen_blockers(pid) => match never {},
-            };
-            if result.rows_affected() == 1 {
-                return Ok(None);
-            }
-            let stored = query_scalar::<_, String>("SELECT token::text FROM ticketing_fences WHERE lock_key = $1");
-            super::parse_stored(key, &stored.bind(key).fetch_one(db).await?).map(Some)
-        }
-    }
-}
-
-#[cfg(feature = "sqlite")]
-mod sqlite {
-    use sqlx::{Sqlite, SqliteConnection, query, query_scalar};
-
-    impl super::Dialect for Sqlite {}
-
-    /// Tokens are text with 20 digits, because integers are too small.
-    impl super::private::Statements for Sqlite {
-        async fn migrate(connection: &mut SqliteConnection) -> sqlx::Result<()> {
-            let table = "CREATE TABLE IF NOT EXISTS ticketing_fences (
-                lock_key text NOT NULL PRIMARY KEY,
-                token    text NOT NULL CHECK (length(token) = 20)
-            )";
-            query(table).execute(connection).await.map(drop)
-        }
-
-        /// SQLite allows a savepoint anywhere, but no second `BEGIN`.
-        async fn is_in_transaction(db: &mut SqliteConnection) -> sqlx::Result<bool> {
-            match query("BEGIN").execute(&mut *db).await {
-                Ok(_) => query("ROLLBACK").execute(db).await.map(|_| false),
-                Err(sqlx::Error::Database(err)) if err.message().contains("within a transaction") => Ok(true),
-                Err(err) => Err(err),
-            }
-        }
-
-        async fn check(
-            _: &super::Fence<Self>,
-            db: &mut SqliteConnection,
-            key: &str,
-            token: u64,
-            again: bool,
-        ) -> sqlx::Result<Option<u64>> {
-            let check = "INSERT INTO ticketing_fences (lock_key, token) VALUES (?1, ?2)
-                ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
-                WHERE ticketing_fences.token < excluded.token OR ?3 AND ticketing_fences.token = excluded.token";
-            let result = query(check).bind(key).bind(format!("{token:020}")).bind(again).execute(&mut *db).await?;
-            if result.rows_affected() == 1 {
-                return Ok(None);
-            }
-            let stored = query_scalar::<_, String>("SELECT token FROM ticketing_fences WHERE lock_key = ?1");
-            super::parse_stored(key, &stored.bind(key).fetch_one(db).await?).map(Some)
-        }
-    }
-}
-
-#[cfg(feature = "mysql")]
-mod mysql {
-    use sqlx::{Executor, MySql, MySqlConnection, query, query_as};
-
-    impl super::Dialect for MySql {}
-
-    /// The table stores the result, because `ON DUPLICATE KEY UPDATE` has no condition.
-    impl super::private::Statements for MySql {
-        async fn migrate(connection: &mut MySqlConnection) -> sqlx::Result<()> {
-            let table = "CREATE TABLE IF NOT EXISTS ticketing_fences (
-                lock_key varchar(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PRIMARY KEY,
-                token    bigint unsigned NOT NULL,
-                accepted boolean NOT NULL
-            ) ENGINE=InnoDB";
-            query(table).execute(connection).await.map(drop)
-        }
-
-        /// Outside of a transaction, a savepoint ends with its own statement.
-        async fn is_in_transaction(db: &mut MySqlConnection) -> sqlx::Result<bool> {
-            db.execute("SAVEPOINT ticketing_fence").await?;
-            let is_gone = super::failed_with(db.execute("RELEASE SAVEPOINT ticketing_fence").await, "42000")?;
-            Ok(!is_gone)
-        }
-
-        async fn check(
-            _: &super::Fence<Self>,
-            db: &mut MySqlConnection,
-            key: &str,
-            token: u64,
-            again: bool,
-        ) -> sqlx::Result<Option<u64>> {
-            let check = "INSERT INTO ticketing_fences (lock_key, token, accepted) VALUES (?, ?, TRUE)
-                ON DUPLICATE KEY UPDATE accepted = token < VALUES(token) OR ? AND token = VALUES(token),
-                token = GREATEST(token, VALUES(token))";
-            query(check).bind(key).bind(token).bind(again).execute(&mut *db).await?;
-            // Without the lock, an earlier read of this transaction could make it see an old version of the row.
-            let result = query_as("SELECT token, accepted FROM ticketing_fences WHERE lock_key = ? FOR UPDATE");
-            let (stored, accepted): (u64, bool) = result.bind(key).fetch_one(db).await?;
-            Ok((!accepted).then_some(stored))
-        }
-    }
 }

@@ -10,7 +10,7 @@ use crate::{
     acquire::{Attempt, TURN},
     broker::{LATER_TIME, RELEASE_TIME, check_cooldown, check_key, check_lease},
     claim::Claim,
-    parent,
+    cutoff, parent,
     requests::Action,
     session::Session,
     terms::Terms,
@@ -200,7 +200,7 @@ impl Hold {
         let mut held = HELD.try_with(Vec::clone).unwrap_or_default();
         self.check_nested(&keys, &held)?;
         let _running = self.broker.work_in_background();
-        let mut kept = self.acquire_all(&keys).await.inspect_err(log_pause)?;
+        let mut kept = self.acquire_all(&keys).await.inspect_err(|err| log_pause(err, &self.terms))?;
         let report = |outcome| if self.terms.reports || self.terms.is_run() { outcome } else { Outcome::Unreported };
         // From here on, a minimum holds, and a dropped future is an interruption.
         kept.iter_mut().for_each(|kept| kept.ticket.plan_release(Duration::ZERO, report(Outcome::Interrupted), ""));
@@ -305,6 +305,7 @@ impl Hold {
         };
         tokio::select! {
             result = acquire => result,
+            () = cutoff::reached(&self.terms, self.wait.is_none()) => Err(waiting.cut_off()),
             never = waiting.report(&*self.waiting) => match never {},
         }
     }
@@ -518,8 +519,8 @@ async fn first_stopped(kept: &[Kept], delay: Duration) -> Error {
 }
 
 /// Logs a run that a pause has skipped, because callers may ignore `Held`.
-fn log_pause(err: &Error) {
-    if err.is(ErrorKind::Paused) {
+fn log_pause(err: &Error, terms: &Terms) {
+    if err.is(ErrorKind::Paused) && !terms.for_scheduler {
         tracing::warn!(reason = %err, "job skipped");
     }
 }

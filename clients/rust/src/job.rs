@@ -10,7 +10,7 @@ use crate::{Error, ErrorKind, Hold, Lock, Warning, period::Timing, skip, warning
 /// A hold that reports whether its work succeeded. See [`Hold::job`].
 #[must_use = "nothing happens before `run`"]
 pub struct Job {
-    hold: Hold,
+    pub(crate) hold: Hold,
     timing: Timing,
     on_warning: Box<dyn Fn(&Warning) + Send + Sync>,
     is_interrupted: Box<dyn Fn() -> bool + Send + Sync>,
@@ -28,8 +28,8 @@ impl Hold {
 
 impl Job {
     /// Lets the job succeed once for each tick of a crontab schedule, such as `0 2 * * 1-5` or `@daily`. This starts
-    /// nothing: call `run` from a scheduler with the same schedule. The hold must have one key, and the server a
-    /// data directory.
+    /// nothing: call [`run_or_skip`](Self::run_or_skip) from a scheduler with the same schedule. The hold must have
+    /// one key, and the server a data directory.
     ///
     /// A run belongs to the latest tick, or to the next one if it is early by at most 60 s and a tenth of the gap.
     /// Its period lasts until the next tick.

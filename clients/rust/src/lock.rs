@@ -6,7 +6,7 @@ use std::{
     pin::pin,
     str::FromStr,
     sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
-    time::Duration,
+    time::{Duration, SystemTime},
 };
 
 use tokio::{sync::Notify, time::sleep};
@@ -70,6 +70,7 @@ struct Shared {
     exclusive: bool,
     stoppable: bool,
     trace: Option<Trace>,
+    tick: OnceLock<SystemTime>,
     lease: Mutex<Lease>,
     over: Notify,
     stop: OnceLock<Stop>,
@@ -99,7 +100,8 @@ impl Lock {
         let domain = if durable { Domain::Cluster } else { Domain::SingleProcess };
         let lease = Mutex::new(Lease { end, over: false, data_lost: false, kept: false });
         let (over, stop, stopped) = (Notify::new(), OnceLock::new(), Notify::new());
-        Self(Arc::new(Shared { key, token, domain, exclusive, stoppable, trace, lease, over, stop, stopped }))
+        let tick = OnceLock::new();
+        Self(Arc::new(Shared { key, token, domain, exclusive, stoppable, trace, tick, lease, over, stop, stopped }))
     }
 
     /// The key of the lock.
@@ -110,6 +112,16 @@ impl Lock {
     /// The fencing token.
     pub fn token(&self) -> Token {
         self.0.token
+    }
+
+    /// The tick for which a job with a [`schedule`](crate::Job::schedule) runs. Each attempt for that tick has the same
+    /// one, so a unique key on it keeps a second attempt from writing again.
+    pub fn tick(&self) -> Option<SystemTime> {
+        self.0.tick.get().copied()
+    }
+
+    pub(crate) fn set_tick(&self, tick: SystemTime) {
+        self.0.tick.get_or_init(|| tick);
     }
 
     /// Tells which tokens the token can be compared with.

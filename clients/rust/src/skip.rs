@@ -57,7 +57,7 @@ pub(crate) fn explain(err: Error, terms: &Terms, key: &str) -> Error {
     }
     let until = system_time(answer.period_end);
     let skip = Skip { until, succeeded_at, succeeded_by: answer.succeeded_by, doubt, text };
-    if skip.doubt.is_some() {
+    if skip.doubt.is_some() && !terms.for_scheduler {
         tracing::warn!(key, reason = %skip, "job skipped");
     }
     err.with_skip(skip)

@@ -2,7 +2,7 @@
 
 use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Duration,
+    time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
 use crate::{
@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// The least that must be left of a period at the call, for the end of that period to stop the run.
-const SHORTEST_PERIOD_WAIT: Duration = Duration::from_millis(250);
+pub(crate) const SHORTEST_PERIOD_WAIT: Duration = Duration::from_millis(250);
 
 /// Options that a server below a feature level can't provide.
 #[derive(Clone, Copy)]
@@ -45,6 +45,8 @@ pub(crate) struct Terms {
     pub alert_after: u32,
     pub keeps_output: bool,
     pub stoppable: bool,
+    /// The wait ends before the next tick, and the caller logs each error.
+    pub for_scheduler: bool,
     /// Shared by the copies of these terms.
     pub answer: Arc<Mutex<JobAnswer>>,
 }
@@ -121,6 +123,12 @@ impl Terms {
         if reply.period_end != 0 || answer.period_end == 0 {
             *answer = JobAnswer::new(reply, level);
         }
+    }
+
+    /// The tick of a run with a schedule, once a server has named it.
+    pub fn tick(&self) -> Option<SystemTime> {
+        let tick = Some(self.answer().tick).filter(|tick| *tick != 0)?;
+        UNIX_EPOCH.checked_add(Duration::from_millis(tick))
     }
 
     /// The time until the period ends the wait. With a schedule, that is unknown until a server has answered.

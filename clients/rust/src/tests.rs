@@ -18,6 +18,7 @@ mod observers;
 mod outcomes;
 mod parent;
 mod routes;
+mod scheduler;
 mod schedules;
 mod server;
 mod sessions;
@@ -34,6 +35,7 @@ fn modules_import_only_those_before_them() {
     let order = [
         "wire",
         "clock",
+        "log",
         "identity",
         "input",
         "json",
@@ -47,6 +49,7 @@ fn modules_import_only_those_before_them() {
         "connect",
         "period",
         "terms",
+        "cutoff",
         "holders Holder Holders",
         "claim",
         "requests",
@@ -62,6 +65,7 @@ fn modules_import_only_those_before_them() {
         "parent",
         "hold Hold",
         "job Job",
+        "scheduler",
         "trace",
         "builder Builder",
         "testing",

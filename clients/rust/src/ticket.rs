@@ -31,6 +31,9 @@ impl Ticket {
         if let Some(claim) = grant.claim {
             lock.keep();
             claim.hand_over();
+            if let Some(tick) = claim.terms.tick() {
+                lock.set_tick(tick);
+            }
             if !claim.terms.minimum.is_zero() || claim.terms.is_run() {
                 ending = Action::Cancel(claim); // both are void unless the work starts
             }

@@ -9,7 +9,7 @@ use std::{
 use tokio::time::{Instant, sleep, sleep_until};
 use tracing::Level;
 
-use crate::{Error, TicketBroker};
+use crate::{Error, ErrorKind, TicketBroker};
 
 /// When the function of `on_waiting` is called first, and then how often.
 const FIRST_REPORT: Duration = Duration::from_secs(5);
@@ -56,6 +56,12 @@ impl<'a> Waiting<'a> {
             Err(why) => Some(why.to_string()),
             Ok(()) => self.state().obstacle.clone(),
         }
+    }
+
+    /// Returns the error for a wait that ends because its scheduler will soon call again.
+    pub fn cut_off(&self) -> Error {
+        let why = format!("the next tick may be due: {}", self.obstacle().as_deref().unwrap_or(HELD));
+        Error::new(ErrorKind::Timeout, why).during("hold", &self.state().key, None, Duration::ZERO)
     }
 
     /// Reports the wait until the future is dropped. A short wait costs only the first timer.

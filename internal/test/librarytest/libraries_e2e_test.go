@@ -37,7 +37,7 @@ func TestRustLibrary(t *testing.T) {
 	t.Parallel()
 	cargo := need.Tool(t, "cargo")
 	env := append(clientEnv, "TZ=Europe/Berlin", "TEST_ADDR="+serve(t, "--data-dir", t.TempDir()).Addr)
-	out := testenv.Run(t, "../../../clients/rust", env, cargo, "test", "--locked", "--lib", "tests::server::", "--", "--ignored")
+	out := testenv.Run(t, "../../../clients/rust", env, cargo, "test", "--locked", "--all-features", "--lib", "tests::server::", "--", "--ignored")
 	if !strings.Contains(out, " 4 passed") {
 		t.Errorf("want 4 tests:\n%s", out)
 	}

@@ -18,7 +18,7 @@ func TestRustLibraryWithClientCertificates(t *testing.T) {
 	t.Parallel()
 	cargo := need.Tool(t, "cargo")
 	c := testcluster.Start(t, testcluster.Options{TLS: true, ClientCertificates: true})
-	out := testenv.Run(t, "../../../clients/rust", c.Env(), cargo, "test", "--locked", "--lib", "tests::cluster::", "--", "--ignored")
+	out := testenv.Run(t, "../../../clients/rust", c.Env(), cargo, "test", "--locked", "--all-features", "--lib", "tests::cluster::", "--", "--ignored")
 	if !strings.Contains(out, " 1 passed") {
 		t.Errorf("want 1 test:\n%s", out)
 	}
@@ -48,7 +48,7 @@ func TestRustHolderLearnsThatTheServerWasEmptied(t *testing.T) {
 // runRustMistake runs a test of clients/rust/src/tests/mistakes.rs. It calls whileHolding if that test prints "holding".
 func runRustMistake(t *testing.T, c *testcluster.Cluster, name string, whileHolding func()) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), need.Tool(t, "cargo"), "test", "--locked", "--lib", "tests::mistakes::"+name, "--", "--ignored", "--nocapture")
+	cmd := exec.CommandContext(t.Context(), need.Tool(t, "cargo"), "test", "--locked", "--all-features", "--lib", "tests::mistakes::"+name, "--", "--ignored", "--nocapture")
 	cmd.Dir, cmd.Env, cmd.Stderr = "../../../clients/rust", append(os.Environ(), c.Env()...), t.Output()
 	stdout, err := cmd.StdoutPipe()
 	if err == nil {

@@ -25,7 +25,8 @@ var atOnce = max(4, runtime.GOMAXPROCS(0))
 var quickSuite = suite{"Go tests", ".", goTest(fmt.Sprint("-p=", atOnce), fmt.Sprint("-parallel=", atOnce), "./...")}
 
 // rustSuite is slow because of its first build. It starts last, when other suites have done that.
-var rustSuite = suite{"clients/rust", "clients/rust", []string{"cargo", "test", "--locked"}}
+// All of them use the same features, so that the crate and its dependencies are built once.
+var rustSuite = suite{"clients/rust", "clients/rust", []string{"cargo", "test", "--locked", "--all-features"}}
 
 // lintSuite only computes. It runs beside the other slow suites at the lowest priority, so it gets the time in
 // which they wait, and doesn't delay their leases and elections.

@@ -50,7 +50,7 @@ func buildCrate(t testing.TB) *crate {
 	}
 
 	c := &crate{dir: filepath.Join(Root(t), "clients/rust"), examples: map[string]string{}}
-	out := Run(t, c.dir, nil, need.Tool(t, "cargo"), "build", "--locked", "--examples", "--message-format=json-render-diagnostics")
+	out := Run(t, c.dir, nil, need.Tool(t, "cargo"), "build", "--locked", "--all-features", "--examples", "--message-format=json-render-diagnostics")
 	for line := range strings.Lines(out) {
 		var built artifact
 		if err := json.Unmarshal([]byte(line), &built); err != nil {

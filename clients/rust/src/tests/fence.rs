@@ -1,5 +1,5 @@
 //! With SQLite, and with the databases that `TEST_POSTGRES` and `TEST_MYSQL` name. client/fence/fencetest
-//! starts those and runs these tests.
+//! starts those and runs these tests. The table in clients/cases covers transactions that the caller begins.
 
 use super::lab::{open, secs};
 use crate::{
@@ -8,7 +8,7 @@ use crate::{
     fence::{Dialect, Fence, FenceError},
     requests::Grant,
 };
-use sqlx::{Executor, Pool, pool::PoolOptions};
+use sqlx::{Pool, pool::PoolOptions};
 
 fn ticket(broker: &TicketBroker, token: u64, durable: bool) -> Ticket {
     let end = Moment::now().after(secs(30));
@@ -59,34 +59,6 @@ async fn check<DB: Dialect>(pool: Pool<DB>) {
     assert!(matches!(fence.begin_once(&weak).await, Err(FenceError::Stale)));
 }
 
-/// With transactions that the caller begins.
-async fn check_own<DB: Dialect>(pool: Pool<DB>)
-where
-    for<'c> &'c mut DB::Connection: Executor<'c>,
-{
-    let end = Moment::now().after(secs(30));
-    let lock = |token| Lock::new("rust-own".into(), Token::new(token).unwrap(), true, true, false, end, None);
-    let fence = Fence::new(pool.clone());
-    let once = async |token| {
-        let mut tx = pool.begin().await?;
-        fence.check_once(&mut tx, &lock(token)).await?;
-        Ok::<_, FenceError>(tx)
-    };
-
-    drop(once(5).await.unwrap()); // the token is rolled back with the transaction
-    once(5).await.unwrap().commit().await.unwrap();
-    assert!(matches!(once(5).await, Err(FenceError::Applied)));
-    assert!(matches!(once(4).await, Err(FenceError::Stale)));
-
-    let mut tx = pool.begin().await.unwrap();
-    fence.check(&mut tx, &lock(5)).await.unwrap();
-    (&mut *tx).execute("COMMIT").await.unwrap();
-    assert!(matches!(fence.check_once(&mut tx, &lock(6)).await, Err(FenceError::NoTransaction)));
-    (&mut *tx).execute("BEGIN").await.unwrap();
-    tx.rollback().await.unwrap();
-    once(6).await.expect("the refused check has stored its token");
-}
-
 #[cfg(any(feature = "postgres", feature = "sqlite"))]
 async fn check_invalid_row<DB: Dialect>(pool: Pool<DB>) {
     let (broker, _node, _peer) = open().await;
@@ -102,7 +74,6 @@ const STORE_INVALID: &str = "UPDATE ticketing_fences SET token = '99999999999999
 async fn sqlite_rejects_old_tokens() {
     let pool: sqlx::SqlitePool = PoolOptions::new().max_connections(1).connect("sqlite::memory:").await.unwrap();
     check(pool.clone()).await;
-    check_own(pool.clone()).await;
     sqlx::query(STORE_INVALID).execute(&pool).await.unwrap();
     check_invalid_row(pool).await;
 }
@@ -134,7 +105,6 @@ async fn postgresql_ends_frozen_holders_and_rejects_old_tokens() {
     }
 
     check(pool.clone()).await;
-    check_own(pool.clone()).await;
     sqlx::query(STORE_INVALID).execute(&pool).await.unwrap();
     check_invalid_row(pool).await;
 }
@@ -144,6 +114,5 @@ async fn postgresql_ends_frozen_holders_and_rejects_old_tokens() {
 #[ignore = "needs TEST_MYSQL"]
 async fn mysql_rejects_old_tokens() {
     let pool: sqlx::MySqlPool = PoolOptions::new().connect(&std::env::var("TEST_MYSQL").unwrap()).await.unwrap();
-    check(pool.clone()).await;
-    check_own(pool).await;
+    check(pool).await;
 }

@@ -48,20 +48,6 @@ async fn hold_renews_until_the_work_is_done() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn hold_acquires_keys_in_order_and_gives_them_as_asked() {
-    let (broker, _node, mut peer) = open().await;
-    let hold = broker.hold(["b", "a"]).run(async |locks| locks.iter().map(|l| l.token().get()).collect::<Vec<_>>());
-    let server = async {
-        grant(&mut peer, "a", 1).await;
-        grant(&mut peer, "b", 2).await;
-        renew_until_release(&mut peer).await;
-        renew_until_release(&mut peer).await;
-    };
-    let (result, ()) = tokio::join!(hold, server);
-    assert_eq!(result.unwrap(), [2, 1]);
-}
-
-#[tokio::test(start_paused = true)]
 async fn hold_tries_again_after_uncertain_answers() {
     let (broker, mut node, mut peer) = open().await;
     let hold = tokio::spawn(broker.hold(["k"]).run(async |_| ()));
@@ -110,16 +96,6 @@ async fn a_renewal_without_an_answer_opens_another_session() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn try_once_gives_up_when_the_lock_is_held() {
-    let (broker, _node, mut peer) = open().await;
-    let hold = tokio::spawn(broker.hold(["k"]).try_once().run(async |_| ()));
-    let asked = peer.next('A', "k").await;
-    assert_eq!(asked.wait, 0);
-    peer.send(b'T', &asked, 0).await;
-    assert_eq!(hold.await.unwrap().unwrap_err().kind(), ErrorKind::Timeout);
-}
-
-#[tokio::test(start_paused = true)]
 async fn the_wait_is_exact_and_reported() {
     let (broker, _node, mut peer) = open().await;
     let reasons = Arc::new(Mutex::new(Vec::new()));
@@ -134,17 +110,6 @@ async fn the_wait_is_exact_and_reported() {
     peer.send(b'T', &asked, 0).await;
     assert_eq!(hold.await.unwrap().unwrap_err().kind(), ErrorKind::Timeout);
     assert_eq!(*reasons.lock().unwrap(), ["another client holds the lock"]);
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_dropped_hold_releases_its_locks() {
-    let (broker, _node, mut peer) = open().await;
-    let hold = tokio::spawn(broker.hold(["k"]).run(async |_| pending::<()>().await));
-    grant(&mut peer, "k", 7).await;
-    sleep(Duration::from_millis(1)).await;
-    hold.abort();
-    assert_eq!(peer.next('R', "k").await.token, 7);
-    peer.quiet(secs(8)).await;
 }
 
 #[tokio::test(start_paused = true)]

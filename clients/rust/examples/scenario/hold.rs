@@ -1,0 +1,120 @@
+//! The commands of a hold.
+
+use std::{
+    collections::HashMap,
+    time::{Duration, UNIX_EPOCH},
+};
+
+use ticketing::{Error, ErrorKind, Hold, Job, Lock, TicketBroker};
+
+use crate::{Dialog, Driver};
+
+type Options<'a> = HashMap<&'a str, &'a str>;
+
+/// The word for each kind of error. The first one that fits counts.
+const WORDS: [(ErrorKind, &str); 15] = [
+    (ErrorKind::Stopped, "stopped"),
+    (ErrorKind::Lost, "lost"),
+    (ErrorKind::Interrupted, "cancelled"),
+    (ErrorKind::Paused, "paused"),
+    (ErrorKind::Done, "done"),
+    (ErrorKind::PeriodOver, "period-over"),
+    (ErrorKind::Held, "held"),
+    (ErrorKind::Nested, "nested"),
+    (ErrorKind::AuthenticationFailed, "unauthorized"),
+    (ErrorKind::Timeout, "unavailable"),
+    (ErrorKind::NoCooldown, "unconfirmed"),
+    (ErrorKind::NotRecorded, "unconfirmed"),
+    (ErrorKind::InvalidKey, "invalid"),
+    (ErrorKind::InvalidOptions, "invalid"),
+    (ErrorKind::UnsupportedDuration, "invalid"),
+];
+
+pub async fn run(dialog: &mut Dialog, command: &str) {
+    let ending = match call(dialog, command).await {
+        Ok(Ok(())) => "ok".into(),
+        Ok(Err(_)) => "failed".into(),
+        Err(err) => match WORDS.iter().find(|(kind, _)| err.is(*kind)) {
+            Some((_, word)) => word.to_string(),
+            None => format!("error {err}"),
+        },
+    };
+    dialog.say(format!("end {ending}"));
+}
+
+async fn call(dialog: &mut Dialog, command: &str) -> Result<Result<(), String>, Error> {
+    let mut words = command.split(' ').skip(1);
+    let keys = words.next().expect("a hold has keys").split(',');
+    let options: Options = words.map(|word| word.split_once('=').expect("an option has a value")).collect();
+    let hold = with_options(broker(&dialog.driver, &options)?.hold(keys), &options);
+
+    let is_job = ["job", "schedule", "period", "cooldown"].iter().any(|name| options.contains_key(name));
+    if options["form"] == "scheduler" {
+        job(hold, &options).run_or_skip(|locks| work(dialog, locks)).await;
+        Ok(Ok(()))
+    } else if is_job {
+        job(hold, &options).run(|locks| work(dialog, locks)).await
+    } else {
+        hold.run(|locks| work(dialog, locks)).await
+    }
+}
+
+fn broker(driver: &Driver, options: &Options) -> Result<TicketBroker, Error> {
+    let Some(file) = options.get("client") else { return Ok(driver.broker.clone()) };
+    let broker = TicketBroker::builder().client_file(file).connect()?;
+    driver.other_brokers.borrow_mut().push(broker.clone());
+    Ok(broker)
+}
+
+fn seconds(value: &str) -> Duration {
+    Duration::from_secs(value.parse().expect("times are whole seconds"))
+}
+
+fn with_options(hold: Hold, options: &Options) -> Hold {
+    options.iter().fold(hold, |hold, (name, value)| match (*name, *value) {
+        ("lease", _) => hold.lease(seconds(value)),
+        ("wait", "0") => hold.try_once(),
+        ("wait", _) => hold.wait(seconds(value)),
+        ("slots", _) => hold.slots(value.parse().expect("slots is a number")),
+        ("shared", "true") => hold.shared(),
+        ("minimum", _) => hold.minimum(seconds(value)),
+        ("stoppable", "true") => hold.stoppable(Duration::MAX),
+        _ => hold,
+    })
+}
+
+fn job(hold: Hold, options: &Options) -> Job {
+    options.iter().fold(hold.job(), |job, (name, value)| match (*name, *value) {
+        ("job", "true") => job.overdue(Duration::ZERO), // an outcome alone doesn't list the key as a job
+        ("schedule", _) => job.schedule(value.replace('_', " ")).zone("UTC"),
+        ("period", _) => job.once_per(seconds(value)).zone("UTC"),
+        ("at", _) => job.scheduled_at(UNIX_EPOCH + seconds(value)),
+        ("again", "true") => job.again(),
+        ("cooldown", _) => job.cooldown(seconds(value)),
+        _ => job,
+    })
+}
+
+async fn work(dialog: &mut Dialog, locks: Vec<Lock>) -> Result<(), String> {
+    dialog.driver.locks.borrow_mut().entry(dialog.id.clone()).or_insert_with(|| locks[0].clone());
+    let tokens: Vec<_> = locks.iter().map(|lock| lock.token().to_string()).collect();
+    let tick = locks[0].tick().map(|tick| tick.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs().to_string());
+    dialog.say(format!("held {} {}", tokens.join(","), tick.as_deref().unwrap_or("-")));
+
+    let is_valid = |lock: &Lock| !lock.remaining().is_zero() && lock.stop_request().is_none();
+    loop {
+        let command = dialog.next().await;
+        match command.as_str() {
+            "check" if locks.iter().all(is_valid) => dialog.say("valid"),
+            "return" | "check" => return Ok(()),
+            "fail" | "timeout" => return Err(format!("the work was told: {command}")),
+            "panic" => panic!("the work was told to panic"),
+            "await" => {
+                locks[0].stopped().await; // a loss drops this future
+                return Ok(());
+            }
+            _ if command.starts_with("hold ") => Box::pin(run(dialog, &command)).await,
+            _ => dialog.say("unsupported"),
+        }
+    }
+}

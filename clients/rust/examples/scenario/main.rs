@@ -1,0 +1,139 @@
+//! The Rust driver for the libraries' table of cases. clients/cases/README.md has its protocol.
+
+mod hold;
+mod transaction;
+
+use std::{
+    cell::RefCell,
+    collections::HashMap,
+    env,
+    error::Error,
+    fmt::{Debug, Display},
+    io, process,
+    rc::Rc,
+    thread,
+};
+
+use ticketing::{Lock, TicketBroker, TlsMode};
+use tokio::{
+    sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel},
+    task::{JoinHandle, LocalSet, spawn_local},
+};
+use tracing::{Event, Level, Subscriber, field::Field, subscriber::set_global_default};
+use tracing_subscriber::{
+    Layer, Registry,
+    layer::{Context, SubscriberExt},
+};
+
+/// Prints the library's warnings.
+struct Warnings;
+
+impl<S: Subscriber> Layer<S> for Warnings {
+    fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
+        if *event.metadata().level() == Level::WARN && event.metadata().target().starts_with("ticketing") {
+            let mut fields = Vec::new();
+            event.record(&mut |field: &Field, value: &dyn Debug| fields.push(format!("{field}={value:?}")));
+            eprintln!("{}", fields.join(" "));
+        }
+    }
+}
+
+/// What all IDs share.
+struct Driver {
+    broker: TicketBroker,
+    /// The brokers of the option `client`, which stay open.
+    other_brokers: RefCell<Vec<TicketBroker>>,
+    /// The first lock of each ID that has held one.
+    locks: RefCell<HashMap<String, Lock>>,
+    databases: transaction::Databases,
+}
+
+/// The commands and results of one ID.
+struct Dialog {
+    id: String,
+    commands: UnboundedReceiver<String>,
+    driver: Rc<Driver>,
+}
+
+impl Dialog {
+    async fn next(&mut self) -> String {
+        self.commands.recv().await.expect("the process exits before it closes a channel")
+    }
+
+    fn say(&self, result: impl Display) {
+        println!("{} {}", self.id, result.to_string().replace('\n', " "));
+    }
+}
+
+fn connect() -> Result<TicketBroker, ticketing::Error> {
+    let setting = |name| env::var(name).ok().filter(|value| !value.is_empty());
+    let mut builder = TicketBroker::builder();
+    if setting("TICKETING_CLIENT_FILE").is_some() {
+        return builder.connect();
+    }
+    if let Some(addrs) = setting("TICKETING_ADDR") {
+        builder = builder.addrs(addrs.split(','));
+    }
+    if let Some(file) = setting("TICKETING_TOKEN_FILE") {
+        builder = builder.token_file(file);
+    }
+    if let Some(file) = setting("TICKETING_CA") {
+        builder = builder.tls(TlsMode::Ca(file.into()));
+    }
+    builder.connect()
+}
+
+#[tokio::main(flavor = "current_thread")]
+async fn main() -> Result<(), Box<dyn Error>> {
+    set_global_default(Registry::default().with(Warnings))?;
+    let (other_brokers, locks, databases) = Default::default();
+    let driver = Rc::new(Driver { broker: connect()?, other_brokers, locks, databases });
+    let (sender, lines) = unbounded_channel();
+    thread::spawn(move || {
+        drop(io::stdin().lines().map_while(Result::ok).try_for_each(|line| sender.send(line)));
+        process::exit(0);
+    });
+    LocalSet::new().run_until(dispatch(driver, lines)).await;
+    Ok(())
+}
+
+async fn dispatch(driver: Rc<Driver>, mut lines: UnboundedReceiver<String>) {
+    let mut tasks = HashMap::<String, (UnboundedSender<String>, Option<JoinHandle<()>>)>::new();
+    while let Some(line) = lines.recv().await {
+        let (id, command) = line.split_once(' ').expect("each line has an ID");
+        let (sender, task) = tasks.entry(id.to_owned()).or_insert_with(|| {
+            let (sender, commands) = unbounded_channel();
+            let dialog = Dialog { id: id.to_owned(), commands, driver: driver.clone() };
+            (sender, Some(spawn_local(serve(dialog))))
+        });
+        if command != "cancel" {
+            drop(sender.send(command.to_owned())); // its task may have ended
+        } else if let Some(task) = task.take() {
+            task.abort();
+            if task.await.is_err_and(|err| err.is_cancelled()) {
+                println!("{id} end cancelled");
+            }
+        }
+    }
+}
+
+async fn serve(mut dialog: Dialog) {
+    let command = dialog.next().await;
+    if command.starts_with("hold ") {
+        let _panic = ReportPanic(dialog.id.clone());
+        hold::run(&mut dialog, &command).await;
+    } else {
+        transaction::run(&mut dialog, &command).await;
+    }
+}
+
+/// Prints the result of a hold whose panic has reached the caller.
+struct ReportPanic(String);
+
+impl Drop for ReportPanic {
+    fn drop(&mut self) {
+        if thread::panicking() {
+            println!("{} end failed", self.0);
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! The call that a scheduler makes. It logs what goes wrong, because nobody reads its result.
+
+use std::{
+    any::Any,
+    fmt,
+    future::poll_fn,
+    panic::{AssertUnwindSafe, catch_unwind},
+    pin::pin,
+    task::Poll,
+};
+
+use crate::{Error, ErrorKind, Job, Lock, log};
+
+impl Job {
+    /// Runs the job for a scheduler. It returns the value of work that has succeeded, and otherwise `None`.
+    ///
+    /// It skips a period that is done. It logs a pause, a stop, a loss, an outage, an `Err` and a panic: to `tracing`,
+    /// or to standard error without a subscriber.
+    ///
+    /// The wait ends a second before the next tick, so the scheduler's next call is not skipped. Until a server has
+    /// named that tick, it is taken to be as close as the schedule's minutes allow, and so at most an hour away.
+    /// [`wait`](crate::Hold::wait) replaces this assumption.
+    pub async fn run_or_skip<T, E: fmt::Display, F: Future<Output = Result<T, E>>>(
+        mut self,
+        work: impl FnOnce(Vec<Lock>) -> F,
+    ) -> Option<T> {
+        self.hold.terms.for_scheduler = true;
+        let key = self.hold.keys.first().cloned().unwrap_or_default();
+        let mut has_started = false;
+        let logged_work = |locks| {
+            has_started = true;
+            logging_failure(&key, async move { work(locks).await })
+        };
+        match self.run(logged_work).await {
+            Ok(result) => result.ok(),
+            Err(err) => {
+                log_error(&key, &err, has_started);
+                None
+            }
+        }
+    }
+}
+
+/// Logs the work's error or panic at once, so that a loss of the lock can't hide it.
+async fn logging_failure<T, E: fmt::Display>(key: &str, work: impl Future<Output = Result<T, E>>) -> Result<T, ()> {
+    let mut work = pin!(work);
+    let ending = poll_fn(|cx| match catch_unwind(AssertUnwindSafe(|| work.as_mut().poll(cx))) {
+        Ok(polled) => polled.map_err(|err| format!("{err:#}")),
+        Err(panic) => Poll::Ready(Err(format!("panic: {}", text_of(&*panic)))),
+    });
+    ending.await.map_err(|reason| log::always("job failed", key, &reason))
+}
+
+fn text_of(panic: &(dyn Any + Send)) -> &str {
+    let formatted = panic.downcast_ref::<String>().map(String::as_str);
+    formatted.or(panic.downcast_ref::<&str>().copied()).unwrap_or("its value is not a text")
+}
+
+fn log_error(key: &str, err: &Error, has_started: bool) {
+    let is_intended = err.skip().is_some_and(|skip| skip.doubt.is_none());
+    let message = match err.kind() {
+        _ if is_intended => return,
+        ErrorKind::NotRecorded | ErrorKind::NoCooldown => "job may run again",
+        _ if has_started => "job interrupted",
+        _ => "job skipped",
+    };
+    log::always(message, key, err);
+}

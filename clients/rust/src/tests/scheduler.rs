@@ -1,0 +1,52 @@
+//! When the call of a scheduler stops waiting. The table in clients/cases has its other rules.
+
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use tokio::time::Instant;
+
+use super::lab::{HERE, Net, open_at, secs};
+use crate::{Hold, cutoff::shortest_gap, wire::extension::Frame};
+
+fn now() -> u64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_millis() as u64
+}
+
+/// Returns how long a job waits in vain.
+async fn wait_of(hold: Hold, schedule: &str) -> Duration {
+    let began = Instant::now();
+    assert_eq!(hold.job().schedule(schedule).zone("UTC").run_or_skip(async |_| Ok::<_, String>(())).await, None);
+    began.elapsed()
+}
+
+#[test]
+fn the_shortest_gap_is_that_of_all_libraries() {
+    let cases = std::fs::read("../../internal/schedule/testdata/shortest_gaps.json").unwrap();
+    for case in serde_json::from_slice::<Vec<serde_json::Value>>(&cases).unwrap() {
+        assert_eq!(case["minutes"], shortest_gap(case["schedule"].as_str().unwrap()), "{case}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn without_a_server_the_minutes_of_the_schedule_or_the_caller_limit_the_wait() {
+    let broker = Net::default().builder(&[HERE]).connect().unwrap();
+    // The call is up to 54 s after its minute, or 6 s before it.
+    for (schedule, gap) in [("*/5 * * * *", 300), ("0 2 * * *", 3600)] {
+        let waited = wait_of(broker.hold(["k"]), schedule).await.as_secs();
+        assert!((gap - 55..=gap + 5).contains(&waited), "{schedule}: {waited} s");
+    }
+    assert_eq!(wait_of(broker.hold(["k"]).wait(secs(400)), "* * * * *").await.as_secs(), 400);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_named_tick_replaces_the_assumption_and_the_wait_ends_before_it() {
+    for left in [600, 7200] {
+        let (broker, node, mut peer) = open_at(6).await;
+        let period_end = now() + 1000 * left;
+        let waiting = tokio::spawn(wait_of(broker.hold(["k"]), "@daily"));
+        let asked = peer.next('A', "k").await;
+        peer.frame(Frame { tick: now(), period_end, ..asked.reply(b'Q') }).await;
+        drop((peer, node));
+        let waited = waiting.await.unwrap();
+        assert!(secs(left - 60) < waited && waited <= secs(left - 1), "{waited:?} of {left} s");
+    }
+}
