@@ -3,7 +3,9 @@
 package librarytest
 
 import (
+	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/test/need"
@@ -35,7 +37,12 @@ func nodeDriver(t *testing.T) []string {
 
 func pythonDriver(t *testing.T) []string {
 	project := filepath.Join(testenv.Root(t), "clients/python")
-	return []string{"env", "PYTHONPATH=" + project + "/src", need.Tool(t, "python3"), project + "/tests/scenario.py"}
+	requirements, err := os.ReadFile(project + "/integration/requirements.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	bin := testenv.Venv(t, strings.Fields(string(requirements))...)
+	return []string{"env", "PYTHONPATH=" + project + "/src", bin + "/python", project + "/cases/driver.py"}
 }
 
 func rustDriver(t *testing.T) []string {

@@ -1,0 +1,164 @@
+"""The driver for the table of cases. clients/cases/README.md describes its commands."""
+
+import asyncio
+import functools
+import math
+import os
+import queue
+import sys
+import threading
+from datetime import UTC, datetime
+
+import ticketing_locks as tl
+
+# The first class that fits names the end of a hold.
+ENDS = [
+    (tl.Stopped, "stopped"),
+    (tl.LockLost, "lost"),
+    ((ArithmeticError, TimeoutError), "failed"),
+    (asyncio.CancelledError, "cancelled"),
+    (tl.Paused, "paused"),
+    (tl.AlreadyDone, "done"),
+    (tl.PeriodOver, "period-over"),
+    (tl.Held, "held"),
+    (tl.Nested, "nested"),
+    (tl.Unavailable, "unavailable"),
+    (tl.Unconfirmed, "unconfirmed"),
+    (ValueError, "invalid"),
+]
+NUMBERS = {name: name for name in ("lease", "wait", "slots", "cooldown", "minimum")} | {"period": "once_per"}
+FAILURES = {"fail": ArithmeticError, "panic": ArithmeticError, "timeout": TimeoutError}
+
+loop = asyncio.new_event_loop()
+actors = {}
+client = functools.cache(lambda file: tl.Locks(client_file=file))
+
+
+def hold_of(keys, *words):
+    given = dict(word.split("=", 1) for word in words)
+    options = {name: int(given[word]) for word, name in NUMBERS.items() if word in given}
+    options |= {name: True for name in ("shared", "job", "again", "stoppable") if name in given}
+    if "schedule" in given:
+        options["schedule"] = given["schedule"].replace("_", " ")
+    if "at" in given:
+        options["scheduled_at"] = datetime.fromtimestamp(int(given["at"]), UTC)
+    if "schedule" in given or "period" in given:
+        options["zone"] = "UTC"
+    return client(given.get("client")).hold(keys.split(","), **options)
+
+
+def end_of(error):
+    if isinstance(error, tl.Rejected) and error.code in ("unauthorized", "invalid"):
+        return error.code
+    return next((word for kind, word in ENDS if isinstance(error, kind)), f"error {error!r}")
+
+
+class Actor:
+    def __init__(self, name):
+        self.name, self.lock = name, None
+
+    def say(self, *words):
+        os.write(1, (" ".join(map(str, [self.name, *words])) + "\n").encode())
+
+    def begin_work(self, lock, keys):
+        self.lock = lock
+        tokens = ",".join(str(lock.tokens[key]) for key in keys.split(","))
+        self.say("held", tokens, int(lock.tick.timestamp()) if lock.tick else "-")
+
+    def obey(self, lock, command):
+        if command in FAILURES:
+            raise FAILURES[command]("the work failed")
+        lock.check()
+        self.say("valid")
+
+
+class Thread(Actor):
+    """The forms "with" and "scheduler", and transactions."""
+
+    def start(self, function, words):
+        self.commands = queue.SimpleQueue()
+        threading.Thread(target=function, args=(self, words), daemon=True).start()
+
+    def send(self, words):
+        if words == ["cancel"]:
+            self.say("unsupported")
+        else:
+            self.commands.put(words)
+
+    def hold(self, words):
+        try:
+            hold = hold_of(*words[1:])
+            if "form=scheduler" in words:
+                hold.for_scheduler(lambda: self.work(tl.current_lock(), words[1]))()
+            else:
+                with hold as lock:
+                    self.work(lock, words[1])
+        except Exception as error:
+            self.say("end", end_of(error))
+        else:
+            self.say("end ok")
+
+    def work(self, lock, keys):
+        self.begin_work(lock, keys)
+        for words in iter(self.commands.get, ["return"]):
+            if words[0] == "hold":
+                self.hold(words)
+            elif words[0] == "await":
+                lock.sleep(math.inf)
+            else:
+                self.obey(lock, words[0])
+
+    def transact(self, words):
+        import transactions  # the cases of holds need no database driver
+
+        transactions.run(self, words, loop, lambda name: actors[name].lock)
+
+
+class Task(Actor):
+    """The form "async"."""
+
+    def start(self, words):
+        self.commands = asyncio.Queue()
+        self.call(lambda: setattr(self, "task", loop.create_task(self.hold(words))))
+
+    def call(self, function):
+        async def run():
+            function()
+
+        asyncio.run_coroutine_threadsafe(run(), loop).result()
+
+    def send(self, words):
+        self.call(self.task.cancel if words == ["cancel"] else lambda: self.commands.put_nowait(words))
+
+    async def hold(self, words):
+        try:
+            async with hold_of(*words[1:]) as lock:
+                await self.work(lock, words[1])
+        except (Exception, asyncio.CancelledError) as error:
+            self.say("end", end_of(error))
+        else:
+            self.say("end ok")
+
+    async def work(self, lock, keys):
+        self.begin_work(lock, keys)
+        while (words := await self.commands.get()) != ["return"]:
+            if words[0] == "hold":
+                await self.hold(words)
+            elif words[0] == "await":
+                await asyncio.Event().wait()
+            else:
+                self.obey(lock, words[0])
+
+
+threading.Thread(target=loop.run_forever, daemon=True).start()
+for line in sys.stdin:
+    name, *words = line.rstrip("\n").split(" ")
+    if name in actors:
+        actors[name].send(words)
+    elif "form=async" in words:
+        actors[name] = Task(name)
+        actors[name].start(words)
+    elif words[0] in ("hold", "begin", "connect"):
+        actors[name] = Thread(name)
+        actors[name].start(Thread.hold if words[0] == "hold" else Thread.transact, words)
+os._exit(0)
