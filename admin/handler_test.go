@@ -35,6 +35,24 @@ func serverOf(c Config) *Server {
 	return New(c)
 }
 
+// A node that catches up must not decide about a request before it has the newer credentials.
+func TestARequestIsAnsweredOnlyAfterItsDelay(t *testing.T) {
+	answer := httptest.NewRecorder()
+	delayed := false
+	s := serverOf(Config{Delay: func(*http.Request) {
+		delayed = true
+		if answer.Body.Len() > 0 {
+			t.Errorf("answered before the delay: %s", answer.Body)
+		}
+	}})
+
+	request := httptest.NewRequest("GET", "http://localhost/debug/pprof/", nil)
+	s.handler().ServeHTTP(answer, request)
+	if !delayed || answer.Code != http.StatusUnauthorized {
+		t.Errorf("delayed: %v, status %d", delayed, answer.Code)
+	}
+}
+
 func TestRoutes(t *testing.T) {
 	unready := errors.New("no leader is known")
 	for _, test := range []struct {

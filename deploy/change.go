@@ -208,13 +208,10 @@ func FinishToken(b *Bundle, client string, o Options) (Change, error) {
 		return Change{}, err
 	}
 	last, err := installStep(out, false)
-	previous, next := client, client+newSuffix
-	if tokens, _ := b.tokens(); tokens[next] == "" { // see oldSuffix
-		previous, next = client+oldSuffix, client
-	}
 	return Change{Bundle: out, Steps: []string{
 		s.deliverStep(client),
-		fmt.Sprintf("Wait until the console shows no more connections of %s, but only of %s. The next step invalidates the old token.", previous, next),
+		"Check that each machine has it, because the next step invalidates the old token." + nextLine +
+			"Running jobs read the new file themselves. Restart only programs that were given the token's text.",
 		last,
 	}}, err
 }

@@ -107,7 +107,7 @@ func (s *Spec) withClientsInOrder(before, after *Bundle, more []string) (Change,
 	}
 
 	was := before.renderedSpec()
-	first, last := s.moveSteps(was)
+	first, last := s.moveSteps(was, after.canApply(s))
 	if s.shutsOutClient(was) && after.canApply(s) {
 		nodes += nextLine + "This ends the jobs that still use a token which is no longer allowed. To list them first, add --dry-run."
 	}
@@ -171,8 +171,8 @@ func (s *Spec) shutsOutClient(was *Spec) bool {
 }
 
 // moveSteps returns the first and the last steps for the jobs whose keys a new namespace takes away from their token:
-// allow both tokens, switch, and remove the old one.
-func (s *Spec) moveSteps(was *Spec) (first, last []string) {
+// allow both tokens, switch, and remove the old one. The last has --apply, which refuses while a job needs the old token.
+func (s *Spec) moveSteps(was *Spec, canApply bool) (first, last []string) {
 	could, can, existing := was.mayLock(), s.mayLock(), was.prefixes()
 	var flags string
 	var taken, losers []string
@@ -199,6 +199,9 @@ func (s *Spec) moveSteps(was *Spec) (first, last []string) {
 	}
 	first = []string{fmt.Sprintf("%skeys below %s with %s, allow both tokens for now: ticketing generate add-client DIR %s%s",
 		allowBothStart, strings.Join(taken, " or "), which, token, flags)}
+	if canApply {
+		flags += " --apply"
+	}
 	last = []string{
 		endMoveStart + "name the new file in " + clientfile.Env + " of these jobs. Let running ones end, and restart those that never do.",
 		fmt.Sprintf("%stake the keys away from %s: ticketing generate remove-client DIR %[2]s%s", endMoveStart, token, flags),

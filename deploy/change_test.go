@@ -108,6 +108,28 @@ func TestRotateCANamesTheMissingKey(t *testing.T) {
 	}
 }
 
+func TestAUserKeepsAnExpiryThatWasAddedByHand(t *testing.T) {
+	e := &editedBundle{t: t, b: render(t, specOf("a"), Options{})}
+	e.dir = writeBundle(t, e.b)
+	const file, name = "nodes/a/admin-credentials", "name = 'alice'\n"
+	e.write(file, []byte(strings.Replace(string(e.b.File(file)), name, name+"expires = 2027-01-01T00:00:00Z\n", 1)))
+	edited, err := Load(e.dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	renewed, errRenew := Renew(edited, Options{Now: testTime})
+	rotated, errRotate := RotateToken(edited, "alice", Options{Now: testTime})
+	if errRenew != nil || errRotate != nil {
+		t.Fatal(errRenew, errRotate)
+	}
+	for _, c := range []Change{renewed, rotated} {
+		if got := string(c.Bundle.File(file)); !strings.Contains(got, "2027-01-01") {
+			t.Errorf("the expiry is gone:\n%s", got)
+		}
+	}
+}
+
 // Manual changes in a bundle survive when it is rendered again: tokens, credentials with their
 // expiry, and settings. What is removed from cluster.toml is removed, also if that file was edited
 // in place.

@@ -80,7 +80,7 @@ func (m *maker) credentials() error {
 			token = newToken(adminTokenPrefix)
 		}
 		m.out.put(file, modeSecret, []byte(token+"\n"))
-		m.credentialList = append(m.credentialList, credential{user.Name, user.Role, user.managed(), hashOf(token), nil})
+		m.credentialList = append(m.credentialList, credential{user.Name, user.Role, user.managed(), hashOf(token), c.Expires})
 	}
 	return nil
 }

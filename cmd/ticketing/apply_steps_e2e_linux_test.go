@@ -69,7 +69,7 @@ func TestThePrintedStepsEndNoJob(t *testing.T) {
 	wantInGuide(t, "Add a team beside running jobs", steps)
 	last := len(steps) - 1
 	follow(steps[:last], asApp)
-	h.exits(exitRefused, steps[last]+" --apply", "would shut out the holder of job,")
+	h.exits(exitRefused, steps[last], "would shut out the holder of job,")
 	finishJob("a")
 	finishJob = h.startJob(asBilling)
 	follow([]string{"ticketing apply locks"}, asBilling)
@@ -108,7 +108,8 @@ func TestAddClientWithApplyOnlyNamesTheHolderThatItShutsOut(t *testing.T) {
 
 	const named = ", with the token app\n"
 	h.run("ticketing generate add-client locks app --prefix jo --apply")
-	h.exits(exitRefused, "ticketing generate remove-client locks app --prefix jo --apply", named, "would shut out the holder of job,")
+	h.exits(exitRefused, "ticketing generate remove-client locks app --prefix jo --apply", named,
+		"would shut out the holder of job,", "add-client locks app --prefix jo --apply")
 	h.run("ticketing generate add-client locks app --prefix jo")
 	h.exits(0, "ticketing generate add-client locks billing --prefix job --apply", named, "updated node a")
 }

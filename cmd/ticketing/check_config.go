@@ -153,7 +153,10 @@ func printSummary(w io.Writer, file string, cfg config.Config) error {
 			between = "plain TCP"
 		}
 		members := "joins an existing cluster"
-		if n := len(one.Members); n > 0 {
+		switch n := len(one.Members); {
+		case n == 1:
+			members = "1 member"
+		case n > 1:
 			members = fmt.Sprintf("%d members", n)
 		}
 		fmt.Fprintf(t, "cluster\tnode %s, %s, %s, %s\n", one.NodeID, members, one.Listen, between)

@@ -122,6 +122,9 @@ func (f *changeFlags) write(ctx context.Context, p *program, dir string, before 
 		fmt.Fprintln(p.stdout)
 		if err := applyChange(ctx, p, dir, before.RemovedTokens(c.Bundle), f.spareHolders); err != nil {
 			fmt.Fprintln(p.stderr, afterFailedApply(dir, err))
+			if exit, ok := errors.AsType[*exitCodeError](err); ok && exit.code == exitDegraded {
+				f.printSteps(p, dir, afterApply, c.EndsWithRotation) // the operator may go on without a node that is down
+			}
 			return err
 		}
 		steps = afterApply

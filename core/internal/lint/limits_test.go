@@ -61,6 +61,7 @@ var limitRows = map[string]string{
 	"the output in a release":                                          "wire.MaxOutput",
 	"clock difference for --once-per":                                  "lock.MaxSkew",
 
+	"how often a node asks the others for newer credentials":    "catchup.roundPause, catchup.minPause",
 	"delay of new clients while a node takes newer credentials": "catchup.maxDelay, httpapi.maxGateDelay, server.maxHolderDelay == instance.maxOperatorDelay",
 	"different credentials on two nodes":                        "api.maxDisagreement",
 

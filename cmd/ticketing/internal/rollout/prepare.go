@@ -239,6 +239,6 @@ func (b *Bundle) reachAdvice(p *Plan, n *Node) string {
 	case p.Reachable() == 0:
 		return "Check that the node runs, and that this machine may connect to its port. To install it:" + install
 	}
-	return fmt.Sprintf("It keeps its old tokens and users. Start it, and apply again. If it is lost, replace it:\n"+
+	return fmt.Sprintf("It hasn't received this change. Start it, and apply again. If it is lost, replace it:\n"+
 		"ticketing generate add-node %s --id NEW --replace %s%s", b.Dir, n.ID, b.AddNodeFlags)
 }

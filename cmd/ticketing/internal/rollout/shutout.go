@@ -10,6 +10,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/display"
 	"github.com/ticketing-io/ticketing/core/node"
 )
 
@@ -158,13 +159,25 @@ func (r *Rollout) deniedHolders(p *Plan) []Problem {
 			continue
 		}
 		u := e.Uses[0]
+		token, prefix := strings.TrimSuffix(u.Token, config.NextTokenSuffix), r.Bundle.prefixOf(u.Key)
 		return []Problem{{
 			Message: fmt.Sprintf("this would shut out the %s of %s, which has the token %s", u.Kind, u.Key, u.Token),
-			Hint: fmt.Sprintf("To allow that token for now: ticketing generate add-client %s %s --prefix PREFIX --apply\n"+
-				"When such jobs have ended, or to end them: ticketing apply %[1]s", r.Bundle.Dir, strings.TrimSuffix(u.Token, config.NextTokenSuffix)),
+			Hint: fmt.Sprintf("To allow that token for now: ticketing generate add-client %s %s --prefix %s --apply\n"+
+				"When such jobs have ended, or to end them: ticketing apply %[1]s", r.Bundle.Dir, token, display.ShellWord(prefix)),
 		}}
 	}
 	return nil
+}
+
+// prefixOf returns the longest prefix of a namespace that contains a key, or the key if none does.
+func (b *Bundle) prefixOf(key string) string {
+	longest := ""
+	for _, n := range b.Namespaces {
+		if strings.HasPrefix(key, n.Prefix) && len(n.Prefix) > len(longest) {
+			longest = n.Prefix
+		}
+	}
+	return cmp.Or(longest, key)
 }
 
 // needsFile returns an exclusion for all clients that lack something in their file.
