@@ -230,6 +230,7 @@ class ShedLockTest {
             connection.setAutoCommit(false);
             assertThat(assertThrows(FenceException.class, () -> fence.check(connection, lock)))
                     .hasMessageContaining("--data-dir");
+            connection.rollback();
             fence.allowingSingleProcess().check(connection, lock);
         }
         run.unlock();
