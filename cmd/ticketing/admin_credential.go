@@ -150,7 +150,7 @@ func addCredential(name string, c access.Credential) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if file.has(c.Name) {
+	if _, found := file.find(c.Name); found {
 		next := advice{"Nothing was changed.", "Use another name, or remove the old credential first."}
 		return &fault{exitError, fmt.Errorf("credential %q already exists in %s", c.Name, name), next}
 	}
@@ -241,7 +241,7 @@ func newCredentialRemove(p *program) *cobra.Command {
 ends all sessions of this credential.
 
 On a node, it also removes a credential that the node has received. The credential stays removed
-on this node until the bundle changes it.
+on this node until the bundle gives it a new token.
 `,
 		Example: "  ticketing admin credential remove alice --file credentials && systemctl reload ticketing",
 		Args:    exactArgs("NAME"),
@@ -254,12 +254,13 @@ on this node until the bundle changes it.
 			if err != nil {
 				return err
 			}
-			if !file.has(args[0]) {
+			user, found := file.find(args[0])
+			if !found {
 				return &fault{exitError, fmt.Errorf("credential %q not found in %s", args[0], name), advice{"Nothing was changed.", `See "ticketing admin credential list".`}}
 			}
 			rest := file.without(args[0])
 			if file.isMerged {
-				rest = append(rest, nodeconfig.Removal(args[0]))
+				rest = append(rest, nodeconfig.Removal(user))
 			}
 			if err := writeCredentials(name, rest); err != nil {
 				return err
@@ -278,8 +279,14 @@ type credentialsFile struct {
 	isMerged bool // a node merges it with the credentials that it has received
 }
 
-func (f credentialsFile) has(name string) bool {
-	return slices.ContainsFunc(f.inEffect, func(c access.Credential) bool { return c.Name == name })
+// find returns the credential in effect with a name.
+func (f credentialsFile) find(name string) (access.Credential, bool) {
+	for _, c := range f.inEffect {
+		if c.Name == name {
+			return c, true
+		}
+	}
+	return access.Credential{}, false
 }
 
 // without returns the stored entries, except that with a name.

@@ -11,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/revision"
 	"github.com/ticketing-io/ticketing/internal/threeway"
 )
 
@@ -105,15 +106,30 @@ func (plan *Install) addFile(l *Loaded, bundle installation, name string) error 
 	if err != nil {
 		return err
 	}
+	var removed []entry
+	if name != SettingsFile && revision.Follows(l.CredentialRevision(), bundle.revision) {
+		removed = l.removedHere(name) // the node will get its revision again, from an apply or from another node
+	}
+	merged = slices.DeleteFunc(merged, func(e entry) bool { return hasID(removed, e.id) })
+	for _, edit := range differences(theirs, merged) {
+		plan.Notes = append(plan.Notes, fmt.Sprintf("kept in %s, because it was edited on this machine: %s", path, edit))
+	}
+
+	switch name {
+	case credentialsFile:
+		merged, err = withRemovals(merged, ours, removed)
+	case tokensFile:
+		plan.noteReturning(removed, theirs)
+	}
+	if err != nil {
+		return err
+	}
 	text, err := formatMerged(name, merged, version{next, theirs}, version{installed, ours}, original)
 	if err != nil {
 		return err
 	}
 	plan.Files[name] = text
 
-	for _, edit := range differences(theirs, merged) {
-		plan.Notes = append(plan.Notes, fmt.Sprintf("kept in %s, because it was edited on this machine: %s", path, edit))
-	}
 	hasCopy := exists(l.installation.path(filepath.Join(CopiesDir, name)))
 	switch {
 	case !hasCopy && !bytes.Equal(text, installed):
@@ -122,6 +138,44 @@ func (plan *Install) addFile(l *Loaded, bundle installation, name string) error 
 		plan.save(l, name, installed, "it had to be written again, without some of its comments")
 	}
 	return nil
+}
+
+// removedHere returns the entries that the node's revision has in a list, and that were removed on the machine.
+func (l *Loaded) removedHere(name string) []entry {
+	data, _ := l.delivered(name) // mergeInstalled has reported the errors of both lists
+	delivered, _ := parseList(name, data)
+	inEffect, _ := parseList(name, l.listInEffect(name))
+	return slices.DeleteFunc(delivered, func(e entry) bool { return hasID(inEffect, e.id) })
+}
+
+// withRemovals returns the merged users, with a Removal for each removed one, and with those of the installed file.
+func withRemovals(merged, installed, removed []entry) ([]entry, error) {
+	for _, e := range removed {
+		removal, err := userEntry(Removal(e.credential))
+		if err != nil {
+			return nil, err
+		}
+		merged = append(merged, removal)
+	}
+	for _, e := range installed {
+		if isRemoval(e) && !hasID(merged, e.id) {
+			merged = append(merged, e)
+		}
+	}
+	return merged, nil
+}
+
+// noteReturning names the removed tokens that an older bundle lacks. Their file has no Removal, so a later revision
+// adds them again.
+func (plan *Install) noteReturning(removed, bundle []entry) {
+	const note = "WARNING: the %s was removed on this machine, but comes back with the newer revision. " +
+		"Remove it from the bundle"
+	texts := threeway.Texts(bundle)
+	for _, e := range removed {
+		if texts[e.id] != e.text {
+			plan.Notes = append(plan.Notes, fmt.Sprintf(note, e.label))
+		}
+	}
 }
 
 // save keeps an installed file for the operator.
@@ -269,7 +323,7 @@ func (l *Loaded) revived(bundle installation, merged map[string][]byte) (list []
 	}
 	known := threeway.Texts(usersNow)
 	for _, u := range users {
-		if known[u.id] != u.text {
+		if known[u.id] != u.text && !isRemoval(u) {
 			list = append(list, fmt.Sprintf("the console user '%s' with the role '%s'", u.id, u.credential.Role))
 		}
 	}

@@ -103,6 +103,14 @@ func TestAnInstallationReturnsToThePreviousSettings(t *testing.T) {
 	}
 }
 
+func TestPreviousSettingsOfALaterFormatAreIgnored(t *testing.T) {
+	m := running(t)
+	m.installMerged(m.first.set("max_waiters = 7"))
+	m.editHere(previousFile, `"format":1`, `"format":2`)
+	m.refuse = refuseSeven
+	wantText(t, m.tryStart(), errNoStart.Error())
+}
+
 func TestANodeNeverReturnsToAnotherDataDirectory(t *testing.T) {
 	m := running(t)
 	before := m.data

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"slices"
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/core/config"
@@ -173,7 +174,8 @@ func faultOf(err error) config.Note {
 	return config.Note{Text: err.Error(), Unreadable: errors.Is(err, fs.ErrPermission)}
 }
 
-// Credentials returns the admin credentials of a configuration, or none if it has no file for them.
+// Credentials returns the admin credentials of a configuration, or none if it has no file for them. The result has
+// no Removal.
 func Credentials(cfg *config.Config) ([]access.Credential, error) {
 	file := cfg.Admin.CredentialsFile
 	if file == "" {
@@ -182,7 +184,8 @@ func Credentials(cfg *config.Config) ([]access.Credential, error) {
 	if text, ok := cfg.MergedContent(file); ok {
 		return access.Parse(text)
 	}
-	return access.ReadFile(file)
+	list, err := access.ReadFile(file)
+	return slices.DeleteFunc(list, IsRemoval), err
 }
 
 // remember keeps the content of the files in use, so that a later plan can compare it even if the files were

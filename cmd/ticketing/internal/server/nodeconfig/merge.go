@@ -27,6 +27,10 @@ func (e entry) ID() string { return e.id }
 // Text implements threeway.Entry.
 func (e entry) Text() string { return e.text }
 
+func hasID(list []entry, id string) bool {
+	return slices.ContainsFunc(list, func(e entry) bool { return e.id == id })
+}
+
 // differences describes how the entries in effect differ from those of the bundle.
 func differences(bundle, inEffect []entry) []string {
 	theirs, ours := threeway.Texts(bundle), threeway.Texts(inEffect)
@@ -84,13 +88,18 @@ func parseCredentials(data []byte) ([]entry, error) {
 	}
 	var list []entry
 	for _, c := range credentials {
-		text, err := access.Format([]access.Credential{c})
+		e, err := userEntry(c)
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, entry{id: c.Name, label: api.AdminCredential + " " + c.Name, text: string(text), credential: c})
+		list = append(list, e)
 	}
 	return list, nil
+}
+
+func userEntry(c access.Credential) (entry, error) {
+	text, err := access.Format([]access.Credential{c})
+	return entry{id: c.Name, label: api.AdminCredential + " " + c.Name, text: string(text), credential: c}, err
 }
 
 // mergeList is threeway.Merge for three versions of tokensFile or credentialsFile. The result has no Removal.
@@ -105,7 +114,7 @@ func mergeList(name string, onto, before, after []byte) ([]byte, error) {
 	}
 
 	merged := threeway.Merge(versions[0], versions[1], versions[2])
-	return formatList(slices.DeleteFunc(merged, func(e entry) bool { return IsRemoval(e.credential) })), nil
+	return formatList(slices.DeleteFunc(merged, isRemoval)), nil
 }
 
 func formatList(list []entry) []byte {

@@ -96,27 +96,49 @@ func (l *Loaded) mergeSettings() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	settings, err := parseSettings(l.sources.File, data)
+	installed, err := parseSettings(l.sources.File, data)
 	if err != nil {
 		return nil, err
 	}
 
-	file, isReceived := l.record.file(SettingsFile)
-	if isReceived && l.record.Fallback != installedSettings {
-		settings, err = l.addReceived(settings, l.store.path(file.Stored))
+	settings := installed
+	if file, isReceived := l.record.file(SettingsFile); isReceived {
+		settings, err = l.addReceived(installed, l.store.path(file.Stored))
 	} else if l.taken() != nil {
-		settings, err = l.addTaken(settings)
+		settings, err = l.addTaken(installed)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if l.record.Fallback == previousSettings {
-		settings = withValues(settings, l.record.Previous, "previous value, in "+l.store.path(recordFile))
+
+	switch l.record.Fallback {
+	case previousSettings:
+		previous := withValues(settings, l.record.Previous, "previous value, in "+l.store.path(recordFile))
+		settings = withAccessOf(settings, previous)
+	case installedSettings:
+		settings = withAccessOf(settings, installed)
 	}
 
 	text, origins, err := formatSettings(settings, l.overlay.locate)
 	l.overlay.origins = origins
 	return text, err
+}
+
+// withAccessOf returns the earlier settings, except for those that decide about access. A failed start must not
+// bring back a revoked grant, an open namespace or a host name.
+func withAccessOf(newest, earlier []entry) []entry {
+	settings := slices.DeleteFunc(slices.Clone(earlier), decidesAccess)
+	for _, e := range newest {
+		if decidesAccess(e) {
+			settings = append(settings, e)
+		}
+	}
+	return settings
+}
+
+func decidesAccess(e entry) bool {
+	others := []string{namespaceKey, "admin.allowed_hosts", "admin.public_url", "tls.client_ca"}
+	return strings.HasPrefix(e.setting.key(), "admin.oidc.") || slices.Contains(others, e.setting.key())
 }
 
 // addReceived returns the received settings with the edits in the installed ones.

@@ -14,15 +14,18 @@ import (
 // write the server's record, and so that it outlasts the data directory in a restore.
 const previousFile = CopiesDir + "/previous.json"
 
+const previousFormat = 1
+
 // previousForm is the content of previousFile.
 type previousForm struct {
+	Format int `json:"format"`
 	// Revision is the ID of the installed revision. Installers before 0.4.0 leave the file of another one behind.
 	Revision string            `json:"revision"`
 	Values   map[string]string `json:"values"`
 }
 
 func encodePrevious(installed revision.Revision, values map[string]string) []byte {
-	data, _ := json.Marshal(previousForm{installed.ID, values}) // strings can't fail
+	data, _ := json.Marshal(previousForm{previousFormat, installed.ID, values}) // strings can't fail
 	return append(data, '\n')
 }
 
@@ -30,7 +33,7 @@ func encodePrevious(installed revision.Revision, values map[string]string) []byt
 func (in installation) previous() map[string]string {
 	var form previousForm
 	err := bounded.Settings.JSON(in.content(previousFile), &form)
-	if err != nil || form.Revision != in.revision.ID {
+	if err != nil || form.Format != previousFormat || form.Revision != in.revision.ID {
 		return nil // the node can start without the file
 	}
 	return form.Values

@@ -69,7 +69,7 @@ type record struct {
 }
 
 // fallback names the settings that replace received ones with which a node can't start. The received tokens,
-// credentials and certificates stay in effect.
+// credentials and certificates stay in effect, and so do the settings that decide about access.
 type fallback string
 
 const (

@@ -97,7 +97,9 @@ func (l *Loaded) nextList(name string, delivered, next []byte) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	return merged, nil
+	list, _ := parseList(name, merged)
+	installed, _ := parseList(name, l.installation.content(name)) // the callers have checked it
+	return formatList(withoutRemoved(list, installed)), nil
 }
 
 // listInEffect returns the tokens or the admin credentials with all edits. The installed file must be valid.

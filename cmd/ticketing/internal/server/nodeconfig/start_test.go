@@ -99,6 +99,40 @@ func TestInstalledSettingsAreTheLastResort(t *testing.T) {
 	m.wantClients("app")
 }
 
+func TestAFailedStartUndoesNoChangeOfAccess(t *testing.T) {
+	const grant = "[admin.oidc]\nissuer = 'https://id.example'\nclient_id = 'a'\n" +
+		"[[admin.oidc.grant]]\nrole = 'admin'\ngroup = 'former'\n"
+	const hosts = "[admin]\nallowed_hosts = ['former.example']\n"
+	for name, deliver := range map[string]func(*machine, files){
+		"previous, after an apply":        func(m *machine, f files) { m.apply(f) },
+		"previous, after an installation": func(m *machine, f files) { m.installMerged(f) },
+		"installed": func(m *machine, f files) {
+			m.apply(f)
+			m.start()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newMachine(t)
+			open := m.first.set("max_waiters = 6").edit(SettingsFile, "[admin]\n", hosts).add(SettingsFile, grant)
+			m.install(open)
+			m.start()
+
+			closed := open.edit(SettingsFile, "= 6", "= 7").edit(SettingsFile, hosts, "[admin]\n").
+				edit(SettingsFile, "'former'", "'current'").
+				add(SettingsFile, "[[namespace]]\nprefix = 'app/'\nclients = ['app']\n")
+			deliver(m, closed)
+			m.refuse = refuseSeven
+			m.wantStart(6, errNoStart.Error())
+
+			admin := m.config.Admin
+			hasOnlyNewGrant := len(admin.OIDC.Grants) == 1 && admin.OIDC.Grants[0].Value == "current"
+			if len(admin.AllowedHosts) > 0 || !hasOnlyNewGrant || len(m.config.Namespaces) != 1 {
+				t.Errorf("got %v, %v and %v", admin.AllowedHosts, admin.OIDC.Grants, m.config.Namespaces)
+			}
+		})
+	}
+}
+
 func TestLaterInstallationWins(t *testing.T) {
 	m := running(t)
 	m.apply(m.first.revoke("old").add(tokensFile, billing))

@@ -1,10 +1,11 @@
 package nodeconfig
 
 import (
-	"crypto/rand"
+	"crypto/sha256"
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
@@ -15,16 +16,28 @@ import (
 var removedAt = time.Unix(0, 0).UTC()
 
 // Removal returns the entry by which an installed file removes a user whom the node has received. A deleted line
-// can't, because the file may never have had one. The entry has expired and has no token, so it also works for
-// releases that take it for a credential. Its random hash makes it differ from each earlier Removal.
-func Removal(name string) access.Credential {
-	c := access.Credential{Name: name, Role: access.Metrics, Expires: removedAt}
-	rand.Read(c.Hash[:]) // never fails
-	return c
+// can't, because the file may never have had one. The entry has expired, so it also works for releases that take
+// it for a credential. Its hash identifies the user's token, which no bundle brings back while the entry exists.
+func Removal(user access.Credential) access.Credential {
+	hash := sha256.Sum256(user.Hash[:])
+	return access.Credential{Name: user.Name, Role: access.Metrics, Hash: hash, Expires: removedAt}
 }
 
 // IsRemoval reports whether an entry is a Removal.
 func IsRemoval(c access.Credential) bool { return c.Expires.Equal(removedAt) }
+
+func isRemoval(e entry) bool { return IsRemoval(e.credential) }
+
+// withoutRemoved returns a list without the users for whom the installed list has a Removal.
+func withoutRemoved(list, installed []entry) []entry {
+	removals := map[[sha256.Size]byte]bool{}
+	for _, e := range installed {
+		if isRemoval(e) {
+			removals[e.credential.Hash] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(list), func(e entry) bool { return removals[Removal(e.credential).Hash] })
+}
 
 // MergedUsers returns the admin credentials in effect, if a node merges this file with those that it has received.
 // Otherwise isMerged is false, and the file alone counts.
