@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -159,24 +160,30 @@ func Renew(b *Bundle, o Options) (Change, error) {
 	}
 
 	s, err := out.Spec()
-	if b.hasExpiredNode(o.Now) && out.canApply(&s) {
-		c.Steps[0] = "A node's certificate has expired, so apply can't connect. " + s.installStep(true)
+	expired := b.expiredNodes(o.Now)
+	switch {
+	case len(expired) == 0 || !out.canApply(&s):
+	case len(expired) == len(b.below("nodes")):
+		c.Steps[0] = "The nodes' certificates have expired, so apply can't connect. " + s.installStep(true)
+	default:
+		const step = "apply can't connect to a node whose certificate has expired. Do this only for %s: %s"
+		c.Steps = slices.Insert(c.Steps, 1, fmt.Sprintf(step, strings.Join(expired, ", "), s.installStep(true)))
 	}
 	return c, err
 }
 
-// hasExpiredNode reports whether the certificate of a node has expired. The zero time stands for now.
-func (b *Bundle) hasExpiredNode(now time.Time) bool {
+// expiredNodes returns the IDs of the nodes whose certificates have expired. The zero time stands for now.
+func (b *Bundle) expiredNodes(now time.Time) (ids []string) {
 	if now.IsZero() {
 		now = time.Now()
 	}
 	for _, id := range b.below("nodes") {
 		series, err := certs.Parse(b.text(nodeDir(id) + "/" + nodeCert))
 		if err == nil && now.After(series.At(now).NotAfter) {
-			return true
+			ids = append(ids, id)
 		}
 	}
-	return false
+	return ids
 }
 
 // RotateToken adds a second token for a client to the nodes. The client uses its old token until

@@ -41,6 +41,13 @@ func TestStepsAreInAnOrderThatEndsNoJob(t *testing.T) {
 	add := func(b *Bundle) (Change, error) { return AddNode(b, d, o) }
 	replace := func(b *Bundle) (Change, error) { return ReplaceNode(b, "c", d, o) }
 	team := func(b *Bundle) (Change, error) { return AddClient(b, Client{"billing"}, []string{"billing/"}, o) }
+	renewOlder := func(b *Bundle) (Change, error) {
+		grown, err := AddNode(b, d, Options{Now: testTime.AddDate(3, 0, 0)})
+		if err != nil {
+			return Change{}, err
+		}
+		return Renew(grown.Bundle, Options{Now: testTime.AddDate(6, 0, 0)})
+	}
 	usual := func(*Spec) {}
 	certificates := func(s *Spec) { s.ClientTLS.ClientCertificates = true }
 	generated := func(s *Spec) { s.ClientTLS = ClientTLS{Mode: TLSGenerated} }
@@ -74,6 +81,7 @@ func TestStepsAreInAnOrderThatEndsNoJob(t *testing.T) {
 		"the same, no CA":  {plain, replace, "install transfer addresses apply stop", impossible},
 		"the same machine": {usual, func(b *Bundle) (Change, error) { return ReplaceNode(b, "c", Node{ID: "d"}, o) }, "stop install apply", impossible},
 		"remove a node":    {usual, func(b *Bundle) (Change, error) { return RemoveNode(b, "c", o) }, "check apply stop clients", "stop clients"},
+		"renew after the expiry of the older nodes": {usual, renewOlder, "apply install", "install"},
 		"renew after the expiry": {
 			usual, func(b *Bundle) (Change, error) { return Renew(b, Options{Now: testTime.AddDate(6, 0, 0)}) }, "install", impossible,
 		},

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/ticketing-io/ticketing/internal/input"
 )
@@ -19,6 +20,12 @@ const (
 	maxFiles      = 4096
 	maxFileSize   = 4 << 20   // bytes; the largest is a dashboard
 	maxBundleSize = 256 << 20 // bytes of all files
+)
+
+const (
+	// maxLockWait is how long Load and Write wait for another command.
+	maxLockWait  = 30 * time.Second
+	lockInterval = 20 * time.Millisecond
 )
 
 // Write changes a directory atomically. It first writes all new files to unfinishedDir and renames that to
@@ -42,10 +49,16 @@ var ErrChanged = errors.New("was changed by another command in the meantime: run
 // since this bundle's earlier version was loaded, Write returns ErrChanged, so that no secrets are
 // lost.
 func (b *Bundle) Write(dir string) error {
-	earlier, err := Load(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		earlier, err = &Bundle{}, os.MkdirAll(dir, modeDir)
+	if err := os.MkdirAll(dir, modeDir); err != nil {
+		return err
 	}
+	lock, err := lockDir(dir)
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+
+	earlier, err := loadLocked(dir)
 	if err != nil {
 		return err
 	}
@@ -157,8 +170,45 @@ func IsBundle(dir string) bool {
 // Load reads a bundle from a directory, after it has completed an interrupted Write. It includes
 // files that were added manually, but not large ones or the data directories of nodes. An empty directory
 // is an empty bundle. Load returns ErrNotABundle if there are files but no manifest, and fs.ErrNotExist
-// if there is no directory.
+// if there is no directory. It waits while another command loads or writes the bundle.
 func Load(dir string) (*Bundle, error) {
+	lock, err := lockDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	defer lock.Close()
+	return loadLocked(dir)
+}
+
+// lockDir locks a bundle's directory until the returned file is closed. Without that, Load would take a running
+// Write for an interrupted one, and two Writes would mix their files.
+func lockDir(dir string) (*os.File, error) {
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return nil, err
+	}
+	defer root.Close()
+	file, err := root.Open(".")
+	if err != nil {
+		return nil, err
+	}
+
+	deadline := time.Now().Add(maxLockWait)
+	for {
+		mayProceed := tryLock(file)
+		switch {
+		case mayProceed:
+			return file, nil
+		case time.Now().After(deadline):
+			file.Close()
+			return nil, fmt.Errorf("%s is in use by another command: end that one, and run this one again", dir)
+		}
+		time.Sleep(lockInterval)
+	}
+}
+
+// loadLocked is Load for a caller that has locked the directory.
+func loadLocked(dir string) (*Bundle, error) {
 	// The directory itself may be a symbolic link, but its parts may not: see checkLinks.
 	dir, err := filepath.EvalSymlinks(dir)
 	if err != nil {

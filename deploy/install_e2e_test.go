@@ -58,6 +58,47 @@ func TestAnImageForAnotherProcessorKeepsItsEdits(t *testing.T) {
 	}
 }
 
+// The installer of 0.3.0 has appended new entries. That is not an edit, so a machine with only 0.3.0 needs no merge.
+func TestAListInAnotherOrderNeedsNoMerge(t *testing.T) {
+	e, root := editBundle(t, specOf("a", TargetSystemd)), t.TempDir()
+	install := func() (string, error) {
+		return run(t, filepath.Join(e.dir, "nodes/a"), []string{"DESTDIR=" + root}, "sh", "./install.sh")
+	}
+	rewrite := func(name, text string) {
+		if err := os.WriteFile(filepath.Join(root, "etc/ticketing", name), []byte(text), 0o640); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if out, err := install(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	users := readFile(t, root, "etc/ticketing/admin-credentials")
+	tokens := readFile(t, root, "etc/ticketing/tokens")
+	e.apply(RemoveClient(e.load(), "batch", Options{Now: testTime}))
+	e.apply(RemoveAdmin(e.load(), "viktor", Options{Now: testTime}))
+
+	rewrite("admin-credentials", strings.NewReplacer("'admin'", "'viewer'", "'viewer'", "'admin'").Replace(users))
+	if out, err := install(); err == nil || !strings.Contains(out, "no program here can merge") {
+		t.Fatalf("with exchanged roles: %v\n%s", err, out)
+	}
+
+	reversed := func(text, separator string) string {
+		parts := strings.Split(strings.TrimSpace(text), separator)
+		slices.Reverse(parts[1:])
+		return strings.Join(parts, separator) + "\n"
+	}
+	rewrite("admin-credentials", reversed(users, "\n\n"))
+	rewrite("tokens", reversed(tokens, "\n"))
+	if out, err := install(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	for _, name := range []string{"tokens", "admin-credentials"} {
+		if readFile(t, root, "etc/ticketing", name) != readFile(t, e.dir, "nodes/a", name) {
+			t.Errorf("%s is not that of the bundle", name)
+		}
+	}
+}
+
 // install.sh applies changes of the bundle and keeps manual changes on the machine. For example, a
 // raised timeout and an added credential must survive the yearly renewal of certificates.
 func TestInstallScriptKeepsManualChanges(t *testing.T) {

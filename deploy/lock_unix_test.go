@@ -1,0 +1,41 @@
+//go:build unix
+
+package deploy
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestLoadAndWriteLeaveARunningWriteAlone(t *testing.T) {
+	b := render(t, specOf("a"), Options{})
+	dir := writeBundle(t, b)
+	synctest.Test(t, func(t *testing.T) {
+		running, err := lockDir(dir)
+		staged := filepath.Join(dir, finishedDir, "notes")
+		err = errors.Join(err, os.Mkdir(filepath.Dir(staged), modeDir), os.WriteFile(staged, []byte("new"), modeSecret))
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		_, loadErr := Load(dir)
+		for _, err := range []error{loadErr, b.Write(dir)} {
+			if err == nil || !strings.Contains(err.Error(), "in use by another command") {
+				t.Errorf("got %v", err)
+			}
+		}
+		if _, err := os.Stat(staged); err != nil {
+			t.Error(err)
+		}
+
+		time.AfterFunc(maxLockWait/2, func() { running.Close() })
+		if loadFiles(t, dir)["notes"] != "new" {
+			t.Error("Load has not completed the change after its command has ended")
+		}
+	})
+}
