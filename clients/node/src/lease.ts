@@ -20,7 +20,7 @@ export class Lease {
 
   constructor(
     readonly length: number,
-    private readonly warn: (message: string) => void,
+    readonly warn: (message: string) => void,
   ) {}
 
   /** Aborts when the wait or the work must end. */

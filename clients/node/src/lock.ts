@@ -42,6 +42,11 @@ export class Lock {
     this.tick = grant.tick ? new Date(grant.tick) : undefined;
   }
 
+  /** @internal */
+  get tenure(): Tenure {
+    return this.#tenure;
+  }
+
   /** Aborts after a loss, an operator's stop, the abort of the caller's signal, or the end of the work. */
   get signal(): AbortSignal {
     this.#tenure.isListening = true;

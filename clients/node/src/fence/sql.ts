@@ -80,6 +80,14 @@ FROM blockers JOIN marks theirs USING (pid) JOIN pg_stat_activity USING (pid), w
 WHERE theirs.mark[1] = mine.mark[1] AND theirs.mark < mine.mark
   AND wait_event_type = 'Client' AND extract(epoch FROM clock_timestamp() - state_change) >= $2::float8`;
 
+// Cancels the statement of a blocked session, for drivers that can't. The mark shows that the session is
+// still in the transaction that has this half of a token.
+// Parameters: {session}, {low}.
+export const POSTGRESQL_CANCEL_WAIT = `\
+SELECT pg_cancel_backend(pid) FROM pg_locks
+WHERE pid = $1::integer AND locktype = 'advisory' AND objsubid = 2 AND classid = 1953195522
+  AND objid = $2::integer::oid AND cardinality(pg_blocking_pids(pid)) > 0`;
+
 // Limits the idle time of this transaction. The milliseconds are text.
 // Parameters: {milliseconds}.
 export const POSTGRESQL_LIMIT_IDLE = `\
