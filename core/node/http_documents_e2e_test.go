@@ -37,22 +37,6 @@ func TestCurlExamplesPrintWhatTheManualShows(t *testing.T) {
 	}
 }
 
-func TestFetchExampleWaitsReleasesAndNoticesALoss(t *testing.T) {
-	n, _, _ := start(t, map[string]string{"http-listen": "127.0.0.1:0"})
-	postJSON(n, nil, "acquire", `{"key": "order-42", "lease": "1500ms"}`)
-	const script = `const { hold } = await import('./lock.mjs');
-		await hold('k', async (token, signal) => {
-			const body = JSON.stringify({ key: 'k', token: String(token) });
-			await fetch(process.env.TICKETING_URL + '/v1/release', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body });
-			if (!signal.aborted) await new Promise((done) => signal.addEventListener('abort', done));
-		}, 2000).catch((error) => console.log(error.message));`
-	env := append([]string{fmt.Sprint("TICKETING_URL=http://", n.HTTPAddr()), "TICKETING_TOKEN="}, noProxy...)
-	got := testenv.Run(t, "../../docs/examples", env, need.Tool(t, "node"), "--input-type=module", "-e", script)
-	if !regexp.MustCompile(`^working with fencing token \d+\nlost the lock k\n$`).MatchString(got) || n.ServiceStats().Held != 0 {
-		t.Errorf("got %q, and %d held locks", got, n.ServiceStats().Held)
-	}
-}
-
 func TestServerConformsToItsOpenAPIFile(t *testing.T) {
 	bin, root := testenv.Venv(t, "schemathesis==4.32.5", "hypothesis==6.177.3"), testenv.Root(t)
 	c := newTestCluster(t, 1) // a single server rejects the header Ticketing-Cluster

@@ -117,7 +117,10 @@ export class Claim {
       // After the caller's wait, each node gets one more attempt: a silent one may have used up the time.
       if (this.#waited() >= giveUpAfter) lateFailures++;
       const isPeriodOver = this.#periodLeft() <= 0 && this.#waited() >= MIN_PERIOD_WAIT;
-      if (isPeriodOver || lateFailures > request.round) {
+      if (isPeriodOver) {
+        throw new PeriodOverError(this.key, 'period_over', `no server decided within the period: ${answer.message}`);
+      }
+      if (lateFailures > request.round) {
         throw new UnavailableError(this.key, answer.code, answer.message, answer.cause && { cause: answer.cause });
       }
       if (now() >= this.#outageWarning && isFirst()) {

@@ -16,7 +16,7 @@ import { SECOND, now, onAbort, within } from './time';
 const RELEASE_WAIT = 5 * SECOND;
 const REPORT_WAIT = 30 * SECOND; // it completes a period or starts a cooldown
 const CLEANUP_WAIT = SECOND; // the result is already an error
-const OUTAGE_WAIT = 250; // no server has answered the acquire either
+const URGENT_WAIT = 250; // no server has answered the acquire either, or the next tick is near
 
 const PROMPT_GRANT = SECOND; // a run that gets its grant this fast may start, although its period has just ended
 const MAX_OUTPUT = 4096; // bytes
@@ -45,7 +45,8 @@ export async function hold<T>(client: Client, terms: Terms, work: Work<T>): Prom
     } catch (error) {
       leave();
       const cancels = Promise.all(claims.map((claim) => claim.cancel()));
-      await within(error instanceof UnavailableError ? OUTAGE_WAIT : CLEANUP_WAIT, cancels);
+      const isUrgent = error instanceof UnavailableError || error instanceof PeriodOverError;
+      await within(isUrgent ? URGENT_WAIT : CLEANUP_WAIT, cancels);
       if (error !== lease.loss()) throw error;
       if (now() - call.began >= terms.wait) throw lostTooEarly(lease.loss());
       client.warn(`lock ${JSON.stringify(terms.keys[0])}: the work has not begun, so the wait starts again`);
@@ -100,7 +101,7 @@ function checkPeriod({ terms, startedAt }: Call, grant: Body | undefined): void 
 
 interface Result<T> {
   settled: PromiseSettledResult<T>;
-  /** The stop or the caller's abort, if the work may have ended early because of it. */
+  /** The stop or the caller's abort, after which the work may be incomplete. */
   interruption?: { reason: unknown };
 }
 
@@ -109,7 +110,7 @@ async function run<T>({ client, terms }: Call, tenure: Tenure, work: Work<T>): P
   const [settled] = await Promise.allSettled([enclosing.run([...activeHolds(), { client, tenure }], start)]);
   const { stop } = tenure.lease;
   const { signal } = terms.options;
-  if (stop && tenure.isListening) return { settled, interruption: { reason: stop } };
+  if (stop) return { settled, interruption: { reason: stop } };
   return { settled, interruption: signal?.aborted ? { reason: signal.reason } : undefined };
 }
 

@@ -11,8 +11,6 @@ export type Outcome = (typeof OUTCOMES)[number];
 export interface Tenure {
   lease: Lease;
   grants: Map<string, Body>;
-  /** The work has taken the signal, or a check has thrown. So it may be incomplete although it returns. */
-  isListening?: boolean;
   reported?: Outcome;
 }
 
@@ -49,7 +47,6 @@ export class Lock {
 
   /** Aborts after a loss, an operator's stop, the abort of the caller's signal, or the end of the work. */
   get signal(): AbortSignal {
-    this.#tenure.isListening = true;
     return this.#tenure.lease.signal;
   }
 

@@ -18,7 +18,7 @@ export interface HoldOptions {
   shared?: boolean;
   /** Text for observers, such as this holder's address. */
   note?: string;
-  /** False tells operators that the work can't be asked to stop. */
+  /** Lets an operator ask the work to stop, which aborts `lock.signal`. */
   stoppable?: boolean;
   /** The key stays unavailable for this long after the grant, whatever happens. */
   minimum?: number;
@@ -121,7 +121,7 @@ export class Terms {
       slots: slots > 1 && slots,
       shared,
       note: options.note,
-      stoppable: options.stoppable ?? true,
+      stoppable: options.stoppable,
       minimum: minimum && duration(minimum),
       job: this.isJob,
       schedule,

@@ -32,7 +32,7 @@ func javaDriver(t *testing.T) []string {
 }
 
 func nodeDriver(t *testing.T) []string {
-	return []string{need.Tool(t, "node"), filepath.Join(testenv.Root(t), "clients/node/test/driver.mjs")}
+	return []string{need.Tool(t, "node"), filepath.Join(testenv.NodeLibrary(t), "test/driver.mjs")}
 }
 
 func pythonDriver(t *testing.T) []string {

@@ -1,0 +1,129 @@
+// The driver for the libraries' table of cases. clients/cases/README.md has its protocol.
+
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+import * as library from 'ticketing-locks';
+
+class WorkError extends Error {}
+
+/** The commands of one ID, in order. */
+class Task {
+  /** The lock of the last hold, which may have ended. */
+  lock;
+  caller = new AbortController();
+  #commands = [];
+  #wake = () => {};
+
+  constructor(id) {
+    this.id = id;
+  }
+
+  print(...words) {
+    console.log(this.id, ...words);
+  }
+
+  push(words) {
+    this.#commands.push(words);
+    this.#wake();
+  }
+
+  async next() {
+    while (this.#commands.length === 0) await new Promise((resolve) => (this.#wake = resolve));
+    return this.#commands.shift();
+  }
+}
+
+const tasks = new Map();
+const locks = new library.Locks();
+
+const ENDINGS = [
+  [library.StoppedError, 'stopped'],
+  [library.LockLostError, 'lost'],
+  [WorkError, 'failed'],
+  [library.PausedError, 'paused'],
+  [library.AlreadyDoneError, 'done'],
+  [library.PeriodOverError, 'period-over'],
+  [library.HeldError, 'held'],
+  [library.NestedError, 'nested'],
+  [library.UnavailableError, 'unavailable'],
+  [library.UnconfirmedError, 'unconfirmed'],
+  [TypeError, 'invalid'],
+  [RangeError, 'invalid'],
+];
+
+function endingOf(error) {
+  const byClass = ENDINGS.find(([type]) => error instanceof type)?.[1];
+  const byName = { TimeoutError: 'failed', AbortError: 'cancelled' }[error.name];
+  const byCode = { unauthorized: 'unauthorized', invalid: 'invalid', schedule: 'invalid' }[error.code];
+  return byClass ?? byName ?? byCode ?? `error ${error.message.replaceAll('\n', ' ')}`;
+}
+
+function optionsOf(given, signal) {
+  const time = (seconds) => seconds && seconds * 1000;
+  const flag = (text) => text && text === 'true';
+  return {
+    signal,
+    lease: time(given.lease),
+    wait: time(given.wait),
+    slots: given.slots && Number(given.slots),
+    shared: flag(given.shared),
+    job: flag(given.job),
+    schedule: given.schedule?.replaceAll('_', ' '),
+    oncePer: time(given.period),
+    zone: (given.schedule || given.period) && 'UTC',
+    scheduledAt: given.at && new Date(time(given.at)),
+    again: flag(given.again),
+    cooldown: time(given.cooldown),
+    minimum: time(given.minimum),
+    stoppable: flag(given.stoppable),
+  };
+}
+
+async function work(task, keys, lock) {
+  task.lock = lock;
+  task.print('held', keys.map((key) => lock.of(key).token).join(), lock.tick ? String(lock.tick / 1000) : '-');
+  for (;;) {
+    const [command, ...words] = await task.next();
+    if (command === 'return') return;
+    if (command === 'fail' || command === 'panic') throw new WorkError('the work failed');
+    if (command === 'timeout') throw new DOMException('the work timed out', 'TimeoutError');
+    if (command === 'hold') {
+      await hold(task, words);
+    } else if (command === 'check' || command === 'await') {
+      if (command === 'await' && !lock.signal.aborted) await once(lock.signal, 'abort');
+      lock.check();
+      task.print('valid');
+    } else {
+      task.print('unsupported');
+    }
+  }
+}
+
+async function hold(task, [list, ...settings]) {
+  const keys = list.split(',');
+  const given = Object.fromEntries(settings.map((setting) => setting.split(/=(.*)/s)));
+  const options = optionsOf(given, task.caller.signal);
+  const run = (lock) => work(task, keys, lock);
+  try {
+    const client = given.client ? new library.Locks({ clientFile: given.client }) : locks;
+    await (given.form === 'scheduler' ? client.scheduled(keys[0], options, run)() : client.hold(keys, options, run));
+    task.print('end ok');
+  } catch (error) {
+    task.print('end', endingOf(error));
+  }
+}
+
+for await (const line of createInterface({ input: process.stdin })) {
+  const [id, command, ...words] = line.split(' ');
+  const task = tasks.get(id) ?? new Task(id);
+  if (!tasks.has(id)) {
+    tasks.set(id, task);
+    if (command === 'hold') hold(task, words);
+    else task.print('unsupported');
+  } else if (command === 'cancel') {
+    task.caller.abort();
+  } else {
+    task.push([command, ...words]);
+  }
+}
+process.exit();

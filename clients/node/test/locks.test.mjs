@@ -1,0 +1,174 @@
+// What is special in Node. internal/test/nodetest starts the servers; clients/cases has the rules of all libraries.
+
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { createRequire } from 'node:module';
+import os from 'node:os';
+import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { ROOT_CONTEXT, context, trace } from '@opentelemetry/api';
+import { HeldError, LockLostError, Locks, NestedError, StoppedError } from 'ticketing-locks';
+import { FakeLocks } from 'ticketing-locks/testing';
+
+const { TEST_URL: url, TEST_CLIENT_FILE: clientFile, TEST_OTHER_CA: otherCa } = process.env;
+assert.ok(url, 'run these tests with: go test -tags e2e ./internal/test/nodetest');
+const logger = { warn() {} };
+const locks = new Locks({ urls: url, logger });
+
+/** Runs a module in a process of its own, which must end by itself, and returns its output. */
+async function run(source) {
+  const options = { env: { TICKETING_URL: url }, cwd: new URL('..', import.meta.url), timeout: 60_000 };
+  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', source], options);
+  return stdout;
+}
+
+/** Starts a server that gives scripted answers. Without one, it drops the connection. */
+async function scripted(t, answer) {
+  const requests = [];
+  const server = createServer(async (request, response) => {
+    const fields = JSON.parse(Buffer.concat(await request.toArray()));
+    requests.push({ operation: request.url.slice('/v1/'.length), headers: request.headers, ...fields });
+    const [status, body, headers] = answer(requests.at(-1), requests.length) ?? [];
+    if (status) response.writeHead(status, headers).end(JSON.stringify(body));
+    else response.destroy();
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close().closeAllConnections());
+  return { requests, client: new Locks({ urls: `http://127.0.0.1:${server.address().port}`, logger }) };
+}
+
+const GRANT = { token: '18446744073709551615', valid_ms: 15_000 };
+const RELEASED = [200, { released: true }];
+
+test('import and require give the same classes', () => {
+  assert.equal(createRequire(import.meta.url)('ticketing-locks').HeldError, HeldError);
+});
+
+test("the guide's examples run, and their process then ends", async () => {
+  const guide = readFileSync(new URL('../../../docs/node-library.md', import.meta.url), 'utf8');
+  const withoutFence = guide.replace(/^## Fence\n.*?(?=^## |$(?!\n))/ms, ''); // it needs a database
+  const output = await run([...withoutFence.matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code).join('\n'));
+  assert.match(output, /^working with .* \d+\n\d+n\nbuilding .*T02:00:00.000Z\n0 holders\n\[ 'failed' \]\n$/);
+});
+
+test('check sees a loss right after a blocked event loop', async () => {
+  const held = locks.hold('blocked', { lease: 2000 }, (lock) => {
+    const { signal } = lock;
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, lock.remaining + 20);
+    assert.equal(signal.aborted, false);
+    assert.throws(() => lock.check(), /event loop was blocked/);
+    assert.equal(signal.aborted, true);
+  });
+  await assert.rejects(held, (error) => error instanceof LockLostError && error.cause === undefined);
+});
+
+test('a suspended machine loses its lock', { skip: process.platform !== 'linux' }, async (t) => {
+  const held = locks.hold('suspended', async (lock) => {
+    const [time, uptime] = [Date.now(), os.uptime()];
+    t.mock.method(Date, 'now', () => time + 60_000);
+    lock.check(); // only the wall clock was set
+    t.mock.method(Date, 'now', () => time + 120_000);
+    t.mock.method(os, 'uptime', () => uptime + 60);
+    await sleep(10_000, null, { signal: lock.signal });
+  });
+  await assert.rejects(held, (error) => error instanceof LockLostError && error.cause === undefined);
+});
+
+test('many calls share a key and a signal without a warning', async (t) => {
+  const warned = t.mock.method(process, 'emitWarning');
+  const { signal } = new AbortController();
+  let count = 0;
+  const increment = async () => (count = await sleep(1, count + 1));
+  await Promise.all(Array.from({ length: 80 }, () => locks.hold('counter', { signal }, increment)));
+  assert.deepEqual([count, warned.mock.callCount()], [80, 0]);
+});
+
+test('an observer sees each change, and ends with its signal', async () => {
+  const stop = new AbortController();
+  const states = locks.observe('observed', { signal: stop.signal });
+  assert.equal((await states.next()).value.count, 0);
+  await locks.hold('observed', { note: 'here' }, async (lock) => {
+    const [{ token, note }] = (await states.next()).value.holders;
+    assert.deepEqual([token, note], [lock.token, 'here']);
+  });
+  assert.equal((await states.next()).value.count, 0);
+  const last = states.next();
+  stop.abort();
+  assert.equal((await last).done, true);
+});
+
+test('a wrong CA, scheme or client certificate ends an endless wait with its cause', async () => {
+  const { urls } = JSON.parse(readFileSync(clientFile, 'utf8'));
+  const hold = (options) => new Locks({ ...options, logger }).hold('tls', () => 'held');
+  assert.equal(await hold({ clientFile }), 'held');
+  await assert.rejects(hold({ urls, ca: otherCa }), (error) => error.code === 'certificate' && 'code' in error.cause);
+  await assert.rejects(hold({ urls, ca: process.env.TEST_CA }), /requires a valid client certificate/);
+  await assert.rejects(hold({ urls: url.replace('http', 'https') }), /doesn't speak this TLS/);
+  await assert.rejects(hold({ urls: urls[0].replace('https', 'http') }), /requires TLS/);
+});
+
+test('a claim is repeated after a lost answer, and cancelled even after "held"', async (t) => {
+  const answers = [undefined, [409, { code: 'held' }], RELEASED];
+  const { client, requests } = await scripted(t, (_, n) => answers[n - 1]);
+  await assert.rejects(client.hold('k', { wait: 0 }, assert.fail), HeldError);
+  const want = ['acquire', 'acquire', 'cancel'].map((operation) => [operation, requests[0].claim]);
+  const got = requests.map(({ operation, claim }) => [operation, claim]);
+  assert.deepEqual(got, want);
+});
+
+test('a grant of another cluster is cancelled and never used', async (t) => {
+  const identity = (digit) => ({ 'Ticketing-Identity': `${digit.repeat(16)}-${digit.repeat(16)}-1` });
+  const stop = new AbortController();
+  const { client, requests } = await scripted(t, ({ operation }, n) => {
+    if (operation === 'cancel') stop.abort();
+    return [200, operation === 'acquire' ? GRANT : { released: true }, identity(n <= 2 ? 'a' : 'b')];
+  });
+  assert.equal(await client.hold('k', (lock) => lock.token), 2n ** 64n - 1n);
+  await assert.rejects(client.hold('k', { signal: stop.signal }, assert.fail), { name: 'AbortError' });
+  assert.equal(requests[2].headers['ticketing-identity'], identity('a')['Ticketing-Identity']);
+  assert.deepEqual([requests[3].operation, requests[3].claim], ['cancel', requests[2].claim]);
+});
+
+test("the acquire and the release carry OpenTelemetry's active span", async (t) => {
+  const [traceId, spanId] = ['a'.repeat(32), 'b'.repeat(16)];
+  const active = trace.setSpanContext(ROOT_CONTEXT, { traceId, spanId, traceFlags: 1 });
+  context.setGlobalContextManager({ active: () => active, disable() {} });
+  t.after(() => context.disable());
+  const { client, requests } = await scripted(t, (_, n) => (n === 1 ? [200, GRANT] : RELEASED));
+  await client.hold('k', () => {});
+  const sent = requests.map(({ headers }) => headers.traceparent);
+  assert.deepEqual(sent, Array(2).fill(`00-${traceId}-${spanId}-01`));
+});
+
+test('mistakes in options fail at once', () => {
+  const job = (options) => () => locks.scheduled('k', options, () => {});
+  assert.throws(job({ shedule: '* * * * *' }), /unknown option shedule/);
+  assert.throws(job({ lease: 30 }), /milliseconds/);
+  assert.throws(() => new Locks({ clientFile, token: 's3cret' }), /cannot be used together/);
+  assert.throws(() => new Locks({ urls: 'http://locks.example:5227', token: 's3cret' }), /use https/);
+});
+
+test('the fake occupies, stops, pauses and completes, also with a logger that throws', async () => {
+  const fake = new FakeLocks({ logger: { warn: assert.fail } });
+  const free = fake.occupy('k');
+  await assert.rejects(fake.hold('k', { wait: 0 }, assert.fail), HeldError);
+  const nested = fake.hold('k', () => fake.hold('k', assert.fail));
+  free();
+  await assert.rejects(nested, NestedError);
+
+  const stopped = fake.hold('k', { job: true, stoppable: true }, (lock) => {
+    fake.stop('k');
+    assert.ok(lock.signal.aborted && lock.remaining > 0);
+  });
+  await assert.rejects(stopped, StoppedError);
+  const job = fake.scheduled('k', { oncePer: 'day' }, () => {});
+  for (const step of ['pause', 'resume', 'resume', 'nextPeriod']) {
+    fake[step]('k');
+    await job();
+  }
+  assert.deepEqual(fake.outcomes('k'), ['interrupted', 'succeeded', 'succeeded']);
+});

@@ -1,0 +1,61 @@
+// The test cases that all libraries share.
+
+import assert from 'node:assert/strict';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { parseClientFile, readText } from '../dist/client-file.js';
+import { Choice, NONE, objection } from '../dist/identity.js';
+import { shortestGap } from '../dist/terms.js';
+
+const load = (path) => JSON.parse(readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8'));
+
+test('the client file', (t) => {
+  const dir = mkdtempSync(join(tmpdir(), 'ticketing-'));
+  t.after(() => rmSync(dir, { recursive: true }));
+  const path = join(dir, 'client.json');
+  const empty = parseClientFile('{"format":1}');
+  for (const { name, text, hex, repeat = '', times, want, error } of load('internal/clientfile/testdata/cases.json')) {
+    writeFileSync(path, hex ? Buffer.from(hex, 'hex') : text + repeat.repeat(times));
+    const read = () => parseClientFile(readText(path));
+    if (want) assert.deepEqual(read(), { ...empty, ...want }, name);
+    else assert.throws(read, ({ message }) => message.includes(error) && !message.includes('s3cret'), name);
+  }
+});
+
+test('which identity a client follows', () => {
+  const { identities, cases } = load('clients/testdata/identities.json');
+  const urls = ['a', 'b', 'c'];
+  const describe = (route) => route.refusal?.code ?? route.urls.toSorted().join(' ');
+  for (const [name, steps] of Object.entries(cases)) {
+    const warnings = [];
+    const choice = new Choice((warning) => warnings.push(warning));
+    for (const { at, serving, follows, acquire, holder, message = '', warning } of steps) {
+      urls.forEach((url) => choice.forget(url));
+      for (const [url, identity] of Object.entries(serving)) choice.see(url, identities[identity]);
+      choice.settle(at * 1000);
+      const route = choice.forAcquire(urls, at * 1000);
+      const got = [choice.followed, describe(route), describe(choice.forHolder(urls))];
+      const step = `${name}, at ${at}`;
+      assert.deepEqual(got, [identities[follows], acquire, holder], step);
+      assert.ok((route.refusal?.message ?? '').includes(message), step);
+      const matches = warnings.splice(0).map((text) => text.includes(warning));
+      assert.deepEqual(matches, warning ? [true] : [], step);
+    }
+  }
+});
+
+test('which URLs of a replaced file it takes', () => {
+  for (const row of load('clients/testdata/newcomers.json')) {
+    const inUse = { followed: row.followed ?? NONE, followsCluster: row.cluster, followedServes: row.serves };
+    const shown = { shown: row.shown ?? NONE, isSingle: row.single, isListed: row.listed, hasSameCa: row.same_ca };
+    assert.equal(objection({ ...inUse, ...shown }) === '', row.taken ?? false, row.name);
+  }
+});
+
+test('the shortest gap of a schedule', () => {
+  for (const { schedule, minutes } of load('internal/schedule/testdata/shortest_gaps.json')) {
+    assert.equal(shortestGap(schedule), minutes, schedule);
+  }
+});

@@ -1,0 +1,33 @@
+//go:build e2e && unix
+
+package nodetest
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/clientfile"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
+)
+
+// TestLibrary runs the library's own tests, which include the examples of its guide.
+func TestLibrary(t *testing.T) {
+	t.Parallel()
+	dir, addr := testenv.NodeLibrary(t), testenv.FreeAddr(t)
+	testcluster.Serve(t, "--http-listen", addr, "--data-dir", t.TempDir())
+	secure := testcluster.Start(t, testcluster.Options{Size: 1, TLS: true, ClientCertificates: true})
+	other := testcluster.New(t, testcluster.Options{Size: 1, TLS: true})
+	env := []string{
+		"TEST_URL=http://" + addr, "TEST_CA=" + secure.CAFile, "TEST_OTHER_CA=" + other.CAFile,
+		"TEST_CLIENT_FILE=" + filepath.Join(filepath.Dir(secure.TokenFile), clientfile.Name),
+		"TICKETING_TOKEN=", "TICKETING_TOKEN_FILE=", "TICKETING_CA=", "TICKETING_CLIENT_CERT=", "TICKETING_CLIENT_KEY=",
+	}
+	t.Log(testenv.Run(t, dir, env, "npm", "test"))
+}
+
+// TestStyle runs ESLint and Prettier, after tsc has built the library. "npm run format" corrects what Prettier reports.
+func TestStyle(t *testing.T) {
+	t.Parallel()
+	testenv.Run(t, testenv.NodeLibrary(t), nil, "npm", "run", "lint")
+}

@@ -1,0 +1,29 @@
+package testenv
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/test/need"
+)
+
+// NodeLibrary returns the directory of the Node library, with its tools installed and its sources checked and compiled
+// by tsc. It repeats neither step while the inputs are unchanged, because other suites may be using the results.
+func NodeLibrary(t testing.TB) string {
+	t.Helper()
+	const script = `set -e
+		if ! cmp -s package.json node_modules/.installed; then
+			npm install --no-audit --no-fund --no-package-lock
+			cp package.json node_modules/.installed
+		fi
+		if [ ! -e dist/index.js ] || [ -n "$(find src tsconfig.json -newer dist/index.js)" ]; then
+			npm run build -- --noEmitOnError
+		fi`
+	need.Tool(t, "npm")
+	dir := filepath.Join(Root(t), "clients/node")
+	command := []string{need.Tool(t, "flock"), filepath.Join(cache(t), "node.lock"), "sh", "-c", script}
+	if err := download(t, "npm error network", dir, nil, command...); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
