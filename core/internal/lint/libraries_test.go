@@ -13,6 +13,7 @@ var librarySources = []struct{ language, folder, suffix string }{
 	{"Rust", "clients/rust/src/", ".rs"},
 	{"Python", "clients/python/src/", ".py"},
 	{"Java", "clients/java/src/main/", ".java"},
+	{"Node", "clients/node/src/", ".ts"},
 }
 
 // libraryCode returns the source below a folder, without tests, lines of comment and docstrings.
