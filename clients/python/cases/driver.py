@@ -38,6 +38,8 @@ def hold_of(keys, *words):
     given = dict(word.split("=", 1) for word in words)
     options = {name: int(given[word]) for word, name in NUMBERS.items() if word in given}
     options |= {name: True for name in ("shared", "job", "again", "stoppable") if name in given}
+    if given.get("period") == "604800":
+        options["once_per"] = "week"
     if "schedule" in given:
         options["schedule"] = given["schedule"].replace("_", " ")
     if "at" in given:
@@ -118,7 +120,7 @@ class Task(Actor):
     """The form "async"."""
 
     def start(self, words):
-        self.commands = asyncio.Queue()
+        self.commands, self.cancellation = asyncio.Queue(), None
         self.call(lambda: setattr(self, "task", loop.create_task(self.hold(words))))
 
     def call(self, function):
@@ -141,13 +143,25 @@ class Task(Actor):
 
     async def work(self, lock, keys):
         self.begin_work(lock, keys)
-        while (words := await self.commands.get()) != ["return"]:
+        while (words := await self.next_command()) != ["return"]:
             if words[0] == "hold":
                 await self.hold(words)
             elif words[0] == "await":
-                await asyncio.Event().wait()
+                await self.await_cancellation()
             else:
                 self.obey(lock, words[0])
+
+    async def next_command(self):
+        while True:
+            try:
+                return await self.commands.get()
+            except asyncio.CancelledError as error:
+                self.cancellation = error
+
+    async def await_cancellation(self):
+        if self.cancellation:
+            raise self.cancellation
+        await asyncio.Event().wait()
 
 
 threading.Thread(target=loop.run_forever, daemon=True).start()

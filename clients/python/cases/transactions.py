@@ -42,7 +42,7 @@ class Database:
 
     def __init__(self, driver, url, loop):
         self.loop, self.url, self.alias = loop, url, url
-        parts = sqlalchemy.make_url(url)
+        parts = sqlalchemy.make_url(url.replace("sqlite:///", "sqlite:////"))  # with three, the path is relative
         kind = parts.drivername
         query = {"ssl_disabled": "true"} if driver == "pymysql" else {}  # loading the system's CAs takes long
         self.engine = sqlalchemy.create_engine(
@@ -259,9 +259,13 @@ def answer(action, rejections=()):
 def run(actor, words, loop, lock_of):
     """Obey the commands of one transaction, until its outermost block has ended."""
     start, driver, url = words
-    with setup:
-        db = database(driver, url, loop)
-    owner = OWNERS.get(driver, Plain)(db)
+    try:
+        with setup:
+            db = database(driver, url, loop)
+        owner = OWNERS.get(driver, Plain)(db)
+    except Exception as error:
+        actor.say(f"error {error!r}")
+        return
     actor.say(answer(owner.begin if start == "begin" else owner.without_transaction))
     actions = {
         "fence": lambda hold, once="": owner.check(lock_of(hold), bool(once)),

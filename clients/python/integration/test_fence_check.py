@@ -1,4 +1,4 @@
-"""The fence in transactions that the application owns."""
+"""The fence in transactions that the application owns, as far as the table in clients/cases doesn't cover it."""
 
 import asyncio
 import unittest
@@ -9,7 +9,6 @@ from types import SimpleNamespace
 import django.test
 import owners
 import psycopg
-import psycopg2
 import pytest
 import sqlalchemy
 from conftest import TIMEOUT, eventually
@@ -72,55 +71,7 @@ def test_tokens_only_rise(owner, db):
     assert db.balance() == 6
 
 
-def test_a_failure_rolls_back_the_token_so_that_a_retry_works(owner, db):
-    def fail_and_retry():
-        with pytest.raises(ZeroDivisionError), owner.begin() as tx:
-            tx.check(grant(1), once=True)
-            tx.write(tx.read() + 100)
-            raise ZeroDivisionError
-        deposit(owner, 1, grant(1), once=True)
-
-    with ThreadPoolExecutor(1) as pool:  # Django connects on the first use in a thread
-        pool.submit(fail_and_retry).result(TIMEOUT)
-    assert (db.balance(), db.tokens()) == (1, [1])
-
-
-def test_a_holder_that_was_paused_before_its_check_is_rejected(owner, db):
-    with pytest.raises(fence.Stale), owner.begin() as tx:
-        deposit_elsewhere(db, 100, grant(2))
-        tx.check(grant(1))
-        tx.write(1)
-    assert db.balance() == 100
-
-
-def test_a_successor_waits_for_a_holder_that_is_paused_in_its_transaction(owner, db):
-    with ThreadPoolExecutor(1) as pool:
-        with owner.begin() as tx:
-            tx.check(grant(1))
-            balance = tx.read()
-            successor = pool.submit(deposit, owner, 100, grant(2))
-            eventually(db.someone_waits)
-            assert not successor.done()
-            tx.write(balance + 1)
-        successor.result(TIMEOUT)
-    assert db.balance() == 101
-
-
-@only("postgresql")
-def test_a_successor_ends_a_holder_that_is_frozen_in_its_transaction(owner, db):
-    errors = (psycopg.Error, psycopg2.Error, django.db.Error, sqlalchemy.exc.DBAPIError)
-    with pytest.raises(errors), owner.begin() as tx:
-        tx.check(grant(1))
-        balance = tx.read()
-        with closing(db.connect()) as connection:
-            fence.PostgreSQL(db.connect, frozen_after=0.05).check(connection, grant(2))
-            connection.execute("UPDATE accounts SET balance = 100")
-            connection.commit()
-        tx.write(balance + 1)
-    assert db.balance() == 100
-
-
-@only(without="sqlite")
+@only("connection")
 def test_a_read_before_the_check_is_refused(owner, db):
     with pytest.raises(ValueError, match="before the check"), owner.begin() as tx:
         balance = tx.read()
@@ -175,6 +126,7 @@ def test_mysql_accepts_begin_but_not_a_snapshot(owner, db):
         pytest.raises(ValueError, db.fence.check, connection, grant(2)).match("before the check")
 
 
+@only(without="driver")
 def test_a_caught_rejection_commits_nothing(owner, db):
     deposit_elsewhere(db, 100, grant(2))
     with owner.begin() as tx:
@@ -224,17 +176,14 @@ def test_a_check_in_a_savepoint_protects_only_that_block(owner, db):
     assert (db.balance(), db.tokens()) == (1, [1])
 
 
-@only("postgresql driver psycopg", without="psycopg2")
-def test_transaction_blocks_of_psycopg(db):
-    with closing(db.connect(autocommit=True)) as connection:
-        with connection.transaction():
-            db.fence.check(connection, grant(2))
-        with connection.transaction(), pytest.raises(ValueError, match="savepoint"), connection.transaction():
-            db.fence.check(connection, grant(3))
-        with connection.transaction():
-            pytest.raises(fence.Stale, db.fence.check, connection, grant(1))
-            pytest.raises(psycopg.errors.ReadOnlySqlTransaction, connection.execute, "UPDATE accounts SET balance = 1")
-    assert (db.balance(), db.tokens()) == (0, [2])
+@only("postgresql driver")
+def test_a_check_in_a_savepoint_of_sql_is_logged(owner, db, caplog):
+    deposit(owner, 1, grant(1))
+    assert not caplog.text
+    with owner.begin() as tx, tx.savepoint():
+        tx.check(grant(2))
+    assert "inside a savepoint" in caplog.text
+    assert db.tokens() == [2]
 
 
 @only("postgresql session")
@@ -247,6 +196,7 @@ def test_an_engine_can_supply_the_connection_that_ends_a_frozen_holder(owner, db
     assert db.tokens() == [2]
 
 
+@only("driver")
 def test_several_keys(owner, db):
     with ThreadPoolExecutor(1) as pool:
         with owner.begin() as tx:
@@ -271,14 +221,7 @@ def test_a_hold_of_several_keys_is_fenced_on_each(owner, db, locks, key):
     pytest.raises(fence.Stale, deposit_elsewhere, db, 1000, both)
 
 
-@only("driver")
-def test_autocommit_is_refused(owner, db):
-    with closing(db.connect(owner.driver, autocommit=True)) as connection:
-        pytest.raises(ValueError, db.fence.check, connection, grant(1)).match("commits each statement")
-    assert not db.tokens()
-
-
-@pytest.mark.parametrize("owner", [name for name in OWNERS if "session" in name or "connection" in name], indirect=True)
+@only("connection")
 def test_autocommit_of_sqlalchemy_is_refused(owner, db):
     owner.engine = owner.engine.execution_options(isolation_level="AUTOCOMMIT")
     pytest.raises(ValueError, deposit, owner, 1, grant(1)).match("commits each statement")
@@ -326,14 +269,6 @@ def test_django_needs_atomic_on_the_same_connection(db):
         with transaction.atomic(), django_connection.cursor() as cursor:
             db.fence.check(target or cursor, grant(token))
         assert db.tokens() == [token]
-
-
-@only("django")
-def test_django_stops_queries_after_a_caught_rejection(db):
-    deposit_elsewhere(db, 100, grant(2))
-    with transaction.atomic():
-        pytest.raises(fence.Stale, db.fence.check, django_connection, grant(1))
-        pytest.raises(transaction.TransactionManagementError, DjangoAccount(pk=1, balance=1).save)
 
 
 @only("django")

@@ -42,7 +42,9 @@ func pythonDriver(t *testing.T) []string {
 		t.Fatal(err)
 	}
 	bin := testenv.Venv(t, strings.Fields(string(requirements))...)
-	return []string{"env", "PYTHONPATH=" + project + "/src", bin + "/python", project + "/cases/driver.py"}
+	// Without bytecode, each process would compile the library and the frameworks again.
+	env := []string{"env", "PYTHONPATH=" + project + "/src", "PYTHONDONTWRITEBYTECODE="}
+	return append(env, bin+"/python", project+"/cases/driver.py")
 }
 
 func rustDriver(t *testing.T) []string {

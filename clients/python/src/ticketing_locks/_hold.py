@@ -240,27 +240,36 @@ class Hold:
         def hold_for(args: tuple[Any, ...], kwargs: dict[str, Any]) -> Hold:
             return Hold(self._new_tenure, options.due_at(due(args, kwargs)) if due else options, keys(args, kwargs))
 
+        def handles(hold: Hold | None, error: Exception) -> bool:
+            if hold:
+                return handle(hold, error)
+            if options.for_scheduler:  # the function for the key or for scheduled_at has failed
+                log.error("the job %r did not run: %s", getattr(inner, "__name__", inner), error, exc_info=error)
+            return options.for_scheduler
+
         def call(*args: P.args, **kwargs: P.kwargs) -> Any:
-            hold = hold_for(args, kwargs)
+            hold = None
             try:
+                hold = hold_for(args, kwargs)
                 with hold:
                     result = function(*args, **kwargs)
                     check_complete(result)
                     return result
             except Exception as error:
-                is_handled = handle(hold, error)
+                is_handled = handles(hold, error)
                 if not is_handled:
                     raise
 
         async def call_async(*args: P.args, **kwargs: P.kwargs) -> Any:
-            hold = hold_for(args, kwargs)
+            hold = None
             try:
+                hold = hold_for(args, kwargs)
                 async with hold:
                     result = await cast(Any, function(*args, **kwargs))
                     check_complete(result)
                     return result
             except Exception as error:
-                is_handled = handle(hold, error)
+                is_handled = handles(hold, error)
                 if not is_handled:
                     raise
 

@@ -3,6 +3,7 @@
 Its steps are coroutines, so that one text serves all drivers. With a synchronous driver, they never suspend.
 """
 
+import logging
 from collections.abc import Coroutine, Iterator, Sequence
 from contextlib import (
     AbstractAsyncContextManager,
@@ -27,6 +28,8 @@ from ._transactions import (
     sqlalchemy_async,
     transaction_of,
 )
+
+log = logging.getLogger("ticketing_locks")
 
 MIGRATE_ATTEMPTS = 3  # of several processes that create the table at once, PostgreSQL fails all but one
 
@@ -127,8 +130,8 @@ class Fence:
                 await self._require_fresh_reads(transaction)
             transaction.forget_reads()
             await self._raise_tokens(transaction, locks, once)
-            if must_be_first and await transaction.stored_in_savepoint():
-                raise ValueError(_IN_SAVEPOINT)
+            if must_be_first:
+                await self._require_outermost(transaction, locks)
         except GeneratorExit:  # a coroutine that is being closed can't wait
             raise
         except BaseException:  # the caller can also catch a cancellation, as the TimeoutError of asyncio.timeout
@@ -204,6 +207,13 @@ class Fence:
                 "the transaction has used tables before the check, and an earlier holder may have written since: "
                 "check first, or pass first=False if the writes don't depend on what was read"
             )
+
+    async def _require_outermost(self, transaction: Transaction, locks: Sequence[Grant]) -> None:
+        if not await transaction.stored_in_savepoint():
+            return
+        if not transaction.tolerates_savepoint:
+            raise ValueError(_IN_SAVEPOINT)
+        log.warning("lock %r: %s", locks[0].key, _IN_SAVEPOINT)
 
     async def _raise_tokens(self, transaction: Transaction, locks: Sequence[Grant], once: bool) -> None:
         """Store the tokens, and lock their rows until the transaction ends."""

@@ -39,6 +39,7 @@ class Transaction:
     database: str
     connection: Any
     in_savepoint = False
+    tolerates_savepoint = True  # of those that `in_savepoint` doesn't show, because released programs can have them
     in_test_case = False  # a test has opened a transaction around the application's, and never commits it
 
     async def execute(self, statement: str, *parameters: object) -> Result:
@@ -74,8 +75,8 @@ class Transaction:
         connection.set_trace_callback(callback_for(connection))
 
     async def stored_in_savepoint(self) -> bool:
-        """After an accepted token, report a savepoint that `in_savepoint` doesn't show."""
-        return False
+        """After an accepted token, report a savepoint that `in_savepoint` doesn't show. Only PostgreSQL tells."""
+        return self.database == "postgresql" and await self.number(_sql.POSTGRESQL_IN_SAVEPOINT) > 0
 
     async def savepoints(self) -> list[str]:
         """Return the savepoints of the owner's open blocks, from the outermost one. The rollback must follow."""
@@ -116,18 +117,18 @@ class Plain(Transaction):
 
 
 class AsyncPsycopg(Plain):
+    tolerates_savepoint = False
+
     async def execute(self, statement: str, *parameters: object) -> Result:
         async with self.connection.cursor() as cursor:
             await cursor.execute(statement, parameters)
             row = await cursor.fetchone() if cursor.description else None
             return Result(_values(row or ()), cursor.rowcount)
 
-    async def stored_in_savepoint(self) -> bool:
-        return await self.number(_sql.POSTGRESQL_IN_SAVEPOINT) > 0
-
 
 class Asyncpg(Transaction):
     database = "postgresql"
+    tolerates_savepoint = False
 
     def __init__(self, connection: Any) -> None:
         self.connection = connection
@@ -141,9 +142,6 @@ class Asyncpg(Transaction):
         status = await self.connection.execute(numbered, *parameters)  # such as "INSERT 0 1"
         count = status.split()[-1]
         return Result((), int(count) if count.isdigit() else -1)
-
-    async def stored_in_savepoint(self) -> bool:
-        return await self.number(_sql.POSTGRESQL_IN_SAVEPOINT) > 0
 
     async def savepoints(self) -> list[str]:
         """The connection doesn't list its blocks. A search of the heap is slow, so only a savepoint causes one."""
