@@ -113,12 +113,18 @@ async function hold(task, [list, ...settings]) {
   }
 }
 
+async function transact(task, words) {
+  const fence = await import('./fence/driver.mjs'); // the database drivers are slow to load
+  await fence.transact(task, words, (id) => tasks.get(id).lock);
+}
+
 for await (const line of createInterface({ input: process.stdin })) {
   const [id, command, ...words] = line.split(' ');
   const task = tasks.get(id) ?? new Task(id);
   if (!tasks.has(id)) {
     tasks.set(id, task);
     if (command === 'hold') hold(task, words);
+    else if (command === 'begin' || command === 'connect') transact(task, [command, ...words]);
     else task.print('unsupported');
   } else if (command === 'cancel') {
     task.caller.abort();

@@ -32,6 +32,7 @@ func javaDriver(t *testing.T) []string {
 }
 
 func nodeDriver(t *testing.T) []string {
+	testenv.NodeFenceTests(t)
 	return []string{need.Tool(t, "node"), filepath.Join(testenv.NodeLibrary(t), "test/driver.mjs")}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/internal/clientfile"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testdb"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
@@ -24,6 +25,13 @@ func TestLibrary(t *testing.T) {
 		"TICKETING_TOKEN=", "TICKETING_TOKEN_FILE=", "TICKETING_CA=", "TICKETING_CLIENT_CERT=", "TICKETING_CLIENT_KEY=",
 	}
 	t.Log(testenv.Run(t, dir, env, "npm", "test"))
+}
+
+// TestFence runs the fence's own tests, and checks that it takes the types of each database driver.
+func TestFence(t *testing.T) {
+	t.Parallel()
+	env := []string{"DATABASE_URL=postgresql://postgres@" + testdb.PostgreSQL(t) + "/postgres"}
+	t.Log(testenv.Run(t, testenv.NodeFenceTests(t), env, "npm", "test"))
 }
 
 // TestStyle runs ESLint and Prettier, after tsc has built the library. "npm run format" corrects what Prettier reports.

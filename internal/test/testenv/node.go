@@ -27,3 +27,21 @@ func NodeLibrary(t testing.TB) string {
 	}
 	return dir
 }
+
+// NodeFenceTests returns the directory of the Node fence's tests, with the database drivers installed and Prisma's
+// client generated. Prisma's install scripts don't run, because they would download engines that no test needs.
+func NodeFenceTests(t testing.TB) string {
+	t.Helper()
+	const script = `set -e
+		if ! cat package.json schema.prisma | cmp -s - node_modules/.installed; then
+			npm install --ignore-scripts --no-audit --no-fund --no-package-lock
+			npm run generate
+			cat package.json schema.prisma >node_modules/.installed
+		fi`
+	dir := filepath.Join(NodeLibrary(t), "test/fence")
+	command := []string{need.Tool(t, "flock"), filepath.Join(cache(t), "node-fence.lock"), "sh", "-c", script}
+	if err := download(t, "npm error network", dir, nil, command...); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}

@@ -1,0 +1,107 @@
+// What the table of cases doesn't cover. DATABASE_URL names an empty PostgreSQL database.
+
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { after, before, test } from 'node:test';
+import { setTimeout } from 'node:timers/promises';
+import knex from 'knex';
+import pg from 'pg';
+import * as fences from '../../dist/fence/index.js';
+import { FakeLocks } from '../../dist/testing.js';
+
+const connectionString = process.env.DATABASE_URL;
+assert.ok(connectionString, 'set DATABASE_URL');
+const pool = new pg.Pool({ connectionString });
+const fence = new fences.Fence(pool);
+const warnings = [];
+const locks = new FakeLocks({ logger: { warn: (message) => warnings.push(message) } });
+
+before(() => Promise.all([fence.migrate(), fence.migrate(), pool.query('CREATE TABLE payments (order_id integer)')]));
+after(() => pool.end());
+
+async function begin(t, options) {
+  const client = new pg.Client({ connectionString, ...options });
+  t.after(() => client.end());
+  await client.connect();
+  await client.query('BEGIN');
+  return client;
+}
+
+/** Leaves an earlier holder of the key idle in its transaction. */
+async function freeze(t, key) {
+  const client = await begin(t);
+  await locks.hold(key, (lock) => fence.check(client, lock));
+  return client;
+}
+
+async function assertSealed(client) {
+  await assert.rejects(client.query('INSERT INTO payments VALUES (1)'), { code: '25P02' });
+}
+
+/** Runs the first example of a section of the docs, with these values instead of its imports. */
+async function runExample(page, heading, values) {
+  const text = readFileSync(new URL(`../../../../docs/${page}`, import.meta.url), 'utf8');
+  const [, example] = text.split(`\n## ${heading}\n`)[1].match(/```js\n(.*?)```/s);
+  const AsyncFunction = (async () => {}).constructor;
+  await new AsyncFunction(...Object.keys(values), example.replace(/^import .*/gm, ''))(...Object.values(values));
+}
+
+test("the docs' examples store their rows", async (t) => {
+  const database = knex({ client: 'pg', connection: connectionString });
+  t.after(() => database.destroy());
+  await runExample('fencing.md', 'In Node.js', { pg, Locks: FakeLocks, Fence: fences.Fence });
+  await runExample('node-library.md', 'Fence', { knex: database, locks, Fence: fences.Fence });
+  assert.deepEqual(await database('payments').pluck('order_id'), [42, 42]);
+});
+
+test('a check covers each key of each hold', async (t) => {
+  const client = await begin(t);
+  await locks.hold(['b', 'a'], (outer) => locks.hold('c', (inner) => fence.check(client, [inner, outer, inner])));
+  const { rows } = await client.query("SELECT lock_key FROM ticketing_fences WHERE lock_key IN ('a', 'b', 'c')");
+  assert.equal(rows.length, 3);
+});
+
+test('a loss ends the wait, and spares the other session', async (t) => {
+  const frozen = await freeze(t, 'loss');
+  const client = await begin(t);
+  const holding = locks.hold('loss', async (lock) => {
+    const checking = fence.check(client, lock);
+    while ((await pool.query('SELECT FROM pg_locks WHERE NOT granted')).rowCount === 0) await setTimeout(20);
+    locks.lose('loss');
+    await checking;
+  });
+  await assert.rejects(holding, (error) => error.code === 'lost' && error.cause.code === '57014');
+  await assertSealed(client);
+  await frozen.query('COMMIT');
+});
+
+test("pg's query_timeout leaves no transaction that can write", async (t) => {
+  const frozen = await freeze(t, 'timeout');
+  const client = await begin(t, { query_timeout: 1500 });
+  const holding = locks.hold('timeout', (lock) => fence.check(client, lock));
+  await assert.rejects(holding, /Query read timeout/);
+  await frozen.query('COMMIT');
+  await assertSealed(client);
+});
+
+test('a check that cannot end a frozen holder says so', async (t) => {
+  const frozen = await freeze(t, 'warning');
+  const client = await begin(t);
+  const closed = new pg.Pool({ connectionString });
+  await closed.end();
+  const holding = locks.hold('warning', (lock) => new fences.Fence(closed, { frozenAfter: 50 }).check(client, lock));
+  while (!warnings.some((warning) => warning.includes('cannot end a frozen holder'))) await setTimeout(20);
+  await frozen.query('COMMIT');
+  await holding;
+});
+
+test('invalid arguments are refused', async (t) => {
+  for (const invalid of [undefined, [], 'key']) {
+    const client = await begin(t);
+    await assert.rejects(fence.check(client, invalid), TypeError);
+    await assertSealed(client);
+  }
+  const holding = locks.hold('pool', (lock) => fence.check(pool, lock));
+  await assert.rejects(holding, { code: 'no_transaction' });
+  assert.throws(() => new fences.Fence(pool, { frozenAfter: 0 }), RangeError);
+});
