@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -84,13 +83,8 @@ func loadCases(t *testing.T, files ...string) (cases []tableCase) {
 
 func loadLanguages(t *testing.T) (languages []*language) {
 	for _, name := range slices.Sorted(maps.Keys(driverBuilders)) {
-		file := "languages/" + name + ".toml"
-		if _, err := os.Stat(filepath.Join(casesDir, file)); err != nil {
-			t.Logf("%s has no driver yet: %v", name, err)
-			continue
-		}
 		l := &language{name: name}
-		decodeFile(t, file, l)
+		decodeFile(t, "languages/"+name+".toml", l)
 		languages = append(languages, l)
 	}
 	return languages
