@@ -4,6 +4,7 @@ import asyncio
 import importlib
 import os
 import pickle
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from types import SimpleNamespace
 
@@ -11,6 +12,7 @@ import asyncpg
 import peewee
 import pytest
 import sqlalchemy
+from conftest import TIMEOUT, eventually
 from databases import Database
 from rq.timeouts import JobTimeoutException
 from sqlalchemy import orm
@@ -64,6 +66,37 @@ def test_a_rejection_leaves_nested_blocks_of_asyncpg_as_itself(db):
         await connection.close()
 
     asyncio.run(run())
+
+
+@pytest.mark.parametrize("db", ["postgresql"], indirect=True)
+@pytest.mark.parametrize("driver", ["psycopg", "asyncpg"])
+def test_a_lock_that_is_lost_during_its_wait_gives_up(db, driver):
+    def connect_async():
+        return asyncpg.connect(host=db.address, user="test", database="postgres")
+
+    async def check_in_task(lock):
+        connection = await connect_async()
+        async with connection.transaction():
+            with pytest.raises(fence.Lost):
+                await fence.PostgreSQL(connect_async, frozen_after=3600).check_async(connection, lock)
+            assert await connection.fetchval("SHOW transaction_read_only") == "on"
+        await connection.close()
+
+    def check(lock):
+        if driver == "asyncpg":
+            return asyncio.run(check_in_task(lock))
+        with closing(db.connect()) as connection:
+            pytest.raises(fence.Lost, fence.PostgreSQL(db.connect, frozen_after=3600).check, connection, lock)
+            assert connection.execute("SHOW transaction_read_only").fetchone() == ("on",)
+
+    with ThreadPoolExecutor(1) as pool, FakeServer(), closing(db.connect()) as earlier:
+        with Locks().hold("waited") as lock:
+            db.fence.check(earlier, lock)
+            waiter = pool.submit(check, lock)
+            eventually(db.someone_waits)
+        waiter.result(TIMEOUT)
+        earlier.commit()
+    assert db.tokens() == [2, lock.token]
 
 
 def test_another_process_can_fence(db, monkeypatch):

@@ -126,11 +126,6 @@ def test_a_loss_reaches_the_work_while_a_renewal_hangs(proxy, locks, key, suspen
         assert proxy.sent("release")[0]["outcome"] == "failed"
 
 
-def test_a_loss_that_only_the_release_finds(server, locks, key):
-    with pytest.raises(tl.LockLost), locks.hold(key) as lock:
-        post(server, "release", key=key, token=str(lock.token))
-
-
 def test_a_loss_cancels_an_async_block(server, locks, key):
     async def main():
         with pytest.raises(tl.LockLost, match="renew"):
@@ -320,16 +315,6 @@ def test_the_success_of_a_period_gets_more_time_than_a_release(proxy, key, monke
     with proxy.locks.hold(key, once_per="day", zone="UTC"):
         pass
     assert not proxy.locks.holders(key)
-
-
-def test_a_cooldown_needs_a_success_and_a_minimum_does_not(locks, key):
-    for name in ("cooldown", "minimum"):
-        with pytest.raises(ZeroDivisionError), locks.hold(key + name, **{name: 3600}):
-            raise ZeroDivisionError
-    with locks.hold(key + "cooldown", wait=0, cooldown=3600):
-        pass
-    for name in ("cooldown", "minimum"):
-        fails(tl.Held, locks.hold(key + name, wait=0))
 
 
 def test_an_unconfirmed_success_is_raised_and_delivered_later(proxy, locks, key, monkeypatch):

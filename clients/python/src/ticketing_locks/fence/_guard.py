@@ -233,9 +233,7 @@ class Fence:
                 raise ValueError(f"cannot fence {lock.key!r} once: this transaction has already checked its token")
             raise AlreadyApplied(lock.key, f"a transaction with token {lock.token} was already committed")
 
-        ended = first_ended(locks)  # ask again, because the statement may have waited
-        if ended:
-            raise Lost(ended.key, f"lost before the fence's check: {ended._lease.known_end()}")
+        require_held(locks)  # ask again, because the statement may have waited
 
     async def _read_obstacle(self, transaction: Transaction, lock: Grant, once: bool) -> int | None:
         """Like `_store`, for a lock that has ended. It must neither wait for another holder nor end its session."""
@@ -283,6 +281,12 @@ class Fence:
     def _watch(self, transaction: Transaction, locks: Sequence[Grant]) -> AbstractAsyncContextManager[None]:
         """Deal with frozen holders while the check waits for them."""
         return nullcontext()
+
+
+def require_held(locks: Sequence[Grant]) -> None:
+    ended = first_ended(locks)
+    if ended:
+        raise Lost(ended.key, f"lost before the fence's check: {ended._lease.known_end()}")
 
 
 def _complete(steps: Coroutine[Any, Any, T]) -> T:

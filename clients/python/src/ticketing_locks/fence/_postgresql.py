@@ -13,7 +13,7 @@ from typing import Any
 from .._threads import Thread
 from .._values import DAY, Duration, seconds
 from . import _sql
-from ._guard import Connection, Fence
+from ._guard import Connection, Fence, require_held
 from ._locks import Grant, first_ended
 from ._transactions import Plain, Transaction, async_transaction_of
 
@@ -26,13 +26,15 @@ FROZEN_TIMEOUT = 10  # for one attempt with an asynchronous connection
 _OPEN_STATES = (1, 2, 3)  # libpq's PQTRANS_ACTIVE, PQTRANS_INTRANS and PQTRANS_INERROR
 
 Connect = Callable[[], Connection | Coroutine[Any, Any, object]]
+Action = tuple[str, tuple[float, ...]]  # a statement and its parameters
 
 
 class PostgreSQL(Fence):
     """The fence for PostgreSQL.
 
     `connect` opens a second connection, which ends the session of an older holder that blocks this one and has been
-    idle for `frozen_after`. It is called in another thread, and may return a coroutine. None turns that off.
+    idle for `frozen_after`. It also ends the wait of a lock that is lost meanwhile.
+    It is called in another thread, and may return a coroutine. None turns that off.
     `idle_timeout` sets idle_in_transaction_session_timeout.
     """
 
@@ -82,14 +84,19 @@ class PostgreSQL(Fence):
 
         halves = struct.unpack(">ii", locks[0].token.to_bytes(8, "big"))
         pid = await transaction.number(_sql.POSTGRESQL_MARK_HOLDER, locks[0].key, *halves)
-        passed = threading.Event()
+        passed, gave_up = threading.Event(), threading.Event()
+
+        def action() -> Action:
+            """Choose after connecting, which can take long. A lock that has ended has no right to go first."""
+            if not first_ended(locks):
+                return _sql.POSTGRESQL_END_FROZEN, (pid, self._frozen_after)
+            gave_up.set()
+            return _sql.POSTGRESQL_CANCEL_WAIT, (pid, halves[1])
 
         def watch() -> None:
             while not passed.wait(min(FROZEN_INTERVAL, self._frozen_after)):
-                if first_ended(locks):
-                    return  # it has no right to go first
                 try:
-                    self._end_frozen(connect(), pid)
+                    _act(connect(), action)
                 except Exception as error:
                     log.warning("fence: cannot end a frozen holder: %s", str(error) or type(error).__name__)
 
@@ -97,23 +104,31 @@ class PostgreSQL(Fence):
         try:
             thread.start()
             yield
+        except Exception:
+            if gave_up.is_set():
+                require_held(locks)
+            raise
         finally:
             passed.set()
             thread.expect_end()
 
-    def _end_frozen(self, opened: Any, pid: int) -> None:
-        if inspect.iscoroutine(opened):
-            asyncio.run(asyncio.wait_for(self._end_frozen_async(opened, pid), FROZEN_TIMEOUT))
-            return
-        if not hasattr(opened, "cursor"):
-            raise TypeError(f"connect returned a {type(opened).__name__}: it must open a new connection")
-        with closing(opened) as connection:
-            connection.cursor().execute(_sql.POSTGRESQL_END_FROZEN, (pid, self._frozen_after))
-            connection.rollback()
 
-    async def _end_frozen_async(self, opening: Coroutine[Any, Any, Any], pid: int) -> None:
-        connection = await opening
-        try:
-            await async_transaction_of(connection).execute(_sql.POSTGRESQL_END_FROZEN, pid, self._frozen_after)
-        finally:
-            await connection.close()
+def _act(opened: Any, action: Callable[[], Action]) -> None:
+    """Run a statement on the result of `connect`, and close that."""
+    if inspect.iscoroutine(opened):
+        asyncio.run(asyncio.wait_for(_act_async(opened, action), FROZEN_TIMEOUT))
+        return
+    if not hasattr(opened, "cursor"):
+        raise TypeError(f"connect returned a {type(opened).__name__}: it must open a new connection")
+    with closing(opened) as connection:
+        connection.cursor().execute(*action())
+        connection.rollback()
+
+
+async def _act_async(opening: Coroutine[Any, Any, Any], action: Callable[[], Action]) -> None:
+    connection = await opening
+    try:
+        statement, parameters = action()
+        await async_transaction_of(connection).execute(statement, *parameters)
+    finally:
+        await connection.close()
