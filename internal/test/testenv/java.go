@@ -1,9 +1,7 @@
 package testenv
 
 import (
-	"crypto/sha256"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -22,7 +20,8 @@ func JavaLibrary(t testing.TB, source string) string {
 		phase = "test-compile"
 	}
 	project := filepath.Join(source, "clients/java")
-	target := filepath.Join(cache(t), fmt.Sprintf("java-%.6x", hashProject(t, project, phase)))
+	hash := hashFiles(t, project, fmt.Sprint(phase, " ", mavenArgs), "pom.xml", "src")
+	target := filepath.Join(cache(t), fmt.Sprintf("java-%.6x", hash))
 	runMaven(t, project, nil, once(t, target, mavenCommand(t, target, phase)...))
 	return target
 }
@@ -75,25 +74,4 @@ func runMaven(t testing.TB, project string, env, command []string) {
 	if err := download(t, "Could not transfer", project, env, command...); err != nil {
 		t.Fatal(err)
 	}
-}
-
-// hashProject returns a hash of all that decides what Maven compiles.
-func hashProject(t testing.TB, project, phase string) []byte {
-	t.Helper()
-	hash, files := sha256.New(), os.DirFS(project)
-	fmt.Fprintln(hash, phase, mavenArgs)
-	for _, top := range []string{"pom.xml", "src"} {
-		err := fs.WalkDir(files, top, func(name string, entry fs.DirEntry, err error) error {
-			if err != nil || entry.IsDir() {
-				return err
-			}
-			content, err := fs.ReadFile(files, name)
-			fmt.Fprintf(hash, "%s %d\n%s", name, len(content), content)
-			return err
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	return hash.Sum(nil)
 }

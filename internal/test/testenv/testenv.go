@@ -7,6 +7,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -97,6 +98,27 @@ func once(t testing.TB, dir string, command ...string) []string {
 	t.Helper()
 	const script = `[ -e "$0/complete" ] || { rm -rf "$0" && "$@" && touch "$0/complete"; }`
 	return append([]string{need.Tool(t, "flock"), dir + ".lock", "sh", "-c", script, dir}, command...)
+}
+
+// hashFiles returns a hash of all that decides the result of a build: its settings, and parts of a project.
+func hashFiles(t testing.TB, project, settings string, parts ...string) []byte {
+	t.Helper()
+	hash, files := sha256.New(), os.DirFS(project)
+	fmt.Fprintln(hash, settings)
+	for _, top := range parts {
+		err := fs.WalkDir(files, top, func(name string, entry fs.DirEntry, err error) error {
+			if err != nil || entry.IsDir() {
+				return err
+			}
+			content, err := fs.ReadFile(files, name)
+			fmt.Fprintf(hash, "%s %d\n%s", name, len(content), content)
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	return hash.Sum(nil)
 }
 
 // program has the result of Program. Even an unchanged one takes Go a second, for which parallel tests would queue.

@@ -1,0 +1,32 @@
+#!/usr/bin/env bash
+# Compares the Node library with redlock on Redis, and prints a Markdown table.
+# It needs redis-server and npm, and installs redlock into a temporary directory. See README.md.
+#
+#   BENCH_ROUNDS      number of measurements of each system (3)
+#   BENCH_SECONDS     length of a measurement in seconds (10)
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+
+rounds=${BENCH_ROUNDS:-3}
+seconds=${BENCH_SECONDS:-10}
+
+# shellcheck source=cmd/peers/measure.sh
+source cmd/peers/measure.sh
+limit=$((limit * rounds))
+unset TICKETING_CA TICKETING_CLIENT_CERT TICKETING_CLIENT_KEY
+
+build
+cp -r clients/node/bench "$work/bench"
+package=$(node clients/node/pack.mjs "$work")
+npm install --prefix "$work/bench" --loglevel error --prefer-offline --ignore-scripts --no-audit --no-fund "$package" >&2
+redlock=$(node -p 'require("./clients/node/bench/package.json").dependencies.redlock')
+
+mapfile -t addrs < <("$peers" ports 3)
+serve ticketing "${addrs[0]}" "$ticketing" serve --http-listen "${addrs[0]}" --listen "${addrs[2]}"
+serve redis "${addrs[1]}" redis-server --bind 127.0.0.1 --port "${addrs[1]#*:}" --save '' --appendonly no --dir "$work"
+bounded node "$work/bench/bench.mjs" "${addrs[@]:0:2}" "$rounds" "$seconds"
+
+echo "$(machine), Node $(node --version), redlock $redlock, Redis $(redis_version);"
+echo "medians of $rounds rounds of $seconds s."
+echo
+cat "$work/out"
