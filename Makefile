@@ -25,7 +25,7 @@ cluster: build ## start a cluster of three nodes on this machine; ARGS=-fresh de
 build: ## compile the program to bin/ticketing
 	CGO_ENABLED=0 go build -trimpath -o $(BIN) ./cmd/ticketing
 
-dist: ## build a release in build/dist: programs, packages, container image, checksums
+dist: ## build a release in build/dist: programs, packages, container image, npm package, checksums
 	cd deploy/packaging && go run . ../../build/dist
 
 dist-test: dist build/debian.tar ## install the release on test machines, as root on Debian, for some minutes

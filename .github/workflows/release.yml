@@ -30,6 +30,8 @@ jobs:
           check-latest: true
           cache: false # a release uses nothing from earlier runs
       - run: make dist
+      - name: Check that the npm package was built # without npm, make dist skips it
+        run: test -f "build/dist/ticketing-locks-${GITHUB_REF_NAME#v}.tgz"
       - run: make test-all
         env:
           CI: "" # skips the tests whose tools are missing here; .ci/run installs them

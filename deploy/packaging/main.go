@@ -64,7 +64,8 @@ func build(out string) error {
 		return err
 	}
 	r := &release{strings.TrimSpace(string(version)), date, out, work}
-	for _, step := range []func() error{r.programs, r.documents, r.packages, r.image, r.materials, r.checksums} {
+	steps := []func() error{r.programs, r.documents, r.packages, r.image, r.nodeLibrary, r.materials, r.checksums}
+	for _, step := range steps {
 		if err := step(); err != nil {
 			return err
 		}
