@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # Measures every figure of docs/performance.md in one run, and prints Markdown. The machine must be quiet.
-# It needs redis-server, cargo, Chromium, the git history, and a python3 with the package redis. See README.md.
+# It needs redis-server, cargo, npm, Chromium, the git history, and a python3 with the package redis. See README.md.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
 # Without one of these, a part would leave out its rows, or fail after the others have run.
-for tool in redis-server cargo chromium; do
+for tool in redis-server cargo npm chromium; do
   if ! command -v "$tool" >/dev/null; then
     echo "bench: $tool is not installed" >&2
     exit 1
@@ -33,6 +33,9 @@ cmd/peers/cluster.sh
 
 section "Python"
 cmd/peers/python.sh
+
+section "Node"
+cmd/peers/node.sh
 
 section "Namespaces"
 BENCH_RELEASE=HEAD BENCH_NAMESPACES=100 BENCH_SETUPS=single BENCH_ROUNDS=15 BENCH_SECONDS=1 cmd/peers/release.sh
