@@ -13,6 +13,7 @@ const WORKERS = 16;
 const WORK = 5; // ms inside the lock, and again between two turns
 const LEASE = 15_000;
 const WARM_UP = 0.2; // of a measurement's length, before it
+const FIRST_USE = 1000; // ms before the first round, in which each library connects and is compiled
 const KEY = 'bench';
 const OURS = 'Ticketing';
 /** What differs from redlock's defaults, apart from the unlimited retries. */
@@ -56,8 +57,7 @@ async function takeTurns(hold, start, end) {
 
 const replies = (workers) => Promise.all(workers.map(async (worker) => (await once(worker, 'message'))[0]));
 
-async function measure(workers, system) {
-  const length = Number(seconds) * 1000;
+async function measure(workers, system, length) {
   const start = now() + length * WARM_UP;
   for (const worker of workers) worker.send({ system, start, end: start + length });
   const waits = (await replies(workers)).flat().sort((a, b) => a - b);
@@ -96,10 +96,11 @@ async function compare() {
   }
   await replies(workers);
   const systems = [OURS, ...Object.keys(PEERS)];
+  for (const system of systems) await measure(workers, system, FIRST_USE);
   const results = [];
   while (results.length < Number(rounds)) {
     const round = {};
-    for (const system of systems) round[system] = await measure(workers, system);
+    for (const system of systems) round[system] = await measure(workers, system, Number(seconds) * 1000);
     results.push(round);
   }
   for (const worker of workers) worker.disconnect();
