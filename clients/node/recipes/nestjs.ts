@@ -14,7 +14,7 @@ function reportsOf(key: string) {
     private readonly job: () => Promise<void>;
 
     constructor(locks: Locks) {
-      this.job = locks.scheduled(key, { schedule, zone }, (lock) => work(lock));
+      this.job = locks.scheduled(key, { schedule, zone, stoppable: true }, (lock) => work(lock));
     }
 
     @Cron(schedule, { timeZone: zone })

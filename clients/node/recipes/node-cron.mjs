@@ -7,7 +7,7 @@ const zone = 'UTC';
 const locks = new Locks();
 
 for (const key of keys) {
-  const job = locks.scheduled(key, { schedule, zone }, work);
+  const job = locks.scheduled(key, { schedule, zone, stoppable: true }, work);
   cron.schedule(schedule, job, { timezone: zone, missedExecutionTolerance: 30_000 });
 }
 console.log('ready');
