@@ -84,7 +84,7 @@ var needs = map[string]string{
 	"internal/test/compat":      "the git history, python3, a JDK, Maven",
 	"internal/test/librarytest": "root, ip, the git history, a JDK, Maven, cargo, gcc, python3, PostgreSQL, MariaDB, sqlite3, nginx with its stream module, haproxy",
 	"internal/test/mistakes":    "root, ip, the git history",
-	"internal/test/nodetest":    "npm",
+	"internal/test/nodetest":    "npm, git",
 	"internal/test/pythontest":  "python3-venv, git, openssl, gcc, PostgreSQL, MariaDB, libmariadb-dev",
 	"internal/test/recipetest":  "PostgreSQL, redis-server, python3-venv, a JDK, Maven, npm",
 	"internal/test/released":    "the git history, python3, a JDK, Maven",
