@@ -42,8 +42,11 @@ func MariaDB(t testing.TB) string {
 	mariadbd := program(t, "mariadb-server-core", "mariadbd", "/usr/sbin/mariadbd")
 	s := newServer(t)
 	data := "--datadir=" + filepath.Join(s.dir, "data")
-	s.install(program(t, "mariadb-server-core", "mariadb-install-db"), "--no-defaults", data, "--auth-root-authentication-method=normal")
-	s.start(syscall.SIGKILL, s.greets, mariadbd, "--no-defaults", data, "--socket="+filepath.Join(s.dir, "socket"),
+	temporary := "--tmpdir=" + s.dir // at its start, a server deletes all temporary tables there, also those of others
+	installer := program(t, "mariadb-server-core", "mariadb-install-db")
+	s.install(installer, "--no-defaults", data, temporary, "--auth-root-authentication-method=normal")
+	s.start(syscall.SIGKILL, s.greets, mariadbd, "--no-defaults", data, temporary,
+		"--socket="+filepath.Join(s.dir, "socket"),
 		"--bind-address="+s.host, "--port="+s.port, "--innodb-flush-log-at-trx-commit=0")
 	return s.addr
 }
