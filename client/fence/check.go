@@ -68,15 +68,33 @@ func (f *Fence) protect(ctx context.Context, c *check, tickets []Ticket) error {
 
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), endTimeout)
 	defer cancel()
+	if errors.Is(err, ErrApplied) {
+		err = cmp.Or(c.confirmApplied(ctx, tickets), err)
+	}
 	// Callers of CheckOnce may rely on its rollback to free the connection.
 	mayCommit := errors.Is(err, ErrApplied) && !c.lenient && f.dialect.seal != ""
-	if mayCommit {
-		if sealErr := replaceByReadOnly(ctx, c.tx, f.dialect.seal); sealErr == nil {
-			return err
+	if !mayCommit {
+		c.tx.abort(ctx)
+	}
+	return err
+}
+
+// confirmApplied replaces the transaction by an empty one, which is read-only if the database can do that. It fails if
+// the equal token is gone then, because only an earlier check of the same transaction had stored it.
+func (c *check) confirmApplied(ctx context.Context, tickets []Ticket) error {
+	if err := replaceByReadOnly(ctx, c.tx, cmp.Or(c.dialect.seal, "BEGIN")); err != nil {
+		return failed("check token", tickets[0], err)
+	}
+	for _, ticket := range tickets {
+		stored, err := c.readStored(ctx, ticket)
+		if err != nil {
+			return failed("check token", ticket, err)
+		}
+		if stored >= ticket.Token() {
+			return nil
 		}
 	}
-	c.tx.abort(ctx)
-	return err
+	return lateError(tickets[0], checkedTwice)
 }
 
 func (c *check) join(ctx context.Context, tickets []Ticket) error {
@@ -113,7 +131,8 @@ func (c *check) join(ctx context.Context, tickets []Ticket) error {
 
 // sortTickets returns one ticket for each key. The order of the keys prevents a deadlock of two transactions.
 func (f *Fence) sortTickets(tickets []Ticket) ([]Ticket, error) {
-	slices.SortFunc(tickets, func(a, b Ticket) int { return cmp.Compare(a.Key(), b.Key()) })
+	byKey := func(a, b Ticket) int { return cmp.Compare(a.Key(), b.Key()) }
+	tickets = slices.SortedFunc(slices.Values(tickets), byKey) // a copy, because CompactFunc clears elements
 	for i, ticket := range tickets {
 		if err := f.checkTicket(ticket); err != nil {
 			return nil, err

@@ -36,6 +36,7 @@ var (
 	ErrNoTransaction = errors.New("the database has already ended the transaction")
 	// ErrLate means that the transaction has used a table before Protect or ProtectOnce, or that the call is inside a
 	// savepoint. Only PostgreSQL shows a savepoint. SQLite itself fails a write after an outdated read.
+	// ProtectOnce and CheckOnce also return it if the transaction has already checked the token.
 	ErrLate = errors.New("the check comes too late")
 )
 

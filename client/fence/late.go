@@ -19,6 +19,8 @@ const (
 	usedTable   lateness = "the transaction has already used a table, which an earlier holder may have changed since"
 	inSavepoint lateness = "the check is inside a savepoint, whose rollback would leave the transaction unprotected"
 
+	checkedTwice lateness = "the transaction has already checked this token, and was not committed"
+
 	lateAdvice = "check first in the outermost transaction, with all tickets in one call of Protect or ProtectOnce"
 )
 

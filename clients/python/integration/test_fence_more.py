@@ -99,6 +99,29 @@ def test_a_lock_that_is_lost_during_its_wait_gives_up(db, driver):
     assert db.tokens() == [2, lock.token]
 
 
+@pytest.mark.parametrize("db", ["postgresql"], indirect=True)
+def test_a_cancellation_during_the_rejection_lets_no_write_commit(db):
+    class Cancelled(asyncpg.Connection):
+        async def execute(self, statement, *parameters):
+            if statement == "SET TRANSACTION READ ONLY":
+                asyncio.current_task().cancel()
+                await asyncio.sleep(0)
+            return await super().execute(statement, *parameters)
+
+    async def run():
+        connection = await asyncpg.connect(
+            host=db.address, user="test", database="postgres", connection_class=Cancelled
+        )
+        await connection.execute("BEGIN")
+        with pytest.raises(asyncio.CancelledError):
+            await db.fence.check_async(connection, grant(1))
+        with pytest.raises(asyncpg.InterfaceError, match="closed"):
+            await connection.execute("UPDATE accounts SET balance = 1; COMMIT")
+
+    asyncio.run(run())
+    assert db.balance() == 0
+
+
 def test_another_process_can_fence(db, monkeypatch):
     with FakeServer(), Locks().hold(["a", "b"]) as lock, closing(db.connect()) as connection:
         bare = SimpleNamespace(key=lock.key, token=lock.token)

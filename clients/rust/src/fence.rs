@@ -82,6 +82,8 @@ pub enum FenceError {
     /// The database has already ended the transaction, so each statement would be committed by itself. MySQL does
     /// that after a deadlock, and at statements such as `CREATE TABLE`.
     NoTransaction,
+    /// `check_once` has found the token that an earlier check of the same transaction had stored.
+    CheckedTwice,
 }
 
 impl fmt::Display for FenceError {
@@ -95,6 +97,7 @@ impl fmt::Display for FenceError {
             ),
             Self::NotExclusive => f.write_str("only an exclusive lock can fence: hold it without slots or shared"),
             Self::NoTransaction => f.write_str("the database has already ended the transaction: begin a new one"),
+            Self::CheckedTwice => f.write_str("the transaction has already checked this token: check only once"),
             Self::Database(err) => write!(f, "check fencing token: {err}"),
         }
     }
@@ -230,6 +233,10 @@ impl<DB: Dialect> Fence<DB> {
     ///
     /// See [`FenceError`]. After any error, the transaction is rolled back and rejects further writes, and so do those
     /// around it. Its commit or rollback then stores nothing.
+    ///
+    /// # Cancel safety
+    ///
+    /// If you drop the future, as a timeout does, drop the transaction too. It is unchecked, and can still write.
     pub async fn check_once(&self, tx: &mut Transaction<'_, DB>, lock: &Lock) -> Result<(), FenceError> {
         self.join(tx, lock, false).await
     }
@@ -261,8 +268,19 @@ impl<DB: Dialect> Fence<DB> {
         }
         if let Err(err) = DB::seal(tx, savepoints).await {
             log::always("cannot make a rejected transaction read-only: roll it back", lock.key(), &err);
+            return result;
+        }
+        if matches!(result, Err(FenceError::Applied)) {
+            Self::confirm_applied(tx, lock).await?;
         }
         result
+    }
+
+    /// After the rollback, fails if the token is gone, because only that transaction had stored it.
+    async fn confirm_applied(tx: &mut Transaction<'_, DB>, lock: &Lock) -> Result<(), FenceError> {
+        let stored = DB::stored(tx, lock).await?;
+        let stored = stored.map(|text| parse_stored(lock.key(), &text)).transpose()?;
+        if stored < Some(lock.token().get()) { Err(FenceError::CheckedTwice) } else { Ok(()) }
     }
 
     async fn check_joined(
@@ -301,7 +319,10 @@ impl<DB: Dialect> Fence<DB> {
         let verdict = if is_lost(lock) {
             Verdict::Rejected(DB::stored(tx, lock).await?)
         } else {
-            DB::store(self, tx, lock, again).await?
+            match DB::store(self, tx, lock, again).await {
+                Err(_) if is_lost(lock) => return Err(FenceError::Stale), // a loss cancels the statement
+                verdict => verdict?,
+            }
         };
         let Verdict::Rejected(stored) = verdict else {
             // The statement may have waited, so the lock is asked again.

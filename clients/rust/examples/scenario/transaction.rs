@@ -95,6 +95,7 @@ fn verdict(result: Result<(), FenceError>) -> String {
         Err(FenceError::Applied) => "applied".into(),
         Err(FenceError::Stale) => "stale".into(),
         Err(FenceError::NoTransaction | FenceError::NotExclusive | FenceError::SingleProcess) => "refused".into(),
+        Err(FenceError::CheckedTwice) => "refused".into(),
         Err(err) => format!("error {err}"),
     }
 }

@@ -26,7 +26,7 @@ impl super::Fence<Postgres> {
         query_scalar(sql::POSTGRESQL_MARK_HOLDER).bind(lock.key()).bind(high).bind(low).fetch_one(db).await
     }
 
-    /// Ends the frozen predecessors of a session, for as long as it has the lock.
+    /// Ends the frozen predecessors of a session, for as long as it has the lock. Then it ends the session's wait.
     pub(super) async fn end_frozen_blockers(&self, pid: Option<i32>, lock: &Lock) -> Infallible {
         let Some((pid, after)) = pid.zip(self.frozen_after) else { return pending().await };
         loop {
@@ -40,7 +40,8 @@ impl super::Fence<Postgres> {
     async fn end_frozen(&self, pid: i32, after: Duration, lock: &Lock) -> sqlx::Result<()> {
         let mut db = self.pool.acquire().await?;
         if is_lost(lock) {
-            return Ok(());
+            let low = lock.token().get() as i32;
+            return query(sql::POSTGRESQL_CANCEL_WAIT).bind(pid).bind(low).execute(&mut *db).await.map(drop);
         }
         query(sql::POSTGRESQL_END_FROZEN).bind(pid).bind(after.as_secs_f64()).execute(&mut *db).await.map(drop)
     }

@@ -25,6 +25,16 @@ async def reject(transaction: Transaction) -> None:
     open_one = transaction.abandon()
     if not open_one:
         return
+    try:
+        await _replace(open_one)
+    except (Exception, GeneratorExit):  # the transaction has already ended or failed, or nothing can be awaited
+        raise
+    except BaseException:  # a cancellation, which the caller can catch too, has left the transaction writable
+        await open_one.disconnect()
+        raise
+
+
+async def _replace(open_one: Transaction) -> None:
     savepoints = await open_one.savepoints()
     replace = {"postgresql": _replace_in_postgresql, "mysql": _replace_in_mysql, "sqlite": _replace_in_sqlite}
     is_replaced = await replace[open_one.database](open_one)

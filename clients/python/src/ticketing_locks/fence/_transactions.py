@@ -86,6 +86,10 @@ class Transaction:
         """Tell the owner of a rejection. Return the transaction in which the application could still write."""
         return self
 
+    async def disconnect(self) -> None:
+        """Close the connection without a wait."""
+        self.connection.close()
+
     def start_over(self) -> None:
         """Leave the read-only transaction that `abandon` has begun."""
 
@@ -125,6 +129,9 @@ class AsyncPsycopg(Plain):
             row = await cursor.fetchone() if cursor.description else None
             return Result(_values(row or ()), cursor.rowcount)
 
+    async def disconnect(self) -> None:
+        await self.connection.close()
+
 
 class Asyncpg(Transaction):
     database = "postgresql"
@@ -142,6 +149,9 @@ class Asyncpg(Transaction):
         status = await self.connection.execute(numbered, *parameters)  # such as "INSERT 0 1"
         count = status.split()[-1]
         return Result((), int(count) if count.isdigit() else -1)
+
+    async def disconnect(self) -> None:
+        self.connection.terminate()
 
     async def savepoints(self) -> list[str]:
         """The connection doesn't list its blocks. A search of the heap is slow, so only a savepoint causes one."""
@@ -226,6 +236,9 @@ class SQLAlchemy(Transaction):
             return None  # inside `with begin()`, which refuses all further work
         self._replacements.add(self.connection.get_transaction())
         return self
+
+    async def disconnect(self) -> None:
+        self.connection.invalidate()
 
     def start_over(self) -> None:
         if not self.in_savepoint and self.connection.get_transaction() in self._replacements:

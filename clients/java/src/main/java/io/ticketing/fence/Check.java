@@ -92,20 +92,28 @@ final class Check {
     /** The row is read also after a success, so that a table with other columns or keys can't accept every token. */
     private void raise(Ticket ticket) throws SQLException {
         int changedRows = upsert(ticket);
+        long stored;
+        boolean accepted;
         try (PreparedStatement statement = connection.prepareStatement(dialect.result)) {
             statement.setString(1, ticket.key());
             try (ResultSet rows = statement.executeQuery()) {
                 if (!rows.next()) {
                     throw wrongTable(ticket);
                 }
-                long stored = tokenOf(ticket, rows);
-                boolean accepted = dialect.accepted(changedRows, rows);
+                stored = tokenOf(ticket, rows);
+                accepted = dialect.accepted(changedRows, rows);
                 if (rows.next() || Long.compareUnsigned(stored, ticket.token()) < 0) {
                     throw wrongTable(ticket);
                 }
-                judge(ticket, stored, !accepted);
             }
         }
+        boolean mayBeUncommitted = dialect == Dialect.SQLITE && !accepted && stored == ticket.token();
+        if (mayBeUncommitted) { // the other databases refuse a second check as late
+            connection.rollback();
+            compareWithStored(ticket);
+            throw FenceException.refused(ticket + ": this transaction has already checked the token: check only once");
+        }
+        judge(ticket, stored, !accepted);
     }
 
     /** A session can carry the mark of only one key. That is the first one, at which successors wait. */
