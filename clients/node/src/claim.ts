@@ -151,6 +151,7 @@ export class Claim {
     const answer = sent ?? failure('unknown', 'no server answered before the end of the period');
     const { code, body } = answer;
     this.#stamp = body.stamp ?? this.#stamp;
+    const assumedEnd = this.#periodEnd;
     if (body.period_end) this.#periodEnd = Date.parse(body.period_end);
     this.#mayHold ||= ['ok', 'waiting', 'unknown', 'superseded'].includes(code);
     this.#isUnanswered ||= code === 'unknown';
@@ -162,6 +163,10 @@ export class Claim {
     }
     const isTooShort = code === 'ok' && validUntil(answer) - now() <= this.lease.length / 3;
     if (isTooShort) return failure('unknown', 'the grant arrived with too little of its lease left'); // a repeat renews
+
+    // The attempt's wait was cut to the earliest end of the period, and the real end is later.
+    const endedTooSoon = code === 'held' && !body.paused_until && this.#periodEnd > assumedEnd && this.#waitLeft() > 0;
+    if (endedTooSoon) return { ...answer, code: 'waiting' };
     if (code !== 'waiting' && body.warning) this.#warn(`the job may miss a run: ${body.warning}`);
     if (body.ignored) this.#warn(body.ignored);
     return answer;

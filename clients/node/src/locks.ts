@@ -8,7 +8,7 @@ import { AlreadyDoneError, HeldError, LockError } from './errors';
 import { type Work, hold } from './hold';
 import { type Observation, observe } from './observe';
 import { type ConnectOptions, SEPARATE_OPTIONS, Settings } from './settings';
-import { type HoldOptions, Terms, checkKey } from './terms';
+import { type HoldOptions, Terms, checkIsObject, checkKey } from './terms';
 import { MINUTE, SECOND, keepAlive } from './time';
 
 const DEFAULT_POLL = 10 * SECOND; // it fits a proxy's timeout of 15 s
@@ -42,6 +42,7 @@ export class Locks {
     if (/\p{Cc}/u.test(name) || Buffer.byteLength(name) > MAX_NAME) {
       throw new TypeError(`invalid name: use one line of up to ${MAX_NAME} bytes`);
     }
+    if (typeof logger?.warn !== 'function') throw new TypeError('invalid logger: pass an object with the method warn');
     const warn = (message: string) => {
       const log = async () => logger.warn(`ticketing: ${message}`);
       log().catch(() => {}); // a broken logger must not end the renewals or the process
@@ -64,12 +65,21 @@ export class Locks {
 
   /**
    * Returns a function for a scheduler to call. It holds the key as a job, and never rejects: it skips a run that is
-   * done, paused or held, and logs every failure. Invalid options throw at once.
+   * done, paused or held, and logs every failure. Invalid options throw at once, but only the server knows
+   * whether the values of a schedule and its zone are valid.
    */
   scheduled(key: string, options: HoldOptions, work: Work<unknown>): () => Promise<void> {
     checkWork(work);
+    checkIsObject(options);
     const terms = new Terms(key, { ...options, job: true });
+    let calls = 0;
     return async () => {
+      const isRepeat = calls++ > 0;
+      if (isRepeat && terms.options.scheduledAt) {
+        const advice = 'leave it out, or call scheduled for each tick';
+        this.client.warn(`job ${JSON.stringify(key)} asks for the same tick again, because of scheduledAt: ${advice}`);
+      }
+
       let hasStarted = false;
       const start: Work<unknown> = (lock) => {
         hasStarted = true;
@@ -89,6 +99,7 @@ export class Locks {
   /** Yields the current holders of a key, and then each newer state, until the loop ends or the signal aborts. */
   observe(key: string, options: { signal?: AbortSignal } = {}): AsyncGenerator<Observation, void> {
     checkKey(key);
+    checkIsObject(options);
     return observe(this.client, key, options.signal);
   }
 }

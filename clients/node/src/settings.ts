@@ -64,7 +64,7 @@ export class Settings {
 
   constructor(options: ConnectOptions) {
     const path = chosenClientFile(options);
-    const source = path ? fromClientFile(resolve(path)) : fromSeparateSettings(options);
+    const source = path ? fromClientFile(checkedPath('clientFile', path)) : fromSeparateSettings(options);
     this.name = source.name;
     this.#files = source.files;
     this.#read = source.read;
@@ -118,6 +118,13 @@ function chosenClientFile(options: ConnectOptions): string {
   return path;
 }
 
+/** Node's own TLS options take a file's content. An error about such a "path" would repeat the key or the token. */
+function checkedPath(name: string, path: string): string {
+  const isContent = /^\s*\{\s*"|-----BEGIN|\n/.test(path);
+  if (isContent) throw new TypeError(`invalid ${name}: give the path of the file, not its content`);
+  return resolve(path);
+}
+
 function fromClientFile(path: string) {
   const read = (): Content => {
     const file = parseClientFile(readText(path));
@@ -129,7 +136,7 @@ function fromClientFile(path: string) {
 
 function fromSeparateSettings(options: ConnectOptions) {
   const setting = (name: keyof typeof VARIABLES) => String(options[name] ?? variable(VARIABLES[name]));
-  const pathOf = (name: keyof typeof VARIABLES) => setting(name) && resolve(setting(name));
+  const pathOf = (name: keyof typeof VARIABLES) => setting(name) && checkedPath(name, setting(name));
   const textOf = (path: string) => path && readText(path);
 
   const urls = setting('urls').split(',').map(trim).filter(Boolean);

@@ -1,5 +1,6 @@
 // The options of a hold, and their checks.
 
+import { inspect } from 'node:util';
 import type { Fields } from './api';
 import { variable } from './settings';
 import { DAY, HOUR, MINUTE, SECOND } from './time';
@@ -51,6 +52,7 @@ export interface HoldOptions {
 const DEFAULT_LEASE = 15 * SECOND;
 const MAX_KEY = 128; // bytes
 const EARLY = 6 * SECOND; // how early a scheduler may fire
+const SIX_FIELDS = /^\s*[\d*][^\s;]*(\s+[^\s;]+){5}/; // the form of node-cron and NestJS; the server checks the rest
 const PERIODS = { minute: MINUTE, hour: HOUR, day: DAY, week: 7 * DAY };
 
 /** The type of each option, or the range of its number. */
@@ -84,6 +86,12 @@ export function checkKey(key: string): void {
   throw new TypeError(`invalid key ${JSON.stringify(key)}: use 1 to ${MAX_KEY} bytes without spaces and line ends`);
 }
 
+/** A number or a signal in place of the options has no fields, so it would be ignored in silence. */
+export function checkIsObject(options: unknown): void {
+  if (Object.prototype.toString.call(options) === '[object Object]') return;
+  throw new TypeError('invalid options: pass an object with named options');
+}
+
 /** The checked arguments of a hold. */
 export class Terms {
   readonly keys: [string, ...string[]];
@@ -102,6 +110,7 @@ export class Terms {
     const [first, ...others] = new Set<string>(Array.isArray(keys) ? keys : [keys]);
     this.keys = [first ?? '', ...others];
     this.keys.forEach(checkKey);
+    checkIsObject(options);
     const { schedule, oncePer, overdue, minimum, warnAfter, alertAfter, slots = 1, shared } = options;
     this.#period = typeof oncePer === 'string' ? (PERIODS[oncePer] ?? oncePer) : oncePer;
     for (const [name, value] of Object.entries({ ...options, oncePer: this.#period })) checkOption(name, value);
@@ -152,9 +161,12 @@ export class Terms {
 
   #checkCombinations(): void {
     const { schedule, oncePer, lateAfter, zone, scheduledAt, again, shared, slots = 1, minimum } = this.options;
+    const { signal } = this.options;
     const period = this.#period ?? DAY;
     const mistakes = {
       'schedule is empty': schedule?.trim() === '',
+      'schedule has over five fields: leave out the seconds': SIX_FIELDS.test(schedule ?? ''),
+      'signal must be an AbortSignal, such as controller.signal': signal && !('throwIfAborted' in signal),
       'use either schedule or oncePer': schedule && oncePer,
       'oncePer must be a week, or whole seconds that divide a day':
         period !== PERIODS.week && (DAY % period || period % SECOND),
@@ -181,7 +193,9 @@ function checkOption(name: string, value: unknown): void {
   }
   const [low, high] = rule;
   if (typeof value === 'number' && value >= low && value <= high) return;
-  throw new RangeError(`invalid ${name} ${String(value)}: use a number from ${low} to ${high}; times are milliseconds`);
+  const names = name === 'oncePer' ? `${Object.keys(PERIODS).join(', ')} or ` : '';
+  const advice = `use ${names}a number from ${low} to ${high}; times are milliseconds`;
+  throw new RangeError(`invalid ${name} ${inspect(value)}: ${advice}`);
 }
 
 function localZone(): string {

@@ -97,9 +97,11 @@ class FakeServer implements Servers {
     if (key.isDone && fields.zone && !fields.again) return answer('done');
     const isFree = key.grants.length < Math.min(slotsOf(fields), ...key.grants.map(slotsOf));
     if (isFree && !key.isPaused) return answer('ok', this.grant(fields));
-    const pause = key.isPaused ? { paused_until: new Date(Date.now() + DAY).toISOString(), by: 'a test' } : {};
+    const tomorrow = new Date(Date.now() + DAY).toISOString();
+    const pause = key.isPaused && { paused_until: tomorrow, by: 'a test' };
+    const period = fields.zone && { period_end: tomorrow }; // so that the real clock ends no wait
     const isOver = fields.wait === '0ms' || (key.isPaused && fields.skip_paused);
-    return answer(isOver ? 'held' : 'waiting', pause);
+    return answer(isOver ? 'held' : 'waiting', { ...pause, ...period });
   }
 
   /** Also cancels. The leases are endless, so nothing renews. */

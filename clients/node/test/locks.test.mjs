@@ -9,7 +9,7 @@ import { createRequire } from 'node:module';
 import os from 'node:os';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { promisify } from 'node:util';
+import { inspect, promisify } from 'node:util';
 import { ROOT_CONTEXT, context, trace } from '@opentelemetry/api';
 import { HeldError, LockLostError, Locks, NestedError, StoppedError } from 'ticketing-locks';
 import { FakeLocks } from 'ticketing-locks/testing';
@@ -144,12 +144,47 @@ test("the acquire and the release carry OpenTelemetry's active span", async (t) 
   assert.deepEqual(sent, Array(2).fill(`00-${traceId}-${spanId}-01`));
 });
 
-test('mistakes in options fail at once', () => {
+test('mistakes in options fail at once', async () => {
   const job = (options) => () => locks.scheduled('k', options, () => {});
   assert.throws(job({ shedule: '* * * * *' }), /unknown option shedule/);
   assert.throws(job({ lease: 30 }), /milliseconds/);
   assert.throws(() => new Locks({ clientFile, token: 's3cret' }), /cannot be used together/);
   assert.throws(() => new Locks({ urls: 'http://locks.example:5227', token: 's3cret' }), /use https/);
+  assert.throws(job(60_000), /pass an object/);
+  assert.throws(job({ schedule: '0 0 2 * * *' }), /leave out the seconds/);
+  assert.doesNotThrow(job({ schedule: '0 2 * * * ; 0 3 * * *', zone: 'UTC' }));
+  assert.throws(job({ oncePer: 'daily' }), /use minute, hour, day, week or/);
+  assert.throws(job({ signal: new AbortController() }), /controller.signal/);
+  assert.throws(() => locks.observe('k', AbortSignal.abort()), /pass an object/);
+  assert.throws(() => new Locks({ urls: url, logger: console.warn }), /invalid logger/);
+  await assert.rejects(locks.hold('k', 5000, assert.fail), /pass an object/);
+  await assert.rejects(locks.hold('k', AbortSignal.abort(), assert.fail), /pass an object/);
+});
+
+test("a file's content in place of its path is not repeated in the error", () => {
+  const pem = '-----BEGIN PRIVATE KEY-----\ns3cret';
+  const isDiscreet = (error) => /not its content/.test(error.message) && !inspect(error).includes('s3cret');
+  assert.throws(() => new Locks({ urls: url, clientKey: Buffer.from(pem) }), isDiscreet);
+  assert.throws(() => new Locks({ urls: url, tokenFile: 's3cret\n' }), isDiscreet);
+  assert.throws(() => new Locks({ clientFile: '{"format": 1, "token": "s3cret"}' }), isDiscreet);
+});
+
+test('a scheduled function warns if scheduledAt keeps it at one tick', async (t) => {
+  const warn = t.mock.fn();
+  const options = { schedule: '0 2 * * *', zone: 'UTC', scheduledAt: new Date() };
+  const job = new FakeLocks({ logger: { warn } }).scheduled('k', options, () => {});
+  await job();
+  assert.equal(warn.mock.callCount(), 0);
+  await job();
+  assert.match(warn.mock.calls[0].arguments[0], /the same tick again/);
+});
+
+test('a weekly job that starts just before an ordinary midnight waits for the holder', async (t) => {
+  t.mock.method(Date, 'now', () => Date.parse('2026-03-03T23:59:59.500Z'));
+  const fake = new FakeLocks({ logger });
+  const free = fake.occupy('k');
+  setImmediate(free);
+  assert.equal(await fake.hold('k', { oncePer: 'week', zone: 'UTC' }, () => 'ran'), 'ran');
 });
 
 test('the fake occupies, stops, pauses and completes, also with a logger that throws', async () => {
