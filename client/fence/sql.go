@@ -186,6 +186,9 @@ const sqliteEmptyWrite = `DELETE FROM ticketing_fences WHERE 0`
 // Sets the only flag that SQLite clears at the end of a transaction. The triggers of seal_triggers read it.
 const sqliteSeal = `PRAGMA defer_foreign_keys = ON`
 
+// Clears the flag of seal, and keeps the transaction.
+const sqliteUnseal = `PRAGMA defer_foreign_keys = OFF`
+
 // Returns statements that make each write fail while the flag of seal is set.
 // SQLite has no read-only transaction, and query_only would stay on when the connection returns to its pool.
 // Virtual tables can't have triggers, and their shadow tables must not: FTS5 then reports a corrupt database.

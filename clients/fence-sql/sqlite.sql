@@ -23,6 +23,9 @@ DELETE FROM ticketing_fences WHERE 0;
 -- seal: Sets the only flag that SQLite clears at the end of a transaction. The triggers of seal_triggers read it.
 PRAGMA defer_foreign_keys = ON;
 
+-- unseal: Clears the flag of seal, and keeps the transaction.
+PRAGMA defer_foreign_keys = OFF;
+
 -- seal_triggers: Returns statements that make each write fail while the flag of seal is set.
 -- SQLite has no read-only transaction, and query_only would stay on when the connection returns to its pool.
 -- Virtual tables can't have triggers, and their shadow tables must not: FTS5 then reports a corrupt database.

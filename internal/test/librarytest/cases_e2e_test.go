@@ -3,6 +3,7 @@
 package librarytest
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -54,7 +55,14 @@ func (w *world) playLanguage(t *testing.T, l *language, prepared func()) {
 // The warm-ups let a driver load its code, connect, and create the fence's table.
 const (
 	holdWarmUp  = "a hold @k -> held \n a return -> end"
-	fenceWarmUp = "t begin -> ok \n t read -> ok \n t rollback -> ok"
+	fenceWarmUp = `
+		a hold @k  -> held
+		t begin    -> ok
+		t fence a  -> ok
+		t read     -> ok
+		t write @x -> ok
+		t commit   -> ok
+		a return   -> end`
 )
 
 func (w *world) playLane(t *testing.T, driver *libraryDriver, ln *lane, prepared func()) {
@@ -64,8 +72,20 @@ func (w *world) playLane(t *testing.T, driver *libraryDriver, ln *lane, prepared
 		db = w.openDatabase(t, ln.database)
 		warmUp, atOnce = fenceWarmUp, 1
 	}
-	if ln.form != schedulerForm {
-		w.newPlay(t, driver, ln, db, "warm-up").run(laneCase{steps: parseSteps(warmUp)})
+	warm := func(d *libraryDriver) {
+		if ln.form != schedulerForm {
+			w.newPlay(t, d, ln, db, "warm-up").run(laneCase{steps: parseSteps(warmUp)})
+		}
+	}
+	warm(driver)
+
+	// A case that freezes its process has its own, which must not start while the other cases keep the processors busy.
+	own := map[string]*libraryDriver{}
+	for _, c := range ln.cases {
+		if slices.ContainsFunc(c.steps, func(s step) bool { return s.command == "process freeze" }) {
+			own[c.name] = startLibraryDriver(t, driver.library, w.env)
+			warm(own[c.name])
+		}
 	}
 	prepared()
 	w.preparing.Wait()
@@ -76,7 +96,7 @@ func (w *world) playLane(t *testing.T, driver *libraryDriver, ln *lane, prepared
 		places <- struct{}{}
 		running.Go(func() {
 			defer func() { <-places }()
-			t.Run(c.name, func(t *testing.T) { w.newPlay(t, driver, ln, db, c.name).run(c) })
+			t.Run(c.name, func(t *testing.T) { w.newPlay(t, cmp.Or(own[c.name], driver), ln, db, c.name).run(c) })
 		})
 	}
 	running.Wait()
@@ -110,9 +130,6 @@ func (w *world) newPlay(t *testing.T, driver *libraryDriver, ln *lane, db *datab
 }
 
 func (p *play) run(c laneCase) {
-	if slices.ContainsFunc(c.steps, func(s step) bool { return s.command == "process freeze" }) {
-		p.driver = startLibraryDriver(p.t, p.driver.library, p.env)
-	}
 	defer p.tidy()
 
 	var story strings.Builder

@@ -27,7 +27,8 @@
 // # What the program does
 //
 // It gives each key to its scheduler as the recipe says, with the schedule "* * * * *" and the default lease. Operators
-// must be able to stop the work. Then it prints "ready", and runs until it is killed.
+// must be able to stop the work. Then it prints "ready", and runs until it is killed. A program whose first call is
+// slow, as in a JVM, does the work once before that, with the key $INSTANCE: the disturbances need most of their tick.
 //
 // Each instance calls for each of its jobs at each tick, and the jobs run at the same time. So a task queue needs a queue
 // for each instance, and a worker for each job. The test freezes and kills an instance together with its descendants.

@@ -42,7 +42,15 @@ func JavaTestProgram(t testing.TB, class string, without ...string) []string {
 			path = append(path, jar)
 		}
 	}
-	return []string{"java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", strings.Join(path, ":"), class}
+	return slices.Concat([]string{"java"}, javaOptions, []string{"-cp", strings.Join(path, ":"), class})
+}
+
+// javaOptions save processor time, and avoid pauses of all threads, which can outlast a short lease on a busy machine.
+var javaOptions = []string{
+	"-XX:TieredStopAtLevel=1",
+	"-XX:+UseSerialGC",
+	"-XX:MetaspaceSize=256m", // otherwise the classes of the frameworks cause full collections
+	"-XX:-UsePerfData",       // otherwise each pause writes to a mapped file, and can wait for the disk
 }
 
 // Maven runs goals such as "test" on today's library, in a new target directory, which it returns. That starts as a

@@ -224,6 +224,10 @@ DELETE FROM ticketing_fences WHERE 0"""
 SQLITE_SEAL = """\
 PRAGMA defer_foreign_keys = ON"""
 
+# Clears the flag of seal, and keeps the transaction.
+SQLITE_UNSEAL = """\
+PRAGMA defer_foreign_keys = OFF"""
+
 # Returns statements that make each write fail while the flag of seal is set.
 # SQLite has no read-only transaction, and query_only would stay on when the connection returns to its pool.
 # Virtual tables can't have triggers, and their shadow tables must not: FTS5 then reports a corrupt database.

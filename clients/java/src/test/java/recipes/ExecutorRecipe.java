@@ -3,6 +3,7 @@ package recipes;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.ticketing.Locks;
+import java.sql.SQLException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 
@@ -11,7 +12,7 @@ final class ExecutorRecipe {
     private ExecutorRecipe() {
     }
 
-    public static void main(String[] args) {
+    public static void main(String[] args) throws InterruptedException, SQLException {
         Locks locks = Locks.fromEnvironment();
         ScheduledExecutorService executor = Executors.newScheduledThreadPool(Work.KEYS.length);
         for (String key : Work.KEYS) {
@@ -21,6 +22,7 @@ final class ExecutorRecipe {
             long untilTick = period - System.currentTimeMillis() % period;
             executor.scheduleAtFixedRate(job, untilTick, period, MILLISECONDS);
         }
+        Work.warmUp(locks);
         System.out.println("ready");
     }
 }

@@ -5,6 +5,7 @@ import static org.quartz.JobBuilder.newJob;
 import static org.quartz.TriggerBuilder.newTrigger;
 
 import io.ticketing.Locks;
+import java.sql.SQLException;
 import java.time.ZoneId;
 import java.util.TimeZone;
 import org.quartz.Job;
@@ -34,7 +35,7 @@ public final class QuartzRecipe {
     }
 
     /** Schedules the jobs. */
-    public static void main(String[] args) throws SchedulerException {
+    public static void main(String[] args) throws SchedulerException, InterruptedException, SQLException {
         Scheduler scheduler = StdSchedulerFactory.getDefaultScheduler();
         for (String key : Work.KEYS) {
             var times = cronSchedule("0 * * * * ?").inTimeZone(TimeZone.getTimeZone(ZONE));
@@ -42,6 +43,7 @@ public final class QuartzRecipe {
             scheduler.scheduleJob(job, newTrigger().withSchedule(times).build());
         }
         scheduler.start();
+        Work.warmUp(LOCKS);
         System.out.println("ready");
     }
 }

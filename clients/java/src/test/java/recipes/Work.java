@@ -1,12 +1,14 @@
 package recipes;
 
 import io.ticketing.Lock;
+import io.ticketing.Locks;
 import io.ticketing.fence.Fence;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import org.postgresql.ds.PGSimpleDataSource;
 
@@ -15,8 +17,17 @@ final class Work {
     static final String[] KEYS = System.getenv("JOBS").split(",");
 
     private static final long PAUSE_NANOS = 100_000_000;
+    private static final Duration LONG_LEASE = Duration.ofSeconds(250);
 
     private Work() {
+    }
+
+    /**
+     * Loads the classes for TLS, HTTP and JDBC. That takes seconds of processor time, for which the test's first tick
+     * has no room while other programs start too.
+     */
+    static void warmUp(Locks locks) throws InterruptedException, SQLException {
+        locks.request(System.getenv("INSTANCE")).lease(LONG_LEASE).run(lock -> write(lock, 0));
     }
 
     static void report(Lock lock) throws SQLException {

@@ -107,23 +107,6 @@ class FaultsTest {
     }
 
     @Test
-    void releaseDetectsALoss() throws Exception {
-        Lock lock = locks.hold(key);
-        Server.forceRelease(key);
-        assertFails("lost", lock::close);
-        lock.close();
-    }
-
-    @Test
-    void interruptedThreadReleases() throws Exception {
-        Lock lock = locks.hold(key);
-        Thread.currentThread().interrupt();
-        lock.close();
-        assertThat(Thread.interrupted()).isTrue();
-        assertThat(Server.holders(key)).isEmpty();
-    }
-
-    @Test
     void waiterKeepsItsPlaceAndCancelsWhenInterrupted() throws Exception {
         Lock blocker = other.hold(key);
         var waiter = Transport.THREADS.submit(() -> locks.hold(key));

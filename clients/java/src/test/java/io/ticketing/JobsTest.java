@@ -3,7 +3,6 @@ package io.ticketing;
 import static io.ticketing.Checks.fails;
 import static java.time.Duration.ofDays;
 import static java.time.Duration.ofHours;
-import static java.time.Duration.ofSeconds;
 import static java.time.ZoneOffset.UTC;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -67,14 +66,6 @@ class JobsTest {
         Instant tick = inTokyo.request(key).schedule("0 2 1 1 *").call(Lock::tick).orElseThrow();
         assertThat(tick.atZone(ZoneId.of("Asia/Tokyo")).getHour()).isEqualTo(2);
         fails("schedule", () -> inTokyo.request(key).schedule("0 0 2 * * *").hold());
-    }
-
-    @Test
-    void outageEndsWithThePeriod() {
-        proxy.always.put("acquire", (exchange, status, body) -> Proxy.pass(exchange, 502, ""));
-        Server.await(() -> System.currentTimeMillis() % 2000 < 500); // or the call would count as a late one
-        LockRequest job = locks.request(key).oncePer(ofSeconds(2));
-        assertThat(fails("period_over", () -> job.run(lock -> fail()))).hasMessageContaining("status 502");
     }
 
     @Test

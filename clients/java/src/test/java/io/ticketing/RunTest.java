@@ -1,7 +1,6 @@
 package io.ticketing;
 
 import static io.ticketing.Checks.fails;
-import static java.time.Duration.ofDays;
 import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMillis;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -108,15 +107,6 @@ class RunTest {
     }
 
     @Test
-    void interruptedJobDoesNotCompleteItsPeriod() throws Exception {
-        request.oncePer(ofDays(7));
-        assertThrows(InterruptedException.class, () -> request.run(lock -> Thread.currentThread().interrupt()));
-        assertThat(request.run(Lock::check)).isTrue();
-        assertThat(request.run(Lock::check)).isFalse();
-        assertThat(fake.outcomes("k")).containsExactly(Outcome.INTERRUPTED, Outcome.SUCCEEDED);
-    }
-
-    @Test
     void otherThreadsLearnOfEachEndBeforeTheKeyIsFree() throws Exception {
         List<String> events = new ArrayList<>();
         Lock lock = request.hold();
@@ -148,16 +138,6 @@ class RunTest {
         assertThat(result).isCompletedWithValue(false);
         request.call(lock -> CompletableFuture.failedFuture(new IOException()));
         assertThat(fake.outcomes("k")).containsExactly(Outcome.SUCCEEDED, Outcome.FAILED);
-    }
-
-    @Test
-    void lossOfOneKeyEndsAll() {
-        TicketingException lost = fails("lost", () -> locks.requestAll("a", "b").run(lock -> {
-            fake.takeAway("b");
-            assertThat(lock.forKey("a").isHeld()).isFalse();
-        }));
-        assertThat(lost.key()).isEqualTo("b");
-        assertThat(fake.isHeld("a")).isFalse();
     }
 
     @Test

@@ -230,7 +230,6 @@ class ShedLockTest {
             connection.setAutoCommit(false);
             assertThat(assertThrows(FenceException.class, () -> fence.check(connection, lock)))
                     .hasMessageContaining("--data-dir");
-            connection.rollback();
             fence.allowingSingleProcess().check(connection, lock);
         }
         run.unlock();

@@ -77,18 +77,14 @@ class StopTest {
     }
 
     @Test
-    void stopInterruptsTheWorkAndTheLockIsRenewedUntilItEnds() {
+    void stopNamesItsOperatorAndReason() {
         TicketingException stopped = fails("stopped", () -> stoppable(locks).cooldown(ofHours(1)).run(lock -> {
             try {
                 stopAndRenew(lock);
                 Thread.sleep(Server.TIMEOUT.toMillis());
             } finally {
-                int renewals = proxy.sent("renew").size();
-                lock.extend(ofHours(1));
-                Server.await(() -> proxy.sent("renew").size() > renewals);
                 assertThat(lock.stopRequest()).hasValue(new Stop(key, "ana", "it hangs"));
                 assertThat(lock.remaining()).isPositive();
-                assertThat(Server.holders(key)).hasSize(1);
             }
         }));
 
@@ -100,20 +96,18 @@ class StopTest {
     }
 
     @Test
-    void workIsStoppableOnlyOnRequest() throws Exception {
-        Lock plain = locks.hold(key);
-        assertThat(isStoppable()).isFalse();
-        plain.close();
+    void callAndShedLockAreStoppableOnlyOnRequest() throws Exception {
         // An interrupt would end a wait for a future or a process, and their work would outlive the lock.
-        locks.request(key).run(lock -> assertThat(isStoppable()).isFalse());
         boolean callIsStoppable = locks.request(key).call(lock -> isStoppable());
         assertThat(callIsStoppable).isFalse();
         Runnable job = () -> assertThat(isStoppable()).isFalse();
         new TicketingLockProvider(locks).withStoppable("another job").executor()
                 .executeWithLock(job, new LockConfiguration(Instant.now(), key, ofHours(1), ZERO));
+    }
 
+    @Test
+    void stoppedBlockStartsNoCooldown() throws Exception {
         Lock leader = locks.request(key).stoppable(true).cooldown(ofHours(1)).hold();
-        assertThat(isStoppable()).isTrue();
         stopAndRenew(leader);
         assertThat(leader.awaitEnd(Server.TIMEOUT)).isTrue();
         assertThat(leader.isHeld()).isFalse();

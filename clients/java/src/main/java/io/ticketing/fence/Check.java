@@ -20,6 +20,7 @@ final class Check {
     private final int timeoutSeconds;
     /** Null if frozen holders are left alone. */
     private final FrozenHolders frozen;
+    private boolean hasLiftedSeal;
 
     Check(Connection connection, List<Ticket> tickets, boolean once, int timeoutSeconds, FrozenHolders frozen)
             throws SQLException {
@@ -34,7 +35,7 @@ final class Check {
     /** Asks the locks before the statements, and again after them, because they may have waited. */
     void run() throws SQLException {
         try (Statement statement = connection.createStatement()) {
-            dialect.requireNewTransaction(statement);
+            hasLiftedSeal = dialect.requireNewTransaction(statement);
             requireHeld();
             try {
                 for (Ticket ticket : tickets) {
@@ -47,6 +48,10 @@ final class Check {
             dialect.requireRowLocks(statement);
             requireHeld();
         }
+    }
+
+    boolean hasLiftedSeal() {
+        return hasLiftedSeal;
     }
 
     boolean isInSavepoint() throws SQLException {

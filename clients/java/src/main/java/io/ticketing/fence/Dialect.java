@@ -17,7 +17,7 @@ enum Dialect {
         private static final String READ_ONLY_TRANSACTION = "25006";
 
         @Override
-        void requireNewTransaction(Statement statement) throws SQLException {
+        boolean requireNewTransaction(Statement statement) throws SQLException {
             try {
                 statement.execute(Sql.POSTGRESQL_SAVEPOINT);
             } catch (SQLException e) {
@@ -37,12 +37,14 @@ enum Dialect {
                 isReadOnly = "on".equals(state.getString(2));
             }
             if (!isReadOnly) {
-                return;
+                return false;
             }
-            boolean wasSealed = Seal.lift(statement);
+            boolean wasSealed = Seal.rewind(statement);
             if (!wasSealed) { // not a refusal: after a failover, a retry can reach the new primary
                 throw new SQLException(READ_ONLY, READ_ONLY_TRANSACTION);
             }
+            statement.getConnection().rollback();
+            return true;
         }
 
         /** Without autocommit, the driver would first begin a transaction of its own, and perhaps a savepoint. */
@@ -65,7 +67,7 @@ enum Dialect {
         private static final String TRANSACTION_IN_PROGRESS = "25001";
 
         @Override
-        void requireNewTransaction(Statement statement) throws SQLException {
+        boolean requireNewTransaction(Statement statement) throws SQLException {
             if (!column(statement, Sql.MYSQL_AUTOCOMMIT, 1).contains("0")) {
                 throw noTransaction();
             }
@@ -74,7 +76,7 @@ enum Dialect {
             }
             try {
                 statement.execute(Sql.MYSQL_REQUIRE_UNUSED);
-                return;
+                return false;
             } catch (SQLException e) {
                 if (!TRANSACTION_IN_PROGRESS.equals(e.getSQLState())) {
                     throw e;
@@ -83,10 +85,12 @@ enum Dialect {
             if (hasUsedTable(statement)) {
                 throw tooLate();
             }
-            boolean wasSealed = Seal.lift(statement);
+            boolean wasSealed = Seal.rewind(statement);
             if (!wasSealed) {
                 throw tooLate();
             }
+            statement.getConnection().rollback();
+            return true;
         }
 
         private boolean hasUsedTable(Statement statement) throws SQLException {
@@ -117,16 +121,22 @@ enum Dialect {
 
     SQLITE(Sql.SQLITE_TABLE, Sql.SQLITE_ONCE, Sql.SQLITE_MANY, Sql.SQLITE_RESULT, Sql.SQLITE_RESULT) {
         /**
-         * Earlier reads do no harm here: SQLite rejects a write if another one was committed since. The triggers of a
-         * seal are still there, without an effect, if its transaction ended with a commit.
+         * Earlier reads do no harm here: SQLite rejects a write if another one was committed since. So a seal is lifted
+         * without a rollback, which would make SQLite forget the reads in it. The triggers of a seal are still there,
+         * without an effect, if its transaction ended with a commit.
          */
         @Override
-        void requireNewTransaction(Statement statement) throws SQLException {
+        boolean requireNewTransaction(Statement statement) throws SQLException {
             requireTransaction(statement);
-            if (!column(statement, Sql.SQLITE_UNSEAL_TRIGGERS, 1).isEmpty()) {
-                Seal.lift(statement);
-                executeResults(statement, Sql.SQLITE_UNSEAL_TRIGGERS);
+            if (column(statement, Sql.SQLITE_UNSEAL_TRIGGERS, 1).isEmpty()) {
+                return false;
             }
+            boolean wasSealed = Seal.rewind(statement);
+            if (wasSealed) {
+                statement.execute(Sql.SQLITE_UNSEAL);
+            }
+            executeResults(statement, Sql.SQLITE_UNSEAL_TRIGGERS);
+            return wasSealed;
         }
 
         /** Some errors roll a transaction back. The driver doesn't notice that, and later statements commit at once. */
@@ -191,9 +201,10 @@ enum Dialect {
 
     /**
      * Asks the database whether a transaction is open and has read nothing yet. Pools and drivers answer
-     * {@code getAutoCommit} from memory, which can be wrong. It lifts the {@link Seal} of an earlier check.
+     * {@code getAutoCommit} from memory, which can be wrong. It lifts the {@link Seal} of an earlier check, and
+     * reports whether there was one.
      */
-    abstract void requireNewTransaction(Statement statement) throws SQLException;
+    abstract boolean requireNewTransaction(Statement statement) throws SQLException;
 
     /** After a rollback, begins a transaction in which writes fail. The one after it is normal again. */
     abstract void beginReadOnly(Statement statement) throws SQLException;

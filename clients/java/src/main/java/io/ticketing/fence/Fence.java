@@ -28,7 +28,8 @@ import javax.sql.DataSource;
  * <p>The check must be the first statement of the transaction. Other holders of the key wait at their own check until
  * the transaction ends. A commit or a rollback ends the protection, so check again in the next transaction.
  *
- * <p>A failed check rolls the transaction back, and writes then fail until the caller commits or rolls back.
+ * <p>A failed check rolls the transaction back, and writes then fail until the caller commits, rolls back or passes
+ * another check.
  */
 public final class Fence {
     static final System.Logger LOG = System.getLogger("io.ticketing");
@@ -45,6 +46,7 @@ public final class Fence {
     private final Duration frozenAfter;
     private final int timeoutSeconds;
     private final AtomicBoolean hasWarnedOfSavepoint = new AtomicBoolean();
+    private final AtomicBoolean hasWarnedOfSecondCheck = new AtomicBoolean();
 
     /** Returns a fence for the database of this data source. It doesn't connect. */
     public Fence(DataSource dataSource) {
@@ -192,12 +194,22 @@ public final class Fence {
                         + "check would not protect its writes: leave the connection out of the call");
             }
             check.run();
+            if (check.hasLiftedSeal() && !hasWarnedOfSecondCheck.get()) {
+                warnOfSecondCheck(tickets);
+            }
             if (!hasWarnedOfSavepoint.get() && check.isInSavepoint()) {
                 warnOfSavepoint(tickets);
             }
         } catch (SQLException e) {
             throw new FenceException(FenceException.Reason.DATABASE, "check " + tickets + ": " + e.getMessage(), e);
         }
+    }
+
+    /** It can't be a refusal: a program is correct if no ORM keeps changes for it, which a connection doesn't show. */
+    private void warnOfSecondCheck(List<Ticket> tickets) {
+        hasWarnedOfSecondCheck.set(true);
+        LOG.log(Level.WARNING, "fence: check {0}: the check follows a failed one and allows writes again, also the "
+                + "changes that an ORM has kept from the rejected work: roll back before you check again", tickets);
     }
 
     /** It can't be a refusal: a program is correct if all its protected writes are inside that savepoint. */
@@ -222,12 +234,11 @@ public final class Fence {
 
     /** Spring's transaction is the one in which the caller would go on, even if it has passed another connection. */
     private void seal(Connection connection, RuntimeException failure) {
-        var reason = failure instanceof FenceException known ? known.reason() : FenceException.Reason.REFUSED;
         try {
-            Seal.apply(connection, reason, timeoutSeconds);
+            Seal.apply(connection, timeoutSeconds);
             Optional<Connection> other = otherTransaction(connection);
             if (other.isPresent()) {
-                Seal.apply(other.get(), reason, timeoutSeconds);
+                Seal.apply(other.get(), timeoutSeconds);
             }
             SpringTransactions.restoreSavepoints(dataSource);
         } catch (SQLException | RuntimeException e) {

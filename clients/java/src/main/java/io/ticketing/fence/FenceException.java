@@ -2,7 +2,7 @@ package io.ticketing.fence;
 
 /**
  * The transaction has not passed the fence, and must not write. The fence has rolled it back, and further writes fail
- * until the caller commits or rolls back.
+ * until the caller commits, rolls back or passes another check.
  *
  * <p>The exception is unchecked, so that Spring's {@code @Transactional} rolls back too.
  */

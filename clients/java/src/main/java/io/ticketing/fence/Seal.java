@@ -13,26 +13,26 @@ import java.sql.Statement;
  *
  * <p>A failed transaction would not do: only PostgreSQL has one, and a rollback to a savepoint revives it. Nor would
  * Spring's rollback-only, which turns the commit after "already applied" into an exception.
+ *
+ * <p>A further check lifts the seal, because callers may retry or go on to their next lock without a rollback.
  */
 final class Seal {
-    /** These savepoints show a later check that the transaction is a seal. They end with it. */
-    private static final String AFTER_REJECTION = "ticketing_rejected";
-    private static final String AFTER_REFUSAL = "ticketing_refused";
+    /** This savepoint shows a later check that the transaction is a seal. It ends with the transaction. */
+    private static final String MARK = "ticketing_rejected";
 
     private Seal() {
     }
 
     /** Rolls the transaction back, and seals the next one. If that fails, it closes the connection. */
-    static void apply(Connection connection, FenceException.Reason reason, int timeoutSeconds) throws SQLException {
+    static void apply(Connection connection, int timeoutSeconds) throws SQLException {
         if (connection.getAutoCommit()) {
             return;
         }
-        String mark = reason == FenceException.Reason.REFUSED ? AFTER_REFUSAL : AFTER_REJECTION;
         try (Statement statement = connection.createStatement()) {
             connection.rollback();
             statement.setQueryTimeout(timeoutSeconds);
             Dialect.of(connection).beginReadOnly(statement);
-            statement.execute("SAVEPOINT " + mark);
+            statement.execute("SAVEPOINT " + MARK);
         } catch (SQLException | RuntimeException e) {
             try (connection) {
                 connection.abort(Runnable::run); // a pool's close would keep the session
@@ -42,25 +42,12 @@ final class Seal {
     }
 
     /**
-     * Ends a seal for a new check, so that a caller can retry or go on to its next lock without a rollback of its own.
-     * Returns false if the transaction is not a seal. In PostgreSQL, that transaction has then failed.
-     *
-     * @throws FenceException after a refusal, whose cause a repeated check would hide
+     * Reports whether the transaction is a seal, and undoes what has happened in it. If it is none, a transaction of
+     * PostgreSQL has then failed.
      */
-    static boolean lift(Statement statement) throws SQLException {
-        if (hasSavepoint(statement, AFTER_REJECTION)) {
-            statement.getConnection().rollback();
-            return true;
-        }
-        if (hasSavepoint(statement, AFTER_REFUSAL)) {
-            throw FenceException.refused("the fence has refused this transaction before: roll it back first");
-        }
-        return false;
-    }
-
-    private static boolean hasSavepoint(Statement statement, String name) {
+    static boolean rewind(Statement statement) {
         try {
-            statement.execute("ROLLBACK TO SAVEPOINT " + name);
+            statement.execute("ROLLBACK TO SAVEPOINT " + MARK);
             return true;
         } catch (SQLException e) {
             return false;

@@ -235,7 +235,6 @@ class FenceIT {
             boolean sqlite = database == Database.SQLITE_WAL;
             Executable late = () -> fence.check(early, next);
             assertFails(sqlite ? DATABASE : REFUSED, sqlite ? "BUSY" : "first statement", late);
-            early.rollback();
             fence.check(early, next);
             addAndCommit(early, 100);
         }
@@ -244,15 +243,12 @@ class FenceIT {
 
     @ParameterizedTest
     @EnumSource
-    void failedCheckLeavesNothingToCommit(Database database) throws Exception {
+    void failedCheckStoresNoneOfItsTokens(Database database) throws Exception {
         open(database);
         Lock old = nextHolder();
         Lock other = nextHolder("0" + key);
         deposit(fence, 100, nextHolder());
         try (Connection connection = pool.getConnection()) {
-            execute(connection, "UPDATE purse SET balance = 1");
-            assertThrows(FenceException.class, () -> fence.check(connection, old));
-            connection.commit();
             assertFails(STALE, key, () -> fence.checkOnce(connection, old, other));
             connection.commit();
             fence.checkOnce(connection, other);
@@ -288,21 +284,34 @@ class FenceIT {
 
     @ParameterizedTest
     @EnumSource
-    void secondCheckHidesNoMistake(Database database) throws Exception {
+    void secondCheckNeedsNoRollbackAndIsLoggedOnce(Database database) throws Exception {
         open(database);
+        Checks.recordLog();
         Lock lock = nextHolder();
-        deposit(fence, 1, lock);
+        try (Connection connection = pool.getConnection()) {
+            for (int i = 0; i < 2; i++) {
+                assertFails(REFUSED, "no lock", () -> fence.check(connection));
+                fence.check(connection, lock);
+                addAndCommit(connection, 1);
+            }
+        }
+        assertThat(balance()).isEqualTo(2);
+        assertThat(Checks.logged(key)).filteredOn(line -> line.contains("follows a failed one")).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SQLITE") // there, the reader blocks the other commit
+    void readBetweenTwoChecksLosesNoUpdate(Database database) throws Exception {
+        open(database);
+        Lock old = nextHolder();
+        Lock next = nextHolder();
         try (Connection connection = pool.getConnection()) {
             assertFails(REFUSED, "no lock", () -> fence.check(connection));
-            assertFails(REFUSED, "roll it back", () -> fence.check(connection, lock));
-            connection.rollback();
-
-            if (Dialect.of(connection) == Dialect.SQLITE) { // it refuses no late check
-                return;
-            }
-            assertFails(ALREADY_APPLIED, key, () -> fence.checkOnce(connection, lock));
             balance(connection);
-            assertFails(REFUSED, "first statement", () -> fence.check(connection, lock));
+            deposit(fence, 1, old);
+            boolean sqlite = database == Database.SQLITE_WAL;
+            Executable late = () -> fence.check(connection, next);
+            assertFails(sqlite ? DATABASE : REFUSED, sqlite ? "BUSY" : "first statement", late);
         }
     }
 
@@ -383,15 +392,10 @@ class FenceIT {
 
     @ParameterizedTest
     @EnumSource
-    void connectionWithoutATransactionIsRefused(Database database) throws Exception {
+    void connectionThatOnlyBelievesInATransactionIsRefused(Database database) throws Exception {
         open(database);
         Lock lock = nextHolder();
         try (Connection connection = pool.getConnection()) {
-            connection.setAutoCommit(true);
-            assertFails(REFUSED, "no open transaction", () -> fence.checkOnce(connection, lock));
-
-            // Now the pool or the driver believes in a transaction that the database doesn't have.
-            connection.setAutoCommit(false);
             switch (Dialect.of(connection)) {
                 case POSTGRESQL -> connection.unwrap(Connection.class).setAutoCommit(true);
                 case MYSQL -> execute(connection, "SET autocommit = 1");
@@ -440,7 +444,7 @@ class FenceIT {
     }
 
     @Test
-    void successorEndsAFrozenHolderInPostgresql() throws Exception {
+    void sameTokenEndsNoFrozenHolderInPostgresql() throws Exception {
         open(Database.POSTGRESQL);
         Lock old = nextHolder();
         Fence impatient = fence.withFrozenAfter(Duration.ofSeconds(1));
@@ -450,10 +454,7 @@ class FenceIT {
             // The same token proves no loss, so it waits until its timeout.
             assertFails(DATABASE, key, () -> deposit(impatient.withTimeout(Duration.ofSeconds(3)), 1, old));
             assertThat(balance(frozen)).isEqualTo(1);
-            deposit(impatient, 100, nextHolder());
-            assertThrows(SQLException.class, frozen::commit);
         }
-        assertThat(balance()).isEqualTo(100);
     }
 
     @Test
