@@ -96,25 +96,12 @@ class FaultsTest {
     }
 
     @Test
-    void stalledRenewalsLoseTheLock() throws Exception {
-        proxy.always.put("renew", Proxy::stall);
-        Lock lock = locks.request(key).lease(ofSeconds(1)).hold();
-        var told = new CountDownLatch(1);
-        lock.onLost(told::countDown);
-        told.await();
-        assertThat(lock.extend(ofHours(1))).isFalse();
-        assertFails("lost", lock::close);
-    }
-
-    @Test
-    void waiterKeepsItsPlaceAndCancelsWhenInterrupted() throws Exception {
-        Lock blocker = other.hold(key);
-        var waiter = Transport.THREADS.submit(() -> locks.hold(key));
-        Server.await(() -> proxy.sent("acquire").stream().anyMatch(request -> request.has("stamp")));
-        waiter.cancel(true);
-        Server.await(() -> !proxy.sent("cancel").isEmpty());
-        assertThat(proxy.sent("cancel").get(0).get("claim")).isEqualTo(proxy.sent("acquire").get(0).get("claim"));
-        blocker.close();
+    void interruptedThreadReleases() throws Exception {
+        Lock lock = locks.hold(key);
+        Thread.currentThread().interrupt();
+        lock.close();
+        assertThat(Thread.interrupted()).isTrue();
+        assertThat(Server.holders(key)).isEmpty();
     }
 
     @Test

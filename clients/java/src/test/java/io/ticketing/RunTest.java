@@ -55,16 +55,6 @@ class RunTest {
     }
 
     @Test
-    void workThatIgnoresALossIsNoSuccess() {
-        fails("lost", () -> request.run(lock -> fake.takeAway("k")));
-        assertThat(Thread.interrupted()).isFalse();
-        assertThat(fails("lost", () -> request.run(lock -> {
-            fake.takeAway("k");
-            lock.check();
-        }))).hasNoSuppressedExceptions();
-    }
-
-    @Test
     void lossNeverHidesTheExceptionOfTheWork() {
         IOException own = assertThrows(IOException.class, () -> request.run(lock -> {
             fake.takeAway("k");

@@ -205,7 +205,7 @@ public final class Fence {
         }
     }
 
-    /** It can't be a refusal: a program is correct if no ORM keeps changes for it, which a connection doesn't show. */
+    /** It can't be a refusal: a program is correct if no ORM keeps changes, and only Spring's JPA can be asked. */
     private void warnOfSecondCheck(List<Ticket> tickets) {
         hasWarnedOfSecondCheck.set(true);
         LOG.log(Level.WARNING, "fence: check {0}: the check follows a failed one and allows writes again, also the "

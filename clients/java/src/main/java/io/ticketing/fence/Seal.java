@@ -44,13 +44,16 @@ final class Seal {
     /**
      * Reports whether the transaction is a seal, and undoes what has happened in it. If it is none, a transaction of
      * PostgreSQL has then failed.
+     *
+     * @throws FenceException if JPA has changes that the end of the seal would let through
      */
     static boolean rewind(Statement statement) {
         try {
             statement.execute("ROLLBACK TO SAVEPOINT " + MARK);
-            return true;
         } catch (SQLException e) {
             return false;
         }
+        SpringTransactions.requireNoPendingChanges();
+        return true;
     }
 }

@@ -1,11 +1,14 @@
 package io.ticketing.fence;
 
+import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Optional;
 import javax.sql.DataSource;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.transaction.support.ResourceHolderSupport;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Finds the transaction that Spring manages for this thread. It also works without Spring. */
@@ -30,6 +33,19 @@ final class SpringTransactions {
         }
     }
 
+    /** Lets JPA send its changes into a {@link Seal}, where they fail. Spring then rolls back instead of committing. */
+    static void requireNoPendingChanges() {
+        if (!PRESENT) {
+            return;
+        }
+        try {
+            Lookup.flushEntities();
+        } catch (ReflectiveOperationException e) {
+            throw new FenceException(FenceException.Reason.REFUSED, "JPA keeps changes from a transaction that has "
+                    + "failed its check, and they must not be stored: roll back before you check again", e);
+        }
+    }
+
     private static boolean isPresent() {
         try {
             ClassLoader loader = SpringTransactions.class.getClassLoader();
@@ -42,6 +58,8 @@ final class SpringTransactions {
 
     /** A class of its own, so that Java loads it only if Spring is present. */
     private static final class Lookup {
+        private static final String ENTITY_HOLDER = "org.springframework.orm.jpa.EntityManagerHolder";
+
         static Optional<Connection> connection(DataSource dataSource) {
             return holder(dataSource).map(ConnectionHolder::getConnection);
         }
@@ -56,6 +74,18 @@ final class SpringTransactions {
             int next = Integer.parseInt(holder.get().createSavepoint().getSavepointName().substring(prefix.length()));
             for (int number = 1; number < next; number++) {
                 holder.get().getConnection().setSavepoint(prefix + number);
+            }
+        }
+
+        /** It uses reflection, because most programs with Spring's transactions have no JPA. */
+        static void flushEntities() throws ReflectiveOperationException {
+            for (Object resource : List.copyOf(TransactionSynchronizationManager.getResourceMap().values())) {
+                boolean isInTransaction =
+                        resource instanceof ResourceHolderSupport holder && holder.isSynchronizedWithTransaction();
+                if (isInTransaction && resource.getClass().getName().equals(ENTITY_HOLDER)) {
+                    Method getter = resource.getClass().getMethod("getEntityManager");
+                    getter.getReturnType().getMethod("flush").invoke(getter.invoke(resource));
+                }
             }
         }
 

@@ -12,6 +12,9 @@ import io.ticketing.Checks;
 import io.ticketing.Lock;
 import io.ticketing.Locks;
 import io.ticketing.Unnoticed;
+import jakarta.persistence.Entity;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.Id;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -42,7 +45,13 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
+import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** The fence on real databases behind a pool. internal/test/librarytest starts the servers and runs these tests. */
@@ -297,6 +306,41 @@ class FenceIT {
         }
         assertThat(balance()).isEqualTo(2);
         assertThat(Checks.logged(key)).filteredOn(line -> line.contains("follows a failed one")).hasSize(1);
+    }
+
+    @Entity(name = "purse")
+    static class Purse {
+        @Id
+        private int balance = 1;
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"POSTGRESQL", "MARIADB", "SQLITE"})
+    void secondCheckStoresNoChangesThatJpaHasKept(Database database) throws Exception {
+        open(database);
+        commit("DELETE FROM purse");
+        var factory = new LocalContainerEntityManagerFactoryBean();
+        factory.setDataSource(pool);
+        factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+        factory.setManagedTypes(PersistenceManagedTypes.of(Purse.class.getName()));
+        factory.afterPropertiesSet();
+        EntityManager entities = SharedEntityManagerCreator.createSharedEntityManager(factory.getObject());
+        var transaction = new TransactionTemplate(new JpaTransactionManager(factory.getObject()));
+        Lock ended = nextHolder();
+        ended.close();
+        Lock other = nextHolder("0" + key);
+
+        assertThrows(UnexpectedRollbackException.class, () -> transaction.executeWithoutResult(status -> {
+            assertFails(STALE, key, () -> fence.check(ended));
+            entities.persist(new Purse());
+            assertFails(REFUSED, "JPA keeps changes", () -> fence.check(other));
+        }));
+        transaction.executeWithoutResult(status -> {
+            assertFails(STALE, key, () -> fence.check(ended));
+            fence.check(other);
+            entities.persist(new Purse());
+        });
+        assertThat(new JdbcTemplate(pool).queryForList("SELECT balance FROM purse", Integer.class)).containsExactly(1);
     }
 
     @ParameterizedTest
