@@ -15,6 +15,10 @@ import (
 // casesAtOnce is how many cases of one form run in parallel. They mostly wait, but a burst would delay renewals.
 const casesAtOnce = 10
 
+// databaseCasesAtOnce is how many cases with a database work at once, in all languages together. They keep the
+// processors busy, so more would be no faster, and would starve the renewals of short leases.
+const databaseCasesAtOnce = 3
+
 // TestCases plays the table in clients/cases. Its subtests are LANGUAGE/FORM/CASE and LANGUAGE/DRIVER:DATABASE/CASE.
 //
 // They run in goroutines, because t.Parallel would allow only one for each processor.
@@ -130,6 +134,8 @@ func (w *world) newPlay(t *testing.T, driver *libraryDriver, ln *lane, db *datab
 }
 
 func (p *play) run(c laneCase) {
+	p.takePlace()
+	defer p.leavePlace()
 	defer p.tidy()
 
 	var story strings.Builder
@@ -143,6 +149,19 @@ func (p *play) run(c laneCase) {
 		if s.last {
 			return
 		}
+	}
+}
+
+// takePlace waits until a case with a database may work. It has its place until it ends or sleeps.
+func (p *play) takePlace() {
+	if p.db != nil {
+		p.databasePlaces <- struct{}{}
+	}
+}
+
+func (p *play) leavePlace() {
+	if p.db != nil {
+		<-p.databasePlaces
 	}
 }
 
@@ -186,6 +205,10 @@ func (p *play) do(words []string, want string) string {
 	action, known := runnerSteps[words[0]+" "+words[1]]
 	if !known {
 		p.t.Fatalf("unknown step %q", words)
+	}
+	if words[0] == "clock" {
+		p.leavePlace()
+		defer p.takePlace()
 	}
 	return action(p, strings.Join(words[2:], " "), want)
 }

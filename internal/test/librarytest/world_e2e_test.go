@@ -29,7 +29,8 @@ type world struct {
 	schedule  string   // its tick was a minute ago, and the next is tomorrow
 	variables *strings.Replacer
 
-	preparing sync.WaitGroup
+	preparing      sync.WaitGroup
+	databasePlaces chan struct{}
 
 	openingDatabase     sync.Mutex
 	postgreSQL, mariaDB string // their addresses, once they run
@@ -37,7 +38,7 @@ type world struct {
 
 func newWorld(t *testing.T) *world {
 	c := testcluster.Start(t, testcluster.Options{Single: true})
-	w := &world{root: t, cluster: c, server: c.Nodes[0]}
+	w := &world{root: t, cluster: c, server: c.Nodes[0], databasePlaces: make(chan struct{}, databaseCasesAtOnce)}
 	w.web = &http.Client{Timeout: testenv.Patience, Transport: &http.Transport{MaxIdleConnsPerHost: 32}}
 	t.Cleanup(w.web.CloseIdleConnections)
 
