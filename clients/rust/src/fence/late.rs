@@ -7,8 +7,8 @@ use std::{
 
 use crate::{Lock, log};
 
-pub(super) const AFTER_USE: &str = "the transaction has already used a table, which an earlier holder may have changed \
-    since: check first, or use begin_once or begin_one_of_many";
+pub(super) const AFTER_USE: &str = "the transaction has already used a table (or can't read pg_locks to tell), \
+    which an earlier holder may have changed since: check first, or use begin_once or begin_one_of_many";
 pub(super) const IN_SAVEPOINT: &str =
     "the rollback of a nested transaction would undo the check: check in the outermost transaction";
 

@@ -21,9 +21,13 @@ impl Statements for Postgres {
         if failed_with(savepoint, NO_ACTIVE_TRANSACTION)? {
             return Ok(Progress::Ended);
         }
-        query(sql::POSTGRESQL_RELEASE).execute(&mut *db).await?;
-        let used_tables: i64 = query_scalar(sql::POSTGRESQL_USED_TABLES).fetch_one(db).await?;
-        Ok(if used_tables > 0 { Progress::Used } else { Progress::Fresh })
+        // Not every role may read pg_locks. That must not fail the transaction, and leaves only a warning.
+        let used_tables: Result<i64> = query_scalar(sql::POSTGRESQL_USED_TABLES).fetch_one(&mut *db).await;
+        if used_tables.is_err() {
+            query(sql::POSTGRESQL_UNDO).execute(&mut *db).await?;
+        }
+        query(sql::POSTGRESQL_RELEASE).execute(db).await?;
+        Ok(if matches!(used_tables, Ok(0)) { Progress::Fresh } else { Progress::Used })
     }
 
     async fn store(fence: &Fence<Self>, db: &mut PgConnection, lock: &Lock, again: bool) -> Result<Verdict> {

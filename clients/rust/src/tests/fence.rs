@@ -104,6 +104,11 @@ async fn postgresql_ends_frozen_holders_and_rejects_old_tokens() {
         frozen.commit().await.unwrap_err();
     }
 
+    let mut blind = pool.begin().await.unwrap(); // as with a role that may not read pg_locks
+    sqlx::query("CREATE TEMP TABLE pg_locks ()").execute(&mut *blind).await.unwrap();
+    quick.check(&mut blind, &ticket(&broker, 7, true)).await.unwrap();
+    blind.rollback().await.unwrap();
+
     check(pool.clone()).await;
     sqlx::query(STORE_INVALID).execute(&pool).await.unwrap();
     check_invalid_row(pool).await;
