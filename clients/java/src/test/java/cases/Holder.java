@@ -168,7 +168,7 @@ final class Holder {
             return switch (e.code()) {
                 case "nested", "unauthorized", "invalid", "unconfirmed" -> e.code();
                 case "period_over" -> "period-over";
-                case "unreachable", "unknown", "no_leader" -> "unavailable";
+                case "unreachable", "unknown", "no_leader" -> "unavailable " + Driver.error(e);
                 case "not_recorded" -> "unconfirmed";
                 default -> Driver.error(e);
             };
