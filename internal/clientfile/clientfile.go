@@ -1,5 +1,5 @@
 // Package clientfile reads and writes client.json, the one file with a client's servers, CA and token.
-// docs/CLIENT.md specifies it. The parsers of all four libraries pass the cases in testdata/cases.json.
+// docs/CLIENT.md specifies it. The parsers of all libraries pass the cases in testdata/cases.json.
 //
 // The client library imports this package, so it uses only the standard library.
 package clientfile

@@ -189,9 +189,10 @@ func goBlocks(text string) []string {
 }
 
 func TestGoCodeInDocumentsCompiles(t *testing.T) {
+	const recipes = "docs/schedulers.md" // its blocks are parts of programs, with which internal/test/recipetest compares them
 	programs := 0
 	for _, f := range tree(t) {
-		if !strings.HasSuffix(f.path, ".md") {
+		if !strings.HasSuffix(f.path, ".md") || f.path == recipes {
 			continue
 		}
 		for _, block := range goBlocks(string(f.text)) {
