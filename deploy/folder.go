@@ -172,6 +172,9 @@ func IsBundle(dir string) bool {
 // is an empty bundle. Load returns ErrNotABundle if there are files but no manifest, and fs.ErrNotExist
 // if there is no directory. It waits while another command loads or writes the bundle.
 func Load(dir string) (*Bundle, error) {
+	if _, err := os.Lstat(dir); err != nil { // callers recognize a missing bundle by this error
+		return nil, err
+	}
 	lock, err := lockDir(dir)
 	if err != nil {
 		return nil, err
