@@ -110,7 +110,8 @@ func TestInstallersUpgradeAndRollBackAnEditedNode(t *testing.T) {
 		h.exits(0, "ticketing generate installer locks a "+flags+" | "+server+"sh -s -- --restart")
 		h.exits(0, server+"ticketing check-config /etc/ticketing/ticketing.toml", "debug", "billing/")
 		h.await("locks/clients/billing/acquire.sh billing/k -- echo works", "works")
-		h.exits(1, server+"grep -e gone -e guest /etc/ticketing/tokens /etc/ticketing/admin-credentials")
+		h.exits(1, server+"grep gone /etc/ticketing/tokens")
+		h.exits(exitError, fmt.Sprintf(users, "remove guest"), "not found") // the file has only the entry that removes it
 	}
 
 	h.run("cp " + released.Program(t, released.Fourth) + ` v3
