@@ -170,7 +170,7 @@ func IsBundle(dir string) bool {
 // Load reads a bundle from a directory, after it has completed an interrupted Write. It includes
 // files that were added manually, but not large ones or the data directories of nodes. An empty directory
 // is an empty bundle. Load returns ErrNotABundle if there are files but no manifest, and fs.ErrNotExist
-// if there is no directory. It waits while another command loads or writes the bundle.
+// if the directory doesn't exist. It waits while another command loads or writes the bundle.
 func Load(dir string) (*Bundle, error) {
 	if _, err := os.Lstat(dir); err != nil { // callers recognize a missing bundle by this error
 		return nil, err

@@ -150,7 +150,8 @@ func (c *check) raiseAll(ctx context.Context, tickets []Ticket) error {
 	var applied, lost error
 	for _, ticket := range tickets {
 		raise := c.raise
-		if lost = cmp.Or(lost, findLost(tickets)); lost != nil {
+		lost = cmp.Or(lost, findLost(tickets))
+		if lost != nil {
 			raise = c.compare
 		}
 		err := raise(ctx, ticket)

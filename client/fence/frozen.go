@@ -100,7 +100,8 @@ func (f *Fence) endFrozenBlockers(ctx context.Context, ticket Ticket, session in
 		if ctx.Err() != nil {
 			return cmp.Or(err, last)
 		}
-		if last = err; err != nil && !logged {
+		last = err
+		if err != nil && !logged {
 			logged = true
 			clienthook.Logger(ticket).LogAttrs(ctx, slog.LevelWarn, "fence: the check waits, and cannot end a frozen holder",
 				slog.String("key", ticket.Key()), slog.Any("error", err))

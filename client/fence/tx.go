@@ -83,7 +83,8 @@ func field(pointer any, name string) any {
 	if value.Kind() != reflect.Struct {
 		return nil
 	}
-	if value = value.FieldByName(name); !value.IsValid() {
+	value = value.FieldByName(name)
+	if !value.IsValid() {
 		return nil
 	}
 	return value.Interface()

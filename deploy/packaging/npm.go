@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 )
 
-// nodeLibrary builds the npm package. The server's packages don't need npm, so its absence is no error.
+// nodeLibrary builds the npm package. The server's packages don't need npm, so it is skipped without npm.
 func (r *release) nodeLibrary() error {
 	if _, err := exec.LookPath("npm"); err != nil {
 		fmt.Fprintln(os.Stderr, "packaging: skipped the Node library: install Node 20 and npm to build it")

@@ -48,7 +48,8 @@ func TestRustHolderLearnsThatTheServerWasEmptied(t *testing.T) {
 // runRustMistake runs a test of clients/rust/src/tests/mistakes.rs. It calls whileHolding if that test prints "holding".
 func runRustMistake(t *testing.T, c *testcluster.Cluster, name string, whileHolding func()) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), need.Tool(t, "cargo"), "test", "--locked", "--all-features", "--lib", "tests::mistakes::"+name, "--", "--ignored", "--nocapture")
+	cmd := exec.CommandContext(t.Context(), need.Tool(t, "cargo"),
+		"test", "--locked", "--all-features", "--lib", "tests::mistakes::"+name, "--", "--ignored", "--nocapture")
 	cmd.Dir, cmd.Env, cmd.Stderr = "../../../clients/rust", append(os.Environ(), c.Env()...), t.Output()
 	stdout, err := cmd.StdoutPipe()
 	if err == nil {

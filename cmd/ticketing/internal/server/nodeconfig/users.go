@@ -28,7 +28,7 @@ func IsRemoval(c access.Credential) bool { return c.Expires.Equal(removedAt) }
 
 func isRemoval(e entry) bool { return IsRemoval(e.credential) }
 
-// withoutRemoved returns a list without the users for whom the installed list has a Removal.
+// withoutRemoved drops the users that have a Removal in the installed list.
 func withoutRemoved(list, installed []entry) []entry {
 	removals := map[[sha256.Size]byte]bool{}
 	for _, e := range installed {
