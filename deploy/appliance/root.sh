@@ -31,6 +31,8 @@ ln -s ../ticketing.service "$root/usr/lib/systemd/system/boot-complete.target.re
 # appliance-syslog replaces this unit, which would copy the journal to files that nothing rotates.
 systemctl --root="$root" --quiet disable rsyslog.service
 systemctl --root="$root" --quiet mask rsyslog.service
+# The disk has no LVM volume that these could check.
+systemctl --root="$root" --quiet mask e2scrub_reap.service e2scrub_all.timer
 # Nobody can log in.
 systemctl --root="$root" --quiet mask getty@.service serial-getty@.service console-getty.service debug-shell.service
 chroot "$root" passwd --quiet --lock root
