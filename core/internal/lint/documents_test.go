@@ -91,19 +91,31 @@ func TestReadmeRepeatsThreeCurrentFigures(t *testing.T) {
 	}
 }
 
-func TestReadmeFitsTwoScreensAndListsEachPage(t *testing.T) {
+func TestReadmeFitsTwoScreens(t *testing.T) {
 	t.Parallel()
 	const maxLines, maxWords = 80, 850
-	texts := documents(t)
-	readme := texts["README.md"]
+	readme := documents(t)["README.md"]
 	lines, words := strings.Count(readme, "\n"), len(strings.Fields(strings.ReplaceAll(readme, "|", "")))
 	if lines > maxLines || words > maxWords {
 		t.Errorf("README.md has %d lines and %d words, want at most %d and %d", lines, words, maxLines, maxWords)
 	}
+}
+
+// docs/README.md is the only place that says which page is in which part of the manual.
+func TestContentsListEachPageOnce(t *testing.T) {
+	t.Parallel()
+	const contents = "docs/README.md"
+	texts := documents(t)
+	entry := regexp.MustCompile(`(?m)^- \[[^]]+\]\(([^)]+)\): \S`)
+	listed := map[string]int{}
+	for _, match := range entry.FindAllStringSubmatch(texts[contents], -1) {
+		listed["docs/"+match[1]]++
+	}
 	for name := range texts {
-		isPage := path.Dir(name) == "docs" && name != "docs/README.md"
-		if isPage && !strings.Contains(readme, "]("+name+")") {
-			t.Errorf("the index in README.md lacks %s", name)
+		isPage := path.Dir(name) == "docs" && name != contents
+		if isPage && listed[name] != 1 {
+			t.Errorf("%s lists %s %d times, want one line \"- [Title](page.md): what it answers\"",
+				contents, name, listed[name])
 		}
 	}
 }
