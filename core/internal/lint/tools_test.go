@@ -26,7 +26,7 @@ const staticcheckAt = "honnef.co/go/tools/cmd/staticcheck@v0.8.2"
 const tags = "e2e,dist,appliance"
 
 // toolTime limits one run of a tool, which may get only the time that other suites leave.
-const toolTime = 25 * time.Minute
+const toolTime = 45 * time.Minute
 
 // unchecked are modules that vet and staticcheck skip. This one is only a few lines long, but
 // checking it would compile all of etcd.

@@ -6,7 +6,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -70,7 +69,7 @@ func TestRecipes(t *testing.T) {
 		}
 	}
 	running.Wait()
-	t.Logf("the cluster has posted:\n%s", w.posts())
+	w.awaitPosts(t)
 }
 
 func nextTick() time.Time { return time.Now().Add(lead + time.Minute).Truncate(time.Minute) }
@@ -271,5 +270,5 @@ func (tr *trial) checkAllTicks(key string) {
 			tr.t.Errorf("%v was not written, but has the outcomes %v", run{key, tick}, found)
 		}
 	}
-	testenv.Await(tr.t, "a post about "+key, func() bool { return strings.Contains(tr.posts(), key) })
+	tr.expectPost(key)
 }

@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -37,8 +38,9 @@ type world struct {
 	dark      time.Time // passes without any server
 	back      time.Time // the servers start again during it
 
-	mu   sync.Mutex
-	chat []string // the posts of the cluster's webhook
+	mu       sync.Mutex
+	chat     []string // the posts of the cluster's webhook
+	troubled []string // the jobs that the chat must learn of
 }
 
 func newWorld(t *testing.T) *world {
@@ -97,11 +99,47 @@ func (w *world) receive(_ http.ResponseWriter, r *http.Request) {
 	w.chat = append(w.chat, string(post))
 }
 
-// posts returns all that the cluster has posted to its chat.
-func (w *world) posts() string {
+func (w *world) expectPost(key string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return strings.Join(w.chat, "\n")
+	w.troubled = append(w.troubled, key)
+}
+
+// awaitPosts waits until the chat has learned of each troubled job. There are more of them than one batch may name, and
+// they fail within seconds, so the chat may get a count for some.
+func (w *world) awaitPosts(t *testing.T) {
+	defer func() {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		t.Logf("the cluster has posted:\n%s", strings.Join(w.chat, "\n"))
+	}()
+	testenv.Await(t, "a post that names or counts each job", func() bool {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		posts := strings.Join(w.chat, "\n")
+		isNamed := func(key string) bool { return strings.Contains(posts, key) }
+		unnamed := slices.DeleteFunc(slices.Clone(w.troubled), isNamed)
+		return len(unnamed) <= omitted(w.chat)
+	})
+}
+
+// omitted returns the number of events that posts have only counted.
+func omitted(posts []string) (events int) {
+	byID := map[string]int{} // a new leader may repeat a post
+	for _, text := range posts {
+		var post struct {
+			ID      string
+			Omitted int
+		}
+		err := json.Unmarshal([]byte(text), &post)
+		if err == nil { // otherwise its node was killed
+			byID[post.ID] = post.Omitted
+		}
+	}
+	for _, n := range byID {
+		events += n
+	}
+	return events
 }
 
 func (w *world) query(t *testing.T, sql string) string {

@@ -109,7 +109,7 @@ func slowSuites() (suites []suite, err error) {
 		command := goTest("-tags=e2e", "-run=^("+strings.Join(tests[dir], "|")+")$")
 		switch dir {
 		case lintSuite:
-			command = append(command, "-exec=nice -n 19")
+			command = append(command, "-exec=nice -n 19", "-timeout=1h") // it can outlast all other suites
 		case "cmd/ticketing":
 			command = append(command, fmt.Sprint("-parallel=", atOnce))
 		}
