@@ -1,8 +1,6 @@
 package lint
 
 import (
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -11,75 +9,87 @@ import (
 	"time"
 )
 
-// limitSections are the sections of docs/limits.md in which each figure of a table is a constant.
+// limitPages are the documents that list limits: the user's page, and those with the limits that few users meet.
+var limitPages = []string{
+	"docs/limits.md", "docs/library-behavior.md", "admin/DESIGN.md", "core/replica/DESIGN.md", "core/service/DESIGN.md",
+	"cmd/ticketing/internal/crontab/DESIGN.md", "cmd/ticketing/internal/server/nodeconfig/DESIGN.md",
+	"deploy/DESIGN.md", "internal/bounded/DESIGN.md",
+}
+
+// limitSections are the sections of limitPages in which each figure of a table is a constant.
 var limitSections = []string{
-	"Locks and connections", "Clusters, clients and users", "Files and uploads", "Requests and answers", "Nesting and counts in TOML and JSON",
-	"Time for backups and for a start",
+	"Locks and connections", "Jobs", "Clusters, clients and users", "Files and uploads", "Requests and answers",
+	"Internal limits", "Nesting and counts in TOML and JSON",
 }
 
 // limitRows has the figures of each row in their order, by the row's first cell. A figure is an expression
 // of Go, in bytes or nanoseconds if the page gives a unit. "a == b" requires both. The packages are those
 // of constantPackages.
 //
-// A limit that rejects early does so from its percentage, rounded up. Package net/http reads 4,096 bytes
-// more than MaxHeaderBytes.
+// Package net/http reads 4,096 bytes more than MaxHeaderBytes.
 var limitRows = map[string]string{
-	"lease":                "client.DefaultLease == httpapi.defaultLease, client.DefaultHoldLease, wire.MinLease, wire.MaxLease*time.Second, time.Millisecond",
-	"wait":                 "main.defaultWait, 0, wire.MaxWait*time.Second",
-	"wait over HTTP":       "wire.MaxLongWait, httpapi.maxPoll, httpapi.maxOpenWait",
-	"cooldown, minimum":    "time.Millisecond, wire.MaxCooldown",
+	"lease":                "wire.MinLease, wire.MaxLease*time.Second, time.Millisecond",
+	"wait of acquire":      "wire.MaxWait*time.Second",
+	"wait over HTTP":       "httpapi.maxOpenWait, wire.MaxLongWait",
+	"one poll":             "httpapi.maxPoll",
+	"cooldown or minimum":  "time.Millisecond, wire.MaxCooldown",
 	"key":                  "1, wire.MaxKey",
 	"waiters for one key":  "wire.DefaultWaitersPerKey, wire.MaxWaitersPerKey",
-	"waiters for all keys": "wire.DefaultWaiters, wire.MaxWaiters, service.RejectPercent, (wire.DefaultWaiters*service.RejectPercent+99)/100",
+	"waiters for all keys": "wire.DefaultWaiters, wire.MaxWaiters",
 	"client connections":   "wire.DefaultConnections, wire.MaxConnections",
 
-	"HTTP connections of each node":                      "config.defaultHTTPConnections, wire.MaxConnections, httpapi.waitPercent",
-	"active keys, with a data directory or in a cluster": "wire.MaxKeysCluster, (wire.MaxKeysCluster*service.RejectPercent+99)/100",
+	"HTTP connections of each node":                      "config.defaultHTTPConnections, wire.MaxConnections",
+	"active keys, with a data directory or in a cluster": "wire.MaxKeysCluster",
 
-	"active keys, in memory":                       "wire.MaxKeysSingle, (wire.MaxKeysSingle*service.RejectPercent+99)/100",
-	"acquires in flight":                           "wire.MaxAcquiresInFlight, (wire.MaxAcquiresInFlight*service.RejectPercent+99)/100",
-	"releases in flight":                           "wire.MaxReleasesInFlight",
-	"namespaces":                                   "config.MaxNamespaces",
-	"holders of a key":                             "1",
-	"a holder's note":                              "wire.MaxNote",
-	"tokens in holding":                            "wire.MaxHolding",
-	"pending acquires of a Go client":              "client.DefaultMaxPending, client.MaxPendingLimit",
+	"active keys, in memory": "wire.MaxKeysSingle",
+	"acquires in flight":     "wire.MaxAcquiresInFlight",
+	"releases in flight":     "wire.MaxReleasesInFlight",
+	"namespaces":             "config.MaxNamespaces",
+	"a holder's note":        "wire.MaxNote",
+	"tokens in holding":      "wire.MaxHolding",
 	"observers, and holders that watch for a stop": "wire.MaxObservers",
 	"an observer's wait":                           "wire.MaxObserveWait",
-	"holders that an observer sees":                "wire.MaxListed",
 	"job records":                                  "lock.MaxJobs",
 	"runs in a job record":                         "lock.MaxRuns",
-	"a job's period; its --overdue":                "wire.MaxPeriod, wire.MaxOverdue",
-	"a job's --schedule; the time between its ticks; its --late-after": "wire.DefaultLateAfter, wire.MaxSchedule, lock.MaxTickPeriod, wire.MaxLateAfter",
-	"watched runs in progress in a job record":                         "lock.MaxWatched",
-	"machines in a job record; declarations":                           "lock.MaxAskers, lock.MaxDeclarations",
-	"reports and declarations that wait for the next commit":           "service.maxJobRequests",
-	"earlier schedules in a job record":                                "lock.MaxReplaced",
-	"a job's --warn-after; its --alert-after":                          "wire.MaxWarnAfter, wire.MaxAlertAfter",
-	"the pause of a job":                                               "lock.MaxPause",
-	"the operator's name and reason in a stop or a pause":              "lock.MaxBy, lock.MaxReason",
-	"the output in a release":                                          "wire.MaxOutput",
-	"clock difference for --once-per":                                  "lock.MaxSkew",
+	"--once-per":                                   "wire.MaxPeriod",
+	"--overdue":                                    "wire.MaxOverdue",
+	"--schedule":                                   "wire.MaxSchedule",
+	"time between two ticks":                       "lock.MaxTickPeriod",
+	"--late-after":                                 "wire.DefaultLateAfter, wire.MaxLateAfter",
+	"watched runs of a job at a time":              "lock.MaxWatched",
+	"machines in a job record":                     "lock.MaxAskers",
+	"declarations in a job record":                 "lock.MaxDeclarations",
+	"reports and declarations that wait for the next commit": "service.maxJobRequests",
+	"earlier schedules in a job record":                      "lock.MaxReplaced",
+	"--warn-after":                                           "wire.MaxWarnAfter",
+	"--alert-after":                                          "wire.MaxAlertAfter",
+	"a pause":                                                "lock.MaxPause",
+	"the admin's name and reason in a stop or a pause":       "lock.MaxBy, lock.MaxReason",
+	"kept output of a run":                                   "wire.MaxOutput",
+	"difference between a machine's clock and the server's":  "lock.MaxSkew",
 
 	"how often a node asks the others for newer credentials":    "catchup.roundPause, catchup.minPause",
 	"delay of new clients while a node takes newer credentials": "catchup.maxDelay, httpapi.maxGateDelay, server.maxHolderDelay == instance.maxOperatorDelay",
 	"different credentials on two nodes":                        "api.maxDisagreement",
 
-	"new addresses in a replaced client.json, in a Go client or a command": "client.fileInterval, client.checkTimeout, client.checkInterval",
-
-	"members of a cluster":                                  "lock.MaxMembers, config.maxMembers, deploy.maxNodes",
+	"members of a cluster":                                  "lock.MaxMembers",
+	"entries in cluster.members":                            "config.maxMembers",
+	"nodes in a bundle":                                     "deploy.maxNodes",
 	"a node's ID, or the name of a client token":            "link.MaxID",
 	"hosts of a node in cluster.toml, and its sans":         "deploy.maxHosts",
-	"a cluster's name in cluster.toml":                      "deploy.maxName",
-	"addresses of a Go client or a command":                 "client.maxNodes",
-	"client tokens of a server":                             "config.MaxTokens, config.maxTokenLen",
-	"clients in cluster.toml":                               "deploy.maxClients",
+	"a bundle's cluster name":                               "deploy.maxName",
+	"client tokens of a server":                             "config.MaxTokens",
+	"a client token":                                        "config.maxTokenLen",
+	"clients in a bundle":                                   "deploy.maxClients",
 	"manages of a user":                                     "access.maxManages == deploy.maxManages",
-	"admin credentials":                                     "access.maxCredentials, access.maxName, deploy.maxAdmins",
+	"console tokens of a server":                            "access.maxCredentials",
+	"the name of a console token":                           "access.maxName",
+	"users in a bundle":                                     "deploy.maxAdmins",
 	"admin.allowed_hosts":                                   "config.maxAllowedHosts",
 	"admin.history_memory":                                  "config.defaultHistory<<20, config.minHistory<<20, config.maxHistory<<20",
 	"admin.output_memory":                                   "config.defaultOutput<<20, config.minOutput<<20, config.maxOutput<<20",
-	"receivers of the webhook":                              "config.maxReceivers, config.maxReceiverName",
+	"receivers of notifications":                            "config.maxReceivers",
+	"the name of a receiver":                                "config.maxReceiverName",
 	"admin.public_url; webhook.cluster_name":                "config.maxPublicURL, config.maxClusterName",
 	"a receiver's answer; its part in ticketing status":     "webhook.maxAnswer, webhook.maxShownAnswer",
 	"the pause that a receiver's Retry-After can ask for":   "webhook.maxRetryAfter",
@@ -88,22 +98,24 @@ var limitRows = map[string]string{
 	"the text of an event":                                  "webhook.maxJobText, webhook.maxHealthText",
 	"metrics.max_job_keys":                                  "config.maxJobKeys == lock.MaxJobs",
 	"connections to the admin port":                         "admin.connectionsMax",
-	"consoles with live updates, in the whole cluster":      "feed.MaxConsoles, feed.adminReserved",
+	"consoles with live updates":                            "feed.MaxConsoles, feed.adminReserved",
 	"consoles and event streams through one follower":       "feed.MaxConsoles, feed.adminReserved",
 	"the same, while the leader runs an older version":      "forward.maxOlderFeeds, forward.olderReserved",
 	"requests that a follower forwards at a time":           "forward.maxRequests, forward.reservedRequests",
 	"admin connections of commands and of other nodes":      "link.MaxAdmin",
 	"problems that the overview names":                      "api.maxConcerns",
 	"console sessions of a credential":                      "access.maxSessions",
-	"duration of a console session":                         "access.sessionTime, access.idleTime",
+	"a console session":                                     "access.sessionTime, access.idleTime",
 
-	"the server's configuration, its tokens file, and each PEM file of a server or of --node": "config.maxFile == link.maxFile",
+	"the server's configuration": "config.maxFile",
+	"the server's tokens file, and each PEM file of a server or of --node": "config.maxFile == link.maxFile",
 
 	"a file with one client token or admin credential": "input.MaxToken",
 	"client.json": "clientfile.MaxSize",
 	"any other PEM file of a command or library": "input.MaxPEM",
 	"the server's admin credentials":             "access.maxFile == deploy.maxCredentialsFile",
-	"cluster.toml":                               "deploy.MaxSpec, api.maxSpec",
+	"cluster.toml":                               "deploy.MaxSpec",
+	"cluster.toml as JSON in the console":        "api.maxSpec",
 	"the program in an installer":                "deploy.MaxProgram",
 	"a bundle":                                   "deploy.maxFiles, deploy.maxFileSize, deploy.maxBundleSize",
 	"wait for another command that reads or writes the same bundle": "deploy.maxLockWait",
@@ -116,7 +128,9 @@ var limitRows = map[string]string{
 
 	"the time in which apply lists the clients that a change shuts out; those that it prints for each cause": "main.clientsTimeout, main.maxShownClients",
 
-	"a crontab; a command in it; wrap --prefix": "crontab.MaxSize, crontab.MaxLines, crontab.MaxCommand, crontab.MaxPrefix",
+	"a crontab":              "crontab.MaxSize, crontab.MaxLines",
+	"a command in a crontab": "crontab.MaxCommand",
+	"wrap --prefix":          "crontab.MaxPrefix",
 
 	"former admins whose certificates a bundle has withdrawn": "revision.MaxWithdrawn",
 
@@ -162,11 +176,23 @@ var limitSentences = map[string]string{
 	"| grants of a program":            "history.clientMinutes",
 	"| outages | the gaps between":     "history.termsMax",
 	"| victims of an outage | as long": "api.maxVictims, webhook.maxVictimWait",
-	"At most":                          "history.minuteMax, history.keyMinuteMax, history.operatorMinuteMax",
+	"At most 600 events":               "history.minuteMax, history.keyMinuteMax, history.operatorMinuteMax",
 	"| waiters of a pile-up":           "history.listedMax, history.listedMinuteMax",
 	"A pile-up counts":                 "history.tallyMinuteMax",
 	"A waiter that asks again":         "history.longAttempt, history.followedMax",
 	"| less than":                      "kept.spaceReserve",
+
+	"A lease lasts":                 "client.DefaultLease == httpapi.defaultLease, client.DefaultHoldLease",
+	"By default, acquire":           "main.defaultWait",
+	"Waits over HTTP get":           "httpapi.waitPercent",
+	"A key can have any number":     "wire.MaxListed",
+	"The server ends a transfer":    "node.SnapshotTime, forward.silence, systemd.startSilence",
+	"- A client has up to":          "client.maxNodes, client.DefaultMaxPending",
+	"- Each key keeps its last":     "history.holdersMax, history.skipsMax",
+	"- Other grants are only":       "history.dayMinutes/60*time.Hour",
+	"The history keeps at most":     "history.minuteMax, history.keyMinuteMax",
+	"| pending acquires of a Go":    "client.DefaultMaxPending, client.MaxPendingLimit",
+	"| new addresses in a replaced": "client.fileInterval, client.checkTimeout, client.checkInterval",
 }
 
 var (
@@ -189,32 +215,32 @@ func figures(text string) (list []int64) {
 
 func TestLimitsPageHasTheValuesOfTheCode(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile(filepath.Join(root, "docs/limits.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	texts := documents(t)
 	code := readConstants(t)
 	seen := map[string]bool{}
-	compare := func(name, text, expressions string) {
+	compare := func(page, name, text, expressions string) {
 		seen[name] = true
 		if got, want := figures(text), code.values(expressions); !slices.Equal(got, want) {
-			t.Errorf("docs/limits.md: %q has %v, but the code has %v (%s); correct the page or this test's table", name, got, want, expressions)
+			t.Errorf("%s: %q has %v, but the code has %v (%s); correct the page or this test's table",
+				page, name, got, want, expressions)
 		}
 	}
 
-	section := ""
-	for line := range strings.Lines(markup.ReplaceAllString(string(page), "$1")) {
-		if heading, ok := strings.CutPrefix(line, "## "); ok {
-			section = strings.TrimSpace(heading)
-		}
-		row, isRow := strings.CutPrefix(line, "| ")
-		if isRow && slices.Contains(limitSections, section) {
-			name, cells, _ := strings.Cut(row, " |")
-			compare(name, cells, limitRows[name])
-		}
-		for start, expressions := range limitSentences {
-			if strings.HasPrefix(line, start) {
-				compare(start, line, expressions)
+	for _, page := range limitPages {
+		section := ""
+		for line := range strings.Lines(markup.ReplaceAllString(texts[page], "$1")) {
+			if heading, ok := strings.CutPrefix(line, "## "); ok {
+				section = strings.TrimSpace(heading)
+			}
+			row, isRow := strings.CutPrefix(line, "| ")
+			if isRow && slices.Contains(limitSections, section) {
+				name, cells, _ := strings.Cut(row, " |")
+				compare(page, name, cells, limitRows[name])
+			}
+			for start, expressions := range limitSentences {
+				if strings.HasPrefix(line, start) {
+					compare(page, start, line, expressions)
+				}
 			}
 		}
 	}
@@ -222,7 +248,7 @@ func TestLimitsPageHasTheValuesOfTheCode(t *testing.T) {
 	for _, table := range []map[string]string{limitRows, limitSentences} {
 		for name := range table {
 			if !seen[name] {
-				t.Errorf("docs/limits.md lacks %q", name)
+				t.Errorf("none of limitPages has %q", name)
 			}
 		}
 	}
