@@ -21,25 +21,20 @@ const (
 	operateGuide = "../../docs/operate-a-cluster.md"
 )
 
-// firstCommands returns the commands in the first code block of a guide's section.
-func firstCommands(t *testing.T, guide, heading string) []string {
+// stepCommands returns the commands in the code blocks of a guide's section, up to the next heading.
+func stepCommands(t *testing.T, guide, heading string) []string {
 	t.Helper()
-	section := sectionOf(document(t, guide), "## "+heading+"\n")
-	_, block, found := strings.Cut(section, "\n\n    ")
-	if strings.HasPrefix(section, "\n    ") {
-		block, found = strings.TrimSpace(section), true
-	}
-	if !found {
+	commands := commandsOf(document(t, guide), "\n## "+heading+"\n")
+	if len(commands) == 0 {
 		t.Fatalf("%s has no commands under %q", guide, heading)
 	}
-	block, _, _ = strings.Cut(block, "\n\n")
-	return commandsOf("    "+block, "")
+	return commands
 }
 
 // task runs the commands of a guide's section, and returns their output. It fails the test unless they are that many.
 func (h *hosts) task(guide, heading string, count int) string {
 	h.t.Helper()
-	commands := firstCommands(h.t, guide, heading)
+	commands := stepCommands(h.t, guide, heading)
 	if len(commands) != count {
 		h.t.Errorf("%s: got %d commands, want %d: %q", heading, len(commands), count, commands)
 	}
@@ -170,7 +165,7 @@ func TestTasksOfAnOperator(t *testing.T) {
 
 	h.task(operateGuide, "Add a console user", 2)
 	h.run("for n in a b c; do ticketing locks list --admin https://$n.example.com:5280 " +
-		"--credential-file locks/admins/alice/admin-token --ca locks/admins/alice/ca.pem; done")
+		"--credential-file locks/admins/oncall/admin-token --ca locks/admins/oncall/ca.pem; done")
 
 	h.run("cp locks/clients/app/token old-token")
 	wantParts(t, h.task(operateGuide, "Rotate a token", 4), "REVOKE   client token app\n", ", with the token app\n")
