@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// librarySources are the columns of the table in docs/libraries.md, in their order.
+// librarySources are the columns of the tables that compare the libraries, in their order.
 var librarySources = []struct{ language, folder, suffix string }{
 	{"Go", "client/", ".go"},
 	{"Rust", "clients/rust/src/", ".rs"},
@@ -29,7 +29,7 @@ func libraryCode(files []file, folder, suffix string) string {
 	return code.String()
 }
 
-// tableColumn returns the cells of one column of a page's only table, starting with its heading.
+// tableColumn returns the cells of one column of a text's only table, starting with its heading.
 func tableColumn(page string, column int) (cells []string) {
 	for line := range strings.Lines(page) {
 		row := strings.Split(line, "|")[1:]
@@ -40,27 +40,29 @@ func tableColumn(page string, column int) (cells []string) {
 	return cells
 }
 
-func TestTheTableOfLibrariesUsesRealNames(t *testing.T) {
-	files := tree(t)
-	var page string
-	for _, f := range files {
-		if f.path == "docs/libraries.md" {
-			page = string(f.text)
-		}
+func TestTheTablesOfLibrariesUseRealNames(t *testing.T) {
+	files, texts := tree(t), documents(t)
+	headings := map[string]string{
+		"docs/libraries.md":        "What an error says about the lock",
+		"docs/library-behavior.md": "Features",
 	}
 	for i, library := range librarySources {
-		cells := tableColumn(page, i+1)
-		if len(cells) == 0 || !strings.Contains(cells[0], "["+library.language+"]") {
-			t.Fatalf("docs/libraries.md: column %d must be that of %s", i+2, library.language)
-		}
-		names := regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(strings.Join(cells, "\n"), -1)
-		if len(names) == 0 {
-			t.Errorf("docs/libraries.md: the column of %s has no names", library.language)
-		}
 		words := regexp.MustCompile(`\w+`).FindAllString(libraryCode(files, library.folder, library.suffix), -1)
-		for _, name := range names {
-			if !slices.Contains(words, name[1]) {
-				t.Errorf("docs/libraries.md: %s is not in the code of the %s library", name[1], library.language)
+		for page, heading := range headings {
+			_, rest, _ := strings.Cut(texts[page], "\n## "+heading+"\n")
+			section, _, _ := strings.Cut(rest, "\n## ")
+			cells := tableColumn(section, i+1)
+			if len(cells) == 0 || !strings.Contains(cells[0], "["+library.language+"]") {
+				t.Fatalf("%s: column %d must be that of %s", page, i+2, library.language)
+			}
+			names := regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(strings.Join(cells, "\n"), -1)
+			if len(names) == 0 {
+				t.Errorf("%s: the column of %s has no names", page, library.language)
+			}
+			for _, name := range names {
+				if !slices.Contains(words, name[1]) {
+					t.Errorf("%s: %s is not in the code of the %s library", page, name[1], library.language)
+				}
 			}
 		}
 	}
