@@ -65,7 +65,7 @@ func withValues(expr, window string) string {
 	return strings.NewReplacer("$job", "ticketing", "$instance", ".*", "$__rate_interval", window).Replace(expr)
 }
 
-// metric is a row of docs/METRICS.md.
+// metric is a list item of docs/METRICS.md.
 type metric struct {
 	kind   string
 	labels map[string][]string // possible values by label; nil if any value is possible
@@ -75,16 +75,17 @@ type metric struct {
 // with the program.
 func documented(t *testing.T) map[string]metric {
 	t.Helper()
-	label := regexp.MustCompile("`(\\w+)`(?:: ([^;|]*))?")
+	item := regexp.MustCompile("^- `(ticketing_\\w+)` \\((\\w+)([^)]*)\\)")
+	label := regexp.MustCompile("`(\\w+)`(?:: ([^;]*))?")
 	all := make(map[string]metric)
 	for line := range strings.Lines(read(t, "../docs/METRICS.md")) {
-		cells := strings.Split(line, " | ")
-		name := strings.Trim(cells[0], "| `")
-		if !strings.HasPrefix(line, "| `ticketing_") || len(cells) < 3 {
+		parts := item.FindStringSubmatch(line)
+		if parts == nil {
 			continue
 		}
-		m := metric{cells[1], make(map[string][]string)}
-		for _, l := range label.FindAllStringSubmatch(cells[2], -1) {
+		name, kind, labels := parts[1], parts[2], parts[3]
+		m := metric{kind, make(map[string][]string)}
+		for _, l := range label.FindAllStringSubmatch(labels, -1) {
 			m.labels[l[1]] = nil
 			if l[2] != "" {
 				m.labels[l[1]] = strings.Split(strings.TrimSpace(l[2]), ", ")

@@ -12,50 +12,45 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-var update = flag.Bool("update", false, "update docs/METRICS.md, except for its last column")
+var update = flag.Bool("update", false, "update the list items of docs/METRICS.md")
 
 const document = "../../docs/METRICS.md"
 
-// lastColumn is the index of the column that is written by hand: what to do.
-const lastColumn = 5
-
-// docs/METRICS.md has one row for each registered metric. With -update, the test writes all
-// columns but the last.
+// docs/METRICS.md has one list item for each registered metric. With -update, the test writes the first line of each.
+// The advice in the lines below it is written by hand.
 func TestDocumentListsEveryMetric(t *testing.T) {
 	text, err := os.ReadFile(document)
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := make(map[string]string) // rows by metric, without the last column
+	want := make(map[string]string) // first lines by metric
 	for name, f := range families(t, withJobs(withNamespace(newClusterMetrics()))) {
 		if ours(name) {
-			want[name] = row(f)
+			want[name] = item(f)
 		}
 	}
 	var lines []string
 	for line := range strings.Lines(string(text)) {
-		cells := strings.Split(line, " | ")
-		name := strings.Trim(cells[0], "| `\n")
-		if !strings.HasPrefix(line, "| `") || !ours(name) {
+		rest, isItem := strings.CutPrefix(line, "- `")
+		name, _, _ := strings.Cut(rest, "`")
+		if !isItem || !ours(name) {
 			lines = append(lines, line)
 			continue
 		}
-		beginning, known := want[name]
+		generated, known := want[name]
 		switch {
 		case !known:
-			t.Errorf("%s: unknown metric or duplicate row in the document", name)
+			t.Errorf("%s: unknown metric or duplicate item in the document", name)
 			continue
-		case len(cells) != lastColumn+1 || strings.Trim(cells[lastColumn], "| \n") == "":
-			t.Errorf("%s: the last column is empty", name)
-		case !strings.HasPrefix(line, beginning) && !*update:
-			t.Errorf("got row\n%swant\n%s...", line, beginning)
+		case line != generated && !*update:
+			t.Errorf("got\n%swant\n%s", line, generated)
 		}
 		delete(want, name)
-		lines = append(lines, beginning+cells[len(cells)-1])
+		lines = append(lines, generated)
 	}
 	for _, name := range slices.Sorted(maps.Keys(want)) {
 		t.Errorf("%s: missing in the document; -update appends it", name)
-		lines = append(lines, want[name]+" |\n")
+		lines = append(lines, want[name])
 	}
 	if *update {
 		if err := os.WriteFile(document, []byte(strings.Join(lines, "")), 0o644); err != nil {
@@ -64,17 +59,17 @@ func TestDocumentListsEveryMetric(t *testing.T) {
 	}
 }
 
-// row returns the row of a metric, without the last column.
-func row(f *dto.MetricFamily) string {
-	kind := strings.ToLower(f.GetType().String())
-	return fmt.Sprintf("| `%s` | %s | %s | %s | %s | ", f.GetName(), kind, labels(f), unit(f.GetName()), f.GetHelp())
+// item returns the first line of a metric's list item.
+func item(f *dto.MetricFamily) string {
+	shape := append([]string{strings.ToLower(f.GetType().String())}, labels(f)...)
+	return fmt.Sprintf("- `%s` (%s): %s\n", f.GetName(), strings.Join(shape, "; "), f.GetHelp())
 }
 
 // openLabels are labels with arbitrary values. The document lists only their names.
 var openLabels = []string{"version", "revision", "goversion", "hash", "code", "peer", "prefix", "key", "receiver"}
 
 // labels describes the labels of a metric and their values.
-func labels(f *dto.MetricFamily) string {
+func labels(f *dto.MetricFamily) []string {
 	values := make(map[string][]string)
 	var names []string
 	for _, s := range f.GetMetric() {
@@ -97,16 +92,5 @@ func labels(f *dto.MetricFamily) string {
 		slices.Sort(values[name])
 		list = append(list, "`"+name+"`: "+strings.Join(values[name], ", "))
 	}
-	return strings.Join(list, "; ")
-}
-
-// unit returns the unit in a metric's name.
-func unit(name string) string {
-	name = strings.TrimSuffix(name, "_total")
-	for _, u := range []string{"seconds", "bytes", "ratio"} {
-		if strings.HasSuffix(name, "_"+u) {
-			return u
-		}
-	}
-	return "number"
+	return list
 }
