@@ -120,7 +120,7 @@ func TestContentsListEachPageOnce(t *testing.T) {
 	}
 }
 
-// People search troubleshooting.md for the message that they see. Its tables quote messages in their first column.
+// People search troubleshooting.md for the message that they see. It quotes messages as code in bold.
 func TestTroubleshootingQuotesRealMessages(t *testing.T) {
 	t.Parallel()
 	var source strings.Builder
@@ -133,22 +133,15 @@ func TestTroubleshootingQuotesRealMessages(t *testing.T) {
 	source.WriteString("connection refused, no space left, address already in use, permission denied, " +
 		"certificate signed by unknown authority, certificate is valid for, doesn't contain any IP SANs")
 
-	quoted := regexp.MustCompile("`([^`]+)`")
-	checked := 0
-	for line := range strings.Lines(documents(t)["docs/troubleshooting.md"]) {
-		if !strings.HasPrefix(line, "| `") {
-			continue
-		}
-		for _, quote := range quoted.FindAllStringSubmatch(strings.Split(line, "|")[1], -1) {
-			checked++
-			for part := range strings.SplitSeq(quote[1], "…") {
-				if !strings.Contains(source.String(), strings.Trim(part, " ,")) {
-					t.Errorf("docs/troubleshooting.md quotes %q, which no code prints", quote[1])
-				}
+	quotes := regexp.MustCompile("[*][*]`([^`]+)`[*][*]").FindAllStringSubmatch(documents(t)["docs/troubleshooting.md"], -1)
+	for _, quote := range quotes {
+		for part := range strings.SplitSeq(quote[1], "…") {
+			if !strings.Contains(source.String(), strings.Trim(part, " ,")) {
+				t.Errorf("docs/troubleshooting.md quotes %q, which no code prints", quote[1])
 			}
 		}
 	}
-	if checked < 30 {
-		t.Errorf("found only %d messages, want at least 30", checked)
+	if len(quotes) < 60 {
+		t.Errorf("found only %d messages, want at least 60", len(quotes))
 	}
 }

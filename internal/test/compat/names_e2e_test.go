@@ -16,7 +16,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-// contradicted matches the names of 98929e1 whose place 35354a9 gave to something else. docs/upgrade.md
+// contradicted matches the names of 98929e1 whose place 35354a9 gave to something else. CHANGELOG.md
 // says what to change. No later release gets such a list.
 var contradicted = regexp.MustCompile(strings.Join([]string{
 	`^field members (add|remove) \.done string`,
