@@ -12,7 +12,7 @@ const day = 24 * 60 * 60
 // cluster is the dashboard for leadership, replication and disks.
 func cluster() board {
 	return page(clusterUID, "Ticketing / Cluster",
-		"Is the leader stable, do the followers keep up, and are disk and network fast enough? Empty for a single server.",
+		"Is the leader stable, do the followers keep up, and are disk and network fast enough? Empty for a server in memory.",
 		section{"", clusterState()},
 		section{"Is the leader stable?", leadership()},
 		section{"Are commits fast?", entries()},

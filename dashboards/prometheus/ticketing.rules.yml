@@ -358,8 +358,8 @@ groups:
         labels:
           severity: info
         annotations:
-          summary: "An operator released a lock on {{ $labels.job }}"
-          description: "Locks on {{ $labels.job }} released by operators in the last 10 minutes: about {{ $value | humanize }}. The previous holders may still be running."
+          summary: "An admin released a lock on {{ $labels.job }}"
+          description: "Locks on {{ $labels.job }} released by admins in the last 10 minutes: about {{ $value | humanize }}. The previous holders may still be running."
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingforcedrelease
 
       - alert: TicketingWebhookFailing

@@ -446,7 +446,7 @@ tests:
               description: "a (ticketing) has been dropping traces, or failing to export them, for 15 minutes. Locks are not affected."
               runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingtelemetrydropped
 
-  - name: a grant that an operator ended
+  - name: a grant that an admin ended
     interval: 1m
     input_series:
       - {series: 'ticketing_forced_releases_total{job="ticketing", instance="a"}', values: 0x10 1x60}
@@ -457,8 +457,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: ticketing, severity: info}
             exp_annotations:
-              summary: "An operator released a lock on ticketing"
-              description: "Locks on ticketing released by operators in the last 10 minutes: about 1. The previous holders may still be running."
+              summary: "An admin released a lock on ticketing"
+              description: "Locks on ticketing released by admins in the last 10 minutes: about 1. The previous holders may still be running."
               runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingforcedrelease
       - {eval_time: 40m, alertname: TicketingForcedRelease, exp_alerts: []}
 

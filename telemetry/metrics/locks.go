@@ -60,7 +60,7 @@ func newLocks(f factory) *Locks {
 		depth: f.histogram("ticketing_acquire_queue_depth",
 			"Number of acquires already waiting for the key when an acquire arrived. Excludes rejected acquires.", depthBuckets),
 		tokens:    f.counter("ticketing_tokens_granted_total", "Total number of granted fencing tokens."),
-		forced:    f.counter("ticketing_forced_releases_total", "Total number of grants ended by an operator."),
+		forced:    f.counter("ticketing_forced_releases_total", "Total number of grants ended by an admin."),
 		expiries:  f.counter("ticketing_expiries_total", "Total number of grants whose lease expired before a release."),
 		expiryLag: f.histogram("ticketing_expiry_lag_seconds", "Time from the end of a lease to the removal of its grant in seconds.", lagBuckets),
 
