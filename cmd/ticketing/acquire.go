@@ -22,23 +22,8 @@ func newAcquire(p *program) *cobra.Command {
 		asJSON bool
 	)
 	cmd := &cobra.Command{
-		Use:     "acquire KEY",
-		Short:   "Acquire a lock and print its fencing token",
-		GroupID: groupLocks,
-		Long: `Acquire the lock KEY, print its fencing token, and leave the lock held. It stays held until
-"ticketing release KEY TOKEN", or until its lease expires. "ticketing renew KEY TOKEN"
-extends the lease.
-
-To hold a lock while a command runs, use "ticketing run" instead: it renews and releases
-the lock, and stops the command if the lock is lost.
-
-Exit codes:
-` + exitCodeLines(exitCodes),
-		Example: `  TOKEN=$(ticketing acquire order-42 --lease 60s) || exit
-  ./change-order 42 "$TOKEN"
-  ticketing release order-42 "$TOKEN"
-
-  ticketing acquire order-42 --try --json`,
+		Use:               "acquire KEY",
+		Short:             "Acquire a lock and print its fencing token",
 		Args:              exactArgs("KEY"),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {

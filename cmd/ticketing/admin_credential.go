@@ -41,25 +41,9 @@ func (f *credentialFlags) name(cmd *cobra.Command, p *program) (string, error) {
 }
 
 func newAdmin(p *program) *cobra.Command {
-	credential := group("credential", "Manage admin credentials", `Manage the credentials for the console, its API and the metrics. The credentials file
-contains names, roles and hashes, but no secrets.
-
-Each role includes the permissions of the roles above it:
-
-  metrics    scrape metrics
-  viewer     view locks, connections, traces and the cluster
-  operator   view the configuration and the audit log
-  admin      force-release locks, remove waiters, change the cluster, and profile
-
-With --manages, a viewer or operator may also stop, pause, reset, forget and release in a
-namespace, and read the output of its runs.
-
-A running server reloads the file on SIGHUP.
-`, newCredentialAdd(p), newCredentialList(p), newCredentialRemove(p))
-	credential.GroupID = "" // only commands directly below ticketing have a group
-	cmd := group("admin", "Manage access to the console", "Manage access to the console of a server.\n", credential, newAdminLink(p))
-	cmd.GroupID = groupServer
-	return cmd
+	credential := group("credential", "Manage admin credentials",
+		newCredentialAdd(p), newCredentialList(p), newCredentialRemove(p))
+	return group("admin", "Manage access to the console", credential, newAdminLink(p))
 }
 
 func newCredentialAdd(p *program) *cobra.Command {
@@ -72,19 +56,8 @@ func newCredentialAdd(p *program) *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use:   "add NAME --role ROLE",
-		Short: "Create a credential and print its token",
-		Long: `Create a credential and print its token. Save the token: it cannot be shown again, because the
-file contains only its hash. The file is created if it does not exist, readable only by its owner.
-
-ROLE is metrics, viewer, operator or admin. To replace a credential, remove the old one first.
-
---manages takes the exact prefix of a [[namespace]]. "ticketing check-config" reports one that names
-none.
-`,
-		Example: `  (umask 077; ticketing admin credential add alice --role admin --file credentials > alice-token)
-  ticketing admin credential add bob --role viewer --manages billing/ --file credentials
-  ticketing admin credential add grafana --role metrics --expires 365d --file credentials`,
-		Args: exactArgs("NAME"),
+		Short: "Create a credential and print its console token",
+		Args:  exactArgs("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name, err := flags.name(cmd, p)
 			if err != nil {
@@ -178,11 +151,7 @@ func newCredentialList(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List credentials",
-		Long: `List the names, roles, expiry times and managed namespaces of all credentials in a file. For the
-file of a node, it lists those in effect, with the changes that the node has received.
-`,
-		Example: "  ticketing admin credential list --file credentials",
-		Args:    exactArgs(),
+		Args:  exactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			name, err := flags.name(cmd, p)
 			if err != nil {
@@ -237,14 +206,7 @@ func newCredentialRemove(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "remove NAME",
 		Short: "Remove a credential",
-		Long: `Remove a credential from the file. When a running server reloads the file on SIGHUP, it also
-ends all sessions of this credential.
-
-On a node, it also removes a credential that the node has received. The credential stays removed
-on this node until the bundle gives it a new token.
-`,
-		Example: "  ticketing admin credential remove alice --file credentials && systemctl reload ticketing",
-		Args:    exactArgs("NAME"),
+		Args:  exactArgs("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name, err := flags.name(cmd, p)
 			if err != nil {

@@ -12,12 +12,7 @@ func newAdminLink(p *program) *cobra.Command {
 	return remoteCommand(p, &cobra.Command{
 		Use:   "link",
 		Short: "Print a new one-time sign-in link",
-		Long: `Print a new one-time link to sign in to the console. The previous link becomes invalid.
-
-This works only for a server without admin credentials. Such a server also prints a link when it
-starts.`,
-		Example: "  ticketing admin link",
-		Args:    exactArgs(),
+		Args:  exactArgs(),
 	}, func(ctx context.Context, c *call) error {
 		if err := c.KeepNamedServer(); err != nil { // a link of another node opens only on that node's machine
 			return usageFault(c.cmd, err)

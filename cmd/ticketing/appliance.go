@@ -19,23 +19,15 @@ import (
 )
 
 func newAppliance(p *program) *cobra.Command {
-	return group("appliance", "Configure, back up and update appliances", `Manage machines that run the appliance's disk image.
-
-`+remoteHelp, newApplianceConfigure(p), newApplianceBackups(p), newApplianceDownload(p), newApplianceUpdate(p))
+	return group("appliance", "Configure, back up and update appliances",
+		newApplianceConfigure(p), newApplianceBackups(p), newApplianceDownload(p), newApplianceUpdate(p))
 }
 
 func newApplianceUpdate(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "update FILE",
 		Short: "Update an appliance and restart it",
-		Long: `Update an appliance to a newer version. FILE is the update file from "make appliance". The appliance
-verifies its signature, installs it next to the running version and restarts. If the new version
-doesn't start, the appliance returns to the old one after three attempts.
-
-Only the node that the flags name is updated. Before it restarts, it waits until all other members
-are healthy. So you can send the update to all nodes of a cluster at once.`,
-		Example: "  ticketing appliance update ticketing-0.4.0-appliance.update --admin https://n1.example:5280 --credential-file admin-token --ca ca.pem",
-		Args:    exactArgs("FILE"),
+		Args:  exactArgs("FILE"),
 	}
 	reason := reasonFlag(cmd)
 	return applianceCommand(p, cmd, func(ctx context.Context, c *call) error {
@@ -67,13 +59,7 @@ func newApplianceConfigure(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "configure FILE",
 		Short: "Apply new tokens, certificates and settings without a restart",
-		Long: `Apply a node's new tokens, certificates, credentials and settings. FILE is its appliance.iso
-from the bundle. The appliance validates it first, and locks stay held. The changes survive a
-restart, even if the old appliance.iso is still attached.
-
-Only the node that the flags name is configured. The command lists settings that need a restart.`,
-		Example: "  ticketing appliance configure locks/nodes/a/appliance.iso --admin https://n1.example:5280 --credential-file admin-token --ca ca.pem",
-		Args:    exactArgs("FILE"),
+		Args:  exactArgs("FILE"),
 	}
 	reason := reasonFlag(cmd)
 	return applianceCommand(p, cmd, func(ctx context.Context, c *call) error {
@@ -106,11 +92,9 @@ const firstBackup = "An appliance with a bundle saves the first one a few minute
 
 func newApplianceBackups(p *program) *cobra.Command {
 	return applianceCommand(p, &cobra.Command{
-		Use:     "backups",
-		Short:   "List the daily backups of an appliance",
-		Long:    "List the daily backups of the node that the flags name, newest first. It keeps one for each weekday.",
-		Example: "  ticketing appliance backups --admin https://n1.example:5280 --credential-file admin-token --ca ca.pem",
-		Args:    exactArgs(),
+		Use:   "backups",
+		Short: "List the daily backups of an appliance",
+		Args:  exactArgs(),
 	}, func(ctx context.Context, c *call) error {
 		var all api.Backups
 		if err := c.Get(ctx, "/backups", nil, &all); err != nil {
@@ -132,11 +116,7 @@ func newApplianceDownload(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "download FILE",
 		Short: "Download a daily backup from an appliance",
-		Long: `Download a daily backup from the node that the flags name, for "ticketing snapshot restore".
-This works without a leader. FILE is as for "ticketing snapshot save": it is replaced only after the
-backup is complete and verified.`,
-		Example: "  ticketing appliance download locks.snapshot --admin https://n1.example:5280 --credential-file admin-token --ca ca.pem",
-		Args:    exactArgs("FILE"),
+		Args:  exactArgs("FILE"),
 	}
 	var day string
 	textVar(cmd.Flags(), &day, "day", "WEEKDAY", "backup to download, such as monday (default the newest)")

@@ -41,28 +41,9 @@ type applyFlags struct {
 func newApply(p *program) *cobra.Command {
 	var f applyFlags
 	cmd := &cobra.Command{
-		Use:     "apply DIR",
-		Short:   "Bring a bundle to all running nodes",
-		GroupID: groupCluster,
-		Long: `Bring the bundle in DIR to its running cluster: tokens, users, certificates, settings and members.
-The command shows what will change, and lets all reachable nodes validate it first. It names the
-holders, waiters and jobs that the change shuts out. All other locks stay held.
-
-It restarts nodes only for settings that need it, one at a time. It adds the bundle's new nodes
-when they run, and removes those that were removed from the bundle. Repeating it is harmless:
-after an interruption or a failure, it continues with what is left.
-
-The nodes' addresses and an operator's certificate come from the bundle. Without --operator, that is
-the admin with your login name, or else the first one whose key is in the bundle.
-
-For Kubernetes, it only prints the kubectl command.
-
-Exit codes:
-` + exitCodeLines(applyExitCodes),
-		Example: `  ticketing apply locks --dry-run
-  ticketing apply locks
-  ticketing apply locks --cert operator.pem --key operator-key.pem --reason "new team"`,
-		Args: exactArgs("DIR"),
+		Use:   "apply DIR",
+		Short: "Bring a bundle to all running nodes",
+		Args:  exactArgs("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if (f.cert == "") != (f.key == "") {
 				return usageFault(cmd, errors.New("--cert and --key must be used together"))
@@ -76,10 +57,10 @@ Exit codes:
 	fs := cmd.Flags()
 	fs.BoolVar(&f.dryRun, "dry-run", false, "validate and show the changes, but don't make them")
 	textVar(fs, &f.operator, "operator", "NAME", "admin of the bundle whose certificate to use")
-	textVar(fs, &f.cert, "cert", "FILE", "certificate of an operator that is not in the bundle, PEM")
+	textVar(fs, &f.cert, "cert", "FILE", "operator certificate that is not in the bundle, PEM")
 	textVar(fs, &f.key, "key", "FILE", "private key of that certificate, PEM")
 	textVar(fs, &f.ca, "ca", "FILE", "CA of the cluster, PEM (default that of the bundle)")
-	fs.BoolVar(&f.skipSteps, "skip-steps", false, "replace a token or the service CA at once, although clients may still have the old one")
+	fs.BoolVar(&f.skipSteps, "skip-steps", false, "replace a client token or the service CA at once, although clients may still have the old one")
 	durationVar(fs, &f.timeout, "timeout", defaultApplyTimeout, "longest wait for a node to restart or to catch up")
 	textVar(fs, &f.reason, "reason", "TEXT", "reason for the audit log (default the name of the command)")
 	jsonFlag(cmd, &f.asJSON)

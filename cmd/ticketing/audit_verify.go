@@ -14,10 +14,7 @@ import (
 )
 
 func newAudit(p *program) *cobra.Command {
-	cmd := group("audit", "Verify an audit log",
-		"Verify the audit log, in which a server records all actions of operators.\n", newAuditVerify(p))
-	cmd.GroupID = groupServer
-	return cmd
+	return group("audit", "Verify an audit log", newAuditVerify(p))
 }
 
 func newAuditVerify(p *program) *cobra.Command {
@@ -25,17 +22,7 @@ func newAuditVerify(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verify FILE",
 		Short: "Check an audit log for changed, added or removed lines",
-		Long: `Check an audit log for lines that were changed, added or removed. Each line contains the hash
-of the previous one. The exit code is 1 if the log is invalid.
-
-Lines removed from the end of the file cannot be detected. To find them, compare the number of
-lines and the last hash with the output of an earlier check.
-
-A file has only the actions that one node carried out since the file was started. The other
-nodes, also removed ones, have their own files.
-`,
-		Example: "  ticketing audit verify /var/lib/ticketing/audit.jsonl",
-		Args:    exactArgs("FILE"),
+		Args:  exactArgs("FILE"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			file, err := os.Open(args[0])
 			if err != nil {

@@ -31,25 +31,8 @@ func newBench(p *program) *cobra.Command {
 		asJSON bool
 	)
 	cmd := &cobra.Command{
-		Use:     "bench",
-		Short:   "Benchmark a server and verify mutual exclusion",
-		GroupID: groupTools,
-		Long: `Acquire and release locks as fast as possible. A pair is one acquire and its release. The
-latency is that of the acquire, including the time in the queue.
-
-Each grant is verified: no other worker may hold the key, and the fencing token must be
-greater than the previous one of that key. If a check fails or no pair succeeds, the exit
-code is 1.
-
-By default each worker has its own key, so no worker waits. With --keys N, all workers use
-the same N keys and wait for each other.
-
-All workers share one client, as the goroutines of an application do. With --connections N,
-they are spread over N clients, each with one connection per node. With --pipeline N, each
-worker has N pairs in flight.`,
-		Example: `  ticketing bench
-  ticketing bench --workers 64 --keys 32 --count 40000
-  ticketing bench --workers 16 --connections 16 --duration 10s --json`,
+		Use:               "bench",
+		Short:             "Benchmark a server and verify mutual exclusion",
 		Args:              exactArgs(),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path"
 	"strings"
 	"text/tabwriter"
 
@@ -20,20 +19,9 @@ func newCheckConfig(p *program) *cobra.Command {
 	var withEnv, asJSON bool
 	var c configCheck
 	cmd := &cobra.Command{
-		Use:     "check-config FILE",
-		Short:   "Check a configuration file",
-		GroupID: groupServer,
-		Long: `Check a configuration file and all files that it names, and list every error with its line.
-The server is not started, and no secrets are printed. The exit code is 1 if there are errors.
-Warnings do not change it.
-
-On a node that has received files from "ticketing apply", it checks the configuration in effect,
-and lists the file from which each setting, token and credential comes.
-
-Root checks the files in ` + path.Dir(installedConfig) + ` with the rights of the service's user, ` + serviceUser + `.`,
-		Example: `  ticketing check-config ticketing.toml
-  TICKETING_CLIENT_TOKENS_FILE=tokens ticketing check-config ticketing.toml --env --json`,
-		Args: exactArgs("FILE"),
+		Use:   "check-config FILE",
+		Short: "Check a configuration file",
+		Args:  exactArgs("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c.sources = config.Sources{File: args[0]}
 			if withEnv {

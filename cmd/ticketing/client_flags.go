@@ -30,7 +30,7 @@ const tokenEnv = "TICKETING_TOKEN"
 
 // clientEnv are the environment variables of the commands that acquire, renew or release locks.
 var clientEnv = []envVar{
-	{clientfile.Env, "client.json with addresses, CA and token; excludes the variables below"},
+	{clientfile.Env, "client.json with addresses, CA and client token; excludes the variables below"},
 	{"TICKETING_ADDR", "server addresses as HOST:PORT, comma-separated"},
 	{"TICKETING_TOKEN_FILE", "file that contains the client token"},
 	{tokenEnv, "client token; ignored if a file is set"},
@@ -53,7 +53,7 @@ type clientFlags struct {
 
 func (f *clientFlags) add(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	textVar(fs, &f.file, "client-file", "FILE", "client.json with the addresses, the CA and the token (or "+clientfile.Env+")")
+	textVar(fs, &f.file, "client-file", "FILE", "client.json with the addresses, the CA and the client token (or "+clientfile.Env+")")
 	fs.Var(listFlag{&f.addrs, "HOST:PORT"}, "addr", "server address; repeat it for each node of a cluster (default "+defaultAddr+", or TICKETING_ADDR)")
 	textVar(fs, &f.tokenFile, "token-file", "FILE", "file that contains the client token (or TICKETING_TOKEN_FILE, TICKETING_TOKEN)")
 	textVar(fs, &f.token, "token", "TOKEN", "client token; visible to every user of this machine")

@@ -13,20 +13,14 @@ import (
 )
 
 func newConnections(p *program) *cobra.Command {
-	cmd := group("connections", "List and close client connections", `List and close the client connections of a server, or of the leader of a cluster.
-
-`+remoteHelp, newConnectionsList(p), newConnectionsClose(p))
-	cmd.GroupID = groupServer
-	return cmd
+	return group("connections", "List and close client connections", newConnectionsList(p), newConnectionsClose(p))
 }
 
 func newConnectionsList(p *program) *cobra.Command {
 	return remoteCommand(p, &cobra.Command{
-		Use:     "list",
-		Short:   "List open client connections, newest first",
-		Long:    "List open client connections, newest first. With --json, also those that were closed recently.",
-		Example: "  ticketing connections list",
-		Args:    exactArgs(),
+		Use:   "list",
+		Short: "List open client connections, newest first",
+		Args:  exactArgs(),
 	}, func(ctx context.Context, c *call) error {
 		var list api.ConnectionList
 		if err := c.Get(ctx, "/connections", nil, &list); err != nil {
@@ -53,10 +47,7 @@ func newConnectionsClose(p *program) *cobra.Command {
 	return changeCommand(p, &cobra.Command{
 		Use:   "close ID",
 		Short: "Close a client connection",
-		Long: `Close a client connection. Its locks stay held until their leases expire, and its waiters are
-removed. Most clients reconnect. ID is as in "connections list".`,
-		Example: "  ticketing connections close 12-k3x9qa",
-		Args:    exactArgs("ID"),
+		Args:  exactArgs("ID"),
 	}, change{
 		action: "close-connection",
 		fields: func(args []string) (fields, error) { return fields{"connection": args[0]}, nil },

@@ -16,10 +16,7 @@ import (
 
 func newCrontab(p *program) *cobra.Command {
 	cmd := group("crontab", "Watch or lock the jobs of a crontab, and check it",
-		`Read a user's crontab, /etc/crontab or a file of cron.d, from FILE or stdin. These commands never
-change the file. They require Linux, and belong on the machine whose cron reads it.`,
 		newCrontabWrap(p), newCrontabCheck(p))
-	cmd.GroupID = groupLocks
 	keepCrontabOnHelp(p, cmd)
 	return cmd
 }
@@ -80,23 +77,7 @@ func newCrontabWrap(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "wrap [FILE]",
 		Short: "Print a crontab with each job under run",
-		Long: `Print the crontab with each job under "ticketing run --watch-only", and its schedule copied. The
-jobs run as before, whatever happens to the server. A line that can't be wrapped, such as @reboot,
-stays as it is, with a note on stderr. Wrapping again changes nothing.
-
-A key has the program's name, a hash of the user and the command, and the machine's name. --lock
-makes the named lines run once among all machines: it removes --watch-only and the machine's
-name, also from lines that are wrapped already. Lock the same lines on each machine.
-
-The new lines get the client flags that wrap has, also from its environment, but never a token.
-So does a locked line that has none. Without any, they use the server on this machine.
-
-After any error, wrap prints its whole input, so "crontab -" installs what was there. If it can't
-read the input, it prints a line that crontab rejects.`,
-		Example: `  crontab -l | ticketing crontab wrap --declare | crontab -
-  crontab -l | ticketing crontab wrap --lock report.sh --declare | crontab -
-  ticketing crontab wrap /etc/cron.d/backup --client-file /etc/ticketing-client/app.json > backup.new`,
-		Args: optionalArg("FILE"),
+		Args:  optionalArg("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			// A signal, or a note to a closed stderr, must not end the process with an empty stdout.
 			signals.SurvivePipes()
@@ -164,17 +145,7 @@ func newCrontabCheck(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check [FILE]",
 		Short: "Find what keeps the jobs of a crontab from running",
-		Long: `Find what keeps a job from running or makes it skip, such as a --schedule or zone that differs from
-its line, an unescaped %, a file that cron ignores, or a missing program or client file. Each
-finding names the line and the cure. The exit code is 1 if there is a problem.
-
-With --declare, the server expects the jobs that run with a schedule, at the times of their lines.
-That includes those with a problem, so they become late. A declaration replaces the last one of
-this machine and file. It needs only the client's token. Without client flags or their
-variables, it goes to the server that the lines name.`,
-		Example: `  crontab -l | ticketing crontab check
-  ticketing crontab check /etc/cron.d/backup --declare`,
-		Args: optionalArg("FILE"),
+		Args:  optionalArg("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			in, err := p.readCrontab(cmd, args)
 			if err != nil {

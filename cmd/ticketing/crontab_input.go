@@ -234,7 +234,6 @@ func (p *program) pipedInput() io.Reader {
 
 // keepCrontabOnHelp makes the help go to stderr if the command or wrap below it is in the middle of a pipe, and the input to stdout.
 func keepCrontabOnHelp(p *program, cmd *cobra.Command) {
-	help := cmd.HelpFunc()
 	cmd.SetHelpFunc(func(cmd *cobra.Command, args []string) {
 		var piped io.Reader
 		if !isTerminalStream(p.stdout) && cmd.Name() != "check" {
@@ -244,6 +243,6 @@ func keepCrontabOnHelp(p *program, cmd *cobra.Command) {
 			p.copyCrontab(piped)
 			cmd.SetOut(p.stderr)
 		}
-		help(cmd, args)
+		cmd.Root().HelpFunc()(cmd, args)
 	})
 }

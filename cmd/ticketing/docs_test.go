@@ -18,23 +18,6 @@ func document(t *testing.T, name string) string {
 	return string(text)
 }
 
-// A command's own help has the table of exit codes that the topic and docs/COMMANDS.md give for it.
-func TestHelpAgreesAboutExitCodes(t *testing.T) {
-	tables := exitCodeTables(newRoot(newTestProgram()))
-	for name, cmd := range commands() {
-		if !strings.Contains(cmd.Long, "Exit codes:") {
-			continue
-		}
-		covers := func(listed string) bool { return strings.HasPrefix(name+" ", listed+" ") }
-		i := slices.IndexFunc(tables, func(table exitCodeTable) bool {
-			return table.commands == nil || slices.ContainsFunc(table.commands, covers)
-		})
-		if !strings.Contains(cmd.Long, exitCodeLines(tables[i].codes)) {
-			t.Errorf("the help of %s has other exit codes than \"ticketing help exit-codes\"", name)
-		}
-	}
-}
-
 func TestTroubleshootingHasEachExitCode(t *testing.T) {
 	var documented []string
 	for line := range strings.Lines(sectionOf(document(t, "../../docs/troubleshooting.md"), "## Exit codes\n")) {
@@ -100,11 +83,11 @@ func TestDocumentedVariablesExist(t *testing.T) {
 	}
 }
 
-// manual returns the Markdown documents by file name, and the help of each command, with its examples as a
-// block of code.
+// manual returns the Markdown documents and the source of the help by file name, and the flags of each command.
 func manual(t *testing.T) map[string]string {
 	texts := map[string]string{}
-	for _, pattern := range []string{"*.md", "docs/*.md", "dashboards/*.md", "clients/*/README.md", "*/DESIGN.md", "*/*/DESIGN.md"} {
+	for _, pattern := range []string{"*.md", "docs/*.md", "dashboards/*.md", "clients/*/README.md", "*/DESIGN.md", "*/*/DESIGN.md",
+		"cmd/ticketing/help/*.md"} {
 		files, err := filepath.Glob("../../" + pattern)
 		if err != nil || len(files) == 0 {
 			t.Fatalf("%s: got %d documents: %v", pattern, len(files), err)
@@ -114,8 +97,7 @@ func manual(t *testing.T) map[string]string {
 		}
 	}
 	for name, cmd := range commands() {
-		quoted := strings.ReplaceAll(cmd.Long, `"`, "`") // the help quotes commands
-		texts["help of "+name] = quoted + "\n" + cmd.Flags().FlagUsages() + "\n```\n" + cmd.Example + "\n```\n"
+		texts["flags of "+name] = cmd.Flags().FlagUsages()
 	}
 	return texts
 }

@@ -10,8 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
-	"github.com/spf13/cobra/doc"
+	"github.com/cpuguy83/go-md2man/v2/md2man"
 )
 
 // With the tag "documents", the program writes its own man pages and shell completions. Packages contain
@@ -34,33 +33,17 @@ func writeDocuments(dir, date string) error {
 		return err
 	}
 	root := newRoot(&program{})
-	root.DisableAutoGenTag = true
-	keepLists(root)
+	for _, page := range newBook(root).ManPages() {
+		title := fmt.Sprintf("%% %q \"1\" %q %q \"Ticketing\"\n",
+			strings.ToUpper(page.Name), day.Format("Jan 2006"), "Ticketing "+thisVersion().Version)
+		roff := md2man.Render([]byte(title + page.Markdown))
+		if err := os.WriteFile(filepath.Join(man, page.Name+".1"), roff, 0o644); err != nil {
+			return err
+		}
+	}
 	return errors.Join(
-		doc.GenManTree(root, &doc.GenManHeader{Section: "1", Date: &day, Source: "Ticketing " + thisVersion().Version, Manual: "Ticketing"}, man),
 		root.GenBashCompletionFileV2(filepath.Join(dir, "bash"), true),
 		root.GenZshCompletionFile(filepath.Join(dir, "zsh")),
 		root.GenFishCompletionFile(filepath.Join(dir, "fish"), true),
 	)
-}
-
-// keepLists indents the lists in the help texts, so that man pages keep their line breaks.
-func keepLists(cmd *cobra.Command) {
-	var text strings.Builder
-	list := false
-	for line := range strings.Lines(cmd.Long) {
-		indented := strings.HasPrefix(line, "  ")
-		if indented {
-			line = "  " + line
-		}
-		if indented != list {
-			line = "\n" + line // ends the paragraph
-		}
-		list = indented
-		text.WriteString(line)
-	}
-	cmd.Long = text.String()
-	for _, below := range cmd.Commands() {
-		keepLists(below)
-	}
 }

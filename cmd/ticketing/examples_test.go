@@ -1,10 +1,14 @@
 package main
 
 import (
+	"fmt"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/spf13/cobra"
 )
 
 var (
@@ -43,8 +47,8 @@ func examples(text string) []string {
 }
 
 // faultOf returns an error text if the command or a flag of a command line doesn't exist.
-func faultOf(call string) string {
-	all, words := commands(), strings.Fields(call)
+func faultOf(all map[string]*cobra.Command, call string) string {
+	words := strings.Fields(call)
 	if !word.MatchString(words[0]) { // an error message, such as "ticketing acquire: …"
 		return ""
 	}
@@ -69,9 +73,10 @@ func faultOf(call string) string {
 
 func TestCommandsAndFlagsInDocumentsExist(t *testing.T) {
 	sample := "`ticketing run k --try -- ls --no-flag`, `ticketing lock`\n\n    T=$(./ticketing acquire k --tri); x\n    ticketing: no call\n"
+	all := commands()
 	var faults []string
 	for _, call := range examples(sample) {
-		faults = append(faults, faultOf(call))
+		faults = append(faults, faultOf(all, call))
 	}
 	if want := []string{"", "unknown command", "unknown flag --tri"}; !slices.Equal(faults, want) {
 		t.Fatalf("faults of the sample: %q, want %q", faults, want)
@@ -80,8 +85,84 @@ func TestCommandsAndFlagsInDocumentsExist(t *testing.T) {
 	for source, text := range manual(t) {
 		for _, call := range examples(text) {
 			checked++
-			if fault := faultOf(call); fault != "" {
+			if fault := faultOf(all, call); fault != "" {
 				t.Errorf("%s: %s: ticketing %s", source, fault, call)
+			}
+		}
+	}
+	if checked < 100 {
+		t.Errorf("found only %d examples, want at least 100", checked)
+	}
+}
+
+// shellCalls returns the arguments of each call of ticketing in a line for the shell. It expands nothing.
+func shellCalls(line string) (calls [][]string) {
+	token := regexp.MustCompile(`'[^']*'|"[^"]*"|\$\(|[|&;>#)]|[^\s|&;>#)(=]+=\$\(|[^\s|&;>#)]+`)
+	inCall := false
+	for _, word := range token.FindAllString(line, -1) {
+		switch {
+		case strings.Contains("|&;>#)", word):
+			inCall = false
+		case inCall:
+			calls[len(calls)-1] = append(calls[len(calls)-1], strings.Trim(word, `'"`))
+		case word == "ticketing":
+			inCall = true
+			calls = append(calls, nil)
+		}
+	}
+	return slices.DeleteFunc(calls, func(args []string) bool { return args == nil }) // as in "systemctl restart ticketing"
+}
+
+// parseCall checks the command, the flags with their values, and the arguments of a call. It runs nothing.
+func parseCall(args []string) error {
+	root := newRoot(newTestProgram())
+	root.InitDefaultHelpCmd()
+	root.InitDefaultCompletionCmd()
+	cmd, rest, err := root.Find(args)
+	if err != nil {
+		return err
+	}
+	if err := cmd.ParseFlags(rest); err != nil {
+		return err
+	}
+
+	rest = cmd.Flags().Args()
+	isGroup := cmd.HasSubCommands() && cmd.Args == nil
+	if isGroup && len(rest) > 0 {
+		return fmt.Errorf("unknown subcommand %q", rest[0])
+	}
+	if err := cmd.ValidateArgs(rest); err != nil {
+		return err
+	}
+	if cmd.PreRunE == nil {
+		return nil
+	}
+	return cmd.PreRunE(cmd, rest) // it rejects flags that exclude each other
+}
+
+func TestExamplesOfTheHelpParse(t *testing.T) {
+	for _, bad := range []string{
+		"T=$(ticketing acquire k --lease 60) || exit", "a | ticketing release k", "ticketing locks lst",
+		"ticketing run k --try --wait 1s -- true", "ticketing run k --schedule 0 2 * * * -- true",
+	} {
+		calls := shellCalls(bad)
+		if len(calls) != 1 || parseCall(calls[0]) == nil {
+			t.Errorf("the test would accept: %s (read as %q)", bad, calls)
+		}
+	}
+
+	files, _ := filepath.Glob("help/*.md")
+	checked := 0
+	for _, file := range files {
+		for line := range strings.Lines(strings.ReplaceAll(document(t, file), "\\\n", " ")) {
+			if !strings.HasPrefix(line, "    ") {
+				continue
+			}
+			for _, args := range shellCalls(line) {
+				checked++
+				if err := parseCall(args); err != nil {
+					t.Errorf("%s: %v: %s", file, err, line)
+				}
 			}
 		}
 	}

@@ -2,8 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
-	"strings"
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/job"
@@ -36,8 +34,7 @@ const (
 	runNotStarted  = job.ExitNotStarted
 )
 
-// exitCode is an exit code with its description in the help. The tables in docs/COMMANDS.md are
-// generated from it.
+// exitCode is an exit code with its description in the help.
 type exitCode struct {
 	code string
 	text string
@@ -58,7 +55,7 @@ var runExitCodes = []exitCode{
 	{"0-255", "the exit code of the command; 128+n if signal n killed it"},
 	{"120", "held: the lock was not free for the entire wait or period, or the job is paused; the command was not started"},
 	{"121", "unavailable: no server could grant the lock in time; the command was not started"},
-	{"122", "stopped: the command ran longer than --timeout, or an operator asked it to stop"},
+	{"122", "stopped: the command ran longer than --timeout, or an admin asked it to stop"},
 	{"123", "lost: the lock was lost while the command ran, and the command was stopped"},
 	{"124", "error: invalid usage, rejected client token, or another error; the command was not started"},
 	{"125", "not executable: the command could not be started"},
@@ -81,14 +78,6 @@ var supportExitCodes = []exitCode{
 	{"1", "the archive could not be written"},
 	{"2", "usage error: the command line is invalid; nothing was done"},
 	{"128+n", "interrupted by signal n; no archive was written"},
-}
-
-func exitCodeLines(codes []exitCode) string {
-	var b strings.Builder
-	for _, c := range codes {
-		fmt.Fprintf(&b, "  %-6s %s\n", c.code, c.text)
-	}
-	return b.String()
 }
 
 // advice explains an error to the user: what it means, and what to do about it.

@@ -14,18 +14,8 @@ import (
 
 func newGenerate(p *program) *cobra.Command {
 	var flags pageFlags
-	cmd := group("generate", "Create the configuration, certificates and tokens of a cluster", `Creates a bundle: a directory with everything that a cluster needs. It contains the
-configuration, certificates and tokens of each node, client and console user, service files,
-and a README.md with the commands to install and operate this cluster. The bundle contains
-secrets, which only its owner can read. The command works offline, and needs no server.
-
-  ticketing generate init locks --host HOST --target systemd     create the bundle
-  ticketing generate installer locks a | ssh root@HOST sh        install its node a
-
-To create it in a browser instead, use --web.
-
-The other commands change a bundle, and "ticketing apply" brings the change to the nodes.
-`, newGenerateInit(p), newGenerateRender(p), newGenerateInstaller(p), newGenerateVerify(p), newGenerateDiff(p),
+	cmd := group("generate", "Create and change the bundle of a cluster",
+		newGenerateInit(p), newGenerateRender(p), newGenerateInstaller(p), newGenerateVerify(p), newGenerateDiff(p),
 		newGenerateAddClient(p), newGenerateRemoveClient(p), newGenerateAddAdmin(p), newGenerateRemoveAdmin(p),
 		newGenerateAddNode(p), newGenerateRemoveNode(p), newGenerateRenew(p), newGenerateRotateToken(p), newGenerateRotateCA(p),
 		newGenerateRequest(p), newGenerateMerge(p))
@@ -38,7 +28,6 @@ The other commands change a bundle, and "ticketing apply" brings the change to t
 	}
 	cmd.Flags().BoolVar(&flags.web, "web", false, "serve a page for the browser on this machine instead")
 	textVar(cmd.Flags(), &flags.listen, "listen", "HOST:PORT", "with --web: loopback address of the page (default "+pageAddr+")")
-	cmd.GroupID = groupServer
 	return cmd
 }
 

@@ -36,17 +36,8 @@ func newGenerateInit(p *program) *cobra.Command {
 	f := initFlags{out: deploy.SpecFile}
 	cmd := &cobra.Command{
 		Use:   "init [DIR]",
-		Short: "Create the bundle of a new server or cluster",
-		Long: `Creates the bundle of a new cluster in DIR. One --host is a single server. Without --host, all nodes
-run on this machine, for a test. The description of the cluster is DIR/cluster.toml: to change it,
-edit that file and run "ticketing generate render DIR".
-
-Without DIR, it only writes a cluster.toml, which you can edit before you render it. Nothing is
-overwritten. To fill in a form instead, use "ticketing generate --web".`,
-		Example: `  ticketing generate init locks --host 10.0.0.1 --target systemd
-  ticketing generate init orders --host a.example.com --host b.example.com,10.0.0.2 --host c.example.com --target systemd
-  ticketing generate init`,
-		Args: optionalArg("DIR"),
+		Short: "Create the bundle of a new cluster",
+		Args:  optionalArg("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return initSpec(cmd, p, f)
@@ -65,7 +56,7 @@ overwritten. To fill in a form instead, use "ticketing generate --web".`,
 	fs.Var(listFlag{&f.admins, "NAME[=ROLE]"}, "admin", "console user with the role viewer, operator or admin; repeatable (default admin=admin)")
 	textVar(fs, &f.tls, "tls", "MODE", "certificates for client connections: generated, provided or off (default generated)")
 	textVar(fs, &f.dataDir, "data-dir", "DIR", "data directory; a relative path is below the node's directory")
-	fs.BoolVar(&f.certificates, "client-certificates", false, "require a certificate from clients, in addition to their token")
+	fs.BoolVar(&f.certificates, "client-certificates", false, "require a certificate from clients, in addition to their client token")
 	fs.BoolVar(&f.plaintext, "allow-plaintext", false, "with --tls off: let clients on other machines connect without TLS")
 	fs.BoolVar(&f.http, "http", false, "turn on the HTTP API for locks, for Python, Java and other languages (default with DIR)")
 	textVar(fs, &f.webhookFile, "webhook-url-file", "FILE", "file with the URL that gets notifications; - is the standard input")

@@ -25,19 +25,6 @@ func newGenerateInstaller(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "installer DIR {ID | --client NAME}",
 		Short: "Print one script that installs a node or a client",
-		Long: `Prints a shell script that contains this program and the files of one node or client. Pipe it into
-sh on that machine. It checks that it has arrived whole, and leaves no other copy of its secrets.
-
-For a node, it installs and starts the service. With the target deb, it contains no program: install
-the package first, or name it with --program.
-
-For a client, it installs /usr/local/bin/ticketing and /etc/ticketing-client/NAME.json, and prints the
-lines for a crontab. For a user other than root, these are in ~/.local/bin and ~/.config/ticketing.
-It refuses to replace a newer file, or that of another cluster. With "sh -s -- --name OTHER", it installs
-OTHER.json beside that file. With "sh -s -- --replace", it replaces it.`,
-		Example: `  ticketing generate installer orders a | ssh root@a.example.com sh
-  ticketing generate installer orders --client web | ssh web1.example.com sudo sh
-  ticketing generate installer orders b --program build/ticketing-arm64 --out install-b.sh`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if f.client != "" {
 				return exactArgs("DIR")(cmd, args)

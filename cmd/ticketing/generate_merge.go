@@ -20,8 +20,7 @@ func newGenerateMerge(p *program) *cobra.Command {
 		Long: `Merges the node's directory DIR of a bundle with the edits and the received credentials on the
 machine at ROOT. It writes the files to install into OUT, and changes nothing else. install.sh runs
 this command.`,
-		Example: "  ticketing generate merge locks/nodes/a / merged",
-		Args:    exactArgs("DIR", "ROOT", "OUT"),
+		Args: exactArgs("DIR", "ROOT", "OUT"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			dir, root, out := args[0], args[1], args[2]
 			plan, err := nodeconfig.PlanInstall(dir, filepath.Join(root, installedConfig), root)

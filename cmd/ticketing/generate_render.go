@@ -24,15 +24,7 @@ func newGenerateRender(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "render DIR|FILE",
 		Short: "Update a bundle after an edit, or create one from a cluster.toml",
-		Long: `Updates the bundle in DIR after you have edited its cluster.toml. Its keys, tokens and
-certificates are kept, and everything else is updated to match the file.
-
-With a FILE outside a bundle, it creates or updates the bundle that the file describes. The default
-directory has the cluster's name and is next to the file. A file that lacks a change that was made
-in the bundle is refused.`,
-		Example: `  ticketing generate render orders
-  ticketing generate render cluster.toml --out /srv/secrets/orders`,
-		Args: exactArgs("DIR or FILE"),
+		Args:  exactArgs("DIR or FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			source, err := readSpec(args[0])
 			if err == nil {

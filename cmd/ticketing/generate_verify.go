@@ -23,10 +23,7 @@ func newGenerateVerify(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verify DIR",
 		Short: "Check a bundle, also after manual changes",
-		Long: `Checks the configuration, certificates, tokens and file permissions of a bundle, and runs the TLS
-handshakes between its clients, nodes and browsers. The exit code is 1 if there are errors.`,
-		Example: "  ticketing generate verify orders",
-		Args:    exactArgs("DIR"),
+		Args:  exactArgs("DIR"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			r, err := deploy.Verify(args[0], deploy.VerifyOptions{Credentials: checkCredentials})
 			if err != nil {
@@ -78,12 +75,7 @@ func newGenerateDiff(p *program) *cobra.Command {
 	return &cobra.Command{
 		Use:   "diff OLD NEW",
 		Short: "Compare two bundles",
-		Long: `Shows which files differ between two bundles, and how. If NEW is a cluster.toml, it shows what
-"ticketing generate render" would change in OLD. Secrets are hidden: a token appears as a
-fingerprint.`,
-		Example: `  ticketing generate diff orders orders-new
-  ticketing generate diff orders cluster.toml`,
-		Args: exactArgs("OLD", "NEW"),
+		Args:  exactArgs("OLD", "NEW"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			before, err := deploy.Load(args[0])
 			if err != nil {

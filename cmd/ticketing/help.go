@@ -1,151 +1,100 @@
 package main
 
 import (
+	"embed"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/help"
 )
 
-// This file has the help topics. Their lists of commands come from the commands themselves, and the same
-// lists are in docs/COMMANDS.md.
+// helpTexts are the source of the help, the man pages and docs/COMMANDS.md. DESIGN.md describes their format.
+//
+//go:embed help/*.md
+var helpTexts embed.FS
 
-// adminMark is the annotation of the commands that manage a server or a cluster.
-const adminMark = "admin"
-
-// markAsAdmin lists cmd among the commands that have adminExitCodes.
-func markAsAdmin(cmd *cobra.Command) {
-	if cmd.Annotations == nil {
-		cmd.Annotations = map[string]string{}
-	}
-	cmd.Annotations[adminMark] = "true"
-}
-
-func isAdmin(cmd *cobra.Command) bool { return cmd.Annotations[adminMark] != "" }
-
-// hasFlag returns a test for the commands that take a flag.
-func hasFlag(name string) func(*cobra.Command) bool {
-	return func(cmd *cobra.Command) bool { return cmd.Flags().Lookup(name) != nil }
-}
-
-// commandsWhere returns the names of the matching commands below parent. If all commands of a group match,
-// it returns only the name of the group.
-func commandsWhere(parent *cobra.Command, matches func(*cobra.Command) bool) (names []string) {
-	for _, cmd := range parent.Commands() {
-		switch {
-		case cmd.Hidden:
-		case allMatch(cmd, matches):
-			names = append(names, cmd.Name())
-		default:
-			for _, name := range commandsWhere(cmd, matches) {
-				names = append(names, cmd.Name()+" "+name)
-			}
-		}
-	}
-	return names
-}
-
-func allMatch(cmd *cobra.Command, matches func(*cobra.Command) bool) bool {
-	if !cmd.HasSubCommands() {
-		return matches(cmd)
-	}
-	return !slices.ContainsFunc(cmd.Commands(), func(sub *cobra.Command) bool { return !allMatch(sub, matches) })
-}
-
-// listWidth is the length at which a list in the help continues on the next line.
-const listWidth = 100
-
-// wrappedList joins names with commas, in lines that begin with indent.
-func wrappedList(indent string, names []string) string {
-	var lines []string
-	for _, name := range names {
-		last := len(lines) - 1
-		fits := last >= 0 && len(lines[last]+", "+name) < listWidth
-		if fits {
-			lines[last] += ", " + name
+// addHelp adds the topics, and makes all commands print their help from helpTexts. It builds no text: that waits
+// until somebody asks for help.
+func addHelp(root *cobra.Command) {
+	root.AddCommand(
+		&cobra.Command{Use: "client-flags", Short: "Client flags"},
+		&cobra.Command{Use: "admin-flags", Short: "Admin flags"},
+		&cobra.Command{Use: "exit-codes", Short: "Exit codes"},
+		&cobra.Command{Use: "environment", Short: "Environment variables"},
+	)
+	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
+		book := newBook(root)
+		byHelpCommand := cmd.CalledAs() == "" // with --help, cobra calls cmd itself
+		if byHelpCommand {
+			fmt.Fprint(cmd.OutOrStdout(), book.Full(cmd))
 		} else {
-			lines = append(lines, indent+name)
+			fmt.Fprint(cmd.OutOrStdout(), book.Short(cmd))
 		}
-	}
-	return strings.Join(lines, ",\n")
+	})
+	root.SetUsageFunc(func(cmd *cobra.Command) error { // cobra shows it for an unknown topic
+		_, err := fmt.Fprint(cmd.OutOrStderr(), newBook(root).Short(cmd))
+		return err
+	})
 }
 
-// exitCodeTable has the exit codes of some commands. Without commands, it is the table of all others.
-type exitCodeTable struct {
-	commands []string
-	codes    []exitCode
-}
+// newBook reads helpTexts, and fills in the lists and values that the program knows.
+func newBook(root *cobra.Command) *help.Book {
+	clientSet := flagsOf(new(clientFlags).add)
+	adminSet := flagsOf(new(remoteFlags).add)
+	settings := flagsOf(func(cmd *cobra.Command) { addKeyFlags(cmd.Flags()) })
+	common := flagsOf(func(cmd *cobra.Command) {
+		jsonFlag(cmd, new(bool))
+		reasonFlag(cmd)
+		new(changeFlags).register(cmd)
+	})
 
-func exitCodeTables(root *cobra.Command) []exitCodeTable {
-	return []exitCodeTable{
-		{[]string{"run"}, runExitCodes},
-		{commandsWhere(root, isAdmin), adminExitCodes},
-		{[]string{"apply"}, applyExitCodes},
-		{[]string{"support"}, supportExitCodes},
-		{nil, exitCodes},
-	}
-}
-
-// exitCodesTopic returns the help topic "ticketing help exit-codes".
-func exitCodesTopic(root *cobra.Command) *cobra.Command {
-	var parts []string
-	for _, table := range exitCodeTables(root) {
-		title := "All other commands"
-		if table.commands != nil {
-			title = wrappedList("", table.commands)
+	known := strings.NewReplacer(
+		"{{client flags}}", help.FlagList(clientSet),
+		"{{admin flags}}", help.FlagList(adminSet),
+		"{{common flags}}", help.FlagList(common),
+		"{{exit codes}}", allExitCodes(root),
+		"{{exit codes of run}}", exitCodeList(runExitCodes),
+		"{{exit codes of apply}}", exitCodeList(applyExitCodes),
+		"{{exit codes of support}}", exitCodeList(supportExitCodes),
+		"{{environment}}", allVariables(root),
+		"{{variables of a job}}", variableList(jobEnv),
+		"{{stop times}}", stopTimes(),
+		"{{reloaded settings}}", codeList(reloadedSettings()),
+		"{{default address}}", defaultAddr,
+		"{{installed config}}", installedConfig,
+		"{{grace period}}", gracePeriod,
+	)
+	text := func(name string) string {
+		data, err := helpTexts.ReadFile("help/" + name)
+		if err != nil {
+			panic(err) // the files are part of the program
 		}
-		parts = append(parts, title+":\n\n"+exitCodeLines(table.codes))
+		return known.Replace(string(data))
 	}
-	return &cobra.Command{Use: "exit-codes", Short: "Exit codes of all commands", Long: strings.Join(parts, "\n")}
+
+	return help.New(root, []help.Chapter{
+		{Title: "Jobs", Text: text("jobs.md")},
+		{Title: "Locks", Text: text("locks.md")},
+		{Title: "Inspect", Text: text("inspect.md")},
+		{Title: "Serve", Text: text("serve.md")},
+		{Title: "Deploy", Text: text("deploy.md")},
+		{Title: "Repair", Text: text("repair.md"), Brief: true},
+		{Title: "Tools", Text: text("tools.md"), Brief: true},
+		{Text: text("topics.md")},
+	}, []help.SharedFlags{
+		{Flags: clientSet, Word: "CLIENT-FLAGS", Topic: "client-flags"},
+		{Flags: adminSet, Word: "ADMIN-FLAGS", Topic: "admin-flags"},
+		{Flags: settings, Word: "SETTINGS"},
+		{Flags: common},
+	})
 }
 
-// envVar is an environment variable with its description.
-type envVar struct{ name, text string }
-
-// envTable has the variables that some commands read or set.
-type envTable struct {
-	verb      string // "Read" or "Set"
-	commands  []string
-	variables []envVar
-}
-
-var traceEnv = []envVar{
-	{"TRACEPARENT", "W3C trace context that the server's spans join"},
-	{"TRACESTATE", "W3C trace state that goes with it"},
-}
-
-var zoneEnv = []envVar{
-	{"CRON_TZ", "with --schedule: time zone, unless --zone is set"},
-	{"TZ", "time zone, unless --zone or CRON_TZ applies"},
-}
-
-var credentialsEnv = []envVar{{credentialsFileEnv, "the server's file of admin credentials"}}
-
-func envTables(root *cobra.Command) []envTable {
-	return []envTable{
-		{"Read", commandsWhere(root, hasFlag("addr")), clientEnv},
-		{"Read", []string{"acquire", "release", "run"}, traceEnv},
-		{"Read", commandsWhere(root, hasFlag("zone")), zoneEnv},
-		{"Set", []string{"run"}, jobEnv},
-		{"Read", commandsWhere(root, hasFlag("credential-file")), adminEnv},
-		{"Read", []string{"admin credential"}, credentialsEnv},
-	}
-}
-
-// environmentTopic returns the help topic "ticketing help environment".
-func environmentTopic(root *cobra.Command) *cobra.Command {
-	var b strings.Builder
-	b.WriteString("A flag overrides its variable. serve has a variable for each setting: see \"ticketing serve --help\".\n")
-	for _, table := range envTables(root) {
-		fmt.Fprintf(&b, "\n%s by %s:\n\n", table.verb, wrappedList("", table.commands))
-		width := 0
-		for _, v := range table.variables {
-			width = max(width, len(v.name))
-		}
-		for _, v := range table.variables {
-			fmt.Fprintf(&b, "  %-*s  %s\n", width, v.name, v.text)
-		}
-	}
-	return &cobra.Command{Use: "environment", Short: "Environment variables", Long: b.String()}
+// flagsOf returns the flags that add gives to a command.
+func flagsOf(add func(*cobra.Command)) *pflag.FlagSet {
+	cmd := new(cobra.Command)
+	add(cmd)
+	return cmd.Flags()
 }

@@ -1,10 +1,19 @@
 package main
 
 import (
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/help"
 )
 
 // commands returns all commands that are not hidden, by name without "ticketing".
@@ -35,37 +44,189 @@ func addBelow(all map[string]*cobra.Command, name string, cmd *cobra.Command) {
 	}
 }
 
-func TestHelpOfEveryCommand(t *testing.T) {
-	golden(t, "help/ticketing", ticketing(t, nil, "--help").stdout)
-	for name := range commands() {
-		if name == "completion" || name == "help" {
-			continue // cobra generates their help
+// helpOf returns what a command line prints that asks for help.
+func helpOf(t *testing.T, line string) string {
+	t.Helper()
+	r := ticketing(t, nil, strings.Fields(line)...)
+	if r.code != exitOK || r.stderr != "" {
+		t.Fatalf("%s: %v", line, r)
+	}
+	return r.stdout
+}
+
+func TestCommandsPageIsGenerated(t *testing.T) {
+	const file, maxWords = "../../docs/COMMANDS.md", 7000
+	want := newBook(newRoot(newTestProgram())).Reference()
+	if *update {
+		if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
+			t.Fatal(err)
 		}
-		t.Run(name, func(t *testing.T) {
-			r := ticketing(t, nil, append([]string{"help"}, strings.Fields(name)...)...)
-			if r.code != exitOK || r.stderr != "" {
-				t.Fatalf("help %s: %v", name, r)
+	}
+
+	if document(t, file) != want {
+		t.Error("COMMANDS.md differs from its source: edit cmd/ticketing/help, and run go test -update")
+	}
+	if words := len(strings.Fields(want)); words > maxWords {
+		t.Errorf("COMMANDS.md has %d words, want at most %d: move what few need to a section Details", words, maxWords)
+	}
+}
+
+// These show each element of the layout. What the other commands say can be read in help/.
+func TestLayoutOfTheHelp(t *testing.T) {
+	for name, line := range map[string]string{
+		"ticketing": "--help", "run": "run --help", "snapshot": "snapshot -h", "recover-full": "help recover",
+	} {
+		golden(t, "help/"+name, helpOf(t, line))
+	}
+}
+
+func TestHelpFitsAScreen(t *testing.T) {
+	const maxLines, columns = 50, 80
+	for _, line := range []string{"--help", "run --help"} {
+		rows := 0
+		for text := range strings.Lines(helpOf(t, line)) {
+			length := utf8.RuneCountInString(strings.TrimSuffix(text, "\n"))
+			rows += max(1, (length+columns-1)/columns)
+		}
+		if rows > maxLines {
+			t.Errorf("%s takes %d lines of %d columns, want at most %d", line, rows, columns, maxLines)
+		}
+	}
+	if !strings.Contains(strings.ReplaceAll(helpOf(t, "run --help"), "\n", " "), "A job can run twice") {
+		t.Error("run --help lacks the warning that a job can run twice")
+	}
+}
+
+func TestEveryCommandHasItsHelp(t *testing.T) {
+	reference := newBook(newRoot(newTestProgram())).Reference()
+	for name, cmd := range commands() {
+		short, full := helpOf(t, name+" --help"), helpOf(t, "help "+name)
+		isTopic := cmd.IsAdditionalHelpTopicCommand()
+		isComplete := strings.HasPrefix(short, "Usage:\n  ticketing "+name) && strings.Contains(short, "\nExamples:\n")
+		if !isTopic && !isComplete {
+			t.Errorf("%s needs an entry with examples in help/:\n%s", name, short)
+		}
+		checkLinks(t, name, short)
+		checkLinks(t, name, full)
+
+		cmd.Flags().VisitAll(func(f *pflag.Flag) {
+			if !f.Hidden && !strings.Contains(full, "\n  --"+f.Name) {
+				t.Errorf("help %s lacks --%s", name, f.Name)
 			}
-			golden(t, "help/"+strings.ReplaceAll(name, " ", "-"), r.stdout)
 		})
-	}
-}
-
-func TestEveryCommandHasAnExample(t *testing.T) {
-	for name, cmd := range commands() {
-		if cmd.Runnable() && !cmd.HasSubCommands() && cmd.Example == "" && name != "help" && name != "completion" {
-			t.Errorf("%s has no example", name)
+		for line := range strings.Lines(short + full) {
+			canWrap := !strings.Contains(line, manualURL) && !strings.Contains(line, `{"`)
+			if canWrap && utf8.RuneCountInString(line) > help.Width+len("\n") {
+				t.Errorf("the help of %s has a line that is too long: %s", name, line)
+			}
+			if strings.Contains(line, "{{") || strings.Contains(line, "`") {
+				t.Errorf("the help of %s has markup: %s", name, line)
+			}
+		}
+		if !isTopic && !strings.Contains(reference, "# "+name+"\n") {
+			t.Errorf("COMMANDS.md has no section for %s", name)
 		}
 	}
 }
 
-func TestHelpFitsATerminal(t *testing.T) {
-	const width = 120
-	for name, cmd := range commands() {
-		for line := range strings.SplitSeq(cmd.Long, "\n") {
-			if len([]rune(line)) > width {
-				t.Errorf("help of %s has a line of %d characters: %s", name, len([]rune(line)), line)
+// A text about a command or a flag that doesn't exist, or below a misspelled heading, would be lost in silence.
+func TestHelpTextsAreAllUsed(t *testing.T) {
+	all := commands()
+	files, _ := filepath.Glob("help/*.md")
+	var cmd *cobra.Command
+	var section string
+	for _, file := range files {
+		for line := range strings.SplitSeq(document(t, file), "\n") {
+			marker, text, _ := strings.Cut(line, " ")
+			switch {
+			case marker == "#":
+				cmd, section = all[text], ""
+				if cmd == nil && text != "ticketing" {
+					t.Fatalf("%s: unknown command %q", file, text)
+				}
+			case marker == "##":
+				section = text
+				if !slices.Contains([]string{"Examples", "Flags", "Rules", "Details"}, text) {
+					t.Errorf("%s: unknown section %q", file, text)
+				}
+			case marker == "-" && section == "Flags":
+				_, patterns, _ := strings.Cut(text, ": ")
+				for pattern := range strings.FieldsSeq(patterns) {
+					if !hasFlagLike(cmd, pattern) {
+						t.Errorf("%s: %s has no flag %s", file, cmd.CommandPath(), pattern)
+					}
+				}
 			}
+		}
+	}
+}
+
+func hasFlagLike(cmd *cobra.Command, pattern string) (found bool) {
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		matches, _ := path.Match(pattern, f.Name)
+		found = found || matches
+	})
+	return found
+}
+
+const manualURL = "https://github.com/ticketing-io/ticketing/blob/main/docs/"
+
+var (
+	headingLine = regexp.MustCompile(`\n#+ (.*)`)
+	punctuation = regexp.MustCompile(`[^\w -]`)
+)
+
+// checkLinks checks that a help text links to the manual, and that the pages and their headings exist.
+func checkLinks(t *testing.T, name, text string) {
+	t.Helper()
+	links := strings.Split(text, manualURL)[1:]
+	if len(links) == 0 {
+		t.Errorf("the help of %s doesn't link to the manual", name)
+	}
+	for _, rest := range links {
+		target := strings.Fields(rest)[0]
+		page, anchor, _ := strings.Cut(target, "#")
+		headings := headingLine.FindAllStringSubmatch(document(t, "../../docs/"+page), -1)
+		exists := slices.ContainsFunc(headings, func(heading []string) bool {
+			words := punctuation.ReplaceAllString(strings.ToLower(heading[1]), "")
+			return strings.ReplaceAll(words, " ", "-") == anchor
+		})
+		if anchor != "" && !exists {
+			t.Errorf("the help of %s has the dead link %s", name, target)
+		}
+	}
+}
+
+// The installers of bundles, also those that releases have made, search the help to learn what a program can do.
+func TestHelpHasWhatInstallersLookFor(t *testing.T) {
+	for line, want := range map[string]string{
+		"run --help": "--client-file", "serve --help": "allow-apply", "generate merge --help": "generate merge",
+	} {
+		if !strings.Contains(helpOf(t, line), want) {
+			t.Errorf("%s lacks %q", line, want)
+		}
+	}
+}
+
+// Somebody who has only the package must find there what run does, and its exit codes.
+func TestManPages(t *testing.T) {
+	pages := map[string]string{}
+	for _, page := range newBook(newRoot(newTestProgram())).ManPages() {
+		pages[page.Name] = page.Markdown
+	}
+	for name := range commands() {
+		if pages["ticketing-"+strings.ReplaceAll(name, " ", "-")] == "" {
+			t.Errorf("%s has no man page", name)
+		}
+	}
+
+	wanted := []string{"A job can run twice", "one machine runs the job", "`--client-file FILE`", "`TICKETING_FENCE`"}
+	for _, c := range runExitCodes {
+		wanted = append(wanted, "`"+c.code+"`\n: "+c.text)
+	}
+	for _, want := range wanted {
+		if !strings.Contains(pages["ticketing-run"], want) {
+			t.Errorf("the man page of run lacks %q", want)
 		}
 	}
 }

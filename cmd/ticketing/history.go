@@ -37,23 +37,9 @@ func newHistory(p *program) *cobra.Command {
 		client string
 	)
 	cmd := &cobra.Command{
-		Use:     "history [KEY]",
-		Short:   "Show who held a lock in the past, and who waited for it",
-		GroupID: groupServer,
-		Long: `Show what happened to a key: who held it and how their work ended, who waited for it and why,
-timeouts, expired leases and forced releases. Without KEY, show everything unusual on the server, such
-as outages, deadlocks, failed runs and waits of a second or more. To find a key, use "locks list --past".
-Waits with one cause are one line, a pile-up. With KEY or --client, each waiter is listed too.
-
-The server keeps unusual events for hours, and the last 16 holders of each key. Older grants are only
-counted. With a data directory, the history survives a restart.
-
-` + timeRangeHelp,
-		Example: `  ticketing history order-42
-  ticketing history order-42 --since 15m --json
-  ticketing history --since 12:00 --until 12:10
-  ticketing history --client web-3 --since 24h`,
-		Args: optionalArg("KEY"),
+		Use:   "history [KEY]",
+		Short: "Show who held a lock in the past, and who waited for it",
+		Args:  optionalArg("KEY"),
 	}
 	fs := cmd.Flags()
 	when.add(fs)

@@ -22,18 +22,8 @@ func newHolder(p *program) *cobra.Command {
 		watch, asJSON bool
 	)
 	cmd := &cobra.Command{
-		Use:     "holder KEY",
-		Short:   "Show who holds a lock",
-		GroupID: groupLocks,
-		Long: `Show the holders of the lock KEY with their notes, or "nobody". It needs only a client token.
-
-With --watch, print each newer state too. If no server confirms the state, print "unknown"
-and keep trying.
-
-The exit code is 0 also if nobody holds the lock, and 1 if the holders are unknown.`,
-		Example: `  ticketing run scheduler --note "$(hostname):8080" -- ./scheduler    # each candidate
-  ticketing holder scheduler --watch                                  # each follower
-  ticketing holder scheduler --json | jq -r '.holders[].note'`,
+		Use:               "holder KEY",
+		Short:             "Show who holds a lock",
 		Args:              exactArgs("KEY"),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {

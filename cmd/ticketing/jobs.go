@@ -18,20 +18,9 @@ import (
 func newJobs(p *program) *cobra.Command {
 	var match, state string
 	cmd := &cobra.Command{
-		Use:     "jobs [KEY]",
-		Short:   "Show whether jobs ran, where, and whether they succeeded",
-		GroupID: groupServer,
-		Long: `List the jobs, those in a bad state first. HOST and DURATION are those of a job's last run.
-To add jobs, see "ticketing crontab wrap", or --watch-only and --schedule of "ticketing run".
-
-With KEY, show the job's schedule, its machines, its recent runs, why a period had no success, and
-how a bad state ends. With the role operator, or in a namespace that you manage, also show what
-"run --keep-output" has kept of its last failure.
-For a key that is named "list" or like a subcommand, write: ticketing jobs -- KEY`,
-		Example: `  ticketing jobs
-  ticketing jobs --state failing --json
-  ticketing jobs nightly-report`,
-		Args: optionalArg("KEY"),
+		Use:   "jobs [KEY]",
+		Short: "Show whether jobs ran, where, and whether they succeeded",
+		Args:  optionalArg("KEY"),
 	}
 	textVar(cmd.Flags(), &match, "match", "TEXT", "only keys that contain TEXT")
 	textVar(cmd.Flags(), &state, "state", "STATE", "only jobs in this state, such as failing or late")
@@ -103,16 +92,7 @@ func newJobsReset(p *program) *cobra.Command {
 	return changeCommand(p, &cobra.Command{
 		Use:   "reset KEY",
 		Short: "Let a job run again in this period",
-		Long: `Let a job run again in a period in which it has succeeded, or in another time zone. This also ends
-a conflict, and removes the times in the future that a wrong clock has stored.
-
-It doesn't start the job, and keeps its schedule and past runs. So a failing job stays failing:
-"jobs KEY" says how its state ends. A cooldown continues: see "locks end-cooldown".
-To repeat a single run, "run --again" needs no reset.
-
-If the job is running or unknown, the exit code is 7.`,
-		Example: `  ticketing jobs reset nightly-report --reason "run it again with the right input"`,
-		Args:    exactArgs("KEY"),
+		Args:  exactArgs("KEY"),
 	}, change{
 		action: "reset-job",
 		fields: func(args []string) (fields, error) { return fields{"key": args[0]}, nil },
@@ -148,15 +128,7 @@ func newJobsForget(p *program) *cobra.Command {
 	return changeCommand(p, &cobra.Command{
 		Use:   "forget KEY",
 		Short: "Remove the record of a job that no longer runs",
-		Long: `Remove a job's record, with its past runs, its schedule and its --overdue limit. If a machine still
-starts the job, it runs, even in a period in which it has succeeded. If a crontab still has the job,
-its next declaration brings the record back.
-
-This also ends the state "failing" of a job whose runs no longer report an outcome.
-
-If the job is running, paused or unknown, the exit code is 7.`,
-		Example: `  ticketing jobs forget old-export --reason "removed from the crontab"`,
-		Args:    exactArgs("KEY"),
+		Args:  exactArgs("KEY"),
 	}, change{
 		action: "forget-job",
 		fields: func(args []string) (fields, error) { return fields{"key": args[0]}, nil },

@@ -19,18 +19,6 @@ func newJobsPause(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "pause KEY --for DURATION",
 		Short: "Skip the runs of a job for a time",
-		Long: `Skip the runs of a job for up to 30 days. Each skipped run prints who paused the job and why. A paused
-job raises no alert. When the pause ends, a skipped period without a later success is reported.
-
-A run that has started continues: see "locks stop --pause". A second pause replaces the first.
-A job with "run --watch-only" still runs: the pause only holds back its alerts.
-
-With --prefix instead of KEY, pause each job whose key starts so. Jobs that appear later are not paused.
-Without KEY and the flags of a pause, show the job whose key is "pause".
-
-If the job is unknown, or the prefix has no job, the exit code is 7.`,
-		Example: `  ticketing jobs pause nightly-report --for 2h --reason "database migration"
-  ticketing jobs pause --prefix billing/ --for 2h --reason "database migration"`,
 	}
 	durationVar(cmd.Flags(), &length, "for", 0, "how long the pause lasts")
 	return jobChangeCommand(p, cmd, jobChange{
@@ -75,13 +63,6 @@ func newJobsResume(p *program) *cobra.Command {
 	return jobChangeCommand(p, &cobra.Command{
 		Use:   "resume KEY",
 		Short: "End the pause of a job",
-		Long: `End the pause of a job. This starts no run: if a period was skipped, the command says how to run it.
-With --prefix instead of KEY, resume each paused job whose key starts so, whoever paused it.
-Without KEY, --prefix and --reason, show the job whose key is "resume".
-
-If the job is unknown or not paused, or the prefix has no paused job, the exit code is 7.`,
-		Example: `  ticketing jobs resume nightly-report
-  ticketing jobs resume --prefix billing/`,
 	}, jobChange{
 		action:     "resume-job",
 		verb:       "resumed",

@@ -105,8 +105,7 @@ func newGenerateRequest(p *program) *cobra.Command {
 		Hidden: true,
 		Long: `Creates a certificate request for your CA in the directory of a node whose cluster.toml has
 mode = "csr". The key is created too, unless it exists. install.sh runs this command.`,
-		Example: "  ticketing generate csr /etc/ticketing",
-		Args:    exactArgs("DIR"),
+		Args: exactArgs("DIR"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			name, err := deploy.MakeRequest(args[0])
 			if err != nil {

@@ -16,13 +16,9 @@ import (
 )
 
 func newLocks(p *program) *cobra.Command {
-	cmd := group("locks", "List, show, stop and release locks as an operator", `List and show the locks of a server or a cluster, ask holders to stop, release locks by force, end
-cooldowns, and remove waiters.
-
-`+remoteHelp, newLocksList(p), newLocksShow(p), newLocksUsage(p), newLocksStop(p), newLocksRelease(p),
+	return group("locks", "List, show, stop and release the locks of other clients",
+		newLocksList(p), newLocksShow(p), newLocksUsage(p), newLocksStop(p), newLocksRelease(p),
 		newLocksReleaseAll(p), newLocksEndCooldown(p), newLocksDropWaiter(p))
-	cmd.GroupID = groupServer
-	return cmd
 }
 
 // keyPage is the number of keys in a request. The API allows no more.
@@ -36,11 +32,7 @@ func newLocksList(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List the keys that are held, cooling down or waited for",
-		Long:  "List the keys that are held, cooling down or waited for, with holder, waiters and fencing token.",
-		Example: `  ticketing locks list
-  ticketing locks list --match 'order-*' --contended
-  ticketing locks list --past --match report`,
-		Args: exactArgs(),
+		Args:  exactArgs(),
 	}
 	fs := cmd.Flags()
 	textVar(fs, &match, "match", "TEXT", "only keys that contain TEXT, or match it as a pattern with * and ?")
@@ -118,15 +110,7 @@ func newLocksRelease(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "release KEY --token N",
 		Short: "Release a lock by force",
-		Long: `Release a lock that another client holds. The next waiter gets it at once, while the old holder may
-still be working, and "ticketing run" kills its command without TERM. Prefer "locks stop", which
-keeps the lock until the work has ended. Use this for a holder that is dead or can't be asked.
-
---token is the fencing token of the grant to end, as in "locks show". If the key has another token
-by now, nothing is released and the exit code is 7.`,
-		Example: `  ticketing locks show order-42
-  ticketing locks release order-42 --token 1797543843038361 --reason "holder hangs"`,
-		Args: exactArgs("KEY"),
+		Args:  exactArgs("KEY"),
 	}
 	textVar(cmd.Flags(), &token, "token", "N", "fencing token of the grant to end")
 	return changeCommand(p, cmd, change{
@@ -148,11 +132,7 @@ func newLocksEndCooldown(p *program) *cobra.Command {
 	return changeCommand(p, &cobra.Command{
 		Use:   "end-cooldown KEY",
 		Short: "Make a key that is cooling down available now",
-		Long: `End the cooldown of a key. The next acquire gets the lock, so a job that has just run can run again.
-
-This never releases a held lock. If the key is not cooling down, the exit code is 7.`,
-		Example: `  ticketing locks end-cooldown nightly-report --reason "run it again with the right input"`,
-		Args:    exactArgs("KEY"),
+		Args:  exactArgs("KEY"),
 	}, change{
 		action: "end-cooldown",
 		fields: func(args []string) (fields, error) { return fields{"key": args[0]}, nil },
@@ -164,10 +144,7 @@ func newLocksDropWaiter(p *program) *cobra.Command {
 	return changeCommand(p, &cobra.Command{
 		Use:   "drop-waiter KEY WAITER",
 		Short: "Remove a waiter from the queue of a key",
-		Long: `Remove a waiter from the queue of a key: its acquire fails as busy. WAITER is its ID, as in
-"locks show".`,
-		Example: "  ticketing locks drop-waiter order-42 17-k3x9qa",
-		Args:    exactArgs("KEY", "WAITER"),
+		Args:  exactArgs("KEY", "WAITER"),
 	}, change{
 		action: "drop-waiter",
 		fields: func(args []string) (fields, error) { return fields{"key": args[0], "waiter": args[1]}, nil },

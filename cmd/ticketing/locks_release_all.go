@@ -22,18 +22,7 @@ func newLocksReleaseAll(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "release-all",
 		Short: "Release all locks of a client or a prefix by force, after a preview",
-		Long: `Release all locks of a client, of a key prefix, or of a client within a prefix. The next waiters get
-them at once, while the old holders may still be working: stop the holders first.
-
-Without --up-to-token, the command only prints a preview, with the value for that flag. Locks that
-are granted after the preview are never released, so you can safely repeat the command.
-
-A client is a name as in "locks usage" or "locks show", or an IP address. The name of a client token
-selects the locks of its open connections. Below the role admin, the command covers only the
-namespaces that you manage.`,
-		Example: `  ticketing locks release-all --prefix cart/
-  ticketing locks release-all --prefix cart/ --up-to-token 1797543843038361 --reason "leaked"`,
-		Args: exactArgs(),
+		Args:  exactArgs(),
 	}
 	fs := cmd.Flags()
 	textVar(fs, &prefix, "prefix", "TEXT", "only keys that start with TEXT")

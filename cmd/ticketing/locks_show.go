@@ -19,11 +19,9 @@ import (
 
 func newLocksShow(p *program) *cobra.Command {
 	return remoteCommand(p, &cobra.Command{
-		Use:     "show KEY",
-		Short:   "Show the holder, the queue and the recent grants of a key",
-		Long:    "Show who holds a key, who waits for it, and its recent grants.",
-		Example: "  ticketing locks show order-42",
-		Args:    exactArgs("KEY"),
+		Use:   "show KEY",
+		Short: "Show the holder, the queue and the recent grants of a key",
+		Args:  exactArgs("KEY"),
 	}, func(ctx context.Context, c *call) error {
 		k, err := keyWithAllHolders(ctx, c.remote, c.args[0])
 		if err != nil {

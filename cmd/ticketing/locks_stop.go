@@ -57,25 +57,11 @@ func newLocksStop(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "stop KEY",
 		Short: "Ask the holder of a lock, or a watched run, to stop its work",
-		Long: `Ask the holder of a lock to stop its work, and wait until it has. "ticketing run" sends TERM to its
-command, and KILL after its --kill-after. The libraries cancel the work. The lock stays held until
-the work has ended, so two copies never overlap.
-
-The next waiter then gets the lock, and may start the same job again. --pause prevents that.
-If the key has several holders, choose one with --token or --client.
-
-A run with --watch-only is stopped in the same way, although it holds no lock. No other machine
-takes over. --pause then only pauses the job's alerts: the job still runs.
-
-If nothing runs, or the holder's client can't be asked, nothing changes and the exit code is 7.
-If the work has not ended within --wait, the request stays and the exit code is 8. It is also 8
-if the lock or the watched run ended without a report, because the work may then continue.`,
-		Example: `  ticketing locks stop nightly-report --pause 2h --reason "hangs on the new database"
-  ticketing locks stop encoders --client gpu-3`,
-		Args: exactArgs("KEY"),
+		Args:  exactArgs("KEY"),
 	}
 	fs := cmd.Flags()
-	textVar(fs, &f.token, "token", "N", "token of the grant or the watched run to stop (default the only one)")
+	textVar(fs, &f.token, "token", "N",
+		"fencing token of the grant, or number of the watched run, to stop (default the only one)")
 	textVar(fs, &f.client, "client", "TEXT", "stop the only holder whose name or address contains TEXT")
 	durationVar(fs, &f.pause, "pause", 0, "also pause the job for this time")
 	durationVar(fs, &f.wait, "wait", stopWait, "how long to wait for the end of the work; 0s only asks")

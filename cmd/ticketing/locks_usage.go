@@ -17,10 +17,7 @@ func newLocksUsage(p *program) *cobra.Command {
 	return remoteCommand(p, &cobra.Command{
 		Use:   "usage",
 		Short: "Show which clients, prefixes and namespaces have the locks and waiters",
-		Long: `Show the clients and the key prefixes with the most locks and waiters, and the use of each namespace.
-Locks include keys that are cooling down. All runs of a program on one host count as one client.`,
-		Example: "  ticketing locks usage",
-		Args:    exactArgs(),
+		Args:  exactArgs(),
 	}, func(ctx context.Context, c *call) error {
 		var all struct {
 			api.Usage

@@ -9,12 +9,7 @@ import (
 )
 
 func newMembers(p *program) *cobra.Command {
-	return group("members", "List and change the members of a cluster", `List and change the members of a running cluster.
-
-To replace a node, add the new node with an ID that was never used, start it, wait until
-"members list" shows it as healthy, promote it, and remove the old node.
-
-`+remoteHelp,
+	return group("members", "List and change the members of a cluster",
 		newMembersList(p), newMembersAdd(p), newMembersPromote(p), newMembersRemove(p), newTransferLeader(p))
 }
 
@@ -23,15 +18,7 @@ func newMembersAdd(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "add ID --raft HOST:PORT --client HOST:PORT",
 		Short: "Add a node as a non-voter",
-		Long: `Add a node to the cluster as a non-voter. When it is started, it copies the data of the
-cluster. Once "members list" shows it as healthy, make it a voter with "members promote".
-
-ID must never have been used in this cluster: the ID of a removed member cannot be used again.
-If ID is already a member, its addresses are updated.
-
-Here, --admin is an address of the new node. To use a remote admin server, set TICKETING_ADMIN.`,
-		Example: `  ticketing members add d --raft d.example:5226 --client d.example:5225`,
-		Args:    exactArgs("ID"),
+		Args:  exactArgs("ID"),
 	}
 	fs := cmd.Flags()
 	textVar(fs, &member.Raft, "raft", "HOST:PORT", "address of the new node for other nodes")
@@ -58,10 +45,7 @@ func newMembersPromote(p *program) *cobra.Command {
 	return changeCommand(p, &cobra.Command{
 		Use:   "promote ID",
 		Short: "Make a member a voter",
-		Long: `Make a non-voter a voter. The cluster rejects this while the member is unreachable or has not
-caught up, because such a voter would slow down the cluster.`,
-		Example: "  ticketing members promote d",
-		Args:    exactArgs("ID"),
+		Args:  exactArgs("ID"),
 	}, change{action: "promote-member", fields: memberID, done: `promoted "{id}" to a voter`})
 }
 
@@ -69,10 +53,7 @@ func newMembersRemove(p *program) *cobra.Command {
 	return changeCommand(p, &cobra.Command{
 		Use:   "remove ID",
 		Short: "Remove a member permanently",
-		Long: `Remove a member permanently: its ID cannot be used again. The cluster rejects this if the
-remaining voters would have no healthy majority. You can remove a node that is down.`,
-		Example: "  ticketing members remove c",
-		Args:    exactArgs("ID"),
+		Args:  exactArgs("ID"),
 	}, change{action: "remove-member", fields: memberID, done: `removed "{id}"
 Stop the node if it is still running, and delete its data directory. A replacement needs a new ID.`})
 }
@@ -81,11 +62,7 @@ func newTransferLeader(p *program) *cobra.Command {
 	return changeCommand(p, &cobra.Command{
 		Use:   "transfer-leader [ID]",
 		Short: "Transfer leadership to another member",
-		Long: `Transfer leadership to the member ID, or to the most up-to-date voter. Clients reconnect to the
-new leader automatically. Requests in flight may fail with an indeterminate result.`,
-		Example: `  ticketing members transfer-leader
-  ticketing members transfer-leader b --bundle locks`,
-		Args: optionalArg("ID"),
+		Args:  optionalArg("ID"),
 	}, change{
 		action: "transfer",
 		fields: func(args []string) (fields, error) { return fields{"to": append(args, "")[0]}, nil },

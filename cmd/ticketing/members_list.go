@@ -20,14 +20,7 @@ func newMembersList(p *program) *cobra.Command {
 	return remoteCommand(p, &cobra.Command{
 		Use:   "list",
 		Short: "List the members of a cluster and their health",
-		Long: `List the members of a cluster, as seen by the leader: role, health, last applied log index, and
-the number of log entries the member is behind the leader.
-
-Without a leader, list the members as one node sees them, and the log of each node that answers.
-The exit code is 1 then.`,
-		Example: `  ticketing members list
-  ticketing members list --bundle locks --json`,
-		Args: exactArgs(),
+		Args:  exactArgs(),
 	}, func(ctx context.Context, c *call) error {
 		var list membersJSON
 		c.Once = true

@@ -17,22 +17,9 @@ func newProfile(p *program) *cobra.Command {
 		file string
 	)
 	cmd := &cobra.Command{
-		Use:     "profile",
-		Short:   "Show who causes the waiting for locks",
-		GroupID: groupServer,
-		Long: `Show the contention profile: how long clients waited, for which keys, and who held them meanwhile.
-Each moment of every wait is charged to the holder at that moment, or to a cooldown, a pause or an
-election. Numbers and UUIDs in keys collapse to *. Standbys of elections and jobs are shown apart.
-
-The server keeps the profile by the minute for a day, and by the hour for 30 days. The range is
-widened to whole minutes or hours. --json and --pprof have all rows, and the text only the largest.
-
-` + timeRangeHelp,
-		Example: `  ticketing profile
-  ticketing profile --since 7d --json
-  ticketing profile --since 12:00 --until 12:10
-  ticketing profile --pprof locks.pb.gz && go tool pprof -top locks.pb.gz`,
-		Args: exactArgs(),
+		Use:   "profile",
+		Short: "Show who causes the waiting for locks",
+		Args:  exactArgs(),
 	}
 	fs := cmd.Flags()
 	when.add(fs)

@@ -29,44 +29,9 @@ func newRecover(p *program) *cobra.Command {
 		dataDir  string
 	)
 	cmd := &cobra.Command{
-		Use:     "recover (--data-dir DIR | --config FILE [--peers PEERS.json | --withdraw])",
-		Short:   "Recover a damaged single server, or a cluster that lost its quorum",
-		GroupID: groupCluster,
-		Long: `A single server that reports damaged data: run "ticketing recover --data-dir DIR", then start
-it. This keeps the locks up to the damage, and moves the previous files to DIR/damaged-*. It
-does nothing if the data is intact.
-
-A cluster: use this only if most voters are permanently lost, so that it can never elect a
-leader again. If they are only down, start them instead. If one node is damaged, replace it.
-
-  1. Find the remaining node with the newest log: run "ticketing members list". It has the
-     highest LOG TERM and, among equal terms, the highest LAST.
-  2. Stop all remaining nodes, and back up their data directories.
-  3. Write PEERS.json, the new list of voters. It must include the node with the newest log:
-     [{"id": "a", "address": "a.example:5226"}, {"id": "b", "address": "b.example:5226"}]
-  4. Run "ticketing recover" with the same PEERS.json on each node in the list.
-  5. Start all these nodes. They wait for each other, and continue with the newest of their
-     logs. Never start a node again that is not in the list.
-  6. Add new nodes with "ticketing members add".
-
-Some granted locks may be lost. For safety, fencing tokens continue far above all earlier ones, and
-no locks are granted during a grace period of ` + gracePeriod + `, the longest lease. A cluster omits it
-only if you waive it on every node.
-
-The command, and then the node's start, first ask the members that PEERS.json leaves out. They
-refuse while those have a leader or can elect one. If those come back after the recovery, they stop
-granting locks, and keep their data.
-
-You can safely repeat the command, also after an interruption. Until the nodes have recovered,
---withdraw takes it back: run that on each of them, while it is stopped.
-` + recoveryEndsRollback + `
-
-Exit codes:
-` + exitCodeLines(adminExitCodes),
-		Example: `  ticketing recover --data-dir /var/lib/ticketing
-  ticketing recover --config ticketing.toml --peers peers.json
-  ticketing recover --config ticketing.toml --withdraw`,
-		Args: exactArgs(),
+		Use:   "recover (--data-dir DIR | --config FILE [--peers FILE])",
+		Short: "Recover a damaged single server, or a cluster that lost its quorum",
+		Args:  exactArgs(),
 	}
 	markAsAdmin(cmd)
 	textVar(cmd.Flags(), &file, "config", "FILE", "configuration file of the stopped server")

@@ -16,16 +16,8 @@ func newRelease(p *program) *cobra.Command {
 		asJSON  bool
 	)
 	cmd := &cobra.Command{
-		Use:     "release KEY TOKEN",
-		Short:   "Release a lock",
-		GroupID: groupLocks,
-		Long: `Release the lock KEY that was granted with TOKEN. A later grant of the same key is never
-released by mistake: if TOKEN is no longer current, nothing changes and the exit code is 6.
-
-Exit codes:
-` + exitCodeLines(exitCodes),
-		Example: `  ticketing release order-42 1764547200000123
-  ticketing release order-42 "$TOKEN" --json`,
+		Use:               "release KEY TOKEN",
+		Short:             "Release a lock",
 		Args:              exactArgs("KEY", "TOKEN"),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -20,20 +20,9 @@ import (
 func newReload(p *program) *cobra.Command {
 	var flags remoteFlags
 	cmd := &cobra.Command{
-		Use:     "reload",
-		Short:   "Make the server on this machine reload its tokens and certificates",
-		GroupID: groupServer,
-		Long: `Check the configuration, and send SIGHUP to the server on this machine or in this container. The
-server logs the result. Run it on Linux, as the server's user or as root.
-
-The server applies sections in double brackets, such as [[namespace]], and these settings with the
-files that they name. Other settings need a restart.
-
-` + wrappedList("  ", reloadedSettings()) + `
-
-In Docker, use it instead of "docker kill -s HUP", after which a container doesn't start at the next boot.`,
-		Example: "  ticketing reload",
-		Args:    exactArgs(),
+		Use:   "reload",
+		Short: "Reload the configuration of the server on this machine",
+		Args:  exactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			file := flags.configFile(p)
 			sources := config.Sources{File: file, Env: p.lookupEnv}

@@ -41,8 +41,8 @@ func (c *call) show(v any, text string) error {
 	return printText(c.stdout, "%s", strings.TrimSuffix(text, "\n"))
 }
 
-// remoteCommand completes a command that manages a server or a cluster. It adds the connection flags
-// and the common parts of the help. When the command is executed, it connects and then calls run.
+// remoteCommand completes a command that manages a server or a cluster. It adds the connection flags.
+// When the command is executed, it connects and then calls run.
 func remoteCommand(p *program, cmd *cobra.Command, run func(ctx context.Context, c *call) error) *cobra.Command {
 	var (
 		flags  remoteFlags
@@ -51,7 +51,6 @@ func remoteCommand(p *program, cmd *cobra.Command, run func(ctx context.Context,
 	flags.add(cmd)
 	jsonFlag(cmd, &asJSON)
 	markAsAdmin(cmd)
-	cmd.Long += "\n\n" + remoteHelp + "\nExit codes:\n" + exitCodeLines(adminExitCodes)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		r, err := flags.connect(cmd, p)
 		if err != nil {
@@ -126,11 +125,9 @@ func reasonFlag(cmd *cobra.Command) func() string {
 }
 
 // group returns a command that has only subcommands.
-func group(use, short, long string, below ...*cobra.Command) *cobra.Command {
+func group(use, short string, below ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: use, Short: short, Long: long,
-		GroupID:               groupCluster,
-		DisableFlagsInUseLine: true,
+		Use: use, Short: short,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var names []string
 			for _, b := range cmd.Commands() {

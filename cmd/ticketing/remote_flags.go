@@ -52,13 +52,13 @@ type remoteFlags struct {
 func (f *remoteFlags) add(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	textVar(fs, &f.config, "config", "FILE", "configuration file of a server or a cluster node")
-	textVar(fs, &f.bundle, "bundle", "DIR", "bundle of a cluster, which has its addresses and an operator's certificate")
+	textVar(fs, &f.bundle, "bundle", "DIR", "bundle of a cluster, which has its addresses and an operator certificate")
 	if fs.Lookup("admin") == nil { // members add has its own
 		textVar(fs, &f.admin, "admin", "URL", "URL of a remote admin server (or TICKETING_ADMIN)")
 	}
 	textVar(fs, &f.credential, "credential-file", "FILE", "with --admin: file that contains the admin credential (or TICKETING_ADMIN_CREDENTIAL_FILE, TICKETING_ADMIN_CREDENTIAL)")
 	fs.Var(listFlag{&f.nodes, "HOST:PORT"}, "node", "raft address of a remote cluster node; repeat it for each node. With --bundle: the ID of a node")
-	textVar(fs, &f.cert, "cert", "FILE", "with --node or --bundle: certificate of an operator, PEM")
+	textVar(fs, &f.cert, "cert", "FILE", "with --node or --bundle: operator certificate, PEM")
 	textVar(fs, &f.key, "key", "FILE", "with --node or --bundle: private key of the certificate, PEM")
 	textVar(fs, &f.ca, "ca", "FILE", "with --node or --bundle: CA of the cluster, PEM; with --admin: trust only the CAs in this file")
 	fs.BoolVar(&f.insecure, "insecure", false, "with --node: connect without TLS, for clusters that run without it")
@@ -95,20 +95,6 @@ func (f *remoteFlags) checkWithBundle() error {
 	}
 	return nil
 }
-
-// remoteHelp is the part of the help that all these commands share.
-const remoteHelp = `Without flags, the command manages the server on this machine: the one that is configured in
-` + installedConfig + `, or if that file doesn't exist, the one with the default admin
-port. Run it as the server's user or as root. If the server is neither your own nor the system's
-service, the command says which one it uses. To choose another server or cluster, use one of:
-
-  --bundle DIR      the cluster of a bundle; --node ID chooses one of its nodes
-  --config FILE     configuration file of a server or a cluster node on this machine
-  --admin URL       a remote admin server, with --credential-file
-  --node HOST:PORT  a remote cluster node, with an operator's --cert, --key and --ca
-
-Any node of a cluster accepts the request and forwards it to the leader.
-`
 
 // connect returns a client for the server or the cluster that the flags and the environment select. It
 // doesn't send a request yet.

@@ -17,21 +17,8 @@ func newRenew(p *program) *cobra.Command {
 		asJSON bool
 	)
 	cmd := &cobra.Command{
-		Use:     "renew KEY TOKEN",
-		Short:   "Renew a lock",
-		GroupID: groupLocks,
-		Long: `Renew the lock KEY that was granted with TOKEN. It then stays held for at least --lease.
-Exit code 6 means that the lock is lost: stop the work that it protects.
-
-Renew after a third of the lease, so that there is time for a second attempt.
-
-Exit codes:
-` + exitCodeLines(exitCodes),
-		Example: `  TOKEN=$(ticketing acquire order-42 --lease 60s) || exit
-  trap 'ticketing release order-42 "$TOKEN"' EXIT
-  for step in steps/*; do    # each takes less than the lease
-    "$step" && ticketing renew order-42 "$TOKEN" --lease 60s || exit
-  done`,
+		Use:               "renew KEY TOKEN",
+		Short:             "Renew a lock",
 		Args:              exactArgs("KEY", "TOKEN"),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -115,23 +115,10 @@ func (p *program) getenv(name string) string {
 	return value
 }
 
-const (
-	groupServer  = "server"
-	groupLocks   = "locks"
-	groupCluster = "cluster"
-	groupTools   = "tools"
-)
-
 func newRoot(p *program) *cobra.Command {
 	root := &cobra.Command{
-		Use:   "ticketing",
-		Short: "Lock server with leases, ordered waiters and fencing tokens",
-		Long: `Ticketing is a lock server. One client at a time holds a named lock; others wait in order. If
-the holder fails, its lease expires and the next client gets the lock. Each grant has a fencing
-token that is greater than all earlier ones.`,
-		Example: `  ticketing serve
-  ticketing run nightly-report --schedule '0 2 * * *' -- ./report.sh
-  TOKEN=$(ticketing acquire order-42) && ticketing release order-42 $TOKEN`,
+		Use:           "ticketing",
+		Short:         "Lock server with leases, ordered waiters and fencing tokens",
 		SilenceErrors: true,
 		SilenceUsage:  true,
 
@@ -143,21 +130,13 @@ token that is greater than all earlier ones.`,
 	root.SetOut(p.stdout)
 	root.SetErr(p.stderr)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return usageFault(cmd, plainFlagError(err)) })
-	root.AddGroup(
-		&cobra.Group{ID: groupServer, Title: "Server:"},
-		&cobra.Group{ID: groupLocks, Title: "Locks:"},
-		&cobra.Group{ID: groupCluster, Title: "Cluster:"},
-		&cobra.Group{ID: groupTools, Title: "Tools:"},
-	)
-	root.SetHelpCommandGroupID(groupTools)
-	root.SetCompletionCommandGroupID(groupTools)
 	root.AddCommand(
 		newServe(p), newGenerate(p), newCheckConfig(p), newStatus(p), newWatchEvents(p), newHistory(p), newProfile(p), newJobs(p), newLocks(p),
 		newConnections(p), newDrain(p), newReload(p), newWebhook(p), newSupport(p),
 		newRun(p), newCrontab(p), newHolder(p), newAcquire(p), newRenew(p), newRelease(p), newBench(p), newVersion(p), newGuard(p),
 		newApply(p), newAppliance(p), newApplianceService(p), newMembers(p), newSnapshot(p), newRecover(p), newWaive(p), newUpgrade(p), newAdmin(p), newAudit(p),
 	)
-	root.AddCommand(exitCodesTopic(root), environmentTopic(root))
+	addHelp(root)
 	acceptOldNames(p, root)
 	return root
 }

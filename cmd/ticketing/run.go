@@ -29,7 +29,7 @@ var jobEnv = []envVar{
 	{"TICKETING_FENCE", "fencing token, a decimal number"},
 	{"TICKETING_DEADLINE", "with --timeout: time at which run stops the command, RFC 3339 in UTC with milliseconds"},
 	{"TICKETING_TICK", "with --schedule: tick that the run counts for, RFC 3339 in the schedule's zone"},
-	{holdingEnv, "tokens of this run and the enclosing ones, comma-separated, for deadlock detection"},
+	{holdingEnv, "fencing tokens of this run and the enclosing ones, comma-separated, for deadlock detection"},
 }
 
 const holdingEnv = "TICKETING_HOLDING"
@@ -44,101 +44,8 @@ const signalQueue = 16
 func newRun(p *program) *cobra.Command {
 	var flags runFlags
 	cmd := &cobra.Command{
-		Use:     "run KEY [flags] -- COMMAND [ARG...]",
-		Short:   "Run a command while holding a lock",
-		GroupID: groupLocks,
-		Long: `Acquire the lock KEY, run COMMAND, and release the lock when COMMAND and all processes that
-it started have exited. The lock is renewed while COMMAND runs, for minutes or for weeks.
-
-To run a cron job on only one of several machines, put the same line into each crontab, and
-repeat its schedule in --schedule:
-
-  0 2 * * 1-5  ticketing run payroll --schedule '0 2 * * 1-5' -- /opt/payroll.sh
-
-One machine runs the job. The others wait, and one takes over if the job fails or its machine
-dies. After a success, they exit with 0. If the next tick comes first, they fail. If no server
-takes the request, run warns, and fails at the next tick or, without --wait, after 15 minutes.
-The job is late if no machine starts it within --late-after of a tick, and a later start prints
-the tick that it counts for. A job can run again if its machine dies between its work and its
-report, or after a restore. run reports how COMMAND ended, but never its arguments: see
-"ticketing jobs". With --keep-output, it also sends the last 4 KiB of the output of a run that
-didn't succeed, unless that output goes to a terminal.
-
-The time zone must be the one in which cron starts the job. Debian's cron always uses the
-machine's, even if the crontab sets CRON_TZ or TZ. Without a cron schedule, use --once-per: a
-start then belongs to the hour, day or week in which it happens.
-
-With --watch-only, run takes no lock. COMMAND always runs, at once and as it would alone, and
-the server only records it. Any trouble with the server or the flags costs one line on stderr.
-"ticketing crontab wrap" puts a whole crontab under run in this way.
-
-A skipped run is silent only if the same job has succeeded for the same period, the start is
-within --late-after of its tick, and no terminal is attached. --again runs the job anyway.
-If a machine keeps starting the job for ticks in which it has succeeded, the job is in conflict.
-With --try, a start that finds the last run still working exits with 120 and prints nothing.
-
-If run receives TERM, INT or QUIT before COMMAND exits, the run is interrupted, whatever its
-exit code: it ends no period, starts no cooldown, and another machine takes over. If COMMAND
-completes its work after TERM, use --finishes-on-term.
-
-After "ticketing locks stop", run sends TERM within 2s, and KILL after --kill-after. It holds
-the lock until all processes have ended, and exits with 122. While the job is paused, run skips
-it and prints a line. It then exits with 0 if it has --schedule, --once-per or --cooldown, and
-no --again. Otherwise it exits with 120.
-
-For jobs without a calendar, use --try --cooldown 1m. After a success, nobody gets the key for
-the cooldown. A machine that finds the lock held prints nothing and exits with 0. After a
-failure, the lock is released at once. To prevent a second attempt, use --minimum.
-
---slots makes the lock a semaphore, and --shared the read side of a read-write lock. Their
-tokens can't be used for fencing.
-
---lease sets how soon another machine takes over if this one fails. It does not limit
-COMMAND; --timeout does. COMMAND gets these environment variables:
-
-  TICKETING_KEY       the key
-  TICKETING_FENCE     the fencing token; your storage should reject writes with a token
-                      smaller than the last one it saw
-  TICKETING_DEADLINE  with --timeout: time at which run stops the command (RFC 3339)
-  TICKETING_TICK      with --schedule: the tick that the run counts for (RFC 3339)
-  TICKETING_HOLDING   tokens of this run and the enclosing ones, for deadlock detection
-
-run doesn't pass on its flags, and TICKETING_TOKEN only with --watch-only. If COMMAND uses locks
-itself, use TICKETING_CLIENT_FILE or TICKETING_TOKEN_FILE.
-
-When COMMAND exits, its children get --kill-after to finish under the lock. Then run stops
-them and prints their names. --wait-children waits without limit. Daemons, which have their own
-session, keep running.
-
-If no server renews the lock, run stops COMMAND and all its descendants before another client
-can get the lock: first with TERM, then with KILL. If run itself is killed, they are killed at
-once.
-
-A single server without a data directory forgets all locks when it restarts. run then stops
-COMMAND, but another client may already hold the lock. For long jobs, use a cluster or
-
-  ticketing serve --data-dir DIR
-
-The following can continue after the lock is lost. Only a check of the fencing token protects
-against it:
-  - requests that were already sent, such as a database statement
-  - work started through another service: systemd, a container engine, another machine
-  - processes of another user (sudo), unless run is root
-  - all processes, for a moment after a suspended machine resumes
-  - child processes of COMMAND, if run and its guard process are killed at the same time
-
-Signals HUP, INT, QUIT, TERM, USR1, USR2, WINCH and CONT are forwarded to the process group of
-COMMAND. run requires Linux.
-
-Exit codes:
-` + exitCodeLines(runExitCodes),
-		Example: `  ticketing run nightly-report --schedule '0 2 * * *' -- ./report.sh
-  ticketing run backup/db-1 --watch-only --schedule '0 2 * * *' -- ./backup.sh
-  ticketing run cleanup --once-per day --overdue 26h -- ./cleanup.sh
-  ticketing run encoders --slots 5 -- ./encode.sh
-  ticketing run migrate-orders --timeout 2h -- ./migrate.sh
-  ticketing run scheduler --lease 5s -- ./scheduler    # a standby takes over in 5s
-  ticketing run deploy --wait 10m -- make deploy`,
+		Use:   "run KEY [flags] -- COMMAND [ARG...]",
+		Short: "Run a command under a lock, or a job once among machines",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if lacksQuotes(flags.schedule) && cmd.ArgsLenAtDash() > 1 {
 				return usageFault(cmd, errors.New("invalid arguments: expected KEY -- COMMAND. Put the five fields in quotes: --schedule '0 2 * * 1-5'"))

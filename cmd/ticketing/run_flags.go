@@ -63,31 +63,42 @@ type runFlags struct {
 func (f *runFlags) add(cmd *cobra.Command) {
 	f.wait = waitForever
 	fs := cmd.Flags()
-	fs.BoolVar(&f.watchOnly, watchOnlyFlag, false, "take no lock: always run the command at once, and only record it")
-	durationVar(fs, &f.lease, "lease", client.DefaultHoldLease, "time until another client can take over if this machine fails, 1s to 250s")
-	fs.Var(waitFlag{&f.wait}, "wait", "longest wait for the lock, or \"forever\"")
+	// "run --help" has one line for each flag, so it shows a usage only up to its line break.
+	fs.BoolVar(&f.watchOnly, watchOnlyFlag, false, "take no lock: always run, and only record the run")
+	durationVar(fs, &f.lease, "lease", client.DefaultHoldLease, "takeover time if this machine fails\n1s to 250s")
+	fs.Var(waitFlag{&f.wait}, "wait", "longest wait for the lock")
 	fs.BoolVar(&f.try, "try", false, "don't wait if the lock is held")
-	durationVar(fs, &f.cooldown, "cooldown", 0, "keep the key unavailable for this time after a success, up to 7d; requires --try or a short --wait")
-	durationVar(fs, &f.minimum, "minimum", 0, "keep the key unavailable for this time after the start, even after a failure or crash, up to 7d")
+	durationVar(fs, &f.cooldown, "cooldown", 0, "keep the key unavailable this long after a success\n"+
+		"up to 7d; without a schedule or period, it requires --try or a short --wait")
+	durationVar(fs, &f.minimum, "minimum", 0, "keep the key unavailable this long after the start\n"+
+		"this holds even after a failure or crash; up to 7d")
 	durationVar(fs, &f.timeout, "timeout", 0, "stop the command after this time (default no limit)")
-	durationVar(fs, &f.killAfter, "kill-after", defaultKillAfter, "time for children to finish after the command, and between TERM and KILL")
-	fs.BoolVar(&f.waitChildren, "wait-children", false, "wait without limit for the children of a finished command")
-	fs.BoolVar(&f.finishesOnTerm, "finishes-on-term", false, "the command completes its work after TERM, so exit code 0 is still a success")
-	fs.Func("success-codes", "exit `CODES` that count as a success besides 0, such as 1,24", f.addSuccessCodes)
-	fs.Func("schedule", "succeed once per tick of `SCHEDULE`, the five fields of the job's crontab line or a name such as @daily; can be repeated",
-		f.addSchedule)
-	durationVar(fs, &f.lateAfter, "late-after", 0, "with --schedule: mark the job as late if no machine starts it within this time of a tick (default 5m)")
-	fs.Func("zone", "`NAME` of the time zone, such as Europe/Berlin (default CRON_TZ with --schedule, then TZ, then the machine's)", f.setZone)
+	durationVar(fs, &f.killAfter, "kill-after", defaultKillAfter, "time between TERM and KILL\n"+
+		"also the time for children to finish after the command")
+	fs.BoolVar(&f.waitChildren, "wait-children", false, "wait without limit for the command's children")
+	fs.BoolVar(&f.finishesOnTerm, "finishes-on-term", false, "the command completes its work after TERM\n"+
+		"exit code 0 is then still a success")
+	fs.Func("success-codes", "exit `CODES` besides 0 that mean success, such as 1,24", f.addSuccessCodes)
+	fs.Func("schedule", "succeed once per tick of this cron `SCHEDULE`\n"+
+		"five fields, or a name such as @daily; can be repeated", f.addSchedule)
+	durationVar(fs, &f.lateAfter, "late-after", 0, "late if not started this soon after a tick (default 5m)\n"+
+		"needs --schedule; up to 365d")
+	fs.Func("zone", "`NAME` of the time zone, such as Europe/Berlin\n"+
+		"by default CRON_TZ with --schedule, then TZ, then the machine's", f.setZone)
 	fs.BoolVar(&f.again, "again", false, "run although the period has a success")
-	fs.Func("once-per", "succeed once per `PERIOD`: minute, hour, day, week, or a duration that divides a day", f.setOncePer)
-	fs.Func("scheduled-at", "the `TIME` that chooses the period, as RFC 3339 or @UNIX-SECONDS (default now)", f.setScheduledAt)
-	durationVar(fs, &f.overdue, "overdue", 0, "mark the job as overdue after this time without a success, up to 400d; 0s removes the limit")
-	durationVar(fs, &f.warnAfter, "warn-after", 0, "mark a run as slow after this time, without stopping it (default from the recent successes)")
-	fs.IntVar(&f.alertAfter, "alert-after", 0, "alert only after failures in `N` periods in a row (default 1)")
-	fs.BoolVar(&f.keepOutput, "keep-output", false, "send the last 4 KiB of stdout and stderr to the server if the run doesn't succeed")
-	fs.IntVar(&f.slots, "slots", 1, "let up to `N` hold the lock at once")
-	fs.BoolVar(&f.shared, "shared", false, "hold the lock together with any number of other shared holders")
-	textVar(fs, &f.note, "note", "TEXT", "text that \"ticketing holder\" shows, such as an address; up to 256 bytes")
+	fs.Func("once-per", "succeed once per `PERIOD`: minute, hour, day or week\n"+
+		"also a duration that divides a day", f.setOncePer)
+	fs.Func("scheduled-at", "the `TIME` that chooses the period (default now)\nRFC 3339 or @UNIX-SECONDS", f.setScheduledAt)
+	durationVar(fs, &f.overdue, "overdue", 0, "overdue after this time without a success\n"+
+		"up to 400d; 0s removes the limit")
+	durationVar(fs, &f.warnAfter, "warn-after", 0, "mark a run as slow after this time, but let it go on\n"+
+		"up to 365d; by default from the recent successes")
+	fs.IntVar(&f.alertAfter, "alert-after", 0, "alert only after `N` failed periods in a row (default 1)\nup to 1000")
+	fs.BoolVar(&f.keepOutput, "keep-output", false, "send the last output to the server unless it succeeds\n"+
+		"4 KiB of stdout and stderr")
+	fs.IntVar(&f.slots, "slots", 1, "let up to `N` hold the lock at once\nabove 1, fencing doesn't work")
+	fs.BoolVar(&f.shared, "shared", false, "hold the lock together with other shared holders\nfencing doesn't work then")
+	textVar(fs, &f.note, "note", "TEXT", "text for \"ticketing holder\", such as an address\nup to 256 bytes")
 	notBoth(cmd, "slots", "shared")
 	notBoth(cmd, "schedule", "once-per")
 	notBoth(cmd, "try", "wait")

@@ -35,38 +35,8 @@ const drainTime = 10 * time.Second
 func newServe(p *program) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
-		Use:     "serve",
-		Short:   "Run the lock server",
-		GroupID: groupServer,
-		Long: `Run the lock server until it receives TERM or INT. Without any configuration, it serves
-clients on this machine at ` + defaultAddr + `.
-
-With --data-dir DIR, the server stores its locks on disk, and they survive a restart. Use it for
-long jobs: without it, a restart forgets all locks, and a second job can start while the first
-one is still running.
-
-DIR is created if it does not exist. Two servers on one machine need different --data-dir,
---listen and --admin-listen. To back up the locks of a running server, use "ticketing snapshot save".
-
-To run a node of a cluster instead, set the --cluster-* flags. "ticketing generate" creates the
-configuration and the certificates of a whole cluster.
-
-Every flag can also be set by an environment variable: --log-level is TICKETING_LOG_LEVEL. A flag
-overrides the variable, which overrides the file given by --config. There is no flag for client
-tokens, because every user of a machine can see its command lines: use --client-tokens-file,
-TICKETING_CLIENT_TOKENS_FILE or TICKETING_CLIENT_TOKENS.
-
-The admin server at http://127.0.0.1:5280 provides the console, /metrics, /livez and /readyz. To
-send traces to a collector, set OTEL_EXPORTER_OTLP_ENDPOINT.
-
-Signals:
-
-  TERM, INT   shut down gracefully within 10s; a second signal stops the server immediately
-  HUP         reload tokens, certificates and the other settings in "ticketing help reload"`,
-		Example: `  ticketing serve
-  ticketing serve --data-dir /var/lib/ticketing
-  ticketing serve --listen :5225 --client-tokens-file tokens
-  ticketing serve --config ticketing.toml --log-level debug`,
+		Use:               "serve",
+		Short:             "Run the lock server",
 		Args:              exactArgs(),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {

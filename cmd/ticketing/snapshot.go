@@ -25,27 +25,14 @@ import (
 )
 
 func newSnapshot(p *program) *cobra.Command {
-	return group("snapshot", "Back up and restore locks", `Save the locks of a running cluster or server to a file, and restore them into a new one.
-
-`+remoteHelp, newSnapshotSave(p), newSnapshotExport(p), newSnapshotRestore(p))
+	return group("snapshot", "Back up and restore locks", newSnapshotSave(p), newSnapshotExport(p), newSnapshotRestore(p))
 }
 
 func newSnapshotSave(p *program) *cobra.Command {
 	return remoteCommand(p, &cobra.Command{
 		Use:   "save FILE",
 		Short: "Save a snapshot to a file",
-		Long: `Save all held locks with their holders and leases, the next fencing token, and the members.
-FILE is replaced only after the snapshot is complete and verified. Only its owner can read it.
-
-If FILE is a directory, the snapshot is saved there under the name of the weekday, such as
-monday.snapshot. So a daily backup keeps seven snapshots. If FILE is "-", the snapshot is written to
-standard output.
-
-A snapshot of a newer server is saved too, if its checksum is right. Restoring it needs a program of
-that version.`,
-		Example: `  ticketing snapshot save "locks-$(date +%F).snapshot"
-  ticketing snapshot save /var/backups/locks/`,
-		Args: exactArgs("FILE"),
+		Args:  exactArgs("FILE"),
 	}, func(ctx context.Context, c *call) error {
 		return fetchSnapshot(ctx, p, c, "snapshot", fields{"reason": "ticketing snapshot save"}, time.Now())
 	})
@@ -247,18 +234,7 @@ func newSnapshotRestore(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
 		Short: "Restore a snapshot into a new cluster",
-		Long: `Restore a snapshot into a cluster that has not granted any locks yet. Its locks are held again
-for the rest of their leases. The members of the cluster do not change. If FILE is "-", the snapshot
-is read from standard input.
-
-Other locks may have been granted after the snapshot was saved. For safety, fencing tokens continue
-far above all earlier ones, and no locks are granted during a grace period of ` + gracePeriod + `, the longest
-lease.
-
-A restore takes effect completely or not at all, so you can repeat an interrupted one. It raises the
-feature level if necessary, which ends the rollback of an upgrade.`,
-		Example: `  ticketing snapshot restore locks-2026-11-30.snapshot`,
-		Args:    exactArgs("FILE"),
+		Args:  exactArgs("FILE"),
 	}
 	grace.add(cmd)
 	reason := reasonFlag(cmd)

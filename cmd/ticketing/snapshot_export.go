@@ -14,11 +14,7 @@ func newSnapshotExport(p *program) *cobra.Command {
 	return &cobra.Command{
 		Use:   "export FILE",
 		Short: "Verify a saved snapshot and write it to standard output",
-		Long: `Verify a saved snapshot and write it to standard output. If FILE is a directory, its newest
-snapshot is used. The command needs no server. It copies a backup out of a container, where
-"kubectl cp" fails because the image has no tar.`,
-		Example: "  ticketing snapshot export /backup > locks.snapshot",
-		Args:    exactArgs("FILE"),
+		Args:  exactArgs("FILE"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			name, saved, err := newestSnapshot(args[0])
 			var data []byte

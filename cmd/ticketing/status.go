@@ -26,39 +26,9 @@ import (
 func newStatus(p *program) *cobra.Command {
 	var alive, strict, canRestart bool
 	cmd := &cobra.Command{
-		Use:     "status",
-		Short:   "Show whether a server or a cluster works, and what to do if not",
-		GroupID: groupServer,
-		Long: `Show whether a server or a cluster grants locks, and each problem with what to do about it. Then
-follow members, locks, limits and rates, the keys with the most waiters, and the locks held longest.
-
-The first line begins with:
-
-  healthy      locks are granted; the line also says if jobs need attention
-  DEADLOCK     the server is healthy, but clients wait for each other
-  DEGRADED     locks are granted, but something needs attention
-  UNAVAILABLE  no locks are granted
-
-The exit code is about the server, so that an application can't stop a script that restarts nodes.
-With --strict, it is also 8 for a deadlock, for a job in a bad state such as late or failing, and
-for a WARNING: a failed reload, a failed post to the webhook, a node that is behind its bundle, or a
-certificate that expires within 90 days. In a certificate's last 14 days, the state is DEGRADED.
-The WARNING about lost grants changes no exit code, because any client can cause it.
-
-With --can-restart, the exit code is 0 if the next node may be restarted: the servers are healthy,
-apart from certificates that expire soon.
-
-RENEWALS is how often the holder has renewed its lock. A lock that is renewed can be held for
-months: it expires only if the holder stops renewing it.
-
-With --alive, the command only checks that one server responds: the one on this machine, or the one
-that the flags name. It succeeds whatever the state of the cluster is. Use it as the health check of
-a container, because a restart doesn't help a node that waits for the others.`,
-		Example: `  ticketing status
-  ticketing status --bundle locks
-  ticketing status --config /etc/ticketing/ticketing.toml
-  ticketing status --admin https://n1.example:5280 --credential-file admin-token --ca ca.pem --json`,
-		Args: exactArgs(),
+		Use:   "status",
+		Short: "Show whether a server or a cluster works, and what to do if not",
+		Args:  exactArgs(),
 	}
 	cmd.Flags().BoolVar(&alive, "alive", false, "only check that the server responds")
 	cmd.Flags().BoolVar(&strict, "strict", false, "also fail for warnings, deadlocks, and jobs in a bad state")

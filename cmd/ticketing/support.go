@@ -23,30 +23,12 @@ func newSupport(p *program) *cobra.Command {
 		hashKeys, asJSON bool
 	)
 	cmd := &cobra.Command{
-		Use:     "support",
-		Short:   "Write an archive with status, configuration, log and metrics",
-		GroupID: groupServer,
-		Long: `Write everything that helps to find a fault on this server into one archive: its status,
-configuration, log, metrics and recent history, and facts about the machine. Run it as root on the
-server's machine, and in a cluster on each node that has a problem. It also works if the server is down
-or hangs, and takes 20 seconds at most.
-
-The archive is a tar.gz file that only its owner can read. Its README.txt explains the other files. Read
-them before you send the archive: it contains the names of keys, clients, operators and machines, and
-their addresses. It contains no client tokens, credentials or private keys.
-
-If something is missing, the command prints why and writes the rest. With --bundle, --admin or --node, it works
-from another machine. The log is then included only if the server's user can read it.
-
-Exit codes:
-` + exitCodeLines(supportExitCodes) + "\n" + remoteHelp,
-		Example: `  sudo ticketing support
-  ssh a.example.com sudo ticketing support --output - > a.tar.gz
-  ticketing support --admin https://a.example.com:5280 --credential-file admin-token --ca ca.pem`,
-		Args: exactArgs(),
+		Use:   "support",
+		Short: "Write an archive with status, configuration, log and metrics",
+		Args:  exactArgs(),
 	}
 	textVar(cmd.Flags(), &output, "output", "FILE", "new file for the archive; - is standard output (default ticketing-support-HOST-TIME.tar.gz)")
-	cmd.Flags().BoolVar(&hashKeys, "hash-keys", false, "replace the names of keys by hashes, except in texts that operators wrote")
+	cmd.Flags().BoolVar(&hashKeys, "hash-keys", false, "replace the names of keys by hashes, except in texts that people wrote")
 	flags.add(cmd)
 	jsonFlag(cmd, &asJSON)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

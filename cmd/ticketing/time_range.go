@@ -19,8 +19,6 @@ const (
 	maxLookBack = 30 * 24 * time.Hour
 )
 
-const timeRangeHelp = `A TIME is a duration before now, such as 15m, or a local time, such as 12:00 or "2026-03-01 12:00".`
-
 var errPastTime = errors.New(`use a duration before now, such as 15m, or a time, such as 12:00, "2026-03-01 12:00" or 2026-03-01T12:00:00Z`)
 
 // The forms of a time, after a T was replaced by a space.

@@ -29,9 +29,6 @@ func newVersion(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:               "version",
 		Short:             "Print the version",
-		GroupID:           groupTools,
-		Long:              "Print the version, revision, Go version and platform of this program.",
-		Example:           "  ticketing version\n  ticketing version --json",
 		Args:              exactArgs(),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {

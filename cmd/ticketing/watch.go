@@ -36,18 +36,9 @@ const maxEventLine = 64 << 10
 func newWatchEvents(p *program) *cobra.Command {
 	var renewals bool
 	cmd := &cobra.Command{
-		Use:     "watch [KEY]",
-		Short:   "Show lock events as they happen",
-		GroupID: groupServer,
-		Long: `Print lock events until interrupted: grants, releases, expired leases and rejected acquires. With
-KEY, print only the events of this key. If there are too many events, some are dropped and a line
-shows how many. After a lost connection, watch reconnects; events in between are not shown.
-
-To see whether a holder renews its lock in time, use KEY --renewals.`,
-		Example: `  ticketing watch
-  ticketing watch order-42 --json
-  ticketing watch scheduler --renewals`,
-		Args: optionalArg("KEY"),
+		Use:   "watch [KEY]",
+		Short: "Show lock events as they happen",
+		Args:  optionalArg("KEY"),
 	}
 	cmd.Flags().BoolVar(&renewals, "renewals", false, "also show renewals; requires KEY")
 	return remoteCommand(p, cmd, func(ctx context.Context, c *call) error {

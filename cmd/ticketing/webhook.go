@@ -16,10 +16,7 @@ import (
 )
 
 func newWebhook(p *program) *cobra.Command {
-	cmd := group("webhook", "Test the receivers of notifications",
-		"Test the receivers to which a server posts the problems of jobs, changes of health and outages.\n", newWebhookTest(p))
-	cmd.GroupID = groupServer
-	return cmd
+	return group("webhook", "Test the receivers of notifications", newWebhookTest(p))
 }
 
 func newWebhookTest(p *program) *cobra.Command {
@@ -27,18 +24,7 @@ func newWebhookTest(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "test [RECEIVER]",
 		Short: "Post a test message, and show the receiver's answer",
-		Long: `Post a test message to one receiver of a configuration, or to all, and show each answer. The exit
-code is 1 unless all have accepted it. The receiver of webhook.url_file has the name "default".
-
-The command posts by itself, and needs no running server. Run it on the server's machine, as a user
-who can read the files with the secrets.
-
-PagerDuty gets an incident that is resolved at once, which may still notify somebody. Alertmanager
-gets the alert TicketingTest for five minutes. The heartbeat URL is requested only if you name
-"heartbeat", because that tells its service that the server works.`,
-		Example: `  ticketing webhook test
-  ticketing webhook test billing --config ticketing.toml`,
-		Args: optionalArg("RECEIVER"),
+		Args:  optionalArg("RECEIVER"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			loaded, err := nodeconfig.Load(config.Sources{File: flags.configFile(p), Env: p.lookupEnv})
 			cfg := loaded.Config

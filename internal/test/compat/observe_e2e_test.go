@@ -125,7 +125,7 @@ func (o *observer) result(command, args string) map[string]any {
 
 var (
 	commandLine  = regexp.MustCompile(`(?m)^  ([a-z][a-z-]*) +[A-Z][a-z]`)
-	flagLine     = regexp.MustCompile(`(?m)^  (?:(-\w), |    )(--[a-z-]+)`)
+	flagLine     = regexp.MustCompile(`(?m)^  (?:(-\w), |    )?(--[a-z-]+)`)
 	variableLine = regexp.MustCompile(`(?m)^  ([A-Z_]+)  `)
 	metricLine   = regexp.MustCompile(`(?m)^ticketing_\w+(\{.*\})?`)
 	varyingLabel = regexp.MustCompile(`\b(go|goversion|version|revision|hash)="[^"]*"`)
@@ -133,8 +133,9 @@ var (
 
 // help notes a command with its flags and subcommands.
 func (o *observer) help(command string) {
-	out, _, _ := o.run(command + " --help")
-	_, usage, _ := strings.Cut(out, "\nUsage:\n")
+	out, _, _ := o.run("help" + command) // since 0.4.0, --help leaves some of them out
+	_, usage, _ := strings.Cut(out, "Usage:\n")
+	usage, _, _ = strings.Cut(usage, "\nRules:\n")
 	for _, m := range flagLine.FindAllStringSubmatch(usage, -1) {
 		if m[2] != "--help" {
 			o.note("flag"+command, m[2])

@@ -20,7 +20,6 @@ func TestPlanFitsEveryLease(t *testing.T) {
 	}
 }
 
-// The same table is in docs/COMMANDS.md.
 func TestDocumentedPlans(t *testing.T) {
 	for _, c := range []struct{ lease, killAfter, term, kill time.Duration }{
 		{time.Second, killAfter, 400 * time.Millisecond, 300 * time.Millisecond},

@@ -1,0 +1,168 @@
+// Package help makes the help, the man pages and docs/COMMANDS.md from one source: the commands with their flags,
+// and a Markdown text about each of them. cmd/ticketing/DESIGN.md describes the format of these texts.
+package help
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/spf13/cobra"
+)
+
+const (
+	// sourceToDocs begins each link of the texts. It leads from their directory to the manual.
+	sourceToDocs = "../../../docs/"
+	// manualURL is the address of the published manual.
+	manualURL = "https://github.com/ticketing-io/ticketing/blob/main/docs/"
+)
+
+// Chapter has the texts about a group of commands. The chapter without a title has the program and the topics.
+type Chapter struct {
+	Title string
+	Text  string
+	// Brief means that the program's short help has only the names of these commands.
+	Brief bool
+}
+
+// entry is the text about one command or topic. Its parts are Markdown, with links that are relative to the manual.
+type entry struct {
+	chapter  *Chapter // nil if the command has no text
+	intro    string
+	examples string
+	flags    string // a list of groups, each as "Title: name name prefix-*"
+	rules    string
+	details  string
+}
+
+// Book has the texts of all commands.
+type Book struct {
+	root     *cobra.Command
+	chapters []Chapter
+	shared   []SharedFlags
+	entries  map[string]entry // by the name of the command
+	order    []string         // the names, as the chapters have them
+}
+
+// New reads the chapters about the commands below root.
+func New(root *cobra.Command, chapters []Chapter, shared []SharedFlags) *Book {
+	root.InitDefaultHelpCmd()
+	root.InitDefaultCompletionCmd()
+
+	b := &Book{root: root, chapters: chapters, shared: shared, entries: map[string]entry{}}
+	for i := range chapters {
+		text := strings.ReplaceAll(chapters[i].Text, "]("+sourceToDocs, "](")
+		for _, part := range strings.Split("\n"+text, "\n# ")[1:] {
+			name, body, _ := strings.Cut(part, "\n")
+			b.entries[name] = readEntry(&chapters[i], body)
+			b.order = append(b.order, name)
+		}
+	}
+	return b
+}
+
+func readEntry(chapter *Chapter, text string) entry {
+	parts := strings.Split(text, "\n## ")
+	sections := map[string]string{}
+	for _, part := range parts[1:] {
+		title, body, _ := strings.Cut(part, "\n")
+		sections[title] = strings.Trim(body, "\n")
+	}
+	return entry{
+		chapter:  chapter,
+		intro:    strings.Trim(parts[0], "\n"),
+		examples: sections["Examples"],
+		flags:    sections["Flags"],
+		rules:    sections["Rules"],
+		details:  sections["Details"],
+	}
+}
+
+// nameOf returns the heading of a command's entry: its path without the program's name.
+func nameOf(cmd *cobra.Command) string {
+	return strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name()+" ")
+}
+
+// entryOf returns the text about a command. Hidden commands and cobra's scripts for completion bring their own.
+func (b *Book) entryOf(cmd *cobra.Command) entry {
+	e, exists := b.entries[nameOf(cmd)]
+	if exists {
+		return e
+	}
+	return entry{intro: strings.ReplaceAll(cmp.Or(cmd.Long, cmd.Short), "\n\t", "\n"+codeIndent)}
+}
+
+func isTopic(cmd *cobra.Command) bool { return !cmd.Runnable() && !cmd.HasSubCommands() }
+
+// below returns the visible commands and topics directly below a command, in the order of their entries.
+func (b *Book) below(parent *cobra.Command) []*cobra.Command {
+	commands := slices.DeleteFunc(slices.Clone(parent.Commands()), func(cmd *cobra.Command) bool { return cmd.Hidden })
+	slices.SortStableFunc(commands, func(x, y *cobra.Command) int {
+		return slices.Index(b.order, nameOf(x)) - slices.Index(b.order, nameOf(y))
+	})
+	return commands
+}
+
+// inChapter returns the top-level commands of a chapter.
+func (b *Book) inChapter(chapter *Chapter) []*cobra.Command {
+	return slices.DeleteFunc(b.below(b.root), func(cmd *cobra.Command) bool { return b.entryOf(cmd).chapter != chapter })
+}
+
+// documented returns a command and all below it that have an entry, each before its subcommands.
+func (b *Book) documented(cmd *cobra.Command) []*cobra.Command {
+	if b.entryOf(cmd).chapter == nil {
+		return nil
+	}
+	commands := []*cobra.Command{cmd}
+	for _, sub := range b.below(cmd) {
+		commands = append(commands, b.documented(sub)...)
+	}
+	return commands
+}
+
+// link matches a Markdown link. Its groups are the text and the target.
+var link = lazyRegexp(`\[([^\]]+)\]\(([^)\s]+)\)`)
+
+// lazyRegexp compiles an expression at its first use, so that a command that prints no help doesn't pay for it.
+func lazyRegexp(expression string) func() *regexp.Regexp {
+	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expression) })
+}
+
+// linksIn returns the addresses of the pages that a text links to.
+func linksIn(text string) (urls []string) {
+	for _, match := range link().FindAllStringSubmatch(text, -1) {
+		url := manualURL + match[2]
+		if !slices.Contains(urls, url) {
+			urls = append(urls, url)
+		}
+	}
+	return urls
+}
+
+// pageOf returns the address of a command's page in the manual. That is the first link of its introduction, or else
+// its section of COMMANDS.md.
+func (b *Book) pageOf(cmd *cobra.Command) string {
+	e := b.entryOf(cmd)
+	if e.chapter == nil {
+		return b.pageOf(cmd.Parent())
+	}
+	return append(linksIn(e.intro), manualURL+"COMMANDS.md#"+anchorOf(cmd))[0]
+}
+
+// paragraphs joins the texts that are not empty.
+func paragraphs(texts ...string) string {
+	return strings.Join(slices.DeleteFunc(slices.Clone(texts), func(text string) bool { return text == "" }), "\n\n")
+}
+
+// section returns a text with its heading, or nothing if the text is empty.
+func section(title, text string) string {
+	if text == "" {
+		return ""
+	}
+	return "# " + title + "\n\n" + text
+}
+
+// Definition returns a line of a Markdown list that explains a term. A terminal shows such a list in two columns.
+func Definition(term, text string) string { return "- `" + term + "`: " + text }
