@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -25,13 +24,15 @@ const (
 	guideHeading = "## Run a cron job on two machines\n"
 	guideServer  = "locks.example.com"
 	guideChat    = "hooks.example.com"
-	guideKey     = "report"
-	guideScript  = "/opt/report.sh"
+	guideScript  = "/opt/backup.sh"
 )
+
+// readerTimes are the times of the job in the reader's crontab. They are frequent, so that the test needs no day.
+const readerTimes = "* * * * *"
 
 var guideMachines = []string{"web1.example.com", "web2.example.com"}
 
-// A new user gets from a clone to a watched cron job on two machines, with TLS and a notification, in at most
+// A new user locks a job of their own crontab on two machines, with TLS and a notification, in at most
 // ten commands. The test types them as they are printed. Real cron then starts the job on both machines: first a
 // broken version, and then a working one.
 func TestGettingStartedLeadsToAWatchedCronJob(t *testing.T) {
@@ -40,8 +41,7 @@ func TestGettingStartedLeadsToAWatchedCronJob(t *testing.T) {
 	if !strings.Contains(readme, "](docs/getting-started.md") {
 		t.Error("the README doesn't link to the guide")
 	}
-	section := sectionOf(guide, guideHeading)
-	typed := printedCommands(t, section)
+	typed := printedCommands(t, sectionOf(guide, guideHeading))
 	numbers := strings.Fields("one two three four five six seven eight nine ten")
 	if len(typed) == 0 || len(typed) > len(numbers) {
 		t.Fatalf("the guide has %d commands, want 1 to 10:\n%s", len(typed), strings.Join(typed, "\n"))
@@ -53,20 +53,26 @@ func TestGettingStartedLeadsToAWatchedCronJob(t *testing.T) {
 
 	h := newHosts(t, append([]string{guideServer, guideChat}, guideMachines...)...)
 	messages := serveChat(h)
+	h.installProgram()
+	for _, name := range guideMachines {
+		h.run(fmt.Sprintf("echo '%s %s' | ssh root@%s crontab -", readerTimes, guideScript, name))
+	}
 	for _, line := range typed {
-		if line == "make build" {
-			makeBuild(h)
+		if strings.HasPrefix(line, "crontab ") {
+			typeOnBothMachines(h, line)
 		} else {
 			t.Logf("$ %s\n%s", line, h.run(line))
 		}
 	}
+	key := sharedKey(h)
 	watch := typed[len(typed)-1]
 	onServer := "ssh root@" + guideServer + " ticketing "
 	if out := h.run(onServer + "check-config /etc/ticketing/ticketing.toml"); !strings.Contains(out, ":5225, TLS") {
 		t.Errorf("the server doesn't require TLS:\n%s", out)
 	}
 
-	ticks := printedSchedule(t, section)
+	ticks, err := schedule.Parse(readerTimes, "UTC")
+	noErrors(t, err)
 	tick := ticks.Next(time.Now())
 	var crons []*hostCron
 	for _, name := range guideMachines {
@@ -89,12 +95,12 @@ func TestGettingStartedLeadsToAWatchedCronJob(t *testing.T) {
 	// After a failure, the other machine takes over. The chat and the guide's last command report the problem.
 	runs := startEverywhere(tick, 3)
 	h.await("sort "+runs, strings.Join(guideMachines, "\n"))
-	awaitMessage(t, messages, guideKey, "exit code 3")
+	awaitMessage(t, messages, key, "exit code 3")
 	h.await(watch, "FAILING")
 
 	// Only one machine runs the repaired job. The other one is skipped.
 	runs = startEverywhere(ticks.Next(tick), 0)
-	h.await(onServer+"history "+guideKey, "skipped")
+	h.await(onServer+"history "+key, "skipped")
 	ranOn := strings.Fields(document(t, runs))
 	if len(ranOn) != 1 {
 		t.Fatalf("the job ran on %v, want one machine", ranOn)
@@ -143,16 +149,29 @@ func printedCommands(t *testing.T, text string) (commands []string) {
 	return commands
 }
 
-// printedSchedule returns the schedule that a text gives to --schedule, in UTC.
-func printedSchedule(t *testing.T, text string) *schedule.Schedule {
-	t.Helper()
-	_, rest, _ := strings.Cut(text, "--schedule '")
-	fields, _, _ := strings.Cut(rest, "'")
-	s, err := schedule.Parse(fields, "UTC")
-	if err != nil {
-		t.Fatalf("the guide's schedule: %v", err)
+// typeOnBothMachines types a line that changes the crontab. Only the first machine has been watched before.
+func typeOnBothMachines(h *hosts, line string) {
+	h.t.Helper()
+	h.run("ssh root@" + guideMachines[0] + " 'crontab -l | ticketing crontab wrap | crontab -'")
+	for _, name := range guideMachines {
+		out := h.run("ssh root@" + name + " bash -o pipefail <<'END'\n" + line + "\nEND")
+		h.t.Logf("%s$ %s\n%s", name, line, out)
 	}
-	return s
+}
+
+// sharedKey returns the key of the job, which must be the same in both crontabs.
+func sharedKey(h *hosts) string {
+	h.t.Helper()
+	var keys []string
+	for _, name := range guideMachines {
+		_, arguments, _ := strings.Cut(h.run("ssh root@"+name+" crontab -l"), "ticketing run ")
+		key, _, _ := strings.Cut(arguments, " ")
+		keys = append(keys, key)
+	}
+	if keys[0] == "" || keys[0] != keys[1] {
+		h.t.Fatalf("the crontabs have the keys %q, want the same one", keys)
+	}
+	return keys[0]
 }
 
 // awaitRoomInPeriod waits until starts within the next 20 s count for one tick. Jobs choose it by the real clock.
@@ -164,21 +183,6 @@ func awaitRoomInPeriod(t *testing.T, s *schedule.Schedule) {
 		noErrors(t, err, soonErr)
 		return now.Tick.Equal(soon.Tick)
 	})
-}
-
-// makeBuild stands in for "make build" on the workstation. It checks what make would do, and then takes the program
-// that the tests share: with the Makefile's flags, Go would compile everything a second time.
-func makeBuild(h *hosts) {
-	h.t.Helper()
-	recipe := testenv.Run(h.t, testenv.Root(h.t), []string{"MAKEFLAGS="}, "make", "--dry-run", "build")
-	if !strings.Contains(recipe, "-o bin/ticketing ./cmd/ticketing") {
-		h.t.Fatalf("make build doesn't build bin/ticketing:\n%s", recipe)
-	}
-	program := []byte(document(h.t, testenv.Program(h.t)))
-	h.run("mkdir bin")
-	if err := os.WriteFile(filepath.Join(h.dir, "bin/ticketing"), program, 0o755); err != nil {
-		h.t.Fatal(err)
-	}
 }
 
 // serveChat receives the webhook's posts over HTTPS, with a certificate that the server's system trusts. It returns

@@ -179,6 +179,9 @@ func (f *runFlags) scheduled() bool { return f.periodic() || f.overdue > 0 }
 // isJob reports whether a success has consequences: it ends a period, starts a cooldown, or is watched.
 func (f *runFlags) isJob() bool { return f.scheduled() || f.cooldown > 0 }
 
+// waitsSilently reports whether a held lock is normal, because several machines start the job together.
+func (f *runFlags) waitsSilently() bool { return f.periodic() || f.cooldown > 0 }
+
 func (f *runFlags) exclusive() bool { return !f.shared && f.slots <= 1 }
 
 // skipsIfHeld reports whether a held lock means that another machine does the job.

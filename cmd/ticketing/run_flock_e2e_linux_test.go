@@ -134,7 +134,7 @@ func stopService(_ *testing.T, main int) {
 const underFlock, underRun = "flock KEY", "ticketing run KEY --"
 
 // comparison is a line with its result under flock. If the result under run differs, why is the first
-// column of the row that explains it in docs/run-reference.md.
+// column of the row that explains it in internal/job/DESIGN.md.
 type comparison struct {
 	name, line, flock, run, why string
 	act                         func(*testing.T, int)
@@ -229,7 +229,7 @@ func (o overlapping) wait() {
 func TestRunBehavesLikeFlock(t *testing.T) {
 	t.Parallel()
 	need.Tool(t, "flock")
-	doc, err := os.ReadFile("../../docs/run-reference.md")
+	doc, err := os.ReadFile("internal/job/DESIGN.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -245,7 +245,7 @@ func TestRunBehavesLikeFlock(t *testing.T) {
 				}
 			}
 			if c.run != "" && !strings.Contains(string(doc), "\n| "+c.why+" |") {
-				t.Errorf("run-reference.md doesn't explain the difference %q", c.why)
+				t.Errorf("internal/job/DESIGN.md doesn't explain the difference %q", c.why)
 			}
 		})
 	}

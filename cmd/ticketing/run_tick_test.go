@@ -67,25 +67,20 @@ func TestARunNamesATickThatMayBeUnintended(t *testing.T) {
 	}
 }
 
-// A reader starts the first examples by hand, at any hour.
-func TestTheFirstExamplesAreNeverLate(t *testing.T) {
-	daily := regexp.MustCompile(`--schedule '(0 2 [^']*)' --late-after (\S+) -- `)
-	tick := time.Date(2026, 3, 1, 2, 0, 0, 0, time.UTC)
-	for _, name := range []string{"../../README.md", "../../docs/getting-started.md"} {
-		match := daily.FindStringSubmatch(document(t, name))
-		if match == nil {
-			t.Fatalf("%s lacks its daily example with --late-after", name)
-		}
-		lateAfter, err := time.ParseDuration(match[2])
-		if err != nil {
-			t.Fatal(err)
-		}
-		for delay := time.Duration(0); delay < 24*time.Hour; delay += 10 * time.Minute {
-			flags := runFlags{schedule: match[1], zone: time.UTC, lateAfter: lateAfter}
-			r := &runner{p: &program{}, key: "k", flags: flags, startedAt: tick.Add(delay)}
-			if err := r.findTick(); err != nil || r.tickLine() != "" {
-				t.Errorf("%s, %s after the tick: got %q, %v", name, delay, r.tickLine(), err)
-			}
+// A reader starts the README's example by hand, at any hour. It needs no flag for that.
+func TestTheFirstExampleIsNeverLate(t *testing.T) {
+	example := regexp.MustCompile(`ticketing run \S+ --schedule '([^']*)' -- `)
+	match := example.FindStringSubmatch(document(t, "../../README.md"))
+	if match == nil {
+		t.Fatal("the README lacks an example whose only flag is --schedule")
+	}
+	midnight := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
+	for delay := time.Duration(0); delay < 24*time.Hour; delay += 10*time.Minute + 7*time.Second {
+		flags := runFlags{schedule: match[1], zone: time.UTC}
+		r := &runner{p: &program{}, key: "k", flags: flags, startedAt: midnight.Add(delay)}
+		err := r.findTick()
+		if err != nil || r.tickLine() != "" {
+			t.Errorf("%s after midnight: got %q, %v", delay, r.tickLine(), err)
 		}
 	}
 }

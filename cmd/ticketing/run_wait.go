@@ -23,8 +23,7 @@ func (r *runner) hold(ctx context.Context, work func(context.Context, *client.Ti
 	defer giveUp()
 	o := r.holdOptions()
 	periodic := r.flags.periodic() && !o.Try
-	// For scheduled jobs, a held lock is normal.
-	verbose := isTerminalStream(r.p.stderr) || !o.Try && !r.flags.periodic() && r.flags.cooldown == 0
+	verbose := isTerminalStream(r.p.stderr) || !o.Try && !r.flags.waitsSilently()
 	began := time.Now()
 	outageBegan, warned := began, false // zero while the acquire is in a queue
 	var outage *fault

@@ -1,4 +1,4 @@
-# Tests of the alerts about jobs, by the table "What is reported" in docs/notifications.md.
+# Tests of the alerts about jobs, by the section "What is reported" in docs/notifications.md.
 rule_files:
   - ticketing.rules.yml
 evaluation_interval: 15s
