@@ -2,7 +2,7 @@
 # Compares a single server with an echo server (the floor) and with Redis, if it is installed, and prints
 # Markdown tables. See README.md.
 #
-# With the argument "goals", it measures only the rows for goals.sh. With "durable", only the durable server.
+# With the argument "durable", it measures only the durable server.
 #
 #   BENCH_ROUNDS      number of measurements of each workload (8)
 #   BENCH_SECONDS     length of a measurement in seconds (1.5)
@@ -16,10 +16,10 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 
 only=${1:-}
-if [[ $only == goals || $only == durable ]]; then
+if [[ $only == durable ]]; then
   BENCH_GO=0 BENCH_TELEMETRY=0 BENCH_ETCD=0 BENCH_ZOOKEEPER=0
 elif [[ -n $only ]]; then
-  echo "usage: $0 [goals|durable]" >&2
+  echo "usage: $0 [durable]" >&2
   exit 2
 fi
 rounds=${BENCH_ROUNDS:-8}
@@ -50,7 +50,7 @@ durable() {
   local server
   for server in $(shuf -e durable ${redis:+redis-always}); do
     if [[ $server == durable ]]; then
-      loop "durable-$1" ticketing "$durable_addr" "$1" -server "${pids[durable]}"
+      loop "durable-$1" ticketing "$durable_addr" "$1" -server "${pids[durable]}" -admin "${addrs[9]}"
     else
       loop "redis-always-$1" redis "$redis_always_addr" "$1" -server "${pids[redis-always]}"
     fi
@@ -109,9 +109,8 @@ for ((round = 1; round <= rounds; round++)); do
   durable 64
   [[ $only != durable ]] || continue
   loop echo-16 echo "$echo_addr" 16 -server "${pids[echo]}"
-  loop ticketing-16 ticketing "$ticketing_addr" 16 -server "${pids[ticketing]}"
-  loop ticketing-16-on-4 ticketing "$ticketing_addr" 16 -server "${pids[ticketing]}" -keys 4
-  [[ $only != goals ]] || continue
+  loop ticketing-16 ticketing "$ticketing_addr" 16 -server "${pids[ticketing]}" -admin "${addrs[8]}"
+  loop ticketing-16-on-4 ticketing "$ticketing_addr" 16 -server "${pids[ticketing]}" -admin "${addrs[8]}" -keys 4
   [[ -z $redis ]] || loop redis-16 redis "$redis_addr" 16 -server "${pids[redis]}"
   loop echo-64 echo "$echo_addr" 64 -server "${pids[echo]}"
   broker broker-64 --workers 64 --duration "${seconds}s"

@@ -59,17 +59,17 @@ const writerWeight = 1 << 16
 // measurement is the result of one run of the loop. Its JSON has the same names as the output of
 // ticketing bench --json.
 type measurement struct {
-	Peer           string      `json:"peer"`
-	Workers        int         `json:"workers"`
-	Keys           int         `json:"keys"`
-	Pairs          int         `json:"pairs"`
-	Seconds        float64     `json:"seconds"`
-	PairsPerSecond float64     `json:"pairs_per_second"`
-	Acquire        latency     `json:"acquire_us"`
-	Server         perPair     `json:"server_us"` // zero without load.server
-	Client         perPair     `json:"client_us"` // of this process; zero without load.server
-	Allocations    allocations `json:"allocations"`
-	DoubleGrants   int64       `json:"double_grants"`
+	Peer           string  `json:"peer"`
+	Workers        int     `json:"workers"`
+	Keys           int     `json:"keys"`
+	Pairs          int     `json:"pairs"`
+	Seconds        float64 `json:"seconds"`
+	PairsPerSecond float64 `json:"pairs_per_second"`
+	Acquire        latency `json:"acquire_us"`
+	Server         perPair `json:"server_us"` // zero without load.server
+	Client         perPair `json:"client_us"` // of this process; zero without load.server
+	Counts         counts  `json:"counts"`
+	DoubleGrants   int64   `json:"double_grants"`
 }
 
 // latency has the quantiles of a latency in microseconds.
@@ -96,8 +96,8 @@ type load struct {
 	workers int
 	keys    int           // 0 gives each worker its own
 	length  time.Duration // measured time, after a warm-up of a fifth of it
-	server  int           // PID of the server whose processor time is measured, or 0
-	admin   string        // admin address of the server whose allocations are counted, or ""
+	server  int           // PID of the server whose processor time and system calls are measured, or 0
+	admin   string        // admin address of the server whose metrics are read, or ""
 	reads   int           // percentage of pairs with a shared lock
 }
 
@@ -114,10 +114,11 @@ func measure(ctx context.Context, open opener, addrs []string, how load) (measur
 		}
 	}
 
-	allocated, err := countAllocations(ctx, how.admin)
+	meter, err := startMeter(ctx, how.server, how.admin)
 	if err != nil {
 		return measurement{}, err
 	}
+	defer meter.close()
 
 	samples := make([][]time.Duration, how.workers)
 	failures := make(chan error, how.workers)
@@ -152,7 +153,7 @@ func measure(ctx context.Context, open opener, addrs []string, how load) (measur
 	}
 	m.Workers, m.Keys = how.workers, len(l.keys)
 	m.Server, m.Client = after.server.since(before.server, m.Pairs), after.client.since(before.client, m.Pairs)
-	m.Allocations, err = allocated(l.allPairs.Load())
+	m.Counts, err = meter.read(ctx, l.allPairs.Load())
 	return m, err
 }
 

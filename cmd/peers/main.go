@@ -23,6 +23,10 @@ import (
 const usage = `Usage:
   peers run [flags]      measure one system and print one line of JSON
   peers echo ADDR        run the floor: an echo server
+  peers floor ADDR FILE  run the durable floor: an echo server that syncs to a new FILE
+  peers idle TIME PIDS   print what some processes use in TIME, as one line of JSON
+  peers repeat N COMMAND...
+                         run a command N times and print its medians as one line of JSON
   peers ports N          print N free loopback addresses
   peers leader ADDRS     wait for the leader of a cluster and print its address
   peers etcd-leader ADDRS
@@ -62,6 +66,12 @@ func command(args []string, out io.Writer) error {
 		return runCommand(args, out)
 	case name == "echo" && len(args) == 1:
 		return serveEcho(args[0])
+	case name == "floor" && len(args) == 2:
+		return serveFloor(args[0], args[1])
+	case name == "idle" && len(args) == 2:
+		return printIdle(args[0], split(args[1]), out)
+	case name == "repeat" && len(args) >= 2:
+		return printRepeated(args[0], args[1:], out)
 	case name == "ports" && len(args) == 1:
 		return printFreePorts(args[0], out)
 	case name == "leader" && len(args) == 1:
@@ -119,8 +129,8 @@ func runCommand(args []string, out io.Writer) error {
 	keys := flags.Int("keys", 0, "keys shared by all workers; 0 gives each worker its own")
 	reads := flags.Int("reads", 0, "with hold or etcd-rw: percentage of pairs with a shared lock")
 	length := flags.Duration("time", 5*time.Second, "measured time, after a warm-up of a fifth of it")
-	server := flags.Int("server", 0, "PID of the server, to measure its processor time")
-	admin := flags.String("admin", "", "admin address of a Ticketing server, to count its allocations")
+	server := flags.Int("server", 0, "PID of the server, to measure its processor time, thread switches and system calls")
+	admin := flags.String("admin", "", "admin address of a Ticketing server, to count its allocations and entries")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}

@@ -13,10 +13,11 @@ unset TICKETING_CLIENT_TOKENS TICKETING_CLIENT_TOKENS_FILE TICKETING_TOKEN TICKE
 unset "${!OTEL_@}" "${!TRACE_@}"
 
 work=$(mktemp -d -p "${scratch:-${TMPDIR:-/tmp}}")
-results=${BENCH_RECORD:-$work/results} # goals.sh lets several scripts record into one file
-: >>"$results"
+results=$work/results
+: >"$results"
 declare -A pids # of the running servers, by name
 running=        # PID of the current measurement
+ticketing=      # the program to measure
 
 end_all() {
   trap - EXIT
@@ -122,13 +123,14 @@ loop() {
   measure "$1" "$peers" run -peer "$2" -addr "$3" -workers "$4" -time "${seconds}s" "${@:5}"
 }
 
-# build: build the programs peers and ticketing.
+# build: build the programs peers and ticketing, unless $ticketing names that one. Like a release, it has no cgo.
 build() {
   say "building"
   peers=$work/peers
-  ticketing=$work/ticketing
   (cd cmd/peers && go build -o "$peers" .)
-  go build -o "$ticketing" ./cmd/ticketing
+  [[ -z $ticketing ]] || return 0
+  ticketing=$work/ticketing
+  CGO_ENABLED=0 go build -o "$ticketing" ./cmd/ticketing
 }
 
 redis_version() { redis-server --version | sed 's/.* v=\([^ ]*\).*/\1/'; }

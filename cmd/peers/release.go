@@ -29,9 +29,9 @@ func writeRelease(out io.Writer, run rounds) {
 			{"pairs/s", w.rateGoal, func(r recorded) float64 { return r.PairsPerSecond }},
 			{"server: own µs per pair", w.ownGoal, func(r recorded) float64 { return r.Server.Own }},
 			{"server: µs per pair with the kernel", "", func(r recorded) float64 { return r.Server.Own + r.Server.Kernel }},
-			{"server: allocations per pair", "", func(r recorded) float64 { return r.Allocations.Server }},
+			{"server: allocations per pair", "", func(r recorded) float64 { return r.Counts[allocations] }},
 			{"client: own µs per pair", "", func(r recorded) float64 { return r.Client.Own }},
-			{"client: allocations per pair", "", func(r recorded) float64 { return r.Allocations.Client }},
+			{"client: allocations per pair", "", func(r recorded) float64 { return r.Counts[clientAllocations] }},
 		}
 		for _, row := range rows {
 			older, newer := figure{"old-" + w.name, row.of}, figure{"new-" + w.name, row.of}

@@ -29,7 +29,7 @@ build_release() {
   mkdir "$work/old" "$work/source"
   git archive "$release" | tar -x -C "$work/source" --exclude cmd/peers
   cp -r cmd/peers "$work/source/cmd"
-  go build -C "$work/source" -buildvcs=false -o "$work/old" ./cmd/ticketing
+  CGO_ENABLED=0 go build -C "$work/source" -buildvcs=false -o "$work/old" ./cmd/ticketing
   go build -C "$work/source/cmd/peers" -buildvcs=false -mod=mod -tags released -o "$work/old" .
 }
 

@@ -26,8 +26,16 @@ var workloads = []workload{
 	{"ticketing-16-on-4", "Ticketing: 16 connections on 4 keys"},
 	{"durable-16", "Ticketing with --data-dir: 16 connections, a key each"},
 	{"redis-always-16", "Redis with appendfsync always: 16 connections, a key each"},
+	{"floor-16", "durable floor: 16 connections"},
 	{"durable-64", "Ticketing with --data-dir: 64 connections, a key each"},
 	{"redis-always-64", "Redis with appendfsync always: 64 connections, a key each"},
+	{"floor-64", "durable floor: 64 connections"},
+	{"durable-pinned-16", "Ticketing with --data-dir, on one processor: 16 connections"},
+	{"redis-always-pinned-16", "Redis with appendfsync always, on one processor: 16 connections"},
+	{"floor-pinned-16", "durable floor, on one processor: 16 connections"},
+	{"durable-pinned-64", "Ticketing with --data-dir, on one processor: 64 connections"},
+	{"redis-always-pinned-64", "Redis with appendfsync always, on one processor: 64 connections"},
+	{"floor-pinned-64", "durable floor, on one processor: 64 connections"},
 	{"broker-64", "Ticketing: 64 goroutines, a key each, one shared broker"},
 	{"broker-256", "Ticketing: 256 goroutines, a key each, one shared broker"},
 	{"broker-4-on-4", "Ticketing: 4 goroutines on 4 keys, one shared broker, 40,000 pairs"},
@@ -67,6 +75,11 @@ var workloads = []workload{
 	{"cluster-64-up", "Ticketing, three nodes: 64 connections, all nodes up"},
 	{"cluster-64-slow", "Ticketing, three nodes: 64 connections, a follower stopped (SIGSTOP)"},
 	{"cluster-64-down", "Ticketing, three nodes: 64 connections, a follower killed"},
+
+	{"cluster-idle", "Ticketing, three idle nodes"},
+	{"etcd3-idle", "etcd, three idle nodes"},
+	{"run", "ticketing run KEY -- true"},
+	{"flock", "flock FILE true"},
 }
 
 // figure selects a number of a measurement.
@@ -91,6 +104,10 @@ func p99(workload string) figure {
 	return figure{workload, func(r recorded) float64 { return r.Acquire.P99 }}
 }
 
+func count(workload, name string) figure {
+	return figure{workload, func(r recorded) float64 { return r.Counts[name] }}
+}
+
 // ratio compares two figures of the same round.
 type ratio struct {
 	title string
@@ -109,6 +126,16 @@ var ratios = []ratio{
 	{"16 connections on 4 keys: acquire p99 to its p50", p99("ticketing-16-on-4"), p50("ticketing-16-on-4"), "under 10"},
 	{"16 connections, synced to disk: Ticketing to Redis", rate("durable-16"), rate("redis-always-16"), "at least 1.15"},
 	{"64 connections, synced to disk: Ticketing to Redis", rate("durable-64"), rate("redis-always-64"), "at least 1.15"},
+	{"16 connections, synced to disk: the floor to Redis", rate("floor-16"), rate("redis-always-16"), ""},
+	{"64 connections, synced to disk: the floor to Redis", rate("floor-64"), rate("redis-always-64"), ""},
+	{"16 connections, synced to disk, on one processor: Ticketing to Redis",
+		rate("durable-pinned-16"), rate("redis-always-pinned-16"), "at least 1"},
+	{"64 connections, synced to disk, on one processor: Ticketing to Redis",
+		rate("durable-pinned-64"), rate("redis-always-pinned-64"), "at least 1"},
+	{"16 connections, synced to disk, on one processor: the floor to Redis",
+		rate("floor-pinned-16"), rate("redis-always-pinned-16"), ""},
+	{"64 connections, synced to disk, on one processor: the floor to Redis",
+		rate("floor-pinned-64"), rate("redis-always-pinned-64"), ""},
 	{"one broker: 64 goroutines to 64 echo connections", rate("broker-64"), rate("echo-64"), "at least 4"},
 	{"one broker: 256 goroutines to 256 echo connections", rate("broker-256"), rate("echo-256"), "at least 8"},
 	{"one broker: 4 goroutines on 4 keys to 4 echo connections", rate("broker-4-on-4"), rate("echo-4"), ""},
@@ -128,6 +155,10 @@ var ratios = []ratio{
 	{"three nodes, 64 readers and writers: Ticketing to etcd", rate("cluster-rw-64"), rate("etcd3-rw-64"), "at least 10"},
 	{"three nodes, 64 workers: a follower stopped, to all up", rate("cluster-64-slow"), rate("cluster-64-up"), "at least 0.90"},
 	{"three nodes, 64 workers: a follower killed, to all up", rate("cluster-64-down"), rate("cluster-64-up"), "at least 0.90"},
+	{"three idle nodes, processor time: Ticketing to etcd",
+		count("cluster-idle", idleProcessor), count("etcd3-idle", idleProcessor), "at most 1"},
+
+	{"the time of run KEY -- true, to flock FILE true", count("run", commandTime), count("flock", commandTime), "at most 8"},
 }
 
 // telemetryRatios show the cost of telemetry and consoles. They have more decimals, because the
@@ -153,7 +184,7 @@ type recorded struct {
 	Acquire        latency          `json:"acquire_us"`
 	Server         perPair          `json:"server_us"`
 	Client         perPair          `json:"client_us"`
-	Allocations    allocations      `json:"allocations"`
+	Counts         counts           `json:"counts"`
 	Errors         map[string]int64 `json:"errors"`
 }
 
@@ -171,8 +202,11 @@ func tableCommand(path string, out io.Writer) error {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	writeMeasurements(out, run)
+	for _, columns := range countTables {
+		writeCounts(out, run, columns)
+	}
 	writeRelease(out, run)
-	writeRatios(out, run, ratios, 2)
+	writeRatios(out, run, comparingBuilds(ratios), 2)
 	writeRatios(out, run, telemetryRatios, 3)
 	writeErrors(out, run)
 	writeFigures(out, figures)
@@ -217,15 +251,15 @@ func readRun(r io.Reader) (rounds, map[string][]float64, []benchmark, error) {
 	return run, figures, benchmarks, lines.Err()
 }
 
-// writeMeasurements writes a table of the workloads that were measured. If there are none, it writes nothing.
+// writeMeasurements writes a table of the workloads that have a rate. If there are none, it writes nothing.
 func writeMeasurements(out io.Writer, run rounds) {
 	heading := "| workload | pairs/s | lowest to highest | acquire p50 | acquire p99 | server CPU per pair |\n" +
 		"| --- | ---: | ---: | ---: | ---: | ---: |\n"
-	for _, w := range workloads {
-		if len(run[w.name]) == 0 {
+	for _, w := range bothBuilds(workloads) {
+		rates := run.all(rate(w.name))
+		if len(rates) == 0 || slices.Max(rates) == 0 {
 			continue
 		}
-		rates := run.all(rate(w.name))
 		fmt.Fprintf(out, "%s| %s | %s | %s to %s | %s µs | %s µs | %s |\n", heading, w.title, thousands(median(rates)),
 			thousands(slices.Min(rates)), thousands(slices.Max(rates)),
 			thousands(median(run.all(p50(w.name)))), thousands(median(run.all(p99(w.name)))), run.processorTime(w.name))
