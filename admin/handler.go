@@ -31,6 +31,10 @@ func (s *Server) handler() http.Handler {
 	if c.Support != nil {
 		mux.Handle("GET /debug/support/", access.Require(access.Admin, c.Support))
 	}
+	if c.Manual != nil { // those who can't sign in need it too
+		mux.Handle("GET /manual", c.Manual)
+		mux.Handle("GET /manual/", c.Manual)
+	}
 	mux.Handle("/api/v1/", withOldParameter(c.API))
 	c.Access.Routes(mux)
 	mux.Handle("/", newFiles(c.Files))

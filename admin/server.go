@@ -46,6 +46,8 @@ type Config struct {
 	Support http.Handler
 	// Files are the files of the console; nil if there are none.
 	Files fs.FS
+	// Manual handles /manual and all paths below it, for anybody; nil if there is none.
+	Manual http.Handler
 	// Local means that only this machine can connect. Metrics then need no credential.
 	Local bool
 	// TLS is nil for plain HTTP.

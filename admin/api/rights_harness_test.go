@@ -131,7 +131,9 @@ func (w *world) fronts(t *testing.T, credentials []access.Credential) (list []*f
 			},
 		})
 		users := access.New(access.Config{Credentials: credentials, Suffix: id})
-		server := admin.New(admin.Config{Metrics: ok, Support: ok, Ready: w.api.Ready, Access: users, API: forwarder.Handler(w.mux)})
+		server := admin.New(admin.Config{
+			Metrics: ok, Support: ok, Manual: ok, Ready: w.api.Ready, Access: users, API: forwarder.Handler(w.mux),
+		})
 		go server.Serve(ln)
 		if id == "n1" {
 			go forwarder.Serve(followerStreams{streams}, w.mux)

@@ -33,6 +33,8 @@ type right struct {
 
 // rights has every route of the admin server. A path without a slash at its start is below /api/v1.
 var rights = map[string]right{
+	"GET /manual":         {role: access.None},
+	"GET /manual/":        {role: access.None},
 	"GET /livez":          {role: access.None},
 	"GET /readyz":         {role: access.None},
 	"GET /signin":         {role: access.None},

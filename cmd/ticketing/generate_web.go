@@ -16,6 +16,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/core/loopback"
 	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/manual"
 	"github.com/ticketing-io/ticketing/web"
 )
 
@@ -75,6 +76,7 @@ func servePage(ctx context.Context, p *program, f *pageFlags) error {
 	}}
 	server := admin.New(admin.Config{
 		Metrics: http.NotFoundHandler(), Ready: func() error { return nil }, Access: guard, API: page.Handler(), Files: pageFiles{web.Files()}, Local: true,
+		Manual: manual.Handler(),
 	})
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(ln) }()

@@ -27,6 +27,7 @@ var layers = map[string][]string{
 	"deploy/appliance":  {"deploy", "core/lock"},
 	"web":               {},
 	"dashboards":        {},
+	"docs":              {},
 	"client":            {"client", "core/wire"},
 	"client/clienttest": {"client", "core/server", "core/service", "core/local"},
 	"clients/fence-sql": {},
@@ -51,6 +52,7 @@ var layers = map[string][]string{
 	"internal/contention":   {"core/lock"},
 	"internal/openid":       {"core/loopback"},
 	"internal/jobs":         {"core/lock", "core/display"},
+	"internal/manual":       {"docs", "dashboards"},
 	"internal/clienthook":   {"core/wire"},
 
 	"cmd/ticketing/internal/server": {"cmd/ticketing/internal/server", "core", "telemetry", "admin", "web"},
@@ -78,6 +80,7 @@ var onlyIn = map[string][]string{
 	"go.opentelemetry.io/otel/sdk":        {"telemetry"},
 	"go.opentelemetry.io/otel/exporters":  {"telemetry"},
 	"github.com/prometheus/client_golang": {"telemetry"},
+	"github.com/yuin/goldmark":            {"internal/manual"},
 	"github.com/coreos/go-oidc":           {"internal/openid"},
 	"golang.org/x/oauth2":                 {"internal/openid"},
 	"github.com/gorilla/websocket":        {"admin", "cmd/peers"}, // cmd/peers acts as a browser

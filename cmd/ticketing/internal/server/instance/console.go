@@ -34,6 +34,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/certs"
+	"github.com/ticketing-io/ticketing/internal/manual"
 	"github.com/ticketing-io/ticketing/web"
 )
 
@@ -103,7 +104,7 @@ func startConsole(ctx context.Context, i *Instance) (c *console, link string, er
 	c.admin = admin.New(admin.Config{
 		Metrics: i.telemetry.Metrics(), Ready: i.node.Ready, Caveat: i.expiredCaveat, Access: c.access, API: c.forward.Handler(c.handler()),
 		Support: support.Handler(i.config.Load), Files: web.Files(), Local: local, TLS: c.reloadable(tlsConfig), Logger: i.Logger,
-		Delay: i.delayUser,
+		Delay: i.delayUser, Manual: manual.Handler(),
 	})
 	c.running.Go(func() {
 		if err := c.admin.Serve(ln); err != nil {

@@ -1,0 +1,131 @@
+// Package manual serves the pages of docs as a part of the console, with a search.
+//
+// The server renders them, so they need no script, no session and no leader. Nothing is read before the first
+// request, because every command shares this program. All links are relative, so they work below any path of a proxy.
+package manual
+
+import (
+	"fmt"
+	"io/fs"
+	"path"
+	"strings"
+
+	"github.com/ticketing-io/ticketing/dashboards"
+	_ "github.com/ticketing-io/ticketing/docs" // sets embedded.Docs
+	"github.com/ticketing-io/ticketing/internal/manual/embedded"
+)
+
+const (
+	// contentsFile is the table of contents, and the first page.
+	contentsFile = "docs/README.md"
+	// internalsPart is the part that is not for users. It is listed apart, and the search ranks it lower.
+	internalsPart = "Internals"
+)
+
+// sources are the files of the manual, by their directory in the project.
+type sources map[string]fs.FS
+
+// compiledIn returns the program's own manual. It includes the runbook, to which problems and alerts refer.
+func compiledIn() sources { return sources{"docs": embedded.Docs, "dashboards": dashboards.Files} }
+
+// read returns the file with this path in the project.
+func (s sources) read(file string) ([]byte, error) {
+	dir, name, _ := strings.Cut(file, "/")
+	return fs.ReadFile(s[dir], name)
+}
+
+// book is the whole manual, rendered and indexed. It doesn't change after load.
+type book struct {
+	sources sources
+	// addresses has the address below /manual/ of each page and attachment, by its path in the project.
+	addresses   map[string]string
+	pages       map[string]*page  // by address
+	attachments map[string]string // the paths of pictures and examples, by address
+	parts       []*part
+	index       *index
+}
+
+// part is a part of the table of contents.
+type part struct {
+	Name    string
+	Entries []*entry
+}
+
+// Apart reports whether the part is listed apart from the user's manual.
+func (p *part) Apart() bool { return p.Name == internalsPart }
+
+// entry is a page under its name in the table of contents.
+type entry struct {
+	Name string
+	Page *page
+}
+
+// addressOf returns the address of a file below /manual/. All pages are in one directory.
+func addressOf(file string) string {
+	name, isPage := strings.CutSuffix(file, ".md")
+	switch {
+	case file == contentsFile:
+		return ""
+	case !isPage:
+		return strings.TrimPrefix(file, "docs/")
+	case path.Base(name) == "README":
+		return path.Dir(name)
+	}
+	return path.Base(name)
+}
+
+// load renders and indexes all pages.
+func load(from sources) (*book, error) {
+	b := &book{sources: from, addresses: map[string]string{}, pages: map[string]*page{}, attachments: map[string]string{}}
+	for dir, files := range from {
+		err := fs.WalkDir(files, ".", func(name string, e fs.DirEntry, err error) error {
+			if err == nil && !e.IsDir() {
+				b.addresses[dir+"/"+name] = addressOf(dir + "/" + name)
+			}
+			return err
+		})
+		if err != nil {
+			return nil, fmt.Errorf("list %s: %w", dir, err)
+		}
+	}
+
+	for file, address := range b.addresses {
+		if path.Ext(file) != ".md" {
+			b.attachments[address] = file
+			continue
+		}
+		p, err := b.render(file)
+		if err != nil {
+			return nil, fmt.Errorf("render %s: %w", file, err)
+		}
+		b.pages[address] = p
+	}
+
+	b.readContents()
+	b.index = newIndex(b.pages)
+	return b, nil
+}
+
+// readContents makes a part of each section of the table of contents, and links each page to its neighbours.
+func (b *book) readContents() {
+	var previous *entry
+	for _, s := range b.pages[""].sections[1:] {
+		current := &part{Name: s.Heading}
+		for _, l := range s.links {
+			p := b.pages[l.address]
+			if p == nil || p.Part != nil {
+				continue
+			}
+			e := &entry{Name: l.text, Page: p}
+			current.Entries = append(current.Entries, e)
+			p.Part = current
+			if previous != nil && previous.Page.Part.Apart() == current.Apart() {
+				p.Previous, previous.Page.Next = previous, e
+			}
+			previous = e
+		}
+		if len(current.Entries) > 0 {
+			b.parts = append(b.parts, current)
+		}
+	}
+}

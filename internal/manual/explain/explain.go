@@ -1,0 +1,98 @@
+// Package explain knows which section of the manual explains each state of a job and each problem.
+//
+// The console and notifications link to a topic, and the node that gets the request leads to its section. So a link
+// in an old message, or from a leader of another version, survives when a section moves. Never rename a topic.
+package explain
+
+import "strings"
+
+// Path is the path of a topic in the console, before its name.
+const Path = "manual/topic/"
+
+// The topics other than the states of jobs.
+const (
+	Admission     = "admission"
+	Apply         = "apply"
+	Bundle        = "bundle"
+	Certificates  = "certificates"
+	Connections   = "connections"
+	Credentials   = "credentials"
+	Deadlock      = "deadlock"
+	Diverged      = "diverged"
+	FirstStart    = "first-start"
+	GracePeriod   = "grace-period"
+	JobStates     = "job-states"
+	LostGrants    = "lost-grants"
+	NodeBehind    = "node-behind"
+	NodeDown      = "node-down"
+	NoLeader      = "no-leader"
+	Notifications = "notifications"
+	OutOfService  = "out-of-service"
+	Problems      = "problems"
+	Queue         = "queue"
+	Quorum        = "quorum"
+	Quota         = "quota"
+	Reload        = "reload"
+	Restart       = "restart"
+	Rules         = "rules"
+	SignIn        = "sign-in"
+	Stranger      = "stranger"
+	Victims       = "victims"
+)
+
+const (
+	cures   = "docs/troubleshooting.md"
+	operate = "docs/operate-a-cluster.md"
+	runbook = "dashboards/RUNBOOK.md"
+	states  = "docs/job-states.md"
+)
+
+// Sections has the file and the anchor for each topic. It is an array, so that it costs nothing at the start.
+var Sections = [...]struct{ Topic, Section string }{
+	{Admission, runbook + "#ticketingadmissionlimitreached"},
+	{Apply, cures + "#apply-refuses-or-stops"},
+	{Bundle, operate + "#when-a-node-misses-a-change"},
+	{Certificates, operate + "#renew-certificates"},
+	{Connections, cures + "#connection-limit-reached"},
+	{Credentials, runbook + "#ticketingcredentialsdiffer"},
+	{Deadlock, runbook + "#ticketingdeadlock"},
+	{Diverged, runbook + "#ticketingstatediverged"},
+	{FirstStart, cures + "#a-new-cluster-doesnt-start"},
+	{GracePeriod, operate + "#back-up-and-restore"},
+	{JobStates, states},
+	{LostGrants, cures + "#lost-grants"},
+	{NodeBehind, runbook + "#ticketingfollowerlagging"},
+	{NodeDown, operate + "#replace-a-node"},
+	{NoLeader, cures + "#no-leader-no_leader-not_active"},
+	{Notifications, cures + "#i-got-no-notification"},
+	{OutOfService, cures + "#out-of-service"},
+	{Problems, cures},
+	{Queue, cures + "#why-did-this-job-wait"},
+	{Quorum, runbook + "#ticketingquorumatrisk"},
+	{Quota, "docs/namespaces.md#choose-quotas"},
+	{Reload, "docs/COMMANDS.md#reload"},
+	{Restart, operate + "#restart-the-nodes"},
+	{Rules, "docs/namespaces.md#rules"},
+	{SignIn, cures + "#the-console-asks-me-to-sign-in"},
+	{Stranger, cures + "#a-node-is-refused"},
+	{Victims, "docs/console.md#victims-of-an-outage"},
+}
+
+const statePrefix = "state-"
+
+// State returns the topic for the state of a job.
+func State(state string) string { return statePrefix + state }
+
+// Section returns the file and the anchor for a topic. One of a newer version gets the page for all problems.
+func Section(topic string) string {
+	for _, s := range Sections {
+		if s.Topic == topic {
+			return s.Section
+		}
+	}
+	state, isState := strings.CutPrefix(topic, statePrefix)
+	if isState {
+		return states + "#" + strings.ReplaceAll(state, "_", "-")
+	}
+	return cures
+}

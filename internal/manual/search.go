@@ -1,0 +1,286 @@
+package manual
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/ticketing-io/ticketing/internal/input"
+)
+
+// Limits of a search. Anybody who reaches the console can search.
+const (
+	maxQuery   = 500 // bytes; the rest is ignored
+	maxResults = 30
+)
+
+// The weights of a section's score. Its words give it 1 at most, so each kind of exact match outweighs them.
+const (
+	forWholeHeading = 4.0 // the query is the heading
+	forMessage      = 3.0 // the query is inline code of the section, or is a message that contains it
+	forHeadingPart  = 2.0 // the heading contains the query
+	forHeadingWords = 1.0 // times the share of the query's words that the heading has
+	forPhrase       = 0.7 // the text has the query's words in a row
+	forTitleWords   = 0.3 // times the share of the query's words that the page's title has
+	forCure         = 0.5 // a message is quoted on the page of cures
+
+	internalsFactor = 0.4
+	// minShare is the share of the query's words that a section needs without an exact match.
+	minShare = 0.5
+)
+
+// curesPage is the page that explains error messages.
+const curesPage = "troubleshooting"
+
+// index finds the sections for a query.
+type index struct {
+	sections []*indexed
+	having   map[string][]occurrence // by stem
+	length   float64                 // of the average section's phrase
+	// searching lets one search run at a time, so that searches can't take more than one processor from the locks.
+	searching sync.Mutex
+}
+
+// indexed is a section with the phrases of its parts.
+type indexed struct {
+	*section
+	title, heading, body string
+	messages             []message
+}
+
+// message is inline code. Its parts are the phrases between the places where it has "…".
+type message struct {
+	quote string
+	parts []string
+	// telling means that it can't be a part of a longer query by chance.
+	telling bool
+}
+
+// occurrence says how often a section has a word.
+type occurrence struct{ section, count int32 }
+
+func newIndex(pages map[string]*page) *index {
+	x := &index{having: map[string][]occurrence{}}
+	for _, address := range slices.Sorted(maps.Keys(pages)) {
+		if address == "" { // the table of contents would repeat each result
+			continue
+		}
+		for _, s := range pages[address].sections {
+			x.add(s)
+		}
+	}
+	x.length /= float64(len(x.sections))
+	return x
+}
+
+func (x *index) add(s *section) {
+	in := &indexed{section: s, title: phrase(s.Page.Title()), heading: phrase(s.Heading), body: phrase(s.text)}
+	for _, quote := range slices.Compact(slices.Sorted(slices.Values(s.quotes))) {
+		in.messages = append(in.messages, messageOf(quote))
+	}
+
+	counts := map[string]int32{}
+	for word := range strings.FieldsSeq(in.heading + in.body + phrase(strings.Join(s.quotes, " "))) {
+		counts[word]++
+	}
+	for word, count := range counts {
+		if x.having[word] == nil {
+			word = strings.Clone(word)
+		}
+		x.having[word] = append(x.having[word], occurrence{int32(len(x.sections)), count})
+	}
+	x.sections = append(x.sections, in)
+	x.length += float64(len(in.body))
+}
+
+func messageOf(quote string) message {
+	const shortestTelling = 9 // bytes, as in "no_leader"
+	m := message{quote: quote}
+	for part := range strings.SplitSeq(quote, "…") {
+		m.parts = append(m.parts, phrase(part))
+	}
+	isCommand := strings.HasPrefix(quote, "ticketing ") || strings.HasPrefix(quote, "-")
+	m.telling = len(quote) >= shortestTelling && strings.ContainsAny(quote, " _") && !isCommand
+	return m
+}
+
+// within reports whether a query contains the message, as a pasted line with names and times does.
+func (m *message) within(q *query) bool {
+	lacksPart := slices.ContainsFunc(m.parts, func(part string) bool { return !strings.Contains(q.phrase, part) })
+	return m.telling && !lacksPart && strings.Contains(q.text, strings.ToLower(m.start()))
+}
+
+// start returns the message's text before its first gap.
+func (m *message) start() string {
+	start, _, _ := strings.Cut(strings.TrimLeft(m.quote, "… "), "…")
+	return strings.TrimSpace(start)
+}
+
+// query is what the user has typed. It is only text: no character has a meaning.
+type query struct {
+	text   string             // in lower case, with single spaces
+	phrase string             // with the last word completed
+	shares map[string]float64 // of its known stems, with more for rare ones. They add up to 1
+}
+
+// result is a section that a search has found.
+type result struct {
+	*section
+	Excerpt []piece
+	score   float64
+	exact   string // the text that has matched as a whole, or ""
+}
+
+// findings are the answer to a query.
+type findings struct {
+	Results []result
+	Total   int
+	Unknown []string // the query's words that no section has
+}
+
+// search returns the best sections for a text.
+func (x *index) search(text string) findings {
+	x.searching.Lock()
+	defer x.searching.Unlock()
+
+	q, unknown := x.read(text)
+	shares, weights := x.weigh(q)
+	var results []result
+	for i, s := range x.sections {
+		if shares[i] == 0 {
+			continue
+		}
+		r := s.match(q)
+		if r.exact == "" && shares[i] < minShare {
+			continue
+		}
+		r.score += weights[i]
+		if s.Page.Part != nil && s.Page.Part.Apart() {
+			r.score *= internalsFactor
+		}
+		results = append(results, r)
+	}
+
+	slices.SortStableFunc(results, func(a, b result) int { return cmp.Compare(b.score, a.score) })
+	f := findings{Results: results[:min(len(results), maxResults)], Total: len(results), Unknown: unknown}
+	for i, r := range f.Results {
+		f.Results[i].Excerpt = excerpt(r.text, r.exact, q.shares)
+	}
+	return f
+}
+
+// read returns the query for a text, and the words that no section has.
+func (x *index) read(text string) (q *query, unknown []string) {
+	text = strings.ToLower(strings.Join(strings.Fields(input.Truncate(text, maxQuery)), " "))
+	q = &query{text: text, phrase: " ", shares: map[string]float64{}}
+	sum := 0.0
+	for at, word := range words(text) {
+		known := stem(word)
+		isUnfinished := x.having[known] == nil && at+len(word) == len(text)
+		if isUnfinished {
+			known = x.complete(known)
+		}
+		q.phrase += known + " "
+		switch sections := len(x.having[known]); {
+		case sections == 0:
+			unknown = append(unknown, word)
+		case q.shares[known] == 0:
+			q.shares[known] = math.Log(1 + float64(len(x.sections))/float64(sections))
+			sum += q.shares[known]
+		}
+	}
+	for word := range q.shares {
+		q.shares[word] /= sum
+	}
+	return q, unknown
+}
+
+// complete returns the most common stem of the words that begin like this one, or the word itself.
+func (x *index) complete(start string) string {
+	const longestEnding = len("nin") // "runnin" is longer than the stem of "running"
+	best := start
+	for word, sections := range x.having {
+		isLonger := strings.HasPrefix(word, start)
+		lacksEnding := len(word) > longestEnding && len(start)-len(word) <= longestEnding && strings.HasPrefix(start, word)
+		isCommoner := cmp.Or(len(sections)-len(x.having[best]), cmp.Compare(best, word)) > 0
+		if (isLonger || lacksEnding) && isCommoner {
+			best = word
+		}
+	}
+	return best
+}
+
+// weigh returns for each section the share of the query's words that it has, and their weight by BM25: repetitions
+// count less and less, and more in a short section.
+func (x *index) weigh(q *query) (shares, weights []float64) {
+	const saturation, lengthEffect = 1.2, 0.5
+	shares, weights = make([]float64, len(x.sections)), make([]float64, len(x.sections))
+	for _, word := range slices.Sorted(maps.Keys(q.shares)) {
+		for _, o := range x.having[word] {
+			length := float64(len(x.sections[o.section].body)) / x.length
+			count := float64(o.count)
+			shares[o.section] += q.shares[word]
+			weights[o.section] += q.shares[word] * count / (count + saturation*(1-lengthEffect+lengthEffect*length))
+		}
+	}
+	return shares, weights
+}
+
+// match scores the section's heading and its exact matches.
+func (s *indexed) match(q *query) result {
+	r := result{section: s.section}
+	switch {
+	case s.heading == q.phrase:
+		r.score += forWholeHeading
+	case strings.Contains(s.heading, q.phrase):
+		r.score += forHeadingPart
+	}
+	r.score += forHeadingWords*q.shareIn(s.heading) + forTitleWords*q.shareIn(s.title)
+
+	isSeveralWords := strings.Count(q.phrase, " ") > 2
+	if isSeveralWords && strings.Contains(s.body, q.phrase) {
+		r.score += forPhrase
+		r.exact = q.text
+	}
+
+	quote := s.longestMessage(q)
+	if quote == "" {
+		return r
+	}
+	r.exact = quote
+	r.score += forMessage + float64(len(quote))/float64(len(q.text))
+	if s.Page.Address == curesPage {
+		r.score += forCure
+	}
+	return r
+}
+
+// longestMessage returns the longest text that the query and one of the section's messages have in common, if one of
+// the two contains the other. A plain word is not a message.
+func (s *indexed) longestMessage(q *query) (longest string) {
+	isPlainWord := !strings.ContainsAny(q.text, " _-.")
+	if isPlainWord {
+		return ""
+	}
+	for _, m := range s.messages {
+		quote := strings.ToLower(m.quote)
+		switch {
+		case quote == q.text, strings.HasPrefix(quote, q.text+" "):
+			return q.text
+		case m.within(q) && len(m.start()) > len(longest):
+			longest = m.start()
+		}
+	}
+	return longest
+}
+
+// shareIn returns the share of the query's words that a phrase has.
+func (q *query) shareIn(phrase string) (share float64) {
+	for _, word := range slices.Compact(slices.Sorted(strings.FieldsSeq(phrase))) {
+		share += q.shares[word]
+	}
+	return share
+}

@@ -1,0 +1,93 @@
+package manual
+
+import (
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var resultPattern = regexp.MustCompile(`<li><a href="\./([^"]*)">\s*<small>`)
+
+// find returns the addresses of the results, and the page.
+func (b *browser) find(query string) (found []string, body string) {
+	body = b.text("search?q=" + url.QueryEscape(query))
+	for _, m := range resultPattern.FindAllStringSubmatch(body, -1) {
+		found = append(found, m[1])
+	}
+	return found, body
+}
+
+func searchSample(t *testing.T) *browser {
+	return browse(t, sample(map[string]string{
+		"README.md": "# Contents\n## Operate\n- [Guide](guide.md): backups\n## Internals\n- [Wire](wire.md)",
+		"guide.md": "# Guide\n## Chatter\nA backup, a backup and a backup. The connection is good, and nothing is refused.\n" +
+			"## Backups\nSave a snapshot.\n## Flags\nUse `--late-after`.\n## Tardy\nIt is late, after all, and late after ten.\n" +
+			"## Long\n" + strings.Repeat("before ", 100) + "a <needle> & `<b>` " + strings.Repeat("behind ", 100),
+		"troubleshooting.md": "# Cures\n| you see | go to |\n| --- | --- |\n| `no route` | [there](#not-connected) |\n" +
+			"## Not connected\n| text | do |\n| --- | --- |\n| `connection refused` | Start it. |\n" +
+			"## Skipped\n`started … after its tick`",
+		"wire.md": "# Wire\n## Backups\nThe bytes.",
+	}))
+}
+
+func TestSearchRanksHeadingsAndMessagesFirst(t *testing.T) {
+	b := searchSample(t)
+	for query, want := range map[string]string{
+		"backup":                     "guide#backups wire#backups guide#chatter",
+		"BACKU":                      "guide#backups wire#backups guide#chatter",
+		"how do I save my snapshots": "guide#backups",
+		"connection refused":         "troubleshooting#not-connected guide#chatter",
+		"--late-after":               "guide#flags guide#tardy",
+		"no route":                   "troubleshooting#not-connected troubleshooting",
+		"zebra":                      "",
+
+		"dial tcp 10.0.0.7:5225: connect: connection refused, nothing is good": "troubleshooting#not-connected guide#chatter",
+		"nightly-report started 12m after its tick":                            "troubleshooting#skipped",
+	} {
+		if got, _ := b.find(query); !slices.Equal(got, strings.Fields(want)) {
+			t.Errorf("%s: got %v, want %s", query, got, want)
+		}
+	}
+}
+
+func TestExcerptsSurroundTheMatch(t *testing.T) {
+	_, body := searchSample(t).find("b zebra")
+	want := `<p>… (before ){7}a &amp; &lt;<mark>b</mark>&gt; (behind ){31}…</p>`
+	if !regexp.MustCompile(want).MatchString(body) || !strings.Contains(body, "<s>zebra</s>") {
+		t.Errorf("want %s and the unknown word, got:\n%s", want, body)
+	}
+}
+
+func TestQueryIsOnlyText(t *testing.T) {
+	b := searchSample(t)
+	for _, query := range []string{"", " ", ".*", "[", `\`, "%", "…", "\xff\x00", "İẞ", strings.Repeat("é", 2*maxQuery)} {
+		if found, body := b.find(query); len(found) > 0 || !strings.Contains(body, `class="count"`) {
+			t.Errorf("%q: got %v in:\n%s", query, found, body)
+		}
+	}
+	found, body := b.find(`"><script>backup{{.}}</script>`)
+	if len(found) == 0 || strings.Contains(body, "<script>") {
+		t.Errorf("got %v in:\n%s", found, body)
+	}
+}
+
+// People paste the message that they see. Each one in a table of cures must lead to that page at once.
+func TestEachQuotedMessageFindsItsCure(t *testing.T) {
+	b := browse(t, own())
+	page, err := compiledIn().read("docs/" + curesPage + ".md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	messages := regexp.MustCompile("(?m)^[|-] `([^`]+ [^`]+)`").FindAllStringSubmatch(string(page), -1)
+	if len(messages) < 20 {
+		t.Fatalf("found only %d messages", len(messages))
+	}
+	for _, m := range messages {
+		found, _ := b.find("ticketing: billing/export: " + strings.ReplaceAll(m[1], "…", "42"))
+		if len(found) == 0 || !strings.HasPrefix(found[0], curesPage+"#") {
+			t.Errorf("%s: got %v", m[1], found[:min(3, len(found))])
+		}
+	}
+}
