@@ -8,6 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/manual/explain"
 	"github.com/ticketing-io/ticketing/internal/scope"
 )
 
@@ -62,8 +63,9 @@ type pauseTarget struct {
 
 func keyPage(page, key string) string { return page + "?key=" + url.QueryEscape(key) }
 
-func oneLine(format string, args ...any) []Notice {
-	return []Notice{{Message: fmt.Sprintf(format, args...)}}
+// oneLine returns a line of a concern. topic is "" if the manual has nothing to add to it.
+func oneLine(topic, format string, args ...any) []Notice {
+	return []Notice{{Message: fmt.Sprintf(format, args...), Topic: topic}}
 }
 
 // survey collects the concerns about the keys of a scope. Those about the server concern everybody.
@@ -112,7 +114,7 @@ func (s *survey) addRest(kind string, total int, severe bool, what string, link 
 	}
 	s.items = append(s.items, concern{
 		Kind: kind, Label: fmt.Sprintf("%d more", total-maxConcerns), Severe: severe,
-		Lines: oneLine("these are %d of %d %s", maxConcerns, total, what), Links: []pageLink{link},
+		Lines: oneLine("", "these are %d of %d %s", maxConcerns, total, what), Links: []pageLink{link},
 	})
 }
 
@@ -181,7 +183,7 @@ func (s *survey) addDeadlocks(h *Health) {
 
 // deadlockConcern advises what DeadlockOf does, with actions instead of commands: a stop if a holder allows it, and else a release.
 func (a *API) deadlockConcern(cycle service.Deadlock) concern {
-	c := concern{Kind: "deadlock", Label: "deadlock", Severe: true, Lines: []Notice{{Message: cycleText(cycle)}}}
+	c := concern{Kind: "deadlock", Label: "deadlock", Severe: true, Lines: oneLine(explain.Deadlock, "%s", cycleText(cycle))}
 	step, found := stoppableStep(cycle)
 	if !found {
 		c.Lines[0].Hint = "To end it, end the process of " + nameOf(cycle[0].Holder) + ". Then force the release of its lock."
@@ -201,13 +203,15 @@ func (s *survey) addNearLimits(stats *Stats) {
 		if !isNear {
 			continue
 		}
-		lines := oneLine("%s: %d of %d are in use; at %d, new acquires fail as busy", l.Name, l.Use, l.Limit, l.RejectAt)
+		lines := oneLine(explain.Admission,
+			"%s: %d of %d are in use; at %d, new acquires fail as busy", l.Name, l.Use, l.Limit, l.RejectAt)
 		s.items = append(s.items, concern{Kind: "limit", Label: "near a limit", Lines: lines, Links: []pageLink{whoFillsIt, showLimits}})
 	}
 
 	conns := stats.Connections
 	if conns.Limit > 0 && conns.Open >= percent(service.AcceptPercent, conns.Limit) {
-		lines := oneLine("connections: %d of %d are open; at the limit, new clients can't connect", conns.Open, conns.Limit)
+		lines := oneLine(explain.Connections,
+			"connections: %d of %d are open; at the limit, new clients can't connect", conns.Open, conns.Limit)
 		links := []pageLink{{"Show the connections", "clients"}}
 		s.items = append(s.items, concern{Kind: "limit", Label: "near a limit", Lines: lines, Links: links})
 	}
@@ -223,7 +227,8 @@ func (s *survey) addNearQuotas() {
 			quota, what = n.Waiters, "waiters"
 		}
 		c := concern{Kind: "quota", Label: "near a quota", Links: []pageLink{whoFillsIt}}
-		c.Lines = oneLine("the namespace %q has %d of its %d %s: further ones are rejected at the quota", n.Prefix, quota.Use, quota.Limit, what)
+		c.Lines = oneLine(explain.Quota, "the namespace %q has %d of its %d %s: further ones are rejected at the quota",
+			n.Prefix, quota.Use, quota.Limit, what)
 		if quota.Use >= quota.Limit {
 			c.Label, c.Severe = "quota reached", true
 		}

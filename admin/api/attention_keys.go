@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/duration"
 	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
 const (
@@ -67,14 +68,15 @@ func (s *survey) addJob(record *lock.Job, now time.Time) {
 	j := jobs.Explained(record, now, s.causes)
 	c := concern{Kind: "job", Label: j.State.Words(), Severe: j.Alerting, Key: j.Key}
 	text := cmp.Or(j.Detail, j.Text)
+	topic := explain.State(string(j.State))
 	runLink := func(text, token string) []pageLink {
 		return []pageLink{{text, keyPage("run", j.Key) + "&token=" + token}}
 	}
 	switch {
 	case j.State != jobs.Impossible && jobs.IsSlow(record, now): // the run also explains the ticks that it has blocked
 		run := jobs.RunOf(jobs.OldestRun(record), now)
-		c.Label = jobs.Slow.Words()
-		c.Lines = slices.Concat(oneLine("on %s: %s", run.Host, text), s.waitersOf(j.Key))
+		c.Label, topic = jobs.Slow.Words(), explain.State(string(jobs.Slow))
+		c.Lines = slices.Concat(oneLine(topic, "on %s: %s", run.Host, text), s.waitersOf(j.Key))
 		c.Links = runLink("Show the run", run.Token)
 		if run.Stopped != nil {
 			c.Lines[0].Hint = j.Steps[0].Text
@@ -82,11 +84,11 @@ func (s *survey) addJob(record *lock.Job, now time.Time) {
 		}
 		c.Stop = s.api.stopTargetOfRun(record)
 	case j.State == jobs.Failing && j.LastFailure != nil && j.LastFailure.Token != "":
-		c.Lines = oneLine("%s (on %s, %s ago)", text, j.LastFailure.Host, age(now.Sub(j.LastFailure.End)))
+		c.Lines = oneLine(topic, "%s (on %s, %s ago)", text, j.LastFailure.Host, age(now.Sub(j.LastFailure.End)))
 		c.Links = runLink("Show the run", j.LastFailure.Token)
 		c.Pause = &pauseTarget{j.Key, j.Watched}
 	default:
-		c.Lines = oneLine("%s", text)
+		c.Lines = oneLine(topic, "%s", text)
 		c.Links = []pageLink{{"Show what to do", keyPage("job", j.Key)}}
 		c.Pause = &pauseTarget{j.Key, j.Watched}
 	}
@@ -150,7 +152,8 @@ func victimsConcern(outage *jobs.Outage, victims []badJob) concern {
 	}
 	return concern{
 		Kind: "victims", Label: fmt.Sprintf("%d jobs hit by an outage", len(victims)), Severe: victims[0].alerting,
-		Lines: oneLine("%s lost a run in %s, and have not succeeded since", names, jobs.OutageText(outage)),
+		Lines: oneLine(explain.Victims, "%s lost a run in %s, and have not succeeded since",
+			names, jobs.OutageText(outage)),
 		Links: []pageLink{{"Show the outage", "history?id=" + outage.ID}, showJobs},
 	}
 }
@@ -170,9 +173,9 @@ func (s *survey) waitersOf(key string) []Notice {
 	case 0:
 		return nil
 	case 1:
-		return oneLine("1 more run waits for it")
+		return oneLine("", "1 more run waits for it")
 	default:
-		return oneLine("%d more runs wait for it", n)
+		return oneLine("", "%d more runs wait for it", n)
 	}
 }
 
@@ -198,7 +201,7 @@ func (a *API) queueConcern(w *service.LongWait) concern {
 	if w.Cause.Kind != "" {
 		text += " because " + w.Cause.String()
 	}
-	c := concern{Kind: "queue", Label: "1 waiting", Key: w.Key, Lines: []Notice{{Message: text}}}
+	c := concern{Kind: "queue", Label: "1 waiting", Key: w.Key, Lines: oneLine(explain.Queue, "%s", text)}
 	if k.Waiters > 1 {
 		c.Label = fmt.Sprintf("%d waiting", k.Waiters)
 	}

@@ -3,6 +3,7 @@ package api
 import (
 	"fmt"
 
+	"github.com/ticketing-io/ticketing/internal/manual/explain"
 	"github.com/ticketing-io/ticketing/internal/revision"
 )
 
@@ -34,6 +35,7 @@ func behindWarnings(nodes []nodeFacts) (warnings []Notice) {
 
 		w := Notice{
 			Kind:    KindBehind,
+			Topic:   explain.Bundle,
 			Message: fmt.Sprintf("node %s is behind: it has revision %s of the bundle, and node %s has %s", n.id, has, newestNode, newest),
 			Hint: "It may reject new tokens and accept revoked ones. Run: ticketing apply BUNDLE. " +
 				"If that finds a node with files from another copy of the bundle, install that node again from the right one.",

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
 // The values of Notice.Kind for a node that doesn't use all of its bundle.
@@ -24,6 +26,7 @@ func (a *API) addBundleProblems(h *Health) {
 		if n.Returned != "" {
 			h.addNotice(StateDegraded, Notice{
 				Kind:    KindReturned,
+				Topic:   explain.Apply,
 				Message: "node " + n.id + " could not start with its new settings, and uses earlier ones: " + n.Returned,
 				Hint:    "Correct the setting or its cause, and run ticketing apply again. The node does use its new tokens and certificates.",
 				// An error in the settings can name the prefix of a namespace.
@@ -33,6 +36,7 @@ func (a *API) addBundleProblems(h *Health) {
 		if len(n.NeedRestart) > 0 {
 			h.Warnings = append(h.Warnings, Notice{
 				Kind:    KindRestartDue,
+				Topic:   explain.Restart,
 				Message: "node " + n.id + " waits for a restart, for " + strings.Join(n.NeedRestart, ", "),
 				Hint:    "If ticketing apply was interrupted, run it again. Otherwise restart one node after the other.",
 			})
@@ -40,6 +44,7 @@ func (a *API) addBundleProblems(h *Health) {
 		if n.Unconfirmed != "" {
 			h.addNotice(StateDegraded, Notice{
 				Kind:    KindUnconfirmed,
+				Topic:   explain.Bundle,
 				Message: "node " + n.id + " may accept credentials that were revoked, because " + n.Unconfirmed,
 				Hint:    "Run ticketing apply with the newest bundle, even if it has not changed.",
 			})
@@ -58,7 +63,8 @@ func (a *API) addDisagreement(h *Health) {
 		return
 	}
 	h.addNotice(StateDegraded, Notice{
-		Kind: KindUnconfirmed,
+		Kind:  KindUnconfirmed,
+		Topic: explain.Credentials,
 		Message: fmt.Sprintf("the credentials of node %s have differed from those of %s for %s: a fail-over can bring back revoked ones",
 			a.Node.State().ID, strings.Join(members, ", "), lasted.Round(time.Second)),
 		Hint: "Give all nodes the newest files: ticketing apply BUNDLE, their installers, or restart.sh in Kubernetes. " +

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/internal/certs"
 	"github.com/ticketing-io/ticketing/internal/legacy"
+	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
 // The values of Notice.Kind for certificates and CAs.
@@ -47,10 +48,12 @@ type ending struct {
 // addCertificates reports the certificates and CAs of all nodes that end soon, or have ended.
 func (a *API) addCertificates(h *Health) {
 	for _, e := range endings(a.certificateFacts(), certs.Now()) {
+		n := e.notice()
+		n.Topic = explain.Certificates
 		if e.stage == certs.Ending {
-			h.Warnings = append(h.Warnings, e.notice())
+			h.Warnings = append(h.Warnings, n)
 		} else {
-			h.addNotice(StateDegraded, e.notice())
+			h.addNotice(StateDegraded, n)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/display"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
 // deadlockSteps is how many steps of a cycle its sentence names.
@@ -52,6 +53,7 @@ func DeadlockOf(cycle service.Deadlock) Deadlock {
 		hidden[i].Holds, hidden[i].WaitsFor = hiddenKey, hiddenKey
 	}
 	d := describeCycle(cycle)
+	d.Topic = explain.Deadlock
 	d.WithoutKeys = new(describeCycle(hidden).Notice)
 	return d
 }

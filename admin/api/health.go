@@ -8,6 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
 // The states of Health, from the best to the worst.
@@ -37,6 +38,8 @@ type Notice struct {
 	Hint    string `json:"hint"`
 	// Kind is set for notices that programs tell from the others, such as KindCertificateEnding.
 	Kind string `json:"kind,omitempty"`
+	// Topic names the section of the manual that explains it. Each console leads there from manual/topic/TOPIC.
+	Topic string `json:"topic,omitempty"`
 	// WithoutKeys is the same notice for a reader who must not see the names of keys. Each notice that
 	// names a key or a prefix must have it: a support archive relies on that.
 	WithoutKeys *Notice `json:"without_keys,omitempty"`
@@ -45,8 +48,8 @@ type Notice struct {
 // hiddenKey replaces a key or prefix in Notice.WithoutKeys.
 const hiddenKey = "(removed)"
 
-func (h *Health) add(state, hint, format string, args ...any) {
-	h.addNotice(state, Notice{Message: fmt.Sprintf(format, args...), Hint: hint})
+func (h *Health) add(state, topic, hint, format string, args ...any) {
+	h.addNotice(state, Notice{Message: fmt.Sprintf(format, args...), Hint: hint, Topic: topic})
 }
 
 func (h *Health) addNotice(state string, n Notice) {
@@ -82,6 +85,7 @@ func (a *API) addFailedReloads(h *Health) {
 		h.Warnings = append(h.Warnings, Notice{
 			Message: "the last reload of " + who + " failed: its previous tokens, certificates and rules stay in effect",
 			Hint:    "Correct the errors in the log of " + who + ", and reload it again. Until then, a restart can fail.",
+			Topic:   explain.Reload,
 		})
 	}
 	st := a.Node.State()
@@ -122,7 +126,9 @@ func (a *API) addFailedWebhook(h *Health) {
 		failures = joined.Unwrap()
 	}
 	for _, failure := range failures {
-		h.Warnings = append(h.Warnings, webhookNotice(failure))
+		n := webhookNotice(failure)
+		n.Topic = explain.Notifications
+		h.Warnings = append(h.Warnings, n)
 	}
 }
 
@@ -146,16 +152,18 @@ func healthOf(s *Stats, members []Member, gracePeriod time.Duration) Health {
 	quorum := voters/2 + 1
 	if !s.Node.Ready {
 		message, hint := notReady(&s.Node, healthy, voters)
+		topic := notReadyTopic(&s.Node)
 		if slices.ContainsFunc(members, func(m Member) bool { return m.ID == s.Node.ID && m.Health == Diverged }) {
-			hint = hintsMember[Diverged]
+			hint, topic = hintsMember[Diverged], explain.Diverged
 		}
-		h.add(StateUnavailable, hint, "%s", message)
+		h.add(StateUnavailable, topic, hint, "%s", message)
 		if s.Node.Role == string(replica.Waiting) {
 			return h // the message names the members that are missing
 		}
 	}
 	if gracePeriod > 0 {
-		h.add(StateUnavailable, "Wait. Earlier holders may still be working, so acquires fail as busy until then.",
+		h.add(StateUnavailable, explain.GracePeriod,
+			"Wait. Earlier holders may still be working, so acquires fail as busy until then.",
 			"grace period after a restore or recovery: no locks are granted for %s", gracePeriod.Round(time.Second))
 	}
 	for _, m := range members {
@@ -169,10 +177,11 @@ func healthOf(s *Stats, members []Member, gracePeriod time.Duration) Health {
 					"Replace it: ticketing generate add-node BUNDLE --id NEW --host HOST --replace " + m.ID +
 					". Without a bundle, remove it, then add a node with a new ID."
 			}
-			h.add(StateDegraded, hint, "%s", memberProblem(&m))
+			h.add(StateDegraded, memberTopic(m.Health), hint, "%s", memberProblem(&m))
 		}
 		if m.Health == Healthy && !m.Votes() {
-			h.add(StateDegraded, "Make it a voter: ticketing members promote "+m.ID, "node %s has no vote yet", m.ID)
+			h.add(StateDegraded, explain.NodeDown, "Make it a voter: ticketing members promote "+m.ID,
+				"node %s has no vote yet", m.ID)
 		}
 	}
 	if s.Node.Ready && voters > 1 && healthy == quorum {
@@ -180,7 +189,8 @@ func healthOf(s *Stats, members []Member, gracePeriod time.Duration) Health {
 		if healthy == voters {
 			hint = "Add a node: a cluster of three tolerates one failure."
 		}
-		h.add(StateDegraded, hint, "%d of %d voters are healthy: if one more fails, no locks are granted", healthy, voters)
+		h.add(StateDegraded, explain.Quorum, hint,
+			"%d of %d voters are healthy: if one more fails, no locks are granted", healthy, voters)
 	}
 	return h
 }
@@ -204,6 +214,34 @@ func notReady(n *nodeForm, healthy, voters int) (message, hint string) {
 	}
 	return fmt.Sprintf("%s: healthy voters: %d of %d, needed: %d", n.Why, healthy, voters, quorum),
 		"Make the nodes below healthy again. If too many of them are lost for good, see: ticketing recover --help"
+}
+
+// notReadyTopic returns the manual's topic for a node that can't serve clients.
+func notReadyTopic(n *nodeForm) string {
+	switch {
+	case n.Draining:
+		return explain.Restart
+	case n.Role == string(replica.Waiting):
+		return explain.FirstStart
+	case n.Role == string(replica.Stopped) || !n.Clustered:
+		return explain.OutOfService
+	}
+	return explain.NoLeader
+}
+
+// memberTopic returns the manual's topic for the health of a member.
+func memberTopic(health string) string {
+	switch health {
+	case OutOfService:
+		return explain.OutOfService
+	case Diverged:
+		return explain.Diverged
+	case Draining:
+		return explain.Restart
+	case Behind:
+		return explain.NodeBehind
+	}
+	return explain.NodeDown
 }
 
 var hintsMember = map[string]string{

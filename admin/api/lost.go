@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
 // KindLostGrants marks the advisory about clients that have locks which the server doesn't know.
@@ -39,6 +40,7 @@ func (a *API) addLostGrants(h *Health) {
 		hint = hintLostInMemory
 	}
 	n := Notice{Kind: KindLostGrants, Message: describeLostGrants(&sum, strconv.Quote(sum.Key)), Hint: hint}
+	n.Topic = explain.LostGrants
 	n.WithoutKeys = &Notice{Kind: KindLostGrants, Message: describeLostGrants(&sum, hiddenKey), Hint: hint}
 	h.Advisories = append(h.Advisories, n)
 }

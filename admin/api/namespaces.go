@@ -8,6 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
 // Namespace is a namespace with its rules, its use, and its totals since Config.TotalsSince.
@@ -94,6 +95,7 @@ func addDifferentRules(h *Health, self string, members []replica.MemberState) {
 		if m.Health != replica.Unreachable && m.Health != replica.HealthUnknown && m.Namespaces != members[i].Namespaces {
 			h.addNotice(StateDegraded, Notice{
 				Kind:    KindUnconfirmed, // it must not stop the restarts that bring the new rules
+				Topic:   explain.Rules,
 				Message: "node " + m.ID + " has other namespaces than the leader " + self + ": a fail-over would change the rules",
 				Hint:    "Give all nodes the same [[namespace]] sections, and reload each: ticketing reload",
 			})

@@ -1639,6 +1639,7 @@ components:
         message: {type: string}
         hint: {type: string}
         kind: {type: string, description: "set for notices that programs tell from the others: certificate_ending, certificate_expired, limit_reached, restart_due, settings_returned, stranger, credentials_unconfirmed"}
+        topic: {type: string, description: "the console's address manual/topic/TOPIC leads to the section of the manual that explains it"}
         without_keys: {$ref: "#/components/schemas/NoticeWithoutKeys"}
     NoticeWithoutKeys:
       description: "present if the notice can name keys or prefixes: the same texts without them"
@@ -1666,7 +1667,7 @@ components:
         deadlocks:
           description: "at most 16 cycles of clients that wait for each other. Each is also in problems. Releasing key with token ends it"
           type: array
-          items: {type: object, additionalProperties: false, required: [message, hint, key, token, client], properties: {message: {type: string}, hint: {type: string}, without_keys: {$ref: "#/components/schemas/NoticeWithoutKeys"}, key: {type: string}, token: {type: string}, client: {type: string}}}
+          items: {type: object, additionalProperties: false, required: [message, hint, key, token, client], properties: {topic: {type: string}, message: {type: string}, hint: {type: string}, without_keys: {$ref: "#/components/schemas/NoticeWithoutKeys"}, key: {type: string}, token: {type: string}, client: {type: string}}}
     JobState: {type: string, enum: [impossible, paused, overdue, late, failing, missed, conflict, slow, cut_short, running, idle, succeeded, finished], description: "the first that applies. Those up to slow are bad, except paused. People see finished as result unknown"}
     JobCounts: {type: object, additionalProperties: {type: integer}, description: "the number of all jobs by state"}
     JobAlerts:

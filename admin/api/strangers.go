@@ -3,6 +3,7 @@ package api
 import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
 // KindStranger is the Notice.Kind of the warning about a node that belongs to another cluster, or to another life of this one.
@@ -16,7 +17,8 @@ const supersededHint = "Stop this node, and use the restored or recovered cluste
 func (a *API) addStrangers(h *Health) {
 	st := a.Node.State()
 	if st.Superseded { // its view of the members is outdated, and would blame them
-		h.State, h.Problems = StateUnavailable, []Notice{{Kind: KindStranger, Message: st.Reason, Hint: supersededHint}}
+		h.State = StateUnavailable
+		h.Problems = []Notice{{Kind: KindStranger, Topic: explain.Stranger, Message: st.Reason, Hint: supersededHint}}
 		return
 	}
 	if n, ok := a.Node.(interface{ Strangers() []replica.Stranger }); ok {
@@ -33,7 +35,8 @@ func strangerWarnings(own lock.Identity, strangers []replica.Stranger) (warnings
 		if own.Supersedes(s.Identity) {
 			hint = "Stop that node. To use its machine here, add it with a new ID and an empty data directory."
 		}
-		warnings = append(warnings, Notice{Kind: KindStranger, Message: "node " + s.ID + " is refused: it " + s.Relation(own), Hint: hint})
+		message := "node " + s.ID + " is refused: it " + s.Relation(own)
+		warnings = append(warnings, Notice{Kind: KindStranger, Topic: explain.Stranger, Message: message, Hint: hint})
 	}
 	return warnings
 }

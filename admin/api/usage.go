@@ -16,6 +16,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/internal/usage"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
 const (
@@ -134,6 +135,7 @@ func (a *API) addLimits(h *Health, limits []limitForm) {
 			u = a.currentUsage()
 		}
 		n := limitNotice(&g, &u)
+		n.Topic = explain.Admission
 		u.Locks.Prefixes, u.Waiters.Prefixes = withHiddenNames(u.Locks.Prefixes), withHiddenNames(u.Waiters.Prefixes)
 		n.WithoutKeys = new(limitNotice(&g, &u))
 		h.addNotice(StateDegraded, n)

@@ -1,5 +1,6 @@
 // The current problems, with their causes and actions. The server writes and orders the items.
 import { html, Badge, Key, Loading } from './ui.js';
+import { Explain } from './explain.js';
 import { keyText } from './format.js';
 import { groupByHint } from './members.js';
 import { isOverviewCurrent, overview, refreshHealth, stale } from './state.js';
@@ -37,9 +38,9 @@ function identity({ kind, key, links, lines }) {
 /** @param {{of: Api.Concern}} props */
 function Concern({ of: { kind, label, severe, key, lines, links = [], stop, pause } }) {
   const texts = groupByHint(lines).map(
-    ({ messages, hint }) => html`<p>
+    ({ messages, hint, topic }) => html`<p>
       ${messages.map((message) => html`<span>${keyText(message)}</span>`)}
-      ${hint && html`<small>${keyText(hint)}</small>`}
+      ${(hint || topic) && html`<small>${keyText(hint)} <${Explain} topic=${topic} /></small>`}
     </p>`,
   );
   return html`<li data-kind=${kind}>

@@ -2,6 +2,7 @@
 import { useState } from '../vendor/hooks.mjs';
 import { html, Empty, Trouble } from './ui.js';
 import { Concerns } from './attention.js';
+import { Explain } from './explain.js';
 import { clock, keyText } from './format.js';
 import { lastUpdate, thisNode, overview, outage, currentPage, route, stale, serverProblem } from './state.js';
 import { otherConsoles, groupByHint } from './members.js';
@@ -52,8 +53,9 @@ function Banner({ label, title, gist, bad = false, children }) {
 /** @param {{list: Api.Notice[], unavailable: boolean}} props */
 function Problems({ list, unavailable }) {
   const items = groupByHint(list.slice(0, shownProblems)).map(
-    ({ messages, hint }) => html`<li key=${messages[0]}>
-      ${messages.map((message) => html`<span class="says">${keyText(message)}.</span> `)}<small>${hint}</small>
+    ({ messages, hint, topic }) => html`<li key=${messages[0]}>
+      ${messages.map((message) => html`<span class="says">${keyText(message)}.</span> `)}
+      <small>${hint} <${Explain} topic=${topic} /></small>
     </li>`,
   );
   const more = list.length - shownProblems;
@@ -68,7 +70,9 @@ function Problems({ list, unavailable }) {
 /** @param {{list: Api.Notice[]}} props */
 function Advisories({ list }) {
   const items = list.map(
-    ({ message, hint }) => html`<li><span class="says">${keyText(message)}.</span> <small>${hint}</small></li>`,
+    ({ message, hint, topic }) => html`<li>
+      <span class="says">${keyText(message)}.</span> <small>${hint} <${Explain} topic=${topic} /></small>
+    </li>`,
   );
   return html`<${Banner} label="Warnings" title="Warning" gist=${list[0].message}><ul>${items}</ul></${Banner}>`;
 }

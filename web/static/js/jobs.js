@@ -1,5 +1,6 @@
 // How the state, the schedule and the times of a job are shown.
 import { html, Badge } from './ui.js';
+import { Explain } from './explain.js';
 import { count, duration, keyText, moment } from './format.js';
 import { href } from './state.js';
 
@@ -96,6 +97,11 @@ export function OnlyWatched() {
 /** @param {{of: string}} props */
 export function JobState({ of }) {
   return html`<${Badge} kind=${states[of]}>${words(of)}</${Badge}>`;
+}
+
+/** The link to a state's section of the manual. @param {{of: string}} props */
+export function ExplainState({ of }) {
+  return html`<${Explain} topic="state-${of}">What “${words(of)}” means</${Explain}>`;
 }
 
 /** The card of the overview. @param {{counts?: Api.JobCounts}} props */

@@ -26,15 +26,15 @@ export function otherConsoles(members, lost) {
 
 /**
  * Groups problems by their hint, so that each hint is shown once.
- * @param {{message: string, hint: string}[]} problems
+ * @param {{message: string, hint: string, topic?: string}[]} problems
  */
 export function groupByHint(problems) {
-  /** @type {{messages: string[], hint: string}[]} */
+  /** @type {{messages: string[], hint: string, topic?: string}[]} */
   const list = [];
   for (const p of problems) {
     const same = list.find((other) => other.hint === p.hint);
     if (same) same.messages.push(p.message);
-    else list.push({ messages: [p.message], hint: p.hint });
+    else list.push({ messages: [p.message], hint: p.hint, ...(p.topic && { topic: p.topic }) });
   }
   return list;
 }

@@ -3,7 +3,7 @@ import { useState } from '../../vendor/hooks.mjs';
 import { html, Empty, Key, Title } from '../ui.js';
 import { ActionDialog } from '../dialog.js';
 import { duration, keyText } from '../format.js';
-import { JobState, OnlyWatched, ago, at, currentRuns, headline, inWords, schedule, setting, until } from '../jobs.js';
+import { ExplainState, JobState, OnlyWatched, ago, at, currentRuns, headline, inWords, schedule, setting, until } from '../jobs.js';
 import { useKeys } from '../keyboard.js';
 import { Machines, SilenceNote } from '../machines.js';
 import { Output } from '../output.js';
@@ -54,6 +54,7 @@ function Summary({ of: job }) {
   return html`<section class="card verdict">
     <p class="job-states job-verdict">
       <${JobState} of=${job.state} />${job.watched && html`<${OnlyWatched} />`}${headline(job)}
+      <${ExplainState} of=${job.state} />
     </p>
     ${others.length > 0 && html`<p>${running.length} runs are in progress, the oldest for ${duration(oldest.duration_ms)}.</p>`}
     <${PauseNote} of=${job.pause} />

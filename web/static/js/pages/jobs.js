@@ -4,6 +4,7 @@ import { count, duration, keyText } from '../format.js';
 import { currentPage, href, replaceParams } from '../state.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { table } from '../parts/table.js';
+import { Explain } from '../explain.js';
 import { JobState, states, words, at, ago, currentRuns, reason, schedule, until } from '../jobs.js';
 import { silence } from '../machines.js';
 import { RunLegend, RunStrip } from '../runs.js';
@@ -37,7 +38,9 @@ export function Jobs() {
       </div>`,
   );
   const { data } = answer;
-  return html`<${Title} title="Jobs" question="Did it run, where, and did it succeed?" />
+  return html`<${Title} title="Jobs" question="Did it run, where, and did it succeed?">
+      <${Explain} topic="job-states">What the states mean</${Explain}>
+    </${Title}>
     <div class="toolbar">
       <input type="search" aria-label="Search jobs" placeholder="Search jobs" value=${q} maxlength="128"
         onInput=${(/** @type {Typed} */ e) => replaceParams('/jobs', { q: e.currentTarget.value, state })} />

@@ -1,7 +1,7 @@
 // The page of one run: how it ended and why. Notifications link to it.
 import { html, Badge, Key, Name, Title } from '../ui.js';
 import { duration, keyText } from '../format.js';
-import { JobState, OnlyWatched, headline, setting, words } from '../jobs.js';
+import { ExplainState, JobState, OnlyWatched, headline, setting, words } from '../jobs.js';
 import { useKeys } from '../keyboard.js';
 import { Output } from '../output.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
@@ -88,7 +88,7 @@ function Verdict({ of: details, job }) {
 function JobNow({ of: job, run }) {
   return html`<section class="card verdict job-now">
     <header><h2>The job now</h2><a class="more" href=${href('/job', { key: job.key })}>Show all its runs</a></header>
-    <p class="job-states"><${JobState} of=${job.state} />${headline(job)}</p>
+    <p class="job-states"><${JobState} of=${job.state} />${headline(job)}<${ExplainState} of=${job.state} /></p>
     <${PauseNote} of=${job.pause} />
     <${LastSuccess} of=${job} besides=${run} />
   </section>`;

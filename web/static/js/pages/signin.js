@@ -2,6 +2,7 @@
 import { useState, useEffect } from '../../vendor/hooks.mjs';
 import { html } from '../ui.js';
 import { get, post, Problem } from '../api.js';
+import { Explain } from '../explain.js';
 import { currentPage, loadSession } from '../state.js';
 import { NoGrant } from '../signin/no-grant.js';
 import { goToProvider, progress, signInAutomatically, stopAutomaticSignIn } from '../signin/provider.js';
@@ -84,8 +85,11 @@ export function SignIn() {
     document.title = 'Sign in · Ticketing';
   }, []);
   const brand = html`<div class="brand"><img src="icon.svg" alt="" />Ticketing</div>`;
+  const help = html`<p class="muted">
+    <${Explain} topic="sign-in">Help with signing in</${Explain}> · <a class="explain" href="manual/">Manual</a>
+  </p>`;
   const { sent } = progress.value;
-  if (sent) return html`<main class="signin explains" id="main">${brand}<${NoGrant} sent=${sent} /></main>`;
+  if (sent) return html`<main class="signin explains" id="main">${brand}<${NoGrant} sent=${sent} />${help}</main>`;
 
   const usedLink = html`<div class="banner" role="alert">
     This sign-in link has expired or was already used. <small>To get a new one, run ticketing admin link on the server.</small>
@@ -101,6 +105,6 @@ export function SignIn() {
       ${issuer && html`<${ProviderButton} issuer=${issuer} />`}
       <${CredentialForm} isSecond=${issuer !== ''} />
     </div>
-    ${!issuer && aboutLinks}
+    ${!issuer && aboutLinks} ${help}
   </main>`;
 }

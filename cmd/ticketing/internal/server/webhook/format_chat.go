@@ -40,15 +40,17 @@ type slackMessage struct {
 	Omitted     int          `json:"omitted"`
 	Undelivered int          `json:"undelivered"`
 	Jobs        jobs.Counts  `json:"jobs,omitempty"`
+	Attachments []object     `json:"attachments,omitempty"`
 }
 
 type slackEvent struct {
-	Kind  string    `json:"kind"`
-	Time  time.Time `json:"time"`
-	Key   string    `json:"key,omitempty"`
-	State string    `json:"state"`
-	Text  string    `json:"text"`
-	URL   string    `json:"url"`
+	Kind      string    `json:"kind"`
+	Time      time.Time `json:"time"`
+	Key       string    `json:"key,omitempty"`
+	State     string    `json:"state"`
+	Text      string    `json:"text"`
+	URL       string    `json:"url"`
+	ManualURL string    `json:"manual_url,omitempty"`
 }
 
 func encodeSlack(b batch, _ config.Target, o Origin) ([]byte, bool) {
@@ -57,7 +59,7 @@ func encodeSlack(b batch, _ config.Target, o Origin) ([]byte, bool) {
 	block := func(text, link string) string { return "```\n" + text + "\n```\n<" + link + ">" }
 	for _, e := range b.Events {
 		link := e.link(o)
-		m.Events = append(m.Events, slackEvent{e.Kind, e.Time, e.key(), e.State, e.Text, link})
+		m.Events = append(m.Events, slackEvent{e.Kind, e.Time, e.key(), e.State, e.Text, link, e.manual(o)})
 		room := maxSlackText - len(heading(o)+"\n"+block("", link)+"\n"+footer)
 		lines = append(lines, block(shorten(inert(e.Text), room), link))
 	}
@@ -65,6 +67,7 @@ func encodeSlack(b batch, _ config.Target, o Origin) ([]byte, bool) {
 		lines = append(lines, footer)
 	}
 	m.Text = strings.Join(lines, "\n")
+	m.Attachments = slackManual(b.Events, o)
 	return encode(m), len(m.Text) <= maxSlackText
 }
 
@@ -84,8 +87,11 @@ func encodeTeams(b batch, _ config.Target, o Origin) ([]byte, bool) {
 		if hasMore {
 			items = append(items, paragraph(rest, "Default"))
 		}
-		open := object{"type": "Action.OpenUrl", "title": "Open in the console", "url": e.link(o)}
-		items = append(items, object{"type": "ActionSet", "actions": []object{open}})
+		actions := []object{{"type": "Action.OpenUrl", "title": "Open in the console", "url": e.link(o)}}
+		if manual := e.manual(o); manual != "" {
+			actions = append(actions, object{"type": "Action.OpenUrl", "title": "Read the manual", "url": manual})
+		}
+		items = append(items, object{"type": "ActionSet", "actions": actions})
 		body = append(body, object{"type": "Container", "separator": true, "items": items})
 	}
 	for _, line := range b.footer() {

@@ -51,7 +51,7 @@ func encodePagerDuty(b batch, t config.Target, o Origin) ([]byte, bool) {
 	for _, other := range o.Others { // an incident can outlast the node that has opened it
 		links = append(links, object{"href": e.link(Origin{Console: other.Console}), "text": "Open on node " + other.ID})
 	}
-	m["links"] = links
+	m["links"] = append(links, object{"href": e.manual(o), "text": "Read the manual"})
 	return encode(m), true
 }
 
@@ -78,9 +78,13 @@ func encodeAlertmanager(b batch, _ config.Target, o Origin) ([]byte, bool) {
 		default:
 			start = e.Since
 		}
+		annotations := object{"summary": e.summary(maxSummary), "description": inert(e.Text), "state": e.State}
+		if manual := e.manual(o); manual != "" {
+			annotations["runbook_url"] = manual
+		}
 		alerts = append(alerts, object{
 			"labels":      labelsOf(&e),
-			"annotations": object{"summary": e.summary(maxSummary), "description": inert(e.Text), "state": e.State},
+			"annotations": annotations,
 			"startsAt":    start, "endsAt": end, "generatorURL": e.link(o),
 		})
 	}

@@ -62,7 +62,8 @@ func TestAnIncidentLinksToEachNode(t *testing.T) {
 		w.reload()
 		w.beginDeadlock()
 		w.during(time.Minute)
-		if got := fmt.Sprint(decoded[pagerEvent](w, "pager")[0].Links); got != "[{http://a.example:5280/#/} {http://b.example:5280/#/}]" {
+		const want = "[{http://a.example:5280/#/} {http://b.example:5280/#/} {http://a.example:5280/manual/topic/deadlock}]"
+		if got := fmt.Sprint(decoded[pagerEvent](w, "pager")[0].Links); got != want {
 			t.Errorf("got %s", got)
 		}
 	})
