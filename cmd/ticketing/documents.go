@@ -22,6 +22,9 @@ func main() {
 	}
 }
 
+// manStyle turns off hyphenation and justification, which would split the names of flags and variables.
+const manStyle = ".nr HY 0\n.nh\n.ds AD l\n.ad l"
+
 // writeDocuments writes man pages to dir/man1 and completions to dir. The date is that of the release.
 func writeDocuments(dir, date string) error {
 	day, err := time.Parse(time.DateOnly, date)
@@ -36,8 +39,9 @@ func writeDocuments(dir, date string) error {
 	for _, page := range newBook(root).ManPages() {
 		title := fmt.Sprintf("%% %q \"1\" %q %q \"Ticketing\"\n",
 			strings.ToUpper(page.Name), day.Format("Jan 2006"), "Ticketing "+thisVersion().Version)
-		roff := md2man.Render([]byte(title + page.Markdown))
-		if err := os.WriteFile(filepath.Join(man, page.Name+".1"), roff, 0o644); err != nil {
+		roff := string(md2man.Render([]byte(title + page.Markdown)))
+		roff = strings.Replace(roff, "\n.SH ", manStyle+"\n.SH ", 1)
+		if err := os.WriteFile(filepath.Join(man, page.Name+".1"), []byte(roff), 0o644); err != nil {
 			return err
 		}
 	}

@@ -115,7 +115,7 @@ func TestEveryCommandHasItsHelp(t *testing.T) {
 			}
 		})
 		for line := range strings.Lines(short + full) {
-			canWrap := !strings.Contains(line, manualURL) && !strings.Contains(line, `{"`)
+			canWrap := !strings.Contains(line, manualURL)
 			if canWrap && utf8.RuneCountInString(line) > help.Width+len("\n") {
 				t.Errorf("the help of %s has a line that is too long: %s", name, line)
 			}

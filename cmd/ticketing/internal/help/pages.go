@@ -99,13 +99,14 @@ func (b *Book) ManPages() (pages []ManPage) {
 	for _, cmd := range b.documented(b.root) {
 		e := b.entryOf(cmd)
 		connection, _ := b.connectionFlags(cmd)
+		urls := codeIndent + strings.Join(b.pagesOf(cmd), "\n"+codeIndent) // as code, so that none is broken
 		text := paragraphs(
 			section("Name", manName(cmd)+" - "+cmd.Short),
 			section("Synopsis", usage(cmd, "[flags]")),
 			section("Description", b.description(cmd)),
 			section("Connection flags", flagList(connection, allLines)),
 			section("Rules", paragraphs(e.rules, e.details)),
-			section("See also", paragraphs(b.relatedManPages(cmd), paragraphs(b.pagesOf(cmd)...))),
+			section("See also", paragraphs(b.relatedManPages(cmd), urls)),
 		)
 		pages = append(pages, ManPage{manName(cmd), forMan(text)})
 	}
