@@ -71,7 +71,7 @@ func TestHelpHasEachVariable(t *testing.T) {
 // Each TICKETING_ variable in the documents and in the help exists. A name that ends in "_" stands for several.
 func TestDocumentedVariablesExist(t *testing.T) {
 	known := append(knownEnv(), "TICKETING_UID", "TICKETING_GID", "TICKETING_TEST_") // see foreignEnv
-	for source, text := range manual(t) {
+	for source, text := range documentation(t) {
 		for _, name := range regexp.MustCompile(`\bTICKETING_[A-Z_]*`).FindAllString(text, -1) {
 			exists := slices.ContainsFunc(known, func(k string) bool {
 				return k == name || strings.HasSuffix(name, "_") && strings.HasPrefix(k, name)
@@ -83,8 +83,8 @@ func TestDocumentedVariablesExist(t *testing.T) {
 	}
 }
 
-// manual returns the Markdown documents and the source of the help by file name, and the flags of each command.
-func manual(t *testing.T) map[string]string {
+// documentation returns the Markdown documents and the source of the help by file name, and the flags of each command.
+func documentation(t *testing.T) map[string]string {
 	texts := map[string]string{}
 	for _, pattern := range []string{"*.md", "docs/*.md", "dashboards/*.md", "clients/*/README.md", "*/DESIGN.md", "*/*/DESIGN.md",
 		"cmd/ticketing/help/*.md"} {

@@ -82,7 +82,7 @@ func TestCommandsAndFlagsInDocumentsExist(t *testing.T) {
 		t.Fatalf("faults of the sample: %q, want %q", faults, want)
 	}
 	checked := 0
-	for source, text := range manual(t) {
+	for source, text := range documentation(t) {
 		for _, call := range examples(text) {
 			checked++
 			if fault := faultOf(all, call); fault != "" {

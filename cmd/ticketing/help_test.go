@@ -237,5 +237,10 @@ func TestCompletionScripts(t *testing.T) {
 		if r.code != exitOK || !strings.Contains(r.stdout, "ticketing") {
 			t.Errorf("completion %s: exit code %d, %d bytes", shell, r.code, len(r.stdout))
 		}
+
+		text := helpOf(t, "completion "+shell+" --help") // cobra brings it
+		if !strings.Contains(text, "\nFlags:\n") || !strings.Contains(text, "To load completions") {
+			t.Errorf("the help of completion %s lacks its flags or how to install it:\n%s", shell, text)
+		}
 	}
 }

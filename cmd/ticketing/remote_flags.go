@@ -51,8 +51,8 @@ type remoteFlags struct {
 
 func (f *remoteFlags) add(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	textVar(fs, &f.config, "config", "FILE", "configuration file of a server or a cluster node")
 	textVar(fs, &f.bundle, "bundle", "DIR", "bundle of a cluster, which has its addresses and an operator certificate")
+	textVar(fs, &f.config, "config", "FILE", "configuration file of a server or a cluster node")
 	if fs.Lookup("admin") == nil { // members add has its own
 		textVar(fs, &f.admin, "admin", "URL", "URL of a remote admin server (or TICKETING_ADMIN)")
 	}

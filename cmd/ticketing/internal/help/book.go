@@ -91,7 +91,8 @@ func (b *Book) entryOf(cmd *cobra.Command) entry {
 	if exists {
 		return e
 	}
-	return entry{intro: strings.ReplaceAll(cmp.Or(cmd.Long, cmd.Short), "\n\t", "\n"+codeIndent)}
+	text := strings.TrimSpace(cmp.Or(cmd.Long, cmd.Short))
+	return entry{intro: strings.ReplaceAll(text, "\n\t", "\n"+codeIndent)}
 }
 
 func isTopic(cmd *cobra.Command) bool { return !cmd.Runnable() && !cmd.HasSubCommands() }

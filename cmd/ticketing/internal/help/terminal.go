@@ -72,7 +72,7 @@ func forTerminal(markdown string) string {
 		items := listItems(block)
 		switch {
 		case strings.HasPrefix(block, "#"):
-			out.WriteString(plain(strings.TrimLeft(block, "# ")) + ":\n")
+			out.WriteString(plain(strings.Trim(block, "#: ")) + ":\n")
 		case strings.HasPrefix(block, codeIndent):
 			for line := range strings.SplitSeq(block, "\n") {
 				out.WriteString(indent + strings.TrimPrefix(line, codeIndent) + "\n")
