@@ -213,7 +213,7 @@ func notReady(n *nodeForm, healthy, voters int) (message, hint string) {
 		return n.Why, "Wait. The nodes elect a new leader within seconds."
 	}
 	return fmt.Sprintf("%s: healthy voters: %d of %d, needed: %d", n.Why, healthy, voters, quorum),
-		"Make the nodes below healthy again. If too many of them are lost for good, see: ticketing recover --help"
+		"Make the nodes below healthy again. If too many of them are lost for good, see: ticketing help recover"
 }
 
 // notReadyTopic returns the manual's topic for a node that can't serve clients.
