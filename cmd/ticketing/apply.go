@@ -60,7 +60,8 @@ func newApply(p *program) *cobra.Command {
 	textVar(fs, &f.cert, "cert", "FILE", "operator certificate that is not in the bundle, PEM")
 	textVar(fs, &f.key, "key", "FILE", "private key of that certificate, PEM")
 	textVar(fs, &f.ca, "ca", "FILE", "CA of the cluster, PEM (default that of the bundle)")
-	fs.BoolVar(&f.skipSteps, "skip-steps", false, "replace a client token or the service CA at once, although clients may still have the old one")
+	fs.BoolVar(&f.skipSteps, "skip-steps", false,
+		"replace a client token or the service CA at once, although clients may still have the old one")
 	durationVar(fs, &f.timeout, "timeout", defaultApplyTimeout, "longest wait for a node to restart or to catch up")
 	textVar(fs, &f.reason, "reason", "TEXT", "reason for the audit log (default the name of the command)")
 	jsonFlag(cmd, &f.asJSON)

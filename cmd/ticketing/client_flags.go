@@ -53,7 +53,8 @@ type clientFlags struct {
 
 func (f *clientFlags) add(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	textVar(fs, &f.file, "client-file", "FILE", "client.json with the addresses, the CA and the client token (or "+clientfile.Env+")")
+	textVar(fs, &f.file, "client-file", "FILE",
+		"client.json with the addresses, the CA and the client token (or "+clientfile.Env+")")
 	fs.Var(listFlag{&f.addrs, "HOST:PORT"}, "addr", "server address; repeat it for each node of a cluster (default "+defaultAddr+", or TICKETING_ADDR)")
 	textVar(fs, &f.tokenFile, "token-file", "FILE", "file that contains the client token (or TICKETING_TOKEN_FILE, TICKETING_TOKEN)")
 	textVar(fs, &f.token, "token", "TOKEN", "client token; visible to every user of this machine")

@@ -86,8 +86,10 @@ func TestDocumentedVariablesExist(t *testing.T) {
 // documentation returns the Markdown documents and the source of the help by file name, and the flags of each command.
 func documentation(t *testing.T) map[string]string {
 	texts := map[string]string{}
-	for _, pattern := range []string{"*.md", "docs/*.md", "dashboards/*.md", "clients/*/README.md", "*/DESIGN.md", "*/*/DESIGN.md",
-		"cmd/ticketing/help/*.md"} {
+	for _, pattern := range []string{
+		"*.md", "docs/*.md", "dashboards/*.md", "clients/*/README.md", "*/DESIGN.md", "*/*/DESIGN.md",
+		"cmd/ticketing/help/*.md",
+	} {
 		files, err := filepath.Glob("../../" + pattern)
 		if err != nil || len(files) == 0 {
 			t.Fatalf("%s: got %d documents: %v", pattern, len(files), err)

@@ -110,7 +110,8 @@ func shellCalls(line string) (calls [][]string) {
 			calls = append(calls, nil)
 		}
 	}
-	return slices.DeleteFunc(calls, func(args []string) bool { return args == nil }) // as in "systemctl restart ticketing"
+	isNoCall := func(args []string) bool { return args == nil } // as in "systemctl restart ticketing"
+	return slices.DeleteFunc(calls, isNoCall)
 }
 
 // parseCall checks the command, the flags with their values, and the arguments of a call. It runs nothing.

@@ -56,7 +56,8 @@ func newGenerateInit(p *program) *cobra.Command {
 	fs.Var(listFlag{&f.admins, "NAME[=ROLE]"}, "admin", "console user with the role viewer, operator or admin; repeatable (default admin=admin)")
 	textVar(fs, &f.tls, "tls", "MODE", "certificates for client connections: generated, provided or off (default generated)")
 	textVar(fs, &f.dataDir, "data-dir", "DIR", "data directory; a relative path is below the node's directory")
-	fs.BoolVar(&f.certificates, "client-certificates", false, "require a certificate from clients, in addition to their client token")
+	fs.BoolVar(&f.certificates, "client-certificates", false,
+		"require a certificate from clients, in addition to their client token")
 	fs.BoolVar(&f.plaintext, "allow-plaintext", false, "with --tls off: let clients on other machines connect without TLS")
 	fs.BoolVar(&f.http, "http", false, "turn on the HTTP API for locks, for Python, Java and other languages (default with DIR)")
 	textVar(fs, &f.webhookFile, "webhook-url-file", "FILE", "file with the URL that gets notifications; - is the standard input")

@@ -88,7 +88,8 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	fs.BoolVar(&f.again, "again", false, "run although the period has a success")
 	fs.Func("once-per", "succeed once per `PERIOD`: minute, hour, day or week\n"+
 		"also a duration that divides a day", f.setOncePer)
-	fs.Func("scheduled-at", "the `TIME` that chooses the period (default now)\nRFC 3339 or @UNIX-SECONDS", f.setScheduledAt)
+	fs.Func("scheduled-at", "the `TIME` that chooses the period (default now)\n"+
+		"RFC 3339 or @UNIX-SECONDS", f.setScheduledAt)
 	durationVar(fs, &f.overdue, "overdue", 0, "overdue after this time without a success\n"+
 		"up to 400d; 0s removes the limit")
 	durationVar(fs, &f.warnAfter, "warn-after", 0, "mark a run as slow after this time, but let it go on\n"+

@@ -25,7 +25,8 @@ import (
 )
 
 func newSnapshot(p *program) *cobra.Command {
-	return group("snapshot", "Back up and restore locks", newSnapshotSave(p), newSnapshotExport(p), newSnapshotRestore(p))
+	return group("snapshot", "Back up and restore locks",
+		newSnapshotSave(p), newSnapshotExport(p), newSnapshotRestore(p))
 }
 
 func newSnapshotSave(p *program) *cobra.Command {

@@ -28,7 +28,8 @@ func newSupport(p *program) *cobra.Command {
 		Args:  exactArgs(),
 	}
 	textVar(cmd.Flags(), &output, "output", "FILE", "new file for the archive; - is standard output (default ticketing-support-HOST-TIME.tar.gz)")
-	cmd.Flags().BoolVar(&hashKeys, "hash-keys", false, "replace the names of keys by hashes, except in texts that people wrote")
+	cmd.Flags().BoolVar(&hashKeys, "hash-keys", false,
+		"replace the names of keys by hashes, except in texts that people wrote")
 	flags.add(cmd)
 	jsonFlag(cmd, &asJSON)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
