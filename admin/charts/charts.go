@@ -5,6 +5,8 @@ package charts
 import (
 	"sync"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/tick"
 )
 
 // The two spans, and the distance and number of their points.
@@ -93,9 +95,8 @@ func (c *Charts) Close() {
 func (c *Charts) run() {
 	defer close(c.done)
 	for {
-		now := time.Now()
 		select {
-		case <-time.After(now.Truncate(shortStep).Add(shortStep).Sub(now)):
+		case <-time.After(tick.Until(shortStep)):
 			c.take()
 		case <-c.stop:
 			return

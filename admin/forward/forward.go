@@ -13,6 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/tick"
 )
 
 // Limits of forwarded requests.
@@ -32,7 +33,7 @@ const (
 	maxBody    = 64 << 10         // bytes, except for snapshots
 	lingerTime = time.Second      // for a browser to read the last frames of a feed
 
-	// leaderLook is the interval of checks whether the leader has changed.
+	// leaderLook is the interval of checks whether the leader has changed. The feeds of a deposed one end by then.
 	leaderLook = 500 * time.Millisecond
 )
 
@@ -242,11 +243,11 @@ func (f *Forwarder) dial(ctx context.Context, to replica.Member) (net.Conn, erro
 // watch checks regularly whether the leader has changed. An old leader that is cut off may not know
 // that, and would not end the feeds itself.
 func (f *Forwarder) watch() {
-	tick := time.NewTicker(leaderLook)
-	defer tick.Stop()
+	look := tick.NewTicker(leaderLook)
+	defer look.Stop()
 	for {
 		select {
-		case <-tick.C:
+		case <-look.C:
 			f.checkLeader()
 		case <-f.ctx.Done():
 			return

@@ -15,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/kept"
+	"github.com/ticketing-io/ticketing/internal/tick"
 )
 
 const (
@@ -111,7 +112,8 @@ func Run(ctx context.Context, c Config) {
 	}
 }
 
-// step copies one part and returns the pause before the next one.
+// step copies one part and returns the pause before the next one. The usual pause ends at a shared tick. That
+// only shortens it, so no more history is lost with a leader.
 func (c *copier) step(ctx context.Context) time.Duration {
 	st := c.State()
 	leads := st.Leads()
@@ -123,7 +125,7 @@ func (c *copier) step(ctx context.Context) time.Duration {
 	}
 	from, ok := c.source(st)
 	if !ok {
-		return pause
+		return tick.Until(pause)
 	}
 	if from.ID != c.from {
 		c.from, c.at = from.ID, c.complete.back()
@@ -142,7 +144,10 @@ func (c *copier) step(ctx context.Context) time.Duration {
 	default:
 		c.complete = c.at
 	}
-	return max(rest, pause)
+	if rest > pause {
+		return rest
+	}
+	return tick.Until(pause)
 }
 
 // setLeads handles a change between leader and follower.

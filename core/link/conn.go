@@ -8,7 +8,9 @@ import (
 
 // Conn is a stream between two nodes, or between an operator and a node.
 type Conn struct {
-	net.Conn // the TLS connection, or raw without TLS
+	// Conn is raw with the calls of package direct, and TLS around that if it is on. With the calls of package net,
+	// each heartbeat would wake the Go runtime's monitor thread, which then polls until the node is idle again.
+	net.Conn
 	raw      net.Conn
 	link     *Link
 	incoming bool

@@ -185,7 +185,7 @@ func (l *Link) clientTLS(ctx context.Context, c *Conn, wantID string) (certified
 		}
 		return nil, nil
 	}
-	conn := tls.Client(c.raw, secret.client(func(peer Identity) error {
+	conn := tls.Client(c.Conn, secret.client(func(peer Identity) error {
 		certified = &peer
 		return checkPeer(peer, wantID)
 	}))

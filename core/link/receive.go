@@ -130,7 +130,7 @@ func (l *Link) serverTLS(c *Conn) (certified *Identity, err error) {
 		return nil, nil
 	}
 	certified = &Identity{}
-	conn := tls.Server(c.raw, secret.server(certified))
+	conn := tls.Server(c.Conn, secret.server(certified))
 	if err := conn.HandshakeContext(l.ctx); err != nil {
 		err = l.explain(err)
 		var plain tls.RecordHeaderError

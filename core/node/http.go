@@ -58,6 +58,9 @@ func (c *cluster) Leader() httpapi.Leader {
 	return httpapi.Leader{ID: st.Leader.ID, Addr: st.Leader.Raft, Self: st.Role == replica.Leader, Term: st.Term}
 }
 
+// LeaderChanged implements httpapi.Cluster.
+func (c *cluster) LeaderChanged() <-chan struct{} { return c.replica.LeaderChanged() }
+
 // Dial implements httpapi.Cluster.
 func (c *cluster) Dial(ctx context.Context, to httpapi.Leader) (net.Conn, error) {
 	return c.link.Dial(ctx, link.Locks, to.Addr, to.ID)

@@ -114,11 +114,13 @@ func (r *Replica) runGeneration() error {
 	g.wg.Go(g.watchTail)
 	g.wg.Go(g.boundLog)
 	unobserve := g.observe()
+	r.leaderNews.announce() // raft may have found a leader already
 	<-g.stop
 	unobserve()
 	r.mu.Lock()
 	r.generation, r.outage = nil, g.err
 	r.mu.Unlock()
+	r.leaderNews.announce()
 	return errors.Join(g.err, g.close())
 }
 
@@ -166,7 +168,7 @@ func (g *generation) open() error {
 	go g.forward(notify)
 	snapshots := watchedSnapshots{interruptibleSnapshots{stores.Snapshots, g}, r.snapshotStored}
 	elections := pacedTransport{campaign{g.transport, g}, g}
-	transport := &parallelTransport{catchUpTransport{elections, &r.progress}, g.log}
+	transport := &parallelTransport{catchUpTransport{newPulseTransport(elections, g), &r.progress}, g.log}
 	g.began = time.Now()
 	g.raft, err = raftfix.New(cfg, g.fsm, &replayLog{LogStore: g.log, g: g}, stable, snapshots, transport, g.raftFailed)
 	close(g.ready)

@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/replica/internal/raftfix"
+	"github.com/ticketing-io/ticketing/internal/tick"
 )
 
 const (
 	// serveTimeout is how long a leader may neither serve nor make progress with a replay or a restore.
 	serveTimeout = 10 * time.Second
-	// serveCheck is how often that is checked.
+	// serveCheck is how often that is checked. giveWay counts the checks, so its phase doesn't matter.
 	serveCheck = time.Second
 )
 
@@ -22,7 +23,7 @@ func (g *generation) giveWay() {
 	if g.r.opts.Single {
 		return
 	}
-	check := time.NewTicker(serveCheck)
+	check := tick.NewTicker(serveCheck)
 	defer check.Stop()
 	var term uint64
 	for idle := time.Duration(0); idle < serveTimeout; {

@@ -206,8 +206,8 @@ func (g *generation) otherLeader() Member {
 	return g.r.member(string(id))
 }
 
-// observe wakes the leading loop when raft learns of another leader, and counts these
-// changes.
+// observe wakes the leading loop and the callers of LeaderChanged when raft learns of another leader, and counts
+// these changes.
 func (g *generation) observe() (stop func()) {
 	o := raft.NewObserver(nil, false, func(o *raft.Observation) bool {
 		if news, ok := o.Data.(raft.LeaderObservation); ok {
@@ -215,6 +215,7 @@ func (g *generation) observe() (stop func()) {
 				g.r.leaderChanges.Add(1)
 			}
 			g.leadership.poke()
+			g.r.leaderNews.announce()
 		}
 		return false
 	})

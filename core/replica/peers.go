@@ -11,6 +11,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/tick"
 )
 
 const (
@@ -73,15 +74,16 @@ func healthOf(a answer, minApplied uint64) Health {
 
 // watchPeers regularly requests the status of the other members, because hashicorp/raft
 // doesn't report how far they are. Promotions, removals, addresses and the comparison of
-// states depend on it. The leader asks once a second, the others less often.
+// states depend on it. The leader asks once a second, the others less often. No wait is longer
+// than askPause, which peerFresh relies on.
 func (g *generation) watchPeers() {
-	tick := time.NewTicker(askPause)
-	defer tick.Stop()
+	rounds := tick.NewTicker(askPause)
+	defer rounds.Stop()
 	var minApplied uint64 // what this node had applied a round ago
 	leaderless := 0       // rounds without a leader
 	for round := 0; ; round++ {
 		select {
-		case <-tick.C:
+		case <-rounds.C:
 		case <-g.stop:
 			return
 		}

@@ -36,6 +36,7 @@ type Replica struct {
 	// has stored, read or applied, and a part of a snapshot that it has sent or stored. See watch.
 	progress atomic.Uint64
 
+	leaderNews    news          // see LeaderChanged
 	leaderChanges atomic.Uint64 // see Stats
 	saved         atomic.Int64  // see Stats.SavedAt
 

@@ -12,12 +12,22 @@ const silenceJitter = 4
 
 // watchSilence makes a follower notice on time that its leader is silent. Raft itself looks only every
 // one to two timeouts, and an election needs a majority that has noticed.
+//
+// The time in which a dead leader is noticed rests on this timer. It is not a shared tick, which would also make the
+// followers split the vote. A node that follows nobody needs no timer.
 func (g *generation) watchSilence() {
 	timeout := g.r.opts.Timers.Heartbeat
 	for {
+		changed := g.r.LeaderChanged()
 		left := timeout
 		if _, leader := g.raft.LeaderWithID(); leader != "" && g.raft.State() == raft.Follower {
 			left -= time.Since(g.raft.LastContact())
+		} else {
+			select {
+			case <-changed: // a new leader has just called, so it has the whole timeout
+			case <-g.stop:
+				return
+			}
 		}
 		if left <= 0 {
 			g.checkTimeouts()

@@ -20,6 +20,10 @@ const singleID = "single server"
 // singleAddress is its raft address. Raft needs one, but never dials it.
 const singleAddress = "local"
 
+// singleTimeout replaces raft's timeouts, because raft wakes up once per leader lease. No promise rests on them here:
+// a sole voter is always its own majority, and singleTransport starts its election.
+const singleTimeout = maxElectionTimeout
+
 func singleServers() []raft.Server { return []raft.Server{{ID: singleID, Address: singleAddress}} }
 
 // asSingle sets the options that the caller of a durable single server leaves out.
@@ -28,6 +32,7 @@ func (o *Options) asSingle() {
 	o.Self = Member{ID: singleID, Raft: singleAddress}
 	o.Members = []Member{o.Self}
 	o.Timers = DefaultTimers()
+	o.Timers.Heartbeat, o.Timers.Election, o.Timers.LeaderLease = singleTimeout, singleTimeout, singleTimeout
 }
 
 // singleTransport is a transport without other nodes. Its only request makes raft start

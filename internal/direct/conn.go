@@ -1,9 +1,11 @@
 package direct
 
-import "net"
+import (
+	"net"
+	"sync"
+)
 
 // Conn returns a connection that reads and writes like nc, with the calls of this package where it can.
-// One read and one write may be in progress at a time.
 func Conn(nc net.Conn) net.Conn {
 	s := New(nc)
 	if s == nil {
@@ -15,12 +17,20 @@ func Conn(nc net.Conn) net.Conn {
 type conn struct {
 	net.Conn
 	socket *Socket
+
+	reading, writing sync.Mutex // a net.Conn allows concurrent calls, but a Socket does not
 }
 
-func (c *conn) Read(b []byte) (int, error) { return c.socket.Read(b) }
+func (c *conn) Read(b []byte) (int, error) {
+	c.reading.Lock()
+	defer c.reading.Unlock()
+	return c.socket.Read(b)
+}
 
 // Write leaves the waiting to package net.
 func (c *conn) Write(b []byte) (int, error) {
+	c.writing.Lock()
+	defer c.writing.Unlock()
 	n, err := c.socket.TryWrite(b)
 	if err != nil || n == len(b) {
 		return n, err

@@ -21,7 +21,7 @@ func BenchmarkPair(b *testing.B) {
 			w := &world{nodes: map[string]*testNode{}}
 			w.service = service.New(local.New(1), service.Config{Limits: service.DefaultLimits(), Durable: true})
 			defer w.service.Close()
-			w.leader.Store("a")
+			w.setLeader("a")
 			for _, id := range []string{"a", "b"} {
 				n := &testNode{world: w, id: id, port: newPipes(), link: newPipes()}
 				n.api = New(Config{Service: w.service, Node: n, Cluster: n, MaxConnections: testConnections, Logger: slog.New(slog.DiscardHandler)})

@@ -61,9 +61,11 @@ type world struct {
 	service  *service.Service
 	nodes    map[string]*testNode
 	leader   atomic.Value
-	frozen   atomic.Bool // no node answers a new stream
-	acquires sync.Map    // the last service.AcquireEvent by key
-	releases sync.Map    // the last service.ReleaseEvent by key
+	changed  atomic.Pointer[chan struct{}] // closed by setLeader
+	lookUps  atomic.Int64                  // calls of Leader
+	frozen   atomic.Bool                   // no node answers a new stream
+	acquires sync.Map                      // the last service.AcquireEvent by key
+	releases sync.Map                      // the last service.ReleaseEvent by key
 }
 
 func (w *world) AcquireDecided(e *service.AcquireEvent) func() {
@@ -86,7 +88,17 @@ type testNode struct {
 func (n *testNode) Ready() error   { return nil }
 func (n *testNode) Draining() bool { return n.draining.Load() }
 
+func (w *world) setLeader(id string) {
+	w.leader.Store(id)
+	if changed := w.changed.Swap(new(make(chan struct{}))); changed != nil {
+		close(*changed)
+	}
+}
+
+func (n *testNode) LeaderChanged() <-chan struct{} { return *n.changed.Load() }
+
 func (n *testNode) Leader() Leader {
+	n.lookUps.Add(1)
 	id := n.leader.Load().(string)
 	return Leader{ID: id, Self: id == n.id}
 }
@@ -113,7 +125,7 @@ func at(t *testing.T, id string, test func(*testing.T, *testNode)) {
 		w := &world{t: t, nodes: map[string]*testNode{}}
 		w.service = service.New(local.New(1), service.Config{Limits: service.DefaultLimits(), Observer: w, Durable: true})
 		t.Cleanup(w.service.Close)
-		w.leader.Store("a")
+		w.setLeader("a")
 		for _, id := range []string{"a", "b", "c"} {
 			n := &testNode{world: w, id: id, port: newPipes(), link: newPipes()}
 			n.api = New(Config{Service: w.service, Node: n, Cluster: n, Tokens: testTokens, MaxConnections: testConnections, Logger: slog.New(slog.DiscardHandler)})

@@ -11,8 +11,8 @@ const namedRelease = `{"key": "k", "token": "1", "name": "web-3"}`
 
 // elect changes the leader, which then has led for the given time.
 func (w *world) elect(id string, age time.Duration) {
-	w.leader.Store(id)
-	time.Sleep(leaderLook + age)
+	w.setLeader(id)
+	time.Sleep(leaderAge + age)
 	synctest.Wait()
 }
 
@@ -30,7 +30,7 @@ func (p *pending) wantKnown(known time.Duration) {
 	body := p.want(410, "code=not_current")
 	ms, present := body["known_ms"].(float64)
 	got := time.Duration(ms) * time.Millisecond
-	if !present || got > known+leaderLook || got < known-known/driftShare-time.Millisecond {
+	if !present || got > known+leaderAge || got < known-known/driftShare-time.Millisecond {
 		p.t.Fatalf("got %v, want to know %v", body, known)
 	}
 }

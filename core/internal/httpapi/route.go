@@ -29,6 +29,8 @@ type Leader struct {
 type Cluster interface {
 	// Leader must not block.
 	Leader() Leader
+	// LeaderChanged returns a channel that is closed when the result of Leader may have changed.
+	LeaderChanged() <-chan struct{}
 	// Dial opens a stream that the leader passes to ServeNodes. It has its own timeout.
 	Dial(context.Context, Leader) (net.Conn, error)
 }
@@ -56,10 +58,26 @@ func (s *Server) leader() Leader {
 	return r.leader
 }
 
+// awaitOtherLeader waits until the leader is not the known one, or ctx ends.
+func (s *Server) awaitOtherLeader(ctx context.Context, known Leader) {
+	for {
+		changed := s.Cluster.LeaderChanged()
+		if s.Cluster.Leader() != known {
+			return
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
 // watchLeader notices a new leader also while no request arrives, so that leadingFor is not much too short.
+// Noticing it late is safe: leadingFor is then shorter, and a repeated release has an unknown result.
 func (s *Server) watchLeader() {
-	for pause(s.running, leaderLook) {
-		s.leader()
+	for pause(s.running, leaderAge) { // the last look-up is too old then
+		s.awaitOtherLeader(s.running, s.leader())
 	}
 }
 

@@ -28,12 +28,24 @@ func TestFollowerGivesAFrozenLeaderUpWhenItKnowsANewOne(t *testing.T) {
 		time.Sleep(time.Second)
 		synctest.Wait()
 		n.frozen.Store(false)
-		n.leader.Store("c")
+		n.setLeader("c")
 		elected := time.Now()
 		p.want(503, "code=unknown")
 		n.claim(1, defaultPoll).want(200)
-		if took := time.Since(elected); took > 2*leaderLook {
+		if took := time.Since(elected); took > deposedTime {
 			t.Errorf("granted after %v", took)
+		}
+	})
+}
+
+func TestIdleNodesDoNotPollForTheLeader(t *testing.T) {
+	at(t, "b", func(t *testing.T, n *testNode) {
+		n.claim(1, defaultPoll).want(200) // opens the stream to the leader
+		time.Sleep(time.Second)
+		n.lookUps.Store(0)
+		time.Sleep(time.Minute)
+		if got := n.lookUps.Load(); got != 0 {
+			t.Errorf("%d look-ups of the leader in an idle minute", got)
 		}
 	})
 }

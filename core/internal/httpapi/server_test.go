@@ -93,7 +93,7 @@ func TestStampKeepsThePlaceThroughAnElection(t *testing.T) {
 		n.claim(1, longLease)
 		stamp := n.claim(2, polling).want(409)["stamp"]
 		cut := n.claim(3, polling)
-		n.leader.Store("") // the old leader stays silent
+		n.setLeader("") // the old leader stays silent
 		cut.want(503, "code=unknown")
 		n.post("renew", `{"key": "k", "token": "1"}`).want(503, "code=no_leader")
 		n.claim(3, polling).want(503, "code=no_leader")
@@ -101,7 +101,7 @@ func TestStampKeepsThePlaceThroughAnElection(t *testing.T) {
 		time.Sleep(time.Millisecond)
 		first := n.claim(2, fmt.Sprintf(`%s, "stamp": %q`, polling, stamp))
 		time.Sleep(time.Second)
-		n.leader.Store("c")
+		n.setLeader("c")
 		time.Sleep(service.Regroup)
 		n.wantWaiters(2)
 		n.release(1)

@@ -27,9 +27,9 @@ const (
 	streamWorkers = 32
 	// lastAnswerTime is how long the leader has to answer an interrupted call.
 	lastAnswerTime = time.Second
-	// leaderLook is how often a stream checks its leader. A deposed one then has the same time for its
-	// last answers. It may be cut off, and never end the stream itself.
-	leaderLook = 100 * time.Millisecond
+	// deposedTime is how long a deposed leader has for its last answers. It may be cut off, and never end the
+	// stream itself.
+	deposedTime = 200 * time.Millisecond
 )
 
 var errLeaderChanged = errors.New("it is no longer the leader")
@@ -94,9 +94,8 @@ func (s *Server) newUplink(leader Leader) *uplink {
 	ctx, end := context.WithCancelCause(s.running)
 	u := &uplink{leader: leader, started: time.Now(), ctx: ctx, connected: make(chan struct{}), queue: make(chan *call, sendQueue)}
 	s.background(func() {
-		for current := true; pause(ctx, leaderLook) && current; {
-			current = s.leader() == leader
-		}
+		s.awaitOtherLeader(ctx, leader)
+		pause(ctx, deposedTime)
 		end(errLeaderChanged)
 	})
 	s.background(func() {

@@ -70,14 +70,16 @@ func New(c *raft.Config, fsm raft.BatchingFSM, log raft.LogStore, stable raft.St
 
 // noteSnapshot records where raft's newest snapshot ends. The store may have a newer one that raft could
 // not load.
-func (r *Raft) noteSnapshot() { r.snapshot.Store(new(r.endOf("snapshot"))) }
+func (r *Raft) noteSnapshot() { r.snapshot.Store(new(endOf(r.Stats(), "snapshot"))) }
 
 // LastTerm returns the term of the last entry, which may be only in the snapshot.
-func (r *Raft) LastTerm() uint64 { return max(r.endOf("log").term, r.endOf("snapshot").term) }
+func (r *Raft) LastTerm() uint64 {
+	stats := r.Stats()
+	return max(endOf(stats, "log").term, endOf(stats, "snapshot").term)
+}
 
 // endOf returns the last entry of raft's "log" or "snapshot".
-func (r *Raft) endOf(what string) position {
-	stats := r.Stats()
+func endOf(stats map[string]string, what string) position {
 	index, _ := strconv.ParseUint(stats["last_"+what+"_index"], 10, 64)
 	term, _ := strconv.ParseUint(stats["last_"+what+"_term"], 10, 64)
 	return position{index, term}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/revision"
+	"github.com/ticketing-io/ticketing/internal/tick"
 )
 
 const (
@@ -241,15 +242,17 @@ func (u *CatchUp) yield(ctx context.Context) {
 	}
 }
 
-// pause waits for the next round. Clients with wrong tokens can shorten it only to minPause.
+// pause waits for the next round. Clients with wrong tokens can shorten it only to minPause. It is never longer than
+// roundPause: how soon a node rejects a revoked credential rests on that.
 func (u *CatchUp) pause(ctx context.Context) {
+	earliest := time.Now().Add(minPause)
 	select {
-	case <-time.After(minPause):
+	case <-time.After(tick.Until(roundPause)):
+	case <-u.hurry:
 	case <-ctx.Done():
 	}
 	select {
-	case <-time.After(roundPause - minPause):
-	case <-u.hurry:
+	case <-time.After(time.Until(earliest)):
 	case <-ctx.Done():
 	}
 }

@@ -14,11 +14,12 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/contention"
+	"github.com/ticketing-io/ticketing/internal/tick"
 )
 
 const (
-	// tick is how often the node's state is read. The ends of an outage are that exact.
-	tick = 250 * time.Millisecond
+	// tickTime is how often the node's state is read. The ends of an outage are that exact.
+	tickTime = 250 * time.Millisecond
 	// lookTicks is after how many ticks the members and the waiters are read.
 	lookTicks = 4
 	// frozen is the pause between two ticks after which the process counts as having been stopped.
@@ -53,7 +54,7 @@ type watcher struct {
 func Run(ctx context.Context, c Config) {
 	w := &watcher{Config: c, started: time.Now(), reported: map[string]bool{}}
 	w.Record(events.Event{Kind: events.Started, Holder: lock.Holder{Name: w.State().ID}})
-	ticker := time.NewTicker(tick)
+	ticker := tick.NewTicker(tickTime)
 	defer ticker.Stop()
 	for n := 1; ; n++ {
 		st, now := w.State(), time.Now()

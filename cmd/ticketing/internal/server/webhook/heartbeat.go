@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/tick"
 )
 
 const (
@@ -15,15 +16,15 @@ const (
 
 // beat requests the heartbeat URL while this node can grant locks, until the context ends.
 func (n *Notifier) beat(ctx context.Context, c Config) {
-	tick := time.NewTicker(pollInterval)
-	defer tick.Stop()
+	poll := tick.NewTicker(pollInterval)
+	defer poll.Stop()
 	var due time.Time
 	var requested string // a corrected URL is requested at once
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-poll.C:
 		}
 		address := n.settings.Load().HeartbeatURL
 		if address == "" || !canGrant(c) {

@@ -28,6 +28,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/runs"
+	"github.com/ticketing-io/ticketing/internal/tick"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
 )
 
@@ -82,8 +83,8 @@ func (n *Notifier) Run(ctx context.Context, c Config) {
 	defer running.Wait()
 	running.Go(func() { n.beat(ctx, c) })
 
-	tick := time.NewTicker(pollInterval)
-	defer tick.Stop()
+	poll := tick.NewTicker(pollInterval)
+	defer poll.Stop()
 	var kept []runs.ID
 	for isFirst := true; ; {
 		settings := n.settings.Load()
@@ -104,7 +105,7 @@ func (n *Notifier) Run(ctx context.Context, c Config) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-poll.C:
 		}
 	}
 }
