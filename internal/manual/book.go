@@ -118,7 +118,7 @@ func (b *book) readContents() {
 			}
 			e := &entry{Name: l.text, Page: p}
 			current.Entries = append(current.Entries, e)
-			p.Part = current
+			p.Part, p.name = current, l.text
 			if previous != nil && previous.Page.Part.Apart() == current.Apart() {
 				p.Previous, previous.Page.Next = previous, e
 			}

@@ -19,9 +19,6 @@ import (
 //go:embed layout.html
 var layoutText string
 
-// picturePolicy lets a diagram have its own styles, and nothing else.
-const picturePolicy = "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'; sandbox"
-
 // Handler returns the handler for /manual and all paths below it. It loads the manual at the first request.
 func Handler() http.Handler {
 	return &handler{load: sync.OnceValues(func() (*site, error) { return newSite(compiledIn()) })}
@@ -126,7 +123,6 @@ func (s *site) attach(w http.ResponseWriter, r *http.Request, file string) {
 		h.Set("Content-Type", "image/png")
 	case ".svg":
 		h.Set("Content-Type", "image/svg+xml")
-		h.Set("Content-Security-Policy", picturePolicy)
 	default:
 		h.Set("Content-Type", "text/plain; charset=utf-8")
 	}

@@ -31,6 +31,7 @@ type page struct {
 	Body           template.HTML
 	Part           *part // nil if the table of contents doesn't list the page
 	Previous, Next *entry
+	name           string     // in the table of contents
 	sections       []*section // the first begins with the title
 }
 
@@ -49,9 +50,16 @@ type section struct {
 	Level   int
 	Heading string
 	Anchor  string
-	text    string   // without markup, on one line
-	quotes  []string // its inline code, such as flags and error messages
-	links   []link   // to other pages
+	text    string // without markup, on one line
+	quotes  []quote
+	links   []link // to other pages
+}
+
+// quote is inline code, such as a flag or an error message.
+type quote struct {
+	text string
+	// explained means that it is bold, or begins a list's item or a table's row. Otherwise it is only mentioned.
+	explained bool
 }
 
 // Href returns a link to the section from any page.
@@ -69,8 +77,6 @@ type draft struct {
 	file    string // its path in the project
 	source  []byte
 	anchors map[string]int // how many headings have had each anchor
-	// signposts has the inline code of table rows that lead to a section of this page, by its anchor.
-	signposts map[string][]string
 }
 
 // render reads a Markdown file. The renderer leaves out raw HTML, and links that run scripts.
@@ -80,18 +86,12 @@ func (b *book) render(file string) (*page, error) {
 		return nil, err
 	}
 	document := parser.New(parser.WithExtensions(extension.NewTableParser())).Parse(source)
-	d := draft{
-		page: &page{Address: b.addresses[file]}, book: b, file: file, source: source,
-		anchors: map[string]int{}, signposts: map[string][]string{},
-	}
+	d := draft{page: &page{Address: b.addresses[file]}, book: b, file: file, source: source, anchors: map[string]int{}}
 	for block := range document.Children() {
 		d.add(block)
 	}
 	if len(d.sections) == 0 {
 		return nil, errors.New("it has no heading")
-	}
-	for _, s := range d.sections {
-		s.quotes = append(s.quotes, d.signposts[s.Anchor]...)
 	}
 
 	var body strings.Builder
@@ -135,25 +135,25 @@ func (d *draft) add(block ast.Node) {
 			d.labelCells(n)
 		}
 	}
-}
-
-// quote notes inline code for the search. In a row such as "| `message` | [cure](#cure) |", it counts for the cure.
-func (d *draft) quote(n *ast.CodeSpan, s *section) {
-	quote := d.plain(n)
-	if len(quote) <= longWord {
-		set(n, "class", "word")
-	}
-
-	cell := n.Parent()
-	if cell.Kind() == tables.KindTableCell && cell.NextSibling() != nil {
-		next, isLink := cell.NextSibling().FirstChild().(*ast.Link)
-		if isLink && strings.HasPrefix(next.Destination.Value(d.source), "#") {
-			anchor := next.Destination.Value(d.source)[1:]
-			d.signposts[anchor] = append(d.signposts[anchor], quote)
-			return
+	if block.Kind() == ast.KindHeading { // it may name an error's code without backquotes
+		for _, word := range words(s.Heading) {
+			if strings.Contains(word, "_") {
+				s.quotes = append(s.quotes, quote{word, true})
+			}
 		}
 	}
-	s.quotes = append(s.quotes, quote)
+}
+
+// quote notes inline code for the search.
+func (d *draft) quote(n *ast.CodeSpan, s *section) {
+	text := d.plain(n)
+	if len(text) <= longWord {
+		set(n, "class", "word")
+	}
+	isBold := n.Parent().Kind() == ast.KindStrong
+	_, beginsBlock := n.Parent().(ast.BlockNode)
+	beginsBlock = beginsBlock && n.PreviousSibling() == nil && n.Parent().PreviousSibling() == nil
+	s.quotes = append(s.quotes, quote{text, isBold || beginsBlock})
 }
 
 // anchor returns the anchor that GitHub gives to the page's next heading.

@@ -19,15 +19,18 @@ const (
 
 // The weights of a section's score. Its words give it 1 at most, so each kind of exact match outweighs them.
 const (
+	forPageName     = 5.0 // the query is the page's name in the table of contents
 	forWholeHeading = 4.0 // the query is the heading
 	forMessage      = 3.0 // the query is inline code of the section, or is a message that contains it
+	forHeadingStart = 2.5 // the heading begins with the query
 	forHeadingPart  = 2.0 // the heading contains the query
 	forHeadingWords = 1.0 // times the share of the query's words that the heading has
 	forPhrase       = 0.7 // the text has the query's words in a row
 	forTitleWords   = 0.3 // times the share of the query's words that the page's title has
-	forCure         = 0.5 // a message is quoted on the page of cures
+	forExplained    = 1.0 // the section explains that inline code
+	forCure         = 1.0 // and it is on the page of cures
 
-	internalsFactor = 0.4
+	internalsFactor = 0.15
 	// minShare is the share of the query's words that a section needs without an exact match.
 	minShare = 0.5
 )
@@ -47,14 +50,15 @@ type index struct {
 // indexed is a section with the phrases of its parts.
 type indexed struct {
 	*section
-	title, heading, body string
-	messages             []message
+	// name is that of a page in the table of contents, for its first section. It and the heading have no fillers.
+	name, heading string
+	title, body   string
+	messages      []message
 }
 
-// message is inline code. Its parts are the phrases between the places where it has "…".
+// message is inline code.
 type message struct {
-	quote string
-	parts []string
+	quote // in lower case; "…" stands for anything
 	// telling means that it can't be a part of a longer query by chance.
 	telling bool
 }
@@ -77,13 +81,16 @@ func newIndex(pages map[string]*page) *index {
 }
 
 func (x *index) add(s *section) {
-	in := &indexed{section: s, title: phrase(s.Page.Title()), heading: phrase(s.Heading), body: phrase(s.text)}
-	for _, quote := range slices.Compact(slices.Sorted(slices.Values(s.quotes))) {
-		in.messages = append(in.messages, messageOf(quote))
+	in := &indexed{section: s, title: phrase(s.Page.Title()), heading: subject(phrase(s.Heading)), body: phrase(s.text)}
+	if s.Level == 1 && s.Page.name != "" {
+		in.name = subject(phrase(s.Page.name))
+	}
+	for _, q := range s.quotes {
+		in.messages = append(in.messages, messageOf(q))
 	}
 
 	counts := map[string]int32{}
-	for word := range strings.FieldsSeq(in.heading + in.body + phrase(strings.Join(s.quotes, " "))) {
+	for word := range strings.FieldsSeq(in.name + phrase(s.Heading) + in.body) {
 		counts[word]++
 	}
 	for word, count := range counts {
@@ -96,34 +103,29 @@ func (x *index) add(s *section) {
 	x.length += float64(len(in.body))
 }
 
-func messageOf(quote string) message {
+func messageOf(q quote) message {
 	const shortestTelling = 9 // bytes, as in "no_leader"
-	m := message{quote: quote}
-	for part := range strings.SplitSeq(quote, "…") {
-		m.parts = append(m.parts, phrase(part))
+	q.text = strings.ToLower(q.text)
+	isCommand := strings.HasPrefix(q.text, "ticketing ") || strings.HasPrefix(q.text, "-")
+	return message{q, len(q.text) >= shortestTelling && strings.ContainsAny(q.text, " _") && !isCommand}
+}
+
+// within reports whether a text contains the message, as a pasted line with names and times does.
+func (m message) within(text string) bool {
+	for part := range strings.SplitSeq(m.text, "…") {
+		if !strings.Contains(text, strings.TrimSpace(part)) {
+			return false
+		}
 	}
-	isCommand := strings.HasPrefix(quote, "ticketing ") || strings.HasPrefix(quote, "-")
-	m.telling = len(quote) >= shortestTelling && strings.ContainsAny(quote, " _") && !isCommand
-	return m
-}
-
-// within reports whether a query contains the message, as a pasted line with names and times does.
-func (m *message) within(q *query) bool {
-	lacksPart := slices.ContainsFunc(m.parts, func(part string) bool { return !strings.Contains(q.phrase, part) })
-	return m.telling && !lacksPart && strings.Contains(q.text, strings.ToLower(m.start()))
-}
-
-// start returns the message's text before its first gap.
-func (m *message) start() string {
-	start, _, _ := strings.Cut(strings.TrimLeft(m.quote, "… "), "…")
-	return strings.TrimSpace(start)
+	return m.telling
 }
 
 // query is what the user has typed. It is only text: no character has a meaning.
 type query struct {
-	text   string             // in lower case, with single spaces
-	phrase string             // with the last word completed
-	shares map[string]float64 // of its known stems, with more for rare ones. They add up to 1
+	text    string             // in lower case, with single spaces
+	phrase  string             // with the last word completed
+	subject string             // the phrase without fillers
+	shares  map[string]float64 // of its known stems, with more for rare ones. They add up to 1
 }
 
 // result is a section that a search has found.
@@ -175,21 +177,28 @@ func (x *index) search(text string) findings {
 // read returns the query for a text, and the words that no section has.
 func (x *index) read(text string) (q *query, unknown []string) {
 	text = strings.ToLower(strings.Join(strings.Fields(input.Truncate(text, maxQuery)), " "))
-	q = &query{text: text, phrase: " ", shares: map[string]float64{}}
-	sum := 0.0
+	text = strings.TrimPrefix(text, "ticketing ") // the heading of a command lacks it
+	q = &query{text: text, phrase: phrase(text), shares: map[string]float64{}}
 	for at, word := range words(text) {
-		known := stem(word)
-		isUnfinished := x.having[known] == nil && at+len(word) == len(text)
-		if isUnfinished {
-			known = x.complete(known)
+		isKnown := x.having[strings.Fields(phrase(word))[0]] != nil
+		if isKnown {
+			continue
 		}
-		q.phrase += known + " "
-		switch sections := len(x.having[known]); {
-		case sections == 0:
+		completed := x.complete(stem(word))
+		isUnfinished := at+len(word) == len(text) && x.having[completed] != nil
+		if isUnfinished {
+			q.phrase = phrase(text[:at]) + completed + " "
+		} else {
 			unknown = append(unknown, word)
-		case q.shares[known] == 0:
-			q.shares[known] = math.Log(1 + float64(len(x.sections))/float64(sections))
-			sum += q.shares[known]
+		}
+	}
+
+	q.subject = subject(q.phrase)
+	sum := 0.0
+	for word := range strings.FieldsSeq(q.subject) {
+		if sections := len(x.having[word]); sections > 0 && q.shares[word] == 0 {
+			q.shares[word] = math.Log(1 + float64(len(x.sections))/float64(sections))
+			sum += q.shares[word]
 		}
 	}
 	for word := range q.shares {
@@ -233,9 +242,13 @@ func (x *index) weigh(q *query) (shares, weights []float64) {
 func (s *indexed) match(q *query) result {
 	r := result{section: s.section}
 	switch {
-	case s.heading == q.phrase:
+	case s.name == q.subject:
+		r.score += forPageName
+	case s.heading == q.subject:
 		r.score += forWholeHeading
-	case strings.Contains(s.heading, q.phrase):
+	case strings.HasPrefix(s.heading, q.subject):
+		r.score += forHeadingStart
+	case strings.Contains(s.heading, q.subject):
 		r.score += forHeadingPart
 	}
 	r.score += forHeadingWords*q.shareIn(s.heading) + forTitleWords*q.shareIn(s.title)
@@ -246,35 +259,41 @@ func (s *indexed) match(q *query) result {
 		r.exact = q.text
 	}
 
-	quote := s.longestMessage(q)
-	if quote == "" {
-		return r
+	best := 0.0
+	for _, m := range s.messages {
+		common, score := m.match(q.text)
+		isCure := s.Page.Address == curesPage && m.explained && score > 0
+		if isCure {
+			score += forCure
+		}
+		if score > best {
+			r.exact, best = common, score
+		}
 	}
-	r.exact = quote
-	r.score += forMessage + float64(len(quote))/float64(len(q.text))
-	if s.Page.Address == curesPage {
-		r.score += forCure
-	}
+	r.score += best
 	return r
 }
 
-// longestMessage returns the longest text that the query and one of the section's messages have in common, if one of
-// the two contains the other. A plain word is not a message.
-func (s *indexed) longestMessage(q *query) (longest string) {
-	isPlainWord := !strings.ContainsAny(q.text, " _-.")
-	if isPlainWord {
-		return ""
+// match scores a message that begins with a query or stands within it, and returns the text that they have in common.
+func (m message) match(query string) (common string, score float64) {
+	isPlainWord := !strings.ContainsAny(query, " _-.")
+	rest, begins := strings.CutPrefix(m.text, query)
+	switch {
+	case isPlainWord:
+		return "", 0
+	case begins && (rest == "" || rest[0] == ' '):
+		common = query
+	case m.within(query):
+		common = m.text
+	default:
+		return "", 0
 	}
-	for _, m := range s.messages {
-		quote := strings.ToLower(m.quote)
-		switch {
-		case quote == q.text, strings.HasPrefix(quote, q.text+" "):
-			return q.text
-		case m.within(q) && len(m.start()) > len(longest):
-			longest = m.start()
-		}
+
+	score = forMessage + float64(len(common))/float64(len(query))
+	if m.explained {
+		score += forExplained
 	}
-	return longest
+	return common, score
 }
 
 // shareIn returns the share of the query's words that a phrase has.

@@ -23,10 +23,10 @@ func searchSample(t *testing.T) *browser {
 	return browse(t, sample(map[string]string{
 		"README.md": "# Contents\n## Operate\n- [Guide](guide.md): backups\n## Internals\n- [Wire](wire.md)",
 		"guide.md": "# Guide\n## Chatter\nA backup, a backup and a backup. The connection is good, and nothing is refused.\n" +
-			"## Backups\nSave a snapshot.\n## Flags\nUse `--late-after`.\n## Tardy\nIt is late, after all, and late after ten.\n" +
+			"## Backups\nSave a snapshot.\n## Flags\n- `--late-after TIME`: wait\n" +
+			"## Advice\nUse `--late-after`, yes, `--late-after`.\n## Tardy\nIt is late, after all, and late after ten.\n" +
 			"## Long\n" + strings.Repeat("before ", 100) + "a <needle> & `<b>` " + strings.Repeat("behind ", 100),
-		"troubleshooting.md": "# Cures\n| you see | go to |\n| --- | --- |\n| `no route` | [there](#not-connected) |\n" +
-			"## Not connected\n| text | do |\n| --- | --- |\n| `connection refused` | Start it. |\n" +
+		"troubleshooting.md": "# Cures\n## Not connected\n| text | do |\n| --- | --- |\n| `connection refused` | Start it. |\n" +
 			"## Skipped\n`started … after its tick`",
 		"wire.md": "# Wire\n## Backups\nThe bytes.",
 	}))
@@ -36,11 +36,12 @@ func TestSearchRanksHeadingsAndMessagesFirst(t *testing.T) {
 	b := searchSample(t)
 	for query, want := range map[string]string{
 		"backup":                     "guide#backups wire#backups guide#chatter",
+		"how to back up":             "guide#backups wire#backups guide#chatter",
 		"BACKU":                      "guide#backups wire#backups guide#chatter",
 		"how do I save my snapshots": "guide#backups",
 		"connection refused":         "troubleshooting#not-connected guide#chatter",
-		"--late-after":               "guide#flags guide#tardy",
-		"no route":                   "troubleshooting#not-connected troubleshooting",
+		"--late-after":               "guide#flags guide#advice guide#tardy",
+		"ticketing flags":            "guide#flags",
 		"zebra":                      "",
 
 		"dial tcp 10.0.0.7:5225: connect: connection refused, nothing is good": "troubleshooting#not-connected guide#chatter",
@@ -73,14 +74,14 @@ func TestQueryIsOnlyText(t *testing.T) {
 	}
 }
 
-// People paste the message that they see. Each one in a table of cures must lead to that page at once.
+// People paste the message that they see. Each one that the page of cures has in bold must lead there at once.
 func TestEachQuotedMessageFindsItsCure(t *testing.T) {
 	b := browse(t, own())
 	page, err := compiledIn().read("docs/" + curesPage + ".md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	messages := regexp.MustCompile("(?m)^[|-] `([^`]+ [^`]+)`").FindAllStringSubmatch(string(page), -1)
+	messages := regexp.MustCompile("[*][*]`([^`]+ [^`]+)`[*][*]").FindAllStringSubmatch(string(page), -1)
 	if len(messages) < 20 {
 		t.Fatalf("found only %d messages", len(messages))
 	}

@@ -2,6 +2,7 @@ package manual
 
 import (
 	"iter"
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -67,5 +68,28 @@ func phrase(text string) string {
 		b.WriteString(stem(word))
 		b.WriteString(" ")
 	}
-	return b.String()
+	stems := b.String()
+	for _, s := range synonyms {
+		stems = strings.ReplaceAll(stems, s.typed, s.meant)
+	}
+	return stems
+}
+
+// synonyms are phrases that people use for the same thing.
+var synonyms = [...]struct{ typed, meant string }{
+	{" back up ", " backup "}, {" log in ", " sign in "}, {" login ", " sign in "}, {" sso ", " singl sign on "},
+	{" postgresql ", " postgr "}, {" k8s ", " kubernet "}, {" timezon ", " tim zon "}, {" failover ", " fail over "},
+}
+
+// fillers are the stems that make a question or a heading a sentence, and don't say what it is about.
+const fillers = " a an and are can do doe for how i in is it my of on or s the to what when where which why with "
+
+// subject returns a phrase without its fillers, unless it has nothing else.
+func subject(phrase string) string {
+	isFiller := func(word string) bool { return strings.Contains(fillers, " "+word+" ") }
+	rest := slices.DeleteFunc(strings.Fields(phrase), isFiller)
+	if len(rest) == 0 {
+		return phrase
+	}
+	return " " + strings.Join(rest, " ") + " "
 }
