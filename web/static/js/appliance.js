@@ -59,7 +59,7 @@ const configure = (id) => ({
       The node validates the file, and applies its tokens, certificates, credentials, time servers and syslog server
       without a restart. Locks stay held.
     </p>
-    <p><b>Tokens and credentials that are not in the file stop working.</b> Repeat this in the console of each node.</p>`,
+    <p><b>Client tokens and credentials that are not in the file stop working.</b> Repeat this in the console of each node.</p>`,
 });
 /** @param {string} [id] */
 const update = (id) => ({

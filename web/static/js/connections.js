@@ -20,7 +20,7 @@ const reasons = {
   drain: 'server stopping',
   redirected: 'redirected to the leader',
   auth_failed: 'invalid client token',
-  operator: 'closed by operator',
+  operator: 'closed by an admin',
   token_removed: 'client token removed',
   not_active: 'node stopped serving',
   no_leader: 'no leader',

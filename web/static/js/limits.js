@@ -27,7 +27,7 @@ const reasons = {
   denied: ['Denied', 'A namespace does not allow the client token. See the namespaces on the page Clients.'],
   lock_quota: ['Quota of locks', 'A namespace has reached its max_locks.'],
   waiter_quota: ['Quota of waiters', 'A namespace has reached its max_waiters.'],
-  dropped: ['Dropped', 'An operator dropped the waiter. See the actions in History.'],
+  dropped: ['Dropped', 'An admin dropped the waiter. See the actions in History.'],
 };
 
 export function Limits() {

@@ -159,7 +159,7 @@ function Denials({ list }) {
         name: 'Key',
         kind: 'key',
         cell: (d) =>
-          html`<${Key} of=${d.key} /><div class="narrow">${d.operation} with the token ${d.token_name}</div>`,
+          html`<${Key} of=${d.key} /><div class="narrow">${d.operation} with the client token ${d.token_name}</div>`,
       },
       { name: 'Request', from: 'tablet', cell: (d) => d.operation },
       { name: 'Client token', from: 'tablet', cell: (d) => d.token_name },

@@ -124,7 +124,8 @@ function Icon({ path }) {
     stroke-linejoin="round" aria-hidden="true"><path d=${path} /></svg>`;
 }
 
-const bookIcon = 'M8 4v10M8 4C6.5 2.7 4 2.4 1.5 2.8v10C4 12.4 6.5 12.7 8 14c1.5-1.3 4-1.6 6.5-1.2v-10C12 2.4 9.5 2.7 8 4';
+const bookIcon =
+  'M8 4v10M8 4C6.5 2.7 4 2.4 1.5 2.8v10C4 12.4 6.5 12.7 8 14c1.5-1.3 4-1.6 6.5-1.2v-10C12 2.4 9.5 2.7 8 4';
 
 /** The main navigation. @param {{children: Content}} props children: shown at its end */
 export function Rail({ children }) {

@@ -58,7 +58,7 @@ export function kindName(kind) {
 /** Explains the results of an acquire that aren't obvious. @param {{kind: string, text?: string}} e */
 function reasonOf({ kind, text = '' }) {
   if (kind === 'skipped') return 'The job had already succeeded in this period.';
-  if (kind === 'paused') return 'An operator had paused the job.';
+  if (kind === 'paused') return 'An admin had paused the job.';
   if (kind === 'interrupted') return 'One request ended, such as an HTTP poll. The wait goes on with the next one.';
   return kind === 'rejected' ? (rules[text] ?? '') : '';
 }

@@ -125,9 +125,7 @@ function subjectCell({ first, last }, ofClient) {
   if (first.pile_up || !first.key) return html`<b>${keyText(first.text)}</b>`;
 
   const isOperator = first.kind === 'action' || first.kind === 'cooldown_ended';
-  const actor = isOperator
-    ? `an operator${first.text && `: ${keyText(first.text)}`}`
-    : html`<${Who} of=${first} brief />`;
+  const actor = isOperator ? `an admin${first.text && `: ${keyText(first.text)}`}` : html`<${Who} of=${first} brief />`;
   const { released_by: releaser } = last;
   const note = first.note ?? last.note;
   const tone = first.waited_ms >= longWait && !first.standby ? '' : 'muted';

@@ -5,7 +5,7 @@ import { count, duration, fine } from '../format.js';
 /** The causes that are not holders: in a table, as the subject of a sentence, and explained. */
 const otherCauses = {
   cooldown: { name: 'Cooldown', subject: 'Cooldowns', help: 'The key cooled down after a release' },
-  pause: { name: 'Pause', subject: 'Pauses', help: 'An operator had paused the job' },
+  pause: { name: 'Pause', subject: 'Pauses', help: 'An admin had paused the job' },
   election: { name: 'Election', subject: 'Time without a leader', help: 'The server had no leader, or was down' },
   handover: { name: 'Hand-over', subject: 'Committing the next grant', help: 'The next grant was being committed' },
 };

@@ -63,7 +63,7 @@ export function Stored({ entries, of: activity, paged, logs, range }) {
   const isComplete = known <= from && omitted === 0;
   const nothing = isComplete ? 'Nothing unusual happened' : 'Nothing unusual is recorded';
   const empty = html`<${NoEntries} title=${known >= to ? 'Nothing is known about this time' : nothing}>
-    <p>Outages, deadlocks, failed runs, long waits and operators’ actions of ${rangeText(range, Date.now())} appear here.</p>
+    <p>Outages, deadlocks, failed runs, long waits and admins’ actions of ${rangeText(range, Date.now())} appear here.</p>
   <//>`;
   return html`
     ${logs && html`<${AuditGaps} of=${logs} from=${from} ofActions=${ofActions} />`}

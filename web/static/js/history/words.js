@@ -166,7 +166,7 @@ function targetText({ target = '', pause_ms: pause, token }) {
 /** @param {import('./entry.js').Action} action @param {Api.AuditLine} [line] @returns {[string, string]} */
 function describeAction(action, line) {
   const { name, outcome, reason, user } = action;
-  const who = user ? keyText(user) : 'An operator';
+  const who = user ? keyText(user) : 'An admin';
   const sentences = {
     done: `${who} ${deeds[name] ?? `used ${name}`}`,
     rejected: `${who} tried ${name}, which was rejected`,
@@ -230,15 +230,15 @@ export function describe(entry) {
     case 'leader':
       return [`${who} became the leader`, ''];
     case 'action':
-      return ['An operator acted', text];
+      return ['An admin acted', text];
     case 'cooldown_ended':
-      return ['An operator ended the cooldown', ''];
+      return ['An admin ended the cooldown', ''];
     case 'expired':
       return [`${who} lost the lock after ${held}`, event.outage ? '' : 'Its lease expired without a renewal.'];
     case 'forced':
-      return [`An operator took the lock from ${who} after ${held}`, ''];
+      return [`An admin took the lock from ${who} after ${held}`, ''];
     case 'not_current':
-      return [`${event.client || event.address ? who : 'An operator'} sent a ${text} for a grant that had ended`, ''];
+      return [`${event.client || event.address ? who : 'An admin'} sent a ${text} for a grant that had ended`, ''];
     case 'released':
       return describeRelease(event);
     case 'renewed':

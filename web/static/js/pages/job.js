@@ -3,7 +3,19 @@ import { useState } from '../../vendor/hooks.mjs';
 import { html, Empty, Key, Title } from '../ui.js';
 import { ActionDialog } from '../dialog.js';
 import { duration, keyText } from '../format.js';
-import { ExplainState, JobState, OnlyWatched, ago, at, currentRuns, headline, inWords, schedule, setting, until } from '../jobs.js';
+import {
+  ExplainState,
+  JobState,
+  OnlyWatched,
+  ago,
+  at,
+  currentRuns,
+  headline,
+  inWords,
+  schedule,
+  setting,
+  until,
+} from '../jobs.js';
 import { useKeys } from '../keyboard.js';
 import { Machines, SilenceNote } from '../machines.js';
 import { Output } from '../output.js';

@@ -171,7 +171,7 @@ function release(key, d) {
         ${d.queue_total > 0 && 'The next waiter gets the lock immediately.'}
       </p>
       ${canStop && html`<p><b>Try Stop first:</b> this holder can be asked to end its work, and then no two copies overlap.</p>`}
-      <p class="muted">If the token has changed in the meantime, nothing is released.</p>`,
+      <p class="muted">If the fencing token has changed in the meantime, nothing is released.</p>`,
   };
 }
 
@@ -186,7 +186,8 @@ function releaseOne(key, grant) {
     button: 'Release lock',
     done: 'Lock released.',
     says: html`<p><${Key} of=${key} whole link=${false}/></p>
-      <p>This ends the grant of <b>${whoText(grant)}</b> with token <code>${grant.token}</code>. Other holders keep theirs.</p>
+      <p>This ends the grant of <b>${whoText(grant)}</b> with fencing token <code>${grant.token}</code>.
+        Other holders keep theirs.</p>
       <p><b>Stop this holder first.</b> It may still be working, and fencing doesn’t cover semaphores and shared locks.</p>`,
   };
 }
@@ -326,7 +327,7 @@ function Cooldown({ of: d, at }) {
     <p>Nobody holds this key, and nobody can acquire it until then. ${last && why}</p>
     <dl class="facts">
       ${last && html`<dt>Last holder</dt><dd><${Who} of=${last} brief /></dd>`}
-      <dt>Last token</dt><dd class="mono">${d.row.cooldown_token}</dd>
+      <dt>Last fencing token</dt><dd class="mono">${d.row.cooldown_token}</dd>
     </dl>
   </div>`;
 }

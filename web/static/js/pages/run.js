@@ -69,7 +69,7 @@ function Verdict({ of: details, job }) {
   const state = slow ? 'slow' : run.outcome;
 
   let text = runText({ ...run, text: run.detail ?? run.text });
-  if (run.stopped && run.outcome === 'interrupted') text = 'stopped by an operator';
+  if (run.stopped && run.outcome === 'interrupted') text = 'stopped by an admin';
   if (running) text = `running for ${duration(run.duration_ms)}`;
   if (slow) text += `, longer than its limit of ${setting(limit)}`;
   return html`<section class="card verdict">
