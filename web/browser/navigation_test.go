@@ -175,4 +175,10 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 		w.do(chromedp.Reload())
 		w.await(oldest + "?.endsWith('00:00')")
 	})
+
+	subtest("a job's state leads to its section of the manual", func(t *testing.T) {
+		w.to("/job?key=etl")
+		w.follow(".job-verdict .explain")
+		w.awaitSection("Failing")
+	})
 }
