@@ -18,7 +18,7 @@ var constantPackages = []string{
 	"core/config", "core/control", "core/internal/httpapi", "core/link", "core/lock", "core/replica", "core/service", "core/wire",
 	"core/node", "cmd/ticketing/internal/server/systemd", "internal/kept", "internal/clientfile",
 	"cmd/ticketing/internal/server/webhook", "internal/openid", "internal/revision", "cmd/ticketing/internal/crontab",
-	"core/server", "cmd/ticketing/internal/server/catchup", "cmd/ticketing/internal/server/instance",
+	"core/server", "cmd/ticketing/internal/server/catchup", "cmd/ticketing/internal/server/instance", "internal/manual",
 }
 
 var timeUnits = map[string]time.Duration{
