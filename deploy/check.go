@@ -3,12 +3,12 @@ package deploy
 import (
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/link"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // Limits of a Spec.
@@ -115,7 +115,7 @@ func (c *checker) all() {
 }
 
 // label matches names that are valid as a DNS label, service name and directory.
-var label = regexp.MustCompile(`^[a-z]([a-z0-9-]*[a-z0-9])?$`)
+var label = lazy.MustCompile(`^[a-z]([a-z0-9-]*[a-z0-9])?$`)
 
 func (c *checker) head() {
 	s := &c.s

@@ -7,13 +7,13 @@ import (
 	"io/fs"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/pelletier/go-toml/v2"
 
 	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 	"github.com/ticketing-io/ticketing/internal/threeway"
 )
 
@@ -21,7 +21,7 @@ import (
 // list such copies, so no later change removes them.
 const savedSuffix = ".edited"
 
-var savedName = regexp.MustCompile(`\.edited(-\d+)?$`)
+var savedName = lazy.MustCompile(`\.edited(-\d+)?$`)
 
 // originalBase returns the last element of a path. For a saved copy, it is that of the original.
 func originalBase(name string) string { return savedName.ReplaceAllString(path.Base(name), "") }

@@ -9,12 +9,12 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/clientfile"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 	"github.com/ticketing-io/ticketing/internal/revision"
 )
 
@@ -93,7 +93,7 @@ func (b *Bundle) NodeInstaller(id string, program []byte) ([]byte, error) {
 }
 
 // userName matches the names of accounts that need no quotes in a script.
-var userName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.@-]{0,63}$`)
+var userName = lazy.MustCompile(`^[A-Za-z_][A-Za-z0-9_.@-]{0,63}$`)
 
 // ClientInstaller returns a shell script that installs a client's client.json, and the program unless
 // that is nil. If user is set, that account of the machine owns the file.

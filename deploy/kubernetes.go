@@ -2,10 +2,10 @@ package deploy
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/internal/lazy"
 	"github.com/ticketing-io/ticketing/internal/revision"
 )
 
@@ -67,9 +67,9 @@ func (s *Spec) podJob() string {
 
 var (
 	// ruleSelector matches a metric of the nodes or a recorded one, and its matchers.
-	ruleSelector = regexp.MustCompile(`\b(ticketing_[\w:]+)(?:\{([^}]*)\})?`)
+	ruleSelector = lazy.MustCompile(`\b(ticketing_[\w:]+)(?:\{([^}]*)\})?`)
 	// ruleText matches the lines of a rules file that may name a metric outside of an expression.
-	ruleText = regexp.MustCompile(`^[\s-]*(#|record:|summary:|description:)`)
+	ruleText = lazy.MustCompile(`^[\s-]*(#|record:|summary:|description:)`)
 )
 
 // prometheusRule turns a rules file into an object for the Prometheus operator. Each cluster brings its

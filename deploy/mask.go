@@ -5,19 +5,20 @@ import (
 	"encoding/hex"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // Secrets that Masked hides. Generated tokens are replaced by a fingerprint, so that a changed token is
 // visible. Their 256 random bits can't be found from it.
 var (
-	tokenText = regexp.MustCompile(`tk[ac]_[A-Za-z0-9_-]{16,}`)
-	longText  = regexp.MustCompile(`[A-Za-z0-9+/=_-]{40,}`)
-	embedded  = regexp.MustCompile(`(?m)^( +content: ).*`)                   // the files in cloud-init.yaml
-	inJSON    = regexp.MustCompile(`("(?:token|key|cert|ca)"\s*:\s*")[^"]*`) // of client.json
-	keyBody   = regexp.MustCompile(`(?s)(-----BEGIN [A-Z ]*PRIVATE KEY-----\n).*?(-----END)`)
+	tokenText = lazy.MustCompile(`tk[ac]_[A-Za-z0-9_-]{16,}`)
+	longText  = lazy.MustCompile(`[A-Za-z0-9+/=_-]{40,}`)
+	embedded  = lazy.MustCompile(`(?m)^( +content: ).*`)                   // the files in cloud-init.yaml
+	inJSON    = lazy.MustCompile(`("(?:token|key|cert|ca)"\s*:\s*")[^"]*`) // of client.json
+	keyBody   = lazy.MustCompile(`(?s)(-----BEGIN [A-Z ]*PRIVATE KEY-----\n).*?(-----END)`)
 )
 
 // Masked returns the file's text without its secrets.

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"text/template"
 	"time"
 
@@ -25,7 +26,10 @@ import (
 var templateFiles embed.FS
 
 // templates don't quote the values of a Spec. Check rejects every value that would need it.
-var templates = template.Must(template.New("").Funcs(template.FuncMap{"join": strings.Join, "sh": shellQuoted, "base64": base64.StdEncoding.EncodeToString}).ParseFS(templateFiles, "templates/*"))
+var templates = sync.OnceValue(func() *template.Template {
+	funcs := template.FuncMap{"join": strings.Join, "sh": shellQuoted, "base64": base64.StdEncoding.EncodeToString}
+	return template.Must(template.New("").Funcs(funcs).ParseFS(templateFiles, "templates/*"))
+})
 
 // shellQuoted quotes an IPv6 address, because shells treat its brackets as a pattern. No other
 // value needs it.
@@ -38,7 +42,7 @@ func shellQuoted(word string) string {
 
 func expand(name string, data any) ([]byte, error) {
 	var b bytes.Buffer
-	if err := templates.ExecuteTemplate(&b, name+".tmpl", data); err != nil {
+	if err := templates().ExecuteTemplate(&b, name+".tmpl", data); err != nil {
 		return nil, fmt.Errorf("render %s: %w", name, err)
 	}
 	return b.Bytes(), nil

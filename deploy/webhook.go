@@ -3,10 +3,10 @@ package deploy
 import (
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 const (
@@ -21,7 +21,7 @@ const (
 )
 
 // webhookSecretName matches webhookFile, and the files that the operator adds in the same way for other receivers.
-var webhookSecretName = regexp.MustCompile(`^webhook-[a-z0-9_-]{1,56}$`)
+var webhookSecretName = lazy.MustCompile(`^webhook-[a-z0-9_-]{1,56}$`)
 
 // webhookFiles returns webhookFile, and the files that the settings name for the heartbeat and the receivers.
 func webhookFiles(set map[string]any) []addedFile {

@@ -5,12 +5,12 @@ import (
 	"net/http"
 	"net/url"
 	"path"
-	"regexp"
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/internal/bounded"
 	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 	"github.com/ticketing-io/ticketing/internal/openid"
 )
 
@@ -206,7 +206,7 @@ func (a *Access) finishSignIn(w http.ResponseWriter, r *http.Request) {
 
 // refusalCode matches what is shown of a refusal without an attempt. Anybody can write such an answer into a link,
 // so its description is not shown.
-var refusalCode = regexp.MustCompile(`^[a-z_]{1,40}$`)
+var refusalCode = lazy.MustCompile(`^[a-z_]{1,40}$`)
 
 // userFromAnswer uses up the browser's attempt that an answer names, and returns what the provider says about the user.
 func (a *Access) userFromAnswer(w http.ResponseWriter, r *http.Request, p *Provider, text string) (openid.User, error) {

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"maps"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // Search is the answer to GET /search.
@@ -94,7 +94,7 @@ type foundTrace struct {
 }
 
 // traceID matches a trace ID, alone or in a traceparent header.
-var traceID = regexp.MustCompile(`^(?:[0-9a-f]{2}-)?([0-9a-f]{32})(?:-[0-9a-f]{16}-[0-9a-f]{2})?$`)
+var traceID = lazy.MustCompile(`^(?:[0-9a-f]{2}-)?([0-9a-f]{32})(?:-[0-9a-f]{16}-[0-9a-f]{2})?$`)
 
 // traceIDIn returns the trace ID that a search text names, or "".
 func traceIDIn(text string) string {

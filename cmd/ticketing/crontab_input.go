@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -19,6 +18,7 @@ import (
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/crontab"
 	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // People pipe the output of wrap into "crontab -", which installs whatever it gets, also nothing. So however a command
@@ -187,7 +187,7 @@ func (p *program) keepCrontab(cmd *cobra.Command, args []string, err error) {
 }
 
 // jobLine matches the start of a job's line in a crontab.
-var jobLine = regexp.MustCompile(`(?m)^[ \t]*(@[a-z]+|[\d*]\S*([ \t]+[\w*]\S*){4})[ \t]+\S`)
+var jobLine = lazy.MustCompile(`(?m)^[ \t]*(@[a-z]+|[\d*]\S*([ \t]+[\w*]\S*){4})[ \t]+\S`)
 
 // crontabAmong opens the crontab among arguments that could not be parsed, or returns nil. A file after a flag may be
 // that flag's value, such as a token, so it counts only if it has a job.

@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -12,12 +11,13 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/job"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 const envPrefix = "TICKETING_"
 
 // foreignEnv matches NAME=VALUE of the variables with the prefix that are meant for others.
-var foreignEnv = regexp.MustCompile(`^TICKETING_(` +
+var foreignEnv = lazy.MustCompile(`^TICKETING_(` +
 	// Kubernetes sets these for each service whose name starts with "ticketing".
 	`(\w+_)?(SERVICE_HOST=|SERVICE_PORT(_\w+)?=|PORT=(tcp|udp|sctp)://|PORT_\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?=)` +
 	// A bundle's compose.yaml and the project's tests read these.

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // maxListedChanges is the number of changed files up to which a command lists them.
@@ -193,7 +193,7 @@ func printChangedDirectories(p *program, dir string, list []deploy.Difference) {
 }
 
 // inSteps matches what the steps of a change leave to the command: the bundle's directory and the program's name.
-var inSteps = regexp.MustCompile(`\bDIR\b|\bticketing (generate|apply|serve) `)
+var inSteps = lazy.MustCompile(`\bDIR\b|\bticketing (generate|apply|serve) `)
 
 // printSteps prints the steps that remain. With rotates, the last one needs the keys of the CAs.
 func (f *changeFlags) printSteps(p *program, dir string, steps []string, rotates bool) {

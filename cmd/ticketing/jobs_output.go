@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"net/url"
-	"regexp"
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // jobDetails is the output of jobs KEY --json.
@@ -50,7 +50,7 @@ func lastFailureOutput(ctx context.Context, r *remote, j *jobs.Job) (output *api
 }
 
 // colourSequence matches an escape sequence that sets a colour or a style. GCC and grep follow each with "erase to the end of the line".
-var colourSequence = regexp.MustCompile(`\x1b\[[0-9;:]*m(?:\x1b\[K)?`)
+var colourSequence = lazy.MustCompile(`\x1b\[[0-9;:]*m(?:\x1b\[K)?`)
 
 // outputText marks each line of a job's output, so that none can pass for a line of this command.
 func outputText(o *api.RunOutput) string {

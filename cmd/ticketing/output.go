@@ -5,11 +5,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"regexp"
 	"time"
 	"unicode/utf16"
 
 	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // jsonFlag adds --json to a command.
@@ -31,7 +32,7 @@ func printJSON(w io.Writer, v any) error {
 
 // rawControls are the control characters that JSON allows in a string. A terminal obeys some, such as U+009B,
 // and U+202E reverses the text after it.
-var rawControls = regexp.MustCompile(`[\x{7f}-\x{9f}\p{Cf}]`)
+var rawControls = lazy.MustCompile(`[\x{7f}-\x{9f}\p{Cf}]`)
 
 // escapeControls returns the same JSON without rawControls.
 func escapeControls(text []byte) []byte { return rawControls.ReplaceAllFunc(text, jsonEscape) }

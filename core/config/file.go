@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -14,6 +13,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/internal/bounded"
 	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // loadFile sets configuration keys from a TOML document.
@@ -90,7 +90,7 @@ func (c *checker) validKeys(prefix string) string {
 }
 
 // quoted matches the parts of the document in a message of the TOML library. They can contain a secret.
-var quoted = regexp.MustCompile(` *"[^"]*"`)
+var quoted = lazy.MustCompile(` *"[^"]*"`)
 
 func (c *checker) syntaxError(file string, data []byte, err error) {
 	if e, ok := errors.AsType[*bounded.Error](err); ok {
@@ -107,7 +107,7 @@ func (c *checker) syntaxError(file string, data []byte, err error) {
 }
 
 // keyLine matches a section header, or a key and its equals sign.
-var keyLine = regexp.MustCompile(`^\s*(?:\[+\s*([\w.-]+)\s*\]+|([\w.-]+)\s*=)`)
+var keyLine = lazy.MustCompile(`^\s*(?:\[+\s*([\w.-]+)\s*\]+|([\w.-]+)\s*=)`)
 
 // maxKeyLine is how many bytes of a line keyLine sees. A string of several lines can contain what looks
 // like a huge header, which would be copied for each line after it.

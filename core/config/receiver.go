@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // The values of Receiver.Format.
@@ -34,7 +34,7 @@ const (
 )
 
 // receiverName is also valid in the name of a file, and as the value of a label.
-var receiverName = regexp.MustCompile(fmt.Sprintf(`^[a-z0-9][a-z0-9_-]{0,%d}$`, maxReceiverName-1))
+var receiverName = lazy.MustCompile(fmt.Sprintf(`^[a-z0-9][a-z0-9_-]{0,%d}$`, maxReceiverName-1))
 
 // Receiver is a system that the server posts problems to.
 type Receiver struct {

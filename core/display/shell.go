@@ -1,11 +1,12 @@
 package display
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
-var plainWord = regexp.MustCompile(`^[\w./-]+$`)
+var plainWord = lazy.MustCompile(`^[\w./-]+$`)
 
 // ShellWord quotes a text for a command that people copy into a shell.
 func ShellWord(text string) string {

@@ -1,9 +1,10 @@
 package input
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // maxTypo is the EditDistance up to which a name counts as misspelled.
@@ -22,7 +23,7 @@ func Misspelled(name string, known []string) string {
 }
 
 // bareValue matches a line of TOML whose value is not a string, list, table or number.
-var bareValue = regexp.MustCompile(`^\s*[\w.-]+\s*=\s*([^"'\[{#=]*[A-Za-z:/][^"'\[{#]*)(#|$)`)
+var bareValue = lazy.MustCompile(`^\s*[\w.-]+\s*=\s*([^"'\[{#=]*[A-Za-z:/][^"'\[{#]*)(#|$)`)
 
 // TOMLHint is LineHint for TOML. It also recognizes text without quotes. It doesn't repeat the text, which may be a secret.
 func TOMLHint(text []byte, number int) string {

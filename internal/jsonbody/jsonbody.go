@@ -6,11 +6,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"unicode"
 	"unicode/utf8"
 
 	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // Decode returns a body in UTF-8 without a byte order mark. The first bytes show whether it is in UTF-16, so
@@ -83,17 +83,17 @@ func syntaxError(text []byte) int {
 
 // wholeBodies are mistakes that the start of a body shows.
 var wholeBodies = []struct {
-	start *regexp.Regexp
+	start lazy.Regexp
 	cause string
 }{
-	{regexp.MustCompile(`^\s*$`), "the body is empty"},
-	{regexp.MustCompile(`^.?\x00`), "this is neither UTF-8 nor valid UTF-16; encode the body as UTF-8"},
-	{regexp.MustCompile(`^([\w.%+-]+=|%7[Bb])`), "this is form encoding; send the fields as JSON, with curl in --json"},
-	{regexp.MustCompile(`^'\s*\{`), "the shell has passed its single quotes on, as cmd.exe does; " + useFile},
-	{regexp.MustCompile(`^(@\{|System\.Collections\.)`), "this is a table of PowerShell; convert it with ConvertTo-Json"},
-	{regexp.MustCompile("^\\s*```"), "remove the lines with backticks, which belong to Markdown"},
-	{regexp.MustCompile(`^\[object `), "this is an object of JavaScript; convert it with JSON.stringify"},
-	{regexp.MustCompile(`^\s*\{\s*\w[^"']*$`), "the double quotes are missing, and a Windows shell may have removed them; " + useFile},
+	{lazy.MustCompile(`^\s*$`), "the body is empty"},
+	{lazy.MustCompile(`^.?\x00`), "this is neither UTF-8 nor valid UTF-16; encode the body as UTF-8"},
+	{lazy.MustCompile(`^([\w.%+-]+=|%7[Bb])`), "this is form encoding; send the fields as JSON, with curl in --json"},
+	{lazy.MustCompile(`^'\s*\{`), "the shell has passed its single quotes on, as cmd.exe does; " + useFile},
+	{lazy.MustCompile(`^(@\{|System\.Collections\.)`), "this is a table of PowerShell; convert it with ConvertTo-Json"},
+	{lazy.MustCompile("^\\s*```"), "remove the lines with backticks, which belong to Markdown"},
+	{lazy.MustCompile(`^\[object `), "this is an object of JavaScript; convert it with JSON.stringify"},
+	{lazy.MustCompile(`^\s*\{\s*\w[^"']*$`), "the double quotes are missing, and a Windows shell may have removed them; " + useFile},
 }
 
 const useFile = "put the body in a file, and send it with curl --json @FILE"

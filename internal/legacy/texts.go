@@ -1,9 +1,10 @@
 package legacy
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // Releases up to 0.3.0 send some facts only inside texts for people, and the history's format stores an action so. This
@@ -54,7 +55,7 @@ func SplitAction(text string) (name, outcome, reason string) {
 	return name, outcome, reason
 }
 
-var pauseTarget = regexp.MustCompile(`^(?:for|pause)_ms (\d+)(?:, token (\d+))?$`)
+var pauseTarget = lazy.MustCompile(`^(?:for|pause)_ms (\d+)(?:, token (\d+))?$`)
 
 // SplitPause returns the pause in the target of an action, and the fencing token of the grant that it stopped.
 // Without a pause, both are zero.

@@ -6,11 +6,12 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // maxTemplate is the longest template in bytes.
@@ -26,7 +27,7 @@ type Run struct {
 }
 
 // placeholder doesn't match other braces, such as those of a query in JSON.
-var placeholder = regexp.MustCompile(`\{[a-z_]+\}`)
+var placeholder = lazy.MustCompile(`\{[a-z_]+\}`)
 
 func (r *Run) values() map[string]string {
 	start, end := r.Start.Add(-margin).UTC(), r.End.Add(margin).UTC()

@@ -1,16 +1,17 @@
 package period
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 const minutesInHour = 60
 
 // minuteItem matches one item of a schedule's first field: its low and high minute, and its step.
-var minuteItem = regexp.MustCompile(`^(?:[*?]|(\d{1,9})(?:-(\d{1,9}))?)(?:/(\d{1,9}))?$`)
+var minuteItem = lazy.MustCompile(`^(?:[*?]|(\d{1,9})(?:-(\d{1,9}))?)(?:/(\d{1,9}))?$`)
 
 // ShortestGap returns a time that two ticks of a schedule are at least apart: 1 to 60 minutes. It reads only the
 // minutes, so it needs no calendar. For a schedule that it can't read, it returns a minute.

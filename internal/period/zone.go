@@ -3,9 +3,10 @@ package period
 import (
 	"fmt"
 	"os"
-	"regexp"
 	"strings"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // Local returns the machine's zone. It fails if Go has fallen back to UTC because it can't load TZ.
@@ -26,8 +27,8 @@ func checkLoaded(local *time.Location, tz string) error {
 const systemZone = "/etc/localtime"
 
 var (
-	utcName  = regexp.MustCompile(`^(Etc/)?(UTC|UCT|GMT|Universal|Zulu)([+-]?0)?$`)
-	zoneName = regexp.MustCompile(`^[\w/+-]{1,80}$`) // with the offsets, it fits the wire
+	utcName  = lazy.MustCompile(`^(Etc/)?(UTC|UCT|GMT|Universal|Zulu)([+-]?0)?$`)
+	zoneName = lazy.MustCompile(`^[\w/+-]{1,80}$`) // with the offsets, it fits the wire
 )
 
 // Zone returns the wire's text for a zone, such as "Europe/Berlin +01:00/+02:00". The offsets are those at

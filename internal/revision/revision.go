@@ -8,11 +8,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/internal/bounded"
 	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 const (
@@ -32,7 +32,7 @@ const (
 )
 
 // validID admits only text that is safe in messages and in scripts.
-var validID = regexp.MustCompile(`^[0-9A-Za-z_-]{1,32}$`)
+var validID = lazy.MustCompile(`^[0-9A-Za-z_-]{1,32}$`)
 
 // Revision is one version of the files of all nodes. The zero value stands for files without a revision.
 type Revision struct {

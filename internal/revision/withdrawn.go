@@ -3,16 +3,17 @@ package revision
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // MaxWithdrawn is the number of former operators that a Revision can list. They fit into MaxBytes.
 const MaxWithdrawn = 256
 
 // validName admits the names of operators, as package link does.
-var validName = regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
+var validName = lazy.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
 
 // Withdrawal ends the certificates of an operator who has lost the role admin, also those from before a renewal.
 //

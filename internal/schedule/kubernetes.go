@@ -2,10 +2,11 @@ package schedule
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // Kubernetes reads a schedule with ParseStandard of robfig/cron v3. This file spells its meaning for Debian's cron.
@@ -62,7 +63,7 @@ func (f field) lastInKubernetes() int {
 }
 
 // plusSign matches the sign of a number in a part of a list.
-var plusSign = regexp.MustCompile(`(^|[-/])\+([0-9])`)
+var plusSign = lazy.MustCompile(`(^|[-/])\+([0-9])`)
 
 // withoutKubernetesForms returns fields with the same values, in the grammar of Debian's cron. It leaves
 // the errors to lineOf.

@@ -3,13 +3,14 @@ package schedule
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	cron "github.com/netresearch/go-cron"
+
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // MaxLength is the longest text of a schedule, in bytes.
@@ -231,7 +232,7 @@ func columnsOf(words []string) ([]string, error) {
 const noValues = ","
 
 // element matches a part of a list: a star, a value or a range, and a step.
-var element = regexp.MustCompile(`^(?:\*|([[:alnum:]]+)(?:-([[:alnum:]]+))?)(?:/([0-9]+))?$`)
+var element = lazy.MustCompile(`^(?:\*|([[:alnum:]]+)(?:-([[:alnum:]]+))?)(?:/([0-9]+))?$`)
 
 // translate rewrites a field so that the parser reads it as Debian's cron does. The parser alone accepts more,
 // lets ranges wrap around, and takes a star anywhere in a list for a leading one.

@@ -2,12 +2,13 @@ package schedule
 
 import (
 	"fmt"
-	"regexp"
 	"sort"
 	"strings"
 	"sync"
 	"time"
 	_ "time/tzdata" // the appliance and the container image have no time zone database
+
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // MaxZoneLength is the longest name of a zone, in bytes.
@@ -15,8 +16,8 @@ const MaxZoneLength = 64
 
 var (
 	// zoneName leaves out the database's files that are no zones, such as localtime and right/UTC.
-	zoneName = regexp.MustCompile(`^[A-Z][\w+-]*(/[\w+-]+){0,2}$`)
-	utcName  = regexp.MustCompile(`^(Etc/)?(UTC|UCT|GMT|GMT[+-]?0|Greenwich|Universal|Zulu)$`)
+	zoneName = lazy.MustCompile(`^[A-Z][\w+-]*(/[\w+-]+){0,2}$`)
+	utcName  = lazy.MustCompile(`^(Etc/)?(UTC|UCT|GMT|GMT[+-]?0|Greenwich|Universal|Zulu)$`)
 )
 
 // zones has the zones that were loaded, by name. The size of the database limits it.

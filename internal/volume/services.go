@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"net/netip"
 	"net/url"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // ServicesFile has the Services of a node. It is missing if there are none.
@@ -47,7 +47,7 @@ func ParseServices(data []byte) (timeServers []string, syslog Syslog, err error)
 	return s.TimeServers, syslog, err
 }
 
-var hostName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9.-]{0,252}$`)
+var hostName = lazy.MustCompile(`^[A-Za-z0-9][A-Za-z0-9.-]{0,252}$`)
 
 // CheckHost returns an error unless a text is a host name or an IP address.
 func CheckHost(host string) error {

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"regexp"
 	"strconv"
 	"sync/atomic"
 
@@ -21,6 +20,8 @@ import (
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 	"go.opentelemetry.io/otel/trace"
+
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // scope names the package that created the spans.
@@ -163,7 +164,7 @@ func (e *Exporter) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) er
 
 // partialSuccess matches the SDK's error for a batch that the collector accepted in part, or with a
 // warning. The type of that error is internal.
-var partialSuccess = regexp.MustCompile(`(?s)OTLP partial success: .* \((\d+) spans rejected\)$`)
+var partialSuccess = lazy.MustCompile(`(?s)OTLP partial success: .* \((\d+) spans rejected\)$`)
 
 // rejected returns how many of the spans sent were lost by an export that returned err.
 func rejected(err error, sent int) int {
@@ -185,7 +186,7 @@ func (e *Exporter) Shutdown(ctx context.Context) error { return e.collector.Shut
 const reasonMax = 300
 
 // path matches the path of a URL. Some collectors have a credential in it.
-var path = regexp.MustCompile(`(https?://[^/\s"]*)/[^\s"]*`)
+var path = lazy.MustCompile(`(https?://[^/\s"]*)/[^\s"]*`)
 
 // reason returns the text of an export's error without credentials.
 func reason(err error) string {

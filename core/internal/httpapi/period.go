@@ -4,18 +4,18 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 	"github.com/ticketing-io/ticketing/internal/period"
 	"github.com/ticketing-io/ticketing/internal/schedule"
 )
 
 // zoneName excludes the other files of a time zone database, such as localtime.
-var zoneName = regexp.MustCompile(`^[A-Z][\w/+-]*$`)
+var zoneName = lazy.MustCompile(`^[A-Z][\w/+-]*$`)
 
 // completeJob sets the fields that a client of the lock port would send for once_per or schedule.
 func (d *draft) completeJob(arrived time.Time) error {

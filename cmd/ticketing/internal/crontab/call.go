@@ -2,10 +2,11 @@ package crontab
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // Run is what the arguments of "ticketing run" say.
@@ -42,7 +43,7 @@ type call struct {
 }
 
 // programName allows for names such as ticketing-0.4.0-linux-amd64.
-var programName = regexp.MustCompile(`^ticketing([-_.](v?\d|linux).*)?$`)
+var programName = lazy.MustCompile(`^ticketing([-_.](v?\d|linux).*)?$`)
 
 // startsRun reports whether the words from i on are "ticketing run". Behind an unknown launcher, they need a "--" too,
 // because "npm --prefix /srv/ticketing run build" is something else.
@@ -141,7 +142,7 @@ func (c *call) code(command string) string {
 	return strings.ReplaceAll(strings.TrimSuffix(quoted, "'"), `'\''`, "'")
 }
 
-var runInText = regexp.MustCompile(`(^|[^\w.-])ticketing['"]?\s+run(\s|$)`)
+var runInText = lazy.MustCompile(`(^|[^\w.-])ticketing['"]?\s+run(\s|$)`)
 
 // mentionsRun reports whether "ticketing run" is inside a word of the script, such as the argument of sh -c.
 func mentionsRun(s script) bool {

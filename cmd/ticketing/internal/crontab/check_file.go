@@ -5,14 +5,15 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"regexp"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 var (
-	debianName     = regexp.MustCompile(`^[\w-]+$`)
-	unfitForDebian = regexp.MustCompile(`[^\w-]+`)
-	unfitForCronie = regexp.MustCompile(`^[.#]|(~|\.rpmsave|\.rpmorig|\.rpmnew)$`)
+	debianName     = lazy.MustCompile(`^[\w-]+$`)
+	unfitForDebian = lazy.MustCompile(`[^\w-]+`)
+	unfitForCronie = lazy.MustCompile(`^[.#]|(~|\.rpmsave|\.rpmorig|\.rpmnew)$`)
 )
 
 // ignoredFile returns the reasons for which cron ignores the file, besides the lines that it rejects.

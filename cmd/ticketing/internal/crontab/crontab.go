@@ -5,9 +5,9 @@ package crontab
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/internal/lazy"
 	"github.com/ticketing-io/ticketing/internal/schedule"
 )
 
@@ -134,7 +134,7 @@ func cutTimes(content string) (times, rest string) {
 }
 
 // looksLikeVariable matches what people mean as a variable, whether or not cron takes it.
-var looksLikeVariable = regexp.MustCompile(`^(export\s+)?[A-Za-z_]\w*\s*=`)
+var looksLikeVariable = lazy.MustCompile(`^(export\s+)?[A-Za-z_]\w*\s*=`)
 
 const crlfCure = `Convert the file, for example with: sed -i 's/\r$//' FILE`
 

@@ -3,9 +3,10 @@ package crontab
 import (
 	"cmp"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // variable is a variable of a crontab, and through before, all that were set above it.
@@ -15,7 +16,7 @@ type variable struct {
 }
 
 // variableLine matches what cron takes as a variable. An empty value needs quotes, and nothing may follow the closing one.
-var variableLine = regexp.MustCompile(`^("[^"=]*"|'[^'=]*'|[^\s='"][^\s=]*|)\s*=\s*("[^"]*"|'[^']*'|[^\s'"].*?)\s*$`)
+var variableLine = lazy.MustCompile(`^("[^"=]*"|'[^'=]*'|[^\s='"][^\s=]*|)\s*=\s*("[^"]*"|'[^']*'|[^\s'"].*?)\s*$`)
 
 // parseVariable returns the variable that a line sets, or nil.
 func parseVariable(content string, before *variable) *variable {

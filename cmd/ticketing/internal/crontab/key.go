@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // A key is PREFIX PROGRAM-HASH@MACHINE. Keys end up in crontabs on many machines, and those of one command must
@@ -22,9 +23,9 @@ const (
 )
 
 var (
-	unsafeInKey = regexp.MustCompile(`[^\w.-]+`)
+	unsafeInKey = lazy.MustCompile(`[^\w.-]+`)
 	// madeKey matches a key that Wrap has made. Its groups are the key without its machine, and the machine.
-	madeKey = regexp.MustCompile(`^(.*?-[0-9a-f]{8})(?:@([\w.-]+))?$`)
+	madeKey = lazy.MustCompile(`^(.*?-[0-9a-f]{8})(?:@([\w.-]+))?$`)
 )
 
 func shortHash(text string) string {

@@ -3,9 +3,10 @@ package crontab
 import (
 	"cmp"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 var (
@@ -19,7 +20,7 @@ var (
 	// preparations are the programs that are rarely the point of a line. The same goes for all shellWords.
 	preparations = strings.Fields("sleep date mkdir which mountpoint pgrep pidof")
 
-	assignment = regexp.MustCompile(`^([A-Za-z_]\w*)\+?=`)
+	assignment = lazy.MustCompile(`^([A-Za-z_]\w*)\+?=`)
 )
 
 // launcher is a program that starts the program in its arguments.
@@ -95,7 +96,7 @@ func (c command) programs() (programs []word) {
 }
 
 // nameAtEnd matches the name of a file at the end of a path, or of a variable that is the whole word.
-var nameAtEnd = regexp.MustCompile(`/([^/$(){}*?\x60]+)$|^\$\{?(\w+)\}?$`)
+var nameAtEnd = lazy.MustCompile(`/([^/$(){}*?\x60]+)$|^\$\{?(\w+)\}?$`)
 
 // nameOf returns the name of a program without its directory. It uses no variable's value, which may differ between machines.
 func nameOf(w word) string {

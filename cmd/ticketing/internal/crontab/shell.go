@@ -1,9 +1,10 @@
 package crontab
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // This file reads as much of the shell's language as it takes to find programs and the flags of run. If it misreads
@@ -51,9 +52,9 @@ func unescaped(command string) (text string, positions []int) {
 }
 
 var (
-	redirection = regexp.MustCompile(`^(?:\d*(?:>>|>&|>\||<<<|<<|<&|<>|>|<)|&>>?)`)
-	operator    = regexp.MustCompile(`^(?:&&|\|\||\|&|;;|[&|;()])`)
-	parameter   = regexp.MustCompile(`^\$(?:[A-Za-z_]\w*|[0-9@*#?$!-])`)
+	redirection = lazy.MustCompile(`^(?:\d*(?:>>|>&|>\||<<<|<<|<&|<>|>|<)|&>>?)`)
+	operator    = lazy.MustCompile(`^(?:&&|\|\||\|&|;;|[&|;()])`)
+	parameter   = lazy.MustCompile(`^\$(?:[A-Za-z_]\w*|[0-9@*#?$!-])`)
 )
 
 type lexer struct {
@@ -235,7 +236,7 @@ func (s script) leavesChildren() (leaves bool) {
 	return leaves
 }
 
-var plainWord = regexp.MustCompile(`^[\w@+:,./-]+$`)
+var plainWord = lazy.MustCompile(`^[\w@+:,./-]+$`)
 
 // singleQuoted returns a text in quotes for the shell. It adds no backslash that cron would remove, and keeps the text's own pairs.
 func singleQuoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }

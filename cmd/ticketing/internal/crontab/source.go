@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // Source says where a crontab is from, and which format it has. If neither System nor User is set, Parse decides.
@@ -28,7 +28,7 @@ func (s Source) inCronD() bool { return path.Base(path.Dir(s.Path)) == "cron.d" 
 func (s Source) isSystemFile() bool { return s.inCronD() || strings.HasSuffix(s.Path, "/etc/crontab") }
 
 // spoolDirectory matches where the crons of Debian, Fedora, SUSE and Alpine keep the crontabs of users.
-var spoolDirectory = regexp.MustCompile(`/(spool/cron(/crontabs|/tabs)?|etc/crontabs)$`)
+var spoolDirectory = lazy.MustCompile(`/(spool/cron(/crontabs|/tabs)?|etc/crontabs)$`)
 
 func (s Source) inSpool() bool { return spoolDirectory.MatchString(path.Dir(s.Path)) }
 
@@ -102,7 +102,7 @@ func (f *File) CheckUser() error {
 	return fmt.Errorf("the keys were made for the user %s, but the input counts as the crontab of %s", f.machine.Users[other], f.Source.User)
 }
 
-var userName = regexp.MustCompile(`^\w[\w.@\\-]*\$?$`)
+var userName = lazy.MustCompile(`^\w[\w.@\\-]*\$?$`)
 
 // namesUsers reports whether the lines have a column for the user. One line that can only be read one way decides,
 // unless another one contradicts it. A word such as "backup" or "mail" can be both a user and a program.

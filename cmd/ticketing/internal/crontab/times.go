@@ -2,12 +2,12 @@ package crontab
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/internal/lazy"
 	"github.com/ticketing-io/ticketing/internal/schedule"
 )
 
@@ -58,7 +58,7 @@ func timesCure(times string) string {
 }
 
 // listElement matches the start of a list: a star, a value or a range, and a step.
-var listElement = regexp.MustCompile(`^(?:\*|([[:alnum:]]+)(-[[:alnum:]]*)?)(/[[:alnum:]]*)?`)
+var listElement = lazy.MustCompile(`^(?:\*|([[:alnum:]]+)(-[[:alnum:]]*)?)(/[[:alnum:]]*)?`)
 
 // takes reports whether cron takes a field. Like cron, it ignores what follows the list, such as the "#2" of "1#2".
 func (f timeField) takes(text string) bool {

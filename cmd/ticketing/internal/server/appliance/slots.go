@@ -10,10 +10,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"github.com/ticketing-io/ticketing/internal/durable"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // attempts is how often the boot loader tries to start an update that was never confirmed.
@@ -29,7 +29,7 @@ type slots struct {
 }
 
 // kernelName matches the names of kernel images. systemd-boot counts failed attempts in them.
-var kernelName = regexp.MustCompile(`^ticketing-([0-9.]+?)(\+[0-9-]+)?\.efi$`)
+var kernelName = lazy.MustCompile(`^ticketing-([0-9.]+?)(\+[0-9-]+)?\.efi$`)
 
 // install writes an update to the slot that is not in use. The next boot starts it. It fails without an effect on
 // the running system.
@@ -112,7 +112,7 @@ func partitionID(hash string) string {
 	return strings.Join([]string{hash[:8], hash[8:12], hash[12:16], hash[16:20], hash[20:32]}, "-")
 }
 
-var rootOption = regexp.MustCompile(`root=PARTUUID=([0-9a-f-]+)`)
+var rootOption = lazy.MustCompile(`root=PARTUUID=([0-9a-f-]+)`)
 
 // thisMachine returns the slots of the running appliance.
 func thisMachine(ctx context.Context) (*slots, error) {

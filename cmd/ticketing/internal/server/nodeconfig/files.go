@@ -10,11 +10,11 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 	"github.com/ticketing-io/ticketing/internal/revision"
 )
 
@@ -36,7 +36,7 @@ const (
 	maxFiles = 128
 )
 
-var accepted = regexp.MustCompile(`^(ticketing\.toml|revision\.json|tokens|admin-credentials|appliance\.json|` +
+var accepted = lazy.MustCompile(`^(ticketing\.toml|revision\.json|tokens|admin-credentials|appliance\.json|` +
 	`webhook-[a-z0-9_-]{1,56}|oidc-secret|oidc-ca\.pem|tls/[a-z-]{1,64}\.pem)$`)
 
 // Accepted reports whether a node takes a file from an upload. It takes no scripts, units or variables,
@@ -134,7 +134,7 @@ func (in installation) uninstalled(files map[string][]byte) []string {
 	return names
 }
 
-var serviceFile = regexp.MustCompile(`^ticketing(-[a-z]{1,32})?\.(service|timer|env)$`)
+var serviceFile = lazy.MustCompile(`^ticketing(-[a-z]{1,32})?\.(service|timer|env)$`)
 
 // readOptional returns the content of a file, or nil if it doesn't exist.
 func readOptional(path string) ([]byte, error) { return readLimited(path, maxFile) }

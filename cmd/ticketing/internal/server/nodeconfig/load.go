@@ -220,7 +220,7 @@ func (l *Loaded) delivered(name string) ([]byte, error) {
 func (l *Loaded) files() map[string]string {
 	files := map[string]string{}
 	values := l.Config.Settings()
-	for i, k := range keys {
+	for i, k := range keys() {
 		if k.Value == "FILE" && k.Reload && values[i].Value != "" {
 			files[k.Name] = values[i].Value
 		}

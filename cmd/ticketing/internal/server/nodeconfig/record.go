@@ -9,11 +9,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/internal/bounded"
 	"github.com/ticketing-io/ticketing/internal/durable"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 	"github.com/ticketing-io/ticketing/internal/revision"
 )
 
@@ -93,7 +93,7 @@ type storedList struct {
 	Installed []byte `json:"installed"` // the installed file, to recognize later edits
 }
 
-var storedName = regexp.MustCompile(`^[A-Z0-9]{8}-[a-z0-9._-]{1,80}$`)
+var storedName = lazy.MustCompile(`^[A-Z0-9]{8}-[a-z0-9._-]{1,80}$`)
 
 func sumOf(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }
 

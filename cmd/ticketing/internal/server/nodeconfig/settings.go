@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/pelletier/go-toml/v2"
 
@@ -186,10 +187,10 @@ func located(key string, value any, locate func(string) string) any {
 	return value
 }
 
-var keys = config.Keys()
+var keys = sync.OnceValue(config.Keys)
 
 // namesFile reports whether the value of a key is a file. In the sections of lists, such keys end in _file.
 func namesFile(key string) bool {
 	isFileKey := func(k config.Key) bool { return k.Name == key && k.Value == "FILE" }
-	return strings.HasSuffix(key, "_file") || slices.ContainsFunc(keys, isFileKey)
+	return strings.HasSuffix(key, "_file") || slices.ContainsFunc(keys(), isFileKey)
 }

@@ -6,10 +6,10 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // Filter removes secrets and, on request, the names of keys. No file should contain secrets in the first
@@ -52,15 +52,15 @@ var secrets = slices.Concat(
 )
 
 // patterns returns a pattern for each word.
-func patterns(format string, words ...string) (list []*regexp.Regexp) {
+func patterns(format string, words ...string) (list []lazy.Regexp) {
 	for _, word := range words {
-		list = append(list, regexp.MustCompile(fmt.Sprintf(format, word)))
+		list = append(list, lazy.MustCompile(fmt.Sprintf(format, word)))
 	}
 	return list
 }
 
 // keys match the name or the pattern of a key in JSON, and in the text format of logs and traces.
-var keys = regexp.MustCompile(`("(?:(?:ticketing\.)?key|pattern)": ?|\bkey=)("(?:[^"\\\n]|\\.)*"|[^\s"]+)`)
+var keys = lazy.MustCompile(`("(?:(?:ticketing\.)?key|pattern)": ?|\bkey=)("(?:[^"\\\n]|\\.)*"|[^\s"]+)`)
 
 // Apply returns a text without secrets.
 func (f *Filter) Apply(text []byte) []byte {

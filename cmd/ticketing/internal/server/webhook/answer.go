@@ -6,13 +6,13 @@ import (
 	"html"
 	"net/http"
 	"net/url"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/display"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 const (
@@ -87,7 +87,7 @@ func retryAfter(h http.Header, now time.Time) time.Duration {
 	return min(max(until.Sub(sent), time.Second), maxRetryAfter)
 }
 
-var htmlMarkup = regexp.MustCompile(`(?is)<(?:style|script)\b.*?(?:</(?:style|script)>|$)|<[!/a-z][^>]*>`)
+var htmlMarkup = lazy.MustCompile(`(?is)<(?:style|script)\b.*?(?:</(?:style|script)>|$)|<[!/a-z][^>]*>`)
 
 // plainText returns an answer's body as one line of visible characters. Proxies often answer with a page of HTML.
 func plainText(body string) string {
