@@ -37,7 +37,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 
 // execute executes one command line and returns its exit code.
 func (p *program) execute(ctx context.Context, args []string) int {
-	root := newRoot(p)
+	root := rootFor(p, args)
 	root.SetArgs(args)
 	cmd, err := root.ExecuteContextC(ctx)
 	if err == nil {
@@ -115,7 +115,36 @@ func (p *program) getenv(name string) string {
 	return value
 }
 
+// rootFor returns a root with the commands that a command line needs. For run, that is only run: building all
+// commands would delay each job.
+func rootFor(p *program, args []string) *cobra.Command {
+	isRun := len(args) > 0 && args[0] == "run"
+	if !isRun {
+		return newRoot(p)
+	}
+
+	root := rootWith(p, newRun(p))
+	root.SetHelpFunc(func(*cobra.Command, []string) {
+		whole := newRoot(p) // the help refers to other commands
+		whole.SetArgs([]string{"run", "--help"})
+		_ = whole.Execute() // this line is valid
+	})
+	return root
+}
+
+// newRoot returns a root with all commands.
 func newRoot(p *program) *cobra.Command {
+	root := rootWith(p,
+		newServe(p), newGenerate(p), newCheckConfig(p), newStatus(p), newWatchEvents(p), newHistory(p), newProfile(p), newJobs(p), newLocks(p),
+		newConnections(p), newDrain(p), newReload(p), newWebhook(p), newSupport(p),
+		newRun(p), newCrontab(p), newHolder(p), newAcquire(p), newRenew(p), newRelease(p), newBench(p), newVersion(p), newGuard(),
+		newApply(p), newAppliance(p), newApplianceService(p), newMembers(p), newSnapshot(p), newRecover(p), newWaive(p), newUpgrade(p), newAdmin(p), newAudit(p),
+	)
+	addHelp(root)
+	return root
+}
+
+func rootWith(p *program, commands ...*cobra.Command) *cobra.Command {
 	root := &cobra.Command{
 		Use:           "ticketing",
 		Short:         "Lock server with leases, ordered waiters and fencing tokens",
@@ -130,13 +159,7 @@ func newRoot(p *program) *cobra.Command {
 	root.SetOut(p.stdout)
 	root.SetErr(p.stderr)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return usageFault(cmd, plainFlagError(err)) })
-	root.AddCommand(
-		newServe(p), newGenerate(p), newCheckConfig(p), newStatus(p), newWatchEvents(p), newHistory(p), newProfile(p), newJobs(p), newLocks(p),
-		newConnections(p), newDrain(p), newReload(p), newWebhook(p), newSupport(p),
-		newRun(p), newCrontab(p), newHolder(p), newAcquire(p), newRenew(p), newRelease(p), newBench(p), newVersion(p), newGuard(p),
-		newApply(p), newAppliance(p), newApplianceService(p), newMembers(p), newSnapshot(p), newRecover(p), newWaive(p), newUpgrade(p), newAdmin(p), newAudit(p),
-	)
-	addHelp(root)
+	root.AddCommand(commands...)
 	acceptOldNames(p, root)
 	return root
 }

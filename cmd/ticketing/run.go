@@ -269,24 +269,22 @@ func notStarted(err error) *fault {
 	return &fault{runNotStarted, err, advice{"The command was not started.", "Check its name, its path and its permissions."}}
 }
 
-// newGuard returns the hidden command that run starts as its guard process.
-func newGuard(p *program) *cobra.Command {
+// newGuard returns the hidden command that run starts as its guard process. The package job runs the guard before
+// main, so the command only reports its failure.
+func newGuard() *cobra.Command {
 	return &cobra.Command{
 		Use:                job.GuardCommand,
 		Hidden:             true,
 		DisableFlagParsing: true,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 0 {
-				return &fault{runError, errors.New("internal command: use ticketing run"), advice{todo: `See "ticketing run --help".`}}
-			}
-			code, err := job.Guard(p.stderr, args[0])
-			switch {
-			case errors.Is(err, job.ErrNotStarted):
+		RunE: func(*cobra.Command, []string) error {
+			err := job.GuardError()
+			if errors.Is(err, job.ErrNotStarted) {
 				return notStarted(err)
-			case err != nil:
-				return &fault{runError, err, advice{todo: `See "ticketing run --help".`}}
 			}
-			return &exitCodeError{code: code}
+			if err == nil {
+				err = errors.New("internal command: use ticketing run")
+			}
+			return &fault{runError, err, advice{todo: `See "ticketing run --help".`}}
 		},
 	}
 }

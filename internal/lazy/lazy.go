@@ -50,7 +50,9 @@ func (r Regexp) FindStringSubmatch(s string) []string { return r.compiled().Find
 func (r Regexp) ReplaceAll(b, with []byte) []byte { return r.compiled().ReplaceAll(b, with) }
 
 // ReplaceAllString is [regexp.Regexp.ReplaceAllString].
-func (r Regexp) ReplaceAllString(s, with string) string { return r.compiled().ReplaceAllString(s, with) }
+func (r Regexp) ReplaceAllString(s, with string) string {
+	return r.compiled().ReplaceAllString(s, with)
+}
 
 // ReplaceAllFunc is [regexp.Regexp.ReplaceAllFunc].
 func (r Regexp) ReplaceAllFunc(b []byte, with func([]byte) []byte) []byte {

@@ -54,10 +54,10 @@ func stringsOf(raw [][]byte) []string {
 	return ss
 }
 
-// Guard runs the command as a child of the process that run started. When run ends for any reason, it
-// kills all processes of the command. descriptor is the number of the socket to run. Guard returns the
+// enter runs the command as a child of the process that run started. When run ends for any reason, it
+// kills all processes of the command. descriptor is the number of the socket to run. enter returns the
 // exit code. It is also the entry of the witness and the copier.
-func Guard(stderr io.Writer, descriptor string) (int, error) {
+func enter(stderr io.Writer, descriptor string) (int, error) {
 	switch descriptor {
 	case witnessMode:
 		testify()

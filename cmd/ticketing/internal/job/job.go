@@ -32,7 +32,7 @@ const (
 // exitWriteFailed replaces the exit code 0 of a command whose output was lost. Most programs use it after a failed write.
 const exitWriteFailed = 1
 
-// GuardCommand is the hidden command of this program that calls Guard.
+// GuardCommand is the first argument with which this program becomes the guard. See GuardError.
 const GuardCommand = "guard"
 
 // ErrNotStarted means that the command could not be started.

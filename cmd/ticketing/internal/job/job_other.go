@@ -4,7 +4,6 @@ package job
 
 import (
 	"errors"
-	"io"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
 )
@@ -23,8 +22,8 @@ func (j *Job) Watch() (End, error) { return End{}, errors.Join(ErrNotStarted, er
 // Repeat does nothing, because no job can run here.
 func (End) Repeat() {}
 
-// Guard fails like Run.
-func Guard(io.Writer, string) (int, error) { return 0, errLinux }
+// GuardError fails like Run.
+func GuardError() error { return errLinux }
 
 // Enclosing returns nothing, because no job can run here.
 func Enclosing(string) (all, ofKey []uint64) { return nil, nil }

@@ -2,8 +2,8 @@ package job
 
 import (
 	"bytes"
-	"regexp"
 	"slices"
+	"strings"
 )
 
 // tail keeps the last bytes of the output, in their order. Up to half of its limit is reserved for errors: a program
@@ -58,15 +58,22 @@ func (t *tail) bytes() (all []byte) {
 	return all
 }
 
-// errorWord matches the lines that count as errors where stdout and stderr can't be told apart.
-var errorWord = regexp.MustCompile(`(?i)error|exception|traceback|fatal|panic|critical|fail|denied|cannot`)
+// errorWords mark the lines that count as errors where stdout and stderr can't be told apart.
+var errorWords = []string{"error", "exception", "traceback", "fatal", "panic", "critical", "fail", "denied", "cannot"}
+
+// hasErrorWord ignores case. It uses no regular expression: with that import, Go would run this package's init
+// after those of several large libraries.
+func hasErrorWord(line []byte) bool {
+	lower := strings.ToLower(string(line))
+	return slices.ContainsFunc(errorWords, func(word string) bool { return strings.Contains(lower, word) })
+}
 
 // tailOfMixed returns the tail of a text that has both stdout and stderr.
 func tailOfMixed(text []byte, limit int) []byte {
 	t := tail{limit: limit}
 	for line := range bytes.Lines(text) {
 		// A long line would use up the reserve, and is data rather than a message.
-		isError := len(line) <= limit/2 && errorWord.Match(line)
+		isError := len(line) <= limit/2 && hasErrorWord(line)
 		t.add(line, isError)
 	}
 	return t.bytes()
