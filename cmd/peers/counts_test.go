@@ -6,10 +6,10 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 )
 
 func TestAllocationsOfTheScrapesDontCount(t *testing.T) {
@@ -70,7 +70,9 @@ func TestKernelCountsWhatAProcessDoes(t *testing.T) {
 		if err := file.Sync(); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(time.Millisecond)
+	}
+	if err := exec.Command("true").Run(); err != nil { // waiting for it is a thread switch
+		t.Fatal(err)
 	}
 	got := k.read()
 	if got[threadSwitches] == 0 {
