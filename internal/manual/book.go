@@ -76,7 +76,9 @@ func addressOf(file string) string {
 
 // load renders and indexes all pages.
 func load(from sources) (*book, error) {
-	b := &book{sources: from, addresses: map[string]string{}, pages: map[string]*page{}, attachments: map[string]string{}}
+	b := &book{
+		sources: from, addresses: map[string]string{}, pages: map[string]*page{}, attachments: map[string]string{},
+	}
 	for dir, files := range from {
 		err := fs.WalkDir(files, ".", func(name string, e fs.DirEntry, err error) error {
 			if err == nil && !e.IsDir() {

@@ -34,7 +34,8 @@ func excerpt(text, exact string, shares map[string]float64) []piece {
 	}
 	for i := first; i <= last; i++ {
 		if shares[stems[i]] > 0 {
-			pieces = append(pieces, piece{Text: text[from:starts[i]]}, piece{Text: text[starts[i]:ends[i]], Marked: true})
+			before, word := text[from:starts[i]], text[starts[i]:ends[i]]
+			pieces = append(pieces, piece{Text: before}, piece{Text: word, Marked: true})
 			from = ends[i]
 		}
 	}

@@ -66,7 +66,8 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	v := &view{Up: strings.Repeat("../", strings.Count(r.URL.EscapedPath(), "/")-2), Parts: s.parts, Page: s.pages[address]}
+	depth := strings.Count(r.URL.EscapedPath(), "/") - strings.Count("/manual/", "/")
+	v := &view{Up: strings.Repeat("../", max(0, depth)), Parts: s.parts, Page: s.pages[address]}
 	topic, isTopic := strings.CutPrefix(r.URL.Path, "/"+explain.Path)
 	switch {
 	case v.Page != nil:

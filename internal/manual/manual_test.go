@@ -166,7 +166,8 @@ func TestMarkdownBecomesSafeHTML(t *testing.T) {
 		"# Title", "## When `run` ends: code_1, [or 2](a.md)", "## Again", "## Again",
 		"<script>alert(1)</script>", "Text <img src=x onerror=alert(2)> [script](javascript:alert(3))",
 		"![a cat](https://example.com/cat.png) [other](https://example.com/)",
-		"[the *vectors*](../core/wire/vectors.json#L1), [example](examples/a.yaml), [self](" + published + "docs/a.md#again)",
+		"[the *vectors*](../core/wire/vectors.json#L1), [example](examples/a.yaml)",
+		"[self](" + published + "docs/a.md#again)",
 		"| key | count |\n| --- | ---: |\n| `a\\|b` | 1 |",
 	}, "\n\n")})).text("a")
 
@@ -174,7 +175,8 @@ func TestMarkdownBecomesSafeHTML(t *testing.T) {
 		`<h2 id="when-run-ends-code_1-or-2">`, `<h2 id="again">`, `<h2 id="again-1">`,
 		`<p>a cat <a href="https://example.com/" class="external">`,
 		`<p>the <em>vectors</em><em class="source"> (core/wire/vectors.json in the source code)</em>, `,
-		`<a href="./examples/a.yaml">`, `<a href="./a#again">self`, `>a|b</code>`, `align="right"`, `data-label="count"`,
+		`<a href="./examples/a.yaml">`, `<a href="./a#again">self`,
+		`>a|b</code>`, `align="right"`, `data-label="count"`,
 	} {
 		if !strings.Contains(body, want) {
 			t.Errorf("the page lacks %s", want)

@@ -96,8 +96,11 @@ func (b *book) render(file string) (*page, error) {
 
 	var body strings.Builder
 	// The content security policy forbids the attribute style, with which cells are aligned by default.
-	tableRenderer := extension.NewTableHTMLRenderer(extension.WithTableCellAlignMethod(extension.TableCellAlignAttribute))
-	r := html.New(html.WithExtensions(tableRenderer), html.WithNodeRenderer(ast.KindHeading, html.NodeRendererFunc(heading)))
+	alignment := extension.WithTableCellAlignMethod(extension.TableCellAlignAttribute)
+	r := html.New(
+		html.WithExtensions(extension.NewTableHTMLRenderer(alignment)),
+		html.WithNodeRenderer(ast.KindHeading, html.NodeRendererFunc(heading)),
+	)
 	if err := r.Render(&body, source, document); err != nil {
 		return nil, err
 	}

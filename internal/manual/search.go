@@ -213,7 +213,8 @@ func (x *index) complete(start string) string {
 	best := start
 	for word, sections := range x.having {
 		isLonger := strings.HasPrefix(word, start)
-		lacksEnding := len(word) > longestEnding && len(start)-len(word) <= longestEnding && strings.HasPrefix(start, word)
+		ending, isStem := strings.CutPrefix(start, word)
+		lacksEnding := isStem && len(ending) <= longestEnding && len(word) > longestEnding
 		isCommoner := cmp.Or(len(sections)-len(x.having[best]), cmp.Compare(best, word)) > 0
 		if (isLonger || lacksEnding) && isCommoner {
 			best = word

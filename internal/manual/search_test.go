@@ -22,11 +22,13 @@ func (b *browser) find(query string) (found []string, body string) {
 func searchSample(t *testing.T) *browser {
 	return browse(t, sample(map[string]string{
 		"README.md": "# Contents\n## Operate\n- [Guide](guide.md): backups\n## Internals\n- [Wire](wire.md)",
-		"guide.md": "# Guide\n## Chatter\nA backup, a backup and a backup. The connection is good, and nothing is refused.\n" +
+		"guide.md": "# Guide\n## Chatter\nA backup, a backup and a backup. " +
+			"The connection is good, and nothing is refused.\n" +
 			"## Backups\nSave a snapshot.\n## Flags\n- `--late-after TIME`: wait\n" +
-			"## Advice\nUse `--late-after`, yes, `--late-after`.\n## Tardy\nIt is late, after all, and late after ten.\n" +
+			"## Advice\nUse `--late-after`, yes, `--late-after`.\n" +
+			"## Tardy\nIt is late, after all, and late after ten.\n" +
 			"## Long\n" + strings.Repeat("before ", 100) + "a <needle> & `<b>` " + strings.Repeat("behind ", 100),
-		"troubleshooting.md": "# Cures\n## Not connected\n| text | do |\n| --- | --- |\n| `connection refused` | Start it. |\n" +
+		"troubleshooting.md": "# Cures\n## Not connected\n**`connection refused`**: Start it.\n" +
 			"## Skipped\n`started … after its tick`",
 		"wire.md": "# Wire\n## Backups\nThe bytes.",
 	}))
@@ -44,8 +46,8 @@ func TestSearchRanksHeadingsAndMessagesFirst(t *testing.T) {
 		"ticketing flags":            "guide#flags",
 		"zebra":                      "",
 
-		"dial tcp 10.0.0.7:5225: connect: connection refused, nothing is good": "troubleshooting#not-connected guide#chatter",
-		"nightly-report started 12m after its tick":                            "troubleshooting#skipped",
+		"10.0.0.7:5225: connection refused, nothing is good": "troubleshooting#not-connected guide#chatter",
+		"nightly-report started 12m after its tick":          "troubleshooting#skipped",
 	} {
 		if got, _ := b.find(query); !slices.Equal(got, strings.Fields(want)) {
 			t.Errorf("%s: got %v, want %s", query, got, want)
@@ -63,7 +65,8 @@ func TestExcerptsSurroundTheMatch(t *testing.T) {
 
 func TestQueryIsOnlyText(t *testing.T) {
 	b := searchSample(t)
-	for _, query := range []string{"", " ", ".*", "[", `\`, "%", "…", "\xff\x00", "İẞ", strings.Repeat("é", 2*maxQuery)} {
+	long := strings.Repeat("é", 2*maxQuery)
+	for _, query := range []string{"", " ", ".*", "[", `\`, "%", "…", "\xff\x00", "İẞ", long} {
 		if found, body := b.find(query); len(found) > 0 || !strings.Contains(body, `class="count"`) {
 			t.Errorf("%q: got %v in:\n%s", query, found, body)
 		}

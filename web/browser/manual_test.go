@@ -67,7 +67,8 @@ const crawl = `(async () => {
 		for (const e of (await open(page)).querySelectorAll('[href]:not(.external), [src]')) {
 			const link = new URL(e.getAttribute('href') ?? e.getAttribute('src'), page).href;
 			const [address, anchor] = link.split('#'), target = link.startsWith(base) && await open(address);
-			if (!target || (anchor && !target.getElementById(decodeURIComponent(anchor)))) faults.push(page + ': ' + link);
+			const arrives = target && (!anchor || target.getElementById(decodeURIComponent(anchor)));
+			if (!arrives) faults.push(page + ': ' + link);
 		}
 		document.querySelector('main').replaceWith(document.importNode((await open(page)).querySelector('main'), true));
 		await Promise.all([...document.images].map((image) => image.decode()));
@@ -109,9 +110,11 @@ func TestManual(t *testing.T) {
 		w.open(manual + "concepts")
 		w.press("/")
 		w.do(chromedp.KeyEvent(`<img src=x> 127.0.0.1:5225: connection refused`))
-		w.await("document.querySelector('.findings a')?.hash === '#not-connected' && document.querySelector('.findings mark')")
+		w.await("document.querySelector('.findings a')?.hash === '#not-connected'")
+		w.await("document.querySelector('.findings mark')")
 		w.press(escape)
-		w.await("document.querySelector('article').offsetHeight > 0 && !document.querySelector('.findings').offsetHeight")
+		w.await("document.querySelector('article').offsetHeight > 0")
+		w.await("!document.querySelector('.findings').offsetHeight")
 
 		w.press("/")
 		w.do(chromedp.KeyEvent("no_leader"))

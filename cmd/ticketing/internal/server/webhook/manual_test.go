@@ -24,7 +24,8 @@ func TestEachFormatLinksToTheManualUntilTheProblemEnds(t *testing.T) {
 		{event{Subject: job, Phase: closes, Kind: kindRecovered, State: "succeeded"}, ""},
 	} {
 		for name, f := range formats {
-			body, _ := f.encode(batch{Events: []event{test.event}}, config.Target{}, Origin{Console: "https://ops/locks"})
+			origin := Origin{Console: "https://ops/locks"}
+			body, _ := f.encode(batch{Events: []event{test.event}}, config.Target{}, origin)
 			_, rest, _ := strings.Cut(string(body), `"https://ops/locks/manual/topic/`)
 			if got, _, _ := strings.Cut(rest, `"`); got != test.topic {
 				t.Errorf("%s, %s: got the topic %q, want %q", name, test.event.Kind, got, test.topic)
