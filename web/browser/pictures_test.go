@@ -14,6 +14,7 @@ import (
 // savePicture saves a screenshot for the docs.
 func (b *tab) savePicture(name string) {
 	b.t.Helper()
+	b.do(input.DispatchMouseEvent(input.MouseMoved, 0, 0)) // so that no row is highlighted
 	save(b.t, filepath.Join("..", "..", "docs", "images", "console-"+name+".png"), b.screenshot())
 }
 
@@ -30,7 +31,6 @@ END`
 
 // savePictures renews the pictures of a cluster under load, with the example jobs.
 func savePictures(t *testing.T, w *tab, c *cluster) {
-	w.do(input.DispatchMouseEvent(input.MouseMoved, 0, 0)) // so that no row is highlighted
 	show := func(path, ready string, height int64) {
 		w.setTheme(theme{width: 1440, height: height})
 		w.to("/none")

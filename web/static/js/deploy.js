@@ -9,6 +9,7 @@ function App() {
     <header class="strip">
       <a class="brand" href="#main"><img src="icon.svg" alt="" />Ticketing</a>
       <span class="muted">Only this machine can open this page. It stores nothing.</span>
+      <a class="last" href="manual/" target="_blank">Manual</a>
     </header>
     <main id="main" tabindex="-1"><${Deploy} alone /></main>
     <${Toasts} />
