@@ -39,7 +39,7 @@ dropped() {
 }
 
 build
-go build -tags noobservers -o "$work/baseline" ./cmd/ticketing
+CGO_ENABLED=0 go build -tags noobservers -o "$work/baseline" ./cmd/ticketing
 
 mapfile -t addrs < <("$peers" ports $((2 * ${#servers[@]} + ${#receivers[@]})))
 for name in "${servers[@]}"; do
