@@ -46,6 +46,11 @@ func (r Regexp) FindSubmatch(b []byte) [][]byte { return r.compiled().FindSubmat
 // FindStringSubmatch is [regexp.Regexp.FindStringSubmatch].
 func (r Regexp) FindStringSubmatch(s string) []string { return r.compiled().FindStringSubmatch(s) }
 
+// FindAllStringSubmatch is [regexp.Regexp.FindAllStringSubmatch].
+func (r Regexp) FindAllStringSubmatch(s string, n int) [][]string {
+	return r.compiled().FindAllStringSubmatch(s, n)
+}
+
 // ReplaceAll is [regexp.Regexp.ReplaceAll].
 func (r Regexp) ReplaceAll(b, with []byte) []byte { return r.compiled().ReplaceAll(b, with) }
 

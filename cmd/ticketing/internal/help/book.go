@@ -4,12 +4,12 @@ package help
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 const (
@@ -124,16 +124,11 @@ func (b *Book) documented(cmd *cobra.Command) []*cobra.Command {
 }
 
 // link matches a Markdown link. Its groups are the text and the target.
-var link = lazyRegexp(`\[([^\]]+)\]\(([^)\s]+)\)`)
-
-// lazyRegexp compiles an expression at its first use, so that a command that prints no help doesn't pay for it.
-func lazyRegexp(expression string) func() *regexp.Regexp {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expression) })
-}
+var link = lazy.MustCompile(`\[([^\]]+)\]\(([^)\s]+)\)`)
 
 // linksIn returns the addresses of the pages that a text links to.
 func linksIn(text string) (urls []string) {
-	for _, match := range link().FindAllStringSubmatch(text, -1) {
+	for _, match := range link.FindAllStringSubmatch(text, -1) {
 		url := manualURL + match[2]
 		if !slices.Contains(urls, url) {
 			urls = append(urls, url)

@@ -3,6 +3,8 @@ package help
 import (
 	"strings"
 	"unicode/utf8"
+
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // This file lays out the part of Markdown that the texts use: headings, paragraphs, flat lists and indented code.
@@ -23,12 +25,12 @@ type item struct {
 	text   string
 }
 
-var itemStart = lazyRegexp(`^(-|\d+\.) (.*)`)
+var itemStart = lazy.MustCompile(`^(-|\d+\.) (.*)`)
 
 // listItems returns the items of a block, or nothing if it is not a list.
 func listItems(block string) (items []item) {
 	for line := range strings.Lines(block) {
-		match := itemStart().FindStringSubmatch(line)
+		match := itemStart.FindStringSubmatch(line)
 		switch {
 		case match != nil:
 			items = append(items, item{match[1], match[2]})
@@ -139,4 +141,4 @@ func plain(markdown string) string {
 }
 
 // withoutLinks replaces each link by its text.
-func withoutLinks(markdown string) string { return link().ReplaceAllString(markdown, "$1") }
+func withoutLinks(markdown string) string { return link.ReplaceAllString(markdown, "$1") }
