@@ -29,7 +29,8 @@ type handler struct{ load func() (*site, error) }
 // site is a book with the layout of its pages.
 type site struct {
 	*book
-	layout *template.Template
+	layout   *template.Template
+	searches chan struct{} // has a value for each search that runs or waits
 }
 
 func newSite(from sources) (*site, error) {
@@ -38,7 +39,7 @@ func newSite(from sources) (*site, error) {
 		return nil, err
 	}
 	b, err := load(from)
-	return &site{b, layout}, err
+	return &site{b, layout, make(chan struct{}, maxSearches)}, err
 }
 
 // view is what the layout shows: a page, the findings of a search, or neither for an unknown address.
@@ -74,8 +75,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.show(w, http.StatusOK, v)
 	case address == "search":
 		v.Query = strings.TrimSpace(input.Truncate(r.URL.Query().Get("q"), maxQuery))
-		v.Findings = new(s.index.search(v.Query))
-		s.show(w, http.StatusOK, v)
+		s.search(w, v)
 	case s.attachments[address] != "":
 		s.attach(w, r, s.attachments[address])
 	case isTopic:
@@ -85,6 +85,20 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	default:
 		s.show(w, http.StatusNotFound, v)
 	}
+}
+
+// search shows the findings for a view's query, unless too many searches wait.
+func (s *site) search(w http.ResponseWriter, v *view) {
+	select {
+	case s.searches <- struct{}{}:
+	default:
+		w.Header().Set("Retry-After", "1")
+		http.Error(w, "too many searches are waiting: try again in a moment", http.StatusServiceUnavailable)
+		return
+	}
+	v.Findings = new(s.index.search(v.Query))
+	<-s.searches // before the answer, which a slow reader can delay
+	s.show(w, http.StatusOK, v)
 }
 
 // hrefOf returns the link for a file of the project with an anchor.

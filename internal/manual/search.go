@@ -15,6 +15,8 @@ import (
 const (
 	maxQuery   = 500 // bytes; the rest is ignored
 	maxResults = 30
+	// maxSearches run or wait at a time. The limit of connections doesn't cover them: a search outlasts its connection.
+	maxSearches = 16
 )
 
 // The weights of a section's score. Its words give it 1 at most, so each kind of exact match outweighs them.
@@ -184,9 +186,11 @@ func (x *index) read(text string) (q *query, unknown []string) {
 		if isKnown {
 			continue
 		}
-		completed := x.complete(stem(word))
-		isUnfinished := at+len(word) == len(text) && x.having[completed] != nil
-		if isUnfinished {
+		completed := ""
+		if at+len(word) == len(text) { // only the last word can be unfinished, and complete reads the whole index
+			completed = x.complete(stem(word))
+		}
+		if x.having[completed] != nil {
 			q.phrase = phrase(text[:at]) + completed + " "
 		} else {
 			unknown = append(unknown, word)

@@ -1,11 +1,14 @@
 package manual
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 var resultPattern = regexp.MustCompile(`<li><a href="\./([^"]*)">\s*<small>`)
@@ -75,6 +78,44 @@ func TestQueryIsOnlyText(t *testing.T) {
 	if len(found) == 0 || strings.Contains(body, "<script>") {
 		t.Errorf("got %v in:\n%s", found, body)
 	}
+}
+
+func TestOnlyAFewSearchesWait(t *testing.T) {
+	manual := sample(map[string]string{"guide.md": "# Guide\nA backup."}).(*handler)
+	s, err := manual.load()
+	if err != nil {
+		t.Fatal(err)
+	}
+	statuses := make(chan int, maxSearches+1)
+	search := func() {
+		answer := httptest.NewRecorder()
+		manual.ServeHTTP(answer, httptest.NewRequest("GET", "/manual/search?q=backup", nil))
+		statuses <- answer.Code
+	}
+	want := func(status int) {
+		t.Helper()
+		select {
+		case got := <-statuses:
+			if got != status {
+				t.Fatalf("got status %d, want %d", got, status)
+			}
+		case <-time.After(time.Minute):
+			t.Fatalf("got no answer, want status %d", status)
+		}
+	}
+
+	s.index.searching.Lock() // like a slow search
+	for range maxSearches + 1 {
+		go search()
+	}
+	want(http.StatusServiceUnavailable)
+
+	s.index.searching.Unlock()
+	for range maxSearches {
+		want(http.StatusOK)
+	}
+	search()
+	want(http.StatusOK)
 }
 
 // People paste the message that they see. Each one that the page of cures has in bold must lead there at once.

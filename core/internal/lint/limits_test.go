@@ -144,7 +144,7 @@ var limitRows = map[string]string{
 	"grants for the identity provider":                        "config.maxGrants, config.maxGrantValue, config.maxManagedBytes == access.maxManages",
 	"a sign-in at the identity provider":                      "openid.AttemptTime, openid.callTime, openid.maxResponse",
 
-	"a search in the manual":                        "manual.maxQuery, manual.maxResults",
+	"a search in the manual":                        "manual.maxQuery, manual.maxResults, manual.maxSearches",
 	"a sign-in request":                             "access.maxSignIn",
 	"a message from the console over its WebSocket": "feed.maxRequest",
 	"keys or jobs in one page of the admin API":     "table.MaxRows",
