@@ -32,6 +32,10 @@ const toolTime = 45 * time.Minute
 // checking it would compile all of etcd.
 var unchecked = []string{"cmd/peers/etcd"}
 
+// vetOnly are further modules that staticcheck skips. It analyzes all dependencies too, and those of these two small
+// modules are half as large as the main module with all of its own.
+var vetOnly = []string{"dashboards/gen", "deploy/checks"}
+
 // run runs a tool in a directory and returns each line of its output as a finding. If the tool
 // fails without output, run fails the test.
 func run(t *testing.T, folder, name string, args ...string) (found []finding) {
@@ -72,15 +76,15 @@ func staticcheck(t *testing.T) func(folder string) []finding {
 	}
 }
 
-// checked returns the directories of the modules that vet and staticcheck check.
-func checked(t *testing.T) (folders []string) {
+// checked returns the directories of the modules, except the skipped ones.
+func checked(t *testing.T, skipped []string) (folders []string) {
 	t.Helper()
 	for _, folder := range modules(t) {
 		name, err := filepath.Rel(root, folder)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !withinAny(filepath.ToSlash(name), unchecked) {
+		if !withinAny(filepath.ToSlash(name), skipped) {
 			folders = append(folders, folder)
 		}
 	}
@@ -101,7 +105,7 @@ func sample(t *testing.T, source string) (folder string) {
 
 // It is not parallel, so that staticcheck finds the dependencies compiled.
 func TestVetFindsNothing(t *testing.T) {
-	for _, folder := range checked(t) {
+	for _, folder := range checked(t, unchecked) {
 		report(t, vet(t, folder))
 	}
 	if found := vet(t, sample(t, "package sample\n\nimport \"fmt\"\n\nfunc F() { fmt.Printf(\"%d\", \"x\") }\n")); len(found) != 1 {
@@ -112,7 +116,7 @@ func TestVetFindsNothing(t *testing.T) {
 func TestStaticcheckFindsNothing(t *testing.T) {
 	t.Parallel()
 	check := staticcheck(t)
-	for _, folder := range checked(t) {
+	for _, folder := range checked(t, slices.Concat(unchecked, vetOnly)) {
 		report(t, check(folder))
 	}
 	if found := check(sample(t, "// Package sample is bad.\npackage sample\n\nfunc unused() {}\n")); len(found) != 1 {
