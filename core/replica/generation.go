@@ -168,7 +168,7 @@ func (g *generation) open() error {
 	go g.forward(notify)
 	snapshots := watchedSnapshots{interruptibleSnapshots{stores.Snapshots, g}, r.snapshotStored}
 	elections := pacedTransport{campaign{g.transport, g}, g}
-	transport := &parallelTransport{catchUpTransport{newPulseTransport(elections, g), &r.progress}, g.log}
+	transport := &parallelTransport{catchUpTransport{elections, &r.progress}, g.log}
 	g.began = time.Now()
 	g.raft, err = raftfix.New(cfg, g.fsm, &replayLog{LogStore: g.log, g: g}, stable, snapshots, transport, g.raftFailed)
 	close(g.ready)

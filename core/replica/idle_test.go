@@ -62,8 +62,8 @@ func TestIdleClusterWritesNothingAndAsksOnlyAtTheSharedTick(t *testing.T) {
 		if got := leader.Status().Last; got != last {
 			t.Errorf("the log grew from %d to %d", last, got)
 		}
-		// Each follower gets a heartbeat every 100 ms, and the commit index at most every 250 ms.
-		if got := c.appends.Load(); got > 2*(10+4)*seconds {
+		// Each follower gets a heartbeat at most every 50 ms, and the commit index at most every 250 ms.
+		if got := c.appends.Load(); got > 2*(20+4)*seconds {
 			t.Errorf("%d raft requests in %d s", got, seconds)
 		}
 		if got, off := c.statuses.Load(), c.offTick.Load(); got < 2*seconds || got > 3*seconds || off > 0 {

@@ -16,9 +16,8 @@ func (g *generation) reconfigure(change func(*raft.ReloadableConfig)) (changed b
 	return true
 }
 
-// checkTimeouts makes a follower check its last contact at once, a candidate adopt a new election timeout, and a
-// leader start its next heartbeats. It doesn't wait for raft's main loop. Raft does all that whenever its heartbeat
-// timeout is lowered.
+// checkTimeouts makes a follower check its last contact at once, and a candidate adopt a new election
+// timeout. Raft does both whenever its heartbeat timeout is lowered.
 func (g *generation) checkTimeouts() {
 	g.configuring.Lock()
 	defer g.configuring.Unlock()
