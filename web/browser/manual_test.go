@@ -51,10 +51,10 @@ func (b *tab) awaitSection(heading string) {
 	})()`, heading))
 }
 
-// crawl is a script that follows all links of the manual. Its result lists the pages, and their faults: links that are
-// dead or lead out of the console's path, and content that is wider than the window. To measure that, it shows each
-// page's content in the current document, which takes much less time than opening the page.
-const crawl = `(async () => {
+// crawl defines the function visit, which follows all links of one page. It returns the pages found so far, and their
+// faults: links that are dead or lead out of the console's path, and content that is wider than the window. To measure
+// that, it shows the page's content in the current document, which takes much less time than opening the page.
+const crawl = `(() => {
 	const documents = new Map(), pages = [location.href], faults = [];
 	const base = new URL('..', location).href, screen = innerWidth;
 	const load = async (address) => {
@@ -63,7 +63,8 @@ const crawl = `(async () => {
 		return response.ok && new DOMParser().parseFromString(isPage ? await response.text() : '', 'text/html');
 	};
 	const open = (address) => documents.get(address) ?? documents.set(address, load(address)).get(address);
-	for (const page of pages) {
+	window.visit = async (number) => {
+		const page = pages[number];
 		for (const e of (await open(page)).querySelectorAll('[href]:not(.external), [src]')) {
 			const link = new URL(e.getAttribute('href') ?? e.getAttribute('src'), page).href;
 			const [address, anchor] = link.split('#'), target = link.startsWith(base) && await open(address);
@@ -73,8 +74,8 @@ const crawl = `(async () => {
 		document.querySelector('main').replaceWith(document.importNode((await open(page)).querySelector('main'), true));
 		await Promise.all([...document.images].map((image) => image.decode()));
 		if (document.documentElement.scrollWidth > screen) faults.push(page + ' is too wide');
-	}
-	return {pages, faults};
+		return {pages, faults};
+	};
 })()`
 
 // The server is the worst case: behind a proxy's path, without a leader, and the reader is not signed in.
@@ -144,7 +145,10 @@ func TestManual(t *testing.T) {
 		w.open(strings.TrimSuffix(manual, "/"))
 		var found struct{ Pages, Faults []string }
 		await := func(p *runtime.EvaluateParams) *runtime.EvaluateParams { return p.WithAwaitPromise(true) }
-		w.do(chromedp.Evaluate(crawl, &found, await))
+		w.do(evaluate(crawl))
+		for n := 0; n == 0 || n < len(found.Pages); n++ {
+			w.do(chromedp.Evaluate(fmt.Sprintf("visit(%d)", n), &found, await))
+		}
 		files, _ := filepath.Glob("../../docs/*.md") // the pattern is valid
 		if len(found.Faults) > 0 || len(found.Pages) < len(files) {
 			t.Errorf("reached %d of %d pages; faults: %q", len(found.Pages), len(files), found.Faults)
