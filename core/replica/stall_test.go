@@ -3,6 +3,7 @@ package replica
 import (
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -40,6 +41,7 @@ func TestAShortStallRarelyDeposesAnIdleLeader(t *testing.T) {
 			time.Sleep(500*time.Millisecond + time.Duration(trial)*time.Millisecond) // each phase of the heartbeats
 			until.Store(time.Now().Add(stall).UnixNano())
 			time.Sleep(time.Second)
+			synctest.Wait()
 
 			after := leader.Status()
 			if after.Term != term || after.Role != Leader {
