@@ -28,15 +28,15 @@ var limitSections = []string{
 //
 // Package net/http reads 4,096 bytes more than MaxHeaderBytes.
 var limitRows = map[string]string{
-	"lease":                "wire.MinLease, wire.MaxLease*time.Second, time.Millisecond",
-	"wait of acquire":      "wire.MaxWait*time.Second",
-	"wait over HTTP":       "httpapi.maxOpenWait, wire.MaxLongWait",
-	"one poll":             "httpapi.maxPoll",
-	"cooldown or minimum":  "time.Millisecond, wire.MaxCooldown",
-	"key":                  "1, wire.MaxKey",
-	"waiters for one key":  "wire.DefaultWaitersPerKey, wire.MaxWaitersPerKey",
-	"waiters for all keys": "wire.DefaultWaiters, wire.MaxWaiters",
-	"client connections":   "wire.DefaultConnections, wire.MaxConnections",
+	"lease":                   "wire.MinLease, wire.MaxLease*time.Second, time.Millisecond",
+	"wait of acquire":         "wire.MaxWait*time.Second",
+	"wait over HTTP":          "httpapi.maxOpenWait, wire.MaxLongWait",
+	"one poll":                "httpapi.maxPoll",
+	"cooldown or minimum":     "time.Millisecond, wire.MaxCooldown",
+	"maximum length of a key": "1, wire.MaxKey",
+	"waiters for one key":     "wire.DefaultWaitersPerKey, wire.MaxWaitersPerKey",
+	"waiters for all keys":    "wire.DefaultWaiters, wire.MaxWaiters",
+	"client connections":      "wire.DefaultConnections, wire.MaxConnections",
 
 	"HTTP connections of each node":                      "config.defaultHTTPConnections, wire.MaxConnections",
 	"active keys, with a data directory or in a cluster": "wire.MaxKeysCluster",
