@@ -18,6 +18,7 @@ from rq.timeouts import JobTimeoutException
 from sqlalchemy import orm
 
 from ticketing_locks import Locks, fence
+from ticketing_locks.fence import _sql
 from ticketing_locks.testing import FakeServer
 
 
@@ -66,6 +67,18 @@ def test_a_rejection_leaves_nested_blocks_of_asyncpg_as_itself(db):
         await connection.close()
 
     asyncio.run(run())
+
+
+@pytest.mark.parametrize("db", ["postgresql"], indirect=True)
+def test_each_half_of_a_token_works_with_a_driver_that_pastes_it_in(db):
+    with closing(db.connect(importlib.import_module("psycopg2"))) as connection:
+        cursor = connection.cursor()
+        for half in (-(2**31), -1, 0, 2**31 - 1):
+            cursor.execute(_sql.POSTGRESQL_MARK_HOLDER, ("k", half, half))
+            pid, is_marked = cursor.fetchone()
+            assert is_marked
+            cursor.execute(_sql.POSTGRESQL_CANCEL_WAIT, (pid, half))
+            assert cursor.fetchall() == []  # nothing blocks this session
 
 
 @pytest.mark.parametrize("db", ["postgresql"], indirect=True)

@@ -121,8 +121,10 @@ def _act(opened: Any, action: Callable[[], Action]) -> None:
     if not hasattr(opened, "cursor"):
         raise TypeError(f"connect returned a {type(opened).__name__}: it must open a new connection")
     with closing(opened) as connection:
-        connection.cursor().execute(*action())
-        connection.rollback()
+        try:
+            connection.cursor().execute(*action())
+        finally:
+            connection.rollback()  # a pool may hand the connection out again as it is
 
 
 async def _act_async(opening: Coroutine[Any, Any, Any], action: Callable[[], Action]) -> None:

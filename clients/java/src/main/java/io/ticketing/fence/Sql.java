@@ -87,12 +87,13 @@ final class Sql {
       AND wait_event_type = 'Client' AND extract(epoch FROM clock_timestamp() - state_change) >= ?::float8""";
 
     // Cancels the statement of a blocked session, for drivers that can't. The mark shows that the session is
-    // still in the transaction that has this half of a token.
+    // still in the transaction that has this half of a token. It uses CAST because some drivers paste the number in,
+    // and -1::integer::oid would negate last.
     // Parameters: {session}, {low}.
     static final String POSTGRESQL_CANCEL_WAIT = """
     SELECT pg_cancel_backend(pid) FROM pg_locks
     WHERE pid = ?::integer AND locktype = 'advisory' AND objsubid = 2 AND classid = 1953195522
-      AND objid = ?::integer::oid AND cardinality(pg_blocking_pids(pid)) > 0""";
+      AND objid = CAST(? AS integer)::oid AND cardinality(pg_blocking_pids(pid)) > 0""";
 
     // Limits the idle time of this transaction. The milliseconds are text.
     // Parameters: {milliseconds}.
