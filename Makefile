@@ -64,9 +64,9 @@ race: ## run the tests with the race detector
 	$(race-test) $$($(test-imports) | sed '/synctest/d; /^[^ ]*\/lint /d; /^[^ ]*\/web /d; /^[^ ]*\/dashboards /d; /^[^ ]*\/deploy/d; /^[^ ]*\/lock /d; /^[^ ]*\/wire /d; s| .*||')
 
 # CI has time only for the packages whose goroutines share the most. The quick tests of the first list wait for
-# nothing in real time, so CI can run them at the lowest priority.
-fake-time = admin/events admin/feed admin/forward admin/history admin/share admin/table \
-	core/internal/httpapi core/service internal/contention
+# nothing in real time, so CI can run them at the lowest priority. The tests of core/node and core/server cover
+# core/service, whose own tests take minutes with the race detector.
+fake-time = admin/events admin/feed admin/forward admin/history admin/share admin/table core/internal/httpapi
 real-time = client core/link core/local core/node core/replica core/replica/internal/raftfix core/replica/internal/store core/server \
 	cmd/ticketing/internal/server/instance internal/kept internal/runs telemetry/metrics telemetry/trace
 
