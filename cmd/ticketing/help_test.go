@@ -208,7 +208,7 @@ func TestHelpHasWhatInstallersLookFor(t *testing.T) {
 	}
 }
 
-// Somebody who has only the package must find there what run does, and its exit codes.
+// The package has no manual, so the man page must explain run and its exit codes.
 func TestManPages(t *testing.T) {
 	pages := map[string]string{}
 	for _, page := range newBook(newRoot(newTestProgram())).ManPages() {

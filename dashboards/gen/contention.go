@@ -148,7 +148,9 @@ func holders() []*dashboard.Panel {
 		}, logarithmic),
 		graph(panel{
 			title: "Grants that ended abnormally", unit: perSecond, width: 12, height: 7, limits: limits(good),
-			about: "Expired: the holder crashed or did not renew in time. Released too late: the client repeated a release, or its lock had already expired or been forced. Forced: an admin released the lock.",
+			about: "Expired: the holder crashed or did not renew in time. " +
+				"Released too late: the client repeated a release, or its lock had already expired or been forced. " +
+				"Forced: an admin released the lock.",
 			queries: []query{
 				{expr: rate("ticketing_expiries_total", ""), legend: "expired"},
 				{expr: rate("ticketing_releases_total", "", `outcome="not_current"`), legend: "released too late"},

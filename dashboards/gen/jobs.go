@@ -23,7 +23,9 @@ func jobs() []*dashboard.Panel {
 		}, stacked, colored(map[string]string{"impossible": "dark-purple", "overdue": "dark-red", "late": "light-red", "conflict": "dark-orange", "failing": bad, "missed": warning, "slow": "light-orange", "cut_short": "yellow"})),
 		graph(panel{
 			title: "Other jobs", unit: count, width: 8, height: 7, limits: limits(good),
-			about:   "paused: an admin or a manager has paused it. idle: no machine asked to run it in its last period. finished: the result is unknown, because its client reports no outcome.",
+			about: "paused: an admin or a manager has paused it. " +
+				"idle: no machine asked to run it in its last period. " +
+				"finished: the result is unknown, because its client reports no outcome.",
 			queries: byState(`state=~"paused|running|idle|succeeded|finished"`),
 		}, stacked, colored(map[string]string{"succeeded": good, "running": quiet, "paused": "light-purple", "idle": grey, "finished": "purple"})),
 		graph(panel{
