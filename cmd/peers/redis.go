@@ -18,7 +18,7 @@ const redisPoll = time.Millisecond
 var compareAndDelete = redis.NewScript(
 	`if redis.call("GET", KEYS[1]) == ARGV[1] then return redis.call("DEL", KEYS[1]) end return 0`)
 
-// redisLocker is the usual lock on one Redis: SET NX PX with a random value,
+// redisLocker is the usual lock on one Redis: SET NX EX with a random value,
 // released by a script that compares and deletes.
 type redisLocker struct{ client *redis.Client }
 
