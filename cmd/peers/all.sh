@@ -31,6 +31,9 @@ cmd/peers/bench.sh
 section "Cluster"
 cmd/peers/cluster.sh
 
+section "Goals"
+cmd/peers/goals.sh
+
 section "Python"
 cmd/peers/python.sh
 
