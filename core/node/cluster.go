@@ -13,6 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/direct"
 	"github.com/ticketing-io/ticketing/internal/facts"
 )
 
@@ -36,6 +37,7 @@ type cluster struct {
 	single    bool
 	link      *link.Link
 	replica   *replica.Replica
+	poller    *direct.Poller // reads the connections of clients; may be nil
 	peers     *control.Client
 	control   *control.Server
 	ctx       context.Context // ends when the node stops
@@ -64,9 +66,14 @@ func newCluster(ctx context.Context, cfg config.Config, log *slog.Logger, fail f
 	c.peers = newPeers(c.link)
 	o := replicaOptions(cfg, c, log, fail)
 	o.Observer, o.EarlierLife = given.Replica, given.Signs.EarlierLife
+	c.poller = newPoller(log)
+	if c.poller != nil {
+		o.Poller = c.poller
+	}
 	c.replica, err = replica.New(o)
 	if err != nil {
 		c.cancel()
+		c.closePoller()
 		return nil, errors.Join(err, c.link.Close())
 	}
 	c.control = control.NewServer(c.status, log)
@@ -74,6 +81,21 @@ func newCluster(ctx context.Context, cfg config.Config, log *slog.Logger, fail f
 		c.control.HandleCredentials(onlyForNodes(given.Credentials))
 	}
 	return c, nil
+}
+
+// newPoller returns nil if the system has no poller. The server then uses Go's.
+func newPoller(log *slog.Logger) *direct.Poller {
+	poller, err := direct.NewPoller()
+	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
+		log.Warn("cannot start the poller for client connections; the server works, but is slower under load", "error", err)
+	}
+	return poller
+}
+
+func (c *cluster) closePoller() {
+	if c.poller != nil {
+		c.poller.Close()
+	}
 }
 
 func newPeers(l *link.Link) *control.Client {
@@ -226,6 +248,7 @@ func (c *cluster) close(ctx context.Context) error {
 	if replicaErr := c.replica.Close(ctx); replicaErr != nil {
 		err = errors.Join(err, replicaErr)
 	}
+	c.closePoller()
 	c.peers.Close()
 	err = errors.Join(err, c.link.Close())
 	if serveErr := <-c.ended; serveErr != nil {

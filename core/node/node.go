@@ -22,6 +22,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/certs"
+	"github.com/ticketing-io/ticketing/internal/direct"
 	"github.com/ticketing-io/ticketing/internal/facts"
 )
 
@@ -130,6 +131,10 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 		return nil, err
 	}
 	n.setNamespaces(&cfg)
+	var poller *direct.Poller // without a commit to wait for, Go's poller is faster
+	if n.cluster != nil {
+		poller = n.cluster.poller
+	}
 	n.server = server.New(n.service, server.Config{
 		MaxConnections: cfg.MaxConnections,
 		Tokens:         tokens(cfg),
@@ -138,6 +143,7 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 		Observer:       o.Server,
 		Durable:        cfg.Durable(),
 		Gate:           o.Credentials,
+		Poller:         poller,
 		ExplainTLS:     func(err error) error { return certs.Explain(err, certs.Served(n.tls.Load())) },
 	})
 	n.startHTTP(cfg, o, listenerTLS)

@@ -46,6 +46,7 @@ type generation struct {
 	ballots    ballots
 	pace       pace
 	replies    replies       // of the proposing loop
+	polling    bool          // the proposing loop has taken over Options.Poller; only that loop uses it
 	tasks      chan func()   // run by the leading loop
 	stop       chan struct{} // closed when the generation must end
 	ready      chan struct{} // closed when raft has started or failed to start

@@ -79,6 +79,8 @@ type Options struct {
 	// before", or "". An empty node calls it before it starts a cluster. With a sign, it first waits for the
 	// grace period, or for Replica.WaiveGracePeriod. It may be nil.
 	EarlierLife func() string
+	// Poller reads the requests of clients. It may be nil.
+	Poller Poller
 	// Observer may be nil.
 	Observer Observer
 	// Level is the newest feature level that this node supports; 0 is lock.Level.

@@ -3,7 +3,6 @@ package replica
 import (
 	"errors"
 	"iter"
-	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -27,20 +26,6 @@ const (
 	// refusedPause is the pause after an entry that raft rejected at once, for example
 	// during a leadership transfer. It keeps the proposing loop from spinning.
 	refusedPause = 5 * time.Millisecond
-	// Before the next entry, the loop waits for new requests from the callers that the last
-	// entry answered. It stops when none arrived for gatherGap, or for 1/gapDivisor of the
-	// time that the last entry took, whichever is longer. In total, it waits for at most
-	// 1/gatherDivisor of that time, and at most gatherMax. DESIGN.md has the reasons.
-	gatherGap     = 100 * time.Microsecond
-	gapDivisor    = 8
-	gatherDivisor = 2
-	gatherMax     = 2 * time.Millisecond
-	// The loop first yields gatherYields times, for other goroutines. Then it sleeps for
-	// gatherNap at a time, for other processes. gatherNaps limits the sleeps where the clock
-	// stands still, as in tests.
-	gatherYields = 16
-	gatherNap    = 10 * time.Microsecond
-	gatherNaps   = 64
 )
 
 // entryHeader and commandSize estimate the encoded size of an entry in bytes, so that its
@@ -169,6 +154,7 @@ func (g *generation) propose() {
 			default:
 			}
 		}
+		g.setPolling(false)
 	}
 }
 
@@ -188,14 +174,10 @@ func (g *generation) commit(next *proposal) {
 		if !p.settle(next, func() { unflushed = queueAnswers(service, out) }) {
 			return
 		}
-		took := time.Since(start)
 		if o := g.r.opts.Observer; o != nil {
-			o.Committed(next.commands, took)
+			o.Committed(next.commands, time.Since(start))
 		}
-		nextIsDue := g.replies.send(unflushed, next.commands, took, service.QueuedCommands)
-		if !nextIsDue {
-			g.gather(next.commands, time.Since(start))
-		}
+		g.answer(unflushed, next.commands, start)
 	case notProposed(err):
 		g.refuse(next)
 		return
@@ -259,34 +241,6 @@ func (g *generation) countEnqueueTimeout(err error) {
 // write failed after the data had reached the disk.
 func notProposed(err error) bool {
 	return errors.Is(err, raft.ErrNotLeader) || errors.Is(err, raft.ErrEnqueueTimeout) || errors.Is(err, raft.ErrLeadershipTransferInProgress)
-}
-
-// gather waits for new requests from the callers that the last entry answered, so that
-// they share the next entry. took is how long the last entry took.
-func (g *generation) gather(answered int, took time.Duration) {
-	if answered < 2 { // there are no other callers to wait for
-		return
-	}
-	start := time.Now()
-	most := min(took/gatherDivisor, gatherMax)
-	gap := max(took/gapDivisor, gatherGap)
-	gathered := g.r.service.QueuedCommands()
-	enough := gathered + answered
-	last := start // when the last request arrived
-	for i := range gatherYields + gatherNaps {
-		now := time.Now()
-		if n := g.r.service.QueuedCommands(); n > gathered {
-			gathered, last = n, now
-		}
-		if gathered >= enough || now.Sub(last) >= gap || now.Sub(start) >= most {
-			return
-		}
-		if i < gatherYields {
-			runtime.Gosched()
-		} else {
-			nap(gatherNap)
-		}
-	}
 }
 
 // Current returns the grant of a key, if it has one at the given service time. The times

@@ -13,7 +13,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/direct"
 )
 
 // conn is a connection. Its reader goroutine runs run. The fields after mu are guarded by
@@ -55,12 +54,21 @@ type conn struct {
 func newConn(s *Server, nc net.Conn) *conn {
 	c := &conn{server: s, opened: time.Now()}
 	c.cond.L = &c.mu
-	c.socket = &socket{Conn: nc, of: c, direct: direct.New(nc)}
+	c.socket = newSocket(c, nc)
 	c.stream = c.socket
 	return c
 }
 
-var _ service.TokenSink = (*conn)(nil)
+var (
+	_ service.TokenSink    = (*conn)(nil)
+	_ service.BlockingSink = (*conn)(nil)
+)
+
+// WillBlock implements service.BlockingSink.
+func (c *conn) WillBlock() { c.socket.detach() }
+
+// Polled reports whether Config.Poller reads the connection. It implements replica.Polled.
+func (c *conn) Polled() bool { return c.socket.polled != nil }
 
 // TokenSum implements service.TokenSink.
 func (c *conn) TokenSum() service.TokenSum { return c.firstToken.sum }
@@ -97,6 +105,7 @@ func (c *conn) serve(rest []byte) {
 			c.handleReadError(err)
 		}
 	}
+	c.socket.detach()
 }
 
 func (c *conn) isEnding() bool {
@@ -117,7 +126,12 @@ func (c *conn) consume(data []byte) {
 		errors.As(err, &reason)
 		c.markEnding(CloseReason(reason), errorReply(reason))
 	}
-	if c.flush() {
+	if c.socket.inPoller() {
+		c.Flush()
+		return
+	}
+	sent := c.flush()
+	if sent {
 		c.yield()
 	}
 }
@@ -180,12 +194,24 @@ func (c *conn) yield() {
 // FrameTimeout applies.
 func (c *conn) read(buf []byte) (int, error) {
 	if !c.decoder.Partial() {
-		return c.stream.Read(buf)
+		return c.readRequests(buf)
 	}
 	c.setReadDeadline(time.Now().Add(wire.FrameTimeout))
 	n, err := c.stream.Read(buf)
 	c.setReadDeadline(time.Time{})
 	return n, err
+}
+
+// readRequests waits for the next requests. With a poller, it may return in the goroutine that polls, which can be the
+// proposing loop.
+//
+// Invariant: from there to its next read, the reader calls socket.detach before it waits for the client or the service.
+// Otherwise, it would hold up all connections, or wait for a commit that it prevents.
+func (c *conn) readRequests(buf []byte) (int, error) {
+	if c.Polled() {
+		return c.socket.readInPoller(buf)
+	}
+	return c.stream.Read(buf)
 }
 
 // setReadDeadline sets the reader's deadline. It does nothing if the connection is ending,

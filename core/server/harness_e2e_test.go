@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"net"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/local"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/direct"
 )
 
 // tcpServer is a server on a real port.
@@ -55,6 +57,21 @@ func newTCPServerWith(t *testing.T, svc Service, cfg Config, accepted ...func(*n
 		s.observer.checkAllClosed(t)
 	})
 	return s
+}
+
+// newPoller returns a Poller that is closed after the servers that the test starts later. It skips the test if the
+// system has none.
+func newPoller(t *testing.T) *direct.Poller {
+	t.Helper()
+	p, err := direct.NewPoller()
+	if errors.Is(err, errors.ErrUnsupported) {
+		t.Skip("this system has no poller")
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(p.Close)
+	return p
 }
 
 // hookedListener passes accepted connections to the functions of a test.

@@ -16,6 +16,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/direct"
 )
 
 // Service decides the requests of the connections. The methods of service.Service describe
@@ -48,6 +49,8 @@ type Config struct {
 	// ExplainTLS adds what its owner knows to the error of a TLS handshake, for the log. It may be nil.
 	ExplainTLS func(error) error
 	Gate       Gate // optional
+	// Poller reads plain TCP connections in place of Go's poller. It is optional, and must be closed after Shutdown.
+	Poller *direct.Poller
 }
 
 // Server accepts and serves connections.
@@ -64,7 +67,8 @@ type Server struct {
 	answered atomic.Uint64            // number of reads after which the reader sent replies
 
 	explainTLS func(error) error
-	gate       Gate // may be nil
+	gate       Gate           // may be nil
+	poller     *direct.Poller // may be nil
 
 	processors uint64 // that Go uses; see conn.yield
 
@@ -94,6 +98,9 @@ func New(service Service, cfg Config) *Server {
 		processors: uint64(runtime.GOMAXPROCS(0)),
 	}
 	s.extended, _ = service.(extendedService)
+	if s.tls == nil { // a read over TLS can write, and so wait for the client
+		s.poller = cfg.Poller
+	}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}
@@ -163,15 +170,15 @@ func (s *Server) admit(nc net.Conn) {
 		displaced.abort(ClosedDisplaced)
 	}
 	if refused != "" {
-		nc.Close()
+		c.socket.Close()
 		s.recordClosed(c, refused)
 		s.report(c, refused)
 		return
 	}
-	go func() {
+	c.socket.startReader(func() {
 		defer s.wg.Done()
 		c.run()
-	}()
+	})
 }
 
 // register adds a connection, or returns why it was rejected. Only a share of all

@@ -22,7 +22,55 @@ const writeCheckInterval = 250 * time.Millisecond
 type socket struct {
 	net.Conn
 	of     *conn
-	direct *direct.Socket // nil if not available
+	direct directSocket   // nil if not available
+	polled *direct.Polled // the same as Conn, if Config.Poller has adopted it; otherwise nil
+}
+
+// directSocket is a *direct.Socket or a *direct.Polled.
+type directSocket interface {
+	Read([]byte) (int, error)
+	TryWrite([]byte) (int, error)
+}
+
+// newSocket takes over a connection. One that the poller can't adopt stays with Go's poller.
+func newSocket(of *conn, nc net.Conn) *socket {
+	if poller := of.server.poller; poller != nil {
+		polled, err := poller.Adopt(nc)
+		if err == nil {
+			return &socket{Conn: polled, of: of, direct: polled, polled: polled}
+		}
+	}
+	s := &socket{Conn: nc, of: of}
+	if d := direct.New(nc); d != nil {
+		s.direct = d
+	}
+	return s
+}
+
+// startReader runs the reader of the connection in the background.
+func (s *socket) startReader(reader func()) {
+	if s.polled == nil {
+		go reader()
+	} else {
+		s.polled.Start(reader)
+	}
+}
+
+// inPoller reports whether the reader runs in a goroutine that polls. Only the reader may call it.
+func (s *socket) inPoller() bool { return s.polled != nil && s.polled.InPoller() }
+
+// detach lets the reader block. Only the reader may call it. See conn.readRequests.
+func (s *socket) detach() {
+	if s.polled != nil {
+		s.polled.Detach()
+	}
+}
+
+// readInPoller is like Read, for a socket that is polled.
+func (s *socket) readInPoller(b []byte) (int, error) {
+	n, err := s.polled.ReadInPoller(b)
+	s.of.traffic.received.Add(uint64(n))
+	return n, err
 }
 
 // Read implements net.Conn.

@@ -13,11 +13,17 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-// overTCPAndTLS runs a test over plain TCP and over TLS.
+// overTCPAndTLS runs a test over plain TCP, without and with a Poller, and over TLS.
 func overTCPAndTLS(t *testing.T, test func(t *testing.T, start func(svc Service, cfg Config) *tcpServer)) {
 	server, trusting := testTLS(t)
 	t.Run("tcp", func(t *testing.T) {
 		test(t, func(svc Service, cfg Config) *tcpServer { return newTCPServerFor(t, svc, cfg) })
+	})
+	t.Run("polled", func(t *testing.T) {
+		test(t, func(svc Service, cfg Config) *tcpServer {
+			cfg.Poller = newPoller(t)
+			return newTCPServerFor(t, svc, cfg)
+		})
 	})
 	t.Run("tls", func(t *testing.T) {
 		test(t, func(svc Service, cfg Config) *tcpServer {

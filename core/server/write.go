@@ -253,6 +253,7 @@ func (c *conn) ensureQueueSpace() bool {
 	full, closed := len(c.queue) >= earlyFlush || c.queueFull(), c.closed
 	c.mu.Unlock()
 	if full && !closed {
+		c.socket.detach()
 		c.flush()
 		c.waitForQueueSpace()
 	}
@@ -270,6 +271,9 @@ func (c *conn) queueFull() bool {
 func (c *conn) waitForQueueSpace() bool {
 	for {
 		c.mu.Lock()
+		if c.queueFull() {
+			c.socket.detach()
+		}
 		for !c.closed && c.queueFull() && (c.writing || len(c.queue) == 0 && !c.ending) {
 			c.cond.Wait() // for the current write, or for replies that the service holds back
 		}

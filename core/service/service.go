@@ -164,6 +164,9 @@ func (s *Service) inRounds(round func() (more bool)) {
 
 // wait lets other calls run until cond wakes the call of session c.
 func (s *Service) wait(c *Session) {
+	if sink, ok := c.sink.(BlockingSink); ok {
+		sink.WillBlock()
+	}
 	s.out.caller = nil
 	s.cond.Wait()
 	s.out.caller = c

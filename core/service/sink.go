@@ -72,6 +72,12 @@ type Sink interface {
 	End(reason EndReason, addr string)
 }
 
+// BlockingSink is a Sink that must know when a call of its session blocks.
+type BlockingSink interface {
+	// WillBlock is called in the session's own call, before that waits. It must not call the service.
+	WillBlock()
+}
+
 // EndReason says why the service ends a session.
 type EndReason uint8
 

@@ -1,0 +1,113 @@
+package replica
+
+import (
+	"runtime"
+	"time"
+)
+
+const (
+	// Before the next entry, the loop waits for new requests from the callers that the last
+	// entry answered. It stops when none arrived for gatherGap, or for 1/gapDivisor of the
+	// time that the last entry took, whichever is longer. In total, it waits for at most
+	// 1/gatherDivisor of that time, and at most gatherMax. DESIGN.md has the reasons.
+	gatherGap     = 100 * time.Microsecond
+	gapDivisor    = 8
+	gatherDivisor = 2
+	gatherMax     = 2 * time.Millisecond
+	// The loop first yields gatherYields times, for other goroutines. Then it sleeps for
+	// gatherNap at a time, for other processes. gatherNaps limits the sleeps where the clock
+	// stands still, as in tests.
+	gatherYields = 16
+	gatherNap    = 10 * time.Microsecond
+	gatherNaps   = 64
+	// minPolled is how many polled connections an entry must answer before the loop reads requests itself. Fewer
+	// cause few wake-ups, and a connection with many callers is better read during the commit.
+	minPolled = 4
+)
+
+// Poller lets the proposing loop read requests between two commits. *direct.Poller implements and documents it.
+type Poller interface {
+	TakeOver()
+	Poll()
+	HandBack()
+}
+
+// Polled is a connection that Options.Poller may read.
+type Polled interface{ Polled() bool }
+
+// answer writes the replies to an entry that had this many commands, and whose commit began at start. Then it waits
+// until the next entry is worth a commit.
+//
+// Invariant: a poll follows each takeover. Otherwise, entries in quick succession would keep the connections unread.
+func (g *generation) answer(conns []flusher, commands int, start time.Time) {
+	queued := g.r.service.QueuedCommands
+	enough := queued() + commands
+	g.setPolling(hasManyPolled(conns))
+	nextIsDue := g.replies.send(conns, commands, time.Since(start), queued)
+	hasOtherCallers := commands > 1
+	switch {
+	case hasOtherCallers && !nextIsDue:
+		g.gather(enough, time.Since(start))
+	case g.polling:
+		g.r.opts.Poller.Poll()
+	}
+}
+
+func hasManyPolled(conns []flusher) bool {
+	found := 0
+	for _, c := range conns {
+		if p, ok := c.(Polled); ok && p.Polled() {
+			found++
+		}
+		if found == minPolled {
+			return true
+		}
+	}
+	return false
+}
+
+// setPolling decides who reads the next requests: the proposing loop, or the poller in the background. The loop must
+// take over before it writes replies, because the first clients answer at once.
+func (g *generation) setPolling(byLoop bool) {
+	poller := g.r.opts.Poller
+	switch {
+	case poller == nil:
+		return
+	case byLoop:
+		poller.TakeOver()
+	case g.polling:
+		poller.HandBack()
+	}
+	g.polling = byLoop
+}
+
+// gather waits for new requests from the callers that the last entry answered, so that they share the next entry.
+// It returns early if that entry has enough commands. took is how long the last entry took.
+func (g *generation) gather(enough int, took time.Duration) {
+	start := time.Now()
+	most := min(took/gatherDivisor, gatherMax)
+	gap := max(took/gapDivisor, gatherGap)
+	yields := gatherYields
+	if g.polling { // no other goroutine has requests to read
+		yields = 0
+	}
+	gathered := 0
+	last := start // when the last request arrived
+	for i := range yields + gatherNaps {
+		if g.polling {
+			g.r.opts.Poller.Poll()
+		}
+		now := time.Now()
+		if n := g.r.service.QueuedCommands(); n > gathered {
+			gathered, last = n, now
+		}
+		if gathered >= enough || now.Sub(last) >= gap || now.Sub(start) >= most {
+			return
+		}
+		if i < yields {
+			runtime.Gosched()
+		} else {
+			nap(gatherNap)
+		}
+	}
+}

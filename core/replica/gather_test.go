@@ -1,0 +1,91 @@
+package replica
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// callers is a service and its poller. Each poll reads one of the waiting requests.
+type callers struct {
+	Service
+	waiting, queued int
+	events          []string // without repetitions
+}
+
+func (c *callers) record(event string) { c.events = slices.Compact(append(c.events, event)) }
+
+func (c *callers) QueuedCommands() int { return c.queued }
+func (c *callers) TakeOver()           { c.record("take over") }
+func (c *callers) HandBack()           { c.record("hand back") }
+
+func (c *callers) Poll() {
+	c.record("poll")
+	if c.waiting > 0 {
+		c.waiting--
+		c.queued++
+	}
+}
+
+// caller is a connection whose client sends its next request as soon as it has a reply.
+type caller struct {
+	of     *callers
+	polled bool
+}
+
+func (c caller) Polled() bool { return c.polled }
+
+func (c caller) Flush() {
+	c.of.record("reply")
+	c.of.waiting++
+}
+
+func (c *callers) connections(n int, polled bool) []flusher {
+	return slices.Repeat([]flusher{caller{c, polled}}, n)
+}
+
+func (c *callers) generation() *generation {
+	return &generation{r: &Replica{service: c, opts: Options{Poller: c}}}
+}
+
+// aWhileAgo is the start of a commit that has just ended.
+func aWhileAgo() time.Time { return time.Now().Add(-10 * time.Millisecond) }
+
+func TestLoopReadsTheRequestsOfManyCallersItself(t *testing.T) {
+	for _, test := range []struct {
+		name            string
+		conns, commands int
+		polled          bool
+		want            []string
+		queued          int
+	}{
+		{"many connections", minPolled, minPolled, true, []string{"take over", "reply", "poll"}, minPolled},
+		{"few connections", minPolled - 1, 100, true, []string{"reply"}, 0},
+		{"TLS or HTTP", 16, 16, false, []string{"reply"}, 0},
+		{"one command with many replies", 16, 1, true, []string{"take over", "reply", "poll"}, 1},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := new(callers)
+				c.generation().answer(c.connections(test.conns, test.polled), test.commands, aWhileAgo())
+				if !slices.Equal(c.events, test.want) || c.queued != test.queued {
+					t.Errorf("got %q and %d commands, want %q and %d", c.events, c.queued, test.want, test.queued)
+				}
+			})
+		})
+	}
+}
+
+func TestLoopHandsBackWhenFewCallersAreLeft(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := new(callers)
+		g := c.generation()
+		g.answer(c.connections(minPolled, true), minPolled, aWhileAgo())
+		c.events = nil
+		g.answer(c.connections(1, true), 1, aWhileAgo())
+		if want := []string{"hand back", "reply"}; !slices.Equal(c.events, want) {
+			t.Errorf("got %q, want %q", c.events, want)
+		}
+	})
+}

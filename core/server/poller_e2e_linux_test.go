@@ -1,0 +1,325 @@
+package server
+
+import (
+	"context"
+	"net"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/local"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/direct"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
+)
+
+// These tests cover the invariant of conn.readRequests: a reader that waits holds up neither another connection nor the
+// goroutine that polls.
+
+// polledServer is a server with a Poller.
+type polledServer struct {
+	*tcpServer
+	service *spyService
+	polls   *atomic.Int64 // of the goroutine that has taken over; nil if there is none
+}
+
+// withPoller runs a test while the Poller polls by itself, and while another goroutine has taken over.
+func withPoller(t *testing.T, test func(t *testing.T, start func(Service, Config) *polledServer)) {
+	for name, takenOver := range map[string]bool{"background": false, "taken over": true} {
+		t.Run(name, func(t *testing.T) {
+			test(t, func(svc Service, cfg Config) *polledServer {
+				cfg.Poller = newPoller(t)
+				s := &polledServer{service: &spyService{Service: svc}}
+				if takenOver {
+					s.polls = takeOver(t, cfg.Poller)
+				}
+				s.tcpServer = newTCPServerWith(t, s.service, cfg, func(c *net.TCPConn) { c.SetWriteBuffer(4096) })
+				return s
+			})
+		})
+	}
+}
+
+// takeOver polls like the proposing loop until the end of the test, and counts the polls.
+func takeOver(t *testing.T, p *direct.Poller) *atomic.Int64 {
+	var polls atomic.Int64
+	var stop atomic.Bool
+	var loop sync.WaitGroup
+	loop.Go(func() {
+		for !stop.Load() {
+			p.TakeOver()
+			p.Poll()
+			polls.Add(1)
+			time.Sleep(50 * time.Microsecond)
+		}
+	})
+	t.Cleanup(func() {
+		stop.Store(true)
+		loop.Wait()
+	})
+	return &polls
+}
+
+// spyService passes each name that a client sends to a function of the test, which runs in the reader.
+type spyService struct {
+	Service
+	onName atomic.Pointer[func()]
+}
+
+func (s *spyService) Identify(*service.Session, string) { (*s.onName.Load())() }
+
+// inReader calls f in the reader of a client's connection, and waits for that.
+func (s *polledServer) inReader(c *client, f func(*conn)) {
+	s.t.Helper()
+	of := s.connOf(c)
+	var done atomic.Bool
+	s.service.onName.Store(new(func() { f(of); done.Store(true) }))
+	c.send(identify("test"))
+	testenv.Await(s.t, "the reader has handled the request", done.Load)
+}
+
+// connOf returns the server's end of a connection.
+func (s *polledServer) connOf(c *client) (found *conn) {
+	s.server.each(func(other *conn) {
+		if other.socket.RemoteAddr().String() == c.nc.LocalAddr().String() {
+			found = other
+		}
+	})
+	return found
+}
+
+// enterPoller returns when a polling goroutine has run the client's reader. So one will also run it for the next request.
+func (s *polledServer) enterPoller(c *client) {
+	s.t.Helper()
+	testenv.Await(s.t, "a polling goroutine runs the reader", func() (inPoller bool) {
+		s.inReader(c, func(c *conn) { inPoller = c.socket.inPoller() })
+		return inPoller
+	})
+}
+
+// expectOthersServed checks that a client gets an answer to a probe, and that Poll returns.
+func (s *polledServer) expectOthersServed(other *client, answer string) {
+	s.t.Helper()
+	for range 3 { // the first probe may overtake the request that blocks
+		other.send(release("probe", 0))
+		other.expect(answer)
+	}
+	if s.polls != nil {
+		before := s.polls.Load()
+		testenv.Await(s.t, "Poll returns", func() bool { return s.polls.Load() > before })
+	}
+}
+
+// stalledStream is like a client that doesn't read, but no timeout ends the wait for it.
+type stalledStream struct {
+	net.Conn
+	blocked atomic.Bool
+	resumed <-chan struct{}
+}
+
+func (s *stalledStream) Write(b []byte) (int, error) {
+	s.blocked.Store(true)
+	<-s.resumed
+	return s.Conn.Write(b)
+}
+
+// Each case makes the reader wait for a write in another place.
+func TestPolledReaderThatWaitsForItsClientHoldsUpNobody(t *testing.T) {
+	const many = wire.MaxPendingReplies + 2*wire.MaxWriteBatch
+	for _, test := range []struct{ name, requests, replies string }{
+		{"one reply", release("k", 1), released("k", 1)},
+		{"early flush", strings.Repeat(release("k", 1), earlyFlush+1), strings.Repeat(released("k", 1), earlyFlush+1)},
+		{"full queue", acquire("k", 0, 1, 1), timeouts(many)},
+		{"last frame", "Z\n", "Ebad_op\n"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			withPoller(t, func(t *testing.T, start func(Service, Config) *polledServer) {
+				svc := answering()
+				svc.onAcquire = func(sink service.Sink, _ service.Acquire) { decide(sink, many) }
+				s := start(svc, Config{})
+				c, other := s.connect(), s.connect()
+				stalled, resume := context.WithCancel(t.Context())
+				defer resume()
+				stream := &stalledStream{resumed: stalled.Done()}
+				s.inReader(c, func(c *conn) { stream.Conn, c.stream = c.stream, stream })
+				s.enterPoller(c)
+				c.send(test.requests)
+				testenv.Await(t, "a write is blocked", stream.blocked.Load)
+				s.expectOthersServed(other, released("probe", 0))
+				resume()
+				c.expect(test.replies)
+			})
+		})
+	}
+}
+
+func TestPolledClientThatDoesNotReadIsClosed(t *testing.T) {
+	withPoller(t, func(t *testing.T, start func(Service, Config) *polledServer) {
+		t.Parallel()
+		const many = 100_000 // more than the buffers hold
+		svc := answering()
+		svc.onAcquire = func(sink service.Sink, _ service.Acquire) { decide(sink, many) }
+		s := start(svc, Config{})
+		c, other := s.connect(), s.connect()
+		s.enterPoller(c)
+		c.send(acquire("k", 0, 1, 1))
+		testenv.Await(t, "the client is closed as slow", func() bool {
+			s.expectOthersServed(other, released("probe", 0))
+			return s.observer.reasons()[ClosedSlow] == 1
+		})
+	})
+}
+
+// startLeader starts a leader with room for one release in flight, and connects two clients. It commits nothing by itself.
+func startLeader(t *testing.T, start func(Service, Config) *polledServer) (s *polledServer, c, other *client, commit func()) {
+	p := &fakeCluster{local: local.New(1)}
+	limits := service.DefaultLimits()
+	limits.Releases = 1
+	svc := service.New(p, service.Config{Limits: limits, Clustered: true})
+	t.Cleanup(svc.Close)
+	svc.Lead("n1:1")
+	s = start(svc, Config{})
+	c, other = s.dial(), s.dial()
+	for _, c := range []*client{c, other} {
+		c.challenge()
+		c.send(c.digest(""))
+		c.expect("Ln1:1\n")
+	}
+	s.enterPoller(c)
+	return s, c, other, func() {
+		var out *lock.Outcome
+		testenv.Await(t, "an entry is proposed", func() bool {
+			out = p.apply()
+			return out != nil
+		})
+		svc.Applied(out)
+		svc.Next()
+	}
+}
+
+// blockInService makes a client's reader wait for a commit. The service flushes the answer to the probe before it waits.
+func blockInService(c *client) {
+	c.t.Helper()
+	c.send(release("k", 0) + release("a", 1) + release("b", 2))
+	c.expect(notCurrent("k", 0))
+}
+
+func TestPolledReaderThatWaitsForACommitHoldsUpNobody(t *testing.T) {
+	withPoller(t, func(t *testing.T, start func(Service, Config) *polledServer) {
+		s, c, other, commit := startLeader(t, start)
+		blockInService(c)
+		s.expectOthersServed(other, notCurrent("probe", 0))
+		commit()
+		c.expect(notCurrent("a", 1))
+		commit()
+		c.expect(notCurrent("b", 2))
+	})
+}
+
+func TestPolledReaderWithHeldProbesHoldsUpNobody(t *testing.T) {
+	withPoller(t, func(t *testing.T, start func(Service, Config) *polledServer) {
+		s, c, other, commit := startLeader(t, start)
+		c.send(acquire("k", 0, 100, 1) + strings.Repeat(release("k", 0), wire.MaxPendingReplies-1))
+		s.enterPoller(c)
+		c.send(release("k", 0))
+		s.expectOthersServed(other, notCurrent("probe", 0))
+		commit()
+		c.expect(granted("k", 1, 1) + strings.Repeat(notCurrent("k", 0), wire.MaxPendingReplies))
+	})
+}
+
+// shutGate delays clients with an unknown token until the end of the test.
+type shutGate struct {
+	end     context.Context
+	waiting atomic.Bool
+}
+
+func (g *shutGate) Wait(context.Context) {}
+
+func (g *shutGate) Recheck(context.Context) {
+	g.waiting.Store(true)
+	<-g.end.Done()
+}
+
+func TestPolledHandshakeThatWaitsHoldsUpNobody(t *testing.T) {
+	withPoller(t, func(t *testing.T, start func(Service, Config) *polledServer) {
+		gate := &shutGate{end: t.Context()}
+		s := start(answering(), Config{Gate: gate})
+		c := s.dial()
+		c.challenge()
+		other := s.connect()
+		c.send(c.digest("wrong"))
+		testenv.Await(t, "the client waits at the gate", gate.waiting.Load)
+		s.expectOthersServed(other, released("probe", 0))
+	})
+}
+
+func TestPolledIncompleteFrameHoldsUpNobody(t *testing.T) {
+	withPoller(t, func(t *testing.T, start func(Service, Config) *polledServer) {
+		s := start(answering(), Config{})
+		c, other := s.connect(), s.connect()
+		s.enterPoller(c)
+		c.send(release("a", 1) + release("b", 2)[:5])
+		c.expect(released("a", 1))
+		s.expectOthersServed(other, released("probe", 0))
+		c.nc.(*net.TCPConn).CloseWrite() // has the same result as the frame's timeout
+		c.expect(string(errorReply(wire.BadRequest).Append(nil)))
+		c.expectEnd()
+	})
+}
+
+func TestPolledRequestsBeforeTheCloseAreAnswered(t *testing.T) {
+	withPoller(t, func(t *testing.T, start func(Service, Config) *polledServer) {
+		s := start(answering(), Config{})
+		c := s.connect()
+		s.enterPoller(c)
+		c.send(release("a", 1) + release("b", 2))
+		c.nc.(*net.TCPConn).CloseWrite()
+		c.expect(released("a", 1) + released("b", 2))
+		c.expectEnd()
+		testenv.Await(t, "the close is counted", func() bool { return s.observer.reasons()[ClosedByClient] == 1 })
+	})
+}
+
+// An idle connection ends at once. One that waits for a commit ends with the context.
+func TestShutdownEndsPolledConnections(t *testing.T) {
+	withPoller(t, func(t *testing.T, start func(Service, Config) *polledServer) {
+		s, c, idle, _ := startLeader(t, start)
+		blockInService(c)
+		ctx, giveUp := context.WithCancel(t.Context())
+		defer giveUp()
+		var shutdown sync.WaitGroup
+		shutdown.Go(func() { s.server.Shutdown(ctx) })
+		idle.expectEnd()
+		giveUp()
+		c.expectEnd()
+		shutdown.Wait()
+		if got := s.observer.reasons(); got[ClosedDrain] != 2 {
+			t.Errorf("closed connections: got %v, want two that were drained", got)
+		}
+	})
+}
+
+func TestTLSConnectionsDontUseThePoller(t *testing.T) {
+	server, trusting := testTLS(t)
+	s := newTCPServerWith(t, answering(), Config{TLS: server, Poller: newPoller(t)})
+	s.tls = trusting
+	s.connect()
+	s.server.each(func(c *conn) {
+		if c.socket.polled != nil {
+			t.Error("the poller has adopted a TLS connection")
+		}
+	})
+}
+
+func TestConnectionThatThePollerRejectsIsServed(t *testing.T) {
+	p := newPoller(t)
+	p.Close()
+	c := newTCPServerWith(t, answering(), Config{Poller: p}).connect()
+	c.send(release("k", 1))
+	c.expect(released("k", 1))
+}
