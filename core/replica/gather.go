@@ -88,7 +88,7 @@ func (g *generation) gather(enough int, took time.Duration) {
 	most := min(took/gatherDivisor, gatherMax)
 	gap := max(took/gapDivisor, gatherGap)
 	yields := gatherYields
-	if g.polling { // no other goroutine has requests to read
+	if g.polling { // the loop reads most requests itself, and its naps let other goroutines run
 		yields = 0
 	}
 	gathered := 0

@@ -15,8 +15,12 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// conn is a connection. Its reader goroutine runs run. The fields after mu are guarded by
-// it.
+// maxPolledRequests is how many requests of one read the goroutine that polls handles. The reader detaches for the rest,
+// so that a burst delays neither other connections nor the next commit.
+const maxPolledRequests = 32
+
+// conn is a connection. Its reader runs run, as a goroutine or as a coroutine of Config.Poller. The fields after mu
+// are guarded by it.
 type conn struct {
 	server       *Server
 	id           uint64 // set by Server.register
@@ -102,6 +106,7 @@ func (c *conn) serve(rest []byte) {
 		n, err := c.read(buf)
 		c.consume(buf[:n])
 		if err != nil {
+			c.socket.detach() // a session can have many waiters to remove
 			c.handleReadError(err)
 		}
 	}
@@ -118,8 +123,13 @@ func (c *conn) isEnding() bool {
 // are already decided, in as few writes as possible.
 func (c *conn) consume(data []byte) {
 	c.decoder.Feed(data)
+	handled := 0
 	for req, ok := c.decoder.Next(); ok && c.ensureQueueSpace(); req, ok = c.decoder.Next() {
+		if handled == maxPolledRequests {
+			c.socket.detach()
+		}
 		c.handle(&req)
+		handled++
 	}
 	if err := c.decoder.Err(); err != nil {
 		var reason wire.Reason
@@ -205,8 +215,8 @@ func (c *conn) read(buf []byte) (int, error) {
 // readRequests waits for the next requests. With a poller, it may return in the goroutine that polls, which can be the
 // proposing loop.
 //
-// Invariant: from there to its next read, the reader calls socket.detach before it waits for the client or the service.
-// Otherwise, it would hold up all connections, or wait for a commit that it prevents.
+// Invariant: from there to its next read, the reader calls socket.detach before it waits for the client or the service,
+// and before long work. Otherwise, it would hold up all connections, or wait for a commit that it prevents.
 func (c *conn) readRequests(buf []byte) (int, error) {
 	if c.Polled() {
 		return c.socket.readInPoller(buf)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/local"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/direct"
@@ -19,6 +20,9 @@ import (
 
 // These tests cover the invariant of conn.readRequests: a reader that waits holds up neither another connection nor the
 // goroutine that polls.
+
+// Without this, the proposing loop would never take over.
+var _ replica.Polled = (*conn)(nil)
 
 // polledServer is a server with a Poller.
 type polledServer struct {
@@ -155,6 +159,28 @@ func TestPolledReaderThatWaitsForItsClientHoldsUpNobody(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestBurstWithoutRepliesLeavesThePollingGoroutine(t *testing.T) {
+	withPoller(t, func(t *testing.T, start func(Service, Config) *polledServer) {
+		const burst = 2 * maxPolledRequests
+		s := start(answering(), Config{})
+		c := s.connect()
+		s.enterPoller(c)
+		of := s.connOf(c)
+		var handled, inPoller atomic.Int64
+		s.service.onName.Store(new(func() {
+			if of.socket.inPoller() {
+				inPoller.Add(1)
+			}
+			handled.Add(1)
+		}))
+		c.send(strings.Repeat(identify("test"), burst))
+		testenv.Await(t, "the burst is handled", func() bool { return handled.Load() == burst })
+		if got := inPoller.Load(); got > maxPolledRequests {
+			t.Errorf("the polling goroutine handled %d requests, want at most %d", got, maxPolledRequests)
+		}
+	})
 }
 
 func TestPolledClientThatDoesNotReadIsClosed(t *testing.T) {

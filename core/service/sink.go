@@ -74,7 +74,8 @@ type Sink interface {
 
 // BlockingSink is a Sink that must know when a call of its session blocks.
 type BlockingSink interface {
-	// WillBlock is called in the session's own call, before that waits. It must not call the service.
+	// WillBlock is called in the session's own call, before that waits. The service is locked, so it must not call
+	// the service. It may return in another thread.
 	WillBlock()
 }
 

@@ -1,10 +1,12 @@
 package direct
 
 import (
+	"fmt"
 	"io"
 	"iter"
 	"net"
 	"os"
+	"runtime/debug"
 	"sync"
 	"syscall"
 	"time"
@@ -55,11 +57,23 @@ func newPolled(p *Poller, fd int32, local, remote net.Addr) *Polled {
 
 // Start runs the reader in the background. Call it once.
 func (s *Polled) Start(reader func()) {
+	s.setReader(reader)
+	go s.run(false)
+}
+
+func (s *Polled) setReader(reader func()) {
 	s.next, _ = iter.Pull(func(suspend func(suspension) bool) {
+		defer addStackToPanic()
 		s.suspend = suspend
 		reader()
 	})
-	go s.run(false)
+}
+
+// addStackToPanic must be deferred. iter.Pull repeats a panic in its caller, whose stack doesn't show the faulty code.
+func addStackToPanic() {
+	if value := recover(); value != nil {
+		panic(fmt.Sprintf("%v\n\n%s", value, debug.Stack()))
+	}
 }
 
 // run runs the reader until it suspends itself or ends.
