@@ -4,12 +4,15 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/test/need"
 )
+
+var onlyAdds = regexp.MustCompile(`(?m)^@@ -\d+,0 `)
 
 // If this fails, plant the bug in the changed code, and replace the patch's hunks by those of "git diff -U0".
 func TestPlantedBugsStillApply(t *testing.T) {
@@ -23,6 +26,9 @@ func TestPlantedBugsStillApply(t *testing.T) {
 	for _, b := range bugs {
 		if _, err := b.plant(c); err != nil {
 			t.Error(err)
+		}
+		if patch, _ := os.ReadFile(b.patch); onlyAdds.Match(patch) {
+			t.Errorf("%s: a hunk only adds lines, so it applies even at a wrong place: let it replace a line", b.name)
 		}
 		if len(filesWith(t, b.directed.dir+"/*_test.go", "func "+b.directed.test+"(")) == 0 {
 			t.Errorf("%s: no test %s in %s", b.name, b.directed.test, b.directed.dir)
