@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"runtime/pprof"
 	"slices"
 	"strings"
 	"sync"
@@ -115,7 +116,7 @@ func (s Simulation) Run() (r Result) {
 	})
 	r.Faults, r.Err = s.disturb(c, random)
 	if r.Err == nil {
-		r.Err = await(healTimeout, c.keepsUp)
+		r.Err = c.withDiagnosis(await(healTimeout, c.keepsUp))
 	}
 	stop()
 	clients.Wait()
@@ -187,6 +188,21 @@ func (s Simulation) disturb(c *Cluster, random *rand.Rand) (faults []string, err
 	c.Heal()
 	operating.Wait()
 	return faults, err
+}
+
+// withDiagnosis adds the status of each node and all stacks to an error, because a seed rarely repeats a hang.
+func (c *Cluster) withDiagnosis(err error) error {
+	if err == nil {
+		return nil
+	}
+	var diagnosis strings.Builder
+	for _, n := range c.existing() {
+		if r := n.Replica(); r != nil {
+			fmt.Fprintf(&diagnosis, "%s: %+v\n", n.Name, r.Status())
+		}
+	}
+	pprof.Lookup("goroutine").WriteTo(&diagnosis, 1)
+	return fmt.Errorf("the healed cluster does not keep up: %w\n%s", err, &diagnosis)
 }
 
 // await waits until check succeeds. After the timeout, it returns its error.
