@@ -218,3 +218,44 @@ func TestSlowRestoreKeepsItsLeader(t *testing.T) {
 		}
 	})
 }
+
+// A node that has missed an election gets a late request to take over. So it campaigns in the term of the leader,
+// and receives its heartbeats. The leader crashes, and only the third node has the log to succeed it.
+func TestCandidateOfALateTransferVotesAfterTheLeaderCrashes(t *testing.T) {
+	inCluster(t, 3, func(t *testing.T, c *Cluster) {
+		successor, leader, lagging := roles(c)
+		lagging.Crash()
+		if err := successor.TransferTo(leader.Name, transferTimeout); err != nil {
+			t.Fatal(err)
+		}
+		c.Run(time.Second)
+		check := hold(t, c)
+
+		lose := func(kinds ...rpcKind) {
+			c.Network.setMishaps(func(to string, request any) mishap {
+				if to == lagging.raftAddr() && slices.Contains(kinds, kindOf(request)) {
+					return mishap{kind: lostRequest}
+				}
+				return mishap{}
+			})
+		}
+		lose(appendRPC, heartbeatRPC)
+		lagging.Start()
+		c.Run(10 * time.Millisecond)
+		c.Network.Elect(lagging.raftAddr())
+		c.Run(10 * time.Millisecond)
+		lose(appendRPC)
+		c.Run(400 * time.Millisecond) // less than an election timeout
+		if st := lagging.Replica().Status(); st.Leader.ID != leader.Name {
+			t.Fatalf("want a node that knows the leader, got %+v", st)
+		}
+
+		leader.Crash()
+		c.Network.setMishaps(nil)
+		c.Run(settleTime)
+		if !successor.Serves() {
+			t.Fatalf("no leader; the lagging node has the status %+v", lagging.Replica().Status())
+		}
+		check()
+	})
+}

@@ -44,6 +44,9 @@ func (t transport) RequestVote(id raft.ServerID, a raft.ServerAddress, args *raf
 
 // RequestPreVote asks whether the node would vote for this one.
 func (t transport) RequestPreVote(id raft.ServerID, a raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+	if err := t.r.forgetStaleLeader(args); err != nil {
+		return err
+	}
 	q := *args
 	q.RPCHeader = t.r.dialable(q.RPCHeader)
 	return t.Transport.RequestPreVote(id, a, &q, resp)

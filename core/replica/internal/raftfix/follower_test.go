@@ -210,3 +210,20 @@ func TestUnknownCandidateNeedsANewerLog(t *testing.T) {
 		}
 	})
 }
+
+func TestCandidateForgetsASilentLeader(t *testing.T) {
+	withNode(t, func(t *testing.T, n *node) {
+		n.peers.refusing.Store(true)
+		n.send(&raft.TimeoutNowRequest{RPCHeader: from("c")}, nil)
+		n.mustAppend(start, position{2, 2}, 0)
+		time.Sleep(2 * n.ReloadableConfig().ElectionTimeout)
+		synctest.Wait()
+		if _, leader := n.LeaderWithID(); leader != "" {
+			t.Errorf("the node is a %v, and still has the leader %s", n.State(), leader)
+		}
+		request := &raft.RequestVoteRequest{RPCHeader: from("c"), Term: 3, LastLogIndex: 3, LastLogTerm: 2}
+		if !accepted(n.send(request, nil)) {
+			t.Error("no vote for a candidate with a newer log")
+		}
+	})
+}

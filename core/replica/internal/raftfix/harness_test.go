@@ -154,6 +154,7 @@ type peers struct {
 	requests chan raft.RPC
 	handler  func(raft.RPC)
 	asked    atomic.Int32 // to start an election
+	refusing atomic.Bool  // they grant no vote either
 	// onAppend may change how c answers. It doesn't see heartbeats.
 	onAppend func(*raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error
 	pipeline func() (raft.AppendPipeline, error) // to c
@@ -163,7 +164,7 @@ func (p *peers) Consumer() <-chan raft.RPC            { return p.requests }
 func (p *peers) SetHeartbeatHandler(h func(raft.RPC)) { p.handler = h }
 
 func (p *peers) RequestVote(_ raft.ServerID, _ raft.ServerAddress, q *raft.RequestVoteRequest, r *raft.RequestVoteResponse) error {
-	r.Term, r.Granted = q.Term, true
+	r.Term, r.Granted = q.Term, !p.refusing.Load()
 	return nil
 }
 
