@@ -22,7 +22,6 @@ import (
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/certs"
-	"github.com/ticketing-io/ticketing/internal/direct"
 	"github.com/ticketing-io/ticketing/internal/facts"
 )
 
@@ -131,9 +130,9 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 		return nil, err
 	}
 	n.setNamespaces(&cfg)
-	var poller *direct.Poller // without a commit to wait for, Go's poller is faster
-	if n.cluster != nil {
-		poller = n.cluster.poller
+	var adopt func(net.Conn) net.Conn // without a commit to wait for, Go's poller is faster
+	if n.cluster != nil && n.cluster.poller != nil {
+		adopt = n.cluster.poller.Adopt
 	}
 	n.server = server.New(n.service, server.Config{
 		MaxConnections: cfg.MaxConnections,
@@ -143,7 +142,7 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 		Observer:       o.Server,
 		Durable:        cfg.Durable(),
 		Gate:           o.Credentials,
-		Poller:         poller,
+		Adopt:          adopt,
 		ExplainTLS:     func(err error) error { return certs.Explain(err, certs.Served(n.tls.Load())) },
 	})
 	n.startHTTP(cfg, o, listenerTLS)

@@ -36,10 +36,11 @@ func withPoller(t *testing.T, test func(t *testing.T, start func(Service, Config
 	for name, takenOver := range map[string]bool{"background": false, "taken over": true} {
 		t.Run(name, func(t *testing.T) {
 			test(t, func(svc Service, cfg Config) *polledServer {
-				cfg.Poller = newPoller(t)
+				poller := newPoller(t)
+				cfg.Adopt = poller.Adopt
 				s := &polledServer{service: &spyService{Service: svc}}
 				if takenOver {
-					s.polls = takeOver(t, cfg.Poller)
+					s.polls = takeOver(t, poller)
 				}
 				s.tcpServer = newTCPServerWith(t, s.service, cfg, func(c *net.TCPConn) { c.SetWriteBuffer(4096) })
 				return s
@@ -332,7 +333,7 @@ func TestShutdownEndsPolledConnections(t *testing.T) {
 
 func TestTLSConnectionsDontUseThePoller(t *testing.T) {
 	server, trusting := testTLS(t)
-	s := newTCPServerWith(t, answering(), Config{TLS: server, Poller: newPoller(t)})
+	s := newTCPServerWith(t, answering(), Config{TLS: server, Adopt: newPoller(t).Adopt})
 	s.tls = trusting
 	s.connect()
 	s.server.each(func(c *conn) {
@@ -345,7 +346,7 @@ func TestTLSConnectionsDontUseThePoller(t *testing.T) {
 func TestConnectionThatThePollerRejectsIsServed(t *testing.T) {
 	p := newPoller(t)
 	p.Close()
-	c := newTCPServerWith(t, answering(), Config{Poller: p}).connect()
+	c := newTCPServerWith(t, answering(), Config{Adopt: p.Adopt}).connect()
 	c.send(release("k", 1))
 	c.expect(released("k", 1))
 }

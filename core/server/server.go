@@ -16,7 +16,6 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/direct"
 )
 
 // Service decides the requests of the connections. The methods of service.Service describe
@@ -49,8 +48,8 @@ type Config struct {
 	// ExplainTLS adds what its owner knows to the error of a TLS handshake, for the log. It may be nil.
 	ExplainTLS func(error) error
 	Gate       Gate // optional
-	// Poller reads plain TCP connections in place of Go's poller. It is optional, and must be closed after Shutdown.
-	Poller *direct.Poller
+	// Adopt may replace a new connection without TLS. A node uses it to move connections to its own poller. It may be nil.
+	Adopt func(net.Conn) net.Conn
 }
 
 // Server accepts and serves connections.
@@ -67,8 +66,8 @@ type Server struct {
 	answered atomic.Uint64            // number of reads after which the reader sent replies
 
 	explainTLS func(error) error
-	gate       Gate           // may be nil
-	poller     *direct.Poller // may be nil
+	gate       Gate                    // may be nil
+	adopt      func(net.Conn) net.Conn // may be nil
 
 	processors uint64 // that Go uses; see conn.yield
 
@@ -99,7 +98,7 @@ func New(service Service, cfg Config) *Server {
 	}
 	s.extended, _ = service.(extendedService)
 	if s.tls == nil { // a read over TLS can write, and so wait for the client
-		s.poller = cfg.Poller
+		s.adopt = cfg.Adopt
 	}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)

@@ -23,7 +23,7 @@ type socket struct {
 	net.Conn
 	of     *conn
 	direct directSocket   // nil if not available
-	polled *direct.Polled // the same as Conn, if Config.Poller has adopted it; otherwise nil
+	polled *direct.Polled // the same as Conn, if a direct.Poller has adopted it; otherwise nil
 }
 
 // directSocket is a *direct.Socket or a *direct.Polled.
@@ -34,11 +34,11 @@ type directSocket interface {
 
 // newSocket takes over a connection. One that the poller can't adopt stays with Go's poller.
 func newSocket(of *conn, nc net.Conn) *socket {
-	if poller := of.server.poller; poller != nil {
-		polled, err := poller.Adopt(nc)
-		if err == nil {
-			return &socket{Conn: polled, of: of, direct: polled, polled: polled}
-		}
+	if adopt := of.server.adopt; adopt != nil {
+		nc = adopt(nc)
+	}
+	if polled, ok := nc.(*direct.Polled); ok {
+		return &socket{Conn: polled, of: of, direct: polled, polled: polled}
 	}
 	s := &socket{Conn: nc, of: of}
 	if d := direct.New(nc); d != nil {

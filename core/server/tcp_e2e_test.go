@@ -21,7 +21,7 @@ func overTCPAndTLS(t *testing.T, test func(t *testing.T, start func(svc Service,
 	})
 	t.Run("polled", func(t *testing.T) {
 		test(t, func(svc Service, cfg Config) *tcpServer {
-			cfg.Poller = newPoller(t)
+			cfg.Adopt = newPoller(t).Adopt
 			return newTCPServerFor(t, svc, cfg)
 		})
 	})

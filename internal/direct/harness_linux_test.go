@@ -48,7 +48,7 @@ func adopt(t *testing.T, p *Poller) (*Polled, *net.TCPConn) {
 func adoptEnd(t *testing.T, p *Poller, near, far *net.TCPConn) *Polled {
 	t.Helper()
 	far.SetDeadline(time.Now().Add(testenv.Patience))
-	s, err := p.Adopt(near)
+	s, err := p.adopt(near)
 	if err != nil {
 		t.Fatal(err)
 	}

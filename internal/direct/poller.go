@@ -58,8 +58,17 @@ func (p *Poller) Close() {
 	}
 }
 
-// Adopt moves a TCP connection from Go's poller to this one, and closes nc. After an error, nc is unchanged.
-func (p *Poller) Adopt(nc net.Conn) (*Polled, error) {
+// Adopt moves a TCP connection from Go's poller to this one, and returns it as a *Polled. If that fails, it returns nc.
+func (p *Poller) Adopt(nc net.Conn) net.Conn {
+	polled, err := p.adopt(nc)
+	if err != nil {
+		return nc
+	}
+	return polled
+}
+
+// adopt closes nc, unless it returns an error.
+func (p *Poller) adopt(nc net.Conn) (*Polled, error) {
 	tcp, ok := nc.(*net.TCPConn)
 	if !ok {
 		return nil, errors.ErrUnsupported

@@ -180,12 +180,12 @@ func TestRejectedConnectionStaysUsable(t *testing.T) {
 	p := startPoller(t)
 	pipe, _ := net.Pipe()
 	defer pipe.Close()
-	if _, err := p.Adopt(pipe); !errors.Is(err, errors.ErrUnsupported) {
+	if _, err := p.adopt(pipe); !errors.Is(err, errors.ErrUnsupported) {
 		t.Errorf("pipe: got %v, want %v", err, errors.ErrUnsupported)
 	}
 	p.Close()
 	_, near, far := connect(t)
-	if _, err := p.Adopt(near); !errors.Is(err, net.ErrClosed) {
+	if _, err := p.adopt(near); !errors.Is(err, net.ErrClosed) {
 		t.Errorf("closed poller: got %v, want %v", err, net.ErrClosed)
 	}
 	send(t, far, "x")
