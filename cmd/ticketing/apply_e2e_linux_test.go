@@ -120,8 +120,9 @@ func (h *hosts) startJob(prefix string) (finish func(node string)) {
 	grant := h.await(prefix+` holder job --json | grep -o '"token":"[0-9]*"'`, "token")
 	return func(node string) {
 		h.t.Helper()
-		show := "ssh root@" + node + " ticketing locks show job --json"
-		renewals := h.run(show + ` | grep -o '"renewals":[0-9]*,' | sed -n 1p`)
+		// Only the row counts, because earlier grants have renewals too.
+		show := "ssh root@" + node + ` ticketing locks show job --json | grep -o '"row":{[^}]*'`
+		renewals := h.run(show + ` | grep -o '"renewals":[0-9]*,'`)
 		h.await(show+" | grep -v -F '"+strings.TrimSpace(renewals)+"'", strings.TrimSpace(grant))
 
 		input.Close()
