@@ -219,7 +219,9 @@ func (c *Client) try(ctx context.Context, s Endpoint, q *Request, read func(io.R
 	if q.Body != nil {
 		req.Header.Set("Content-Type", cmp.Or(q.Kind, "application/json"))
 	}
-	if q.Kind != "" { // or a rejected credential would break the upload, and look like an unknown result
+	// A server can refuse and disconnect after the header. A later write then fails, and that error hides the refusal.
+	bodyFollowsLater := q.Kind != "" || q.Transfer
+	if bodyFollowsLater {
 		req.Header.Set("Expect", "100-continue")
 	}
 	transport := s.Transport

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -66,6 +67,44 @@ func TestASilentTransferEndsWithAnUnknownResult(t *testing.T) {
 			failed, ok := errors.AsType[*RequestError](err)
 			if !ok || !failed.MayHaveActed || !errors.Is(err, errSilent) || silence != TransferTimeout {
 				t.Errorf("after step %d and %s: %v", stopAfter, silence, err)
+			}
+		})
+	}
+}
+
+// closedAfterHeader is a connection to a server that stops reading after the first write.
+type closedAfterHeader struct {
+	net.Conn
+	writes int
+}
+
+func (c *closedAfterHeader) Write(b []byte) (int, error) {
+	c.writes++
+	if c.writes > 1 {
+		return 0, io.ErrClosedPipe
+	}
+	return len(b), nil
+}
+
+func TestARefusalBeforeTheBodyKeepsItsReason(t *testing.T) {
+	const refusal = "HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\n\r\n" + `{"error": {"message": "the disk is full"}}`
+	for name, request := range map[string]Request{
+		"action":   {Body: []byte("{}"), Change: true},
+		"download": {Body: []byte("{}"), Transfer: true},
+		"upload":   {Body: make([]byte, part), Kind: "application/octet-stream", Change: true, Transfer: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			near, far := net.Pipe()
+			time.AfterFunc(time.Millisecond, func() {
+				io.WriteString(far, refusal)
+				far.Close()
+			})
+			dial := func(context.Context) (net.Conn, error) { return &closedAfterHeader{Conn: near}, nil }
+			c := Client{Servers: []Endpoint{NewEndpoint("n1", "http://n1", dial)}, Once: true}
+
+			err := c.Ask(t.Context(), &request, nil)
+			if err == nil || !strings.Contains(err.Error(), "the disk is full") {
+				t.Errorf("%s: got %v", name, err)
 			}
 		})
 	}
