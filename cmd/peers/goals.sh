@@ -221,6 +221,7 @@ done
 [[ -z ${addrs[redis]:-} ]] || versions+=", Redis $(redis_version)"
 [[ -z ${addrs[etcd]:-} ]] || versions+=", etcd $(etcd_version)"
 echo "$(machine), ${program:-$(git describe --always --dirty)}${other:+ beside $other}$versions;" \
-  "medians of $rounds rounds of $seconds s, ratios taken inside each round."
+  "medians of $rounds rounds, ratios taken inside each round." \
+  "A measurement is $seconds s with clients, $rest_seconds s without, or $runs runs. The data is on $(findmnt -n -o FSTYPE -T "$scratch")."
 echo
 "$peers" table "$results"

@@ -48,7 +48,8 @@ type Config struct {
 	// ExplainTLS adds what its owner knows to the error of a TLS handshake, for the log. It may be nil.
 	ExplainTLS func(error) error
 	Gate       Gate // optional
-	// Adopt may replace a new connection without TLS. A node uses it to move connections to its own poller. It may be nil.
+	// Adopt may replace a new connection without TLS. A node uses it to move connections to its own poller,
+	// which must run until Shutdown has returned. It is optional.
 	Adopt func(net.Conn) net.Conn
 }
 
