@@ -221,6 +221,9 @@ func TestCandidateForgetsASilentLeader(t *testing.T) {
 		if _, leader := n.LeaderWithID(); leader != "" {
 			t.Errorf("the node is a %v, and still has the leader %s", n.State(), leader)
 		}
+		if term := n.CurrentTerm(); term != 2 {
+			t.Errorf("forgetting the leader has raised the term to %d", term)
+		}
 		request := &raft.RequestVoteRequest{RPCHeader: from("c"), Term: 3, LastLogIndex: 3, LastLogTerm: 2}
 		if !accepted(n.send(request, nil)) {
 			t.Error("no vote for a candidate with a newer log")
