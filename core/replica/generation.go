@@ -55,9 +55,10 @@ type generation struct {
 
 	configuring sync.Mutex // held while raft's configuration changes
 
-	transferring    atomic.Bool  // a leadership transfer is in progress or has succeeded
-	progress        atomic.Bool  // see progressed
-	enqueueTimeouts atomic.Int32 // in a row
+	enteredTerm     atomic.Uint64 // ahead of raft's term while that is being written
+	transferring    atomic.Bool   // a leadership transfer is in progress or has succeeded
+	progress        atomic.Bool   // see progressed
+	enqueueTimeouts atomic.Int32  // in a row
 	failing         sync.Once
 	err             error // why the generation ends; set before stop is closed
 	wg              sync.WaitGroup
@@ -141,7 +142,7 @@ func (g *generation) open() error {
 	}
 	r.hints.watch(stores)
 	log := &logStore{LogStore: stores.Log, check: g.checkReplaced, onError: g.fail, observer: r.opts.Observer, progress: &r.progress}
-	stable := stableStore{stores.Stable, g.timeWrite, g.stableFailed}
+	stable := stableStore{stores.Stable, g.timeWrite, g.stableFailed, g.enterTerm}
 	if err := r.relearnLineage(stores); err != nil {
 		return err
 	}

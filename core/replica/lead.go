@@ -65,6 +65,17 @@ func (g *generation) forward(notify <-chan bool) {
 	}
 }
 
+// enterTerm ends the leadership when raft begins to write a term. Raft itself reports the loss only after it has
+// handled the request that brought the term, which may be a vote or a whole snapshot. On a slow disk, the next leader
+// serves by then, and clients would choose between two.
+//
+// Invariant: raft's main loop writes a term only while it doesn't lead, and reports an election only after that write.
+// So this never ends a leadership that raft still has.
+func (g *generation) enterTerm(term uint64) {
+	g.enteredTerm.Store(term)
+	g.leadership.set(false)
+}
+
 // lead is the leading loop of a generation. It updates the service's serving state when
 // raft's leadership changes.
 func (g *generation) lead() {
@@ -111,7 +122,7 @@ func (g *generation) whyNotLeader(term uint64) string {
 	switch {
 	case g.transferring.Load():
 		return "leadership was transferred"
-	case g.raft.CurrentTerm() > term:
+	case g.enteredTerm.Load() > term:
 		return "another member called an election"
 	case !hasServer(g.servers(), g.r.opts.NodeID):
 		return "this node was removed from the cluster"

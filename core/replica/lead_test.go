@@ -7,8 +7,12 @@ import (
 	"log/slog"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/raft"
 )
 
 func TestALeaderLogsWhyItStepsDown(t *testing.T) {
@@ -41,6 +45,69 @@ func TestALeaderLogsWhyItStepsDown(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Clients that reach both leaders would otherwise send acquires to the old one, which can only fail them.
+func TestADeposedLeaderStopsServingBeforeItHasStoredTheNewTerm(t *testing.T) {
+	for reason, depose := range map[string]func(t *testing.T, m *mesh, old, next *meshNode) error{
+		"leadership was transferred": func(t *testing.T, m *mesh, old, next *meshNode) error {
+			return old.TransferLeadership(t.Context(), next.opts.NodeID)
+		},
+		"another member called an election": func(t *testing.T, m *mesh, old, next *meshNode) error {
+			request := raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
+			id, addr := raft.ServerID(next.opts.NodeID), raft.ServerAddress(next.opts.Self.Raft)
+			return m.transports[old.opts.Self.Raft].TimeoutNow(id, addr, &request, &raft.TimeoutNowResponse{})
+		},
+	} {
+		var mu sync.Mutex
+		var log strings.Builder
+		disks := map[string]*slowTerms{}
+		prepare := func(o *Options) {
+			o.Logger = slog.New(slog.NewTextHandler(lockedWriter{&mu, &log}, nil))
+			disk, open := &slowTerms{}, o.Stores
+			disks[o.NodeID] = disk
+			o.Stores = func() (*Stores, error) {
+				stores, err := open()
+				disk.StableStore, stores.Stable = stores.Stable, disk
+				return stores, err
+			}
+		}
+		inMesh(t, 3, prepare, func(t *testing.T, m *mesh) {
+			old := m.leader(t)
+			term := old.Status().Term
+			disks[old.opts.NodeID].slow.Store(true)
+			if err := depose(t, m, old, m.others(old)[0]); err != nil {
+				t.Fatal(err)
+			}
+			m.leader(t, old)
+			synctest.Wait()
+
+			if old.Status().Term != term {
+				t.Fatalf("%s: the old leader has stored the new term already", reason)
+			}
+			if old.service.Serves() {
+				t.Errorf("%s: the old leader serves beside the new one", reason)
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			if !strings.Contains(log.String(), reason) {
+				t.Errorf("the log lacks %q:\n%s", reason, &log)
+			}
+		})
+	}
+}
+
+// slowTerms takes a second to store a term, once slow is set.
+type slowTerms struct {
+	raft.StableStore
+	slow atomic.Bool
+}
+
+func (s *slowTerms) SetUint64(key []byte, value uint64) error {
+	if s.slow.Load() {
+		time.Sleep(time.Second)
+	}
+	return s.StableStore.SetUint64(key, value)
 }
 
 // lockedWriter lets a test read the log while nodes write to it.

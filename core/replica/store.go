@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"bytes"
 	"fmt"
 	"sync/atomic"
 	"time"
@@ -96,6 +97,7 @@ type stableStore struct {
 	raft.StableStore
 	measure func(write func() error) error // calls write
 	onError func(error)
+	onTerm  func(term uint64) // called before the term is written
 }
 
 // Set stores a value.
@@ -105,6 +107,9 @@ func (s stableStore) Set(key, value []byte) error {
 
 // SetUint64 stores a number.
 func (s stableStore) SetUint64(key []byte, value uint64) error {
+	if bytes.Equal(key, raftTermKey) {
+		s.onTerm(value)
+	}
 	return s.retry(func() error { return s.StableStore.SetUint64(key, value) })
 }
 
