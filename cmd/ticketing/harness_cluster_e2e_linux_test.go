@@ -73,19 +73,17 @@ func (c *testCluster) stop(n *testcluster.Node) {
 	}
 }
 
-// serving waits for a node that serves as the leader, and returns it. Unlike Leader, it doesn't wait for the other
-// nodes, which may be removed, broken or still starting.
-func (c *testCluster) serving() (leader *testcluster.Node) {
+// serving waits until exactly one node serves as the leader, and returns it. A request to a leader that is about to
+// learn of its successor has an unknown outcome. Unlike Leader, it doesn't need an answer of the other nodes, which may
+// be removed, broken or still starting.
+func (c *testCluster) serving() *testcluster.Node {
 	c.t.Helper()
-	testenv.Await(c.t, "a node that serves", func() bool {
-		for _, n := range c.Running() {
-			if n.LeaderAddr() == n.Addr {
-				leader = n
-			}
-		}
-		return leader != nil
+	var leaders []*testcluster.Node
+	testenv.Await(c.t, "exactly one node that serves", func() bool {
+		leaders = slices.DeleteFunc(c.Running(), func(n *testcluster.Node) bool { return n.LeaderAddr() != n.Addr })
+		return len(leaders) == 1
 	})
-	return leader
+	return leaders[0]
 }
 
 // transferTo makes a node the leader.
