@@ -63,7 +63,14 @@ func TestEveryKindOfFailureIsShown(t *testing.T) {
 		"b/b_test.go": testFile("", "TestCrashes", `go panic("crashed"); select {}`),
 		"c/c_test.go": testFile("", "TestInvalid", `misspelled()`),
 	})
-	check(t, "quick", true, map[string]int{"wrong value": 1, "sample/a: TestFails": 1, "panic: crashed": 1, "undefined: misspelled": 1})
+	check(t, "quick", true, map[string]int{"wrong value": 2, "sample/a: TestFails": 1, "panic: crashed": 1, "undefined: misspelled": 1})
+}
+
+func TestTheSummaryRepeatsAFailureWithoutTheLogsAfterIt(t *testing.T) {
+	project(t, fstest.MapFS{
+		"a/a_test.go": testFile("", "TestFails", `t.Error("wrong value\nits cause"); for i := range 100 { t.Log("line", i) }`),
+	})
+	check(t, "quick", true, map[string]int{"wrong value": 2, "its cause": 2, "line 99": 1})
 }
 
 func TestListsNameSlowSuites(t *testing.T) {

@@ -90,7 +90,7 @@ func (r *report) readEvents(from io.Reader) {
 			output[t] = append(output[t], e.Output...)
 		case e.Action == "fail":
 			r.print(string(output[t]))
-			r.fail(t.suite + ": " + t.name)
+			r.fail(t.suite + ": " + t.name + excerpt(output[t]))
 			delete(output, t)
 		case e.Action == "skip":
 			r.skip(t.suite, skipReason(output[t]), t.name)
@@ -99,6 +99,22 @@ func (r *report) readEvents(from io.Reader) {
 			delete(output, t)
 		}
 	}
+}
+
+// The limits of an excerpt.
+const excerptLines, excerptWidth = 12, 400
+
+// excerpt returns the beginning of a failed test's output, with a line break before each line. The summary repeats it,
+// because the logs of the test's servers follow the failure, and can push it far from the end of the output.
+func excerpt(output []byte) string {
+	lines := strings.Split(strings.TrimRight(string(output), "\n"), "\n")
+	var text strings.Builder
+	for _, line := range lines[:min(len(lines), excerptLines)] {
+		if !strings.HasPrefix(line, "--- FAIL") {
+			fmt.Fprintf(&text, "\n%.*s", excerptWidth, line)
+		}
+	}
+	return text.String()
 }
 
 var logLine = regexp.MustCompile(`(?m)^ +\S+\.go:\d+: (.+)`)
