@@ -186,6 +186,7 @@ func upgradeAndRollBack(t *testing.T, all servers, old string, level uint32) {
 		all.awaitAdmin(t, `"enables"`, "status", "--json")
 	}
 	change(all, old)
+	all.checkLevel(t, level) // today's command saves a backup of the old servers
 	change(all, current)
 
 	all.checkLevel(t, level)
