@@ -53,10 +53,11 @@ func (t filteredService) Follow(leader string) {
 // blockingStore is a log in memory. Writes of entries of one type block until unblock.
 type blockingStore struct {
 	*raft.InmemStore
-	blocks    atomic.Int32  // a raft.LogType, or -1
-	blockFrom atomic.Uint64 // if not 0, entries from this index on block too
-	free      chan struct{}
-	once      sync.Once
+	blocks     atomic.Int32  // a raft.LogType, or -1
+	blockFrom  atomic.Uint64 // if not 0, entries from this index on block too
+	blocksTerm atomic.Bool   // so do writes of a term
+	free       chan struct{}
+	once       sync.Once
 }
 
 func (d *blockingStore) unblock() { d.once.Do(func() { close(d.free) }) }
@@ -71,6 +72,13 @@ func (d *blockingStore) StoreLogs(logs []*raft.Log) error {
 }
 
 func (d *blockingStore) StoreLog(l *raft.Log) error { return d.StoreLogs([]*raft.Log{l}) }
+
+func (d *blockingStore) SetUint64(key []byte, value uint64) error {
+	if d.blocksTerm.Load() {
+		<-d.free
+	}
+	return d.InmemStore.SetUint64(key, value)
+}
 
 // inMesh runs a test on a new cluster with the given number of nodes, when one serves.
 // change may be nil, or modify the options of each node.

@@ -65,15 +65,23 @@ func (g *generation) forward(notify <-chan bool) {
 	}
 }
 
-// enterTerm ends the leadership when raft begins to write a term. Raft itself reports the loss only after it has
-// handled the request that brought the term, which may be a vote or a whole snapshot. On a slow disk, the next leader
-// serves by then, and clients would choose between two.
+// enterTerm ends the leadership, and calls write, which stores a term. Raft itself reports the loss only after it has
+// stored the term, and the vote or entries that came with it. On a slow disk, the next leader serves by then, and
+// clients would choose between two. Like every write of a leader, this last one ends the generation if it hangs.
 //
 // Invariant: raft's main loop writes a term only while it doesn't lead, and reports an election only after that write.
-// So this never ends a leadership that raft still has.
-func (g *generation) enterTerm(term uint64) {
+// No other goroutine of raft writes one, because raftfix passes heartbeats to that loop. So this never ends a leadership
+// that raft still has.
+func (g *generation) enterTerm(term uint64, write func() error) error {
+	wasLeader, _ := g.leadership.get()
 	g.enteredTerm.Store(term)
 	g.leadership.set(false)
+
+	if wasLeader {
+		stalled := time.AfterFunc(outcomeTimeout, func() { g.fail(errStalled) })
+		defer stalled.Stop()
+	}
+	return write()
 }
 
 // lead is the leading loop of a generation. It updates the service's serving state when

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -61,21 +60,13 @@ func TestADeposedLeaderStopsServingBeforeItHasStoredTheNewTerm(t *testing.T) {
 	} {
 		var mu sync.Mutex
 		var log strings.Builder
-		disks := map[string]*slowTerms{}
-		prepare := func(o *Options) {
+		logs := func(o *Options) {
 			o.Logger = slog.New(slog.NewTextHandler(lockedWriter{&mu, &log}, nil))
-			disk, open := &slowTerms{}, o.Stores
-			disks[o.NodeID] = disk
-			o.Stores = func() (*Stores, error) {
-				stores, err := open()
-				disk.StableStore, stores.Stable = stores.Stable, disk
-				return stores, err
-			}
 		}
-		inMesh(t, 3, prepare, func(t *testing.T, m *mesh) {
+		inMesh(t, 3, logs, func(t *testing.T, m *mesh) {
 			old := m.leader(t)
 			term := old.Status().Term
-			disks[old.opts.NodeID].slow.Store(true)
+			old.disk.blocksTerm.Store(true)
 			if err := depose(t, m, old, m.others(old)[0]); err != nil {
 				t.Fatal(err)
 			}
@@ -97,17 +88,23 @@ func TestADeposedLeaderStopsServingBeforeItHasStoredTheNewTerm(t *testing.T) {
 	}
 }
 
-// slowTerms takes a second to store a term, once slow is set.
-type slowTerms struct {
-	raft.StableStore
-	slow atomic.Bool
-}
+func TestADeposedLeaderReportsThatTheWriteOfItsTermHangs(t *testing.T) {
+	inMesh(t, 3, nil, func(t *testing.T, m *mesh) {
+		old := m.leader(t)
+		old.disk.blocksTerm.Store(true)
+		if err := old.TransferLeadership(t.Context(), ""); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(outcomeTimeout + raftShutdownTimeout + time.Second)
 
-func (s *slowTerms) SetUint64(key []byte, value uint64) error {
-	if s.slow.Load() {
-		time.Sleep(time.Second)
-	}
-	return s.StableStore.SetUint64(key, value)
+		fatal := old.fatal.Load()
+		if fatal == nil {
+			t.Fatal("the node runs on")
+		}
+		if !errors.Is(*fatal, errHung) {
+			t.Errorf("got %v, want %v", *fatal, errHung)
+		}
+	})
 }
 
 // lockedWriter lets a test read the log while nodes write to it.

@@ -227,7 +227,7 @@ func (g *generation) apply(data []byte, late func()) (*lock.Outcome, error) {
 }
 
 // countEnqueueTimeout ends the generation after maxEnqueueTimeouts in a row. Raft's main
-// loop then hangs in a write without a timeout, such as one of its term.
+// loop then hangs in a write without a timeout.
 func (g *generation) countEnqueueTimeout(err error) {
 	if !errors.Is(err, raft.ErrEnqueueTimeout) {
 		g.enqueueTimeouts.Store(0)

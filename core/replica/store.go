@@ -95,9 +95,9 @@ func isMonotonic(store raft.LogStore) bool {
 // It reports each failure to onError.
 type stableStore struct {
 	raft.StableStore
-	measure func(write func() error) error // calls write
-	onError func(error)
-	onTerm  func(term uint64) // called before the term is written
+	measure   func(write func() error) error // calls write
+	onError   func(error)
+	enterTerm func(term uint64, write func() error) error // calls write
 }
 
 // Set stores a value.
@@ -107,10 +107,11 @@ func (s stableStore) Set(key, value []byte) error {
 
 // SetUint64 stores a number.
 func (s stableStore) SetUint64(key []byte, value uint64) error {
+	write := func() error { return s.StableStore.SetUint64(key, value) }
 	if bytes.Equal(key, raftTermKey) {
-		s.onTerm(value)
+		return s.enterTerm(value, func() error { return s.retry(write) })
 	}
-	return s.retry(func() error { return s.StableStore.SetUint64(key, value) })
+	return s.retry(write)
 }
 
 func (s stableStore) retry(write func() error) error {
