@@ -9,6 +9,17 @@ import (
 	"github.com/ticketing-io/ticketing/internal/revision"
 )
 
+// handOver is HandOver with a deadline. Without one, it would wait forever if the node were elected again.
+func (n *meshNode) handOver(t *testing.T) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	n.HandOver(ctx)
+	if ctx.Err() != nil {
+		t.Fatalf("no node has taken over from %s", n.opts.NodeID)
+	}
+}
+
 func TestANodeWithOlderCredentialsIsTheLastToTakeOver(t *testing.T) {
 	aIsBehind := func(o *Options) {
 		ask := o.Ask
@@ -25,7 +36,7 @@ func TestANodeWithOlderCredentialsIsTheLastToTakeOver(t *testing.T) {
 		leader := m.leader(t)
 		for range 2 {
 			<-time.After(3 * time.Second)
-			leader.HandOver(t.Context())
+			leader.handOver(t)
 			leader = m.leader(t, leader)
 			if leader.opts.NodeID == "a" {
 				t.Fatal("a has taken over, although another voter could")
@@ -38,13 +49,13 @@ func TestANodeWithOlderCredentialsIsTheLastToTakeOver(t *testing.T) {
 
 		for _, n := range m.others(leader) {
 			if n.opts.NodeID != "a" {
-				m.isolate(n)
+				n.end(t) // an isolated node would still report its status, and be the first target
 			}
 		}
 		<-time.After(10 * time.Second)
 		leader = m.leader(t)
 		if leader.opts.NodeID != "a" {
-			leader.HandOver(t.Context())
+			leader.handOver(t)
 			leader = m.leader(t, leader)
 		}
 		if leader.opts.NodeID != "a" {
@@ -69,7 +80,7 @@ func TestNewerCredentialsDoNotMakeALaggingNodeTakeOver(t *testing.T) {
 		leader := m.leader(t)
 		for range 2 {
 			<-time.After(3 * time.Second)
-			leader.HandOver(t.Context())
+			leader.handOver(t)
 			leader = m.leader(t, leader)
 			if leader.opts.NodeID == "a" {
 				t.Fatal("a has taken over, although a healthy voter could")
