@@ -39,8 +39,9 @@ const (
 )
 
 var (
-	errWithheld = errors.New("vote withheld: the end of a log was torn")
-	errReplaced = fmt.Errorf("%w: the other nodes lost entries that this node has applied", raftfix.ErrRestart)
+	errWithheld     = errors.New("vote withheld: the end of a log was torn")
+	errRecoveryTerm = errors.New("no election in this term: it is reserved for a recovery")
+	errReplaced     = fmt.Errorf("%w: the other nodes lost entries that this node has applied", raftfix.ErrRestart)
 )
 
 // ballots keeps the three kinds of elections apart while the tail changes: ordinary ones, those of recovering
@@ -101,7 +102,7 @@ func MayVote(guard Guard, rpc raft.RPC) bool {
 		if g.pace.writing.Load() {
 			return false
 		}
-		return recovering || g.MayVote()
+		return recovering || g.MayVote() || g.isPastTerm(request.Term)
 	case *raft.RequestVoteRequest:
 		candidacy := string(request.Candidate) //lint:ignore SA1019 see recoveringCandidate
 		if candidacy != recoveringCandidate && candidacy != losslessCandidate {
@@ -114,6 +115,13 @@ func MayVote(guard Guard, rpc raft.RPC) bool {
 		return true
 	}
 	return g.MayVote()
+}
+
+// isPastTerm reports whether raft would reject a pre-vote for its term. Even a torn node must send that rejection,
+// because it tells the candidate the current term. A leader doesn't adopt the term of a reply that deposes it, so the
+// cluster would otherwise need one election for each term that it is behind.
+func (g *generation) isPastTerm(term uint64) bool {
+	return len(g.servers()) > 0 && term < g.raft.CurrentTerm()
 }
 
 // campaign is a transport that asks only for the votes that the node's tail allows.
@@ -146,8 +154,12 @@ func (c campaign) RequestPreVote(id raft.ServerID, a raft.ServerAddress, args *r
 	return c.Transport.RequestPreVote(id, a, args, resp)
 }
 
-// RequestVote asks for a vote.
+// RequestVote asks for a vote, except in a term that is reserved for a recovery. A candidate gets there from the term of
+// a placeholder, and tries the next one after its timeout.
 func (c campaign) RequestVote(id raft.ServerID, a raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+	if isRecoveryTerm(args.Term) {
+		return errRecoveryTerm
+	}
 	n, allowed := c.recordBallot(id, args.Term)
 	if !allowed {
 		return errWithheld

@@ -88,6 +88,33 @@ func TestATornFollowerCatchesUpWithoutAGracePeriod(t *testing.T) {
 	}, oneSegment)
 }
 
+// An interrupted recovery can leave a torn node with a term that is far ahead. Its replies depose every leader of a
+// lower term, so the others must learn that term.
+func TestATornNodeTellsCandidatesItsHigherTerm(t *testing.T) {
+	for _, term := range []uint64{termJump, termJump - 1} { // of a recovery, and of a placeholder
+		onSite(t, 3, func(s *site) {
+			_, one, _ := s.roles()
+			s.hold(3)
+			time.Sleep(time.Second)
+			s.halt(one)
+			s.tear(one)
+			stores, err := (&generation{r: s.nodes[one].Replica}).openStores()
+			s.must(err)
+			s.must(stores.Stable.SetUint64(raftTermKey, term))
+			s.must(stores.Close())
+
+			s.boot(one)
+			s.mended()
+			if got := s.leader(s.t).Status().Term; got <= termJump {
+				s.t.Errorf("got a leader in term %d, want one after the recovery's term", got)
+			}
+			if s.safe() {
+				s.t.Error("a grace period")
+			}
+		}, oneSegment)
+	}
+}
+
 // loseLastGrant stops the followers, and leaves the last grant only on the leader.
 func (s *site) loseLastGrant() (leader, torn, behind int) {
 	leader, torn, behind = s.roles()
