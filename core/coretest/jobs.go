@@ -35,12 +35,22 @@ var gaps = map[string]time.Duration{"* * * * *": time.Minute, "*/2 * * * *": 2 *
 func randomTick(random *rand.Rand) wire.Options {
 	now := time.Now()
 	ahead := 6*now.Sub(now.Truncate(72*time.Second)) - 3*time.Minute - upTo(random, time.Minute)
-	return wire.Options{
+	o := wire.Options{
 		Schedule: pick(random, []string{"* * * * *", "*/2 * * * *"}), Zone: "UTC",
 		Start: uint64(now.Add(ahead).UnixMilli()), Clock: uint64(now.UnixMilli()),
 		Scheduled: random.IntN(2) == 0, Again: random.IntN(8) == 0,
 	}
+
+	earlyBy := tickOf(&o) - time.Duration(o.Start)*time.Millisecond
+	if earlyBy >= certainlyEarly {
+		o.Scheduled = true
+	}
+	return o
 }
+
+// certainlyEarly is the time before a tick in which every start belongs to that tick. The tick of an earlier start can
+// depend on the job's record (docs/PROTOCOL.md), which tickOf doesn't know. So the workload marks it as scheduled.
+const certainlyEarly = 6 * time.Second
 
 // tickOf returns the Unix time of a run's tick, or 0. It doesn't use the parser, which is under test.
 func tickOf(o *wire.Options) time.Duration {
