@@ -56,7 +56,7 @@ func TestANodeVotesOnlyForCandidatesWithItsOwnDuty(t *testing.T) {
 					s.t.Errorf("%+v votes for %+v: got %t", own, candidate, got)
 				}
 			}
-			if got := MayVote(g, raft.RPC{Command: &raft.RequestPreVoteRequest{Term: 9}}); got != (own.tail != TailTorn) {
+			if got := MayVote(g, raft.RPC{Command: &raft.RequestPreVoteRequest{Term: g.raft.CurrentTerm()}}); got != (own.tail != TailTorn) {
 				s.t.Errorf("%+v gives a pre-vote: got %t", own, got)
 			}
 			if got := MayVote(g, raft.RPC{Command: new(raft.TimeoutNowRequest)}); got != (own == intactTail) {
