@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -111,14 +110,28 @@ func (log *truth) awaitCopies(leader console) {
 	}
 }
 
+// awaitRecords waits until a node has recorded the long waits for a key. Events reach the history, and spans the
+// traces, a moment after the answer.
+func (log *truth) awaitRecords(c console, key string) {
+	for i := range log.turns {
+		w := &log.turns[i]
+		if w.key != key || !w.waitedLong() {
+			continue
+		}
+		testenv.Await(log.t, "the wait of "+w.client+" for "+key+" is recorded", func() bool {
+			_, inHistory := c.waits("/timeline", "key", key)[w.token]
+			_, inTraces := c.traces(key)[w.token]
+			return inHistory && inTraces
+		})
+	}
+}
+
 func TestAllViewsNameTheTrueCauseOfEachWait(t *testing.T) {
 	log := &truth{t: t, cluster: testcluster.Start(t, testcluster.Options{Flags: testcluster.SlowTimers})}
 	c, earlierTraces := log.play()
 
-	// Events reach the history, and spans the traces, a moment after the answer.
-	testenv.Await(t, "the last waits are recorded", func() bool {
-		return len(c.waits("/timeline", "key", outlasts)) >= 3 && len(c.traces(outlasts)) >= 3
-	})
+	log.awaitRecords(c, failOver)
+	log.awaitRecords(c, outlasts)
 	history := c.waits("/activity")
 	views := map[string]view{
 		"History": history, "a search": c.waits("/activity", "q", "api-3 checkout"), "the first leader's traces": earlierTraces,
@@ -136,11 +149,10 @@ func TestAllViewsNameTheTrueCauseOfEachWait(t *testing.T) {
 	found := map[string]int{}
 	for i := range log.turns {
 		w := &log.turns[i]
-		waited := w.granted.Sub(w.asked)
-		if waited < 2*events.SlowWait {
+		if !w.waitedLong() {
 			continue
 		}
-		what := fmt.Sprintf("%s waited %v for %s", w.client, waited, w.key)
+		what := fmt.Sprintf("%s waited %v for %s", w.client, w.granted.Sub(w.asked), w.key)
 		cause := history[w.token]
 		if cause == nil {
 			t.Errorf("%s, but History has no cause", what)

@@ -23,6 +23,9 @@ type turn struct {
 	asked, granted, releasing, released time.Time
 }
 
+// waitedLong reports whether the wait is certainly long enough for History.
+func (w *turn) waitedLong() bool { return w.granted.Sub(w.asked) >= 2*events.SlowWait }
+
 // truth is the log of all clients.
 type truth struct {
 	t       *testing.T
