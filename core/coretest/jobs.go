@@ -35,38 +35,35 @@ var gaps = map[string]time.Duration{"* * * * *": time.Minute, "*/2 * * * *": 2 *
 func randomTick(random *rand.Rand) wire.Options {
 	now := time.Now()
 	ahead := 6*now.Sub(now.Truncate(72*time.Second)) - 3*time.Minute - upTo(random, time.Minute)
-	o := wire.Options{
+	return wire.Options{
 		Schedule: pick(random, []string{"* * * * *", "*/2 * * * *"}), Zone: "UTC",
 		Start: uint64(now.Add(ahead).UnixMilli()), Clock: uint64(now.UnixMilli()),
 		Scheduled: random.IntN(2) == 0, Again: random.IntN(8) == 0,
 	}
-
-	earlyBy := tickOf(&o) - time.Duration(o.Start)*time.Millisecond
-	if earlyBy >= certainlyEarly {
-		o.Scheduled = true
-	}
-	return o
 }
 
-// certainlyEarly is the time before a tick in which every start belongs to that tick. The tick of an earlier start can
-// depend on the job's record (docs/PROTOCOL.md), which tickOf doesn't know. So the workload marks it as scheduled.
+// certainlyEarly is the time before a tick in which no start counts as delayed.
 const certainlyEarly = 6 * time.Second
 
-// tickOf returns the Unix time of a run's tick, or 0. It doesn't use the parser, which is under test.
-func tickOf(o *wire.Options) time.Duration {
+// ticksOf returns the Unix times of the first and the last tick to which a run can belong, or zeros. They differ where
+// the job's record decides whether a start is early or delayed (docs/PROTOCOL.md), because a client can't see that record.
+// It doesn't use the parser, which is under test.
+func ticksOf(o *wire.Options) (first, last time.Duration) {
 	if o.Schedule == "" {
-		return 0
+		return 0, 0
 	}
 	start, gap := time.Duration(o.Start)*time.Millisecond, gaps[o.Schedule]
-	if !o.Scheduled && !o.Again {
-		start += gap / 10
+	lead := gap / 10
+	if o.Scheduled || o.Again {
+		lead = 0
 	}
-	return start.Truncate(gap)
+	return (start + min(lead, certainlyEarly)).Truncate(gap), (start + lead).Truncate(gap)
 }
 
-// waitWithinTick returns 0 for a wait that the server would end with its period. The checks expect whole waits.
+// waitWithinTick returns 0 for a wait that the server may end with its period. The checks expect whole waits.
 func waitWithinTick(o *wire.Options, wait time.Duration) time.Duration {
-	left := tickOf(o) + gaps[o.Schedule] - time.Duration(o.Clock)*time.Millisecond
+	tick, _ := ticksOf(o)
+	left := tick + gaps[o.Schedule] - time.Duration(o.Clock)*time.Millisecond
 	if o.Schedule != "" && !o.Again && left < wait {
 		return 0
 	}
@@ -91,26 +88,44 @@ func isSuccess(outcome uint64) bool {
 	return outcome == wire.OutcomeSucceeded || outcome == wire.OutcomeCutShort
 }
 
+// spares reports whether the success of a run makes another run needless: with some of the ticks to which the two
+// can belong, and with all of them.
+func spares(succeeded, run *wire.Options) (possibly, certainly bool) {
+	if run.Start == 0 || run.Again {
+		return false, false
+	}
+	start := time.Duration(run.Start) * time.Millisecond
+	end := time.Duration(succeeded.PeriodEnd) * time.Millisecond
+	first, last := ticksOf(run)
+	firstDone, lastDone := ticksOf(succeeded)
+
+	possibly = cmp.Or(first, start) < doneUntil(end, lastDone)
+	certainly = cmp.Or(last, start) < doneUntil(end, firstDone)
+	return possibly, certainly
+}
+
 // checkPeriods checks that a run is skipped only after a client has reported a success of its period. Unless
 // entries may be lost, no run may follow such a report that was acknowledged.
 func checkPeriods(operations []Operation, lossy bool) error {
 	reports := map[string][]*Operation{}
-	ends := map[uint64]time.Duration{} // the doneUntil of runs, by token
+	runs := map[uint64]wire.Options{} // by token
 	for i := range operations {
 		if o := &operations[i]; o.Outcome == Granted {
-			ends[o.Token] = doneUntil(time.Duration(o.options.PeriodEnd)*time.Millisecond, tickOf(&o.options))
+			runs[o.Token] = o.options
 		} else if isSuccess(o.options.Outcome) && o.Outcome != NotCurrent {
 			reports[o.Key] = append(reports[o.Key], o)
 		}
 	}
 	for i := range operations {
 		o, reported := &operations[i], false
-		start := cmp.Or(tickOf(&o.options), time.Duration(o.options.Start)*time.Millisecond)
 		for _, r := range reports[o.Key] {
-			if start == 0 || o.options.Again || start >= ends[r.Token] {
+			succeeded := runs[r.Token]
+			possibly, certainly := spares(&succeeded, &o.options)
+			if !possibly {
 				continue
 			}
-			if o.Outcome == Granted && r.Outcome == Released && o.Token > r.Token && !lossy {
+			ranLater := o.Outcome == Granted && r.Outcome == Released && o.Token > r.Token
+			if ranLater && certainly && !lossy {
 				return fmt.Errorf("a job runs again after its success:\n%v\n%v", r, o)
 			}
 			reported = reported || r.call.seq < o.end.seq
