@@ -102,7 +102,7 @@ func MayVote(guard Guard, rpc raft.RPC) bool {
 		if g.pace.writing.Load() {
 			return false
 		}
-		return recovering || g.MayVote() || g.isPastTerm(request.Term)
+		return recovering || g.MayVote()
 	case *raft.RequestVoteRequest:
 		candidacy := string(request.Candidate) //lint:ignore SA1019 see recoveringCandidate
 		if candidacy != recoveringCandidate && candidacy != losslessCandidate {
@@ -115,13 +115,6 @@ func MayVote(guard Guard, rpc raft.RPC) bool {
 		return true
 	}
 	return g.MayVote()
-}
-
-// isPastTerm reports whether raft would reject a pre-vote for its term. Even a torn node must send that rejection,
-// because it tells the candidate the current term. A leader doesn't adopt the term of a reply that deposes it, so the
-// cluster would otherwise need one election for each term that it is behind.
-func (g *generation) isPastTerm(term uint64) bool {
-	return len(g.servers()) > 0 && term < g.raft.CurrentTerm()
 }
 
 // campaign is a transport that asks only for the votes that the node's tail allows.

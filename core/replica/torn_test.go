@@ -90,23 +90,32 @@ func TestATornFollowerCatchesUpWithoutAGracePeriod(t *testing.T) {
 
 // An interrupted recovery can leave a torn node with a term that is far ahead. Its replies depose every leader of a
 // lower term, so the others must learn that term.
-func TestATornNodeTellsCandidatesItsHigherTerm(t *testing.T) {
-	for _, term := range []uint64{termJump, termJump - 1} { // of a recovery, and of a placeholder
+func TestATornNodeWithAFarHigherTermCausesNoOutage(t *testing.T) {
+	const ofRecovery, ofPlaceholder = termJump, termJump - 1
+	for _, c := range []struct {
+		term     uint64
+		powerCut bool // the others then recover, and ask the torn node for no vote
+	}{{ofRecovery, false}, {ofPlaceholder, false}, {ofRecovery, true}, {ofPlaceholder, true}} {
 		onSite(t, 3, func(s *site) {
-			_, one, _ := s.roles()
+			leader, one, other := s.roles()
 			s.hold(3)
 			time.Sleep(time.Second)
 			s.halt(one)
 			s.tear(one)
 			stores, err := (&generation{r: s.nodes[one].Replica}).openStores()
 			s.must(err)
-			s.must(stores.Stable.SetUint64(raftTermKey, term))
+			s.must(stores.Stable.SetUint64(raftTermKey, c.term))
 			s.must(stores.Close())
+			if c.powerCut {
+				s.halt(leader, other)
+				s.cutPower(leader, other)
+				s.boot(leader, other)
+			}
 
 			s.boot(one)
 			s.mended()
 			if got := s.leader(s.t).Status().Term; got <= termJump {
-				s.t.Errorf("got a leader in term %d, want one after the recovery's term", got)
+				s.t.Errorf("%+v: got a leader in term %d, want one after the recovery's term", c, got)
 			}
 			if s.safe() {
 				s.t.Error("a grace period")

@@ -75,6 +75,14 @@ func (r *Raft) call(rpc raft.RPC) (any, error) {
 	}
 }
 
+// followNobody makes this node a follower without a leader in a term, unless it is in a later one. Raft records the
+// sender of a heartbeat as its leader, and this heartbeat names none.
+func (r *Raft) followNobody(term uint64) error {
+	anonymous := raft.RPCHeader{ProtocolVersion: r.header.ProtocolVersion}
+	_, err := r.call(raft.RPC{Command: &raft.AppendEntriesRequest{RPCHeader: anonymous, Term: term}})
+	return err
+}
+
 // install answers a request with a snapshot. After an error, raft must get no further requests.
 func (r *Raft) install(rpc raft.RPC) error {
 	request := rpc.Command.(*raft.InstallSnapshotRequest)

@@ -171,3 +171,20 @@ func TestRejectionsDoNotStopReplication(t *testing.T) {
 		}
 	})
 }
+
+func TestLeaderAdoptsTheTermOfAMemberThatIsFarAhead(t *testing.T) {
+	withNode(t, func(t *testing.T, n *node) {
+		const ahead = 1000
+		n.elect()
+		n.peers.onAppend = func(_ *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) error {
+			r.Term, r.Success = ahead, false
+			return nil
+		}
+		n.Apply(nil, 0)
+		synctest.Wait()
+		_, leader := n.LeaderWithID()
+		if n.CurrentTerm() != ahead || n.State() != raft.Follower || leader != "" {
+			t.Errorf("got a %v of %q in term %d, want a follower without a leader in term %d", n.State(), leader, n.CurrentTerm(), ahead)
+		}
+	})
+}

@@ -21,11 +21,8 @@ func (r *Raft) forgetStaleLeader(preVote *raft.RequestPreVoteRequest) error {
 		return nil
 	}
 
-	// Raft records the sender of a heartbeat as its leader, and this one names none. Its term is the one before
-	// the election, so it raises no term, and raft rejects it if this node has won meanwhile.
-	anonymous := raft.RPCHeader{ProtocolVersion: r.header.ProtocolVersion}
-	heartbeat := &raft.AppendEntriesRequest{RPCHeader: anonymous, Term: preVote.Term - 1}
-	if _, err := r.call(raft.RPC{Command: heartbeat}); err != nil {
+	// That is the term before the election. So it raises no term, and raft rejects it if this node has won meanwhile.
+	if err := r.followNobody(preVote.Term - 1); err != nil {
 		return err
 	}
 	return errStaleLeader

@@ -30,10 +30,13 @@ func (t transport) AppendEntries(id raft.ServerID, a raft.ServerAddress, args *r
 	limitCommit(args)
 	args.RPCHeader = t.r.dialable(args.RPCHeader)
 	err := t.Transport.AppendEntries(id, a, args, resp)
-	if err == nil && resp.Success && !IsHeartbeat(args) {
+	if err != nil {
+		return err
+	}
+	if resp.Success && !IsHeartbeat(args) {
 		t.r.transfer.acknowledge(id, lastOf(args).index, args.Term)
 	}
-	return err
+	return t.r.adoptTerm(resp)
 }
 
 // InstallSnapshot sends a snapshot.
