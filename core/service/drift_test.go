@@ -372,3 +372,35 @@ func TestAWatchedStartIsNeedlessAlsoWhileTheFirstRunWorks(t *testing.T) {
 		w.wantJob(jobs.Conflict, "*")
 	})
 }
+
+// The first attempt's own run is in the record when the second arrives, so that one seems early for the next tick.
+func TestAResendLearnsTheTickOfItsGrant(t *testing.T) {
+	withMachines(t, func(w *world, a, _ *machine) {
+		w.pass(280 * time.Second)
+		x := unattended("*/5 * * * *")
+		for x.Attempt = 1; x.Attempt <= 2; x.Attempt++ {
+			a.send(1, "k", x)
+			w.commitAll()
+			if got := a.answer(Granted).Ext; got.Tick != at(0) || got.PeriodEnd != at(5*time.Minute) {
+				t.Errorf("attempt %d: got the period %v to %v", x.Attempt, time.UnixMilli(int64(got.Tick)), time.UnixMilli(int64(got.PeriodEnd)))
+			}
+		}
+	})
+}
+
+func TestADelayedWatchedRunKeepsTheTickOfItsFirstReport(t *testing.T) {
+	withMachines(t, func(w *world, a, _ *machine) {
+		w.pass(280 * time.Second)
+		run := a.begin(unattended("*/5 * * * *"))
+		for _, outcome := range []uint64{0, 0, wire.OutcomeSucceeded} {
+			if got := run.tell(outcome).Ext; got.Tick != at(0) {
+				t.Errorf("outcome %d: got the tick %v", outcome, time.UnixMilli(int64(got.Tick)))
+			}
+			w.pass(5 * time.Second)
+		}
+		w.pass(10 * time.Second)
+		if got := a.succeed(unattended("*/5 * * * *")).Tick; got != at(5*time.Minute) {
+			t.Errorf("the next start got the tick %v", time.UnixMilli(int64(got)))
+		}
+	})
+}

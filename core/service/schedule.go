@@ -232,10 +232,24 @@ func (t *table) addJobInfo(a *Answer, w *waiter) {
 	if o.Plan.ID != 0 {
 		x.Tick, x.PeriodEnd = milliseconds(o.Tick), milliseconds(o.End)
 	}
-	if a.Outcome == Skipped {
+	switch a.Outcome {
+	case Granted:
+		// The record owns the tick of a grant. A resend can compute the next one, because it finds its own run there.
+		j := t.job(w.key)
+		if j != nil && j.Running.Token == a.Token {
+			addTick(x, &j.Running)
+		}
+	case Skipped:
 		t.explainSkip(x, w.key, &o.Schedule)
 	}
 	a.Ext = x
+}
+
+// addTick adds the tick of a recorded run to an answer, if the run has a schedule.
+func addTick(x *wire.Fields, run *lock.Run) {
+	if run.PlanID != 0 {
+		x.Tick, x.PeriodEnd = milliseconds(run.For), milliseconds(run.PeriodEnd)
+	}
 }
 
 func (t *table) explainSkip(x *wire.Fields, key string, request *lock.Schedule) {

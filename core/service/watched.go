@@ -56,9 +56,7 @@ func (t *table) prepareWatched(r *jobRequest, o *options) {
 func (s *Service) settleWatch(r *jobRequest, result *lock.Result) *wire.Fields {
 	x := &r.fields
 	run, _ := s.table.job(r.key).WatchedRun(r.command.Notice.Watch)
-	if run.PlanID != 0 {
-		x.Tick, x.PeriodEnd = milliseconds(run.For), milliseconds(run.PeriodEnd)
-	}
+	addTick(x, &run)
 	if result.Job && run.Ending.Success() {
 		s.skipDone(r.key)
 	}
