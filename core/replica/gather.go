@@ -14,11 +14,10 @@ const (
 	gapDivisor    = 8
 	gatherDivisor = 2
 	gatherMax     = 2 * time.Millisecond
-	// The loop first yields gatherYields times, for other goroutines. Then it sleeps for
-	// gatherNap at a time, for other processes. gatherNaps limits the sleeps where the clock
-	// stands still, as in tests.
+	// The loop first yields gatherYields times, for other goroutines. Then it sleeps for 1/napDivisor of the gap
+	// at a time, for other processes. gatherNaps limits the sleeps where the clock stands still, as in tests.
 	gatherYields = 16
-	gatherNap    = 10 * time.Microsecond
+	napDivisor   = 10
 	gatherNaps   = 64
 	// minPolled is how many polled connections an entry must answer before the loop reads requests itself. Fewer
 	// cause few wake-ups, and a connection with many callers is better read during the commit.
@@ -81,12 +80,21 @@ func (g *generation) setPolling(byLoop bool) {
 	g.polling = byLoop
 }
 
+// gatherTimes returns how long to wait after an entry that took this long: in total, for the next request, and in one nap.
+//
+// Invariant: gatherNaps naps last for the total time. So a running clock ends the wait, and not their number.
+func gatherTimes(took time.Duration) (most, gap, step time.Duration) {
+	most = min(took/gatherDivisor, gatherMax)
+	gap = max(took/gapDivisor, gatherGap)
+	step = min(gap/napDivisor, gatherMax/gatherNaps)
+	return most, gap, step
+}
+
 // gather waits for new requests from the callers that the last entry answered, so that they share the next entry.
 // It returns early if that entry has enough commands. took is how long the last entry took.
 func (g *generation) gather(enough int, took time.Duration) {
 	start := time.Now()
-	most := min(took/gatherDivisor, gatherMax)
-	gap := max(took/gapDivisor, gatherGap)
+	most, gap, step := gatherTimes(took)
 	yields := gatherYields
 	if g.polling { // the loop reads most requests itself, and its naps let other goroutines run
 		yields = 0
@@ -107,7 +115,7 @@ func (g *generation) gather(enough int, took time.Duration) {
 		if i < yields {
 			runtime.Gosched()
 		} else {
-			nap(gatherNap)
+			nap(step)
 		}
 	}
 }

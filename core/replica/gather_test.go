@@ -89,3 +89,12 @@ func TestLoopHandsBackWhenFewCallersAreLeft(t *testing.T) {
 		}
 	})
 }
+
+func TestNapsLastForTheWholeWaitAfterAnyCommit(t *testing.T) {
+	for took := time.Microsecond; took < outcomeTimeout; took += took / 8 {
+		most, gap, step := gatherTimes(took)
+		if gatherNaps*step < most || step >= gap {
+			t.Errorf("after %v: %d naps of %v, for a wait of %v with a gap of %v", took, gatherNaps, step, most, gap)
+		}
+	}
+}
