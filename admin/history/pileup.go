@@ -225,7 +225,7 @@ func (p *pile) what(key string, holdEnded bool) string {
 		}
 		return key + " was cooling down after " + who
 	case events.CausePause:
-		return "an operator had paused " + key
+		return "an admin had paused " + key
 	case events.CauseNoLeader:
 		return "no server was granting " + key
 	}

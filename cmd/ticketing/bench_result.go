@@ -45,7 +45,7 @@ func benchFault(r bench.Result) error {
 	switch {
 	case r.DoubleGrants > 0 || r.FallingTokens > 0:
 		return &fault{exitError, fmt.Errorf("mutual exclusion violated: %d double grants, %d non-increasing tokens", r.DoubleGrants, r.FallingTokens),
-			advice{"Two workers held the same lock at the same time, or a fencing token did not increase.", "This is expected if a server without a data directory was restarted, or if an operator force-released a lock. Otherwise, please report it as a bug."}}
+			advice{"Two workers held the same lock at the same time, or a fencing token did not increase.", "This is expected if a server without a data directory was restarted, or if an admin force-released a lock. Otherwise, please report it as a bug."}}
 	case r.Pairs == 0:
 		return &fault{exitError, errors.New("no pair succeeded"),
 			advice{"Nothing was measured.", "See the errors above. If the server has namespaces, choose keys in yours with --prefix."}}

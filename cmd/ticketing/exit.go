@@ -122,7 +122,7 @@ var outcomes = []outcome{
 		advice{"Nothing was acquired.", "To end the pause: ticketing jobs resume KEY"},
 		advice{}},
 	{client.ErrStopped, "stopped", exitError, runTooLong,
-		advice{"The command was not started.", "Ask the operator before you start it again."},
+		advice{"The command was not started.", "Ask the admin before you start it again."},
 		advice{}},
 	{client.ErrNotRecorded, "not_recorded", exitError, runError,
 		advice{"The command succeeded, but the job may run again or count as overdue.", "To see what was recorded: ticketing jobs KEY"},
@@ -246,7 +246,7 @@ func (o outcome) withCauseAdvice(err error) outcome {
 		todo = "Check that the addresses lead to the right servers. If those were rebuilt on purpose, wait, or start the command again."
 	case errors.Is(err, certs.ErrExpired):
 		cause = "A certificate has expired."
-		todo = `The operator of the servers must renew it: "ticketing status" on a server says how. If the date is wrong, check this machine's clock.`
+		todo = `The admin of the servers must renew it: "ticketing status" on a server says how. If the date is wrong, check this machine's clock.`
 	case errors.Is(err, certs.ErrHandshake):
 		cause = "A server answered, but the TLS handshake failed."
 		todo = "Check --tls and --ca, that the server's certificate names the host in --addr, and --cert if the server requires one."

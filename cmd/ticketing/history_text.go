@@ -202,7 +202,7 @@ func details(e *api.TimelineEvent) string {
 
 // operatorFacts says who carried out an action, and how long its pause is. The texts are not escaped.
 func operatorFacts(o events.Operator) []string {
-	list := []string{"by " + cmp.Or(o.User, "an operator")}
+	list := []string{"by " + cmp.Or(o.User, "an admin")}
 	if o.Pause > 0 {
 		list = append(list, "with a pause of "+duration.Flag(millis(o.Pause)))
 	}

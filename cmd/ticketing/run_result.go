@@ -139,9 +139,9 @@ func (r *runner) forgottenAdvice(cause error) string {
 		return `The server has restarted, and has lost its data. A single server without a data directory forgets its locks then: use "ticketing serve --data-dir DIR".`
 	}
 	if r.domain == client.DomainCluster {
-		return r.withKey("An operator has probably released it. To see who and why: ticketing history KEY")
+		return r.withKey("An admin has probably released it. To see who and why: ticketing history KEY")
 	}
-	return `An operator has released it, or the server has restarted. A single server without a data directory forgets its locks then: use "ticketing serve --data-dir DIR".`
+	return `An admin has released it, or the server has restarted. A single server without a data directory forgets its locks then: use "ticketing serve --data-dir DIR".`
 }
 
 // lostWhileRunning returns the fault for a lock that turned out to be lost only after the command had
@@ -165,7 +165,7 @@ func (r *runner) endedByRun(end job.End, cause error) *fault {
 		f.todo = "Find out why it took so long, or use a longer --timeout."
 	case job.Stopped:
 		f.exit = runTooLong
-		f.err = fmt.Errorf("%q was stopped by an operator", r.key)
+		f.err = fmt.Errorf("%q was stopped by an admin", r.key)
 		f.means = "The command has ended, and the run is not a success. Its work may be incomplete."
 	case job.Forgotten:
 		f.err = fmt.Errorf("lock %q was lost: the server no longer has it", r.key)

@@ -68,10 +68,10 @@ func TestOperatorsEndAJob(t *testing.T) {
 		code              int
 		stderr, outcome   string
 	}{
-		{"deaf", "--kill-after=100ms", "", runTooLong, "stopped by an operator", "interrupted"},
+		{"deaf", "--kill-after=100ms", "", runTooLong, "stopped by an admin", "interrupted"},
 		{"finishing", "--finishes-on-term", "exit 0", 0, "to stop", "succeeded"},
-		{"failing", "--finishes-on-term", "exit 3", runTooLong, "stopped by an operator", "interrupted"},
-		{"released", "--kill-after=5m", "", runLost, "An operator has probably released it", ""},
+		{"failing", "--finishes-on-term", "exit 3", runTooLong, "stopped by an admin", "interrupted"},
+		{"released", "--kill-after=5m", "", runLost, "An admin has probably released it", ""},
 	} {
 		t.Run(test.key, func(t *testing.T) {
 			t.Parallel()

@@ -46,7 +46,7 @@ func (c WaitCause) String() string {
 		}
 		return "the key was cooling down after " + who
 	case CausePause:
-		return "an operator had paused the job"
+		return "an admin had paused the job"
 	case CauseNoLeader:
 		return "no server was granting locks"
 	case CauseMixed:

@@ -31,7 +31,7 @@ func failure(code, format string, args ...any) *wire.Fields {
 
 func denied(c *Session, rules *Namespace) *wire.Fields {
 	return failure(wire.CodeDenied, "client token %q is not among the clients of namespace %q: "+
-		"use another key or token, or ask an operator to add it", c.identity, rules.Prefix)
+		"use another key or token, or ask an admin to add it", c.identity, rules.Prefix)
 }
 
 func (t *table) levelTooLow(kind lock.Kind) *wire.Fields {
@@ -47,10 +47,10 @@ func (t *table) rejection(w *waiter, why Refusal) *wire.Fields {
 		return denied(w.session, rules)
 	case RefusedLockQuota:
 		return failure(wire.CodeOverQuota, "namespace %q has reached max_locks = %d: "+
-			"release locks, or ask an operator to raise it", rules.Prefix, rules.MaxLocks)
+			"release locks, or ask an admin to raise it", rules.Prefix, rules.MaxLocks)
 	case RefusedWaiterQuota:
 		return failure(wire.CodeOverQuota, "namespace %q has reached max_waiters = %d: "+
-			"try later, or ask an operator to raise it", rules.Prefix, rules.MaxWaiters)
+			"try later, or ask an admin to raise it", rules.Prefix, rules.MaxWaiters)
 	case RefusedZone, RefusedClock, RefusedSchedule:
 		return t.explainPeriodRefusal(w.key, w.options, why)
 	case RefusedJobs:

@@ -40,7 +40,7 @@ type Run struct {
 	Again     bool      `json:"again,omitempty"`   // it was to run even if its period was done
 	Periods   int       `json:"periods,omitempty"` // with OutcomeNotAsked, or several of OutcomePaused: how many; PeriodEnd is that of the last
 	Outage    bool      `json:"outage,omitempty"`  // with OutcomeNotAsked: the server was unavailable
-	Stopped   *Stop     `json:"stopped,omitempty"` // an operator has asked it to stop
+	Stopped   *Stop     `json:"stopped,omitempty"` // an admin has asked it to stop
 	Watched   bool      `json:"watched,omitempty"` // it held no lock, and Token is only its number
 	LostIn    *Outage   `json:"lost_in,omitempty"` // the outage that it fell victim to; see Explain
 
@@ -56,7 +56,7 @@ var endingTexts = map[lock.Ending]string{
 	lock.Finished:    "result unknown",
 	lock.Interrupted: "interrupted",
 	lock.Lost:        "lost",
-	lock.Revoked:     "released by an operator",
+	lock.Revoked:     "released by an admin",
 }
 
 // endingDetails explain the endings whose text is only a heading.

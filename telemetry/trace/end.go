@@ -21,7 +21,7 @@ var runErrors = map[lock.Ending]string{
 	lock.TimedOut:    "the run reached its time limit",
 	lock.Interrupted: "the run was interrupted",
 	lock.Lost:        "the lease of the run expired",
-	lock.Revoked:     "an operator released the lock of the run",
+	lock.Revoked:     "an admin released the lock of the run",
 }
 
 // Release is Released without its result.

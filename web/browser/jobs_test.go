@@ -228,7 +228,7 @@ func TestADeadlockIsShownEverywhere(t *testing.T) {
 		t.Fatalf("%s: %v: %s", advice, err, out)
 	}
 	w.awaitText("healthy")
-	testenv.Await(t, "the webhook has the failed job", func() bool { return strings.Contains(posts.String(), "released by an operator") })
+	testenv.Await(t, "the webhook has the failed job", func() bool { return strings.Contains(posts.String(), "released by an admin") })
 }
 
 // BenchmarkOpenJobs measures the time until the rows are painted, from another page and with loading the console.
