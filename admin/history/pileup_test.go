@@ -224,7 +224,7 @@ func TestCauseOfJoinedAttempts(t *testing.T) {
 func TestPileUpsOfOtherCauses(t *testing.T) {
 	for text, cause := range map[string]events.Cause{
 		"k was cooling down after mail, and 3 waited for up to 8 s":                {Kind: events.CauseCooldown, Client: "mail"},
-		"an admin had paused k, and 3 waited for up to 8 s":                     {Kind: events.CausePause},
+		"an admin had paused k, and 3 waited for up to 8 s":                        {Kind: events.CausePause},
 		"no server was granting k, and 3 waited for up to 8 s":                     {Kind: events.CauseNoLeader},
 		"no single cause explains the waits for k, and 3 waited for up to 8 s":     {Kind: events.CauseMixed},
 		"k had a queue behind several holders for 8 s, and 3 waited for up to 8 s": {Kind: events.CauseQueue},
