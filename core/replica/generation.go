@@ -141,7 +141,7 @@ func (g *generation) open() error {
 		return err
 	}
 	r.hints.watch(stores)
-	log := &logStore{LogStore: stores.Log, check: g.checkReplaced, onError: g.fail, observer: r.opts.Observer, progress: &r.progress}
+	log := &logStore{LogStore: stores.Log, check: g.checkEntries, onError: g.fail, observer: r.opts.Observer, progress: &r.progress}
 	stable := stableStore{stores.Stable, g.timeWrite, g.stableFailed, g.enterTerm}
 	if err := r.relearnLineage(stores); err != nil {
 		return err
@@ -228,10 +228,23 @@ func (g *generation) servers() []raft.Server {
 	return f.Configuration().Servers
 }
 
+// checkEntries is called before a batch is stored, with its first entry. An error ends the generation.
+func (g *generation) checkEntries(first *raft.Log) error {
+	if err := g.checkReservedTerm(first); err != nil {
+		return err
+	}
+	return g.checkReplaced(first.Index)
+}
+
+// isRaftLeader reports whether raft has elected this node. It waits until raft has started, or has failed to.
+func (g *generation) isRaftLeader() bool {
+	<-g.ready
+	return g.raft != nil && g.raft.State() == raft.Leader
+}
+
 // leadsOthers reports whether this node is the leader and not the only voter.
 func (g *generation) leadsOthers() bool {
-	<-g.ready
-	if g.raft == nil || g.raft.State() != raft.Leader {
+	if !g.isRaftLeader() {
 		return false
 	}
 	return slices.ContainsFunc(g.servers(), func(s raft.Server) bool {

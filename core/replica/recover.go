@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/replica/internal/raftfix"
 	"github.com/ticketing-io/ticketing/internal/input"
 )
 
@@ -128,6 +129,18 @@ func WithdrawRecovery(o Options) (withdrawn bool, err error) {
 
 // isRecoveryTerm reports whether a recovery, and no leader, has written the entries of a term.
 func isRecoveryTerm(term uint64) bool { return term%termJump == 0 }
+
+var errReservedTerm = fmt.Errorf("%w: this node was elected in a term that is reserved for a recovery", raftfix.ErrRestart)
+
+// checkReservedTerm rejects the first entry of a leader in a recovery's term, which follows the term of a placeholder.
+// The next election has the next term. Refusing the votes would not be enough, because a sole voter needs none.
+func (g *generation) checkReservedTerm(entry *raft.Log) error {
+	beginsReservedTerm := entry.Type == raft.LogNoop && isRecoveryTerm(entry.Term)
+	if beginsReservedTerm && g.isRaftLeader() {
+		return errReservedTerm
+	}
+	return nil
+}
 
 func isPlaceholder(entry *raft.Log) bool {
 	return entry.Type == raft.LogConfiguration && isRecoveryTerm(entry.Term+1)

@@ -169,6 +169,39 @@ func TestRecoveryFromANonVoter(t *testing.T) {
 	})
 }
 
+// An interrupted recovery has left a non-voter with a term that is far ahead, and the leader is the only voter. If its
+// entries had a recovery's term, a later recovery would assume that the tokens were already skipped.
+func TestASoleVoterLeadsAfterTheTermOfAnInterruptedRecovery(t *testing.T) {
+	for _, term := range []uint64{termJump, termJump - 1} { // of a recovery, and of a placeholder
+		inMesh(t, 1, nil, func(t *testing.T, m *mesh) {
+			m.commitGrant(t, "x")
+			g, _ := m.leader(t).current()
+			other := m.start(t, meshMember("d"), nil, nil)
+			if err := g.raft.AddNonvoter("d", "d:1", 0, 0).Error(); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(300 * time.Millisecond)
+			other.end(t)
+			if err := other.disk.SetUint64(raftTermKey, term); err != nil {
+				t.Fatal(err)
+			}
+			m.reboot(t, other)
+			time.Sleep(20 * time.Second)
+			if got := m.leader(t).Status().Term; got <= termJump {
+				t.Errorf("after term %d: got a leader in term %d, want one after the recovery's term", term, got)
+			}
+
+			before := other.Status().Next
+			m.end(t)
+			planRecovery(t, []*meshNode{other}, false, other)
+			m.reboot(t, other)
+			if skipped := wantEqualStates(t, other).Next - before; skipped < lock.TokenJump {
+				t.Errorf("after term %d: the recovery has skipped only %d tokens", term, skipped)
+			}
+		})
+	}
+}
+
 func TestInterruptedRecoveryCanBeRepeated(t *testing.T) {
 	for after := time.Duration(0); after < 4*time.Second; after += 400 * time.Millisecond {
 		for _, voters := range []int{0, 1, 2} { // of the second plan, if any

@@ -31,7 +31,7 @@ type Stores struct {
 // a torn one only in part. Opening the log anew repairs it.
 type logStore struct {
 	raft.LogStore
-	check    func(first uint64) error // called before entries are stored
+	check    func(first *raft.Log) error // called before entries are stored
 	onError  func(error)
 	observer Observer       // may be nil
 	progress *atomic.Uint64 // see Replica.progress
@@ -44,7 +44,7 @@ type logStore struct {
 func (l *logStore) StoreLogs(logs []*raft.Log) error {
 	start := time.Now()
 	err := l.write("write the log", func() error {
-		if err := l.check(logs[0].Index); err != nil {
+		if err := l.check(logs[0]); err != nil {
 			return err
 		}
 		return l.LogStore.StoreLogs(logs)

@@ -39,9 +39,8 @@ const (
 )
 
 var (
-	errWithheld     = errors.New("vote withheld: the end of a log was torn")
-	errRecoveryTerm = errors.New("no election in this term: it is reserved for a recovery")
-	errReplaced     = fmt.Errorf("%w: the other nodes lost entries that this node has applied", raftfix.ErrRestart)
+	errWithheld = errors.New("vote withheld: the end of a log was torn")
+	errReplaced = fmt.Errorf("%w: the other nodes lost entries that this node has applied", raftfix.ErrRestart)
 )
 
 // ballots keeps the three kinds of elections apart while the tail changes: ordinary ones, those of recovering
@@ -147,12 +146,8 @@ func (c campaign) RequestPreVote(id raft.ServerID, a raft.ServerAddress, args *r
 	return c.Transport.RequestPreVote(id, a, args, resp)
 }
 
-// RequestVote asks for a vote, except in a term that is reserved for a recovery. A candidate gets there from the term of
-// a placeholder, and tries the next one after its timeout.
+// RequestVote asks for a vote.
 func (c campaign) RequestVote(id raft.ServerID, a raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	if isRecoveryTerm(args.Term) {
-		return errRecoveryTerm
-	}
 	n, allowed := c.recordBallot(id, args.Term)
 	if !allowed {
 		return errWithheld
