@@ -136,16 +136,24 @@ func (j *Job) noteDrift(c *Command) {
 	j.Drifted = Drifted{Drift: c.Notice.Drift, Host: c.Holder.Host(), At: c.Wall, PlanID: s.Plan.ID, Tick: s.Tick, Next: s.End, Repeated: repeated}
 }
 
-// AwaitsStart reports whether a tick still lacks a start of this machine: it has no run at all, or the machine has asked
-// for earlier ticks only. j may be nil.
-func (j *Job) AwaitsStart(host string, tick time.Duration) bool {
+// startError is how much later than its first request a start can seem. A resend takes time to arrive, and may find
+// a leader with another clock.
+const startError = 5 * time.Second
+
+// AwaitsStart reports whether a tick lacked a start of this machine until the given one: it has no run at all, or the
+// machine had asked for earlier ticks only. started is by the leader's clock. j may be nil.
+func (j *Job) AwaitsStart(host string, tick, started time.Duration) bool {
 	if j == nil {
+		return true
+	}
+	asker := j.Asker(host)
+	isResend := asker.Tick == tick && asker.At >= started-startError
+	if isResend {
 		return true
 	}
 	isItsRun := func(r Run) bool { return r.Token != 0 && r.For >= tick }
 	hasRun := isItsRun(j.Done()) || slices.ContainsFunc(j.Current(), isItsRun) || slices.ContainsFunc(j.Runs, isItsRun)
-	asked := j.Asker(host).Tick
-	return !hasRun || asked != 0 && asked < tick
+	return !hasRun || asker.Tick != 0 && asker.Tick < tick
 }
 
 // notice applies KindNotice.

@@ -373,18 +373,58 @@ func TestAWatchedStartIsNeedlessAlsoWhileTheFirstRunWorks(t *testing.T) {
 	})
 }
 
-// The first attempt's own run is in the record when the second arrives, so that one seems early for the next tick.
-func TestAResendLearnsTheTickOfItsGrant(t *testing.T) {
-	withMachines(t, func(w *world, a, _ *machine) {
-		w.pass(280 * time.Second)
-		x := unattended("*/5 * * * *")
-		for x.Attempt = 1; x.Attempt <= 2; x.Attempt++ {
-			a.send(1, "k", x)
-			w.commitAll()
-			if got := a.answer(Granted).Ext; got.Tick != at(0) || got.PeriodEnd != at(5*time.Minute) {
-				t.Errorf("attempt %d: got the period %v to %v", x.Attempt, time.UnixMilli(int64(got.Tick)), time.UnixMilli(int64(got.PeriodEnd)))
+// sendTwice sends a claim and its resend, and checks that all answers have a tick. It returns the last answer.
+func (m *machine) sendTwice(x wire.Fields, tick time.Duration) (last Answer) {
+	m.w.t.Helper()
+	m.sent++
+	for x.Attempt = 1; x.Attempt <= 2; x.Attempt++ {
+		m.send(m.sent, "k", x)
+		m.w.commitAll()
+		for _, got := range m.take() {
+			last = got.Answer
+			hasTick := last.Outcome == Granted || last.Outcome == Queued
+			if hasTick && last.Ext.Tick != at(tick) {
+				m.w.t.Errorf("attempt %d: got the tick %v, want %v", x.Attempt, time.UnixMilli(int64(last.Ext.Tick)), tick)
 			}
 		}
+	}
+	return last
+}
+
+// The first attempt is in the record when the second arrives, which could make that one seem early for the next tick.
+func TestTheResendOfADelayedStartKeepsItsTick(t *testing.T) {
+	const schedule, period, delay = "*/5 * * * *", 5 * time.Minute, 280 * time.Second
+	t.Run("granted", func(t *testing.T) {
+		withMachines(t, func(w *world, a, b *machine) {
+			w.pass(delay)
+			a.report(a.sendTwice(unattended(schedule), 0).Token, wire.OutcomeSucceeded, 0)
+			a.answer(Released)
+			w.pass(period - delay)
+			b.succeed(unattended(schedule))
+			w.pass(delay)
+			a.ask(unattended(schedule), Skipped) // its machine had not yet asked for this tick
+		})
+	})
+	t.Run("granted to a machine that the record doesn't list", func(t *testing.T) {
+		withMachines(t, func(w *world, _, _ *machine) {
+			w.pass(delay)
+			nameless := w.machine(" 3")
+			if got := nameless.sendTwice(unattended(schedule), 0); got.Outcome != Granted || got.Ext.PeriodEnd != at(period) {
+				t.Errorf("got %+v", got)
+			}
+		})
+	})
+	t.Run("waiting", func(t *testing.T) {
+		withMachines(t, func(w *world, a, b *machine) {
+			a.succeed(unattended(schedule))
+			w.pass(period + delay)
+			b.ask(unattended(schedule), Granted)
+			x := unattended(schedule)
+			x.Wait = time.Minute
+			if got := a.sendTwice(x, period); got.Outcome != Queued {
+				t.Errorf("got %+v", got)
+			}
+		})
 	})
 }
 
