@@ -136,3 +136,17 @@ func TestEachQuotedMessageFindsItsCure(t *testing.T) {
 		}
 	}
 }
+
+func TestAContractionIsTheSamePhraseAsItsLongForm(t *testing.T) {
+	for short, long := range map[string]string{
+		"My job didn't run":     "my job did not run",
+		"It doesn’t start":      "it does not start",
+		"Don't repeat a job":    "do not repeat a job",
+		"A lock isn't enough":   "a lock is not enough",
+		"My job wasn't started": "my job was not started",
+	} {
+		if phrase(short) != phrase(long) {
+			t.Errorf("%q gives %q, but %q gives %q", short, phrase(short), long, phrase(long))
+		}
+	}
+}

@@ -79,6 +79,7 @@ func phrase(text string) string {
 var synonyms = [...]struct{ typed, meant string }{
 	{" back up ", " backup "}, {" log in ", " sign in "}, {" login ", " sign in "}, {" sso ", " singl sign on "},
 	{" postgresql ", " postgr "}, {" k8s ", " kubernet "}, {" timezon ", " tim zon "}, {" failover ", " fail over "},
+	{" didn t ", " did not "}, {" doesn t ", " doe not "}, {" don t ", " do not "}, {" isn t ", " is not "}, {" wasn t ", " was not "},
 }
 
 // fillers are the stems that make a question or a heading a sentence, and don't say what it is about.
