@@ -13,6 +13,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 )
@@ -197,6 +199,37 @@ func TestASoleVoterLeadsAfterTheTermOfAnInterruptedRecovery(t *testing.T) {
 			m.reboot(t, other)
 			if skipped := wantEqualStates(t, other).Next - before; skipped < lock.TokenJump {
 				t.Errorf("after term %d: the recovery has skipped only %d tokens", term, skipped)
+			}
+		})
+	}
+}
+
+func TestVotersLeaveOutTheTermOfAnInterruptedRecovery(t *testing.T) {
+	for _, voters := range []int{2, 3, 5} {
+		inMesh(t, voters, nil, func(t *testing.T, m *mesh) {
+			first := m.commitGrant(t, "x").Token
+			other := m.others(m.leader(t))[0]
+			other.end(t)
+			if err := other.disk.SetUint64(raftTermKey, termJump-1); err != nil {
+				t.Fatal(err)
+			}
+			m.reboot(t, other)
+			time.Sleep(20 * time.Second)
+
+			if got := wantEqualStates(t, m.nodes...).Term; got <= termJump {
+				t.Errorf("%d voters: got term %d, want one after the recovery's", voters, got)
+			}
+			if next := m.commitGrant(t, "y").Token; next <= first {
+				t.Errorf("%d voters: got token %d after %d", voters, next, first)
+			}
+			for _, n := range m.nodes {
+				g, _ := n.current()
+				searchBackward(g.stores.Log, func(e *raft.Log) bool {
+					if isRecoveryTerm(e.Term) {
+						t.Errorf("%d voters: entry %d has term %d", voters, e.Index, e.Term)
+					}
+					return false
+				})
 			}
 		})
 	}
