@@ -1,8 +1,6 @@
 package service
 
 import (
-	"time"
-
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
 )
@@ -63,23 +61,4 @@ func (s *Service) settleJobRequest(r *jobRequest, result *lock.Result) {
 		a.Outcome, a.Token, a.Ext = Watched, result.Token, s.settleWatch(r, result)
 	}
 	s.out.deliver(r.session, &a)
-}
-
-// jobView is what a request needs to know before its schedule is parsed. That is slow, so the service is not locked
-// meanwhile, and the view can be outdated. It only chooses among ticks that are all valid.
-type jobView struct {
-	record  *lock.Job     // may be nil
-	host    string        // of the client
-	started time.Duration // the request's start, as the leader's Unix time
-}
-
-// viewJob returns a zero view for a request without a schedule. x may be nil.
-func (s *Service) viewJob(c *Session, key string, x *wire.Fields) jobView {
-	if x == nil || x.Schedule == "" {
-		return jobView{}
-	}
-	age := unix(x.Clock) - unix(x.Start)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return jobView{record: s.table.job(key), host: c.holder.Host(), started: s.table.clock.wall() - age}
 }

@@ -105,7 +105,7 @@ func (v jobView) periodOfStart(ticks *schedule.Schedule, start time.Time, x *wir
 		lateAfter, lead = x.LateAfter, shortLead
 	}
 	mayBeDelayed := start.Sub(current.Tick) <= lateAfter && current.Next.Sub(start) > lead
-	if mayBeDelayed && v.record.AwaitsStart(v.host, unixOf(current.Tick), v.started) {
+	if mayBeDelayed && v.isDelayedFor(unixOf(current.Tick)) {
 		return current, nil
 	}
 	return ticks.PeriodOfStart(start)
@@ -234,7 +234,7 @@ func (t *table) addJobInfo(a *Answer, w *waiter) {
 	}
 	switch a.Outcome {
 	case Granted:
-		// The record owns the tick of a grant. A resend can compute another, if the record doesn't list its machine.
+		// The record owns the tick of a grant. A resend can compute another, if its view was outdated.
 		j := t.job(w.key)
 		if j != nil && j.Running.Token == a.Token {
 			addTick(x, &j.Running)
