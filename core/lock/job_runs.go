@@ -48,7 +48,10 @@ func (m *Machine) beginRun(j *Job, c *Command, token uint64) Run {
 	if !c.Options.Again {
 		j.Alerts = c.alerts()
 	}
-	if m.level >= WatchLevel {
+	// The grant of a waiter is no new request. It would make the machine's next start look like this one, and a pod
+	// like a machine that returns.
+	hasAskedForIt := c.Options.Tick != 0 && !c.Options.Again && j.Asker(c.Holder.Host()).Tick == c.Options.Tick
+	if m.level >= WatchLevel && !hasAskedForIt {
 		j.noteAsker(c)
 	}
 	j.Runs = slices.DeleteFunc(slices.Clone(j.Runs), func(r Run) bool { return r.Ending == Missed && r.samePeriod(&run) })

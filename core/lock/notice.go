@@ -136,31 +136,24 @@ func (j *Job) noteDrift(c *Command) {
 	j.Drifted = Drifted{Drift: c.Notice.Drift, Host: c.Holder.Host(), At: c.Wall, PlanID: s.Plan.ID, Tick: s.Tick, Next: s.End, Repeated: repeated}
 }
 
-// AwaitsStart reports whether a tick still lacks a start of this machine: it has no run at all, or the machine has asked
-// for earlier ticks only. j may be nil.
-func (j *Job) AwaitsStart(host string, tick time.Duration) bool {
+// startError is how far apart the requests of one start can seem. They may come from several processes, a resend takes
+// time to arrive, and it may find a leader with another clock.
+const startError = 5 * time.Second
+
+// AwaitsStart reports whether a tick lacked a start of this machine until the given one: it has no run at all, or the
+// machine had asked for earlier ticks only. started is by the leader's clock. j may be nil.
+func (j *Job) AwaitsStart(host string, tick, started time.Duration) bool {
 	if j == nil {
 		return true
 	}
-	hasRun := j.hasRun(func(r Run) bool { return r.For >= tick })
-	asked := j.Asker(host).Tick
-	return !hasRun || asked != 0 && asked < tick
-}
-
-// AskedInVain reports whether a machine has last asked for this tick, at the given time or later, and has no run of it.
-// A grant also counts as asking, so the time says nothing about a machine with a run. j may be nil.
-func (j *Job) AskedInVain(host string, tick, since time.Duration) bool {
 	asker := j.Asker(host)
-	if asker.Tick != tick || asker.At < since {
-		return false
+	isTheSameStart := asker.Tick == tick && asker.At >= started-startError
+	if isTheSameStart {
+		return true
 	}
-	return !j.hasRun(func(r Run) bool { return r.For == tick && Holder{Name: r.Holder}.Host() == host })
-}
-
-// hasRun reports whether a run that has begun matches.
-func (j *Job) hasRun(matches func(Run) bool) bool {
-	begun := func(r Run) bool { return r.Token != 0 && matches(r) }
-	return begun(j.Done()) || slices.ContainsFunc(j.Current(), begun) || slices.ContainsFunc(j.Runs, begun)
+	isItsRun := func(r Run) bool { return r.Token != 0 && r.For >= tick }
+	hasRun := isItsRun(j.Done()) || slices.ContainsFunc(j.Current(), isItsRun) || slices.ContainsFunc(j.Runs, isItsRun)
+	return !hasRun || asker.Tick != 0 && asker.Tick < tick
 }
 
 // notice applies KindNotice.

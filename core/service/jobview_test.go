@@ -139,22 +139,21 @@ func TestARepeatKeepsTheTickOfItsWaiterOrGrant(t *testing.T) {
 	}
 }
 
-// The first attempt was skipped, so it has left only its machine in the record.
-func TestAResendFindsItsTickInTheRecord(t *testing.T) {
+// The first request was skipped, so it has left only its machine in the record.
+func TestTheRecordRecognizesAStartByItsMachineAndTime(t *testing.T) {
 	const period = 5 * time.Minute
 	for _, c := range []struct {
 		name    string
 		later   time.Duration // than the first start
+		claim   byte
 		attempt uint64
-		stamp   wire.Stamp
 		want    time.Duration
 	}{
-		{"the same start", 0, 2, wire.Stamp{}, period},
-		{"by a clock that is a little off", 4 * time.Second, 2, wire.Stamp{}, period},
-		{"a stateless repeat with its place", 0, 0, wire.Stamp{1}, period},
-		{"a new start", 0, 1, wire.Stamp{}, 2 * period},
-		{"a new stateless start", 0, 0, wire.Stamp{}, 2 * period},
-		{"a later start whose first attempt was lost", 6 * time.Second, 2, wire.Stamp{}, 2 * period},
+		{"a resend", 0, 1, 2, period},
+		{"a stateless repeat", 0, 1, 0, period},
+		{"another process", 4 * time.Second, 2, 1, period},
+		{"a new start", 6 * time.Second, 2, 1, 2 * period},
+		{"a new start whose first attempt was lost", 6 * time.Second, 2, 2, 2 * period},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			withMachines(t, func(w *world, a, b *machine) {
@@ -167,14 +166,34 @@ func TestAResendFindsItsTickInTheRecord(t *testing.T) {
 
 				w.pass(10 * time.Second)
 				x.Start += uint64(c.later.Milliseconds())
-				x.Stamp = c.stamp
-				a.wantTick(2, c.attempt, x, c.want)
+				a.wantTick(c.claim, c.attempt, x, c.want)
 			})
 		})
 	}
 }
 
-// The grant of a start that has waited looks in the record as if its machine had just asked.
+func TestTheProcessesOfAMachineShareTheTickOfADelayedStart(t *testing.T) {
+	withMachines(t, func(w *world, a, _ *machine) {
+		w.pass(280 * time.Second)
+		x := unattended(fiveMinutes)
+		x.Wait = time.Minute
+		a.wantTick(1, 1, x, 0)
+		w.machine("web-1 job[7]").wantTick(2, 1, x, 0)
+	})
+}
+
+func TestAResendKeepsItsTickAfterItsLostGrantHasExpired(t *testing.T) {
+	withMachines(t, func(w *world, a, _ *machine) {
+		w.pass(275 * time.Second)
+		x := unattended(fiveMinutes)
+		a.wantTick(1, 1, x, 0)
+		w.pass(12 * time.Second)
+		w.commitAll()
+		a.wantTick(1, 2, x, 0)
+	})
+}
+
+// The grant of a start that has waited must not look as if its machine had just asked.
 func TestAnEarlyStartAfterALateTakeoverIsForTheNextTick(t *testing.T) {
 	for attempt := range uint64(3) {
 		withMachines(t, func(w *world, a, b *machine) {
@@ -192,6 +211,9 @@ func TestAnEarlyStartAfterALateTakeoverIsForTheNextTick(t *testing.T) {
 			w.commitAll()
 			a.report(a.answer(Granted).Token, wire.OutcomeSucceeded, 0)
 			a.answer(Released)
+			if got := w.s.table.job("k").Asker("web-1"); got.Returns || got.At != unix(at(0)) {
+				t.Errorf("after one request, the record has %+v", got)
+			}
 
 			w.pass(3 * time.Second)
 			a.wantTick(1, attempt, unattended(fiveMinutes), 5*time.Minute)
