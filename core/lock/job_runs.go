@@ -48,11 +48,10 @@ func (m *Machine) beginRun(j *Job, c *Command, token uint64) Run {
 	if !c.Options.Again {
 		j.Alerts = c.alerts()
 	}
-	// The grant of a waiter is no new request. It would make the machine's next start look like this one, and a pod
-	// like a machine that returns.
-	hasAskedForIt := c.Options.Tick != 0 && !c.Options.Again && j.Asker(c.Holder.Host()).Tick == c.Options.Tick
-	if m.level >= WatchLevel && !hasAskedForIt {
-		j.noteAsker(c)
+	if m.level >= WatchLevel {
+		// With a schedule, the command knows when its request arrived. The time of a waiter's grant would make the
+		// machine's next start look like this one, and a pod like a machine that returns.
+		j.noteAsker(c, cmp.Or(c.Options.Plan.Since, c.Wall))
 	}
 	j.Runs = slices.DeleteFunc(slices.Clone(j.Runs), func(r Run) bool { return r.Ending == Missed && r.samePeriod(&run) })
 	return run

@@ -60,12 +60,12 @@ func (j *Job) WouldNoteAsker(host string, at time.Duration, s *Schedule) bool {
 	return host != "" && ((at-known.At).Abs() >= askerGrain || s.Tick > known.Tick)
 }
 
-func (j *Job) noteAsker(c *Command) {
+func (j *Job) noteAsker(c *Command, at time.Duration) {
 	host, s := c.Holder.Host(), &c.Options.Schedule
-	if !j.WouldNoteAsker(host, c.Wall, s) {
+	if !j.WouldNoteAsker(host, at, s) {
 		return
 	}
-	asker := Asker{Host: host, At: c.Wall, Tick: max(s.Tick, j.Asker(host).Tick)}
+	asker := Asker{Host: host, At: at, Tick: max(s.Tick, j.Asker(host).Tick)}
 	others := slices.DeleteFunc(slices.Clone(j.Askers), func(a Asker) bool { return a.Host == host })
 	asker.Returns = len(others) < len(j.Askers)
 	if len(others) == MaxAskers {
@@ -166,7 +166,7 @@ func (m *Machine) notice(c *Command) Status {
 		return NoRecord
 	}
 	j := new(*old)
-	j.noteAsker(c)
+	j.noteAsker(c, c.Wall)
 	j.noteDrift(c)
 	m.putJob(j)
 	return Done

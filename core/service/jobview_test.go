@@ -236,3 +236,28 @@ func TestEachReportOfADelayedWatchedRunLearnsThatItsTickWasDone(t *testing.T) {
 		}
 	})
 }
+
+func TestAnEarlyStartAfterALateFirstReportIsForTheNextTick(t *testing.T) {
+	withMachines(t, func(w *world, a, _ *machine) {
+		run := a.begin(unattended(fiveMinutes))
+		w.pass(288 * time.Second)
+		run.tell(wire.OutcomeSucceeded)
+		w.pass(3 * time.Second)
+		if got := a.begin(unattended(fiveMinutes)).tell(0).Ext; got.Tick != at(5*time.Minute) || got.Needless {
+			t.Errorf("got %+v", got.JobInfo)
+		}
+	})
+}
+
+func TestASecondTryForATickIsANewRequestOfItsMachine(t *testing.T) {
+	withMachines(t, func(w *world, a, _ *machine) {
+		a.report(a.ask(unattended("@daily"), Granted).Token, wire.OutcomeFailed, 0)
+		a.answer(Released)
+		w.pass(9 * time.Hour)
+		w.commitAll()
+		a.succeed(unattended("@daily"))
+		if got := w.s.table.job("k").Asker("web-1"); got.At != unix(at(9*time.Hour)) {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
