@@ -159,6 +159,18 @@ func (h *History) calledAt(owner uint64) (time.Duration, bool) {
 	return at, ok
 }
 
+// outcomeOf returns the outcome of an acquire, and whether it has ended.
+func (h *History) outcomeOf(owner uint64) (outcome Outcome, ended bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, o := range h.operations {
+		if o.Owner == owner {
+			return o.Outcome, o.end.seq != 0
+		}
+	}
+	return Unknown, false
+}
+
 // Accept records that the service has accepted the operation.
 func (h *History) Accept(o *Operation) {
 	h.mu.Lock()

@@ -432,14 +432,19 @@ func (l *Ledger) Saved(node string, index uint64, content []byte) {
 		l.violation("%s saved an invalid snapshot of entry %d: %v", node, index, err)
 		return
 	}
+	if !l.forked && lock.Digest(m) != l.digestAfter(index) {
+		l.violation("%s saved a snapshot of entry %d with a wrong state", node, index)
+	}
+}
+
+// digestAfter returns the digest of the state at an index. Raft's own entries come first, and leave the machine empty.
+func (l *Ledger) digestAfter(index uint64) [32]byte {
 	for at := index; at > 0; at-- {
 		if e := l.entries[at]; e != nil {
-			if e.digest != lock.Digest(m) && !l.forked {
-				l.violation("%s saved a snapshot of entry %d with a wrong state", node, index)
-			}
-			return
+			return e.digest
 		}
 	}
+	return lock.Digest(lock.New())
 }
 
 // Restored checks the state that a node loaded from a snapshot. It must be one that the cluster was
@@ -448,7 +453,7 @@ func (l *Ledger) Restored(node string, m *lock.Machine) {
 	digest := lock.Digest(m)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.forked || digest == lock.Digest(l.machine) {
+	if l.forked || digest == l.digestAfter(0) || digest == lock.Digest(l.machine) {
 		return
 	}
 	for _, e := range l.entries {

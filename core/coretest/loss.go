@@ -71,9 +71,8 @@ func (l *Ledger) appliedAfterFork(node string, index uint64, e *lock.Entry, out 
 	for i, r := range out.Results {
 		c := &e.Commands[i]
 		switch t := l.tokens[max(c.Token, r.Token)]; {
-		case r.Status == lock.Granted && t != nil:
-			// A recovery has committed a survivor's old entry, whose token the lost nodes used too. It stays
-			// unrecorded, so CheckAnswers fails if a client receives it.
+		case r.Status == lock.Granted && t != nil && !l.takesToken(c.Owner, t):
+			// It stays unrecorded, so CheckAnswers fails if a client receives it.
 		case r.Status == lock.Granted:
 			l.tokens[r.Token] = &Grant{Key: strings.Clone(c.Key), Token: r.Token, Owner: c.Owner, Lease: c.Lease, Begun: at, claim: c.Claim, attempt: c.Attempt}
 			l.grants = append(l.grants, l.tokens[r.Token])
@@ -86,6 +85,16 @@ func (l *Ledger) appliedAfterFork(node string, index uint64, e *lock.Entry, out 
 			t.Renewals++
 		}
 	}
+}
+
+// takesToken reports whether a new grant replaces an earlier one with the same token in the record.
+//
+// A recovery commits its survivor's old entries, whose tokens the other nodes can use too, before or after it. Nobody
+// waits for such a grant any more. So the token belongs to the grant that a client has received or still waits for.
+func (l *Ledger) takesToken(owner uint64, earlier *Grant) bool {
+	outcome, earlierEnded := l.history.outcomeOf(earlier.Owner)
+	_, ended := l.history.outcomeOf(owner)
+	return earlierEnded && outcome != Granted && !ended
 }
 
 // doubted reports whether a grant was not renewed because of a recovery, although it is current.
