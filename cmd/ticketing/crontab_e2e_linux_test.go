@@ -107,6 +107,9 @@ for to; do :; done; sed '1,/^$/d' >"$(dirname "$(readlink "$0")")/../out.mail.$t
 // slowServerLine is what run prints if a busy machine doesn't let it report within its second.
 var slowServerLine = regexp.MustCompile(`(?m)^ticketing run: the result of .* is not recorded, but.*\n`)
 
+// laterTwinLine is what the second of two equal lines prints, if the first has ended before it starts.
+var laterTwinLine = regexp.MustCompile(`(?m)^ticketing run: .* succeeded for this .* It ran all the same, because it is only watched.*\n`)
+
 // outputs runs cron, and returns and removes what its jobs have mailed and written.
 func (h *cronHome) outputs(setup string) map[string]string {
 	h.runCron(withSendmail + "; " + setup)
@@ -172,6 +175,9 @@ func TestWrappedLinesMeanTheSameToDebiansCron(t *testing.T) {
 	names := slices.Concat(slices.Collect(maps.Keys(before)), slices.Collect(maps.Keys(after)))
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
+		if lines[name] == "root show twin\n" {
+			after[name] = laterTwinLine.ReplaceAllString(after[name], "")
+		}
 		if before[name] != after[name] {
 			t.Errorf("%s %s\nbefore: %q\nafter:  %q", name, lines[name], before[name], after[name])
 		}
