@@ -21,9 +21,10 @@ import (
 // The commits that count as released.
 const (
 	First  = "98929e1"
-	Second = "35354a9" // 0.1.0
-	Third  = "9031919" // 0.2.0
-	Fourth = "6972cd6" // 0.3.0
+	Second = "35354a9"  // 0.1.0
+	Third  = "9031919"  // 0.2.0
+	Fourth = "6972cd6"  // 0.3.0
+	Fifth  = "a8a341c8" // 0.4.0
 )
 
 // Recording names the files that a release wrote at a feature level.
