@@ -42,6 +42,8 @@ type Cluster struct {
 	periods     atomic.Int64 // number of serving periods so far
 	hidden      atomic.Bool  // clients can't connect
 	hasServed   atomic.Bool  // empty nodes find a sign of an earlier life
+	lives       sync.Map     // each lock.Identity that a committed entry or a recovery has begun
+	proposals   *proposals
 	crashPoints atomic.Pointer[crashPoints]
 	exited      func(*Node, error) // called when a process has ended by itself; may be nil
 
@@ -66,7 +68,7 @@ func prepare(c Config) *Cluster {
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
-	cluster := &Cluster{Network: NewNetwork(c.Seed), History: NewHistory(), config: c}
+	cluster := &Cluster{Network: NewNetwork(c.Seed), History: NewHistory(), config: c, proposals: newProposals()}
 	cluster.Ledger = NewLedger(cluster.History, cluster.durable)
 	cluster.Ledger.quota = c.quota
 	cluster.found()

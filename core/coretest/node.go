@@ -3,6 +3,7 @@ package coretest
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -41,6 +42,8 @@ type run struct {
 	node    *Node
 	replica *replica.Replica
 	service *service.Service
+	notes   *watchedNotes
+	opening atomic.Pointer[opening] // the last one
 
 	mu    sync.Mutex
 	conns map[*conn]struct{}
@@ -52,6 +55,11 @@ func (n *Node) clientAddr() string { return n.Name + ":5225" }
 
 func (n *Node) member() replica.Member {
 	return replica.Member{ID: n.Name, Raft: n.raftAddr(), Client: n.clientAddr()}
+}
+
+// violation reports that the node has broken a rule.
+func (n *Node) violation(format string, args ...any) {
+	n.cluster.Network.rules.report("%12v: %s: %s", time.Since(n.cluster.History.began), n.Name, fmt.Sprintf(format, args...))
 }
 
 func (n *Node) current() *run {
@@ -83,14 +91,15 @@ func (n *Node) Start() {
 	}
 	r := &run{node: n, conns: make(map[*conn]struct{})}
 	o := n.options()
-	o.Transport, o.Observer = r.openTransport, observer{r}
+	r.notes = o.Notes.(*watchedNotes)
+	o.Transport, o.Observer, o.WallClock, o.Ask = r.openTransport, observer{r}, r.readClock, r.ask
 	o.Fatal = func(err error) { n.cluster.wg.Go(func() { r.exit(err) }) }
 	made, err := replica.New(o)
 	if err != nil {
 		panic("coretest: " + err.Error()) // only real files could fail
 	}
 	r.replica = made
-	r.service = service.New(made, service.Config{Limits: service.DefaultLimits(), Clustered: true, WallClock: &n.clock})
+	r.service = service.New(proposer{made, r}, service.Config{Limits: service.DefaultLimits(), Clustered: true, WallClock: &n.clock})
 	r.service.SetNamespaces(n.cluster.config.namespaces())
 	n.run = r
 	made.Start(r.service)
@@ -98,7 +107,7 @@ func (n *Node) Start() {
 
 // options returns the options for a process that starts now.
 func (n *Node) options() replica.Options {
-	notes := n.Disk.OpenNote()
+	notes := &watchedNotes{NoteStore: n.Disk.OpenNote(), node: n}
 	return replica.Options{
 		NodeID: n.Name, Members: *n.founders, Self: n.member(),
 		Timers:      n.cluster.config.Timers,
@@ -141,6 +150,7 @@ func (r *run) openTransport(g replica.Guard) (replica.Transport, error) {
 	if r.dead.Load() {
 		return nil, errCrashed
 	}
+	r.opening.Store(&opening{note: r.notes.current.Load(), voters: r.node.Disk.voters()})
 	return candidate{r.node.cluster.Network.join(r.node.raftAddr(), r.node.claimedAddr(), g, r.replica.Introduction), r}, nil
 }
 
@@ -316,7 +326,9 @@ func (n *Node) TransferTo(name string, timeout time.Duration) error {
 type observer struct{ run *run }
 
 func (o observer) Applied(index uint64, e *lock.Entry, out *lock.Outcome, _ time.Duration) {
+	o.run.node.cluster.noteLives(e, out)
 	if !o.run.dead.Load() {
+		o.run.checkEntry(index, e, out)
 		o.run.node.cluster.Ledger.Applied(o.run.node.Name, index, e, out)
 	}
 }
@@ -339,7 +351,9 @@ func (o observer) ServingChanged(serving bool) {
 		return
 	}
 	period := n.cluster.periods.Add(1)
-	if !serving {
+	if serving {
+		o.run.checkMayServe()
+	} else {
 		period = 0
 	}
 	n.serving.Store(period)

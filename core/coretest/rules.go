@@ -62,6 +62,13 @@ func (r *rules) violation(format string, args ...any) {
 	}
 }
 
+// report records a violation that was found elsewhere.
+func (r *rules) report(format string, args ...any) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.violation(format, args...)
+}
+
 func (r *rules) err() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -108,14 +115,17 @@ func (r *rules) stored(l *raft.Log) {
 		}
 		r.commands[at] = l.Data
 	case raft.LogConfiguration:
-		var voters []string
-		for _, s := range raft.DecodeConfiguration(l.Data).Servers {
-			if s.Suffrage == raft.Voter {
-				voters = append(voters, string(s.ID))
-			}
-		}
-		r.voters[string(l.Data)] = voters
+		r.voters[string(l.Data)] = votersOf(raft.DecodeConfiguration(l.Data))
 	}
+}
+
+func votersOf(c raft.Configuration) (voters []string) {
+	for _, s := range c.Servers {
+		if s.Suffrage == raft.Voter {
+			voters = append(voters, string(s.ID))
+		}
+	}
+	return voters
 }
 
 // replaced reports whether a node has stored an entry of a later term at an index.

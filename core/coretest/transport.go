@@ -167,10 +167,12 @@ func (t *transport) handleFrom(sender replica.Introduction, args any, data []byt
 	if t.isClosed() {
 		return raft.RPCResponse{Error: errRefused}
 	}
+	before := t.introduce()
 	if err := replica.Screen(t.guard, raft.RPC{Command: args}, sender); err != nil {
 		t.net.events.count("refused requests of strangers")
 		return raft.RPCResponse{Error: err}
 	}
+	t.checkAdmitted(sender, before)
 	return t.handle(args, data)
 }
 

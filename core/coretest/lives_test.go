@@ -1,0 +1,38 @@
+package coretest
+
+import (
+	"testing"
+	"time"
+)
+
+func TestReplacedNodesDoNotServeWhileTheirSuccessorIsSlowToAnswer(t *testing.T) {
+	const (
+		delay    = 1900 * time.Millisecond // just within the limit of a status request
+		attempts = 5                       // after a split vote, the election takes longer than that
+	)
+	for range attempts {
+		inScene(t, func(s scene) {
+			successor, old := s.existing()[0], s.existing()[1:]
+			stopAll(old)
+			s.must(s.plan(successor))
+			successor.restart()
+			time.Sleep(settleTime)
+
+			s.Network.setMishaps(func(to string, _ any) mishap {
+				if to == successor.raftAddr() {
+					return mishap{lateReply, delay}
+				}
+				return mishap{}
+			})
+			periods := s.periods.Load()
+			restartAll(old)
+			time.Sleep(settleTime)
+			if s.periods.Load() != periods {
+				s.t.Error("the old nodes have served")
+			}
+			for _, n := range old {
+				s.must(n.hasYieldedTo(successor))
+			}
+		})
+	}
+}
