@@ -26,7 +26,7 @@ type Health struct {
 	Deadlocks []Deadlock `json:"deadlocks,omitempty"`
 	// Warnings don't change the State, because scripts that restart nodes wait until that is healthy.
 	Warnings []Notice `json:"warnings,omitempty"`
-	// Advisories are warnings that any client can cause. So they are only shown: no exit code or alert depends on them.
+	// Advisories are warnings that any client can cause, or that only time ends. So they are only shown: no exit code or alert depends on them.
 	Advisories []Notice `json:"advisories,omitempty"`
 	// Jobs don't change the State either. It is nil if none raises an alert.
 	Jobs *jobs.Alerts `json:"jobs,omitempty"`

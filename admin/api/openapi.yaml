@@ -1660,7 +1660,7 @@ components:
           type: array
           items: {$ref: "#/components/schemas/Notice"}
         advisories:
-          description: "warnings that any client can cause, such as lost grants. Show them, but don't alert on them"
+          description: "warnings that any client can cause, such as lost grants, or that only time ends, such as fencing tokens ahead of the clock. Show them, but don't alert on them"
           type: array
           items: {$ref: "#/components/schemas/Notice"}
         jobs: {$ref: "#/components/schemas/JobAlerts"}

@@ -159,6 +159,7 @@ func (a *API) overview(w http.ResponseWriter, r *http.Request) error {
 	f.Health, f.Upgrade = a.health(&f.Stats, members), upgradeOf(&st, members)
 	a.addFailedWebhook(&f.Health)
 	a.addLostGrants(&f.Health)
+	a.addTokensAhead(&f.Health)
 	if all := a.allJobs(); len(all) > 0 {
 		f.Jobs, f.Health.Jobs = jobs.Survey(all, time.Now())
 	}

@@ -66,6 +66,8 @@ type State struct {
 	Reason string
 	// Identity is that of the cluster or durable server, or zero.
 	Identity lock.Identity
+	// TokenTime is the time of day that the fencing tokens have reached; zero if the locks are only in memory.
+	TokenTime time.Time
 	// Superseded means that the node has stopped for good, because a restore or recovery has replaced its cluster.
 	Superseded bool
 	// Facts are those of the last SetFacts, or nil.
@@ -80,6 +82,7 @@ func (n *Node) State() State {
 	st.Facts, st.LostGrants = n.facts.Load(), n.lost.recent()
 	if n.cluster != nil {
 		st.Identity = n.cluster.replica.Identity()
+		st.TokenTime = n.cluster.replica.TokenTime()
 	}
 	return st
 }

@@ -10,7 +10,8 @@ import (
 // can notice such a return: the copy may include its memory. So the leader compares before every grant.
 //
 // Invariant: while the clock is right, no token exceeds its time in microseconds plus the skipped tokens, and each is
-// less than maxTokenLag below that. So a later grant has a higher token, in whichever copy.
+// less than maxTokenLag below that. So a later grant has a higher token, in whichever copy. After a grant under a fast
+// clock, that holds again when the right time has caught up: see reached.go.
 
 const (
 	// maxTokenLag is how far the counter may be behind the clock at a grant. A copy is older than this when it returns.
@@ -70,7 +71,12 @@ func (r *Replica) clockEntry() []byte {
 	if step == 0 {
 		return nil
 	}
-	return lock.AppendEntry(nil, &lock.Entry{Commands: []lock.Command{{Kind: lock.KindClock, Token: last + step}}})
+	return counterEntry(last + step)
+}
+
+// counterEntry returns an entry that raises the counter to a token.
+func counterEntry(token uint64) []byte {
+	return lock.AppendEntry(nil, &lock.Entry{Commands: []lock.Command{{Kind: lock.KindClock, Token: token}}})
 }
 
 // followClock commits the clockEntry, if one is due. It reports whether the proposal may follow. Otherwise it has told

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -24,7 +25,7 @@ func (r *Replica) inheritDiscarded(answers []answer) error {
 		if a.status.Skipped == nil {
 			continue
 		}
-		if err := r.hints.granted.raise(*a.status.Skipped); err != nil {
+		if err := r.hints.granted.raiseBoth(*a.status.Skipped, a.status.Reached); err != nil {
 			return err
 		}
 	}
@@ -44,8 +45,9 @@ func (r *Replica) checkCanRecover(answers []answer) error {
 	return nil
 }
 
-// recoverDiscarded returns the commands that the very first epoch needs after locks were discarded.
-func (r *Replica) recoverDiscarded() []lock.Command {
+// recoverDiscarded returns the commands that the very first epoch needs after locks were discarded. They follow
+// those that set its level.
+func (r *Replica) recoverDiscarded(level []lock.Command) []lock.Command {
 	skipped := r.hints.granted.value.Load()
 	if skipped == nil || r.Status().Epoch > 0 {
 		return nil
@@ -54,7 +56,8 @@ func (r *Replica) recoverDiscarded() []lock.Command {
 	if grace > 0 {
 		r.log.Warn("earlier locks were discarded, and clients may still hold them: starting with a grace period", "file", r.hints.granted.path)
 	}
-	return []lock.Command{{Kind: lock.KindRecover, Recovery: &lock.Recovery{Grace: grace, Jump: lock.TailJump, Skipped: *skipped}}}
+	followsClock := slices.ContainsFunc(level, func(c lock.Command) bool { return c.Level >= lock.IdentityLevel })
+	return []lock.Command{{Kind: lock.KindRecover, Recovery: &lock.Recovery{Grace: grace, Jump: r.discardedJump(followsClock), Skipped: *skipped}}}
 }
 
 // outwaitDiscarded returns when all leases have ended that this directory had before the given time.

@@ -21,6 +21,7 @@ type fsm struct {
 	broken   func(error)              // called if this node can't apply an entry or a snapshot
 	changed  func()                   // called when a member's addresses or the identity may have changed
 	learned  func(lock.Lineage) error // stores a new lineage; may be nil
+	batched  func(*lock.Machine)      // called after each batch, before its responses and without a lock; may be nil
 	hints    *hints
 	progress *atomic.Uint64 // see Replica.progress
 	applied  atomic.Uint64  // index of the last entry that was applied; 0 before the first
@@ -99,6 +100,9 @@ func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 		if l.Type == raft.LogCommand {
 			responses[i] = f.Apply(l)
 		}
+	}
+	if f.batched != nil {
+		f.batched(f.machine)
 	}
 	return responses
 }

@@ -55,6 +55,8 @@ type generation struct {
 
 	configuring sync.Mutex // held while raft's configuration changes
 
+	reachedFailed time.Time // when recordReached last failed; zero after a success
+
 	enteredTerm     atomic.Uint64 // ahead of raft's term while that is being written
 	transferring    atomic.Bool   // a leadership transfer is in progress or has succeeded
 	progress        atomic.Bool   // see progressed
@@ -164,6 +166,7 @@ func (g *generation) open() error {
 	}
 	g.fsm = newFSM(r.opts.Observer, g.fail, g.leadership.poke)
 	g.fsm.hints, g.fsm.progress, g.fsm.learned = &r.hints, &r.progress, r.learnLineage
+	g.fsm.batched = g.recordReached
 	notify := make(chan bool)
 	cfg := r.raftConfig()
 	cfg.NotifyCh = notify

@@ -17,7 +17,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/durable"
 )
 
-// Two files in the data directory have one decimal number each, for scripts that can't read the log.
+// Two files in the data directory start with a decimal number, for scripts that can't read the log.
 const (
 	// levelFile has the feature level that a program needs to open the directory. It rises before the
 	// first entry or snapshot of that level is stored.
@@ -27,11 +27,16 @@ const (
 	grantedFile = ".granted"
 )
 
+// reachedLabel precedes the second number in grantedFile: see reached.go. Versions before 0.5.0 take such a file for
+// one with unknownSkipped.
+const reachedLabel = " reached="
+
 // hint is a file with a number that only rises. Without a path, it stores nothing and never has a number.
 type hint struct {
 	path    string
 	writing sync.Mutex
 	value   atomic.Pointer[uint64] // nil if there is no file
+	reached atomic.Uint64          // only in grantedFile; 0 if it has none. It only rises, too
 }
 
 // load reads the file. One without a multiple of unit counts as unknown.
@@ -45,24 +50,47 @@ func (h *hint) load(dir, name string, unit, unknown uint64) error {
 		return err
 	}
 	text, whole := strings.CutSuffix(string(data), "\n")
-	n, err := strconv.ParseUint(text, 10, 64)
-	if err != nil || !whole || n%unit != 0 {
-		n = unknown
+	first, second, hasSecond := strings.Cut(text, reachedLabel)
+	n, firstIsValid := parseMultiple(first, unit)
+	reached, secondIsValid := parseMultiple(second, reachedStep)
+	isIntact := whole && firstIsValid && secondIsValid == hasSecond
+	if !isIntact {
+		n, reached = unknown, 0
 	}
+	h.reached.Store(reached)
 	h.value.Store(&n)
 	return nil
 }
 
+func parseMultiple(text string, unit uint64) (n uint64, ok bool) {
+	n, err := strconv.ParseUint(text, 10, 64)
+	return n, err == nil && n%unit == 0
+}
+
 // raise returns when the file has at least n, also after a crash.
-func (h *hint) raise(n uint64) error {
+func (h *hint) raise(n uint64) error { return h.raiseBoth(n, 0) }
+
+// raiseBoth is raise for both numbers of grantedFile.
+func (h *hint) raiseBoth(n, reached uint64) error {
 	h.writing.Lock()
 	defer h.writing.Unlock()
-	if old := h.value.Load(); h.path == "" || old != nil && *old >= n {
+	old, oldReached := h.value.Load(), h.reached.Load()
+	isCurrent := old != nil && *old >= n && oldReached >= reached
+	if h.path == "" || isCurrent {
 		return nil
 	}
-	if err := durable.WriteFile(h.path, fmt.Appendln(nil, n)); err != nil {
+	if old != nil {
+		n, reached = max(n, *old), max(reached, oldReached)
+	}
+
+	text := strconv.FormatUint(n, 10)
+	if reached > 0 {
+		text += reachedLabel + strconv.FormatUint(reached, 10)
+	}
+	if err := durable.WriteFile(h.path, fmt.Appendln(nil, text)); err != nil {
 		return fmt.Errorf("write %s: %w", h.path, err)
 	}
+	h.reached.Store(reached)
 	h.value.Store(new(n))
 	return nil
 }

@@ -157,6 +157,9 @@ func (g *generation) begin(change uint64) error {
 	if epoch, err = g.recoverTail(epoch); err != nil {
 		return err
 	}
+	if err := g.regainReached(); err != nil {
+		return err
+	}
 	if err := g.recordSkipped(); err != nil {
 		return err
 	}
@@ -201,7 +204,8 @@ func (g *generation) barrier() error {
 // beginEpoch applies the entry that starts an epoch. The entry also adds members that are
 // missing in the replicated state.
 func (g *generation) beginEpoch() (uint64, error) {
-	e := g.epochEntry(slices.Concat(g.initialLevel(), g.r.recoverDiscarded(), g.r.recoveredLife())...)
+	level := g.initialLevel()
+	e := g.epochEntry(slices.Concat(level, g.r.recoverDiscarded(level), g.r.recoveredLife())...)
 	g.r.view(func(m *lock.Machine) { e.Commands = append(e.Commands, g.missingMembers(m)...) })
 	out, err := g.apply(lock.AppendEntry(nil, &e), func() {})
 	if err != nil {

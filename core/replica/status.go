@@ -62,6 +62,7 @@ type Status struct {
 	ReloadFailed  bool        `json:"reload_failed,omitempty"` // set by core/node
 	Survivor      *Survivor   `json:"survivor,omitempty"`
 	Skipped       *uint64     `json:"skipped,omitempty"` // the number in grantedFile; nil without one
+	Reached       uint64      `json:"reached,omitempty"` // the time in grantedFile
 	Tail          Tail        `json:"tail,omitempty"`
 	LongTail      bool        `json:"long_tail,omitempty"`     // more than one write may be lost
 	Lossless      bool        `json:"lossless_tail,omitempty"` // the tail is not intact, but nothing acknowledged is lost
@@ -95,6 +96,7 @@ func (r *Replica) Status() Status {
 	r.mu.Unlock()
 	st.State, st.Diverged, st.Survivor = new(Checkpoint), errors.Is(why, errDiverged), r.survivor.Load()
 	st.Skipped, st.LeasesEnded = r.hints.granted.value.Load(), r.leasesEnded.Load()
+	st.Reached = r.hints.granted.reached.Load()
 	st.Strangers = r.ownStrangers()
 	if f := r.fsm.Load(); f != nil {
 		*st.State = f.checkpoint()

@@ -37,6 +37,7 @@ const (
 	Rules         = "rules"
 	SignIn        = "sign-in"
 	Stranger      = "stranger"
+	TokensAhead   = "tokens-ahead"
 	Victims       = "victims"
 )
 
@@ -75,6 +76,7 @@ var Sections = [...]struct{ Topic, Section string }{
 	{Rules, "docs/namespaces.md#rules"},
 	{SignIn, cures + "#the-console-asks-me-to-sign-in"},
 	{Stranger, cures + "#a-node-is-refused"},
+	{TokensAhead, cures + "#fencing-tokens-are-ahead-of-the-clock"},
 	{Victims, "docs/console.md#victims-of-an-outage"},
 }
 

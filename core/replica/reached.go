@@ -1,0 +1,89 @@
+package replica
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// Without its skipped tokens, the counter is a time in microseconds: the time that it has reached. That is in the future
+// after a grant under a fast clock, and the server can't know it then. So every node records it in grantedFile, and a
+// state that has lost it gets it back.
+//
+// Invariant: before a node answers a grant, the token is less than reachedStep above the sum of the two numbers in its
+// grantedFile, unless writing that has failed. The recorded time is never more than a counter has really reached, and
+// doesn't count as skipped tokens. So no restart or change of leader adds to a lead, and the clock catches up with it.
+
+const (
+	// reachedStep is the unit of the recorded time, in microseconds. So the file changes once in 4.5 minutes.
+	reachedStep = 16 * lock.TailJump
+	// reachedRetry is the pause after a failure to record it.
+	reachedRetry = 10 * time.Second
+)
+
+// reachedBy returns the time that the counter of a machine has reached, or 0 if it has no next token.
+func reachedBy(m *lock.Machine) uint64 {
+	if m.NextToken() == 0 {
+		return 0
+	}
+	return m.NextToken() - 1 - m.Skipped()
+}
+
+// TokenTime returns the time of day that the fencing tokens have reached. If that is in the future, they don't follow
+// the clock until then.
+func (r *Replica) TokenTime() time.Time {
+	var reached uint64
+	r.view(func(m *lock.Machine) { reached = reachedBy(m) })
+	return time.UnixMicro(int64(min(reached, lock.MaxClockToken)))
+}
+
+// recordReached keeps the time in grantedFile up to date. Only the goroutine that applies entries calls it.
+//
+// A failure doesn't end the generation. The log has the counter too, and may still work without free space, descriptors
+// or its directory.
+func (g *generation) recordReached(m *lock.Machine) {
+	if !m.HasGranted() || time.Since(g.reachedFailed) < reachedRetry {
+		return
+	}
+	err := g.r.hints.granted.raiseBoth(m.Skipped(), reachedBy(m)/reachedStep*reachedStep)
+	if err == nil {
+		g.reachedFailed = time.Time{}
+		return
+	}
+	if g.reachedFailed.IsZero() {
+		g.r.log.Warn("cannot record the fencing tokens outside the log; until that works, discarding the data under a wrong clock can lower them", "error", err)
+	}
+	g.reachedFailed = time.Now()
+}
+
+// regainReached raises the counter of a new leader to the time in its grantedFile. The recovery or restore that follows
+// a loss has skipped the rest of that reachedStep.
+func (g *generation) regainReached() error {
+	recorded := g.r.hints.granted.reached.Load()
+	var token uint64
+	g.r.view(func(m *lock.Machine) {
+		if m.Level() >= lock.IdentityLevel && reachedBy(m) < recorded {
+			token = recorded + m.Skipped()
+		}
+	})
+	if token == 0 {
+		return nil
+	}
+	if _, err := g.apply(counterEntry(token), func() {}); err != nil {
+		return fmt.Errorf("raise the fencing tokens: %w", err)
+	}
+	g.r.log.Warn("raised the fencing tokens to those that this data directory had before", "file", g.r.hints.granted.path)
+	return nil
+}
+
+// discardedJump returns how many tokens to skip after locks were discarded. A cluster that starts below
+// lock.IdentityLevel has no command for regainReached. Its tokens don't follow the clock, so it skips the lead, once.
+func (r *Replica) discardedJump(followsClock bool) uint64 {
+	if followsClock {
+		return reachedStep
+	}
+	recorded := r.hints.granted.reached.Load()
+	now := uint64(time.Now().UnixMicro()-1) / reachedStep * reachedStep // the first epoch sets the counter to at least this
+	return reachedStep + recorded - min(recorded, now)
+}
