@@ -114,7 +114,7 @@ paths:
       responses:
         "200":
           description: The node knows a leader and doesn't drain.
-          headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
+          headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}, Ticketing-Age-Ms: {$ref: "#/components/headers/Age"}}
           content: {application/json: {schema: {type: object, required: [ready], properties: {ready: {type: boolean}}}}}
         "503": {$ref: "#/components/responses/Unavailable"}
 components:
@@ -142,6 +142,9 @@ components:
       description: Belongs to traceparent. One that is invalid or longer than 512 bytes is ignored.
       schema: {type: string}
   headers:
+    Age:
+      description: For how many milliseconds the cluster has had its origin, at least. Of the errors, only other_cluster has it. It may be missing.
+      schema: {type: integer, minimum: 1}
     Identity:
       description: The identity of the cluster. It is missing without a leader, below feature level 8, and on a server in memory.
       schema: {$ref: "#/components/schemas/Identity"}
@@ -156,7 +159,7 @@ components:
       content: {application/json: {schema: {$ref: "#/components/schemas/Problem"}}}
     Unavailable:
       description: There is no leader, the outcome is unknown, or this is another cluster. Repeat the request, an acquire with the same claim.
-      headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
+      headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}, Ticketing-Age-Ms: {$ref: "#/components/headers/Age"}}
       content: {application/json: {schema: {$ref: "#/components/schemas/Problem"}}}
   schemas:
     Key: {type: string, minLength: 1, maxLength: 128, pattern: '^[^ \n\r]+$'}

@@ -47,7 +47,7 @@ func TestClientReceivesTheWholeStatus(t *testing.T) {
 			Self: b, Role: replica.Leader, Ready: true, Reason: "why", Draining: true, Leader: b, Term: 7, Voters: []string{"a", "b"},
 			Storage: replica.HasState, List: "4f1d", LastTerm: 6, Last: 1203, Commit: 1202, Applied: 1201, Held: 42,
 			Next: 1<<63 + 1, Epoch: 3, Time: time.Hour, GracePeriod: time.Minute, Supports: 2, Level: 1, Skipped: new(uint64(0)),
-			State: &replica.Checkpoint{Index: 1201}, Diverged: true, Configuration: "9c2e", Survivor: &replica.Survivor{},
+			State: &replica.Checkpoint{Index: 1201}, Diverged: true, Configuration: "9c2e", OriginAge: time.Hour, Survivor: &replica.Survivor{},
 			Tail: replica.TailTorn, LongTail: true, Lossless: true, Progress: 77, Namespaces: "0f31", ReloadFailed: true,
 			Introduction: replica.Introduction{Lineage: lock.Lineage{Identity: life, Continues: []uint64{1<<63 + 1}}, Directory: 4, Replaces: 5},
 			Strangers:    []replica.Stranger{{ID: "c", Identity: life}}, Successor: &replica.Successor{Member: b, Identity: life},

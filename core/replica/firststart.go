@@ -98,6 +98,7 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 		r.setWaiting(err)
 		if step == stepPrepare || step == stepBootstrap {
 			r.learnLeasesEnded(answers)
+			r.learnWait(answers)
 		}
 		switch {
 		case errors.Is(err, ErrEmptied), errors.Is(err, ErrRemoved):
@@ -370,6 +371,7 @@ func (r *Replica) updateNote(change func(*note)) error {
 	}
 	r.mu.Lock()
 	r.note = n
+	r.age.setOrigin(n.lineage().Origin)
 	r.mu.Unlock()
 	return nil
 }

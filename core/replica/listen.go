@@ -43,6 +43,13 @@ func (o *Options) listenTime() time.Duration {
 // is not authenticated, so it only makes the node wait.
 func (g *generation) listenForCluster() (err error) {
 	r := g.r
+	quietSince := time.Now() // all members are empty, and no other cluster has called
+	defer func() {
+		if err == nil {
+			r.countWait(quietSince)
+		}
+	}()
+
 	var wait *delay
 	if sign := r.signOfEarlierLife(); sign != "" {
 		wait = r.beginDelay(sign, time.Now())
@@ -67,6 +74,9 @@ func (g *generation) listenForCluster() (err error) {
 		}
 
 		wasCalled := r.refusedCalls() != refused
+		if wasCalled {
+			quietSince = time.Now()
+		}
 		why := r.checkDelay(wait)
 		if why == nil && wasCalled {
 			why = errCalled

@@ -27,6 +27,7 @@ type Replica struct {
 	lock       *os.File            // locks the data directory; nil with Options.Stores
 	hints      hints
 	tokenClock tokenClock
+	age        originAge
 
 	leasesEnded atomic.Bool // no lease of an earlier life is live; see earlierlife.go
 
@@ -89,6 +90,7 @@ func New(o Options) (*Replica, error) {
 		return nil, errors.Join(err, r.unlock())
 	}
 	r.note, r.storage = n, HasState
+	r.age.setOrigin(n.lineage().Origin)
 	if o.Single { // mark the directory: checkUnused rejects one that has files but no note
 		if err := r.updateNote(func(*note) {}); err != nil {
 			return nil, errors.Join(err, r.unlock())

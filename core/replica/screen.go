@@ -145,6 +145,7 @@ func (r *Replica) ask(ctx context.Context, m Member) (Status, error) {
 	if err := r.Admit(m.ID, st.Introduction); err != nil {
 		return Status{}, err
 	}
+	r.learnAge(st)
 	return st, nil
 }
 

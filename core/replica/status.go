@@ -73,6 +73,8 @@ type Status struct {
 	Successor       *Successor   `json:"successor,omitempty"`        // for which it has stopped
 	RecoveryRefused bool         `json:"recovery_refused,omitempty"` // it has a plan, but the omitted members are alive
 
+	OriginAge time.Duration `json:"origin_age_ns,omitempty"` // of the origin in Introduction; see originAge
+
 	// For the first start of other nodes. Versions before 0.4.0 send none of them.
 	VoterAddresses []Member `json:"voter_addresses,omitempty"` // the IDs and raft addresses of Voters
 	Delayed        bool     `json:"delayed,omitempty"`         // it is empty, and waits for the grace period
@@ -90,6 +92,7 @@ func (r *Replica) Status() Status {
 	st.Tail, st.LongTail, st.Lossless = r.note.Tail, r.note.LongTail, r.note.Lossless
 	st.Progress = r.progress.Load()
 	st.Introduction, st.Successor = r.note.introduction(), r.note.Successor
+	st.OriginAge = r.OriginAge(st.Introduction.Origin)
 	if r.note.Removed {
 		st.Role = Removed
 	}

@@ -198,5 +198,5 @@ func (s *Service) summarize() {
 	case s.role.knowsLeader():
 		state.identity = s.table.identity()
 	}
-	s.sessions.announceState(state)
+	s.sessions.announceState(state, s)
 }

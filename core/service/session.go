@@ -41,8 +41,8 @@ type nodeState struct {
 	identity lock.Identity // zero unless the node serves or knows the leader
 }
 
-func (n nodeState) answer() *Answer {
-	x := &wire.Fields{Level: uint64(n.level), Serving: n.level > 0}
+func (n nodeState) answer(ageOf ager) *Answer {
+	x := &wire.Fields{Level: uint64(n.level), Serving: n.level > 0, Age: ageOf.OriginAge(n.identity.Origin)}
 	setIdentity(x, n.identity)
 	return &Answer{Outcome: State, Ext: x}
 }
@@ -93,12 +93,12 @@ func (all *sessions) announceLeader(leader string) (more bool) {
 }
 
 // announceState sends a new State to the sessions that asked for it.
-func (all *sessions) announceState(state nodeState) {
+func (all *sessions) announceState(state nodeState, ageOf ager) {
 	if state == all.state {
 		return
 	}
 	all.state = state
-	answer := state.answer()
+	answer := state.answer(ageOf)
 	for c := range all.open.all() {
 		if c.extended && !c.ended {
 			all.out.deliver(c, answer)
@@ -142,7 +142,7 @@ func (s *Service) Extend(c *Session) {
 	s.lock(c)
 	defer s.unlock()
 	c.extended = true
-	s.out.deliver(c, s.sessions.state.answer())
+	s.out.deliver(c, s.sessions.state.answer(s))
 }
 
 // Leave ends a session. Its waiters leave their queues without an answer. If one of its grants is

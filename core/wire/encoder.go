@@ -28,7 +28,8 @@ func appendFrame(dst []byte, op Op, id, token uint64, key string, x *Fields) []b
 	e = e.flag(156, x.Stop).text(157, x.By).text(158, x.Reason).number(159, x.PausedUntil)
 	e = e.flag(160, x.SkipPaused).text(161, x.Output).text(162, x.TraceState)
 	e = e.number(163, x.Origin).number(164, x.Life).number(165, x.Generation)
-	dst = e.flag(166, x.Unattended).flag(167, x.Needless).flag(168, x.BehindRun).flag(169, x.Watched).text(170, x.Withdrawn)
+	e = e.flag(166, x.Unattended).flag(167, x.Needless).flag(168, x.BehindRun).flag(169, x.Watched).text(170, x.Withdrawn)
+	dst = e.duration(171, x.Age)
 	size := len(dst) - start - extendedHeader
 	if size > MaxBody && maxRequestBody(op) > MaxBody {
 		dst[start] = byte(OpLong)

@@ -125,6 +125,8 @@ type Fields struct {
 	TraceState string
 	// Origin, Life and Generation are the identity of the cluster in OpState. They are zero if the node announces none.
 	Origin, Life, Generation uint64
+	// Age is for how long the cluster has had that origin, at least.
+	Age time.Duration
 	Options
 	JobInfo
 	Intervention

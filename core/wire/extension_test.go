@@ -47,6 +47,7 @@ type extensionVector struct {
 		PausedUntil        uint64        `json:"paused_until"`
 
 		Origin, Life, Generation uint64
+		Age                      time.Duration
 
 		File, Withdrawn                    string
 		Run, Unattended, Needless, Watched uint64
@@ -76,7 +77,7 @@ func (v *extensionVector) body() body {
 	b := body{Op(v.Kind[0]), v.ID, f.Token, f.Key, Fields{
 		Lease: f.Lease * ms, Wait: f.Wait * ms, Minimum: f.Minimum * ms, Cooldown: f.Cooldown * ms, Waited: f.Waited * ms,
 		Attempt: f.Attempt, Level: f.Level, Serving: f.Serving == 1, Code: f.Code, Message: f.Message, TraceState: f.TraceState,
-		Origin: f.Origin, Life: f.Life, Generation: f.Generation,
+		Origin: f.Origin, Life: f.Life, Generation: f.Generation, Age: f.Age * ms,
 	}}
 	holding, _ := hex.DecodeString(f.Holding)
 	holders, _ := hex.DecodeString(f.Holders)

@@ -102,6 +102,7 @@ var fields = [...]field{
 	{168, "behind_run", "", 1},
 	{169, "watched", "J", 1},
 	{170, "withdrawn", "", MaxKey},
+	{171, "age", "", math.MaxInt64},
 }
 
 // value returns a pointer to the value with a tag of fields.
@@ -239,6 +240,8 @@ func (b *body) value(tag byte) any {
 		return &b.Watched
 	case 170:
 		return &b.Withdrawn
+	case 171:
+		return &b.Age
 	}
 	panic("wire: a field has no value")
 }

@@ -337,6 +337,7 @@ mod tests {
             origin: number("origin"),
             life: number("life"),
             generation: number("generation"),
+            age: number("age"),
             holders: hex(text(fields, "holders")).leak(),
             claim: hex(text(fields, "claim")).try_into().ok(),
             stamp: hex(text(fields, "stamp")).try_into().ok(),

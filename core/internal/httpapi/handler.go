@@ -63,6 +63,10 @@ func (s *Server) serveHTTP(w http.ResponseWriter, req *http.Request) {
 	if a.Identity != (lock.Identity{}) {
 		h.Set(identityHeader, a.Identity.String())
 	}
+	helpsToChoose := name == "ready" || a.Code == codeOtherCluster // other answers save the header
+	if helpsToChoose {
+		s.announceAge(h, a.Identity)
+	}
 	switch a.Status {
 	case http.StatusUnauthorized:
 		h.Set("WWW-Authenticate", "Bearer")

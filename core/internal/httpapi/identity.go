@@ -15,6 +15,9 @@ import (
 // identityHeader has the identity that a client follows in a request, and that of the cluster in an answer.
 const identityHeader = "Ticketing-Identity"
 
+// ageHeader has the age of that cluster's origin in milliseconds.
+const ageHeader = "Ticketing-Age-Ms"
+
 var errIdentityHeader = errors.New("invalid header " + identityHeader + ": send the value of an earlier answer's header, or leave it out")
 
 // followedIdentity returns the identity that a request depends on, or zero. Requests about a grant or a claim
@@ -68,4 +71,12 @@ func (s *Server) identified(a reply) reply {
 		a.Identity = s.Service.Identity()
 	}
 	return a
+}
+
+// announceAge adds the age of an identity's origin to an answer, if this node knows it.
+func (s *Server) announceAge(h http.Header, id lock.Identity) {
+	age := s.Service.OriginAge(id.Origin)
+	if age > 0 {
+		h.Set(ageHeader, strconv.FormatInt(age.Milliseconds(), 10))
+	}
 }

@@ -143,6 +143,7 @@ pub(crate) struct Frame<'a> {
     pub origin: u64,
     pub life: u64,
     pub generation: u64,
+    pub age: u64,
 }
 
 impl<'a> Frame<'a> {
@@ -217,6 +218,7 @@ impl<'a> Frame<'a> {
         field(out, 163, number(self.origin));
         field(out, 164, number(self.life));
         field(out, 165, number(self.generation));
+        field(out, 171, number(self.age));
         let length = (out.len() - start - 3) as u16;
         if self.kind == b'R' && usize::from(length) > MAX_SHORT_REQUEST {
             out[start] = b'Y';
@@ -314,6 +316,7 @@ impl<'a> Frame<'a> {
                 163 => self.origin = number()?,
                 164 => self.life = number()?,
                 165 => self.generation = number()?,
+                171 => self.age = number()?,
                 _ => {}
             }
         }
