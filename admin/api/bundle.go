@@ -62,6 +62,14 @@ type Bundle struct {
 	Unconfirmed string `json:"unconfirmed,omitempty"`
 	// Start is different after each restart.
 	Start string `json:"start"`
+	// FirstStart is nil unless the node is empty, and waits for earlier locks to expire.
+	FirstStart *FirstStart `json:"first_start,omitempty"`
+}
+
+// FirstStart is the wait of an empty node that may have served before.
+type FirstStart struct {
+	Reason    string `json:"reason"` // it doesn't change during the wait
+	Remaining int64  `json:"remaining_ms"`
 }
 
 // BundleRequest is the body of apply-bundle.
@@ -110,6 +118,9 @@ func (a *API) bundle(w http.ResponseWriter, _ *http.Request) error {
 		status = a.Bundles.Status()
 	}
 	status.Start = a.run
+	if wait := a.Node.State().Wait; wait != nil {
+		status.FirstStart = &FirstStart{wait.Reason, wait.Remaining.Milliseconds()}
+	}
 	answer.JSON(w, status)
 	return nil
 }

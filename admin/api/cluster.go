@@ -42,6 +42,11 @@ type Member struct {
 	Level   uint32 `json:"supports_level"`
 	// SaysRemoved is set if the member rejects the answering node as a removed one.
 	SaysRemoved bool `json:"says_removed,omitempty"`
+	// Starting and Empty are what the member says about itself: it is opening its data directory, or has found no data there.
+	Starting bool `json:"starting,omitempty"`
+	Empty    bool `json:"empty,omitempty"`
+	// Needed says why the other voters would lack a connected majority without it, although enough of them run.
+	Needed string `json:"needed,omitempty"`
 }
 
 // Votes reports whether the member counts towards the quorum.
@@ -91,6 +96,7 @@ func (a *API) members() []Member {
 		}
 		list = append(list, Member{
 			m.ID, m.Raft, m.Client, m.Admin, role, string(m.Health), m.For.Milliseconds(), m.Why, m.Applied, m.Lag, m.Supports, m.SaysRemoved,
+			m.Starting, m.Empty, m.Needed,
 		})
 	}
 	return list

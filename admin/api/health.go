@@ -68,6 +68,7 @@ func (a *API) Health() Health {
 func (a *API) health(s *Stats, members []Member) Health {
 	h := healthOf(s, members, a.Node.State().GracePeriod)
 	a.addStrangers(&h)
+	a.addCuts(&h, members)
 	a.addLimits(&h, s.Limits)
 	addDifferentRules(&h, s.Node.ID, a.Node.Members())
 	a.addCertificates(&h)
@@ -156,6 +157,9 @@ func healthOf(s *Stats, members []Member, gracePeriod time.Duration) Health {
 		if slices.ContainsFunc(members, func(m Member) bool { return m.ID == s.Node.ID && m.Health == Diverged }) {
 			hint, topic = hintsMember[Diverged], explain.Diverged
 		}
+		if slices.ContainsFunc(members, func(m Member) bool { return m.ID == s.Node.ID && m.Starting }) {
+			hint, topic = startingHint, explain.OutOfService
+		}
 		h.add(StateUnavailable, topic, hint, "%s", message)
 		if s.Node.Role == string(replica.Waiting) {
 			return h // the message names the members that are missing
@@ -171,7 +175,10 @@ func healthOf(s *Stats, members []Member, gracePeriod time.Duration) Health {
 			if m.Health == Unreachable && s.Node.Ready { // without a leader, no member can be replaced
 				hint += " If its data is lost, replace it: remove this node, then add one with a new ID."
 			}
-			isEmptyVoter := m.Health == NotJoined && m.Votes() && s.Node.Ready
+			if m.Starting {
+				hint = startingHint
+			}
+			isEmptyVoter := m.Empty && m.Votes() && s.Node.Ready
 			if isEmptyVoter {
 				hint = "It has no data. Unless the cluster is starting for the first time, it can never join under this ID. " +
 					"Replace it: ticketing generate add-node BUNDLE --id NEW --host HOST --replace " + m.ID +
@@ -244,6 +251,8 @@ func memberTopic(health string) string {
 	return explain.NodeDown
 }
 
+const startingHint = "Wait. It continues by itself when it has read its log."
+
 var hintsMember = map[string]string{
 	Unreachable:  "Start the node, or check the network.",
 	OutOfService: "Fix the reason on that node. It continues by itself.",
@@ -254,6 +263,9 @@ var hintsMember = map[string]string{
 }
 
 func memberProblem(m *Member) string {
+	if m.Starting {
+		return "node " + m.ID + " is starting"
+	}
 	text := "node " + m.ID + " is "
 	switch m.Health {
 	case OutOfService:

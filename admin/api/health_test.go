@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/core/replica"
 )
 
 func TestHealth(t *testing.T) {
@@ -79,9 +81,38 @@ func TestEachFailingReceiverIsAWarning(t *testing.T) {
 func TestAVoterWithoutDataIsToBeReplaced(t *testing.T) {
 	s := Stats{Node: nodeForm{ID: "a", Ready: true}}
 	for role, want := range map[string]string{RoleVoter: "--replace c", RoleNonvoter: "Wait."} {
-		got := healthOf(&s, []Member{{ID: "c", Role: role, Health: NotJoined}}, 0)
+		got := healthOf(&s, []Member{{ID: "c", Role: role, Health: NotJoined, Empty: true}}, 0)
 		if !strings.Contains(got.Problems[0].Hint, want) {
 			t.Errorf("%s: got %+v, want %q", role, got.Problems, want)
+		}
+	}
+}
+
+// A node of 0.4.0 doesn't say that it starts, but it does say whether it is empty.
+func TestAStartingVoterIsNotToBeReplaced(t *testing.T) {
+	s := Stats{Node: nodeForm{ID: "a", Ready: true}}
+	for says, want := range map[bool]string{true: "node c is starting", false: "node c is waiting to join the cluster"} {
+		got := healthOf(&s, []Member{{ID: "c", Role: RoleVoter, Health: NotJoined, Starting: says}}, 0).Problems[0]
+		if got.Message != want || !strings.HasPrefix(got.Hint, "Wait.") {
+			t.Errorf("got %+v, want %q", got, want)
+		}
+	}
+}
+
+func TestACutDegradesTheHealthOnlyIfTheMajorityDependsOnOneNode(t *testing.T) {
+	for name, test := range map[string]struct {
+		needed             string
+		back               time.Duration // since c has returned
+		problems, warnings int
+	}{
+		"a is needed":          {"why", time.Minute, 1, 0},
+		"any node may stop":    {"", time.Minute, 0, 1},
+		"c has just restarted": {"why", time.Second, 0, 0},
+	} {
+		h := Health{State: StateHealthy}
+		h.addCuts([]replica.Cut{{From: "b", To: "c"}}, []Member{{ID: "a", Needed: test.needed}, {ID: "b"}, {ID: "c", For: test.back.Milliseconds()}})
+		if len(h.Problems) != test.problems || len(h.Warnings) != test.warnings || h.AllowsRestart() != (test.problems == 0) {
+			t.Errorf("%s: got %+v", name, h)
 		}
 	}
 }

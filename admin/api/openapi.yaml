@@ -914,6 +914,12 @@ components:
         returned: {type: string, description: "why the node has returned to its previous settings"}
         unconfirmed: {type: string, description: "why the node may accept credentials that were revoked"}
         start: {type: string, description: "different after each restart"}
+        first_start:
+          type: object
+          description: "missing unless the node is empty, and waits for earlier locks to expire"
+          additionalProperties: false
+          required: [reason, remaining_ms]
+          properties: {reason: {type: string}, remaining_ms: {type: integer}}
     BundlePlan:
       type: object
       additionalProperties: false
@@ -1617,6 +1623,9 @@ components:
         lag: {type: integer, description: "log entries behind the leader"}
         supports_level: {type: integer, description: "newest feature level that the member supports"}
         says_removed: {type: boolean, description: "it rejects the node that answers as a removed one"}
+        starting: {type: boolean, description: "it says that it is opening its data directory"}
+        empty: {type: boolean, description: "it says that it has no data"}
+        needed: {type: string, description: "why the other voters would lack a connected majority without it, although enough of them run"}
     Upgrade:
       description: "an upgrade that is not finalized"
       type: object

@@ -96,7 +96,7 @@ func (f *applyFlags) apply(ctx context.Context, p *program, dir string) error {
 	out := newApplyOutput(p, f, &bundle, contents.Name, cluster.operator)
 	r := &rollout.Rollout{
 		Bundle: bundle, Cluster: cluster, SkipSteps: f.skipSteps, MayRevoke: f.mayRevoke, SpareHolders: f.spareHolders,
-		Timeout: f.timeout, Done: out.step, Waiting: out.waiting,
+		Timeout: f.timeout, Planned: out.addSteps, Done: out.step, Waiting: out.waiting,
 	}
 	plan := r.Prepare(ctx)
 	if ctx.Err() != nil {

@@ -89,12 +89,16 @@ func (o *applyOutput) plan(plan *rollout.Plan) {
 		o.report.Nodes = append(o.report.Nodes, node)
 	}
 	o.report.Affected, o.report.ShutOut, o.report.ShutOutIncomplete = plan.Affected, plan.ShutOut, plan.AffectedUnknown
-	for _, step := range plan.Steps {
-		o.report.Steps = append(o.report.Steps, applyStep{Step: step})
-	}
+	o.addSteps(plan.Steps)
 
 	o.print("cluster %s, revision %s, operator %s\n\n", o.report.Cluster, o.bundle.Revision, o.report.Operator)
 	o.print("%s\n", planText(plan))
+}
+
+func (o *applyOutput) addSteps(steps []rollout.Step) {
+	for _, step := range steps {
+		o.report.Steps = append(o.report.Steps, applyStep{Step: step})
+	}
 }
 
 var stepTexts = map[rollout.Action]string{

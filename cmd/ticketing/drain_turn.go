@@ -97,6 +97,8 @@ func othersHealthy(ctx context.Context, c *call, id string) error {
 			voters = append(voters, m.ID)
 		}
 		switch {
+		case m.ID == id && m.Needed != "":
+			return neededError(&m)
 		case m.ID == id:
 		case m.Health != api.Healthy:
 			m.For = 0 // each attempt would give another text
@@ -109,4 +111,18 @@ func othersHealthy(ctx context.Context, c *call, id string) error {
 		return errors.New("the cluster needs both of its voters: add or promote a third, or accept an outage and drain without --in-turn")
 	}
 	return nil
+}
+
+func neededError(m *api.Member) error {
+	return fmt.Errorf("without node %s, the others may elect no leader: %s", m.ID, m.Needed)
+}
+
+// checkNoneNeeded returns an error if the other voters depend on one member to reach each other. Right after a restart,
+// the health doesn't show that yet.
+func checkNoneNeeded(members []api.Member) error {
+	i := slices.IndexFunc(members, func(m api.Member) bool { return m.Needed != "" })
+	if i < 0 {
+		return nil
+	}
+	return &fault{exitDegraded, neededError(&members[i]), advice{"No node should be restarted yet.", "Try again in a few seconds."}}
 }

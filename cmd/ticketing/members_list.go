@@ -93,6 +93,9 @@ func healthOf(m *api.Member) string {
 		api.Healthy: "healthy", api.Behind: "behind", api.Draining: "draining", api.NotJoined: "waiting to join",
 		api.Unreachable: "UNREACHABLE", api.OutOfService: "OUT OF SERVICE", api.Unheard: "not known yet",
 	}[m.Health]
+	if m.Starting {
+		health = "starting"
+	}
 	if m.For > 0 {
 		health += " " + measured(m.For)
 	}

@@ -51,7 +51,7 @@ func newStatus(p *program) *cobra.Command {
 		}
 		switch {
 		case canRestart && o.Health.AllowsRestart():
-			return nil
+			return checkNoneNeeded(o.Members)
 		case o.Health.OnlyDeadlocks() && !strict:
 			return nil
 		case o.Health.State == api.StateHealthy && strict && alertingJobs(o)+len(o.Health.Warnings) > 0:

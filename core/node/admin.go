@@ -58,6 +58,8 @@ type State struct {
 	LastTerm  uint64         // term of the last log entry
 	// GracePeriod is the remaining time without grants after a restore or a recovery.
 	GracePeriod time.Duration
+	// Wait is nil unless a cluster node waits for the grace period before its first start.
+	Wait *replica.Wait
 	// Level is the replicated feature level; 0 if the locks are only in memory.
 	Level uint32
 	// ReloadFailed means that the node has rejected its last configuration.
@@ -102,7 +104,7 @@ func (n *Node) state() State {
 	return State{
 		Clustered: true, ID: n.cluster.replica.Self().ID, Role: role, Leader: st.Leader, Term: st.Term, ReloadFailed: failed,
 		Serving: serving && role == replica.Leader, Reason: reason, GracePeriod: st.GracePeriod, LastTerm: st.LastTerm, Level: st.Level,
-		Superseded: st.Successor != nil && role == replica.Stopped,
+		Superseded: st.Successor != nil && role == replica.Stopped, Wait: st.Wait,
 	}
 }
 
@@ -136,6 +138,14 @@ func (n *Node) Strangers() []replica.Stranger {
 		return nil
 	}
 	return n.cluster.replica.Strangers()
+}
+
+// Cuts returns the failed connections that the other voters report.
+func (n *Node) Cuts() []replica.Cut {
+	if n.cluster == nil {
+		return nil
+	}
+	return n.cluster.replica.Cuts()
 }
 
 // Finalize raises the feature level to that of this program, which ends rollback. A server with its

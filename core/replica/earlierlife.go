@@ -29,6 +29,22 @@ func (d *delay) Error() string {
 	return fmt.Sprintf("the data directory is empty, but %s: waiting another %v for earlier locks to expire. %s", d.sign, left, waiverAdvice)
 }
 
+// Wait is a node's wait for the grace period before its first start.
+type Wait struct {
+	Reason    string        `json:"reason"` // with the way out; it doesn't change during the wait
+	Remaining time.Duration `json:"remaining_ns"`
+}
+
+// waitOf returns the Wait if err is a delay, and otherwise nil.
+func waitOf(err error) *Wait {
+	d, ok := errors.AsType[*delay](err)
+	if !ok {
+		return nil
+	}
+	reason := fmt.Sprintf("the data directory is empty, but %s, so earlier locks must expire first. %s", d.sign, waiverAdvice)
+	return &Wait{reason, max(time.Until(d.end), 0)}
+}
+
 // beginDelay logs and publishes a wait that ends one grace period after since.
 func (r *Replica) beginDelay(sign string, since time.Time) *delay {
 	d := &delay{sign, since.Add(r.opts.Timers.gracePeriod(false))}

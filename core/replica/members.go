@@ -32,7 +32,10 @@ type MemberState struct {
 	Lag      uint64        // entries behind this node
 	Supports uint32        // feature level
 
-	SaysRemoved bool // it rejects this node as a removed one
+	SaysRemoved bool   // it rejects this node as a removed one
+	Starting    bool   // it says that it is opening its data directory
+	Empty       bool   // it says that it has no data
+	Needed      string // why the other voters would lack a connected majority without it, although enough of them run
 
 	Namespaces   string       // from its last status
 	ReloadFailed bool         // from its last status
@@ -58,9 +61,11 @@ func (r *Replica) Members() []MemberState {
 	self := r.Status()
 	var list []MemberState
 	if g, err := r.current(); err == nil {
+		reach := g.reach()
 		for _, s := range g.servers() {
 			st := r.memberState(r.member(string(s.ID)), &self)
 			st.Raft, st.Voter = string(s.Address), s.Suffrage == raft.Voter
+			st.Needed = reach.whyNeeded(st.ID)
 			list = append(list, st)
 		}
 	}
@@ -78,6 +83,7 @@ func (r *Replica) memberState(m Member, self *Status) MemberState {
 	st := MemberState{Member: m, Leader: m.ID == self.Leader.ID, Health: HealthUnknown}
 	if m.ID == r.opts.NodeID {
 		st.Health, st.Why, st.Applied, st.Supports = healthOf(answer{status: *self}, 0), self.Reason, self.Applied, self.Supports
+		st.Starting, st.Empty = self.Starting, self.Storage == Empty
 		return st
 	}
 	r.mu.Lock()
@@ -89,6 +95,9 @@ func (r *Replica) memberState(m Member, self *Status) MemberState {
 	st.Health, st.For, st.Applied, st.Supports = s.health, time.Since(s.since), s.status.Applied, s.status.Supports
 	st.Namespaces, st.ReloadFailed = s.status.Namespaces, s.status.ReloadFailed
 	st.Facts, st.LostGrants = s.status.Facts, s.status.LostGrants
+	if s.err == nil {
+		st.Starting, st.Empty = s.status.Starting, s.status.Storage == Empty
+	}
 	if st.Applied < self.Applied {
 		st.Lag = self.Applied - st.Applied
 	}
@@ -349,9 +358,9 @@ func (r *Replica) HandOver(ctx context.Context) {
 	}
 }
 
-// transferTargets returns the other voters that respond and aren't draining: the healthy ones with the
-// newest credentials first, and then by their log. Raft's own choice considers only the log index, and may be a
-// node that is down.
+// transferTargets returns the other voters that respond and aren't draining: the healthy ones that can
+// lead without this node first, then those with the newest credentials, and then by their log. Raft's own choice
+// considers only the log index, and may be a node that is down.
 func (g *generation) transferTargets() []raft.Server {
 	var list []raft.Server
 	applied := func(s raft.Server) uint64 {
@@ -365,6 +374,13 @@ func (g *generation) transferTargets() []raft.Server {
 		p, _ := g.r.lastSeen(string(s.ID))
 		return p.status.Facts.CredentialRevision().Number
 	}
+	rest := g.reach().without(g.r.opts.NodeID)
+	connections := func(s raft.Server) connectivity {
+		if !g.r.isHealthy(string(s.ID)) {
+			return cutOff
+		}
+		return rest.connectivityOf(string(s.ID))
+	}
 	anyFresh := slices.ContainsFunc(g.servers(), func(s raft.Server) bool {
 		_, fresh := g.r.lastSeen(string(s.ID))
 		return fresh
@@ -377,7 +393,11 @@ func (g *generation) transferTargets() []raft.Server {
 		}
 	}
 	slices.SortStableFunc(list, func(a, b raft.Server) int {
-		return cmp.Or(cmp.Compare(credentials(b), credentials(a)), cmp.Compare(applied(b), applied(a)))
+		return cmp.Or(
+			cmp.Compare(connections(b), connections(a)),
+			cmp.Compare(credentials(b), credentials(a)),
+			cmp.Compare(applied(b), applied(a)),
+		)
 	})
 	return list
 }

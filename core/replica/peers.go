@@ -96,9 +96,10 @@ func (g *generation) watchPeers() {
 		}
 		if !g.r.serving.Load() {
 			leaderless = g.logMissingLeader(leaderless)
+			isUrgent := g.reachMayHaveChanged()
 			if len(servers) > 0 && !hasServer(servers, g.r.opts.NodeID) {
 				g.askWhetherRemoved(servers)
-			} else if round%followerRounds == 0 {
+			} else if isUrgent || round%followerRounds == 0 {
 				minApplied = g.ask(servers, minApplied)
 			}
 			continue

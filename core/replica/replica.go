@@ -31,6 +31,8 @@ type Replica struct {
 
 	leasesEnded atomic.Bool // no lease of an earlier life is live; see earlierlife.go
 
+	greeted atomic.Bool // another node has connected, as it does after its start; see reachMayHaveChanged
+
 	survivor atomic.Pointer[Survivor] // set while a recovery waits for other nodes
 
 	// progress rises with each step that brings a node closer to its leader's state: an entry that this node

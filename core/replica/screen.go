@@ -196,6 +196,7 @@ func (s linkScreen) Admit(id string, data []byte) error {
 	if err != nil {
 		return err
 	}
+	s.r.greeted.Store(true)
 	return s.r.Admit(id, other)
 }
 

@@ -29,6 +29,9 @@ const (
 // ReasonNoLeader is the Status.Reason of a node that lacks nothing but a leader.
 const ReasonNoLeader = "no leader"
 
+// reasonStarting is the Status.Reason with Status.Starting.
+const reasonStarting = "the node is opening its data directory"
+
 // Status is what a node reports about itself to the other nodes.
 type Status struct {
 	Self     Member   `json:"node"` // as configured
@@ -80,6 +83,11 @@ type Status struct {
 	Delayed        bool     `json:"delayed,omitempty"`         // it is empty, and waits for the grace period
 	LeasesEnded    bool     `json:"leases_ended,omitempty"`    // that wait is over or was waived
 
+	// Versions before 0.5.0 send none of these.
+	Starting    bool     `json:"starting,omitempty"`    // it is opening its data directory
+	Wait        *Wait    `json:"wait,omitempty"`        // set with Delayed
+	Unreachable []string `json:"unreachable,omitempty"` // the members that it can't reach; see reach.go
+
 	Facts      *facts.Facts `json:"facts,omitempty"`       // set by core/node
 	LostGrants *LostGrants  `json:"lost_grants,omitempty"` // set by core/node
 }
@@ -112,8 +120,11 @@ func (r *Replica) Status() Status {
 	})
 	if g == nil {
 		st.Reason = errNotStarted.Error()
-		st.Delayed = isDelay(waiting)
-		if st.Delayed {
+		st.Starting = st.Storage == HasState && waiting == nil && why == nil
+		st.Delayed, st.Wait = isDelay(waiting), waitOf(waiting)
+		if st.Starting {
+			st.Reason = reasonStarting
+		} else if st.Delayed {
 			st.Reason = waiting.Error()
 		} else if waiting != nil {
 			st.Reason = "cluster not started yet: " + waiting.Error()
@@ -139,6 +150,7 @@ func (g *generation) describe(st *Status) {
 	st.Configuration = configurationDigest(g.servers()) // first, so that LastTerm is at least as new
 	st.Term, st.Last, st.Commit, st.Applied = g.raft.CurrentTerm(), g.raft.LastIndex(), g.raft.CommitIndex(), g.raft.AppliedIndex()
 	st.LastTerm = g.raft.LastTerm()
+	st.Unreachable = g.unreachable()
 	voter := false
 	addr, id := g.raft.LeaderWithID()
 	for _, s := range g.servers() {

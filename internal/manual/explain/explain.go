@@ -32,6 +32,7 @@ const (
 	Queue         = "queue"
 	Quorum        = "quorum"
 	Quota         = "quota"
+	Reach         = "reach"
 	Reload        = "reload"
 	Restart       = "restart"
 	Rules         = "rules"
@@ -71,6 +72,7 @@ var Sections = [...]struct{ Topic, Section string }{
 	{Queue, cures + "#why-did-this-job-wait"},
 	{Quorum, runbook + "#ticketingquorumatrisk"},
 	{Quota, "docs/namespaces.md#choose-quotas"},
+	{Reach, cures + "#a-node-cant-reach-another"},
 	{Reload, "docs/COMMANDS.md#reload"},
 	{Restart, operate + "#restart-the-nodes"},
 	{Rules, "docs/namespaces.md#rules"},

@@ -68,6 +68,9 @@ func (r *Rollout) remove(ctx context.Context, id string) error {
 		if err := check(&r.Bundle); err != nil {
 			return err
 		}
+		if m.Needed != "" {
+			return fmt.Errorf("the cluster can't do without node %s now: %s", id, m.Needed)
+		}
 		if m.Role == api.RoleLeader {
 			return r.handOver(ctx, id)
 		}

@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -85,6 +86,12 @@ func (p *Plan) chooseSteps(b *Bundle) {
 				Hint:    "Install the node again:\n" + b.Install(n.Member),
 			})
 		}
+	}
+	if wait, ok := errors.AsType[*firstStart](p.noLeader); ok {
+		p.Obstacles = append(p.Obstacles, Problem{
+			Node: wait.node, Message: wait.Error(), Hint: "Restarts and changes of members can be planned only then. The next apply waits for that.",
+		})
+		return
 	}
 	if p.Members == nil {
 		p.Obstacles = append(p.Obstacles, Problem{

@@ -41,6 +41,8 @@ type Rollout struct {
 	Timeout time.Duration
 	// Done is called after each step. skipped means that a restart has turned out to be unnecessary.
 	Done func(step Step, skipped bool)
+	// Planned is called with further steps, which could be chosen only after the first start of the cluster.
+	Planned func([]Step)
 	// Waiting is called when a step has a new reason to wait.
 	Waiting func(reason string)
 }
@@ -123,7 +125,7 @@ func (r *Rollout) survey(ctx context.Context) []Node {
 	return nodes
 }
 
-// awaitLeader returns the members. It waits for an election unless most nodes are down.
+// awaitLeader returns the members. It waits for an election unless most nodes are down. The error may be a *firstStart.
 func (r *Rollout) awaitLeader(ctx context.Context, p *Plan) (list []api.Member, err error) {
 	limit := patience
 	if 2*p.Reachable() <= len(p.Nodes) {
@@ -131,6 +133,12 @@ func (r *Rollout) awaitLeader(ctx context.Context, p *Plan) (list []api.Member, 
 	}
 	err = r.retry(ctx, limit, func() error {
 		list, err = r.Cluster.Members(ctx)
+		if err == nil || p.Reachable() < len(p.Nodes) { // a first start needs all nodes
+			return err
+		}
+		if wait := firstStartOf(r.survey(ctx)...); wait != nil {
+			return final{wait}
+		}
 		return err
 	})
 	return list, err

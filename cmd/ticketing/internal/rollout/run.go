@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,19 +17,37 @@ const quietWait = 3 * time.Second
 
 // Run carries out a plan without refusals, and then checks all nodes. It stops at the first step that fails.
 // It returns nil if the cluster matches the bundle.
+//
+// During the first start of a cluster, the nodes get their files at once, so that they never serve a revoked token.
+// Run then waits for the leader, and plans the remaining steps.
 func (r *Rollout) Run(ctx context.Context, p *Plan) []Problem {
+	problems := r.performAll(ctx, p)
+	wait, isStarting := errors.AsType[*firstStart](p.noLeader)
+	if problems == nil && isStarting {
+		r.outwaitCluster(ctx, wait)
+		p = r.Prepare(ctx)
+		r.Planned(p.Steps)
+		problems = r.performAll(ctx, p)
+	}
+
+	problems = slices.Concat(problems, p.Refusals, p.Obstacles)
+	if len(problems) > 0 {
+		return problems
+	}
+	return r.verify(ctx)
+}
+
+// performAll performs the steps of a plan until one fails, and returns its problem.
+func (r *Rollout) performAll(ctx context.Context, p *Plan) []Problem {
 	for _, step := range p.Steps {
 		err := r.perform(ctx, p, step)
 		skipped := errors.Is(err, errNoRestartNeeded)
 		if err != nil && !skipped {
-			return append([]Problem{stepProblem(step, err)}, p.Obstacles...)
+			return []Problem{stepProblem(step, err)}
 		}
 		r.Done(step, skipped)
 	}
-	if p.Obstacles != nil {
-		return p.Obstacles
-	}
-	return r.verify(ctx)
+	return nil
 }
 
 func (r *Rollout) perform(ctx context.Context, p *Plan, step Step) error {
@@ -38,6 +57,7 @@ func (r *Rollout) perform(ctx context.Context, p *Plan, step Step) error {
 	case Restart:
 		return r.restart(ctx, p.node(step.Node))
 	case Add, Move:
+		r.outwaitNode(ctx, p.node(step.Node).Member)
 		return r.add(ctx, p.node(step.Node).Member)
 	case Promote:
 		return r.promote(ctx, step.Node)

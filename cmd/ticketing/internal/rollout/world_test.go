@@ -114,7 +114,7 @@ func (w *world) bundle(ids, removed string) *files {
 func (w *world) apply(ctx context.Context, f *files, skipSteps bool) []Problem {
 	r := &Rollout{
 		Bundle: f.Bundle, Cluster: operator{w, f}, SkipSteps: skipSteps, Timeout: time.Minute,
-		Done: func(Step, bool) {}, Waiting: func(string) {},
+		Planned: func([]Step) {}, Done: func(Step, bool) {}, Waiting: func(string) {},
 	}
 	plan := r.Prepare(ctx)
 	if plan.Refusals != nil {

@@ -173,7 +173,7 @@ function state(m) {
     m.health_for_ms > 0 &&
     `since ${moment(new Date(Date.now() - m.health_for_ms), new Date())}`;
   const note = since && html`<span class="muted since" title="for ${duration(m.health_for_ms)}">${since}</span>`;
-  return html`<${Badge} kind=${kind}>${text}</${Badge}> ${note}`;
+  return html`<${Badge} kind=${kind}>${m.starting ? 'starting' : text}</${Badge}> ${note}`;
 }
 
 /** @param {Api.Member} m */
