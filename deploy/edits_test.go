@@ -103,7 +103,7 @@ func TestEditedConfigurationFollowsTheSpec(t *testing.T) {
 
 func TestEditedKubernetesFilesOfFormat1AreReplaced(t *testing.T) {
 	e := editBundle(t, specOf("abc", TargetKubernetes))
-	e.replace(manifestFile, `"format": 3`, `"format": 1`)
+	e.replace(manifestFile, `"format": 4`, `"format": 1`)
 	e.replace("kubernetes.yaml", "OnDelete", "RollingUpdate")
 	e.apply(Renew(e.load(), Options{Now: testTime}))
 	if !bytes.Contains(e.b.File("kubernetes.yaml"), []byte("OnDelete")) || e.b.File("kubernetes.yaml"+savedSuffix) == nil {
@@ -118,7 +118,7 @@ func TestUpgradedBundleKeepsItsNamespaceUntilTheOperatorRemovesIt(t *testing.T) 
 		e.apply(Renew(e.load(), Options{Now: testTime}))
 		return bytes.Contains(e.b.File("kustomization.yaml"), []byte("setup.yaml"))
 	}
-	if e.replace(manifestFile, `"format": 3`, `"format": 1`); !listed() {
+	if e.replace(manifestFile, `"format": 4`, `"format": 1`); !listed() {
 		t.Fatal("the upgrade has removed the namespace")
 	}
 	if e.remove("kustomization.yaml"); !listed() {

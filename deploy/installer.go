@@ -57,6 +57,9 @@ type installer struct {
 	files []File
 }
 
+// HasPackage reports whether the program comes as a package.
+func (in *installer) HasPackage() bool { return in.Program == debFile || in.Program == rpmFile }
+
 // NodeInstaller returns a shell script that contains the files of a node, installs them and starts the
 // service. program is the program or its package. If it is nil, the machine must have the program.
 // The script has the current time, however old the bundle is.
@@ -66,30 +69,50 @@ func (b *Bundle) NodeInstaller(id string, program []byte) ([]byte, error) {
 		return nil, err
 	}
 	dir := nodeDir(id) + "/"
-	isPackage := in.Program == debFile || in.Program == rpmFile
 	switch {
 	case !s.has(TargetSystemd, TargetDeb):
 		return nil, fmt.Errorf("only the targets %s and %s have installers for nodes: the bundle's %s says how to start this cluster",
 			TargetSystemd, TargetDeb, guideFile)
 	case s.index(id) < 0:
 		return nil, fmt.Errorf("no node %q in the bundle: it has %s", id, strings.Join(b.below("nodes"), ", "))
-	case b.lookup(dir+"install.sh") == nil:
+	case b.lookup(dir+installFile) == nil:
 		return nil, fmt.Errorf("%sinstall.sh is missing: render the bundle again", dir)
 	case s.has(TargetDeb) && in.Program == programFile:
 		return nil, fmt.Errorf("the nodes of the target %s run the program of the package: name the .deb or .rpm file, or none", TargetDeb)
-	case s.has(TargetSystemd) && isPackage:
+	case s.has(TargetSystemd) && in.HasPackage():
 		return nil, fmt.Errorf("the nodes of the target %s don't use a package: name the program itself", TargetSystemd)
 	}
 
+	script, err := b.installScript(s, id)
+	if err != nil {
+		return nil, err
+	}
 	in.Node = id
 	for _, f := range b.Files {
 		name, isOfNode := strings.CutPrefix(f.Path, dir)
+		if name == installFile {
+			f.Data = script
+		}
 		if isOfNode && name != cloudInitFile && name != revision.MadeFile && !savedName.MatchString(name) {
 			in.files = append(in.files, File{name, f.Mode, f.Data})
 		}
 	}
 	in.files = append(in.files, File{revision.MadeFile, modeOpen, revision.EncodeMade(time.Now())})
 	return in.script()
+}
+
+// installScript returns a node's installFile. That of a bundle from an earlier release checks too little, so such a
+// bundle gets today's, even if nobody has rendered it again.
+func (b *Bundle) installScript(s Spec, id string) ([]byte, error) {
+	rendered, err := parseManifest(b.File(manifestFile))
+	if err != nil {
+		return nil, err
+	}
+	if rendered.Format >= checksFormat {
+		return b.File(nodeDir(id) + "/" + installFile), nil
+	}
+	m := maker{s: s.withDefaults(), out: b}
+	return expand(installFile, m.unitOf(&m.s.Nodes[s.index(id)]))
 }
 
 // userName matches the names of accounts that need no quotes in a script.

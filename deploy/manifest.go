@@ -21,9 +21,13 @@ const (
 	manifestFile = "MANIFEST.json"
 )
 
-// manifestFormat is increased when older programs would misread a manifest. Format 2 adds
-// Removed, and format 3 Revision, which they would drop.
-const manifestFormat = 3
+const (
+	// manifestFormat is increased when older programs would misread a manifest, or harm its cluster. Format 2 adds
+	// Removed, and format 3 Revision, which they would drop.
+	manifestFormat = checksFormat
+	// checksFormat adds no field. It keeps out the programs whose installers replace newer programs and credentials.
+	checksFormat = 4
+)
 
 // manifest is the content of MANIFEST.json.
 type manifest struct {

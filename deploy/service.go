@@ -5,6 +5,8 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // unit is the data for the templates of a node's service.
@@ -34,21 +36,30 @@ func PackagedService() (service, sysusers []byte, err error) {
 // packagedProgram is where the packages and the appliance have the program.
 const packagedProgram = "/usr/bin/ticketing"
 
-// serviceFiles adds the files that install a node as a service.
-func (m *maker) serviceFiles(n *Node) error {
+// installFile is the script that installs a node's directory.
+const installFile = "install.sh"
+
+func (m *maker) unitOf(n *Node) unit {
 	u := unit{
 		Cluster: m.s.Name, ID: n.ID, DataDir: n.DataDir, Program: "/usr/local/bin/ticketing",
 		FromPackage: m.s.has(TargetDeb, TargetAppliance), Low: slices.ContainsFunc(m.s.portsOf(n), func(p nodePort) bool { return p.port < 1024 }),
 		Own: m.s.ownCertificates(), Request: m.s.ClientTLS.Mode == tlsRequest, AddedFiles: m.copiedFiles(),
 	}
-	files := map[string]fs.FileMode{"install.sh": modeScript, "ticketing-backup.service": modeOpen, "ticketing-backup.timer": modeOpen}
 	if u.FromPackage {
 		u.Program = packagedProgram
-	} else {
-		files["ticketing.service"], files["ticketing.sysusers"] = modeOpen, modeOpen
 	}
 	if dir, ok := strings.CutPrefix(n.DataDir, "/var/lib/"); ok {
 		u.StateDir = dir
+	}
+	return u
+}
+
+// serviceFiles adds the files that install a node as a service.
+func (m *maker) serviceFiles(n *Node) error {
+	u := m.unitOf(n)
+	files := map[string]fs.FileMode{installFile: modeScript, "ticketing-backup.service": modeOpen, "ticketing-backup.timer": modeOpen}
+	if !u.FromPackage {
+		files["ticketing.service"], files["ticketing.sysusers"] = modeOpen, modeOpen
 	}
 	for name, mode := range files {
 		text, err := expand(name, u)
@@ -65,6 +76,9 @@ func (m *maker) serviceFiles(n *Node) error {
 
 // cloudInitFile is the user data with which a new machine installs a node.
 const cloudInitFile = "cloud-init.yaml"
+
+// shellLayout matches the indentation and the lines of comments in our scripts. User data has no room for them.
+var shellLayout = lazy.MustCompile(`(?m)^ *#( .*)?\n|^ +`)
 
 // firstBootFiles adds the file from which each new machine installs itself. It contains the node's other files.
 func (m *maker) firstBootFiles() error {
@@ -95,6 +109,11 @@ func (m *maker) firstBootFile(n *Node) error {
 	}
 
 	// EC2 accepts 16 KiB of user data. Files that are compressed one by one don't fit.
+	for i, f := range files {
+		if f.Path == installFile && m.edited[dir+installFile] == "" {
+			files[i].Data = shellLayout.ReplaceAll(f.Data, nil)
+		}
+	}
 	archive, err := pack(files, gzip.BestCompression)
 	if err != nil {
 		return err

@@ -47,7 +47,7 @@ func behindWarnings(nodes []nodeFacts) (warnings []Notice) {
 			w.Message = fmt.Sprintf("nodes %s and %s have files from different copies of the bundle: revisions %s and %s",
 				newestNode, n.id, newest, has)
 			w.Hint = "They may accept different tokens. Choose one copy, and install it on the nodes that lack it, because apply refuses them: " +
-				"ticketing generate installer BUNDLE ID | ssh root@HOST sh"
+				"ticketing generate installer BUNDLE ID | ssh root@HOST sh -s -- --replace"
 		}
 		warnings = append(warnings, w)
 	}

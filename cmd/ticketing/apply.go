@@ -148,7 +148,8 @@ func loadRendered(dir string) (*deploy.Contents, rollout.Bundle, error) {
 		Upgrade: func(n config.Member) string {
 			return installAdvice(contents.Target, filepath.Clean(dir), n, " -s -- --restart")
 		},
-		Tokens: contents.Tokens, Namespaces: contents.Namespaces, Unverified: !contents.ClientsHaveCA,
+		Replace: func(n config.Member) string { return replaceAdvice(contents.Target, filepath.Clean(dir), n) },
+		Tokens:  contents.Tokens, Namespaces: contents.Namespaces, Unverified: !contents.ClientsHaveCA,
 	}, nil
 }
 
@@ -175,6 +176,15 @@ func installAdvice(target, dir string, n config.Member, options string) string {
 		return fmt.Sprintf("docker compose -f %s/compose.yaml up -d --no-deps --force-recreate %s", dir, n.ID)
 	}
 	return fmt.Sprintf("ticketing serve --config %s/nodes/%s/ticketing.toml", dir, n.ID)
+}
+
+// replaceAdvice is installAdvice for a node that has the files of another bundle, or of another copy.
+func replaceAdvice(target, dir string, n config.Member) string {
+	advice := installAdvice(target, dir, n, " -s -- --replace")
+	if target == deploy.TargetAppliance {
+		advice += `. If it refuses the file, upload it with "ticketing appliance configure"`
+	}
+	return advice
 }
 
 // outsideCompose is the likely reason why no node of a Compose project is reachable.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,19 +12,23 @@ import (
 )
 
 // newGenerateMerge returns the command behind install.sh. Scripts call it in earlier and later versions of the
-// program, so its arguments and the paths that it writes are frozen.
+// program, so its arguments and the paths that it writes are frozen. They look for --replace in its help.
 func newGenerateMerge(p *program) *cobra.Command {
-	return &cobra.Command{
+	var replace bool
+	cmd := &cobra.Command{
 		Use:    "merge DIR ROOT OUT",
 		Short:  "Merge a node's new files with the installed ones",
 		Hidden: true,
 		Long: `Merges the node's directory DIR of a bundle with the edits and the received credentials on the
 machine at ROOT. It writes the files to install into OUT, and changes nothing else. install.sh runs
-this command.`,
+this command. Without --replace, it refuses an older or diverged revision, and the end of a rotation.`,
 		Args: exactArgs("DIR", "ROOT", "OUT"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			dir, root, out := args[0], args[1], args[2]
 			plan, err := nodeconfig.PlanInstall(dir, filepath.Join(root, installedConfig), root)
+			if err == nil && plan.Refusal != nil && !replace {
+				return &fault{exitError, errors.New(plan.Refusal.Reason), advice{"Nothing was changed.", plan.Refusal.Cure}}
+			}
 			if err == nil {
 				err = writeMerged(out, plan.Files)
 			}
@@ -38,6 +43,8 @@ this command.`,
 			return nil
 		},
 	}
+	cmd.Flags().BoolVar(&replace, "replace", false, "warn instead of refusing")
+	return cmd
 }
 
 func writeMerged(dir string, files map[string][]byte) error {

@@ -9,6 +9,8 @@ import (
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/core/lock"
 )
 
 // version is the only place that defines the version: programs, packages and images use it.
@@ -22,6 +24,9 @@ type versionJSON struct {
 	Revision string `json:"revision"`
 	Go       string `json:"go"`
 	Platform string `json:"platform"`
+	// Level is the highest feature level that the program can open. Installers read it. It is a string,
+	// like the other fields, for scripts that decode all of them alike.
+	Level uint32 `json:"level,string"`
 }
 
 func newVersion(p *program) *cobra.Command {
@@ -55,6 +60,7 @@ func thisVersion() versionJSON {
 		Revision: vcsRevision(info.Settings),
 		Go:       runtime.Version(),
 		Platform: runtime.GOOS + "/" + runtime.GOARCH,
+		Level:    lock.Level,
 	}
 }
 

@@ -4,8 +4,11 @@ import (
 	"encoding/json"
 	"runtime"
 	"runtime/debug"
+	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/core/lock"
 )
 
 func TestVersion(t *testing.T) {
@@ -16,6 +19,7 @@ func TestVersion(t *testing.T) {
 	}
 	for name, want := range map[string]string{
 		"version": strings.TrimSpace(version), "revision": thisVersion().Revision, "go": runtime.Version(), "platform": runtime.GOOS + "/" + runtime.GOARCH,
+		"level": strconv.Itoa(lock.Level),
 	} {
 		if got[name] != want {
 			t.Errorf("%s: got %q, want %q", name, got[name], want)

@@ -185,7 +185,7 @@ func (b *Bundle) objection(n *Node) (message, hint string) {
 	case has.Cluster != b.Revision.Cluster:
 		return "was installed from another bundle",
 			"If this is the wrong bundle, use the one that the node was installed from.\n" +
-				"If the node got the wrong installer, install it again:\n" + b.Install(n.Member)
+				"If the node got the wrong installer, install it again:\n" + b.Replace(n.Member)
 	case has.Descends(b.Revision):
 		return fmt.Sprintf("has revision %s, which is newer than this bundle", has),
 			"This copy is outdated, and could bring back revoked credentials. Get the current bundle, and make your change there."
@@ -193,7 +193,7 @@ func (b *Bundle) objection(n *Node) (message, hint string) {
 	return fmt.Sprintf("has revision %s, from another copy of this bundle", has),
 		"Each copy has changes that the other lacks. If the other one is right, make your change there.\n" +
 			"If this one is right, install the node again. That undoes the other copy's changes, also its revocations:\n" +
-			b.Install(n.Member)
+			b.Replace(n.Member)
 }
 
 // validate lets all reachable members check their files. A new node has no contact with the cluster yet,

@@ -27,6 +27,8 @@ type Bundle struct {
 	Unverified bool
 	// Install returns how to give a node its files without apply, for advice. Upgrade also starts the new program.
 	Install, Upgrade func(config.Member) string
+	// Replace is Install for a node that has the files of another bundle, or of another copy.
+	Replace func(config.Member) string
 	// AddNodeFlags are the further flags that "generate add-node" needs, each after a space, for advice.
 	AddNodeFlags string
 }

@@ -100,6 +100,7 @@ func (w *world) install(id string, r revision.Revision) {
 func (w *world) bundle(ids, removed string) *files {
 	f := &files{Bundle: Bundle{Dir: "locks", Revision: w.base.Next(), Removed: strings.Fields(removed)}}
 	f.Install = func(n config.Member) string { return "install " + n.ID }
+	f.Replace = func(n config.Member) string { return "install " + n.ID + " --replace" }
 	f.Upgrade = func(n config.Member) string { return "install " + n.ID + " --restart" }
 	for id := range strings.FieldsSeq(ids) {
 		f.Nodes = append(f.Nodes, config.Member{ID: id, Raft: id + ":5226", Client: id + ":5225"})

@@ -32,7 +32,7 @@ const (
 // Paths in configDir.
 const (
 	installedDir   = nodeconfig.CopiesDir + "/"
-	currentFile    = installedDir + "volume"     // ID of the volume that is in effect
+	currentFile    = nodeconfig.VolumeFile
 	supersededFile = installedDir + "superseded" // IDs of the volumes that setup ignores, one per line
 )
 

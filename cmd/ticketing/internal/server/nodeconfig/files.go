@@ -27,6 +27,8 @@ const (
 	EnvFile = "ticketing.env"
 	// CopiesDir has what install.sh installed. A file that differs from its copy was edited on the machine.
 	CopiesDir = ".installed"
+	// VolumeFile has the ID of the volume that is in effect on an appliance.
+	VolumeFile = CopiesDir + "/volume"
 )
 
 const (

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/input"
 	"github.com/ticketing-io/ticketing/internal/revision"
@@ -24,8 +23,10 @@ type Install struct {
 	Files map[string][]byte
 	// Notes describe the edits on the machine.
 	Notes []string
-	// Warning is empty unless the bundle doesn't descend from the node's revision.
+	// Warning says who gains or loses access by a bundle that doesn't descend from the node's revision, or ends a rotation.
 	Warning string
+	// Refusal is set if the installation needs --replace.
+	Refusal *Refusal
 }
 
 // PlanInstall merges a node's directory in a bundle with the machine's files, by the rules of an apply. file is the
@@ -47,7 +48,8 @@ func PlanInstall(dir, file, root string) (*Install, error) {
 		return plan, nil
 	}
 
-	plan.Warning = l.olderWarning(bundle, plan.Files)
+	plan.Warning = l.olderWarning(bundle, plan.Files) + l.rotationWarning(bundle, plan.Files)
+	plan.Refusal = l.refusalOf(bundle, plan.Files)
 	previous := l.previousFor(plan.Files[SettingsFile])
 	if len(previous) > 0 {
 		plan.Files[previousFile] = encodePrevious(bundle.revision, previous)
@@ -61,13 +63,22 @@ func loadBelow(root, file string, bundle installation) *Loaded {
 	if !exists(file) { // the data directory may still know what was revoked
 		sources.Data = bundle.content(SettingsFile)
 	}
-	if filepath.Clean(root) != "/" {
-		installed, _ := LoadInstalled(sources)
-		if installed.store != "" {
-			sources.Flags = map[string]string{"cluster-data-dir": filepath.Join(root, string(installed.store))}
-		}
+	installed, _ := LoadInstalled(sources)
+	dir := filepath.Join(root, string(installed.store))
+	moved := filepath.Join(root, string(bundle.load().store))
+	if !store(dir).hasData() && store(moved).hasData() {
+		dir = moved
+	}
+	if installed.store != "" && dir != string(installed.store) {
+		sources.Flags = map[string]string{"cluster-data-dir": dir}
 	}
 	l, _ := load(sources)
+	return l
+}
+
+// load returns what is valid of the configuration in a node's directory of a bundle, which may lack its keys.
+func (in installation) load() *Loaded {
+	l, _ := LoadInstalled(config.Sources{File: in.file})
 	return l
 }
 
@@ -273,70 +284,4 @@ func hasOwnComments(installed, original, next []byte) bool {
 	}
 	isOwnComment := func(line string) bool { return strings.Contains(line, "#") && !known[line] }
 	return slices.ContainsFunc(linesOf(installed), isOwnComment)
-}
-
-// olderWarning names the credentials that come back if a bundle doesn't descend from the node's revision.
-func (l *Loaded) olderWarning(bundle installation, merged map[string][]byte) string {
-	own, next := l.CredentialRevision(), bundle.revision
-	if own.IsZero() || next.Descends(own) {
-		return ""
-	}
-
-	var text strings.Builder
-	if l.taken() != nil && own.Descends(next) {
-		fmt.Fprintf(&text, "WARNING: this bundle has revision %d. The node keeps the newer credentials of revision %d, which it has taken "+
-			"from another node.\nRun \"ticketing apply\" with the current bundle.\n", next.Number, own.Number)
-		for _, what := range l.revived(bundle, merged) {
-			fmt.Fprintf(&text, "  a release before 0.4.0 would accept: %s\n", what)
-		}
-		return text.String()
-	}
-
-	origin := "another bundle, or a copy with other changes"
-	cure := `install the node again from the right bundle: "ticketing apply" would be refused`
-	if own.Descends(next) {
-		origin = "a newer copy of this bundle"
-		cure = `run "ticketing apply" with the current bundle, or install the node again from it`
-	}
-
-	fmt.Fprintf(&text, "WARNING: the node has revision %d from %s. Revision %d replaces it.\n", own.Number, origin, next.Number)
-	for _, what := range l.revived(bundle, merged) {
-		fmt.Fprintf(&text, "  becomes valid: %s\n", what)
-	}
-	fmt.Fprintf(&text, "Clients and users that this bundle lacks lose their access. If this was a mistake, %s.\n", cure)
-	return text.String()
-}
-
-// revived describes what gives access after an installation, and doesn't now.
-func (l *Loaded) revived(bundle installation, merged map[string][]byte) (list []string) {
-	tokens, _ := parseTokens(merged[tokensFile]) // both lists are results of a merge
-	users, _ := parseCredentials(merged[credentialsFile])
-	tokensNow, _ := parseTokens(l.listInEffect(tokensFile))
-	usersNow, _ := parseCredentials(l.listInEffect(credentialsFile))
-
-	for _, t := range tokens {
-		fields := strings.Fields(t.text)
-		hasSecret := func(e entry) bool { return slices.Contains(strings.Fields(e.text), fields[len(fields)-1]) }
-		if !slices.ContainsFunc(tokensNow, hasSecret) {
-			list = append(list, "the token of the client "+strings.TrimPrefix(t.label, api.ClientCredential+" "))
-		}
-	}
-	known := threeway.Texts(usersNow)
-	for _, u := range users {
-		if known[u.id] != u.text && !isRemoval(u) {
-			list = append(list, fmt.Sprintf("the console user '%s' with the role '%s'", u.id, u.credential.Role))
-		}
-	}
-	for _, w := range l.CredentialRevision().Withdrawn {
-		if !bundle.revision.Withdrawn.Covers(w.Name, w.Through) {
-			list = append(list, "the operator certificate of "+w.Name)
-		}
-	}
-
-	const clusterCA = "tls/cluster-ca.pem"
-	trusted, _ := l.delivered(clusterCA) // only a merged file can fail
-	if !bytes.Equal(bundle.content(clusterCA), trusted) {
-		list = append(list, "another cluster CA, with its operators. The node may lose contact with its cluster")
-	}
-	return list
 }

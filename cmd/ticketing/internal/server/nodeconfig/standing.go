@@ -63,5 +63,8 @@ func (in installation) current(s store, found *record) *record {
 // wasDiscarded reports whether the directory has lost the data of a node that has granted locks. Every
 // documented way to discard them keeps .granted (see core/replica).
 func (s store) wasDiscarded() bool {
-	return exists(filepath.Join(string(s), ".granted")) && !exists(filepath.Join(string(s), "node.json"))
+	return exists(filepath.Join(string(s), ".granted")) && !s.hasData()
 }
+
+// hasData reports whether a server has run in the data directory.
+func (s store) hasData() bool { return exists(filepath.Join(string(s), "node.json")) }
