@@ -361,7 +361,7 @@ func (r *Replica) updateNote(change func(*note)) error {
 	r.mu.Lock()
 	n := r.note
 	r.mu.Unlock()
-	n.NodeID = r.opts.NodeID
+	n.NodeID = cmp.Or(n.NodeID, r.opts.NodeID) // only takeOver changes it
 	change(&n)
 	if n == r.note {
 		return nil

@@ -148,6 +148,9 @@ func (g *generation) open() error {
 	if err := r.relearnLineage(stores); err != nil {
 		return err
 	}
+	if err := g.takeOver(log, stable); err != nil {
+		return err
+	}
 	if err := g.firstStart(log, stable); err != nil {
 		return err
 	}

@@ -91,8 +91,10 @@ func (o *Options) loadNote() (note, error) {
 		return n, fmt.Errorf("read %s: %w", noteFile, store.Damaged(filepath.Join(o.DataDir, noteFile), "%v", err))
 	case err != nil:
 		return n, err
-	case n.Salvaging && o.Single:
+	case n.Salvaging && (o.Single || n.NodeID == singleID):
 		return n, store.Damaged(o.DataDir, "its recovery was interrupted")
+	case n.NodeID == singleID && o.mayTakeOver():
+		return n, n.check(singleID)
 	default:
 		return n, n.check(o.NodeID)
 	}
@@ -102,7 +104,7 @@ func (o *Options) loadNote() (note, error) {
 func (n note) check(id string) error {
 	switch {
 	case n.NodeID != "" && n.NodeID != id && n.NodeID == singleID:
-		return fmt.Errorf("%w: it belongs to a single server, not to cluster node %q", ErrNotData, id)
+		return fmt.Errorf("%w: it belongs to a single server, not to cluster node %q: only a one-node cluster can take it over", ErrNotData, id)
 	case n.NodeID != "" && n.NodeID != id:
 		return fmt.Errorf("%w: it belongs to cluster node %q, not to %q", ErrNotData, n.NodeID, id)
 	case n.Removed:

@@ -65,7 +65,7 @@ func (r *Replica) checkStores(s *Stores) error {
 		return err
 	}
 	if last == 0 && len(list) == 0 {
-		if r.opts.Single && r.hadState() {
+		if r.currentNote().NodeID == singleID && r.hadState() {
 			return fmt.Errorf("%w: %s", ErrLogGone, r.opts.DataDir)
 		}
 		return nil

@@ -61,6 +61,8 @@ func Recover(o Options, peersFile string, waive bool) (voters int, err error) {
 		return 0, fmt.Errorf("read the peers file: %w", err)
 	}
 	switch {
+	case r.note.NodeID == singleID:
+		return 0, fmt.Errorf("%w: it still belongs to a single server", ErrNotData)
 	case !hasServer(servers, o.NodeID):
 		return 0, refuse("this node, %q, is not in the peers file: run recover only on the nodes that the file lists", o.NodeID)
 	case len(servers) > lock.MaxMembers:
