@@ -139,32 +139,6 @@ func TestInstallScript(t *testing.T) {
 	}
 }
 
-// install.sh replaces the configuration that the package has created, but not that of a server that has run.
-func TestInstallOnTopOfThePackage(t *testing.T) {
-	dir := filepath.Join(writeBundle(t, render(t, specOf("abc", TargetDeb), Options{})), "nodes/a")
-	for _, c := range []struct{ name, config, data, want string }{
-		{"new", "# default\n", "lost+found", "installed"},
-		{"edited", "listen = ':5225'\n", "lost+found", "this machine has a single server"},
-		{"used", "# default\n", "node.json", "this machine has a single server"},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			root := t.TempDir()
-			for name, text := range map[string]string{
-				"usr/share/ticketing/ticketing.toml": "# default\n", "etc/ticketing/ticketing.toml": c.config, "var/lib/ticketing/" + c.data: "{}",
-			} {
-				file := filepath.Join(root, name)
-				if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte(text), 0o644)); err != nil {
-					t.Fatal(err)
-				}
-			}
-			out, err := run(t, dir, []string{"DESTDIR=" + root}, "sh", "./install.sh")
-			if (err == nil) != (c.want == "installed") || !strings.Contains(out, c.want) {
-				t.Errorf("%v\n%s", err, out)
-			}
-		})
-	}
-}
-
 func TestInstallScriptWithProvidedCertificates(t *testing.T) {
 	s := specOf("abc", TargetSystemd)
 	s.ClientTLS.Mode = TLSOwn

@@ -3,6 +3,12 @@
 # and the number of installed versions for RPM packages.
 set -eu
 
+# runs_from_package fails if the service has another program, such as that of a bundle in /usr/local/bin.
+runs_from_package() {
+  systemctl show --property ExecStart ticketing | grep -q '/usr/bin/ticketing ' ||
+    readlink "/proc/$(systemctl show --property MainPID --value ticketing)/exe" | grep -q '^/usr/bin/ticketing'
+}
+
 case $1 in
   configure) upgrade=${2:-} ;;
   1) upgrade= ;;
@@ -22,11 +28,13 @@ fi
 [ -d /run/systemd/system ] || exit 0
 
 systemctl daemon-reload
-if [ -z "$upgrade" ]; then
+if ! runs_from_package; then
+  echo "ticketing: the service doesn't run the program of this package, and stays as it is"
+elif [ -z "$upgrade" ]; then
   echo "ticketing: to start the server: systemctl enable --now ticketing"
 elif systemctl is-active --quiet ticketing; then
   # Waits for the other members of a cluster, so that only one of them restarts at a time.
-  if ticketing drain --in-turn --config /etc/ticketing/ticketing.toml --reason "package upgrade"; then
+  if /usr/bin/ticketing drain --in-turn --config /etc/ticketing/ticketing.toml --reason "package upgrade"; then
     systemctl restart ticketing || echo "ticketing: the new version did not start. Its log: journalctl -u ticketing" >&2
   else
     echo "ticketing: a restart is due: the old version is still running, for the reason above" >&2
