@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -60,17 +61,8 @@ func plantAll(c *campaign, p part) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	controls := map[string]string{} // programs without a bug, by directory
-	for _, b := range bugs {
-		if controls[b.directed.dir] == "" {
-			controls[b.directed.dir] = filepath.Join(c.work, b.name+"-control.test")
-			if err := b.directed.build(c, controls[b.directed.dir], "-overlay="); err != nil {
-				return "", err
-			}
-		}
-		if _, err := b.directed.run(c, controls[b.directed.dir], directedTimeout); err != nil {
-			return "", fmt.Errorf("without a planted bug: %w", err)
-		}
+	if err := runControls(c, bugs); err != nil {
+		return "", fmt.Errorf("without a planted bug: %w", err)
 	}
 	rows := make([]string, len(bugs))
 	err = inParallel(len(bugs), func(i int) (err error) {
@@ -81,6 +73,28 @@ func plantAll(c *campaign, p part) (string, error) {
 		return nil
 	})
 	return "| patch | bug | random simulations | directed test |\n| --- | --- | --- | --- |\n" + strings.Join(rows, ""), err
+}
+
+// runControls runs each directed test once without a bug.
+func runControls(c *campaign, bugs []bug) error {
+	programs := map[string]string{} // by directory
+	var tests []suite
+	for _, b := range bugs {
+		if !slices.Contains(tests, b.directed) {
+			tests = append(tests, b.directed)
+		}
+		if programs[b.directed.dir] != "" {
+			continue
+		}
+		programs[b.directed.dir] = filepath.Join(c.work, b.name+"-control.test")
+		if err := b.directed.build(c, programs[b.directed.dir], "-overlay="); err != nil {
+			return err
+		}
+	}
+	return inParallel(len(tests), func(i int) error {
+		_, err := tests[i].run(c, programs[tests[i].dir], directedTimeout)
+		return err
+	})
 }
 
 // hunt returns the bug's row of the report. It is an error if the directed test misses the bug.

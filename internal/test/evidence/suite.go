@@ -28,6 +28,9 @@ const (
 // processesPerCore is above 1, because tests also wait: for fsync, and in the leader's naps between entries.
 const processesPerCore = 2
 
+// rareCollections trades memory for processor time, in tests and in the compiler.
+const rareCollections = "GOGC=400"
+
 // suite is a Go test. It reports its figures in lines such as "count: 3 kills".
 type suite struct {
 	dir, test string
@@ -63,7 +66,7 @@ func (s suite) campaign(c *campaign, p part) (string, error) {
 }
 
 func (s suite) build(c *campaign, program, flag string) error {
-	if out, err := c.command(s.dir, nil, "go", "test", "-vet=off", "-ldflags=-s -w", "-c", "-o", program, flag); err != nil {
+	if out, err := c.command(s.dir, []string{rareCollections}, "go", "test", "-vet=off", "-ldflags=-s -w", "-c", "-o", program, flag); err != nil {
 		return fmt.Errorf("compile %s: %w\n%s", s.dir, err, out)
 	}
 	return nil
@@ -72,7 +75,7 @@ func (s suite) build(c *campaign, program, flag string) error {
 // run runs the test up to its first failure.
 func (s suite) run(c *campaign, program string, timeout time.Duration, env ...string) (string, error) {
 	if s.batch > 0 {
-		env = append(env, "GOMAXPROCS=1", "GOGC=400")
+		env = append(env, "GOMAXPROCS=1", rareCollections)
 	}
 	out, err := c.command(s.dir, env, program, "-test.v", "-test.failfast", "-test.run=^"+s.test+"$", "-test.timeout="+timeout.String())
 	return out, s.verdict(out, err)
