@@ -25,6 +25,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/backups"
 	"github.com/ticketing-io/ticketing/internal/contention"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/runs"
@@ -107,7 +108,7 @@ type Config struct {
 	Attend func(context.Context) (ended <-chan struct{}, leave func())
 	// Finalize raises the feature level (node.Node.Finalize). If it is nil, the action is rejected.
 	Finalize func(context.Context) error
-	// Waive ends the wait of a first start (node.Node.WaiveGracePeriod). If it is nil, the action is rejected.
+	// Waive accepts a start on an empty data directory (node.Node.WaiveGracePeriod). If it is nil, the action is rejected.
 	Waive func() error
 	// RemovedMembers returns the IDs of former nodes (node.Node.RemovedMembers). It may be nil.
 	RemovedMembers func() []string
@@ -146,6 +147,8 @@ type API struct {
 	counted  usageCache
 	jobPages jobs.Pager
 	stop     chan struct{}
+
+	backupDir string // tests replace it
 }
 
 // New returns an API.
@@ -156,7 +159,7 @@ func New(c Config) *API {
 	if c.Expiring == nil {
 		c.Expiring = func() time.Time { return time.Time{} }
 	}
-	return &API{Config: c, run: rand.Text()[:runLetters], started: time.Now(), stop: make(chan struct{})}
+	return &API{Config: c, run: rand.Text()[:runLetters], started: time.Now(), stop: make(chan struct{}), backupDir: backups.Dir}
 }
 
 // Stop ends all event streams. Call it only once.
@@ -251,7 +254,7 @@ func (a *API) routes() []route {
 		act("remove-member", a.removeMember).with(needsLog),
 		act("finalize-upgrade", a.finalizeUpgrade).with(needsLog),
 		act("snapshot", a.snapshot).with(needsLog),
-		post("/actions/restore-snapshot", a.restoreSnapshot, "reason", "without_grace_period").with(needsLog),
+		post("/actions/restore-snapshot", a.restoreSnapshot, "reason", "without_grace_period").with(needsLogOrNone),
 		post("/actions/install-update", a.installUpdate, "reason").with(needsNothing),
 		post("/actions/configure-appliance", a.configureAppliance, "reason").with(needsNothing),
 		only(access.Operator, get("/bundle", a.bundle)).with(needsNothing),

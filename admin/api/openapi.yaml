@@ -676,9 +676,9 @@ paths:
   /actions/waive-grace-period:
     post:
       summary: "End the grace period of a first start on an empty data directory"
-      description: "It needs no leader, and counts for all members that start a cluster with this node. confirm states that no client still uses an earlier lock."
+      description: "An empty node answers it without a leader, for all members that start a cluster with it. confirm states that no client still uses an earlier lock. It also accepts the loss of the earlier records, during the wait or after it."
       x-role: admin
-      x-node: local
+      x-node: leader
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, confirm], properties: {reason: {type: string, minLength: 1, maxLength: 500}, confirm: {type: string, enum: [no-lease-is-live]}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
@@ -749,8 +749,8 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /actions/restore-snapshot:
     post:
-      summary: "Replace the state of a cluster that has granted no locks yet with a snapshot"
-      description: "After it, no locks are granted for 250 seconds, the longest lease, unless without_grace_period=1. It can take minutes. With the header Prefer: processing, the server sends 102 Processing every 20 seconds until it answers."
+      summary: "Replace the state of a cluster that has granted no locks yet, or reports lost records, with a snapshot"
+      description: "After it, no locks are granted for 250 seconds, the longest lease, unless without_grace_period=1. An empty node first starts its cluster. If it then answers 503, another node has become the leader: repeat the request. It can take minutes. With the header Prefer: processing, the server sends 102 Processing every 20 seconds until it answers."
       x-role: admin
       x-node: leader
       parameters:
@@ -874,6 +874,8 @@ components:
         done: {type: boolean}
         rollback_ended: {type: boolean, description: "a restore has raised the feature level"}
         revision: {type: integer, description: "after a restore: the revision of the bundle whose credentials the leader uses"}
+        replaced: {type: string, description: "after a restore: the file in which the leader has saved the previous state, unless that was empty"}
+        node: {type: string, description: "after a restore: the leader"}
     Configured:
       type: object
       additionalProperties: false
@@ -1647,7 +1649,7 @@ components:
       properties:
         message: {type: string}
         hint: {type: string}
-        kind: {type: string, description: "set for notices that programs tell from the others: certificate_ending, certificate_expired, limit_reached, restart_due, settings_returned, stranger, credentials_unconfirmed"}
+        kind: {type: string, description: "set for notices that programs tell from the others: lost_records, certificate_ending, certificate_expired, limit_reached, restart_due, settings_returned, stranger, credentials_unconfirmed"}
         topic: {type: string, description: "the console's address manual/topic/TOPIC leads to the section of the manual that explains it"}
         without_keys: {$ref: "#/components/schemas/NoticeWithoutKeys"}
     NoticeWithoutKeys:

@@ -11,12 +11,13 @@ import (
 type need uint8
 
 const (
-	needsLocks   need = iota // the node serves
-	needsStream              // the same, but the route streams its answer and ends by itself
-	needsLog                 // the same, or the node drains: it can still commit entries then
-	needsCopy                // the same, or local=1 on a healthy follower, which has a copy
-	needsHistory             // the same, or local=1, because the history outlasts an outage
-	needsNothing             // the answer is true in every state
+	needsLocks     need = iota // the node serves
+	needsStream                // the same, but the route streams its answer and ends by itself
+	needsLog                   // the same, or the node drains: it can still commit entries then
+	needsLogOrNone             // like needsLog, or the node is empty and can start a log
+	needsCopy                  // the node serves, or local=1 on a healthy follower, which has a copy
+	needsHistory               // the same, or local=1, because the history outlasts an outage
+	needsNothing               // the answer is true in every state
 )
 
 // outageHeader has the reason on every answer of a node that is out of service.
@@ -46,7 +47,8 @@ func (a *API) checkNeed(n need, r *http.Request) error {
 	case n == needsNothing,
 		n == needsHistory && local,
 		n == needsCopy && local && a.Node.State().Reason == "",
-		n == needsLog && a.Node.Draining():
+		n == needsLog && a.Node.Draining(),
+		n == needsLogOrNone && (a.Node.Draining() || a.Node.State().Records.Founding):
 		return nil
 	}
 	return a.checkServing()

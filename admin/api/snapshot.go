@@ -22,7 +22,7 @@ func allowTime(w http.ResponseWriter, upload time.Duration) error {
 	return err
 }
 
-// restoreSnapshot replaces the state of an unused cluster with the snapshot in the body.
+// restoreSnapshot replaces the state of an unused cluster, or of one with lost records, with the snapshot in the body.
 func (a *API) restoreSnapshot(w http.ResponseWriter, r *http.Request) error {
 	q := r.URL.Query()
 	restore := &action{Reason: q.Get("reason")}
@@ -38,7 +38,7 @@ func (a *API) restoreSnapshot(w http.ResponseWriter, r *http.Request) error {
 	body := http.MaxBytesReader(t, r.Body, node.MaxBackup)
 	// The client reads the answer only after it has sent the whole file.
 	defer func() { _, _ = io.Copy(io.Discard, body) }()
-	level := a.Node.State().Level
+	before := a.Node.State()
 	err = a.perform(r, "restore-snapshot", restore, func(context.Context) error {
 		ctx := context.WithoutCancel(r.Context()) // the node ends a restore that makes no progress
 		return t.ReportWhile(func() error { return a.Node.RestoreSnapshot(ctx, body, waive) })
@@ -46,7 +46,9 @@ func (a *API) restoreSnapshot(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	result := Restored{Done: true, RollbackEnded: a.Node.State().Level > level}
+	after := a.Node.State()
+	raisedLevel := after.Level > before.Level && !before.Records.Founding
+	result := Restored{Done: true, RollbackEnded: raisedLevel, Replaced: after.Records.Replaced, Node: after.ID}
 	if a.Bundles != nil {
 		a.Bundles.Restored()
 		if inEffect := a.Bundles.Status().Revision; inEffect != nil {
@@ -63,6 +65,9 @@ type Restored struct {
 	RollbackEnded bool `json:"rollback_ended,omitempty"` // the restore has raised the feature level
 	// Revision is the number of the revision whose credentials the leader uses, or 0 without a bundle.
 	Revision int `json:"revision,omitempty"`
+	// Replaced is the file in which Node has saved the state from before the restore, or "" if that was empty.
+	Replaced string `json:"replaced,omitempty"`
+	Node     string `json:"node,omitempty"`
 }
 
 // snapshot answers with a snapshot of the replicated state. It is an action, because the file

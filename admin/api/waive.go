@@ -11,7 +11,7 @@ import (
 // where a flag without a value could be copied without reading.
 const Waiver = "no-lease-is-live"
 
-// waiveGracePeriod ends the wait of this node's first start.
+// waiveGracePeriod ends the wait of this node's first start, or the report of lost records after it.
 func (a *API) waiveGracePeriod(w http.ResponseWriter, r *http.Request) error {
 	body, err := readAction(w, r, "confirm")
 	if err != nil {

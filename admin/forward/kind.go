@@ -48,9 +48,6 @@ var kinds = map[string]kind{
 	"actions/install-update":      localKind,
 	"actions/configure-appliance": localKind,
 
-	// There is no leader yet.
-	"actions/waive-grace-period": localKind,
-
 	// Each node has its own files, and must see the operator's certificate itself.
 	"bundle":               localKind,
 	"actions/apply-bundle": localKind,
@@ -72,6 +69,11 @@ func kindOf(r *http.Request) kind {
 		return k
 	}
 	return ordinary
+}
+
+// concernsFirstStart reports whether an empty node answers a request itself, because no leader exists yet.
+func concernsFirstStart(r *http.Request) bool {
+	return r.URL.Path == prefix+"actions/waive-grace-period" || r.URL.Path == prefix+"actions/restore-snapshot"
 }
 
 // changes reports whether a request may change something.

@@ -26,10 +26,11 @@ func (f *Forwarder) Handler(local http.Handler) http.Handler {
 		r = strip(r)
 		st := f.config.Node.State()
 		k := kindOf(r)
+		isOwn := k == localKind || st.Leads() || st.Records.Founding && concernsFirstStart(r)
 		switch who := f.config.User(r); {
 		case k != localKind && !st.Leads() && isForwarded(r.Context()):
 			refuse(w, notLeader(st))
-		case k == localKind || st.Leads() || who.Role == "" || who.Role == RoleNone:
+		case isOwn || who.Role == "" || who.Role == RoleNone:
 			answeredBy(w, st.ID)
 			local.ServeHTTP(w, r)
 		case !knowsLeader(st):

@@ -126,7 +126,7 @@ func (s *serving) start(ctx context.Context) error {
 	} else {
 		s.files = nodeconfig.NewManager(s.sources, nil)
 	}
-	c.Files, c.EarlierLife = s.files, s.files.EarlierLife
+	c.Files, c.EarlierLife, c.HasServed = s.files, s.files.EarlierLife, s.files.HasServed
 
 	err := s.files.Start(func(l *nodeconfig.Loaded) (_ nodeconfig.Server, _ *slog.Logger, err error) {
 		c.Level.Set(l.Config.LogLevel)

@@ -11,7 +11,6 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -21,7 +20,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/internal/durable"
+	"github.com/ticketing-io/ticketing/internal/backups"
 )
 
 func newSnapshot(p *program) *cobra.Command {
@@ -41,34 +40,48 @@ func newSnapshotSave(p *program) *cobra.Command {
 
 // fetchSnapshot requests an action that answers with a snapshot, and writes it to the command's FILE.
 func fetchSnapshot(ctx context.Context, p *program, c *call, action string, of fields, saved time.Time) error {
-	body, err := json.Marshal(of)
+	name := c.args[0]
+	if _, err := os.Stat(filepath.Dir(name)); err != nil {
+		return storeFault(err)
+	}
+	data, err := receiveSnapshot(ctx, c.remote, action, of)
 	if err != nil {
 		return err
 	}
-	request := &adminclient.Request{Path: "/actions/" + action, Body: body, Transfer: true}
-	var result snapshotJSON
-	if name := c.args[0]; name == standardStream {
-		result, err = printSnapshot(ctx, c.remote, request, c.stdout)
+	result, err := describeSnapshot(name, data)
+	if err != nil {
+		return &fault{exitError, fmt.Errorf("received an invalid snapshot: %w", err),
+			advice{"No snapshot was saved.", "Try again. If the error persists, check the disk of this machine."}}
+	}
+
+	if name == standardStream {
+		if _, err := c.stdout.Write(data); err != nil {
+			return printed(err)
+		}
 		c.stdout = p.stderr // the summary must not follow the snapshot
 	} else {
-		result, err = saveSnapshot(ctx, c.remote, request, datedFile(name, saved))
+		stored, err := backups.Store(name, data, saved)
+		if err != nil {
+			return storeFault(err)
+		}
+		result.File, result.SetAside = stored.File, stored.SetAside
 	}
-	if err != nil {
-		return err
+
+	if result.SetAside != "" {
+		fmt.Fprintf(p.stderr, "ticketing: the previous file may be the backup of another cluster, or from before a loss of data: kept it as %s\n", printable(result.SetAside))
 	}
+	warnIfIncomplete(p, result)
 	return c.show(result, fmt.Sprintf("saved %s: %d bytes, %s", printable(result.File), result.Bytes, result.contentText()))
+}
+
+func warnIfIncomplete(p *program, file snapshotJSON) {
+	if file.RecordsLost {
+		fmt.Fprintln(p.stderr, `ticketing: this snapshot is from after a loss of data, and lacks the earlier records. Keep the older backups, and see "ticketing status".`)
+	}
 }
 
 // standardStream is the file name for standard input and output.
 const standardStream = "-"
-
-// datedFile returns name, or if it is a directory, the file in it for the weekday.
-func datedFile(name string, now time.Time) string {
-	if info, err := os.Stat(name); err != nil || !info.IsDir() {
-		return name
-	}
-	return filepath.Join(name, strings.ToLower(now.Weekday().String())+".snapshot")
-}
 
 // snapshotJSON is the output of snapshot save --json.
 type snapshotJSON struct {
@@ -76,7 +89,9 @@ type snapshotJSON struct {
 	Bytes int    `json:"bytes"`
 	// snapshotContent is nil if the format is newer than this program.
 	*snapshotContent
-	Level uint32 `json:"level"`
+	Level       uint32 `json:"level"`
+	RecordsLost bool   `json:"records_lost,omitempty"`
+	SetAside    string `json:"set_aside,omitempty"`
 }
 
 // snapshotContent is what only a program that knows a snapshot's format can say about it.
@@ -96,106 +111,44 @@ func (s snapshotJSON) contentText() string {
 // describeSnapshot decodes a snapshot completely and returns its properties. It fails if the snapshot is
 // damaged. Of a newer format, it verifies only the checksum, so that backups go on after an upgrade of the servers.
 func describeSnapshot(file string, data []byte) (snapshotJSON, error) {
+	s := snapshotJSON{File: file, Bytes: len(data), RecordsLost: backups.ProvenanceOf(data).Lost}
 	m, err := lock.ReadBackup(bytes.NewReader(data))
 	if errors.Is(err, lock.ErrTooNew) {
-		level, err := lock.VerifyBackup(data)
-		return snapshotJSON{File: file, Bytes: len(data), Level: level}, err
+		s.Level, err = lock.VerifyBackup(data)
+		return s, err
 	}
 	if err != nil {
 		return snapshotJSON{}, err
 	}
-	content := &snapshotContent{m.Held(), strconv.FormatUint(m.NextToken(), 10), m.Summary().Cooling}
-	return snapshotJSON{file, len(data), content, m.Level()}, nil
+	s.Level = m.Level()
+	s.snapshotContent = &snapshotContent{m.Held(), strconv.FormatUint(m.NextToken(), 10), m.Summary().Cooling}
+	return s, nil
 }
 
-// receive copies a snapshot from a server.
-func receive(to io.Writer, snapshot io.Reader) error {
-	n, err := io.Copy(to, io.LimitReader(snapshot, node.MaxBackup))
+// receiveSnapshot requests an action that answers with a snapshot.
+func receiveSnapshot(ctx context.Context, r *remote, action string, of fields) ([]byte, error) {
+	body, err := json.Marshal(of)
 	if err != nil {
-		return fmt.Errorf("snapshot interrupted after %d bytes: %w", n, err)
+		return nil, err
 	}
-	return nil
-}
-
-// printSnapshot requests a snapshot, verifies it and writes it to out.
-func printSnapshot(ctx context.Context, r *remote, request *adminclient.Request, out io.Writer) (snapshotJSON, error) {
-	var data bytes.Buffer
-	err := r.Ask(ctx, request, func(snapshot io.Reader) error {
-		data.Reset()
-		return receive(&data, snapshot)
-	})
-	if err != nil {
-		return snapshotJSON{}, err
-	}
-	result, err := describeReceived(standardStream, data.Bytes())
-	if err != nil {
-		return result, err
-	}
-	_, err = out.Write(data.Bytes())
-	return result, printed(err)
-}
-
-// saveSnapshot requests a snapshot and saves it to a file. After an error, an existing file is unchanged.
-func saveSnapshot(ctx context.Context, r *remote, request *adminclient.Request, name string) (snapshotJSON, error) {
-	var result snapshotJSON
-	var requestErr error
-	step := "create a temporary file for " + name
-	err := durable.Replace(name, func(file *os.File) (err error) {
-		step = "store the snapshot"
-		requestErr = r.Ask(ctx, request, func(snapshot io.Reader) error {
-			if err := truncate(file); err != nil {
-				return adminclient.LocalError{Err: fileFault("write "+file.Name(), err)}
-			}
-			return receive(file, snapshot)
-		})
-		if requestErr != nil {
-			return requestErr
+	var data []byte
+	request := &adminclient.Request{Path: "/actions/" + action, Body: body, Transfer: true}
+	err = r.Ask(ctx, request, func(snapshot io.Reader) (err error) {
+		data, err = io.ReadAll(io.LimitReader(snapshot, node.MaxBackup))
+		if err != nil {
+			return fmt.Errorf("snapshot interrupted after %d bytes: %w", len(data), err)
 		}
-		result, err = syncAndVerify(file, name)
-		return err
+		return nil
 	})
-	if err != nil && requestErr == nil {
-		err = fileFault(step, err)
-	}
-	return result, err
+	return data, err
 }
 
-// truncate empties a file, so that a second attempt starts from the beginning.
-func truncate(file *os.File) error {
-	if err := file.Truncate(0); err != nil {
-		return err
+func storeFault(err error) error {
+	remedy := "Check the directory and its disk, and try again."
+	if errors.Is(err, backups.ErrRecordsLost) {
+		remedy = `Save to a new file. "ticketing status" says how to get the records back.`
 	}
-	_, err := file.Seek(0, io.SeekStart)
-	return err
-}
-
-// syncAndVerify flushes a snapshot to disk, reads it back and verifies it.
-func syncAndVerify(file *os.File, name string) (snapshotJSON, error) {
-	if err := file.Sync(); err != nil {
-		return snapshotJSON{}, err
-	}
-	data, err := os.ReadFile(file.Name())
-	if err != nil {
-		return snapshotJSON{}, err
-	}
-	return describeReceived(name, data)
-}
-
-// describeReceived is describeSnapshot for a snapshot from a server.
-func describeReceived(name string, data []byte) (snapshotJSON, error) {
-	result, err := describeSnapshot(name, data)
-	if err != nil {
-		return result, &fault{exitError, fmt.Errorf("received an invalid snapshot: %w", err),
-			advice{"No snapshot was saved.", "Try again. If the error persists, check the disk of this machine."}}
-	}
-	return result, nil
-}
-
-func fileFault(what string, err error) error {
-	if f, ok := errors.AsType[*fault](err); ok {
-		return f
-	}
-	return &fault{exitError, fmt.Errorf("%s: %w", what, err), advice{"No snapshot was saved.", "Check the directory and its disk, and try again."}}
+	return &fault{exitError, fmt.Errorf("store the snapshot: %w", err), advice{"No snapshot was saved.", remedy}}
 }
 
 // gracePeriod is the time without grants after a restore or a recovery, for the help.
@@ -234,7 +187,7 @@ func newSnapshotRestore(p *program) *cobra.Command {
 	var grace gracePeriodFlag
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
-		Short: "Restore a snapshot into a new cluster",
+		Short: "Restore a snapshot into a new or emptied cluster",
 		Args:  exactArgs("FILE"),
 	}
 	grace.add(cmd)
@@ -262,12 +215,17 @@ func newSnapshotRestore(p *program) *cobra.Command {
 		if waive {
 			query.Set("without_grace_period", "1")
 		}
-		err = c.Ask(ctx, &adminclient.Request{
+		request := &adminclient.Request{
 			Path: "/actions/restore-snapshot", Query: query, Body: data, Kind: "application/octet-stream", Change: true, Transfer: true,
-		}, adminclient.Decode(&result))
+		}
+		err = c.Ask(ctx, request, adminclient.Decode(&result))
+		if adminclient.IsNoLeader(err) { // an empty node may have spent the time for retries on starting the cluster
+			err = c.Ask(ctx, request, adminclient.Decode(&result))
+		}
 		if err != nil {
 			return err
 		}
+		warnIfIncomplete(p, file)
 		if result.RollbackEnded {
 			fmt.Fprintln(p.stderr, "ticketing: the restore raised the feature level. "+rollbackEnded)
 		}
@@ -275,8 +233,20 @@ func newSnapshotRestore(p *program) *cobra.Command {
 			fmt.Fprintf(p.stderr, restoredCredentials, result.Revision)
 		}
 		text := fmt.Sprintf("restored %s: locks held: %d%s", printable(file.File), file.Held, coolingText(file.Cooling))
-		return c.show(restoredJSON{file, waive, result.Revision}, text+"\n"+gracePeriodText(waive))
+		return c.show(restoredJSON{file, waive, result.Revision, result.Replaced}, text+"\n"+replacedText(result)+gracePeriodText(waive))
 	})
+}
+
+// replacedText returns the line about the state that a restore has replaced, or "".
+func replacedText(r api.Restored) string {
+	if r.Replaced == "" {
+		return ""
+	}
+	machine := "the server"
+	if r.Node != "" {
+		machine = "node " + r.Node
+	}
+	return fmt.Sprintf("The state from before the restore is in %s on %s. Jobs that succeeded in it can run again.\n", printable(r.Replaced), printable(machine))
 }
 
 // restoredCredentials is a warning, because no node can notice that it was installed from an outdated bundle.
@@ -288,8 +258,9 @@ const restoredCredentials = `ticketing: a snapshot has no credentials: those of 
 // restoredJSON is the output of snapshot restore --json.
 type restoredJSON struct {
 	snapshotJSON
-	Waived   bool `json:"grace_period_waived"`
-	Revision int  `json:"revision,omitempty"`
+	Waived   bool   `json:"grace_period_waived"`
+	Revision int    `json:"revision,omitempty"`
+	Replaced string `json:"replaced,omitempty"`
 }
 
 // readSnapshot reads a snapshot file into memory. So the file can't change between the check and the

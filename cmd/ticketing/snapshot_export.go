@@ -1,13 +1,14 @@
 package main
 
 import (
-	"errors"
+	"cmp"
 	"fmt"
 	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/internal/backups"
 )
 
 func newSnapshotExport(p *program) *cobra.Command {
@@ -32,6 +33,7 @@ func newSnapshotExport(p *program) *cobra.Command {
 			if _, err := p.stdout.Write(data); err != nil {
 				return printed(err)
 			}
+			warnIfIncomplete(p, file)
 			summary := fmt.Sprintf("exported %s: %d bytes, saved at %s", printable(name), len(data), saved.UTC().Format(time.RFC3339))
 			if file.snapshotContent == nil {
 				summary += ", " + file.contentText()
@@ -41,7 +43,7 @@ func newSnapshotExport(p *program) *cobra.Command {
 	}
 }
 
-// newestSnapshot returns a file with its time, or for a directory, the snapshot in it that was saved last.
+// newestSnapshot returns a file with its time, or for a directory, the snapshot in it that a restore should use.
 func newestSnapshot(path string) (name string, saved time.Time, err error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -50,17 +52,6 @@ func newestSnapshot(path string) (name string, saved time.Time, err error) {
 	if !info.IsDir() {
 		return path, info.ModTime(), nil
 	}
-	entries, err := os.ReadDir(path)
-	if err != nil {
-		return path, saved, err
-	}
-	for _, e := range entries {
-		if info, err := e.Info(); err == nil && filepath.Ext(e.Name()) == ".snapshot" && info.ModTime().After(saved) {
-			name, saved = filepath.Join(path, e.Name()), info.ModTime()
-		}
-	}
-	if name == "" {
-		return path, saved, errors.New("the directory has no file that ends in .snapshot")
-	}
-	return name, saved, nil
+	name, saved, err = backups.Newest(path)
+	return cmp.Or(name, path), saved, err
 }

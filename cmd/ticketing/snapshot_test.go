@@ -107,13 +107,6 @@ func TestSnapshotSaveIntoADirectory(t *testing.T) {
 		dir, show := inFolder(t)
 		golden(t, "cluster/snapshot-save-directory", show(f.run("snapshot", "save", dir, "--node", "a.example:5226")))
 	})
-	var names []string
-	for day := range 9 {
-		names = append(names, filepath.Base(datedFile(t.TempDir(), time.Date(2026, 11, 30+day, 12, 0, 0, 0, time.Local))))
-	}
-	if slices.Sort(names); len(slices.Compact(names)) != 7 {
-		t.Errorf("got %q, want 7 names", names)
-	}
 }
 
 // With "-" instead of a file, a snapshot can leave and enter a container that has no other programs.

@@ -9,7 +9,7 @@ import (
 func newWaive(p *program) *cobra.Command {
 	return changeCommand(p, &cobra.Command{
 		Use:   "waive-grace-period " + waiver,
-		Short: "End the wait of a first start on an empty data directory",
+		Short: "Accept a start on an empty data directory, and end its wait",
 		Args:  exactArgs(waiver),
 	}, change{
 		action: "waive-grace-period",
@@ -19,6 +19,6 @@ func newWaive(p *program) *cobra.Command {
 			}
 			return fields{"confirm": waiver}, nil
 		},
-		done: "grace period waived: the first start continues",
+		done: "grace period waived: the server goes on without its earlier locks and records",
 	})
 }

@@ -48,7 +48,8 @@ const (
 	// KindStage adds a part of a backup for KindRestore. An entry that starts an epoch discards the
 	// parts after its commands.
 	KindStage Kind = 7
-	// KindRestore adopts the staged backup if nothing was ever granted, and then acts like KindRecover.
+	// KindRestore adopts the staged backup if nothing was ever granted, or if it undoes a KindLoss. It then acts
+	// like KindRecover.
 	KindRestore Kind = 8
 	// KindClaim is KindGrant with a claim, and optionally a minimum.
 	KindClaim Kind = 9
@@ -102,8 +103,10 @@ const (
 	KindDeclare Kind = 31
 	// KindWithdraw removes a Declaration. The Plan of the command is that of the remaining ones.
 	KindWithdraw Kind = 32
+	// KindLoss reports that the state began at Wall without its earlier records. A Wall of 0 ends the report.
+	KindLoss Kind = 33
 
-	lastKind = KindWithdraw
+	lastKind = KindLoss
 )
 
 // Grants reports whether a command of this kind can take a token.

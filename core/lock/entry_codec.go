@@ -74,6 +74,10 @@ import (
 //	declare   key, wall (8), plan, and the declaration: host, file, schedule, zone, late after (8), watched (1),
 //	          version (8), at (8), since (8)
 //	withdraw  as declare
+//
+// Format 10 adds:
+//
+//	loss  wall (8)
 func (e *Entry) version() byte {
 	level := uint32(firstLevel)
 	for i := range e.Commands {
@@ -159,7 +163,7 @@ func appendCommand(dst []byte, c *Command) []byte {
 		if c.Report.Ending >= Succeeded && c.Report.Ending <= CutShort {
 			return appendReport(dst, c.Report)
 		}
-	case KindOverdue:
+	case KindOverdue, KindLoss:
 		return appendWall(dst, c.Wall)
 	case KindRelease:
 		return appendUint64(appendKey(dst, c.Key), c.Token)
@@ -276,7 +280,7 @@ func (d *decoder) command(c *Command) error {
 		if c.Kind == KindFinish {
 			c.Report = d.report(Succeeded, CutShort)
 		}
-	case KindOverdue:
+	case KindOverdue, KindLoss:
 		c.Wall = d.time(maxTime)
 	case KindRelease:
 		c.Key, c.Token = d.key(), d.uint64()

@@ -73,7 +73,7 @@ func (m *Machine) Hash() uint64 {
 			h.sum += h.ofJob(j)
 		}
 	}
-	rest := Snapshot{clock: m.clock, tokens: m.tokens, level: m.level, members: m.members, lineage: m.lineage, wallOffset: m.jobs.wallOffset}
+	rest := Snapshot{clock: m.clock, tokens: m.tokens, level: m.level, members: m.members, lineage: m.lineage, lostAt: m.lostAt, wallOffset: m.jobs.wallOffset}
 	h.buf = appendUint64(rest.appendMembers(rest.appendHead(h.buf[:0])), h.sum)
 	return xxhash.Sum64(h.buf)
 }

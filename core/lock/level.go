@@ -3,7 +3,7 @@ package lock
 // Level is the newest feature level that this version of the program supports. The replicated
 // level says which versions can still read the log. A leader proposes no command above it, except
 // to restore or recover.
-const Level = 9
+const Level = 10
 
 const (
 	// firstLevel is the level of an empty machine. Replicas of all versions must start with it.
@@ -25,6 +25,8 @@ const (
 	IdentityLevel = 8
 	// WatchLevel adds KindNotice, KindWatch, KindDeclare and KindWithdraw. From it on, job records list their machines.
 	WatchLevel = 9
+	// LossLevel adds KindLoss.
+	LossLevel = 10
 )
 
 // features says for operators what each level adds.
@@ -37,6 +39,7 @@ var features = [Level + 1]string{
 	PauseLevel:    "stopping a holder, pausing a job, and the output of failed runs",
 	IdentityLevel: "an identity that keeps other clusters out, and tokens that rise after a return to an older copy",
 	WatchLevel:    "watched runs, declared crontabs, the machines of a job, and alerts for a schedule that drifts",
+	LossLevel:     "a report of lost records, and a restore that undoes the loss",
 }
 
 // Features describes what the levels above from add, up to and including to.
@@ -67,6 +70,8 @@ func (k Kind) Level() uint32 {
 		return PauseLevel
 	case k < KindNotice:
 		return IdentityLevel
+	case k < KindLoss:
+		return WatchLevel
 	}
-	return WatchLevel
+	return LossLevel
 }

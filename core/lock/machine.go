@@ -25,6 +25,7 @@ type Machine struct {
 	level     uint32
 	members   members
 	lineage   Lineage
+	lostAt    time.Duration // see loss.go
 	issued    issued
 	grants    map[string]*grant // of several rows of a key, the one that sets the limit
 	groups    map[string]*group
@@ -195,6 +196,9 @@ func (m *Machine) apply(c *Command, out *Outcome) Result {
 		return Result{Status: m.beginLife(c.Lineage, out)}
 	case KindClock:
 		m.tokens.follow(c.Token)
+		return Result{Status: Done}
+	case KindLoss:
+		m.lostAt = c.Wall
 		return Result{Status: Done}
 	case KindRecover:
 		m.recover(m.allowForRestore(*c.Recovery))

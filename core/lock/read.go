@@ -48,7 +48,7 @@ func read(from io.Reader) (*Machine, error) {
 	}
 	m := New()
 	m.clock, m.tokens, m.level = head.clock, head.tokens, head.level
-	m.jobs.wallOffset, m.lineage = head.wallOffset, head.lineage
+	m.jobs.wallOffset, m.lineage, m.lostAt = head.wallOffset, head.lineage, head.lostAt
 	if m.tokens.granted {
 		m.issued.last = m.tokens.last
 	}
@@ -77,6 +77,7 @@ type head struct {
 	jobs                     uint32
 	wallOffset               time.Duration
 	lineage                  Lineage
+	lostAt                   time.Duration
 }
 
 func (h *head) valid() bool {
@@ -116,33 +117,11 @@ func (r *snapshotReader) record(what string, decode func(d *decoder)) error {
 
 func (r *snapshotReader) head() (h head, err error) {
 	err = r.record("head", func(d *decoder) {
-		if string(d.take(len(snapshotMagic))) != snapshotMagic {
-			d.fail()
-			return
-		}
-		h.version = d.byte()
+		h.version = d.snapshotFormat()
 		if h.version > Level {
 			return // the format of the rest is unknown
 		}
-		h.level = d.uint32()
-		h.clock.epoch = d.uint64()
-		h.clock.elapsed = d.time(math.MaxInt64)
-		h.clock.now = d.time(maxTime)
-		h.clock.graceEnd = d.time(maxTime + maxLease)
-		if h.level >= RecoveryLevel {
-			h.clock.doubtEnd = d.time(maxTime + maxLease)
-		}
-		h.tokens = tokens{seeded: d.bool(), granted: d.bool(), reseed: d.bool(), skipped: d.uint64(), last: d.uint64()}
-		h.members, h.removed, h.grants = int(d.uint16()), int(d.uint16()), int(d.uint32())
-		if h.level >= JobLevel {
-			h.jobs = d.uint32()
-		}
-		if h.level >= ScheduleLevel {
-			h.wallOffset = time.Duration(d.uint64())
-		}
-		if h.level >= IdentityLevel {
-			h.lineage = d.lineage()
-		}
+		d.head(&h)
 		if uint32(h.version) != h.level || !h.valid() {
 			d.fail()
 		}
@@ -151,6 +130,41 @@ func (r *snapshotReader) head() (h head, err error) {
 		err = fmt.Errorf("unknown format %d: %w", h.version, ErrTooNew)
 	}
 	return h, err
+}
+
+// snapshotFormat returns the format with which a snapshot starts.
+func (d *decoder) snapshotFormat() byte {
+	if string(d.take(len(snapshotMagic))) != snapshotMagic {
+		d.fail()
+		return 0
+	}
+	return d.byte()
+}
+
+// head decodes what follows the format.
+func (d *decoder) head(h *head) {
+	h.level = d.uint32()
+	h.clock.epoch = d.uint64()
+	h.clock.elapsed = d.time(math.MaxInt64)
+	h.clock.now = d.time(maxTime)
+	h.clock.graceEnd = d.time(maxTime + maxLease)
+	if h.level >= RecoveryLevel {
+		h.clock.doubtEnd = d.time(maxTime + maxLease)
+	}
+	h.tokens = tokens{seeded: d.bool(), granted: d.bool(), reseed: d.bool(), skipped: d.uint64(), last: d.uint64()}
+	h.members, h.removed, h.grants = int(d.uint16()), int(d.uint16()), int(d.uint32())
+	if h.level >= JobLevel {
+		h.jobs = d.uint32()
+	}
+	if h.level >= ScheduleLevel {
+		h.wallOffset = time.Duration(d.uint64())
+	}
+	if h.level >= IdentityLevel {
+		h.lineage = d.lineage()
+	}
+	if h.level >= LossLevel {
+		h.lostAt = d.time(maxTime)
+	}
 }
 
 func (r *snapshotReader) members(m *Machine, current, removed int) error {

@@ -98,7 +98,7 @@ func (m *Machine) Adopt(backup *Machine) {
 		m.clock.graceEnd = m.clock.now + grace
 	}
 	m.tokens.adopt(&backup.tokens)
-	m.issued = backup.issued
+	m.issued, m.lostAt = backup.issued, backup.lostAt
 	m.grants, m.leases, m.ages, m.hasher = backup.grants, backup.leases, backup.ages, backup.hasher
 	m.cooldowns, m.groups, m.jobs = backup.cooldowns, backup.groups, backup.jobs
 }
@@ -126,7 +126,7 @@ func (m *Machine) restore(r *Recovery) Status {
 		backup, err = read(bytes.NewReader(m.staged))
 	}
 	m.staged, m.decoded = nil, nil
-	if err != nil || backup.level > m.level || m.HasGranted() {
+	if err != nil || backup.level > m.level || !m.mayRestore(r) {
 		return Refused
 	}
 	m.Adopt(backup)

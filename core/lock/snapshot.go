@@ -48,6 +48,8 @@ import (
 // and for each: the run, its tick and its stop as above, watch (8), ran (8), deadline (8), epoch (8); the number of
 // askers (1), and for each: host, at (8), tick (8), returns (1); the number of declarations (1), those as in entries; the last drift (1),
 // its host, at (8), plan ID (8), tick (8), next (8), repeated (1); longest (8), only watched (1), retired (1).
+//
+// From format 10 on, the Unix time of a reported loss (8) follows the lineage.
 const snapshotMagic = "ticketing snapshot"
 
 const (
@@ -65,6 +67,7 @@ type Snapshot struct {
 	level   uint32
 	members members
 	lineage Lineage
+	lostAt  time.Duration
 	grants  []*grant  // shared with the machine
 	jobs    []*jobRow // the same
 
@@ -75,7 +78,7 @@ type Snapshot struct {
 // encoding. WriteTo may run in another goroutine while the machine applies entries.
 func (m *Machine) Snapshot() *Snapshot {
 	return &Snapshot{
-		clock: m.clock, tokens: m.tokens, level: m.level, members: m.members.clone(), lineage: m.lineage,
+		clock: m.clock, tokens: m.tokens, level: m.level, members: m.members.clone(), lineage: m.lineage, lostAt: m.lostAt,
 		grants: slices.AppendSeq(make([]*grant, 0, m.Len()), m.leases.All()),
 		jobs:   slices.Collect(m.jobs.spare.All()),
 
@@ -160,6 +163,9 @@ func (s *Snapshot) appendHead(b []byte) []byte {
 	}
 	if s.level >= IdentityLevel {
 		b = appendLineage(b, &s.lineage)
+	}
+	if s.level >= LossLevel {
+		b = appendWall(b, s.lostAt)
 	}
 	return b
 }

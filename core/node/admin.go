@@ -76,7 +76,22 @@ type State struct {
 	Facts *facts.Facts
 	// LostGrants is nil unless clients have recently asked this node for grants that it has lost.
 	LostGrants *replica.LostGrants
+	// Records says whether the earlier records are lost.
+	Records Records
 }
+
+// Records is what a node knows about a start on empty data directories.
+type Records struct {
+	// Founding means that the node is empty, and not in a cluster yet. It takes a restore or a waiver without a leader.
+	Founding bool
+	// LostData, LostAt and Replaced are those of replica.Status.
+	LostData bool
+	LostAt   time.Time
+	Replaced string
+}
+
+// AreLost reports whether records are missing, during the wait of the first start or after it.
+func (r Records) AreLost() bool { return r.LostData || !r.LostAt.IsZero() }
 
 // State returns the current state. It doesn't contact other nodes.
 func (n *Node) State() State {
@@ -97,14 +112,15 @@ func (n *Node) state() State {
 	st := n.cluster.replica.Status()
 	reason := n.whyOutOfService(&st)
 	serving = serving && reason == ""
+	records := Records{Founding: st.Storage != replica.HasState || st.Delayed, LostData: st.LostData, LostAt: st.LostAt, Replaced: st.Replaced}
 	if n.cluster.single {
-		return State{Role: Single, Durable: true, Serving: serving, Reason: reason, GracePeriod: st.GracePeriod, Level: st.Level, ReloadFailed: failed}
+		return State{Role: Single, Durable: true, Records: records, Serving: serving, Reason: reason, GracePeriod: st.GracePeriod, Level: st.Level, ReloadFailed: failed}
 	}
 	role := st.Role
 	return State{
 		Clustered: true, ID: n.cluster.replica.Self().ID, Role: role, Leader: st.Leader, Term: st.Term, ReloadFailed: failed,
 		Serving: serving && role == replica.Leader, Reason: reason, GracePeriod: st.GracePeriod, LastTerm: st.LastTerm, Level: st.Level,
-		Superseded: st.Successor != nil && role == replica.Stopped, Wait: st.Wait,
+		Superseded: st.Successor != nil && role == replica.Stopped, Wait: st.Wait, Records: records,
 	}
 }
 
@@ -157,7 +173,7 @@ func (n *Node) Finalize(ctx context.Context) error {
 	return n.cluster.replica.Finalize(ctx)
 }
 
-// WaiveGracePeriod ends the wait of a first start (replica.Replica.WaiveGracePeriod). It needs no leader.
+// WaiveGracePeriod accepts a start on empty data directories (replica.Replica.WaiveGracePeriod).
 func (n *Node) WaiveGracePeriod() error {
 	if n.cluster == nil {
 		return &replica.Refusal{Text: "a server that keeps its locks in memory has no grace period"}
@@ -195,7 +211,7 @@ func (n *Node) SaveSnapshot(ctx context.Context, w io.Writer) error {
 }
 
 // RestoreSnapshot reads and checks a snapshot, and installs it if the cluster has never
-// granted a lock. waive skips the grace period.
+// granted a lock, or reports lost records. waive skips the grace period.
 func (n *Node) RestoreSnapshot(ctx context.Context, r io.Reader, waive bool) error {
 	return n.oneSnapshot(func(to *replica.Replica) error { return to.RestoreSnapshot(ctx, r, waive) })
 }

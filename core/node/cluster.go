@@ -65,7 +65,7 @@ func newCluster(ctx context.Context, cfg config.Config, log *slog.Logger, fail f
 	}
 	c.peers = newPeers(c.link)
 	o := replicaOptions(cfg, c, log, fail)
-	o.Observer, o.EarlierLife = given.Replica, given.Signs.EarlierLife
+	o.Observer, o.EarlierLife, o.HasServed = given.Replica, given.Signs.EarlierLife, given.Signs.HasServed
 	c.poller = newPoller(log)
 	if c.poller != nil {
 		o.Poller = c.poller

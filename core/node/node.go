@@ -54,6 +54,8 @@ type Options struct {
 type Signs struct {
 	// EarlierLife is replica.Options.EarlierLife.
 	EarlierLife func() string
+	// HasServed is replica.Options.HasServed.
+	HasServed func() bool
 	// Serving is called before a node with a data directory opens its client port. It may be nil.
 	Serving func()
 }

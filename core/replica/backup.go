@@ -47,7 +47,10 @@ func (r *Replica) SaveSnapshot(ctx context.Context, w io.Writer) error {
 // the cluster grants no locks for GracePeriod, unless waive is true. If necessary, it first
 // raises the feature level like Finalize.
 //
-// It returns ErrBadSnapshot if the snapshot is invalid, ErrNotFresh if the cluster has ever
+// An empty node first starts its cluster: see founding.go. A cluster that reports lost records may have
+// granted locks. Its state is then saved in the data directory, and waive is refused.
+//
+// It returns ErrBadSnapshot if the snapshot is invalid, ErrNotFresh if any other cluster has ever
 // granted a lock, and ErrNotLeader if this node does not serve.
 //
 // Once its parts are being committed, ctx no longer ends a restore. It fails if they make no progress.
@@ -56,12 +59,17 @@ func (r *Replica) RestoreSnapshot(ctx context.Context, from io.Reader, waive boo
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrBadSnapshot, err)
 	}
+	if r.Status().Storage != HasState {
+		if err := r.foundForRestore(ctx); err != nil {
+			return err
+		}
+	}
 	g, err := r.leading()
 	if err != nil {
 		return err
 	}
 	// Check this before the service stops; the machine checks it again.
-	if err := r.checkFresh(); err != nil {
+	if err := r.checkRestorable(waive); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, restoreStartTimeout)
@@ -100,6 +108,15 @@ func (g *generation) restore(file *lock.Machine, waive bool) error {
 		}
 		g.progressed()
 	}
+
+	// The parts are applied, and so is everything that this node acknowledged before it stopped serving. Another leader
+	// could add more, but its first entry discards the parts.
+	replaced, err := g.r.saveReplaced()
+	if err != nil {
+		return err
+	}
+	g.progressed()
+
 	e := g.epochEntry(lock.Command{Kind: lock.KindRestore, Recovery: g.r.opts.Timers.operatorRecovery(waive)})
 	if g.r.Identity() != (lock.Identity{}) {
 		e.Commands = append(e.Commands, lock.Command{Kind: lock.KindLife, Lineage: g.r.restoredLife(file.Identity())})
@@ -108,18 +125,25 @@ func (g *generation) restore(file *lock.Machine, waive bool) error {
 	case err != nil:
 		return fmt.Errorf("%w: restore: %w", ErrUnknown, err)
 	case out.Results[0].Status != lock.Done:
-		return cmp.Or(g.r.checkFresh(), errRestoreInterrupted)
+		return cmp.Or(g.r.checkRestorable(waive), errRestoreInterrupted)
 	}
+	g.r.mu.Lock()
+	g.r.replaced = replaced
+	g.r.mu.Unlock()
 	g.r.log.Warn("snapshot restored", "locks", file.Held(), "grace_period", g.r.opts.Timers.gracePeriod(waive))
 	return nil
 }
 
 var errRestoreInterrupted = fmt.Errorf("nothing was restored: %w", errLeadershipChanged)
 
-func (r *Replica) checkFresh() (err error) {
+// checkRestorable returns why the machine would refuse a restore, or nil.
+func (r *Replica) checkRestorable(waive bool) (err error) {
 	r.view(func(m *lock.Machine) {
 		switch {
 		case !m.HasGranted():
+		case m.LostAt() != 0 && waive:
+			err = refuse("the cluster has granted locks since it lost its records, so this restore needs its grace period")
+		case m.LostAt() != 0:
 		case m.Skipped() >= lock.TokenJump:
 			err = fmt.Errorf("%w, or continues from an earlier restore or recovery", ErrNotFresh)
 		default:

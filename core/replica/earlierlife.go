@@ -20,8 +20,8 @@ type delay struct {
 }
 
 // waiverAdvice names the command that calls WaiveGracePeriod.
-const waiverAdvice = "If it should have data, stop the server and check its mount. " +
-	"If no client still uses a lock of that time, end the wait: ticketing waive-grace-period no-lease-is-live"
+const waiverAdvice = "If it should have data, stop the server and check its mount, or restore a backup. " +
+	"If no client still uses a lock of that time, and you need no backup, end the wait: ticketing waive-grace-period no-lease-is-live"
 
 // Error returns the reason, the remaining time and the way out.
 func (d *delay) Error() string {
@@ -70,25 +70,34 @@ func (r *Replica) signOfEarlierLife() string {
 	return r.opts.EarlierLife()
 }
 
-// learnLeasesEnded takes over the wait or the waiver of another founder. The answers must be those of a first
+// learnFromFounders takes over the wait and the Founding of the others. The answers must be those of a first
 // start that this node is part of: a member of a running cluster still reports how its own first start went.
-func (r *Replica) learnLeasesEnded(answers []answer) {
+func (r *Replica) learnFromFounders(answers []answer) {
 	for _, a := range answers {
+		r.learnFounding(a.status.Founding)
 		if a.status.LeasesEnded {
 			r.leasesEnded.Store(true)
 		}
 	}
 }
 
-// WaiveGracePeriod states that no client still uses a lock of an earlier life. It ends the wait of an empty node,
-// and that of the members which start a cluster with it. It needs no leader, and also works before the wait has
-// begun. It returns a *Refusal if the node is past its first start.
+// WaiveGracePeriod accepts a start on empty data directories: no client still uses a lock of an earlier life, and
+// its records are given up. It ends the wait of an empty node, and that of the members which start a cluster with it.
+// That needs no leader, and also works before the wait has begun.
+//
+// After the first start, it ends the report of lost records, which only the leader can do. Without such a report, it
+// returns a *Refusal.
 func (r *Replica) WaiveGracePeriod() error {
+	if !r.Status().LostAt.IsZero() {
+		return r.acceptLoss()
+	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.storage == HasState && !isDelay(r.waiting) {
 		return refuse("no first start is waiting here, and the grace period of a restore or recovery cannot be ended once it runs")
 	}
+	r.founding.Waived = true
 	r.leasesEnded.Store(true)
 	return nil
 }

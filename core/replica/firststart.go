@@ -77,6 +77,7 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 	if err := r.forgetLineage(); err != nil {
 		return err
 	}
+	r.learnFounding(Founding{HadServed: r.hasServed()})
 	r.setStorage(r.storageWithoutState())
 	defer r.setStorage(HasState)
 
@@ -97,7 +98,7 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 		step, err := r.decide(answers)
 		r.setWaiting(err)
 		if step == stepPrepare || step == stepBootstrap {
-			r.learnLeasesEnded(answers)
+			r.learnFromFounders(answers)
 			r.learnWait(answers)
 		}
 		switch {
@@ -120,6 +121,9 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 			reminded = time.Now().Add(askGrace - askReminder) // the others may still listen
 			continue
 		case step == stepBootstrap:
+			if err := r.storeFounding(); err != nil {
+				return err
+			}
 			if err := g.bootstrap(log, stable); err != nil {
 				return err
 			}
@@ -307,6 +311,9 @@ func (r *Replica) askAll(members []Member) []answer {
 
 // prepare records durably that all members were ready for the first start.
 func (r *Replica) prepare() error {
+	if err := r.storeFounding(); err != nil {
+		return err
+	}
 	if err := r.updateNote(func(n *note) { n.Prepared, n.Directory = listDigest(r.opts.Members), cmp.Or(n.Directory, drawID()) }); err != nil {
 		return err
 	}
@@ -318,7 +325,10 @@ func (r *Replica) prepare() error {
 // unprepare withdraws that record, because this node joins a cluster that has started without it.
 func (r *Replica) unprepare() error {
 	r.setStorage(HasState)
-	return r.updateNote(func(n *note) { n.Prepared = "" })
+	r.mu.Lock()
+	r.founding = Founding{}
+	r.mu.Unlock()
+	return r.updateNote(func(n *note) { n.Prepared, n.Founding = "", Founding{} })
 }
 
 // storageWithoutState returns what a node reports whose stores are empty.

@@ -25,6 +25,7 @@ type fsm struct {
 	hints    *hints
 	progress *atomic.Uint64 // see Replica.progress
 	applied  atomic.Uint64  // index of the last entry that was applied; 0 before the first
+	lost     atomic.Bool    // the machine reports lost records; for readers that must not lock it
 	growth   growth
 
 	mu          sync.RWMutex
@@ -71,6 +72,7 @@ func (f *fsm) applyLocked(l *raft.Log) any {
 	defer f.mu.Unlock()
 	response := f.apply(l)
 	f.applied.Store(l.Index)
+	f.lost.Store(f.machine.LostAt() != 0)
 	f.progress.Add(1)
 	f.growth.add(l)
 	return response
@@ -169,6 +171,7 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 	}
 	f.mu.Lock()
 	f.machine, f.checkpoints = m, nil
+	f.lost.Store(m.LostAt() != 0)
 	if f.observer != nil {
 		f.observer.Restored(m)
 	}

@@ -185,6 +185,9 @@ func (g *generation) begin(change uint64) error {
 	if grace := g.r.Status().GracePeriod; grace > 0 {
 		g.r.log.Warn("grace period after a restore or recovery: no locks are granted yet", "remaining", grace.Round(time.Second))
 	}
+	if since := g.r.Status().LostAt; !since.IsZero() {
+		g.r.log.Error("the earlier job records, pauses and cooldowns are lost; \"ticketing status\" says how to restore them", "since", since)
+	}
 	g.r.serve(epoch, self)
 	return nil
 }
@@ -205,7 +208,7 @@ func (g *generation) barrier() error {
 // missing in the replicated state.
 func (g *generation) beginEpoch() (uint64, error) {
 	level := g.initialLevel()
-	e := g.epochEntry(slices.Concat(level, g.r.recoverDiscarded(level), g.r.recoveredLife())...)
+	e := g.epochEntry(slices.Concat(level, g.r.recoverDiscarded(level), g.r.deferredWait(), g.r.recoveredLife())...)
 	g.r.view(func(m *lock.Machine) { e.Commands = append(e.Commands, g.missingMembers(m)...) })
 	out, err := g.apply(lock.AppendEntry(nil, &e), func() {})
 	if err != nil {

@@ -55,15 +55,15 @@ func (r *Replica) raiseLevel(ctx context.Context, level uint32) error {
 // levelCommands returns the commands that raise the level. members are the statuses of all other members. No cluster
 // reaches lock.IdentityLevel without an identity, so that comes first.
 func (r *Replica) levelCommands(level uint32, members []answer) ([]lock.Command, error) {
-	raise := lock.Command{Kind: lock.KindLevel, Level: level}
+	raise := append(r.lossReport(level), lock.Command{Kind: lock.KindLevel, Level: level})
 	if !r.needsIdentity(level) {
-		return []lock.Command{raise}, nil
+		return raise, nil
 	}
 	life, err := r.foundingLife(members)
 	if err != nil {
 		return nil, err
 	}
-	return []lock.Command{life, raise}, nil
+	return append([]lock.Command{life}, raise...), nil
 }
 
 func (r *Replica) needsIdentity(level uint32) bool {

@@ -110,20 +110,30 @@ func (r *Replica) checkDelay(wait *delay) error {
 		return why
 	}
 
-	r.learnLeasesEnded(answers)
-	if !r.isOver(wait) {
+	r.learnFromFounders(answers)
+	switch {
+	case r.isOver(wait):
+		r.leasesEnded.Store(true)
+	case r.mayDeferWait(answers):
+		r.learnFounding(Founding{OwesWait: true})
+	default:
 		return wait
 	}
-	r.leasesEnded.Store(true)
 	return nil
 }
 
-// outwait returns when a wait is over, without listening. The wait may be nil.
+// outwait returns when a wait is over, without listening. The wait may be nil. A single server can defer it, but a
+// node that joins a running cluster has no first epoch to leave it to.
 func (g *generation) outwait(wait *delay) error {
 	if wait == nil {
 		return nil
 	}
 	for !g.r.isOver(wait) {
+		if g.r.opts.Single && g.r.mayDeferWait(nil) {
+			g.r.learnFounding(Founding{OwesWait: true})
+			g.r.setWaiting(nil)
+			return nil
+		}
 		select {
 		case <-time.After(min(time.Until(wait.end), askPause)):
 		case <-g.stop:

@@ -32,6 +32,8 @@ type note struct {
 	// Prepared is the listDigest of the members with which this node prepared the first
 	// start of the cluster. It is empty before that.
 	Prepared string `json:"prepared,omitempty"`
+	// Founding is what this node knew at that start. See founding.go.
+	Founding Founding `json:"founding,omitzero"`
 	// HadState is true once the node has had a log or a snapshot. If both are missing
 	// later, they were lost.
 	HadState bool `json:"began,omitempty"`

@@ -79,6 +79,9 @@ type Options struct {
 	// before", or "". An empty node calls it before it starts a cluster. With a sign, it first waits for the
 	// grace period, or for Replica.WaiveGracePeriod. It may be nil.
 	EarlierLife func() string
+	// HasServed reports whether that sign proves an earlier life. The new cluster then reports that its records
+	// are lost. It may be nil.
+	HasServed func() bool
 	// Poller reads the requests of clients. It may be nil.
 	Poller Poller
 	// Observer may be nil.

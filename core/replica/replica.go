@@ -30,6 +30,7 @@ type Replica struct {
 	age        originAge
 
 	leasesEnded atomic.Bool // no lease of an earlier life is live; see earlierlife.go
+	restoring   atomic.Bool // a valid backup waits for the first start; see founding.go
 
 	greeted atomic.Bool // another node has connected, as it does after its start; see reachMayHaveChanged
 
@@ -52,6 +53,8 @@ type Replica struct {
 	waiting    error       // what the first start of the cluster waits for
 	note       note
 	storage    Storage
+	founding   Founding
+	replaced   string               // see Status.Replaced
 	peers      map[string]peerState // by ID
 	strangers  map[string]meeting   // by ID
 
@@ -91,7 +94,7 @@ func New(o Options) (*Replica, error) {
 	if err != nil {
 		return nil, errors.Join(err, r.unlock())
 	}
-	r.note, r.storage = n, HasState
+	r.note, r.storage, r.founding = n, HasState, n.Founding
 	r.age.setOrigin(n.lineage().Origin)
 	if o.Single { // mark the directory: checkUnused rejects one that has files but no note
 		if err := r.updateNote(func(*note) {}); err != nil {

@@ -14,6 +14,8 @@ type Stats struct {
 	Serving   bool
 	Term      uint64
 
+	RecordsLost bool // see Status.LostData and Status.LostAt
+
 	Last, Commit, Applied uint64 // log indexes
 
 	Members, Voters int // in the newest configuration that the node knows
@@ -40,6 +42,8 @@ func (r *Replica) Stats() Stats {
 	st := Stats{State: Stopped, LeaderChanges: r.leaderChanges.Load(), SavedAt: r.saved.Load()}
 	r.mu.Lock()
 	g := r.generation
+	f := r.fsm.Load()
+	st.RecordsLost = r.hasLostData() || f != nil && f.lost.Load()
 	if errors.Is(r.outage, errDiverged) {
 		st.Diverged = 1
 	}

@@ -88,6 +88,13 @@ type Status struct {
 	Wait        *Wait    `json:"wait,omitempty"`        // set with Delayed
 	Unreachable []string `json:"unreachable,omitempty"` // the members that it can't reach; see reach.go
 
+	// For lost records. Versions before 0.5.0 send none of them.
+	Founding  Founding  `json:"founding,omitzero"`
+	Restoring bool      `json:"restoring,omitempty"` // it has a backup that waits for the first start
+	LostData  bool      `json:"-"`                   // it is empty and not in a cluster yet, although it or another founder had served
+	LostAt    time.Time `json:"-"`                   // when its cluster began without its records; zero unless that is reported
+	Replaced  string    `json:"-"`                   // the file with the state that its last restore has replaced, or ""
+
 	Facts      *facts.Facts `json:"facts,omitempty"`       // set by core/node
 	LostGrants *LostGrants  `json:"lost_grants,omitempty"` // set by core/node
 }
@@ -101,12 +108,15 @@ func (r *Replica) Status() Status {
 	st.Progress = r.progress.Load()
 	st.Introduction, st.Successor = r.note.introduction(), r.note.Successor
 	st.OriginAge = r.OriginAge(st.Introduction.Origin)
+	st.Founding, st.Restoring, st.Replaced = r.founding, r.restoring.Load(), r.replaced
+	st.LeasesEnded = r.leasesEnded.Load() // with Founding, because a waiver sets both
+	st.LostData = r.hasLostData()
 	if r.note.Removed {
 		st.Role = Removed
 	}
 	r.mu.Unlock()
 	st.State, st.Diverged, st.Survivor = new(Checkpoint), errors.Is(why, errDiverged), r.survivor.Load()
-	st.Skipped, st.LeasesEnded = r.hints.granted.value.Load(), r.leasesEnded.Load()
+	st.Skipped = r.hints.granted.value.Load()
 	st.Reached = r.hints.granted.reached.Load()
 	st.Strangers = r.ownStrangers()
 	if f := r.fsm.Load(); f != nil {
@@ -114,6 +124,7 @@ func (r *Replica) Status() Status {
 	}
 	r.view(func(m *lock.Machine) {
 		st.Held, st.Next, st.Epoch, st.Time, st.Level = m.Held(), m.NextToken(), m.Epoch(), m.Now(), m.Level()
+		st.LostAt = lostAt(m)
 		if until, ok := m.GraceUntil(); ok {
 			st.GracePeriod = until - m.Now()
 		}

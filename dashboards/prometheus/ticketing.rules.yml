@@ -475,3 +475,13 @@ groups:
           summary: "The nodes of {{ $labels.job }} have different states"
           description: "A node of {{ $labels.job }} has another state than its peers after the same log entry. A node that differs from the majority stops serving and must be replaced."
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingstatediverged
+
+      - alert: TicketingRecordsLost
+        expr: max by (job) (ticketing_raft_records_lost) > 0
+        for: 10s
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.job }} has lost its records"
+          description: "{{ $labels.job }} has started on an empty data directory. Jobs can run again or despite a pause, and missed runs are not reported."
+          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingrecordslost

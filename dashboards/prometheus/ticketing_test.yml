@@ -575,6 +575,22 @@ tests:
           - {labels: '{alertname="TicketingScrapeDown", severity="warning"}', value: 1}
           - {labels: '{alertname="TicketingQuorumAtRisk", severity="critical"}', value: 1}
 
+  - name: a start on an empty data directory, and a restore
+    interval: 15s
+    input_series:
+      - {series: 'ticketing_raft_records_lost{job="ticketing", instance="a"}', values: 0x3 1x7 0x4}
+    alert_rule_test:
+      - {eval_time: 45s, alertname: TicketingRecordsLost, exp_alerts: []}
+      - eval_time: 2m
+        alertname: TicketingRecordsLost
+        exp_alerts:
+          - exp_labels: {job: ticketing, severity: critical}
+            exp_annotations:
+              summary: "ticketing has lost its records"
+              description: "ticketing has started on an empty data directory. Jobs can run again or despite a pause, and missed runs are not reported."
+              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingrecordslost
+      - {eval_time: 4m, alertname: TicketingRecordsLost, exp_alerts: []}
+
   - name: a node whose state differs
     interval: 15s
     input_series:

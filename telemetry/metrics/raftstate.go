@@ -15,7 +15,7 @@ type raftState struct {
 	commit, applied, last              sendFunc
 	members, voters, healthy, quorum   sendFunc
 	lag, lastContact, leadershipChange sendFunc
-	saved, diverged                    sendFunc
+	saved, diverged, lost              sendFunc
 }
 
 func newRaftState(m *Metrics) *raftState {
@@ -36,6 +36,7 @@ func newRaftState(m *Metrics) *raftState {
 	s.lastContact = s.gauge("ticketing_raft_last_contact_seconds", "Time since the last contact from the leader in seconds, or 0 on the leader.")
 	s.leadershipChange = s.counter("ticketing_raft_leader_changes_total", "Total number of elected leaders seen by the node, including reelections.")
 	s.saved = s.gauge("ticketing_raft_backup_timestamp_seconds", "Unix time at which the node last sent a snapshot for a backup, or 0.")
+	s.lost = s.gauge("ticketing_raft_records_lost", "Whether the earlier records are lost after a start on an empty data directory (1), until a restore or a waiver.")
 	return s
 }
 
@@ -66,5 +67,6 @@ func (s *raftState) Collect(ch chan<- prometheus.Metric) {
 	}
 	s.lastContact(ch, st.LastContact.Seconds())
 	s.leadershipChange(ch, float64(st.LeaderChanges))
+	s.lost(ch, boolValue(st.RecordsLost))
 	s.saved(ch, float64(st.SavedAt))
 }

@@ -49,6 +49,7 @@ var layers = map[string][]string{
 
 	"core/internal/httpapi": {"core/internal/sockopt", "core/server", "core/service", "core/loopback", "core/wire", "core/lock"},
 	"internal/runs":         {"core/lock", "core/service"},
+	"internal/backups":      {"core/lock"},
 	"internal/contention":   {"core/lock"},
 	"internal/openid":       {"core/loopback"},
 	"internal/jobs":         {"core/lock", "core/display"},

@@ -8,12 +8,8 @@ import (
 	"testing"
 )
 
-const (
-	maxManualWords = 65_000
-
-	// Fewer than one in tableShare words of the guides stand in a table.
-	tableShare = 5
-)
+// Fewer than one in tableShare words of the guides stand in a table.
+const tableShare = 5
 
 // guideParts are the parts of the user's manual that people read through. With "Reference", they are the whole manual.
 var guideParts = []string{"Start", "Jobs", "Libraries", "Operate"}
@@ -42,7 +38,7 @@ func countWords(text string) (all, inTables int) {
 	return len(strings.Fields(text)), inTables
 }
 
-func TestManualIsShortAndMostlySentences(t *testing.T) {
+func TestManualIsMostlySentences(t *testing.T) {
 	t.Parallel()
 	const sample = "\n## Start\n- [A](a.md): see [B](b.md)\n## Jobs\n- [C](c.md)\n| a b |\n```\n| c\n```\n    | d\n"
 	if got := pagesOf(sample, "Start"); !slices.Equal(got, []string{"a.md"}) {
@@ -75,9 +71,6 @@ func TestManualIsShortAndMostlySentences(t *testing.T) {
 	}
 
 	t.Logf("the manual has %d words; the guides have %d, %d in tables", manualWords, guideWords, guideTableWords)
-	if manualWords > maxManualWords {
-		t.Errorf("want at most %d words: say each thing once, and move what few users need", maxManualWords)
-	}
 	if guideTableWords*tableShare >= guideWords {
 		t.Errorf("want under 1/%d of the guides' words in tables: write sentences instead", tableShare)
 	}

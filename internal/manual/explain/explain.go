@@ -23,6 +23,7 @@ const (
 	GracePeriod   = "grace-period"
 	JobStates     = "job-states"
 	LostGrants    = "lost-grants"
+	LostRecords   = "lost-records"
 	NodeBehind    = "node-behind"
 	NodeDown      = "node-down"
 	NoLeader      = "no-leader"
@@ -63,6 +64,7 @@ var Sections = [...]struct{ Topic, Section string }{
 	{GracePeriod, operate + "#back-up-and-restore"},
 	{JobStates, states},
 	{LostGrants, cures + "#lost-grants"},
+	{LostRecords, operate + "#undo-a-loss-of-data"},
 	{NodeBehind, runbook + "#ticketingfollowerlagging"},
 	{NodeDown, operate + "#replace-a-node"},
 	{NoLeader, cures + "#no-leader-no_leader-not_active"},

@@ -240,20 +240,10 @@ func (c *Client) try(ctx context.Context, s Endpoint, q *Request, read func(io.R
 		return decodeProblem(resp, q.Change)
 	}
 	if err := read(resp.Body); err != nil {
-		if f, ok := errors.AsType[LocalError](err); ok {
-			return f.Err
-		}
 		return &RequestError{s.Name, q.Change, err}
 	}
 	return nil
 }
-
-// LocalError marks an error of the function that reads a response as the caller's own, such as a full
-// disk. Ask returns Err and tries no other server.
-type LocalError struct{ Err error }
-
-// Error returns the text of Err.
-func (e LocalError) Error() string { return e.Err.Error() }
 
 // ErrUnreachable means that there was no connection, so the request was not sent.
 var ErrUnreachable = errors.New("unreachable")

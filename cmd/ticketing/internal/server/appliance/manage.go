@@ -13,6 +13,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/nodeconfig"
+	"github.com/ticketing-io/ticketing/internal/backups"
 	"github.com/ticketing-io/ticketing/internal/bounded"
 	"github.com/ticketing-io/ticketing/internal/volume"
 )
@@ -20,7 +21,7 @@ import (
 // Paths on the appliance.
 const (
 	configureSocket = "/run/appliance-configure" // systemd runs Configure for each connection
-	backupDir       = "/var/lib/ticketing-backup"
+	backupDir       = backups.Dir
 )
 
 // volumeFile is the volume in a node's directory of the bundle.

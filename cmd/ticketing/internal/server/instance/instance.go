@@ -51,8 +51,9 @@ type Config struct {
 	Logger    *slog.Logger
 	Level     *slog.LevelVar
 
-	// EarlierLife and Serving are those of node.Signs.
+	// EarlierLife, HasServed and Serving are those of node.Signs.
 	EarlierLife func() string
+	HasServed   func() bool
 	Serving     func()
 }
 
@@ -100,7 +101,7 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 	past := history.New(c.Node.Admin.HistoryMemory << 20)
 	i := &Instance{Config: c, telemetry: t, history: past, events: events.New(past.Add), runs: runs.New(c.Node.Admin.OutputMemory << 20)}
 	i.config.Store(&c.Node)
-	options := node.Options{Logger: c.Logger, Level: c.Level, Signs: &node.Signs{EarlierLife: c.EarlierLife, Serving: c.Serving}}
+	options := node.Options{Logger: c.Logger, Level: c.Level, Signs: &node.Signs{EarlierLife: c.EarlierLife, HasServed: c.HasServed, Serving: c.Serving}}
 	i.node, err = node.Start(ctx, c.Node, i.observe(i.withCatchUp(options)))
 	if err != nil {
 		i.stopWatching(ctx)

@@ -1,6 +1,7 @@
 package nodeconfig
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -21,7 +22,18 @@ const (
 // the files and the clock anew, because a node may have waited long for its members. Start must have been called.
 func (m *Manager) EarlierLife() string { return m.started.Load().earlierLife(time.Now()) }
 
+// HasServed reports whether the sign of EarlierLife is more than the age of the files.
+func (m *Manager) HasServed() bool { return m.started.Load().signOfService() != "" }
+
 func (l *Loaded) earlierLife(now time.Time) string {
+	if l.installation.file == "" {
+		return ""
+	}
+	return cmp.Or(l.signOfService(), l.installation.signOfAge(now))
+}
+
+// signOfService returns a sign that this installation has had other data, or "".
+func (l *Loaded) signOfService() string {
 	in := l.installation
 	if in.file == "" {
 		return ""
@@ -36,7 +48,7 @@ func (l *Loaded) earlierLife(now time.Time) string {
 	if lostTwin {
 		return "it was emptied or replaced after the installation"
 	}
-	return in.signOfAge(now)
+	return ""
 }
 
 // signOfAge returns a sign unless the files are known to be new, or have no date at all.

@@ -60,7 +60,7 @@ func (l *ledger) reportsOutage(v *view) bool {
 // cluster is the leader's ledger, or the copy of it.
 func (f *finder) ofMissingLeader(cluster *ledger) {
 	v, d := f.view, f.differences
-	isJoining := v.state.Role == replica.Waiting // an operator is setting it up
+	isJoining := v.state.Role == replica.Waiting && !v.state.Records.LostData // an admin is setting it up
 	lacksLeader := !v.leads && !v.follows() && !isJoining
 	open := f.Open[clusterOutage.String()]
 	if open == nil {

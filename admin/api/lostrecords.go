@@ -1,0 +1,52 @@
+package api
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/internal/backups"
+	"github.com/ticketing-io/ticketing/internal/manual/explain"
+)
+
+// kindLostRecords is the Notice.Kind for a server that has served, and has then started on an empty data directory.
+const kindLostRecords = "lost_records"
+
+const (
+	hintRestore = "restore the newest backup: ticketing snapshot restore FILE. " +
+		"To go on without the records instead: ticketing waive-grace-period " + Waiver
+	hintLostData    = "If a mount is missing, stop the server and mount it. If all nodes have lost their data, " + hintRestore
+	hintLostRecords = "Jobs can run again or despite a pause, and missed runs are not reported. To get the records back, " + hintRestore
+)
+
+// addLostRecords adds a problem from the wait of such a start until a restore or a waiver.
+func (a *API) addLostRecords(h *Health) {
+	st := a.Node.State()
+	if !st.Records.AreLost() {
+		return
+	}
+
+	what, hint := "the job records, pauses and cooldowns are missing, because the data directory is empty", hintLostData
+	if !st.Records.LostData {
+		what = fmt.Sprintf("the job records, pauses and cooldowns from before %s are lost, because the data directory was empty", st.Records.LostAt.Format(time.RFC3339))
+		hint = hintLostRecords
+	}
+	h.addNotice(StateDegraded, Notice{Kind: kindLostRecords, Topic: explain.LostRecords, Message: what + "; " + a.whereBackupIs(&st), Hint: hint})
+}
+
+func (a *API) whereBackupIs(st *node.State) string {
+	machine := "this machine"
+	if st.Clustered {
+		machine = "node " + st.ID
+	}
+	name, saved, err := backups.Newest(a.backupDir)
+	if err != nil {
+		return fmt.Sprintf("found no backup in %s on %s, so look on the other nodes, or where you keep copies", a.backupDir, machine)
+	}
+
+	text := fmt.Sprintf("the newest backup on %s is %s, from %s", machine, name, saved.UTC().Format(time.RFC3339))
+	if a.Appliance != nil {
+		text += ` (see "ticketing appliance backups")`
+	}
+	return text
+}

@@ -1,0 +1,33 @@
+package api
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestLostRecordsDegradeTheHealthAndNameTheBackup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.api.backupDir = t.TempDir()
+		w.node.state.Records.LostAt = time.Now()
+		want := func(text string) {
+			t.Helper()
+			h := Health{State: StateHealthy}
+			w.api.addLostRecords(&h)
+			if h.State != StateDegraded || !h.AllowsRestart() || !strings.Contains(h.Problems[0].Message, text) {
+				t.Errorf("want %q in a problem that allows restarts, got %+v", text, h)
+			}
+		}
+		want("found no backup in " + w.api.backupDir)
+
+		file := filepath.Join(w.api.backupDir, "monday.snapshot")
+		if err := os.WriteFile(file, nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		want(" is " + file)
+	})
+}

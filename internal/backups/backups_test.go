@@ -1,0 +1,116 @@
+package backups
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+var (
+	first  = lock.Provenance{Origin: 1}
+	second = lock.Provenance{Origin: 2}
+	lost   = lock.Provenance{Origin: 2, Lost: true}
+)
+
+// save stores a backup on a day. Day 0 is a Monday.
+func save(path string, p lock.Provenance, day int) (Stored, error) {
+	e := lock.Entry{First: 1}
+	if p.Origin != 0 {
+		life := &lock.Lineage{Identity: lock.Identity{Origin: p.Origin, Life: uint64(day + 1), Generation: 1}}
+		e.Commands = append(e.Commands, lock.Command{Kind: lock.KindLife, Lineage: life})
+	}
+	if p.Lost {
+		e.Commands = append(e.Commands, lock.Command{Kind: lock.KindLoss, Wall: 1})
+	}
+	m := lock.New()
+	m.Apply(&e, &lock.Outcome{})
+	var data bytes.Buffer
+	if _, err := m.Snapshot().WriteTo(&data); err != nil {
+		return Stored{}, err
+	}
+
+	at := time.Date(2026, 11, 30+day, 12, 0, 0, 0, time.UTC)
+	stored, err := Store(path, data.Bytes(), at)
+	if err != nil {
+		return stored, err
+	}
+	return stored, os.Chtimes(stored.File, at, at)
+}
+
+func saveDays(t *testing.T, path string, p lock.Provenance, from, days int) {
+	t.Helper()
+	for day := range days {
+		if _, err := save(path, p, from+day); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func count(t *testing.T, dir string) map[lock.Provenance]int {
+	t.Helper()
+	entries, _ := os.ReadDir(dir)
+	counts := map[lock.Provenance]int{}
+	for _, entry := range entries {
+		p, err := readProvenance(filepath.Join(dir, entry.Name()))
+		if err != nil {
+			t.Fatal(err)
+		}
+		counts[p]++
+	}
+	return counts
+}
+
+func TestEachOriginKeepsItsLastWeek(t *testing.T) {
+	dir, none := t.TempDir(), lock.Provenance{}
+	for i, p := range []lock.Provenance{none, first, second, first, second} {
+		saveDays(t, dir, p, 10*i, 10)
+	}
+	if got := count(t, dir); got[none] != 7 || got[first] != 7 || got[second] != 14 {
+		t.Errorf("got %v", got)
+	}
+	if p, err := readProvenance(filepath.Join(dir, "monday.snapshot")); p != second {
+		t.Errorf("the released name has %+v, %v", p, err)
+	}
+}
+
+func TestNothingIsReplacedWhileRecordsAreLost(t *testing.T) {
+	dir := t.TempDir()
+	saveDays(t, dir, first, 0, 9)
+	saveDays(t, dir, lost, 9, MaxAfterLoss)
+	tuesday := filepath.Join(dir, "tuesday.snapshot")
+	for _, path := range []string{dir, tuesday} {
+		if _, err := save(path, lost, 100); !errors.Is(err, ErrRecordsLost) {
+			t.Errorf("%s: got %v", path, err)
+		}
+	}
+	if got := count(t, dir); got[first] != 7 || got[lost] != MaxAfterLoss {
+		t.Errorf("got %v", got)
+	}
+	if name, _, err := Newest(dir); name != tuesday {
+		t.Errorf("the newest is %q, %v", name, err)
+	}
+}
+
+func TestNamedFileOfAnotherOriginIsSetAside(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "locks")
+	saveDays(t, name, first, 0, 1)
+	stored, err := save(name, second, 1)
+	if p, _ := readProvenance(stored.SetAside); err != nil || stored.File != name || p != first {
+		t.Errorf("got %+v, %v, and set aside %+v", stored, err, p)
+	}
+}
+
+func TestEmptyFileTakesAnyBackup(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "from-mktemp")
+	if err := os.WriteFile(name, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if stored, err := save(name, lost, 0); err != nil || stored != (Stored{File: name}) {
+		t.Errorf("got %+v, %v", stored, err)
+	}
+}
