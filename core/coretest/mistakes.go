@@ -1,6 +1,7 @@
 package coretest
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -190,7 +191,12 @@ func (o *operator) revert() error {
 }
 
 // startEmpty replaces all nodes by empty ones, whose machines have served before. The clients keep coming.
+// The operator may restore a backup during their wait, or when they have granted locks.
 func (o *operator) startEmpty() error {
+	backup, err := o.saveBackup()
+	if err != nil {
+		return err
+	}
 	nodes := o.c.existing()
 	stopAll(nodes)
 	if o.c.untilClockPassesTokens(0) > 0 { // nothing tells the new cluster about skipped tokens
@@ -201,12 +207,36 @@ func (o *operator) startEmpty() error {
 	defer o.c.hasServed.Store(false)
 	o.c.rebuild()
 	o.c.Network.events.count("starts on empty directories")
+	restoresEarly := o.random.IntN(3) == 0
+	if restoresEarly {
+		o.restoreOnce(backup)
+	}
 	if err := o.repeat("see the new cluster start", o.c.keepsUp); err != nil {
 		return err
 	}
 
 	// If a founder was down during the first election, the cluster has no identity yet, and its status asks for this.
-	return o.command("finalize", func(ctx context.Context, r *replica.Replica) error { return r.Finalize(ctx) })
+	err = o.command("finalize", func(ctx context.Context, r *replica.Replica) error { return r.Finalize(ctx) })
+	restoresLate := !restoresEarly && o.random.IntN(2) == 0
+	if err != nil || !restoresLate {
+		return err
+	}
+	time.Sleep(upTo(o.random, 3*time.Second))
+	o.c.Network.events.count("restores over a cluster with lost records")
+	return o.restoreOnLeader(backup)
+}
+
+// restoreOnce sends a backup to any node. It ignores the result, because a failed restore must do no harm either.
+func (o *operator) restoreOnce(backup []byte) {
+	r := pick(o.random, o.c.existing()).Replica()
+	if r == nil {
+		return
+	}
+	time.Sleep(latency) // until it has found its stores empty
+	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
+	defer cancel()
+	o.c.Network.events.count("restores that were sent to an empty node")
+	_ = r.RestoreSnapshot(ctx, bytes.NewReader(backup), false)
 }
 
 // untilClockPassesTokens returns how long it takes until every node's clock, with these skipped tokens, is ahead of all

@@ -117,6 +117,7 @@ func (n *Node) options() replica.Options {
 		Notes:       notes,
 		WallClock:   n.clock.Now,
 		EarlierLife: n.cluster.signOfEarlierLife,
+		HasServed:   n.cluster.hasServed.Load,
 		Ask: func(ctx context.Context, m replica.Member) (replica.Status, error) {
 			return n.cluster.status(ctx, n, m)
 		},

@@ -161,26 +161,37 @@ func writePeers(nodes []*Node) (string, error) {
 	return f.Name(), errors.Join(json.NewEncoder(f).Encode(peers), f.Close())
 }
 
-// restore saves a backup, destroys the cluster a little later, and restores the backup into a new one.
-func (o *operator) restore() error {
+// saveBackup returns a backup that is a little out of date.
+func (o *operator) saveBackup() ([]byte, error) {
 	var backup bytes.Buffer
-	if err := o.command("save a backup", func(ctx context.Context, r *replica.Replica) error {
+	err := o.command("save a backup", func(ctx context.Context, r *replica.Replica) error {
 		backup.Reset()
 		return r.SaveSnapshot(ctx, &backup)
-	}); err != nil {
+	})
+	time.Sleep(upTo(o.random, 3*time.Second))
+	return backup.Bytes(), err
+}
+
+// restore saves a backup, destroys the cluster a little later, and restores the backup into a new one.
+func (o *operator) restore() error {
+	backup, err := o.saveBackup()
+	if err != nil {
 		return err
 	}
-	time.Sleep(upTo(o.random, 3*time.Second))
 	o.c.hidden.Store(true)
 	defer o.c.hidden.Store(false)
 	o.c.rebuild()
 	o.c.Network.events.count("restores")
+	return o.restoreOnLeader(backup)
+}
+
+func (o *operator) restoreOnLeader(backup []byte) error {
 	return o.command("restore the backup", func(ctx context.Context, r *replica.Replica) error {
 		if leader := o.c.Node(r.Self().ID); o.random.IntN(2) == 0 { // a restore is too short for the other faults
 			interrupt := pick(o.random, []func(){leader.reboot, func() { o.c.isolateFor(leader, 2*time.Second) }})
 			defer time.AfterFunc(upTo(o.random, 6*latency), interrupt).Stop()
 		}
-		err := r.RestoreSnapshot(ctx, bytes.NewReader(backup.Bytes()), false)
+		err := r.RestoreSnapshot(ctx, bytes.NewReader(backup), false)
 		if errors.Is(err, replica.ErrNotFresh) { // an earlier attempt has succeeded
 			return nil
 		}
