@@ -54,12 +54,12 @@ const installNode = `sh "$node/install.sh"`
 
 // Each installation is first interrupted at another command, and then repeated.
 func TestTrialIsTakenOverOrSetAside(t *testing.T) {
-	const setAside = "grep records var/lib/ticketing-trial.*/log/1; test \"$(ls -A var/lib/ticketing)\" = .granted"
+	const setAside = `grep records var/lib/ticketing-trial.*/log/1; test "$(ls -A var/lib/ticketing)" = .granted`
 	for name, c := range map[string]struct{ ids, dataDir, want string }{
 		"alone":           {"a", defaultDataDir, "cd var/lib/ticketing; ls node.json log/1 .granted"},
 		"alone elsewhere": {"a", "/srv/locks", setAside + "; cd srv/locks; ls node.json log/1 .granted"},
-		"three":           {"abc", defaultDataDir, setAside},
-		"three elsewhere": {"abc", "/srv/locks", setAside + `; test "$(ls -A srv/locks)" = .granted`},
+		"three":           {"abc", defaultDataDir, "rm var/lib/ticketing/.trial-set-aside; " + setAside},
+		"three elsewhere": {"abc", "/srv/locks", setAside + `; rm srv/locks/.trial-set-aside; test "$(ls -A srv/locks)" = .granted`},
 	} {
 		node := nodeFiles(t, c.ids, c.dataDir)
 		for _, command := range []string{"cp", "find", "mv", "touch"} {

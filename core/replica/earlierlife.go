@@ -15,8 +15,8 @@ import (
 
 // delay is why an empty node waits for the grace period. It names the time that is left when it is read.
 type delay struct {
-	sign string
-	end  time.Time
+	cause string // what the data directory has, and the sign
+	end   time.Time
 }
 
 // waiverAdvice names the command that calls WaiveGracePeriod.
@@ -26,7 +26,7 @@ const waiverAdvice = "If it should have data, stop the server and check its moun
 // Error returns the reason, the remaining time and the way out.
 func (d *delay) Error() string {
 	left := max(time.Until(d.end), 0).Round(time.Second)
-	return fmt.Sprintf("the data directory is empty, but %s: waiting another %v for earlier locks to expire. %s", d.sign, left, waiverAdvice)
+	return fmt.Sprintf("%s: waiting another %v for earlier locks to expire. %s", d.cause, left, waiverAdvice)
 }
 
 // Wait is a node's wait for the grace period before its first start.
@@ -41,13 +41,17 @@ func waitOf(err error) *Wait {
 	if !ok {
 		return nil
 	}
-	reason := fmt.Sprintf("the data directory is empty, but %s, so earlier locks must expire first. %s", d.sign, waiverAdvice)
+	reason := fmt.Sprintf("%s, so earlier locks must expire first. %s", d.cause, waiverAdvice)
 	return &Wait{reason, max(time.Until(d.end), 0)}
 }
 
 // beginDelay logs and publishes a wait that ends one grace period after since.
 func (r *Replica) beginDelay(sign string, since time.Time) *delay {
-	d := &delay{sign, since.Add(r.opts.Timers.gracePeriod(false))}
+	data := "the data directory is empty"
+	if r.isTakingOver() {
+		data = "the data directory is that of a single server"
+	}
+	d := &delay{data + ", but " + sign, since.Add(r.opts.Timers.gracePeriod(false))}
 	r.log.Warn("this first start may follow an earlier life, whose locks clients may still hold: waiting for a grace period",
 		"sign", sign, "remaining", time.Until(d.end).Round(time.Second), "advice", waiverAdvice)
 	r.setWaiting(d)

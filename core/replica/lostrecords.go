@@ -20,7 +20,7 @@ const acceptTimeout = 2 * outcomeTimeout
 // grantedFile and remove the other signs. A sign alone may be no more than the age of the node's files.
 func (r *Replica) hasServed() bool {
 	isCertain := r.opts.HasServed != nil && r.opts.HasServed()
-	hasGranted := r.hints.granted.value.Load() != nil
+	hasGranted := r.hints.granted.value.Load() != nil && !r.followsTrial()
 	return isCertain || hasGranted && r.signOfEarlierLife() != ""
 }
 

@@ -96,7 +96,7 @@ func (o *Options) loadNote() (note, error) {
 	case n.Salvaging && (o.Single || n.NodeID == singleID):
 		return n, store.Damaged(o.DataDir, "its recovery was interrupted")
 	case n.NodeID == singleID && o.mayTakeOver():
-		return n, n.check(singleID)
+		return n, o.checkTakeover(n)
 	default:
 		return n, n.check(o.NodeID)
 	}

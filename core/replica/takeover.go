@@ -3,6 +3,8 @@ package replica
 import (
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 
 	"github.com/hashicorp/raft"
 )
@@ -18,10 +20,23 @@ func (o *Options) mayTakeOver() bool {
 	return !o.Single && len(o.Members) == 1 && o.Members[0].ID == o.NodeID
 }
 
+// checkTakeover returns an error if this node must leave the data of a single server alone. A failed mount can uncover
+// a forgotten one, whose records would replace those of the node in silence.
+func (o *Options) checkTakeover(single note) error {
+	hasServed := o.HasServed != nil && o.HasServed()
+	if hasServed && single.HadState {
+		return fmt.Errorf("%w: it belongs to a single server, and node %q may have had other data: check its mount. "+
+			"If the node is new, empty the file has-served beside its configuration to take this data over", ErrNotData, o.NodeID)
+	}
+	return single.check(singleID)
+}
+
+func (r *Replica) isTakingOver() bool { return !r.opts.Single && r.currentNote().NodeID == singleID }
+
 // takeOver makes the data of a single server that of this node. It does nothing with other data.
 func (g *generation) takeOver(log raft.LogStore, stable raft.StableStore) error {
 	r := g.r
-	if r.opts.Single || r.currentNote().NodeID != singleID {
+	if !r.isTakingOver() {
 		return nil
 	}
 
@@ -52,4 +67,13 @@ func (g *generation) replaceVoter(change *recovery) error {
 	r.setWaiting(nil)
 	r.log.Info("taking over the locks and job records of a single server", "data_dir", r.opts.DataDir)
 	return change.append([]*raft.Log{configurationEntry(change.own.LastTerm, change.Servers)})
+}
+
+// setAsideFile is what install.sh leaves beside grantedFile when it moves the records of a single server away.
+const setAsideFile = ".trial-set-aside"
+
+// followsTrial reports whether grantedFile is that of such a server, and so is no sign of lost records.
+func (r *Replica) followsTrial() bool {
+	_, err := os.Stat(filepath.Join(r.opts.DataDir, setAsideFile))
+	return err == nil
 }

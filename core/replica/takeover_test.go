@@ -86,7 +86,7 @@ func TestInterruptedTakeoverIsRepeated(t *testing.T) {
 	})
 }
 
-// A failed mount can uncover the data of a forgotten single server, which lacks the leases of the node.
+// Old files may be those of a node that has granted locks on another machine.
 func TestTakeoverWaitsAfterASignOfAnEarlierLife(t *testing.T) {
 	onSite(t, 1, func(s *site) {
 		identity := s.nodes[0].Identity()
@@ -97,6 +97,33 @@ func TestTakeoverWaitsAfterASignOfAnEarlierLife(t *testing.T) {
 		wantDelayed(s.t, s.nodes[0])
 		s.wantTakenOver(identity)
 	})
+}
+
+func TestNodeThatHasServedTakesOverNothing(t *testing.T) {
+	onSite(t, 1, func(s *site) {
+		s.becomeNode()
+		s.options[0].HasServed = func() bool { return true }
+		if err := s.try(0); !errors.Is(err, ErrNotData) {
+			s.t.Errorf("got %v, want %v", err, ErrNotData)
+		}
+	})
+}
+
+func TestTrialThatWasSetAsideIsNoLoss(t *testing.T) {
+	for file, want := range map[string]bool{setAsideFile: false, ".other": true} {
+		onSite(t, 1, func(s *site) {
+			s.becomeNode()
+			dir := t.TempDir()
+			s.must(os.WriteFile(filepath.Join(dir, grantedFile), []byte("0\n"), 0o600), os.WriteFile(filepath.Join(dir, file), nil, 0o600))
+			s.options[0].DataDir = dir
+			withSign(&s.options[0])
+			s.boot(0)
+			time.Sleep(GracePeriod)
+			if got := !s.leader(s.t).Status().LostAt.IsZero(); got != want {
+				s.t.Errorf("with %s: reports a loss: got %v, want %v", file, got, want)
+			}
+		})
+	}
 }
 
 func TestNoOtherNodeTakesOverASingleServer(t *testing.T) {
