@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -34,6 +35,7 @@ func (m *mesh) wantLoss(t *testing.T, want bool) {
 	t.Helper()
 	m.leader(t)
 	time.Sleep(10 * time.Second)
+	synctest.Wait()
 	for _, n := range m.nodes {
 		if st := n.Status(); st.LostAt.IsZero() == want || st.LostData || n.Stats().RecordsLost != want {
 			t.Fatalf("want a reported loss: %t, got %+v", want, st)

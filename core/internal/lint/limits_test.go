@@ -122,6 +122,7 @@ var limitRows = map[string]string{
 	"a node's introduction in the handshake between nodes":          "link.MaxIntroduction",
 	"the peers file of a recovery":                                  "replica.maxPeersFile",
 	"a backup":                                                      "lock.MaxBackup",
+	"backups in one directory from after a loss of data":            "backups.MaxAfterLoss",
 	"an update of the appliance":                                    "api.MaxUpdate",
 	"the configuration of an appliance, appliance.iso":              "volume.MaxSize",
 	"the request with which apply sends a node its files":           "api.MaxBundleRequest",
