@@ -21,6 +21,7 @@ func (s *session) handleState(x *wire.Fields, now time.Duration) {
 		s.leads = x.Serving
 	}
 	changed := s.noteIdentity(x)
+	s.age, s.ageAt = x.Age, now
 	s.b.review(now)
 	if first || changed || !s.leads { // otherwise, the name of the new leader follows
 		s.b.chooseServing(s, now)

@@ -60,7 +60,7 @@ func (b *Broker) sightings() (seen []follow.Sighting) {
 		// A session may retire before its first S. The acquires that it took meanwhile must still get their answers.
 		isFirstWord := s.state == sessionRetiring && s.announced && b.takesAnyIdentity()
 		if s.announces() && !aheadOfLeader || isFirstWord {
-			seen = append(seen, follow.Sighting{Identity: s.identity, Addr: s.node.addr, Listed: s.node.configured})
+			seen = append(seen, follow.Sighting{Identity: s.identity, Addr: s.node.addr, Listed: s.node.configured, Age: s.age, AgeAt: s.ageAt})
 		}
 	}
 	return seen

@@ -266,6 +266,37 @@ func TestAnotherServerIsFollowedAfter250s(t *testing.T) {
 	}
 }
 
+func TestTheWaitEndsWhenBothAgeAndAbsenceReach250s(t *testing.T) {
+	const s = time.Second
+	for name, test := range map[string]struct{ absence, age, wait time.Duration }{
+		"both have":             {300 * s, 250 * s, 0},
+		"the origin is young":   {300 * s, 10 * s, 240 * s},
+		"the absence is short":  {100 * s, time.Hour, 150 * s},
+		"the server has no age": {300 * s, 0, 250 * s},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inLab(t, func(l *lab) {
+				n := l.node(testAddr)
+				b := l.broker()
+				p := n.join(production, "")
+				n.set(func(n *fakeNode) { n.refuse = true })
+				l.sleep(time.Hour) // a quiet session is no absence
+				p.announce(follow.Identity{}, false)
+				l.sleep(test.absence)
+
+				p.state = stateOf(stranger, true)
+				p.state.Age = test.age
+				p.send(wire.Reply{Op: wire.OpState, Ext: p.state})
+				synctest.Wait()
+				sighted := time.Now()
+				l.acquire(b, "k", maxPlainWait)
+				p.acquire("k")
+				wantBetween(l, "the wait", time.Since(sighted), test.wait, test.wait)
+			})
+		})
+	}
+}
+
 func TestTheSearchBehindOneAddressPassesAnotherCluster(t *testing.T) {
 	inLab(t, func(l *lab) {
 		balancer := l.node(testAddr)

@@ -91,6 +91,8 @@ type session struct {
 
 	identity  follow.Identity // the last one that its node announced
 	announced bool            // its last S says that this identity serves
+	age       time.Duration   // of the origin, by that S
+	ageAt     time.Duration   // when that S arrived
 	askedAt   time.Duration   // when the hello was last repeated
 	helloDue  bool            // the writer must repeat it
 	owesState bool            // no S has arrived since

@@ -45,6 +45,9 @@ type Sighting struct {
 	Identity Identity
 	Addr     string
 	Listed   bool // the address is configured; otherwise, a node has named it as its leader
+
+	Age   time.Duration // of its origin, as announced; 0 if the node announces none
+	AgeAt time.Duration // when that announcement arrived
 }
 
 // Block is why no acquire or observation may be sent.
@@ -57,7 +60,7 @@ const (
 	Asking
 	// Conflict means that two clusters serve.
 	Conflict
-	// Waiting means that another identity than the followed one serves, and Delay is not over.
+	// Waiting means that another identity than the followed one serves, and the wait for it is not over.
 	Waiting
 )
 
@@ -88,7 +91,9 @@ type Decision struct {
 
 // State is what a client remembers. The zero value follows no identity.
 type State struct {
-	followed Identity
+	followed    Identity
+	absent      bool // it didn't serve at the last decision
+	absentSince time.Duration
 
 	waiting   bool          // for candidate
 	candidate Identity      // may be none
@@ -105,6 +110,7 @@ func (s *State) Decide(seen []Sighting, complete bool, now time.Duration) (Decis
 	seen = s.withoutStrays(seen)
 	latest := latestLives(seen)
 	news := s.followRestore(latest)
+	s.notePresence(seen, now)
 
 	var d Decision
 	if len(latest) > 0 {
@@ -121,11 +127,11 @@ func (s *State) Decide(seen []Sighting, complete bool, now time.Duration) (Decis
 		s.waiting = false
 		d.Block, d.Rival = Conflict, latest[1]
 	case s.followed.IsNone() || s.followed == d.Best.Identity:
-		s.followed, s.waiting = d.Best.Identity, false
+		s.follow(d.Best.Identity)
 	default:
-		news = s.await(d.Best.Identity, !d.Mixed, now)
+		news = s.await(d.Best.Identity, seen, !d.Mixed, now)
 		if s.waiting {
-			d.Block, d.Until = Waiting, s.since+Delay
+			d.Block, d.Until = Waiting, s.endOfWait(seen)
 		}
 	}
 
@@ -155,6 +161,7 @@ func latestLives(seen []Sighting) (latest []Sighting) {
 			return o.Identity.supersedes(id) || id.IsNone() && !o.Identity.IsNone()
 		})
 		if !skipped && !has(latest, id) {
+			node.Age, node.AgeAt = 0, 0 // so that a repeated announcement gives an equal Decision
 			latest = append(latest, node)
 		}
 	}
@@ -167,12 +174,23 @@ func (s *State) followRestore(latest []Sighting) News {
 	if len(later) != 1 {
 		return NoNews
 	}
-	s.followed, s.waiting = later[0].Identity, false
+	s.follow(later[0].Identity)
 	return Restored
 }
 
-// await counts the time for which only id has served, and follows id after Delay.
-func (s *State) await(id Identity, alone bool, now time.Duration) News {
+// follow changes to an identity that serves.
+func (s *State) follow(id Identity) { *s = State{followed: id} }
+
+// notePresence records since when the followed identity doesn't serve. A sighting lasts until the next decision.
+func (s *State) notePresence(seen []Sighting, now time.Duration) {
+	if !s.absent {
+		s.absentSince = now
+	}
+	s.absent = !has(seen, s.followed)
+}
+
+// await counts the time for which only id has served, and follows id at the end of the wait.
+func (s *State) await(id Identity, seen []Sighting, alone bool, now time.Duration) News {
 	isNew := !s.waiting || s.candidate != id
 	if isNew || !s.alone || !alone {
 		s.since = now
@@ -180,13 +198,30 @@ func (s *State) await(id Identity, alone bool, now time.Duration) News {
 	s.waiting, s.candidate, s.alone = true, id, alone
 
 	switch {
+	case now >= s.endOfWait(seen):
+		s.follow(id)
+		return Switched
 	case isNew:
 		return Sighted
-	case now-s.since >= Delay:
-		s.followed, s.waiting = id, false
-		return Switched
 	}
 	return NoNews
+}
+
+// endOfWait returns when the candidate is followed if nothing changes.
+//
+// Another origin is followed sooner if both its age and the absence of the followed identity have reached Delay. The
+// absence alone proves nothing, because other clients may have renewed their locks while this one was cut off.
+// Neither does the age alone, because an address can lead to an old cluster by mistake.
+func (s *State) endOfWait(seen []Sighting) time.Duration {
+	began := s.since
+	isOtherOrigin := !s.candidate.IsNone() && s.candidate.Origin != s.followed.Origin
+	for _, node := range seen {
+		ageCounts := isOtherOrigin && s.alone && node.Age > 0
+		if ageCounts {
+			began = min(began, max(node.AgeAt-node.Age, s.absentSince))
+		}
+	}
+	return began + Delay
 }
 
 // targetOfHolders returns where renewals and releases go. Another origin tells a holder that its lock is lost.

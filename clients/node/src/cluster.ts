@@ -2,7 +2,7 @@
 
 import { type Answer, type Attempt, type Headers, NODE_FAILURES, type Servers, failure, isExclusive } from './api';
 import type { Endpoint, Reply } from './endpoint';
-import { Choice, type Identity, NONE, type Route, originOf } from './identity';
+import { Choice, type Identity, NONE, type Route, type Sighting, originOf } from './identity';
 import { CLUSTER_REQUIRED, Roster } from './roster';
 import type { Settings } from './settings';
 import { MINUTE, SECOND, now, within } from './time';
@@ -21,7 +21,7 @@ const LOST_DATA = 'the server has lost its data, or was restored or replaced, an
 export class Cluster implements Servers {
   readonly #choice: Choice;
   readonly #roster: Roster;
-  readonly #probes = new Map<Endpoint, Promise<Identity | undefined>>(); // those under way
+  readonly #probes = new Map<Endpoint, Promise<Sighting | undefined>>(); // those under way
   #urls: string[] = [];
   #needsRound = true;
   #lastRound = -Infinity;
@@ -109,22 +109,23 @@ export class Cluster implements Servers {
     this.#needsRound = false;
   }
 
-  #probe(endpoint: Endpoint): Promise<Identity | undefined> {
+  #probe(endpoint: Endpoint): Promise<Sighting | undefined> {
     const ask = async () => {
-      const identity = await endpoint.identify(PROBE_TIMEOUT);
+      const sighting = await endpoint.identify(PROBE_TIMEOUT);
       this.#probes.delete(endpoint);
-      if (identity) this.#see(endpoint, identity);
+      if (sighting) this.#see(endpoint, sighting);
       else this.#choice.forget(endpoint.url);
-      return identity;
+      return sighting;
     };
     const probe = this.#probes.get(endpoint) ?? ask();
     this.#probes.set(endpoint, probe);
     return probe;
   }
 
-  #see(endpoint: Endpoint, identity: Identity): void {
-    if (this.urls.includes(endpoint.url)) this.#choice.see(endpoint.url, identity); // a dropped URL can still answer
-    const isForeign = this.followed !== NONE && identity !== this.followed;
+  #see(endpoint: Endpoint, sighting: Sighting): void {
+    const isInUse = this.urls.includes(endpoint.url); // a dropped URL can still answer
+    if (isInUse) this.#choice.see(endpoint.url, sighting, now());
+    const isForeign = this.followed !== NONE && sighting.identity !== this.followed;
     if (isForeign) endpoint.closeIdle(); // a load balancer may know the followed cluster too
   }
 
@@ -134,7 +135,8 @@ export class Cluster implements Servers {
     const { code, identity = NONE } = reply;
     if (!DECISIONS.includes(code)) return reply;
     if (identity !== this.followed) this.#needsRound = true;
-    this.#see(endpoint, identity);
+    // With several URLs, an age counts only in a round, because the followed identity may serve elsewhere.
+    this.#see(endpoint, { identity, age: this.urls.length > 1 ? 0 : reply.age });
     this.#choice.settle(now());
 
     if (identity === this.followed || this.#countsForHolder(attempt, route, reply)) {

@@ -2,7 +2,7 @@ import * as http from 'node:http';
 import * as https from 'node:https';
 import type { TLSSocket } from 'node:tls';
 import { type Answer, type Attempt, type Body, NODE_FAILURES, failure } from './api';
-import { type Identity, NONE } from './identity';
+import { NONE, type Sighting } from './identity';
 import type { Version } from './settings';
 import { SECOND, after, now, onAbort } from './time';
 
@@ -22,8 +22,7 @@ const PROOF = {
 
 type Exchange = Omit<Attempt, 'operation'> & { operation: keyof typeof PROOF };
 
-export interface Reply extends Answer {
-  identity?: Identity;
+export interface Reply extends Answer, Partial<Sighting> {
   isForwarded?: boolean;
 }
 
@@ -51,11 +50,11 @@ export class Endpoint {
     for (const socket of Object.values(this.#agent.freeSockets).flat()) socket?.destroy();
   }
 
-  /** Returns the identity of the node, or undefined if it doesn't serve. It sends no client token. */
-  async identify(timeout: number): Promise<Identity | undefined> {
+  /** Returns what the node announces, or undefined if it doesn't serve. It sends no client token. */
+  async identify(timeout: number): Promise<Sighting | undefined> {
     const reply = await this.send({ operation: 'ready', fields: {}, timeout });
     if (reply.code !== 'ok') this.closeIdle();
-    return reply.code === 'ok' ? reply.identity : undefined;
+    return reply.code === 'ok' ? { identity: reply.identity ?? NONE, age: reply.age } : undefined;
   }
 
   /** Sends one request. It never rejects. */
@@ -121,8 +120,10 @@ function parse(operation: keyof typeof PROOF, response: http.IncomingMessage, te
   const { statusCode: status = 0, headers } = response;
   const header = String(headers['ticketing-identity']);
   const identity = /^[0-9a-f]{16}-[0-9a-f]{16}-\d{1,20}$/.test(header) ? header : NONE;
+  const ageHeader = String(headers['ticketing-age-ms']);
+  const age = /^\d{1,12}$/.test(ageHeader) ? Number(ageHeader) : 0;
   const body = parseBody(text);
-  const reply = { body, identity, isForwarded: headers['ticketing-forwarded'] === 'true', sent: 0 };
+  const reply = { body, identity, age, isForwarded: headers['ticketing-forwarded'] === 'true', sent: 0 };
 
   if (status === 200 && body[PROOF[operation]] !== undefined) return { ...reply, code: 'ok', message: 'ok' };
   const { code, message } = body;

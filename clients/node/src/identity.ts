@@ -18,6 +18,13 @@ function areRivals(a: Identity, b: Identity): boolean {
   return a !== b && a !== NONE && b !== NONE && !succeeds(a, b) && !succeeds(b, a);
 }
 
+/** What a node that serves has announced. */
+export interface Sighting {
+  identity: Identity;
+  /** Of its origin, in milliseconds. It is 0 or missing if the node announces none. */
+  age?: number;
+}
+
 /** The URLs that may get a request. If there are none, `refusal` says why. */
 export interface Route {
   urls: string[];
@@ -29,24 +36,30 @@ export interface Route {
 export class Choice {
   followed: Identity = NONE;
   readonly #serving = new Map<string, Identity>();
+  readonly #born = new Map<string, number>(); // when the origin at a URL began, if it has announced an age
   readonly #warn: (message: string) => void;
   #candidate?: { identity: Identity; since: number }; // nothing else has served since then
   #announced?: Identity;
+  #followedSeen = 0; // when the followed identity last served
 
   constructor(warn: (message: string) => void) {
     this.#warn = warn;
   }
 
   /** Notes that a URL serves. */
-  see(url: string, identity: Identity): void {
+  see(url: string, { identity, age }: Sighting, now: number): void {
     this.#serving.set(url, identity);
+    if (age) this.#born.set(url, now - age);
+    else this.#born.delete(url);
+    if (identity === this.followed) this.#followedSeen = now;
     if (identity !== this.#candidate?.identity) this.#candidate = undefined;
-    if (succeeds(identity, this.followed)) this.#follow(identity, 'the cluster was restored or recovered');
+    if (succeeds(identity, this.followed)) this.#follow(identity, 'the cluster was restored or recovered', now);
   }
 
   /** Notes that a URL doesn't serve. */
   forget(url: string): void {
     this.#serving.delete(url);
+    this.#born.delete(url);
   }
 
   /** Follows another identity if the rules allow it. Call it only when all URLs have had time to answer. */
@@ -56,6 +69,7 @@ export class Choice {
     const [, newest] = this.#newest();
     if (this.followed === NONE) {
       if (!this.#rivals()) this.followed = newest;
+      this.#followedSeen = now;
       return;
     }
     if (identities.size > 1 || identities.has(this.followed)) {
@@ -64,8 +78,8 @@ export class Choice {
     }
 
     this.#candidate ??= { identity: newest, since: now };
-    if (now - this.#candidate.since >= SWITCH_AFTER) {
-      this.#follow(newest, `nothing else has served for ${SWITCH_AFTER / SECOND} s`);
+    if (this.#waited(now) >= SWITCH_AFTER) {
+      this.#follow(newest, `nothing else has served for ${SWITCH_AFTER / SECOND} s`, now);
     } else if (newest !== this.#announced) {
       this.#announced = newest;
       this.#warn(this.#whyNot(now));
@@ -104,10 +118,25 @@ export class Choice {
     return [...this.#serving].filter(([, identity]) => matches(identity)).map(([url]) => url);
   }
 
-  #follow(identity: Identity, reason: string): void {
+  #follow(identity: Identity, reason: string, now: number): void {
     this.#warn(`following the identity ${identity} instead of ${this.followed}: ${reason}`);
     this.followed = identity;
     this.#candidate = this.#announced = undefined;
+    this.#followedSeen = now;
+  }
+
+  /**
+   * Returns how much of the wait for the candidate is over.
+   *
+   * The age of another origin counts, as far as the followed identity was not seen meanwhile. That absence alone
+   * proves nothing, because other clients may have renewed their locks while this one was idle.
+   */
+  #waited(now: number): number {
+    if (!this.#candidate) return 0;
+    const { identity, since } = this.#candidate;
+    const isOtherOrigin = identity !== NONE && originOf(identity) !== originOf(this.followed);
+    const born = isOtherOrigin ? Math.min(...this.#born.values()) : Infinity;
+    return now - Math.min(since, Math.max(born, this.#followedSeen));
   }
 
   #newest(): [string, Identity] {
@@ -125,7 +154,7 @@ export class Choice {
 
   #whyNot(now: number): string {
     const [url, identity] = this.#newest();
-    const left = Math.ceil((SWITCH_AFTER - now + (this.#candidate?.since ?? now)) / SECOND);
+    const left = Math.ceil((SWITCH_AFTER - this.#waited(now)) / SECOND);
     return (
       `${url} has the identity ${identity}, but this client follows ${this.followed}: the server has lost its data ` +
       `or is another cluster, so earlier holders may still work; ` +

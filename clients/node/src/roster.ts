@@ -111,8 +111,9 @@ export class Roster {
   async #check(checks: Checks, url: string): Promise<string> {
     const { version } = checks;
     const endpoint = new Endpoint(url, version);
-    const shown = await endpoint.identify(CHECK_TIMEOUT);
-    if (!shown) return 'it is not ready';
+    const sighting = await endpoint.identify(CHECK_TIMEOUT);
+    if (!sighting) return 'it is not ready';
+    const shown = sighting.identity;
 
     // Only a server that can pass gets the token.
     const hasSameCa = version.ca !== '' && version.ca === this.#inUse.ca;

@@ -30,7 +30,7 @@ async function run(source) {
 async function scripted(t, answer) {
   const requests = [];
   const server = createServer(async (request, response) => {
-    const fields = JSON.parse(Buffer.concat(await request.toArray()));
+    const fields = JSON.parse(Buffer.concat(await request.toArray()).toString() || '{}');
     requests.push({ operation: request.url.slice('/v1/'.length), headers: request.headers, ...fields });
     const [status, body, headers] = answer(requests.at(-1), requests.length) ?? [];
     if (status) response.writeHead(status, headers).end(JSON.stringify(body));
@@ -131,6 +131,17 @@ test('a grant of another cluster is cancelled and never used', async (t) => {
   await assert.rejects(client.hold('k', { signal: stop.signal }, assert.fail), { name: 'AbortError' });
   assert.equal(requests[2].headers['ticketing-identity'], identity('a')['Ticketing-Identity']);
   assert.deepEqual([requests[3].operation, requests[3].claim], ['cancel', requests[2].claim]);
+});
+
+test('a wait that ends soon after a rebuild names it as the cause', async (t) => {
+  const identity = (digit) => ({ 'Ticketing-Identity': `${digit.repeat(16)}-${digit.repeat(16)}-1` });
+  const { client } = await scripted(t, ({ operation }, n) => {
+    if (n <= 2) return [200, { ...GRANT, released: true }, identity('a')];
+    const isProbe = operation === 'ready';
+    return isProbe ? [200, { ready: true }, identity('b')] : [503, { code: 'other_cluster' }, identity('b')];
+  });
+  await client.hold('k', () => {});
+  await assert.rejects(client.hold('k', { wait: 1000 }, assert.fail), { code: 'other_cluster', message: /uses it in/ });
 });
 
 test("the acquire and the release carry OpenTelemetry's active span", async (t) => {

@@ -31,9 +31,11 @@ test('which identity a client follows', () => {
   for (const [name, steps] of Object.entries(cases)) {
     const warnings = [];
     const choice = new Choice((warning) => warnings.push(warning));
-    for (const { at, serving, follows, acquire, holder, message = '', warning } of steps) {
+    for (const { at, serving, ages = {}, follows, acquire, holder, message = '', warning } of steps) {
       urls.forEach((url) => choice.forget(url));
-      for (const [url, identity] of Object.entries(serving)) choice.see(url, identities[identity]);
+      for (const [url, identity] of Object.entries(serving)) {
+        choice.see(url, { identity: identities[identity], age: (ages[url] ?? 0) * 1000 }, at * 1000);
+      }
       choice.settle(at * 1000);
       const route = choice.forAcquire(urls, at * 1000);
       const got = [choice.followed, describe(route), describe(choice.forHolder(urls))];

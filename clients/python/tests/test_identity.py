@@ -25,7 +25,8 @@ def test_the_choice_of_an_identity(case):
     for step in TABLE["cases"][case]:
         for address in "abc":
             if address in step["serving"]:
-                choice.see(address, _identity.parse_identity(IDENTITIES[step["serving"][address]]))
+                age_ms = str(1000 * step.get("ages", {}).get(address, 0))
+                choice.see(address, _identity.parse_sighting(IDENTITIES[step["serving"][address]], age_ms), step["at"])
             else:
                 choice.forget(address)
         choice.settle(step["at"])
@@ -41,6 +42,11 @@ def test_the_choice_of_an_identity(case):
 @pytest.mark.parametrize("header", ["", "a-b-1", IDENTITIES["A1"] + "x", IDENTITIES["A1"].upper(), "-" * 9999])
 def test_a_malformed_identity_is_none(header):
     assert _identity.parse_identity(header) == _identity.NO_IDENTITY
+
+
+@pytest.mark.parametrize("header", ["", "-1", "1e9", "inf", "1, 2", "9" * 9999])
+def test_a_malformed_age_is_none(header):
+    assert _identity.parse_sighting(IDENTITIES["A1"], header).age == 0
 
 
 def become(node, name):

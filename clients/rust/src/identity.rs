@@ -35,11 +35,30 @@ impl fmt::Display for Identity {
     }
 }
 
+/// The age that a node has announced for its origin.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct Age {
+    announced: Duration,
+    received: Instant,
+}
+
+impl Age {
+    /// Reads an `S`.
+    pub fn from_state(state: &Frame<'_>, received: Instant) -> Option<Self> {
+        (state.age != 0).then_some(Self { announced: Duration::from_millis(state.age), received })
+    }
+
+    fn at(self, now: Instant) -> Duration {
+        self.announced + (now - self.received)
+    }
+}
+
 /// A node that serves, or that knows a leader.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Sighting {
     pub addr: Arc<str>,
     pub identity: Option<Identity>,
+    pub age: Option<Age>,
     /// The address is configured. Otherwise another node has named it as the leader.
     pub listed: bool,
 }
@@ -84,6 +103,7 @@ pub(crate) struct Decision {
 pub(crate) struct Following {
     followed: Option<Identity>,
     stranger: Option<Stranger>,
+    absent_since: Option<Instant>,
 }
 
 /// What serves instead of the followed identity.
@@ -97,6 +117,17 @@ struct Stranger {
 impl Following {
     pub fn followed(&self) -> Option<Identity> {
         self.followed
+    }
+
+    /// Returns since when no node of the followed identity has been seen.
+    pub fn absent_since(&self) -> Option<Instant> {
+        self.absent_since
+    }
+
+    /// Takes all nodes that serve now. Call it after each decision, and at each change without one.
+    pub fn note_presence(&mut self, seen: &[Sighting], now: Instant) {
+        let is_present = seen.iter().any(|sighting| sighting.identity == self.followed);
+        self.absent_since = if is_present { None } else { self.absent_since.or(Some(now)) };
     }
 
     /// Reports whether a grant or an answer of this identity may reach the caller.
@@ -131,7 +162,19 @@ impl Following {
             return Decision { objection: None, news: restored };
         }
         let is_alone = seen.iter().all(|sighting| sighting.identity == latest.identity);
-        self.wait_for(latest.clone(), is_alone, now)
+        let replaced_for = if is_alone { self.replaced_for(&seen, now) } else { Duration::ZERO };
+        self.wait_for(latest.clone(), is_alone, replaced_for, now)
+    }
+
+    /// Returns for how long another origin has existed while the followed identity was absent.
+    ///
+    /// The absence alone proves nothing, because other clients may have renewed their locks while this one was cut
+    /// off. Neither does the age alone, because an address can lead to an old cluster by mistake.
+    fn replaced_for(&self, seen: &[&Sighting], now: Instant) -> Duration {
+        let of_other_origin = seen.iter().filter(|node| node.identity.is_some() && self.may_stand_in(node.identity));
+        let age = of_other_origin.filter_map(|node| node.age).map(|age| age.at(now)).max();
+        let absence = now - self.absent_since.unwrap_or(now);
+        age.unwrap_or_default().min(absence)
     }
 
     /// Leaves out the leader of another cluster that no configured address leads to any more.
@@ -158,10 +201,10 @@ impl Following {
         Some(News::Restored(latest.clone()))
     }
 
-    fn wait_for(&mut self, stranger: Sighting, is_alone: bool, now: Instant) -> Decision {
+    fn wait_for(&mut self, stranger: Sighting, is_alone: bool, replaced_for: Duration, now: Instant) -> Decision {
         let known = self.stranger.filter(|known| known.identity == stranger.identity);
         let since = known.and_then(|known| known.alone_since).filter(|_| is_alone).unwrap_or(now);
-        let left = SWITCH_TIME.saturating_sub(now - since);
+        let left = SWITCH_TIME.saturating_sub(replaced_for.max(now - since));
         if left.is_zero() {
             (self.followed, self.stranger) = (stranger.identity, None);
             return Decision { objection: None, news: Some(News::Switched(stranger)) };
@@ -264,7 +307,7 @@ mod tests {
             }
             _ => None,
         };
-        Sighting { addr: name.into(), identity, listed: name == text }
+        Sighting { addr: name.into(), identity, age: None, listed: name == text }
     }
 
     fn describe(Decision { objection, news }: Decision) -> String {
@@ -356,6 +399,35 @@ mod tests {
     }
 
     #[test]
+    fn the_shared_cases_pass() {
+        let table: serde_json::Value = serde_json::from_str(include_str!("../../testdata/identities.json")).unwrap();
+        let identity = |name: &serde_json::Value| {
+            let mut parts = table["identities"][name.as_str().unwrap()].as_str().unwrap().split('-');
+            let mut next = |radix| u64::from_str_radix(parts.next()?, radix).ok();
+            Some(Identity { origin: next(16)?, life: next(16)?, generation: next(10)? })
+        };
+        let start = Instant::now();
+        for (case, steps) in table["cases"].as_object().unwrap() {
+            let mut following = Following::default();
+            for step in steps.as_array().unwrap() {
+                let now = start + Duration::from_secs(step["at"].as_u64().unwrap());
+                let node = |(addr, name): (&String, _)| {
+                    let state = Frame { age: 1000 * step["ages"][addr].as_u64().unwrap_or(0), ..Frame::default() };
+                    let age = Age::from_state(&state, now);
+                    Sighting { addr: addr.as_str().into(), identity: identity(name), age, listed: true }
+                };
+                let seen: Vec<_> = step["serving"].as_object().unwrap().iter().map(node).collect();
+                let decision = following.decide(&seen, now);
+                following.note_presence(&seen, now);
+
+                let waits = matches!(decision.objection, Some(Objection::Stranger { .. }));
+                assert_eq!(waits, step["acquire"] == "other_cluster", "{case}: {step}");
+                assert_eq!(following.followed(), identity(&step["follows"]), "{case}: {step}");
+            }
+        }
+    }
+
+    #[test]
     fn only_a_stranger_stands_in_and_only_the_followed_grants() {
         for (followed, node, grants, stands_in) in [
             ("-", "-", true, false),
@@ -367,7 +439,7 @@ mod tests {
             ("a2", "b3", false, true),
             ("a2", "-", false, true),
         ] {
-            let following = Following { followed: sighting(followed).identity, stranger: None };
+            let following = Following { followed: sighting(followed).identity, ..Following::default() };
             let identity = sighting(node).identity;
             let got = (following.accepts(identity), following.may_stand_in(identity));
             assert_eq!(got, (grants, stands_in), "{node} while {followed} is followed");

@@ -17,7 +17,7 @@ use crate::{
     claim::Claim,
     clock::Moment,
     connect::closed_by_server,
-    identity::Identity,
+    identity::{Age, Identity},
     wire::{
         Reply,
         extension::{Frame, Outcome, PAUSE_LEVEL, Trace},
@@ -75,6 +75,7 @@ pub(crate) struct Report {
     /// The node has said what its identity is, or is too old to have one.
     pub is_identified: bool,
     pub identity: Option<Identity>,
+    pub age: Option<Age>,
     /// The identity with which the node has served last.
     pub granting: Option<Identity>,
     /// The node serves or knows a leader, and isn't silent.
@@ -97,6 +98,7 @@ pub(crate) struct Server {
     /// What the last `S` said.
     serving: Option<bool>,
     identity: Option<Identity>,
+    age: Option<Age>,
     /// The identity with which the node has served last. Its last grants may arrive after a later `S`.
     granting: Option<Identity>,
     /// What the last `L` said. A single server sends none.
@@ -374,6 +376,7 @@ impl State {
         Report {
             is_identified,
             identity,
+            age: self.server.age,
             granting: self.server.granting,
             serves: is_open && has_leader && !is_silent,
             leads,
@@ -425,6 +428,7 @@ impl State {
         let serving = state.serving != 0;
         let first = self.server.serving.replace(serving).is_none();
         self.server.identity = Identity::from_state(state);
+        self.server.age = Age::from_state(state, Instant::now());
         if serving {
             (self.server.known, self.server.level) = (true, state.level);
             self.server.granting = self.server.identity;

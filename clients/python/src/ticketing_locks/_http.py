@@ -53,6 +53,7 @@ class Response:
     forwarded: bool
     reusable: bool
     identity: str
+    age: str
 
 
 class Connection:
@@ -192,4 +193,5 @@ def _parse(data: bytes, closed: bool) -> Response | None:
     except IncompleteRead:
         return None
     forwarded, identity = response.getheader("Ticketing-Forwarded"), response.getheader("Ticketing-Identity", "")
-    return Response(response.status, body, bool(forwarded), not response.will_close, identity)
+    age = response.getheader("Ticketing-Age-Ms", "")
+    return Response(response.status, body, bool(forwarded), not response.will_close, identity, age)

@@ -39,6 +39,19 @@ def parse_identity(header: str) -> Identity:
 
 
 @dataclass(frozen=True)
+class Sighting:
+    """What a node that serves has announced."""
+
+    identity: Identity
+    age: float = 0  # of its origin, in seconds; 0 if it announces none
+
+
+def parse_sighting(identity: str, age_ms: str) -> Sighting:
+    age = int(age_ms) / 1000 if re.fullmatch("[0-9]{1,12}", age_ms) else 0
+    return Sighting(parse_identity(identity), age)
+
+
+@dataclass(frozen=True)
 class Newcomer:
     """What a URL in a replaced client file has shown."""
 
@@ -102,6 +115,8 @@ class Choice:
         self.followed = NO_IDENTITY
         self._addresses = addresses
         self._serving: dict[str, Identity] = {}
+        self._born: dict[str, float] = {}  # when the origin at an address began; infinite without an age
+        self._followed_seen = 0.0  # when the followed identity last served
         self._candidate: Identity | None = None  # the only identity that has served since _candidate_since
         self._candidate_since = 0.0
         self._announced: Identity | None = None  # the last candidate with a warning
@@ -112,13 +127,17 @@ class Choice:
         self._addresses = addresses
         self._serving = {address: identity for address, identity in self._serving.items() if address in addresses}
 
-    def see(self, address: str, identity: Identity) -> None:
+    def see(self, address: str, sighting: Sighting, now: float) -> None:
         """Note that an address serves."""
+        identity = sighting.identity
+        self._born[address] = now - sighting.age if sighting.age else math.inf
         self._serving[address] = identity
+        if identity == self.followed:
+            self._followed_seen = now
         if identity != self._candidate:
             self._candidate = None
         if identity.succeeds(self.followed):
-            self._follow(identity, "the cluster was restored or recovered")
+            self._follow(identity, "the cluster was restored or recovered", now)
 
     def forget(self, address: str) -> None:
         """Note that an address doesn't serve."""
@@ -131,7 +150,7 @@ class Choice:
             return
         if self.followed == NO_IDENTITY:
             if not self._rivals():
-                self.followed = self._serving[self._newest()]
+                self.followed, self._followed_seen = self._serving[self._newest()], now
             return
         if len(identities) > 1 or self.followed in identities:
             self._candidate = None
@@ -140,8 +159,8 @@ class Choice:
         (only,) = identities
         if self._candidate is None:
             self._candidate, self._candidate_since = only, now
-        if now - self._candidate_since >= SWITCH_AFTER:
-            self._follow(only, f"nothing else has served for {SWITCH_AFTER} s")
+        if self._waited(now) >= SWITCH_AFTER:
+            self._follow(only, f"nothing else has served for {SWITCH_AFTER} s", now)
         elif only != self._announced:
             self._announced = only
             self._warnings.append(self._why_not(now))
@@ -181,9 +200,22 @@ class Choice:
         warnings, self._warnings = self._warnings, []
         return warnings
 
-    def _follow(self, identity: Identity, reason: str) -> None:
+    def _follow(self, identity: Identity, reason: str, now: float) -> None:
         self._warnings.append(f"following the identity {identity} instead of {self.followed}: {reason}")
         self.followed, self._candidate, self._announced = identity, None, None
+        self._followed_seen = now
+
+    def _waited(self, now: float) -> float:
+        """Return how much of the wait for the candidate is over.
+
+        The age of another origin counts, as far as the followed identity was not seen meanwhile. That absence alone
+        proves nothing, because other clients may have renewed their locks while this one was idle.
+        """
+        if self._candidate is None:
+            return 0
+        is_other_origin = self._candidate != NO_IDENTITY and self.is_stranger(self._candidate)
+        born = min(self._born[address] for address in self._serving) if is_other_origin else math.inf
+        return now - min(self._candidate_since, max(born, self._followed_seen))
 
     def _newest(self) -> str:
         return max(
@@ -196,9 +228,8 @@ class Choice:
 
     def _why_not(self, now: float) -> str:
         address = self._newest()
-        served = 0 if self._candidate is None else now - self._candidate_since
         return (
             f"{address} has the identity {self._serving[address]}, but this client follows {self.followed}: "
             "the server has lost its data or is another cluster, so earlier holders may still work; "
-            f"this client uses it in {math.ceil(SWITCH_AFTER - served)} s if nothing else serves"
+            f"this client uses it in {math.ceil(SWITCH_AFTER - self._waited(now))} s if nothing else serves"
         )

@@ -16,7 +16,7 @@ from urllib.parse import SplitResult
 from ._config import Credentials, FromClientFile, Version
 from ._http import Connection, NotHTTP
 from ._identity import NO_IDENTITY, Identity, InUse, Newcomer
-from ._scout import Scout, fetch_identity
+from ._scout import Scout, fetch_sighting
 from ._threads import Thread, waiting
 from ._values import now
 
@@ -104,9 +104,10 @@ class Vetting:
     def _check(self, progress: _Progress, url: SplitResult) -> str:
         """Start to use a URL if it belongs to the cluster in use. Otherwise, return why not."""
         version = progress.version
-        identity = fetch_identity(url, version.credentials.tls, CHECK_TIMEOUT, 0)
-        if identity is None:
+        sighting = fetch_sighting(url, version.credentials.tls, CHECK_TIMEOUT, 0)
+        if sighting is None:
             return "it is not ready"
+        identity = sighting.identity
 
         # The token is sent only to a server that can pass.
         is_listed, same_ca = self._file.compare(version, url)

@@ -14,7 +14,7 @@ from urllib.parse import SplitResult
 
 from ._config import Config
 from ._http import Connection, NotHTTP
-from ._identity import NO_IDENTITY, Choice, Identity, Route, parse_identity
+from ._identity import NO_IDENTITY, Choice, Identity, Route, Sighting, parse_sighting
 from ._threads import PerProcess, Thread
 from ._tls import Tls
 from ._values import now
@@ -91,12 +91,15 @@ class Scout:
         self._update()
         return self._current_route(op)
 
-    def admits(self, op: str, address: str, identity: Identity, route: Route, is_success: bool) -> bool:
+    def admits(self, op: str, address: str, sighting: Sighting, route: Route, is_success: bool) -> bool:
         """Note the identity of an answer, and report whether the answer counts."""
+        identity = sighting.identity
+        if self._is_list:  # an age counts only in a round, because the followed identity may serve elsewhere
+            sighting = Sighting(identity)
         with _process.get().mutex:
             if identity != self.followed:
                 self._needs_round = self._is_list
-            self._choice.see(address, identity)
+            self._choice.see(address, sighting, now())
             self._choice.settle(now())
             followed, is_stranger = self.followed, self._choice.is_stranger(identity)
         self._log_warnings()
@@ -200,26 +203,26 @@ class Scout:
             raise
 
     def _run(self, process: _Process, probe: _Probe) -> None:
-        identity = None
+        sighting = None
         try:
             with suppress(OSError, HTTPException, NotHTTP, ValueError, RecursionError):
                 url = self._urls[probe.address]
                 tls = self._config.source.credentials(url).tls
-                identity = fetch_identity(url, tls, PROBE_TIMEOUT, self._rotations[probe.address])
+                sighting = fetch_sighting(url, tls, PROBE_TIMEOUT, self._rotations[probe.address])
         finally:
-            self._finish(process, probe, identity)
+            self._finish(process, probe, sighting)
 
-    def _finish(self, process: _Process, probe: _Probe, identity: Identity | None) -> None:
+    def _finish(self, process: _Process, probe: _Probe, sighting: Sighting | None) -> None:
         with process.mutex:
             if process.probes.get((self, probe.address)) is not probe:
                 return
             self._slow.discard(probe.address)
-            if identity != self.followed:
+            if sighting is None or sighting.identity != self.followed:
                 self._rotations[probe.address] += 1
-            if identity is None:
+            if sighting is None:
                 self._choice.forget(probe.address)
             else:
-                self._choice.see(probe.address, identity)
+                self._choice.see(probe.address, sighting, now())
                 probe.served_at = now()
                 if probe.is_late:
                     self._slow.add(probe.address)
@@ -234,11 +237,11 @@ def _has_failed(probe: _Probe) -> bool:
     return probe.done and probe.served_at == math.inf
 
 
-def fetch_identity(url: SplitResult, tls: Tls, timeout: float, rotation: int) -> Identity | None:
+def fetch_sighting(url: SplitResult, tls: Tls, timeout: float, rotation: int) -> Sighting | None:
     """Return None if the node doesn't serve. The connection is new, so a load balancer can choose another node."""
     with closing(Connection(url, tls, timeout, rotation)) as connection:
         connection.send("GET", "/v1/ready", {"Connection": "close"})
         response = connection.await_response(timeout)
     body = json.loads(response.body)
     is_ready = response.status == 200 and isinstance(body, dict) and body.get("ready") is True
-    return parse_identity(response.identity) if is_ready else None
+    return parse_sighting(response.identity, response.age) if is_ready else None

@@ -19,7 +19,7 @@ from urllib.parse import SplitResult, urlsplit
 
 from ._config import Config, FromClientFile
 from ._http import Connection, NotHTTP, Response, wait_readable
-from ._identity import NO_IDENTITY, Route, parse_identity
+from ._identity import NO_IDENTITY, Route, parse_sighting
 from ._lease import Lease
 from ._newcomers import Vetting
 from ._scout import EXCLUSIVE, Scout
@@ -306,8 +306,9 @@ class Request:
         """Return the answer if it counts, and otherwise "other_cluster"."""
         if answer.code not in DECISIONS:
             return answer
-        scout, identity = self._transport.scout, parse_identity(response.identity)
-        counts = scout.admits(self._op, attempt.node.address, identity, attempt.route, answer.code == "ok")
+        scout, sighting = self._transport.scout, parse_sighting(response.identity, response.age)
+        identity = sighting.identity
+        counts = scout.admits(self._op, attempt.node.address, sighting, attempt.route, answer.code == "ok")
         if not counts:
             if self._op == "acquire" and answer.code in ("ok", "waiting"):
                 self._take_back(attempt, response)

@@ -32,8 +32,6 @@ pub(super) struct Survey {
     has_decided: bool,
     /// A session served after the last review.
     served: bool,
-    /// Since when no node of the followed identity has been seen.
-    absent_since: Option<Instant>,
 }
 
 /// Sessions report each change by themselves. A round waits for the addresses without one, and finds silent nodes.
@@ -51,13 +49,7 @@ enum Round {
 
 impl Survey {
     pub fn new() -> Self {
-        Self {
-            following: Following::default(),
-            round: Round::Over(None),
-            has_decided: false,
-            served: false,
-            absent_since: None,
-        }
+        Self { following: Following::default(), round: Round::Over(None), has_decided: false, served: false }
     }
 
     /// When the next review is needed although nothing happens.
@@ -93,7 +85,7 @@ impl Cluster {
     pub(super) fn in_use(&self) -> InUse {
         let survey = self.survey();
         let is_cluster = self.serving.borrow().leader.is_some();
-        InUse { identity: survey.following.followed(), is_cluster, serves: survey.absent_since.is_none() }
+        InUse { identity: survey.following.followed(), is_cluster, serves: survey.following.absent_since().is_none() }
     }
 
     /// Reviews the nodes whenever a round must begin or end.
@@ -137,8 +129,7 @@ impl Cluster {
         self.admit_candidates(&survey, &reports);
         survey.served = self.serving.borrow().session.is_some();
 
-        let is_present = seen.iter().any(|sighting| sighting.identity == followed);
-        survey.absent_since = if is_present { None } else { survey.absent_since.or(Some(now)) };
+        survey.following.note_presence(&seen, now);
         let stand_in = self.stand_in(&survey, &reports, now);
 
         // While another identity is in the way, only asking shows that it has fallen silent, or has served long enough.
@@ -159,7 +150,12 @@ impl Cluster {
     fn sighting(&self, report: &Report, session: &Session) -> Option<Sighting> {
         let addr = session.route.addr.clone();
         let counts = report.serves && !self.is_ahead_of_leader(report);
-        counts.then(|| Sighting { listed: self.addrs().contains(&addr), addr, identity: report.identity })
+        counts.then(|| Sighting {
+            listed: self.addrs().contains(&addr),
+            addr,
+            identity: report.identity,
+            age: report.age,
+        })
     }
 
     /// Reports whether a follower's `S` may have overtaken that of the serving node, as their cluster gets its identity.
@@ -253,7 +249,7 @@ impl Cluster {
 
     /// Returns the session that takes renewals and releases, because the followed identity is gone.
     fn stand_in(&self, survey: &Survey, reports: &[(Report, Arc<Session>)], now: Instant) -> Option<Arc<Session>> {
-        let absence = now - survey.absent_since?;
+        let absence = now - survey.following.absent_since()?;
         if self.addrs().len() > 1 && absence < ABSENCE_TIME {
             return None;
         }

@@ -237,6 +237,21 @@ async fn anything_else_gets_acquires_only_after_250_s() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn the_wait_ends_when_both_age_and_absence_reach_250_s() {
+    for (absence, age, wait) in [(300, 250, 0), (100, 3600, 150), (300, 1, 249)] {
+        let (broker, mut node, _) = after(OURS).await;
+        let mut peer = follower(&mut node, SINGLE, None).await;
+        peer.quiet(secs(absence)).await;
+        peer.announce_age(IDENTITY_LEVEL, THEIRS, age * 1000).await;
+        settle().await;
+        let began = Instant::now();
+        start(broker.hold(["k"]));
+        peer.next('A', "k").await;
+        assert!(began.elapsed().abs_diff(secs(wait)) <= secs(2), "{:?}, want {wait} s", began.elapsed());
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_single_server_that_pauses_its_service_is_no_other_cluster() {
     let (broker, mut node, _) = after(OURS).await;
     let mut peer = follower(&mut node, SINGLE, None).await;

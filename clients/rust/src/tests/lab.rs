@@ -142,9 +142,14 @@ impl Peer {
 
     /// The same with an identity.
     pub async fn announce(&mut self, level: u64, identity: Option<Identity>) {
+        self.announce_age(level, identity, 0).await;
+    }
+
+    /// The same with the age of its origin in milliseconds.
+    pub async fn announce_age(&mut self, level: u64, identity: Option<Identity>, age: u64) {
         let Identity { origin, life, generation } = identity.unwrap_or(Identity { origin: 0, life: 0, generation: 0 });
         let serving = (level > 0).into();
-        let state = Frame { kind: b'S', level, serving, origin, life, generation, ..Frame::default() };
+        let state = Frame { kind: b'S', level, serving, origin, life, generation, age, ..Frame::default() };
         self.state = Some(state);
         self.frame(state).await;
     }

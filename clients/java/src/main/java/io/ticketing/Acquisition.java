@@ -14,6 +14,7 @@ import java.util.function.Consumer;
 
 /** One call that waits for the keys of a request. */
 final class Acquisition {
+    private static final String TOO_LATE = "too_late";
     /** All libraries acquire in this order, so two callers can't deadlock. */
     private static final Comparator<String> BYTE_ORDER =
             Comparator.comparing(key -> key.getBytes(UTF_8), Arrays::compareUnsigned);
@@ -22,6 +23,8 @@ final class Acquisition {
     private static final Duration CANCEL_WAIT_WITH_MINIMUM = Duration.ofSeconds(5);
     /** What the last attempt and the cancel may each add to a wait that yields to a scheduler's next call. */
     private static final Duration YIELD_OVERRUN = Duration.ofMillis(300);
+    /** A working server may need longer than this for an answer. */
+    private static final Duration SHORT_ATTEMPT = Duration.ofSeconds(1);
 
     private final Locks locks;
     private final Terms terms;
@@ -128,7 +131,7 @@ final class Acquisition {
     private boolean acquireKeys(Hold hold, List<Claim> claims) throws InterruptedException {
         List<Long> tokens = new ArrayList<>(holding);
         for (String key : terms.keys().stream().sorted(BYTE_ORDER).toList()) {
-            checkInTime(key, "no request was sent", null);
+            checkInTime(key, TOO_LATE, "no request was sent", null);
             Claim claim = new Claim(locks, key, terms, tokens);
             claims.add(claim);
             Answer answer = decide(claim, hold);
@@ -136,7 +139,7 @@ final class Acquisition {
             answer.text("ignored").ifPresent(text -> warn("job \"" + key + "\": " + text));
             switch (answer.code()) {
                 case Answer.OK -> {
-                    checkInTime(key, "the grant came too late", null);
+                    checkInTime(key, TOO_LATE, "the grant came too late", null);
                     hold.add(claim, answer);
                     tokens.add(answer.token());
                 }
@@ -159,6 +162,7 @@ final class Acquisition {
     private Answer decide(Claim claim, Hold hold) throws InterruptedException {
         boolean mayBeOwn = !suspects.isEmpty();
         boolean triesOnce = untilYield().isZero();
+        Answer obstacle = null; // why the earlier attempts have not decided
         try (WaitLog log = new WaitLog(locks, claim.key)) {
             while (true) {
                 Duration poll = Deadline.min(locks.poll, log.untilNext());
@@ -179,21 +183,28 @@ final class Acquisition {
                 if (!goesOn) {
                     return answer;
                 }
-                checkInTime(claim.key, answer.toString(), answer.cause());
+                // The next attempt asks all addresses, and may find that the cluster was rebuilt long ago.
+                boolean mayFollow = obstacle == null && answer.is(Answer.OTHER_CLUSTER);
+                // The last attempt before a deadline gets little time, so its silence must not hide the cause.
+                boolean wasCutShort = answer.kind() == Answer.Kind.SILENCE && limit.compareTo(SHORT_ATTEMPT) < 0;
+                if (obstacle == null || !wasCutShort) {
+                    obstacle = answer;
+                }
+                checkInTime(claim.key, obstacle);
                 Deadline retryEnd = claim.attempts.hadSilence() ? limits.graceEnd() : limits.retryEnd();
-                if (!isWaiting && retryEnd.passed()) {
+                if (!isWaiting && !mayFollow && retryEnd.passed()) {
                     return answer;
                 }
                 log.report(answer);
                 if (!isWaiting) {
                     Duration left = Deadline.min(limits.untilStartBy(), untilYield());
                     claim.attempts.pause(Deadline.min(retryEnd.left(), left));
-                    checkInTime(claim.key, answer.toString(), answer.cause());
+                    checkInTime(claim.key, obstacle);
                 }
                 if (untilYield().isZero()) {
                     throw new TicketingException("acquire", claim.key, "period_over",
-                            "the scheduler's next call may be due, and the work has not started: " + answer,
-                            answer.cause());
+                            "the scheduler's next call may be due, and the work has not started: " + obstacle,
+                            obstacle.cause());
                 }
             }
         }
@@ -220,10 +231,16 @@ final class Acquisition {
         return true;
     }
 
+    /** Throws if it is too late for another attempt. The wait for another cluster keeps its own code. */
+    private void checkInTime(String key, Answer obstacle) {
+        String code = obstacle.is(Answer.OTHER_CLUSTER) ? Answer.OTHER_CLUSTER : TOO_LATE;
+        checkInTime(key, code, obstacle.toString(), obstacle.cause());
+    }
+
     /** Throws if it is too late for the work to start. */
-    private void checkInTime(String key, String reason, Throwable cause) {
+    private void checkInTime(String key, String code, String reason, Throwable cause) {
         if (limits.untilStartBy().isZero()) {
-            throw new TicketingException("acquire", key, "too_late",
+            throw new TicketingException("acquire", key, code,
                     "the work had to start by " + limits.startBy() + ": " + reason, cause);
         }
         if (terms.period() != null) {

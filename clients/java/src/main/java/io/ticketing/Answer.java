@@ -16,9 +16,10 @@ import java.util.Set;
  * @param sent a moment before the request was sent, or null if no server answered
  * @param cause the exception behind a failure, or null
  * @param identity that of the cluster which answered
+ * @param age that of its origin; zero if the answer has none
  */
 record Answer(Kind kind, String code, String message, JsonObject body, Deadline sent, Throwable cause,
-        Identity identity) {
+        Identity identity, Duration age) {
     static final String OK = "ok";
     /** The request certainly did not reach a server. */
     static final String UNREACHABLE = "unreachable";
@@ -45,7 +46,7 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
     }
 
     static Answer failure(Kind kind, String code, String message, Throwable cause) {
-        return new Answer(kind, code, message, new JsonObject(), null, cause, Identity.NONE);
+        return new Answer(kind, code, message, new JsonObject(), null, cause, Identity.NONE, Duration.ZERO);
     }
 
     static Answer unknown(String message) {
@@ -59,7 +60,7 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
             if (!(JsonParser.parseString(text) instanceof JsonObject body)) {
                 return foreign;
             }
-            Answer success = new Answer(Kind.SERVER, OK, "", body, sent, null, Identity.NONE);
+            Answer success = new Answer(Kind.SERVER, OK, "", body, sent, null, Identity.NONE, Duration.ZERO);
             if (status == 200) {
                 return success.isComplete(operation) ? success : foreign;
             }
@@ -68,7 +69,8 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
             boolean isError = status < 500 ? code.matches("[a-z_]+") && !code.equals(OK)
                     : code.equals("no_leader") || code.equals(UNKNOWN) || code.equals(OTHER_CLUSTER);
             String message = success.text("message").orElse("status " + status);
-            return isError ? new Answer(Kind.SERVER, code, message, body, sent, null, Identity.NONE) : foreign;
+            Answer error = new Answer(Kind.SERVER, code, message, body, sent, null, Identity.NONE, Duration.ZERO);
+            return isError ? error : foreign;
         } catch (JsonParseException e) {
             return foreign;
         }
@@ -133,17 +135,17 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
     }
 
     Answer withMessage(String text) {
-        return new Answer(kind, code, text, body, sent, cause, identity);
+        return new Answer(kind, code, text, body, sent, cause, identity, age);
     }
 
-    Answer withIdentity(Identity announced) {
-        return new Answer(kind, code, message, body, sent, cause, announced);
+    Answer withIdentity(Identity announced, Duration announcedAge) {
+        return new Answer(kind, code, message, body, sent, cause, announced, announcedAge);
     }
 
     Answer withFlag(String name) {
         JsonObject flagged = body.deepCopy();
         flagged.addProperty(name, true);
-        return new Answer(kind, code, message, flagged, sent, cause, identity);
+        return new Answer(kind, code, message, flagged, sent, cause, identity, age);
     }
 
     TicketingException exception(String operation, String key) {

@@ -19,13 +19,17 @@ final class Choice {
     /** The longest lease, so no holder of the followed cluster still relies on its lock. */
     static final Duration SWITCH_AFTER = Duration.ofSeconds(250);
 
-    private static final Comparator<Identity> AGE =
+    private static final Comparator<Identity> ORDER =
             Comparator.comparing(Identity::origin).thenComparing(Identity::generation);
 
     private final Map<String, Identity> serving = new TreeMap<>();
+    /** When the origin at a serving address began, if it has announced an age. */
+    private final Map<String, Long> born = new TreeMap<>();
     private final List<String> warnings = new ArrayList<>();
     private List<String> addresses;
     private Identity followed = Identity.NONE;
+    /** When the followed identity last served. */
+    private long followedSeen;
     /** The only identity that has served since candidateSince, or null. */
     private Identity candidate;
     private long candidateSince;
@@ -44,6 +48,7 @@ final class Choice {
     void setAddresses(List<String> current) {
         addresses = current;
         serving.keySet().retainAll(current);
+        born.keySet().retainAll(current);
     }
 
     /** Returns the addresses at which the followed identity serves. */
@@ -51,20 +56,29 @@ final class Choice {
         return where(followed::equals);
     }
 
-    /** Takes note that an address serves. */
-    void see(String address, Identity identity) {
+    /** Takes note that an address serves. The age is that of its origin, or zero if it announces none. */
+    void see(String address, Identity identity, Duration age, long now) {
         serving.put(address, identity);
+        if (age.isZero()) {
+            born.remove(address);
+        } else {
+            born.put(address, now - age.toNanos());
+        }
+        if (identity.equals(followed)) {
+            followedSeen = now;
+        }
         if (!identity.equals(candidate)) {
             candidate = null;
         }
         if (identity.succeeds(followed)) {
-            follow(identity, "the cluster was restored or recovered");
+            follow(identity, "the cluster was restored or recovered", now);
         }
     }
 
     /** Takes note that an address doesn't serve. */
     void forget(String address) {
         serving.remove(address);
+        born.remove(address);
     }
 
     /** Follows another identity if the rules allow it. Call it only when all addresses have had time to answer. */
@@ -75,6 +89,7 @@ final class Choice {
         Identity newest = serving.get(newest());
         if (followed.isNone()) {
             followed = rivals().isEmpty() ? newest : followed;
+            followedSeen = now;
             return;
         }
         if (Set.copyOf(serving.values()).size() > 1 || newest.equals(followed)) {
@@ -86,8 +101,8 @@ final class Choice {
             candidate = newest;
             candidateSince = now;
         }
-        if (now - candidateSince >= SWITCH_AFTER.toNanos()) {
-            follow(newest, "nothing else has served for " + SWITCH_AFTER.toSeconds() + " s");
+        if (waited(now) >= SWITCH_AFTER.toNanos()) {
+            follow(newest, "nothing else has served for " + SWITCH_AFTER.toSeconds() + " s", now);
         } else if (!newest.equals(announced)) {
             announced = newest;
             warnings.add(whyNot(now));
@@ -136,11 +151,27 @@ final class Choice {
         return taken;
     }
 
-    private void follow(Identity identity, String reason) {
+    private void follow(Identity identity, String reason, long now) {
         warnings.add("following the identity " + identity + " instead of " + followed + ": " + reason);
         followed = identity;
+        followedSeen = now;
         candidate = null;
         announced = null;
+    }
+
+    /**
+     * Returns how much of the wait for the candidate is over.
+     *
+     * <p>The age of another origin counts, as far as the followed identity was not seen meanwhile. That absence alone
+     * proves nothing, because other clients may have renewed their locks while this one was idle.
+     */
+    private long waited(long now) {
+        if (candidate == null) {
+            return 0;
+        }
+        boolean isOtherOrigin = !candidate.isNone() && isStranger(candidate);
+        long age = isOtherOrigin ? born.values().stream().mapToLong(time -> now - time).max().orElse(0) : 0;
+        return Math.max(now - candidateSince, Math.min(age, now - followedSeen));
     }
 
     private List<String> where(Predicate<Identity> test) {
@@ -148,7 +179,7 @@ final class Choice {
     }
 
     private String newest() {
-        return Collections.max(serving.keySet(), Comparator.comparing(serving::get, AGE));
+        return Collections.max(serving.keySet(), Comparator.comparing(serving::get, ORDER));
     }
 
     /** Names an address of each of two clusters, if two serve. */
@@ -169,7 +200,7 @@ final class Choice {
 
     private String whyNot(long now) {
         String address = newest();
-        Duration left = SWITCH_AFTER.minusNanos(candidate == null ? 0 : now - candidateSince);
+        Duration left = SWITCH_AFTER.minusNanos(waited(now));
         return address + " has the identity " + serving.get(address) + ", but this client follows " + followed
                 + ": the server has lost its data or is another cluster, so earlier holders may still work; "
                 + "this client uses it in " + left.plusSeconds(1).minusNanos(1).toSeconds()

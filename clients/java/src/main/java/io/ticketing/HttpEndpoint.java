@@ -98,7 +98,9 @@ final class HttpEndpoint implements Endpoint {
             var response = used.http.send(request, bounded);
             used.mayHaveIdle.set(true);
             Identity identity = Identity.parse(response.headers().firstValue(Identity.HEADER).orElse(""));
-            Answer answer = read(operation, response.statusCode(), text.toString(UTF_8), sent).withIdentity(identity);
+            Duration age = Identity.parseAge(response.headers().firstValue(Identity.AGE_HEADER).orElse(""));
+            Answer answer = read(operation, response.statusCode(), text.toString(UTF_8), sent)
+                    .withIdentity(identity, age);
             boolean isRejected = answer.is("unauthorized") && access.token() != null;
             if (!isRejected) {
                 return answer;

@@ -1,20 +1,28 @@
 package io.ticketing;
 
 import java.math.BigInteger;
+import java.time.Duration;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Names a cluster. A restore or recovery keeps the origin, and has a new life and a higher generation. */
 record Identity(String origin, String life, BigInteger generation) {
     static final String HEADER = "Ticketing-Identity";
+    static final String AGE_HEADER = "Ticketing-Age-Ms";
     /** That of a server in memory, or of one before version 0.4.0. */
     static final Identity NONE = new Identity("", "", BigInteger.ZERO);
 
     private static final Pattern FORMAT = Pattern.compile("([0-9a-f]{16})-([0-9a-f]{16})-([0-9]{1,20})");
+    private static final Pattern AGE_FORMAT = Pattern.compile("[0-9]{1,12}");
 
     static Identity parse(String header) {
         Matcher parts = FORMAT.matcher(header);
         return parts.matches() ? new Identity(parts.group(1), parts.group(2), new BigInteger(parts.group(3))) : NONE;
+    }
+
+    /** Returns the age of an origin, or zero if the header has none. */
+    static Duration parseAge(String header) {
+        return AGE_FORMAT.matcher(header).matches() ? Duration.ofMillis(Long.parseLong(header)) : Duration.ZERO;
     }
 
     boolean isNone() {

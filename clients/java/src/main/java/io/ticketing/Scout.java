@@ -96,7 +96,8 @@ final class Scout {
         if (!identity.equals(choice.followed())) {
             needsRound = isList;
         }
-        choice.see(address, identity);
+        // With several addresses, an age counts only in a round, because the followed identity may serve elsewhere.
+        choice.see(address, identity, isList ? Duration.ZERO : answer.age(), clock.getAsLong());
         settle();
         if (identity.equals(choice.followed())) {
             return true;
@@ -224,7 +225,7 @@ final class Scout {
     private synchronized void finish(Probe probe, Answer answer) {
         slow.remove(probe.address);
         if (answer.is(Answer.OK)) {
-            choice.see(probe.address, answer.identity());
+            choice.see(probe.address, answer.identity(), answer.age(), clock.getAsLong());
             probe.served = Deadline.now();
             if (probe.isLate) {
                 slow.add(probe.address);

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The rules for following an identity, by the table that the Python library uses too. */
+/** The rules for following an identity, by the table that all libraries share. */
 class ChoiceTest {
     private static final JsonObject TABLE = readTable();
     private static final List<String> ADDRESSES = List.of("a", "b", "c");
@@ -44,14 +44,16 @@ class ChoiceTest {
         for (JsonElement element : TABLE.getAsJsonObject("cases").getAsJsonArray(name)) {
             JsonObject step = element.getAsJsonObject();
             JsonObject serving = step.getAsJsonObject("serving");
+            JsonObject ages = step.has("ages") ? step.getAsJsonObject("ages") : new JsonObject();
+            long now = Long.MAX_VALUE + Duration.ofSeconds(step.get("at").getAsLong() - 200).toNanos(); // it overflows
             for (String address : ADDRESSES) {
                 if (serving.has(address)) {
-                    choice.see(address, identity(text(serving, address)));
+                    Duration age = Identity.parseAge(text(ages, address) + "000");
+                    choice.see(address, identity(text(serving, address)), age, now);
                 } else {
                     choice.forget(address);
                 }
             }
-            long now = Long.MAX_VALUE + Duration.ofSeconds(step.get("at").getAsLong() - 200).toNanos(); // it overflows
             choice.settle(now);
 
             String where = name + ": " + step;

@@ -234,6 +234,33 @@ class IdentityTest {
         assertThat(first.sent("acquire")).hasSize(sent);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void rebuildOfLongAgoCostsNoRunEvenWithoutRetries(boolean isList) throws Exception {
+        Locks locks = isList ? both : one;
+        become(first, "A1");
+        loseLeader(second);
+        locks.hold(key).close();
+        nanos.addAndGet(ofHours(24).toNanos());
+        become(first, "B1");
+        first.ageMillis = ofHours(12).toMillis();
+        first.once.put("acquire", OTHER_CLUSTER);
+        locks.request(key).retryTime(ZERO).tryHold().orElseThrow().close();
+    }
+
+    @Test
+    void shedLockNamesARecentRebuildAsTheCause() throws Exception {
+        become(first, "A1");
+        one.hold(key).close();
+        nanos.addAndGet(ofHours(24).toNanos());
+        become(first, "B1");
+        first.ageMillis = ofSeconds(50).toMillis();
+        first.always.put("acquire", OTHER_CLUSTER);
+        var job = new LockConfiguration(Instant.now(), key, ofHours(1), ofSeconds(8));
+        assertThat(assertThrows(LockException.class, () -> new TicketingLockProvider(one).lock(job)))
+                .hasMessageContaining("other_cluster").hasMessageNotContainingAny("too_late", "no answer");
+    }
+
     @Test
     void loadBalancerWithAStrayNodeStillWorks() throws Exception {
         become(first, "A1");

@@ -23,6 +23,7 @@ final class Proxy {
     final List<Headers> probes = new CopyOnWriteArrayList<>();
     /** What the answers announce instead of the server's identity. */
     volatile Identity identity = Identity.NONE;
+    volatile long ageMillis;
 
     private final Map<String, List<JsonObject>> requests = new ConcurrentHashMap<>();
     private final HttpServer http = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
@@ -40,6 +41,7 @@ final class Proxy {
                     : always.getOrDefault(operation, Proxy::pass);
             if (!identity.isNone()) {
                 exchange.getResponseHeaders().set(Identity.HEADER, identity.toString());
+                exchange.getResponseHeaders().set(Identity.AGE_HEADER, Long.toString(ageMillis));
             }
             if (operation.equals(Endpoint.READY)) {
                 probes.add(exchange.getRequestHeaders());
