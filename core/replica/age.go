@@ -73,6 +73,13 @@ func (r *Replica) learnWait(founders []answer) {
 	}
 }
 
+// forgetWait is for a node that joins a cluster after all. Its own wait says nothing about those members.
+func (r *Replica) forgetWait() {
+	r.age.mu.Lock()
+	defer r.age.mu.Unlock()
+	r.age.age = 0
+}
+
 // learnAge takes over the age that a member of the same life reports, so that it outlasts a rolling restart.
 func (r *Replica) learnAge(member Status) {
 	own := r.Identity()

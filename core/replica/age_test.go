@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"bytes"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -51,6 +52,32 @@ func TestAgeLacksTheWaitForOtherFounders(t *testing.T) {
 		m.start(t, members[2], members, nil)
 		wantAge(t, m.leader(t), 0, time.Since(complete))
 	})
+}
+
+func TestAgeStartsAnewWithTheOriginOfABackup(t *testing.T) {
+	inEmptyMesh(t, func(t *testing.T, m *mesh) {
+		source := m.start(t, meshMember("a"), nil, singleIn(t.TempDir()))
+		target := m.start(t, meshMember("b"), nil, singleIn(t.TempDir()))
+		time.Sleep(GracePeriod)
+		var backup bytes.Buffer
+		if err := source.SaveSnapshot(t.Context(), &backup); err != nil {
+			t.Fatal(err)
+		}
+		began := time.Now()
+		if err := target.RestoreSnapshot(t.Context(), &backup, true); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		wantAge(t, target, time.Second, time.Since(began))
+	})
+}
+
+func TestAgeLacksTheWaitOfANodeThatJoins(t *testing.T) {
+	r := new(Replica)
+	r.countWait(time.Now().Add(-GracePeriod))
+	if err := r.unprepare(); err != nil || r.OriginAge(0) != 0 {
+		t.Errorf("got the age %v, and %v", r.OriginAge(0), err)
+	}
 }
 
 func TestAgeBelongsToOneOrigin(t *testing.T) {

@@ -324,6 +324,7 @@ func (r *Replica) prepare() error {
 
 // unprepare withdraws that record, because this node joins a cluster that has started without it.
 func (r *Replica) unprepare() error {
+	r.forgetWait()
 	r.setStorage(HasState)
 	r.mu.Lock()
 	r.founding = Founding{}
