@@ -2,7 +2,6 @@ package coretest
 
 import (
 	"context"
-	"encoding/json"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/bounded"
 )
 
 // This file checks the invariants of life.go, screen.go and superseded.go in core/replica. Each check compares only what
@@ -42,7 +42,7 @@ func (w *watchedNotes) decode(data []byte) *note {
 	if data == nil {
 		return n
 	}
-	if err := json.Unmarshal(data, n); err != nil {
+	if err := bounded.Records.JSON(data, n); err != nil {
 		w.node.violation("invalid note: %v", err)
 	}
 	return n

@@ -16,7 +16,7 @@ func TestReplacedNodesDoNotServeWhileTheirSuccessorIsSlowToAnswer(t *testing.T) 
 			stopAll(old)
 			s.must(s.plan(successor))
 			successor.restart()
-			time.Sleep(settleTime)
+			s.Run(settleTime)
 
 			s.Network.setMishaps(func(to string, _ any) mishap {
 				if to == successor.raftAddr() {
@@ -26,7 +26,7 @@ func TestReplacedNodesDoNotServeWhileTheirSuccessorIsSlowToAnswer(t *testing.T) 
 			})
 			periods := s.periods.Load()
 			restartAll(old)
-			time.Sleep(settleTime)
+			s.Run(settleTime)
 			if s.periods.Load() != periods {
 				s.t.Error("the old nodes have served")
 			}

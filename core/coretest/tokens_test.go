@@ -22,7 +22,7 @@ func TestTokenOfAWaiterFollowsTheClock(t *testing.T) {
 		first := holder.Acquire(ctx, "k", 0, time.Minute)
 		second := make(chan *Operation)
 		go func() { second <- waiter.Acquire(ctx, "k", time.Minute, time.Second) }()
-		time.Sleep(hold)
+		s.Run(hold)
 		holder.Release(ctx, "k", first.Token)
 		s.wantRise(first.Token, (<-second).Token, hold)
 	})
@@ -36,7 +36,7 @@ func TestTokensFollowTheClockAfterARestore(t *testing.T) {
 		s.must(s.Leader().Replica().RestoreSnapshot(s.t.Context(), backup, false))
 		s.settle()
 		first := s.grant()
-		time.Sleep(time.Minute)
+		s.Run(time.Minute)
 		s.wantRise(first, s.grant(), time.Minute)
 	})
 }

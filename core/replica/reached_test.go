@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -32,6 +33,7 @@ func (s fastSite) grantAheadAndHalt(by time.Duration) {
 	s.ahead.Store(int64(by))
 	s.hold(1)
 	time.Sleep(time.Second) // until the followers have applied it
+	synctest.Wait()
 	s.halt(s.all()...)
 	s.ahead.Store(0)
 }
