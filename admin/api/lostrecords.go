@@ -16,7 +16,8 @@ const (
 	hintRestore = "restore the newest backup: ticketing snapshot restore FILE. " +
 		"To go on without the records instead: ticketing waive-grace-period " + Waiver
 	hintLostData    = "If a mount is missing, stop the server and mount it. If all nodes have lost their data, " + hintRestore
-	hintLostRecords = "Jobs can run again or despite a pause, and missed runs are not reported. To get the records back, " + hintRestore
+	hintLostRecords = "Jobs can run again or despite a pause, and missed runs are not reported. " +
+		"If a mount is missing, stop the server, wait 250 s for its locks to expire, and mount it. If the data is gone for good, " + hintRestore
 )
 
 // addLostRecords adds a problem from the wait of such a start until a restore or a waiver.
@@ -39,12 +40,12 @@ func (a *API) whereBackupIs(st *node.State) string {
 	if st.Clustered {
 		machine = "node " + st.ID
 	}
-	name, saved, err := backups.Newest(a.backupDir)
+	newest, err := backups.Newest(a.backupDir)
 	if err != nil {
 		return fmt.Sprintf("found no backup in %s on %s, so look on the other nodes, or where you keep copies", a.backupDir, machine)
 	}
 
-	text := fmt.Sprintf("the newest backup on %s is %s, from %s", machine, name, saved.UTC().Format(time.RFC3339))
+	text := fmt.Sprintf("the newest backup on %s is %s, from %s", machine, newest[0].File, newest[0].Saved.UTC().Format(time.RFC3339))
 	if a.Appliance != nil {
 		text += ` (see "ticketing appliance backups")`
 	}

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"time"
@@ -17,7 +16,7 @@ func newSnapshotExport(p *program) *cobra.Command {
 		Short: "Verify a saved snapshot and write it to standard output",
 		Args:  exactArgs("FILE"),
 		RunE: func(_ *cobra.Command, args []string) error {
-			name, saved, err := newestSnapshot(args[0])
+			name, saved, err := newestSnapshot(p, args[0])
 			var data []byte
 			if err == nil {
 				data, err = readSnapshot(p, name)
@@ -43,8 +42,9 @@ func newSnapshotExport(p *program) *cobra.Command {
 	}
 }
 
-// newestSnapshot returns a file with its time, or for a directory, the snapshot in it that a restore should use.
-func newestSnapshot(path string) (name string, saved time.Time, err error) {
+// newestSnapshot returns a file with its time, or for a directory, the snapshot in it that was saved last. It names
+// those of other origins, because a cluster may have lost its data without knowing it.
+func newestSnapshot(p *program, path string) (name string, saved time.Time, err error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return path, saved, err
@@ -52,6 +52,13 @@ func newestSnapshot(path string) (name string, saved time.Time, err error) {
 	if !info.IsDir() {
 		return path, info.ModTime(), nil
 	}
-	name, saved, err = backups.Newest(path)
-	return cmp.Or(name, path), saved, err
+	newest, err := backups.Newest(path)
+	if err != nil {
+		return path, saved, err
+	}
+	for _, other := range newest[1:] {
+		fmt.Fprintf(p.stderr, "ticketing: %s, saved at %s, is of an earlier cluster. To undo a loss of data since then, export that file instead.\n",
+			printable(other.File), other.Saved.UTC().Format(time.RFC3339))
+	}
+	return newest[0].File, newest[0].Saved, nil
 }

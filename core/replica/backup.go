@@ -30,6 +30,9 @@ func (r *Replica) SaveSnapshot(ctx context.Context, w io.Writer) error {
 	if err != nil {
 		return err
 	}
+	if err := r.checkLossIsStored(); err != nil {
+		return err
+	}
 	if err := await(ctx, g.raft.Barrier(enqueueTimeout)); err != nil {
 		return fmt.Errorf("save snapshot: %w", err)
 	}
@@ -138,9 +141,12 @@ var errRestoreInterrupted = fmt.Errorf("nothing was restored: %w", errLeadership
 
 // checkRestorable returns why the machine would refuse a restore, or nil.
 func (r *Replica) checkRestorable(waive bool) (err error) {
+	pending := r.checkLossIsStored()
 	r.view(func(m *lock.Machine) {
 		switch {
 		case !m.HasGranted():
+		case pending != nil:
+			err = pending
 		case m.LostAt() != 0 && waive:
 			err = refuse("the cluster has granted locks since it lost its records, so this restore needs its grace period")
 		case m.LostAt() != 0:

@@ -89,10 +89,12 @@ func (r *Replica) learnFromFounders(answers []answer) {
 // its records are given up. It ends the wait of an empty node, and that of the members which start a cluster with it.
 // That needs no leader, and also works before the wait has begun.
 //
-// After the first start, it ends the report of lost records, which only the leader can do. Without such a report, it
-// returns a *Refusal.
+// After the first start, it ends the report of lost records, which only the leader can do. Without such a report, or
+// during a grace period, it returns a *Refusal.
 func (r *Replica) WaiveGracePeriod() error {
-	if !r.Status().LostAt.IsZero() {
+	st := r.Status()
+	onlyLossIsLeft := !st.LostAt.IsZero() && st.GracePeriod == 0
+	if onlyLossIsLeft {
 		return r.acceptLoss()
 	}
 

@@ -77,7 +77,7 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 	if err := r.forgetLineage(); err != nil {
 		return err
 	}
-	r.learnFounding(Founding{HadServed: r.hasServed()})
+	r.noticeLoss()
 	r.setStorage(r.storageWithoutState())
 	defer r.setStorage(HasState)
 

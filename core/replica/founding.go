@@ -25,20 +25,20 @@ const (
 	foundingPoll = 50 * time.Millisecond
 )
 
-// Founding is what the founders of a cluster know about its first start. Its fields only turn true.
+// Founding is what the founders of a cluster know about its first start. Its fields only rise.
 type Founding struct {
-	HadServed bool `json:"had_served,omitempty"` // a founder had served before, so records are lost
-	Waived    bool `json:"waived,omitempty"`     // an admin has accepted the empty start
-	OwesWait  bool `json:"owes_wait,omitempty"`  // a founder has stopped waiting for the sake of a restore
+	LostAt   time.Duration `json:"lost_at,omitempty"`   // the Unix time at which a founder that had served found itself empty
+	Waived   bool          `json:"waived,omitempty"`    // an admin has accepted the empty start
+	OwesWait bool          `json:"owes_wait,omitempty"` // a founder has stopped waiting for the sake of a restore
 }
 
-func (f Founding) reportsLoss() bool { return f.HadServed && !f.Waived }
+func (f Founding) reportsLoss() bool { return f.LostAt != 0 && !f.Waived }
 
 // learnFounding adds to what this node knows.
 func (r *Replica) learnFounding(f Founding) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.founding.HadServed = r.founding.HadServed || f.HadServed
+	r.founding.LostAt = max(r.founding.LostAt, f.LostAt)
 	r.founding.Waived = r.founding.Waived || f.Waived
 	r.founding.OwesWait = r.founding.OwesWait || f.OwesWait
 }
@@ -60,7 +60,8 @@ func (r *Replica) mayDeferWait(answers []answer) bool {
 	otherHasBackup := slices.ContainsFunc(answers, func(a answer) bool { return a.status.Restoring })
 	isWanted := r.restoring.Load() || otherHasBackup || r.currentFounding().OwesWait
 	wouldBeForgotten := slices.ContainsFunc(answers, func(a answer) bool { return a.status.Supports < lock.LossLevel })
-	return isWanted && !wouldBeForgotten
+	hasFirstEpoch := !r.isTakingOver()
+	return isWanted && hasFirstEpoch && !wouldBeForgotten
 }
 
 // deferredWait returns the command with which the first epoch takes over the founders' wait, if it must.

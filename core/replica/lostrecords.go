@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -27,25 +28,52 @@ func (r *Replica) hasServed() bool {
 // hasLostData returns Status.LostData. The caller holds r.mu.
 func (r *Replica) hasLostData() bool { return r.storage != HasState && r.founding.reportsLoss() }
 
-// lossReport returns the command that reports lost records, if it is due when the cluster rises to a level. That is
-// at its first epoch, unless a founder was down or outdated then. A restore may have come in between.
+// noticeLoss records the loss if this empty node has served.
+func (r *Replica) noticeLoss() {
+	if r.hasServed() {
+		r.learnFounding(Founding{LostAt: time.Duration(max(1, r.wallClock().UnixNano()))})
+	}
+}
+
+// pendingLoss returns the time of a loss that a state can't store at its level, or 0. A cluster stays below that level
+// if a founder is down or outdated at its first epoch. Each founder then reports the loss by itself.
+func (f Founding) pendingLoss(m *lock.Machine) time.Duration {
+	wasRestored := m.Skipped() >= lock.TokenJump
+	if !f.reportsLoss() || m.Level() >= lock.LossLevel || wasRestored {
+		return 0
+	}
+	return f.LostAt
+}
+
+func (r *Replica) pendingLoss() (at time.Duration) {
+	f := r.currentFounding()
+	r.view(func(m *lock.Machine) { at = f.pendingLoss(m) })
+	return at
+}
+
+// lossReport returns the command that stores a pending loss, if the cluster rises to a level that can.
 func (r *Replica) lossReport(level uint32) []lock.Command {
-	var reachesLevel, wasRestored bool
-	r.view(func(m *lock.Machine) {
-		reachesLevel = m.Level() < lock.LossLevel && level >= lock.LossLevel
-		wasRestored = m.Skipped() >= lock.TokenJump
-	})
-	isDue := reachesLevel && !wasRestored && r.currentFounding().reportsLoss()
-	if !isDue {
+	at := r.pendingLoss()
+	if at == 0 || level < lock.LossLevel {
 		return nil
 	}
-	now := time.Duration(max(1, r.wallClock().UnixNano()))
-	return []lock.Command{{Kind: lock.KindLoss, Wall: now}}
+	return []lock.Command{{Kind: lock.KindLoss, Wall: at}}
+}
+
+// checkLossIsStored returns a Refusal while a loss is pending. A backup would not show it, and no entry could end it.
+func (r *Replica) checkLossIsStored() error {
+	if r.pendingLoss() == 0 {
+		return nil
+	}
+	return refuse("the cluster has lost its records, and needs feature level %d to handle that: upgrade all nodes, then run \"ticketing upgrade finalize\"", lock.LossLevel)
 }
 
 // acceptLoss ends the report of lost records.
 func (r *Replica) acceptLoss() error {
 	if _, err := r.leading(); err != nil {
+		return err
+	}
+	if err := r.checkLossIsStored(); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(r.ctx, acceptTimeout)
@@ -84,9 +112,10 @@ func (r *Replica) saveReplaced() (string, error) {
 }
 
 // lostAt returns when a state began without its earlier records, or zero.
-func lostAt(m *lock.Machine) time.Time {
-	if m.LostAt() == 0 {
+func (f Founding) lostAt(m *lock.Machine) time.Time {
+	at := cmp.Or(m.LostAt(), f.pendingLoss(m))
+	if at == 0 || m.Epoch() == 0 {
 		return time.Time{}
 	}
-	return time.Unix(0, int64(m.LostAt())).UTC()
+	return time.Unix(0, int64(at)).UTC()
 }

@@ -131,6 +131,7 @@ func TestRestoreThatDoesNotCommitEndsNoWait(t *testing.T) {
 			if err := <-done; !errors.Is(err, ErrNotLeader) {
 				t.Fatalf("got %v", err)
 			}
+			wantRefusal(t, m.leader(t).WaiveGracePeriod(), "cannot be ended")
 			m.wantFullGracePeriod(t)
 			m.wantLoss(t, true)
 		})
@@ -149,17 +150,27 @@ func TestInvalidBackupLeavesTheNodesEmpty(t *testing.T) {
 }
 
 // As the first leader, it would grant at once.
-func TestOlderFounderKeepsTheWaitAndDelaysTheReport(t *testing.T) {
+func TestOlderFounderKeepsTheWaitAndHidesNoLoss(t *testing.T) {
 	inEmptyMesh(t, func(t *testing.T, m *mesh) {
 		a, _, c := m.startAfterLoss(t, func(o *Options) { o.Level = lock.LossLevel - 1 })
 		wantRefusal(t, a.RestoreSnapshot(t.Context(), backupOf(t, 1), false), "all nodes")
 		wantDelayed(t, m.nodes...)
 
 		time.Sleep(GracePeriod)
+		m.commitGrant(t, "later")
+		leader := m.leader(t)
+		since := leader.Status().LostAt
+		wantRefusal(t, leader.SaveSnapshot(t.Context(), new(bytes.Buffer)), "finalize")
+		wantRefusal(t, leader.RestoreSnapshot(t.Context(), backupOf(t, 1), false), "finalize")
+		wantRefusal(t, leader.WaiveGracePeriod(), "finalize")
+
 		m.upgrade(t, c)
 		time.Sleep(10 * time.Second)
 		noError(t, m.leader(t).Finalize(t.Context()))
 		m.wantLoss(t, true)
+		if got := a.Status().LostAt; !got.Equal(since) {
+			t.Errorf("lost at %v, and before the upgrade at %v", got, since)
+		}
 	})
 }
 

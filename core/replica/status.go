@@ -124,7 +124,7 @@ func (r *Replica) Status() Status {
 	}
 	r.view(func(m *lock.Machine) {
 		st.Held, st.Next, st.Epoch, st.Time, st.Level = m.Held(), m.NextToken(), m.Epoch(), m.Now(), m.Level()
-		st.LostAt = lostAt(m)
+		st.LostAt = st.Founding.lostAt(m)
 		if until, ok := m.GraceUntil(); ok {
 			st.GracePeriod = until - m.Now()
 		}

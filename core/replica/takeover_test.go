@@ -90,6 +90,7 @@ func TestInterruptedTakeoverIsRepeated(t *testing.T) {
 func TestTakeoverWaitsAfterASignOfAnEarlierLife(t *testing.T) {
 	onSite(t, 1, func(s *site) {
 		identity := s.nodes[0].Identity()
+		s.must(s.nodes[0].updateNote(func(n *note) { n.Founding.OwesWait = true })) // it was restored during a wait
 		s.becomeNode()
 		withSign(&s.options[0])
 		s.boot(0)

@@ -10,8 +10,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -137,29 +139,38 @@ func readProvenance(name string) (lock.Provenance, error) {
 	return lock.ReadProvenance(file)
 }
 
-// Newest returns the backup in a directory that was saved last, apart from those that lack lost records.
-func Newest(dir string) (name string, saved time.Time, err error) {
+// Backup is a file in a directory.
+type Backup struct {
+	File  string
+	Saved time.Time
+}
+
+// Newest returns the last backup of each origin in a directory, the newest first. It skips those that lack lost
+// records, and fails if none is left.
+func Newest(dir string) ([]Backup, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return "", saved, err
+		return nil, err
 	}
 	whyNone := errors.New("the directory has no file that ends in " + suffix)
+	byOrigin := map[uint64]Backup{}
 	for _, entry := range entries {
 		path := filepath.Join(dir, entry.Name())
 		info, err := os.Stat(path)
 		isBackup := err == nil && info.Mode().IsRegular() && filepath.Ext(path) == suffix
-		if !isBackup || !info.ModTime().After(saved) {
+		if !isBackup {
 			continue
 		}
 		p, _ := readProvenance(path) // damage must not make an older backup pass for the newest
-		if p.Lost {
+		switch {
+		case p.Lost:
 			whyNone = errors.New("the directory has only backups from after a loss of records")
-			continue
+		case info.ModTime().After(byOrigin[p.Origin].Saved):
+			byOrigin[p.Origin] = Backup{path, info.ModTime()}
 		}
-		name, saved = path, info.ModTime()
 	}
-	if name == "" {
-		return "", saved, whyNone
+	if len(byOrigin) == 0 {
+		return nil, whyNone
 	}
-	return name, saved, nil
+	return slices.SortedFunc(maps.Values(byOrigin), func(a, b Backup) int { return b.Saved.Compare(a.Saved) }), nil
 }

@@ -73,6 +73,9 @@ func TestEachOriginKeepsItsLastWeek(t *testing.T) {
 	if got := count(t, dir); got[none] != 7 || got[first] != 7 || got[second] != 14 {
 		t.Errorf("got %v", got)
 	}
+	if list, err := Newest(dir); len(list) != 3 || filepath.Base(list[0].File) != "monday.snapshot" {
+		t.Errorf("the newest of each origin: got %v, %v", list, err)
+	}
 	if p, err := readProvenance(filepath.Join(dir, "monday.snapshot")); p != second {
 		t.Errorf("the released name has %+v, %v", p, err)
 	}
@@ -91,8 +94,8 @@ func TestNothingIsReplacedWhileRecordsAreLost(t *testing.T) {
 	if got := count(t, dir); got[first] != 7 || got[lost] != MaxAfterLoss {
 		t.Errorf("got %v", got)
 	}
-	if name, _, err := Newest(dir); name != tuesday {
-		t.Errorf("the newest is %q, %v", name, err)
+	if list, err := Newest(dir); len(list) != 1 || list[0].File != tuesday {
+		t.Errorf("the newest is %v, %v", list, err)
 	}
 }
 

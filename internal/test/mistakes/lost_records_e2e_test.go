@@ -123,7 +123,7 @@ func TestLossOutlastsTheWaitAndDestroysNoBackup(t *testing.T) {
 	if out := restored.restore(t, restored.Follower()); !strings.Contains(out, "replaced-") {
 		t.Errorf("the restore doesn't name the saved state: %s", out)
 	}
-	if answer := restored.Leader().Post("acquire", `{"key": "later"}`); answer.Token != 0 {
+	if answer := restored.Nodes[0].Post("acquire", `{"key": "later"}`); answer.Token != 0 {
 		t.Errorf("a second holder: %s", answer.Body)
 	}
 
