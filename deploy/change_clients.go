@@ -15,9 +15,10 @@ import (
 
 // The beginnings of steps that StepsAfterApply recognizes.
 const (
-	clientsCommand = "Give the clients their new " + clientfile.Name + "."
-	allowBothStart = "If jobs already use "
-	endMoveStart   = "If you have allowed both: "
+	clientsCommand    = "Give the clients their new " + clientfile.Name + "."
+	allowBothStart    = "If jobs already use "
+	newAddressesStart = "Unless the old addresses keep working too: "
+	endMoveStart      = "If you have allowed both: "
 
 	checkAddressesStep = "Check that each client's " + clientfile.Name + " lists a node that stays, as it does after the steps of add-node."
 )
@@ -30,7 +31,8 @@ const nextLine = "\n     "
 func (c Change) StepsAfterApply() (rest []string, ok bool) {
 	ok = len(c.Steps) == 0
 	for _, step := range c.Steps {
-		isPrecaution := strings.HasPrefix(step, allowBothStart) || strings.HasPrefix(step, endMoveStart) || step == checkAddressesStep
+		isPrecaution := strings.HasPrefix(step, allowBothStart) || strings.HasPrefix(step, endMoveStart) || step == checkAddressesStep ||
+			strings.HasPrefix(step, newAddressesStart)
 		switch {
 		case isPrecaution:
 		case strings.HasPrefix(step, applyCommand):
@@ -108,6 +110,7 @@ func (s *Spec) withClientsInOrder(before, after *Bundle, more []string) (Change,
 
 	was := before.renderedSpec()
 	first, last := s.moveSteps(was, after.canApply(s))
+	first = append(first, s.newAddressesSteps(was, after.canApply(s))...)
 	if s.shutsOutClient(was) && after.canApply(s) {
 		nodes += nextLine + "This ends the jobs that still use a token which is no longer allowed. To list them first, add --dry-run."
 	}

@@ -10,6 +10,7 @@ import (
 // stepNames returns a word for each step.
 func stepNames(steps []string) string {
 	names := [][2]string{
+		{newAddressesStart + "stop all", "move-all"}, {newAddressesStart, "move-one"},
 		{"no new run", "apply-at-once"}, {"--dry-run", "apply-ends-jobs"}, {applyCommand, "apply"},
 		{"before 0.4.0", "addresses"}, {clientsCommand, "clients"}, {"Give the client DIR", "client"},
 		{allowBothStart, "allow"}, {"remove-client", "remove"}, {endMoveStart, "switch"}, {checkAddressesStep, "check"},
@@ -75,6 +76,8 @@ func TestStepsAreInAnOrderThatEndsNoJob(t *testing.T) {
 		"TLS on":           {plain, edit(generated), "clients apply-at-once", "clients"},
 		"TLS off":          {usual, edit(plain), "clients apply-at-once", "clients"},
 		"another port":     {usual, edit(func(s *Spec) { s.Nodes[0].ClientPort = 6000 }), "addresses apply", "addresses"},
+		"another host":     {usual, edit(func(s *Spec) { s.Nodes[0].Hosts = []string{"new.example.com"} }), "move-one addresses apply", "addresses"},
+		"two raft ports":   {usual, edit(func(s *Spec) { s.Nodes[0].RaftPort, s.Nodes[1].RaftPort = 6000, 6000 }), "move-all apply", ""},
 		"add a node":       {usual, add, "install addresses apply", impossible},
 		"add one by hand":  {byHand, add, "install addresses join install", impossible},
 		"replace a node":   {usual, replace, "install addresses apply stop", impossible},

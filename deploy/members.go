@@ -95,3 +95,32 @@ func (s *Spec) raftHost(i int) string {
 	host, _, _ := net.SplitHostPort(raft) // addresses has joined it
 	return canonical(host)
 }
+
+// newAddressesSteps returns the step for nodes that the others must call at another address than in an earlier Spec.
+// apply needs a leader, so it can move only one node that has lost its old address.
+func (s *Spec) newAddressesSteps(was *Spec, canApply bool) []string {
+	var moved []string
+	for i, n := range s.Nodes {
+		earlier := was.index(n.ID)
+		if earlier < 0 || len(was.Nodes[earlier].Hosts) == 0 {
+			continue
+		}
+		from, _, _ := was.addresses(earlier)
+		to, _, _ := s.addresses(i)
+		if from != to {
+			moved = append(moved, n.ID)
+		}
+	}
+	if moved == nil || s.inPods() {
+		return nil
+	}
+
+	step := "stop all nodes, change the addresses, and only then start each node with its data and its new files."
+	if len(moved) == 1 && canApply {
+		step = "stop node " + moved[0] + ", change its address, and start it with its data and its new files."
+	}
+	if s.Target == TargetSystemd || s.Target == TargetDeb {
+		step += nextLine + "This starts a node: ticketing generate installer DIR ID | ssh root@HOST sh"
+	}
+	return []string{newAddressesStart + step}
+}

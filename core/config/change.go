@@ -26,7 +26,7 @@ func (c Config) Hash() string {
 // NeedRestart compares the configuration of a running server with a new one. It returns
 // the names of the changed keys that need a restart.
 func NeedRestart(running, loaded Config) []string {
-	// The list of members is read only on first start. A node's own entry has its addresses.
+	// The list of members counts only for a first start or a move. A node's own entry has its addresses.
 	if running.Cluster.self() == loaded.Cluster.self() {
 		loaded.Cluster.Members = running.Cluster.Members
 	}

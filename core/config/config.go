@@ -102,7 +102,7 @@ type Cluster struct {
 	NodeID            string        `toml:"node_id" value:"ID" help:"unique ID of this node; never reuse the ID of another node"`
 	DataDir           string        `toml:"data_dir" value:"DIR" help:"directory for the node's Raft log and snapshots"`
 	Listen            string        `toml:"listen" value:"HOST:PORT" help:"address to listen on for other cluster nodes"`
-	Members           []Member      `toml:"members" value:"ID=RAFT=CLIENT[=ADMIN],..." help:"initial cluster members and their addresses; read only on first start"`
+	Members           []Member      `toml:"members" value:"ID=RAFT=CLIENT[=ADMIN],..." help:"initial cluster members and their addresses; after the first start, only new addresses count, if all voters start with them"`
 	Cert              string        `toml:"cert" value:"FILE" reload:"true" help:"certificate of this node for connections between nodes, PEM"`
 	Key               string        `toml:"key" value:"FILE" reload:"true" help:"private key for cluster.cert, PEM"`
 	CA                string        `toml:"ca" value:"FILE" reload:"true" help:"CA certificate that signs the certificates of all nodes, PEM"`

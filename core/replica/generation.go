@@ -114,6 +114,7 @@ func (r *Replica) runGeneration() error {
 	g.wg.Go(g.giveWay)
 	g.wg.Go(g.propose)
 	g.wg.Go(g.watchPeers)
+	g.wg.Go(g.followMove)
 	g.wg.Go(g.watchSilence)
 	g.wg.Go(g.watchTail)
 	g.wg.Go(g.boundLog)
@@ -175,7 +176,7 @@ func (g *generation) open() error {
 	cfg.NotifyCh = notify
 	go g.forward(notify)
 	snapshots := watchedSnapshots{interruptibleSnapshots{stores.Snapshots, g}, r.snapshotStored}
-	elections := pacedTransport{campaign{g.transport, g}, g}
+	elections := pacedTransport{campaign{routedTransport{g.transport, &r.moving}, g}, g}
 	transport := &parallelTransport{catchUpTransport{elections, &r.progress}, g.log}
 	g.began = time.Now()
 	g.raft, err = raftfix.New(cfg, g.fsm, &replayLog{LogStore: g.log, g: g}, stable, snapshots, transport, g.raftFailed)

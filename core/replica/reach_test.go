@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -86,6 +87,7 @@ func TestANodeSaysWhetherItIsStartingOrEmpty(t *testing.T) {
 			}
 		}
 		n := m.start(t, meshMember("x"), []Member{meshMember("x"), meshMember("y")}, slowDisk)
+		synctest.Wait()
 		if got := n.Members()[0]; !got.Starting || got.Empty {
 			t.Errorf("before it has seen its data: %+v", got)
 		}

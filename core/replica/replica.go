@@ -26,6 +26,7 @@ type Replica struct {
 	fsm        atomic.Pointer[fsm] // of the current or the last generation; nil before the first
 	lock       *os.File            // locks the data directory; nil with Options.Stores
 	hints      hints
+	moving     moving
 	tokenClock tokenClock
 	age        originAge
 

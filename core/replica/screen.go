@@ -138,6 +138,7 @@ func (r *Replica) Strangers() []Stranger {
 
 // ask requests the status of another node. A connection may be older than the identities, so it checks them again.
 func (r *Replica) ask(ctx context.Context, m Member) (Status, error) {
+	m.Raft = r.moving.route(m.ID, m.Raft)
 	st, err := r.opts.Ask(ctx, m)
 	if err != nil {
 		return st, err

@@ -84,9 +84,10 @@ type Status struct {
 	LeasesEnded    bool     `json:"leases_ended,omitempty"`    // that wait is over or was waived
 
 	// Versions before 0.5.0 send none of these.
-	Starting    bool     `json:"starting,omitempty"`    // it is opening its data directory
-	Wait        *Wait    `json:"wait,omitempty"`        // set with Delayed
-	Unreachable []string `json:"unreachable,omitempty"` // the members that it can't reach; see reach.go
+	Starting     bool     `json:"starting,omitempty"`       // it is opening its data directory
+	Wait         *Wait    `json:"wait,omitempty"`           // set with Delayed
+	Unreachable  []string `json:"unreachable,omitempty"`    // the members that it can't reach; see reach.go
+	AgreesToMove bool     `json:"agrees_to_move,omitempty"` // to the addresses of List; see move.go
 
 	// For lost records. Versions before 0.5.0 send none of them.
 	Founding  Founding  `json:"founding,omitzero"`
@@ -161,7 +162,7 @@ func (g *generation) describe(st *Status) {
 	st.Configuration = configurationDigest(g.servers()) // first, so that LastTerm is at least as new
 	st.Term, st.Last, st.Commit, st.Applied = g.raft.CurrentTerm(), g.raft.LastIndex(), g.raft.CommitIndex(), g.raft.AppliedIndex()
 	st.LastTerm = g.raft.LastTerm()
-	st.Unreachable = g.unreachable()
+	st.Unreachable, st.AgreesToMove = g.unreachable(), g.r.moving.agrees.Load()
 	voter := false
 	addr, id := g.raft.LeaderWithID()
 	for _, s := range g.servers() {
@@ -194,11 +195,14 @@ func (g *generation) describe(st *Status) {
 		st.Leader = g.r.member(string(id))
 		st.Leader.Raft = string(addr)
 	}
+	obstacle := g.r.moving.obstacle.Load()
 	switch {
 	case st.Role == Leader:
 		if st.Ready = g.r.serving.Load(); !st.Ready {
 			st.Reason = "elected leader, but not serving yet"
 		}
+	case id == "" && obstacle != nil:
+		st.Reason = "no leader; the new addresses in cluster.members are not in use (" + (*obstacle).Error() + ")"
 	case id == "" && st.Tail == TailTorn:
 		st.Reason = "no leader; this node withholds its vote, because the end of its log was torn"
 	case id == "":

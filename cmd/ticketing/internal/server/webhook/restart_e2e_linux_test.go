@@ -1,0 +1,68 @@
+//go:build e2e
+
+package webhook
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
+)
+
+func TestTheChatIsNotToldToReplaceANodeThatRestarts(t *testing.T) {
+	posts := make(chan string, 100)
+	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body) // await misses an incomplete post
+		posts <- string(body)
+	}))
+	t.Cleanup(receiver.Close)
+	await := func(text string) {
+		t.Helper()
+		end := time.After(testenv.Patience)
+		for post := ""; !strings.Contains(post, text); {
+			select {
+			case post = <-posts:
+			case <-end:
+				t.Fatalf("no post with %q", text)
+			}
+			t.Log(post)
+			if strings.Contains(post, "no data") || strings.Contains(post, "Replace it") || strings.Contains(post, "reach node") {
+				t.Fatal("the post is wrong")
+			}
+		}
+	}
+	c := testcluster.Start(t, testcluster.Options{TLS: true, Flags: testcluster.SlowTimers})
+	for _, n := range c.Nodes {
+		addReceiver(t, n, "slack", receiver.URL)
+	}
+	await("health: healthy")
+
+	follower := c.Follower()
+	follower.Stop()
+	slow := delayOpening(t, filepath.Join(follower.DataDir, "log", "mark"))
+	follower.Start()
+	await("node " + follower.ID + " is starting")
+	slow.Close()
+	await("health: healthy")
+}
+
+// delayOpening keeps other processes from opening a file for writing until the result is closed, or for 45 s.
+func delayOpening(t *testing.T, path string) io.Closer {
+	file, err := os.Open(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { file.Close() })
+	if _, _, err := syscall.Syscall(syscall.SYS_FCNTL, file.Fd(), syscall.F_SETLEASE, syscall.F_RDLCK); err != 0 {
+		t.Skipf("needs a file system with leases: %v", err)
+	}
+	return file
+}
