@@ -37,15 +37,21 @@ type watchedNotes struct {
 	lives   []lock.Identity // of all notes so far
 }
 
-func (w *watchedNotes) decode(data []byte) *note {
-	n := new(note)
+func (n *Node) decodeNote(data []byte) *note {
+	decoded := new(note)
 	if data == nil {
-		return n
+		return decoded
 	}
-	if err := bounded.Records.JSON(data, n); err != nil {
-		w.node.violation("invalid note: %v", err)
+	if err := bounded.Records.JSON(data, decoded); err != nil {
+		n.violation("invalid note: %v", err)
 	}
-	return n
+	return decoded
+}
+
+// recordedLife returns the identity on the node's disk.
+func (n *Node) recordedLife() lock.Identity {
+	data, _ := n.Disk.OpenNote().Read() // never fails
+	return n.decodeNote(data).Lineage.Identity
 }
 
 func (w *watchedNotes) keep(n *note) {
@@ -55,13 +61,13 @@ func (w *watchedNotes) keep(n *note) {
 
 func (w *watchedNotes) Read() ([]byte, error) {
 	data, err := w.NoteStore.Read()
-	w.first = w.decode(data)
+	w.first = w.node.decodeNote(data)
 	w.keep(w.first)
 	return data, err
 }
 
 func (w *watchedNotes) Write(data []byte) error {
-	old, next := w.current.Load(), w.decode(data)
+	old, next := w.current.Load(), w.node.decodeNote(data)
 	endsRecovery := old.Plan != nil && next.Plan == nil
 	if endsRecovery {
 		w.node.cluster.lives.Store(next.Lineage.Identity, true)

@@ -56,7 +56,7 @@ func (o *operator) forgetNode() error {
 func (o *operator) recoverBesideMajority() error {
 	nodes := o.c.existing()
 	hasty := pick(o.random, nodes)
-	if hasty.isNew() {
+	if hasty.isNew() || slices.ContainsFunc(nodes, hasty.lacksOriginOf) {
 		return nil
 	}
 	file, err := writePeers([]*Node{hasty})
@@ -106,6 +106,13 @@ func (o *operator) recoverBesideMajority() error {
 	return o.leaveClusterTo(hasty, slices.DeleteFunc(nodes, func(n *Node) bool { return n == hasty }))
 }
 
+// lacksOriginOf reports whether the node has missed the restore that gave another one its origin. Its recovery would
+// then be another cluster, for which no node stops.
+func (n *Node) lacksOriginOf(other *Node) bool {
+	own, later := n.recordedLife(), other.recordedLife()
+	return later.Generation > own.Generation && later.Origin != own.Origin
+}
+
 // leaveClusterTo waits until the others have stopped for a recovered node, and adds new voters to that.
 func (o *operator) leaveClusterTo(recovered *Node, others []*Node) error {
 	o.c.Network.events.count("clusters that stopped for a later life")
@@ -136,7 +143,7 @@ func (n *Node) hasYieldedTo(recovered *Node) error {
 	}
 	st := old.Status()
 	hasStopped := st.Role == replica.Stopped && (st.Successor != nil || st.Diverged)
-	hasMissedRestore := st.Introduction.Origin != successor.Identity().Origin && st.Held == 0 && !st.Ready
+	hasMissedRestore := st.Introduction.Origin != successor.Identity().Origin && !st.Ready
 	if hasStopped || hasMissedRestore {
 		return nil
 	}
