@@ -28,6 +28,8 @@ type program struct {
 	dial func(ctx context.Context, addr, id string) (net.Conn, error)
 	// findLocal connects to the local socket of a server. If it is nil, commands use access.FindLocal.
 	findLocal func(ctx context.Context, port string) (c net.Conn, other string, err error)
+	// atExit is called after the last message. It may be nil.
+	atExit func()
 }
 
 // run executes one command line and returns its exit code.
@@ -40,6 +42,9 @@ func (p *program) execute(ctx context.Context, args []string) int {
 	root := rootFor(p, args)
 	root.SetArgs(args)
 	cmd, err := root.ExecuteContextC(ctx)
+	if p.atExit != nil {
+		defer p.atExit()
+	}
 	if err == nil {
 		return exitOK
 	}

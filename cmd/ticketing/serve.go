@@ -20,6 +20,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/appliance"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/instance"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/logqueue"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/nodeconfig"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/systemd"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/signals"
@@ -40,7 +41,9 @@ func newServe(p *program) *cobra.Command {
 		Args:              exactArgs(),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return serve(cmd.Context(), p.stdout, p.stderr, p.unknownEnv(), config.Sources{
+			stderr := logqueue.New(p.stderr)
+			p.stderr, p.atExit = stderr, stderr.Close // the message of a failure must neither overtake the log nor hang
+			return serve(cmd.Context(), p.stdout, stderr, p.unknownEnv(), config.Sources{
 				File:  file,
 				Env:   p.lookupEnv,
 				Flags: givenFlags(cmd.Flags()),
@@ -76,15 +79,17 @@ func givenFlags(fs *pflag.FlagSet) map[string]string {
 }
 
 // serve runs a server until it receives TERM or INT, or until it fails.
-func serve(ctx context.Context, stdout, stderr io.Writer, unknownEnv config.Warnings, sources config.Sources) error {
+func serve(ctx context.Context, stdout io.Writer, stderr *logqueue.Queue, unknownEnv config.Warnings, sources config.Sources) error {
 	received := make(chan os.Signal, signalQueue)
 	// There is no signal.Stop: while the process exits, a second signal would otherwise kill it and
 	// change the exit code.
 	signal.Notify(received, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
 	signals.SurvivePipes() // keep the locks even if nothing reads the log
+	links := logqueue.New(stdout)
+	defer links.Close()
 
 	for {
-		s := &serving{stdout: stdout, stderr: stderr, unknownEnv: unknownEnv, sources: sources, received: received}
+		s := &serving{stdout: stdout, links: links, stderr: stderr, unknownEnv: unknownEnv, sources: sources, received: received}
 		if err := s.start(ctx); err != nil {
 			return err
 		}
@@ -99,10 +104,11 @@ func serve(ctx context.Context, stdout, stderr io.Writer, unknownEnv config.Warn
 // serving is one run of a server. A restart after "ticketing apply" begins another one in the same process, so it
 // needs no supervisor, and the same program runs again.
 type serving struct {
-	stdout, stderr io.Writer
-	unknownEnv     config.Warnings
-	sources        config.Sources
-	received       <-chan os.Signal
+	stdout        io.Writer
+	links, stderr *logqueue.Queue // links leads to stdout
+	unknownEnv    config.Warnings
+	sources       config.Sources
+	received      <-chan os.Signal
 
 	files  *nodeconfig.Manager
 	server *instance.Instance
@@ -114,7 +120,7 @@ func (s *serving) start(ctx context.Context) error {
 	v := thisVersion()
 	c := instance.Config{
 		File: s.sources.File, Version: v.Version, Revision: v.Revision, Generator: newGenerator(), Update: appliance.Updates(v.Version),
-		Env: s.sources.Env, Stdout: s.stdout, Level: new(slog.LevelVar),
+		Env: s.sources.Env, Stdout: s.links, Traces: s.stdout, Level: new(slog.LevelVar),
 	}
 	if abs, err := filepath.Abs(c.File); err == nil && c.File != "" {
 		c.File = abs
@@ -130,7 +136,9 @@ func (s *serving) start(ctx context.Context) error {
 
 	err := s.files.Start(func(l *nodeconfig.Loaded) (_ nodeconfig.Server, _ *slog.Logger, err error) {
 		c.Level.Set(l.Config.LogLevel)
-		s.log = logs.New(s.stderr, l.Config.LogFormat, c.Level)
+		newLogger := func(w io.Writer) *slog.Logger { return logs.New(w, l.Config.LogFormat, c.Level) }
+		s.stderr.ReportWith(newLogger)
+		s.log = newLogger(s.stderr)
 		nodeconfig.LogWarnings(s.log, slices.Concat(s.unknownEnv, l.Warnings))
 		c.Node, c.Logger, c.Serving = l.Config, s.log, recordServing(s.files, s.log)
 		s.server, err = instance.Start(ctx, c)

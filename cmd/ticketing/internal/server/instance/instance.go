@@ -48,6 +48,7 @@ type Config struct {
 	Appliance api.Appliance         // nil elsewhere
 	Env       func(string) (string, bool)
 	Stdout    io.Writer // receives the one-time sign-in link
+	Traces    io.Writer // receives the traces of the exporter "console"; it may block, or be nil
 	Logger    *slog.Logger
 	Level     *slog.LevelVar
 
@@ -93,7 +94,7 @@ type Instance struct {
 // Start starts a server. It fails with an EnvironmentError, or as node.Start does.
 func Start(ctx context.Context, c Config) (*Instance, error) {
 	t, err := telemetry.Setup(ctx, telemetry.Config{
-		Node: c.Node, Version: c.Version, Revision: c.Revision, Env: c.Env, Console: c.Stdout, Logger: c.Logger,
+		Node: c.Node, Version: c.Version, Revision: c.Revision, Env: c.Env, Console: c.Traces, Logger: c.Logger,
 	})
 	if err != nil {
 		return nil, EnvironmentError{err}
