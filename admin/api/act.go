@@ -150,7 +150,9 @@ func (a *API) perform(r *http.Request, name string, body *action, act func(ctx c
 		Node: user.Node, User: user.AuditName(), Role: user.Role.String(), Address: user.Address, Via: user.Via,
 		Action: name, Target: body.target(), Reason: body.Reason, Outcome: audit.Requested,
 	}
-	if err := a.writeAudit(line); err != nil {
+	// The audit log may be gone with the data directory. Then only the server's log names who has saved the state.
+	isRescue := name == "snapshot" && a.isDisplaced()
+	if err := a.writeAudit(line); err != nil && !isRescue {
 		a.Logger.Error("action rejected: cannot write to the audit log", "action", name, "user", user.Name, "error", err)
 		return answer.Problem{
 			Status: http.StatusInternalServerError, Code: answer.AuditFailed,

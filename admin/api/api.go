@@ -253,7 +253,7 @@ func (a *API) routes() []route {
 		act("promote-member", a.promoteMember).with(needsLog),
 		act("remove-member", a.removeMember).with(needsLog),
 		act("finalize-upgrade", a.finalizeUpgrade).with(needsLog),
-		act("snapshot", a.snapshot).with(needsLog),
+		act("snapshot", a.snapshot).with(needsState),
 		post("/actions/restore-snapshot", a.restoreSnapshot, "reason", "without_grace_period").with(needsLogOrNone),
 		post("/actions/install-update", a.installUpdate, "reason").with(needsNothing),
 		post("/actions/configure-appliance", a.configureAppliance, "reason").with(needsNothing),

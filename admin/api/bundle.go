@@ -224,6 +224,9 @@ func (a *API) restartNode(w http.ResponseWriter, r *http.Request) error {
 		if err := checkSpare(a.Node.State().ID, a.members()); err != nil {
 			return err
 		}
+		if err := a.checkInPlace(); err != nil {
+			return err
+		}
 		return a.Bundles.Restart(answered)
 	})
 	if err != nil {

@@ -68,6 +68,7 @@ func (a *API) Health() Health {
 func (a *API) health(s *Stats, members []Member) Health {
 	h := healthOf(s, members, a.Node.State().GracePeriod)
 	a.addLostRecords(&h)
+	a.addDisplaced(&h)
 	a.addStrangers(&h)
 	a.addCuts(&h, members)
 	a.addLimits(&h, s.Limits)

@@ -15,6 +15,7 @@ const (
 	needsStream                // the same, but the route streams its answer and ends by itself
 	needsLog                   // the same, or the node drains: it can still commit entries then
 	needsLogOrNone             // like needsLog, or the node is empty and can start a log
+	needsState                 // like needsLog, or only its memory still has the state
 	needsCopy                  // the node serves, or local=1 on a healthy follower, which has a copy
 	needsHistory               // the same, or local=1, because the history outlasts an outage
 	needsNothing               // the answer is true in every state
@@ -47,6 +48,7 @@ func (a *API) checkNeed(n need, r *http.Request) error {
 	case n == needsNothing,
 		n == needsHistory && local,
 		n == needsCopy && local && a.Node.State().Reason == "",
+		n == needsState && (a.Node.Draining() || a.Node.State().Displacement.Stranded),
 		n == needsLog && a.Node.Draining(),
 		n == needsLogOrNone && (a.Node.Draining() || a.Node.State().Records.Founding):
 		return nil

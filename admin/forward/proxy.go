@@ -26,7 +26,8 @@ func (f *Forwarder) Handler(local http.Handler) http.Handler {
 		r = strip(r)
 		st := f.config.Node.State()
 		k := kindOf(r)
-		isOwn := k == localKind || st.Leads() || st.Records.Founding && concernsFirstStart(r)
+		isRescue := st.Displacement.Stranded && r.URL.Path == prefix+"actions/snapshot" // there may never be a leader again
+		isOwn := k == localKind || isRescue || st.Leads() || st.Records.Founding && concernsFirstStart(r)
 		switch who := f.config.User(r); {
 		case k != localKind && !st.Leads() && isForwarded(r.Context()):
 			refuse(w, notLeader(st))

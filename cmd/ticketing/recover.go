@@ -174,7 +174,7 @@ func replaceTodo(id string) string {
 func damageAdvice(cfg config.Config) advice {
 	if cfg.Clustered() {
 		return advice{"This node's data is damaged. If it voted again, a lock could be granted twice.",
-			"Check the disk. " + replaceTodo(cfg.Cluster.NodeID)}
+			"Check the disk. " + lostNodeTodo(cfg)}
 	}
 	return advice{"Locks may be missing from its data, and new fencing tokens could repeat old ones.",
 		"Check that the disk is mounted and healthy. To continue with higher tokens after a grace period, run: ticketing recover --data-dir " + display.ShellWord(cfg.DataDir)}
@@ -198,4 +198,14 @@ func recoverFault(cfg config.Config, err error) error {
 		f.means, f.todo = "Nothing was changed.", "Check --peers, and check cluster.data_dir: it must be the data directory of this node."
 	}
 	return f
+}
+
+// lostNodeTodo says what to do with a node that can't use its data. The first node of a grown cluster may list only itself.
+func lostNodeTodo(cfg config.Config) string {
+	replace := replaceTodo(cfg.Cluster.NodeID)
+	if len(cfg.Cluster.Members) != 1 {
+		return replace
+	}
+	return "If it is the cluster's only node, move all but .granted out of " + display.ShellWord(cfg.Cluster.DataDir) +
+		", start it, and restore the newest backup: ticketing snapshot restore FILE. If the cluster has grown, don't restore. " + replace
 }

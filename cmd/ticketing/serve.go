@@ -290,7 +290,7 @@ func clusterAdvice(cfg config.Config, err error) (advice, bool) {
 		{replica.ErrRemoved, advice{"This node was removed from the cluster, and its ID cannot be used again.",
 			"To use this machine again, add a new node: ticketing generate add-node BUNDLE --id NEW --host HOST. " +
 				"Without a bundle, set a new cluster.node_id and an empty cluster.data_dir, and add the node (ticketing members add)."}},
-		{replica.ErrEmptied, advice{"This node has lost its data. If it voted again, a lock could be granted twice.", replaceTodo(cfg.Cluster.NodeID)}},
+		{replica.ErrEmptied, advice{"This node has lost its data. If it voted again, a lock could be granted twice.", lostNodeTodo(cfg)}},
 		{replica.ErrTooNew, advice{"The cluster uses features that this version does not support.", "Install the version that the other nodes run, or a newer one."}},
 	} {
 		if errors.Is(err, c.err) {

@@ -72,6 +72,8 @@ type State struct {
 	TokenTime time.Time
 	// Superseded means that the node has stopped for good, because a restore or recovery has replaced its cluster.
 	Superseded bool
+	// Displacement is zero while the data directory is in its place.
+	Displacement replica.Displacement
 	// Facts are those of the last SetFacts, or nil.
 	Facts *facts.Facts
 	// LostGrants is nil unless clients have recently asked this node for grants that it has lost.
@@ -98,6 +100,7 @@ func (n *Node) State() State {
 	st := n.state()
 	st.Facts, st.LostGrants = n.facts.Load(), n.lost.recent()
 	if n.cluster != nil {
+		st.Displacement = n.cluster.replica.Displacement()
 		st.Identity = n.cluster.replica.Identity()
 		st.TokenTime = n.cluster.replica.TokenTime()
 	}

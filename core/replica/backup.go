@@ -24,17 +24,13 @@ const (
 )
 
 // SaveSnapshot writes a snapshot that contains everything acknowledged before the call. It
-// returns ErrNotLeader if this node does not serve.
+// returns ErrNotLeader if this node does not serve, unless it is stranded: see Displacement.
 func (r *Replica) SaveSnapshot(ctx context.Context, w io.Writer) error {
-	g, err := r.leading()
-	if err != nil {
+	if err := r.awaitNewestState(ctx); err != nil {
 		return err
 	}
 	if err := r.checkLossIsStored(); err != nil {
 		return err
-	}
-	if err := await(ctx, g.raft.Barrier(enqueueTimeout)); err != nil {
-		return fmt.Errorf("save snapshot: %w", err)
 	}
 	var s *lock.Snapshot
 	r.view(func(m *lock.Machine) { s = m.Snapshot() })
@@ -42,6 +38,21 @@ func (r *Replica) SaveSnapshot(ctx context.Context, w io.Writer) error {
 		return fmt.Errorf("save snapshot: %w", err)
 	}
 	r.saved.Store(time.Now().Unix())
+	return nil
+}
+
+// awaitNewestState returns when this node has applied everything that was acknowledged, or all that it ever will.
+func (r *Replica) awaitNewestState(ctx context.Context) error {
+	if r.Displacement().Stranded {
+		return r.checkLastCopy()
+	}
+	g, err := r.leading()
+	if err != nil {
+		return err
+	}
+	if err := await(ctx, g.raft.Barrier(enqueueTimeout)); err != nil {
+		return fmt.Errorf("save snapshot: %w", err)
+	}
 	return nil
 }
 

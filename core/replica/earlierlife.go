@@ -68,6 +68,9 @@ func isDelay(err error) bool {
 
 // signOfEarlierLife returns why a founder must wait, or "".
 func (r *Replica) signOfEarlierLife() string {
+	if r.followsDisplacement() && !r.leasesEnded.Load() {
+		return signDisplaced
+	}
 	if r.opts.EarlierLife == nil || r.leasesEnded.Load() {
 		return ""
 	}

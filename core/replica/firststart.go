@@ -70,6 +70,9 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 	if has {
 		return r.recordState()
 	}
+	if r.hadState() && len(r.opts.Members) == 1 { // no node may be left that could remove it
+		return ErrEmptied
+	}
 	if r.hadState() {
 		return fmt.Errorf("%w: remove %q from the cluster, then add this node with a new ID and an empty data directory", ErrEmptied, r.opts.NodeID)
 	}

@@ -155,6 +155,9 @@ func (g *generation) open() error {
 	if err := g.firstStart(log, stable); err != nil {
 		return err
 	}
+	if err := r.forgetDisplacement(); err != nil {
+		return err
+	}
 	if err := g.followPlan(log, stable); err != nil {
 		return err
 	}

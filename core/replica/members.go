@@ -38,6 +38,7 @@ type MemberState struct {
 	Needed      string // why the other voters would lack a connected majority without it, although enough of them run
 
 	Namespaces   string       // from its last status
+	Displacement Displacement // from its last status
 	ReloadFailed bool         // from its last status
 	Facts        *facts.Facts // from its last status; nil if it has sent none
 	LostGrants   *LostGrants  // from its last status; may be nil
@@ -84,6 +85,7 @@ func (r *Replica) memberState(m Member, self *Status) MemberState {
 	if m.ID == r.opts.NodeID {
 		st.Health, st.Why, st.Applied, st.Supports = healthOf(answer{status: *self}, 0), self.Reason, self.Applied, self.Supports
 		st.Starting, st.Empty = self.Starting, self.Storage == Empty
+		st.Displacement = self.Displacement
 		return st
 	}
 	r.mu.Lock()
@@ -97,6 +99,7 @@ func (r *Replica) memberState(m Member, self *Status) MemberState {
 	st.Facts, st.LostGrants = s.status.Facts, s.status.LostGrants
 	if s.err == nil {
 		st.Starting, st.Empty = s.status.Starting, s.status.Storage == Empty
+		st.Displacement = s.status.Displacement
 	}
 	if st.Applied < self.Applied {
 		st.Lag = self.Applied - st.Applied

@@ -34,6 +34,9 @@ func (g *generation) openStores() (*Stores, error) {
 	if err == nil {
 		err = g.r.checkStores(stores)
 	}
+	if err == nil {
+		err = g.r.doubtReplacement()
+	}
 	if err != nil {
 		return nil, errors.Join(err, stores.Close())
 	}
@@ -41,7 +44,9 @@ func (g *generation) openStores() (*Stores, error) {
 }
 
 func (g *generation) openFiles() (*Stores, error) {
-	s, err := store.Open(g.r.storeOptions(g.fail))
+	o := g.r.storeOptions(g.fail)
+	o.Place = &g.r.place
+	s, err := store.Open(o)
 	if err != nil {
 		return nil, fmt.Errorf("open the data directory: %w", err)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica/internal/raftfix"
+	"github.com/ticketing-io/ticketing/core/replica/internal/store"
 )
 
 // Replica is one node's copy of the replicated lock table. It proposes the entries of a
@@ -34,6 +35,9 @@ type Replica struct {
 	restoring   atomic.Bool // a valid backup waits for the first start; see founding.go
 
 	greeted atomic.Bool // another node has connected, as it does after its start; see reachMayHaveChanged
+
+	place     store.Place // see displaced.go
+	displaced atomic.Bool // at the last check
 
 	survivor atomic.Pointer[Survivor] // set while a recovery waits for other nodes
 
@@ -112,7 +116,7 @@ func New(o Options) (*Replica, error) {
 // openDataDir creates the data directory if necessary, and locks it.
 func (r *Replica) openDataDir() error {
 	dir := r.opts.DataDir
-	if r.opts.Single {
+	if r.opts.Single && !r.followsDisplacement() { // a displaced server has left its audit log or its socket
 		if err := checkUnused(dir); err != nil {
 			return err
 		}
@@ -129,7 +133,7 @@ func (r *Replica) openDataDir() error {
 	}
 	r.lock = file
 	if r.opts.Notes == nil {
-		r.opts.Notes = noteInDir{filepath.Join(dir, noteFile)}
+		r.opts.Notes = placedNotes{noteInDir{filepath.Join(dir, noteFile)}, &r.place}
 	}
 	return nil
 }
@@ -138,13 +142,21 @@ func (r *Replica) unlock() error {
 	if r.lock == nil {
 		return nil
 	}
-	return r.lock.Close()
+	return errors.Join(r.place.Close(), r.lock.Close())
 }
 
 // Start joins the cluster. From then on, the replica calls s.
 func (r *Replica) Start(s Service) {
 	r.service = s
-	go r.run()
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		r.run()
+	}()
+	go func() {
+		defer close(r.done)
+		r.watchPlace(ended)
+	}()
 }
 
 const (
@@ -156,10 +168,9 @@ const (
 
 // run starts a new generation whenever one has failed, until Close or a fatal error.
 func (r *Replica) run() {
-	defer close(r.done)
 	for tries := 0; ; tries++ {
 		start := time.Now()
-		err := r.runGeneration()
+		err := r.blameDisplacement(r.runGeneration())
 		r.setOutage(err)
 		switch {
 		case errors.Is(err, errStopped):
@@ -183,6 +194,9 @@ func (r *Replica) run() {
 			tries = -1 // the next failure is a new one
 		} else if tries%outageReminder == 0 {
 			r.log.Error("disk failed; node is out of service until the disk recovers", "error", err)
+		}
+		if errors.Is(err, store.ErrDisplaced) {
+			r.askLastPeers()
 		}
 		select {
 		case <-time.After(reopenPause):

@@ -71,6 +71,7 @@ type Status struct {
 	Lossless      bool        `json:"lossless_tail,omitempty"` // the tail is not intact, but nothing acknowledged is lost
 	Progress      uint64      `json:"progress,omitempty"`      // changes while it catches up; see Replica.progress
 
+	Displacement    Displacement `json:"displacement,omitzero"`
 	Introduction    Introduction `json:"introduction,omitzero"`
 	Strangers       []Stranger   `json:"strangers,omitempty"`        // that it has refused lately
 	Successor       *Successor   `json:"successor,omitempty"`        // for which it has stopped
@@ -120,6 +121,7 @@ func (r *Replica) Status() Status {
 	st.Skipped = r.hints.granted.value.Load()
 	st.Reached = r.hints.granted.reached.Load()
 	st.Strangers = r.ownStrangers()
+	st.Displacement = r.Displacement()
 	if f := r.fsm.Load(); f != nil {
 		*st.State = f.checkpoint()
 	}

@@ -18,6 +18,7 @@ const (
 	Connections   = "connections"
 	Credentials   = "credentials"
 	Deadlock      = "deadlock"
+	Displaced     = "displaced"
 	Diverged      = "diverged"
 	FirstStart    = "first-start"
 	GracePeriod   = "grace-period"
@@ -59,6 +60,7 @@ var Sections = [...]struct{ Topic, Section string }{
 	{Connections, cures + "#connection-limit-reached"},
 	{Credentials, runbook + "#ticketingcredentialsdiffer"},
 	{Deadlock, runbook + "#ticketingdeadlock"},
+	{Displaced, cures + "#the-data-directory-was-deleted"},
 	{Diverged, runbook + "#ticketingstatediverged"},
 	{FirstStart, cures + "#a-new-cluster-doesnt-start"},
 	{GracePeriod, operate + "#back-up-and-restore"},

@@ -26,6 +26,7 @@ const (
 // memory, and verifies the file before each write.
 type metadata struct {
 	path   string
+	place  *Place
 	mark   *markFile
 	marked bool // when it was opened, the mark described it: no older version has used the log since
 
@@ -152,6 +153,10 @@ func (m *metadata) describe(mark *mark) {
 func (m *metadata) set(key string, value []byte, write func() error) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	// Segments come and go only after a write here. So this also protects those of a log that has taken the place.
+	if err := m.place.Check(); err != nil {
+		return fmt.Errorf("%w: %w", ErrDamaged, err)
+	}
 	file, now, _, err := m.verify()
 	if err != nil {
 		return err

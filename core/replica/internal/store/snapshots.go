@@ -143,6 +143,7 @@ func metaSum(id string, c raft.Configuration, configurationIndex uint64) []byte 
 
 // Snapshots is raft's snapshot store.
 type Snapshots struct {
+	place   *Place
 	files   *raft.FileSnapshotStore
 	dir     string
 	mark    *markFile
@@ -153,7 +154,7 @@ type Snapshots struct {
 // openSnapshots opens the store. It sets damaged snapshots aside if an older one and the log have
 // everything that was in them.
 func openSnapshots(o Options, found []snapshot, log *Log, file *markFile) (*Snapshots, error) {
-	s := &Snapshots{dir: SnapshotDir(o.Dir), mark: file, damaged: o.Damaged}
+	s := &Snapshots{place: o.Place, dir: SnapshotDir(o.Dir), mark: file, damaged: o.Damaged}
 	var good position
 	for _, one := range found {
 		if one.err == nil {
@@ -242,6 +243,9 @@ func (s *Snapshots) report(err error) error {
 
 // Create starts a snapshot.
 func (s *Snapshots) Create(_ raft.SnapshotVersion, index, term uint64, c raft.Configuration, configurationIndex uint64, _ raft.Transport) (raft.SnapshotSink, error) {
+	if err := s.place.Check(); err != nil {
+		return nil, err
+	}
 	at := position{term, index}
 	sink, err := createSnapshot(s.files, s.dir, at, c, configurationIndex)
 	if err != nil {

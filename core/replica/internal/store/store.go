@@ -57,6 +57,8 @@ type Options struct {
 	Damaged func(error)
 	// Verified is called for each segment that Open has read. It may be nil.
 	Verified func()
+	// Place ties all stores of a process to the log that the first one has opened. It may be nil.
+	Place *Place
 }
 
 // Store is an open data directory.
@@ -73,6 +75,9 @@ func Open(o Options) (*Store, error) { return open(o, false) }
 // open is Open. With rebuilding, it accepts snapshots without a log.
 func open(o Options, rebuilding bool) (_ *Store, err error) {
 	o.SegmentSize = cmp.Or(o.SegmentSize, SegmentSize)
+	if err := o.Place.Check(); err != nil {
+		return nil, err
+	}
 	if err := makeDirs(o.Dir); err != nil {
 		return nil, err
 	}
@@ -92,10 +97,14 @@ func open(o Options, rebuilding bool) (_ *Store, err error) {
 			mark.file.Close()
 		}
 	}()
+	if err := o.Place.remember(o.Dir); err != nil {
+		return nil, err
+	}
 	meta, err := openMetadata(LogDir(o.Dir), mark, len(snapshots) > 0 && !rebuilding)
 	if err != nil {
 		return nil, err
 	}
+	meta.place = o.Place
 	s := &Store{mark: mark}
 	files := logFiles{Options: o, dir: LogDir(o.Dir), vfs: segmentFiles{fs.New()}, meta: meta, mark: mark, marked: meta.marked}
 	if len(snapshots) > 0 {

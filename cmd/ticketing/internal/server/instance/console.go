@@ -53,7 +53,8 @@ type console struct {
 	admin        *admin.Server // nil without an address
 	tls          atomic.Pointer[tls.Config]
 	running      sync.WaitGroup
-	stopWatching context.CancelFunc // ends copyHistory and logCertificates
+	watching     context.Context // of copyHistory, logCertificates and keepSocket
+	stopWatching context.CancelFunc
 }
 
 // startConsole starts the console. It returns a one-time sign-in link, or "" if credentials are
@@ -189,7 +190,7 @@ func (c *console) build(i *Instance) {
 	})
 
 	ctx, cancel := context.WithCancel(context.Background())
-	c.stopWatching = cancel
+	c.watching, c.stopWatching = ctx, cancel
 	c.copyHistory(ctx, n, memory)
 	c.running.Go(func() { logCertificates(ctx, c.log, i.certificates) })
 }
@@ -251,6 +252,7 @@ func (c *console) serveCommands(ctx context.Context, i *Instance, addr string) {
 		var local net.Listener
 		if local, err = access.ListenLocal(ctx, port); err == nil {
 			serve(local)
+			c.running.Go(func() { keepSocket(c.watching, local, port, serve) })
 			return
 		}
 	}

@@ -1,0 +1,47 @@
+package instance
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"net"
+	"os"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/internal/tick"
+)
+
+// socketCheck is how often a server looks for the file of its local socket.
+const socketCheck = time.Second
+
+// keepSocket opens the local socket again whenever its file is gone, until ctx ends. In a container, the file is in the data
+// directory, and "ticketing snapshot save" is needed most after that was emptied.
+func keepSocket(ctx context.Context, local net.Listener, port string, serve func(net.Listener)) {
+	ticker := tick.NewTicker(socketCheck)
+	defer ticker.Stop()
+	name := local.Addr().String()
+	own, _ := os.Stat(name) // without a result, the first check replaces the socket
+	for {
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+			return
+		}
+		found, err := os.Stat(name)
+		isLost := errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(own, found)
+		if !isLost {
+			continue
+		}
+
+		next, err := access.ListenLocal(ctx, port)
+		if err != nil {
+			continue // its directory may come back
+		}
+		local.(*net.UnixListener).SetUnlinkOnClose(false) // the name is now that of next
+		local.Close()
+		local = next
+		own, _ = os.Stat(name)
+		serve(local)
+	}
+}
