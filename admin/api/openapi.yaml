@@ -1320,7 +1320,7 @@ components:
           type: array
           items: {type: object, additionalProperties: false, required: [name, grants], properties: {name: {type: string}, grants: {type: integer}}}
     Blocker:
-      description: "the client that held the key during most of the wait; null if that is not known"
+      description: "the holder that the cause names. A wait that 0.3.0 or earlier recorded has no cause, and this is only a holder at that time. null if none is known"
       type: [object, "null"]
       additionalProperties: false
       required: [client, address, token]

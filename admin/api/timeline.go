@@ -30,7 +30,7 @@ type TimelineEvent struct {
 	Waited   int64   `json:"waited_ms"`
 	HeldFor  int64   `json:"held_for_ms"`
 	Renewals uint64  `json:"renewals"`
-	Holder   *Holder `json:"holder"` // the holder that Cause names; nil if there is none
+	Holder   *Holder `json:"holder"` // the holder that Cause names, or without a Cause, one at that time; may be nil
 	Text     string  `json:"text"`
 	Cooldown int64   `json:"cooldown_ms,omitempty"`
 	// CooldownAfter replaces Holder if the client waited for the cooldown after that grant.
@@ -226,7 +226,7 @@ func timelineOf(list []history.Event, now time.Time) []TimelineEvent {
 		if e.Token != 0 {
 			f.Token = decimal(e.Token)
 		}
-		f.setCause(e.Cause)
+		f.setHolder(e)
 		f.setPileUp(e)
 		if e.Outage != nil {
 			f.Outage = new(outageOf(*e.Outage))
@@ -236,13 +236,17 @@ func timelineOf(list []history.Event, now time.Time) []TimelineEvent {
 	return all
 }
 
-// setCause sets the fields that releases up to 0.3.0 have instead of Cause.
-func (f *TimelineEvent) setCause(c *events.Cause) {
-	if c == nil || c.Token == 0 {
+// setHolder sets the fields that releases up to 0.3.0 have instead of Cause. Their waits have nothing else.
+func (f *TimelineEvent) setHolder(e *history.Event) {
+	holder, cooling := e.Behind, e.Cooling
+	if c := e.Cause; c != nil {
+		holder, cooling = &history.Holder{Token: c.Token, Client: c.Client, Address: c.Address}, c.Kind == events.CauseCooldown
+	}
+	if holder == nil || holder.Token == 0 {
 		return
 	}
-	h := &Holder{c.Client, c.Address, decimal(c.Token)}
-	if c.Kind == events.CauseCooldown {
+	h := &Holder{holder.Client, holder.Address, decimal(holder.Token)}
+	if cooling {
 		f.CooldownAfter = h
 	} else {
 		f.Holder = h

@@ -155,6 +155,7 @@ func (q *ActivityQuery) hasText(e *Event) bool {
 	case has(e.Key, e.Client, e.Address, e.Text, string(e.Kind), d.Outcome, d.Note, d.ReleasedBy.Client):
 	case d.Trace == q.Text, e.Token != 0 && strconv.FormatUint(e.Token, 10) == q.Text: // parts of them would match by chance
 	case e.Cause != nil && has(e.Cause.Client):
+	case e.Behind != nil && has(e.Behind.Client):
 	case e.Operator != nil && q.Operators && has(e.Operator.User, e.Operator.Target):
 	default:
 		return false

@@ -484,3 +484,15 @@ func TestFormat2KeepsItsGuessButHasNoCause(t *testing.T) {
 		}
 	})
 }
+
+func TestWaitsOfFormat2AreFoundByTheirHolder(t *testing.T) {
+	const record = `{"format":2,"history":{"began":5,"events":[
+{"at":30000000,"kind":"timeout","key":"k","client":"web","waited":2000,"behind":{"token":7,"client":"cron"}},
+{"at":32000000,"kind":"timeout","key":"k","client":"web","waited":2000}]}}`
+	synctest.Test(t, func(t *testing.T) {
+		got := startWith(t, zipped(record)).Activity(ActivityQuery{To: ago(0), Text: "cron", Limit: 10}).Events
+		if len(got) != 1 || got[0].Waited != 4000 || got[0].Cause != nil {
+			t.Errorf("got %+v, want both attempts as one wait without a cause", got)
+		}
+	})
+}

@@ -24,7 +24,7 @@ type Event struct {
 	Waited   int64       `json:"waited,omitempty"` // ms
 	Held     int64       `json:"held,omitempty"`   // ms
 	Renewals uint64      `json:"renewals,omitempty"`
-	Behind   *Holder     `json:"behind,omitempty"` // the holder that releases up to 0.3.0 blame; never shown
+	Behind   *Holder     `json:"behind,omitempty"` // a holder during a wait that a release up to 0.3.0 recorded; it need not be the cause
 	Text     string      `json:"text,omitempty"`
 	Cooldown int64       `json:"cooldown,omitempty"` // ms
 	Attempt  uint32      `json:"attempt,omitempty"`

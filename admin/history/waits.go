@@ -122,6 +122,9 @@ func joined(all []Event) []Event {
 		attempts[i] = append(attempts[i], attemptCause{e.Waited, e.Cause})
 		wait.Waited = (wait.At - e.began()) / 1000
 		wait.Standby = wait.Standby || e.Standby
+		if wait.Behind == nil {
+			wait.Behind, wait.Cooling = e.Behind, e.Cooling
+		}
 		wait.absorb(&e)
 	}
 	for i, list := range attempts {

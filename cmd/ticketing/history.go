@@ -17,7 +17,7 @@ import (
 // maxHistory is the number of events after which history requests no more pages.
 const maxHistory = 2000
 
-const oldHistoryNote = "The server is older than 0.4.0. It knows no pile-ups, guesses who caused a wait, and doesn't say which events it left out.\n"
+const oldHistoryNote = "The server is older than 0.4.0. It knows neither pile-ups nor the causes of waits, and doesn't say which events it left out.\n"
 
 // timelineSpans are the time ranges that the API supports.
 var timelineSpans = []struct {

@@ -129,10 +129,10 @@ func waitText(e *api.TimelineEvent) string {
 		return text + " as a standby"
 	case e.Cause != nil:
 		return text + " because " + e.Cause.Text
-	case e.Holder != nil: // the guess of a server up to 0.3.0
-		return text + ", perhaps for " + name(e.Holder)
+	case e.Holder != nil: // recorded by a server up to 0.3.0, which knew no causes
+		return text + " (holder at that time: " + name(e.Holder) + ")"
 	case e.CooldownAfter != nil:
-		return text + ", perhaps for the cooldown after " + name(e.CooldownAfter)
+		return text + " (cooldown at that time, after " + name(e.CooldownAfter) + ")"
 	}
 	return text
 }

@@ -51,6 +51,7 @@ func TestHistoryIsCopiedToAndFromANodeOf030(t *testing.T) {
 			return all[i].LeaderAddr() == all[i].Addr && all[i].Ready()
 		})
 	}
+	const holder = "(holder at that time: reindex)"
 	const sentence = "reindex held new for at least "
 
 	lead(0)
@@ -59,7 +60,7 @@ func TestHistoryIsCopiedToAndFromANodeOf030(t *testing.T) {
 
 	lead(1)
 	all.pileUp(t, "old")
-	out := all.awaitAdmin(t, "perhaps for reindex", "history", "new", "--since", "10m", "--until", "1ms")
+	out := all.awaitAdmin(t, holder, "history", "new", "--since", "10m", "--until", "1ms")
 	if !strings.Contains(out, "older than 0.4.0") || strings.Contains(out, "pile_up") {
 		t.Errorf("from 0.3.0: %s", out)
 	}
@@ -67,8 +68,8 @@ func TestHistoryIsCopiedToAndFromANodeOf030(t *testing.T) {
 
 	lead(0)
 	out = all.awaitAdmin(t, " 3 timed out", "history", "old")
-	if strings.Contains(out, "because") || strings.Contains(out, "perhaps") || !strings.Contains(out, "waited ") {
-		t.Errorf("the waits that 0.3.0 recorded must have no cause: %s", out)
+	if strings.Contains(out, "because") || strings.Count(out, holder) != 3 {
+		t.Errorf("the waits that 0.3.0 recorded must have their holder, but no cause: %s", out)
 	}
 	all.awaitAdmin(t, ", and 3 waited; 3 timed out", "history", "new")
 }

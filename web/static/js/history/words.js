@@ -114,12 +114,14 @@ function lasting({ event, ongoing }) {
 }
 
 /**
- * Says how long an acquire waited, and why. Only the server decides the cause.
- * @param {{waited_ms: number, cause?: Api.WaitCause, standby?: boolean}} wait
+ * Says how long an acquire waited, and why. Only the server decides the cause. Up to 0.3.0, it recorded just a holder.
+ * @param {Api.PastEvent} wait
  */
-export function waitText({ waited_ms: waited, cause, standby }) {
+export function waitText({ waited_ms: waited, cause, standby, holder, cooldown_after: last }) {
   const text = `${length(waited)}${standby ? ' as a standby' : ''}`;
   if (cause) return `${text} because ${keyText(cause.text)}`;
+  if (holder) return `${text} (holder at that time: ${nameOf(holder)})`;
+  if (last) return `${text} (cooldown at that time, after ${nameOf(last)})`;
   return waited >= longWait ? `${text}, for a cause that is not known` : text;
 }
 
