@@ -128,6 +128,25 @@ var recordedFeatures = [][]string{
 		"stopping: recorder asks it to stop: hangs",
 		"unlimited: 1 failed periods",
 	},
+	lock.IdentityLevel: {"the cluster has an identity"},
+	lock.WatchLevel: {
+		"declared: only watched, 0 in progress, retired false",
+		"declared: period 0s , done false, overdue 0s, running false, ends []",
+		`declared: recorder declares "0 4 * * *"`,
+		`declared: schedule "0 4 * * *" in UTC, late after 5m0s, tick done false`,
+		"drifting: needless start on recorder, which returns true, has a longest success true",
+		fmt.Sprintf("drifting: period 0s , done true, overdue 0s, running false, ends [{%d 0}]", lock.Succeeded),
+		`drifting: schedule "0 2 * * *" in UTC, late after 5m0s, tick done true`,
+		"overlong: has an outage",
+		fmt.Sprintf("overlong: period 0s , done false, overdue 0s, running true, ends [{%d 0}]", lock.Missed),
+		"overlong: run 0: watched false, yielded true",
+		`overlong: schedule "* * * * *" in UTC, late after 5m0s, tick done false`,
+		"watched: only watched, 0 in progress, retired true",
+		fmt.Sprintf("watched: period 0s , done false, overdue 0s, running false, ends [{%d 0}]", lock.Succeeded),
+		"watched: run 0: watched true, yielded false",
+		"watching: only watched, 1 in progress, retired false",
+		"watching: period 0s , done false, overdue 0s, running false, ends []",
+	},
 }
 
 func featuresAt(level uint32) []string {
@@ -161,8 +180,11 @@ func featuresOf(m *lock.Machine) (list []string) {
 			add("%s: %s asks it to stop: %s", g.Key, g.Stop.By, g.Stop.Reason)
 		}
 	}
+	if m.Identity() != (lock.Identity{}) {
+		add("the cluster has an identity")
+	}
 	for _, j := range m.Jobs() {
-		for _, detail := range detailsOf(j) {
+		for _, detail := range slices.Concat(detailsOf(j), watchDetailsOf(j)) {
 			add("%s: %s", j.Key, detail)
 		}
 		var ends []string
@@ -208,6 +230,26 @@ func detailsOf(j *lock.Job) (list []string) {
 	return list
 }
 
+// watchDetailsOf describes what WatchLevel adds. All jobs have machines and durations, so one stands for them.
+func watchDetailsOf(j *lock.Job) (list []string) {
+	add := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
+	if j.OnlyWatched {
+		add("only watched, %d in progress, retired %t", len(j.Watched), j.Retired)
+	}
+	for _, d := range j.Declarations {
+		add("%s declares %q", d.Host, d.Schedule)
+	}
+	for i, run := range j.Runs {
+		if run.Watch != 0 || run.Yielded {
+			add("run %d: watched %t, yielded %t", i, run.Watch != 0, run.Yielded)
+		}
+	}
+	if d := j.Drifted; d.Drift == lock.Needless {
+		add("needless start on %s, which returns %t, has a longest success %t", d.Host, j.Asker(d.Host).Returns, j.Longest > 0)
+	}
+	return list
+}
+
 func TestSingleServerOfAReleaseKeepsItsLocks(t *testing.T) {
 	for _, rec := range released.Recordings[1:] { // the first release stored only clusters
 		t.Run(rec.Name, func(t *testing.T) {
@@ -230,6 +272,9 @@ func TestBackupsOfReleasesRestore(t *testing.T) {
 			m.run(3 * time.Second)
 			// A restore erases claims.
 			want := slices.DeleteFunc(featuresAt(rec.Level), func(line string) bool { return line == "claimed: has the claim" })
+			if rec.Level < lock.IdentityLevel { // it keeps that of the new cluster
+				want = slices.Sorted(slices.Values(append(want, recordedFeatures[lock.IdentityLevel]...)))
+			}
 			for _, n := range m.nodes {
 				checkRecordedLocks(t, n, contentOf(t, dir, "held"), want)
 			}

@@ -15,33 +15,42 @@ import (
 const root = "../../.."
 
 // releases are the released commits, the oldest first.
-var releases = []string{released.First, released.Second, released.Third, released.Fourth}
+var releases = []string{released.First, released.Second, released.Third, released.Fourth, released.Fifth}
 
 // frozen has the SHA-256 of each file that stands for a release. Add lines, but never change one.
 var frozen = map[string]string{
 
-	root + "/clients/rust/tests/api_35354a9.rs": "e5a33415f42c74d55c8bcec653b17128a82cd5d60f3479d5c8c4233925769a16",
-	root + "/clients/rust/tests/api_6972cd6.rs": "79af45ada59367c641eb14860336ee906ad1d387a5cb06f4f2f17fe4076aeb92",
-	root + "/clients/rust/tests/api_9031919.rs": "985cfede3373434d393ffe0515f751e23556b699cb9b3dca1d2c635dc02a9f38",
+	root + "/clients/rust/tests/api_35354a9.rs":  "e5a33415f42c74d55c8bcec653b17128a82cd5d60f3479d5c8c4233925769a16",
+	root + "/clients/rust/tests/api_6972cd6.rs":  "79af45ada59367c641eb14860336ee906ad1d387a5cb06f4f2f17fe4076aeb92",
+	root + "/clients/rust/tests/api_9031919.rs":  "985cfede3373434d393ffe0515f751e23556b699cb9b3dca1d2c635dc02a9f38",
+	root + "/clients/rust/tests/api_a8a341c8.rs": "c999508a457034a5295ea0fafcfadee13ad091709a149fcec7bbd22a96f3c759",
 
-	"../released/testdata/6972cd6/Client.java": "8a69fe962cdcb2805eaa24f9ca69e4694575062e532f06f0cd25c12efb1c48fe",
-	"../released/testdata/6972cd6/client.py":   "fb661f09bf231b2a5d793c86ee557ec09ee49c42a8fe29326428930f1f9dbd4c",
-	"../released/testdata/9031919/Client.java": "a91201a79aaad1fb426c408f9a8cf8a540500860382fe5d899b0c1e8fcfd13df",
-	"../released/testdata/9031919/client.py":   "4f8ce00da384cac8672457ddc0705eee522a85925ed3cd4b823c81cf54eb2bd3",
+	"../released/testdata/6972cd6/Client.java":  "8a69fe962cdcb2805eaa24f9ca69e4694575062e532f06f0cd25c12efb1c48fe",
+	"../released/testdata/6972cd6/client.py":    "fb661f09bf231b2a5d793c86ee557ec09ee49c42a8fe29326428930f1f9dbd4c",
+	"../released/testdata/9031919/Client.java":  "a91201a79aaad1fb426c408f9a8cf8a540500860382fe5d899b0c1e8fcfd13df",
+	"../released/testdata/9031919/client.py":    "4f8ce00da384cac8672457ddc0705eee522a85925ed3cd4b823c81cf54eb2bd3",
+	"../released/testdata/a8a341c8/Client.java": "321bdf3a7bdca155608e304ef15fac06253d695516d0894242099220697ae526",
+	"../released/testdata/a8a341c8/client.cjs":  "c98217142e49bd09f2be8eb9b1ecc62f01b356f12fca118e7f8c4ed7f91b8d3e",
+	"../released/testdata/a8a341c8/client.py":   "37b7d023a2dd8bb84a204a11627ee2a6e765274fffa68efb7a3642eef1fa49d3",
 
-	"testdata/35354a9/names.txt":     "ec1b5c475eed71d991e83089997638d9938357c7ad8efa4624e1686a8604bd9c",
-	"testdata/35354a9/stored.tar.gz": "e5530cc42bdc1bf4ca6a8673025e89f67f80f4bea4c132856287912cb33f7691",
-	"testdata/6972cd6/java.txt":      "b977821199fc880fa0f356e48b8a0ee1661b259a9ff4c921418787ad23e168f7",
-	"testdata/6972cd6/names.txt":     "ac01217124f710c47a9b2e2cfe8a64cf42a803c62ce7c70d35a850d8a12fad5d",
-	"testdata/6972cd6/python.txt":    "0a40b4230f057a4e4f6218c0ccd274a34d1499e33ff2e7a588bc60933a095a23",
-	"testdata/6972cd6/stored.tar.gz": "c258c3dcb4097211a0dd229a43ab4a92ae55ae7465922b69af514974e8a85ec0",
-	"testdata/9031919/java.txt":      "67b57c778052a7c2309498a2cc80695471d4c37ba49ff94155364faad26b7922",
-	"testdata/9031919/names.txt":     "fc86fea43b8c404f13d8db335fba1eb05332760354057bbec0266d1bc8a9bd92",
-	"testdata/9031919/python.txt":    "06fe813d3f7a974e0b5b2890f99089b6dfbf0635845aaf4f312f20469f80a61d",
-	"testdata/9031919/stored.tar.gz": "f4d0bda131484e7ed850e98ea2770b50523e2afcb2334bb943612cc2c25a609d",
-	"testdata/98929e1/client.go":     "7ca1d7a3b3cdd6231e4dd50058c0e8064dd543d00965d21c5cc5f24bc3d345b7",
-	"testdata/98929e1/names.txt":     "eb81fd0513451b9dfeab9ef9df6b3785d3a1f41ccd3eabb7cf259bc58a213229",
-	"testdata/98929e1/stored.tar.gz": "724694bcba0a6249484cbc70da2b1b07b546c009e16fafbf8a8d31d038a3dd16",
+	"testdata/35354a9/names.txt":      "ec1b5c475eed71d991e83089997638d9938357c7ad8efa4624e1686a8604bd9c",
+	"testdata/35354a9/stored.tar.gz":  "e5530cc42bdc1bf4ca6a8673025e89f67f80f4bea4c132856287912cb33f7691",
+	"testdata/6972cd6/java.txt":       "b977821199fc880fa0f356e48b8a0ee1661b259a9ff4c921418787ad23e168f7",
+	"testdata/6972cd6/names.txt":      "ac01217124f710c47a9b2e2cfe8a64cf42a803c62ce7c70d35a850d8a12fad5d",
+	"testdata/6972cd6/python.txt":     "0a40b4230f057a4e4f6218c0ccd274a34d1499e33ff2e7a588bc60933a095a23",
+	"testdata/6972cd6/stored.tar.gz":  "c258c3dcb4097211a0dd229a43ab4a92ae55ae7465922b69af514974e8a85ec0",
+	"testdata/9031919/java.txt":       "67b57c778052a7c2309498a2cc80695471d4c37ba49ff94155364faad26b7922",
+	"testdata/9031919/names.txt":      "fc86fea43b8c404f13d8db335fba1eb05332760354057bbec0266d1bc8a9bd92",
+	"testdata/9031919/python.txt":     "06fe813d3f7a974e0b5b2890f99089b6dfbf0635845aaf4f312f20469f80a61d",
+	"testdata/9031919/stored.tar.gz":  "f4d0bda131484e7ed850e98ea2770b50523e2afcb2334bb943612cc2c25a609d",
+	"testdata/98929e1/client.go":      "7ca1d7a3b3cdd6231e4dd50058c0e8064dd543d00965d21c5cc5f24bc3d345b7",
+	"testdata/98929e1/names.txt":      "eb81fd0513451b9dfeab9ef9df6b3785d3a1f41ccd3eabb7cf259bc58a213229",
+	"testdata/98929e1/stored.tar.gz":  "724694bcba0a6249484cbc70da2b1b07b546c009e16fafbf8a8d31d038a3dd16",
+	"testdata/a8a341c8/java.txt":      "20c92d574fabcdb630c73222bd6d27d5763148ae21ed102bffb829fce1ebae56",
+	"testdata/a8a341c8/names.txt":     "6af0a78f390c6d1aab6a02148bb6a4489aaec2236ccfe471936448402f626881",
+	"testdata/a8a341c8/node.txt":      "2f0650aeb3b2bdafda14a43f781d345f583f3d8b42a673c469574931acc0def6",
+	"testdata/a8a341c8/python.txt":    "d0b3bb1870c0faa393e8746203a0d3e280a8ceafee9159e7968290de3595a520",
+	"testdata/a8a341c8/stored.tar.gz": "003f871ed41f4cbeee6ae1729f7e945ff989a9ac98d648fa3197632027518dbd",
 }
 
 func TestFilesOfReleasesAreUnchanged(t *testing.T) {

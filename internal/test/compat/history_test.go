@@ -71,18 +71,19 @@ type object = map[string]any
 
 // savedHistory is a part of a history.
 type savedHistory struct {
-	Events        []object
-	Keys, Clients []struct {
-		Key              string
-		Holders, Minutes []object
+	Events, Background []object
+	Keys, Clients      []struct {
+		Key                     string
+		Holders, Waits, Minutes []object
 	}
 	Minutes, Terms []object
 }
 
-// facts returns the events, and the holders whose grant has ended: these never change.
+// facts returns the events, the causes of waits, and the holders whose grant has ended: these never change.
 func (h savedHistory) facts() []object {
-	list := slices.Clone(h.Events)
+	list := slices.Concat(h.Events, h.Background)
 	for _, key := range h.Keys {
+		list = append(list, key.Waits...)
 		for _, holder := range key.Holders {
 			if holder["end"] != nil {
 				holder["key"] = key.Key
@@ -126,6 +127,9 @@ func TestHistoriesOpenWhole(t *testing.T) {
 		}
 		wantAll(t, loaded.facts(), facts)
 
+		if format >= 3 {
+			wantAll(t, loaded.facts(), []object{{"key": "held-1", "kind": "timeout", "cause": object{"kind": "holder"}}})
+		}
 		if format < 2 {
 			return
 		}

@@ -18,6 +18,9 @@ import (
 // withLibraries are the releases that have libraries for Python and Java.
 var withLibraries = releases[2:]
 
+// withNode are the releases that have a library for Node.
+var withNode = releases[4:]
+
 // apiBreaks returns the facts of a released API that today's lacks, and the new required arguments of its
 // functions. An argument may become optional.
 func apiBreaks(before, today []string) (found []string) {
@@ -36,8 +39,8 @@ func apiBreaks(before, today []string) (found []string) {
 	return found
 }
 
-func checkAPI(t *testing.T, file string, today []string) {
-	for _, release := range withLibraries {
+func checkAPI(t *testing.T, some []string, file string, today []string) {
+	for _, release := range some {
 		for _, line := range apiBreaks(recorded(t, release, file), today) {
 			t.Errorf("since %s: %s", release, line)
 		}
@@ -50,7 +53,7 @@ func pythonAPI(t *testing.T, source string) []string {
 
 func TestPythonLibraryStaysCompatible(t *testing.T) {
 	t.Parallel()
-	checkAPI(t, "python.txt", pythonAPI(t, root))
+	checkAPI(t, withLibraries, "python.txt", pythonAPI(t, root))
 }
 
 func TestChangesOfThePythonLibraryAreNoticed(t *testing.T) {
@@ -103,5 +106,43 @@ func javaAPI(t *testing.T, source string) (facts []string) {
 
 func TestJavaLibraryStaysCompatible(t *testing.T) {
 	t.Parallel()
-	checkAPI(t, "java.txt", javaAPI(t, testenv.Root(t)))
+	checkAPI(t, withLibraries, "java.txt", javaAPI(t, testenv.Root(t)))
+}
+
+func nodeAPI(t *testing.T, source string) []string {
+	return declaredAPI(t, testenv.NodeLibraryOf(t, source))
+}
+
+// declaredAPI returns what the type declarations of a compiled Node library export.
+func declaredAPI(t *testing.T, library string) []string {
+	return lines(execute(t, ".", need.Tool(t, "node"), "testdata/api.mjs", library, testenv.NodeLibrary(t)))
+}
+
+func TestNodeLibraryStaysCompatible(t *testing.T) {
+	t.Parallel()
+	checkAPI(t, withNode, "node.txt", nodeAPI(t, testenv.Root(t)))
+}
+
+func TestChangesOfTheNodeLibraryAreNoticed(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	execute(t, testenv.NodeLibraryOf(t, released.Source(t, released.Fifth)), "cp", "-r", "package.json", "dist", dir)
+	replace := func(name, from, to string) {
+		file := filepath.Join(dir, "dist", name)
+		check(t, os.WriteFile(file, []byte(strings.Replace(read(t, file), from, to, 1)), 0o644))
+	}
+	replace("lock.d.ts", "check()", "check(added: number, optional?: number)")
+	replace("terms.d.ts", "slots?:", "optional?: number; count:")
+
+	got := apiBreaks(recorded(t, released.Fifth, "node.txt"), declaredAPI(t, dir))
+	slices.Sort(got)
+	want := []string{
+		"missing: member ticketing-locks.HoldOptions.slots number",
+		"missing: member ticketing-locks.HoldOptions.slots undefined",
+		"new: required ticketing-locks.HoldOptions count",
+		"new: required ticketing-locks.Lock.check#0 0",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
 }

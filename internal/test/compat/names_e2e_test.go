@@ -35,6 +35,7 @@ func TestReleasedNamesStillWork(t *testing.T) {
 		o := observe(t, os.Getenv("PROGRAM"), source)
 		for name, list := range map[string][]string{
 			"names.txt": slices.Collect(maps.Keys(o.names)), "python.txt": pythonAPI(t, source), "java.txt": javaAPI(t, source),
+			"node.txt": nodeAPI(t, source),
 		} {
 			check(t, os.WriteFile(filepath.Join(dir, name), []byte(strings.Join(list, "\n")+"\n"), 0o644))
 		}

@@ -36,9 +36,11 @@ sed -i "s/'eve'/'olga'/" edited/cluster.toml
 "$program" generate add-node shrunk --id b --host b.example.com
 "$program" generate remove-node shrunk b
 "$program" generate add-node changing --id b --host b.example.com
+cp -a changing outdated
 "$program" generate rotate-token changing web
 "$program" generate rotate-ca changing service
-DESTDIR=$work/machine changing/nodes/a/install.sh
+PATH=$(dirname "$program"):$PATH DESTDIR=$work/machine changing/nodes/a/install.sh
+"$program" generate installer changing --client web --no-program | DESTDIR=$work/machine sh
 "$program" admin credential add olga --role operator --expires 90d --file credentials --json >credential.json
 
 cd "$here"
@@ -48,7 +50,7 @@ RECORD=$work COMMIT=$commit PROGRAM=$program go test -tags e2e -count=1 -run '^T
   # The server's variables are only listed in its documentation.
   git grep -h '^- [*][*]' "$commit" -- :/docs/SETTINGS.md | grep -oE 'TICKETING_[A-Z_]+' | sed 's/^/variable /'
 } | LC_ALL=C sort -u >"$out/names.txt"
-for list in python.txt java.txt; do LC_ALL=C sort -u "$work/$list" >"$out/$list"; done
-rm "$work"/{names,python,java}.txt
+for list in python.txt java.txt node.txt; do LC_ALL=C sort -u "$work/$list" >"$out/$list"; done
+rm "$work"/{names,python,java,node}.txt
 tar -C "$work" --sort=name --owner=0 --group=0 --numeric-owner -czf "$out/stored.tar.gz" .
 sha256sum testdata/"$commit"/*

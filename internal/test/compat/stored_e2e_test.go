@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -347,6 +348,24 @@ func TestBundlesOfFormat3KeepWhatItAdds(t *testing.T) {
 		installed := must(revision.Parse([]byte(read(t, "machine/etc/ticketing/"+revision.File))))
 		if next := must(change(t, "changing", deploy.Renew).Bundle.Revision()); !next.Descends(installed) {
 			t.Errorf("the revision %v doesn't descend from the installed %v", next, installed)
+		}
+	})
+}
+
+// The machine has the client's file from after a rotation of its token, and the bundle "outdated" is from before that.
+func TestClientsKeepTheirRecordedRevision(t *testing.T) {
+	withFiles(t, released.Fifth, func(t *testing.T) {
+		installFrom := func(bundle string) (string, error) {
+			installer := exec.Command("env", "DESTDIR="+must(filepath.Abs("machine")), "sh")
+			installer.Stdin = bytes.NewReader(must(change(t, bundle, render).Bundle.ClientInstaller("web", "", nil)))
+			out, err := installer.CombinedOutput()
+			return string(out), err
+		}
+		if out, err := installFrom("outdated"); err == nil || !strings.Contains(out, "is newer") {
+			t.Errorf("an outdated installer: %v: %s", err, out)
+		}
+		if out, err := installFrom("changing"); err != nil {
+			t.Errorf("the current installer: %v: %s", err, out)
 		}
 	})
 }

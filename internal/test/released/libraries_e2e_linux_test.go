@@ -3,6 +3,7 @@
 package released_test
 
 import (
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -20,6 +21,8 @@ func TestLibrariesAndServersOfDifferentVersions(t *testing.T) {
 		"server of 0.2.0":    {released.Third, released.Program(t, released.Third), testenv.Root(t)},
 		"libraries of 0.3.0": {released.Fourth, current, released.Source(t, released.Fourth)},
 		"server of 0.3.0":    {released.Fourth, released.Program(t, released.Fourth), testenv.Root(t)},
+		"libraries of 0.4.0": {released.Fifth, current, released.Source(t, released.Fifth)},
+		"server of 0.4.0":    {released.Fifth, released.Program(t, released.Fifth), testenv.Root(t)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			programs := filepath.Join("testdata", c.release)
@@ -39,6 +42,12 @@ func TestLibrariesAndServersOfDifferentVersions(t *testing.T) {
 			t.Run("Java", func(t *testing.T) {
 				target := testenv.JavaLibrary(t, c.source)
 				use(t, "java", "-XX:TieredStopAtLevel=1", "-cp", target+"/classes:"+target+"/lib/*", "Client.java")
+			})
+			if _, err := os.Stat(filepath.Join(programs, "client.cjs")); err != nil {
+				return // the release has no library for Node
+			}
+			t.Run("Node", func(t *testing.T) {
+				use(t, "env", "NODE_LIBRARY="+testenv.NodeLibraryOf(t, c.source), need.Tool(t, "node"), "client.cjs")
 			})
 		})
 	}

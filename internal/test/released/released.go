@@ -49,12 +49,21 @@ var Recordings = []Recording{
 	{Fourth + "-level5", 5},
 	{Fourth + "-level6", 6},
 	{Fourth + "-level7", 7},
+	{Fifth + "-level1", 1},
+	{Fifth + "-level2", 2},
+	{Fifth + "-level3", 3},
+	{Fifth + "-level4", 4},
+	{Fifth + "-level5", 5},
+	{Fifth + "-level6", 6},
+	{Fifth + "-level7", 7},
+	{Fifth + "-level8", 8},
+	{Fifth + "-level9", 9},
 }
 
-// Since returns the recordings of a release and of all later ones.
-func Since(commit string) []Recording {
-	first := slices.IndexFunc(Recordings, func(r Recording) bool { return strings.HasPrefix(r.Name, commit) })
-	return Recordings[first:]
+// Since returns the recordings of a release and of all later ones. For the name of a recording, it leaves out the lower levels.
+func Since(name string) []Recording {
+	first := slices.IndexFunc(Recordings, func(r Recording) bool { return strings.HasPrefix(r.Name, name) })
+	return slices.DeleteFunc(slices.Clone(Recordings[first:]), func(r Recording) bool { return r.Level < Recordings[first].Level })
 }
 
 // Includes reports whether a decoded JSON value has all that a release wrote. Later versions may add fields.
@@ -123,6 +132,16 @@ var sums = map[string]string{
 	Fourth + "-level5": "f094a10a7323608ba6b6d68f09f642a88a4a292ee41d45b82832ed8e06a126c4",
 	Fourth + "-level6": "492340900ac480ccd06c2217eecf87f55e3fc43df0c05807e34b58ab4ac73991",
 	Fourth + "-level7": "e3fb429cce60adb58436af8b571de48900be9736f5ac0ccec4909ffcd1772d68",
+
+	Fifth + "-level1": "992a77e1f37396c437c20ed5b305ae72dcb2a62f0c69644d8b9f4b6df1ef64fd",
+	Fifth + "-level2": "ea20332c9bde69f9dc2d8b2bc05687e16bf379c6352520ecbd44284dfde22422",
+	Fifth + "-level3": "c442ce751da0cb4a14401d3e535ce2e4e6f2ec486392d3a4f83aa23d59ada5dc",
+	Fifth + "-level4": "e687ed9be3efbce6bda433281a8bdcdf189b91bd2af304a954c584ac6badef2e",
+	Fifth + "-level5": "436e094bf274692094888bf33675584ec496a7ead1d5d5d29c001f3f2f0fc348",
+	Fifth + "-level6": "5469d1ecf0ebba1f44da0af7b54d33d3b9a437652efef73560b3e8d80a4a3cba",
+	Fifth + "-level7": "e93af7d89b21fbb6a6c08d521d0dd1dc62aa19b2238a7b47bea096884e9ec2ee",
+	Fifth + "-level8": "a6023b4961806c578f8622c38d53950739f6cc755671248904d47f61cd2c030d",
+	Fifth + "-level9": "73f8e7626b6ef30ed19c163b92d5ce90117ecbb299c98a54a4d413ea951a9041",
 }
 
 // Files returns a new directory with files of a recording. testdata/record.sh lists their names.

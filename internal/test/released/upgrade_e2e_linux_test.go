@@ -23,7 +23,7 @@ import (
 
 const rollbackEnded = "rollback to an older version is no longer possible"
 
-// grantsLimit is the time for a hundred grants in a row, each with its writes to disk, beside the servers of five other cases.
+// grantsLimit is the time for a hundred grants in a row, each with its writes to disk, beside the servers of seven other cases.
 const grantsLimit = 2 * testenv.Patience
 
 // startLoad lets workers compete for one key until stop is called, and counts their grants. It fails the
@@ -133,7 +133,7 @@ func (all servers) checkLevel(t *testing.T, want uint32) {
 func TestUpgradeRollBackAndFinalize(t *testing.T) {
 	t.Parallel()
 	var cases sync.WaitGroup // they mostly wait, so they don't take turns for the processors
-	for commit, level := range map[string]uint32{released.Second: 1, released.Third: 5, released.Fourth: 7} {
+	for commit, level := range map[string]uint32{released.Second: 1, released.Third: 5, released.Fourth: 7, released.Fifth: 9} {
 		for name, create := range map[string]func(*testing.T, string) servers{"cluster": newCluster, "single": newSingle} {
 			cases.Go(func() {
 				t.Run(commit+"/"+name, func(t *testing.T) {
@@ -213,7 +213,7 @@ func upgradeAndRollBack(t *testing.T, all servers, old string, level uint32) {
 }
 
 // wantNoRollback starts the first server with an old program after finalizing, and ends it. The program exits when it
-// applies the new data. In a cluster, it gets that far only with a new snapshot, because the other nodes refuse it.
+// applies the new data. In a cluster, one before 0.4.0 gets that far only with a new snapshot, because the other nodes refuse it.
 func wantNoRollback(t *testing.T, all servers, old string) {
 	s := all[0]
 	refusals := func() (n int) {
@@ -302,8 +302,10 @@ func TestClientsAndServersOfDifferentVersions(t *testing.T) {
 	t.Parallel()
 	current := testenv.Program(t)
 	first, second, third := released.Program(t, released.First), released.Program(t, released.Second), released.Program(t, released.Third)
-	fourth := released.Program(t, released.Fourth)
-	for server, clients := range map[string][]string{current: {first, second, third, fourth}, second: {current}, third: {current}, fourth: {current}} {
+	fourth, fifth := released.Program(t, released.Fourth), released.Program(t, released.Fifth)
+	for server, clients := range map[string][]string{
+		current: {first, second, third, fourth, fifth}, second: {current}, third: {current}, fourth: {current}, fifth: {current},
+	} {
 		all := newCluster(t, t.TempDir())
 		all.start(server)
 		for _, program := range clients {

@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	"fmt"
 	"path/filepath"
 	"testing"
 
@@ -25,6 +26,19 @@ func NodeLibrary(t testing.TB) string {
 	if err := download(t, "npm error network", dir, nil, command...); err != nil {
 		t.Fatal(err)
 	}
+	return dir
+}
+
+// NodeLibraryOf is NodeLibrary for the sources of any version. It compiles those of a release in a copy, with today's tools.
+func NodeLibraryOf(t testing.TB, source string) string {
+	t.Helper()
+	today, library := NodeLibrary(t), filepath.Join(source, "clients/node")
+	if library == today {
+		return today
+	}
+	dir := filepath.Join(cache(t), fmt.Sprintf("node-library-%.6x", hashFiles(t, library, "", "package.json", "tsconfig.json", "src")))
+	const script = `cp -r "$1" "$0" && cd "$0" && ln -s "$2/node_modules" . && npm run build -- --noCheck && rm node_modules`
+	Run(t, "", nil, once(t, dir, "sh", "-c", script, dir, library, today)...)
 	return dir
 }
 

@@ -5,6 +5,9 @@
 #   record.sh PROGRAM COMMIT LEVEL [OLD]
 #
 # Below the newest level, OLD is the program of 35354a9. It only creates the directories, so that they start at level 1.
+# The records name the host, and the ports are fixed. So give each run namespaces of its own, also to run several at once:
+#
+#   unshare --net --uts sh -c 'ip link set lo up && hostname recorder && ./record.sh ...'
 #
 #   a, b, c  data directories of a cluster after kill -9. a has no snapshot, and those of b and c have different
 #            indexes. The leader's log ends with a grant of "uncommitted" that no other node has.
@@ -12,6 +15,9 @@
 #   held     its exclusive locks, as lines "KEY TOKEN". The function use_level says what else it has.
 #   single   data directory of a single server, with single.held; not for 98929e1
 #   applied  configuration and data directory of a node after "ticketing apply"; only at the newest level, since 6972cd6
+#   sent     the same after an apply of the files that it had already; since a8a341c8, like the next two
+#   taken    the same for a node that has missed this apply, and has taken the credentials from the others
+#   machine  the root directory of a machine after two installers, of which the second has changed the client port
 #
 # The first two releases have only level 1, in COMMIT.tar.gz.
 set -euo pipefail
@@ -19,7 +25,7 @@ program=$(realpath "$1") commit=$2 level=$3 old=${4:+$(realpath "$4")}
 archive=$PWD/$commit-level$level.tar.gz
 [[ ! -e $archive ]] || { echo "$archive exists" >&2; exit 1; }
 work=$(mktemp -d)
-trap 'jobs -p | xargs -r kill -9; rm -rf "$work"' EXIT
+trap 'jobs -p | xargs -r kill -9 || true; rm -rf "$work"' EXIT
 go run seed.go "$level" > "$work/seed"
 mkdir "$work/files"
 cd "$work/files"
@@ -85,6 +91,10 @@ begin() {
   fi
   if ((level >= 6)); then
     finish minutely '"schedule": "* * * * *", "zone": "UTC"' '"outcome": "succeeded"'
+    if ((level >= 9)); then
+      run drifting --schedule '0 2 * * *' --zone UTC -- true
+      overlong=$(grant overlong '"lease": "250s", "schedule": "* * * * *", "zone": "UTC"')
+    fi
     stop
     sleep 70
     lead "$@"
@@ -104,6 +114,11 @@ grant() {
 # finish KEY ACQUIRE_FIELDS RELEASE_FIELDS acquires and releases a lock.
 finish() {
   post release "\"key\": \"$1\", \"token\": \"$(grant "$1" "$2")\", $3" >&2
+}
+
+# run KEY ARGUMENT... starts a job as cron does.
+run() {
+  "$program" run "$@" < /dev/null 2>&1 | cat >&2
 }
 
 # use_level stores what the levels add, and prints the exclusive locks among it.
@@ -157,6 +172,34 @@ use_level() {
   "$program" jobs pause resumed --for 7d --reason holiday >&2
   "$program" jobs resume resumed >&2
   finish alerting '"job": true, "warn_after": "1h", "alert_after": 3' '"outcome": "failed", "exit": 2, "output": "disk full"'
+
+  # Level 8 adds the identity and the entries of the clock, which need no request.
+  ((level >= 9)) || return 0
+  run drifting --schedule '0 2 * * *' --zone UTC -- true
+  echo "overlong $overlong"
+  run overlong --try --schedule '* * * * *' --zone UTC -- true || (($? == 120))
+  run watched --watch-only -- sleep 1
+  "$program" run watching --watch-only --lease 250s -- sleep 8 >&2 &
+  sleep 4
+  kill -9 $! # its run stays in progress
+  declare_jobs declared watched
+  declare_jobs declared
+}
+
+# declare_jobs KEY... declares a crontab with these jobs.
+declare_jobs() {
+  printf "0 4 * * * $program run %s --watch-only --schedule '0 4 * * *' -- true\n" "$@" |
+    "$program" crontab check --declare >&2 || (($? == 1)) # the lines name no server
+}
+
+# pile_up lets three clients wait in vain for one holder.
+pile_up() {
+  local waiters=()
+  for _ in 1 2 3; do
+    "$program" acquire held-1 --wait 5s >&2 &
+    waiters+=($!)
+  done
+  wait "${waiters[@]}" || (($? == 3))
 }
 
 # hold N acquires a lock for good, one that expires, and one that it releases.
@@ -180,8 +223,7 @@ node = [{id = "a", hosts = ["127.0.0.1"], data_dir = "data", client_port = 27314
 END
   "$program" generate render ../applied.toml --out ../bundle >&2
   cp -a ../bundle/nodes/a applied
-  "$program" serve --config applied/ticketing.toml >&2 &
-  pids=($!)
+  serve_node applied
   curl -fsk --retry 60 --retry-delay 1 --retry-all-errors https://127.0.0.1:27334/readyz >&2
   sed -i 's/"web"}/&, {name = "batch"}/; s/"eve"/"olga"/; $a settings.max_waiters = 77' ../applied.toml
   "$program" generate render ../applied.toml --out ../bundle >&2
@@ -189,7 +231,66 @@ END
   stop
 }
 
-[[ $old ]] || apply_bundle
+# serve_node DIRECTORY starts a node of a bundle.
+serve_node() {
+  "$program" serve --config "$1/ticketing.toml" >&2 &
+  pids+=($!)
+}
+
+# miss_apply replaces the client web by batch on two nodes, while the third is down.
+miss_apply() {
+  cat > ../missed.toml <<END
+name = "missed"
+client = [{name = "web"}]
+admin = [{name = "alice", role = "admin"}]
+node = [
+  {id = "a", hosts = ["127.0.0.1"], data_dir = "data", client_port = 27315, raft_port = 27325, admin_port = 27335},
+  {id = "b", hosts = ["127.0.0.1"], data_dir = "data", client_port = 27316, raft_port = 27326, admin_port = 27336},
+  {id = "c", hosts = ["127.0.0.1"], data_dir = "data", client_port = 27317, raft_port = 27327, admin_port = 27337},
+]
+END
+  "$program" generate render ../missed.toml --out ../missed >&2
+  cp -a ../missed/nodes/c taken
+  cp -a ../missed/nodes/b ../second
+  sed -i 's/"web"/"batch"/' ../missed.toml
+  "$program" generate render ../missed.toml --out ../missed >&2
+  cp -a ../missed/nodes/a sent
+  install -D /dev/null sent/data/.received # it seems to have lost received files, so apply sends them
+  pids=()
+  for dir in sent ../second taken; do serve_node "$dir"; done
+  curl -fsk --retry 60 --retry-delay 1 --retry-all-errors https://127.0.0.1:27337/readyz >&2
+  kill "${pids[2]}"
+  wait "${pids[2]}"
+  unset 'pids[2]'
+  env -u TICKETING_ADMIN -u TICKETING_ADMIN_CREDENTIAL "$program" apply ../missed --operator alice >&2 || true # c is down
+  grep -q '"sent"' sent/data/.bundle/state.json
+  serve_node taken
+  timeout 60 sh -c 'until grep -q taken taken/data/.bundle/state.json; do sleep 1; done'
+  stop
+}
+
+# install_twice runs a node's installer before and after a change that needs a restart.
+install_twice() {
+  local port
+  for port in 5225 5235; do
+    cat > ../installed.toml <<END
+name = "installed"
+target = "systemd"
+client = [{name = "web"}]
+admin = [{name = "alice", role = "admin"}]
+node = [{id = "a", hosts = ["a.example.com"], client_port = $port}]
+END
+    "$program" generate render ../installed.toml --out ../installed >&2
+    "$program" generate installer ../installed a | DESTDIR=$PWD/machine sh >&2
+  done
+  rm -r machine/usr # the program
+}
+
+if [[ ! $old ]]; then
+  apply_bundle
+  miss_apply
+  install_twice
+fi
 
 pids=()
 begin 0 1 2
@@ -197,6 +298,7 @@ use_level > held
 for n in {1..10}; do hold "$n"; done >> held
 "$program" snapshot save backup
 sleep 2.3
+((level < 8)) || finish recent '"lease": "30s"' '"outcome": "succeeded"' # or an entry of the clock would come first
 # The request must reach the leader before its next idle entry. Starting a program can take too long.
 body='{"key": "uncommitted", "lease": "250s"}'
 exec 3<>/dev/tcp/127.0.0.1/27340
@@ -211,6 +313,7 @@ grep -qr uncommitted a/log || { echo "another entry was in flight: run this agai
 pids=()
 begin 3
 { use_level; hold 1; } > single.held
+pile_up
 sleep 20 # until the history and the profile are saved
 kill -9 "${pids[3]}"
 

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -12,9 +13,9 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
-// The recorded apply has added the client batch, replaced the admin eve by olga, and set max_waiters.
-func TestFilesThatAReleaseReceivedStayInEffect(t *testing.T) {
-	file := filepath.Join(released.Files(t, released.Fourth+"-level7", "applied"), "applied", SettingsFile)
+// withRecorded runs a test with the configuration in a directory of a recording, a day after it was written.
+func withRecorded(t *testing.T, recording, dir string, test func(t *testing.T, l *Loaded)) {
+	file := filepath.Join(released.Files(t, recording, dir), dir, SettingsFile)
 	installed, err := os.Stat(file)
 	if err != nil {
 		t.Fatal(err)
@@ -25,21 +26,66 @@ func TestFilesThatAReleaseReceivedStayInEffect(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !l.Received() || l.Unconfirmed() != "" || l.Returned() != "" {
-			t.Errorf("the received files are not in effect: %v", l.Warnings)
+		test(t, l)
+	})
+}
+
+const newestOf040 = released.Fifth + "-level9"
+
+// The recorded apply has added the client batch, replaced the admin eve by olga, and set max_waiters.
+func TestFilesThatAReleaseReceivedStayInEffect(t *testing.T) {
+	for _, recording := range []string{released.Fourth + "-level7", newestOf040} {
+		withRecorded(t, recording, "applied", func(t *testing.T, l *Loaded) {
+			if !l.Received() || l.Unconfirmed() != "" || l.Returned() != "" {
+				t.Errorf("the received files are not in effect: %v", l.Warnings)
+			}
+			if r := l.Revision; r.Number != 2 || !r.Descends(l.installation.revision) || r.Withdrawn.Through("eve").IsZero() {
+				t.Errorf("got the revision %+v", r)
+			}
+			if l.Config.MaxWaiters != 77 || len(l.Config.ClientTokens) != 2 {
+				t.Errorf("got max_waiters %d and %d client tokens", l.Config.MaxWaiters, len(l.Config.ClientTokens))
+			}
+			var users []string
+			for _, c := range l.Credentials {
+				users = append(users, c.Name)
+			}
+			if !slices.Contains(users, "olga") || slices.Contains(users, "eve") {
+				t.Errorf("got the users %q", users)
+			}
+		})
+	}
+}
+
+// The node has missed an apply that replaced the client web by batch.
+func TestCredentialsThatAReleaseTookStayInEffect(t *testing.T) {
+	withRecorded(t, newestOf040, "taken", func(t *testing.T, l *Loaded) {
+		if l.Revision.Number != 1 || l.CredentialRevision().Number != 2 {
+			t.Fatalf("got files of revision %v, and credentials of %v", l.Revision, l.CredentialRevision())
 		}
-		if r := l.Revision; r.Number != 2 || !r.Descends(l.installation.revision) || r.Withdrawn.Through("eve").IsZero() {
-			t.Errorf("got the revision %+v", r)
+		tokens := l.Config.ClientTokens
+		if len(tokens) != 1 || !strings.Contains(string(l.taken().Tokens), "batch "+string(tokens[0].Secret())) {
+			t.Errorf("got %d client tokens, want only that of batch", len(tokens))
 		}
-		if l.Config.MaxWaiters != 77 || len(l.Config.ClientTokens) != 2 {
-			t.Errorf("got max_waiters %d and %d client tokens", l.Config.MaxWaiters, len(l.Config.ClientTokens))
+	})
+}
+
+func TestFilesThatAReleaseFoundInstalledStayConfirmed(t *testing.T) {
+	withRecorded(t, newestOf040, "sent", func(t *testing.T, l *Loaded) {
+		if l.Received() || l.hasCopies || !l.knowsDelivered() || l.Unconfirmed() != "" {
+			t.Errorf("got the record %+v", l.record)
 		}
-		var users []string
-		for _, c := range l.Credentials {
-			users = append(users, c.Name)
+	})
+}
+
+// The second installer has changed the client port from 5225.
+func TestRecordsOfAReleasedInstallerOpen(t *testing.T) {
+	withRecorded(t, newestOf040, "machine/etc/ticketing", func(t *testing.T, l *Loaded) {
+		if previous := l.installation.previous(); !l.hasCopies || !strings.HasSuffix(previous["listen"], ":5225") {
+			t.Errorf("got the previous settings %q, and copies: %t", previous, l.hasCopies)
 		}
-		if !slices.Contains(users, "olga") || slices.Contains(users, "eve") {
-			t.Errorf("got the users %q", users)
+		before, after := l.installation.signOfAge(time.Now().Add(-time.Hour)), l.installation.signOfAge(time.Now().Add(time.Hour))
+		if before != "" || !strings.Contains(after, "more than a day old") {
+			t.Errorf("got the sign %q after 23 hours, and %q after 25", before, after)
 		}
 	})
 }
