@@ -322,7 +322,7 @@ func TestBundlesOfFormat2KeepWhatItAdds(t *testing.T) {
 
 func TestBundlesOfFormat3KeepWhatItAdds(t *testing.T) {
 	withFiles(t, released.Fourth, func(t *testing.T) {
-		contains(t, "edited/MANIFEST.json", `"format": 4`, true)
+		contains(t, "edited/MANIFEST.json", `"format": 3`, true)
 		before := must(revision.Parse([]byte(read(t, "edited/nodes/a/"+revision.File))))
 		if before.Number != 2 || len(before.Ancestors) != 1 || before.Withdrawn.Through("eve").IsZero() {
 			t.Errorf("got the revision %+v", before)
