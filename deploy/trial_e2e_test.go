@@ -103,6 +103,14 @@ func TestTrialStaysIfItCannotBeReplacedSafely(t *testing.T) {
 	m.shell("mv etc/ticketing etc/before; " + installNode + "; ls srv/locks/log/1")
 }
 
+func TestDataDirectoryThatOverlapsTheTrial(t *testing.T) {
+	m := newTrialMachine(t, nodeFiles(t, "a", defaultDataDir+"/a"))
+	m.refuses(installNode, "is inside the data directory")
+
+	m.node = nodeFiles(t, "a", "/srv/locks")
+	m.shell("mkdir srv; ln -s ../var/lib/ticketing srv/locks; " + installNode + "; ls srv/locks/log/1")
+}
+
 func TestPurgeKeepsWhateverIsLeftOfANode(t *testing.T) {
 	const purge = `PATH=$PWD/bin:$PATH DPKG_ROOT=$PWD sh "$packaging/scripts/postremove.sh" purge`
 	node := nodeFiles(t, "a", defaultDataDir)

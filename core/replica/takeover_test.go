@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -74,6 +75,7 @@ func TestInterruptedTakeoverIsRepeated(t *testing.T) {
 			s.options[0] = o
 			s.boot(0)
 			time.Sleep(10 * time.Second)
+			synctest.Wait()
 			if st := s.nodes[0].Status(); st.Ready {
 				s.t.Fatalf("%s serves in the middle of a takeover", st.Self.ID)
 			}

@@ -22,6 +22,7 @@ const (
 	installGuide = "install.md"
 	operateGuide = "operate-a-cluster.md"
 
+	home          = "/root"
 	useClientFile = "export TICKETING_CLIENT_FILE=/etc/ticketing-client/app.json"
 	mainPID       = "systemctl show --property MainPID --value ticketing"
 	installNode   = "ticketing generate installer locks a | sh"
@@ -48,7 +49,7 @@ func printed(t *testing.T, page, heading string) (commands []string) {
 // enter runs lines in a login shell of root. A pipe fails if any part does.
 func (m *machine) enter(lines ...string) string {
 	m.t.Helper()
-	return m.run("cat > /run/lines <<'END'\n" + strings.Join(lines, "\n") + "\nEND\ncd /root; HOME=/root bash -le -o pipefail /run/lines")
+	return m.run("cat > /run/lines <<'END'\n" + strings.Join(lines, "\n") + "\nEND\nexport HOME=" + home + "; cd; bash -le -o pipefail /run/lines")
 }
 
 func (m *machine) follow(page, heading string) string {
@@ -72,7 +73,7 @@ func (m *machine) await(line string) {
 // bootOnly starts a machine that has all host names of the manual, and both packages in root's directory.
 func bootOnly(t *testing.T, name, addr string) *machine {
 	m := boot(t, name, addr)
-	tool(t, "cp", built(t, "_"+runtime.GOARCH+".deb"), built(t, "."+rpmArch[runtime.GOARCH]+".rpm"), m.root+"/root")
+	tool(t, "cp", built(t, "_"+runtime.GOARCH+".deb"), built(t, "."+rpmArch[runtime.GOARCH]+".rpm"), m.root+home)
 	m.enter("echo "+addr+" "+name+" {locks,hooks,a}.example.com >> /etc/hosts",
 		`printf '#!/bin/sh\nshift; exec sh -c "$*"' > /usr/bin/ssh; chmod +x /usr/bin/ssh`,
 		`echo 'APT::Get::Assume-Yes "true";' > /etc/apt/apt.conf.d/yes`)
@@ -219,7 +220,7 @@ func TestLargerClusterSetsTheTrialAside(t *testing.T) {
 	a.acquire("held", "dpkg --install *.deb", "systemctl enable --now ticketing")
 	a.enter("ticketing generate init locks --host 10.78.0.44 --host 10.78.0.45 --target deb", installNode,
 		"ls /var/lib/ticketing-trial.*/node.json")
-	tool(t, "cp", "-a", a.root+"/root/locks/nodes/b", b.root+"/root")
+	tool(t, "cp", "-a", a.root+home+"/locks/nodes/b", b.root+home)
 	b.enter("dpkg --install *.deb", "b/install.sh --start")
 
 	a.await("(ticketing status || true) | tee status | grep 'grace period'")
