@@ -93,9 +93,9 @@ type Status struct {
 	// For lost records. Versions before 0.5.0 send none of them.
 	Founding  Founding  `json:"founding,omitzero"`
 	Restoring bool      `json:"restoring,omitempty"` // it has a backup that waits for the first start
-	LostData  bool      `json:"-"`                   // it is empty and not in a cluster yet, although it or another founder had served
-	LostAt    time.Time `json:"-"`                   // when its cluster began without its records; zero unless that is reported
-	Replaced  string    `json:"-"`                   // the file with the state that its last restore has replaced, or ""
+	LostData  bool      `json:"lost_data,omitempty"` // it is empty and not in a cluster yet, although it or another founder had served
+	LostAt    time.Time `json:"lost_at,omitzero"`    // when its cluster began without its records; zero unless that is reported
+	Replaced  string    `json:"replaced,omitempty"`  // the file with the state that its last restore has replaced, or ""
 
 	Facts      *facts.Facts `json:"facts,omitempty"`       // set by core/node
 	LostGrants *LostGrants  `json:"lost_grants,omitempty"` // set by core/node
