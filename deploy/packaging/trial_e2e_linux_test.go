@@ -22,7 +22,7 @@ const (
 	installGuide = "install.md"
 	operateGuide = "operate-a-cluster.md"
 
-	home          = "/root"
+	home          = "/mnt" // of the shell that enters the commands
 	useClientFile = "export TICKETING_CLIENT_FILE=/etc/ticketing-client/app.json"
 	mainPID       = "systemctl show --property MainPID --value ticketing"
 	installNode   = "ticketing generate installer locks a | sh"
@@ -70,7 +70,7 @@ func (m *machine) await(line string) {
 	m.enter(fmt.Sprintf("until %[1]s; do [ $SECONDS -lt %.0[2]f ]; sleep 1; done", line, timeout.Seconds()))
 }
 
-// bootOnly starts a machine that has all host names of the manual, and both packages in root's directory.
+// bootOnly starts a machine that has all host names of the manual, and both packages in home.
 func bootOnly(t *testing.T, name, addr string) *machine {
 	m := boot(t, name, addr)
 	tool(t, "cp", built(t, "_"+runtime.GOARCH+".deb"), built(t, "."+rpmArch[runtime.GOARCH]+".rpm"), m.root+home)
