@@ -52,7 +52,7 @@ func (r *Replica) Displacement() Displacement {
 		_, leader := g.raft.LeaderWithID()
 		lacksLeader = leader == ""
 	}
-	return Displacement{Dir: r.opts.DataDir, Stranded: lacksLeader && r.fsm.Load() != nil}
+	return Displacement{Dir: r.opts.DataDir, Stranded: lacksLeader}
 }
 
 // watchPlace checks the data directory until ended is closed, and once more after that.
@@ -75,6 +75,9 @@ func (r *Replica) watchPlace(ended <-chan struct{}) {
 }
 
 func (r *Replica) checkPlace() {
+	if r.fsm.Load() == nil {
+		return // it has nothing to lose, and an admin may just have mounted its missing data
+	}
 	dir := r.opts.DataDir
 	isDisplaced, wasDisplaced := r.place.Check() != nil, r.displaced.Load()
 	var err error

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -19,6 +20,7 @@ func (s *site) strand(i int) (moved string) {
 	s.must(os.Rename(s.options[i].DataDir, moved))
 	for range 100 {
 		time.Sleep(placeCheck)
+		synctest.Wait()
 		if s.nodes[i].Displacement().Stranded {
 			return moved
 		}
@@ -84,6 +86,26 @@ func TestStopRightAfterADeletionLeavesASignForOneStart(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		if second := s.acquire("job"); second.Token <= first.Token || s.nodes[0].followsDisplacement() {
 			s.t.Errorf("got %+v after %+v, or the sign has stayed", second, first)
+		}
+	}, oneSegment)
+}
+
+func TestDataThatArrivesDuringTheWaitOfAnEmptyServerStaysIntact(t *testing.T) {
+	onSite(t, 1, func(s *site) {
+		s.hold(3)
+		s.halt(0)
+		dir, unmounted := s.options[0].DataDir, filepath.Join(s.t.TempDir(), "data")
+		s.must(os.Rename(dir, unmounted))
+		s.options[0].EarlierLife = func() string { return "it has served" }
+		s.boot(0)
+		time.Sleep(time.Minute)
+
+		s.must(os.RemoveAll(dir), os.Rename(unmounted, dir))
+		time.Sleep(GracePeriod)
+		s.halt(0)
+		s.boot(0)
+		if grace := s.safe(); grace {
+			s.t.Error("the intact data has a grace period")
 		}
 	}, oneSegment)
 }
