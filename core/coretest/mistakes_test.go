@@ -408,8 +408,10 @@ func TestWrongClockGainsAYearPerStart(t *testing.T) {
 			n.clock.skew.Store(int64(100 * 365 * 24 * time.Hour))
 		}
 		for range 2 {
-			s.grant()
-			time.Sleep(time.Minute)
+			for range 3 { // the limit is for the sum of all steps
+				s.grant()
+				time.Sleep(time.Minute)
+			}
 			token := s.grant()
 			if gain := token - last; gain < year || gain > year+year/365 {
 				s.t.Errorf("the tokens gained %d, want about %d", gain, year)

@@ -153,6 +153,26 @@ func TestGrantsContinueWhileTheirTimeCannotBeRecorded(t *testing.T) {
 	})
 }
 
+// A recovery records its skipped tokens before the counter has regained its time, and the node may crash in between.
+func TestRaisingOneRecordedNumberKeepsTheOther(t *testing.T) {
+	dir := t.TempDir()
+	var h hints
+	noError(t, h.load(dir))
+	want := func(skipped, reached uint64) {
+		t.Helper()
+		var stored hints
+		noError(t, stored.load(dir))
+		if *stored.granted.value.Load() != skipped || stored.granted.reached.Load() != reached {
+			t.Errorf("got %q, want %d and %d", contentOf(t, dir, grantedFile), skipped, reached)
+		}
+	}
+	noError(t, h.granted.raiseBoth(0, reachedStep))
+	noError(t, h.granted.raise(lock.TokenJump))
+	want(lock.TokenJump, reachedStep)
+	noError(t, h.granted.raiseBoth(0, 2*reachedStep))
+	want(lock.TokenJump, 2*reachedStep)
+}
+
 func TestDamageToTheRecordedTimeIsNoticed(t *testing.T) {
 	const skipped, reached uint64 = lock.TokenJump, 6_700_417 * reachedStep
 	dir, intact := t.TempDir(), fmt.Sprintf("%d reached=%d\n", skipped, reached)

@@ -5,6 +5,7 @@ import (
 	"os"
 	"slices"
 	"testing"
+	"testing/synctest"
 
 	"github.com/hashicorp/raft"
 
@@ -50,6 +51,35 @@ func TestNewNodeJoinsOnlyALeader(t *testing.T) {
 	if !joins(note{}, raft.RPC{Command: &raft.AppendEntriesRequest{}}, caller) {
 		t.Error("it doesn't join a leader")
 	}
+}
+
+func TestNewNodeJoinsOnlyOneOfTwoLeadersThatCallAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		notes := &blockingNotes{free: make(chan struct{})}
+		g := &generation{r: &Replica{opts: Options{Notes: notes}, strangers: map[string]meeting{}}}
+		leaders := []Introduction{inLife(1, 10, 1), inLife(2, 20, 1)}
+		errs := make([]error, len(leaders))
+		for i, leader := range leaders {
+			go func() { errs[i] = Screen(g, raft.RPC{Command: &raft.AppendEntriesRequest{}}, leader) }()
+			synctest.Wait()
+		}
+		close(notes.free)
+		synctest.Wait()
+		if got := g.r.Identity(); got != leaders[0].Identity || errs[0] != nil || errs[1] == nil {
+			t.Errorf("got %v and the errors %v, want only the first leader admitted", got, errs)
+		}
+	})
+}
+
+// blockingNotes finishes no write until free is closed.
+type blockingNotes struct {
+	memoryNotes
+	free chan struct{}
+}
+
+func (n *blockingNotes) Write(data []byte) error {
+	<-n.free
+	return n.memoryNotes.Write(data)
 }
 
 func TestLongestIntroductionFitsTheHandshake(t *testing.T) {

@@ -241,3 +241,18 @@ func TestClosedSocketDoesNotUseItsDescriptor(t *testing.T) {
 	send(t, far, "new")
 	expect(t, far, "new")
 }
+
+// Several goroutines may poll, so an event from before the input can be passed on after that of the input.
+func TestLateEventHidesNoInput(t *testing.T) {
+	p := startPoller(t)
+	keepTakenOver(p)
+	s, far := adopt(t, p)
+	send(t, far, "last")
+	far.CloseWrite()
+	awaitKernel(t, s, unix.POLLRDHUP)
+	pollOnce(p)
+	s.notify(readiness{writable: true})
+	if got := receive(t, "the read ends", startReadAll(s)); got != (input{"last", io.EOF}) {
+		t.Errorf("got %v, want the input and EOF", got)
+	}
+}

@@ -1,0 +1,32 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/core/link"
+)
+
+func TestAnyAnswerAtAnOldAddressPreventsAMove(t *testing.T) {
+	own := inLife(1, 10, 1)
+	for name, c := range map[string]struct {
+		answer    Introduction
+		err       error
+		isVacated bool
+	}{
+		"nobody":               {err: errors.New("connection refused"), isVacated: true},
+		"the original":         {answer: own},
+		"a recovered original": {answer: inLife(2, 20, 2)},
+		"it has removed us":    {err: link.ErrRemoved},
+		"it refuses us":        {err: link.ErrRefused},
+	} {
+		r := &Replica{ctx: t.Context(), note: note{Lineage: &own.Lineage}, strangers: map[string]meeting{}}
+		r.opts.Ask = func(context.Context, Member) (Status, error) { return Status{Introduction: c.answer}, c.err }
+		g := &generation{r: r}
+		err := g.checkVacated([]move{{id: "b", from: "old:1", to: "new:1"}})
+		if (err == nil) != c.isVacated {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
+}
