@@ -14,6 +14,7 @@ import (
 	"github.com/pelletier/go-toml/v2"
 
 	"github.com/ticketing-io/ticketing/internal/revision"
+	"github.com/ticketing-io/ticketing/internal/test/need"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
@@ -207,7 +208,7 @@ func TestInstallingAnOlderRevisionNamesWhatComesBack(t *testing.T) {
 	stamps := map[string]bool{}
 	install := func(dir string) string {
 		t.Helper()
-		out, err := run(t, filepath.Join(dir, "nodes/a"), withProgram(t, machine.dir), "sh", "./install.sh")
+		out, err := run(t, filepath.Join(dir, "nodes/a"), withProgram(t, machine.dir), "sh", "./install.sh", "--replace")
 		stamp := readFile(t, machine.dir, "etc/ticketing", revision.StampFile)
 		if err != nil || stamps[stamp] || readFile(t, machine.dir, "etc/ticketing", revision.File) != readFile(t, dir, "nodes/a", revision.File) {
 			t.Fatalf("got error %v and stamp %q\n%s", err, stamp, out)
@@ -238,4 +239,48 @@ func TestInstallingAnOlderRevisionNamesWhatComesBack(t *testing.T) {
 	if out := install(e.dir); !strings.Contains(out, "a copy with other changes") || strings.Contains(out, `run "ticketing apply"`) {
 		t.Errorf("after a diverged copy:\n%s", out)
 	}
+}
+
+// A package restarts the node, so the checks come before it. The stand-in for dpkg only notes that it has run.
+func TestAnInstallerChecksBeforeItInstallsItsPackage(t *testing.T) {
+	m, dir := newTestMachine(t), t.TempDir()
+	m.mustRun([]byte(`cd "$1"
+		mkdir -p package/DEBIAN package/usr/bin "$DESTDIR/var/lib/ticketing"
+		printf 'Package: ticketing\nVersion: 0.3.0\nArchitecture: all\nMaintainer: test\nDescription: test\n' > package/DEBIAN/control
+		printf '#!/bin/sh\necho ticketing 0.3.0\n' > package/usr/bin/ticketing
+		printf '#!/bin/sh\ntouch "$DESTDIR/installed"\n' > dpkg
+		chmod -R 755 .
+		"$2" --build package`), "sh", "-es", dir, need.Tool(t, "dpkg-deb"))
+	t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
+	deb := []byte(readFile(t, dir, "package.deb"))
+	setLevel := func(level string) {
+		m.mustRun([]byte(`cd "$DESTDIR/var/lib/ticketing"; touch node.json; echo `+level+" > .level"), "sh", "-e")
+	}
+	refuses := func(script []byte, want string, options ...string) {
+		t.Helper()
+		before := tree(t, m.root)
+		out, err := m.run(script, append([]string{"sh", "-s", "--"}, options...)...)
+		if err == nil || !strings.Contains(out, want) || tree(t, m.root) != before {
+			t.Errorf("got %v, want %q and no change\n%s", err, want, out)
+		}
+	}
+
+	older := render(t, specOf("a", TargetDeb), Options{})
+	newer, err := RemoveClient(older, "batch", Options{Now: testTime})
+	if err != nil {
+		t.Fatal(err)
+	}
+	client, err := newer.Bundle.ClientInstaller("web", "", deb)
+	if err != nil {
+		t.Fatal(err)
+	}
+	m.mustRun(nodeInstaller(t, newer.Bundle, nil), "sh")
+
+	setLevel("8")
+	refuses(nodeInstaller(t, newer.Bundle, deb), "0.3.0 can't open the data", "--replace")
+	refuses(client, "0.3.0 can't open the data", "--replace")
+	setLevel("7")
+	refuses(nodeInstaller(t, older, deb), "a newer revision")
+	m.mustRun(nodeInstaller(t, newer.Bundle, deb), "sh")
+	readFile(t, m.root, "installed")
 }

@@ -43,7 +43,8 @@ func TestANodeThatMissedARotationLeads(t *testing.T) {
 	wantParts(t, h.log("c"), "took newer credentials from another node", "client token app")
 
 	t.Log("the old installer brings nothing back")
-	h.exits(0, "ticketing generate installer old c --no-program | ssh root@c sh -s -- --restart", "keeps the newer credentials")
+	h.refuses("c", installLine("old", "c"), "the bundle is outdated")
+	h.exits(0, installLine("old", "c")+withReplace+" --restart", "keeps the newer credentials")
 	wantCurrent()
 
 	h.exits(0, "ticketing apply locks", "updated node c")

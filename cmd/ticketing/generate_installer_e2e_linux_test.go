@@ -53,7 +53,7 @@ func TestInstallersOnAServerOfTheLastRelease(t *testing.T) {
 	want(h.run("env -i PATH=/usr/bin:/bin locks/clients/app/acquire.sh k -- echo as under cron"), "as under cron", true)
 
 	h.run("cp -rp locks older && ticketing generate remove-client locks gone --apply")
-	want(h.run("ticketing generate installer older a --no-program | "+server+"sh"), "becomes valid: the token of the client gone", true)
+	want(h.run("ticketing generate installer older a --no-program | "+server+"sh"+withReplace), "becomes valid: the token of the client gone", true)
 	h.await("older/clients/gone/acquire.sh k -- echo works", "works")
 
 	const install = "ticketing generate installer locks a --no-program | " + server + "sh"
@@ -68,7 +68,7 @@ func TestInstallersOnAServerOfTheLastRelease(t *testing.T) {
 // Follows docs/upgrade.md back to 0.2.0. Its cure keeps a removed admin out.
 func TestARollbackWithItsCureRevivesNoOperator(t *testing.T) {
 	t.Parallel()
-	const upgradeGuide, asBob = "../../docs/upgrade.md", " --cert bob/operator.pem --key bob/operator-key.pem"
+	const asBob = " --cert bob/operator.pem --key bob/operator-key.pem"
 	h := newHosts(t, "a.example.com")
 	h.installProgram()
 	follow := func(heading string) {
@@ -91,6 +91,9 @@ func TestARollbackWithItsCureRevivesNoOperator(t *testing.T) {
 	h.exits(0, "cp -a locks trial; "+withoutApply+"trial/cluster.toml; ticketing generate render trial", "operator certificates of bob")
 	follow("### What a rollback revives")
 	h.run(withoutApply + "locks/cluster.toml")
+	h.run("cp -a locks hasty; ticketing generate add-admin hasty team --role viewer --manages team/")
+	h.refuses("a.example.com", "ticketing generate installer hasty a --program OLD | ssh root@a.example.com sh"+withReplace,
+		"0.2.0 rejects the node's settings")
 	follow("## Roll back")
 
 	h.exits(0, "ssh root@a.example.com ticketing version", "0.2.0")

@@ -12,6 +12,7 @@ import (
 	"github.com/goreleaser/nfpm/v2/files"
 	_ "github.com/goreleaser/nfpm/v2/rpm"
 
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/deploy"
 )
 
@@ -49,12 +50,17 @@ func (r *release) packagedFiles() error {
 	if err != nil {
 		return err
 	}
+	check, err := levelCheck()
+	if err != nil {
+		return err
+	}
 	changes := fmt.Sprintf("ticketing (%s) stable; urgency=medium\n\n  * See %s/blob/main/CHANGELOG.md\n\n -- %s  %s\n",
 		r.version, homepage, maintainer, r.date.Format("Mon, 02 Jan 2006 15:04:05 -0700"))
 	license := fmt.Sprintf("Format: https://www.debian.org/doc/packaging-manuals/copyright-format/1.0/\nSource: %s\n\n"+
 		"Files: *\nCopyright: 2026 The Ticketing authors\nLicense: Apache-2.0\n On Debian systems, the license is in /usr/share/common-licenses/Apache-2.0.\n", homepage)
 	for name, data := range map[string][]byte{
 		"ticketing.service": service, "ticketing.conf": sysusers, "copyright": []byte(license), "changelog.gz": compressed([]byte(changes)),
+		"check-level": check,
 	} {
 		if err := os.WriteFile(filepath.Join(r.work, name), data, 0o644); err != nil {
 			return err
@@ -70,6 +76,15 @@ func (r *release) packagedFiles() error {
 		}
 	}
 	return nil
+}
+
+// levelCheckPath is where scripts/preremove.sh finds the result of levelCheck.
+const levelCheckPath = "/usr/share/ticketing/check-level"
+
+// levelCheck returns the script that refuses a version which can't open the data.
+func levelCheck() ([]byte, error) {
+	script, err := os.ReadFile("scripts/checklevel.sh")
+	return bytes.ReplaceAll(script, []byte("@LEVEL@"), fmt.Append(nil, lock.Level)), err
 }
 
 // compressed returns data in the format of gzip. The result depends only on the data.
@@ -89,8 +104,11 @@ func (r *release) pack(format, arch string) error {
 		Overridables: nfpm.Overridables{
 			Depends:  []string{"systemd"},
 			Contents: r.contents(r.program(arch)),
-			Scripts:  nfpm.Scripts{PostInstall: "scripts/postinstall.sh", PreRemove: "scripts/preremove.sh", PostRemove: "scripts/postremove.sh"},
-			RPM:      nfpm.RPM{Summary: summary, BuildHost: "localhost"},
+			Scripts: nfpm.Scripts{
+				PreInstall: filepath.Join(r.work, "check-level"), PostInstall: "scripts/postinstall.sh",
+				PreRemove: "scripts/preremove.sh", PostRemove: "scripts/postremove.sh",
+			},
+			RPM: nfpm.RPM{Summary: summary, BuildHost: "localhost"},
 		},
 	})
 	if err := nfpm.PrepareForPackager(info, format); err != nil {
@@ -117,6 +135,7 @@ func (r *release) contents(program string) files.Contents {
 	list := files.Contents{
 		{Source: program, Destination: "/usr/bin/ticketing", FileInfo: &files.ContentFileInfo{Mode: 0o755}},
 		{Source: "ticketing.toml", Destination: "/usr/share/ticketing/ticketing.toml"},
+		{Source: work("check-level"), Destination: levelCheckPath, FileInfo: &files.ContentFileInfo{Mode: 0o755}},
 		{Source: work("ticketing.service"), Destination: "/usr/lib/systemd/system/ticketing.service"},
 		{Source: work("ticketing.conf"), Destination: "/usr/lib/sysusers.d/ticketing.conf"},
 		{Source: work("man1/*.1.gz"), Destination: "/usr/share/man/man1/"},

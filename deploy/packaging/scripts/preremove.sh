@@ -11,6 +11,7 @@ runs_from_package() {
 
 case $1 in
   remove | 0) ;;
+  upgrade) exec "${DPKG_ROOT:-}/usr/share/ticketing/check-level" replace-by "$2" ;;
   *) exit 0 ;;
 esac
 grep -rls '^[^#]*/usr/bin/ticketing ' /etc/crontab /etc/cron.d /var/spool/cron | while read -r crontab; do

@@ -1,0 +1,74 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/test/need"
+)
+
+// The real dpkg runs the scripts that check the level, for an empty directory as the machine.
+func TestDpkgInstallsNoVersionThatCannotOpenTheData(t *testing.T) {
+	dpkg, root := need.Tool(t, "dpkg"), t.TempDir()
+	write := func(dir string, files map[string]string) {
+		t.Helper()
+		for name, text := range files {
+			path := filepath.Join(dir, name)
+			if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o755)); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	pack := func(version string, files map[string]string) string {
+		t.Helper()
+		dir := filepath.Join(t.TempDir(), version)
+		files["DEBIAN/control"] = "Package: ticketing\nArchitecture: all\nMaintainer: test\nDescription: test\nVersion: " + version + "\n"
+		files["version"] = version
+		write(dir, files)
+		if out, err := exec.Command(dpkg, "--build", dir).CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		return dir + ".deb"
+	}
+	check, errCheck := levelCheck()
+	preremove, err := os.ReadFile("scripts/preremove.sh")
+	if err := errors.Join(err, errCheck); err != nil {
+		t.Fatal(err)
+	}
+	const today = "99.0.0"
+	packages := map[string]string{
+		today: pack(today, map[string]string{"DEBIAN/preinst": string(check), "DEBIAN/prerm": string(preremove), levelCheckPath: string(check)}),
+	}
+	for _, version := range []string{"0.3.0", "0.4.0"} { // their scripts accept everything
+		packages[version] = pack(version, map[string]string{"DEBIAN/prerm": "#!/bin/sh\n"})
+	}
+	write(root, map[string]string{"var/lib/dpkg/status": "", "etc/ticketing/ticketing.toml": "data_dir = '/srv'\n", "srv/node.json": ""})
+
+	for _, step := range []struct {
+		level               int
+		install, want, unit string
+	}{
+		{level: lock.Level + 1, install: today, want: ""},
+		{level: lock.Level, install: today, want: today},
+		{level: 10, install: "0.4.0", want: today},
+		{level: 8, install: "0.3.0", want: today},
+		{level: 9, install: "0.4.0", want: "0.4.0"},
+		{level: 9, install: today, want: today},
+		{level: 9, install: "0.3.0", want: "0.3.0", unit: "ExecStart=/usr/local/bin/ticketing serve\n"},
+	} {
+		write(root, map[string]string{"srv/.level": fmt.Sprintln(step.level), "etc/systemd/system/ticketing.service": step.unit})
+		out, err := exec.Command(dpkg, "--root="+root, "--log="+root+"/log", "--force-script-chrootless,not-root,bad-path",
+			"--install", packages[step.install]).CombinedOutput()
+		got, _ := os.ReadFile(filepath.Join(root, "version")) // missing before the first installation
+		refused := err != nil && strings.Contains(string(out), "can't open the data")
+		if string(got) != step.want || refused != (step.install != step.want) {
+			t.Fatalf("%+v: got the version %q and %v\n%s", step, got, err, out)
+		}
+	}
+}
