@@ -119,8 +119,15 @@ func TestManageSimulated(t *testing.T) {
 	s.boot()
 	s.checkRotated()
 
+	t.Log("a volume from another copy of the bundle is refused, and the screen says so")
+	s.must("cp -a first diverged; ticketing generate add-client diverged other")
+	s.attach("diverged")
+	setup, _ := filepath.Abs("files/usr/lib/appliance/setup")
+	s.must(inside+"if '"+setup+"' > /dev/null; then exit 1; fi; cat run/appliance/problem; rm -r run/appliance/node", "appliance configure")
+	s.must("cmp locks/nodes/a/tokens etc/ticketing/tokens")
+
 	t.Log("a new volume replaces uploaded files")
-	s.must("edit 's/debug/warn/'; ticketing generate rotate-token locks app; ticketing generate rotate-token locks app --finish")
+	s.must("edit 's/debug/warn/'; ticketing generate rotate-token locks app")
 	s.attach("locks")
 	s.boot()
 	s.must("for file in tokens ticketing.toml webhook-url; do cmp locks/nodes/a/$file etc/ticketing/$file; done")

@@ -14,7 +14,7 @@ import (
 )
 
 // The real dpkg runs the scripts that check the level, for an empty directory as the machine.
-func TestDpkgInstallsNoVersionThatCannotOpenTheData(t *testing.T) {
+func TestAPackageRefusesNewerDataAndWarnsForEarlierReleases(t *testing.T) {
 	dpkg, root := need.Tool(t, "dpkg"), t.TempDir()
 	write := func(dir string, files map[string]string) {
 		t.Helper()
@@ -53,21 +53,23 @@ func TestDpkgInstallsNoVersionThatCannotOpenTheData(t *testing.T) {
 	for _, step := range []struct {
 		level               int
 		install, want, unit string
+		objects             bool
 	}{
-		{level: lock.Level + 1, install: today, want: ""},
+		{level: lock.Level + 1, install: today, want: "", objects: true},
 		{level: lock.Level, install: today, want: today},
-		{level: 10, install: "0.4.0", want: today},
-		{level: 8, install: "0.3.0", want: today},
-		{level: 9, install: "0.4.0", want: "0.4.0"},
+		{level: 10, install: "0.4.0", want: "0.4.0", objects: true},
 		{level: 9, install: today, want: today},
-		{level: 9, install: "0.3.0", want: "0.3.0", unit: "ExecStart=/usr/local/bin/ticketing serve\n"},
+		{level: 9, install: "0.4.0", want: "0.4.0"},
+		{level: lock.Level + 1, install: today, want: "0.4.0", objects: true},
+		{level: lock.Level + 1, install: today, want: today, unit: "ExecStart=/usr/local/bin/ticketing serve\n"},
+		{level: 8, install: "0.3.0", want: "0.3.0", objects: true},
 	} {
 		write(root, map[string]string{"srv/.level": fmt.Sprintln(step.level), "etc/systemd/system/ticketing.service": step.unit})
 		out, err := exec.Command(dpkg, "--root="+root, "--log="+root+"/log", "--force-script-chrootless,not-root,bad-path",
 			"--install", packages[step.install]).CombinedOutput()
 		got, _ := os.ReadFile(filepath.Join(root, "version")) // missing before the first installation
-		refused := err != nil && strings.Contains(string(out), "can't open the data")
-		if string(got) != step.want || refused != (step.install != step.want) {
+		objects := strings.Contains(string(out), "can't open the data")
+		if string(got) != step.want || objects != step.objects || (err == nil) != (step.install == step.want) {
 			t.Fatalf("%+v: got the version %q and %v\n%s", step, got, err, out)
 		}
 	}

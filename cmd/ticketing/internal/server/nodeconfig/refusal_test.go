@@ -9,6 +9,20 @@ import (
 	"github.com/ticketing-io/ticketing/internal/revision"
 )
 
+func TestOnlyAnApplianceRepeatsAnInstallationThatItsPeersHaveOutdated(t *testing.T) {
+	m := running(t)
+	m.takeFrom(m.first.revoke("old"))
+	wantText(t, m.installMerged(m.first).Refusal, "outdated", "--replace")
+
+	m.write(filepath.Join(m.etc, VolumeFile), nil)
+	if got := m.installMerged(m.first).Refusal; got != nil {
+		t.Errorf("the same volume: got %v", got)
+	}
+	m.start()
+	m.wantClients("app")
+	wantText(t, m.installMerged(m.first.set("")).Refusal, "another copy", "appliance configure")
+}
+
 func TestWhatAnInstallationRefuses(t *testing.T) {
 	const newToken, rotation = "app.new next-0123456789abcdef\n", "ends the rotation of the client token app:"
 	finished := func(f files) files { return f.revoke("app").edit(tokensFile, "app.new ", "app ") }
