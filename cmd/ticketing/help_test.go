@@ -206,6 +206,9 @@ func TestHelpHasWhatInstallersLookFor(t *testing.T) {
 			t.Errorf("%s lacks %q", line, want)
 		}
 	}
+	if !strings.Contains(helpOf(t, "generate merge --help"), "--replace") {
+		t.Error("install.sh would take this program for one that refuses nothing")
+	}
 }
 
 // The package has no manual, so the man page must explain run and its exit codes.

@@ -129,6 +129,11 @@ func TestTroubleshootingQuotesRealMessages(t *testing.T) {
 			source.Write(f.text)
 		}
 	}
+	for _, f := range tree(t) {
+		if strings.HasSuffix(f.path, ".sh.tmpl") { // the installers
+			source.Write(f.text)
+		}
+	}
 	// These come from the system or from Go's library.
 	source.WriteString("connection refused, no space left, address already in use, permission denied, " +
 		"certificate signed by unknown authority, certificate is valid for, doesn't contain any IP SANs")
