@@ -91,7 +91,8 @@ func TestARollbackWithItsCureRevivesNoOperator(t *testing.T) {
 	h.exits(0, "cp -a locks trial; "+withoutApply+"trial/cluster.toml; ticketing generate render trial", "operator certificates of bob")
 	follow("### What a rollback revives")
 	h.run(withoutApply + "locks/cluster.toml")
-	h.run("cp -a locks hasty; ticketing generate add-admin hasty team --role viewer --manages team/")
+	h.run("cp -a locks hasty; ticketing generate add-client hasty team --prefix team/")
+	h.run("ticketing generate add-admin hasty team --role viewer --manages team/")
 	h.refuses("a.example.com", "ticketing generate installer hasty a --program OLD | ssh root@a.example.com sh"+withReplace,
 		"0.2.0 rejects the node's settings")
 	follow("## Roll back")
