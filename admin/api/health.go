@@ -175,7 +175,7 @@ func healthOf(s *Stats, members []Member, gracePeriod time.Duration) Health {
 	for _, m := range members {
 		if hint := hintsMember[m.Health]; hint != "" && m.ID != s.Node.ID {
 			if m.Health == Unreachable && s.Node.Ready { // without a leader, no member can be replaced
-				hint += " If its data is lost, replace it: remove this node, then add one with a new ID."
+				hint += " Only if it is gone for good, remove this node, then add one with a new ID."
 			}
 			if m.Starting {
 				hint = startingHint

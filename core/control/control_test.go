@@ -52,7 +52,7 @@ func TestClientReceivesTheWholeStatus(t *testing.T) {
 			Introduction: replica.Introduction{Lineage: lock.Lineage{Identity: life, Continues: []uint64{1<<63 + 1}}, Directory: 4, Replaces: 5},
 			Strangers:    []replica.Stranger{{ID: "c", Identity: life}}, Successor: &replica.Successor{Member: b, Identity: life},
 			RecoveryRefused: true, VoterAddresses: []replica.Member{b}, Delayed: true, LeasesEnded: true,
-			Starting: true, AgreesToMove: true, Wait: &replica.Wait{Reason: "why", Remaining: time.Minute}, Unreachable: []string{"c"},
+			Starting: true, Process: 9, AgreesToMove: true, Wait: &replica.Wait{Reason: "why", Remaining: time.Minute}, Unreachable: []string{"c"},
 			Founding: replica.Founding{LostAt: time.Hour, Waived: true, OwesWait: true}, Restoring: true, LostData: true, LostAt: time.Unix(1e9, 0).UTC(),
 			Replaced: "replaced.snapshot", Reached: 1<<63 + 2, Displacement: replica.Displacement{Dir: "data", Stranded: true},
 			LostGrants: &replica.LostGrants{Count: 2, First: time.Unix(1e9, 0).UTC(), Last: time.Unix(2e9, 0).UTC(), Key: "k", Client: "web"},

@@ -86,7 +86,7 @@ func (g *generation) followMove() {
 		return
 	}
 
-	g.r.log.Info("all voters agree to the new addresses in cluster.members: using them")
+	g.r.log.Warn("all voters agree to the new addresses in cluster.members: using them. If these nodes are copies, their originals must never run again")
 	state.agreed.Store(&agreed)
 	defer state.agreed.Store(nil)
 	for len(g.unstored(agreed)) > 0 {
@@ -133,7 +133,8 @@ func (g *generation) awaitAgreement() []move {
 	return nil
 }
 
-// checkVacated returns an error if a voter answers at its old address, or ever has. That includes this node's own address.
+// checkVacated returns an error if a voter answers at its old address, or ever has. That includes this node's own address,
+// unless that still leads to this very process, as an old name in /etc/hosts does.
 func (g *generation) checkVacated(moves []move) error {
 	if veto := g.r.moving.veto.Load(); veto != nil {
 		return *veto
@@ -147,7 +148,8 @@ func (g *generation) checkVacated(moves []move) error {
 	for _, a := range g.r.askAll(old) {
 		_, isStranger := errors.AsType[*strangerError](a.err)
 		isThere := a.err == nil || isStranger || errors.Is(a.err, link.ErrRemoved) || errors.Is(a.err, link.ErrRefused)
-		if isThere {
+		isSelf := a.err == nil && a.status.Process == g.r.process
+		if isThere && !isSelf {
 			err := fmt.Errorf("node %s has answered at its old address %s. If this node is a copy, stop it for good; "+
 				"otherwise stop all nodes, and then start them", a.member.ID, a.member.Raft)
 			g.r.moving.veto.Store(&err)

@@ -30,3 +30,14 @@ func TestAnyAnswerAtAnOldAddressPreventsAMove(t *testing.T) {
 		}
 	}
 }
+
+// In a mesh, a node answers at any address.
+func TestOnlyAnotherProcessAtAnOldAddressPreventsAMove(t *testing.T) {
+	inMesh(t, 2, nil, func(t *testing.T, m *mesh) {
+		a := m.nodes[0].running(t)
+		noError(t, a.checkVacated([]move{{"a", "a:1", "new:1"}}))
+		if a.checkVacated([]move{{"b", "b:1", "new:1"}}) == nil {
+			t.Error("a agrees, although b answers at its old address")
+		}
+	})
+}

@@ -29,6 +29,7 @@ type Replica struct {
 	hints      hints
 	moving     moving
 	tokenClock tokenClock
+	process    uint64 // see Status.Process
 	age        originAge
 
 	leasesEnded atomic.Bool // no lease of an earlier life is live; see earlierlife.go
@@ -78,6 +79,7 @@ func New(o Options) (*Replica, error) {
 	}
 	r := &Replica{
 		opts: o, log: o.Logger, peers: make(map[string]peerState), strangers: make(map[string]meeting),
+		process:    drawID(),
 		tokenClock: tokenClock{started: time.Now()},
 		proposing:  proposing{kick: make(chan struct{}, 1)},
 		changing:   make(chan struct{}, 1),

@@ -89,6 +89,7 @@ type Status struct {
 	Wait         *Wait    `json:"wait,omitempty"`           // set with Delayed
 	Unreachable  []string `json:"unreachable,omitempty"`    // the members that it can't reach; see reach.go
 	AgreesToMove bool     `json:"agrees_to_move,omitempty"` // to the addresses of List; see move.go
+	Process      uint64   `json:"process,omitempty"`        // random for each start, so that a node can tell itself from its copy
 
 	// For lost records. Versions before 0.5.0 send none of them.
 	Founding  Founding  `json:"founding,omitzero"`
@@ -107,7 +108,7 @@ func (r *Replica) Status() Status {
 	g, why, waiting := r.generation, r.outage, r.waiting
 	st := Status{Self: r.Self(), Role: Waiting, Storage: r.storage, List: listDigest(r.opts.Members), Supports: r.opts.Level}
 	st.Tail, st.LongTail, st.Lossless = r.note.Tail, r.note.LongTail, r.note.Lossless
-	st.Progress = r.progress.Load()
+	st.Progress, st.Process = r.progress.Load(), r.process
 	st.Introduction, st.Successor = r.note.introduction(), r.note.Successor
 	st.OriginAge = r.OriginAge(st.Introduction.Origin)
 	st.Founding, st.Restoring, st.Replaced = r.founding, r.restoring.Load(), r.replaced
