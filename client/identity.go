@@ -70,7 +70,7 @@ func (b *Broker) sightings() (seen []follow.Sighting) {
 func (b *Broker) review(now time.Duration) {
 	complete := b.advanceRound(now)
 	before, followed := b.decision, b.following.Followed()
-	decision, news := b.following.Decide(b.sightings(), complete, now)
+	decision, news := b.following.Decide(b.sightings(), len(b.addrs), complete, now)
 	b.decision = decision
 
 	if b.following.Followed() != followed {

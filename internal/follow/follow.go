@@ -105,8 +105,8 @@ type State struct {
 func (s *State) Followed() Identity { return s.followed }
 
 // Decide takes all that serves at now, a monotonic time. complete is false while some addresses may still answer.
-// Call it at each change, and at Decision.Until.
-func (s *State) Decide(seen []Sighting, complete bool, now time.Duration) (Decision, News) {
+// addrs is the number of configured addresses. Call it at each change, and at Decision.Until.
+func (s *State) Decide(seen []Sighting, addrs int, complete bool, now time.Duration) (Decision, News) {
 	seen = s.withoutStrays(seen)
 	latest := latestLives(seen)
 	news := s.followRestore(latest)
@@ -129,9 +129,9 @@ func (s *State) Decide(seen []Sighting, complete bool, now time.Duration) (Decis
 	case s.followed.IsNone() || s.followed == d.Best.Identity:
 		s.follow(d.Best.Identity)
 	default:
-		news = s.await(d.Best.Identity, seen, !d.Mixed, now)
+		news = s.await(d.Best.Identity, seen, addrs, !d.Mixed, now)
 		if s.waiting {
-			d.Block, d.Until = Waiting, s.endOfWait(seen)
+			d.Block, d.Until = Waiting, s.endOfWait(seen, addrs)
 		}
 	}
 
@@ -190,7 +190,7 @@ func (s *State) notePresence(seen []Sighting, now time.Duration) {
 }
 
 // await counts the time for which only id has served, and follows id at the end of the wait.
-func (s *State) await(id Identity, seen []Sighting, alone bool, now time.Duration) News {
+func (s *State) await(id Identity, seen []Sighting, addrs int, alone bool, now time.Duration) News {
 	isNew := !s.waiting || s.candidate != id
 	if isNew || !s.alone || !alone {
 		s.since = now
@@ -198,7 +198,7 @@ func (s *State) await(id Identity, seen []Sighting, alone bool, now time.Duratio
 	s.waiting, s.candidate, s.alone = true, id, alone
 
 	switch {
-	case now >= s.endOfWait(seen):
+	case now >= s.endOfWait(seen, addrs):
 		s.follow(id)
 		return Switched
 	case isNew:
@@ -212,16 +212,29 @@ func (s *State) await(id Identity, seen []Sighting, alone bool, now time.Duratio
 // Another origin is followed sooner if both its age and the absence of the followed identity have reached Delay. The
 // absence alone proves nothing, because other clients may have renewed their locks while this one was cut off.
 // Neither does the age alone, because an address can lead to an old cluster by mistake.
-func (s *State) endOfWait(seen []Sighting) time.Duration {
+// Most addresses must lead there, or one wrong address would win whenever the others are slow or electing.
+func (s *State) endOfWait(seen []Sighting, addrs int) time.Duration {
 	began := s.since
 	isOtherOrigin := !s.candidate.IsNone() && s.candidate.Origin != s.followed.Origin
+	hasMajority := 2*countListed(seen) > addrs
 	for _, node := range seen {
-		ageCounts := isOtherOrigin && s.alone && node.Age > 0
+		ageCounts := isOtherOrigin && s.alone && hasMajority && node.Age > 0
 		if ageCounts {
 			began = min(began, max(node.AgeAt-node.Age, s.absentSince))
 		}
 	}
 	return began + Delay
+}
+
+// countListed returns how many configured addresses serve. One address can have several sightings.
+func countListed(seen []Sighting) int {
+	addrs := map[string]bool{}
+	for _, node := range seen {
+		if node.Listed {
+			addrs[node.Addr] = true
+		}
+	}
+	return len(addrs)
 }
 
 // targetOfHolders returns where renewals and releases go. Another origin tells a holder that its lock is lost.

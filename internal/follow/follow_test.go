@@ -73,7 +73,7 @@ func TestDecide(t *testing.T) {
 			var state State
 			for _, s := range steps {
 				seen, complete := s.sightings()
-				d, news := state.Decide(seen, complete, time.Duration(s.at)*time.Second)
+				d, news := state.Decide(seen, len(seen), complete, time.Duration(s.at)*time.Second)
 				rightTarget := d.HasTarget == (s.target != "") && d.Target == identities[s.target]
 				if d.Block != s.block || news != s.news || !rightTarget {
 					t.Fatalf("%+v: got %+v and news %d", s, d, news)
@@ -85,7 +85,19 @@ func TestDecide(t *testing.T) {
 
 func TestAConflictNamesAnAddressOfEachCluster(t *testing.T) {
 	seen, _ := step{seen: "a1 none a2 b1"}.sightings()
-	if d, _ := new(State).Decide(seen, true, 0); d.Best.Addr != "a2" || d.Rival.Addr != "b1" {
+	if d, _ := new(State).Decide(seen, len(seen), true, 0); d.Best.Addr != "a2" || d.Rival.Addr != "b1" {
 		t.Errorf("got %+v", d)
+	}
+}
+
+func TestOneAddressIsNoMajorityWithItsLeaderOrASecondSession(t *testing.T) {
+	var state State
+	state.Decide([]Sighting{{Identity: Identity{Origin: 1}, Addr: "a", Listed: true}}, 2, true, 0)
+	state.Decide(nil, 2, true, 0)
+
+	wrong := Sighting{Identity: Identity{Origin: 2}, Addr: "a", Listed: true, Age: time.Hour}
+	leader := Sighting{Identity: wrong.Identity, Addr: "elsewhere", Age: time.Hour}
+	if d, _ := state.Decide([]Sighting{wrong, wrong, leader}, 2, true, time.Hour); d.Until != time.Hour+Delay {
+		t.Errorf("got %+v, want the whole wait", d)
 	}
 }

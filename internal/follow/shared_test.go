@@ -40,7 +40,7 @@ func TestTheCasesOfAllLibraries(t *testing.T) {
 				age := time.Duration(s.Ages[addr]) * time.Second
 				seen = append(seen, Sighting{Identity: identity(id), Addr: addr, Listed: true, Age: age, AgeAt: now})
 			}
-			d, _ := state.Decide(seen, true, now)
+			d, _ := state.Decide(seen, 3, true, now)
 			if d.Block != blocks[s.Acquire] || state.Followed().String() != table.Identities[s.Follows] {
 				t.Errorf("%s: %+v: got %+v, and follows %s", name, s, d, state.Followed())
 			}

@@ -105,7 +105,7 @@ export class Cluster implements Servers {
     const firstServing = Promise.race(probes.map(async (probe) => (await probe) ?? all));
     await within(limit, firstServing);
     await within(Math.min(Math.max(now() - began, MIN_STRAGGLE), MAX_STRAGGLE), all);
-    this.#choice.settle(now());
+    this.#choice.settle(this.urls, now());
     this.#needsRound = false;
   }
 
@@ -137,7 +137,7 @@ export class Cluster implements Servers {
     if (identity !== this.followed) this.#needsRound = true;
     // With several URLs, an age counts only in a round, because the followed identity may serve elsewhere.
     this.#see(endpoint, { identity, age: this.urls.length > 1 ? 0 : reply.age });
-    this.#choice.settle(now());
+    this.#choice.settle(this.urls, now());
 
     if (identity === this.followed || this.#countsForHolder(attempt, route, reply)) {
       const isDataLost = code === 'not_current' && (reply.body.lost || identity !== this.followed);

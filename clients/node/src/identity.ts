@@ -63,7 +63,7 @@ export class Choice {
   }
 
   /** Follows another identity if the rules allow it. Call it only when all URLs have had time to answer. */
-  settle(now: number): void {
+  settle(urls: string[], now: number): void {
     const identities = new Set(this.#serving.values());
     if (identities.size === 0) return;
     const [, newest] = this.#newest();
@@ -78,11 +78,11 @@ export class Choice {
     }
 
     this.#candidate ??= { identity: newest, since: now };
-    if (this.#waited(now) >= SWITCH_AFTER) {
+    if (this.#waited(urls, now) >= SWITCH_AFTER) {
       this.#follow(newest, `nothing else has served for ${SWITCH_AFTER / SECOND} s`, now);
     } else if (newest !== this.#announced) {
       this.#announced = newest;
-      this.#warn(this.#whyNot(now));
+      this.#warn(this.#whyNot(urls, now));
     }
   }
 
@@ -100,7 +100,7 @@ export class Choice {
     }
     if (this.#serving.size === 0) return { urls }; // the request itself shows what is wrong
     if (this.own().length > 0) return { urls: this.own() };
-    return { urls: [], refusal: { code: 'other_cluster', message: this.#whyNot(now) }, isDetour: true };
+    return { urls: [], refusal: { code: 'other_cluster', message: this.#whyNot(urls, now) }, isDetour: true };
   }
 
   /** Returns the route of a renewal, release or cancel. */
@@ -130,12 +130,16 @@ export class Choice {
    *
    * The age of another origin counts, as far as the followed identity was not seen meanwhile. That absence alone
    * proves nothing, because other clients may have renewed their locks while this one was idle.
+   * Most addresses must lead there, or one wrong address would win whenever the others are slow or electing.
    */
-  #waited(now: number): number {
+  #waited(urls: string[], now: number): number {
     if (!this.#candidate) return 0;
     const { identity, since } = this.#candidate;
     const isOtherOrigin = identity !== NONE && originOf(identity) !== originOf(this.followed);
-    const born = isOtherOrigin ? Math.min(...this.#born.values()) : Infinity;
+    const listed = [...new Set(urls)];
+    const hasMajority = 2 * listed.filter((url) => this.#serving.has(url)).length > listed.length;
+    const ageCounts = isOtherOrigin && hasMajority;
+    const born = ageCounts ? Math.min(...this.#born.values()) : Infinity;
     return now - Math.min(since, Math.max(born, this.#followedSeen));
   }
 
@@ -152,9 +156,9 @@ export class Choice {
     return undefined;
   }
 
-  #whyNot(now: number): string {
+  #whyNot(urls: string[], now: number): string {
     const [url, identity] = this.#newest();
-    const left = Math.ceil((SWITCH_AFTER - this.#waited(now)) / SECOND);
+    const left = Math.ceil((SWITCH_AFTER - this.#waited(urls, now)) / SECOND);
     return (
       `${url} has the identity ${identity}, but this client follows ${this.followed}: the server has lost its data ` +
       `or is another cluster, so earlier holders may still work; ` +

@@ -36,7 +36,7 @@ test('which identity a client follows', () => {
       for (const [url, identity] of Object.entries(serving)) {
         choice.see(url, { identity: identities[identity], age: (ages[url] ?? 0) * 1000 }, at * 1000);
       }
-      choice.settle(at * 1000);
+      choice.settle(urls, at * 1000);
       const route = choice.forAcquire(urls, at * 1000);
       const got = [choice.followed, describe(route), describe(choice.forHolder(urls))];
       const step = `${name}, at ${at}`;

@@ -194,6 +194,43 @@ def test_one_address_with_another_identity_is_used_after_250_s(proxy, server, ke
     assert "nothing else has served for 250 s" in caplog.text
 
 
+def become_old(node, name):
+    become(node, name)
+    node.headers["Ticketing-Age-Ms"] = "9000000"
+
+
+@pytest.mark.parametrize("state", ["slow", "electing"])
+def test_one_wrong_address_does_not_win_an_idle_client(proxy, second, key, state, suspend):
+    become(proxy, "A1")
+    become(second, None)
+    locks = tl.Locks([proxy.address, second.address])
+    use(locks, key)
+    suspend(300)
+
+    become_old(proxy, "B1")
+    thaw = threading.Event()
+    if state == "slow":
+        become(second, "A1")
+        second.always["ready"] = lambda send: thaw.wait(TIMEOUT) and send()
+    try:
+        fails(tl.Unavailable, locks.hold(key, wait=2), "this client follows")
+    finally:
+        thaw.set()
+
+
+def test_a_silent_address_does_not_delay_a_rebuild_of_long_ago(proxy, second, key, suspend):
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        locks = tl.Locks([proxy.address, second.address, f"127.0.0.1:{silent.getsockname()[1]}"])
+        become(proxy, "A1")
+        become(second, None)
+        use(locks, key)
+        suspend(300)
+
+        become_old(proxy, "B1")
+        become_old(second, "B1")
+        use(locks, key)
+
+
 def test_a_late_take_back_ends_no_accepted_grant(proxy, server, key):
     late_cancels = []
 

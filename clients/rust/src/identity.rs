@@ -1,6 +1,6 @@
 //! Decides which cluster a broker follows, from what it has seen and when (docs/CLIENT.md).
 
-use std::{fmt, sync::Arc, time::Duration};
+use std::{collections::HashSet, fmt, sync::Arc, time::Duration};
 
 use tokio::time::Instant;
 
@@ -144,8 +144,8 @@ impl Following {
         self.followed.is_some_and(|followed| identity.is_none_or(|identity| identity.origin != followed.origin))
     }
 
-    /// Takes all nodes that serve now.
-    pub fn decide(&mut self, seen: &[Sighting], now: Instant) -> Decision {
+    /// Takes all nodes that serve now, and the number of configured addresses.
+    pub fn decide(&mut self, seen: &[Sighting], addrs: usize, now: Instant) -> Decision {
         let seen = self.relevant(seen);
         let restored = self.follow_restore(&seen);
         if let Some((one, other)) = rivals(&seen) {
@@ -162,7 +162,8 @@ impl Following {
             return Decision { objection: None, news: restored };
         }
         let is_alone = seen.iter().all(|sighting| sighting.identity == latest.identity);
-        let replaced_for = if is_alone { self.replaced_for(&seen, now) } else { Duration::ZERO };
+        let age_counts = is_alone && is_majority(&seen, addrs);
+        let replaced_for = if age_counts { self.replaced_for(&seen, now) } else { Duration::ZERO };
         self.wait_for(latest.clone(), is_alone, replaced_for, now)
     }
 
@@ -288,6 +289,13 @@ fn rivals<'a>(seen: &[&'a Sighting]) -> Option<(&'a Sighting, &'a Sighting)> {
     Some((one, other))
 }
 
+/// Reports whether most configured addresses serve. An age counts only then, or one wrong address would win whenever
+/// the others are slow or electing.
+fn is_majority(seen: &[&Sighting], addrs: usize) -> bool {
+    let serving: HashSet<_> = seen.iter().filter(|node| node.listed).map(|node| &node.addr).collect();
+    2 * serving.len() > addrs
+}
+
 /// Returns a node of the highest generation. One without an identity comes last.
 fn latest<'a>(seen: &[&'a Sighting]) -> Option<&'a Sighting> {
     seen.iter().copied().max_by_key(|sighting| sighting.identity.map(|identity| identity.generation))
@@ -391,7 +399,7 @@ mod tests {
             let mut following = Following::default();
             for (second, seen, want, followed) in *steps {
                 let seen: Vec<_> = seen.split_whitespace().map(sighting).collect();
-                let decision = following.decide(&seen, start + Duration::from_secs(*second));
+                let decision = following.decide(&seen, 3, start + Duration::from_secs(*second));
                 assert_eq!(describe(decision), *want, "{story}, at {second} s");
                 assert_eq!(following.followed(), sighting(followed).identity, "{story}, at {second} s");
             }
@@ -417,7 +425,7 @@ mod tests {
                     Sighting { addr: addr.as_str().into(), identity: identity(name), age, listed: true }
                 };
                 let seen: Vec<_> = step["serving"].as_object().unwrap().iter().map(node).collect();
-                let decision = following.decide(&seen, now);
+                let decision = following.decide(&seen, 3, now);
                 following.note_presence(&seen, now);
 
                 let waits = matches!(decision.objection, Some(Objection::Stranger { .. }));

@@ -25,6 +25,9 @@ import (
 const (
 	shortWaitSeconds = 15
 	shortWait        = shortWaitSeconds * time.Second
+
+	// noWait is the limit for a client that skips the wait. It may log one, until most of the nodes have answered.
+	noWait = shortWait * 2 / 3
 )
 
 // shorten copies a source file into dir, and replaces the 250 that follows a text. It returns the path of the copy.
@@ -90,10 +93,11 @@ func (s rebuildScene) rebuild() {
 func (s rebuildScene) wantLocksWithoutAWait(t *testing.T) {
 	t.Helper()
 	for _, d := range s.drivers {
+		began := time.Now()
 		d.hold(d.name, scenarioLongLease, "wait=0")
 		d.held(0)
 		d.AwaitLog("following the identity")
-		if strings.Contains(d.Log(), "this client uses it in") {
+		if time.Since(began) > noWait {
 			t.Errorf("%s has waited:\n%s", d.name, d.Log())
 		}
 	}
@@ -135,10 +139,12 @@ func testWaitsOverlap(t *testing.T, s rebuildScene, program string) {
 
 	save(t, filepath.Dir(s.Nodes[0].Config), revision.ServedFile, "yes")
 	s.rebuild()
+	rebuilt := time.Now()
+	job.AwaitLog("uses it from now on")
+	followedAtOnce := time.Since(rebuilt) <= noWait
 	s.Nodes[0].AwaitLog("has served before")
 	s.wantLocksWithoutAWait(t)
 	code := job.Wait()
-	followedAtOnce := strings.Contains(job.Log(), "uses it from now on") && !strings.Contains(job.Log(), "so this client waits")
 	if code != 0 || !followedAtOnce {
 		t.Errorf("run: exit code %d:\n%s", code, job.Log())
 	}

@@ -210,11 +210,15 @@ class Choice:
 
         The age of another origin counts, as far as the followed identity was not seen meanwhile. That absence alone
         proves nothing, because other clients may have renewed their locks while this one was idle.
+        Most addresses must lead there, or one wrong address would win whenever the others are slow or electing.
         """
         if self._candidate is None:
             return 0
         is_other_origin = self._candidate != NO_IDENTITY and self.is_stranger(self._candidate)
-        born = min(self._born[address] for address in self._serving) if is_other_origin else math.inf
+        listed = set(self._addresses)
+        has_majority = 2 * len(listed & self._serving.keys()) > len(listed)
+        age_counts = is_other_origin and has_majority
+        born = min(self._born[address] for address in self._serving) if age_counts else math.inf
         return now - min(self._candidate_since, max(born, self._followed_seen))
 
     def _newest(self) -> str:

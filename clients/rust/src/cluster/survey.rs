@@ -205,7 +205,7 @@ impl Cluster {
 
     fn decide(&self, survey: &mut Survey, seen: &[Sighting], now: Instant) {
         let before = survey.following.followed().map(tracing::field::display);
-        let decision = survey.following.decide(seen, now);
+        let decision = survey.following.decide(seen, self.addrs().len(), now);
         let objection = decision.objection.map(explain);
         match decision.news {
             Some(News::Restored(node)) => tracing::info!(%node, before, "following a restored or recovered cluster"),

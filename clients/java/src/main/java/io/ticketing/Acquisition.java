@@ -14,7 +14,6 @@ import java.util.function.Consumer;
 
 /** One call that waits for the keys of a request. */
 final class Acquisition {
-    private static final String TOO_LATE = "too_late";
     /** All libraries acquire in this order, so two callers can't deadlock. */
     private static final Comparator<String> BYTE_ORDER =
             Comparator.comparing(key -> key.getBytes(UTF_8), Arrays::compareUnsigned);
@@ -131,7 +130,7 @@ final class Acquisition {
     private boolean acquireKeys(Hold hold, List<Claim> claims) throws InterruptedException {
         List<Long> tokens = new ArrayList<>(holding);
         for (String key : terms.keys().stream().sorted(BYTE_ORDER).toList()) {
-            checkInTime(key, TOO_LATE, "no request was sent", null);
+            checkInTime(key, "no request was sent", null);
             Claim claim = new Claim(locks, key, terms, tokens);
             claims.add(claim);
             Answer answer = decide(claim, hold);
@@ -139,7 +138,7 @@ final class Acquisition {
             answer.text("ignored").ifPresent(text -> warn("job \"" + key + "\": " + text));
             switch (answer.code()) {
                 case Answer.OK -> {
-                    checkInTime(key, TOO_LATE, "the grant came too late", null);
+                    checkInTime(key, "the grant came too late", null);
                     hold.add(claim, answer);
                     tokens.add(answer.token());
                 }
@@ -231,16 +230,16 @@ final class Acquisition {
         return true;
     }
 
-    /** Throws if it is too late for another attempt. The wait for another cluster keeps its own code. */
+    /** Throws if it is too late for another attempt. The wait for another cluster becomes the cause. */
     private void checkInTime(String key, Answer obstacle) {
-        String code = obstacle.is(Answer.OTHER_CLUSTER) ? Answer.OTHER_CLUSTER : TOO_LATE;
-        checkInTime(key, code, obstacle.toString(), obstacle.cause());
+        Throwable cause = obstacle.is(Answer.OTHER_CLUSTER) ? obstacle.exception("acquire", key) : obstacle.cause();
+        checkInTime(key, obstacle.toString(), cause);
     }
 
     /** Throws if it is too late for the work to start. */
-    private void checkInTime(String key, String code, String reason, Throwable cause) {
+    private void checkInTime(String key, String reason, Throwable cause) {
         if (limits.untilStartBy().isZero()) {
-            throw new TicketingException("acquire", key, code,
+            throw new TicketingException("acquire", key, "too_late",
                     "the work had to start by " + limits.startBy() + ": " + reason, cause);
         }
         if (terms.period() != null) {

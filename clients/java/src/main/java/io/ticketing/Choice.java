@@ -164,13 +164,17 @@ final class Choice {
      *
      * <p>The age of another origin counts, as far as the followed identity was not seen meanwhile. That absence alone
      * proves nothing, because other clients may have renewed their locks while this one was idle.
+     * Most addresses must lead there, or one wrong address would win whenever the others are slow or electing.
      */
     private long waited(long now) {
         if (candidate == null) {
             return 0;
         }
         boolean isOtherOrigin = !candidate.isNone() && isStranger(candidate);
-        long age = isOtherOrigin ? born.values().stream().mapToLong(time -> now - time).max().orElse(0) : 0;
+        Set<String> listed = Set.copyOf(addresses);
+        boolean hasMajority = 2 * listed.stream().filter(serving::containsKey).count() > listed.size();
+        boolean ageCounts = isOtherOrigin && hasMajority;
+        long age = ageCounts ? born.values().stream().mapToLong(time -> now - time).max().orElse(0) : 0;
         return Math.max(now - candidateSince, Math.min(age, now - followedSeen));
     }
 

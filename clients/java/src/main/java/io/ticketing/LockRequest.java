@@ -228,10 +228,7 @@ public final class LockRequest {
         return this;
     }
 
-    /**
-     * Ends the wait and all retries at this time, with the code {@code too_late}, or {@code other_cluster} if that was
-     * the cause. A later grant is cancelled.
-     */
+    /** Ends the wait and all retries at this time, with the code {@code too_late}. A later grant is cancelled. */
     public LockRequest startBy(Instant time) {
         startBy = Objects.requireNonNull(time);
         return this;

@@ -234,18 +234,27 @@ class IdentityTest {
         assertThat(first.sent("acquire")).hasSize(sent);
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void rebuildOfLongAgoCostsNoRunEvenWithoutRetries(boolean isList) throws Exception {
-        Locks locks = isList ? both : one;
-        become(first, "A1");
-        loseLeader(second);
+    /** Lets a client use A1, and idle for a day. Then the node belongs to an old B1. */
+    private void replaceWhileIdle(Locks locks, Proxy node) throws Exception {
+        become(node, "A1");
         locks.hold(key).close();
         nanos.addAndGet(ofHours(24).toNanos());
-        become(first, "B1");
-        first.ageMillis = ofHours(12).toMillis();
-        first.once.put("acquire", OTHER_CLUSTER);
-        locks.request(key).retryTime(ZERO).tryHold().orElseThrow().close();
+        become(node, "B1");
+        node.ageMillis = ofHours(12).toMillis();
+        node.once.put("acquire", OTHER_CLUSTER);
+    }
+
+    @Test
+    void rebuildOfLongAgoCostsNoRunEvenWithoutRetries() throws Exception {
+        replaceWhileIdle(one, first);
+        one.request(key).retryTime(ZERO).tryHold().orElseThrow().close();
+    }
+
+    @Test
+    void oneWrongAddressDoesNotWinDuringAnElection() throws Exception {
+        loseLeader(second);
+        replaceWhileIdle(both, first);
+        fails("other_cluster", both.request(key).retryTime(ZERO)::tryHold);
     }
 
     @Test
@@ -258,7 +267,12 @@ class IdentityTest {
         first.always.put("acquire", OTHER_CLUSTER);
         var job = new LockConfiguration(Instant.now(), key, ofHours(1), ofSeconds(8));
         assertThat(assertThrows(LockException.class, () -> new TicketingLockProvider(one).lock(job)))
-                .hasMessageContaining("other_cluster").hasMessageNotContainingAny("too_late", "no answer");
+                .hasMessageContaining("other_cluster").hasMessageNotContaining("no answer");
+
+        LockRequest request = one.request(key).startBy(Instant.now().plusSeconds(3));
+        TicketingException late = fails("too_late", request::hold);
+        assertThat(late).hasMessageContaining(identity("B1").toString());
+        assertThat(late.getCause()).hasMessageContaining(identity("B1").toString());
     }
 
     @Test
