@@ -21,7 +21,7 @@ func TestAnyAnswerAtAnOldAddressPreventsAMove(t *testing.T) {
 		"it has removed us":    {err: link.ErrRemoved},
 		"it refuses us":        {err: link.ErrRefused},
 	} {
-		r := &Replica{ctx: t.Context(), note: note{Lineage: &own.Lineage}, strangers: map[string]meeting{}}
+		r := &Replica{ctx: t.Context(), process: 1, note: note{Lineage: &own.Lineage}, strangers: map[string]meeting{}}
 		r.opts.Ask = func(context.Context, Member) (Status, error) { return Status{Introduction: c.answer}, c.err }
 		g := &generation{r: r}
 		err := g.checkVacated([]move{{id: "b", from: "old:1", to: "new:1"}})
