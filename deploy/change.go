@@ -164,12 +164,21 @@ func Renew(b *Bundle, o Options) (Change, error) {
 	switch {
 	case len(expired) == 0 || !out.canApply(&s):
 	case len(expired) == len(b.below("nodes")):
-		c.Steps[0] = "The nodes' certificates have expired, so apply can't connect. " + s.installStep(true)
+		c.Steps[0] = "The nodes' certificates have expired, so apply can't connect. " + s.expiredStep()
 	default:
 		const step = "apply can't connect to a node whose certificate has expired. Do this only for %s: %s"
-		c.Steps = slices.Insert(c.Steps, 1, fmt.Sprintf(step, strings.Join(expired, ", "), s.installStep(true)))
+		c.Steps = slices.Insert(c.Steps, 1, fmt.Sprintf(step, strings.Join(expired, ", "), s.expiredStep()))
 	}
 	return c, err
+}
+
+// expiredStep is installStep for nodes whose certificates have expired. They keep their program, because another one
+// needs a restart, which waits for a healthy cluster.
+func (s *Spec) expiredStep() string {
+	if s.has(TargetSystemd) {
+		return "Install each node again, one at a time: ticketing generate installer DIR ID --no-program | ssh root@HOST sh -s -- --restart --replace-keys"
+	}
+	return s.installStep(true)
 }
 
 // expiredNodes returns the IDs of the nodes whose certificates have expired. The zero time stands for now.

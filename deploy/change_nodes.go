@@ -36,7 +36,7 @@ func (s *Spec) growSteps() []string {
 	n := &s.Nodes[0]
 	switch s.Target {
 	case TargetSystemd, TargetDeb:
-		const step = "Install node %[1]s again, so that it knows the others: ticketing generate installer DIR %[1]s | ssh root@%s sh"
+		const step = "Install node %[1]s again, so that it knows the others: ticketing generate installer DIR %[1]s --no-program | ssh root@%s sh"
 		return []string{fmt.Sprintf(step, n.ID, n.host())}
 	case "":
 		return []string{fmt.Sprintf("If node %s runs from a copy of DIR/%s, copy that directory again.", n.ID, nodeDir(n.ID))}

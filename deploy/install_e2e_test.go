@@ -281,6 +281,7 @@ func TestAnInstallerChecksBeforeItInstallsItsPackage(t *testing.T) {
 	refuses(client, "0.3.0 can't open the data", "--replace")
 	setLevel("7")
 	refuses(nodeInstaller(t, older, deb), "a newer revision")
+	m.onlyChecks(nodeInstaller(t, newer.Bundle, deb))
 	m.mustRun(nodeInstaller(t, newer.Bundle, deb), "sh")
 	readFile(t, m.root, "installed")
 }

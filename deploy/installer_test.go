@@ -97,8 +97,34 @@ func TestAnInstallerWorksFromAPipeAndFromAFile(t *testing.T) {
 	}
 	m.mustRun(nodeInstaller(t, renewed.Bundle, nil), "sh")
 	foreign := render(t, specOf("a", TargetSystemd), Options{})
-	if out, err := m.run(nodeInstaller(t, foreign, nil), "sh"); err == nil || !strings.Contains(out, "--replace-keys") {
-		t.Errorf("the installer of another cluster: got %v\n%s", err, out)
+	before := tree(t, m.root)
+	for _, option := range []string{"--restart", "--replace"} {
+		out, err := m.run(nodeInstaller(t, foreign, nil), "sh", "-s", "--", option)
+		if err == nil || !strings.Contains(out, "--replace-keys") || tree(t, m.root) != before {
+			t.Errorf("the installer of another cluster with %s: got %v\n%s", option, err, out)
+		}
+	}
+	m.mustRun(nodeInstaller(t, foreign, nil), "sh", "-s", "--", "--replace-keys")
+}
+
+func TestAnInstallerThatOnlyChecksChangesNothingAndStays(t *testing.T) {
+	for target, program := range map[string][]byte{TargetSystemd: programFor(elf.EM_X86_64), TargetDeb: nil} {
+		m := newTestMachine(t)
+		m.onlyChecks(nodeInstaller(t, render(t, specOf("a", target), Options{}), program))
+	}
+}
+
+// onlyChecks saves an installer on the machine, and fails the test if --check fails or changes a file.
+func (m testMachine) onlyChecks(script []byte) {
+	m.t.Helper()
+	file := filepath.Join(m.root, "saved.sh")
+	if err := os.WriteFile(file, script, 0o600); err != nil {
+		m.t.Fatal(err)
+	}
+	before := tree(m.t, m.root)
+	out := m.mustRun(nil, "sh", file, "--check")
+	if tree(m.t, m.root) != before {
+		m.t.Errorf("--check has changed files:\n%s", out)
 	}
 }
 

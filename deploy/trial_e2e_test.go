@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
 // usedTrial creates the files of the package's server after it has granted a lock.
@@ -126,6 +128,21 @@ func TestPurgeKeepsWhateverIsLeftOfANode(t *testing.T) {
 		out := m.shell(purge)
 		if tree(t, m.root) != before {
 			t.Errorf("%s: the purge has changed files:\n%s", name, out)
+		}
+	}
+}
+
+func TestEachInstallationWarnsOfAPackageThatWouldEraseTheNode(t *testing.T) {
+	need.Tool(t, "dpkg-query")
+	m := trialMachine{newTestMachine(t), nodeFiles(t, "a", defaultDataDir)}
+	for _, status := range []string{"install ok installed", "deinstall ok config-files"} {
+		for version, want := range map[string]bool{"0.4.0": true, "0.5.0": false, "0.10.0": false} {
+			m.shell(fmt.Sprintf(`mkdir -p var/lib/dpkg
+				printf 'Package: ticketing\nStatus: %s\nVersion: %s\nArchitecture: all\n' > var/lib/dpkg/status`, status, version))
+			out := m.shell(installNode)
+			if strings.Contains(out, "a purge would delete") != want {
+				t.Errorf("%s, %s: want a warning: %v\n%s", version, status, want, out)
+			}
 		}
 	}
 }

@@ -38,7 +38,7 @@ func newGenerateInstaller(p *program) *cobra.Command {
 			if f.out == "" && isTerminalStream(p.stdout) {
 				return usageFault(cmd, errors.New("the installer contains secrets, and is not printed on a terminal: add | ssh root@HOST sh, or use --out"))
 			}
-			script, err := f.script(args[0], args[1:])
+			script, err := f.script(p, args[0], args[1:])
 			if err != nil {
 				return generateFault(args[0], err)
 			}
@@ -56,7 +56,7 @@ func newGenerateInstaller(p *program) *cobra.Command {
 }
 
 // script returns the installer of the client, or else of the node with the one ID.
-func (f *installerFlags) script(dir string, ids []string) ([]byte, error) {
+func (f *installerFlags) script(p *program, dir string, ids []string) ([]byte, error) {
 	b, err := deploy.Load(dir)
 	if err != nil {
 		return nil, err
@@ -64,6 +64,10 @@ func (f *installerFlags) script(dir string, ids []string) ([]byte, error) {
 	s, err := b.Spec()
 	if err != nil {
 		return nil, err
+	}
+	if b.AcceptsEarlierPrograms() {
+		fmt.Fprintf(p.stderr, "warning: releases before 0.5.0 still accept this bundle, and their installers can stop an upgraded node. "+
+			"To keep them out: ticketing generate render %s\n", printable(dir))
 	}
 
 	name, err := f.programFile(s)

@@ -132,7 +132,7 @@ func TestAnInstallerEndsARotationOnlyIfApplyCannot(t *testing.T) {
 	noErrors(t, expired.Bundle.Write(dir))
 	installAll()
 	h.run("for id in a b c; do ssh root@$id systemctl restart ticketing; done") // a reload rejects such certificates
-	h.exits(0, "ticketing generate renew locks; "+finish, "apply can't connect")
+	h.exits(0, "ticketing generate renew locks; "+finish, "apply can't connect", "--no-program")
 	h.exits(0, "! ticketing apply locks", "expired")
 	installAll(ends)
 	h.await("ticketing status --bundle locks --strict", "healthy voters: 3 of 3")

@@ -192,7 +192,7 @@ func TestNodeOutlivesTheRPMAndRunsTheProgramOfItsInstaller(t *testing.T) {
 
 	const install, restart = "ticketing generate installer locks a --program other | sh", " -s -- --restart"
 	m.enter("cp /usr/local/bin/ticketing /opt/first; cp /opt/first other; echo >> other")
-	m.shows("! "+install, "still runs its previous program")
+	m.shows(install, "A restart is due")
 	m.enter(install+restart, "cmp other /proc/$("+mainPID+")/exe")
 
 	m.enter("sed -i s,/usr/local/bin/ticketing,/opt/first, /etc/systemd/system/ticketing.service",
