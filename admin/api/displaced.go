@@ -44,7 +44,7 @@ func displacedHint(id string, hasIntactVoter bool) string {
 		return save + "Otherwise replace the node: ticketing generate add-node BUNDLE --id NEW --host HOST --replace " + id +
 			". Without a bundle, remove it, then add a node with a new ID."
 	}
-	return save + "Otherwise stop each server, move all but .granted out of its directory, start it, and run: ticketing snapshot restore FILE"
+	return save + "Otherwise stop each server, move all but .granted and .displaced out of its directory, start it, and run: ticketing snapshot restore FILE"
 }
 
 func (a *API) isDisplaced() bool { return a.Node.State().Displacement.Dir != "" }

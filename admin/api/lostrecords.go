@@ -13,9 +13,9 @@ import (
 const kindLostRecords = "lost_records"
 
 const (
-	hintRestore = "restore the newest backup: ticketing snapshot restore FILE. " +
+	hintRestore = "restore the last backup from before the loss: ticketing snapshot restore FILE. That ends all held locks, and none is granted for 250 s. " +
 		"To go on without the records instead: ticketing waive-grace-period " + Waiver
-	hintLostData    = "If a mount is missing, stop the server and mount it. If all nodes have lost their data, " + hintRestore
+	hintLostData    = "After the wait, jobs can run again or despite a pause. If a mount is missing, stop the server and mount it. If no server has the data, " + hintRestore
 	hintLostRecords = "Jobs can run again or despite a pause, and missed runs are not reported. " +
 		"If a mount is missing, stop the server, wait 250 s for its locks to expire, and mount it. If the data is gone for good, " + hintRestore
 )
@@ -36,13 +36,13 @@ func (a *API) addLostRecords(h *Health) {
 }
 
 func (a *API) whereBackupIs(st *node.State) string {
-	machine := "this machine"
+	machine, elsewhere := "this machine", "where you keep your backups"
 	if st.Clustered {
-		machine = "node " + st.ID
+		machine, elsewhere = "node "+st.ID, "on the other nodes, or "+elsewhere
 	}
 	newest, err := backups.Newest(a.backupDir)
 	if err != nil {
-		return fmt.Sprintf("found no backup in %s on %s, so look on the other nodes, or where you keep copies", a.backupDir, machine)
+		return fmt.Sprintf("found no backup in %s on %s, so look %s", a.backupDir, machine, elsewhere)
 	}
 
 	text := fmt.Sprintf("the newest backup on %s is %s, from %s", machine, newest[0].File, newest[0].Saved.UTC().Format(time.RFC3339))

@@ -36,7 +36,8 @@ func problemOf(err error) *answer.Problem {
 	case errors.Is(err, node.ErrSnapshotInProgress):
 		return rejected("Wait until it is finished, then try again.")
 	case errors.Is(err, replica.ErrNotFresh):
-		return rejected("Restore into a new cluster whose nodes have empty data directories, and keep the clients away until then.")
+		return rejected(`If you are repeating a restore, "ticketing jobs" shows whether it has taken effect. ` +
+			"Otherwise restore into a new cluster whose nodes have empty data directories, and keep the clients away until then.")
 	case errors.Is(err, replica.ErrBadSnapshot):
 		return rejected("Use another snapshot file.")
 	}

@@ -17,12 +17,13 @@ import (
 // acceptTimeout limits the wait for the entry that ends the report.
 const acceptTimeout = 2 * outcomeTimeout
 
-// hasServed reports whether this empty node has lost records by accident. Those who discard them on purpose keep
-// grantedFile and remove the other signs. A sign alone may be no more than the age of the node's files.
+// hasServed reports whether this empty node has lost records by accident. A deliberate discard keeps only grantedFile,
+// where "rm DIR/*" keeps all hidden files. A sign alone may be no more than the age of the node's files.
 func (r *Replica) hasServed() bool {
-	isCertain := r.opts.HasServed != nil && r.opts.HasServed()
+	isCertain := r.followsDisplacement() || r.opts.HasServed != nil && r.opts.HasServed()
 	hasGranted := r.hints.granted.value.Load() != nil && !r.followsTrial()
-	return isCertain || hasGranted && r.signOfEarlierLife() != ""
+	looksAccidental := r.hints.level.value.Load() != nil || r.signOfEarlierLife() != ""
+	return isCertain || hasGranted && looksAccidental
 }
 
 // hasLostData returns Status.LostData. The caller holds r.mu.

@@ -97,6 +97,20 @@ func TestOldFilesAreALossOnlyIfTheNodeHasGranted(t *testing.T) {
 	}
 }
 
+func TestOnlyADeliberateDiscardReportsNoLoss(t *testing.T) {
+	for other, isLoss := range map[string]bool{".unrelated": false, levelFile: true, displacedFile: true} {
+		dir := withGranted(t, "a", nil)
+		noError(t, os.WriteFile(filepath.Join(dir, "a", other), nil, 0o600))
+		inEmptyMesh(t, func(t *testing.T, m *mesh) {
+			m.start(t, meshMember("a"), []Member{meshMember("a")}, below(dir))
+			if other == displacedFile {
+				time.Sleep(GracePeriod)
+			}
+			m.wantLoss(t, isLoss)
+		})
+	}
+}
+
 func TestWaitingClusterTakesARestoreAtAnyNode(t *testing.T) {
 	for i := range 3 {
 		inEmptyMesh(t, func(t *testing.T, m *mesh) {

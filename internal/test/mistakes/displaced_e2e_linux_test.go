@@ -24,6 +24,7 @@ const (
 	emptyDir    = `rm -r "$0"/*`
 	copyOverDir = `cp -a "$0" "$0.copy" && rm -r "$0" && mv "$0.copy" "$0"`
 	keepGranted = `mkdir -p "$0" && find "$0" -mindepth 1 ! -name .granted -delete`
+	keepSigns   = `mkdir -p "$0" && find "$0" -mindepth 1 ! -name .granted ! -name .displaced -delete`
 )
 
 // onData runs a script. It freezes a running node meanwhile, so that none of its writes makes the script fail.
@@ -45,7 +46,7 @@ func rescue(t *testing.T, c *testcluster.Cluster, key string, token uint64) {
 	})
 	for _, n := range c.Nodes {
 		n.Stop()
-		onData(t, n, keepGranted)
+		onData(t, n, keepSigns)
 	}
 	for _, n := range c.Nodes {
 		n.Start()
