@@ -23,7 +23,7 @@ var layers = map[string][]string{
 	"admin":             {"admin", "core", "web"},
 	"telemetry":         {"core", "telemetry"},
 	"deploy":            {"core/config", "core/display", "core/link", "core/loopback", "core/service", "core/wire", "dashboards"},
-	"deploy/packaging":  {"deploy"},
+	"deploy/packaging":  {"deploy", "core/lock"},
 	"deploy/appliance":  {"deploy", "core/lock"},
 	"web":               {},
 	"dashboards":        {},
