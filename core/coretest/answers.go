@@ -103,7 +103,10 @@ func checkFairness(operations []Operation) error {
 			for _, first := range list {
 				inOrder := first.accepted.seq < second.call.seq
 				decided := first.Outcome == Granted || first.Outcome == TimedOut
-				if inOrder && decided && second.end.seq < first.end.seq {
+				// A process that wakes from a pause delivers its answers at one instant, in any order.
+				onlyDeliveredLater := first.end.at == second.end.at && first.Token < second.Token
+				overtaken := second.end.seq < first.end.seq && !onlyDeliveredLater
+				if inOrder && decided && overtaken {
 					return fmt.Errorf("granted out of order:\n%v\n%v", first, second)
 				}
 			}
