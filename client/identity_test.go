@@ -280,7 +280,7 @@ func TestTheWaitEndsWhenBothAgeAndAbsenceReach250s(t *testing.T) {
 				b := l.broker()
 				p := n.join(production, "")
 				n.set(func(n *fakeNode) { n.refuse = true })
-				l.sleep(time.Hour) // a quiet session is no absence
+				l.sleep(time.Hour) // a quiet session does not count as absence
 				p.announce(follow.Identity{}, false)
 				l.sleep(test.absence)
 

@@ -17,7 +17,7 @@ const maxQuietLead = time.Minute
 const hintTokensAhead = "A server has run with a fast clock, or this clock is slow: check the clocks. Locks work, and their tokens still rise. " +
 	"But until then, tokens can repeat or fall if you return to a snapshot of the disks, or empty a data directory without keeping .granted."
 
-// addTokensAhead adds an advisory while the fencing tokens are ahead of this node's clock. It is no warning, because
+// addTokensAhead adds an advisory while the fencing tokens are ahead of this node's clock. It is not a warning, because
 // that would fail "status --strict" for up to years, and nobody could end it.
 func (a *API) addTokensAhead(h *Health) {
 	st := a.Node.State()

@@ -150,7 +150,7 @@ func (r *Replica) forgetDisplacement() error {
 	return os.Remove(filepath.Join(r.opts.DataDir, displacedFile))
 }
 
-// blameDisplacement returns why a generation has ended. Missing files of a displaced directory are no reason to exit.
+// blameDisplacement returns why a generation has ended. Missing files of a displaced directory do not end the process.
 func (r *Replica) blameDisplacement(err error) error {
 	// A disk that hangs would also hang the check.
 	for _, own := range []error{errStopped, errHung, errDiverged, errSuperseded, ErrRemoved, ErrTooNew} {

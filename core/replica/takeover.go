@@ -72,7 +72,7 @@ func (g *generation) replaceVoter(change *recovery) error {
 // setAsideFile is what install.sh leaves beside grantedFile when it moves the records of a single server away.
 const setAsideFile = ".trial-set-aside"
 
-// followsTrial reports whether grantedFile is that of such a server, and so is no sign of lost records.
+// followsTrial reports whether grantedFile is that of such a server, and so does not indicate lost records.
 func (r *Replica) followsTrial() bool {
 	_, err := os.Stat(filepath.Join(r.opts.DataDir, setAsideFile))
 	return err == nil

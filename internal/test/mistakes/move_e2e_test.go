@@ -89,7 +89,7 @@ func TestCopiesOnNewAddressesElectNoLeaderBesideTheirOriginals(t *testing.T) {
 	awaitInStatus(t, copies, copies.Nodes[1], "node n1 doesn't agree")
 	wantNoLeader(t, copies.Nodes...)
 
-	t.Log("an admin says that they are no copies")
+	t.Log("an admin says that they are not copies")
 	copies.Kill()
 	copies.Start()
 	awaitStoredAddresses(t, copies)

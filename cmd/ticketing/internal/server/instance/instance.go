@@ -102,7 +102,8 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 	past := history.New(c.Node.Admin.HistoryMemory << 20)
 	i := &Instance{Config: c, telemetry: t, history: past, events: events.New(past.Add), runs: runs.New(c.Node.Admin.OutputMemory << 20)}
 	i.config.Store(&c.Node)
-	options := node.Options{Logger: c.Logger, Level: c.Level, Signs: &node.Signs{EarlierLife: c.EarlierLife, HasServed: c.HasServed, Serving: c.Serving}}
+	signs := &node.Signs{EarlierLife: c.EarlierLife, HasServed: c.HasServed, Serving: c.Serving}
+	options := node.Options{Logger: c.Logger, Level: c.Level, Signs: signs}
 	i.node, err = node.Start(ctx, c.Node, i.observe(i.withCatchUp(options)))
 	if err != nil {
 		i.stopWatching(ctx)
