@@ -69,7 +69,7 @@ func (b *Broker) acquire(ctx context.Context, began time.Duration, trail *timeli
 	if c.wait == 0 {
 		c.deadline = began + immediateTimeout
 	}
-	ticket := &Ticket{b: b, key: r.key, trace: r.trace}
+	ticket := &Ticket{ticketHook: b.hookOfTickets, b: b, key: r.key, trace: r.trace}
 	c.ticket, c.claim, c.trace = ticket, r.claim, r.trace
 	if r.claim != nil {
 		c.level = r.claim.level

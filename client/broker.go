@@ -20,6 +20,9 @@ const DefaultLease = 30 * time.Second
 // Broker connects a process to a lock server or a cluster. Create one per process and
 // share it. It is safe for concurrent use.
 type Broker struct {
+	brokerHook
+	hookOfTickets ticketHook
+
 	cfg         Config
 	hasLogger   bool        // the program has set Config.Logger
 	servers     any         // equal for brokers that are known to share their locks
@@ -141,6 +144,7 @@ func newBroker(cfg Config) (*Broker, error) {
 	if ownDial { // an address may lead anywhere
 		b.servers = b
 	}
+	b.setHooks()
 	b.calls.New = func() any { return &call{done: make(chan struct{}, 1)} }
 	return b, nil
 }

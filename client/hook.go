@@ -2,30 +2,41 @@ package client
 
 import (
 	"context"
-	"log/slog"
 
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/clienthook"
 )
 
-func init() {
-	clienthook.Query = func(ctx context.Context, broker any, r wire.Request) (*wire.Fields, error) {
-		return broker.(*Broker).query(ctx, r)
+// Broker and Ticket embed their hooks under these names, so that the fields are unexported.
+type (
+	brokerHook = clienthook.BrokerHook[HoldOptions]
+	ticketHook = clienthook.TicketHook
+)
+
+// setHooks creates the hook of b, and the one that its tickets copy.
+func (b *Broker) setHooks() {
+	b.brokerHook = clienthook.NewBrokerHook(b.queryForCommand, b.termsOf)
+	if b.hasLogger {
+		b.hookOfTickets = clienthook.NewTicketHook(b.cfg.Logger)
 	}
-	clienthook.Terms = func(broker any, key string, options any) (wire.Options, error) {
-		h, err := newHolder(broker.(*Broker), []string{key}, options.(HoldOptions))
-		if err != nil || h.terms == nil {
-			return wire.Options{}, err
-		}
-		return *h.terms, nil
+}
+
+// queryForCommand implements clienthook.Query.
+func (b *Broker) queryForCommand(ctx context.Context, r wire.Request) (*wire.Fields, error) {
+	answer, err := b.query(ctx, r)
+	if worthRetrying(err) {
+		return answer, clienthook.TransientError{Err: err}
 	}
-	clienthook.Logger = func(ticket any) *slog.Logger {
-		if t, ok := ticket.(*Ticket); ok {
-			return t.b.loudLogger()
-		}
-		return slog.Default()
+	return answer, err
+}
+
+// termsOf implements clienthook.Terms.
+func (b *Broker) termsOf(key string, options HoldOptions) (wire.Options, error) {
+	h, err := newHolder(b, []string{key}, options)
+	if err != nil || h.terms == nil {
+		return wire.Options{}, err
 	}
-	clienthook.WorthRetrying = worthRetrying
+	return *h.terms, nil
 }
 
 // linkToCommand takes what only "ticketing run" knows about a start from its context.

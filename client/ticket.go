@@ -34,6 +34,8 @@ func (d Domain) String() string {
 // Ticket is a held lock. It ends when it is released or detached, or when its lease
 // expires. It is safe for concurrent use.
 type Ticket struct {
+	ticketHook
+
 	b         *Broker
 	key       string
 	token     uint64

@@ -11,8 +11,6 @@ import (
 	"strconv"
 	"sync"
 	"time"
-
-	"github.com/ticketing-io/ticketing/internal/clienthook"
 )
 
 // DefaultFrozenAfter is the default of Fence.FrozenAfter.
@@ -103,7 +101,7 @@ func (f *Fence) endFrozenBlockers(ctx context.Context, ticket Ticket, session in
 		last = err
 		if err != nil && !logged {
 			logged = true
-			clienthook.Logger(ticket).LogAttrs(ctx, slog.LevelWarn, "fence: the check waits, and cannot end a frozen holder",
+			loggerOf(ticket).LogAttrs(ctx, slog.LevelWarn, "fence: the check waits, and cannot end a frozen holder",
 				slog.String("key", ticket.Key()), slog.Any("error", err))
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/internal/clienthook"
 )
 
@@ -142,6 +143,15 @@ func warnLate(ctx context.Context, ticket Ticket, late lateness) {
 	if count := lateWarnings.add(); count > maxLateWarnings {
 		return
 	}
-	clienthook.Logger(ticket).LogAttrs(ctx, slog.LevelWarn, "fence: late check: an update may be lost",
+	loggerOf(ticket).LogAttrs(ctx, slog.LevelWarn, "fence: late check: an update may be lost",
 		slog.String("key", ticket.Key()), slog.String("reason", string(late)), slog.String("advice", lateAdvice))
+}
+
+// loggerOf returns the logger of a ticket's broker, or else slog's default.
+func loggerOf(ticket Ticket) *slog.Logger {
+	t, ok := ticket.(*client.Ticket)
+	if !ok {
+		return slog.Default()
+	}
+	return clienthook.Logger(t)
 }

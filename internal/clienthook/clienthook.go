@@ -1,24 +1,78 @@
-// Package clienthook gives the commands what the Go library can do, but doesn't offer to its users. Package client sets the
-// functions when it is initialized. It imports this package, so a broker and its options have the type any here.
+// Package clienthook gives the commands what the Go library can do, but doesn't offer to its users.
+//
+// A client.Broker embeds a BrokerHook, and a client.Ticket a TicketHook, each under an unexported name. The hooks must have
+// no exported fields or methods, because those would become public. So only the functions of this package reach them.
 package clienthook
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"log/slog"
 
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-var (
-	// Query sends a wire.OpWatch or wire.OpDeclare once, and returns the fields of the answer. It waits up to 5 s for a server.
-	Query func(ctx context.Context, broker any, r wire.Request) (*wire.Fields, error)
-	// Terms returns the fields that Hold would send for its options.
-	Terms func(broker any, key string, options any) (wire.Options, error)
-	// Logger returns the logger of a ticket's broker, or else slog's default. Package fence uses it.
-	Logger func(ticket any) *slog.Logger
-	// WorthRetrying reports whether another attempt may succeed after an error of Query.
-	WorthRetrying func(error) bool
-)
+// Broker is a *client.Broker. Options is client.HoldOptions, which this package can't import. Callers don't need to name it.
+type Broker[Options any] interface {
+	hook() *BrokerHook[Options]
+}
+
+// BrokerHook has the private operations of one broker.
+type BrokerHook[Options any] struct {
+	query func(context.Context, wire.Request) (*wire.Fields, error)
+	terms func(key string, options Options) (wire.Options, error)
+}
+
+// NewBrokerHook returns a hook with a broker's implementations of Query and Terms.
+func NewBrokerHook[Options any](
+	query func(context.Context, wire.Request) (*wire.Fields, error),
+	terms func(key string, options Options) (wire.Options, error),
+) BrokerHook[Options] {
+	return BrokerHook[Options]{query: query, terms: terms}
+}
+
+func (h *BrokerHook[Options]) hook() *BrokerHook[Options] { return h }
+
+// Query sends a wire.OpWatch or wire.OpDeclare once, and returns the fields of the answer. It waits up to 5 s for a server.
+func Query[Options any](ctx context.Context, b Broker[Options], r wire.Request) (*wire.Fields, error) {
+	return b.hook().query(ctx, r)
+}
+
+// Terms returns the fields that Hold would send for its options.
+func Terms[Options any](b Broker[Options], key string, options Options) (wire.Options, error) {
+	return b.hook().terms(key, options)
+}
+
+// TransientError wraps an error of Query after which another attempt may succeed.
+type TransientError struct{ Err error }
+
+func (e TransientError) Error() string { return e.Err.Error() }
+func (e TransientError) Unwrap() error { return e.Err }
+
+// WorthRetrying reports whether another attempt may succeed after an error of Query.
+func WorthRetrying(err error) bool {
+	_, transient := errors.AsType[TransientError](err)
+	return transient
+}
+
+// Ticket is a *client.Ticket.
+type Ticket interface {
+	hook() *TicketHook
+}
+
+// TicketHook has what package fence needs from one ticket.
+type TicketHook struct {
+	logger *slog.Logger
+}
+
+// NewTicketHook returns a hook with the logger that the program has configured, which may be nil.
+func NewTicketHook(logger *slog.Logger) TicketHook { return TicketHook{logger: logger} }
+
+func (h *TicketHook) hook() *TicketHook { return h }
+
+// Logger returns the logger of a ticket's broker, or else slog's default.
+func Logger(t Ticket) *slog.Logger { return cmp.Or(t.hook().logger, slog.Default()) }
 
 // Start is what "ticketing run" and a Hold with a schedule tell each other.
 type Start struct {

@@ -30,7 +30,7 @@ func TestNewExportedNamesUseNoInternalTypes(t *testing.T) {
 func TestEachKindOfInternalUseIsFound(t *testing.T) {
 	t.Parallel()
 	dir := sample(t, map[string]string{
-		"internal/x/x.go": "package x\ntype T int\ntype Box[E any] struct{ Behind T }",
+		"internal/x/x.go": "package x\ntype T int\ntype Box[E any] struct{ Behind T }\ntype Sealed struct{ hidden T }",
 		"core/lock/lock.go": `package lock
 			import "` + module + `/internal/x"
 			const Constant = x.T(1)
@@ -40,6 +40,9 @@ func TestEachKindOfInternalUseIsFound(t *testing.T) {
 			type Generic[E x.T] struct{ Field *Generic[x.T] }
 			type Struct struct { x.T; hidden x.T; inner; Nested struct{ Deep chan x.Box[int] } }
 			type inner struct{ Promoted x.T }
+			type Hooked struct{ sealed; box }
+			type sealed = x.Sealed
+			type box = x.Box[int]
 			type Interface interface{ Method(x.T) }
 			type unreachable struct{ Field x.T }
 			func (*Struct) Method() (t [1]x.T) { return t }
@@ -54,6 +57,7 @@ func TestEachKindOfInternalUseIsFound(t *testing.T) {
 		want = append(want, "core/lock."+name+" uses internal/x.T")
 	}
 	want = append(want, "core/lock.Struct.Nested.Deep uses internal/x.Box", "internal/x.Box.Behind uses internal/x.T")
+	want = append(want, "core/lock.Hooked.box uses internal/x.Box")
 	slices.Sort(want)
 	if got := internalUses(t, dir); !slices.Equal(got, want) {
 		t.Errorf("got:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
@@ -118,7 +122,8 @@ func (w *typeWalk) visit(user string, t types.Type) {
 		}
 	case *types.Struct:
 		for field := range t.Fields() {
-			if field.Exported() || field.Embedded() {
+			isReachable := field.Exported() || field.Embedded() && hasExportedMembers(field.Type())
+			if isReachable {
 				w.visit(user+"."+field.Name(), field.Type())
 			}
 		}
@@ -134,6 +139,47 @@ func (w *typeWalk) visit(user string, t types.Type) {
 			w.visit(user, term.Type())
 		}
 	}
+}
+
+// hasExportedMembers reports whether a struct gains an exported field or method by embedding t.
+func hasExportedMembers(t types.Type) bool { return len(exportedMembers(t)) > 0 }
+
+// exportedMembers returns the exported fields and methods of a type or a pointer to it, including the promoted ones.
+func exportedMembers(t types.Type) (members []types.Object) {
+	t = withoutPointer(t)
+	receiver := t
+	if !types.IsInterface(t) {
+		receiver = types.NewPointer(t)
+	}
+	for method := range types.NewMethodSet(receiver).Methods() {
+		members = append(members, method.Obj())
+	}
+	members = append(members, fieldsOf(t, map[*types.Struct]bool{})...)
+	return slices.DeleteFunc(members, func(member types.Object) bool { return !member.Exported() })
+}
+
+// fieldsOf returns the fields of a struct, and of the structs that it embeds. seen ends cycles.
+func fieldsOf(t types.Type, seen map[*types.Struct]bool) (fields []types.Object) {
+	s, isStruct := withoutPointer(t).Underlying().(*types.Struct)
+	if !isStruct || seen[s] {
+		return nil
+	}
+	seen[s] = true
+	for field := range s.Fields() {
+		fields = append(fields, field)
+		if field.Embedded() {
+			fields = append(fields, fieldsOf(field.Type(), seen)...)
+		}
+	}
+	return fields
+}
+
+func withoutPointer(t types.Type) types.Type {
+	pointer, ok := types.Unalias(t).(*types.Pointer)
+	if ok {
+		return pointer.Elem()
+	}
+	return t
 }
 
 func (w *typeWalk) visitNamed(user string, t *types.Named) {
