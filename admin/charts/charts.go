@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/tick"
+	"github.com/ticketing-io/ticketing/internal/wakeup"
 )
 
 // The two spans, and the distance and number of their points.
@@ -96,7 +96,7 @@ func (c *Charts) run() {
 	defer close(c.done)
 	for {
 		select {
-		case <-time.After(tick.Until(shortStep)):
+		case <-time.After(wakeup.Until(shortStep)):
 			c.take()
 		case <-c.stop:
 			return

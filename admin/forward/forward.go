@@ -13,7 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/internal/tick"
+	"github.com/ticketing-io/ticketing/internal/wakeup"
 )
 
 // Limits of forwarded requests.
@@ -243,7 +243,7 @@ func (f *Forwarder) dial(ctx context.Context, to replica.Member) (net.Conn, erro
 // watch checks regularly whether the leader has changed. An old leader that is cut off may not know
 // that, and would not end the feeds itself.
 func (f *Forwarder) watch() {
-	look := tick.NewTicker(leaderLook)
+	look := wakeup.NewTicker(leaderLook)
 	defer look.Stop()
 	for {
 		select {

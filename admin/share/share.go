@@ -15,7 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/kept"
-	"github.com/ticketing-io/ticketing/internal/tick"
+	"github.com/ticketing-io/ticketing/internal/wakeup"
 )
 
 const (
@@ -125,7 +125,7 @@ func (c *copier) step(ctx context.Context) time.Duration {
 	}
 	from, ok := c.source(st)
 	if !ok {
-		return tick.Until(pause)
+		return wakeup.Until(pause)
 	}
 	if from.ID != c.from {
 		c.from, c.at = from.ID, c.complete.back()
@@ -147,7 +147,7 @@ func (c *copier) step(ctx context.Context) time.Duration {
 	if rest > pause {
 		return rest
 	}
-	return tick.Until(pause)
+	return wakeup.Until(pause)
 }
 
 // setLeads handles a change between leader and follower.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/replica/internal/store"
 	"github.com/ticketing-io/ticketing/internal/durable"
-	"github.com/ticketing-io/ticketing/internal/tick"
+	"github.com/ticketing-io/ticketing/internal/wakeup"
 )
 
 // A data directory is displaced if it is deleted, emptied, moved, replaced or mounted over while its node runs.
@@ -61,7 +61,7 @@ func (r *Replica) watchPlace(ended <-chan struct{}) {
 		<-ended
 		return
 	}
-	ticker := tick.NewTicker(placeCheck)
+	ticker := wakeup.NewTicker(placeCheck)
 	defer ticker.Stop()
 	for {
 		select {

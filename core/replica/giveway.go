@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/replica/internal/raftfix"
-	"github.com/ticketing-io/ticketing/internal/tick"
+	"github.com/ticketing-io/ticketing/internal/wakeup"
 )
 
 const (
@@ -23,7 +23,7 @@ func (g *generation) giveWay() {
 	if g.r.opts.Single {
 		return
 	}
-	check := tick.NewTicker(serveCheck)
+	check := wakeup.NewTicker(serveCheck)
 	defer check.Stop()
 	var term uint64
 	for idle := time.Duration(0); idle < serveTimeout; {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/tick"
+	"github.com/ticketing-io/ticketing/internal/wakeup"
 )
 
 const (
@@ -77,7 +77,7 @@ func healthOf(a answer, minApplied uint64) Health {
 // states depend on it. The leader asks once a second, the others less often. No wait is longer
 // than askPause, which peerFresh relies on.
 func (g *generation) watchPeers() {
-	rounds := tick.NewTicker(askPause)
+	rounds := wakeup.NewTicker(askPause)
 	defer rounds.Stop()
 	var minApplied uint64 // what this node had applied a round ago
 	leaderless := 0       // rounds without a leader

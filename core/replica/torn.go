@@ -13,7 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica/internal/raftfix"
 	"github.com/ticketing-io/ticketing/core/replica/internal/store"
-	"github.com/ticketing-io/ticketing/internal/tick"
+	"github.com/ticketing-io/ticketing/internal/wakeup"
 )
 
 // Tail says in which elections a node takes part. DESIGN.md explains the rules.
@@ -194,7 +194,7 @@ func (g *generation) watchTail() {
 	for {
 		pause := tailCheck
 		if g.r.tail() == TailIntact {
-			pause = tick.Until(askPause) // the waits for a quorum are measured by the clock, and are never shorter
+			pause = wakeup.Until(askPause) // the waits for a quorum are measured by the clock, and are never shorter
 		}
 		select {
 		case <-time.After(pause):

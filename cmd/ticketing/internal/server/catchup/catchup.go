@@ -13,7 +13,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/revision"
-	"github.com/ticketing-io/ticketing/internal/tick"
+	"github.com/ticketing-io/ticketing/internal/wakeup"
 )
 
 const (
@@ -247,7 +247,7 @@ func (u *CatchUp) yield(ctx context.Context) {
 func (u *CatchUp) pause(ctx context.Context) {
 	earliest := time.Now().Add(minPause)
 	select {
-	case <-time.After(tick.Until(roundPause)):
+	case <-time.After(wakeup.Until(roundPause)):
 	case <-u.hurry:
 	case <-ctx.Done():
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/contention"
-	"github.com/ticketing-io/ticketing/internal/tick"
+	"github.com/ticketing-io/ticketing/internal/wakeup"
 )
 
 const (
@@ -54,7 +54,7 @@ type watcher struct {
 func Run(ctx context.Context, c Config) {
 	w := &watcher{Config: c, started: time.Now(), reported: map[string]bool{}}
 	w.Record(events.Event{Kind: events.Started, Holder: lock.Holder{Name: w.State().ID}})
-	ticker := tick.NewTicker(tickTime)
+	ticker := wakeup.NewTicker(tickTime)
 	defer ticker.Stop()
 	for n := 1; ; n++ {
 		st, now := w.State(), time.Now()

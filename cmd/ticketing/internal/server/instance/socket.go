@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
-	"github.com/ticketing-io/ticketing/internal/tick"
+	"github.com/ticketing-io/ticketing/internal/wakeup"
 )
 
 // socketCheck is how often a server looks for the file of its local socket.
@@ -18,7 +18,7 @@ const socketCheck = time.Second
 // keepSocket opens the local socket again whenever its file is gone, until ctx ends. In a container, the file is in the data
 // directory, and "ticketing snapshot save" is needed most after that was emptied.
 func keepSocket(ctx context.Context, local net.Listener, port string, serve func(net.Listener)) {
-	ticker := tick.NewTicker(socketCheck)
+	ticker := wakeup.NewTicker(socketCheck)
 	defer ticker.Stop()
 	name := local.Addr().String()
 	own, _ := os.Stat(name) // without a result, the first check replaces the socket

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/tick"
+	"github.com/ticketing-io/ticketing/internal/wakeup"
 )
 
 const (
@@ -16,7 +16,7 @@ const (
 
 // beat requests the heartbeat URL while this node can grant locks, until the context ends.
 func (n *Notifier) beat(ctx context.Context, c Config) {
-	poll := tick.NewTicker(pollInterval)
+	poll := wakeup.NewTicker(pollInterval)
 	defer poll.Stop()
 	var due time.Time
 	var requested string // a corrected URL is requested at once

@@ -28,7 +28,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/runs"
-	"github.com/ticketing-io/ticketing/internal/tick"
+	"github.com/ticketing-io/ticketing/internal/wakeup"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
 )
 
@@ -83,7 +83,7 @@ func (n *Notifier) Run(ctx context.Context, c Config) {
 	defer running.Wait()
 	running.Go(func() { n.beat(ctx, c) })
 
-	poll := tick.NewTicker(pollInterval)
+	poll := wakeup.NewTicker(pollInterval)
 	defer poll.Stop()
 	var kept []runs.ID
 	for isFirst := true; ; {

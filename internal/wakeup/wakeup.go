@@ -1,9 +1,9 @@
-// Package tick lets the periodic work of a process share its wake-ups.
+// Package wakeup lets the periodic work of a process share its wake-ups.
 //
 // Waking an idle Go process for a timer takes several thread switches, which cost more than most periodic work.
 // So all ticks are at multiples of their period on the wall clock. Choose a period that divides a second, or
 // whole seconds. The wall clock only sets the phase: a step of it can shorten a wait, but never prolongs one.
-package tick
+package wakeup
 
 import (
 	"sync"

@@ -1,4 +1,4 @@
-package tick
+package wakeup
 
 import (
 	"testing"
