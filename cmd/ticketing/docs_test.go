@@ -1,36 +1,31 @@
 package main
 
 import (
+	"io/fs"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
-)
 
-func document(t *testing.T, name string) string {
-	t.Helper()
-	text, err := os.ReadFile(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
-}
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/help"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+)
 
 func TestTroubleshootingHasEachExitCode(t *testing.T) {
 	var documented []string
-	for line := range strings.Lines(sectionOf(document(t, "../../docs/troubleshooting.md"), "## Exit codes\n")) {
+	for line := range strings.Lines(clitest.SectionOf(clitest.Document(t, "docs/troubleshooting.md"), "## Exit codes\n")) {
 		row := regexp.MustCompile(`^\| (\d\S*) \|`).FindStringSubmatch(line)
 		if row != nil {
 			documented = append(documented, row[1])
 		}
 	}
 	var want []string
-	for _, table := range exitCodeTables(newRoot(newTestProgram())) {
-		for _, c := range table.codes {
-			if c.code != "0" && c.code != "0-255" {
-				want = append(want, c.code)
+	for _, table := range help.ExitCodeTables(newRoot(clitest.NewProgram())) {
+		for _, c := range table.Codes {
+			if c.Code != "0" && c.Code != "0-255" {
+				want = append(want, c.Code)
 			}
 		}
 	}
@@ -43,20 +38,24 @@ func TestTroubleshootingHasEachExitCode(t *testing.T) {
 
 // Each variable that the commands' source names is in "ticketing help environment", or is a setting of serve.
 func TestHelpHasEachVariable(t *testing.T) {
-	listed := append(knownEnv(), "SUDO_USER") // sudo sets it, not the user
-	for _, table := range envTables(newRoot(newTestProgram())) {
-		for _, v := range table.variables {
-			listed = append(listed, v.name)
+	listed := append(cli.KnownEnv(), "SUDO_USER") // sudo sets it, not the user
+	for _, table := range help.EnvTables(newRoot(clitest.NewProgram())) {
+		for _, v := range table.Variables {
+			listed = append(listed, v.Name)
 		}
 	}
 	variable := regexp.MustCompile(`"(TICKETING_[A-Z_]*[A-Z])[="]|[eE]nv\("([A-Z_]+)"\)`)
-	files, _ := filepath.Glob("*.go")
+	var files []string
+	for _, pattern := range []string{"*.go", "internal/*cmd/*.go", "internal/cli/*.go", "internal/cli/*/*.go"} {
+		matches, _ := fs.Glob(os.DirFS(clitest.Path(".")), "cmd/ticketing/"+pattern) // the patterns are valid
+		files = append(files, matches...)
+	}
 	found := 0
 	for _, file := range files {
 		if strings.HasSuffix(file, "_test.go") {
 			continue
 		}
-		for _, match := range variable.FindAllStringSubmatch(document(t, file), -1) {
+		for _, match := range variable.FindAllStringSubmatch(clitest.Document(t, file), -1) {
 			found++
 			if name := match[1] + match[2]; !slices.Contains(listed, name) {
 				t.Errorf("%s uses %s: add it to a list of envTables", file, name)
@@ -70,7 +69,7 @@ func TestHelpHasEachVariable(t *testing.T) {
 
 // Each TICKETING_ variable in the documents and in the help exists. A name that ends in "_" stands for several.
 func TestDocumentedVariablesExist(t *testing.T) {
-	known := append(knownEnv(), "TICKETING_UID", "TICKETING_GID", "TICKETING_TEST_") // see foreignEnv
+	known := append(cli.KnownEnv(), "TICKETING_UID", "TICKETING_GID", "TICKETING_TEST_") // see foreignEnv
 	for source, text := range documentation(t) {
 		for _, name := range regexp.MustCompile(`\bTICKETING_[A-Z_]*`).FindAllString(text, -1) {
 			exists := slices.ContainsFunc(known, func(k string) bool {
@@ -90,23 +89,16 @@ func documentation(t *testing.T) map[string]string {
 		"*.md", "docs/*.md", "dashboards/*.md", "clients/*/README.md", "*/DESIGN.md", "*/*/DESIGN.md",
 		"cmd/ticketing/help/*.md",
 	} {
-		files, err := filepath.Glob("../../" + pattern)
+		files, err := fs.Glob(os.DirFS(clitest.Path(".")), pattern)
 		if err != nil || len(files) == 0 {
 			t.Fatalf("%s: got %d documents: %v", pattern, len(files), err)
 		}
 		for _, file := range files {
-			texts[file] = document(t, file)
+			texts[file] = clitest.Document(t, file)
 		}
 	}
 	for name, cmd := range commands() {
 		texts["flags of "+name] = cmd.Flags().FlagUsages()
 	}
 	return texts
-}
-
-// sectionOf returns the text between a heading and the next heading of level 2.
-func sectionOf(doc, heading string) string {
-	_, rest, _ := strings.Cut(doc, "\n"+heading)
-	section, _, _ := strings.Cut(rest, "\n## ")
-	return section
 }

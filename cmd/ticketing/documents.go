@@ -35,10 +35,11 @@ func writeDocuments(dir, date string) error {
 	if err := os.MkdirAll(man, 0o755); err != nil {
 		return err
 	}
-	root := newRoot(&program{})
+	p := newProgram()
+	root := newRoot(p)
 	for _, page := range newBook(root).ManPages() {
 		title := fmt.Sprintf("%% %q \"1\" %q %q \"Ticketing\"\n",
-			strings.ToUpper(page.Name), day.Format("Jan 2006"), "Ticketing "+thisVersion().Version)
+			strings.ToUpper(page.Name), day.Format("Jan 2006"), "Ticketing "+p.Version)
 		roff := string(md2man.Render([]byte(title + page.Markdown)))
 		roff = strings.Replace(roff, "\n.SH ", manStyle+"\n.SH ", 1)
 		if err := os.WriteFile(filepath.Join(man, page.Name+".1"), []byte(roff), 0o644); err != nil {

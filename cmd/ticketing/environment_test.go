@@ -9,6 +9,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 )
 
 // A crontab sets one environment for commands and programs. A warning about a library's variable would be mailed
@@ -33,8 +36,8 @@ func TestCommandsKnowTheVariablesOfTheLibraries(t *testing.T) {
 			t.Fatalf("%s: found %d variables: %v", sources, len(names), err)
 		}
 		for _, name := range names {
-			p := program{env: []string{name + "=value"}}
-			if warnings := p.unknownEnv(); len(warnings) > 0 {
+			p := cli.Program{Env: []string{name + "=value"}}
+			if warnings := p.UnknownEnv(); len(warnings) > 0 {
 				t.Errorf("%s reads %s: add it to libraryEnv, or the commands warn: %s", sources, name, warnings[0])
 			}
 		}
@@ -44,19 +47,19 @@ func TestCommandsKnowTheVariablesOfTheLibraries(t *testing.T) {
 func TestTheClientCertificateComesFromFlagsOrVariables(t *testing.T) {
 	both := []string{"TICKETING_CLIENT_CERT=env.pem", "TICKETING_CLIENT_KEY=env-key.pem"}
 	for name, c := range map[string]struct {
-		flags clientFlags
+		flags lockcli.Flags
 		env   []string
 		want  string
 	}{
-		"variables":       {clientFlags{tls: true}, both, "env.pem env-key.pem <nil>"},
-		"one file":        {clientFlags{tls: true}, both[:1], "env.pem env.pem <nil>"},
-		"flags win":       {clientFlags{tls: true, cert: "a.pem", key: "a-key.pem"}, both, "a.pem a-key.pem <nil>"},
-		"without TLS":     {clientFlags{}, both, "  <nil>"},
-		"one is missing":  {clientFlags{tls: true}, both[1:], "TICKETING_CLIENT_CERT and TICKETING_CLIENT_KEY must be used together"},
-		"half of a flag":  {clientFlags{tls: true, cert: "a.pem"}, both, "--cert and --key must be used together"},
-		"flag, but plain": {clientFlags{cert: "a.pem", key: "a-key.pem"}, nil, "--cert requires --tls or --ca"},
+		"variables":       {lockcli.Flags{Tls: true}, both, "env.pem env-key.pem <nil>"},
+		"one file":        {lockcli.Flags{Tls: true}, both[:1], "env.pem env.pem <nil>"},
+		"flags win":       {lockcli.Flags{Tls: true, Cert: "a.pem", Key: "a-key.pem"}, both, "a.pem a-key.pem <nil>"},
+		"without TLS":     {lockcli.Flags{}, both, "  <nil>"},
+		"one is missing":  {lockcli.Flags{Tls: true}, both[1:], "TICKETING_CLIENT_CERT and TICKETING_CLIENT_KEY must be used together"},
+		"half of a flag":  {lockcli.Flags{Tls: true, Cert: "a.pem"}, both, "--cert and --key must be used together"},
+		"flag, but plain": {lockcli.Flags{Cert: "a.pem", Key: "a-key.pem"}, nil, "--cert requires --tls or --ca"},
 	} {
-		cfg, err := c.flags.config(&program{env: c.env})
+		cfg, err := c.flags.Config(&cli.Program{Env: c.env})
 		if got := fmt.Sprintf("%s %s %v", cfg.TLS.CertFile, cfg.TLS.KeyFile, err); !strings.HasSuffix(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}

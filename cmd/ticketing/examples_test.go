@@ -2,13 +2,16 @@ package main
 
 import (
 	"fmt"
-	"path/filepath"
+	"io/fs"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 )
 
 var (
@@ -116,7 +119,7 @@ func shellCalls(line string) (calls [][]string) {
 
 // parseCall checks the command, the flags with their values, and the arguments of a call. It runs nothing.
 func parseCall(args []string) error {
-	root := newRoot(newTestProgram())
+	root := newRoot(clitest.NewProgram())
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
 	cmd, rest, err := root.Find(args)
@@ -152,10 +155,10 @@ func TestExamplesOfTheHelpParse(t *testing.T) {
 		}
 	}
 
-	files, _ := filepath.Glob("help/*.md")
+	files, _ := fs.Glob(os.DirFS(clitest.Path(".")), "cmd/ticketing/help/*.md")
 	checked := 0
 	for _, file := range files {
-		for line := range strings.Lines(strings.ReplaceAll(document(t, file), "\\\n", " ")) {
+		for line := range strings.Lines(strings.ReplaceAll(clitest.Document(t, file), "\\\n", " ")) {
 			if !strings.HasPrefix(line, "    ") {
 				continue
 			}

@@ -8,7 +8,16 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/help"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/help"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/settings"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/deploycmd"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/repaircmd"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/servecmd"
 )
 
 // helpTexts are the source of the help, the man pages and docs/COMMANDS.md. DESIGN.md describes their format.
@@ -42,30 +51,30 @@ func addHelp(root *cobra.Command) {
 
 // newBook reads helpTexts, and fills in the lists and values that the program knows.
 func newBook(root *cobra.Command) *help.Book {
-	clientSet := flagsOf(new(clientFlags).add)
-	adminSet := flagsOf(new(remoteFlags).add)
-	settings := flagsOf(func(cmd *cobra.Command) { addKeyFlags(cmd.Flags()) })
+	clientSet := flagsOf(new(lockcli.Flags).Add)
+	adminSet := flagsOf(new(admincli.Flags).Add)
+	settingSet := flagsOf(func(cmd *cobra.Command) { servecmd.AddKeyFlags(cmd.Flags()) })
 	common := flagsOf(func(cmd *cobra.Command) {
-		jsonFlag(cmd, new(bool))
-		reasonFlag(cmd)
-		new(changeFlags).register(cmd)
+		cli.JSONFlag(cmd, new(bool))
+		admincli.ReasonFlag(cmd)
+		new(deploycmd.ChangeFlags).Register(cmd)
 	})
 
 	known := strings.NewReplacer(
 		"{{client flags}}", help.FlagList(clientSet),
 		"{{admin flags}}", help.FlagList(adminSet),
 		"{{common flags}}", help.FlagList(common),
-		"{{exit codes}}", allExitCodes(root),
-		"{{exit codes of run}}", exitCodeList(runExitCodes),
-		"{{exit codes of apply}}", exitCodeList(applyExitCodes),
-		"{{exit codes of support}}", exitCodeList(supportExitCodes),
-		"{{environment}}", allVariables(root),
-		"{{variables of a job}}", variableList(jobEnv),
-		"{{stop times}}", stopTimes(),
-		"{{reloaded settings}}", codeList(reloadedSettings()),
-		"{{default address}}", defaultAddr,
-		"{{installed config}}", installedConfig,
-		"{{grace period}}", gracePeriod,
+		"{{exit codes}}", help.AllExitCodes(root),
+		"{{exit codes of run}}", help.ExitCodeList(exitcode.OfRun),
+		"{{exit codes of apply}}", help.ExitCodeList(exitcode.OfApply),
+		"{{exit codes of support}}", help.ExitCodeList(exitcode.OfSupport),
+		"{{environment}}", help.AllVariables(root),
+		"{{variables of a job}}", help.VariableList(cli.JobEnv),
+		"{{stop times}}", runcmd.StopTimes(),
+		"{{reloaded settings}}", help.CodeList(servecmd.ReloadedSettings()),
+		"{{default address}}", lockcli.DefaultAddr,
+		"{{installed config}}", settings.InstalledFile,
+		"{{grace period}}", repaircmd.GracePeriod,
 	)
 	text := func(name string) string {
 		data, err := helpTexts.ReadFile("help/" + name)
@@ -87,7 +96,7 @@ func newBook(root *cobra.Command) *help.Book {
 	}, []help.SharedFlags{
 		{Flags: clientSet, Word: "CLIENT-FLAGS", Topic: "client-flags"},
 		{Flags: adminSet, Word: "ADMIN-FLAGS", Topic: "admin-flags"},
-		{Flags: settings, Word: "SETTINGS"},
+		{Flags: settingSet, Word: "SETTINGS"},
 		{Flags: common},
 	})
 }

@@ -1,9 +1,9 @@
 package main
 
 import (
+	"io/fs"
 	"os"
 	"path"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,12 +13,14 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/help"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/help"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 )
 
 // commands returns all commands that are not hidden, by name without "ticketing".
 func commands() map[string]*cobra.Command {
-	root := newRoot(newTestProgram())
+	root := newRoot(clitest.NewProgram())
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
 	all := map[string]*cobra.Command{}
@@ -47,23 +49,23 @@ func addBelow(all map[string]*cobra.Command, name string, cmd *cobra.Command) {
 // helpOf returns what a command line prints that asks for help.
 func helpOf(t *testing.T, line string) string {
 	t.Helper()
-	r := ticketing(t, nil, strings.Fields(line)...)
-	if r.code != exitOK || r.stderr != "" {
+	r := clitest.Run(t, nil, strings.Fields(line)...)
+	if r.Code != exitcode.OK || r.Stderr != "" {
 		t.Fatalf("%s: %v", line, r)
 	}
-	return r.stdout
+	return r.Stdout
 }
 
 func TestCommandsPageIsGenerated(t *testing.T) {
-	const file, maxWords = "../../docs/COMMANDS.md", 7000
-	want := newBook(newRoot(newTestProgram())).Reference()
-	if *update {
-		if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
+	const file, maxWords = "docs/COMMANDS.md", 7000
+	want := newBook(newRoot(clitest.NewProgram())).Reference()
+	if *clitest.Update {
+		if err := os.WriteFile(clitest.Path(file), []byte(want), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	if document(t, file) != want {
+	if clitest.Document(t, file) != want {
 		t.Error("COMMANDS.md differs from its source: edit cmd/ticketing/help, and run go test -update")
 	}
 	if words := len(strings.Fields(want)); words > maxWords {
@@ -76,7 +78,7 @@ func TestLayoutOfTheHelp(t *testing.T) {
 	for name, line := range map[string]string{
 		"ticketing": "--help", "run": "run --help", "snapshot": "snapshot -h", "recover-full": "help recover",
 	} {
-		golden(t, "help/"+name, helpOf(t, line))
+		clitest.Golden(t, "help/"+name, helpOf(t, line))
 	}
 }
 
@@ -98,7 +100,7 @@ func TestHelpFitsAScreen(t *testing.T) {
 }
 
 func TestEveryCommandHasItsHelp(t *testing.T) {
-	reference := newBook(newRoot(newTestProgram())).Reference()
+	reference := newBook(newRoot(clitest.NewProgram())).Reference()
 	for name, cmd := range commands() {
 		short, full := helpOf(t, name+" --help"), helpOf(t, "help "+name)
 		isTopic := cmd.IsAdditionalHelpTopicCommand()
@@ -132,11 +134,11 @@ func TestEveryCommandHasItsHelp(t *testing.T) {
 // A text about a command or a flag that doesn't exist, or below a misspelled heading, would be lost in silence.
 func TestHelpTextsAreAllUsed(t *testing.T) {
 	all := commands()
-	files, _ := filepath.Glob("help/*.md")
+	files, _ := fs.Glob(os.DirFS(clitest.Path(".")), "cmd/ticketing/help/*.md")
 	var cmd *cobra.Command
 	var section string
 	for _, file := range files {
-		for line := range strings.SplitSeq(document(t, file), "\n") {
+		for line := range strings.SplitSeq(clitest.Document(t, file), "\n") {
 			marker, text, _ := strings.Cut(line, " ")
 			switch {
 			case marker == "#":
@@ -186,7 +188,7 @@ func checkLinks(t *testing.T, name, text string) {
 	for _, rest := range links {
 		target := strings.Fields(rest)[0]
 		page, anchor, _ := strings.Cut(target, "#")
-		headings := headingLine.FindAllStringSubmatch(document(t, "../../docs/"+page), -1)
+		headings := headingLine.FindAllStringSubmatch(clitest.Document(t, "docs/"+page), -1)
 		exists := slices.ContainsFunc(headings, func(heading []string) bool {
 			words := punctuation.ReplaceAllString(strings.ToLower(heading[1]), "")
 			return strings.ReplaceAll(words, " ", "-") == anchor
@@ -214,7 +216,7 @@ func TestHelpHasWhatInstallersLookFor(t *testing.T) {
 // The package has no manual, so the man page must explain run and its exit codes.
 func TestManPages(t *testing.T) {
 	pages := map[string]string{}
-	for _, page := range newBook(newRoot(newTestProgram())).ManPages() {
+	for _, page := range newBook(newRoot(clitest.NewProgram())).ManPages() {
 		pages[page.Name] = page.Markdown
 	}
 	for name := range commands() {
@@ -224,8 +226,8 @@ func TestManPages(t *testing.T) {
 	}
 
 	wanted := []string{"A job can run twice", "one machine runs the job", "`--client-file FILE`", "`TICKETING_FENCE`"}
-	for _, c := range runExitCodes {
-		wanted = append(wanted, "`"+c.code+"`\n: "+c.text)
+	for _, c := range exitcode.OfRun {
+		wanted = append(wanted, "`"+c.Code+"`\n: "+c.Text)
 	}
 	for _, want := range wanted {
 		if !strings.Contains(pages["ticketing-run"], want) {
@@ -236,9 +238,9 @@ func TestManPages(t *testing.T) {
 
 func TestCompletionScripts(t *testing.T) {
 	for _, shell := range []string{"bash", "zsh", "fish", "powershell"} {
-		r := ticketing(t, nil, "completion", shell)
-		if r.code != exitOK || !strings.Contains(r.stdout, "ticketing") {
-			t.Errorf("completion %s: exit code %d, %d bytes", shell, r.code, len(r.stdout))
+		r := clitest.Run(t, nil, "completion", shell)
+		if r.Code != exitcode.OK || !strings.Contains(r.Stdout, "ticketing") {
+			t.Errorf("completion %s: exit code %d, %d bytes", shell, r.Code, len(r.Stdout))
 		}
 
 		text := helpOf(t, "completion "+shell+" --help") // cobra brings it

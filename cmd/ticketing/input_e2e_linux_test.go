@@ -14,6 +14,8 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/internal/legacy"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -31,7 +33,7 @@ var savedAs = map[string]func(string) string{
 // wantOutput runs a command line, and checks its exit code and a part of its output.
 func wantOutput(t *testing.T, code int, part string, env []string, args ...string) {
 	t.Helper()
-	if r := ticketing(t, env, args...); r.code != code || !strings.Contains(r.stdout+r.stderr, part) {
+	if r := clitest.Run(t, env, args...); r.Code != code || !strings.Contains(r.Stdout+r.Stderr, part) {
 		t.Fatalf("%q: want exit code %d and %q, got %v", args, code, part, r)
 	}
 }
@@ -64,18 +66,18 @@ func TestEveryFileWorksAsPeopleSaveIt(t *testing.T) {
 
 			const node, ca = "locks/nodes/a/", "locks/clients/app/ca.pem"
 			wantOutput(t, 0, ": ok", nil, "check-config", node+"ticketing.toml")
-			s := startServer(t, "--client-tokens-file", node+"tokens", "--tls-cert", node+"tls/server.pem", "--tls-key", node+"tls/server-key.pem",
+			s := clitest.StartServer(t, "--client-tokens-file", node+"tokens", "--tls-cert", node+"tls/server.pem", "--tls-key", node+"tls/server-key.pem",
 				"--admin-credentials-file", node+"admin-credentials", "--admin-audit-file", filepath.Join(t.TempDir(), "audit"),
 				"--admin-cert", node+"tls/admin.pem", "--admin-key", node+"tls/admin-key.pem")
-			acquireToken(t, s.env(), "k", "--token-file", "locks/clients/app/token", "--ca", ca)
-			acquireToken(t, s.env("TICKETING_TOKEN="+clean["locks/clients/app/token"], "TICKETING_CA="+ca+"\r"), "k2")
+			clitest.AcquireToken(t, s.Env(), "k", "--token-file", "locks/clients/app/token", "--ca", ca)
+			clitest.AcquireToken(t, s.Env("TICKETING_TOKEN="+clean["locks/clients/app/token"], "TICKETING_CA="+ca+"\r"), "k2")
 			locks := []string{"locks", "list", "--admin", "https://" + s.Admin, "--ca", ca, "--credential-file"}
-			testenv.Await(t, "the admin server", func() bool { return ticketing(t, nil, append(locks, "locks/admins/admin/admin-token")...).code == 0 })
+			testenv.Await(t, "the admin server", func() bool { return clitest.Run(t, nil, append(locks, "locks/admins/admin/admin-token")...).Code == 0 })
 
 			for token, hint := range map[string]string{`"secret"`: "quotes", "app=secret": "name=TOKEN", "# app\nsecret": "several lines", strings.Repeat("x", 5000): "4096 bytes"} {
-				file := writeFile(t, "token", change(token))
+				file := clitest.WriteFile(t, "token", change(token))
 				for _, args := range [][]string{{"acquire", "k", "--ca", ca, "--token-file", file}, append(locks, file)} {
-					if r := ticketing(t, s.env(), args...); r.code == 0 || !strings.Contains(r.stderr, hint) || strings.Contains(r.stderr, "secret") {
+					if r := clitest.Run(t, s.Env(), args...); r.Code == 0 || !strings.Contains(r.Stderr, hint) || strings.Contains(r.Stderr, "secret") {
 						t.Errorf("%s: want %q, got %v", args[0], hint, r)
 					}
 				}
@@ -90,13 +92,13 @@ func TestEveryFileWorksAsPeopleSaveIt(t *testing.T) {
 					t.Errorf("render did not keep %s", file)
 				}
 			}
-			wantOutput(t, exitError, "byte order mark", nil, "audit", "verify", writeFile(t, "audit", change("{}\n")))
+			wantOutput(t, exitcode.Error, "byte order mark", nil, "audit", "verify", clitest.WriteFile(t, "audit", change("{}\n")))
 		})
 	}
 }
 
 func TestAmbiguousSettingsKeepTheirMeaningWithWarning(t *testing.T) {
-	file := writeFile(t, "ticketing.toml", "")
+	file := clitest.WriteFile(t, "ticketing.toml", "")
 	for variable, want := range map[string]string{
 		"TICKETING_DATA_DIR=~/locks":                      "~ is not expanded",
 		`TICKETING_DATA_DIR="/locks"`:                     "the quotes count as part of the path",
@@ -125,11 +127,11 @@ func TestUnknownVariables(t *testing.T) {
 	for _, a := range legacy.Variables {
 		quiet = append(quiet, a.Old+"=x", a.New+"=x")
 	}
-	if warnings := newTestProgram(quiet...).unknownEnv(); warnings != nil {
+	if warnings := clitest.NewProgram(quiet...).UnknownEnv(); warnings != nil {
 		t.Error(warnings)
 	}
 
-	line := startServerWith(t, []string{"TICKETING_DATADIR=secret"}).AwaitLog("TICKETING_DATA_DIR")
+	line := clitest.StartServerWith(t, []string{"TICKETING_DATADIR=secret"}).AwaitLog("TICKETING_DATA_DIR")
 	if !strings.Contains(line, `"level":"WARN"`) || strings.Contains(line, "secret") {
 		t.Errorf("got log line %s", line)
 	}
@@ -152,7 +154,7 @@ func TestEveryDurationFlagTakesDaysAndWords(t *testing.T) {
 }
 
 func TestHugeFilesAreRefused(t *testing.T) {
-	file := writeFile(t, "huge", "")
+	file := clitest.WriteFile(t, "huge", "")
 	if err := os.Truncate(file, 1<<30); err != nil {
 		t.Fatal(err)
 	}
@@ -162,7 +164,7 @@ func TestHugeFilesAreRefused(t *testing.T) {
 		"check-config FILE", "generate render FILE", "admin credential list --file FILE",
 	} {
 		args := strings.Fields(strings.NewReplacer("FILE", file, "ADDR", testenv.FreeAddr(t)).Replace(line))
-		if r := ticketing(t, nil, args...); r.code == 0 || !strings.Contains(r.stderr, "too large: the limit is") {
+		if r := clitest.Run(t, nil, args...); r.Code == 0 || !strings.Contains(r.Stderr, "too large: the limit is") {
 			t.Errorf("%s: %v", line, r)
 		}
 	}
@@ -171,7 +173,7 @@ func TestHugeFilesAreRefused(t *testing.T) {
 func TestTypographicCharactersInTOMLAreNamed(t *testing.T) {
 	for text, want := range map[string]string{"# “a”\nname =\u00a0'a'": "U+00A0", "name = “a”": "U+201C"} {
 		for _, command := range []string{"check-config", "generate render", "admin credential list --file"} {
-			wantOutput(t, exitError, "typographic space or quote ("+want, nil, append(strings.Fields(command), writeFile(t, "a.toml", text))...)
+			wantOutput(t, exitcode.Error, "typographic space or quote ("+want, nil, append(strings.Fields(command), clitest.WriteFile(t, "a.toml", text))...)
 		}
 	}
 }

@@ -5,17 +5,20 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 )
 
 func TestOldFlagsOfInitWriteTheSameFileAsTheNewOnes(t *testing.T) {
 	written := func(flags string) (text string, warnings int) {
 		file := filepath.Join(t.TempDir(), "cluster.toml")
-		r := ticketing(t, nil, append([]string{"generate", "init", "--host", "a.example.com", "--out", file}, strings.Fields(flags)...)...)
+		r := clitest.Run(t, nil, append([]string{"generate", "init", "--host", "a.example.com", "--out", file}, strings.Fields(flags)...)...)
 		data, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatalf("%s: %v", flags, r)
 		}
-		return string(data), strings.Count(r.stderr, "deprecated")
+		return string(data), strings.Count(r.Stderr, "deprecated")
 	}
 	for old, current := range map[string]string{
 		"--tls off --acknowledge plain-clients":                         "--tls off --allow-plaintext",
@@ -34,7 +37,7 @@ func TestOldFlagsStillNeedTheirConfirmation(t *testing.T) {
 		"generate init --acknowledge true":   "invalid --acknowledge",
 		"recover --without-quiet-period yes": "requires confirmation",
 	} {
-		if r := ticketing(t, nil, strings.Fields(line)...); r.code != exitUsage || !strings.Contains(r.stderr, want) {
+		if r := clitest.Run(t, nil, strings.Fields(line)...); r.Code != exitcode.Usage || !strings.Contains(r.Stderr, want) {
 			t.Errorf("%s: %v", line, r)
 		}
 	}
@@ -47,8 +50,8 @@ func TestBothVariablesNameTheCredentialsFile(t *testing.T) {
 		"new":  {"TICKETING_ADMIN_CREDENTIALS_FILE=new"},
 		"wins": {"TICKETING_ADMIN_CREDENTIALS_FILE=wins", "ADMIN_CREDENTIALS_FILE=loses"},
 	} {
-		r := ticketing(t, env, "admin", "credential", "add", "alice", "--role", "admin")
-		if _, err := os.Stat(want); err != nil || strings.Contains(r.stderr, "deprecated") == (want == "new") {
+		r := clitest.Run(t, env, "admin", "credential", "add", "alice", "--role", "admin")
+		if _, err := os.Stat(want); err != nil || strings.Contains(r.Stderr, "deprecated") == (want == "new") {
 			t.Errorf("%v: %v: %v", env, err, r)
 		}
 	}

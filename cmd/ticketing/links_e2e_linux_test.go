@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -40,17 +41,17 @@ func wantLinksOpen(t *testing.T, output string) {
 
 func TestPrintedLinksOpen(t *testing.T) {
 	t.Parallel()
-	s, env := consoleServer(t)
+	s, env := clitest.ConsoleServer(t)
 	wantLinksOpen(t, s.AwaitStdout("/signin"))
 	wantLinksOpen(t, s.AwaitLog("serving console"))
-	wantLinksOpen(t, ticketing(t, env, "admin", "link").stdout)
+	wantLinksOpen(t, clitest.Run(t, env, "admin", "link").Stdout)
 
-	page := testcluster.Run(t, programCommand(nil, "generate", "--web", "--listen", "127.0.0.1:0"))
+	page := testcluster.Run(t, clitest.Command(nil, "generate", "--web", "--listen", "127.0.0.1:0"))
 	wantLinksOpen(t, page.AwaitStdout("Open "))
 }
 
 func TestACommandThatUsesTheRaftPortPrintsALinkToTheConsole(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, 1, 0)
-	wantLinksOpen(t, c.operate(c.Nodes[0], "admin", "link").stdout)
+	c := clitest.StartCluster(t, 1, 0)
+	wantLinksOpen(t, c.Operate(c.Nodes[0], "admin", "link").Stdout)
 }

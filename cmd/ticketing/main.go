@@ -1,16 +1,10 @@
 //go:build !documents
 
 // Command ticketing is the lock server, with commands to use and to manage it. docs/COMMANDS.md
-// describes each command. Start reading at newRoot, which lists them.
+// describes each command.
 //
-// Each file is named after its command. The commands share these files:
-//
-//   - client_flags.go: flags and connection of the commands that acquire and release locks
-//   - remote_*.go: the same for the commands that manage a server or a cluster
-//   - exit.go, fault.go: exit codes and error messages
-//   - output.go, format.go: output as JSON and as text
-//
-// The larger parts are packages in internal: instance for serve, job for run, adminclient, and bench.
+// This package only assembles the program. Each group of commands is a package in internal whose name ends in "cmd",
+// and what the groups share is in internal/cli. Start reading at allCommands.
 package main
 
 import (
@@ -19,5 +13,5 @@ import (
 )
 
 func main() {
-	os.Exit(run(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr, os.Environ()))
+	os.Exit(execute(context.Background(), newProgram(), os.Args[1:]))
 }

@@ -7,7 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/job"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/job"
 )
 
 // These tests keep the start of run cheap. They count allocations, because times depend on the machine.
@@ -18,9 +19,8 @@ var initLine = regexp.MustCompile(`(?m)^init (\S+) @.* (\d+) allocs$`)
 // initAllocations starts the program, and returns the allocations of each initializer that has ended.
 func initAllocations(t *testing.T, args ...string) map[string]int {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), thisTest, args...)
-	cmd.Args[0] = "ticketing" // with the name of a test binary, lazy would compile its patterns at once
-	cmd.Env = append(cmd.Environ(), asProgram+"=1", "GODEBUG=inittrace=1")
+	cmd := exec.CommandContext(t.Context(), clitest.Binary, args...)
+	cmd.Env = append(cmd.Environ(), "GODEBUG=inittrace=1")
 	out, err := cmd.CombinedOutput()
 	lines := initLine.FindAllStringSubmatch(string(out), -1)
 	if err != nil || lines == nil {
@@ -39,13 +39,9 @@ func TestInitializersAreCheap(t *testing.T) {
 	const limitOfOwnPackage, limitOfAll = 150, 9000
 	all := 0
 	for name, allocations := range initAllocations(t, "version") {
-		if strings.Contains(name, "/internal/test/") {
-			continue
-		}
 		all += allocations
 		isOwn := strings.HasPrefix(name, "github.com/ticketing-io/")
-		hasTests := strings.HasSuffix(name, "/cmd/ticketing") // their variables count too
-		if isOwn && !hasTests && allocations > limitOfOwnPackage {
+		if isOwn && allocations > limitOfOwnPackage {
 			t.Errorf("%s allocates %d times at each start, want at most %d: use lazy.MustCompile or sync.OnceValue",
 				name, allocations, limitOfOwnPackage)
 		}
@@ -70,8 +66,8 @@ func TestGuardStartsBeforeMostInitializers(t *testing.T) {
 
 func TestRunBuildsOnlyItsOwnCommand(t *testing.T) {
 	t.Parallel()
-	commands := rootFor(newTestProgram(), []string{"run", "key", "--", "true"}).Commands()
-	if len(commands) != 1 || commands[0].Name() != "run" {
-		t.Errorf("got %d commands, want only run", len(commands))
+	commands := rootFor(clitest.NewProgram(), []string{"run", "key", "--", "true"}).Commands()
+	if len(commands) != 2 || commands[0].Name() != job.GuardCommand || commands[1].Name() != "run" {
+		t.Errorf("got %d commands, want only run and its guard", len(commands))
 	}
 }

@@ -1,11 +1,10 @@
 package main
 
 import (
-	"maps"
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 )
 
 // An invalid command line changes nothing, and the error says what to do.
@@ -82,73 +81,11 @@ func TestUsageErrors(t *testing.T) {
 		{"serve-faults", "serve --max-waiters many --log-format xml --listen nowhere"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r := ticketing(t, nil, strings.Fields(c.args)...)
+			r := clitest.Run(t, nil, strings.Fields(c.args)...)
 			if strings.Contains(r.String(), "secret-of-mine") {
 				t.Error("a secret is printed")
 			}
-			golden(t, "usage/"+c.name, r.String())
+			clitest.Golden(t, "usage/"+c.name, r.String())
 		})
-	}
-}
-
-func TestCheckConfig(t *testing.T) {
-	const good = "listen = \"127.0.0.1:5225\"\nlog_level = \"debug\"\n"
-	const bad = "listn = \"x\"\nmax_waiters = \"a\"\nclient_tokens = [\"a secret with spaces\"]\n\n[tls]\ncert = \"nofile\"\n"
-	const warns = "client_tokens = [\"short\"]\n[trace]\nsample_ratio = 0.5\n"
-	const node = "advertise = \"a.example:5225\"\n[cluster]\nnode_id = \"a\"\ndata_dir = \"/var/lib/ticketing\"\n"
-	const member = node + "members = [{id=\"a\",raft=\"a.example:5226\",client=\"a.example:5225\"},{id=\"b\",raft=\"b.example:5226\",client=\"b.example:5225\"}]\n"
-	for _, c := range []struct{ name, content string }{{"good", good}, {"bad", bad}, {"warns", warns}, {"cluster", member}, {"joining", node}} {
-		for _, form := range []string{"text", "json"} {
-			t.Run(c.name+"-"+form, func(t *testing.T) {
-				file := writeFile(t, "ticketing.toml", c.content)
-				args := []string{"check-config", file}
-				if form == "json" {
-					args = append(args, "--json")
-				}
-				got := strings.ReplaceAll(ticketing(t, nil, args...).String(), file, "ticketing.toml")
-				if strings.Contains(got, "secret with") || strings.Contains(got, "short\"") {
-					t.Error("a secret is printed")
-				}
-				golden(t, "check-config/"+c.name+"-"+form, got)
-			})
-		}
-	}
-}
-
-func TestCheckConfigReadsTheEnvironmentOnlyWithTheFlag(t *testing.T) {
-	file := writeFile(t, "ticketing.toml", "log_level = \"info\"\n")
-	env := []string{"TICKETING_LOG_LEVEL=loud"}
-	if r := ticketing(t, env, "check-config", file); r.code != exitOK {
-		t.Errorf("without --env: %v", r)
-	}
-	if r := ticketing(t, env, "check-config", file, "--env"); r.code != exitError || !strings.Contains(r.stderr, "TICKETING_LOG_LEVEL") {
-		t.Errorf("with --env: %v", r)
-	}
-}
-
-// Each setting is a flag of serve. Flags for secrets are hidden, because serve rejects them.
-func TestEverySettingIsAFlagOfServe(t *testing.T) {
-	flags := commands()["serve"].Flags()
-	for _, k := range config.Keys() {
-		f := flags.Lookup(k.Flag)
-		switch {
-		case f == nil:
-			t.Errorf("missing flag --%s", k.Flag)
-		case f.Hidden != k.Secret || !k.Switch() && f.DefValue != k.Default:
-			t.Errorf("--%s: got hidden %v, default %q, want %v, %q", k.Flag, f.Hidden, f.DefValue, k.Secret, k.Default)
-		case k.Switch() != (f.NoOptDefVal != ""):
-			t.Errorf("--%s requires a value: got %v, want %v", k.Flag, f.NoOptDefVal == "", !k.Switch())
-		}
-	}
-}
-
-func TestServeReadsOnlyFlagsThatAreSet(t *testing.T) {
-	cmd := newServe(newTestProgram())
-	if err := cmd.ParseFlags([]string{"--insecure", "--listen", ":1", "--tls-cert=c", "--config", "f"}); err != nil {
-		t.Fatal(err)
-	}
-	want := map[string]string{"insecure": "true", "listen": ":1", "tls-cert": "c", "config": "f"}
-	if got := givenFlags(cmd.Flags()); !maps.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
 	}
 }

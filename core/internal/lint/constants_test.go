@@ -14,10 +14,11 @@ import (
 // constantPackages are the directories whose constants readConstants finds. Their package names differ.
 var constantPackages = []string{
 	"admin", "admin/access", "admin/api", "admin/audit", "admin/feed", "admin/forward", "admin/history", "admin/table",
-	"client", "cmd/ticketing", "cmd/ticketing/internal/adminclient", "deploy", "internal/bounded", "internal/input", "internal/volume",
+	"cmd/ticketing/internal/cli/lockcli", "cmd/ticketing/internal/deploycmd", "cmd/ticketing/internal/inspectcmd",
+	"client", "cmd/ticketing/internal/cli/adminclient", "deploy", "internal/bounded", "internal/input", "internal/volume",
 	"core/config", "core/control", "core/internal/httpapi", "core/link", "core/lock", "core/replica", "core/service", "core/wire",
 	"core/node", "cmd/ticketing/internal/server/systemd", "internal/kept", "internal/backups", "internal/clientfile",
-	"cmd/ticketing/internal/server/webhook", "internal/openid", "internal/revision", "cmd/ticketing/internal/crontab",
+	"cmd/ticketing/internal/server/webhook", "internal/openid", "internal/revision", "cmd/ticketing/internal/crontabcmd/crontab",
 	"core/server", "cmd/ticketing/internal/server/catchup", "cmd/ticketing/internal/server/instance", "internal/manual",
 }
 

@@ -11,19 +11,20 @@ var decoders = []string{"json.Unmarshal", "json.NewDecoder", "toml.Unmarshal", "
 
 // ownLimits lists the files and directories that may call decoders, with the reason.
 var ownLimits = map[string]string{
-	"internal/bounded":                                "it has the limits",
-	"internal/clientfile":                             "the client library must not link the TOML library; a file has 1 MiB and flat fields",
-	"internal/jsonbody":                               "it only looks for a syntax error, and builds no value",
-	"internal/legacy/fields.go":                       "it reads what this process has just encoded",
-	"cmd/ticketing/internal/job/guard_linux.go":       "it reads a pipe from its own parent",
-	"cmd/ticketing/internal/server/support/filter.go": "it decodes one string",
-	"core/internal/httpapi/value.go":                  "a body has 32 KiB at most and flat fields, and each pass costs throughput",
-	"core/replica/note.go":                            "a note has 64 KiB and a checksum",
-	"core/replica/recover.go":                         "a peers file has 64 KiB and flat fields",
-	"core/replica/internal/store":                     "it reads its own metadata, and reports anything else as damage",
+	"internal/bounded":                                 "it has the limits",
+	"internal/clientfile":                              "the client library must not link the TOML library; a file has 1 MiB and flat fields",
+	"internal/jsonbody":                                "it only looks for a syntax error, and builds no value",
+	"internal/legacy/fields.go":                        "it reads what this process has just encoded",
+	"cmd/ticketing/internal/runcmd/job/guard_linux.go": "it reads a pipe from its own parent",
+	"cmd/ticketing/internal/server/support/filter.go":  "it decodes one string",
+	"core/internal/httpapi/value.go":                   "a body has 32 KiB at most and flat fields, and each pass costs throughput",
+	"core/replica/note.go":                             "a note has 64 KiB and a checksum",
+	"core/replica/recover.go":                          "a peers file has 64 KiB and flat fields",
+	"core/replica/internal/store":                      "it reads its own metadata, and reports anything else as damage",
 
-	"cmd/peers":     "not part of the product",
-	"internal/test": "not part of the product",
+	"cmd/peers":                      "not part of the product",
+	"cmd/ticketing/internal/clitest": "not part of the product",
+	"internal/test":                  "not part of the product",
 }
 
 func checkDecoders(p parsed) (found []finding) {

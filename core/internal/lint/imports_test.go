@@ -15,6 +15,9 @@ import (
 
 const module = "github.com/ticketing-io/ticketing"
 
+// clitest is the harness for the tests of the commands.
+const clitest = "cmd/ticketing/internal/clitest"
+
 // layers lists what the production code of each package, and of all packages below it, may import from
 // this project. The longest matching name applies. Every package needs an entry. The order is: cmd,
 // then admin, telemetry, deploy and core/node, then the other packages of the core, then wire and lock.
@@ -86,7 +89,8 @@ var onlyIn = map[string][]string{
 	"golang.org/x/oauth2":                 {"internal/openid"},
 	"github.com/gorilla/websocket":        {"admin", "cmd/peers"}, // cmd/peers acts as a browser
 	module + "/core/coretest":             {"core/coretest"},
-	module + "/internal/test":             {"internal/test"},
+	module + "/internal/test":             {"internal/test", clitest},
+	module + "/" + clitest:                {},
 }
 
 // pkg is the output of go list for a package.
@@ -217,7 +221,7 @@ func TestImportRulesFindBadSamples(t *testing.T) {
 		{"core/replica", module + "/core/replica/internal/shiny", 0},
 
 		{"shiny", "fmt", 1},
-		{"cmd/ticketing/internal/server/instance", module + "/cmd/ticketing/internal/rollout", 1},
+		{"cmd/ticketing/internal/server/instance", module + "/cmd/ticketing/internal/deploycmd/rollout", 1},
 		{"core/lock", module + "/internal/bootclock", 1},
 		{"internal/bootclock", module + "/core/wire", 1},
 		{"core/shiny", "fmt", 1},

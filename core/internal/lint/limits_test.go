@@ -12,7 +12,7 @@ import (
 // limitPages are the documents that list limits: the user's page, and those with the limits that few users meet.
 var limitPages = []string{
 	"docs/limits.md", "docs/library-behavior.md", "admin/DESIGN.md", "core/replica/DESIGN.md", "core/service/DESIGN.md",
-	"cmd/ticketing/internal/crontab/DESIGN.md", "cmd/ticketing/internal/server/nodeconfig/DESIGN.md",
+	"cmd/ticketing/internal/crontabcmd/crontab/DESIGN.md", "cmd/ticketing/internal/server/nodeconfig/DESIGN.md",
 	"deploy/DESIGN.md", "internal/bounded/DESIGN.md",
 }
 
@@ -127,7 +127,7 @@ var limitRows = map[string]string{
 	"the configuration of an appliance, appliance.iso":              "volume.MaxSize",
 	"the request with which apply sends a node its files":           "api.MaxBundleRequest",
 
-	"the time in which apply lists the clients that a change shuts out; those that it prints for each cause": "main.clientsTimeout, main.maxShownClients",
+	"the time in which apply lists the clients that a change shuts out; those that it prints for each cause": "deploycmd.clientsTimeout, deploycmd.maxShownClients",
 
 	"a crontab":              "crontab.MaxSize, crontab.MaxLines",
 	"a command in a crontab": "crontab.MaxCommand",
@@ -149,7 +149,7 @@ var limitRows = map[string]string{
 	"a sign-in request":                             "access.maxSignIn",
 	"a message from the console over its WebSocket": "feed.maxRequest",
 	"keys or jobs in one page of the admin API":     "table.MaxRows",
-	"a JSON answer that a command reads":            "adminclient.maxResponse, main.maxEventLine",
+	"a JSON answer that a command reads":            "adminclient.maxResponse, inspectcmd.maxEventLine",
 	"an answer from another node":                   "control.maxResponse, control.maxCredentials, forward.maxAnswer",
 	"a line of the audit log":                       "audit.maxLine",
 	"a record in the history file":                  "kept.recordMax",
@@ -185,7 +185,7 @@ var limitSentences = map[string]string{
 	"| less than":                      "kept.spaceReserve",
 
 	"A lease lasts":                 "client.DefaultLease == httpapi.defaultLease, client.DefaultHoldLease",
-	"By default, acquire":           "main.defaultWait",
+	"By default, acquire":           "lockcli.DefaultWait",
 	"Waits over HTTP get":           "httpapi.waitPercent",
 	"A key can have any number":     "wire.MaxListed",
 	"The server ends a transfer":    "node.SnapshotTime, forward.silence, systemd.startSilence",

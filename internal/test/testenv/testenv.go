@@ -29,7 +29,7 @@ const (
 // fails, so does the test.
 func Run(t testing.TB, dir string, env []string, command ...string) string {
 	t.Helper()
-	out, err := try(t, dir, env, command)
+	out, err := try(t.Context(), dir, env, command)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,8 +37,8 @@ func Run(t testing.TB, dir string, env []string, command ...string) string {
 }
 
 // try runs a command. Its error has all output.
-func try(t testing.TB, dir string, env, command []string) (string, error) {
-	ctx, cancel := context.WithTimeout(t.Context(), commandTimeout)
+func try(ctx context.Context, dir string, env, command []string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
 	var log bytes.Buffer
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
@@ -55,7 +55,7 @@ func try(t testing.TB, dir string, env, command []string) (string, error) {
 // symptom, which may be empty if the command runs no tests.
 func download(t testing.TB, symptom, dir string, env []string, command ...string) error {
 	for attempt := 1; ; attempt++ {
-		_, err := try(t, dir, env, command)
+		_, err := try(t.Context(), dir, env, command)
 		if err == nil || attempt == downloadAttempts || !strings.Contains(err.Error(), symptom) {
 			return err
 		}
@@ -79,13 +79,25 @@ func GoTool(t testing.TB, versioned string) string {
 // Root returns the directory of the main module.
 func Root(t testing.TB) string {
 	t.Helper()
-	return strings.TrimSpace(Run(t, "", nil, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/ticketing-io/ticketing"))
+	dir, err := root()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
 }
+
+var root = sync.OnceValues(func() (string, error) {
+	out, err := try(context.Background(), "", nil, []string{"go", "list", "-m", "-f", "{{.Dir}}", "github.com/ticketing-io/ticketing"})
+	return strings.TrimSpace(out), err
+})
+
+// cacheDir has the kept files. The underscore hides it from "./...".
+const cacheDir = "build/_testenv"
 
 // cache returns the directory of the kept files.
 func cache(t testing.TB) string {
 	t.Helper()
-	dir := filepath.Join(Root(t), "build", "_testenv") // the underscore hides it from "./..."
+	dir := filepath.Join(Root(t), cacheDir)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -119,26 +131,6 @@ func hashFiles(t testing.TB, project, settings string, parts ...string) []byte {
 		}
 	}
 	return hash.Sum(nil)
-}
-
-// program has the result of Program. Even an unchanged one takes Go a second, for which parallel tests would queue.
-var program struct {
-	sync.Mutex
-	path string
-}
-
-// Program returns the path of the program ticketing. Go links it only if its source has changed.
-func Program(t testing.TB) string {
-	t.Helper()
-	program.Lock()
-	defer program.Unlock()
-	if program.path != "" {
-		return program.path
-	}
-	path := filepath.Join(cache(t), "ticketing")
-	Run(t, Root(t), nil, need.Tool(t, "flock"), path+".lock", "go", "build", "-buildvcs=false", "-o", path, "./cmd/ticketing")
-	program.path = path
-	return path
 }
 
 // GoProgram builds the main package in a directory below Root, which may belong to another module. It returns the

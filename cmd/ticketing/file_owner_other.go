@@ -1,8 +1,0 @@
-//go:build !unix
-
-package main
-
-import "io/fs"
-
-// copyOwner does nothing, because files inherit the permissions of their directory.
-func copyOwner(string, fs.FileInfo) error { return nil }

@@ -1,0 +1,137 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/ticketing-io/ticketing/internal/input"
+)
+
+// SplitList splits a comma-separated list. It trims spaces and drops empty elements.
+func SplitList(s string) []string {
+	var list []string
+	for part := range strings.SplitSeq(s, ",") {
+		if part = strings.TrimSpace(part); part != "" {
+			list = append(list, part)
+		}
+	}
+	return list
+}
+
+// textFlag is a string flag. The help shows kind as a placeholder for the value: "--ca FILE".
+type textFlag struct {
+	to   *string
+	kind string
+}
+
+// String returns the value.
+func (t textFlag) String() string { return *t.to }
+
+// Set sets the value.
+func (t textFlag) Set(s string) error {
+	if t.kind == "FILE" || t.kind == "DIR" {
+		s = input.Path(s)
+	}
+	*t.to = s
+	return nil
+}
+
+// Type returns the placeholder for the help.
+func (t textFlag) Type() string { return t.kind }
+
+// TextVar adds a textFlag. Its default is the current value of *to.
+func TextVar(fs *pflag.FlagSet, to *string, name, kind, usage string) {
+	fs.Var(textFlag{to, kind}, name, usage)
+}
+
+// durationFlag is a flag for a duration such as 30s, "1 min" or 1d.
+type durationFlag struct{ to *time.Duration }
+
+// String returns the value. The help shows no default for "0".
+func (f durationFlag) String() string {
+	if *f.to == 0 {
+		return "0"
+	}
+	return f.to.String()
+}
+
+// Set parses the value.
+func (f durationFlag) Set(s string) (err error) {
+	*f.to, err = input.Duration(s)
+	return err
+}
+
+// Type returns the placeholder for the help.
+func (durationFlag) Type() string { return "duration" }
+
+// DurationVar adds a durationFlag with a default value.
+func DurationVar(fs *pflag.FlagSet, to *time.Duration, name string, value time.Duration, usage string) {
+	*to = value
+	fs.Var(durationFlag{to}, name, usage)
+}
+
+// ListFlag is a string flag that can be repeated.
+type ListFlag struct {
+	To   *[]string
+	Kind string
+}
+
+// String returns "", so that the help shows no default. The usage text of the flag describes it.
+func (t ListFlag) String() string { return "" }
+
+// Set adds a value.
+func (t ListFlag) Set(s string) error { *t.To = append(slices.Clip(*t.To), s); return nil }
+
+// Type returns the placeholder for the help.
+func (t ListFlag) Type() string { return t.Kind }
+
+// NotBoth makes a command fail if both flags are set.
+func NotBoth(cmd *cobra.Command, a, b string) {
+	before := cmd.PreRunE
+	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
+		if cmd.Flags().Changed(a) && cmd.Flags().Changed(b) {
+			return UsageFault(cmd, fmt.Errorf("--%s and --%s cannot be used together", a, b))
+		}
+		if before == nil {
+			return nil
+		}
+		return before(cmd, args)
+	}
+}
+
+// plainFlagError replaces the words of package strconv in the error for a flag's value.
+func plainFlagError(err error) error {
+	number, ok := errors.AsType[*strconv.NumError](err)
+	if !ok {
+		return err
+	}
+	cure := "use a whole number, such as 3"
+	switch {
+	case errors.Is(number, strconv.ErrRange):
+		cure = "the number is out of range"
+	case number.Func == "ParseBool":
+		cure = "use true or false"
+	case number.Func == "ParseFloat":
+		cure = "use a number, such as 0.5"
+	}
+	return errors.New(strings.Replace(err.Error(), number.Error(), cure, 1))
+}
+
+// ManagesFlag adds --manages.
+func ManagesFlag(cmd *cobra.Command, to *[]string) {
+	cmd.Flags().Var(ListFlag{to, "PREFIX"}, "manages", "let the user operate the namespace with this prefix; can be repeated")
+}
+
+// GivenFlags returns the flags that are set on the command line, with their values.
+func GivenFlags(fs *pflag.FlagSet) map[string]string {
+	given := map[string]string{}
+	fs.Visit(func(f *pflag.Flag) { given[f.Name] = f.Value.String() })
+	return given
+}

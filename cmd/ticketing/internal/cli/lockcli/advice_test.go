@@ -1,0 +1,43 @@
+package lockcli
+
+import (
+	"fmt"
+	"io/fs"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+)
+
+func TestAdviceNamesTheSourceOfTheAddresses(t *testing.T) {
+	const file = "TICKETING_CLIENT_FILE=client.json"
+	unreadable := fmt.Errorf("%w: %w", client.ErrConfig, fs.ErrPermission)
+	for _, c := range []struct {
+		env, args string
+		err       error
+		want      string
+	}{
+		{"", "", client.ErrNotConnected, "set TICKETING_CLIENT_FILE"},
+		{"", "--addr a:1", client.ErrNotConnected, "Check --addr"},
+		{"TICKETING_ADDR=a:1", "", client.ErrNotConnected, "Check --addr"},
+		{file, "--addr a:1", client.ErrNotConnected, "Check --addr"},
+		{file, "", client.ErrNotConnected, "addresses in the client file"},
+		{file, "", unreadable, "--user ACCOUNT"},
+		{"", "--client-file client.json", unreadable, "--user ACCOUNT"},
+		{"", "--token-file token", unreadable, "Check the flags"},
+	} {
+		cmd := &cobra.Command{}
+		new(Flags).Add(cmd)
+		if err := cmd.ParseFlags(strings.Fields(c.args)); err != nil {
+			t.Fatal(err)
+		}
+		f := RunFault(t.Context(), c.err)
+		adviseOnSource(clitest.NewProgram(c.env), cmd, f)
+		if !strings.Contains(f.Todo, c.want) {
+			t.Errorf("%s %s: %v: got %q, want %q", c.env, c.args, c.err, f.Todo, c.want)
+		}
+	}
+}

@@ -1,0 +1,57 @@
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+)
+
+// PrintMembers prints a table of members, and the number of failures that the cluster tolerates.
+func PrintMembers(b *strings.Builder, list []api.Member) {
+	t := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(t, "MEMBER\tROLE\tHEALTH\tINDEX\tBEHIND\tLEVEL\tRAFT\tCLIENT\tADMIN")
+	voters, healthy := 0, 0
+	for _, m := range list {
+		if m.Votes() {
+			voters++
+			if m.Health == api.Healthy || m.Health == api.Draining {
+				healthy++
+			}
+		}
+		log := fmt.Sprintf("%d\t%d\t%d", m.Applied, m.Lag, m.Level)
+		if m.Level == 0 { // the member has not answered yet
+			log = "-\t-\t-"
+		}
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", cli.Printable(m.ID), cli.Printable(m.Role), HealthOf(&m), log,
+			cli.Printable(m.Raft), cli.Printable(cmp.Or(m.Client, "-")), cli.Printable(cmp.Or(m.Admin, "-")))
+	}
+	t.Flush()
+	needed := voters/2 + 1
+	fmt.Fprintf(b, "\nhealthy voters: %d of %d, quorum: %d, tolerated failures: %d\n", healthy, voters, needed, max(healthy-needed, 0))
+}
+
+// HealthOf returns the health of a member, and for how long it has been in this state.
+func HealthOf(m *api.Member) string {
+	health := map[string]string{
+		api.Healthy: "healthy", api.Behind: "behind", api.Draining: "draining", api.NotJoined: "waiting to join",
+		api.Unreachable: "UNREACHABLE", api.OutOfService: "OUT OF SERVICE", api.Unheard: "not known yet",
+	}[m.Health]
+	if m.Starting {
+		health = "starting"
+	}
+	if m.For > 0 {
+		health += " " + Measured(m.For)
+	}
+	return cmp.Or(health, cli.Printable(m.Health))
+}
+
+// Verdicts are the first lines of status by health state.
+var Verdicts = map[string]string{
+	api.StateHealthy:     "healthy: locks are granted",
+	api.StateDegraded:    "DEGRADED: locks are granted, but something needs attention",
+	api.StateUnavailable: "UNAVAILABLE: no locks are granted",
+}

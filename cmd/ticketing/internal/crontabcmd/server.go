@@ -1,0 +1,222 @@
+package crontabcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/runflags"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/crontabcmd/crontab"
+	"github.com/ticketing-io/ticketing/internal/clientfile"
+)
+
+// This file connects a crontab's lines with run and with the server: their flags, and their declaration.
+
+// parseRunArguments is a crontab.RunParser that uses the flags of run.
+func parseRunArguments(args []string, getenv func(string) string) (crontab.Run, error) {
+	var f runflags.Flags
+	cmd := &cobra.Command{Use: "run"}
+	f.Add(cmd)
+	fs := cmd.Flags()
+	fs.SetOutput(io.Discard)
+	err := fs.Parse(args)
+
+	run := crontab.Run{
+		Schedule: f.Schedule, LateAfter: f.LateAfter, Watched: f.WatchOnly, Again: f.Again,
+		WaitsForChildren: f.WaitChildren, HasOtherPeriod: f.OncePer > 0 || f.Cooldown > 0,
+	}
+	if fs.NArg() > 0 && fs.ArgsLenAtDash() != 0 {
+		run.Key = fs.Arg(0)
+	}
+	if f.Zone != nil {
+		run.Zone = f.Zone.String()
+	}
+	if err != nil {
+		run.Watched = slices.Contains(args, "--watch-only") // the parser has stopped at the mistake
+		return run, err
+	}
+	if fs.ArgsLenAtDash() != 1 || fs.NArg() < 2 {
+		return run, errors.New("expected KEY -- COMMAND, and the five fields of --schedule in quotes")
+	}
+	err = cmp.Or(cmd.PreRunE(cmd, nil), f.Check(fs.Changed))
+	if err != nil {
+		return run, err
+	}
+
+	inCron := &cli.Program{Stderr: io.Discard}
+	for _, v := range cli.ClientEnv {
+		inCron.Env = append(inCron.Env, v.Name+"="+getenv(v.Name))
+	}
+	cfg, err := f.Client.Config(inCron)
+	run.Server, run.Files = flagsFor(cfg)
+	run.ClientFile = cfg.ClientFile
+	return run, err
+}
+
+// flagsFor returns the client flags that give a configuration, and the files among them.
+func flagsFor(cfg client.Config) (flags, files []string) {
+	if !slices.Equal(cfg.Addrs, []string{lockcli.DefaultAddr}) && len(cfg.Addrs) > 0 {
+		flags = append(flags, "--addr", strings.Join(cfg.Addrs, ","))
+	}
+	switch cfg.TLS.Mode {
+	case client.TLSSystem:
+		flags = append(flags, "--tls")
+	case client.TLSInsecureSkipVerify:
+		flags = append(flags, "--insecure-skip-verify")
+	}
+	if cfg.Token != "" {
+		flags = append(flags, "--token", cfg.Token)
+	}
+	for _, f := range fileFlags(&cfg) {
+		if *f.file != "" {
+			flags, files = append(flags, f.name, *f.file), append(files, *f.file)
+		}
+	}
+	return flags, files
+}
+
+type fileFlag struct {
+	name string
+	file *string
+}
+
+func fileFlags(cfg *client.Config) []fileFlag {
+	return []fileFlag{
+		{"--client-file", &cfg.ClientFile}, {"--token-file", &cfg.TokenFile},
+		{"--ca", &cfg.TLS.CAFile}, {"--cert", &cfg.TLS.CertFile}, {"--key", &cfg.TLS.KeyFile},
+	}
+}
+
+func isSet(f *lockcli.Flags) bool { return f.File != "" || f.SeparateFlag() != "" }
+
+// namesServer reports whether the flags or their variables set anything but the default.
+func namesServer(f *lockcli.Flags, p *cli.Program) bool {
+	cfg, _ := f.Config(&cli.Program{Env: p.Env, Stderr: io.Discard})
+	flags, _ := flagsFor(cfg)
+	return len(flags) > 0
+}
+
+// wrapOptions returns the options that lead wrapped lines to the server of this command.
+func wrapOptions(f *lockcli.Flags, p *cli.Program) (o crontab.Options, err error) {
+	cfg, err := f.Config(p)
+	if err != nil {
+		return o, err
+	}
+	for _, flag := range fileFlags(&cfg) {
+		if *flag.file == "" {
+			continue
+		}
+		*flag.file, err = filepath.Abs(*flag.file)
+		if err != nil {
+			return o, err
+		}
+	}
+	err = checkClientConfig(cfg)
+	if err != nil {
+		return o, err
+	}
+
+	o.ServerIsDefault = !isSet(f)
+	if cfg.Token != "" {
+		o.NoServer = errors.New("the lines need the client token, which every user could see in them: " +
+			"put it into a file, and use --token-file or --client-file")
+		return o, nil
+	}
+	o.Server, _ = flagsFor(cfg)
+	return o, nil
+}
+
+// checkClientConfig reads the files of a configuration, and contacts no server.
+func checkClientConfig(cfg client.Config) error {
+	cfg.Dial = func(context.Context, string, string) (net.Conn, error) { return nil, net.ErrClosed }
+	broker, err := client.New(cfg)
+	if err != nil {
+		return err
+	}
+	broker.Close()
+	return nil
+}
+
+// declareFile declares the jobs of a crontab, and prints what it has done.
+func (f *crontabFlags) declareFile(ctx context.Context, p *cli.Program, in *crontabInput, file *crontab.File, to io.Writer) error {
+	const unchanged = "Nothing was declared or withdrawn."
+	label := file.Source.Label()
+	jobs, err := file.Declared()
+	switch {
+	case in.isFailedPipe():
+		return in.emptyFault()
+	case label == "":
+		return cli.NewFault(exitcode.Usage, errors.New("--declare needs the path of a crontab whose lines name their users"),
+			unchanged, "Install the file, and then run: ticketing crontab check FILE --declare")
+	case err != nil:
+		return cli.NewFault(exitcode.Error, fmt.Errorf("declare: %w", err), unchanged, "Correct the input.")
+	}
+
+	broker, err := f.connect(p, file)
+	if err != nil {
+		return cli.NewFault(exitcode.Error, fmt.Errorf("declare: %w", err), unchanged, "Name the server with --client-file or --addr, and check their files.")
+	}
+	defer broker.Close()
+	ctx, stop := signals.Interruptible(ctx)
+	defer stop()
+	declared := make([]declaredJob, len(jobs))
+	for i, job := range jobs {
+		declared[i] = declaredJob(job)
+	}
+	withdrawn, err := declareJobs(ctx, broker, label, declared)
+	for _, key := range withdrawn {
+		fmt.Fprintf(to, "%s: withdrew %s\n", cli.Printable(label), cli.Printable(key))
+	}
+	if err != nil {
+		return declareFault(ctx, err)
+	}
+	fmt.Fprintf(to, "%s: declared %s\n", cli.Printable(label), amount(len(jobs), "job"))
+	return nil
+}
+
+// connect returns a broker for the server of the command's own flags and variables, or else for that of the lines.
+func (f *crontabFlags) connect(p *cli.Program, file *crontab.File) (*client.Broker, error) {
+	named := func(c *client.Config) { c.Name = client.ProcessName("crontab") }
+	if isSet(&f.client) || p.Getenv(clientfile.Env) != "" || lockcli.SeparateVariable(p) != "" {
+		return f.client.Connect(p, named)
+	}
+	args, err := file.Server()
+	if err != nil {
+		return nil, err
+	}
+	var ofLines lockcli.Flags
+	cmd := new(cobra.Command)
+	ofLines.Add(cmd)
+	err = cmd.ParseFlags(args)
+	if err != nil {
+		return nil, err
+	}
+	return ofLines.Connect(&cli.Program{Stderr: io.Discard}, named) // a token among them is on no command line
+}
+
+func declareFault(ctx context.Context, err error) *cli.Fault {
+	o := lockcli.OutcomeOf(err)
+	a := cli.Advice{Means: "The declaration may be incomplete. Run this again when the server is up.", Todo: o.Acquire.Todo}
+	switch o.Err {
+	case client.ErrDenied:
+		a.Todo = "If the client token is limited to a namespace, the keys must start with it: use wrap --prefix."
+	case client.ErrUnsupported:
+		a.Todo = "Until the server can store declarations, leave out --declare."
+	case client.ErrIndeterminate:
+		a.Todo = "Try again."
+	}
+	return &cli.Fault{Exit: lockcli.ExitOr(ctx, err, o.Exit), Err: err, Advice: a}
+}

@@ -1,0 +1,200 @@
+package deploycmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/bundles"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/deploycmd/rollout"
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/deploy"
+)
+
+const defaultApplyTimeout = 2 * time.Minute
+
+// applyFlags are the flags of apply. The zero value has the defaults, except for timeout.
+type applyFlags struct {
+	dryRun, asJSON, skipSteps bool
+	operator, cert, key, ca   string
+	reason                    string
+	timeout                   time.Duration
+	mayRevoke                 func(token string) bool // see rollout.Rollout
+	spareHolders              bool                    // the same
+}
+
+func newApply(p *cli.Program) *cobra.Command {
+	var f applyFlags
+	cmd := &cobra.Command{
+		Use:   "apply DIR",
+		Short: "Bring a bundle to all running nodes",
+		Args:  cli.ExactArgs("DIR"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if (f.cert == "") != (f.key == "") {
+				return cli.UsageFault(cmd, errors.New("--cert and --key must be used together"))
+			}
+			if f.timeout <= 0 {
+				return cli.UsageFault(cmd, errors.New("--timeout must be positive"))
+			}
+			return f.apply(cmd.Context(), p, args[0])
+		},
+	}
+	fs := cmd.Flags()
+	fs.BoolVar(&f.dryRun, "dry-run", false, "validate and show the changes, but don't make them")
+	cli.TextVar(fs, &f.operator, "operator", "NAME", "admin of the bundle whose certificate to use")
+	cli.TextVar(fs, &f.cert, "cert", "FILE", "operator certificate that is not in the bundle, PEM")
+	cli.TextVar(fs, &f.key, "key", "FILE", "private key of that certificate, PEM")
+	cli.TextVar(fs, &f.ca, "ca", "FILE", "CA of the cluster, PEM (default that of the bundle)")
+	fs.BoolVar(&f.skipSteps, "skip-steps", false,
+		"replace a client token or the service CA at once, although clients may still have the old one")
+	cli.DurationVar(fs, &f.timeout, "timeout", defaultApplyTimeout, "longest wait for a node to restart or to catch up")
+	cli.TextVar(fs, &f.reason, "reason", "TEXT", "reason for the audit log (default the name of the command)")
+	cli.JSONFlag(cmd, &f.asJSON)
+	cli.NotBoth(cmd, "operator", "cert")
+	return cmd
+}
+
+// applyChange is "ticketing apply DIR" for the flag --apply. It revokes no other client tokens than the removed ones.
+func applyChange(ctx context.Context, p *cli.Program, dir string, removed []string, spareHolders bool) error {
+	f := applyFlags{timeout: defaultApplyTimeout, spareHolders: spareHolders}
+	f.mayRevoke = func(token string) bool { return slices.Contains(removed, token) }
+	return f.apply(ctx, p, dir)
+}
+
+func (f *applyFlags) apply(ctx context.Context, p *cli.Program, dir string) error {
+	contents, bundle, err := loadRendered(dir)
+	if err != nil {
+		return bundles.Fault(dir, err)
+	}
+	if contents.Target == deploy.TargetKubernetes {
+		return f.printKubectl(p, dir)
+	}
+
+	cluster, err := f.connect(ctx, p, dir, contents)
+	if err != nil {
+		return err
+	}
+	defer cluster.close()
+	ctx, stop := signals.Interruptible(ctx)
+	defer stop()
+
+	out := newApplyOutput(p, f, &bundle, contents.Name, cluster.operator)
+	r := &rollout.Rollout{
+		Bundle: bundle, Cluster: cluster, SkipSteps: f.skipSteps, MayRevoke: f.mayRevoke, SpareHolders: f.spareHolders,
+		Timeout: f.timeout, Planned: out.addSteps, Done: out.step, Waiting: out.waiting,
+	}
+	plan := r.Prepare(ctx)
+	if ctx.Err() != nil {
+		return out.finish(ctx, applyFailed, nil)
+	}
+	out.plan(plan)
+
+	switch {
+	case plan.Refusals != nil:
+		return out.finish(ctx, applyRefused, plan.Refusals)
+	case plan.Reachable() == 0 && contents.Target == deploy.TargetCompose:
+		return out.finish(ctx, applyFailed, append(plan.Obstacles, outsideCompose(dir, bundle.Nodes[0].ID)))
+	case plan.Reachable() == 0:
+		return out.finish(ctx, applyFailed, plan.Obstacles)
+	}
+	problems := plan.Obstacles
+	if !f.dryRun {
+		problems = r.Run(ctx, plan)
+	}
+	if problems != nil {
+		return out.finish(ctx, applyIncomplete, problems)
+	}
+	return out.finish(ctx, applyDone, nil)
+}
+
+// loadRendered reads a bundle. It returns an error if the nodes' files don't have all edits.
+func loadRendered(dir string) (*deploy.Contents, rollout.Bundle, error) {
+	b, contents, err := bundles.LoadContents(dir)
+	if err != nil {
+		return nil, rollout.Bundle{}, err
+	}
+	current, err := b.Revision()
+	if err != nil && !errors.Is(err, deploy.ErrNoRevision) {
+		return nil, rollout.Bundle{}, err
+	}
+
+	render := "ticketing generate render " + dir
+	if current.IsZero() {
+		return nil, rollout.Bundle{}, cli.NewFault(exitcode.Refused, fmt.Errorf("%s was rendered by a release before 0.3.0", dir),
+			"Nothing was changed.", "Render it again, and then install each node once more: "+render)
+	}
+	if b.Unrendered() {
+		return nil, rollout.Bundle{}, cli.NewFault(exitcode.Refused, fmt.Errorf("%s was edited after it was last rendered", dir),
+			"Nothing was changed.", "Render the edits and apply them: "+render+" --apply")
+	}
+	return contents, rollout.Bundle{
+		Dir: dir, Revision: current, Nodes: contents.Members, Removed: contents.Removed, AddNodeFlags: addNodeFlags(b, contents.Target),
+		Install: func(n config.Member) string { return installAdvice(contents.Target, filepath.Clean(dir), n, "") },
+		Upgrade: func(n config.Member) string {
+			return installAdvice(contents.Target, filepath.Clean(dir), n, " -s -- --restart")
+		},
+		Replace: func(n config.Member) string { return replaceAdvice(contents.Target, filepath.Clean(dir), n) },
+		Tokens:  contents.Tokens, Namespaces: contents.Namespaces, Unverified: !contents.ClientsHaveCA,
+	}, nil
+}
+
+// addNodeFlags returns the flags that "generate add-node" needs for a new machine, apart from the IDs.
+func addNodeFlags(b *deploy.Bundle, target string) (flags string) {
+	if target != deploy.TargetCompose {
+		flags += " --host HOST"
+	}
+	if !b.HasCAKeys() {
+		flags += " --ca-keys DIR"
+	}
+	return flags
+}
+
+// installAdvice returns how a node of a target gets its files without apply. options are for the shell of an installer.
+func installAdvice(target, dir string, n config.Member, options string) string {
+	switch target {
+	case deploy.TargetSystemd, deploy.TargetDeb:
+		host, _, _ := net.SplitHostPort(n.Raft) // the generator has checked it
+		return fmt.Sprintf("ticketing generate installer %s %s | ssh root@%s sh%s", dir, n.ID, host, options)
+	case deploy.TargetAppliance:
+		return fmt.Sprintf("attach %s/nodes/%s/appliance.iso to its machine, and start or restart that", dir, n.ID)
+	case deploy.TargetCompose:
+		return fmt.Sprintf("docker compose -f %s/compose.yaml up -d --no-deps --force-recreate %s", dir, n.ID)
+	}
+	return fmt.Sprintf("ticketing serve --config %s/nodes/%s/ticketing.toml", dir, n.ID)
+}
+
+// replaceAdvice is installAdvice for a node that has the files of another bundle, or of another copy.
+func replaceAdvice(target, dir string, n config.Member) string {
+	advice := installAdvice(target, dir, n, " -s -- --replace")
+	if target == deploy.TargetAppliance {
+		advice += `. If it refuses the file, upload it with "ticketing appliance configure"`
+	}
+	return advice
+}
+
+// outsideCompose is the likely reason why no node of a Compose project is reachable.
+func outsideCompose(dir, id string) rollout.Problem {
+	return rollout.Problem{
+		Message: "Compose doesn't publish the cluster's port",
+		Hint: "If the nodes run, apply from inside their network:\n" +
+			fmt.Sprintf(`docker compose -f %[1]s/compose.yaml run --rm --no-deps -v "$(realpath %[1]s):/bundle:ro" %s apply /bundle`, dir, id),
+	}
+}
+
+// printKubectl prints the command that brings a bundle to Kubernetes.
+func (f *applyFlags) printKubectl(p *cli.Program, dir string) error {
+	command := fmt.Sprintf("kubectl apply -k %[1]s && %[1]s/restart.sh", filepath.Clean(dir))
+	if f.asJSON {
+		return cli.PrintJSON(p.Stdout, map[string]string{"result": "kubernetes", "command": command})
+	}
+	return cli.PrintText(p.Stdout, "Nothing was changed: in Kubernetes, the nodes get their files from a Secret. Run:\n\n  %s", cli.Printable(command))
+}

@@ -1,0 +1,152 @@
+package deploycmd
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/deploycmd/rollout"
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/link"
+	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/certs"
+)
+
+// stateTimeout limits a request for a node's state. It is longer than the link's handshake.
+const stateTimeout = link.HandshakeTimeout + 2*time.Second
+
+// bundleCluster is the rollout.Cluster that reaches the nodes of a bundle with an operator's certificate.
+type bundleCluster struct {
+	leader   *admincli.Remote // any node, which forwards to the leader
+	operator string
+	bundle   *deploy.Contents
+	reason   string
+}
+
+// connect returns the cluster of a bundle. It doesn't send a request yet.
+func (f *applyFlags) connect(ctx context.Context, p *cli.Program, dir string, c *deploy.Contents) (*bundleCluster, error) {
+	r, operator, err := admincli.OverBundle(ctx, p, dir, c, f.operator, link.Files{Cert: f.cert, Key: f.key, CA: f.ca})
+	if err != nil {
+		return nil, err
+	}
+	r.Once = true // the rollout repeats requests itself
+	return &bundleCluster{r, operator, c, cmp.Or(f.reason, "ticketing apply")}, nil
+}
+
+func (c *bundleCluster) close() {
+	if c.leader.Close != nil {
+		c.leader.Close()
+	}
+}
+
+// node returns a client for one node.
+func (c *bundleCluster) node(id string) *adminclient.Client {
+	others := func(e adminclient.Endpoint) bool { return e.ID != id }
+	return &adminclient.Client{
+		Servers: slices.DeleteFunc(slices.Clone(c.leader.Servers), others),
+		Header:  c.leader.Header, Once: true, Timeout: stateTimeout,
+	}
+}
+
+// State asks with local=1, because a node of an earlier release would forward the request to its leader.
+func (c *bundleCluster) State(ctx context.Context, id string) (state api.Bundle, err error) {
+	err = c.node(id).Get(ctx, "/bundle", admincli.LocalQuery, &state)
+	if p, ok := errors.AsType[*answer.Problem](err); ok && p.Code == answer.NotFound {
+		return state, rollout.ErrOldRelease
+	}
+	return state, err
+}
+
+// Send gives a node its files.
+func (c *bundleCluster) Send(ctx context.Context, id string, dryRun bool) (plan api.BundlePlan, err error) {
+	body, err := json.Marshal(api.BundleRequest{Files: c.bundle.Files[id], DryRun: dryRun, Reason: c.reason})
+	if err != nil {
+		return plan, err
+	}
+	request := &adminclient.Request{
+		Path: "/actions/apply-bundle", Body: body, Change: !dryRun, Timeout: api.ConfigureTime + adminclient.RequestTimeout,
+	}
+	err = c.node(id).Ask(ctx, request, adminclient.Decode(&plan))
+	return plan, err
+}
+
+// HasForeignCA begins a TLS handshake as a client would. A port that it can't reach proves nothing.
+func (c *bundleCluster) HasForeignCA(ctx context.Context, id string) bool {
+	if c.bundle.ServiceCA == nil {
+		return false
+	}
+	_, err := c.handshake(ctx, id)
+	return errors.As(err, new(x509.UnknownAuthorityError))
+}
+
+// KeepsIssuer compares the certificate in a handshake with the bundle's. A firewall can keep an operator from the
+// clients' port. The issuer then stays if it is the bundle's own CA, and that isn't being replaced.
+func (c *bundleCluster) KeepsIssuer(ctx context.Context, id string) bool {
+	current, _ := c.handshake(ctx, id) // an untrusted certificate has an issuer too
+	if current == nil {
+		return len(certs.Authorities(c.bundle.ServiceCA)) == 1
+	}
+	block, _ := pem.Decode(c.bundle.Files[id][rollout.ServerCertificate])
+	if block == nil {
+		return false
+	}
+	next, err := x509.ParseCertificate(block.Bytes)
+	return err == nil && bytes.Equal(current.RawIssuer, next.RawIssuer) && bytes.Equal(current.AuthorityKeyId, next.AuthorityKeyId)
+}
+
+// handshake connects to a node as a client that trusts the bundle's CA. It returns the node's certificate if it has
+// seen one, also with an error.
+func (c *bundleCluster) handshake(ctx context.Context, id string) (*x509.Certificate, error) {
+	trusted := x509.NewCertPool()
+	trusted.AppendCertsFromPEM(c.bundle.ServiceCA)
+	i := slices.IndexFunc(c.bundle.Members, func(m config.Member) bool { return m.ID == id })
+
+	ctx, cancel := context.WithTimeout(ctx, link.HandshakeTimeout)
+	defer cancel()
+	dialer := tls.Dialer{Config: &tls.Config{RootCAs: trusted, MinVersion: tls.VersionTLS12}}
+	conn, err := dialer.DialContext(ctx, "tcp", c.bundle.Members[i].Client)
+	if failure, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return failure.UnverifiedCertificates[0], err
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	return conn.(*tls.Conn).ConnectionState().PeerCertificates[0], nil
+}
+
+// Restart asks a node to restart.
+func (c *bundleCluster) Restart(ctx context.Context, id string) error {
+	return c.node(id).Act(ctx, "restart-node", c.reason, nil)
+}
+
+// Members returns the members as the leader sees them.
+func (c *bundleCluster) Members(ctx context.Context) ([]api.Member, error) {
+	var cluster api.Cluster
+	if err := c.leader.Get(ctx, "/cluster", nil, &cluster); err != nil {
+		return nil, err
+	}
+	return cluster.Members, nil
+}
+
+// TakeTurn takes the same turn as "drain --in-turn".
+func (c *bundleCluster) TakeTurn(ctx context.Context, id string) error {
+	return takeTurn(ctx, &admincli.Call{Remote: c.leader}, id, c.reason)
+}
+
+// Act requests an action from the leader.
+func (c *bundleCluster) Act(ctx context.Context, action string, of admincli.Fields) error {
+	return c.leader.Act(ctx, action, c.reason, of)
+}

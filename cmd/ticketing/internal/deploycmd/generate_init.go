@@ -1,0 +1,239 @@
+package deploycmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/bundles"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/input"
+)
+
+// portStep is the distance between the ports of two nodes on one machine.
+const portStep = 10
+
+// initFlags are the flags of generate init.
+type initFlags struct {
+	ChangeFlags
+	webhookFile             string
+	out, name, nodes, tls   string
+	target, dataDir         string
+	hosts, clients, admins  []string
+	certificates, plaintext bool
+	http                    bool
+}
+
+func newGenerateInit(p *cli.Program) *cobra.Command {
+	f := initFlags{out: deploy.SpecFile}
+	cmd := &cobra.Command{
+		Use:   "init [DIR]",
+		Short: "Create the bundle of a new cluster",
+		Args:  cli.OptionalArg("DIR"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return initSpec(cmd, p, f)
+			}
+			return initBundle(cmd, p, f, args[0])
+		},
+	}
+	fs := cmd.Flags()
+	fs.SortFlags = false
+	cli.TextVar(fs, &f.out, "out", "FILE", "without DIR: file to write")
+	cli.TextVar(fs, &f.name, "name", "NAME", "name of the cluster (default: that of DIR, or locks)")
+	cli.TextVar(fs, &f.nodes, "nodes", "N", "number of nodes on this machine: 1, 3 or 5 (default 3)")
+	fs.Var(cli.ListFlag{To: &f.hosts, Kind: "HOST,..."}, "host", "names and addresses of a node; repeat for each node, clients and nodes connect to the first")
+	cli.TextVar(fs, &f.target, "target", "TARGET", "how the nodes run: "+strings.Join(deploy.Targets(), ", ")+" (default: you start them yourself)")
+	fs.Var(cli.ListFlag{To: &f.clients, Kind: "NAME"}, "client", "program that takes locks; repeatable (default app)")
+	fs.Var(cli.ListFlag{To: &f.admins, Kind: "NAME[=ROLE]"}, "admin", "console user with the role viewer, operator or admin; repeatable (default admin=admin)")
+	cli.TextVar(fs, &f.tls, "tls", "MODE", "certificates for client connections: generated, provided or off (default generated)")
+	cli.TextVar(fs, &f.dataDir, "data-dir", "DIR", "data directory; a relative path is below the node's directory")
+	fs.BoolVar(&f.certificates, "client-certificates", false,
+		"require a certificate from clients, in addition to their client token")
+	fs.BoolVar(&f.plaintext, "allow-plaintext", false, "with --tls off: let clients on other machines connect without TLS")
+	fs.BoolVar(&f.http, "http", false, "turn on the HTTP API for locks, for Python, Java and other languages (default with DIR)")
+	cli.TextVar(fs, &f.webhookFile, "webhook-url-file", "FILE", "file with the URL that gets notifications; - is the standard input")
+	f.registerCAKeys(cmd)
+	return cmd
+}
+
+// initBundle creates a bundle from the flags.
+func initBundle(cmd *cobra.Command, p *cli.Program, f initFlags, dir string) error {
+	if cmd.Flags().Changed("out") {
+		return cli.UsageFault(cmd, errors.New("--out and DIR exclude each other: with DIR, the file is DIR/cluster.toml"))
+	}
+	if entries, _ := os.ReadDir(dir); len(entries) > 0 {
+		return cli.NewFault(exitcode.Error, fmt.Errorf("%s is not empty", dir),
+			"Nothing was written.", "Choose another directory. To update a bundle, use \"ticketing generate render\".")
+	}
+	if whole, err := filepath.Abs(dir); err == nil && f.name == "" {
+		f.name = filepath.Base(whole)
+	}
+	if !cmd.Flags().Changed("http") {
+		f.http = f.tls != deploy.TLSOff // each request contains a token
+	}
+
+	s, err := f.spec()
+	if err != nil {
+		return cli.UsageFault(cmd, err)
+	}
+	o, err := f.options(p, dir)
+	if err == nil && f.webhookFile != "" {
+		o.WebhookURL, err = readWebhookURL(p, f.webhookFile)
+	}
+	if err == nil {
+		err = createBundle(p, s, dir, o)
+	}
+
+	faults, _ := errors.AsType[deploy.Faults](err)
+	for i := range faults {
+		if faults[i].Field == "name" && !cmd.Flags().Changed("name") {
+			faults[i].Text += "; it comes from DIR unless you set --name"
+		}
+	}
+	return bundles.Fault("the configuration", err)
+}
+
+// maxWebhookURL is the size limit of --webhook-url-file, in bytes.
+const maxWebhookURL = 16 << 10
+
+// readWebhookURL reads the URL from a file or the standard input. It is a secret, so it can't be an argument.
+func readWebhookURL(p *cli.Program, name string) (string, error) {
+	if strings.Contains(name, "://") {
+		return "", errors.New("--webhook-url-file takes a file, because other users can see arguments: write the URL into one, or use - and a pipe")
+	}
+
+	var data []byte
+	var err error
+	if name == "-" {
+		if cli.IsTerminalStream(p.Stdin) {
+			fmt.Fprintln(p.Stderr, "Enter the webhook's URL, and then press Ctrl-D:")
+		}
+		data, err = io.ReadAll(io.LimitReader(p.Stdin, maxWebhookURL+1))
+	} else {
+		data, err = input.ReadBytes(name, maxWebhookURL)
+	}
+	if err != nil {
+		return "", fmt.Errorf("--webhook-url-file: %w", err)
+	}
+
+	text, err := input.Decode(data)
+	if err != nil || len(data) > maxWebhookURL || !config.ValidWebhookURL(string(text)) {
+		return "", errors.New("invalid URL in --webhook-url-file: write one line that starts with https:// or http://")
+	}
+	return input.Trim(string(text)), nil
+}
+
+// initSpec writes a cluster.toml file from the flags.
+func initSpec(cmd *cobra.Command, p *cli.Program, f initFlags) error {
+	if f.caKeys != "" || f.webhookFile != "" {
+		return cli.UsageFault(cmd, errors.New("--ca-keys and --webhook-url-file need the argument DIR, because cluster.toml has no secrets"))
+	}
+	if _, err := os.Lstat(f.out); err == nil {
+		return cli.NewFault(exitcode.Error, fmt.Errorf("%s already exists", f.out), "Nothing was written.", "Edit the file, or choose another name with --out.")
+	}
+	s, err := f.spec()
+	if err != nil {
+		return cli.UsageFault(cmd, err)
+	}
+	notes, err := s.Check()
+	if err != nil {
+		return bundles.Fault("the configuration", err)
+	}
+	text, err := s.Format()
+	if err == nil {
+		err = writeNew(f.out, text, 0o644)
+	}
+	if err != nil {
+		return bundles.Fault(f.out, err)
+	}
+	printNotes(p, notes)
+	return cli.PrintText(p.Stdout, "Wrote %s. Edit it if necessary, then create the bundle:\n\n  %s generate render %s", f.out, programName(), f.out)
+}
+
+// writeNew writes a new file. It fails if the file exists.
+func writeNew(name string, data []byte, mode os.FileMode) error {
+	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(data)
+	return errors.Join(err, f.Close())
+}
+
+// programName returns the name under which this program was started, for the commands that it prints.
+func programName() string {
+	if strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") == "ticketing" {
+		return os.Args[0]
+	}
+	return "ticketing"
+}
+
+// spec returns the description of the cluster that the flags select.
+func (f *initFlags) spec() (deploy.Spec, error) {
+	s := deploy.Spec{Name: cmp.Or(f.name, "locks"), Target: f.target, HTTP: f.http}
+	s.ClientTLS = deploy.ClientTLS{Mode: cmp.Or(f.tls, deploy.TLSGenerated), ClientCertificates: f.certificates, AllowPlaintext: f.plaintext}
+	if f.hosts != nil && f.nodes != "" && f.nodes != strconv.Itoa(len(f.hosts)) {
+		return s, fmt.Errorf("--nodes %s doesn't match the number of --host flags, %d: omit --nodes", f.nodes, len(f.hosts))
+	}
+	for i, hosts := range f.hosts {
+		s.Nodes = append(s.Nodes, deploy.Node{ID: nodeID(i), Hosts: cli.SplitList(hosts), DataDir: f.dataDir})
+	}
+	if f.hosts == nil {
+		n, err := strconv.Atoi(cmp.Or(f.nodes, "3"))
+		if err != nil || n < 1 || n > 7 {
+			return s, fmt.Errorf("invalid --nodes %q: use 1, 3 or 5", f.nodes)
+		}
+		if n > 1 && (f.target == deploy.TargetSystemd || f.target == deploy.TargetDeb || f.target == deploy.TargetAppliance) {
+			return s, fmt.Errorf("--target %s requires --host for each machine", f.target)
+		}
+		for i := range n {
+			s.Nodes = append(s.Nodes, f.localNode(i))
+		}
+	}
+	for _, name := range f.clients {
+		s.Clients = append(s.Clients, deploy.Client{Name: name})
+	}
+	if f.clients == nil {
+		s.Clients = []deploy.Client{{Name: "app"}}
+	}
+	for _, user := range f.admins {
+		name, role, ok := strings.Cut(user, "=")
+		if !ok {
+			role = "admin"
+		}
+		s.Admins = append(s.Admins, deploy.Admin{Name: name, Role: role})
+	}
+	if f.admins == nil {
+		s.Admins = []deploy.Admin{{Name: "admin", Role: "admin"}}
+	}
+	return s, nil
+}
+
+// localNode returns the node with index i for a cluster on one machine. Containers are distinguished by
+// host name, processes by port.
+func (f *initFlags) localNode(i int) deploy.Node {
+	switch f.target {
+	case "":
+		return deploy.Node{
+			ID: nodeID(i), Hosts: []string{"127.0.0.1"}, DataDir: cmp.Or(f.dataDir, "data"),
+			ClientPort: wire.DefaultPort + i*portStep, RaftPort: config.DefaultClusterPort + i*portStep, AdminPort: config.DefaultAdminPort + i*portStep,
+		}
+	case deploy.TargetCompose, deploy.TargetKubernetes:
+		return deploy.Node{ID: nodeID(i), Hosts: []string{nodeID(i)}, DataDir: f.dataDir}
+	}
+	return deploy.Node{ID: nodeID(i), Hosts: []string{"127.0.0.1"}, DataDir: f.dataDir}
+}
+
+func nodeID(i int) string { return string(rune('a' + i)) }

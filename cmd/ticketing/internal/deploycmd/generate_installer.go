@@ -1,0 +1,120 @@
+package deploycmd
+
+import (
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/bundles"
+	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/input"
+)
+
+// installerMode keeps an installer from other users, because it contains secrets.
+const installerMode = 0o600
+
+// installerFlags are the flags of generate installer.
+type installerFlags struct {
+	client, user, program, out string
+	noProgram                  bool
+}
+
+func newGenerateInstaller(p *cli.Program) *cobra.Command {
+	var f installerFlags
+	cmd := &cobra.Command{
+		Use:   "installer DIR {ID | --client NAME}",
+		Short: "Print one script that installs a node or a client",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if f.client != "" {
+				return cli.ExactArgs("DIR")(cmd, args)
+			}
+			if f.user != "" {
+				return cli.UsageFault(cmd, errors.New("--user needs --client"))
+			}
+			return cli.ExactArgs("DIR", "ID")(cmd, args)
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if f.out == "" && cli.IsTerminalStream(p.Stdout) {
+				return cli.UsageFault(cmd, errors.New("the installer contains secrets, and is not printed on a terminal: add | ssh root@HOST sh, or use --out"))
+			}
+			script, err := f.script(p, args[0], args[1:])
+			if err != nil {
+				return bundles.Fault(args[0], err)
+			}
+			return f.write(p, script)
+		},
+	}
+	fs := cmd.Flags()
+	cli.TextVar(fs, &f.client, "client", "NAME", "install this client instead of a node")
+	cli.TextVar(fs, &f.user, "user", "NAME", "with --client: account that runs the jobs and owns the file (default: the one that installs)")
+	cli.TextVar(fs, &f.program, "program", "FILE", "program for Linux, or .deb or .rpm package, to install (default: this program)")
+	fs.BoolVar(&f.noProgram, "no-program", false, "leave the program out, because the machine has it")
+	cli.TextVar(fs, &f.out, "out", "FILE", "write the script to a new file instead; it deletes itself after the installation")
+	cli.NotBoth(cmd, "program", "no-program")
+	return cmd
+}
+
+// script returns the installer of the client, or else of the node with the one ID.
+func (f *installerFlags) script(p *cli.Program, dir string, ids []string) ([]byte, error) {
+	b, err := deploy.Load(dir)
+	if err != nil {
+		return nil, err
+	}
+	s, err := b.Spec()
+	if err != nil {
+		return nil, err
+	}
+	if b.AcceptsEarlierPrograms() {
+		fmt.Fprintf(p.Stderr, "warning: releases before 0.5.0 still accept this bundle, and their installers can stop an upgraded node. "+
+			"To keep them out: ticketing generate render %s\n", cli.Printable(dir))
+	}
+
+	name, err := f.programFile(s)
+	var program []byte
+	if err == nil && name != "" {
+		program, err = input.ReadBytes(name, deploy.MaxProgram)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read the program: %w", err)
+	}
+
+	var script []byte
+	if f.client != "" {
+		script, err = b.ClientInstaller(f.client, f.user, program)
+	} else {
+		script, err = b.NodeInstaller(ids[0], program)
+	}
+	if errors.Is(err, deploy.ErrNoProgram) {
+		return nil, fmt.Errorf("%s %w: name a build for Linux with --program, or use --no-program", name, err)
+	}
+	return script, err
+}
+
+// programFile returns the program or package for the installer, or "" for none.
+func (f *installerFlags) programFile(s deploy.Spec) (string, error) {
+	usesPackage := f.client == "" && s.Target == deploy.TargetDeb
+	if f.program != "" || f.noProgram || usesPackage {
+		return f.program, nil
+	}
+	return os.Executable()
+}
+
+func (f *installerFlags) write(p *cli.Program, script []byte) error {
+	if f.out != "" {
+		return bundles.Fault(f.out, writeNew(f.out, script, installerMode))
+	}
+
+	// The shell creates a file for ">" that other users can read.
+	if file, ok := p.Stdout.(*os.File); ok {
+		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
+			if err := file.Chmod(installerMode); err != nil {
+				return bundles.Fault(file.Name(), err)
+			}
+		}
+	}
+	_, err := p.Stdout.Write(script)
+	return cli.Printed(err)
+}

@@ -1,0 +1,141 @@
+//go:build e2e
+
+package deploycmd
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+	"github.com/ticketing-io/ticketing/internal/test/released"
+)
+
+// A server that 0.2.0 has generated and installed moves to "ticketing apply" with the steps of docs/upgrade.md.
+// Later installers tell the truth about restarts and about older revisions.
+func TestInstallersOnAServerOfTheLastRelease(t *testing.T) {
+	t.Parallel()
+	const server, web = "ssh root@a.example.com ", "ssh root@web.example.com "
+	h := newHosts(t, "a.example.com", "web.example.com")
+	h.installProgram()
+	want := func(out, text string, isThere bool) {
+		t.Helper()
+		if strings.Contains(out, text) != isThere {
+			t.Errorf("contains %q: want %v in\n%s", text, isThere, out)
+		}
+	}
+	fails := func(line, text string) {
+		t.Helper()
+		out, err := h.try(line)
+		if err == nil {
+			t.Errorf("%s: no error", line)
+		}
+		want(out, text, true)
+	}
+
+	h.run("cp " + released.Program(t, released.Third) + ` old
+		./old generate init --host a.example.com --target systemd --client app --client gone
+		./old generate render cluster.toml
+		cp -r locks/nodes/a node && cp old node/ticketing
+		tar -c node | ` + server + `'tar -x && node/install.sh --start && rm -r node'`)
+	h.await("locks/clients/app/acquire.sh k -- echo works", "works")
+	h.run("ticketing acquire held --lease 250s --addr a.example.com:5225 --ca locks/clients/app/ca.pem --token-file locks/clients/app/token")
+
+	want(h.run("ticketing generate render locks"), "installer locks ID | ssh root@HOST sh -s -- --restart", true)
+	fails("ticketing generate installer locks a --no-program | "+server+"sh", "older than this bundle: nothing was changed")
+	h.run("ticketing generate installer locks a | " + server + "sh -s -- --restart")
+	h.await("ticketing apply locks", "up to date")
+
+	fails("script -qec 'ticketing generate installer locks a' /dev/null < /dev/null", "not printed on a terminal")
+	want(h.run("umask 022; ticketing generate installer locks --client app > web.sh; stat -c %a web.sh"), "600", true)
+	fails(web+"setarch linux32 sh < web.sh", "but this machine is")
+	h.run(web + "sh < web.sh")
+	fails(web+"ticketing acquire held --try --client-file /etc/ticketing-client/app.json", "held")
+	want(h.run("env -i PATH=/usr/bin:/bin locks/clients/app/acquire.sh k -- echo as under cron"), "as under cron", true)
+
+	h.run("cp -rp locks older && ticketing generate remove-client locks gone --apply")
+	want(h.run("ticketing generate installer older a --no-program | "+server+"sh"+withReplace), "becomes valid: the token of the client gone", true)
+	h.await("older/clients/gone/acquire.sh k -- echo works", "works")
+
+	const install = "ticketing generate installer locks a --no-program | " + server + "sh"
+	h.run("ticketing generate add-client locks billing --prefix billing/")
+	want(h.run(install), "restart", false)
+	h.await("locks/clients/billing/acquire.sh billing/k -- echo works", "works")
+	h.run("printf '[node.settings]\\nmax_waiters = 7\\n' > setting && sed -i -e '/^hosts/r setting' locks/cluster.toml")
+	h.run("ticketing generate render locks")
+	want(h.run(install), "A restart is due", true)
+}
+
+// Follows docs/upgrade.md back to 0.2.0. Its cure keeps a removed admin out.
+func TestARollbackWithItsCureRevivesNoOperator(t *testing.T) {
+	t.Parallel()
+	const asBob = " --cert bob/operator.pem --key bob/operator-key.pem"
+	h := newHosts(t, "a.example.com")
+	h.installProgram()
+	follow := func(heading string) {
+		t.Helper()
+		for _, command := range commandsOf(clitest.Document(t, upgradeGuide), heading+"\n") {
+			h.await(command, "")
+		}
+	}
+	h.run("cp " + released.Program(t, released.Third) + ` OLD
+		./OLD generate init --host a.example.com --target systemd --admin admin --admin bob
+		./OLD generate render cluster.toml
+		cp -r locks/admins/bob bob && cp -r locks/nodes/a node && cp OLD node/ticketing
+		tar -c node | ssh root@a.example.com 'tar -x && node/install.sh --start && rm -r node'`)
+	h.await("ticketing status --bundle locks"+asBob, "healthy")
+	h.run("ticketing generate render locks; ticketing generate installer locks a | ssh root@a.example.com sh -s -- --restart")
+	h.await("ticketing apply locks", "up to date")
+	h.run("ticketing generate remove-admin locks bob --apply")
+
+	const withoutApply = `printf '[settings.cluster]\nallow_apply = false\n' >> `
+	h.exits(0, "cp -a locks trial; "+withoutApply+"trial/cluster.toml; ticketing generate render trial", "operator certificates of bob")
+	follow("### What a rollback revives")
+	h.run(withoutApply + "locks/cluster.toml")
+	h.run("cp -a locks hasty; ticketing generate add-client hasty team --prefix team/")
+	h.run("ticketing generate add-admin hasty team --role viewer --manages team/")
+	h.refuses("a.example.com", "ticketing generate installer hasty a --program OLD | ssh root@a.example.com sh"+withReplace,
+		"0.2.0 rejects the node's settings")
+	follow("## Roll back")
+
+	h.exits(0, "ssh root@a.example.com ticketing version", "0.2.0")
+	h.run("cat bob/cluster-ca.pem locks/admins/admin/cluster-ca.pem > both.pem") // so that the node decides, and not the command
+	h.exits(exitcode.Error, "ticketing status --bundle locks --ca both.pem"+asBob, "unknown certificate authority")
+}
+
+// An edited node of 0.3.0 is upgraded, rolled back and upgraded again. It keeps its edits and what it has received.
+func TestInstallersUpgradeAndRollBackAnEditedNode(t *testing.T) {
+	t.Parallel()
+	const server = "ssh root@a.example.com "
+	const users = server + "./new admin credential %s --file /etc/ticketing/admin-credentials"
+	h := newHosts(t, "a.example.com")
+	h.installProgram()
+	install := func(flags string) {
+		t.Helper()
+		h.exits(0, "ticketing generate installer locks a "+flags+" | "+server+"sh -s -- --restart")
+		h.exits(0, server+"ticketing check-config /etc/ticketing/ticketing.toml", "debug", "billing/")
+		h.await("locks/clients/billing/acquire.sh billing/k -- echo works", "works")
+		h.exits(1, server+"grep gone /etc/ticketing/tokens")
+		h.exits(exitcode.Error, fmt.Sprintf(users, "remove guest"), "not found") // the file has only the entry that removes it
+	}
+
+	h.run("cp " + released.Program(t, released.Fourth) + ` v3
+		./v3 generate init locks --host a.example.com --target systemd --client app --client gone
+		./v3 generate installer locks a | ` + server + `sh
+		echo "sed -i '1i log_level = \"debug\"' /etc/ticketing/ticketing.toml" | ` + server + `sh
+		./v3 generate add-client locks billing --prefix billing/
+		./v3 generate add-admin locks guest --role viewer
+		./v3 generate remove-client locks gone --apply
+		` + server + "'cat > new && chmod +x new' < /usr/local/bin/ticketing")
+
+	h.exits(0, fmt.Sprintf(users, "list"), "guest")
+	h.exits(0, fmt.Sprintf(users, "remove guest"))
+	h.exits(exitcode.Error, fmt.Sprintf(users, "remove guest"), "not found")
+
+	h.run("ticketing generate render locks")
+	install("")
+	install("--program v3")
+	install("--no-program")
+	install("")
+}

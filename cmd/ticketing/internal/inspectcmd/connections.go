@@ -1,0 +1,59 @@
+package inspectcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
+)
+
+func newConnections(p *cli.Program) *cobra.Command {
+	return cli.Group("connections", "List and close client connections", newConnectionsList(p), newConnectionsClose(p))
+}
+
+func newConnectionsList(p *cli.Program) *cobra.Command {
+	return admincli.Command(p, &cobra.Command{
+		Use:   "list",
+		Short: "List open client connections, newest first",
+		Args:  cli.ExactArgs(),
+	}, func(ctx context.Context, c *admincli.Call) error {
+		var list api.ConnectionList
+		if err := c.Get(ctx, "/connections", nil, &list); err != nil {
+			return err
+		}
+		return c.Show(list, connectionsText(&list))
+	})
+}
+
+func connectionsText(c *api.ConnectionList) string {
+	var b strings.Builder
+	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(t, "ID\tCLIENT\tADDRESS\tTLS\tSTATE\tOPEN FOR\tPENDING")
+	for _, o := range c.Open {
+		fmt.Fprintf(t, "%s\t%s\t%s\t%t\t%s\t%s\t%d\n", cli.Printable(o.ID), view.Shortened(cli.Printable(cmp.Or(o.Client, "-")), view.MaxClient),
+			cli.Printable(o.Address), o.TLS, cli.Printable(o.State), view.Measured(o.Age), o.Pending)
+	}
+	t.Flush()
+	fmt.Fprintf(&b, "\n%d of %d connections, the limit is %d", len(c.Open), c.Total, c.Limit)
+	return b.String()
+}
+
+func newConnectionsClose(p *cli.Program) *cobra.Command {
+	return admincli.ChangeCommand(p, &cobra.Command{
+		Use:   "close ID",
+		Short: "Close a client connection",
+		Args:  cli.ExactArgs("ID"),
+	}, admincli.Change{
+		Action: "close-connection",
+		Fields: func(args []string) (admincli.Fields, error) { return admincli.Fields{"connection": args[0]}, nil },
+		Done:   "closed connection {connection}",
+	})
+}

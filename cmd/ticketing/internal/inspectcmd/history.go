@@ -1,0 +1,213 @@
+package inspectcmd
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"net/url"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
+)
+
+// maxHistory is the number of events after which history requests no more pages.
+const maxHistory = 2000
+
+const oldHistoryNote = "The server is older than 0.4.0. It knows neither pile-ups nor the causes of waits, and doesn't say which events it left out.\n"
+
+// timelineSpans are the time ranges that the API supports.
+var timelineSpans = []struct {
+	name string
+	time.Duration
+}{{"15m", 15 * time.Minute}, {"1h", time.Hour}, {"24h", 24 * time.Hour}, {"7d", 7 * 24 * time.Hour}, {"30d", 30 * 24 * time.Hour}}
+
+// historyJSON is the output of history --json. Its events have each wait.
+type historyJSON struct {
+	api.Timeline
+	PileUps []api.TimelineEvent `json:"pile_ups,omitempty"`
+}
+
+func newHistory(p *cli.Program) *cobra.Command {
+	var (
+		when   timeRange
+		client string
+	)
+	cmd := &cobra.Command{
+		Use:   "history [KEY]",
+		Short: "Show who held a lock in the past, and who waited for it",
+		Args:  cli.OptionalArg("KEY"),
+	}
+	fs := cmd.Flags()
+	when.add(fs)
+	cli.TextVar(fs, &client, "client", "NAME", "only this client: its name, with or without [PID], or its address without the port")
+	return admincli.Command(p, cmd, func(ctx context.Context, c *admincli.Call) error {
+		if _, _, err := when.resolve(time.Now()); err != nil {
+			return cli.UsageFault(cmd, err)
+		}
+		filter := url.Values{}
+		if client != "" {
+			filter.Set("client", client)
+		}
+		for _, key := range c.Args {
+			filter.Set("key", key)
+		}
+		h, err := openHistory(ctx, c.Remote, filter, &when)
+		if err != nil {
+			return err
+		}
+		return showHistory(ctx, c, h)
+	})
+}
+
+func showHistory(ctx context.Context, c *admincli.Call, h *historyReader) error {
+	if h.isOld() {
+		all, err := h.read(ctx, false)
+		if err != nil {
+			return err
+		}
+		return c.Show(all, oldHistoryNote+timelineText(&all, h.now))
+	}
+
+	grouped, err := h.read(ctx, true)
+	if err != nil {
+		return err
+	}
+	if len(h.filter) == 0 && !c.AsJSON {
+		return c.Show(nil, timelineText(&grouped, time.UnixMilli(grouped.Now))+waitersHint(grouped.Events, h.now))
+	}
+
+	single, err := h.read(ctx, false)
+	if err != nil {
+		return err
+	}
+	pileUps := slices.DeleteFunc(grouped.Events, func(e api.TimelineEvent) bool { return e.PileUp == nil })
+	for i := range pileUps {
+		pileUps[i].Ago = max(0, single.Now-pileUps[i].At)
+	}
+	if single.Next != "" { // it doesn't reach further back
+		oldest := single.Events[len(single.Events)-1].Ago
+		pileUps = slices.DeleteFunc(pileUps, func(e api.TimelineEvent) bool { return e.Ago > oldest })
+	}
+	both := single
+	both.Events = slices.Concat(pileUps, single.Events)
+	slices.SortStableFunc(both.Events, func(a, b api.TimelineEvent) int { return cmp.Compare(a.Ago, b.Ago) })
+	return c.Show(historyJSON{single, pileUps}, timelineText(&both, time.UnixMilli(both.Now)))
+}
+
+// historyReader reads the timeline of a range.
+type historyReader struct {
+	remote   *admincli.Remote
+	filter   url.Values
+	span     string       // the shortest of timelineSpans that contains the range
+	first    api.Timeline // the first page of span
+	now      time.Time    // by the server's clock, if it tells that
+	from, to time.Time
+}
+
+// openHistory asks in the way that all releases understand. The answer shows what else the server can do.
+func openHistory(ctx context.Context, r *admincli.Remote, filter url.Values, when *timeRange) (*historyReader, error) {
+	h := &historyReader{remote: r, filter: filter, now: time.Now()}
+	var err error
+	h.from, h.to, err = when.resolve(h.now)
+	if err != nil {
+		return nil, err
+	}
+	for _, span := range slices.Backward(timelineSpans) {
+		if h.now.Sub(h.from) <= span.Duration {
+			h.span = span.name
+		}
+	}
+	query := maps.Clone(filter)
+	query.Set("since", h.span)
+	if err := r.Get(ctx, "/timeline", query, &h.first); err != nil {
+		return nil, err
+	}
+	if h.isOld() {
+		return h, nil
+	}
+
+	h.now = time.UnixMilli(h.first.Now)
+	h.from, h.to, err = when.resolve(h.now)
+	return h, err
+}
+
+// isOld reports whether the server is of a release up to 0.3.0, which takes neither from and to nor group.
+func (h *historyReader) isOld() bool { return h.first.Now == 0 }
+
+// read returns all pages as one.
+func (h *historyReader) read(ctx context.Context, group bool) (api.Timeline, error) {
+	query := maps.Clone(h.filter)
+	if h.isOld() {
+		query.Set("since", h.span)
+		return h.readOld(ctx, query)
+	}
+
+	query.Set("from", unixMillis(h.from))
+	if h.to.Before(h.now) {
+		query.Set("to", unixMillis(h.to))
+	}
+	if group {
+		query.Set("group", "1")
+	}
+	var all api.Timeline
+	if err := h.remote.Get(ctx, "/timeline", query, &all); err != nil {
+		return all, err
+	}
+	err := h.addPages(ctx, query, &all)
+	for i := range all.Events {
+		all.Events[i].Ago = max(0, all.Now-all.Events[i].At)
+	}
+	return all, err
+}
+
+// readOld cuts the range out of a longer one.
+func (h *historyReader) readOld(ctx context.Context, query url.Values) (api.Timeline, error) {
+	all := h.first
+	all.From, all.To = h.now.Sub(h.from).Milliseconds(), h.now.Sub(h.to).Milliseconds()
+	if all.To > 0 {
+		all.Events, all.Next = []api.TimelineEvent{}, strconv.FormatInt(h.to.UnixMicro(), 10)
+	}
+	if err := h.addPages(ctx, query, &all); err != nil {
+		return all, err
+	}
+
+	all.Events = slices.DeleteFunc(all.Events, func(e api.TimelineEvent) bool { return e.Ago > all.From })
+	all.Minutes = slices.DeleteFunc(all.Minutes, func(m api.Minute) bool { return m.Ago >= all.From+time.Minute.Milliseconds() || m.Ago < all.To })
+	all.Outages = slices.DeleteFunc(all.Outages, func(o api.Outage) bool { return o.To < h.from.UnixMilli() || all.To > 0 && o.From > h.to.UnixMilli() })
+	switch counted := all.Totals; {
+	case counted != nil:
+		all.Totals = api.TotalsOf(all.Minutes, all.From, counted.Since)
+		all.Totals.Program = counted.Program
+	case len(all.Minutes) > 0: // from a server before 0.3.0
+		all.Totals = api.TotalsOf(all.Minutes, all.From, all.Minutes[len(all.Minutes)-1].Ago)
+	}
+	return all, nil
+}
+
+// addPages adds the events of the further pages.
+func (h *historyReader) addPages(ctx context.Context, query url.Values, all *api.Timeline) error {
+	for all.Next != "" {
+		n := len(all.Events)
+		if h.isOld() && n > 0 && all.Events[n-1].Ago > all.From { // further pages have only older events
+			all.Next = ""
+			break
+		}
+		if n >= maxHistory {
+			break
+		}
+
+		var page api.Timeline
+		query.Set("before", all.Next)
+		if err := h.remote.Get(ctx, "/timeline", query, &page); err != nil {
+			return err
+		}
+		all.Events, all.Next = append(all.Events, page.Events...), page.Next
+	}
+	return nil
+}

@@ -1,0 +1,127 @@
+//go:build e2e
+
+package inspectcmd
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
+)
+
+// history shows who held a key while a job waited for it. It still does after the leader was killed, and on
+// a leader that was restarted since.
+func TestHistorySurvivesAChangeOfLeader(t *testing.T) {
+	t.Parallel()
+	const slow = 3
+	c := clitest.StartCluster(t, 3, 0)
+	named := func(name string) *client.Broker {
+		b, err := client.New(client.Config{Addrs: c.Addrs(), Name: name})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { b.Close() })
+		return b
+	}
+	nightly, web := named("nightly"), named("web")
+	acquire := func(b *client.Broker, key string) *client.Ticket {
+		t.Helper()
+		ticket, err := b.Acquire(t.Context(), key, 20*time.Second, 20*time.Second, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return ticket
+	}
+	for i := range slow {
+		key := fmt.Sprintf("report-%d", i)
+		held := acquire(nightly, key)
+		time.AfterFunc(1200*time.Millisecond, func() { held.Close() })
+		acquire(web, key).Close()
+		for n := range 300 {
+			acquire(web, fmt.Sprintf("order-%d", n)).Close()
+		}
+	}
+	check := func(n *testcluster.Node) {
+		t.Helper()
+		for i := range slow {
+			var r clitest.Result
+			testenv.Await(t, "the history of "+n.ID, func() bool {
+				r = c.Operate(n, "history", fmt.Sprintf("report-%d", i))
+				return r.Code == exitcode.OK && strings.Contains(r.Stdout, " because nightly held the lock")
+			})
+			if !strings.Contains(r.Stdout, "waited 1.") {
+				t.Errorf("history of %s: missing the wait:\n%v", n.ID, r)
+			}
+		}
+	}
+	time.Sleep(time.Second) // until the followers have copied the history
+	first := c.Serving()
+	first.Kill()
+	second := c.Serving()
+	check(second)
+
+	first.Start()
+	first.AwaitReady()
+	time.Sleep(2 * time.Second)
+	second.Kill()
+	check(c.Serving())
+	testenv.Await(t, "all three changes of leader in the history", func() bool {
+		var all api.Timeline
+		r := c.Operate(first, "history", "--json")
+		if err := json.Unmarshal([]byte(r.Stdout), &all); err != nil {
+			return false
+		}
+		leaders := slices.DeleteFunc(all.Events, func(e api.TimelineEvent) bool { return e.Kind != "leader" })
+		return len(leaders) >= 3
+	})
+}
+
+// Damage to the history's file affects neither the locks nor the start, and neither does a leftover file in
+// an emptied directory.
+func TestHistorySurvivesRestarts(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	file := filepath.Join(dir, ".history")
+	damage := func() {
+		if err := os.WriteFile(file, []byte("damaged"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	damage()
+	s, env := clitest.ConsoleServer(t, "--data-dir", dir)
+	clitest.AcquireToken(t, env, "held", "--lease", "250s")
+	for _, stop := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
+		key := fmt.Sprintf("report-%d", stop)
+		clitest.Run(t, env, "release", key, clitest.AcquireToken(t, env, key))
+		testenv.Await(t, "the release is in the file", func() bool {
+			text, _ := exec.Command("gzip", "-dc", file).Output() // the last record may be incomplete
+			return stop == syscall.SIGTERM || strings.Contains(string(text), `"released"`)
+		})
+		s.Signal(stop)
+		s.Wait()
+		s.StartAndWait()
+		testenv.Await(t, "the history of "+key, func() bool {
+			return strings.Contains(clitest.Run(t, env, "history", key).Stdout, "released") &&
+				strings.Contains(clitest.Run(t, env, "locks", "list", "--past", "--match", "report").Stdout, key)
+		})
+	}
+	s.Kill()
+	damage()
+	s.StartAndWait()
+	if r := clitest.Run(t, env, "acquire", "held", "--wait", "0s"); r.Code != exitcode.Timeout {
+		t.Errorf("acquire of a held key: %v", r)
+	}
+}

@@ -1,0 +1,160 @@
+package inspectcmd
+
+import (
+	"compress/gzip"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+)
+
+func TestHistoryText(t *testing.T) {
+	now := time.Date(2030, 5, 1, 12, 10, 0, 0, time.UTC)
+	long := time.Hour.Milliseconds()
+	nightly := &api.Holder{Client: "nightly", Address: "10.0.0.1:99", Token: "7"}
+	all := api.Timeline{
+		From: long, CompleteSince: long,
+		Events: []api.TimelineEvent{
+			{Ago: 3000, Kind: "timeout", Key: "report", Client: "cron", Address: "10.0.0.3:1", Waited: 30_000, Holder: &api.Holder{Address: "10.0.0.2:1"}, Text: "3 attempts"},
+			{Ago: 415_000, Kind: "granted", Key: "report", Client: "web\x1b[2J", Address: "10.0.0.2:1", Waited: 125_000, Holder: nightly},
+			{Ago: 415_000, Kind: "released", Key: "report", Client: "nightly", Address: "10.0.0.1:99", HeldFor: 600_000},
+			{Ago: 420_000, Kind: "granted", Key: "k", Client: "web", Waited: 9000, Cause: (&events.Cause{Kind: events.CauseNoLeader}).Shown()},
+			{Ago: 430_000, Kind: "granted", Key: "election", Client: "web", Waited: 900_000, Standby: true, Holder: nightly},
+			{Ago: 440_000, Kind: "node_down", Client: "n3", HeldFor: 440_000, Ongoing: true},
+			{Ago: 480_000, Kind: "expired", Key: "election", Client: "web", HeldFor: 90_000, Outage: &api.Outage{From: 1000, To: 81_000}},
+			{Ago: 490_000, Kind: "node_up", Client: "n1", HeldFor: 90_000},
+			{Ago: 500_000, Kind: "leader", Client: "n2", Text: "new leader: n2"},
+			{Ago: 580_000, Kind: "outage", HeldFor: 80_000, Text: "n1 stopped serving, and n2 took over", Outage: &api.Outage{}},
+		},
+		Minutes: []api.Minute{{Released: 2, Expired: 1, MaxWait: 125_000}, {Released: 4, Succeeded: 3, Failed: 1, Timeout: 2, Busy: 1}},
+	}
+	all.Totals = api.TotalsOf(all.Minutes, long, long)
+	some := all
+	some.CompleteSince, some.Next, some.Totals = 600_000, "x", nil
+	some.FailuresCompleteSince, some.Omitted, some.OmittedFailures = 900_000, 31, 2
+	clitest.Golden(t, "history", timelineText(&all, now)+"---\n"+timelineText(&some, now)+"---\n"+timelineText(&api.Timeline{}, now))
+}
+
+// From a server up to 0.3.0, history reads all pages, and shows only the events of the range.
+func TestHistoryPages(t *testing.T) {
+	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
+		n := f.Node("a")
+		n.Answers["/timeline?client=web&key=k&since=15m"] = api.Timeline{Events: []api.TimelineEvent{{Ago: 1000, Kind: "granted"}}, Next: "5"}
+		n.Answers["/timeline?before=5&client=web&key=k&since=15m"] = api.Timeline{Events: []api.TimelineEvent{{Ago: 2000, Kind: "timeout"}, {Ago: 700_000, Kind: "released"}}}
+		r := f.Run("history", "k", "--since", "10m", "--client", "web", "--node", "a.example:5226")
+		if r.Code != exitcode.OK || !strings.Contains(r.Stdout, "granted") || !strings.Contains(r.Stdout, "timeout") || strings.Contains(r.Stdout, "released") {
+			t.Errorf("got %v", r)
+		}
+		until := fmt.Sprint(time.Now().Add(-5 * time.Minute).UnixMicro())
+		n.Answers["/timeline?before="+until+"&client=web&key=k&since=15m"] = api.Timeline{Events: []api.TimelineEvent{{Ago: 400_000, Kind: "expired"}}}
+		r = f.Run("history", "k", "--since", "10m", "--until", "5m", "--client", "web", "--node", "a.example:5226")
+		if !strings.Contains(r.Stdout, "expired") || strings.Contains(r.Stdout, "granted") || !strings.HasPrefix(r.Stdout, oldHistoryNote) {
+			t.Errorf("got %v", r)
+		}
+		for _, since := range []string{"0s", "31d", "-1m", "25:00"} {
+			if r := f.Run("history", "--since", since, "--node", "a.example:5226"); r.Code != exitcode.Usage {
+				t.Errorf("--since %s: %v", since, r)
+			}
+		}
+	})
+}
+
+// The server's clock is a minute behind.
+func TestHistoryLeadsFromAPileUpToItsWaiters(t *testing.T) {
+	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
+		n, now := f.Node("a"), time.Now().Add(-time.Minute).UnixMilli()
+		const sentence = "reindex held k for 22 s, and 300 waited"
+		at := now - 60_000
+		pileUp := api.TimelineEvent{Kind: "pile_up", At: at, Key: "k", Text: sentence, PileUp: &api.PileUp{Waiters: 300, Listed: 250, From: at - 22_000}}
+		wait := api.TimelineEvent{Kind: "granted", At: at, Key: "k", Waited: 9000, Cause: (&events.Cause{Kind: events.CauseHolder, Client: "reindex"}).Shown()}
+		answer := func(omitted int, list ...api.TimelineEvent) api.Timeline {
+			return api.Timeline{Now: now, Events: list, Omitted: omitted}
+		}
+		n.Answers["/timeline?since=1h"], n.Answers["/timeline?key=k&since=15m"] = answer(0), answer(0)
+		n.Answers[fmt.Sprintf("/timeline?from=%d&group=1", now-3600_000)] = answer(0, pileUp)
+		n.Answers[fmt.Sprintf("/timeline?from=%d&group=1&key=k&to=%d", at-22_000, at+1000)] = answer(0, pileUp)
+		n.Answers[fmt.Sprintf("/timeline?from=%d&key=k&to=%d", at-22_000, at+1000)] = answer(50, wait)
+
+		r := f.Run("history", "--node", "a.example:5226")
+		_, command, found := strings.Cut(r.Stdout, "largest pile-up: ticketing ")
+		if !found || !strings.Contains(r.Stdout, sentence+"; 50 of them only counted") {
+			t.Fatalf("got %v", r)
+		}
+		args := append(strings.Fields(command), "--node", "a.example:5226")
+		r = f.Run(args...)
+		for _, want := range []string{sentence, "waited 9s because reindex held the lock", "not listed: at least 50."} {
+			if !strings.Contains(r.Stdout, want) {
+				t.Errorf("missing %q: %v", want, r)
+			}
+		}
+		var got historyJSON
+		err := json.Unmarshal([]byte(f.Run(append(args, "--json")...).Stdout), &got)
+		if err != nil || len(got.Events) != 1 || got.Events[0].Kind != "granted" || len(got.PileUps) != 1 {
+			t.Errorf("got %+v, %v", got, err)
+		}
+	})
+}
+
+func TestOutcomesAsText(t *testing.T) {
+	week := api.Timeline{From: 7 * 86400e3, CompleteSince: 7 * 86400e3}
+	for i, d := range []events.Details{
+		{Outcome: "succeeded"}, {Outcome: "failed", ExitCode: 3}, {Outcome: "signalled", Signal: 9}, {Outcome: "cut_short"},
+		{ReleasedBy: events.Client{Client: "web", Address: "10.0.0.2:1"}}, {Slots: 5, Note: "two\nlines"},
+	} {
+		week.Events = append(week.Events, api.TimelineEvent{Ago: int64(i) * 86400e3, Kind: "released", Key: "report", HeldFor: 2000, Details: d})
+	}
+	clitest.Golden(t, "history-details", timelineText(&week, time.Date(2030, 5, 9, 2, 0, 0, 0, time.UTC)))
+}
+
+func TestSupportHidesTheKeysOfAPastDeadlock(t *testing.T) {
+	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
+		deadlock := api.TimelineEvent{Kind: "deadlock", Key: "payroll", Text: `web holds "payroll" and waits for "ledger"`}
+		f.Node("a").Answers["/timeline?local=1&since=24h"] = api.Timeline{Events: []api.TimelineEvent{deadlock}}
+		r := f.Run("support", "--node", "a.example:5226", "--hash-keys", "--output", "-")
+		zip, err := gzip.NewReader(strings.NewReader(r.Stdout))
+		if err != nil {
+			t.Fatal(err, r.Stderr)
+		}
+		archive, _ := io.ReadAll(zip)
+		if text := string(archive); !strings.Contains(text, "  deadlock  ") || strings.Contains(text, "payroll") || strings.Contains(text, "ledger") {
+			t.Errorf("got %s", archive)
+		}
+	})
+}
+
+func TestHistoryNamesTheOperatorAndThePause(t *testing.T) {
+	for target, want := range map[string]string{
+		"token 5":                  "by alice, stop, done: stuck",
+		"pause_ms 0, token 5":      "by alice, stop, done: stuck",
+		"pause_ms 120000, token 5": "by alice, with a pause of 2m, stop, done: stuck",
+		"for_ms 120000":            "by alice, with a pause of 2m, stop, done: stuck",
+	} {
+		e := api.TimelineEvent{Kind: "action", Text: "stop, done: stuck", Operator: &events.Operator{User: "alice", Target: target}}
+		if got := details(&e); got != want {
+			t.Errorf("%s: got %q, want %q", target, got, want)
+		}
+	}
+}
+
+func TestANewServerSaysSinceWhenItRecords(t *testing.T) {
+	young := api.Timeline{From: 3600_000, CompleteSince: 600_000, NothingLost: true}
+	got := timelineText(&young, time.Date(2030, 5, 1, 12, 10, 0, 0, time.UTC))
+	if got != "The server has recorded its history since 12:00:00.\nno events\n" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestCountsThatAreGoneAreNotZero(t *testing.T) {
+	past := api.Timeline{From: 7200_000, To: 6600_000, CompleteSince: 9000_000, Totals: api.TotalsOf(nil, 7200_000, 1800_000)}
+	got := timelineText(&past, time.Date(2030, 5, 1, 14, 0, 0, 0, time.UTC))
+	if got != "no events\n\nThe server has counts only since 13:30:00, so it doesn't know how many ordinary grants this range had.\n" {
+		t.Errorf("got %q", got)
+	}
+}

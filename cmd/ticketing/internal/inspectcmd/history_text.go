@@ -1,0 +1,211 @@
+package inspectcmd
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
+	"github.com/ticketing-io/ticketing/internal/duration"
+)
+
+// datedSpan is the range above which times have their dates.
+const datedSpan = 24 * time.Hour
+
+// timelineText returns the output of history without --json. The newest event comes last, as in a log.
+func timelineText(t *api.Timeline, now time.Time) string {
+	var b strings.Builder
+	layout := time.TimeOnly
+	if view.Millis(t.From) > datedSpan {
+		layout = time.DateTime
+	}
+	at := func(ago int64) string { return now.Add(-view.Millis(ago)).Format(layout) }
+	b.WriteString(gapsText(t, at))
+	if len(t.Events) == 0 {
+		b.WriteString("no events\n")
+	} else {
+		w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+		fmt.Fprintln(w, "TIME\tEVENT\tKEY\tCLIENT\tADDRESS\tDETAILS")
+		for _, e := range slices.Backward(t.Events) {
+			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", at(e.Ago), cli.Printable(e.Kind), cli.Printable(cmp.Or(e.Key, "-")),
+				view.Shortened(cli.Printable(cmp.Or(e.Client, "-")), view.MaxClient), cli.Printable(cmp.Or(e.Address, "-")), cli.Printable(cmp.Or(details(&e), "-")))
+		}
+		w.Flush()
+	}
+	switch {
+	case t.Totals == nil:
+	case t.Totals.Since < t.To:
+		fmt.Fprintf(&b, "\nThe server has counts only since %s, so it doesn't know how many ordinary grants this range had.\n", at(t.Totals.Since))
+	default:
+		covered := at(t.Totals.Since)
+		if t.To > 0 {
+			covered += " until " + at(endOfMinute(t.To, now))
+		}
+		fmt.Fprintf(&b, "\nsince %s%s\n", covered, totalsText(t))
+	}
+	return b.String()
+}
+
+// endOfMinute rounds a time in ms before now up to a whole minute, like the counts.
+func endOfMinute(ago int64, now time.Time) int64 {
+	end := now.Add(-view.Millis(ago)).Truncate(time.Minute).Add(time.Minute)
+	return max(0, now.Sub(end).Milliseconds())
+}
+
+// gapsText says what a timeline lacks. at formats a time in ms before now.
+func gapsText(t *api.Timeline, at func(ago int64) string) string {
+	var b strings.Builder
+	switch {
+	case t.CompleteSince >= t.From:
+	case t.NothingLost:
+		fmt.Fprintf(&b, "The server has recorded its history since %s.\n", at(t.CompleteSince))
+	case t.FailuresCompleteSince >= t.From:
+		fmt.Fprintf(&b, "Waits and rejections from before %s may be missing.\n", at(t.CompleteSince))
+	case t.FailuresCompleteSince > t.CompleteSince:
+		fmt.Fprintf(&b, "Waits and rejections from before %s may be missing, and other events from before %s.\n",
+			at(t.CompleteSince), at(t.FailuresCompleteSince))
+	default:
+		fmt.Fprintf(&b, "Events from before %s may be missing.\n", at(t.CompleteSince))
+	}
+	if t.Omitted > 0 {
+		fmt.Fprintf(&b, "Too many events happened at once. Only counted, and not listed: at least %d", t.Omitted)
+		if t.OmittedFailures > 0 {
+			fmt.Fprintf(&b, " (failures, lost locks and actions: %d)", t.OmittedFailures)
+		}
+		b.WriteString(".\n")
+	}
+	if t.Next != "" {
+		fmt.Fprintf(&b, "Only the last %d events are shown. For earlier ones, add --until %q, or name a key or a --client.\n",
+			len(t.Events), at(t.Events[len(t.Events)-1].Ago-1000))
+	}
+	return b.String()
+}
+
+// waitersHint names the command that lists the waiters of the largest pile-up, or returns "".
+func waitersHint(list []api.TimelineEvent, now time.Time) string {
+	var largest *api.TimelineEvent
+	for i := range list {
+		e := &list[i]
+		if e.PileUp != nil && (largest == nil || e.PileUp.Waiters > largest.PileUp.Waiters) {
+			largest = e
+		}
+	}
+	if largest == nil {
+		return ""
+	}
+	from, to := time.UnixMilli(largest.PileUp.From), time.UnixMilli(largest.At).Add(time.Second)
+	layout := time.TimeOnly
+	if from.Format(time.DateOnly) != now.Format(time.DateOnly) {
+		layout = "2006-01-02T15:04:05"
+	}
+	command := fmt.Sprintf("history --since %s --until %s", from.Format(layout), to.Format(layout))
+	return "To see the waiters of the largest pile-up: " + view.CommandFor(command, largest.Key) + "\n"
+}
+
+// pileUpText returns the server's sentence about a pile-up, and its other counts.
+func pileUpText(e *api.TimelineEvent) string {
+	p, text := e.PileUp, e.Text
+	if p.Timeouts > 0 {
+		text += fmt.Sprintf("; %d timed out", p.Timeouts)
+	}
+	if p.Listed < p.Waiters {
+		text += fmt.Sprintf("; %d of them only counted", p.Waiters-p.Listed)
+	}
+	return text
+}
+
+// waitText says how long an acquire waited, and why.
+func waitText(e *api.TimelineEvent) string {
+	text := "waited " + view.Measured(e.Waited)
+	name := func(h *api.Holder) string { return cmp.Or(h.Client, h.Address, "token "+h.Token) }
+	switch {
+	case e.Standby:
+		return text + " as a standby"
+	case e.Cause != nil:
+		return text + " because " + e.Cause.Text
+	case e.Holder != nil: // recorded by a server up to 0.3.0, which knew no causes
+		return text + " (holder at that time: " + name(e.Holder) + ")"
+	case e.CooldownAfter != nil:
+		return text + " (cooldown at that time, after " + name(e.CooldownAfter) + ")"
+	}
+	return text
+}
+
+// totalsText returns the counts of a timeline, as the rest of a line that says what they cover.
+func totalsText(t *api.Timeline) string {
+	sum, text := t.Totals, ""
+	if sum.Program != "" {
+		text = ", for all processes of " + cli.Printable(sum.Program)
+	}
+	text += fmt.Sprintf(": %d ended (", sum.Grants)
+	if sum.Succeeded+sum.Failed > 0 {
+		text += fmt.Sprintf("%d succeeded, %d failed, ", sum.Succeeded, sum.Failed)
+	}
+	longest := int64(sum.MaxWait)
+	if sum.MaxWait == math.MaxUint32 { // only the events have longer waits
+		for i := range t.Events {
+			if e := &t.Events[i]; !e.Standby {
+				longest = max(longest, e.Waited)
+			}
+		}
+	}
+	text += fmt.Sprintf("%d expired), %d timed out, %d rejected", sum.Expired, sum.Timeout, sum.Rejected)
+	if longest > 0 {
+		text += "; the longest wait took " + view.Measured(longest)
+	}
+	return text
+}
+
+// details returns the last column of an event: outcome, waiting time, time held and text.
+func details(e *api.TimelineEvent) string {
+	if e.PileUp != nil {
+		return pileUpText(e)
+	}
+	list := view.GrantFacts(&e.Details)
+	if e.Waited > 0 {
+		list = append(list, waitText(e))
+	}
+	switch kind := events.Kind(e.Kind); {
+	case e.HeldFor == 0:
+	case e.Ongoing:
+		list = append(list, "has lasted "+view.Measured(e.HeldFor)+" so far")
+	case kind.OfNode():
+		list = append(list, "was down for "+view.Measured(e.HeldFor))
+	case kind.OfDeadlock() || kind == events.Outage:
+		list = append(list, "lasted "+view.Measured(e.HeldFor))
+	default:
+		list = append(list, "held for "+view.Measured(e.HeldFor))
+	}
+	if o := e.Outage; o != nil && e.Key != "" {
+		list = append(list, "because of an outage of "+view.Measured(o.To-o.From))
+	}
+	if o := e.Outage; o != nil && o.OutageVictims != nil {
+		list = append(list, fmt.Sprintf("victims: %d", o.VictimCount))
+	}
+	if e.Cooldown > 0 {
+		list = append(list, "cooling down for "+view.Measured(e.Cooldown))
+	}
+	if e.Operator != nil {
+		list = append(list, operatorFacts(e.Operator.Complete(e.Text))...)
+	}
+	if e.Text != "" {
+		list = append(list, e.Text)
+	}
+	return strings.Join(list, ", ")
+}
+
+// operatorFacts says who carried out an action, and how long its pause is. The texts are not escaped.
+func operatorFacts(o events.Operator) []string {
+	list := []string{"by " + cmp.Or(o.User, "an admin")}
+	if o.Pause > 0 {
+		list = append(list, "with a pause of "+duration.Flag(view.Millis(o.Pause)))
+	}
+	return list
+}

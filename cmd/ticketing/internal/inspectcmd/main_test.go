@@ -1,0 +1,9 @@
+package inspectcmd
+
+import (
+	"testing"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+)
+
+func TestMain(m *testing.M) { clitest.Main(m) }

@@ -1,0 +1,230 @@
+package inspectcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+)
+
+func newStatus(p *cli.Program) *cobra.Command {
+	var alive, strict, canRestart bool
+	cmd := &cobra.Command{
+		Use:   "status",
+		Short: "Show whether a server or a cluster works, and what to do if not",
+		Args:  cli.ExactArgs(),
+	}
+	cmd.Flags().BoolVar(&alive, "alive", false, "only check that the server responds")
+	cmd.Flags().BoolVar(&strict, "strict", false, "also fail for warnings, deadlocks, and jobs in a bad state")
+	cmd.Flags().BoolVar(&canRestart, "can-restart", false, "succeed if a node may be restarted now, even if certificates expire soon")
+	return admincli.Command(p, cmd, func(ctx context.Context, c *admincli.Call) error {
+		if canRestart && (alive || strict) {
+			return cli.UsageFault(c.Cmd, errors.New("--can-restart can't be used with --alive or --strict"))
+		}
+		if alive {
+			return showAlive(ctx, c)
+		}
+		o, err := admincli.Overview(ctx, c.Remote)
+		if err != nil {
+			return err
+		}
+		o = viewOfRefusedNode(ctx, c.Remote, o)
+		addLocalNode(o, c.OwnNode)
+		if err := c.Show(o, statusText(o)); err != nil {
+			return err
+		}
+		switch {
+		case canRestart && o.Health.AllowsRestart():
+			return admincli.CheckNoneNeeded(o.Members)
+		case o.Health.OnlyDeadlocks() && !strict:
+			return nil
+		case o.Health.State == api.StateHealthy && strict && alertingJobs(o)+len(o.Health.Warnings) > 0:
+			return healthExit(api.StateDegraded)
+		}
+		return healthExit(o.Health.State)
+	})
+}
+
+// alertingJobs returns the number of jobs that raise an alert.
+func alertingJobs(o *api.Overview) int {
+	_, knowsPauses := o.Jobs[jobs.Paused]
+	switch {
+	case o.Health.Jobs != nil:
+		return o.Health.Jobs.Alerting
+	case knowsPauses:
+		return 0
+	}
+	return o.Jobs.Bad() // a server of 0.2.0
+}
+
+// showAlive fails if the server that the flags name doesn't respond. Any response counts, even that a
+// credential is missing. It asks for /livez, because an overview of many locks can outlast a health check.
+func showAlive(ctx context.Context, c *admincli.Call) error {
+	if err := c.KeepNamedServer(); err != nil {
+		return cli.UsageFault(c.Cmd, err)
+	}
+	c.Once = true
+	request := &adminclient.Request{Path: "/livez", Outside: true, Timeout: adminclient.RequestTimeout}
+	err := c.Ask(ctx, request, func(io.Reader) error { return nil })
+	if err != nil && !errors.As(err, new(*answer.Problem)) {
+		return err
+	}
+	return c.Show(map[string]bool{"alive": true}, "alive: the server responds")
+}
+
+// healthExit returns the error with the exit code for a health state, or nil for a healthy server.
+func healthExit(state string) error {
+	switch state {
+	case api.StateHealthy:
+		return nil
+	case api.StateDegraded:
+		return &cli.ExitCodeError{Code: exitcode.Degraded}
+	}
+	return &cli.ExitCodeError{Code: exitcode.Error}
+}
+
+// viewOfRefusedNode returns the view of this machine's node if the cluster that has answered refuses it, and otherwise
+// that answer. Such a node has no leader, so the command has gone on to the addresses of its former members.
+func viewOfRefusedNode(ctx context.Context, r *admincli.Remote, answered *api.Overview) *api.Overview {
+	own := r.OwnNode
+	if own == "" || own == answered.Node.ID || !namesStranger(&answered.Health) {
+		return answered
+	}
+	for _, view := range adminclient.LocalViews[api.Overview](ctx, &r.Client, "/overview") {
+		if view.Node.ID == own && !view.Node.Ready && namesStranger(&view.Health) {
+			return &view
+		}
+	}
+	return answered
+}
+
+func namesStranger(h *api.Health) bool {
+	return slices.ContainsFunc(slices.Concat(h.Problems, h.Warnings), func(n api.Notice) bool { return n.Kind == api.KindStranger })
+}
+
+// addLocalNode adds a problem if the node of this machine is not a member of the cluster. Its status is
+// then missing in the overview.
+func addLocalNode(o *api.Overview, own string) {
+	if own == "" || len(o.Members) == 0 || slices.ContainsFunc(o.Members, func(m api.Member) bool { return m.ID == own }) {
+		return
+	}
+	if o.Health.State == api.StateHealthy {
+		o.Health.State = api.StateDegraded
+	}
+	o.Health.Problems = append(o.Health.Problems, api.Notice{
+		Message: "node " + own + " of this machine is not a member of the cluster",
+		Hint:    "Start it, and add it: ticketing members add " + own,
+	})
+}
+
+// statusText returns the output of status without --json.
+func statusText(o *api.Overview) string {
+	var b strings.Builder
+	verdict := cmp.Or(view.Verdicts[o.Health.State], cli.Printable(o.Health.State))
+	if o.Health.State == api.StateHealthy && o.Health.Jobs != nil {
+		verdict += ", but " + cli.Printable(o.Health.Jobs.Message)
+	}
+	if o.Health.OnlyDeadlocks() {
+		verdict = "DEADLOCK: the server works, but clients wait for each other"
+	}
+	fmt.Fprintln(&b, verdict)
+	for i, problem := range o.Health.Problems {
+		fmt.Fprintf(&b, "\n%d. %s\n   %s\n", i+1, cli.Printable(problem.Message), cli.Printable(problem.Hint))
+	}
+	for _, w := range slices.Concat(o.Health.Warnings, o.Health.Advisories) {
+		fmt.Fprintf(&b, "\nWARNING: %s\n   %s\n", cli.Printable(w.Message), cli.Printable(w.Hint))
+	}
+	if u := o.Upgrade; u != nil {
+		fmt.Fprintf(&b, "\n%s\n%s\n", cli.Printable(u.Message), cli.Printable(u.Hint))
+	}
+	b.WriteString("\n")
+	if len(o.Members) > 0 {
+		view.PrintMembers(&b, o.Members)
+		b.WriteString("\n")
+	}
+	printNumbers(&b, o)
+	if o.Node.Outage != "" {
+		return b.String()
+	}
+	view.PrintNamespaces(&b, "FULLEST NAMESPACES", o.Namespaces, o.TotalsSince)
+	if len(o.Contended) > 0 {
+		view.PrintKeys(&b, "\nBUSIEST KEYS", o.Contended)
+	}
+	if len(o.Standbys) > 0 {
+		view.PrintKeys(&b, "\nKEYS WITH STANDBYS", o.Standbys)
+	}
+	if len(o.Contended)+len(o.Standbys) == 0 {
+		b.WriteString("\nno waiters\n")
+	}
+	long := slices.DeleteFunc(slices.Clone(o.LongestHeld), func(k table.Form) bool { return view.Millis(k.HeldFor) < minHeldLong })
+	if len(long) > 0 {
+		view.PrintKeys(&b, "\nHELD LONGEST", long)
+	}
+	return b.String()
+}
+
+// printNumbers prints the numbers of an overview: locks, limits, connections and rates.
+func printNumbers(b *strings.Builder, o *api.Overview) {
+	t := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
+	defer t.Flush()
+	n := &o.Node
+	name := "single server, locks in memory"
+	if n.Durable {
+		name = "single server, locks on disk"
+	}
+	if n.Clustered {
+		name = fmt.Sprintf("node %s (%s), term %d", n.ID, n.Role, n.Term)
+	}
+	fmt.Fprintf(t, "server\t%s, up %s, version %s\n", cli.Printable(name), view.Measured(n.Uptime), cli.Printable(n.Version))
+	if n.Outage != "" {
+		fmt.Fprint(t, "locks\tunknown: they may still be held\n")
+		return
+	}
+	fmt.Fprintf(t, "locks\t%d held%s, %d waiters, longest queue %d, oldest wait %s\n",
+		o.Locks.Held, view.CoolingText(o.Locks.Cooling), o.Locks.Waiters, o.Locks.LongestQueue, oldestWaitText(o))
+	if len(o.Jobs) > 0 {
+		fmt.Fprintf(t, "jobs\t%s; see \"ticketing jobs\"\n", view.JobCountsText(o.Jobs))
+	}
+	for _, l := range o.Limits {
+		state := "accepting"
+		if l.Rejecting {
+			state = "REJECTING"
+		}
+		fmt.Fprintf(t, "%s limit\t%s, %d of %d, %d rejected since %s\n",
+			cli.Printable(l.Name), state, l.Use, l.Limit, l.Rejected, view.TotalsSinceText(o.TotalsSince))
+	}
+	fmt.Fprintf(t, "connections\t%d of %d\n", o.Connections.Open, o.Connections.Limit)
+	fmt.Fprintf(t, "per second\t%.1f granted, %.1f released, %.1f renewed, %.1f expired, %.1f timed out, %.1f busy (last 10 s)\n",
+		o.Rates.Granted, o.Rates.Released, o.Rates.Renewed, o.Rates.Expired, o.Rates.Timeout, o.Rates.Busy)
+	if o.Waits.P50 != nil && o.Waits.P99 != nil {
+		fmt.Fprintf(t, "wait time\tp50 up to %s, p99 up to %s (last minute)\n", view.Measured(*o.Waits.P50), view.Measured(*o.Waits.P99))
+	}
+}
+
+// oldestWaitText returns the age of the oldest waiter. Standbys wait for months, so they don't count.
+func oldestWaitText(o *api.Overview) string {
+	if len(o.Standbys) == 0 {
+		return view.Measured(cmp.Or(o.Locks.LongestWait, o.Locks.OldestWait)) // a server of 0.2.0 has only the latter
+	}
+	return view.Measured(o.Locks.LongestWait) + " without standbys"
+}
+
+// minHeldLong is the minimum time for which a lock is held before status lists it under HELD LONGEST.
+const minHeldLong = time.Minute

@@ -1,0 +1,84 @@
+package inspectcmd
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+)
+
+func rangeOf(since, until string, now time.Time) (from, to time.Time, err error) {
+	var r timeRange
+	for flag, text := range map[*pastTime]string{&r.since: since, &r.until: until} {
+		if text == "" {
+			continue
+		}
+		if err := flag.Set(text); err != nil {
+			return from, to, err
+		}
+	}
+	return r.resolve(now)
+}
+
+func TestTimeRanges(t *testing.T) {
+	now := time.Date(2030, 5, 9, 12, 5, 0, 0, time.Local)
+	earlier := now.Add(-2 * time.Hour)
+	for _, test := range [][3]string{
+		{"", "", "09 11:05:00 to 09 12:05:00"},
+		{"15m", "now", "09 11:50:00 to 09 12:05:00"},
+		{"2 hours ago", "1h", "09 10:05:00 to 09 11:05:00"},
+		{"9:00", "09:10:30", "09 09:00:00 to 09 09:10:30"},
+		{"12:00", "12:10", "09 12:00:00 to 09 12:05:00"},
+		{"13:00", "13:10", "08 13:00:00 to 08 13:10:00"},
+		{"23:50", "00:10", "08 23:50:00 to 09 00:10:00"},
+		{"", "10:00", "09 09:00:00 to 09 10:00:00"},
+		{"2030-05-07", "2030-05-08T06:00", "07 00:00:00 to 08 06:00:00"},
+		{"2030-05-07 12:00", "12:10", "07 12:00:00 to 07 12:10:00"},
+		{earlier.UTC().Format(time.RFC3339), fmt.Sprint("@", earlier.Unix()+1), "09 10:05:00 to 09 10:05:01"},
+		{"12:00", "11:00", "must be before --until"},
+		{"5m", "10m", "must be before --until"},
+		{"2030-05-10", "", "in the future"},
+		{"31d", "", "at most 30d ago"},
+		{"15", "", "add a unit"},
+		{"12:60", "", "such as 12:00"},
+		{"2030-02-30", "", "such as 12:00"},
+		{"", "-5m", "such as 12:00"},
+		{"@x", "", "such as 12:00"},
+	} {
+		from, to, err := rangeOf(test[0], test[1], now)
+		got := from.Format("02 15:04:05") + " to " + to.Format("02 15:04:05")
+		if err != nil {
+			got = err.Error()
+		}
+		if !strings.Contains(got, test[2]) {
+			t.Errorf("%q: got %s", test, got)
+		}
+	}
+}
+
+func FuzzTimeRange(f *testing.F) {
+	f.Add("12:00", "5m")
+	f.Add("2030-05-07T12:00:00+01:00", "@1904500000")
+	f.Fuzz(func(t *testing.T, since, until string) {
+		now := time.Date(2030, 5, 9, 12, 5, 0, 0, time.Local)
+		from, to, err := rangeOf(since, until, now)
+		if err == nil && (!from.Before(to) || to.After(now) || now.Sub(from) > maxLookBack) {
+			t.Errorf("got %v to %v", from, to)
+		}
+	})
+}
+
+func TestProfileAsksAboutAPastTime(t *testing.T) {
+	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
+		from := time.Now().Add(-time.Hour)
+		to := from.Add(10 * time.Minute)
+		f.Node("a").Answers["/contention?from="+unixMillis(from)+"&to="+unixMillis(to)] = api.Contention{Waiting: api.Waiting{Waits: 42}}
+		r := f.Run("profile", "--since", from.Format("15:04"), "--until", to.Format("15:04"), "--node", "a.example:5226")
+		if !strings.Contains(r.Stdout, "42 waits ended") {
+			t.Errorf("got %v", r)
+		}
+	})
+}

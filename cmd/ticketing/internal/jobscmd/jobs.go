@@ -1,0 +1,142 @@
+package jobscmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+)
+
+func newJobs(p *cli.Program) *cobra.Command {
+	var match, state string
+	cmd := &cobra.Command{
+		Use:   "jobs [KEY]",
+		Short: "Show whether jobs ran, where, and whether they succeeded",
+		Args:  cli.OptionalArg("KEY"),
+	}
+	cli.TextVar(cmd.Flags(), &match, "match", "TEXT", "only keys that contain TEXT")
+	cli.TextVar(cmd.Flags(), &state, "state", "STATE", "only jobs in this state, such as failing or late")
+	cmd.AddCommand(newJobsPause(p), newJobsResume(p), newJobsReset(p), newJobsForget(p))
+	return admincli.Command(p, cmd, func(ctx context.Context, c *admincli.Call) error {
+		if len(c.Args) == 0 || c.Args[0] == "list" && cmd.ArgsLenAtDash() != 0 { // as in "locks list"
+			wanted, err := jobStateNamed(state)
+			if err != nil {
+				return cli.UsageFault(cmd, err)
+			}
+			list, err := listJobs(ctx, c.Remote, url.Values{"q": {match}, "state": {string(wanted)}})
+			if err != nil {
+				return err
+			}
+			return c.Show(list, jobListText(&list))
+		}
+		if match != "" || state != "" {
+			return cli.UsageFault(c.Cmd, errors.New("--match and --state filter the list: use them without KEY"))
+		}
+		return showJob(ctx, c, c.Args[0])
+	})
+}
+
+func showJob(ctx context.Context, c *admincli.Call, key string) error {
+	var j jobs.Job
+	if err := c.Get(ctx, "/job", url.Values{"key": {key}}, &j); err != nil {
+		return err
+	}
+	output, outputText := lastFailureOutput(ctx, c.Remote, &j)
+	return c.Show(jobDetails{j, output}, jobDetailsText(&j, outputText, time.Local))
+}
+
+// jobStateNamed accepts a state as the API names it, or as the list shows it. "" selects all jobs.
+func jobStateNamed(name string) (jobs.State, error) {
+	if name == "" {
+		return "", nil
+	}
+	for _, s := range jobs.States {
+		if name == string(s) || strings.EqualFold(name, s.Words()) {
+			return s, nil
+		}
+	}
+	return "", fmt.Errorf("invalid --state %q: use one of %s", name, jobs.StateNames())
+}
+
+// listJobs reads all pages. It reads them by key, so that it misses no job whose state changes meanwhile.
+func listJobs(ctx context.Context, r *admincli.Remote, query url.Values) (jobs.List, error) {
+	query.Set("limit", jobPage)
+	query.Set("sort", "key")
+	rows := []jobs.Job{}
+	for {
+		var page jobs.List
+		if err := r.Get(ctx, "/jobs", query, &page); err != nil {
+			return page, err
+		}
+		if rows = append(rows, page.Rows...); page.Next == "" || len(page.Rows) == 0 {
+			slices.SortFunc(rows, jobs.Compare)
+			page.Rows = rows
+			return page, nil
+		}
+		query.Set("after", page.Next)
+	}
+}
+
+// jobPage is the number of jobs in a request. Each comes with its runs.
+const jobPage = "200"
+
+func newJobsReset(p *cli.Program) *cobra.Command {
+	return admincli.ChangeCommand(p, &cobra.Command{
+		Use:   "reset KEY",
+		Short: "Let a job run again in this period",
+		Args:  cli.ExactArgs("KEY"),
+	}, admincli.Change{
+		Action: "reset-job",
+		Fields: func(args []string) (admincli.Fields, error) { return admincli.Fields{"key": args[0]}, nil },
+		Done:   `reset "{key}": it can run again in this period`,
+		Caveat: func(ctx context.Context, c *admincli.Call) string {
+			return cooldownCaveat(ctx, c) + stateCaveat(ctx, c)
+		},
+	})
+}
+
+// cooldownCaveat says what still delays the run of a job that was reset.
+func cooldownCaveat(ctx context.Context, c *admincli.Call) string {
+	var k api.KeyDetails
+	if err := c.Get(ctx, "/key", url.Values{"key": {c.Args[0]}}, &k); err != nil {
+		return ", unless its key is cooling down"
+	}
+	if k.Row.Cooldown == 0 {
+		return ""
+	}
+	remedy := jobs.WithKey("To end that too: ticketing locks end-cooldown KEY", c.Args[0])
+	return ", but only after its cooldown (" + view.Measured(k.Row.Cooldown) + " left)\n" + remedy
+}
+
+// stateCaveat names a bad state that a reset has not ended.
+func stateCaveat(ctx context.Context, c *admincli.Call) string {
+	var j jobs.Job
+	err := c.Get(ctx, "/job", url.Values{"key": {c.Args[0]}}, &j)
+	if err != nil || !j.State.Bad() {
+		return ""
+	}
+	return "\nIts state is still " + view.JobStateText(j.State) + jobs.WithKey(". To see how that ends: ticketing jobs KEY", c.Args[0])
+}
+
+func newJobsForget(p *cli.Program) *cobra.Command {
+	return admincli.ChangeCommand(p, &cobra.Command{
+		Use:   "forget KEY",
+		Short: "Remove the record of a job that no longer runs",
+		Args:  cli.ExactArgs("KEY"),
+	}, admincli.Change{
+		Action: "forget-job",
+		Fields: func(args []string) (admincli.Fields, error) { return admincli.Fields{"key": args[0]}, nil },
+		Done:   `removed the record of "{key}"`,
+	})
+}

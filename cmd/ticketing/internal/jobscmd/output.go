@@ -1,0 +1,72 @@
+package jobscmd
+
+import (
+	"context"
+	"errors"
+	"net/url"
+	"strings"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
+	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/lazy"
+)
+
+// jobDetails is the output of jobs KEY --json.
+type jobDetails struct {
+	jobs.Job
+	LastFailureOutput *api.RunOutput `json:"last_failure_output,omitempty"`
+}
+
+// lastFailureOutput returns the kept output of a job's last failure, or nil. text shows it, or says why it is missing.
+func lastFailureOutput(ctx context.Context, r *admincli.Remote, j *jobs.Job) (output *api.RunOutput, text string) {
+	if j.LastFailure == nil {
+		return nil, ""
+	}
+	query := url.Values{"key": {j.Key}, "token": {j.LastFailure.Token}}
+	var run api.RunDetails
+	err := r.Get(ctx, "/run", query, &run)
+	if err == nil && run.HasOutput {
+		err = r.Get(ctx, "/run/output", query, &output)
+	}
+
+	problem, _ := errors.AsType[*answer.Problem](err)
+	switch {
+	case problem != nil && problem.Code == answer.Forbidden:
+		text = "The output of the last failure was kept. Reading it needs the role operator, unless you manage its namespace.\n"
+	case problem != nil && problem.Code == answer.NotFound: // also from a server of 0.2.0
+	case err != nil:
+		text = "Cannot read the output of the last failure: " + cli.Printable(err.Error()) + "\n"
+	case output != nil:
+		text = outputText(output)
+	case j.State == jobs.Failing:
+		text = "No output of the last failure was kept: it printed nothing, ran without --keep-output, or a change of leader lost the output.\n"
+	}
+	if run.LogURL != "" {
+		text += "Log of the last failure: " + cli.Printable(run.LogURL) + "\n"
+	}
+	return output, text
+}
+
+// colourSequence matches an escape sequence that sets a colour or a style. GCC and grep follow each with "erase to the end of the line".
+var colourSequence = lazy.MustCompile(`\x1b\[[0-9;:]*m(?:\x1b\[K)?`)
+
+// outputText marks each line of a job's output, so that none can pass for a line of this command.
+func outputText(o *api.RunOutput) string {
+	var b strings.Builder
+	if o.Bytes >= wire.MaxOutput {
+		b.WriteString("End of the output of the last failure:\n")
+	} else {
+		b.WriteString("Output of the last failure:\n")
+	}
+	for line := range strings.Lines(o.Output) {
+		line = colourSequence.ReplaceAllString(line, "")
+		line = strings.TrimRight(line, "\r\n")
+		line = strings.ReplaceAll(line, "\t", "    ")
+		b.WriteString("  | " + cli.Printable(line) + "\n")
+	}
+	return b.String()
+}

@@ -1,0 +1,71 @@
+package jobscmd
+
+import (
+	"errors"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+)
+
+func newJobsPause(p *cli.Program) *cobra.Command {
+	var length time.Duration
+	cmd := &cobra.Command{
+		Use:   "pause KEY --for DURATION",
+		Short: "Skip the runs of a job for a time",
+	}
+	cli.DurationVar(cmd.Flags(), &length, "for", 0, "how long the pause lasts")
+	return jobChangeCommand(p, cmd, jobChange{
+		action: "pause-job",
+		verb:   "paused",
+		fields: func() (admincli.Fields, error) {
+			if !cmd.Flags().Changed("for") {
+				return nil, errors.New("missing --for: a pause always has an end, as in --for 2h")
+			}
+			ms, err := admincli.PauseMillis("--for", length)
+			return admincli.Fields{"for_ms": ms}, err
+		},
+		caveat: pauseCaveat,
+		undo:   func(resume string) string { return "To end the pause sooner: " + resume },
+	})
+}
+
+// pauseCaveat says when a pause ends, and what runs in spite of it.
+func pauseCaveat(j *jobs.Job) string {
+	if j.Pause == nil {
+		return ""
+	}
+	text := " until " + view.ZonedTime(j.Pause.Until, time.Local)
+	if j.Watched {
+		text += "\nThe job is only watched, so it still runs. The pause only holds back its alerts."
+	}
+	if j.LastRun != nil && j.LastRun.Outcome == jobs.OutcomeRunning {
+		text += "\nThe run on " + cli.Printable(j.LastRun.Host) + " continues. To stop it: " + view.CommandFor("locks stop", j.Key)
+	}
+	return text
+}
+
+func newJobsResume(p *cli.Program) *cobra.Command {
+	return jobChangeCommand(p, &cobra.Command{
+		Use:   "resume KEY",
+		Short: "End the pause of a job",
+	}, jobChange{
+		action:     "resume-job",
+		verb:       "resumed",
+		onlyPaused: true,
+		fields:     func() (admincli.Fields, error) { return admincli.Fields{}, nil },
+		caveat:     resumeCaveat,
+	})
+}
+
+// resumeCaveat names the problem that a pause has left, and how it ends.
+func resumeCaveat(j *jobs.Job) string {
+	if !j.State.Bad() {
+		return ""
+	}
+	return "\nIts state is " + jobStateWithReason(j) + "\n" + adviceText(j)
+}

@@ -1,0 +1,142 @@
+package jobscmd
+
+import (
+	"encoding/json"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+)
+
+// nodeWithJobs returns a node that has three jobs with the prefix db/, of which db/b is paused.
+func nodeWithJobs(f *clitest.FakeCluster) *clitest.FakeNode {
+	a := f.Node("a")
+	paused := jobs.Job{Key: "db/b", Pause: &jobs.Pause{By: "alice", Reason: "broken disk"}}
+	a.Answers["/jobs?limit=200&q=db%2F&sort=key"] = jobs.List{Rows: []jobs.Job{{Key: "db/a"}, paused, {Key: "db/c"}, {Key: "old-db/a"}}}
+	a.Answers["/jobs?limit=200&q=db%2Fa&sort=key"] = jobs.List{Rows: []jobs.Job{{Key: "db/a"}, {Key: "old-db/a"}}}
+	a.Answers["/jobs?limit=200&q=b%2F&sort=key"] = jobs.List{Rows: []jobs.Job{{Key: "db/a"}}}
+	return a
+}
+
+// changedKeys returns the keys for which a node was asked to act.
+func changedKeys(n *clitest.FakeNode) string {
+	var keys []string
+	for _, call := range n.Calls() {
+		_, key, isAction := strings.Cut(call, " key=")
+		if isAction {
+			keys = append(keys, key)
+		}
+	}
+	return strings.Join(keys, " ")
+}
+
+func TestAPrefixSelectsOnlyItsJobs(t *testing.T) {
+	for _, c := range []struct {
+		args       string
+		code       int
+		keys, text string
+	}{
+		{"pause --for 2h --prefix db/", exitcode.OK, "db/a db/b db/c", "sooner: ticketing jobs resume --prefix db/"},
+		{"pause --for 2h --prefix db/", exitcode.OK, "db/a db/b db/c", "by alice: broken disk"},
+		{"resume --prefix db/", exitcode.OK, "db/b", `resumed "db/b"`},
+		{"resume --prefix db/a", exitcode.Refused, "", "is paused"},
+		{"pause --for 2h --prefix b/", exitcode.Refused, "", `no job has a key that starts with "b/"`},
+		{"pause --for 2h --prefix=", exitcode.Usage, "", "empty --prefix"},
+		{"resume --prefix=", exitcode.Usage, "", "empty --prefix"},
+		{"pause --for 2h --prefix= db/a", exitcode.Usage, "", "either KEY or --prefix"},
+		{"pause --for 2h", exitcode.Usage, "", "expected 1 argument"},
+		{"pause --prefix db/", exitcode.Usage, "", "missing --for"},
+	} {
+		clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
+			a := nodeWithJobs(f)
+			r := f.Run(strings.Fields("jobs " + c.args + " --node a.example:5226")...)
+			if r.Code != c.code || changedKeys(a) != c.keys || !strings.Contains(r.String(), c.text) {
+				t.Errorf("%q: got %v after %q", c.args, r, a.Calls())
+			}
+		})
+	}
+}
+
+func TestAPrefixNamesEachJobThatItLeavesOut(t *testing.T) {
+	forbidden := answer.Problem{Status: http.StatusForbidden, Code: answer.Forbidden, Message: "not your namespace"}
+	unknown := answer.Problem{Status: http.StatusGatewayTimeout, Code: answer.Unknown, Message: "no commit"}
+	noAudit := answer.Problem{Status: http.StatusInternalServerError, Code: answer.AuditFailed, Message: "disk full"}
+	for _, c := range []struct {
+		problem   answer.Problem // for all other jobs
+		succeeds  []string
+		code      int
+		errors    []string
+		lastLines string
+	}{
+		{forbidden, []string{"db/a", "db/c"}, exitcode.Degraded, []string{"", "not your namespace", ""}, "paused 2 of 3 jobs"},
+		{forbidden, nil, exitcode.Error, slices.Repeat([]string{"not your namespace"}, 3), "Nothing was changed."},
+		{noAudit, []string{"db/a", "db/c"}, exitcode.Degraded, []string{"", "disk full", "not tried"}, "paused 1 of 3 jobs"},
+		{unknown, []string{"db/a"}, exitcode.Indeterminate, []string{"", "the result is unknown: no commit", "not tried"}, "may have been made"},
+	} {
+		clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
+			a := nodeWithJobs(f)
+			for _, key := range c.succeeds {
+				a.Answers["pause-job for_ms=1000 key="+key] = map[string]bool{"done": true}
+			}
+			a.Fail(&c.problem)
+			args := strings.Fields("jobs pause --prefix db/ --for 1s --node a.example:5226")
+			asText, asJSON := f.Run(args...), f.Run(append(args, "--json")...)
+
+			var result prefixResult
+			err := json.Unmarshal([]byte(asJSON.Stdout), &result)
+			if err != nil || result.Done || len(result.Jobs) != 3 || asJSON.Code != c.code {
+				t.Fatalf("%s: got %v, %v", c.problem.Code, asJSON, err)
+			}
+			if asText.Code != c.code || !strings.Contains(asText.Stderr, c.lastLines) {
+				t.Errorf("%s: got %v", c.problem.Code, asText)
+			}
+			for i, job := range result.Jobs {
+				line := `FAILED "` + job.Key + `": ` + c.errors[i]
+				if job.Error != c.errors[i] || job.Done != (job.Error == "") || job.Done == strings.Contains(asText.Stdout, line) {
+					t.Errorf("%s: got %+v and %v", c.problem.Code, job, asText)
+				}
+			}
+		})
+	}
+}
+
+func TestAPauseSaysThatAWatchedJobStillRuns(t *testing.T) {
+	for _, selection := range []string{"db/a", "--prefix db/"} {
+		clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
+			a := nodeWithJobs(f)
+			a.Answers["/job?key=db%2Fa"] = jobs.Job{Key: "db/a", Watched: true, Pause: &jobs.Pause{}}
+			a.Answers["/job?key=db%2Fb"] = jobs.Job{Key: "db/b", Pause: &jobs.Pause{}}
+			r := f.Run(strings.Fields("jobs pause --for 2h --node a.example:5226 " + selection)...)
+			if r.Code != exitcode.OK || strings.Count(r.Stdout, "only watched, so it still runs") != 1 {
+				t.Errorf("%q: got %v", selection, r)
+			}
+		})
+	}
+}
+
+// 0.2.0 had no such subcommands.
+func TestPauseAndResumeAloneShowTheJobsOfTheseNames(t *testing.T) {
+	for _, key := range []string{"pause", "resume"} {
+		clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
+			a := f.Node("a")
+			a.Answers["/job?key="+key] = jobs.Job{Key: key, State: jobs.Succeeded}
+			for _, format := range []string{"--json=false", "--json"} {
+				got, want := f.Run("jobs", key, format, "--node", "a.example:5226"), f.Run("jobs", format, "--node", "a.example:5226", "--", key)
+				if got.Code != exitcode.OK || got != want {
+					t.Errorf("got %v, want %v", got, want)
+				}
+			}
+
+			delete(a.Answers, "/job?key="+key)
+			a.Fail(&answer.Problem{Status: http.StatusNotFound, Code: answer.NotFound, Message: "no such job"})
+			if r := f.Run("jobs", key, "--node", "a.example:5226"); r.Code != exitcode.Refused || !strings.Contains(r.Stderr, "jobs "+key+" KEY") {
+				t.Errorf("without such a job: got %v", r)
+			}
+		})
+	}
+}

@@ -1,0 +1,109 @@
+package lockscmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+)
+
+func newAcquire(p *cli.Program) *cobra.Command {
+	var (
+		flags  lockcli.Flags
+		times  acquireTimes
+		try    bool
+		asJSON bool
+	)
+	cmd := &cobra.Command{
+		Use:               "acquire KEY",
+		Short:             "Acquire a lock and print its fencing token",
+		Args:              cli.ExactArgs("KEY"),
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			signals.SurvivePipes() // so that acquire can release the lock if printing the token fails
+			if cli.IsClosed(p.Stdout) {
+				return cli.NewFault(exitcode.Error, errors.New("cannot print the fencing token: stdout is closed"), "Nothing was acquired.", "Check where the output goes.")
+			}
+			lockcli.WarnOfKey(p, args[0])
+			broker, err := flags.Connect(p)
+			if err != nil {
+				return lockcli.AcquireFault(cmd.Context(), err)
+			}
+			defer broker.Close()
+			if try {
+				times.wait = 0
+			}
+			return acquire(cmd.Context(), p, broker, args[0], times, asJSON)
+		},
+	}
+	fs := cmd.Flags()
+	cli.DurationVar(fs, &times.wait, "wait", lockcli.DefaultWait, "longest wait for the lock, up to 255s")
+	fs.BoolVar(&try, "try", false, "don't wait if the lock is held; same as --wait 0s")
+	cli.DurationVar(fs, &times.lease, "lease", client.DefaultLease, "time until the lock expires unless it is renewed, 1s to 250s")
+	cli.NotBoth(cmd, "try", "wait")
+	cli.JSONFlag(cmd, &asJSON)
+	flags.Add(cmd)
+	return cmd
+}
+
+type acquireTimes struct{ wait, lease time.Duration }
+
+// grantJSON is the output of acquire --json. Token and Owner are strings, because many JSON parsers
+// keep only 53 bits of a number.
+type grantJSON struct {
+	Key       string      `json:"key"`
+	Token     string      `json:"token"`
+	Owner     string      `json:"owner"`
+	Domain    string      `json:"domain"`
+	Lease     cli.Seconds `json:"lease"`
+	Remaining cli.Seconds `json:"remaining"`
+}
+
+func acquire(ctx context.Context, p *cli.Program, broker *client.Broker, key string, times acquireTimes, asJSON bool) error {
+	ctx, stop := signals.Interruptible(lockcli.InTrace(ctx, p))
+	defer stop()
+	ticket, err := broker.Acquire(ctx, key, times.wait, times.lease, 0)
+	if err != nil {
+		f := lockcli.AcquireFault(ctx, err)
+		f.Todo = jobs.WithKey(f.Todo, key)
+		return f
+	}
+	grant := grantJSON{
+		Key:       key,
+		Token:     strconv.FormatUint(ticket.Token(), 10),
+		Owner:     strconv.FormatUint(ticket.Owner(), 10),
+		Domain:    ticket.Domain().String(),
+		Lease:     cli.Seconds(lockcli.WholeSeconds(times.lease)),
+		Remaining: cli.Seconds(ticket.Remaining()),
+	}
+	if asJSON {
+		err = cli.PrintJSON(p.Stdout, grant)
+	} else {
+		err = cli.PrintText(p.Stdout, "%s", grant.Token)
+	}
+	if err != nil {
+		// Without its token, the caller could not release the lock.
+		return releaseUnprinted(ticket, err)
+	}
+	ticket.Detach()
+	return nil
+}
+
+// releaseUnprinted releases a lock whose token could not be printed because of an error.
+func releaseUnprinted(ticket *client.Ticket, because error) error {
+	advice := cli.Advice{Means: "The lock was released.", Todo: "Check where the output goes."}
+	if err := ticket.Close(); err != nil {
+		advice.Means = fmt.Sprintf("The lock could not be released, and stays held until its lease expires: %s", err)
+	}
+	return &cli.Fault{Exit: exitcode.Error, Err: because, Advice: advice}
+}

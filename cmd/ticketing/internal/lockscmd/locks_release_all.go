@@ -1,0 +1,112 @@
+package lockscmd
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
+)
+
+func newLocksReleaseAll(p *cli.Program) *cobra.Command {
+	var (
+		prefix, client, token string
+		cooldowns             bool
+	)
+	cmd := &cobra.Command{
+		Use:   "release-all",
+		Short: "Release all locks of a client or a prefix by force, after a preview",
+		Args:  cli.ExactArgs(),
+	}
+	fs := cmd.Flags()
+	cli.TextVar(fs, &prefix, "prefix", "TEXT", "only keys that start with TEXT")
+	cli.TextVar(fs, &client, "client", "NAME", "only locks of this client")
+	cli.TextVar(fs, &token, "up-to-token", "N", "release the locks with fencing tokens up to N, as in the preview")
+	fs.BoolVar(&cooldowns, "cooldowns", false, "also end the cooldowns in the prefix, so their jobs can run again")
+	cli.NotBoth(cmd, "client", "cooldowns")
+	reason := admincli.ReasonFlag(cmd)
+	return admincli.Command(p, cmd, func(ctx context.Context, c *admincli.Call) error {
+		// An unset shell variable must not widen the selection.
+		if prefix+client == "" || fs.Changed("prefix") && prefix == "" || fs.Changed("client") && client == "" {
+			return cli.UsageFault(cmd, errors.New(`missing or empty --prefix or --client: "ticketing locks usage" lists them`))
+		}
+		of := admincli.Fields{"prefix": prefix, "client": client}
+		if cooldowns {
+			of["cooldowns"] = "1"
+		}
+		if !fs.Changed("up-to-token") {
+			return previewRelease(ctx, c, of)
+		}
+		if _, err := lockcli.ParseToken(token); err != nil {
+			return cli.UsageFault(cmd, fmt.Errorf("invalid --up-to-token %q: leave it out for a preview, which prints it", token))
+		}
+		of["up_to_token"], of["reason"] = token, reason()
+		return releasePreviewed(ctx, c, of)
+	})
+}
+
+func previewRelease(ctx context.Context, c *admincli.Call, of admincli.Fields) error {
+	query := url.Values{}
+	for name, value := range of {
+		query.Set(name, value)
+	}
+	var p api.ReleasePreview
+	if err := c.Get(ctx, "/release-preview", query, &p); err != nil {
+		return err
+	}
+	if p.Total == 0 && p.Excluded > 0 {
+		return c.Show(p, "no locks match in the namespaces that you manage"+excludedText(p.Excluded))
+	}
+	if p.Total == 0 {
+		return c.Show(p, `no locks match: "ticketing locks usage" lists clients and prefixes`)
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "matching locks: %d held%s%s\n", p.Total-p.Cooling, view.CoolingText(p.Cooling), excludedText(p.Excluded))
+	if p.Renewed > 0 {
+		fmt.Fprintf(&b, "WARNING: holders have renewed %d of them, and are probably still working\n", p.Renewed)
+	}
+	printUsage(&b, "LOCKS", p.UsageSummary)
+	fmt.Fprintf(&b, "\nNothing was released. Stop the holders, then repeat the command with: --up-to-token %s", cli.Printable(p.UpToToken))
+	return c.Show(p, b.String())
+}
+
+// excludedText returns a further line about the locks that the user may not release, or "".
+func excludedText(n int) string {
+	if n == 0 {
+		return ""
+	}
+	return fmt.Sprintf("\nlocks that stay, because you don't manage their namespaces: %d", n)
+}
+
+// releasePreviewed repeats the action until no locks remain. Each request has a time limit.
+func releasePreviewed(ctx context.Context, c *admincli.Call, of admincli.Fields) error {
+	body, err := json.Marshal(of)
+	if err != nil {
+		return err
+	}
+	request := adminclient.Request{Path: "/actions/release-all", Body: body, Change: true, Timeout: adminclient.RequestTimeout}
+	for total := 0; ; {
+		var r api.ReleasedAll
+		if err := c.Ask(ctx, &request, adminclient.Decode(&r)); err != nil {
+			return err
+		}
+		if total += r.Released; r.Remaining == 0 {
+			if total == 0 && r.Excluded == 0 {
+				return c.Show(r, "nothing was released: no matching lock has a token up to "+of["up_to_token"]+". To see newer ones, leave out --up-to-token")
+			}
+			r.Released = total
+			return c.Show(r, fmt.Sprintf("released locks: %d%s", total, excludedText(r.Excluded)))
+		}
+		fmt.Fprintf(c.Cmd.ErrOrStderr(), "released %d locks so far, %d remain\n", total, r.Remaining)
+	}
+}

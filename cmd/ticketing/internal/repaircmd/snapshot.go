@@ -1,0 +1,175 @@
+package repaircmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/snapshotfile"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/core/replica"
+)
+
+func newSnapshot(p *cli.Program) *cobra.Command {
+	return cli.Group("snapshot", "Back up and restore locks",
+		newSnapshotSave(p), newSnapshotExport(p), newSnapshotRestore(p))
+}
+
+func newSnapshotSave(p *cli.Program) *cobra.Command {
+	return admincli.Command(p, &cobra.Command{
+		Use:   "save FILE",
+		Short: "Save a snapshot to a file",
+		Args:  cli.ExactArgs("FILE"),
+	}, func(ctx context.Context, c *admincli.Call) error {
+		return snapshotfile.Fetch(ctx, p, c, "snapshot", admincli.Fields{"reason": "ticketing snapshot save"}, time.Now())
+	})
+}
+
+// waiver is the value that --without-grace-period requires.
+const waiver = api.Waiver
+
+// GracePeriod is the time without grants after a restore or a recovery, for the help.
+var GracePeriod = fmt.Sprintf("%.0fs", replica.GracePeriod.Seconds())
+
+// gracePeriodFlag is --without-grace-period.
+type gracePeriodFlag struct{ words string }
+
+func (q *gracePeriodFlag) add(cmd *cobra.Command) {
+	cli.TextVar(cmd.Flags(), &q.words, "without-grace-period", waiver,
+		"grant locks at once; the value confirms that no client still uses an old lock")
+}
+
+// waived reports whether the grace period is omitted. It fails if the flag has a wrong value.
+func (q *gracePeriodFlag) waived(cmd *cobra.Command) (bool, error) {
+	if given := cmd.Flags().Changed("without-grace-period"); given && q.words != waiver {
+		return false, cli.UsageFault(cmd, fmt.Errorf("--without-grace-period requires confirmation, because a key could be held twice: if no client still uses an old lock, set --without-grace-period %s", waiver))
+	} else if !given {
+		return false, nil
+	}
+	return true, nil
+}
+
+// gracePeriodText returns the sentence about the grace period after a restore or a recovery.
+func gracePeriodText(waived bool) string {
+	if waived {
+		return "Locks are granted at once, without a grace period."
+	}
+	return "Grace period: no locks are granted for " + GracePeriod + ". Acquires fail as busy; releases work."
+}
+
+func newSnapshotRestore(p *cli.Program) *cobra.Command {
+	var grace gracePeriodFlag
+	cmd := &cobra.Command{
+		Use:   "restore FILE",
+		Short: "Restore a snapshot into a new or emptied cluster",
+		Args:  cli.ExactArgs("FILE"),
+	}
+	grace.add(cmd)
+	reason := admincli.ReasonFlag(cmd)
+	return admincli.Command(p, cmd, func(ctx context.Context, c *admincli.Call) error {
+		waive, err := grace.waived(cmd)
+		if err != nil {
+			return err
+		}
+		data, err := readSnapshot(p, c.Args[0])
+		var file snapshotfile.Summary
+		if err == nil {
+			file, err = snapshotfile.Describe(c.Args[0], data)
+		}
+		if err != nil {
+			return cli.NewFault(exitcode.Error, fmt.Errorf("invalid snapshot file %s: %w", c.Args[0], err),
+				"Nothing was restored.", "Use a complete file from \"ticketing snapshot save\".")
+		}
+		if file.Content == nil {
+			return cli.NewFault(exitcode.Error, fmt.Errorf("snapshot file %s: format %d: %w", c.Args[0], file.Level, lock.ErrTooNew),
+				"Nothing was restored. The file is intact.", "Use the version of the server that has written it, or a later one, for this command and for the new cluster.")
+		}
+		var result api.Restored
+		query := url.Values{"reason": {reason()}}
+		if waive {
+			query.Set("without_grace_period", "1")
+		}
+		request := &adminclient.Request{
+			Path: "/actions/restore-snapshot", Query: query, Body: data, Kind: "application/octet-stream", Change: true, Transfer: true,
+		}
+		err = c.Ask(ctx, request, adminclient.Decode(&result))
+		if adminclient.IsNoLeader(err) { // an empty node may have spent the time for retries on starting the cluster
+			err = c.Ask(ctx, request, adminclient.Decode(&result))
+		}
+		if err != nil {
+			return err
+		}
+		snapshotfile.WarnIfIncomplete(p, file)
+		if result.RollbackEnded {
+			fmt.Fprintln(p.Stderr, "ticketing: the restore raised the feature level. "+admincli.RollbackEnded)
+		}
+		if result.Revision > 0 {
+			fmt.Fprintf(p.Stderr, restoredCredentials, result.Revision)
+		}
+		text := fmt.Sprintf("restored %s: locks held: %d%s", cli.Printable(file.File), file.Held, view.CoolingText(file.Cooling))
+		return c.Show(restoredJSON{file, waive, result.Revision, result.Replaced}, text+"\n"+replacedText(result)+gracePeriodText(waive))
+	})
+}
+
+// replacedText returns the line about the state that a restore has replaced, or "".
+func replacedText(r api.Restored) string {
+	if r.Replaced == "" {
+		return ""
+	}
+	machine := "the server"
+	if r.Node != "" {
+		machine = "node " + r.Node
+	}
+	return fmt.Sprintf("The state from before the restore is in %s on %s. Jobs that succeeded in it can run again.\n", cli.Printable(r.Replaced), cli.Printable(machine))
+}
+
+// restoredCredentials is a warning, because no node can notice that it was installed from an outdated bundle.
+const restoredCredentials = `ticketing: a snapshot has no credentials: those of revision %d of the bundle are in effect.
+  If the bundle has a later revision, the credentials that it has revoked work again.
+  Run "ticketing apply" with the newest bundle before the clients return.
+`
+
+// restoredJSON is the output of snapshot restore --json.
+type restoredJSON struct {
+	snapshotfile.Summary
+	Waived   bool   `json:"grace_period_waived"`
+	Revision int    `json:"revision,omitempty"`
+	Replaced string `json:"replaced,omitempty"`
+}
+
+// readSnapshot reads a snapshot file into memory. So the file can't change between the check and the
+// transfer.
+func readSnapshot(p *cli.Program, name string) ([]byte, error) {
+	if name == snapshotfile.StandardStream {
+		return io.ReadAll(io.LimitReader(p.Stdin, node.MaxBackup))
+	}
+	file, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	info, err := file.Stat()
+	if err != nil {
+		return nil, err
+	}
+	if !info.Mode().IsRegular() {
+		return nil, errors.New("not a regular file")
+	}
+	if info.Size() > node.MaxBackup {
+		return nil, fmt.Errorf("file too large: %d bytes, the limit is %d", info.Size(), node.MaxBackup)
+	}
+	return io.ReadAll(io.LimitReader(file, node.MaxBackup))
+}

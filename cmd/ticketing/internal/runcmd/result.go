@@ -1,0 +1,286 @@
+package runcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/runflags"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/job"
+)
+
+// finish releases the lock after the job, and returns run's result. A non-nil err means that the
+// command was not started.
+func (r *runner) finish(lock *client.Ticket, end job.End, plan job.Plan, err error) error {
+	if err != nil {
+		_ = lock.ReleaseWith(context.Background(), client.ReleaseOptions{Outcome: client.Failed, Output: r.keptOutput(nil, err)}) // Close tries again
+		return cli.NewFault(exitcode.RunError, err, "The command was not started.", "Try again.")
+	}
+	if !end.Gone {
+		lock.Detach() // keep the lock until its lease expires, because processes are still running
+		return unkillableFault(end.Left, cli.Advice{Means: "They may continue while another client holds the lock.", Todo: "Check these processes: they may be blocked on a disk or network, or belong to another user."})
+	}
+	report := reportOf(end)
+	succeeded := report.Outcome == client.Succeeded || report.Outcome == client.CutShort
+	if !succeeded {
+		report.Output = r.keptOutput(end.Output, lostOutput(end))
+	}
+	if succeeded && r.flags.IsJob() {
+		return r.recordSuccess(lock, report, end.Exit)
+	}
+	held := lock.Remaining() > 0
+	stoppedForLease := end.Cause == job.NotRenewed || end.Cause == job.Forgotten || end.Cause == job.Suspended
+	renewedSince := lock.Remaining() > plan.Term
+	var release error
+	if !stoppedForLease || renewedSince { // otherwise the lease is almost over
+		release = lock.ReleaseWith(context.Background(), report) // takes at most 5 s
+	}
+	lock.Detach() // the broker must not try the release again
+	if end.Cause != job.Exited {
+		return r.endedByRun(end, context.Cause(lock.Context()))
+	}
+	if end.Interrupt != 0 && r.flags.IsJob() {
+		r.reportInterrupt(end)
+	}
+	return r.ended(held, end.Exit, release)
+}
+
+// reportInterrupt says that the run of a job doesn't count, which its exit code may not show.
+func (r *runner) reportInterrupt(end job.End) {
+	a := cli.Advice{Means: "The run is not a success. A waiting machine takes over; otherwise, start the job again."}
+	if end.Interrupt == syscall.SIGTERM && end.GoodExit {
+		a.Todo = "If the command completes its work after TERM, add --finishes-on-term."
+	}
+	r.warn(fmt.Errorf("%q was interrupted by signal %d (%s) before the command exited with %d", r.key, end.Interrupt, end.Interrupt, end.Exit), a)
+}
+
+// reportOf returns the outcome of a command.
+func reportOf(end job.End) client.ReleaseOptions {
+	switch {
+	case end.Cause == job.TimedOut:
+		return client.ReleaseOptions{Outcome: client.TimedOut}
+	case end.Interrupt != 0 || end.Cause != job.Exited:
+		return client.ReleaseOptions{Outcome: client.Interrupted, Code: uint32(end.Interrupt)}
+	case end.Signal != 0:
+		return client.ReleaseOptions{Outcome: client.Signalled, Code: uint32(end.Signal)}
+	case !end.GoodExit:
+		return client.ReleaseOptions{Outcome: client.Failed, Code: uint32(end.Exit)}
+	case end.CutShort:
+		return client.ReleaseOptions{Outcome: client.CutShort}
+	}
+	return client.ReleaseOptions{Outcome: client.Succeeded}
+}
+
+// recordSuccess releases the lock with the outcome and the cooldown. A server without cooldowns gets a
+// renewal instead. It tries at least until the lease expires, unless a signal arrives. exit is the
+// code of the command.
+func (r *runner) recordSuccess(lock *client.Ticket, with client.ReleaseOptions, exit int) error {
+	ctx, stop := signals.CancelOn(context.Background(), r.signals)
+	defer stop()
+	limit := max(lock.Remaining(), time.Second)
+	if r.flags.Scheduled() {
+		limit = max(limit, client.ReportTimeout)
+	}
+	with.Cooldown = r.flags.Cooldown
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	err := lock.Report(ctx, with)
+	key, token := lock.Detach()
+	renewal := errors.Is(err, client.ErrUnsupported) && r.flags.Cooldown <= runflags.MaxLease && !r.flags.Scheduled()
+	if renewal {
+		err = r.broker.Renew(ctx, key, token, r.flags.Cooldown)
+	}
+	switch {
+	case err == nil && renewal && lockcli.WholeSeconds(r.flags.Cooldown) < lockcli.WholeSeconds(r.flags.Lease):
+		return &cli.ExitCodeError{Code: exit, Warning: cli.NewFault(exit, fmt.Errorf("--cooldown %s is shorter than --lease %s", r.flags.Cooldown, r.flags.Lease),
+			fmt.Sprintf("The command succeeded, but the lock stays held for up to %s. A run that starts in that time is skipped.", r.flags.Lease), `Use a --lease that is no longer than the cooldown, or upgrade the servers and run "ticketing upgrade finalize".`)}
+	case err == nil:
+		return &cli.ExitCodeError{Code: exit}
+	case errors.Is(err, client.ErrNotCurrent) && !errors.Is(err, client.ErrIndeterminate):
+		return r.lostWhileRunning(err)
+	case r.flags.Scheduled():
+		return &cli.ExitCodeError{Code: exit, Warning: &cli.Fault{Exit: exit, Err: fmt.Errorf("no server confirmed the success: %w", err),
+			Advice: lockcli.OutcomeOf(client.ErrNotRecorded).Acquire}}
+	}
+	return &cli.ExitCodeError{Code: exit, Warning: cli.NewFault(exit, fmt.Errorf("cooldown: %w", err),
+		"The command succeeded, but the lock may become free before the cooldown is over.", fmt.Sprintf("A machine that starts this job more than %s later may run it again.", r.flags.Lease))}
+}
+
+// ended returns the result for a command that ended by itself. held reports whether the lease had not
+// expired by then. release is the error of the lock's release.
+func (r *runner) ended(held bool, exit int, release error) error {
+	e := &cli.ExitCodeError{Code: exit}
+	switch {
+	case release == nil:
+	case errors.Is(release, client.ErrNotCurrent) && errors.Is(release, client.ErrIndeterminate):
+		e.Warning = cli.NewFault(exit, release,
+			"The command finished while it held the lock, and the lock is no longer held. A first release attempt got no response.", "No action is needed.")
+	case held && errors.Is(release, client.ErrNotCurrent):
+		return r.lostWhileRunning(release)
+	default:
+		e.Warning = cli.NewFault(exit, release,
+			"The command finished while it held the lock, but the lock may still be held.", fmt.Sprintf("No action is needed: the lease expires within %s.", r.flags.Lease))
+	}
+	return e
+}
+
+// forgottenAdvice returns the advice for a lock that the server no longer has. cause is how the client learned that.
+func (r *runner) forgottenAdvice(cause error) string {
+	if errors.Is(cause, client.ErrDataLost) && r.domain == client.DomainCluster {
+		return lockcli.DataLostTodo
+	}
+	if errors.Is(cause, client.ErrDataLost) {
+		return `The server has restarted, and has lost its data. A single server without a data directory forgets its locks then: use "ticketing serve --data-dir DIR".`
+	}
+	if r.domain == client.DomainCluster {
+		return r.withKey("An admin has probably released it. To see who and why: ticketing history KEY")
+	}
+	return `An admin has released it, or the server has restarted. A single server without a data directory forgets its locks then: use "ticketing serve --data-dir DIR".`
+}
+
+// lostWhileRunning returns the fault for a lock that turned out to be lost only after the command had
+// ended.
+func (r *runner) lostWhileRunning(err error) *cli.Fault {
+	f := cli.NewFault(exitcode.RunLost, fmt.Errorf("lock %q was lost before the command finished: %w", r.key, err),
+		"Another client may have held the lock at the same time. Check the work.", r.forgottenAdvice(err))
+	if r.flags.Periodic() {
+		f.Todo = r.withKey("No success was recorded, so the job may run again. To see why: ticketing jobs KEY")
+	}
+	return f
+}
+
+// endedByRun returns the fault for a command that run stopped or did not start. cause is why its ticket has ended.
+func (r *runner) endedByRun(end job.End, cause error) *cli.Fault {
+	f := &cli.Fault{Exit: exitcode.RunLost, Advice: cli.Advice{Means: "The command was stopped. Its work may be incomplete."}}
+	switch end.Cause {
+	case job.TimedOut:
+		f.Exit = exitcode.RunTooLong
+		f.Err = fmt.Errorf("command timed out after %s", r.flags.Timeout)
+		f.Todo = "Find out why it took so long, or use a longer --timeout."
+	case job.Stopped:
+		f.Exit = exitcode.RunTooLong
+		f.Err = fmt.Errorf("%q was stopped by an admin", r.key)
+		f.Means = "The command has ended, and the run is not a success. Its work may be incomplete."
+	case job.Forgotten:
+		f.Err = fmt.Errorf("lock %q was lost: the server no longer has it", r.key)
+		if errors.Is(cause, client.ErrDataLost) && r.domain == client.DomainCluster {
+			f.Err = fmt.Errorf("lock %q was lost: %w", r.key, client.ErrDataLost)
+		}
+		f.Means = "The command was stopped. Another client may have held the lock at the same time. Check the work."
+		f.Todo = r.forgottenAdvice(cause)
+	case job.GuardKilled:
+		f.Exit = end.Exit
+		f.Err = errors.New("the guard process of run was killed")
+		f.Todo = "Check whether the machine ran out of memory, and run it again."
+	case job.Suspended:
+		f.Err = fmt.Errorf("lock %q was lost: run or the machine was suspended or overloaded", r.key)
+		f.Todo = "Run it again."
+	default:
+		f.Err = fmt.Errorf("lock %q was lost: no server renewed it within its lease of %s", r.key, r.flags.Lease)
+		f.Todo = "Check the servers and the network. A longer --lease tolerates longer outages."
+		if denial := r.denial.Load(); denial != nil {
+			f.Err, f.Todo = fmt.Errorf("lock %q was lost: %w", r.key, *denial), "The namespaces or the client token changed while the command ran."
+		} else if err := r.dials.err(); errors.Is(err, client.ErrAuthFailed) {
+			f.Err = fmt.Errorf("lock %q was lost: the server no longer accepts the client token\n%w", r.key, err)
+			f.Todo = "The token was revoked or replaced. " + lockcli.TokenTodo
+		} else if err != nil {
+			f.Err = errors.Join(f.Err, err)
+		}
+	}
+	switch {
+	case !end.Started:
+		f.Means = "The command was not started."
+	case end.Late && end.Cause != job.Forgotten:
+		f.Means = "The command was stopped, but some of its processes continued for a moment after the lock was lost. Check the work."
+	}
+	return f
+}
+
+// record keeps the events that can explain a lost lock.
+func (r *runner) record(e client.Event) {
+	switch {
+	case e.Kind != client.EventRenew:
+		r.dials.record(e)
+	case e.Err == nil:
+		r.denial.Store(nil)
+	case errors.Is(e.Err, client.ErrDenied):
+		r.denial.Store(&e.Err)
+	}
+}
+
+// dialErrors has the error of the last connection attempt to each node.
+type dialErrors struct {
+	mu     sync.Mutex
+	byNode map[string]error
+}
+
+func (d *dialErrors) record(e client.Event) {
+	if e.Kind != client.EventDial {
+		return
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.byNode == nil {
+		d.byNode = map[string]error{}
+	}
+	d.byNode[e.Node] = e.Err
+}
+
+// err returns the errors, one per line, or nil.
+func (d *dialErrors) err() (all error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, node := range slices.Sorted(maps.Keys(d.byNode)) {
+		if err := d.byNode[node]; err != nil {
+			all = errors.Join(all, fmt.Errorf("%s: %w", node, err))
+		}
+	}
+	return all
+}
+
+func (r *runner) warn(err error, a cli.Advice) {
+	(&cli.Fault{Err: err, Advice: a}).Print(r.p.Stderr, "ticketing run")
+}
+
+// reportChildren names the processes that outlived the command and did not finish.
+func (r *runner) reportChildren(end job.End) {
+	const todo = `To let them finish, end the script with "wait", or use --wait-children or a longer --kill-after.`
+	if end.CutShort {
+		means := "Their work may be incomplete."
+		if r.flags.Periodic() && reportOf(end).Outcome == client.CutShort {
+			means += " The run counts as a success that was cut short, and is not repeated."
+		}
+		r.warn(fmt.Errorf("stopped processes that the command left running: %s", job.List(end.Stopped)),
+			cli.Advice{Means: means, Todo: todo + " Start a daemon with setsid."})
+	}
+	if len(end.Killed) > 0 {
+		r.warn(fmt.Errorf("killed processes that did not stop within %s: %s", r.flags.KillAfter, job.List(end.Killed)),
+			cli.Advice{Means: "Their clean-up may be incomplete.", Todo: "Use a longer --kill-after."})
+	}
+	if len(end.Spared) > 0 && end.Cause == job.Exited {
+		r.warn(fmt.Errorf("processes continue without the lock: %s", job.List(end.Spared)),
+			cli.Advice{Means: "They have their own session, so they may be daemons.", Todo: todo + " Redirect the output of a daemon."})
+	}
+}
+
+// unkillableFault returns the fault for processes that can't be killed.
+func unkillableFault(pids []int, a cli.Advice) *cli.Fault {
+	which := fmt.Sprintf("cannot kill processes of the command: %v", pids)
+	if more := len(pids) - job.MaxListed; more > 0 {
+		which = fmt.Sprintf("cannot kill processes of the command: %v and %d more", pids[:job.MaxListed], more)
+	}
+	if len(pids) == 0 {
+		which = "some processes of the command may still be running"
+	}
+	return &cli.Fault{Exit: exitcode.RunLost, Err: errors.New(which), Advice: a}
+}

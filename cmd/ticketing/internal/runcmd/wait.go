@@ -1,0 +1,83 @@
+package runcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
+	"github.com/ticketing-io/ticketing/internal/clienthook"
+)
+
+// outageLimit is how long a job with a period and without --wait tries while no server takes its acquire.
+// Cron sends its mail only at the exit, and the end of the period can be a week away.
+const outageLimit = 15 * time.Minute
+
+// hold calls work under the lock, and explains a long wait. It returns nil for a skipped job too.
+func (r *runner) hold(ctx context.Context, work func(context.Context, *client.Ticket) error) error {
+	waiting, giveUp := context.WithCancel(ctx)
+	defer giveUp()
+	o := r.holdOptions()
+	periodic := r.flags.Periodic() && !o.Try
+	verbose := cli.IsTerminalStream(r.p.Stderr) || !o.Try && !r.flags.WaitsSilently()
+	began := time.Now()
+	outageBegan, warned := began, false // zero while the acquire is in a queue
+	var outage *cli.Fault
+	o.OnWait = func(status client.WaitStatus) {
+		warn := false
+		switch {
+		case !periodic:
+		case status.Queued:
+			outageBegan, warned = time.Time{}, false
+		case outageBegan.IsZero(): // perhaps only a change of leader
+			outageBegan = time.Now()
+		case time.Since(outageBegan) >= outageLimit && !r.flags.WaitGiven:
+			outage = cli.NewFault(exitcode.RunUnavailable, fmt.Errorf("no server took the request for %q for %s: %s", r.key, outageLimit, status.Reason),
+				"The command was not started, and perhaps no other machine runs it.", "Check the servers and --addr. To keep trying until the period ends, use --wait forever.")
+			giveUp()
+		default:
+			warn, warned = !warned, true
+		}
+		if verbose || warn {
+			fmt.Fprintf(r.p.Stderr, "ticketing run: still waiting for %q after %s: %s\n", r.key, time.Since(began).Round(time.Second), cli.Printable(status.Reason))
+		}
+	}
+	r.start.Unattended = r.isUnattended()
+	waiting = clienthook.WithStart(waiting, &r.start)
+	err := r.broker.Hold(waiting, []string{r.key}, o, func(ctx context.Context, locks []*client.Ticket) error { return work(ctx, locks[0]) })
+	if err == nil {
+		return nil
+	}
+	if pause, ok := errors.AsType[client.PausedError](err); ok {
+		return r.skipPaused(pause)
+	}
+	f := lockcli.RunFault(ctx, err)
+	f.Todo = r.withKey(f.Todo)
+	periodOver := r.waitEndsAtTick() && !time.Now().Before(r.period.Next)
+	switch {
+	case errors.Is(err, client.ErrDone):
+		r.adoptTick()
+		r.reportSkip(err)
+		return nil
+	case f.Exit == exitcode.RunHeld && r.flags.SkipsIfHeld():
+		return nil // another machine runs the job, or has just finished it
+	case f.Exit == exitcode.RunHeld && r.start.Answer.BehindRun && !r.onTerminal():
+		return &cli.ExitCodeError{Code: exitcode.RunHeld} // as quiet as flock -n: the server alerts if that run is slow
+	case r.nested && f.Exit == exitcode.RunHeld:
+		return r.notSharedAtOnce(ctx)
+	case outage != nil:
+		return outage
+	case f.Exit == exitcode.RunUnavailable && periodOver:
+		f.Err = fmt.Errorf("the period of the tick of %s is over: %w", r.tick(), f.Err)
+	}
+	return f
+}
+
+// onTerminal reports whether a person may have started run, or is watching it.
+func (r *runner) onTerminal() bool {
+	return cli.IsTerminalStream(r.p.Stdin) || cli.IsTerminalStream(r.p.Stdout) || cli.IsTerminalStream(r.p.Stderr)
+}

@@ -1,0 +1,96 @@
+package runcmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/core/display"
+)
+
+// cures has the advice for each warning about a job.
+var cures = map[client.WarningKind]string{
+	client.WarnOtherPeriod: "If these are two jobs, give each its own key. To change a job's period without a loss, use --schedule.",
+	client.WarnEarlyStart:  "If it was meant for that period, use --schedule, which accepts an early start.",
+	client.WarnOffSchedule: "If cron started it, check --schedule and --zone, or raise --late-after.",
+	client.WarnConflict: "The ticks of both run. Use the same --schedule and --zone on all machines, or give each job its own key.\n" +
+		"The conflict ends when a tick of the other schedule passes without a start. To end it now, and forget the last success: ticketing jobs reset KEY",
+	client.WarnCronTZ:        "If your cron follows CRON_TZ, use --schedule, or give the same name to --zone. Debian's cron ignores it: remove it there.",
+	client.WarnShortOverdue:  "Use an --overdue that is longer than the period. With --schedule, the job is watched without it.",
+	client.WarnOverdueKept:   `Upgrade all nodes, then run "ticketing upgrade finalize".`,
+	client.WarnIgnoredOption: `The command runs anyway. Upgrade all nodes, then run "ticketing upgrade finalize".`,
+}
+
+// needlessCure is the advice for a start whose machine has succeeded for its tick. A longer --late-after would hide the loss.
+const needlessCure = "If cron started it, its line has other times than --schedule: \"ticketing crontab check\" compares them."
+
+func (r *runner) warnOfJob(w client.Warning) {
+	cure := r.withKey(cures[w.Kind])
+	repeatsTick := r.flags.Again && r.flags.Schedule != ""
+	if repeatsTick && w.Kind == client.WarnOtherPeriod {
+		cure = "To complete a tick, give the job's own schedule to --schedule, and its zone to --zone."
+	}
+	r.warn(fmt.Errorf("warning for %q: %s", r.key, w.Message), cli.Advice{Todo: cure})
+}
+
+// withKey puts the key into the commands that an advice names.
+func (r *runner) withKey(todo string) string {
+	return strings.ReplaceAll(todo, " KEY", " "+display.ShellWord(r.key))
+}
+
+// reportSkip prints one line about a run whose period is done, unless its silence is certainly intended.
+func (r *runner) reportSkip(err error) {
+	done, _ := errors.AsType[client.DoneError](err)
+	if done.Doubt.Kind == 0 && !r.onTerminal() {
+		return
+	}
+	fmt.Fprintf(r.p.Stderr, "ticketing run: %s\n", cli.Printable(r.skipLine(done)))
+}
+
+// skipPaused returns the result of a run that a pause has skipped. It always prints a line.
+func (r *runner) skipPaused(pause client.PausedError) error {
+	until := pause.Until.In(cmp.Or(r.flags.Zone, time.Local)).Format(time.RFC3339)
+	line := fmt.Sprintf("skipped: %q paused %q until %s: %q. To end the pause: ticketing jobs resume %s",
+		pause.By, r.key, until, pause.Reason, display.ShellWord(r.key))
+	fmt.Fprintf(r.p.Stderr, "ticketing run: %s\n", cli.Printable(line))
+
+	// --again is started by hand, so its skip must not look like a success.
+	isRoutine := r.flags.Periodic() && !r.flags.Again || r.flags.SkipsIfHeld()
+	if isRoutine {
+		return nil
+	}
+	return &cli.ExitCodeError{Code: exitcode.RunHeld}
+}
+
+func (r *runner) skipLine(done client.DoneError) string {
+	line := fmt.Sprintf("skipped: %q succeeded at %s on %q", r.key, done.SucceededAt.Format(time.RFC3339), done.SucceededBy)
+	if done.SucceededAt.IsZero() { // an older server
+		line = fmt.Sprintf("skipped: %q has a success that counts until %s", r.key, done.Until.Format(time.RFC3339))
+	}
+	if r.start.Answer.Needless {
+		return fmt.Sprintf("%s, and this machine has started it again for the tick of %s. %s To run it anyway, add --again.", line, r.tick(), needlessCure)
+	}
+	startedByHand := done.Doubt.Kind == client.WarnOffSchedule && r.onTerminal()
+	if startedByHand {
+		line += ". This run counts for the tick of " + r.tick()
+		done.Doubt = client.Warning{}
+	}
+	if done.Doubt.Kind != 0 {
+		line += ", but " + done.Doubt.Message
+	}
+	if done.CanRunAgain {
+		line += ". To run it anyway, add --again."
+	} else {
+		line += r.withKey(`. To run it anyway, first run "ticketing jobs reset KEY".`)
+	}
+	cure := cures[done.Doubt.Kind]
+	if done.Doubt.Kind == client.WarnOffSchedule {
+		cure = r.offScheduleCure()
+	}
+	return strings.TrimSpace(line + " " + cure)
+}

@@ -1,0 +1,77 @@
+//go:build e2e
+
+package servecmd
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/cookiejar"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
+)
+
+func TestNamespaceTotalsSurviveAFailOver(t *testing.T) {
+	t.Parallel()
+	c := clitest.NewCluster(t, 3, 0)
+	for _, n := range c.Nodes {
+		n.Set("namespace", []map[string]any{{"prefix": "web/", "max_locks": 3}})
+	}
+	c.Start()
+	for i := range 3 {
+		c.Acquire(fmt.Sprint("web/", i), clitest.LongLease)
+	}
+	if r := clitest.Run(t, c.Env(), "acquire", "web/more", "--wait", "0s"); r.Code == exitcode.OK {
+		t.Fatal(r)
+	}
+	usage := func(n *testcluster.Node) (list api.NamespaceList) {
+		testenv.Await(t, "the usage", func() bool {
+			return json.Unmarshal([]byte(c.Operate(n, "locks", "usage", "--json").Stdout), &list) == nil && len(list.Namespaces) == 1
+		})
+		return list
+	}
+	old := c.Serving()
+	before := usage(old)
+	for _, n := range c.Running(old) {
+		awaitCopiedTotals(c, n, `"Count":3`, fmt.Sprintf(`"LockQuota":%d`, before.Namespaces[0].Locks.Rejected))
+	}
+	old.Kill()
+
+	after := usage(c.Serving())
+	web := after.Namespaces[0]
+	continued := web.Locks == before.Namespaces[0].Locks && after.TotalsSince.Equal(before.TotalsSince)
+	if web.Granted != 3 || web.Locks.Rejected == 0 || !continued {
+		t.Errorf("got %+v, before the fail-over %+v", after, before)
+	}
+	if time.Since(after.TotalsSince) > time.Hour {
+		t.Errorf("the totals count since %s", after.TotalsSince)
+	}
+}
+
+// awaitCopiedTotals waits until the totals that a follower has copied contain some texts.
+func awaitCopiedTotals(c *clitest.Cluster, n *testcluster.Node, texts ...string) {
+	c.T.Helper()
+	jar, _ := cookiejar.New(nil)
+	browser := &http.Client{Timeout: testenv.Patience, Jar: jar}
+	read := func(link string) string {
+		answer, err := browser.Get(link)
+		if err != nil {
+			c.T.Fatal(err)
+		}
+		defer answer.Body.Close()
+		body, _ := io.ReadAll(answer.Body)
+		return string(body)
+	}
+	read(strings.TrimSpace(c.Operate(n, "admin", "link").Stdout))
+	for _, text := range texts {
+		testenv.Await(c.T, "the copy of "+text, func() bool { return strings.Contains(read(n.AdminURL+"/api/v1/memory?local=1"), text) })
+	}
+}

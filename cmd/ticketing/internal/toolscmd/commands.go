@@ -1,0 +1,13 @@
+// Package toolscmd has the commands audit, bench and version.
+package toolscmd
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+)
+
+// Commands returns the commands of this group.
+func Commands(p *cli.Program) []*cobra.Command {
+	return []*cobra.Command{newAudit(p), newBench(p), newVersion(p)}
+}
