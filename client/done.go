@@ -8,12 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/duration"
-)
-
-// A start counts as early if it precedes a period by at most maxEarly, and by at most this share of the period.
-const (
-	maxEarly   = time.Minute
-	earlyShare = 10
+	"github.com/ticketing-io/ticketing/internal/period"
 )
 
 // DoneError comes with ErrDone. Use errors.As to get it. Its times are in the job's time zone.
@@ -90,7 +85,7 @@ func (h *holder) doubtOfPeriod() Warning {
 	named := a.SucceededAt != 0
 	expected := a.Expected || !named && a.periodEnd == ownEnd
 	switch {
-	case expected && left <= min(maxEarly, h.options.OncePer/earlyShare):
+	case expected && left <= period.EarlyBy(h.options.OncePer):
 		return warningf(WarnEarlyStart, "this run started only %s before the next period", duration.Flag(left))
 	case expected:
 		return Warning{}

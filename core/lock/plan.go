@@ -41,6 +41,8 @@ func (p *Plan) Same(other *Plan) bool {
 }
 
 // earlyBy returns how long before a tick a start can be, from the gap before that tick.
+//
+// It is a frozen copy of period.EarlyBy. Old logs must replay with the same results, so another rule needs a feature level.
 func earlyBy(gap time.Duration) time.Duration { return min(maxEarly, gap/10) }
 
 // adoptPlan notes that a client has asked with p.

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/ticketing-io/ticketing/internal/period"
 )
 
 const day = 24 * time.Hour
@@ -415,4 +417,25 @@ func TestReplicasAgreeOnJobsWhileTheLevelRises(t *testing.T) {
 			}
 		}})
 	})
+}
+
+func TestRuleForEarlyStartsIsFrozenAndShared(t *testing.T) {
+	for gap, want := range map[time.Duration]time.Duration{
+		0:                 0,
+		time.Second:       100 * time.Millisecond,
+		time.Minute:       6 * time.Second,
+		599 * time.Second: 59900 * time.Millisecond,
+		10 * time.Minute:  time.Minute,
+		601 * time.Second: time.Minute,
+		MaxTickPeriod:     time.Minute,
+	} {
+		if got := earlyBy(gap); got != want {
+			t.Errorf("earlyBy(%s) = %s, but old logs need %s", gap, got, want)
+		}
+	}
+	for gap := time.Duration(0); gap <= day; gap += time.Second {
+		if table, shared := earlyBy(gap), period.EarlyBy(gap); table != shared {
+			t.Fatalf("gap %s: the table allows %s, and period.EarlyBy %s: a new rule needs a feature level", gap, table, shared)
+		}
+	}
 }

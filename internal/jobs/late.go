@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/period"
 	"github.com/ticketing-io/ticketing/internal/schedule"
 )
 
@@ -21,7 +22,7 @@ func isLate(j *lock.Job, now time.Time) bool {
 	if j.Plan.ID == 0 || !now.After(Time(j.Plan.LateAt)) {
 		return false
 	}
-	mayHaveAsked := func(r lock.Run) bool { return r.For >= j.Plan.Next-schedule.MaxEarly }
+	mayHaveAsked := func(r lock.Run) bool { return r.For >= j.Plan.Next-period.MaxEarly }
 	if !slices.ContainsFunc(entries(j), mayHaveAsked) {
 		return true
 	}

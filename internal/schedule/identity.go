@@ -5,6 +5,8 @@ import (
 	"hash/fnv"
 	"slices"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/period"
 )
 
 // ID returns a number that is the same for all spellings of a schedule, and for zones with the same rules.
@@ -47,5 +49,5 @@ func (l *line) id() uint64 {
 // Earliest returns the first start that PeriodOfStart gives to a tick.
 func (s *Schedule) Earliest(tick time.Time) time.Time {
 	gap := tick.Sub(s.Latest(tick.Add(-time.Second)))
-	return tick.Add(-min(MaxEarly, gap/10))
+	return tick.Add(-period.EarlyBy(gap))
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	cron "github.com/netresearch/go-cron"
+
+	"github.com/ticketing-io/ticketing/internal/period"
 )
 
 const (
@@ -18,9 +20,6 @@ const (
 
 	// MaxGap is the longest time between two ticks. It allows for a change of the local time.
 	MaxGap = maxCalendarGap + day
-
-	// MaxEarly is how long before a tick a start can belong to it. A tenth of the gap is a second limit.
-	MaxEarly = time.Minute
 )
 
 // Schedule is a parsed schedule in its zone. It never changes, so goroutines can share it.
@@ -72,13 +71,13 @@ func (s *Schedule) PeriodAt(t time.Time) (Period, error) {
 }
 
 // PeriodOfStart returns the period that a start at t belongs to. That is the coming one if the start is
-// early by at most MaxEarly and at most a tenth of the gap before that tick.
+// early by no more than period.EarlyBy allows.
 func (s *Schedule) PeriodOfStart(t time.Time) (Period, error) {
 	p, err := s.PeriodAt(t)
 	if err != nil {
 		return Period{}, err
 	}
-	allowed := min(MaxEarly, p.Next.Sub(p.Tick)/10)
+	allowed := period.EarlyBy(p.Next.Sub(p.Tick))
 	if p.Next.Sub(t) <= allowed {
 		return s.PeriodAt(p.Next)
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/ticketing-io/ticketing/internal/input"
 	"github.com/ticketing-io/ticketing/internal/lazy"
 	"github.com/ticketing-io/ticketing/internal/period"
-	"github.com/ticketing-io/ticketing/internal/schedule"
 )
 
 // zoneName excludes the other files of a time zone database, such as localtime.
@@ -96,7 +95,7 @@ func (r *request) endWaitAt(periodEnd uint64) {
 }
 
 // earlyBy returns how far a caller's clock may be ahead. It is the allowance of a schedule.
-func (r *request) earlyBy() time.Duration { return min(schedule.MaxEarly, r.Period/10) }
+func (r *request) earlyBy() time.Duration { return period.EarlyBy(r.Period) }
 
 // isEarly reports whether a request that arrives in the last moments of a period is meant for the next one. It
 // has no time of its own, and its caller's clock may be ahead. j may be nil.
