@@ -23,7 +23,8 @@ const (
 // addLostRecords adds a problem from the wait of such a start until a restore or a waiver.
 func (a *API) addLostRecords(h *Health) {
 	st := a.Node.State()
-	if !st.Records.AreLost() {
+	areLost := st.Records.LostData || !st.Records.LostAt.IsZero()
+	if !areLost {
 		return
 	}
 

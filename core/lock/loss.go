@@ -21,25 +21,21 @@ func (m *Machine) mayRestore(r *Recovery) bool {
 	return !m.HasGranted() || undoesLoss
 }
 
-// Provenance says where the records of a backup come from.
-type Provenance struct {
-	Origin uint64 // 0 below IdentityLevel
-	Lost   bool   // it was saved while a loss was reported
-}
-
-// ReadProvenance reads only the start of a backup, and doesn't verify the checksum. It also works for later
+// ReadProvenance returns the origin of a backup, which is 0 below IdentityLevel, and whether a loss was reported when it was saved.
+//
+// It reads only the start of a backup, and doesn't verify the checksum. It also works for later
 // formats: all of them must start with the head of format 10.
-func ReadProvenance(from io.Reader) (Provenance, error) {
+func ReadProvenance(from io.Reader) (origin uint64, lost bool, err error) {
 	r := newSnapshotReader(from)
 	var h head
-	err := r.record("head", func(d *decoder) {
+	err = r.record("head", func(d *decoder) {
 		h.version = d.snapshotFormat()
 		if h.version >= IdentityLevel {
 			d.head(&h)
 		}
 	})
 	if err != nil {
-		return Provenance{}, fmt.Errorf("read snapshot: %w", err)
+		return 0, false, fmt.Errorf("read snapshot: %w", err)
 	}
-	return Provenance{Origin: h.lineage.Origin, Lost: h.lostAt != 0}, nil
+	return h.lineage.Origin, h.lostAt != 0, nil
 }

@@ -55,8 +55,8 @@ func TestLossIsPartOfTheStateAndOfItsBackups(t *testing.T) {
 
 	for _, format := range []byte{Level, Level + 1} {
 		file[len(snapshotMagic)] = format
-		if p, err := ReadProvenance(bytes.NewReader(file)); p != (Provenance{Origin: 7, Lost: true}) {
-			t.Errorf("format %d: got %+v, %v", format, p, err)
+		if origin, lost, err := ReadProvenance(bytes.NewReader(file)); origin != 7 || !lost {
+			t.Errorf("format %d: got %d, %t, %v", format, origin, lost, err)
 		}
 	}
 }

@@ -92,9 +92,6 @@ type Records struct {
 	Replaced string
 }
 
-// AreLost reports whether records are missing, during the wait of the first start or after it.
-func (r Records) AreLost() bool { return r.LostData || !r.LostAt.IsZero() }
-
 // State returns the current state. It doesn't contact other nodes.
 func (n *Node) State() State {
 	st := n.state()

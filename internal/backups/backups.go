@@ -41,10 +41,16 @@ type Stored struct {
 	SetAside string // the new name of the backup of another origin that had this name, or ""
 }
 
+// Provenance says where the records of a backup come from.
+type Provenance struct {
+	Origin uint64 // 0 below lock.IdentityLevel
+	Lost   bool   // it was saved while a loss was reported
+}
+
 // ProvenanceOf returns that of a verified backup, or zero if its format has none.
-func ProvenanceOf(data []byte) lock.Provenance {
-	p, _ := lock.ReadProvenance(bytes.NewReader(data))
-	return p
+func ProvenanceOf(data []byte) Provenance {
+	origin, lost, _ := lock.ReadProvenance(bytes.NewReader(data))
+	return Provenance{Origin: origin, Lost: lost}
 }
 
 // Store writes a verified backup to path, or if that is a directory, to the file in it for the time.
@@ -66,7 +72,7 @@ func Store(path string, data []byte, saved time.Time) (Stored, error) {
 	return stored, err
 }
 
-func nameFor(path string, own lock.Provenance, saved time.Time) (string, error) {
+func nameFor(path string, own Provenance, saved time.Time) (string, error) {
 	info, err := os.Stat(path)
 	isDir := err == nil && info.IsDir()
 	if !isDir {
@@ -102,7 +108,7 @@ func writeAndCompare(file *os.File, data []byte) error {
 }
 
 // makeRoom returns when a backup may take a name. If it has renamed the file with that name, it returns the new one.
-func makeRoom(name string, own lock.Provenance) (string, error) {
+func makeRoom(name string, own Provenance) (string, error) {
 	info, err := os.Stat(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", nil
@@ -130,13 +136,14 @@ func makeRoom(name string, own lock.Provenance) (string, error) {
 	return aside, os.Rename(name, aside)
 }
 
-func readProvenance(name string) (lock.Provenance, error) {
+func readProvenance(name string) (Provenance, error) {
 	file, err := os.Open(name)
 	if err != nil {
-		return lock.Provenance{}, err
+		return Provenance{}, err
 	}
 	defer file.Close()
-	return lock.ReadProvenance(file)
+	origin, lost, err := lock.ReadProvenance(file)
+	return Provenance{Origin: origin, Lost: lost}, err
 }
 
 // Backup is a file in a directory.

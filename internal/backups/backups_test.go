@@ -12,13 +12,13 @@ import (
 )
 
 var (
-	first  = lock.Provenance{Origin: 1}
-	second = lock.Provenance{Origin: 2}
-	lost   = lock.Provenance{Origin: 2, Lost: true}
+	first  = Provenance{Origin: 1}
+	second = Provenance{Origin: 2}
+	lost   = Provenance{Origin: 2, Lost: true}
 )
 
 // save stores a backup on a day. Day 0 is a Monday.
-func save(path string, p lock.Provenance, day int) (Stored, error) {
+func save(path string, p Provenance, day int) (Stored, error) {
 	e := lock.Entry{First: 1}
 	if p.Origin != 0 {
 		life := &lock.Lineage{Identity: lock.Identity{Origin: p.Origin, Life: uint64(day + 1), Generation: 1}}
@@ -42,7 +42,7 @@ func save(path string, p lock.Provenance, day int) (Stored, error) {
 	return stored, os.Chtimes(stored.File, at, at)
 }
 
-func saveDays(t *testing.T, path string, p lock.Provenance, from, days int) {
+func saveDays(t *testing.T, path string, p Provenance, from, days int) {
 	t.Helper()
 	for day := range days {
 		if _, err := save(path, p, from+day); err != nil {
@@ -51,10 +51,10 @@ func saveDays(t *testing.T, path string, p lock.Provenance, from, days int) {
 	}
 }
 
-func count(t *testing.T, dir string) map[lock.Provenance]int {
+func count(t *testing.T, dir string) map[Provenance]int {
 	t.Helper()
 	entries, _ := os.ReadDir(dir)
-	counts := map[lock.Provenance]int{}
+	counts := map[Provenance]int{}
 	for _, entry := range entries {
 		p, err := readProvenance(filepath.Join(dir, entry.Name()))
 		if err != nil {
@@ -66,8 +66,8 @@ func count(t *testing.T, dir string) map[lock.Provenance]int {
 }
 
 func TestEachOriginKeepsItsLastWeek(t *testing.T) {
-	dir, none := t.TempDir(), lock.Provenance{}
-	for i, p := range []lock.Provenance{none, first, second, first, second} {
+	dir, none := t.TempDir(), Provenance{}
+	for i, p := range []Provenance{none, first, second, first, second} {
 		saveDays(t, dir, p, 10*i, 10)
 	}
 	if got := count(t, dir); got[none] != 7 || got[first] != 7 || got[second] != 14 {
