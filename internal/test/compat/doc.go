@@ -5,6 +5,7 @@
 //   - stored_e2e_test.go, history_test.go: configuration, credentials, audit logs, bundles, the history, runs and the profile
 //   - libraries_e2e_test.go: the APIs of the Python, Java and Node libraries
 //   - api_e2e_test.go: the API of all importable Go packages
+//   - exports_e2e_test.go, internal_e2e_test.go: a new exported Go name is listed in new_exports.txt, and uses no internal type
 //
 // The released programs wrote the files in testdata/COMMIT, through record.sh. Never change them. For the
 // Rust library, see clients/rust/tests.

@@ -66,6 +66,13 @@ func TestEachKindOfInternalUseIsFound(t *testing.T) {
 
 // internalUses returns a sorted line for each exported name of a module that uses a type of an internal package.
 func internalUses(t *testing.T, dir string) []string {
+	uses := walkFrom(exportedObjects(t, dir)).uses
+	slices.Sort(uses)
+	return slices.Compact(uses)
+}
+
+// exportedObjects returns the exported constants, variables, functions and types of a module's public packages.
+func exportedObjects(t *testing.T, dir string) (objects []types.Object) {
 	public := slices.DeleteFunc(importable(t, dir), isInternal)
 
 	exportFiles := map[string]string{}
@@ -77,17 +84,15 @@ func internalUses(t *testing.T, dir string) []string {
 	open := func(path string) (io.ReadCloser, error) { return os.Open(exportFiles[path]) }
 	packages := importer.ForCompiler(token.NewFileSet(), "gc", open)
 
-	w := typeWalk{declared: map[*types.TypeName]bool{}}
 	for _, path := range public {
 		scope := must(packages.Import(path)).Scope()
 		for _, name := range scope.Names() {
 			if object := scope.Lookup(name); object.Exported() {
-				w.visit(nameOf(object), object.Type())
+				objects = append(objects, object)
 			}
 		}
 	}
-	slices.Sort(w.uses)
-	return slices.Compact(w.uses)
+	return objects
 }
 
 func isInternal(path string) bool { return strings.Contains(path+"/", "/internal/") }
@@ -99,7 +104,17 @@ func nameOf(object types.Object) string {
 // typeWalk follows all that a program can reach from exported names, also through internal types.
 type typeWalk struct {
 	declared map[*types.TypeName]bool // whose declaration was visited
+	names    []string                 // of the exported fields and methods
 	uses     []string
+}
+
+// walkFrom returns the finished walk from these objects.
+func walkFrom(objects []types.Object) *typeWalk {
+	w := &typeWalk{declared: map[*types.TypeName]bool{}}
+	for _, object := range objects {
+		w.visit(nameOf(object), object.Type())
+	}
+	return w
 }
 
 // visit follows a type that the name user has.
@@ -122,6 +137,9 @@ func (w *typeWalk) visit(user string, t types.Type) {
 		}
 	case *types.Struct:
 		for field := range t.Fields() {
+			if field.Exported() {
+				w.names = append(w.names, user+"."+field.Name())
+			}
 			isReachable := field.Exported() || field.Embedded() && hasExportedMembers(field.Type())
 			if isReachable {
 				w.visit(user+"."+field.Name(), field.Type())
@@ -210,6 +228,7 @@ func (w *typeWalk) visitNamed(user string, t *types.Named) {
 
 func (w *typeWalk) visitMethod(receiver string, method *types.Func) {
 	if method.Exported() {
+		w.names = append(w.names, receiver+"."+method.Name())
 		w.visit(receiver+"."+method.Name(), method.Type())
 	}
 }
