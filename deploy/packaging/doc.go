@@ -1,3 +1,3 @@
 // Command packaging builds a release: programs, Debian and RPM packages, a container image, the Node library,
-// a bill of materials and checksums. Start reading at main.
+// the notices, a bill of materials and checksums. Start reading at main.
 package main

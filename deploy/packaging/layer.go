@@ -7,10 +7,13 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 	"golang.org/x/crypto/x509roots/fallback/bundle"
+
+	"github.com/ticketing-io/ticketing/deploy/internal/notices"
 )
 
 const (
@@ -20,6 +23,16 @@ const (
 	dataDir = "/var/lib/ticketing"
 )
 
+// noticeOfCAs is the notice for the result of publicCAs.
+const noticeOfCAs = `The certificates in /etc/ssl/certs/ca-certificates.crt are from Mozilla's
+Network Security Services (NSS). They are under the Mozilla Public License 2.0:
+https://mozilla.org/MPL/2.0/
+
+Their source is the file lib/ckfw/builtins/certdata.txt in
+https://hg.mozilla.org/projects/nss/. The Go module
+golang.org/x/crypto/x509roots/fallback has converted it.
+`
+
 // layer returns the only layer of an image. It has no shell.
 func (r *release) layer(arch string) (v1.Layer, error) {
 	program, err := os.ReadFile(r.program(arch))
@@ -27,6 +40,10 @@ func (r *release) layer(arch string) (v1.Layer, error) {
 		return nil, err
 	}
 	config, err := os.ReadFile("image.toml")
+	if err != nil {
+		return nil, err
+	}
+	noticesOfProgram, err := os.ReadFile(r.noticesFile())
 	if err != nil {
 		return nil, err
 	}
@@ -49,6 +66,12 @@ func (r *release) layer(arch string) (v1.Layer, error) {
 		{"usr/", 0o755, 0, nil},
 		{"usr/bin/", 0o755, 0, nil},
 		{"usr/bin/ticketing", 0o755, 0, program},
+		{"usr/share/", 0o755, 0, nil},
+		{"usr/share/licenses/", 0o755, 0, nil},
+		{"usr/share/licenses/ca-certificates/", 0o755, 0, nil},
+		{"usr/share/licenses/ca-certificates/NOTICE", 0o644, 0, []byte(noticeOfCAs)},
+		{"usr/share/licenses/ticketing/", 0o755, 0, nil},
+		{strings.TrimPrefix(notices.Path, "/"), 0o644, 0, noticesOfProgram},
 		{"var/", 0o755, 0, nil},
 		{"var/lib/", 0o755, 0, nil},
 		{"var/lib/ticketing/", 0o700, containerUser, nil},

@@ -34,6 +34,9 @@ func (r *release) file(suffix string) string {
 // program returns the path of the program for an architecture.
 func (r *release) program(arch string) string { return r.file("-linux-" + arch) }
 
+// noticesFile returns the path of the notices, which are the same for all architectures.
+func (r *release) noticesFile() string { return r.file("-notices.txt") }
+
 func main() {
 	if len(os.Args) != 2 {
 		fmt.Fprintln(os.Stderr, "usage: packaging DIRECTORY")
@@ -64,7 +67,7 @@ func build(out string) error {
 		return err
 	}
 	r := &release{strings.TrimSpace(string(version)), date, out, work}
-	steps := []func() error{r.programs, r.documents, r.packages, r.image, r.nodeLibrary, r.materials, r.checksums}
+	steps := []func() error{r.programs, r.notices, r.documents, r.packages, r.image, r.nodeLibrary, r.materials, r.checksums}
 	for _, step := range steps {
 		if err := step(); err != nil {
 			return err

@@ -14,6 +14,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/deploy/internal/notices"
 )
 
 const (
@@ -56,8 +57,9 @@ func (r *release) packagedFiles() error {
 	}
 	changes := fmt.Sprintf("ticketing (%s) stable; urgency=medium\n\n  * See %s/blob/main/CHANGELOG.md\n\n -- %s  %s\n",
 		r.version, homepage, maintainer, r.date.Format("Mon, 02 Jan 2006 15:04:05 -0700"))
-	license := fmt.Sprintf("Format: https://www.debian.org/doc/packaging-manuals/copyright-format/1.0/\nSource: %s\n\n"+
-		"Files: *\nCopyright: 2026 The Ticketing authors\nLicense: Apache-2.0\n On Debian systems, the license is in /usr/share/common-licenses/Apache-2.0.\n", homepage)
+	license := fmt.Sprintf("Format: https://www.debian.org/doc/packaging-manuals/copyright-format/1.0/\nSource: %s\n"+
+		"Comment: The program contains works of others. Their copyrights and licenses are in\n %s.\n\n"+
+		"Files: *\nCopyright: 2026 The Ticketing authors\nLicense: Apache-2.0\n On Debian systems, the license is in /usr/share/common-licenses/Apache-2.0.\n", homepage, notices.Path)
 	for name, data := range map[string][]byte{
 		"ticketing.service": service, "ticketing.conf": sysusers, "copyright": []byte(license), "changelog.gz": compressed([]byte(changes)),
 		"check-level": check,
@@ -147,6 +149,9 @@ func (r *release) contents(program string) files.Contents {
 		{Source: "lintian-overrides", Destination: "/usr/share/lintian/overrides/ticketing", Packager: "deb"},
 		{Source: work("changelog.gz"), Destination: "/usr/share/doc/ticketing/changelog.gz", Packager: "deb"},
 		{Source: "../../LICENSE", Destination: "/usr/share/licenses/ticketing/LICENSE", Type: files.TypeRPMLicense, Packager: "rpm"},
+		{Source: r.noticesFile(), Destination: notices.Path, Type: files.TypeRPMLicense, Packager: "rpm"},
+		// Not in /usr/share/doc, of which minimal systems keep only the copyright files.
+		{Source: r.noticesFile(), Destination: notices.Path, Packager: "deb"},
 	}
 	for _, file := range list {
 		if file.FileInfo == nil {

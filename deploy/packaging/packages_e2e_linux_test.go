@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/deploy/internal/notices"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
@@ -21,6 +22,7 @@ func older(t *testing.T) string {
 	t.Helper()
 	r := &release{version: "0.0.1", date: time.Unix(0, 0), out: t.TempDir(), work: t.TempDir()}
 	tool(t, "cp", built(t, "-linux-"+runtime.GOARCH), r.program(runtime.GOARCH))
+	tool(t, "cp", built(t, "-notices.txt"), r.noticesFile())
 	err := errors.Join(r.documents(), r.packagedFiles(), r.pack("deb", runtime.GOARCH), r.pack("rpm", runtime.GOARCH))
 	if err != nil {
 		t.Fatal(err)
@@ -30,6 +32,25 @@ func older(t *testing.T) string {
 
 func TestLintianAcceptsTheDebianPackage(t *testing.T) {
 	tool(t, "lintian", "--fail-on", "error,warning", "--allow-root", built(t, "_"+runtime.GOARCH+".deb"))
+}
+
+func TestPackagesHaveTheNotices(t *testing.T) {
+	want := tool(t, "cat", built(t, "-notices.txt"))
+	for _, part := range []string{"The Go Authors", "github.com/hashicorp/raft@", "Mozilla Public License, version 2.0", "preact "} {
+		if !strings.Contains(want, part) {
+			t.Errorf("the notices lack %q", part)
+		}
+	}
+
+	root := t.TempDir()
+	tool(t, "dpkg-deb", "--extract", built(t, "_"+runtime.GOARCH+".deb"), root)
+	if tool(t, "cat", root+notices.Path) != want {
+		t.Error("the Debian package has other notices")
+	}
+	licenses := tool(t, "rpm", "--query", "--package", "--licensefiles", built(t, "."+rpmArch[runtime.GOARCH]+".rpm"))
+	if !strings.Contains(licenses, notices.Path) {
+		t.Errorf("the RPM package has the licenses %q, want also %s", licenses, notices.Path)
+	}
 }
 
 // The RPM packages have the files of the Debian packages, except for those with another place on each system.

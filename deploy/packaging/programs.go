@@ -1,6 +1,11 @@
 package main
 
-import "path/filepath"
+import (
+	"os"
+	"path/filepath"
+
+	"github.com/ticketing-io/ticketing/deploy/internal/notices"
+)
 
 // sameFlags replaces the flags that are configured on this machine. The programs contain the commit, but
 // not the directory that they were built in.
@@ -19,6 +24,19 @@ func (r *release) programs() error {
 		}
 	}
 	return nil
+}
+
+// notices writes the licenses and notices of what the programs contain.
+func (r *release) notices() error {
+	var programs []string
+	for _, arch := range architectures {
+		programs = append(programs, r.program(arch))
+	}
+	text, err := notices.Of(source, programs...)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(r.noticesFile(), text, 0o644)
 }
 
 // documents writes the man pages and shell completions.
