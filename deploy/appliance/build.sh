@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds the appliance in DIRECTORY: a disk image for virtual machines, and a file that updates running ones.
-# DESIGN.md explains its parts.
+# Builds the appliance in DIRECTORY: a disk image for virtual machines, a file that updates running ones, and
+# the notices of both. DESIGN.md explains its parts.
 #
 #   build.sh DIRECTORY
 #
@@ -41,7 +41,8 @@ root() {
   CGO_ENABLED=0 GOOS=linux GOARCH=amd64 go build -trimpath -ldflags='-s -w' -o "$BUILD/ticketing" ../../cmd/ticketing
   level=$(go run ./service "$BUILD")
   mmdebstrap --quiet --variant=essential --include="$(IFS=, && echo "${packages[*]}")" \
-    --dpkgopt='path-exclude=/usr/share/doc/*' --dpkgopt='path-exclude=/usr/share/man/*' --dpkgopt='path-exclude=/usr/share/locale/*' \
+    --dpkgopt='path-exclude=/usr/share/doc/*' --dpkgopt='path-include=/usr/share/doc/*/copyright' \
+    --dpkgopt='path-exclude=/usr/share/man/*' --dpkgopt='path-exclude=/usr/share/locale/*' \
     --essential-hook='copy-in initramfs-tools /etc' --customize-hook=./root.sh bookworm "$BUILD/root.tar" < "${APT_SOURCES:-/etc/apt/sources.list.d/debian.sources}"
   sqfstar -quiet -no-progress -comp zstd "$BUILD/root.squashfs" < "$BUILD/root.tar"
 }
@@ -104,9 +105,15 @@ update() (
   tar --format=ustar -cf "$out/ticketing-$VERSION-appliance.update" manifest.sig manifest kernel.efi root.squashfs
 )
 
+# notices writes a copy of the notices in the root file system, because nobody can log in to read them.
+notices() {
+  cat "$BUILD/DEBIAN-PACKAGES" <(echo) "$BUILD/NOTICES" > "$out/ticketing-$VERSION-appliance-notices.txt"
+}
+
 signing_key
 root
 kernel_image
 disk
 update
+notices
 ls -sh "$out"

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Turns a Debian system into the appliance's root file system. mmdebstrap calls it with its directory.
-# BUILD names the directory with the program and its systemd unit.
+# BUILD names the directory with the program, its systemd unit and its notices.
 set -eu
 root=$1
 here=$(dirname "$0")
@@ -48,4 +48,12 @@ chroot "$root" depmod "$kernel"
 mv "$root/boot/vmlinuz-$kernel" "$BUILD/kernel"
 mv "$root/boot/initrd.img-$kernel" "$BUILD/initrd"
 rm -rf "${root:?}"/boot/* "$root"/vmlinuz* "$root"/initrd.img* "$root"/var/cache/* "$root"/var/lib/apt "$root"/var/log/* \
-  "$root"/usr/share/doc "$root"/usr/share/man "$root"/usr/share/locale
+  "$root"/usr/share/man "$root"/usr/share/locale
+
+# This comes last, so that it notices a license that was deleted above.
+"$here/notices.sh" "$root" > "$BUILD/DEBIAN-PACKAGES"
+# build.sh takes the boot loader and the kernel's EFI stub from this machine.
+# shellcheck disable=SC2016 # dpkg-query expands the fields
+dpkg-query --show --showformat='${Package} ${Version} on the boot partition: ${source:Package} (= ${source:Version})\n' \
+  systemd-boot-efi >> "$BUILD/DEBIAN-PACKAGES"
+install -D -m 644 -t "$root/usr/share/licenses/ticketing" "$BUILD/NOTICES" "$BUILD/DEBIAN-PACKAGES"

@@ -1,5 +1,5 @@
-// Command service writes the systemd unit and the system user of the packages to a directory, and prints
-// the feature level of the program.
+// Command service writes the systemd unit, the system user and the notices of the packages to a directory, which
+// has the program. It prints the feature level of the program.
 package main
 
 import (
@@ -10,17 +10,29 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/deploy/internal/notices"
 )
 
+// source is the directory of the main module. build.sh runs this program in deploy/appliance.
+const source = "../.."
+
 func main() {
-	unit, user, err := deploy.PackagedService()
-	if err == nil {
-		dir := os.Args[1]
-		err = errors.Join(os.WriteFile(filepath.Join(dir, "ticketing.service"), unit, 0o644), os.WriteFile(filepath.Join(dir, "ticketing.conf"), user, 0o644))
-	}
-	if err != nil {
+	if err := writeFiles(os.Args[1]); err != nil {
 		fmt.Fprintln(os.Stderr, "service:", err)
 		os.Exit(1)
 	}
 	fmt.Println(lock.Level)
+}
+
+func writeFiles(dir string) error {
+	unit, user, err := deploy.PackagedService()
+	if err != nil {
+		return err
+	}
+	text, err := notices.Of(source, filepath.Join(dir, "ticketing"))
+	if err != nil {
+		return err
+	}
+	write := func(name string, data []byte) error { return os.WriteFile(filepath.Join(dir, name), data, 0o644) }
+	return errors.Join(write("ticketing.service", unit), write("ticketing.conf", user), write("NOTICES", text))
 }
