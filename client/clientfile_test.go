@@ -17,7 +17,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/follow"
 )
 
-// These tests cover client.json without TLS. clientFileInEveryLibrary in cmd/ticketing has a real cluster with TLS.
+// These tests cover client.json without TLS. clientFileInEveryLibrary in internal/test/librarytest has a real cluster with TLS.
 
 func writeClientFile(t testing.TB, path, token string, addrs ...string) {
 	t.Helper()

@@ -50,5 +50,5 @@ go_benchmark admin/history Activity -count 3
 go_benchmark admin/api Listings -count 3 -benchtime 0.5s
 go_benchmark web/browser OpenJobs -benchtime 10x
 go_benchmark web/browser ContentionPage -benchtime 1x -count 3
-go_benchmark cmd/ticketing KeepOutput -benchtime 7x
-go_benchmark cmd/ticketing SizeOfANode -benchtime 1x
+go_benchmark cmd/ticketing/internal/runcmd KeepOutput -benchtime 7x
+go_benchmark cmd/ticketing/internal/servecmd SizeOfANode -benchtime 1x

@@ -1,4 +1,4 @@
-"""client.json. clientFileInEveryLibrary in cmd/ticketing has a real cluster."""
+"""client.json. clientFileInEveryLibrary in internal/test/librarytest has a real cluster."""
 
 import dataclasses
 import json

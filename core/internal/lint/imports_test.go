@@ -15,8 +15,12 @@ import (
 
 const module = "github.com/ticketing-io/ticketing"
 
-// clitest is the harness for the tests of the commands.
-const clitest = "cmd/ticketing/internal/clitest"
+const (
+	// commands has the groups of commands, and what they share.
+	commands = "cmd/ticketing/internal"
+	// clitest is the harness for their tests.
+	clitest = commands + "/clitest"
+)
 
 // layers lists what the production code of each package, and of all packages below it, may import from
 // this project. The longest matching name applies. Every package needs an entry. The order is: cmd,
@@ -59,6 +63,8 @@ var layers = map[string][]string{
 	"internal/manual":       {"docs", "dashboards"},
 	"internal/clienthook":   {"core/wire"},
 
+	"cmd/ticketing":                 {commands},
+	commands:                        {commands, "client", "core", "telemetry", "admin", "web", "deploy"},
 	"cmd/ticketing/internal/server": {"cmd/ticketing/internal/server", "core", "telemetry", "admin", "web"},
 
 	"internal/test/testcluster": {"core/wire", "deploy"},
@@ -98,6 +104,8 @@ type pkg struct {
 	ImportPath string
 	Imports    []string // without those of tests
 	Deps       []string // direct and indirect imports
+
+	TestImports, XTestImports []string
 }
 
 // name returns the package's path in the project. It is empty for the root.
@@ -147,6 +155,31 @@ func checkOnlyIn(p pkg) (found []finding) {
 	return found
 }
 
+// groupOf returns the group of commands that a package belongs to, or "".
+func groupOf(name string) string {
+	below, isBelow := strings.CutPrefix(name, commands+"/")
+	dir, _, _ := strings.Cut(below, "/")
+	if !isBelow || !strings.HasSuffix(dir, "cmd") {
+		return ""
+	}
+	return dir
+}
+
+// checkGroups returns the imports of a group of commands from outside of it, including those of tests. Only main, which
+// assembles the groups, may have them.
+func checkGroups(p pkg) (found []finding) {
+	if p.name() == "cmd/ticketing" {
+		return nil
+	}
+	for _, path := range slices.Concat(p.Imports, p.TestImports, p.XTestImports) {
+		group := groupOf(inProject(path))
+		if group != "" && group != groupOf(p.name()) {
+			found = append(found, finding(fmt.Sprintf("%s: imports %s; move what both need to %s/cli", p.ImportPath, path, commands)))
+		}
+	}
+	return found
+}
+
 // checkAlone checks the dependencies of the packages that other projects import. core/wire may only
 // use the standard library without net. The client may use nothing of this project but core/wire
 // and internal.
@@ -168,7 +201,7 @@ func checkAlone(p pkg) (found []finding) {
 func packages(t *testing.T, system string, folders []string) (all []pkg) {
 	t.Helper()
 	for _, folder := range folders {
-		cmd := exec.Command("go", "list", "-e", "-json=ImportPath,Imports,Deps", "./...")
+		cmd := exec.Command("go", "list", "-e", "-json=ImportPath,Imports,Deps,TestImports,XTestImports", "./...")
 		cmd.Dir = folder
 		cmd.Env = append(os.Environ(), "GOOS="+system, "CGO_ENABLED=0")
 		cmd.Stderr = os.Stderr
@@ -200,6 +233,7 @@ func checkImports(t *testing.T, folders ...string) {
 		for _, p := range packages(t, system, folders) {
 			report(t, checkLayers(p))
 			report(t, checkOnlyIn(p))
+			report(t, checkGroups(p))
 			report(t, checkAlone(p))
 		}
 	}
@@ -211,8 +245,11 @@ func TestImportRulesFindBadSamples(t *testing.T) {
 		importer, imported string
 		found              int
 	}{
-		{"cmd/ticketing", module + "/core/node", 0},
-		{"cmd/ticketing", module + "/client", 0},
+		{commands + "/servecmd", module + "/core/node", 0},
+		{commands + "/runcmd", module + "/client", 0},
+		{commands + "/runcmd", module + "/" + commands + "/runcmd/job", 0},
+		{commands + "/runcmd", module + "/" + commands + "/cli", 0},
+		{"cmd/ticketing", module + "/" + commands + "/runcmd", 0},
 		{"client/fence", module + "/client", 0},
 		{"core/node", module + "/core/service", 0},
 		{"core/replica/store", "github.com/hashicorp/raft", 0},
@@ -221,7 +258,12 @@ func TestImportRulesFindBadSamples(t *testing.T) {
 		{"core/replica", module + "/core/replica/internal/shiny", 0},
 
 		{"shiny", "fmt", 1},
-		{"cmd/ticketing/internal/server/instance", module + "/cmd/ticketing/internal/deploycmd/rollout", 1},
+		{"cmd/ticketing", module + "/client", 1},
+		{commands + "/crontabcmd", module + "/" + commands + "/runcmd", 1},
+		{commands + "/crontabcmd", module + "/" + commands + "/runcmd/job", 1},
+		{commands + "/cli/help", module + "/" + commands + "/runcmd", 1},
+		{commands + "/runcmd", module + "/" + clitest, 1},
+		{commands + "/server/instance", module + "/" + commands + "/cli", 1},
 		{"core/lock", module + "/internal/bootclock", 1},
 		{"internal/bootclock", module + "/core/wire", 1},
 		{"core/shiny", "fmt", 1},
@@ -248,17 +290,25 @@ func TestImportRulesFindBadSamples(t *testing.T) {
 		{"core/node", "go.opentelemetry.io/otel/exporters/otlp/otlptrace", 2},
 		{"admin", "github.com/prometheus/client_golang/prometheus", 1},
 		{"cmd/ticketing", "github.com/gorilla/websocket", 1},
-		{"cmd/ticketing", module + "/core/coretest", 1},
+		{commands + "/cli", module + "/core/coretest", 1},
 		{"cmd/ticketing", module + "/internal/test/testenv", 1},
 		{"internal/bounded", module + "/internal/test/need", 1},
 		{"internal/test/testenv", module + "/internal/test/need", 0},
 		{"core/coretest", "github.com/hashicorp/raft", 0},
 		{"core/coretest", "github.com/hashicorp/raft-wal", 1},
 	} {
-		p := pkg{module + "/" + test.importer, []string{test.imported}, []string{test.imported}}
-		found := slices.Concat(checkLayers(p), checkOnlyIn(p), checkAlone(p))
+		p := pkg{ImportPath: module + "/" + test.importer, Imports: []string{test.imported}, Deps: []string{test.imported}}
+		found := slices.Concat(checkLayers(p), checkOnlyIn(p), checkGroups(p), checkAlone(p))
 		if len(found) != test.found {
 			t.Errorf("%s imports %s: found %q, want %d", test.importer, test.imported, found, test.found)
 		}
+	}
+}
+
+func TestNoTestOfAGroupMayImportAnother(t *testing.T) {
+	t.Parallel()
+	p := pkg{ImportPath: module + "/" + commands + "/jobscmd", TestImports: []string{module + "/" + commands + "/runcmd"}}
+	if found := checkGroups(p); len(found) != 1 {
+		t.Errorf("found %q, want one", found)
 	}
 }

@@ -1,4 +1,4 @@
-//! client.json without TLS. clientFileInEveryLibrary in cmd/ticketing has a real cluster with TLS.
+//! client.json without TLS. clientFileInEveryLibrary in internal/test/librarytest has a real cluster with TLS.
 
 use std::{fs, path::PathBuf, sync::Arc};
 

@@ -58,3 +58,6 @@ func count(n int, noun string, names []string) string {
 	}
 	return fmt.Sprintf("%d %ss (%s)", n, noun, strings.Join(names, " "))
 }
+
+// StandardStream is the file name for standard input and output.
+const StandardStream = "-"

@@ -204,7 +204,7 @@ func TestGenerateDiff(t *testing.T) {
 
 // The preview contains no secrets. The archive contains a complete bundle.
 func TestGeneratorForThePage(t *testing.T) {
-	g := bundles.Generator{Generator: deploy.Generator{Version: "test"}}
+	g := bundles.NewGenerator("test")
 	spec := []byte(`{"name":"shop","node":[{"id":"a","hosts":["a.example"]}],"client":[{"name":"web"}],"admin":[{"name":"alice","role":"admin"}],"client_tls":{}}`)
 	p := g.Preview(spec).(deploy.Preview)
 	text, err := json.Marshal(p)

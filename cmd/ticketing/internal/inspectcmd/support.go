@@ -16,7 +16,6 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/snapshotfile"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/support"
 )
 
@@ -50,7 +49,7 @@ func newSupport(p *cli.Program) *cobra.Command {
 			size, err = writeArchive(ctx, archive, source, to)
 			return err
 		}
-		if output == snapshotfile.StandardStream {
+		if output == cli.StandardStream {
 			result = p.Stderr
 			err = write(p.Stdout)
 		} else {
@@ -148,7 +147,7 @@ func contents(hashKeys bool) string {
 
 // archiveText returns the output of support without --json.
 func archiveText(a *support.Archive, file string, size int, hashKeys bool) string {
-	if file == snapshotfile.StandardStream {
+	if file == cli.StandardStream {
 		file = "standard output"
 	}
 	return fmt.Sprintf("wrote %s: %d KiB\n\n  README.txt\n%s\n%s\nYou can read the files before you send it.",

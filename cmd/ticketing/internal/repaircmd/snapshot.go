@@ -153,7 +153,7 @@ type restoredJSON struct {
 // readSnapshot reads a snapshot file into memory. So the file can't change between the check and the
 // transfer.
 func readSnapshot(p *cli.Program, name string) ([]byte, error) {
-	if name == snapshotfile.StandardStream {
+	if name == cli.StandardStream {
 		return io.ReadAll(io.LimitReader(p.Stdin, node.MaxBackup))
 	}
 	file, err := os.Open(name)

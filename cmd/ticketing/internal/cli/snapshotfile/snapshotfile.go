@@ -39,7 +39,7 @@ func Fetch(ctx context.Context, p *cli.Program, c *admincli.Call, action string,
 			"No snapshot was saved.", "Try again. If the error persists, check the disk of this machine.")
 	}
 
-	if name == StandardStream {
+	if name == cli.StandardStream {
 		if _, err := c.Stdout.Write(data); err != nil {
 			return cli.Printed(err)
 		}
@@ -65,9 +65,6 @@ func WarnIfIncomplete(p *cli.Program, file Summary) {
 		fmt.Fprintln(p.Stderr, `ticketing: this snapshot is from after a loss of data, and lacks the earlier records. Keep the older backups, and see "ticketing status".`)
 	}
 }
-
-// StandardStream is the file name for standard input and output.
-const StandardStream = "-"
 
 // Summary is the output of snapshot save --json.
 type Summary struct {

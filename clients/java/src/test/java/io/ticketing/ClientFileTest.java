@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** client.json without TLS. clientFileInEveryLibrary in cmd/ticketing has a real cluster with TLS. */
+/** client.json without TLS. clientFileInEveryLibrary in internal/test/librarytest has a real cluster with TLS. */
 @Timeout(120)
 class ClientFileTest {
     private static final Gson GSON =
