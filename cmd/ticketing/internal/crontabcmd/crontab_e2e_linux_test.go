@@ -162,7 +162,7 @@ func TestWrappedLinesMeanTheSameToDebiansCron(t *testing.T) {
 	}
 
 	wrapped := h.crontab("", "wrap", file, "--addr", s.Addr)
-	wrappedOfUser := h.crontab(ofUser, "wrap", "--user", "daemon", "--addr", s.Addr, "--lock", "7")
+	wrappedOfUser := h.crontab(ofUser, "wrap", "--user", "daemon", "--addr", s.Addr, "--lock", "6")
 	if strings.Count(wrapped.Stdout, " --watch-only --schedule ") != len(lines) || wrappedOfUser.Code != exitcode.OK {
 		t.Fatalf("not all lines are wrapped: %v\n%v", wrapped, wrappedOfUser)
 	}

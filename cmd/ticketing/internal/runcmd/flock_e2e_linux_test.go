@@ -230,7 +230,7 @@ func (o overlapping) wait() {
 func TestRunBehavesLikeFlock(t *testing.T) {
 	t.Parallel()
 	need.Tool(t, "flock")
-	doc, err := os.ReadFile("internal/job/DESIGN.md")
+	doc, err := os.ReadFile("job/DESIGN.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,6 @@
 //go:build e2e
 
-package inspectcmd
+package main
 
 import (
 	"bytes"
@@ -124,7 +124,7 @@ func (c *agingCluster) command(args ...string) (code int, output string) {
 		conn, err := new(net.Dialer).DialContext(ctx, "unix", filepath.Join(c.sockets, "admin-"+port+".sock"))
 		return conn, "", err
 	}
-	code = clitest.Execute(c.t.Context(), p, Commands, args...)
+	code = clitest.Execute(c.t.Context(), p, allCommands, args...)
 	return code, out.String()
 }
 
