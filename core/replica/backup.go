@@ -68,6 +68,7 @@ func (r *Replica) awaitNewestState(ctx context.Context) error {
 // granted a lock, and ErrNotLeader if this node does not serve.
 //
 // Once its parts are being committed, ctx no longer ends a restore. It fails if they make no progress.
+// It returns when the reachable members announce the new identity: see switchover.go.
 func (r *Replica) RestoreSnapshot(ctx context.Context, from io.Reader, waive bool) error {
 	file, err := lock.ReadBackup(from)
 	if err != nil {
@@ -105,7 +106,12 @@ func (r *Replica) RestoreSnapshot(ctx context.Context, from io.Reader, waive boo
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	return <-done
+	err = <-done
+	if err != nil {
+		return err
+	}
+	g.awaitRestoredMembers()
+	return nil
 }
 
 // restore commits a backup in parts, and then the entry that makes all nodes adopt it.
@@ -122,6 +128,11 @@ func (g *generation) restore(file *lock.Machine, waive bool) error {
 		}
 		g.progressed()
 	}
+	err := g.awaitSilentMembers()
+	if err != nil || g.raft.CurrentTerm() != term {
+		return errRestoreInterrupted
+	}
+	g.progressed()
 
 	// The parts are applied, and so is everything that this node acknowledged before it stopped serving. Another leader
 	// could add more, but its first entry discards the parts.

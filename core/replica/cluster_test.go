@@ -554,7 +554,7 @@ func TestClosedTransportSendsNothing(t *testing.T) {
 	if b.guard.beats.Load() != before {
 		t.Error("the other node received a heartbeat after Close")
 	}
-	again := newTransport(a.link, string(a.addr), a.guard, a.logger)
+	again := newTransport(a.link, string(a.addr), a.guard, a.identity, a.logger)
 	if err := again.AppendEntries("b", b.addr, beat, &raft.AppendEntriesResponse{}); err != nil {
 		t.Errorf("the transport of the next generation does not work: %v", err)
 	}

@@ -19,7 +19,7 @@ import (
 type fsm struct {
 	observer Observer
 	broken   func(error)              // called if this node can't apply an entry or a snapshot
-	changed  func()                   // called when a member's addresses or the identity may have changed
+	changed  func()                   // called when a member's addresses, the identity or restoring may have changed
 	learned  func(lock.Lineage) error // stores a new lineage; may be nil
 	batched  func(*lock.Machine)      // called after each batch, before its responses and without a lock; may be nil
 	hints    *hints
@@ -27,6 +27,8 @@ type fsm struct {
 	applied  atomic.Uint64  // index of the last entry that was applied; 0 before the first
 	lost     atomic.Bool    // the machine reports lost records; for readers that must not lock it
 	growth   growth
+
+	restoring atomic.Bool // from a backup's first part until its identity is stored, or the parts are discarded
 
 	mu          sync.RWMutex
 	machine     *lock.Machine
@@ -49,7 +51,18 @@ func (f *fsm) Apply(l *raft.Log) any {
 	if err := f.passLineage(); err != nil {
 		return err
 	}
+	f.passRestoring()
 	return response
+}
+
+// passRestoring updates restoring. It must follow passLineage, or the node would announce its old identity once more.
+func (f *fsm) passRestoring() {
+	restoring := f.machine.Restoring()
+	if restoring == f.restoring.Load() {
+		return
+	}
+	f.restoring.Store(restoring)
+	f.changed()
 }
 
 // passLineage stores the lineage if it has changed. It writes to disk, so it must not lock the machine. It needs no
@@ -178,6 +191,7 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 	f.mu.Unlock()
 	f.changed()
 	_ = f.passLineage() // after an error, the generation ends
+	f.passRestoring()
 	return nil
 }
 

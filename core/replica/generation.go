@@ -217,7 +217,7 @@ func (g *generation) openTransport(guard Guard) (Transport, error) {
 	if g.r.opts.Single {
 		return newSingleTransport(), nil
 	}
-	return newTransport(g.r.opts.Link, g.r.opts.Self.Raft, guard, newRaftLogger(g.r.log)), nil
+	return newTransport(g.r.opts.Link, g.r.opts.Self.Raft, guard, g.r.Identity, newRaftLogger(g.r.log)), nil
 }
 
 // MayVote implements Guard: a node without a configuration or an intact tail may not vote.

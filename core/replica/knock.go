@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -39,7 +38,7 @@ type knocker struct {
 }
 
 func (k *knocker) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	id, addr, _ := strings.Cut(string(to), targetSeparator)
+	id, addr := splitTarget(to)
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	return k.t.link.DialOlder(ctx, addr, id)

@@ -111,6 +111,9 @@ func (g *generation) lead() {
 				g.r.log.Info("following leader", "leader", leader.ID, "address", leader.Client)
 			}
 			known = leader.Client
+			if g.fsm.restoring.Load() {
+				leader = Member{} // so that the node announces no identity; see switchover.go
+			}
 			g.r.follow(leader.Client, g.whyNotLeader(term))
 		case serving != change:
 			g.r.elected()

@@ -277,7 +277,7 @@ func backupOf(t *testing.T, locks int) *bytes.Buffer {
 
 func TestInterruptedRestoreIsAllOrNothing(t *testing.T) {
 	const locks = 1000 // four parts
-	for entries := range uint64(6) {
+	for entries := range uint64(7) {
 		inMesh(t, 3, nil, func(t *testing.T, m *mesh) {
 			old := m.leader(t)
 			for _, n := range m.others(old) {

@@ -36,7 +36,7 @@ const reasonStarting = "the node is opening its data directory"
 type Status struct {
 	Self     Member   `json:"node"` // as configured
 	Role     Role     `json:"role"`
-	Ready    bool     `json:"ready"`    // it serves, or knows the leader's client address
+	Ready    bool     `json:"ready"`    // it serves, or refers clients to the leader
 	Reason   string   `json:"reason"`   // why it is not ready
 	Draining bool     `json:"draining"` // it must not become leader; set by core/node
 	Leader   Member   `json:"leader"`   // zero if unknown
@@ -210,6 +210,8 @@ func (g *generation) describe(st *Status) {
 		st.Reason = "no leader; this node withholds its vote, because the end of its log was torn"
 	case id == "":
 		st.Reason = ReasonNoLeader
+	case g.fsm.restoring.Load():
+		st.Reason = "a restore is in progress"
 	case st.Leader.Client == "":
 		st.Reason = "the leader's client address is not known yet"
 	default:

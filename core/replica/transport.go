@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ticketing-io/ticketing/core/link"
+	"github.com/ticketing-io/ticketing/core/lock"
 )
 
 const (
@@ -51,6 +53,7 @@ type transport struct {
 	*raft.NetworkTransport // outgoing
 	link                   *link.Link
 	guard                  Guard
+	identity               func() lock.Identity // of this node
 	logger                 *raftLogger
 	self                   raft.ServerAddress
 	rpcs                   chan raft.RPC
@@ -64,10 +67,10 @@ type transport struct {
 }
 
 // newTransport returns a transport over a link. The previous one must be closed.
-func newTransport(l *link.Link, self string, guard Guard, logger *raftLogger) *transport {
+func newTransport(l *link.Link, self string, guard Guard, identity func() lock.Identity, logger *raftLogger) *transport {
 	l.Restore() // the previous transport's Close has cut it
 	t := &transport{
-		link: l, guard: guard, logger: logger, self: raft.ServerAddress(self),
+		link: l, guard: guard, identity: identity, logger: logger, self: raft.ServerAddress(self),
 		rpcs: make(chan raft.RPC), listener: l.Raft(), stop: make(chan struct{}),
 		incoming: make(map[sender]*incoming),
 	}
@@ -107,42 +110,54 @@ func (t *transport) Close() error {
 	return err
 }
 
-// targetSeparator separates the node ID and the address in the target of an outgoing
-// stream. The link compares the ID with the certificate of the other node.
+// targetSeparator separates the parts of the target of an outgoing stream.
 const targetSeparator = "\x00"
 
-func target(id raft.ServerID, a raft.ServerAddress) raft.ServerAddress {
-	return raft.ServerAddress(string(id) + targetSeparator + string(a))
+// target returns the name under which raft dials and pools the streams to a node. The link compares the ID in it with
+// the certificate of that node.
+//
+// A stream carries the introduction of its handshake. So the name also has the generation of this node's identity, and
+// requests after a restore use new streams. The first life keeps its streams, because it replaces no identity.
+func (t *transport) target(id raft.ServerID, a raft.ServerAddress) raft.ServerAddress {
+	generation := strconv.FormatUint(max(1, t.identity().Generation), 10)
+	return raft.ServerAddress(string(id) + targetSeparator + string(a) + targetSeparator + generation)
+}
+
+// splitTarget returns the node ID and the address in a target.
+func splitTarget(target raft.ServerAddress) (id, addr string) {
+	id, rest, _ := strings.Cut(string(target), targetSeparator)
+	addr, _, _ = strings.Cut(rest, targetSeparator)
+	return id, addr
 }
 
 // AppendEntriesPipeline opens a stream for many AppendEntries requests.
 func (t *transport) AppendEntriesPipeline(id raft.ServerID, a raft.ServerAddress) (raft.AppendPipeline, error) {
-	return t.NetworkTransport.AppendEntriesPipeline(id, target(id, a))
+	return t.NetworkTransport.AppendEntriesPipeline(id, t.target(id, a))
 }
 
 // AppendEntries sends entries.
 func (t *transport) AppendEntries(id raft.ServerID, a raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	return t.NetworkTransport.AppendEntries(id, target(id, a), args, resp)
+	return t.NetworkTransport.AppendEntries(id, t.target(id, a), args, resp)
 }
 
 // RequestVote asks for a vote.
 func (t *transport) RequestVote(id raft.ServerID, a raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	return t.NetworkTransport.RequestVote(id, target(id, a), args, resp)
+	return t.NetworkTransport.RequestVote(id, t.target(id, a), args, resp)
 }
 
 // RequestPreVote asks whether the node would vote for this one.
 func (t *transport) RequestPreVote(id raft.ServerID, a raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	return t.NetworkTransport.RequestPreVote(id, target(id, a), args, resp)
+	return t.NetworkTransport.RequestPreVote(id, t.target(id, a), args, resp)
 }
 
 // InstallSnapshot sends a snapshot.
 func (t *transport) InstallSnapshot(id raft.ServerID, a raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	return t.NetworkTransport.InstallSnapshot(id, target(id, a), args, resp, data)
+	return t.NetworkTransport.InstallSnapshot(id, t.target(id, a), args, resp, data)
 }
 
 // TimeoutNow makes a node start an election at once.
 func (t *transport) TimeoutNow(id raft.ServerID, a raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
-	return t.NetworkTransport.TimeoutNow(id, target(id, a), args, resp)
+	return t.NetworkTransport.TimeoutNow(id, t.target(id, a), args, resp)
 }
 
 // dialer opens outgoing streams. It accepts none.
@@ -150,7 +165,7 @@ type dialer struct{ t *transport }
 
 // Dial opens a stream to a target.
 func (d dialer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	id, addr, _ := strings.Cut(string(to), targetSeparator)
+	id, addr := splitTarget(to)
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	conn, err := d.t.link.Dial(ctx, link.Raft, addr, id)

@@ -39,20 +39,21 @@ func (g *testGuard) Heartbeat(rpc raft.RPC) bool {
 type testTransport struct {
 	*transport
 	guard  *testGuard
+	node   *Replica    // has only a note
 	remove atomic.Bool // reject every node as removed
 	addr   raft.ServerAddress
 }
 
 func newTestTransport(t *testing.T, id string) *testTransport {
 	t.Helper()
-	j := &testTransport{guard: &testGuard{}}
+	j := &testTransport{guard: &testGuard{}, node: new(Replica)}
 	l, err := link.Listen(context.Background(), link.Config{NodeID: id, Listen: "127.0.0.1:0"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	l.Start(func(string) bool { return j.remove.Load() })
 	j.addr = raft.ServerAddress(l.Addr().String())
-	j.transport = newTransport(l, l.Addr().String(), j.guard, newRaftLogger(slog.New(slog.DiscardHandler)))
+	j.transport = newTransport(l, l.Addr().String(), j.guard, j.node.Identity, newRaftLogger(slog.New(slog.DiscardHandler)))
 	t.Cleanup(func() {
 		if err := errors.Join(j.transport.Close(), l.Close()); err != nil {
 			t.Error(err)

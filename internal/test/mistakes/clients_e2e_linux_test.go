@@ -203,3 +203,22 @@ func TestRunSaysThatTheServerHasLostItsData(t *testing.T) {
 		})
 	}
 }
+
+// The empty cluster has an origin of its own, and its nodes change to that of the backup one after the other.
+func TestWaitingClientOutlastsARestoreIntoThreeNodes(t *testing.T) {
+	t.Parallel()
+	c := testcluster.Start(t, testcluster.Options{})
+	backup := saveBackup(t, c)
+	grantOf(t, c, "key")
+	waiter := startInBackground(t, c, "run", "key", "--", "echo", "the work has begun")
+	waiter.await(t, "still waiting")
+
+	c.Kill()
+	for _, n := range c.Nodes {
+		n.EmptyData()
+		n.Start()
+	}
+	waiter.await(t, "this client waits until only the new one has served")
+	operate(t, c, c.Nodes[2], "snapshot", "restore", backup, noGracePeriod)
+	waiter.await(t, "the work has begun")
+}

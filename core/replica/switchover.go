@@ -1,0 +1,76 @@
+package replica
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// A restore can give a cluster another origin, and a client that sees two origins at once refuses both. The nodes can't
+// change at the same moment, so all stop announcing the old identity before the first announces the new one.
+//
+// A follower is silent while it has parts of a backup: it treats clients as if it knew no leader. The leader waits for
+// that before it commits the restore. No grant depends on these waits, so their timeouts are not errors.
+
+const (
+	// switchoverTimeout limits each of the two waits of a restore for the other members.
+	switchoverTimeout = 5 * time.Second
+	// switchoverPoll is the pause before a member is asked again.
+	switchoverPoll = 10 * time.Millisecond
+)
+
+// awaitSilentMembers waits until no reachable member announces an identity. The parts of the backup must be committed.
+func (g *generation) awaitSilentMembers() error {
+	if len(g.otherMembers()) == 0 {
+		return nil
+	}
+	err := g.barrier() // tells the followers that the parts are committed
+	if err != nil {
+		return err
+	}
+	g.progressed()
+	g.awaitMembers(func(st Status) bool { return !st.Ready })
+	select {
+	case <-g.r.stop: // it ends the wait before g.stop is closed
+		return errStopped
+	case <-g.stop:
+		return errStopped
+	default:
+		return nil
+	}
+}
+
+// awaitRestoredMembers waits until all reachable members announce this node's identity.
+func (g *generation) awaitRestoredMembers() {
+	restored := g.r.Identity()
+	g.awaitMembers(func(st Status) bool { return st.Ready && st.Introduction.Identity == restored })
+}
+
+// awaitMembers waits until each other member has a wanted status or is unreachable, for at most switchoverTimeout.
+func (g *generation) awaitMembers(isWanted func(Status) bool) {
+	ctx, cancel := context.WithTimeout(g.r.ctx, switchoverTimeout)
+	defer cancel()
+	var wg sync.WaitGroup
+	for _, m := range g.otherMembers() {
+		wg.Go(func() { g.awaitMember(ctx, m, isWanted) })
+	}
+	wg.Wait()
+}
+
+func (g *generation) awaitMember(ctx context.Context, m Member, isWanted func(Status) bool) {
+	for {
+		askCtx, cancel := context.WithTimeout(ctx, askTimeout)
+		st, err := g.r.ask(askCtx, m)
+		cancel()
+		if err != nil || isWanted(st) {
+			return
+		}
+		select {
+		case <-time.After(switchoverPoll):
+		case <-ctx.Done():
+			return
+		case <-g.stop:
+			return
+		}
+	}
+}
