@@ -172,6 +172,7 @@ const (
 func (r *Replica) run() {
 	for tries := 0; ; tries++ {
 		start := time.Now()
+		previous := r.fsm.Load()
 		err := r.blameDisplacement(r.runGeneration())
 		r.setOutage(err)
 		switch {
@@ -188,8 +189,10 @@ func (r *Replica) run() {
 			r.fatal(err)
 			return
 		}
-		if time.Since(start) >= reopenPause {
-			tries = 0 // the stores were open, so this is a new failure
+		raftStarted := r.fsm.Load() != previous
+		hadRecovered := raftStarted && time.Since(start) >= reopenPause
+		if hadRecovered {
+			tries = 0 // this is a new failure
 		}
 		if errors.Is(err, raftfix.ErrRestart) {
 			r.log.Warn("node is briefly out of service", "reason", err)
