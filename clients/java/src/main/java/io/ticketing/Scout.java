@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 final class Scout {
     /** The bounds of the time for which a round goes on after its first serving answer. */
     private static final Duration MIN_STRAGGLE = Duration.ofMillis(50);
-    private static final Duration MAX_STRAGGLE = Duration.ofMillis(250);
+    static final Duration MAX_STRAGGLE = Duration.ofMillis(250);
     /** The time of a round without a serving answer. */
     private static final Duration MAX_ROUND = Duration.ofSeconds(2);
     /** During such a round, failed probes are repeated this often, because an election may end. */

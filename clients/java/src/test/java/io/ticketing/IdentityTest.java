@@ -18,6 +18,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.support.LockException;
 import org.junit.jupiter.api.AfterEach;
@@ -69,6 +70,17 @@ class IdentityTest {
         List.of("ready", "acquire", "renew", "release").forEach(operation -> node.always.put(operation, NO_LEADER));
     }
 
+    /**
+     * Delays the probes of a node. A round waits for the others as long as its first answer took, so it gets its
+     * longest wait. A probe that misses a round doesn't count, and on a busy machine the shortest wait is too short.
+     */
+    private static void answerProbesSlowly(Proxy node) {
+        node.always.put("ready", (exchange, status, body) -> {
+            LockSupport.parkNanos(Scout.MAX_STRAGGLE.toNanos());
+            Proxy.pass(exchange, status, body);
+        });
+    }
+
     /** Waits until a client has both answers. On a busy machine, one can be too late for the first round. */
     static void awaitRefusal(Locks locks, String key) {
         Server.await(() -> {
@@ -86,6 +98,8 @@ class IdentityTest {
     void twoClustersAreRefusedUntilOnlyOneServes() throws Exception {
         become(first, "A1");
         become(second, "B1");
+        answerProbesSlowly(first);
+        answerProbesSlowly(second);
         awaitRefusal(both, key);
         assertThat(fails("not_cluster", () -> both.hold(key))).hasMessageContainingAll(first.url(), second.url());
         fails("not_cluster", both.observe(key)::next);
