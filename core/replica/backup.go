@@ -129,7 +129,8 @@ func (g *generation) restore(file *lock.Machine, waive bool) error {
 		g.progressed()
 	}
 	err := g.awaitSilentMembers()
-	if err != nil || g.raft.CurrentTerm() != term {
+	isInterrupted := err != nil || g.raft.CurrentTerm() != term
+	if isInterrupted {
 		return errRestoreInterrupted
 	}
 	g.progressed()

@@ -158,17 +158,26 @@ func (g *generation) askWhetherRemoved(servers []raft.Server) {
 	}
 }
 
-// recordAnswer updates what this node knows about a member.
+// recordAnswer updates what this node knows about a member. It logs without r.mu, because each heartbeat needs that lock.
 func (r *Replica) recordAnswer(a answer, minApplied uint64) {
+	wasReachable := r.updatePeer(a, minApplied)
+	isReachable := a.err == nil
+	if isReachable == wasReachable {
+		return
+	}
+	if isReachable {
+		r.log.Info("member is reachable again", "member", a.member.ID)
+	} else {
+		r.log.Warn("member is unreachable", "member", a.member.ID, "error", a.err)
+	}
+}
+
+// updatePeer stores an answer, and reports whether the request before it had succeeded.
+func (r *Replica) updatePeer(a answer, minApplied uint64) (wasReachable bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := r.peers[a.member.ID]
-	switch {
-	case a.err != nil && s.err == nil:
-		r.log.Warn("member is unreachable", "member", a.member.ID, "error", a.err)
-	case a.err == nil && s.err != nil:
-		r.log.Info("member is reachable again", "member", a.member.ID)
-	}
+	wasReachable = s.err == nil
 	now := time.Now()
 	if s.err = a.err; a.err == nil {
 		s.status, s.at = a.status, now
@@ -181,6 +190,7 @@ func (r *Replica) recordAnswer(a answer, minApplied uint64) {
 		s.health, s.since = health, now
 	}
 	r.peers[a.member.ID] = s
+	return wasReachable
 }
 
 // lastSeen returns what is known about a node, and whether its status is fresh.

@@ -20,6 +20,7 @@ const (
 )
 
 // awaitSilentMembers waits until no reachable member announces an identity. The parts of the backup must be committed.
+// It returns an error if this node stops or loses the leadership.
 func (g *generation) awaitSilentMembers() error {
 	if len(g.otherMembers()) == 0 {
 		return nil
@@ -29,7 +30,14 @@ func (g *generation) awaitSilentMembers() error {
 		return err
 	}
 	g.progressed()
-	g.awaitMembers(func(st Status) bool { return !st.Ready })
+	g.awaitMembers(func(st Status) bool {
+		isSilent := !st.Ready
+		isDeposed := !g.isRaftLeader() // the leading loop must then refer clients to the next leader
+		return isSilent || isDeposed
+	})
+	if !g.isRaftLeader() {
+		return errLeadershipChanged
+	}
 	select {
 	case <-g.r.stop: // it ends the wait before g.stop is closed
 		return errStopped
@@ -43,7 +51,10 @@ func (g *generation) awaitSilentMembers() error {
 // awaitRestoredMembers waits until all reachable members announce this node's identity.
 func (g *generation) awaitRestoredMembers() {
 	restored := g.r.Identity()
-	g.awaitMembers(func(st Status) bool { return st.Ready && st.Introduction.Identity == restored })
+	g.awaitMembers(func(st Status) bool {
+		hasIdentity := st.Introduction.Identity == restored
+		return st.Ready && hasIdentity
+	})
 }
 
 // awaitMembers waits until each other member has a wanted status or is unreachable, for at most switchoverTimeout.
@@ -62,7 +73,9 @@ func (g *generation) awaitMember(ctx context.Context, m Member, isWanted func(St
 		askCtx, cancel := context.WithTimeout(ctx, askTimeout)
 		st, err := g.r.ask(askCtx, m)
 		cancel()
-		if err != nil || isWanted(st) {
+		isUnreachable := err != nil
+		isDone := isUnreachable || isWanted(st)
+		if isDone {
 			return
 		}
 		select {

@@ -3,6 +3,8 @@ package replica
 import (
 	"bytes"
 	"errors"
+	"io"
+	"log/slog"
 	"maps"
 	"slices"
 	"sync"
@@ -10,6 +12,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hashicorp/raft"
+
+	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 )
@@ -176,5 +181,129 @@ func TestRequestsAfterARestoreCarryTheNewIntroduction(t *testing.T) {
 		if stream == nil {
 			t.Errorf("no stream has introduced the life %v", life.Identity)
 		}
+	}
+}
+
+// Idle streams count toward the limit of the other node, which would refuse all further ones.
+func TestStreamsOfEarlierLivesAreClosed(t *testing.T) {
+	a, b := newTestTransport(t, "a"), newTestTransport(t, "b")
+	b.guard.votes.Store(true)
+	b.grantVotes(t)
+	for range 2 * link.MaxStreams {
+		next := a.node.nextLife(a.node.Identity(), nil)
+		a.node.mu.Lock()
+		a.node.note.Lineage = next
+		a.node.mu.Unlock()
+		noError(t, vote(a, b, "b", "a"))
+	}
+}
+
+func TestRestoreEndsWhenTheLeadershipIsLostDuringItsWait(t *testing.T) {
+	backup, _ := foreignBackup(t)
+	inMesh(t, 3, nil, func(t *testing.T, m *mesh) {
+		leader := m.leader(t)
+		followers := m.others(leader)
+		followers[0].disk.blockFrom.Store(leader.Status().Last + 1) // so that the restore waits
+		done := make(chan error, 1)
+		go func() { done <- leader.RestoreSnapshot(t.Context(), backup, true) }()
+		time.Sleep(time.Second)
+
+		followers[1].end(t)
+		m.isolate(leader)
+		began := time.Now()
+		err := <-done
+		if !errors.Is(err, errRestoreInterrupted) {
+			t.Errorf("got %v, want %v", err, errRestoreInterrupted)
+		}
+		if took := time.Since(began); took > time.Second {
+			t.Errorf("the former leader held requests for %v", took)
+		}
+	})
+}
+
+// stagingFSM returns an fsm that has staged all parts of a backup, and a function that applies an entry to it.
+func stagingFSM(t *testing.T) (f *fsm, apply func(lock.Entry)) {
+	f = newFSM(nil, func(err error) { t.Fatal(err) }, func() {})
+	apply = func(e lock.Entry) {
+		f.Apply(&raft.Log{Index: f.applied.Load() + 1, Data: lock.AppendEntry(nil, &e)})
+	}
+	apply(lock.Entry{Commands: []lock.Command{{Kind: lock.KindStage, Part: backupOf(t, 1).String()}}})
+	if !f.restoring.Load() {
+		t.Fatal("the parts did not silence the node")
+	}
+	return f, apply
+}
+
+func TestFollowerIsSilentUntilItHasStoredTheRestoredIdentity(t *testing.T) {
+	f, apply := stagingFSM(t)
+	wasSilent := false
+	f.learned = func(lock.Lineage) error {
+		wasSilent = f.restoring.Load()
+		return nil
+	}
+	restore := lock.Command{Kind: lock.KindRestore, Recovery: Timers{}.operatorRecovery(true)}
+	life := lock.Command{Kind: lock.KindLife, Lineage: firstLife(nil)}
+	apply(lock.Entry{First: 1, Commands: []lock.Command{restore, life}})
+	if !wasSilent {
+		t.Error("the node announced its old identity while it stored the new one")
+	}
+	if f.restoring.Load() {
+		t.Error("the node stays silent")
+	}
+}
+
+// An idle cluster sends no entry after the snapshot.
+func TestInstalledSnapshotEndsTheSilence(t *testing.T) {
+	f, _ := stagingFSM(t)
+	isSilent := true
+	f.changed = func() { isSilent = f.restoring.Load() }
+	noError(t, f.Restore(io.NopCloser(backupOf(t, 1))))
+	if isSilent {
+		t.Error("the node stays silent")
+	}
+}
+
+func TestRestoreReturnsWhenTheMembersHaveTheNewIdentity(t *testing.T) {
+	backup, origin := foreignBackup(t)
+	inMesh(t, 3, nil, func(t *testing.T, m *mesh) {
+		leader := m.leader(t)
+		slow := m.others(leader)[0]
+		slow.disk.blockFrom.Store(leader.Status().Last + 3) // after the part and the barrier
+		time.AfterFunc(time.Second, slow.disk.unblock)
+		noError(t, leader.RestoreSnapshot(t.Context(), backup, true))
+		for _, n := range m.others(leader) {
+			st := n.Status()
+			isRestored := st.Ready && st.Introduction.Origin == origin
+			if !isRestored {
+				t.Errorf("%s doesn't announce the restored origin: %+v", n.opts.NodeID, st)
+			}
+		}
+	})
+}
+
+// writerFunc is an io.Writer.
+type writerFunc func([]byte) (int, error)
+
+func (w writerFunc) Write(p []byte) (int, error) { return w(p) }
+
+// Each heartbeat needs the identity. A leader would lose its lease if that waited for a slow log.
+func TestIdentityDoesNotWaitForTheLog(t *testing.T) {
+	r := &Replica{peers: make(map[string]peerState)}
+	lines := 0
+	sink := func(line []byte) (int, error) {
+		lines++
+		isFree := r.mu.TryLock()
+		if !isFree {
+			t.Errorf("logged under the lock of the identity: %s", line)
+			return len(line), nil
+		}
+		r.mu.Unlock()
+		return len(line), nil
+	}
+	r.log = slog.New(slog.NewTextHandler(writerFunc(sink), nil))
+	r.recordAnswer(answer{err: io.EOF}, 0)
+	r.recordAnswer(answer{}, 0)
+	if lines != 2 {
+		t.Errorf("got %d lines, want 2", lines)
 	}
 }

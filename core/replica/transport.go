@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -54,6 +55,7 @@ type transport struct {
 	link                   *link.Link
 	guard                  Guard
 	identity               func() lock.Identity // of this node
+	pooledGeneration       atomic.Uint64        // of the identity in the last target
 	logger                 *raftLogger
 	self                   raft.ServerAddress
 	rpcs                   chan raft.RPC
@@ -118,9 +120,15 @@ const targetSeparator = "\x00"
 //
 // A stream carries the introduction of its handshake. So the name also has the generation of this node's identity, and
 // requests after a restore use new streams. The first life keeps its streams, because it replaces no identity.
+//
+// At a new generation, target closes the idle streams, because they count toward the limit of the other node.
 func (t *transport) target(id raft.ServerID, a raft.ServerAddress) raft.ServerAddress {
-	generation := strconv.FormatUint(max(1, t.identity().Generation), 10)
-	return raft.ServerAddress(string(id) + targetSeparator + string(a) + targetSeparator + generation)
+	generation := max(1, t.identity().Generation)
+	previous := t.pooledGeneration.Swap(generation)
+	if previous != generation {
+		t.NetworkTransport.CloseStreams()
+	}
+	return raft.ServerAddress(string(id) + targetSeparator + string(a) + targetSeparator + strconv.FormatUint(generation, 10))
 }
 
 // splitTarget returns the node ID and the address in a target.
