@@ -22,19 +22,14 @@ import (
 // depend on it.
 const staticcheckAt = "honnef.co/go/tools/cmd/staticcheck@v0.8.2"
 
-// tags are the build tags of all test suites.
-const tags = "e2e,dist,appliance"
+// suiteTags are the build tags of all test suites.
+const suiteTags = "e2e,dist,appliance"
 
-// toolTime limits one run of a tool, which may get only the time that other suites leave.
-const toolTime = 45 * time.Minute
+// variantTags replace files of the program with others, so they need a second run.
+const variantTags = suiteTags + ",documents,noobservers"
 
-// unchecked are modules that vet and staticcheck skip. This one is only a few lines long, but
-// checking it would compile all of etcd.
-var unchecked = []string{"cmd/peers/etcd"}
-
-// vetOnly are further modules that staticcheck skips. It analyzes all dependencies too, and those of these two small
-// modules are half as large as the main module with all of its own.
-var vetOnly = []string{"dashboards/gen", "deploy/checks"}
+// toolTime limits one run of a tool.
+const toolTime = 15 * time.Minute
 
 // run runs a tool in a directory and returns each line of its output as a finding. If the tool
 // fails without output, run fails the test.
@@ -61,34 +56,13 @@ func run(t *testing.T, folder, name string, args ...string) (found []finding) {
 	return found
 }
 
-func vet(t *testing.T, folder string) []finding {
-	t.Helper()
-	return run(t, folder, "go", "vet", "-tags", tags, "./...")
-}
-
-// staticcheck installs staticcheck and returns a function that runs it in a directory.
-func staticcheck(t *testing.T) func(folder string) []finding {
-	t.Helper()
-	program := testenv.GoTool(t, staticcheckAt)
-	return func(folder string) []finding {
-		t.Helper()
-		return run(t, folder, program, "-tags", tags, "./...")
-	}
-}
-
-// checked returns the directories of the modules, except the skipped ones.
-func checked(t *testing.T, skipped []string) (folders []string) {
+// analyze runs a command, such as go vet, on every module and with every build tag.
+func analyze(t *testing.T, name string, args ...string) {
 	t.Helper()
 	for _, folder := range modules(t) {
-		name, err := filepath.Rel(root, folder)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !withinAny(filepath.ToSlash(name), skipped) {
-			folders = append(folders, folder)
-		}
+		report(t, run(t, folder, name, append(args, "-tags", suiteTags, "./...")...))
 	}
-	return folders
+	report(t, run(t, root, name, append(args, "-tags", variantTags, "./cmd/ticketing/...")...))
 }
 
 // sample creates a module with one file.
@@ -105,22 +79,52 @@ func sample(t *testing.T, source string) (folder string) {
 
 // It is not parallel, so that staticcheck finds the dependencies compiled.
 func TestVetFindsNothing(t *testing.T) {
-	for _, folder := range checked(t, unchecked) {
-		report(t, vet(t, folder))
-	}
-	if found := vet(t, sample(t, "package sample\n\nimport \"fmt\"\n\nfunc F() { fmt.Printf(\"%d\", \"x\") }\n")); len(found) != 1 {
+	analyze(t, "go", "vet")
+	bad := sample(t, "package sample\n\nimport \"fmt\"\n\nfunc F() { fmt.Printf(\"%d\", \"x\") }\n")
+	if found := run(t, bad, "go", "vet", "."); len(found) != 1 {
 		t.Errorf("bad sample: found %q, want one finding", found)
 	}
 }
 
 func TestStaticcheckFindsNothing(t *testing.T) {
 	t.Parallel()
-	check := staticcheck(t)
-	for _, folder := range checked(t, slices.Concat(unchecked, vetOnly)) {
-		report(t, check(folder))
-	}
-	if found := check(sample(t, "// Package sample is bad.\npackage sample\n\nfunc unused() {}\n")); len(found) != 1 {
+	staticcheck := testenv.GoTool(t, staticcheckAt)
+	analyze(t, staticcheck)
+	bad := sample(t, "// Package sample is bad.\npackage sample\n\nfunc unused() {}\n")
+	if found := run(t, bad, staticcheck, "."); len(found) != 1 {
 		t.Errorf("bad sample: found %q, want one finding", found)
+	}
+}
+
+// compile compiles and links a program for another system. It saves time by not optimizing.
+func compile(t *testing.T, folder, system, arch string) []finding {
+	t.Helper()
+	return run(t, folder, "env", "GOOS="+system, "GOARCH="+arch, "CGO_ENABLED=0",
+		"go", "build", "-gcflags=all=-N -l -dwarf=false", "-ldflags=-s -w", "-o", os.DevNull, ".")
+}
+
+// docs/install.md promises these systems.
+func TestProgramCompilesForMacOSAndWindows(t *testing.T) {
+	t.Parallel()
+	program := filepath.Join(root, "cmd/ticketing")
+	report(t, compile(t, program, "darwin", "arm64"))
+	report(t, compile(t, program, "windows", "amd64"))
+	bad := sample(t, "package main\n\nimport \"syscall\"\n\nfunc main() { syscall.Sync() }\n")
+	if found := compile(t, bad, "windows", "amd64"); len(found) != 1 {
+		t.Errorf("bad sample: found %q, want one finding", found)
+	}
+}
+
+func TestRustToolsFindNothing(t *testing.T) {
+	t.Parallel()
+	need.Tool(t, "cargo")
+	for _, command := range []string{
+		"cargo fmt --check",
+		"cargo clippy --quiet --locked --all-targets --all-features -- -D warnings",
+		"cargo clippy --quiet --locked -- -D warnings", // no test builds the crate without its features
+		"RUSTDOCFLAGS=-Dwarnings cargo doc --quiet --locked --all-features --no-deps",
+	} {
+		report(t, run(t, filepath.Join(root, "clients/rust"), "env", strings.Fields(command)...))
 	}
 }
 
