@@ -10,7 +10,7 @@ FUZZTIME ?= 10s
 # The file that build writes.
 BIN ?= bin/ticketing
 
-.PHONY: help run cluster build dist dist-test appliance appliance-test test test-all race race-fake-time race-real-time sim evidence fuzz lint bench bench-cluster
+.PHONY: help run cluster build dist dist-test appliance appliance-test test test-all race sim evidence fuzz lint bench bench-cluster
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -47,31 +47,13 @@ test: ## run the quick tests, and list the skipped ones
 	@go run ./internal/test/runtests quick
 
 # "make test test-all" runs no test twice.
-test-all: ## run the quick and the slow tests, including lint
+test-all: ## run the quick and the slow tests
 	@go run ./internal/test/runtests $(if $(filter test,$(MAKECMDGOALS)),,quick) slow
 
 # By default, each process sleeps for a second before it exits.
-race race-fake-time race-real-time: export GORACE ?= atexit_sleep_ms=50
-
-# The race detector can crash if timers of testing/synctest fire on two processors at once
-# (golang/go#78156). So packages that use it get one processor.
-race-test = go test -race -vet=off -timeout 1h -parallel 4
-test-imports = go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./...
-
-# The packages that only check or render files, and the pure ones, have no concurrent code.
-race: ## run the tests with the race detector
-	$(race-test) -cpu 1 $$($(test-imports) | sed -n '/internal.test.compat /d; s| .*testing/synctest.*||p')
-	$(race-test) $$($(test-imports) | sed '/synctest/d; /^[^ ]*\/lint /d; /^[^ ]*\/web /d; /^[^ ]*\/dashboards /d; /^[^ ]*\/deploy/d; /^[^ ]*\/lock /d; /^[^ ]*\/wire /d; s| .*||')
-
-# CI has time only for the packages whose goroutines share the most. The quick tests of the first list wait for
-# nothing in real time, so CI can run them at the lowest priority. The tests of core/node and core/server cover
-# core/service, whose own tests take minutes with the race detector.
-fake-time = admin/events admin/feed admin/forward admin/history admin/share admin/table core/internal/httpapi
-real-time = client core/link core/local core/node core/replica core/replica/internal/raftfix core/replica/internal/store core/server \
-	cmd/ticketing/internal/server/instance internal/kept internal/runs telemetry/metrics telemetry/trace
-
-race-fake-time race-real-time:
-	$(race-test) -cpu 1 $(addprefix ./,$($(@:race-%=%)))
+race: export GORACE ?= atexit_sleep_ms=50
+race: ## run the quick tests with the race detector
+	@go run ./internal/test/runtests race
 
 # A seed doesn't reproduce the timers of raft, so a failed run saves its complete history in HISTORIES.
 sim: ## simulate RUNS (100) clusters with random faults in fake time, starting with SEED
@@ -88,8 +70,8 @@ fuzz: ## run every fuzz target for FUZZTIME (10s)
 	  done; \
 	done
 
-lint: ## check the house rules, gofmt, vet, staticcheck and shellcheck
-	go test -tags e2e -count=1 -timeout 30m ./core/internal/lint
+lint: ## check the house rules, run the linters of Go, Rust and shell, and compile for macOS and Windows
+	@go run ./internal/test/runtests lint
 
 bench: ## compare a single server with Redis, for 10 minutes
 	cmd/peers/bench.sh

@@ -1,5 +1,6 @@
 // Command runtests runs the tests of all Go modules and of the Rust library, and ends with a list of what it
-// skipped. Run it in the top directory, with the arguments quick, slow or both. docs/testing.md explains them.
+// skipped. Run it in the top directory, with one or more of the arguments lint, quick, slow and race.
+// docs/testing.md explains them.
 package main
 
 import (
@@ -22,22 +23,35 @@ func main() {
 }
 
 func run(out io.Writer, args []string) error {
-	if len(args) == 0 || slices.ContainsFunc(args, func(a string) bool { return a != "quick" && a != "slow" }) {
-		return fmt.Errorf("invalid arguments %q: use quick, slow or both", args)
+	known := []string{"lint", "quick", "slow", "race"}
+	if len(args) == 0 || slices.ContainsFunc(args, func(a string) bool { return !slices.Contains(known, a) }) {
+		return fmt.Errorf("invalid arguments %q: use one or more of %q", args, known)
 	}
 	slow, err := slowSuites()
 	if err != nil {
 		return err
 	}
 	r := &report{out: out, start: time.Now()}
+	var skipped []suite
+	if slices.Contains(args, "lint") {
+		r.runAll([]suite{lintSuite}, 1)
+	}
 	if slices.Contains(args, "quick") {
 		r.runAll([]suite{quickSuite}, 1)
+		skipped = slow
 	}
 	if slices.Contains(args, "slow") {
 		r.runAll(slow, runtime.GOMAXPROCS(0))
-		slow = nil
+		skipped = nil
 	}
-	return r.summarize(slow)
+	if slices.Contains(args, "race") {
+		race, err := raceSuites()
+		if err != nil {
+			return err
+		}
+		r.runAll(race, 1)
+	}
+	return r.summarize(skipped)
 }
 
 // runAll runs suites in their order, as many at once as fit on this number of processors.

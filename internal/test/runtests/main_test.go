@@ -1,8 +1,10 @@
 package main
 
 import (
+	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -52,7 +54,7 @@ func TestEachTestRunsOnceOrIsListed(t *testing.T) {
 		"other/sub/c_test.go": testFile("", "TestOther", `t.Skip("needs plums")`),
 	})
 	check(t, "quick", false, map[string]int{"needs apples": 1, "pears": 0, "plums": 0, "noise": 0, "needs npm": 1, "\n  other\n": 1, "  foreign\n": 1})
-	check(t, "slow", false, map[string]int{"apples": 0, "needs pears": 1, "needs plums": 1, "needs no-such-tool": 1, "test-all": 0, "  other\n": 1})
+	check(t, "slow", false, map[string]int{"apples": 0, "needs pears": 1, "needs plums": 1, "needs no-such-tool": 1, "Skipped slow": 0, "  other\n": 1})
 	t.Setenv("CI", "true")
 	check(t, "slow", true, map[string]int{`foreign: exec: "no-such-tool"`: 1})
 }
@@ -82,6 +84,47 @@ func TestListsNameSlowSuites(t *testing.T) {
 	for _, name := range slices.Concat(slices.Collect(maps.Keys(needs)), longest, waiting) {
 		if !slices.ContainsFunc(slow, func(s suite) bool { return s.name == name }) {
 			t.Errorf("%s is not a slow suite", name)
+		}
+	}
+}
+
+func TestLintRunsOnlyOnRequest(t *testing.T) {
+	project(t, fstest.MapFS{"core/internal/lint/a_test.go": testFile("//go:build e2e", "TestTool", `t.Skip("needs apples")`)})
+	check(t, "slow", false, map[string]int{"apples": 0})
+	check(t, "lint", false, map[string]int{"needs apples": 1, "Skipped slow": 0})
+}
+
+func TestRaceCoversEachPackageThatIsNotExcluded(t *testing.T) {
+	plain := testFile("", "TestA", "")
+	project(t, fstest.MapFS{
+		"new/a_test.go":         plain,
+		"fake/a_test.go":        {Data: []byte("package p_test\nimport _ \"testing/synctest\"\n")},
+		"slow/a_test.go":        testFile("//go:build e2e", "TestA", ""),
+		"web/a_test.go":         plain,
+		"web/new/a_test.go":     plain,
+		"web/browser/go.mod":    {Data: []byte("module browser\ngo 1.26\n")},
+		"web/browser/a_test.go": plain,
+		"other/go.mod":          {Data: []byte("module other\ngo 1.26\n")},
+		"other/a_test.go":       plain,
+	})
+	suites, err := raceSuites()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, s := range suites {
+		_, rest, _ := strings.Cut(strings.Join(s.command, " "), fmt.Sprintf(" -race -parallel=%d ", atOnce))
+		got = append(got, s.dir+": "+rest)
+	}
+	if want := []string{".: -cpu=1 ./fake", ".: ./new ./web/new", "other: ."}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestRaceExclusionsNameTestedPackages(t *testing.T) {
+	for dir := range withoutRace {
+		if tests, _ := filepath.Glob(filepath.Join("../../..", dir, "*_test.go")); len(tests) == 0 {
+			t.Errorf("%s is not a package with tests", dir)
 		}
 	}
 }

@@ -143,7 +143,7 @@ func (r *report) summarize(slow []suite) error {
 			fmt.Fprintf(r.out, "  %s\n", s.name)
 		}
 	}
-	fmt.Fprintln(r.out, "\nSeparate targets: race (needs gcc), dist-test and appliance-test (need root on Debian). See docs/testing.md.")
+	fmt.Fprintln(r.out, "\nCI runs \"make lint test-all race\". See docs/testing.md for these and the other targets.")
 	if len(r.skipped) == 0 {
 		fmt.Fprintln(r.out, "\nNo other test was skipped.")
 	} else {

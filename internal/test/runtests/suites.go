@@ -28,17 +28,16 @@ var quickSuite = suite{"Go tests", ".", goTest(fmt.Sprint("-p=", atOnce), fmt.Sp
 // All of them use the same features, so that the crate and its dependencies are built once.
 var rustSuite = suite{"clients/rust", "clients/rust", []string{"cargo", "test", "--locked", "--all-features"}}
 
-// lintSuite only computes. It runs beside the other slow suites at the lowest priority, so it gets the time in
-// which they wait, and doesn't delay their leases and elections.
-const lintSuite = "core/internal/lint"
+// lintSuite has the tag e2e, but is not one of the slow suites.
+var lintSuite = suite{"core/internal/lint", "core/internal/lint", goTest("-tags=e2e", ".")}
 
-// recipeSuite waits for the ticks of real minutes, so it needs no share of the machine. It has the normal priority,
-// because its leases must not expire. It starts when the suites of the libraries have built them.
+// recipeSuite waits for the ticks of real minutes, so it needs no share of the machine.
+// It starts when the suites of the libraries have built them.
 const recipeSuite = "internal/test/recipetest"
 
 // longest are the slow suites that start first, in this order. So none runs alone at the end.
 var longest = []string{
-	lintSuite, "cmd/ticketing", "internal/test/librarytest", "web/browser", "internal/test/pythontest", "client/fence/fencetest",
+	"cmd/ticketing", "internal/test/librarytest", "web/browser", "internal/test/pythontest", "client/fence/fencetest",
 	recipeSuite, "dashboards", "core/node", "internal/test/released", "internal/test/compat",
 }
 
@@ -58,7 +57,7 @@ const (
 
 func (s suite) share() int {
 	switch {
-	case s.name == lintSuite, s.name == recipeSuite:
+	case s.name == recipeSuite:
 		return noShare
 	case slices.Contains(waiting, s.name):
 		return halfProcessor
@@ -76,7 +75,6 @@ var needs = map[string]string{
 	"client/fence/fencetest":    "gcc, PostgreSQL, MariaDB, cargo",
 	"clients/rust":              "cargo",
 	"cmd/ticketing":             "root, ip, cron, libfaketime, systemd-sysusers, mkfs.ext4, curl, prometheus",
-	"core/internal/lint":        "shellcheck",
 	"core/node":                 "python3-venv",
 	"dashboards":                "prometheus, npm",
 	"deploy":                    "cargo, shellcheck",
@@ -105,12 +103,10 @@ func slowSuites() (suites []suite, err error) {
 	if err != nil {
 		return nil, err
 	}
+	delete(tests, lintSuite.dir)
 	for _, dir := range slices.Sorted(maps.Keys(tests)) {
 		command := goTest("-tags=e2e", "-run=^("+strings.Join(tests[dir], "|")+")$")
-		switch dir {
-		case lintSuite:
-			command = append(command, "-exec=nice -n 19", "-timeout=1h") // it can outlast all other suites
-		case "cmd/ticketing":
+		if dir == "cmd/ticketing" {
 			command = append(command, fmt.Sprint("-parallel=", atOnce))
 		}
 		suites = append(suites, suite{dir, dir, append(command, ".")})
@@ -155,13 +151,19 @@ func taggedTests() (map[string][]string, error) {
 // testFiles returns the relative paths of the main module's test files under these build tags.
 func testFiles(tags string) ([]string, error) {
 	const path = `.{{slice $.ImportPath (len $.Module.Path)}}/{{.}} `
-	cmd := exec.Command("go", "list", "-find", "-tags="+tags, "-f", "{{range .TestGoFiles}}"+path+"{{end}}{{range .XTestGoFiles}}"+path+"{{end}}", "./...")
-	cmd.Stderr = os.Stderr
+	out, err := goList(".", "-find", "-tags="+tags, "-f", "{{range .TestGoFiles}}"+path+"{{end}}{{range .XTestGoFiles}}"+path+"{{end}}")
+	return strings.Fields(out), err
+}
+
+// goList lists the packages of a module.
+func goList(module string, flags ...string) (string, error) {
+	cmd := exec.Command("go", slices.Concat([]string{"list"}, flags, []string{"./..."})...)
+	cmd.Dir, cmd.Stderr = module, os.Stderr
 	out, err := cmd.Output()
 	if err != nil {
-		return nil, fmt.Errorf("go list: %w", err)
+		return "", fmt.Errorf("go list in %s: %w", module, err)
 	}
-	return strings.Fields(string(out)), nil
+	return string(out), nil
 }
 
 // ignored are directories with generated or downloaded files.
