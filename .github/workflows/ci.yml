@@ -1,9 +1,13 @@
-# Runs .ci/run for every pushed branch and pull request.
+# Runs .ci/run and govulncheck for every pushed branch and pull request, and for the release workflow.
+# govulncheck also runs weekly, because vulnerabilities are published without a commit here.
 name: CI
 on:
   push:
     branches: ["**"]
   pull_request:
+  workflow_call:
+  schedule:
+    - cron: "17 5 * * 1"
 permissions:
   contents: read
 concurrency:
@@ -12,8 +16,9 @@ concurrency:
 
 jobs:
   test:
+    if: github.event_name != 'schedule'
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 75 # .ci/run may take 60
     container:
       image: rust:1-bookworm # .ci/run needs root on Debian, and cargo for the Rust library
       # Tests create network namespaces and containers, and expect that orphaned processes are reaped.
@@ -33,5 +38,19 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: 20
-      - run: rustup component add clippy rustfmt
       - run: .ci/run
+
+  # Not in .ci/run, because it needs Go's online database, and its result changes with that.
+  govulncheck:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v7.0.0
+        with:
+          go-version: 1.26.x
+          check-latest: true
+          cache: false
+      - run: go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./...

@@ -7,16 +7,20 @@ on:
 permissions: {}
 
 jobs:
+  checks:
+    uses: ./.github/workflows/ci.yml
+    permissions:
+      contents: read
+
   build:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 30
     permissions:
       contents: read
     steps:
       - uses: actions/checkout@v7.0.1
         with:
           persist-credentials: false
-          fetch-depth: 0 # tests build earlier releases
       - name: Compare the tag with cmd/ticketing/VERSION
         run: test "$GITHUB_REF_NAME" = "v$(cat cmd/ticketing/VERSION)"
       - name: Read the release notes from CHANGELOG.md
@@ -32,9 +36,6 @@ jobs:
       - run: make dist
       - name: Check that the npm package was built # without npm, make dist skips it
         run: test -f "build/dist/ticketing-locks-${GITHUB_REF_NAME#v}.tgz"
-      - run: make test-all
-        env:
-          CI: "" # skips the tests whose tools are missing here; .ci/run installs them
       - uses: actions/upload-artifact@v7.0.0
         with:
           name: release
@@ -85,7 +86,7 @@ jobs:
 
   # Only this job can write. It runs no code of the repository.
   publish:
-    needs: [build, appliance]
+    needs: [checks, build, appliance]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
