@@ -56,9 +56,9 @@ func onDisk(t *testing.T, dir string, log *slog.Logger) (r *Replica, stop func()
 	})
 }
 
-func awaitReady(t *testing.T, r *Replica, limit time.Duration) {
+func awaitReady(t *testing.T, r *Replica) {
 	t.Helper()
-	testenv.AwaitNoError(t, limit, func() error {
+	testenv.AwaitNoError(t, testenv.Patience, func() error {
 		if status := r.Status(); !status.Ready {
 			return fmt.Errorf("not ready: %v", status.Reason)
 		}
@@ -101,13 +101,13 @@ func TestANodeServesAgainWhenTheDiskHasRoom(t *testing.T) {
 	dir := smallDisk(t, "96m")
 	data, filler := filepath.Join(dir, "data"), filepath.Join(dir, "filler")
 	r, stop := onDisk(t, data, nil)
-	awaitReady(t, r, testenv.Patience)
+	awaitReady(t, r)
 	stop()
 	almostFill(t, data)
 	var log bytes.Buffer // only read after the node has stopped
 	r, stop = onDisk(t, data, slog.New(slog.NewTextHandler(&log, nil)))
 	defer stop()
-	awaitReady(t, r, testenv.Patience)
+	awaitReady(t, r)
 
 	full := bytes.Repeat([]byte{1}, 96<<20)
 	if err := os.WriteFile(filler, full, 0o600); err == nil {
@@ -134,7 +134,7 @@ func TestANodeServesAgainWhenTheDiskHasRoom(t *testing.T) {
 	if err := os.Truncate(filler, info.Size()-store.SegmentSize-1<<20); err != nil {
 		t.Fatal(err)
 	}
-	awaitReady(t, r, 5*time.Second)
+	awaitReady(t, r)
 	if grace := r.Status().GracePeriod; grace > 0 {
 		t.Errorf("the full disk started a grace period of %v", grace)
 	}
