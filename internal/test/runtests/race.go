@@ -8,17 +8,16 @@ import (
 
 // withoutRace are the packages whose tests don't run with the race detector, each with the reason.
 var withoutRace = map[string]string{
-	"core/internal/due":    "pure: lint forbids goroutines",
-	"core/lock":            "pure: lint forbids goroutines",
-	"core/wire":            "pure: lint forbids goroutines",
-	"core/internal/lint":   "only reads source files",
-	"dashboards":           "only checks files, with other programs",
-	"dashboards/gen":       "renders files in one goroutine",
-	"deploy/checks":        "only checks rendered files",
-	"deploy/packaging":     "builds files in one goroutine",
-	"internal/test/compat": "checks names and stored files with the tests of releases, which can't be changed",
-	"web":                  "embeds files, and tests JavaScript",
-	"web/browser":          "drives Chromium against a separate program",
+	"core/internal/due":  "pure: lint forbids goroutines",
+	"core/lock":          "pure: lint forbids goroutines",
+	"core/wire":          "pure: lint forbids goroutines",
+	"core/internal/lint": "only reads source files",
+	"dashboards":         "only checks files, with other programs",
+	"dashboards/gen":     "renders files in one goroutine",
+	"deploy/checks":      "only checks rendered files",
+	"deploy/packaging":   "builds files in one goroutine",
+	"web":                "embeds files, and tests JavaScript",
+	"web/browser":        "drives Chromium against a separate program",
 }
 
 // raceSuites returns the quick tests of all modules, with the race detector.
@@ -37,10 +36,10 @@ func raceSuites() (suites []suite, err error) {
 		}
 		flags := []string{"-race", fmt.Sprint("-parallel=", atOnce)}
 		if len(fakeTime) > 0 {
-			suites = append(suites, suite{path.Join(module, "...") + " with synctest", module, append(goTest(append(flags, "-cpu=1")...), fakeTime...)})
+			suites = append(suites, suite{module + "/... with synctest", module, append(goTest(append(flags, "-cpu=1")...), fakeTime...)})
 		}
 		if len(realTime) > 0 {
-			suites = append(suites, suite{path.Join(module, "..."), module, append(goTest(flags...), realTime...)})
+			suites = append(suites, suite{module + "/...", module, append(goTest(flags...), realTime...)})
 		}
 	}
 	return suites, nil
