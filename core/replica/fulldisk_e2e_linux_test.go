@@ -47,7 +47,7 @@ func onDisk(t *testing.T, dir string, log *slog.Logger) (r *Replica, stop func()
 	s := service.New(r, service.Config{Limits: service.DefaultLimits(), Clustered: true})
 	r.Start(s)
 	return r, sync.OnceFunc(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), testenv.Patience)
+		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 		defer cancel()
 		if err := r.Close(ctx); err != nil {
 			t.Error(err)
@@ -56,9 +56,9 @@ func onDisk(t *testing.T, dir string, log *slog.Logger) (r *Replica, stop func()
 	})
 }
 
-func awaitReady(t *testing.T, r *Replica, limit time.Duration) {
+func awaitReady(t *testing.T, r *Replica) {
 	t.Helper()
-	testenv.AwaitNoError(t, limit, func() error {
+	testenv.AwaitNoError(t, testenv.Patience, func() error {
 		if status := r.Status(); !status.Ready {
 			return fmt.Errorf("not ready: %v", status.Reason)
 		}
@@ -101,20 +101,20 @@ func TestANodeServesAgainWhenTheDiskHasRoom(t *testing.T) {
 	dir := smallDisk(t, "96m")
 	data, filler := filepath.Join(dir, "data"), filepath.Join(dir, "filler")
 	r, stop := onDisk(t, data, nil)
-	awaitReady(t, r, testenv.Patience)
+	awaitReady(t, r)
 	stop()
 	almostFill(t, data)
 	var log bytes.Buffer // only read after the node has stopped
 	r, stop = onDisk(t, data, slog.New(slog.NewTextHandler(&log, nil)))
 	defer stop()
-	awaitReady(t, r, testenv.Patience)
+	awaitReady(t, r)
 
 	full := bytes.Repeat([]byte{1}, 96<<20)
 	if err := os.WriteFile(filler, full, 0o600); err == nil {
 		t.Fatal("the disk is not full")
 	}
 	namesTheNeed := func() bool { return strings.Contains(r.Status().Reason, "needs 32 MiB") }
-	for end := time.Now().Add(testenv.Patience); !namesTheNeed(); {
+	for end := time.Now().Add(20 * time.Second); !namesTheNeed(); {
 		decided := make(chan struct{})
 		r.service.ProposeCommand(lock.Command{Kind: lock.KindLevel, Level: lock.Level}, func(lock.Result, error) { close(decided) })
 		<-decided
@@ -134,7 +134,7 @@ func TestANodeServesAgainWhenTheDiskHasRoom(t *testing.T) {
 	if err := os.Truncate(filler, info.Size()-store.SegmentSize-1<<20); err != nil {
 		t.Fatal(err)
 	}
-	awaitReady(t, r, testenv.Patience)
+	awaitReady(t, r)
 	if grace := r.Status().GracePeriod; grace > 0 {
 		t.Errorf("the full disk started a grace period of %v", grace)
 	}
