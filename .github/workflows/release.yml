@@ -82,6 +82,7 @@ jobs:
           path: |
             build/appliance/*.qcow2
             build/appliance/*.update
+            build/appliance/*-notices.txt
           if-no-files-found: error
 
   # Only this job can write. It runs no code of the repository.
@@ -104,7 +105,7 @@ jobs:
           path: dist
       - name: Add the appliance to the checksums
         working-directory: dist
-        run: sha256sum ticketing-*-appliance.qcow2 ticketing-*-appliance.update >> SHA256SUMS
+        run: sha256sum ticketing-*-appliance.qcow2 ticketing-*-appliance.update ticketing-*-appliance-notices.txt >> SHA256SUMS
       - name: Push the container image
         run: |
           version=${GITHUB_REF_NAME#v}

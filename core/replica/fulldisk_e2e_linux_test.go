@@ -47,7 +47,7 @@ func onDisk(t *testing.T, dir string, log *slog.Logger) (r *Replica, stop func()
 	s := service.New(r, service.Config{Limits: service.DefaultLimits(), Clustered: true})
 	r.Start(s)
 	return r, sync.OnceFunc(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), testenv.Patience)
 		defer cancel()
 		if err := r.Close(ctx); err != nil {
 			t.Error(err)
@@ -114,7 +114,7 @@ func TestANodeServesAgainWhenTheDiskHasRoom(t *testing.T) {
 		t.Fatal("the disk is not full")
 	}
 	namesTheNeed := func() bool { return strings.Contains(r.Status().Reason, "needs 32 MiB") }
-	for end := time.Now().Add(20 * time.Second); !namesTheNeed(); {
+	for end := time.Now().Add(testenv.Patience); !namesTheNeed(); {
 		decided := make(chan struct{})
 		r.service.ProposeCommand(lock.Command{Kind: lock.KindLevel, Level: lock.Level}, func(lock.Result, error) { close(decided) })
 		<-decided

@@ -54,11 +54,16 @@ func racePackages(module string) (fakeTime, realTime []string, err error) {
 		dir, imports, _ := strings.Cut(line, " ")
 		switch {
 		case withoutRace[path.Join(module, dir)] != "":
-		case strings.Contains(imports, "testing/synctest"):
+		case usesFakeTime(imports):
 			fakeTime = append(fakeTime, dir)
 		default:
 			realTime = append(realTime, dir)
 		}
 	}
 	return fakeTime, realTime, err
+}
+
+// usesFakeTime reports whether tests with these imports use testing/synctest, which clitest does for them.
+func usesFakeTime(imports string) bool {
+	return strings.Contains(imports, "testing/synctest") || strings.Contains(imports, commands+"clitest")
 }

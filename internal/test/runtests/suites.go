@@ -35,17 +35,20 @@ var lintSuite = suite{"core/internal/lint", "core/internal/lint", goTest("-tags=
 // It starts when the suites of the libraries have built them.
 const recipeSuite = "internal/test/recipetest"
 
+// commands has the groups of commands.
+const commands = "cmd/ticketing/internal/"
+
 // longest are the slow suites that start first, in this order. So none runs alone at the end.
 var longest = []string{
-	"cmd/ticketing", "internal/test/librarytest", "web/browser", "internal/test/pythontest", "client/fence/fencetest",
-	recipeSuite, "dashboards", "core/node", "internal/test/released", "internal/test/compat",
+	"internal/test/librarytest", commands + "deploycmd", "web/browser", commands + "runcmd", commands + "servecmd",
+	"internal/test/pythontest", "client/fence/fencetest", recipeSuite, "dashboards", "core/node", "internal/test/released", "internal/test/compat",
 }
 
 // waiting are the slow suites that mostly wait for leases and elections, so two can share a processor.
 // They start next, the longest first.
 var waiting = []string{
-	"internal/schedule", "internal/test/mistakes", "core/internal/httpapi", "internal/test/causes",
-	"cmd/ticketing/internal/server/webhook", "deploy/appliance", "cmd/devcluster", "core/replica",
+	"internal/test/mistakes", commands + "crontabcmd", commands + "server/webhook", "internal/schedule", "core/internal/httpapi",
+	"internal/test/causes", commands + "inspectcmd", commands + "repaircmd", "cmd/ticketing", "deploy/appliance", "cmd/devcluster", "core/replica",
 }
 
 // The shares of the machine that a suite can get.
@@ -74,7 +77,10 @@ func (s suite) place() int {
 var needs = map[string]string{
 	"client/fence/fencetest":    "gcc, PostgreSQL, MariaDB, cargo",
 	"clients/rust":              "cargo",
-	"cmd/ticketing":             "root, ip, cron, libfaketime, systemd-sysusers, mkfs.ext4, curl, prometheus",
+	commands + "crontabcmd":     "root, cron, libfaketime",
+	commands + "deploycmd":      "root, ip, cron, libfaketime, systemd-sysusers, mkfs.ext4, curl, openssl, prometheus, the git history",
+	commands + "runcmd":         "root, flock, the git history",
+	commands + "servecmd":       "root, mkfs.ext4, filefrag, unshare",
 	"core/node":                 "python3-venv",
 	"dashboards":                "prometheus, npm",
 	"deploy":                    "cargo, shellcheck",
@@ -106,7 +112,7 @@ func slowSuites() (suites []suite, err error) {
 	delete(tests, lintSuite.dir)
 	for _, dir := range slices.Sorted(maps.Keys(tests)) {
 		command := goTest("-tags=e2e", "-run=^("+strings.Join(tests[dir], "|")+")$")
-		if dir == "cmd/ticketing" {
+		if strings.HasPrefix(dir, "cmd/ticketing") {
 			command = append(command, fmt.Sprint("-parallel=", atOnce))
 		}
 		suites = append(suites, suite{dir, dir, append(command, ".")})
