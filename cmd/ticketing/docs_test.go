@@ -58,7 +58,7 @@ func TestHelpHasEachVariable(t *testing.T) {
 		for _, match := range variable.FindAllStringSubmatch(clitest.Document(t, file), -1) {
 			found++
 			if name := match[1] + match[2]; !slices.Contains(listed, name) {
-				t.Errorf("%s uses %s: add it to a list of envTables", file, name)
+				t.Errorf("%s uses %s: add it to a list of help.EnvTables", file, name)
 			}
 		}
 	}
@@ -69,7 +69,7 @@ func TestHelpHasEachVariable(t *testing.T) {
 
 // Each TICKETING_ variable in the documents and in the help exists. A name that ends in "_" stands for several.
 func TestDocumentedVariablesExist(t *testing.T) {
-	known := append(cli.KnownEnv(), "TICKETING_UID", "TICKETING_GID", "TICKETING_TEST_") // see foreignEnv
+	known := append(cli.KnownEnv(), "TICKETING_UID", "TICKETING_GID", "TICKETING_TEST_") // see foreignEnv in package cli
 	for source, text := range documentation(t) {
 		for _, name := range regexp.MustCompile(`\bTICKETING_[A-Z_]*`).FindAllString(text, -1) {
 			exists := slices.ContainsFunc(known, func(k string) bool {

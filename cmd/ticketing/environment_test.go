@@ -51,12 +51,12 @@ func TestTheClientCertificateComesFromFlagsOrVariables(t *testing.T) {
 		env   []string
 		want  string
 	}{
-		"variables":       {lockcli.Flags{Tls: true}, both, "env.pem env-key.pem <nil>"},
-		"one file":        {lockcli.Flags{Tls: true}, both[:1], "env.pem env.pem <nil>"},
-		"flags win":       {lockcli.Flags{Tls: true, Cert: "a.pem", Key: "a-key.pem"}, both, "a.pem a-key.pem <nil>"},
+		"variables":       {lockcli.Flags{TLS: true}, both, "env.pem env-key.pem <nil>"},
+		"one file":        {lockcli.Flags{TLS: true}, both[:1], "env.pem env.pem <nil>"},
+		"flags win":       {lockcli.Flags{TLS: true, Cert: "a.pem", Key: "a-key.pem"}, both, "a.pem a-key.pem <nil>"},
 		"without TLS":     {lockcli.Flags{}, both, "  <nil>"},
-		"one is missing":  {lockcli.Flags{Tls: true}, both[1:], "TICKETING_CLIENT_CERT and TICKETING_CLIENT_KEY must be used together"},
-		"half of a flag":  {lockcli.Flags{Tls: true, Cert: "a.pem"}, both, "--cert and --key must be used together"},
+		"one is missing":  {lockcli.Flags{TLS: true}, both[1:], "TICKETING_CLIENT_CERT and TICKETING_CLIENT_KEY must be used together"},
+		"half of a flag":  {lockcli.Flags{TLS: true, Cert: "a.pem"}, both, "--cert and --key must be used together"},
 		"flag, but plain": {lockcli.Flags{Cert: "a.pem", Key: "a-key.pem"}, nil, "--cert requires --tls or --ca"},
 	} {
 		cfg, err := c.flags.Config(&cli.Program{Env: c.env})

@@ -7,6 +7,9 @@ import (
 	"github.com/spf13/cobra"
 )
 
+// StandardStream is the file name for standard input and output.
+const StandardStream = "-"
+
 // Group returns a command that has only subcommands.
 func Group(use, short string, below ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{
@@ -58,6 +61,3 @@ func count(n int, noun string, names []string) string {
 	}
 	return fmt.Sprintf("%d %ss (%s)", n, noun, strings.Join(names, " "))
 }
-
-// StandardStream is the file name for standard input and output.
-const StandardStream = "-"

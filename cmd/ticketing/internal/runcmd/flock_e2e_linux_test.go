@@ -46,7 +46,7 @@ func workspace(t *testing.T) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
-	// Another process writes the scripts, for the reason given in copyOfThis.
+	// Another process writes the scripts, for the reason given in publicCopy.
 	cmd := exec.Command("sh", "-ec", `mkdir bin; while [ $# != 0 ]; do printf %s "$2" >bin/$1; shift 2; done; chmod -R 777 .; ln -s "$0" bin/ticketing`, clitest.Binary)
 	for name, text := range scripts {
 		cmd.Args = append(cmd.Args, name, text)
@@ -135,7 +135,7 @@ func stopService(_ *testing.T, main int) {
 const underFlock, underRun = "flock KEY", "ticketing run KEY --"
 
 // comparison is a line with its result under flock. If the result under run differs, why is the first
-// column of the row that explains it in internal/job/DESIGN.md.
+// column of the row that explains it in job/DESIGN.md.
 type comparison struct {
 	name, line, flock, run, why string
 	act                         func(*testing.T, int)
@@ -246,7 +246,7 @@ func TestRunBehavesLikeFlock(t *testing.T) {
 				}
 			}
 			if c.run != "" && !strings.Contains(string(doc), "\n| "+c.why+" |") {
-				t.Errorf("internal/job/DESIGN.md doesn't explain the difference %q", c.why)
+				t.Errorf("job/DESIGN.md doesn't explain the difference %q", c.why)
 			}
 		})
 	}

@@ -34,7 +34,7 @@ type Flags struct {
 	addrs      []string
 	token      string
 	tokenFile  string
-	Tls        bool
+	TLS        bool
 	ca         string
 	Cert, Key  string
 	skipVerify bool
@@ -48,7 +48,7 @@ func (f *Flags) Add(cmd *cobra.Command) {
 	fs.Var(cli.ListFlag{To: &f.addrs, Kind: "HOST:PORT"}, "addr", "server address; repeat it for each node of a cluster (default "+DefaultAddr+", or TICKETING_ADDR)")
 	cli.TextVar(fs, &f.tokenFile, "token-file", "FILE", "file that contains the client token (or TICKETING_TOKEN_FILE, TICKETING_TOKEN)")
 	cli.TextVar(fs, &f.token, "token", "TOKEN", "client token; visible to every user of this machine")
-	fs.BoolVar(&f.Tls, "tls", false, "use TLS, and trust the CAs of this system")
+	fs.BoolVar(&f.TLS, "tls", false, "use TLS, and trust the CAs of this system")
 	cli.TextVar(fs, &f.ca, "ca", "FILE", "use TLS, and trust only the CAs in this PEM file (or TICKETING_CA)")
 	cli.TextVar(fs, &f.Cert, "cert", "FILE", "client certificate in PEM, if the server requires one (or TICKETING_CLIENT_CERT)")
 	cli.TextVar(fs, &f.Key, "key", "FILE", "private key of the client certificate in PEM (or TICKETING_CLIENT_KEY)")
@@ -120,7 +120,7 @@ func (f *Flags) SeparateFlag() string {
 		return "--token"
 	case f.tokenFile != "":
 		return "--token-file"
-	case f.Tls:
+	case f.TLS:
 		return "--tls"
 	case f.ca != "":
 		return "--ca"
@@ -168,7 +168,7 @@ func (f *Flags) separateConfig(p *cli.Program) (client.Config, error) {
 		cfg.TLS.Mode = client.TLSInsecureSkipVerify
 	case f.ca != "":
 		cfg.TLS.Mode, cfg.TLS.CAFile = client.TLSCA, f.ca
-	case f.Tls:
+	case f.TLS:
 		cfg.TLS.Mode = client.TLSSystem
 	case p.Getenv("TICKETING_CA") != "":
 		cfg.TLS.Mode, cfg.TLS.CAFile = client.TLSCA, input.Path(p.Getenv("TICKETING_CA"))

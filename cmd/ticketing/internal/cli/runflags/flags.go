@@ -109,7 +109,7 @@ func (f *Flags) Add(cmd *cobra.Command) {
 	f.Client.Add(cmd)
 }
 
-// addSchedule leaves the syntax to findTick. An empty text, as from an unset variable, must not turn the
+// addSchedule leaves the syntax to run. An empty text, as from an unset variable, must not turn the
 // job into a plain lock.
 func (f *Flags) addSchedule(text string) error {
 	text = input.Trim(text)
