@@ -41,11 +41,23 @@ func Main(m *testing.M) {
 	defer os.RemoveAll(sockets)
 	os.Setenv("XDG_RUNTIME_DIR", sockets)
 
-	// Nor do the developer's variables choose a server or a zone for them.
-	for _, name := range append(cli.KnownEnv(), "CRON_TZ", "TRACEPARENT", "TRACESTATE") {
+	clearVariables()
+	m.Run()
+}
+
+// clearVariables removes the developer's variables that would choose a server, a zone or a user for the program, or
+// cause a warning.
+func clearVariables() {
+	for _, name := range []string{"CRON_TZ", "SUDO_USER", "TRACEPARENT", "TRACESTATE"} {
 		os.Unsetenv(name)
 	}
-	m.Run()
+	for _, entry := range os.Environ() {
+		name, _, _ := strings.Cut(entry, "=")
+		isForTests := strings.HasPrefix(name, cli.EnvPrefix+"TEST_")
+		if strings.HasPrefix(name, cli.EnvPrefix) && !isForTests {
+			os.Unsetenv(name)
+		}
+	}
 }
 
 // Result is the result of a command line.
