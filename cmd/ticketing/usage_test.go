@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 )
 
@@ -87,5 +88,13 @@ func TestUsageErrors(t *testing.T) {
 			}
 			clitest.Golden(t, "usage/"+c.name, r.String())
 		})
+	}
+}
+
+// The guard is an internal part of run, which has already warned of unknown variables.
+func TestTheGuardReportsErrorsAsRun(t *testing.T) {
+	r := clitest.Run(t, []string{"TICKETING_MISSPELLED=1"}, "guard")
+	if r.Code != exitcode.RunError || !strings.HasPrefix(r.Stderr, "ticketing run: ") || strings.Count(r.Stderr, "\n") != 2 {
+		t.Errorf("got %v, want only an error of run with its advice", r)
 	}
 }

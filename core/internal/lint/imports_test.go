@@ -307,8 +307,9 @@ func TestImportRulesFindBadSamples(t *testing.T) {
 
 func TestNoTestOfAGroupMayImportAnother(t *testing.T) {
 	t.Parallel()
-	p := pkg{ImportPath: module + "/" + commands + "/jobscmd", TestImports: []string{module + "/" + commands + "/runcmd"}}
-	if found := checkGroups(p); len(found) != 1 {
-		t.Errorf("found %q, want one", found)
+	other := []string{module + "/" + commands + "/runcmd"}
+	p := pkg{ImportPath: module + "/" + commands + "/jobscmd", TestImports: other, XTestImports: other}
+	if found := checkGroups(p); len(found) != 2 {
+		t.Errorf("found %q, want one for each kind of test", found)
 	}
 }

@@ -97,15 +97,18 @@ func TestLintRunsOnlyOnRequest(t *testing.T) {
 func TestRaceCoversEachPackageThatIsNotExcluded(t *testing.T) {
 	plain := testFile("", "TestA", "")
 	project(t, fstest.MapFS{
-		"new/a_test.go":         plain,
-		"fake/a_test.go":        {Data: []byte("package p_test\nimport _ \"testing/synctest\"\n")},
-		"slow/a_test.go":        testFile("//go:build e2e", "TestA", ""),
-		"web/a_test.go":         plain,
-		"web/new/a_test.go":     plain,
-		"web/browser/go.mod":    {Data: []byte("module browser\ngo 1.26\n")},
-		"web/browser/a_test.go": plain,
-		"other/go.mod":          {Data: []byte("module other\ngo 1.26\n")},
-		"other/a_test.go":       plain,
+		"new/a_test.go":           plain,
+		"fake/a_test.go":          {Data: []byte("package p_test\nimport _ \"testing/synctest\"\n")},
+		"cmd/ticketing/a_test.go": {Data: []byte("package p\nimport _ \"sample/cmd/ticketing/internal/clitest\"\n")},
+		"slow/a_test.go":          testFile("//go:build e2e", "TestA", ""),
+		"web/a_test.go":           plain,
+		"web/new/a_test.go":       plain,
+		"web/browser/go.mod":      {Data: []byte("module browser\ngo 1.26\n")},
+		"web/browser/a_test.go":   plain,
+		"other/go.mod":            {Data: []byte("module other\ngo 1.26\n")},
+		"other/a_test.go":         plain,
+
+		"cmd/ticketing/internal/clitest/a.go": {Data: []byte("package clitest\n")},
 	})
 	suites, err := raceSuites()
 	if err != nil {
@@ -116,7 +119,7 @@ func TestRaceCoversEachPackageThatIsNotExcluded(t *testing.T) {
 		_, rest, _ := strings.Cut(strings.Join(s.command, " "), fmt.Sprintf(" -race -parallel=%d ", atOnce))
 		got = append(got, s.dir+": "+rest)
 	}
-	if want := []string{".: -cpu=1 ./fake", ".: ./new ./web/new", "other: ."}; !slices.Equal(got, want) {
+	if want := []string{".: -cpu=1 ./cmd/ticketing ./fake", ".: ./new ./web/new", "other: ."}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
