@@ -99,6 +99,7 @@ type machine struct {
 	first     files // what was installed at first
 	operator  []*x509.Certificate
 	config    config.Config // in effect
+	reloading sync.Mutex    // guards config while a catch-up runs in the background
 	logged    bytes.Buffer
 	refuse    func(*config.Config) error // makes a start fail
 }
@@ -244,6 +245,8 @@ func (m *machine) tree() map[string]string {
 type fakeServer struct{ m *machine }
 
 func (s fakeServer) Reload(cfg config.Config) error {
+	s.m.reloading.Lock()
+	defer s.m.reloading.Unlock()
 	s.m.config = cfg
 	return nil
 }

@@ -273,8 +273,14 @@ func (w *world) wait() {
 	}
 }
 
+func (n *simulated) inEffect() config.Config {
+	n.reloading.Lock()
+	defer n.reloading.Unlock()
+	return n.config
+}
+
 func (n *simulated) accepts(secret string) bool {
-	return slices.ContainsFunc(n.config.ClientTokens, func(t config.Token) bool { return string(t.Secret()) == secret })
+	return slices.ContainsFunc(n.inEffect().ClientTokens, func(t config.Token) bool { return string(t.Secret()) == secret })
 }
 
 // checkRevoked returns an error if a node accepts what it must not.
@@ -286,7 +292,7 @@ func (n *simulated) checkRevoked() error {
 		for what, isAccepted := range map[string]bool{
 			"token":     n.accepts(name + "-0123456789abcdef"),
 			"user":      slices.ContainsFunc(l.Credentials, func(c access.Credential) bool { return c.Name == name }),
-			"namespace": slices.ContainsFunc(n.config.Namespaces, func(ns config.Namespace) bool { return ns.Prefix == name+"/" }),
+			"namespace": slices.ContainsFunc(n.inEffect().Namespaces, func(ns config.Namespace) bool { return ns.Prefix == name+"/" }),
 			"operator":  !n.Withdrawn(&x509.Certificate{URIs: []*url.URL{uri}, NotBefore: time.Unix(1, 0)}),
 		} {
 			if isAccepted {
