@@ -49,7 +49,7 @@ func addBelow(all map[string]*cobra.Command, name string, cmd *cobra.Command) {
 // helpOf returns what a command line prints that asks for help.
 func helpOf(t *testing.T, line string) string {
 	t.Helper()
-	r := clitest.Run(t, nil, strings.Fields(line)...)
+	r := inProcess(t, strings.Fields(line)...)
 	if r.Code != exitcode.OK || r.Stderr != "" {
 		t.Fatalf("%s: %v", line, r)
 	}
@@ -238,7 +238,7 @@ func TestManPages(t *testing.T) {
 
 func TestCompletionScripts(t *testing.T) {
 	for _, shell := range []string{"bash", "zsh", "fish", "powershell"} {
-		r := clitest.Run(t, nil, "completion", shell)
+		r := inProcess(t, "completion", shell)
 		if r.Code != exitcode.OK || !strings.Contains(r.Stdout, "ticketing") {
 			t.Errorf("completion %s: exit code %d, %d bytes", shell, r.Code, len(r.Stdout))
 		}

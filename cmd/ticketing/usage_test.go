@@ -82,7 +82,7 @@ func TestUsageErrors(t *testing.T) {
 		{"serve-faults", "serve --max-waiters many --log-format xml --listen nowhere"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r := clitest.Run(t, nil, strings.Fields(c.args)...)
+			r := inProcess(t, strings.Fields(c.args)...)
 			if strings.Contains(r.String(), "secret-of-mine") {
 				t.Error("a secret is printed")
 			}

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -42,8 +43,16 @@ var skipped = []string{".git", ".cluster", ".data", "bin", "build", "vendor", "n
 // tree returns all text files of the project, including those of nested modules.
 func tree(t *testing.T) []file {
 	t.Helper()
-	var files []file
-	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+	files, err := readTree()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return slices.Clone(files)
+}
+
+// readTree reads the files once for all tests.
+var readTree = sync.OnceValues(func() (files []file, err error) {
+	err = filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
@@ -67,11 +76,8 @@ func tree(t *testing.T) []file {
 		files = append(files, file{filepath.ToSlash(name), text})
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return files
-}
+	return files, err
+})
 
 // goTree returns all Go files outside of testdata.
 func goTree(t *testing.T) []file {

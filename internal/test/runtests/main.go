@@ -37,7 +37,7 @@ func run(out io.Writer, args []string) error {
 		r.runAll([]suite{lintSuite}, 1)
 	}
 	if slices.Contains(args, "quick") {
-		r.runAll([]suite{quickSuite}, 1)
+		r.runAll([]suite{quickSuite()}, 1)
 		skipped = slow
 	}
 	if slices.Contains(args, "slow") {

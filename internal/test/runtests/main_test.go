@@ -86,6 +86,11 @@ func TestListsNameSlowSuites(t *testing.T) {
 			t.Errorf("%s is not a slow suite", name)
 		}
 	}
+	for _, dir := range longestQuick {
+		if !slices.Contains(quickSuite().command, dir) {
+			t.Errorf("%s is not a package", dir)
+		}
+	}
 }
 
 func TestLintRunsOnlyOnRequest(t *testing.T) {

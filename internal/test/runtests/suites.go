@@ -22,7 +22,19 @@ type suite struct {
 // atOnce is how many tests or packages run together where many of them wait, even on fewer processors.
 var atOnce = max(4, runtime.GOMAXPROCS(0))
 
-var quickSuite = suite{"Go tests", ".", goTest(fmt.Sprint("-p=", atOnce), fmt.Sprint("-parallel=", atOnce), "./...")}
+// longestQuick are the packages whose quick tests wait longest. They start first, so that none runs alone at the end.
+var longestQuick = []string{"./core/node", "./deploy", "./core/replica", "./core/server"}
+
+func quickSuite() suite {
+	command := goTest(fmt.Sprint("-p=", atOnce), fmt.Sprint("-parallel=", atOnce))
+	for _, dir := range longestQuick {
+		_, err := os.Stat(dir)
+		if err == nil {
+			command = append(command, dir)
+		}
+	}
+	return suite{"Go tests", ".", append(command, "./...")} // go test runs a package once, also if two patterns match
+}
 
 // rustSuite is slow because of its first build. It starts last, when other suites have done that.
 // All of them use the same features, so that the crate and its dependencies are built once.

@@ -1,7 +1,7 @@
 // Package clitest is the harness for the tests of the commands.
 //
-// A test runs the commands of its own group in its process with Execute or WithCluster, where it can replace their
-// streams, connections and clock. It runs all others with Run, as users do, so no group's tests import another group.
+// A test runs the commands of its own group in its process with RunIn, Execute or WithCluster, where it can replace
+// their streams, connections and clock. It runs all others with Run, as users do, so no group's tests import another group.
 package clitest
 
 import (
@@ -114,4 +114,13 @@ func Execute(ctx context.Context, p *cli.Program, group Group, args ...string) i
 		panic(fmt.Sprintf("%q is not a command of this group: use Run", args))
 	}
 	return cli.Report(p, cmd, args, err)
+}
+
+// RunIn is Run for a command line of a group, in this process. It is quicker, for tests with many lines.
+func RunIn(t *testing.T, group Group, args ...string) Result {
+	t.Helper()
+	var stdout, stderr bytes.Buffer
+	p := &cli.Program{Stdin: strings.NewReader(""), Stdout: &stdout, Stderr: &stderr, Version: ProgramVersion(t)}
+	code := Execute(t.Context(), p, group, args...)
+	return Result{code, stdout.String(), stderr.String()}
 }

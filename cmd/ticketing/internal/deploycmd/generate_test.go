@@ -33,7 +33,7 @@ func (g *generated) run(line string) clitest.Result {
 		}
 		args = append(args, word)
 	}
-	return clitest.Run(g.t, nil, append([]string{"generate"}, args...)...)
+	return clitest.RunIn(g.t, Commands, append([]string{"generate"}, args...)...)
 }
 
 func (g *generated) mustRun(line string) clitest.Result {
