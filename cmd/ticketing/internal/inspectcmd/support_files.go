@@ -46,7 +46,7 @@ func file(name, about string, write writeFunc) support.File {
 // supportSource collects the files of a support archive.
 type supportSource struct {
 	server *admincli.Remote // the server, or all nodes of its cluster
-	err    error            // why there is no server; nil if there is one
+	err    error            // the error of connecting to server, or nil
 	here   bool             // the server is on this machine: it is not selected by an address, which may be a tunnel
 	env    func(string) (string, bool)
 	file   string // the configuration file; "" if there is none

@@ -79,7 +79,9 @@ func listJobs(ctx context.Context, r *admincli.Remote, query url.Values) (jobs.L
 		if err := r.Get(ctx, "/jobs", query, &page); err != nil {
 			return page, err
 		}
-		if rows = append(rows, page.Rows...); page.Next == "" || len(page.Rows) == 0 {
+		rows = append(rows, page.Rows...)
+		isLastPage := page.Next == "" || len(page.Rows) == 0
+		if isLastPage {
 			slices.SortFunc(rows, jobs.Compare)
 			page.Rows = rows
 			return page, nil

@@ -101,7 +101,8 @@ func keepingOwner(dataDir string, change func() error) error {
 	if err != nil {
 		return fmt.Errorf("data directory: %w", err)
 	}
-	if err = change(); errors.Is(err, replica.ErrNotData) || errors.Is(err, replica.ErrInUse) {
+	err = change()
+	if errors.Is(err, replica.ErrNotData) || errors.Is(err, replica.ErrInUse) {
 		return err
 	}
 	// With the separator, the walk also enters a data directory that is a symbolic link.

@@ -151,7 +151,8 @@ func (f *Flags) setZone(name string) (err error) {
 }
 
 func (f *Flags) setOncePer(text string) (err error) {
-	if f.OncePer, err = input.Duration(text); err != nil || period.Check(f.OncePer) != nil {
+	f.OncePer, err = input.Duration(text)
+	if err != nil || period.Check(f.OncePer) != nil {
 		f.OncePer, err = period.Parse(input.Trim(text))
 	}
 	if err != nil {
