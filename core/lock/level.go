@@ -27,6 +27,8 @@ const (
 	WatchLevel = 9
 	// LossLevel adds KindLoss.
 	LossLevel = 10
+	// FleetLevel is the same level. It also adds KindReport and KindGiveUp, and a room of their own for watched jobs.
+	FleetLevel = LossLevel
 )
 
 // features says for operators what each level adds.

@@ -15,7 +15,7 @@ func appendFrame(dst []byte, op Op, id, token uint64, key string, x *Fields) []b
 	e = e.duration(8, x.Minimum).duration(9, x.Cooldown)
 	e = e.duration(10, x.Period).number(11, x.Start).number(12, x.PeriodEnd).text(13, x.Zone).number(14, x.Clock).duration(15, x.Overdue)
 	e = e.number(16, x.Slots).text(17, x.Note).number(18, x.Version)
-	e = e.text(19, x.Schedule).duration(20, x.LateAfter).flag(21, x.Again).number(22, x.Run).text(23, x.File)
+	e = e.text(19, x.Schedule).duration(20, x.LateAfter).flag(21, x.Again).number(22, x.Run).text(23, x.File).duration(24, x.Ago)
 	e = e.duration(128, x.Waited).bytes(129, x.Trace[:], x.Trace != Trace{})
 	e = e.number(130, x.Level).flag(131, x.Serving).text(132, x.Code).text(133, x.Message)
 	e = e.flag(134, x.Job).number(135, x.Outcome).number(136, x.Exit).text(137, string(x.Holding))
@@ -29,7 +29,7 @@ func appendFrame(dst []byte, op Op, id, token uint64, key string, x *Fields) []b
 	e = e.flag(160, x.SkipPaused).text(161, x.Output).text(162, x.TraceState)
 	e = e.number(163, x.Origin).number(164, x.Life).number(165, x.Generation)
 	e = e.flag(166, x.Unattended).flag(167, x.Needless).flag(168, x.BehindRun).flag(169, x.Watched).text(170, x.Withdrawn)
-	dst = e.duration(171, x.Age)
+	dst = e.duration(171, x.Age).flag(172, x.Resent)
 	size := len(dst) - start - extendedHeader
 	if size > MaxBody && maxRequestBody(op) > MaxBody {
 		dst[start] = byte(OpLong)

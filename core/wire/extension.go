@@ -59,6 +59,16 @@ const (
 	PauseLevel = 7
 	// WatchLevel is the feature level that OpWatch and OpDeclare need.
 	WatchLevel = 9
+	// FleetLevel is the feature level that Ago needs. From it on, a watched run can keep the slow pace.
+	FleetLevel = 10
+)
+
+// The slow pace of a watched run.
+const (
+	// SignInterval is the longest time between two reports of a run in progress.
+	SignInterval = time.Minute
+	// SignLease is their lease. It ends after three missed reports, and before a fourth.
+	SignLease = 3*SignInterval + 20*time.Second
 )
 
 // Codes of OpFailed.
@@ -86,6 +96,9 @@ const (
 	CodeJobsFull = "jobs_full"
 	// CodeInMemory means that the server would forget a period's success when it restarts.
 	CodeInMemory = "in_memory"
+	// CodeOutdated means that the job's record was removed after the watched run began, or that the record can't tell
+	// whether it has counted a Resent result.
+	CodeOutdated = "outdated"
 )
 
 // CodeCrowded is the code of OpBusy if the waiter would occupy one of the last connections.
@@ -127,6 +140,9 @@ type Fields struct {
 	Origin, Life, Generation uint64
 	// Age is for how long the cluster has had that origin, at least.
 	Age time.Duration
+	// Ago is the time since the end of a watched run. Resent means that an earlier copy of its result may have arrived.
+	Ago    time.Duration
+	Resent bool
 	Options
 	JobInfo
 	Intervention

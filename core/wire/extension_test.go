@@ -47,7 +47,8 @@ type extensionVector struct {
 		PausedUntil        uint64        `json:"paused_until"`
 
 		Origin, Life, Generation uint64
-		Age                      time.Duration
+		Age, Ago                 time.Duration
+		Resent                   uint64
 
 		File, Withdrawn                    string
 		Run, Unattended, Needless, Watched uint64
@@ -56,7 +57,7 @@ type extensionVector struct {
 }
 
 func extensionVectors(t testing.TB) (list []extensionVector) {
-	for _, name := range []string{"extension", "options", "schedule", "pause", "identity", "watch"} {
+	for _, name := range []string{"extension", "options", "schedule", "pause", "identity", "watch", "fleet"} {
 		var more []extensionVector
 		data, err := os.ReadFile("testdata/" + name + ".json")
 		if err == nil {
@@ -77,7 +78,7 @@ func (v *extensionVector) body() body {
 	b := body{Op(v.Kind[0]), v.ID, f.Token, f.Key, Fields{
 		Lease: f.Lease * ms, Wait: f.Wait * ms, Minimum: f.Minimum * ms, Cooldown: f.Cooldown * ms, Waited: f.Waited * ms,
 		Attempt: f.Attempt, Level: f.Level, Serving: f.Serving == 1, Code: f.Code, Message: f.Message, TraceState: f.TraceState,
-		Origin: f.Origin, Life: f.Life, Generation: f.Generation, Age: f.Age * ms,
+		Origin: f.Origin, Life: f.Life, Generation: f.Generation, Age: f.Age * ms, Ago: f.Ago * ms, Resent: f.Resent == 1,
 	}}
 	holding, _ := hex.DecodeString(f.Holding)
 	holders, _ := hex.DecodeString(f.Holders)

@@ -59,6 +59,7 @@ var fields = [...]field{
 	{21, "again", "AW", 1},
 	{22, "run", "W", math.MaxUint64},
 	{23, "file", "J", MaxFile},
+	{24, "ago", "W", uint64(MaxLongWait)},
 	{128, "waited", "AWJ", uint64(MaxLongWait)},
 	{129, "trace", "AR", 0},
 	{130, "level", "", math.MaxUint32},
@@ -103,6 +104,7 @@ var fields = [...]field{
 	{169, "watched", "J", 1},
 	{170, "withdrawn", "", MaxKey},
 	{171, "age", "", math.MaxInt64},
+	{172, "resent", "W", 1},
 }
 
 // value returns a pointer to the value with a tag of fields.
@@ -154,6 +156,8 @@ func (b *body) value(tag byte) any {
 		return &b.Run
 	case 23:
 		return &b.File
+	case 24:
+		return &b.Ago
 	case 128:
 		return &b.Waited
 	case 129:
@@ -242,6 +246,8 @@ func (b *body) value(tag byte) any {
 		return &b.Withdrawn
 	case 171:
 		return &b.Age
+	case 172:
+		return &b.Resent
 	}
 	panic("wire: a field has no value")
 }
@@ -333,6 +339,8 @@ func (b *body) missing() string {
 		return "a wait of at most 60 s"
 	case b.op == OpWatch && b.Run == 0:
 		return "the number of its run"
+	case b.op == OpWatch && b.Ago != 0 && b.Outcome == 0:
+		return "an outcome, because it has ended"
 	case b.op == OpWatch:
 		return b.missingForJob()
 	case b.op != OpAcquire:
