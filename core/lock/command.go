@@ -280,6 +280,16 @@ type Outcome struct {
 	Changes []Change
 	// Intervened has the keys whose pause began, changed or ended, or that have a grant that was asked to stop.
 	Intervened []string
+	// Runs has the runs of jobs that this entry has ended, with or without the lock, in that order.
+	Runs []RunEnd
+}
+
+// RunEnd is the end of a run. A watched run that the table has given up ends again if its result arrives after all.
+type RunEnd struct {
+	Key string
+	Run Run
+	// Applied is how many of the entry's commands were applied before it. If a command has ended the run, that is its index.
+	Applied int
 }
 
 // Change says that a key has one grant or cooldown more (1) or less (-1).

@@ -82,6 +82,9 @@ func (m *Machine) endRun(g *grant, report Report, wall time.Duration) bool {
 // recordEnd enters a run that has ended into j. Watched runs overlap, and their reports can be late, so it may be
 // neither the last to begin nor the last to end.
 func (m *Machine) recordEnd(j *Job, run Run) {
+	if run.Ending != 0 {
+		m.outcome.Runs = append(m.outcome.Runs, RunEnd{j.Key, run, len(m.outcome.Results)})
+	}
 	if m.level >= ScheduleLevel {
 		j.noteEnd(run)
 	}

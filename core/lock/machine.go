@@ -36,6 +36,7 @@ type Machine struct {
 	cooldowns cooldowns
 	overdue   time.Duration // set by KindOverdue for the rest of its entry
 	changes   []Change      // of the current entry
+	outcome   *Outcome      // of the current entry; nil between entries
 	staged    []byte        // the parts of a backup so far
 	decoded   *Machine      // staged, if DecodeStaged has read it; else nil
 }
@@ -66,7 +67,8 @@ func New() *Machine {
 // have expired at the entry's time end before the commands run.
 func (m *Machine) Apply(e *Entry, out *Outcome) {
 	out.Results, out.Ended, out.Cooled = out.Results[:0], out.Ended[:0], out.Cooled[:0]
-	out.Intervened = out.Intervened[:0]
+	out.Intervened, out.Runs = out.Intervened[:0], out.Runs[:0]
+	m.outcome = out
 	m.changes = slices.Grow(out.Changes[:0], len(e.Commands))
 	if e.First != 0 {
 		m.tokens.seed(e.First)
@@ -85,7 +87,7 @@ func (m *Machine) Apply(e *Entry, out *Outcome) {
 	for i := range e.Commands {
 		out.Results = append(out.Results, m.apply(&e.Commands[i], out))
 	}
-	m.overdue = 0
+	m.overdue, m.outcome = 0, nil
 	out.Changes, m.changes = m.changes, nil
 	if e.First != 0 { // its commands may have restored or recovered
 		m.tokens.seed(e.First)

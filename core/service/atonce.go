@@ -17,17 +17,17 @@ func (s *Service) canApplyAtOnce() bool {
 }
 
 // applyAtOnce applies an entry with one command. No lease expires with it, because nothing was due.
-func (s *Service) applyAtOnce() *lock.Result {
+func (s *Service) applyAtOnce() *lock.Outcome {
 	out, _ := s.table.proposer.Propose(&s.flight.entry)
 	s.countChanges(out)
 	s.watches.answer(out, &s.flight)
-	return &out.Results[0]
+	return out
 }
 
 // grantAtOnce grants a free key. If the table refuses, nothing has changed, and the acquire is still undecided.
 func (s *Service) grantAtOnce(w *waiter) verdict {
 	s.table.writeGrant(s.flight.beginSingle(s.clock.now), w)
-	r := s.applyAtOnce()
+	r := &s.applyAtOnce().Results[0]
 	if r.Status != lock.Granted {
 		return undecided
 	}
@@ -42,7 +42,11 @@ func (s *Service) canReleaseAtOnce(r *tokenRequest) bool {
 
 func (s *Service) releaseAtOnce(r *tokenRequest) {
 	s.table.writeTokenRequest(s.flight.beginSingle(s.clock.now), r)
-	result := s.applyAtOnce()
+	out := s.applyAtOnce()
+	for i := range out.Runs {
+		s.reportRun(out, &out.Runs[i], &proposal{request: *r})
+	}
+	result := &out.Results[0]
 	s.settleRelease(r, result)
 	if result.Left > 0 { // the key cools down
 		s.summarize()

@@ -18,7 +18,7 @@ type jobRequest struct {
 	key     string // of the answer
 	command lock.Command
 	fields  wire.Fields // of the answer, as far as they are known before the entry
-	output  string      // of a watched run; only observers get it
+	remarks remarks     // of a watched run
 }
 
 func (r *jobRequest) refuse(why Refusal, out *outbox) {

@@ -12,6 +12,7 @@ type recorder struct {
 	acquires   map[uint64]AcquireEvent // by owner
 	releases   []ReleaseEvent
 	repeats    []RepeatEvent
+	runs       []RunEvent
 	renewals   []RenewEvent
 	ended      []LeaseEvent
 	gates      []gateEvent
@@ -39,6 +40,7 @@ func (r *recorder) AcquireDecided(e *AcquireEvent) (answered func()) {
 
 func (r *recorder) ReleaseDecided(e *ReleaseEvent) { r.releases = append(r.releases, *e) }
 func (r *recorder) ReleaseRepeated(e *RepeatEvent) { r.repeats = append(r.repeats, *e) }
+func (r *recorder) RunEnded(e *RunEvent)           { r.runs = append(r.runs, *e) }
 func (r *recorder) LeaseRenewed(e *RenewEvent)     { r.renewals = append(r.renewals, *e) }
 func (r *recorder) LeaseEnded(e *LeaseEvent)       { r.ended = append(r.ended, *e) }
 func (r *recorder) GateChanged(gate Gate, closed bool) {

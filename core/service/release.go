@@ -39,10 +39,7 @@ type tokenTerms struct {
 	claim    lock.Claim // of a cancel
 	cooldown time.Duration
 	report   lock.Report
-	trace    wire.Trace
-
-	// Only observers get these.
-	traceState, output string
+	remarks
 }
 
 // undelivered returns the release of a grant that never reached its client.
@@ -76,7 +73,7 @@ func (s *Service) Release(c *Session, key string, token uint64) {
 
 // ReleaseWith is Release for an extended request.
 func (s *Service) ReleaseWith(c *Session, id uint64, key string, token uint64, x *wire.Fields) {
-	ext := &tokenTerms{id: id, cooldown: x.Cooldown, trace: x.Trace, report: reportOf(x), traceState: x.TraceState, output: x.Output}
+	ext := &tokenTerms{id: id, cooldown: x.Cooldown, report: reportOf(x), remarks: remarksOf(x)}
 	if ext.report.Ending == lock.Interrupted { // another machine must be able to take over
 		ext.cooldown = 0
 	}

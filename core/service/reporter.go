@@ -15,6 +15,7 @@ type reporter struct {
 	observer Observer       // may be nil
 	denials  DenialObserver // the observer, or nil
 	repeats  RepeatObserver // the observer, or nil
+	runs     RunObserver    // the observer, or nil
 	table    *table
 	clock    *clock
 	entry    EntryInfo // the last entry that was settled
@@ -28,6 +29,7 @@ func newReporter(o Observer, t *table, c *clock) reporter {
 	r := reporter{observer: o, table: t, clock: c}
 	r.denials, _ = o.(DenialObserver)
 	r.repeats, _ = o.(RepeatObserver)
+	r.runs, _ = o.(RunObserver)
 	return r
 }
 

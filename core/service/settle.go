@@ -14,6 +14,7 @@ func (s *Service) settle(out *lock.Outcome) {
 	if s.clustered {
 		s.events.entry = EntryInfo{Index: out.Index, Term: out.Term, Commands: len(s.flight.entry.Commands)}
 	}
+	s.reportRuns(out)
 	for i := range out.Ended {
 		g := &out.Ended[i]
 		end := s.events.expiry(g, out.Now, s.usage.spaces.of(g.Key))

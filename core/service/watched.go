@@ -8,7 +8,7 @@ import (
 // ReportRun handles the report of a watched run, which holds no lock (docs/PROTOCOL.md, section 6). It blocks like a probe.
 func (s *Service) ReportRun(c *Session, id uint64, key string, x *wire.Fields) {
 	o := optionsOf(&x.Options, s.viewJob(c, key, x))
-	r := &jobRequest{session: c, id: id, key: key, output: x.Output}
+	r := &jobRequest{session: c, id: id, key: key, remarks: remarksOf(x)}
 	r.command = lock.Command{
 		Kind: lock.KindWatch, Key: key, Lease: x.Lease, Report: reportOf(x),
 		Options: &o.Options, Notice: &lock.Notice{Watch: x.Run, Ran: x.Waited},
@@ -61,7 +61,7 @@ func (s *Service) settleWatch(r *jobRequest, result *lock.Result) *wire.Fields {
 		s.skipDone(r.key)
 	}
 	if run.Ending != 0 {
-		s.events.output(r.key, run, r.output)
+		s.events.output(r.key, run, r.remarks.output)
 	}
 	if run.Stopped.At != 0 {
 		return withStop(x, &run.Stopped)
