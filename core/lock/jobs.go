@@ -21,6 +21,8 @@ type jobs struct {
 	watched due.Queue[*keyRow] // the records with watched runs, due with their next report
 
 	wallOffset time.Duration // the leader's Unix time minus the machine's time; 0 below ScheduleLevel
+
+	log *jobLog // nil before the first record
 }
 
 type jobRow struct {
@@ -65,6 +67,7 @@ func (m *Machine) putJob(j *Job) {
 	}
 	row := &jobRow{job: j}
 	m.jobs.byKey[j.Key] = row
+	m.jobs.noteChange(j.Key)
 	m.jobs.changes++
 	m.jobs.spare.Add(row, spareAt, m.jobs.changes)
 
@@ -92,6 +95,7 @@ func (m *Machine) removeJob(key string) {
 		return
 	}
 	delete(m.jobs.byKey, key)
+	m.jobs.noteChange(key)
 	m.jobs.spare.Remove(row)
 	if row.minor != nil {
 		m.jobs.minor.Remove(row.minor)

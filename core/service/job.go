@@ -27,6 +27,14 @@ func (s *Service) Jobs() (list []*lock.Job) {
 	return list
 }
 
+// JobsSince returns how the Jobs have changed since an earlier call.
+func (s *Service) JobsSince(mark lock.JobMark) (changes lock.JobChanges) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.table.read(func(m *lock.Machine) { changes = m.JobsSince(mark) })
+	return changes
+}
+
 // Job returns one of the Jobs, or nil.
 func (s *Service) Job(key string) *lock.Job {
 	s.mu.Lock()
@@ -48,9 +56,9 @@ func (s *Service) JobWaiters() JobWaiters {
 	wall := s.clock.wall()
 	result := JobWaiters{Keys: map[string]bool{}, Since: time.Unix(0, int64(s.role.servesSince+s.clock.unixOffset()))}
 	s.table.read(func(m *lock.Machine) {
-		for _, j := range m.Jobs() {
-			if q := s.queues.byKey[j.Key]; q != nil && q.hasRun(wall) {
-				result.Keys[j.Key] = true
+		for key, q := range s.queues.byKey {
+			if m.Job(key) != nil && q.hasRun(wall) {
+				result.Keys[key] = true
 			}
 		}
 	})
