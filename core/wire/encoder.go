@@ -29,7 +29,8 @@ func appendFrame(dst []byte, op Op, id, token uint64, key string, x *Fields) []b
 	e = e.flag(160, x.SkipPaused).text(161, x.Output).text(162, x.TraceState)
 	e = e.number(163, x.Origin).number(164, x.Life).number(165, x.Generation)
 	e = e.flag(166, x.Unattended).flag(167, x.Needless).flag(168, x.BehindRun).flag(169, x.Watched).text(170, x.Withdrawn)
-	dst = e.duration(171, x.Age).flag(172, x.Resent)
+	e = e.duration(171, x.Age).flag(172, x.Resent)
+	dst = e.bytes(173, x.Span[:], x.Span != Trace{}).flag(174, x.Traced)
 	size := len(dst) - start - extendedHeader
 	if size > MaxBody && maxRequestBody(op) > MaxBody {
 		dst[start] = byte(OpLong)

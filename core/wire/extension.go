@@ -133,7 +133,7 @@ type Fields struct {
 	Level    uint64        // OpState
 	Serving  bool          // OpState
 	Waited   time.Duration // acquire: since its first attempt
-	Trace    Trace         // acquire, release
+	Trace    Trace         // acquire, release, report
 	// TraceState is the W3C tracestate of Trace. Observers ignore an invalid one.
 	TraceState string
 	// Origin, Life and Generation are the identity of the cluster in OpState. They are zero if the node announces none.
@@ -143,6 +143,9 @@ type Fields struct {
 	// Ago is the time since the end of a watched run. Resent means that an earlier copy of its result may have arrived.
 	Ago    time.Duration
 	Resent bool
+	// Span has the IDs that a client has chosen for the span of its run. Traced says in a grant that the server will export it.
+	Span   Trace
+	Traced bool
 	Options
 	JobInfo
 	Intervention

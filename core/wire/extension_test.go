@@ -48,7 +48,8 @@ type extensionVector struct {
 
 		Origin, Life, Generation uint64
 		Age, Ago                 time.Duration
-		Resent                   uint64
+		Resent, Traced           uint64
+		Span                     string
 
 		File, Withdrawn                    string
 		Run, Unattended, Needless, Watched uint64
@@ -57,7 +58,7 @@ type extensionVector struct {
 }
 
 func extensionVectors(t testing.TB) (list []extensionVector) {
-	for _, name := range []string{"extension", "options", "schedule", "pause", "identity", "watch", "fleet"} {
+	for _, name := range []string{"extension", "options", "schedule", "pause", "identity", "watch", "fleet", "span"} {
 		var more []extensionVector
 		data, err := os.ReadFile("testdata/" + name + ".json")
 		if err == nil {
@@ -105,6 +106,8 @@ func (v *extensionVector) body() body {
 	hex.Decode(b.Claim[:], []byte(f.Claim))
 	hex.Decode(b.Stamp[:], []byte(f.Stamp))
 	hex.Decode(b.Trace[:], []byte(f.Trace))
+	hex.Decode(b.Span[:], []byte(f.Span))
+	b.Traced = f.Traced == 1
 	return b
 }
 

@@ -61,7 +61,7 @@ var fields = [...]field{
 	{23, "file", "J", MaxFile},
 	{24, "ago", "W", uint64(MaxLongWait)},
 	{128, "waited", "AWJ", uint64(MaxLongWait)},
-	{129, "trace", "AR", 0},
+	{129, "trace", "ARW", 0},
 	{130, "level", "", math.MaxUint32},
 	{131, "serving", "", 1},
 	{132, "code", "", MaxMessage},
@@ -94,7 +94,7 @@ var fields = [...]field{
 	{159, "paused_until", "", math.MaxInt64},
 	{160, "skip_paused", "A", 1},
 	{161, "output", "RW", MaxOutput},
-	{162, "trace_state", "AR", MaxTraceState},
+	{162, "trace_state", "ARW", MaxTraceState},
 	{163, "origin", "", math.MaxUint64},
 	{164, "life", "", math.MaxUint64},
 	{165, "generation", "", math.MaxUint64},
@@ -105,6 +105,8 @@ var fields = [...]field{
 	{170, "withdrawn", "", MaxKey},
 	{171, "age", "", math.MaxInt64},
 	{172, "resent", "W", 1},
+	{173, "span", "ARW", 0},
+	{174, "traced", "", 1},
 }
 
 // value returns a pointer to the value with a tag of fields.
@@ -248,6 +250,10 @@ func (b *body) value(tag byte) any {
 		return &b.Age
 	case 172:
 		return &b.Resent
+	case 173:
+		return &b.Span
+	case 174:
+		return &b.Traced
 	}
 	panic("wire: a field has no value")
 }
