@@ -105,8 +105,14 @@ const (
 	KindWithdraw Kind = 32
 	// KindLoss reports that the state began at Wall without its earlier records. A Wall of 0 ends the report.
 	KindLoss Kind = 33
+	// KindReport is KindWatch that can be late. Its run gets no deadline in the table: the leader takes its further reports.
+	KindReport Kind = 34
+	// KindGiveUp ends a run of KindReport whose reports have stopped, as Lost or Finished.
+	KindGiveUp Kind = 35
+	// KindRemove is KindForget with Wall. The reports of earlier runs can't bring the record back.
+	KindRemove Kind = 36
 
-	lastKind = KindLoss
+	lastKind = KindRemove
 )
 
 // Grants reports whether a command of this kind can take a token.
@@ -144,7 +150,7 @@ type Command struct {
 	Lineage  *Lineage  // KindLife
 
 	// The kinds of WatchLevel also have Wall and Options. The first two have Holder, and KindWatch has Lease and Report.
-	Notice      *Notice      // KindNotice, KindWatch
+	Notice      *Notice      // KindNotice, KindWatch, KindReport; KindGiveUp has only Watch and Ran, and a Report
 	Declaration *Declaration // KindDeclare, KindWithdraw
 }
 
@@ -153,7 +159,7 @@ type Options struct {
 	Job bool // the key gets a record
 	Schedule
 	Share
-	Alerts // only KindHold and KindWatch have them
+	Alerts // only KindHold, KindWatch and KindReport have them
 }
 
 func (c *Command) share() Share {
@@ -165,7 +171,7 @@ func (c *Command) share() Share {
 }
 
 func (c *Command) alerts() Alerts {
-	if c.Kind != KindHold && c.Kind != KindWatch {
+	if c.Kind != KindHold && c.Kind != KindWatch && c.Kind != KindReport {
 		return Alerts{}
 	}
 	return c.Options.Alerts
@@ -220,7 +226,8 @@ const (
 	// Refused: the member is invalid, its ID was removed before, or there are already
 	// MaxMembers members. Or the backup is invalid, too large or above the level, or a lock was
 	// granted before the restore. Or a grant that is not exclusive was released with a cooldown.
-	// Or the grant to stop is not stoppable, or the job to forget is paused.
+	// Or the grant to stop is not stoppable, or the job to forget is paused. Or the record may have
+	// counted and displaced a Resent result.
 	Refused
 	// Reclaimed: the claim already had the grant. It was renewed, and belongs to this attempt now.
 	Reclaimed
@@ -237,7 +244,8 @@ const (
 	OtherZone
 	// JobsFull: the job needs a record and none can make room, so nothing was granted.
 	JobsFull
-	// NoRecord: the key to pause or to resume has no job record. Nothing has changed.
+	// NoRecord: the key to pause or to resume has no job record, or that of a report was removed since its run
+	// began. Nothing has changed.
 	NoRecord
 )
 
@@ -282,6 +290,8 @@ type Outcome struct {
 	Intervened []string
 	// Runs has the runs of jobs that this entry has ended, with or without the lock, in that order.
 	Runs []RunEnd
+	// Dropped has the keys of the watched jobs that have made room for others.
+	Dropped []string
 }
 
 // RunEnd is the end of a run. A watched run that the table has given up ends again if its result arrives after all.

@@ -100,6 +100,9 @@ func (m *Machine) withdraw(c *Command) Status {
 
 	j := new(*old)
 	j.Declarations = rest
+	if m.level >= FleetLevel {
+		j.Used, j.wasLocked = c.Wall, !old.neverLocked()
+	}
 	if !j.isDeclaredBy(host) {
 		j.Askers = slices.DeleteFunc(slices.Clone(j.Askers), func(a Asker) bool { return a.Host == host })
 	}
@@ -112,7 +115,7 @@ func (m *Machine) withdraw(c *Command) Status {
 	case hasPast:
 		j.retire()
 	default:
-		m.removeJob(c.Key)
+		m.forgetJob(c.Key, c.Wall)
 		return Done
 	}
 	m.putJob(j)

@@ -77,7 +77,10 @@ import (
 //
 // Format 10 adds:
 //
-//	loss  wall (8)
+//	loss     wall (8)
+//	report   as watch, then ago (8), resent (1)
+//	give up  key, ID (8), ran (8), ending (1), code (4)
+//	remove   key, wall (8)
 func (e *Entry) version() byte {
 	level := uint32(firstLevel)
 	for i := range e.Commands {
@@ -143,12 +146,16 @@ func appendCommand(dst []byte, c *Command) []byte {
 		return appendPause(appendUint64(appendKey(dst, c.Key), c.Token), c)
 	case KindPause:
 		return appendPause(appendKey(dst, c.Key), c)
-	case KindResume:
+	case KindResume, KindRemove:
 		return appendWall(appendKey(dst, c.Key), c.Wall)
 	case KindNotice:
 		return appendNotice(appendKey(dst, c.Key), c)
 	case KindWatch:
 		return appendWatch(appendNotice(appendKey(dst, c.Key), c), c)
+	case KindReport:
+		return appendLateness(appendWatch(appendNotice(appendKey(dst, c.Key), c), c), c)
+	case KindGiveUp:
+		return appendGiveUp(appendKey(dst, c.Key), c)
 	case KindDeclare, KindWithdraw:
 		dst = appendPlan(appendWall(appendKey(dst, c.Key), c.Wall), &c.Options.Plan)
 		return appendDeclaration(dst, c.Declaration)
@@ -259,7 +266,7 @@ func (d *decoder) command(c *Command) error {
 	case KindPause:
 		c.Key = d.key()
 		d.pause(c)
-	case KindResume:
+	case KindResume, KindRemove:
 		c.Key, c.Wall = d.key(), d.time(maxTime)
 	case KindNotice:
 		c.Key = d.key()
@@ -268,6 +275,14 @@ func (d *decoder) command(c *Command) error {
 		c.Key = d.key()
 		d.notice(c)
 		d.watch(c)
+	case KindReport:
+		c.Key = d.key()
+		d.notice(c)
+		d.watch(c)
+		d.lateness(c)
+	case KindGiveUp:
+		c.Key = d.key()
+		d.giveUp(c)
 	case KindDeclare, KindWithdraw:
 		c.Key, c.Wall, c.Options = d.key(), d.time(maxTime), &Options{Schedule: Schedule{Plan: d.plan()}}
 		c.Declaration = new(d.declaration())

@@ -35,7 +35,7 @@ func (h *hasher) ofJob(j *Job) uint64 {
 
 	// A record that a level has not changed keeps its hash, so raising the level needs no new sum.
 	used := len(h.buf)
-	for _, appendLevel := range [...]func([]byte, *Job) []byte{appendJobTicks, appendJobPause, appendJobWatch} {
+	for _, appendLevel := range [...]func([]byte, *Job) []byte{appendJobTicks, appendJobPause, appendJobWatch, appendJobFleet} {
 		start := len(h.buf)
 		h.buf = appendLevel(h.buf, j)
 		if len(bytes.TrimLeft(h.buf[start:], "\x00")) > 0 {
@@ -43,6 +43,14 @@ func (h *hasher) ofJob(j *Job) uint64 {
 		}
 	}
 	return xxhash.Sum64(h.buf[:used])
+}
+
+func (h *hasher) ofRemoval(r removal) uint64 {
+	if !h.on {
+		return 0
+	}
+	h.buf = appendRemoval(h.buf[:0], r)
+	return xxhash.Sum64(h.buf)
 }
 
 func (h *hasher) add(g *grant) {
@@ -71,6 +79,9 @@ func (m *Machine) Hash() uint64 {
 		}
 		for _, j := range m.Jobs() {
 			h.sum += h.ofJob(j)
+		}
+		for _, r := range m.jobs.removals {
+			h.sum += h.ofRemoval(r)
 		}
 	}
 	rest := Snapshot{clock: m.clock, tokens: m.tokens, level: m.level, members: m.members, lineage: m.lineage, lostAt: m.lostAt, wallOffset: m.jobs.wallOffset}

@@ -7,8 +7,6 @@ import (
 )
 
 const (
-	// MaxJobs is the largest number of job records.
-	MaxJobs = 10_000
 	// MaxRuns is how many recent runs a record has.
 	MaxRuns = 20
 	// MaxZone is the longest Schedule.Zone in bytes.
@@ -164,7 +162,7 @@ type Job struct {
 	PeriodEnd time.Duration // a run that starts before it is skipped
 	Overdue   time.Duration
 	Created   time.Duration
-	Used      time.Duration // when a run last started or waited
+	Used      time.Duration // when a run last started or waited, or a declaration last came or went
 
 	Running     Run
 	LastSuccess Run
@@ -215,6 +213,9 @@ type Job struct {
 	Drifted Drifted
 	// Longest is the duration of its longest success since the last reset.
 	Longest time.Duration
+
+	// wasLocked is false below FleetLevel. See neverLocked.
+	wasLocked bool
 }
 
 // Prevents returns Skipped or OtherZone if the record prevents a run, and otherwise 0. j may be nil.

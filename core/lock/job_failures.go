@@ -12,11 +12,15 @@ type failedPeriod struct{ start, end time.Duration } // as Run.For and Run.Perio
 // countFailures updates FailedPeriods with a run that has ended.
 //
 // A run that makes up for an earlier period says nothing about the latest ones, so it neither counts nor ends the series.
-func (j *Job) countFailures(run *Run) {
+func (j *Job) countFailures(run *Run, level uint32) {
 	latest := max(j.lastFailed.start, j.done.For)
 	makesUp := (run.Again || run.Chosen) && run.PeriodEnd != 0 && run.PeriodEnd <= latest
 	cures := run.Ending.Success() || run.Ending == Finished && !j.NeedsSuccess()
 	isCounted := run.PeriodEnd != 0 && run.PeriodEnd == j.lastFailed.end
+	isLate := level >= FleetLevel && run.Watch != 0 && run.For < j.lastFailed.start
+	if isLate {
+		isCounted = j.hasFailureIn(run)
+	}
 	overtaken := cures && !run.cures(&j.LastFailure) || !cures && j.LastSuccess.cures(run)
 	switch {
 	case run.Ending == 0, makesUp, overtaken:
@@ -24,14 +28,20 @@ func (j *Job) countFailures(run *Run) {
 		j.FailedPeriods, j.lastFailed = 0, failedPeriod{}
 	case run.Ending != Finished && !isCounted:
 		j.FailedPeriods = min(j.FailedPeriods, math.MaxUint32-1) + 1
-		j.lastFailed = failedPeriod{run.For, run.PeriodEnd}
+		if !isLate {
+			j.lastFailed = failedPeriod{run.For, run.PeriodEnd}
+		}
 	}
+}
+
+// hasFailureIn reports whether one of Runs has failed in the period of a run.
+func (j *Job) hasFailureIn(run *Run) bool {
+	return slices.ContainsFunc(j.Runs, func(r Run) bool { return r.Ending.failure() && r.PeriodEnd != 0 && r.PeriodEnd == run.PeriodEnd })
 }
 
 // uncountFailure undoes countFailures for a watched run that was given up too early, and is no longer in the record.
 func (j *Job) uncountFailure(run *Run) {
-	sharesPeriod := func(r Run) bool { return r.Ending.failure() && r.PeriodEnd != 0 && r.PeriodEnd == run.PeriodEnd }
-	wasCounted := j.FailedPeriods > 0 && !j.LastSuccess.cures(run) && !slices.ContainsFunc(j.Runs, sharesPeriod)
+	wasCounted := j.FailedPeriods > 0 && !j.LastSuccess.cures(run) && !j.hasFailureIn(run)
 	if !wasCounted {
 		return
 	}

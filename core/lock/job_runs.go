@@ -43,16 +43,24 @@ func (m *Machine) startRun(c *Command, token uint64) bool {
 
 // beginRun returns the new run of a command, and enters into j what follows from its start.
 func (m *Machine) beginRun(j *Job, c *Command, token uint64) Run {
-	run := m.periodOf(c)
-	run.Token, run.Holder, run.Start = token, cmp.Or(c.Holder.Name, c.Holder.Addr), c.Wall
-	if !c.Options.Again {
-		j.Alerts = c.alerts()
-	}
+	j.adoptAlerts(c)
 	if m.level >= WatchLevel {
 		// With a schedule, the command knows when its request arrived. The time of a waiter's grant would make the
 		// machine's next start look like this one, and a pod like a machine that returns.
-		j.noteAsker(c, cmp.Or(c.Options.Plan.Since, c.Wall))
+		j.noteAsker(c, cmp.Or(c.Options.Plan.Since, c.asked()))
 	}
+	return j.enterRun(m.periodOf(c), c, token)
+}
+
+func (j *Job) adoptAlerts(c *Command) {
+	if !c.Options.Again {
+		j.Alerts = c.alerts()
+	}
+}
+
+// enterRun completes a run that has only its period, which is then no longer missed.
+func (j *Job) enterRun(run Run, c *Command, token uint64) Run {
+	run.Token, run.Holder, run.Start = token, cmp.Or(c.Holder.Name, c.Holder.Addr), c.Wall
 	j.Runs = slices.DeleteFunc(slices.Clone(j.Runs), func(r Run) bool { return r.Ending == Missed && r.samePeriod(&run) })
 	return run
 }
@@ -89,7 +97,7 @@ func (m *Machine) recordEnd(j *Job, run Run) {
 		j.noteEnd(run)
 	}
 	if m.level >= PauseLevel {
-		j.countFailures(&run)
+		j.countFailures(&run, m.level)
 	}
 	switch {
 	case run.Ending == 0:
@@ -103,7 +111,9 @@ func (m *Machine) recordEnd(j *Job, run Run) {
 			j.LastFailure = run
 		}
 	}
-	if run.Ending != Missed || !run.Again && !j.knows(&run) {
+	isNews := run.Ending != Missed || !run.Again && !j.knows(&run)
+	isTooOld := m.level >= FleetLevel && run.Watch != 0 && j.precedesAllRuns(&run)
+	if isNews && !isTooOld {
 		j.addRun(run)
 	}
 }
@@ -185,17 +195,20 @@ func (m *Machine) inTheWay(key string) string {
 	return cmp.Or(g.holder.Name, g.holder.Addr)
 }
 
-// reset applies KindReset, KindClear and KindForget.
+// reset applies KindReset, KindClear, KindForget and KindRemove.
 func (m *Machine) reset(c *Command) Status {
+	removes := c.Kind == KindForget || c.Kind == KindRemove
 	switch old := m.Job(c.Key); {
 	case old == nil:
 		return NotCurrent
 	case old.InProgress():
 		return Held
-	case c.Kind == KindForget && old.Paused(): // the job would run at once
+	case removes && old.Paused(): // the job would run at once
 		return Refused
 	case c.Kind == KindForget:
 		m.removeJob(c.Key)
+	case c.Kind == KindRemove:
+		m.forgetJob(c.Key, c.Wall)
 	default:
 		j := new(*old)
 		j.PeriodEnd, j.Zone, j.done, j.Replaced = 0, "", Run{}, nil

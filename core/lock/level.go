@@ -27,7 +27,7 @@ const (
 	WatchLevel = 9
 	// LossLevel adds KindLoss.
 	LossLevel = 10
-	// FleetLevel is the same level. It also adds KindReport and KindGiveUp, and a room of their own for watched jobs.
+	// FleetLevel is the same level. It also adds KindReport, KindGiveUp and KindRemove, and a room of their own for watched jobs.
 	FleetLevel = LossLevel
 )
 
@@ -41,7 +41,7 @@ var features = [Level + 1]string{
 	PauseLevel:    "stopping a holder, pausing a job, and the output of failed runs",
 	IdentityLevel: "an identity that keeps other clusters out, and tokens that rise after a return to an older copy",
 	WatchLevel:    "watched runs, declared crontabs, the machines of a job, and alerts for a schedule that drifts",
-	LossLevel:     "a report of lost records, and a restore that undoes the loss",
+	LossLevel:     "late results and more room for watched jobs, a report of lost records, and a restore that undoes the loss",
 }
 
 // Features describes what the levels above from add, up to and including to.

@@ -67,7 +67,7 @@ func New() *Machine {
 // have expired at the entry's time end before the commands run.
 func (m *Machine) Apply(e *Entry, out *Outcome) {
 	out.Results, out.Ended, out.Cooled = out.Results[:0], out.Ended[:0], out.Cooled[:0]
-	out.Intervened, out.Runs = out.Intervened[:0], out.Runs[:0]
+	out.Intervened, out.Runs, out.Dropped = out.Intervened[:0], out.Runs[:0], out.Dropped[:0]
 	m.outcome = out
 	m.changes = slices.Grow(out.Changes[:0], len(e.Commands))
 	if e.First != 0 {
@@ -156,8 +156,16 @@ func (m *Machine) findCurrent(first *grant, token uint64, claim Claim, out *Outc
 	return g
 }
 
+func (m *Machine) raiseLevel(level uint32) {
+	before := m.level
+	if level > before {
+		m.level = level
+		m.splitRooms(before)
+	}
+}
+
 func (m *Machine) apply(c *Command, out *Outcome) Result {
-	m.level = max(m.level, c.Kind.Level())
+	m.raiseLevel(c.Kind.Level())
 	if c.Kind.Grants() {
 		return m.grant(c, out)
 	}
@@ -173,7 +181,7 @@ func (m *Machine) apply(c *Command, out *Outcome) Result {
 		return Result{Status: Done}
 	case KindAwait, KindAsk:
 		return Result{Status: m.await(c)}
-	case KindReset, KindForget, KindClear:
+	case KindReset, KindForget, KindClear, KindRemove:
 		return Result{Status: m.reset(c)}
 	case KindStop:
 		return Result{Status: m.stop(c, out)}
@@ -183,8 +191,10 @@ func (m *Machine) apply(c *Command, out *Outcome) Result {
 		return Result{Status: m.resume(c, out)}
 	case KindNotice:
 		return Result{Status: m.notice(c)}
-	case KindWatch:
+	case KindWatch, KindReport:
 		return m.watch(c)
+	case KindGiveUp:
+		return Result{Status: m.giveUp(c)}
 	case KindDeclare:
 		return Result{Status: m.declare(c)}
 	case KindWithdraw:
@@ -192,7 +202,7 @@ func (m *Machine) apply(c *Command, out *Outcome) Result {
 	case KindMember:
 		return Result{Status: m.members.apply(c.Member)}
 	case KindLevel:
-		m.level = max(m.level, c.Level)
+		m.raiseLevel(c.Level)
 		return Result{Status: Done}
 	case KindLife:
 		return Result{Status: m.beginLife(c.Lineage, out)}

@@ -20,7 +20,10 @@ type Notice struct {
 	Drift  Drift
 	Yields bool          // KindNotice: it doesn't wait for the job's current run, and gives its tick up
 	Watch  uint64        // KindWatch: the ID that the client has chosen for the run; never 0
-	Ran    time.Duration // KindWatch: since the start of the run
+	Ran    time.Duration // KindWatch: since the start of the run, or with a Report, its duration
+
+	Ago    time.Duration // KindReport: since the end of the run
+	Resent bool          // KindReport: an earlier copy of this result may have been applied
 }
 
 // Host returns the machine of a holder: the first word of its name, or without a name, its address without the port.

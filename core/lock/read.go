@@ -61,6 +61,10 @@ func read(from io.Reader) (*Machine, error) {
 	if err := r.jobs(m, head.jobs); err != nil {
 		return nil, err
 	}
+	err = r.removals(m)
+	if err != nil {
+		return nil, err
+	}
 	if err := r.end(); err != nil {
 		return nil, err
 	}
@@ -85,7 +89,7 @@ func (h *head) valid() bool {
 	return h.level > 0 &&
 		(c.graceEnd == 0 || c.graceEnd > c.now && c.graceEnd-c.now <= maxLease) &&
 		(t.seeded || !t.granted) && t.last >= t.skipped &&
-		h.members <= MaxMembers && h.removed <= MaxRemoved && h.grants <= maxGrants && h.jobs <= MaxJobs
+		h.members <= MaxMembers && h.removed <= MaxRemoved && h.grants <= maxGrants && h.jobs <= uint32(maxRecords(h.level))
 }
 
 // snapshotReader reads a snapshot record by record and computes its checksum.

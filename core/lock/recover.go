@@ -29,7 +29,9 @@ const (
 	// which must arrive in time on a slow link too.
 	MaxPart = 16 << 10
 	// MaxBackup is the largest backup in bytes.
-	MaxBackup = 128 << 20
+	MaxBackup = 384 << 20
+	// maxSmallBackup is that below FleetLevel, which has a third of the records.
+	maxSmallBackup = 128 << 20
 )
 
 // Recovery says how a machine makes up for grants that may be lost.
@@ -101,10 +103,15 @@ func (m *Machine) Adopt(backup *Machine) {
 	m.issued, m.lostAt = backup.issued, backup.lostAt
 	m.grants, m.leases, m.ages, m.hasher = backup.grants, backup.leases, backup.ages, backup.hasher
 	m.cooldowns, m.groups, m.jobs = backup.cooldowns, backup.groups, backup.jobs
+	m.splitRooms(backup.level)
 }
 
 func (m *Machine) stage(part string) Status {
-	if len(m.staged)+len(part) > MaxBackup {
+	limit := MaxBackup
+	if m.level < FleetLevel {
+		limit = maxSmallBackup
+	}
+	if len(m.staged)+len(part) > limit {
 		return Refused
 	}
 	m.staged, m.decoded = append(m.staged, part...), nil

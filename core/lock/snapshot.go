@@ -49,7 +49,8 @@ import (
 // askers (1), and for each: host, at (8), tick (8), returns (1); the number of declarations (1), those as in entries; the last drift (1),
 // its host, at (8), plan ID (8), tick (8), next (8), repeated (1); longest (8), only watched (1), retired (1).
 //
-// From format 10 on, the Unix time of a reported loss (8) follows the lineage.
+// From format 10 on, the Unix time of a reported loss (8) follows the lineage. Each job continues with was locked (1), and
+// the lease (8) of each watched run. The number of removals (2) follows the jobs, and then each of them: key, at (8).
 const snapshotMagic = "ticketing snapshot"
 
 const (
@@ -71,6 +72,7 @@ type Snapshot struct {
 	grants  []*grant  // shared with the machine
 	jobs    []*jobRow // the same
 
+	removals   []removal // the same
 	wallOffset time.Duration
 }
 
@@ -80,8 +82,9 @@ func (m *Machine) Snapshot() *Snapshot {
 	return &Snapshot{
 		clock: m.clock, tokens: m.tokens, level: m.level, members: m.members.clone(), lineage: m.lineage, lostAt: m.lostAt,
 		grants: slices.AppendSeq(make([]*grant, 0, m.Len()), m.leases.All()),
-		jobs:   slices.Collect(m.jobs.spare.All()),
+		jobs:   m.jobs.rooms.rows(),
 
+		removals:   m.jobs.removals,
 		wallOffset: m.jobs.wallOffset,
 	}
 }
@@ -121,7 +124,7 @@ func (s *Snapshot) encode(w *snapshotWriter) {
 		}
 		w.flushChunk()
 	}
-	slices.SortFunc(s.jobs, func(a, b *jobRow) int { return cmp.Compare(a.Order(), b.Order()) })
+	slices.SortFunc(s.jobs, byLastChange)
 	for _, row := range s.jobs {
 		w.buf = appendJob(w.buf, row.job)
 		if s.level >= ScheduleLevel {
@@ -133,7 +136,16 @@ func (s *Snapshot) encode(w *snapshotWriter) {
 		if s.level >= WatchLevel {
 			w.buf = appendJobWatch(w.buf, row.job)
 		}
+		if s.level >= FleetLevel {
+			w.buf = appendJobFleet(w.buf, row.job)
+		}
 		w.flushChunk()
+	}
+	if s.level >= FleetLevel {
+		w.buf = binary.BigEndian.AppendUint16(w.buf, uint16(len(s.removals)))
+		for _, r := range s.removals {
+			w.buf = appendRemoval(w.buf, r)
+		}
 	}
 	w.flush()
 }

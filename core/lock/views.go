@@ -87,8 +87,8 @@ func (m *Machine) Epoch() uint64 { return m.clock.epoch }
 // Elapsed returns the elapsed time of the latest epoch at its latest entry.
 func (m *Machine) Elapsed() time.Duration { return m.clock.elapsed }
 
-// NextDeadline returns the machine time at which the next lease, cooldown or pause or the grace period ends, or a
-// watched run is given up.
+// NextDeadline returns the machine time at which the next lease, cooldown or pause or the grace period ends, or the
+// table gives a watched run up.
 func (m *Machine) NextDeadline() (time.Duration, bool) {
 	next, running := m.leases.Next()
 	if grace, inGrace := m.GraceUntil(); inGrace {
@@ -157,6 +157,8 @@ type Summary struct {
 	Grace bool
 	// Planned means that a job has a Plan, so entries must be at most Beat apart.
 	Planned bool
+	// Jobs is the number of records in the room of MaxJobs, and WatchedJobs in that of MaxWatchedJobs.
+	Jobs, WatchedJobs int
 }
 
 // Summary takes constant time.
@@ -170,6 +172,7 @@ func (m *Machine) Summary() Summary {
 	}
 	s.Grace = m.clock.graceEnd != 0
 	s.Planned = m.jobs.planned > 0
+	s.Jobs, s.WatchedJobs = m.jobs.rooms.locked.Len(), m.jobs.rooms.watched.Len()
 	s.OnlyCooling = s.Cooling+s.Paused > 0 && s.Cooling == m.Len() && !s.Grace
 	return s
 }

@@ -1,6 +1,6 @@
 package lock
 
-// This file encodes what WatchLevel adds to commands and jobs.
+// This file encodes what WatchLevel and FleetLevel add to commands and jobs.
 
 // The sizes in bytes of what it adds to the largest job in a snapshot.
 const (
@@ -10,6 +10,7 @@ const (
 	maxDeclarationRecord = maxHostRecord + 2 + MaxFile + 2 + MaxPlanText + 2 + MaxZone + 8 + 1 + 3*8
 	maxJobWatchRecord    = (4+MaxRuns)*maxRunWatchRecord + 1 + MaxWatched*maxWatchedRecord + 1 + MaxAskers*(maxHostRecord+2*8+1) +
 		1 + MaxDeclarations*maxDeclarationRecord + 1 + maxHostRecord + 4*8 + 1 + 8 + 2
+	maxJobFleetRecord = 1 + MaxWatched*8
 )
 
 // appendNotice appends what KindNotice and KindWatch have in common.
@@ -56,6 +57,33 @@ func (d *decoder) watch(c *Command) {
 
 func (c *Command) isValidWatch() bool {
 	return c.Notice.Watch != 0 && (c.Report.Ending == 0 || c.Report.Ending.reported())
+}
+
+// appendLateness appends what KindReport has beyond KindWatch.
+func appendLateness(b []byte, c *Command) []byte {
+	if c.Lease == 0 {
+		panic("lock: a report without a lease can't be encoded")
+	}
+	return appendBool(appendWall(b, c.Notice.Ago), c.Notice.Resent)
+}
+
+func (d *decoder) lateness(c *Command) {
+	c.Notice.Ago, c.Notice.Resent = d.time(maxTime), d.bool()
+	if c.Lease == 0 {
+		d.fail()
+	}
+}
+
+func appendGiveUp(b []byte, c *Command) []byte {
+	if c.Report.Ending != Finished && c.Report.Ending != Lost {
+		panic("lock: a run can't be given up with such an ending")
+	}
+	return appendReport(appendWall(appendUint64(b, c.Notice.Watch), c.Notice.Ran), c.Report)
+}
+
+func (d *decoder) giveUp(c *Command) {
+	c.Notice = &Notice{Watch: d.uint64(), Ran: d.time(maxTime)}
+	c.Report = d.report(Finished, Lost)
 }
 
 func appendDeclaration(b []byte, d *Declaration) []byte {
@@ -123,5 +151,21 @@ func (d *decoder) jobWatch(j *Job) {
 	j.Longest, j.OnlyWatched, j.Retired = d.time(maxTime), d.bool(), d.bool()
 	if len(j.Watched) > MaxWatched || len(j.Askers) > MaxAskers || len(j.Declarations) > MaxDeclarations {
 		d.fail()
+	}
+}
+
+// appendJobFleet appends only zeros for a record of a lower level.
+func appendJobFleet(b []byte, j *Job) []byte {
+	b = appendBool(b, j.wasLocked)
+	for i := range j.Watched {
+		b = appendLease(b, j.Watched[i].Lease)
+	}
+	return b
+}
+
+func (d *decoder) jobFleet(j *Job) {
+	j.wasLocked = d.bool()
+	for i := range j.Watched {
+		j.Watched[i].Lease = d.time(maxLease)
 	}
 }

@@ -19,9 +19,14 @@ const (
 // WatchedRun is a watched run in progress. Its Token only numbers it: no client can use it for a lock or a fence.
 type WatchedRun struct {
 	Run
-	Ran      time.Duration // its duration as of the last report
+	Ran time.Duration // its duration as of the last report in the log
+
+	// After KindWatch, the table gives a silent run up.
 	Deadline time.Duration // machine time by which the next report is due
 	Epoch    uint64        // of the last report
+
+	// After KindReport, the leader does, and only this is set: how long it waits for each report.
+	Lease time.Duration
 }
 
 // Current returns the runs in progress, with and without the lock, oldest first. j may be nil.
@@ -58,12 +63,18 @@ func (j *Job) watchedIndex(id uint64) int {
 	return slices.IndexFunc(j.Watched, func(w WatchedRun) bool { return w.Watch == id })
 }
 
-// watch applies KindWatch.
+// watch applies KindWatch and KindReport.
 func (m *Machine) watch(c *Command) Result {
 	old := m.Job(c.Key)
 	run, known := old.WatchedRun(c.Notice.Watch)
 	ends := c.Report.Ending != 0
+	var refusal Status
+	if !known {
+		refusal = m.refusalOfNewRun(c, old)
+	}
 	switch {
+	case refusal != 0:
+		return Result{Status: refusal}
 	case known && run.Ending.reported():
 		return Result{Status: Done, Token: run.Token}
 	case !m.hasRoomForJob(c):
@@ -77,10 +88,7 @@ func (m *Machine) watch(c *Command) Result {
 		j = new(*old)
 		j.takeOut(run)
 	} else {
-		j = m.useJob(c)
-		run = m.beginRun(j, c, m.tokens.number())
-		run.Watch, run.Start = c.Notice.Watch, max(c.Wall-c.Notice.Ran, 0)
-		j.OnlyWatched, j.reported = true, true
+		j, run = m.beginWatched(old, c)
 	}
 	j.noteDrift(c)
 
@@ -90,11 +98,35 @@ func (m *Machine) watch(c *Command) Result {
 		run.End = min(run.Start+c.Notice.Ran, maxTime)
 		m.recordEnd(j, run)
 	case len(j.Watched) < MaxWatched:
-		w := WatchedRun{Run: run, Ran: c.Notice.Ran, Deadline: m.clock.now + c.Lease, Epoch: m.clock.epoch}
-		j.Watched = slices.Concat(j.Watched, []WatchedRun{w})
+		j.Watched = slices.Concat(j.Watched, []WatchedRun{m.inProgress(run, c)})
 	}
 	m.putJob(j)
 	return Result{Status: Done, Token: run.Token, Job: ends}
+}
+
+// beginWatched returns a new watched run, and its record for putJob. old may be nil.
+func (m *Machine) beginWatched(old *Job, c *Command) (j *Job, run Run) {
+	token, start := m.tokens.number(), c.started()
+	isOvertaken := c.Kind == KindReport && old.UsedBetween(start, c.Wall)
+	if isOvertaken {
+		j, run = m.beginOvertaken(old, c, token)
+	} else {
+		j = m.useJob(c)
+		run = m.beginRun(j, c, token)
+		j.OnlyWatched = true
+	}
+	if c.Kind == KindReport && !isOvertaken { // so the next of several late results is not overtaken
+		j.Used = start
+	}
+	run.Watch, run.Start, j.reported = c.Notice.Watch, start, true
+	return j, run
+}
+
+func (m *Machine) inProgress(run Run, c *Command) WatchedRun {
+	if c.Kind == KindReport {
+		return WatchedRun{Run: run, Ran: c.Notice.Ran, Lease: c.Lease}
+	}
+	return WatchedRun{Run: run, Ran: c.Notice.Ran, Deadline: m.clock.now + c.Lease, Epoch: m.clock.epoch}
 }
 
 // takeOut removes a watched run from the record. If the table had given it up, that no longer counts as a failure.
@@ -113,12 +145,17 @@ func (j *Job) takeOut(run Run) {
 	}
 }
 
-// nextReportDue returns the earliest Deadline of the watched runs. There must be one.
-func (j *Job) nextReportDue() time.Duration {
-	return slices.MinFunc(j.Watched, func(a, b WatchedRun) int { return cmp.Compare(a.Deadline, b.Deadline) }).Deadline
+// nextReportDue returns the earliest Deadline of the watched runs, if one has any.
+func (j *Job) nextReportDue() (at time.Duration, found bool) {
+	for i := range j.Watched {
+		if j.Watched[i].Lease == 0 {
+			at, found = earlier(at, found, j.Watched[i].Deadline), true
+		}
+	}
+	return at, found
 }
 
-// endSilentRuns gives up the watched runs whose reports have stopped, in at most MaxEnded records.
+// endSilentRuns gives up the watched runs whose Deadline has passed, in at most MaxEnded records.
 //
 // Nobody knows how such a run has ended. If the server was there to take its reports, something has happened to its
 // machine, and it is Lost. Otherwise it has probably ended during the outage, and is Finished.
@@ -132,19 +169,37 @@ func (m *Machine) endSilentRuns() {
 		old := m.Job(row.key)
 		j := new(*old)
 		for _, w := range old.Watched {
-			if w.Deadline > m.clock.now {
+			if w.Lease != 0 || w.Deadline > m.clock.now {
 				continue
 			}
-			j.takeOut(w.Run)
-			w.Ending, w.End = Finished, min(w.Start+w.Ran, maxTime)
+			ending := Finished
 			servedThroughout := w.Epoch == m.clock.epoch && m.clock.now-w.Deadline <= expirySlack
 			if servedThroughout {
-				w.Ending = Lost
+				ending = Lost
 			}
-			m.recordEnd(j, w.Run)
+			m.endSilentRun(j, w.Run, ending, w.Ran)
 		}
 		m.putJob(j)
 	}
+}
+
+// giveUp applies KindGiveUp.
+func (m *Machine) giveUp(c *Command) Status {
+	old := m.Job(c.Key)
+	run, known := old.WatchedRun(c.Notice.Watch)
+	if !known || run.Ending != 0 || c.Notice.Watch == 0 {
+		return NotCurrent
+	}
+	j := new(*old)
+	m.endSilentRun(j, run, c.Report.Ending, c.Notice.Ran)
+	m.putJob(j)
+	return Done
+}
+
+func (m *Machine) endSilentRun(j *Job, run Run, ending Ending, ran time.Duration) {
+	j.takeOut(run)
+	run.Ending, run.End = ending, min(run.Start+ran, maxTime)
+	m.recordEnd(j, run)
 }
 
 // stopWatched applies KindStop to a watched run.

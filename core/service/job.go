@@ -96,9 +96,12 @@ func (s *Service) ResetJob(key string, forget bool, done func(error)) {
 		return
 	}
 	cmd := lock.Command{Kind: lock.KindReset, Key: key}
-	if forget {
+	switch {
+	case forget && level >= lock.FleetLevel:
+		cmd.Kind, cmd.Wall = lock.KindRemove, now
+	case forget:
 		cmd.Kind = lock.KindForget
-	} else if level >= lock.ScheduleLevel {
+	case level >= lock.ScheduleLevel:
 		cmd.Kind, cmd.Wall = lock.KindClear, now
 		cmd.Options = &lock.Options{Schedule: lock.Schedule{Plan: restarted(j.Plan, now)}}
 	}

@@ -21,6 +21,8 @@ type jobRequest struct {
 	remarks remarks     // of a watched run
 }
 
+func (r *jobRequest) isReport() bool { return r.command.Notice != nil }
+
 func (r *jobRequest) refuse(why Refusal, out *outbox) {
 	out.deliver(r.session, &Answer{Outcome: Busy, Key: r.key, Owner: r.id, Ext: &wire.Fields{Code: why.String()}})
 }
@@ -53,11 +55,15 @@ func (s *Service) settleJobRequest(r *jobRequest, result *lock.Result) {
 	a := Answer{Outcome: Declared, Key: r.key, Owner: r.id, Ext: &r.fields}
 	switch {
 	case result.Status == lock.JobsFull:
-		a.Outcome, a.Ext = Failed, jobsFullFields
+		a.Outcome, a.Ext = Failed, s.table.jobsFull(&r.command)
 	case result.Status == lock.Exhausted:
 		s.end(r.session, EndNotActive, "")
 		return
-	case r.command.Kind == lock.KindWatch:
+	case r.isReport() && result.Status == lock.NoRecord:
+		a.Outcome, a.Ext = Failed, removedJobFields
+	case r.isReport() && result.Status == lock.Refused:
+		a.Outcome, a.Ext = Failed, displacedRunFields
+	case r.isReport():
 		a.Outcome, a.Token, a.Ext = Watched, result.Token, s.settleWatch(r, result)
 	}
 	s.out.deliver(r.session, &a)

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -15,6 +16,7 @@ type jobView struct {
 
 	earlierTick time.Duration // of an earlier attempt or report; 0 if the leader knows none
 	started     time.Duration // the request's start, as the leader's Unix time
+	isLate      bool          // it is a stored result, so the record may have moved on since its start
 }
 
 // viewJob returns a zero view for a request without a schedule. x may be nil.
@@ -27,7 +29,10 @@ func (s *Service) viewJob(c *Session, key string, x *wire.Fields) jobView {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	record := s.table.job(key)
-	return jobView{record: record, host: c.holder.Host(), earlierTick: s.earlierTick(key, record, x), started: s.table.clock.wall() - age}
+	return jobView{
+		record: record, host: c.holder.Host(),
+		earlierTick: s.earlierTick(key, record, x), started: s.table.clock.wall() - age, isLate: x.Ago != 0,
+	}
 }
 
 // earlierTick returns the tick of the watched run, waiter or grant that a request continues, or 0. record may be nil.
@@ -57,5 +62,21 @@ func (v jobView) isDelayedFor(tick time.Duration) bool {
 	if v.earlierTick != 0 {
 		return v.earlierTick == tick
 	}
+	if v.isLate {
+		return !v.hasEarlierRunFor(tick)
+	}
 	return v.record.AwaitsStart(v.host, tick, v.started)
+}
+
+// hasEarlierRunFor reports whether the machine had started the job for a tick before the request's start. If the record
+// doesn't show that, a late result must not use up the next tick.
+func (v jobView) hasEarlierRunFor(tick time.Duration) bool {
+	if v.record == nil {
+		return false
+	}
+	isEarlier := func(r lock.Run) bool {
+		isOwn := r.Token != 0 && lock.Holder{Name: r.Holder}.Host() == v.host
+		return isOwn && r.For == tick && r.Start < v.started
+	}
+	return slices.ContainsFunc(v.record.Runs, isEarlier) || slices.ContainsFunc(v.record.Current(), isEarlier)
 }

@@ -25,6 +25,23 @@ var sharedCooldownFields = &wire.Fields{
 var jobsFullFields = failure(wire.CodeJobsFull, "all %d job records are in use: "+
 	`remove those of former jobs with "ticketing jobs forget"`, lock.MaxJobs)
 
+var watchedJobsFullFields = failure(wire.CodeJobsFull, "all %d records for watched jobs are in use: "+
+	`remove those of former jobs with "ticketing jobs forget", or give some machines their own server`, lock.MaxWatchedJobs)
+
+var removedJobFields = failure(wire.CodeOutdated, "the job was forgotten or withdrawn after this run began, so the run is not recorded")
+
+var displacedRunFields = failure(wire.CodeOutdated, "this result was sent before, and many runs have followed: "+
+	"it is left out, because it may be recorded already")
+
+// jobsFull explains why a report or a declaration got no record.
+func (t *table) jobsFull(cmd *lock.Command) *wire.Fields {
+	locks := cmd.Declaration != nil && !cmd.Declaration.Watched
+	if locks || t.summary.Level < lock.FleetLevel {
+		return jobsFullFields
+	}
+	return watchedJobsFullFields
+}
+
 func failure(code, format string, args ...any) *wire.Fields {
 	return &wire.Fields{Code: code, Message: input.Truncate(fmt.Sprintf(format, args...), wire.MaxMessage)}
 }

@@ -76,6 +76,6 @@ func (p *proposal) about(end *lock.RunEnd) (*Session, remarks) {
 }
 
 func (r *jobRequest) reportsEndOf(end *lock.RunEnd) bool {
-	hasResult := r.command.Notice != nil && r.command.Report.Ending != 0
+	hasResult := r.isReport() && r.command.Report.Ending != 0
 	return hasResult && r.key == end.Key && r.command.Notice.Watch == end.Run.Watch && r.command.Report == end.Run.Report
 }

@@ -37,7 +37,7 @@ func (s *Service) nextEntry() time.Duration {
 	if !s.backlog.empty() || s.queues.ready.len > 0 || s.flight.lost {
 		return 0
 	}
-	next := s.watches.nextEnd()
+	next := min(s.watches.nextEnd(), s.signs.next())
 	deadline, running := s.table.proposer.NextDeadline() // of a lease, a cooldown, a pause or the grace period
 	if running {
 		next = min(next, deadline, s.table.nextOverdue())
@@ -64,6 +64,7 @@ func (s *Service) seal() {
 		s.flight.addOrder(s.table.overdueCommand(), nil)
 	}
 	s.backlog.moveOrders(&s.flight)
+	s.sealSilentRuns() // after the reports, so that a result that has arrived counts
 	s.sealTokenRequests()
 	s.sealGrants()
 }

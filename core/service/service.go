@@ -60,6 +60,7 @@ type Service struct {
 	claims   claims         // the same by claim
 	cancels  cancelIndex    // the same by session, key and owner
 	watches  watches        // the unanswered requests for the holders of a key
+	signs    signs          // the watched runs in progress
 	losses   losses         // explains grants that are not current
 	backlog  backlog        // the commands that wait for the next entry
 	flight   flight         // the entry in flight

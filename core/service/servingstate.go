@@ -120,6 +120,7 @@ func (s *Service) stepDown() {
 	}
 	s.flight.phase, s.flight.lost = idle, false
 	s.watches.refuseAll()
+	s.signs = signs{}
 	requests, orders, ofJobs := s.backlog.takeAll()
 	for i := range requests {
 		s.abandonTokenRequest(&requests[i], ErrNotServing)
@@ -174,6 +175,7 @@ func (s *Service) startServing(addr string) {
 		s.queues.regroupEnd = s.clock.now + Regroup
 		s.table.setSteadyClock()
 		s.recountSpaces()
+		s.adoptWatchedRuns()
 		s.profile.startTerm()
 	}
 	s.marks.missAll()

@@ -197,6 +197,7 @@ func (s *Service) recheckQueues() {
 	s.flight.lost = false
 	s.marks.missAll()
 	s.profile.readAllHolders()
+	s.adoptWatchedRuns()
 	for _, q := range s.queues.byKey {
 		s.skipPaused(q)
 		s.reschedule(q)

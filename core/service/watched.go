@@ -11,7 +11,10 @@ func (s *Service) ReportRun(c *Session, id uint64, key string, x *wire.Fields) {
 	r := &jobRequest{session: c, id: id, key: key, remarks: remarksOf(x)}
 	r.command = lock.Command{
 		Kind: lock.KindWatch, Key: key, Lease: x.Lease, Report: reportOf(x),
-		Options: &o.Options, Notice: &lock.Notice{Watch: x.Run, Ran: x.Waited},
+		Options: &o.Options, Notice: &lock.Notice{Watch: x.Run, Ran: x.Waited, Ago: x.Ago, Resent: x.Resent},
+	}
+	if x.Ago != 0 {
+		r.command.Kind = lock.KindReport // so that a lower level refuses it
 	}
 
 	s.lock(c)
@@ -20,11 +23,30 @@ func (s *Service) ReportRun(c *Session, id uint64, key string, x *wire.Fields) {
 	if !admitted {
 		return
 	}
+	if s.table.allows(lock.KindReport) { // the level is certain only now that the node serves
+		r.command.Kind = lock.KindReport
+	}
 	r.command.Holder, r.command.Wall = c.holder, s.table.clock.wall()
 	if o.run != nil {
 		s.table.prepareWatched(r, o)
 	}
-	s.proposeJobRequest(r)
+
+	run, isKnown := s.runOfSign(&r.command)
+	if !isKnown {
+		s.proposeJobRequest(r)
+		return
+	}
+	s.noteSign(&r.command)
+	s.out.deliver(c, &Answer{Outcome: Watched, Key: key, Owner: id, Token: run.Token, Ext: s.table.answerToReport(r, &run)})
+}
+
+// runOfSign returns the run of a report that only says that the run goes on, if the table has nothing to learn from that.
+func (s *Service) runOfSign(report *lock.Command) (run lock.Run, found bool) {
+	id := runID{report.Key, report.Notice.Watch}
+	if report.Report.Ending != 0 || s.signs.byRun[id] == nil {
+		return lock.Run{}, false
+	}
+	return s.table.runInProgress(id)
 }
 
 // prepareWatched completes the report of a run with a period. If an acquire with that period would be rejected, the
@@ -37,9 +59,17 @@ func (t *table) prepareWatched(r *jobRequest, o *options) {
 		return
 	}
 
-	t.completeRun(r.key, o, cmd.Holder, cmd.Notice.Ran)
-	r.fields.JobInfo = o.run.info
-	started := cmd.Wall - cmd.Notice.Ran
+	age := cmd.Notice.Ran + cmd.Notice.Ago
+	started := cmd.Wall - age
+	isOvertaken := cmd.Kind == lock.KindReport && j.UsedBetween(started, cmd.Wall)
+	if isOvertaken && o.Plan.ID != 0 && o.Plan.Same(&j.Plan) {
+		o.Plan.LateAfter = j.Plan.LateAfter
+		o.Plan = askedFor(o.Plan, o.run.ticks, o.run.period)
+	}
+	t.completeRun(r.key, o, cmd.Holder, age)
+	if !isOvertaken { // otherwise it replaces no schedule, and starts no conflict
+		r.fields.JobInfo = o.run.info
+	}
 	if j.Prevents(&o.Schedule) != lock.Skipped {
 		return
 	}
@@ -54,17 +84,27 @@ func (t *table) prepareWatched(r *jobRequest, o *options) {
 
 // settleWatch returns the fields of the answer to a report that the table has recorded.
 func (s *Service) settleWatch(r *jobRequest, result *lock.Result) *wire.Fields {
-	x := &r.fields
-	run, _ := s.table.job(r.key).WatchedRun(r.command.Notice.Watch)
-	addTick(x, &run)
+	id := runID{r.key, r.command.Notice.Watch}
+	run, known := s.table.job(r.key).WatchedRun(id.id)
+	switch {
+	case run.Ending != 0:
+		s.signs.remove(id)
+		s.events.output(r.key, run, r.remarks.output)
+	case known && r.command.Kind == lock.KindReport:
+		s.noteSign(&r.command)
+	}
 	if result.Job && run.Ending.Success() {
 		s.skipDone(r.key)
 	}
-	if run.Ending != 0 {
-		s.events.output(r.key, run, r.remarks.output)
-	}
+	return s.table.answerToReport(r, &run)
+}
+
+// answerToReport completes the fields of the answer. run is as the record has it, and may be zero.
+func (t *table) answerToReport(r *jobRequest, run *lock.Run) *wire.Fields {
+	x := &r.fields
+	addTick(x, run)
 	if run.Stopped.At != 0 {
 		return withStop(x, &run.Stopped)
 	}
-	return withPause(x, s.table.pause(r.key))
+	return withPause(x, t.pause(r.key))
 }

@@ -193,6 +193,8 @@ func TestAWatchedRunThatEndsWhileTheLeaderIsSuspendedHasAnUnknownResult(t *testi
 		b.send(1, "other", wire.Fields{}) // its entry stays in flight
 		w.sleep(2 * watchedLease)
 		w.commitAll()
+		w.wantJob(jobs.Running, "running")
+		w.pass(watchedLease)
 		w.wantJob(jobs.Finished, "finished")
 	})
 }
