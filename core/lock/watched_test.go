@@ -97,7 +97,7 @@ func randomJobCommand(r *rand.Rand, m *Machine, wall time.Duration) Command {
 	if current := m.Job(c.Key).Current(); len(current) > 0 {
 		token = current[r.IntN(len(current))].Token
 	}
-	switch r.IntN(12) {
+	switch r.IntN(14) {
 	case 0, 1:
 		c.Kind, c.Attempt = KindRun, 1
 		c.Claim[0], c.Claim[1] = byte(r.Uint32()), 1
@@ -110,10 +110,16 @@ func randomJobCommand(r *rand.Rand, m *Machine, wall time.Duration) Command {
 	case 6:
 		c = Command{Kind: KindStop, Key: c.Key, Token: token, Wall: wall, Cause: new(Cause), Cooldown: time.Duration(r.IntN(2)) * time.Second}
 	case 7:
-		c.Kind = []Kind{KindClear, KindForget}[r.IntN(2)]
+		c.Kind = []Kind{KindClear, KindForget, KindRemove}[r.IntN(3)]
+	case 8:
+		silent := &Notice{Watch: 1 + uint64(wall/time.Minute) + r.Uint64N(4), Ran: time.Second}
+		c = Command{Kind: KindGiveUp, Key: c.Key, Notice: silent, Report: Report{Ending: Finished + Ending(r.IntN(2))}}
 	default:
 		c.Kind, c.Notice = KindWatch, &Notice{Watch: 1 + uint64(wall/time.Minute) + r.Uint64N(4), Ran: time.Duration(r.IntN(9)) * time.Second}
 		c.Report.Ending = Ending(r.IntN(5) % 3)
+		if r.IntN(3) > 0 {
+			c.Kind, c.Notice.Ago, c.Notice.Resent = KindReport, time.Duration(r.IntN(2)*r.IntN(600))*time.Second, r.IntN(2) == 0
+		}
 	}
 	return c
 }
