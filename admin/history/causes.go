@@ -10,7 +10,7 @@ import (
 
 const (
 	// reportSlack is how long before an outage the last report of a watched run can be. They come each second, so after a
-	// longer silence its machine had failed.
+	// longer silence its machine had failed. From lock.FleetLevel on, the run ends with the outage instead.
 	reportSlack = 3 * time.Second
 	// requestSlack is how far the times of one request may differ in the history and in a job's record, in µs.
 	requestSlack = 2e6
@@ -71,7 +71,7 @@ func (c *Causes) OutageOfGrant(token uint64) (id string, times lock.Outage) {
 // OutageOfReports is like OutageOfGrant, for a watched run whose reports have ended at a Unix time without a result. The
 // lock table has already found that no single leader was there to take them.
 func (c *Causes) OutageOfReports(last time.Duration) (id string, times lock.Outage) {
-	return c.OutageDuring(last, last+reportSlack)
+	return c.OutageDuring(last-reportSlack, last+reportSlack)
 }
 
 // OutageDuring is like OutageOfGrant, for the longest outage that overlaps a range of Unix times.

@@ -28,13 +28,15 @@ type conn struct {
 	closed  bool
 	broken  bool                         // the node's process has ended
 	pending map[*Operation]chan struct{} // closed when the operation has its outcome
+	reply   chan service.Answer          // for the one report that the connection carries instead; may be nil
 	delayed []func()                     // messages of a paused node
 }
 
-// request is an operation, or the cancel of an acquire.
+// request is an operation, the cancel of an acquire, or the report of a watched run.
 type request struct {
 	*Operation
 	cancel bool
+	report *wire.Fields // then the operation has only its key
 }
 
 // dial connects a client to a node. It returns errDown if the node is not running.
@@ -73,6 +75,9 @@ func (c *conn) read() {
 			continue
 		}
 		switch s := c.run.service; {
+		case o.report != nil:
+			s.ReportRun(c.session, 1, o.Key, o.report)
+			continue
 		case o.cancel:
 			s.Cancel(c.session, o.Key, o.Owner)
 			continue
@@ -123,6 +128,17 @@ func (c *conn) send(o *Operation) <-chan struct{} {
 	c.pending[o] = decided
 	c.requests <- request{Operation: o}
 	return decided
+}
+
+// sendReport sends the report of a watched run, and returns the channel for its answer. It is no part of the history.
+func (c *conn) sendReport(key string, x *wire.Fields) <-chan service.Answer {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.reply = make(chan service.Answer, 1)
+	if !c.closed {
+		c.requests <- request{Operation: &Operation{Key: key}, report: x}
+	}
+	return c.reply
 }
 
 // cancel sends a cancel for an acquire. The acquire then gets its outcome as usual.
@@ -208,6 +224,10 @@ func (c *conn) Deliver(a service.Answer) { c.deliver(func() { c.answer(a) }) }
 func (c *conn) answer(a service.Answer) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.reply != nil {
+		c.reply <- a
+		return
+	}
 	for o, decided := range c.pending {
 		if o.isAnsweredBy(&a) {
 			if a.Ext != nil {

@@ -63,6 +63,8 @@ type Ledger struct {
 	stored  *writeTimes
 	durable func(index uint64, data []byte) error // returns an error if no majority has the entry on disk
 
+	watchBook watchBook // has its own lock
+
 	mu         sync.Mutex
 	entries    map[uint64]*entry
 	last       uint64 // index
@@ -251,6 +253,7 @@ func (l *Ledger) append(node string, index uint64, data []byte, e *lock.Entry, o
 	if !sameOutcome(&own, out) {
 		l.violation("%s: outcome of entry %d: got %+v, want %+v", node, index, *out, own)
 	}
+	l.watchBook.noteEnds(own.Runs)
 	if len(e.Commands) > 0 && e.Commands[0].Kind == lock.KindRestore && out.Results[0].Status == lock.Done {
 		l.adopt(l.machine)
 	}

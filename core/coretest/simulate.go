@@ -54,6 +54,7 @@ func DefaultSimulation(seed uint64) Simulation {
 		Schedule: Schedule{Faults: faults, MaxCalm: 6 * time.Second, MaxLasts: 12 * time.Second},
 		Length:   time.Minute,
 	}
+	s.watchedJobs = seed%13 < 7
 	s.wildcards = seed%11 < 5
 	s.clockSteps = s.Claims && seed%7 < 3
 	if s.Options = seed%3 == 2; s.Options {
@@ -105,6 +106,9 @@ func (s Simulation) Run() (r Result) {
 	for key := 0; s.Options && key < jobKey; key++ {
 		clients.Go(func() { s.watch(working, c.NewClient(s.Clients+1+key), keyName(key)) })
 	}
+	for i := 0; s.watchedJobs && i < watchers; i++ {
+		clients.Go(func() { s.runWatched(working, c.NewClient(s.Clients+1+jobKey+i), fmt.Sprint("watched-", i/2)) })
+	}
 	if s.Options {
 		clients.Go(func() { c.intervene(working, rand.New(rand.NewPCG(s.Seed, 4))) })
 	}
@@ -133,7 +137,7 @@ func (s Simulation) Run() (r Result) {
 	operations := c.History.Operations()
 	r.Events, r.Lossy = c.Network.events.all(), c.Ledger.hasForked()
 	if !r.Lossy {
-		r.Err = errors.Join(checkCooldowns(operations, c.Ledger.Grants(), s.clockSteps), r.Err)
+		r.Err = errors.Join(checkCooldowns(operations, c.Ledger.Grants(), s.clockSteps), c.Ledger.watchBook.check(), r.Err)
 	}
 	r.Err = errors.Join(CheckAnswers(operations, c.Ledger.Grants()), c.Ledger.Err(), c.Network.rules.err(), r.Err,
 		checkPeriods(operations, r.Lossy), c.History.checkStops(r.Lossy),
@@ -221,7 +225,8 @@ func (s Simulation) checkRecovery(c *Cluster) error {
 	if open := c.Ledger.Open(); len(open) > 0 && !c.Ledger.hasForked() {
 		return fmt.Errorf("%s, token %d: still held after the end of its lease", open[0].Key, open[0].Token)
 	}
-	if err := errors.Join(await(settleTime, c.checkRecords), await(settleTime, c.checkQuotaIsFree)); err != nil {
+	err := errors.Join(await(settleTime, c.checkNoRunGoesOn), await(settleTime, c.checkRecords), await(settleTime, c.checkQuotaIsFree))
+	if err != nil {
 		return err
 	}
 	client := c.NewClient(s.Clients)

@@ -55,6 +55,7 @@ type proposer struct {
 }
 
 func (r proposer) Propose(e *lock.Entry) (*lock.Outcome, bool) {
+	r.run.checkGiveUps(e)
 	p := &proposal{by: r.run, opening: r.run.opening.Load()}
 	r.Read(func(m *lock.Machine) { p.level, p.skipped, p.identity = m.Level(), m.Skipped(), m.Identity() })
 

@@ -20,6 +20,8 @@ type Workload struct {
 	Claims   bool          // also use claims, minimums and cooldowns
 	Options  bool          // with Claims: also use slots, periods, observers, stops and pauses
 	Ticks    bool          // with Options: the job has two schedules instead of a period
+
+	watchedJobs bool // further machines report runs without a lock
 }
 
 // With Workload.Options, the keys before jobKey have mixed slots and an observer each.
