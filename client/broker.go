@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/clienthook"
 	"github.com/ticketing-io/ticketing/internal/follow"
 )
 
@@ -111,7 +112,9 @@ func New(cfg Config) (*Broker, error) {
 	if err != nil {
 		return nil, err
 	}
-	b.start()
+	if !clienthook.IsManual(&cfg) {
+		b.start()
+	}
 	return b, nil
 }
 

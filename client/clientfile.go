@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/ticketing-io/ticketing/internal/clientfile"
+	"github.com/ticketing-io/ticketing/internal/clienthook"
 	"github.com/ticketing-io/ticketing/internal/input"
 )
 
@@ -43,6 +44,9 @@ func (cfg *Config) useClientFile() error {
 
 	content, err := readClientFile(cfg.ClientFile, nil)
 	if err != nil {
+		content = clienthook.KnownFile(cfg)
+	}
+	if content == nil {
 		return err
 	}
 	path, err := filepath.Abs(cfg.ClientFile)

@@ -90,6 +90,7 @@ type Config struct {
 	// Deprecated: The broker cancels an acquire at its deadline, and keeps the session.
 	ReplyGrace *time.Duration
 
+	configHook
 	file    *clientFile     // nil without a client file
 	content clientfile.File // set by current, like stale
 	stale   error

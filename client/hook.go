@@ -7,15 +7,16 @@ import (
 	"github.com/ticketing-io/ticketing/internal/clienthook"
 )
 
-// Broker and Ticket embed their hooks under these names, so that the fields are unexported.
+// Broker, Config and Ticket embed their hooks under these names, so that the fields are unexported.
 type (
 	brokerHook = clienthook.BrokerHook[HoldOptions]
+	configHook = clienthook.ConfigHook
 	ticketHook = clienthook.TicketHook
 )
 
 // setHooks creates the hook of b, and the one that its tickets copy.
 func (b *Broker) setHooks() {
-	b.brokerHook = clienthook.NewBrokerHook(b.queryForCommand, b.termsOf)
+	b.brokerHook = clienthook.NewBrokerHook(b.queryForCommand, b.termsOf, linker{b})
 	if b.hasLogger {
 		b.hookOfTickets = clienthook.NewTicketHook(b.cfg.Logger)
 	}

@@ -67,7 +67,7 @@ func TestGuardStartsBeforeMostInitializers(t *testing.T) {
 func TestRunBuildsOnlyItsOwnCommand(t *testing.T) {
 	t.Parallel()
 	commands := rootFor(clitest.NewProgram(), []string{"run", "key", "--", "true"}).Commands()
-	if len(commands) != 2 || commands[0].Name() != job.GuardCommand || commands[1].Name() != "run" {
-		t.Errorf("got %d commands, want only run and its guard", len(commands))
+	if len(commands) != 3 || commands[0].Name() != job.GuardCommand || commands[1].Name() != "run" {
+		t.Errorf("got %d commands, want only run, its guard and its sender", len(commands))
 	}
 }

@@ -1,6 +1,6 @@
 // Package clienthook gives the commands what the Go library can do, but doesn't offer to its users.
 //
-// A client.Broker embeds a BrokerHook, and a client.Ticket a TicketHook, each under an unexported name. The hooks must have
+// A client.Broker, Config and Ticket each embed their hook under an unexported name. The hooks must have
 // no exported fields or methods, because those would become public. So only the functions of this package reach them.
 package clienthook
 
@@ -22,14 +22,16 @@ type Broker[Options any] interface {
 type BrokerHook[Options any] struct {
 	query func(context.Context, wire.Request) (*wire.Fields, error)
 	terms func(key string, options Options) (wire.Options, error)
+	links Linker
 }
 
-// NewBrokerHook returns a hook with a broker's implementations of Query and Terms.
+// NewBrokerHook returns a hook with a broker's implementations of Query, Terms and LinkerOf.
 func NewBrokerHook[Options any](
 	query func(context.Context, wire.Request) (*wire.Fields, error),
 	terms func(key string, options Options) (wire.Options, error),
+	links Linker,
 ) BrokerHook[Options] {
-	return BrokerHook[Options]{query: query, terms: terms}
+	return BrokerHook[Options]{query: query, terms: terms, links: links}
 }
 
 func (h *BrokerHook[Options]) hook() *BrokerHook[Options] { return h }
@@ -44,13 +46,13 @@ func Terms[Options any](b Broker[Options], key string, options Options) (wire.Op
 	return b.hook().terms(key, options)
 }
 
-// TransientError wraps an error of Query after which another attempt may succeed.
+// TransientError wraps an error of Query or Linker.Open after which another attempt may succeed.
 type TransientError struct{ Err error }
 
 func (e TransientError) Error() string { return e.Err.Error() }
 func (e TransientError) Unwrap() error { return e.Err }
 
-// WorthRetrying reports whether another attempt may succeed after an error of Query.
+// WorthRetrying reports whether another attempt may succeed after an error of Query or Linker.Open.
 func WorthRetrying(err error) bool {
 	_, transient := errors.AsType[TransientError](err)
 	return transient

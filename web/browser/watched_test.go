@@ -82,7 +82,7 @@ func TestDeclaredAndWatchedJobsAreShownAndStopped(t *testing.T) {
 		w.await(fmt.Sprintf(`/%s/s.test(document.querySelector('[data-job=%q]')?.innerText)`, pattern, key))
 	}
 	row("report", "running.*only watched")
-	newer := runJob(t, s, script, "report", "--watch-only", "--keep-output")
+	newer := runJob(t, s, script, "report", "--watch-only", "--lease=20s", "--keep-output")
 	row("report", "2 runs at once")
 	row("backup", "db-2 did not ask for the latest tick.*succeeded")
 	row("drifts", "conflict")

@@ -15,6 +15,7 @@ var ownLimits = map[string]string{
 	"internal/clientfile":                              "the client library must not link the TOML library; a file has 1 MiB and flat fields",
 	"internal/jsonbody":                                "it only looks for a syntax error, and builds no value",
 	"internal/legacy/fields.go":                        "it reads what this process has just encoded",
+	"internal/report":                                  "it reads its user's own files of 8 KiB, and a pipe from its parent",
 	"cmd/ticketing/internal/runcmd/job/guard_linux.go": "it reads a pipe from its own parent",
 	"cmd/ticketing/internal/server/support/filter.go":  "it decodes one string",
 	"core/internal/httpapi/value.go":                   "a body has 32 KiB at most and flat fields, and each pass costs throughput",

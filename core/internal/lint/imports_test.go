@@ -62,6 +62,7 @@ var layers = map[string][]string{
 	"internal/jobs":         {"core/lock", "core/display"},
 	"internal/manual":       {"docs", "dashboards"},
 	"internal/clienthook":   {"core/wire"},
+	"internal/report":       {"client", "core/wire"},
 
 	"cmd/ticketing":                 {commands},
 	commands:                        {commands, "client", "core", "telemetry", "admin", "web", "deploy"},

@@ -4,6 +4,8 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // Token returns the client's token, or "" without a TokenFile.
@@ -51,5 +53,6 @@ func (c *Cluster) env(addrs, urls string) []string {
 		"TICKETING_ADDR=" + addrs, "TICKETING_URL=" + urls,
 		"TICKETING_CLIENT_FILE=", "TICKETING_TOKEN=", "TICKETING_TOKEN_FILE=" + c.TokenFile,
 		"TICKETING_CA=" + c.CAFile, "TICKETING_CLIENT_CERT=" + c.CertFile, "TICKETING_CLIENT_KEY=" + c.KeyFile,
+		testenv.StateEnv(c.t),
 	}
 }

@@ -29,8 +29,10 @@ type Process struct {
 }
 
 // Run starts a program other than a server, such as a client. Log and Stdout have the outputs that cmd leaves nil.
+// Watched runs store their results in the test's testenv.StateDir.
 func Run(t testing.TB, cmd *exec.Cmd) *Process {
 	t.Helper()
+	cmd.Env = append(cmd.Environ(), testenv.StateEnv(t))
 	return run(t, strings.Join(cmd.Args, " "), cmd, nil)
 }
 

@@ -38,6 +38,7 @@ type Options struct {
 // It gives libfaketime to the loader, under cron's name. Cron's sendmail would inherit LD_PRELOAD, and fail for users other than root.
 const isolate = `set -e
 for dir in /run /dev/shm /var/spool/cron /etc/cron.d /etc/pam.d; do mount -t tmpfs -o mode=755 none $dir; done
+case $PWD in /var/tmp/*) ;; *) mount -t tmpfs -o ro none /var/tmp ;; esac # watched runs then store their results in TMPDIR
 mkdir -m 1730 /var/spool/cron/crontabs
 mount --bind crontab /etc/crontab
 printf '%s required pam_permit.so\n' auth account session >/etc/pam.d/cron

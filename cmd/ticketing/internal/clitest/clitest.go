@@ -38,8 +38,9 @@ func Main(m *testing.M) {
 	if err != nil {
 		panic(err)
 	}
-	defer os.RemoveAll(sockets)
+	defer testenv.RemoveWithSenders(sockets)
 	os.Setenv("XDG_RUNTIME_DIR", sockets)
+	os.Setenv(testenv.StateVariable, sockets) // for a watched run without the variables of its test
 
 	clearVariables()
 	m.Run()
@@ -48,7 +49,7 @@ func Main(m *testing.M) {
 // clearVariables removes the developer's variables that would choose a server, a zone or a user for the program, or
 // cause a warning.
 func clearVariables() {
-	for _, name := range []string{"CRON_TZ", "SUDO_USER", "TRACEPARENT", "TRACESTATE"} {
+	for _, name := range []string{"CRON_TZ", "INVOCATION_ID", "STATE_DIRECTORY", "SUDO_USER", "TRACEPARENT", "TRACESTATE"} {
 		os.Unsetenv(name)
 	}
 	for _, entry := range os.Environ() {

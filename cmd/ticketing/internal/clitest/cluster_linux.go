@@ -102,7 +102,7 @@ func (c *Cluster) Addrs() (addrs []string) {
 
 // Env implements Service with the running nodes.
 func (c *Cluster) Env(more ...string) []string {
-	return Address(strings.Join(c.Addrs(), ",")).Env(more...)
+	return append(Address(strings.Join(c.Addrs(), ",")).Env(testenv.StateEnv(c.T)), more...)
 }
 
 // Broker returns a broker for all running nodes. It is closed at the end of the test.

@@ -74,7 +74,9 @@ func (s *Server) StartAndWait() {
 }
 
 // Env implements Service.
-func (s *Server) Env(more ...string) []string { return Address(s.Addr).Env(more...) }
+func (s *Server) Env(more ...string) []string {
+	return append(Address(s.Addr).Env(testenv.StateEnv(s.T)), more...)
+}
 
 // OperatorEnv is env for the commands of operators too.
 func (s *Server) OperatorEnv() []string { return s.Env("TICKETING_ADMIN=" + s.AdminURL) }

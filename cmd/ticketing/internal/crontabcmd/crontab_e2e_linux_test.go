@@ -39,9 +39,9 @@ func newCronHome(t *testing.T) *cronHome {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { os.RemoveAll(dir) })
+	t.Cleanup(func() { testenv.RemoveWithSenders(dir) })
 	h := &cronHome{t, dir}
-	h.sh(`mkdir -m 755 bin cron.d; chmod 777 .; ln "$0" bin/ticketing || cp "$0" bin/ticketing; chmod 755 bin/ticketing`, clitest.Binary)
+	h.sh(`mkdir -m 755 bin cron.d; mkdir -m 1777 tmp; chmod 777 .; ln "$0" bin/ticketing || cp "$0" bin/ticketing; chmod 755 bin/ticketing`, clitest.Binary)
 	return h
 }
 
@@ -62,7 +62,7 @@ func (h *cronHome) write(name, text string) string {
 
 // variables returns the top of a crontab whose jobs use the directory.
 func (h *cronHome) variables() string {
-	return fmt.Sprintf("HOME=%[1]s\nPATH=%[1]s/bin:/usr/bin:/bin\nMAILTO=\"\"\n", h.dir)
+	return fmt.Sprintf("HOME=%[1]s\nTMPDIR=%[1]s/tmp\nPATH=%[1]s/bin:/usr/bin:/bin\nMAILTO=\"\"\n", h.dir)
 }
 
 // crontab runs "ticketing crontab" from bin.
@@ -107,7 +107,7 @@ for to; do :; done; sed '1,/^$/d' >"$(dirname "$(readlink "$0")")/../out.mail.$t
 )
 
 // slowServerLine is what run prints if a busy machine doesn't let it report within its second.
-var slowServerLine = regexp.MustCompile(`(?m)^ticketing run: the result of .* is not recorded, but.*\n`)
+var slowServerLine = regexp.MustCompile(`(?m)^ticketing run: the result of .* (is not|may not be) recorded, but.*\n`)
 
 // laterTwinLine is what the second of two equal lines prints, if the first has ended before it starts.
 var laterTwinLine = regexp.MustCompile(`(?m)^ticketing run: .* succeeded for this .* It ran all the same, because it is only watched.*\n`)
@@ -162,7 +162,7 @@ func TestWrappedLinesMeanTheSameToDebiansCron(t *testing.T) {
 	}
 
 	wrapped := h.crontab("", "wrap", file, "--addr", s.Addr)
-	wrappedOfUser := h.crontab(ofUser, "wrap", "--user", "daemon", "--addr", s.Addr, "--lock", "6")
+	wrappedOfUser := h.crontab(ofUser, "wrap", "--user", "daemon", "--addr", s.Addr, "--lock", "7")
 	if strings.Count(wrapped.Stdout, " --watch-only --schedule ") != len(lines) || wrappedOfUser.Code != exitcode.OK {
 		t.Fatalf("not all lines are wrapped: %v\n%v", wrapped, wrappedOfUser)
 	}

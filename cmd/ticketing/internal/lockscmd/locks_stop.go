@@ -19,12 +19,15 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
+	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
 const (
 	// stopWait is the default of --wait. It outlasts the default of run's --kill-after.
 	stopWait = 15 * time.Second
+	// watchedStopWait replaces it for a watched run, which learns of the stop from its next report.
+	watchedStopWait = wire.SignInterval + stopWait
 	// stopPoll is how often the command looks at the key while it waits.
 	stopPoll = 200 * time.Millisecond
 	// historyPolls is how many more times it looks if the history doesn't have the end of the grant yet.
@@ -101,9 +104,13 @@ func (f *stopFlags) run(ctx context.Context, c *admincli.Call) error {
 	result.Watched = slices.ContainsFunc(watchedRuns(&j), func(run table.Form) bool { return run.Token == holder.Token })
 	result.stillRuns = j.Watched
 	if !c.AsJSON {
-		if err := cli.PrintText(c.Stdout, "asked %s to stop, token %s", cli.Printable(result.Client), cli.Printable(result.Token)); err != nil {
+		err = cli.PrintText(c.Stdout, "%s", result.askedText())
+		if err != nil {
 			return err
 		}
+	}
+	if result.Watched && !c.Cmd.Flags().Changed("wait") {
+		f.wait = watchedStopWait
 	}
 	if err := result.await(ctx, c.Remote, f.wait); err != nil {
 		todo := "To see whether the work has ended: " + result.checkCommand()
@@ -252,6 +259,14 @@ func (s *stopResult) workHasEnded() bool {
 		return s.reportedItsEnd()
 	}
 	return s.Ended && s.End == string(events.Released)
+}
+
+func (s *stopResult) askedText() string {
+	text := fmt.Sprintf("asked %s to stop, token %s", cli.Printable(s.Client), cli.Printable(s.Token))
+	if s.Watched {
+		text += "\nthe request can take up to a minute to reach a watched run"
+	}
+	return text
 }
 
 func (s *stopResult) text() string {

@@ -10,5 +10,5 @@ import (
 
 // Commands returns the commands of this group.
 func Commands(p *cli.Program) []*cobra.Command {
-	return []*cobra.Command{newRun(p), newGuard(p)}
+	return []*cobra.Command{newRun(p), newGuard(p), newSender(p)}
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
@@ -42,11 +44,18 @@ type watchedJob struct {
 	gate string
 }
 
+// asUnderCron returns a command of run with its own session, wherever the tests run.
+func asUnderCron(s clitest.Service, args ...string) *exec.Cmd {
+	cmd := clitest.Command(s.Env(), append([]string{"run"}, args...)...)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	return cmd
+}
+
 func startWatchedJob(t *testing.T, s clitest.Service, key string, flags ...string) watchedJob {
 	gate := filepath.Join(t.TempDir(), "gate")
 	clitest.NoErrors(t, syscall.Mkfifo(gate, 0o600))
 	args := append([]string{key, "--watch-only"}, flags...)
-	r := startRun(t, s, append(args, "--", "sh", "-c", `echo began; read line <"$0"; exit 3`, gate)...)
+	r := &startedRun{testcluster.Run(t, asUnderCron(s, append(args, "--", "sh", "-c", `echo began; read line <"$0"; exit 3`, gate)...)), t}
 	r.AwaitStdout("began")
 	return watchedJob{r, gate}
 }
@@ -66,45 +75,6 @@ func wantOneLine(t *testing.T, stderr, text string) {
 	if strings.Count(stderr, "\n") != 1 || !strings.Contains(stderr, text) {
 		t.Errorf("got %q, want one line with %q", stderr, text)
 	}
-}
-
-func TestAWatchedJobSurvivesAServerThatIsDownBeforeDuringAndAfterIt(t *testing.T) {
-	t.Parallel()
-	c := clitest.StartCluster(t, 1, 0)
-	node := c.Serving()
-	server := clitest.Address(node.Addr) // the cluster's variables would lack a node that is down
-	during, after := startWatchedJob(t, server, "during", "--lease=2s"), startWatchedJob(t, server, "after")
-	awaitOutcome(c, "during", jobs.OutcomeRunning)
-	awaitOutcome(c, "after", jobs.OutcomeRunning)
-
-	node.Kill()
-	before := startWatchedJob(t, server, "before")
-	wantOneLine(t, after.end(), "is not recorded")
-	wantOneLine(t, startWatchedJob(t, server, "throughout").end(), "is not recorded")
-	node.Start()
-
-	for key, run := range map[string]watchedJob{"before": before, "during": during} {
-		awaitOutcome(c, key, jobs.OutcomeRunning)
-		run.end()
-		if got := awaitOutcome(c, key, "failed").Runs[0]; got.Code != 3 || !got.Watched || got.Duration < lastReportTime.Milliseconds() {
-			t.Errorf("%s: got %+v", key, got)
-		}
-	}
-	if j := awaitOutcome(c, "after", "finished"); j.State != jobs.Finished {
-		t.Errorf("got %+v", j)
-	}
-}
-
-func TestAFrozenServerDoesNotHoldAWatchedJobUp(t *testing.T) {
-	t.Parallel()
-	c := clitest.StartCluster(t, 1, 0)
-	node := c.Serving()
-	connected := startWatchedJob(t, clitest.Address(node.Addr), "k")
-	awaitOutcome(c, "k", jobs.OutcomeRunning)
-	node.Freeze()
-	defer node.Thaw()
-	wantOneLine(t, connected.end(), "no server answered")
-	wantOneLine(t, startWatchedJob(t, clitest.Address(node.Addr), "k").end(), "no server answered")
 }
 
 func TestTroubleCostsAWatchedJobOneLine(t *testing.T) {

@@ -52,7 +52,7 @@ func newRun(p *cli.Program) *cobra.Command {
 			lockcli.WarnOfKey(p, args[0])
 			r := &runner{p: p, flags: flags, key: args[0], argv: args[1:], startedAt: time.Now()}
 			if flags.WatchOnly {
-				return r.watch(cmd.Context())
+				return r.watch()
 			}
 			if err := r.findTick(); err != nil {
 				return err
@@ -66,6 +66,7 @@ func newRun(p *cli.Program) *cobra.Command {
 				fmt.Fprintln(p.Stderr, `ticketing run: setsid exits at once, so its program runs without the lock: use "setsid -w", or "setsid -f" for a daemon`)
 			}
 			err := r.run(lockcli.InTrace(cmd.Context(), p))
+			r.resumeReports()
 			if e, ok := errors.AsType[*cli.ExitCodeError](err); ok && e.Warning == nil {
 				r.end.PassOnCtrlC()
 			}

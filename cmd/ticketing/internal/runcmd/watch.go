@@ -1,7 +1,6 @@
 package runcmd
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -20,18 +19,18 @@ import (
 )
 
 // watch runs the command without the lock, and reports it. It returns the exit code.
-func (r *runner) watch(ctx context.Context) *cli.ExitCodeError {
+func (r *runner) watch() *cli.ExitCodeError {
 	badSchedule := r.findTick()
 	if badSchedule != nil {
 		r.flags.DropPeriod()
 	}
 
-	reports := r.startReporter(ctx)
+	stop, finish := r.startReports()
 	j := r.newJob(r.watchedEnviron())
-	j.Stop = reports.stopRequested
+	j.Stop = stop
 	end, err := r.runAlone(j)
 
-	trouble := reports.finish(r.watchedReport(end, err))
+	trouble := finish(r.watchedReport(end, err))
 	if trouble == "" && badSchedule != nil {
 		trouble = fmt.Sprintf("%q is recorded without its schedule: %v", r.key, badSchedule)
 	}

@@ -125,7 +125,7 @@ func TestAStopEndsAWatchedCommand(t *testing.T) {
 		{"--finishes-on-term", "succeeded 0", 0},
 	} {
 		key := fmt.Sprint("k", i)
-		r := startRun(t, c, key, "--watch-only", "--overdue", "1h", test.flag, "--", "sh", "-c", stopsCleanly)
+		r := startRun(t, c, key, "--watch-only", "--lease=20s", "--overdue", "1h", test.flag, "--", "sh", "-c", stopsCleanly)
 		pid := r.announced("pid")
 		testenv.Await(t, "the run", func() bool { return len(recordedRuns(c, key)) > 0 })
 		number, _ := strconv.Atoi(recordedRuns(c, key)[0].Token)

@@ -37,6 +37,7 @@ type Flags struct {
 	WatchOnly      bool
 	SuccessCodes   []int
 	Lease          time.Duration
+	LeaseGiven     bool
 	Wait           time.Duration // 0 means one attempt
 	WaitGiven      bool
 	try            bool
@@ -195,7 +196,7 @@ func (f *Flags) SkipsIfHeld() bool { return f.Cooldown > 0 && !f.Periodic() }
 
 // Check returns an error for invalid values. It also derives the values that depend on which flags were given.
 func (f *Flags) Check(given func(flag string) bool) error {
-	f.WaitGiven = given("wait")
+	f.WaitGiven, f.LeaseGiven = given("wait"), given("lease")
 	f.NoOverdue = given("overdue") && f.Overdue == 0 && f.Exclusive()
 	if f.try {
 		f.Wait = 0

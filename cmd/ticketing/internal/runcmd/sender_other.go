@@ -1,0 +1,15 @@
+//go:build !linux
+
+package runcmd
+
+import (
+	"errors"
+
+	"github.com/ticketing-io/ticketing/internal/report"
+)
+
+// startSender fails, because no job can run here.
+func (r *runner) startSender(report.Order) error { return errors.New("run requires Linux") }
+
+// senderRisk returns "", because the error of startSender says it all.
+func (r *runner) senderRisk() string { return "" }

@@ -1,0 +1,191 @@
+package report
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+)
+
+// The times after the end of a run.
+const (
+	// handOverTime is when a result goes to the store if no server has answered.
+	handOverTime = 600 * time.Millisecond
+	// resultTime replaces it if the result can't be stored, or its sender may not survive.
+	resultTime = 800 * time.Millisecond
+	// finishTime is when Finish returns, whatever hangs. With the exit, it stays below a second.
+	finishTime = 920 * time.Millisecond
+	// unwindTime is how long a cancelled goroutine gets to end, and to say why it has failed.
+	unwindTime = 30 * time.Millisecond
+)
+
+// useStore recalls the cluster. It then delivers what a dead sender has left, until the run ends.
+func (r *Reporter) useStore(to *servers) {
+	defer close(r.helped)
+	s, err := createStore(r.machine.Dirs)
+	var earlier cluster
+	if err == nil {
+		s.recall(entry(to.destination()+kindCluster), &earlier)
+	}
+	r.update(func(p *progress) { p.store, p.storeErr, p.earlier = s, err, earlier })
+	close(r.recalled)
+	if err != nil || len(s.results(to.destination())) == 0 {
+		return
+	}
+
+	helper := &sender{Order: r.machine.order(s, to), store: s, known: earlier}
+	_ = helper.run(r.helping, 0) // the sender that Finish starts takes over
+}
+
+func (r *Reporter) rememberCluster() {
+	p := r.snapshot()
+	isNews := p.seen != cluster{} && p.seen != p.earlier
+	if isNews && p.store != nil {
+		p.store.remember(entry(p.servers.destination()+kindCluster), p.seen)
+		r.update(func(now *progress) { now.earlier = p.seen })
+	}
+}
+
+// canStore reports whether a result may be left to a sender.
+func (p *progress) canStore() bool { return p.store != nil && !p.cluster().isOlder() }
+
+// Finish reports the end of the run, and returns within a second. It returns the line that the job's author must read, or "".
+func (r *Reporter) Finish(outcome client.ReleaseOptions) string {
+	began := time.Now()
+	r.outcome, r.ended = outcome, r.machine.clock.now()
+	r.endRun()
+
+	line, inTime := within(finishTime, func(say func(string) bool) { r.settle(began, say) })
+	if inTime {
+		return line
+	}
+	p := r.snapshot()
+	switch {
+	case p.delivered:
+		return p.warning
+	case p.canStore():
+		return fmt.Sprintf("the result of %q may not be recorded, but the command was not affected: %s did not respond in time",
+			r.run.Key, p.store.dir())
+	}
+	return r.notRecorded(&p)
+}
+
+// within returns what work says, once work has ended or its time is over. say reports whether the caller has received the line.
+func within(limit time.Duration, work func(say func(line string) bool)) (line string, inTime bool) {
+	said, ended, left := make(chan string), make(chan struct{}), make(chan struct{})
+	defer close(left)
+	go func() {
+		defer close(ended)
+		work(func(line string) bool {
+			select {
+			case said <- line:
+				return true
+			case <-left:
+				return false
+			}
+		})
+	}()
+
+	timeout := time.After(limit)
+	for {
+		select {
+		case line = <-said:
+			inTime = true
+		case <-ended:
+			return line, inTime
+		case <-timeout:
+			return line, inTime
+		}
+	}
+}
+
+// settle waits for the result's answer, or stores the result.
+func (r *Reporter) settle(began time.Time, say func(string) bool) {
+	p := r.endReports(began)
+	if p.store == nil {
+		say(r.verdict(&p))
+		return
+	}
+	defer p.store.close()
+
+	b := backlog{machine: &r.machine, store: p.store, order: r.machine.order(p.store, p.servers), now: r.ended}
+	own := r.verdict(&p)
+	mayArriveLater := !p.delivered && !isFinal(p.err)
+	switch {
+	case mayArriveLater && p.canStore():
+		stored, err := p.store.put(b.order.destination, r.result(&p), p.resent)
+		b.order.unsynced, b.cause, own = stored, p.err, p.warning
+		if err != nil {
+			p.storeErr = err
+			b.order.unsynced, own = "", r.notRecorded(&p)
+		}
+	case mayArriveLater && p.seen == cluster{}:
+		b.needsLook = true
+	}
+	b.isReachable = p.delivered
+	r.rememberCluster()
+	b.settle(own, say)
+}
+
+// endReports returns the progress when the run sends nothing any more.
+func (r *Reporter) endReports(began time.Time) progress {
+	await(r.reported, handOverTime)
+	p := r.snapshot()
+	deadline := began.Add(handOverTime)
+	if !p.canStore() || r.machine.SenderRisk != "" {
+		deadline = began.Add(resultTime)
+	}
+	await(r.reported, time.Until(deadline))
+	r.giveUp()
+	await(r.reported, unwindTime)
+
+	p = r.snapshot()
+	if p.servers == nil {
+		r.stopHelp()
+		return p
+	}
+	if p.delivered && r.machine.SenderRisk != "" { // only runs deliver here
+		await(r.helped, time.Until(deadline))
+	}
+	r.stopHelp()
+	await(r.helped, finishTime) // until then, it has the lock that the next sender needs
+	return r.snapshot()
+}
+
+func await(done <-chan struct{}, limit time.Duration) {
+	select {
+	case <-done:
+	case <-time.After(limit):
+	}
+}
+
+// verdict returns the line for a result that is not stored.
+func (r *Reporter) verdict(p *progress) string {
+	if p.delivered {
+		return p.warning
+	}
+	return r.notRecorded(p)
+}
+
+var errNoAnswer = errors.New("no server answered in time")
+
+func (r *Reporter) notRecorded(p *progress) string {
+	err := p.err
+	if !isFinal(err) {
+		err = errors.Join(errNoAnswer, err, p.storeErr)
+	}
+	return NotRecorded(r.run.Key, err)
+}
+
+// NotRecorded returns the line for a run whose result is lost.
+func NotRecorded(key string, why error) string {
+	return fmt.Sprintf("the result of %q is not recorded, but the command was not affected: %v", key, why)
+}
+
+// joinLines joins the texts that are not empty.
+func joinLines(texts ...string) string {
+	return strings.Join(slices.DeleteFunc(texts, func(t string) bool { return t == "" }), "; ")
+}

@@ -1,0 +1,33 @@
+// Package report tells a server about watched runs. It sends their signs of life and their results, and stores a result that
+// no server takes in time. DESIGN.md explains the rules.
+//
+// It has no global state, so one process can play many machines:
+//
+//	m := report.Machine{Client: client.Config{ClientFile: file, Name: "web-1 job[1]"}, Dirs: []string{dir}}
+//	m.StartSender = func(o report.Order) error { go report.Send(ctx, o); return nil }
+//	r := m.Start(report.Run{Key: "backup@web-1", Job: client.HoldOptions{Schedule: "@daily", StartedAt: time.Now()}})
+//	line := r.Finish(client.ReleaseOptions{Outcome: client.Succeeded})
+package report
+
+import (
+	"github.com/ticketing-io/ticketing/client"
+)
+
+// Machine is what the runs of one user on one machine share.
+type Machine struct {
+	// Client names the servers and the credentials. Its Name is the one under which admins see the run.
+	Client client.Config
+	// Dirs are the places for the store. The first one that is private and writable is used. See StoreDirs.
+	Dirs []string
+	// StartSender starts Send so that it outlives the run, and doesn't wait for its end.
+	StartSender func(Order) error
+	// SenderRisk says why a sender may end with the run, or is "". With a risk, each stored result costs a line.
+	SenderRisk string
+
+	clock clock
+}
+
+// order returns the order for a sender of these servers.
+func (m *Machine) order(s *store, to *servers) Order {
+	return Order{dir: s.dir(), client: to.config, file: to.file, destination: to.destination(), clock: m.clock}
+}
