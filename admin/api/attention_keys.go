@@ -44,14 +44,13 @@ func (x badJob) compare(y badJob) int {
 func (s *survey) addJobs() {
 	now := time.Now()
 	var bad []badJob
-	for _, record := range s.api.allJobs() {
-		if !s.within.Contains(record.Key) {
+	for _, j := range s.api.jobStatuses() {
+		if !j.State.Bad() || !s.within.Contains(j.Key) {
 			continue
 		}
-		state := jobs.StateOf(record, now)
-		hangsInDeadlock := s.explained[record.Key] && jobs.IsSlow(record, now)
-		if state.Bad() && !hangsInDeadlock {
-			bad = append(bad, badJob{record, state, jobs.Alerting(record, now)})
+		hangsInDeadlock := j.Slow && s.explained[j.Key]
+		if !hangsInDeadlock {
+			bad = append(bad, badJob{j.Job, j.State, j.Alerting()})
 		}
 	}
 	slices.SortFunc(bad, badJob.compare)

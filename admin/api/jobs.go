@@ -14,11 +14,13 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/jobs/board"
 )
 
 // jobRecords is the optional part of Locks that has the jobs.
 type jobRecords interface {
-	jobs.Records
+	Jobs() []*lock.Job
+	Job(key string) *lock.Job
 	ResetJob(key string, forget bool, done func(error))
 }
 
@@ -31,11 +33,25 @@ func (a *API) allJobs() []*lock.Job {
 	return nil
 }
 
+// jobBoard is the optional part of Locks that keeps the status of all jobs. Without it, each request evaluates them.
+type jobBoard interface{ Look() []*jobs.Status }
+
+var _ jobBoard = (*board.Board)(nil)
+
+// jobStatuses returns the status of all jobs. The caller must not change the list.
+func (a *API) jobStatuses() []*jobs.Status {
+	b, hasBoard := a.Locks.(jobBoard)
+	if hasBoard {
+		return b.Look()
+	}
+	return board.Of(a.allJobs(), jobs.Leader{})
+}
+
 // recordsOf is jobs.Records, also for Locks without any.
 type recordsOf struct{ api *API }
 
-// Jobs returns all records.
-func (r recordsOf) Jobs() []*lock.Job { return r.api.allJobs() }
+// Statuses returns the status of all jobs.
+func (r recordsOf) Statuses() []*jobs.Status { return r.api.jobStatuses() }
 
 // Job returns the record of a key, or nil.
 func (r recordsOf) Job(key string) *lock.Job { return r.api.jobOf(key) }

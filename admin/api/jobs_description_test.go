@@ -97,7 +97,7 @@ func TestJobsWithSchedulesMatchTheDescription(t *testing.T) {
 	check("/jobs", "")
 	for _, j := range records {
 		check("/job", "?key="+j.Key)
-		state := jobs.StateOf(j, time.Now())
+		state := jobs.Describe(j, time.Now()).State
 		if string(state) != j.Key {
 			t.Errorf("the job %q is %s", j.Key, state)
 		}

@@ -160,8 +160,9 @@ func (a *API) overview(w http.ResponseWriter, r *http.Request) error {
 	a.addFailedWebhook(&f.Health)
 	a.addLostGrants(&f.Health)
 	a.addTokensAhead(&f.Health)
-	if all := a.allJobs(); len(all) > 0 {
-		f.Jobs, f.Health.Jobs = jobs.Survey(all, time.Now())
+	all := a.jobStatuses()
+	if len(all) > 0 {
+		f.Jobs, f.Health.Jobs = jobs.Survey(all)
 	}
 	f.Namespaces = a.fullestNamespaces()
 	for _, l := range a.longestWaits(longestRows) {

@@ -5,12 +5,10 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/table"
-	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/scope"
 )
@@ -167,9 +165,9 @@ func (a *API) teamOf(u access.User, outage bool) (*Team, error) {
 	}
 
 	mine := scope.Of(all, t.Manages)
-	records := slices.DeleteFunc(slices.Clone(a.allJobs()), func(j *lock.Job) bool { return !mine.Contains(j.Key) })
+	records := slices.DeleteFunc(slices.Clone(a.jobStatuses()), func(j *jobs.Status) bool { return !mine.Contains(j.Key) })
 	if len(records) > 0 {
-		t.Jobs, t.Alerts = jobs.Survey(records, time.Now())
+		t.Jobs, t.Alerts = jobs.Survey(records)
 	}
 	var err error
 	t.Contended, t.Standbys, err = a.contendedKeys(mine)

@@ -13,8 +13,8 @@ import (
 	"github.com/ticketing-io/ticketing/internal/bounded"
 )
 
-// maxAnswer is the limit for the answer to Ask in bytes.
-const maxAnswer = 16 << 20
+// maxAnswer is the limit for the answer to Ask in bytes. The largest is a ledger of the webhook with a problem of each job.
+const maxAnswer = 48 << 20
 
 // memberKey is the context key of the node to dial.
 type memberKey struct{}

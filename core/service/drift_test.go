@@ -244,7 +244,7 @@ func TestATryBehindTheLastRunRaisesNoAlertUntilThatIsSlow(t *testing.T) {
 			w.pass(time.Minute)
 		}
 		overlap(jobs.Running)
-		if setback := jobs.LastSetback(w.s.Job("k"), time.Now()); setback.Ending != 0 {
+		if setback := jobs.Evaluate(w.s.Job("k"), &jobs.Leader{}, jobs.At(time.Now())).Setback; setback.Ending != 0 {
 			t.Errorf("got %+v", setback)
 		}
 	})

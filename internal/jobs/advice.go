@@ -56,7 +56,7 @@ func slowAdvice(j *lock.Job) []Step {
 }
 
 func stateAdvice(j *lock.Job, state State, now time.Time) []Step {
-	ran, missed := lastRuns(j, now)
+	ran, missed := lastRuns(j, At(now))
 	switch state {
 	case Impossible:
 		return []Step{{"If the clocks are right now:", "ticketing jobs reset KEY"}}

@@ -4,24 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// Alerting reports whether a job needs attention, as the health and the lists show it. Judge decides whether that is worth a page.
-func Alerting(j *lock.Job, now time.Time) bool {
-	state, slow := Problems(j, now)
-	return state != "" || slow
-}
-
-// Problems returns why a job raises an alert: a bad state other than Slow, or "", and whether its run is too long.
-// A pause hides both. The job's AlertAfter only delays the alerts for periods without a success.
-func Problems(j *lock.Job, now time.Time) (state State, slow bool) {
-	return problems(j, StateOf(j, now), now)
-}
-
-func problems(j *lock.Job, state State, now time.Time) (State, bool) {
+// problems returns the Problem and Slow of a Status.
+func problems(j *lock.Job, state State, now *Clock) (State, bool) {
 	if !state.Bad() {
 		return "", false
 	}
@@ -33,7 +21,7 @@ func problems(j *lock.Job, state State, now time.Time) (State, bool) {
 	case tolerated, state == Slow:
 		state = ""
 	}
-	return state, IsSlow(j, now)
+	return state, isSlow(j, now)
 }
 
 // Alerts sums up the jobs that raise an alert. It names no keys.
@@ -44,15 +32,12 @@ type Alerts struct {
 }
 
 // Survey counts all jobs by their state, and sums up those that raise an alert. The sum is nil if none does.
-func Survey(list []*lock.Job, now time.Time) (Counts, *Alerts) {
-	all, sum := Count(nil, now), Alerts{States: Counts{}}
-	for _, j := range list {
-		state := StateOf(j, now)
-		all[state]++
-		problem, slow := problems(j, state, now)
-		if problem != "" || slow {
+func Survey(list []*Status) (Counts, *Alerts) {
+	all, sum := Count(list), Alerts{States: Counts{}}
+	for _, s := range list {
+		if s.Alerting() {
 			sum.Alerting++
-			sum.States[cmp.Or(problem, Slow)]++
+			sum.States[cmp.Or(s.Problem, Slow)]++
 		}
 	}
 	if sum.Alerting == 0 {

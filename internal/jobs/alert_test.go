@@ -30,8 +30,9 @@ func (w *table) resume(at string) {
 
 func (w *table) wantProblems(at string, state State, slow bool) {
 	w.t.Helper()
-	gotState, gotSlow := Problems(w.record(), w.time(at))
-	if gotState != state || gotSlow != slow || Alerting(w.record(), w.time(at)) != (state != "" || slow) {
+	status := statusAt(w.record(), w.time(at))
+	gotState, gotSlow := status.Problem, status.Slow
+	if gotState != state || gotSlow != slow || status.Alerting() != (state != "" || slow) {
 		w.t.Errorf("at %s: got %q and slow %t, want %q and %t", at, gotState, gotSlow, state, slow)
 	}
 }
@@ -144,7 +145,7 @@ func TestASkippedPeriodIsReportedWhenThePauseEnds(t *testing.T) {
 
 		w.run(q, "3 03:01", lock.Succeeded)
 		w.wantProblems("3 03:02", "", false)
-		if !Tolerates(w.record(), LastSetback(w.record(), w.time("3 03:02"))) {
+		if !Tolerates(w.record(), statusAt(w.record(), w.time("3 03:02")).Setback) {
 			t.Error("a skipped period is reported although a success has followed")
 		}
 	}
@@ -212,7 +213,7 @@ func TestAlertAfterDoesNotHideAHungRetry(t *testing.T) {
 	w.start(nightly, "1 02:01", alerts)
 	w.wantProblems("1 02:03", "", true)
 	w.want("1 02:03", Failing, "failed running", "still running for 2m, longer than its limit of 1m; before that: failed")
-	_, sum := Survey([]*lock.Job{w.record(), daily(on(1, lock.Failed))}, w.time("1 02:03"))
+	_, sum := Survey([]*Status{statusAt(w.record(), w.time("1 02:03")), statusAt(daily(on(1, lock.Failed)), w.time("1 02:03"))})
 	if sum.Message != "2 jobs need attention (1 failing, 1 slow)" {
 		t.Errorf("got %+v", sum)
 	}

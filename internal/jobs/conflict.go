@@ -8,7 +8,9 @@ import (
 )
 
 // inConflict reports whether a job's machines disagree about its schedule, or its scheduler does.
-func inConflict(j *lock.Job, now time.Time) bool { return j.Rival(unix(now)) != nil || j.Drifts() }
+func inConflict(j *lock.Job, now *Clock) bool {
+	return j.Drifts() || !now.turned(func(t time.Time) bool { return j.Rival(unix(t)) == nil })
+}
 
 // conflictReason names the two machines. One machine may have two jobs with one key, or a corrected crontab.
 func (f *Job) conflictReason(j *lock.Job) string {

@@ -39,7 +39,7 @@ func keepsCrashing(debts []debt) bool {
 
 // isSteadyService reports whether a job that is not expected to end has worked for long enough after its failures.
 // It will never have the success that ends them otherwise.
-func isSteadyService(j *lock.Job, debts []debt, now time.Time) bool {
+func isSteadyService(j *lock.Job, debts []debt, now *Clock) bool {
 	if len(debts) == 0 || !j.InProgress() {
 		return false
 	}
@@ -53,5 +53,5 @@ func isSteadyService(j *lock.Job, debts []debt, now time.Time) bool {
 			steady = max(steady, min(maxSteady, steadyFactor*(d.End-d.Start)))
 		}
 	}
-	return unix(now)-max(OldestRun(j).Start, j.LastFailure.End) >= steady
+	return now.Reached(max(OldestRun(j).Start, j.LastFailure.End) + steady)
 }

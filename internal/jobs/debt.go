@@ -39,7 +39,7 @@ func (d *debt) cause(j *lock.Job) State {
 }
 
 // debtsOf returns the debts of a record that has its stalled ticks, by their start.
-func debtsOf(j *lock.Job, now time.Time) []debt {
+func debtsOf(j *lock.Job, now *Clock) []debt {
 	entries, success := sinceSuccess(j, now)
 	var list []debt
 	for _, r := range entries {
@@ -63,7 +63,7 @@ func covers(success *lock.Run, from, periodEnd time.Duration) bool {
 
 // sinceSuccess returns the entries without a success that still count, and the success before them, which may be zero.
 // If the job has never reported an outcome, a run without one counts as a success.
-func sinceSuccess(j *lock.Job, now time.Time) (list []lock.Run, success lock.Run) {
+func sinceSuccess(j *lock.Job, now *Clock) (list []lock.Run, success lock.Run) {
 	ran, _ := lastRuns(j, now)
 	latest := latestPeriod(j, now)
 	success = cmp.Or(j.Done(), j.LastSuccess)
@@ -104,33 +104,65 @@ func failureDue(j *lock.Job, r *lock.Run) time.Duration {
 }
 
 // unaskedDebts returns the debts for ticks without a request: those before the latest request, and those after it.
-// It parses the schedule only if there are any.
-func unaskedDebts(j *lock.Job, success *lock.Run, now time.Time) (list []debt) {
-	settled := max(success.For, j.Done().For)
-	wasLate := j.Plan.ID != 0 && j.Unasked > max(settled, j.Plan.Since)
-	late, skipped := isLate(j, now), hasUnaskedPause(j)
-	if !wasLate && !late && !skipped {
+func unaskedDebts(j *lock.Job, success *lock.Run, now *Clock) (list []debt) {
+	if j.Plan.ID == 0 {
 		return nil
 	}
-
 	p := parsePlan(&j.Plan)
-	if p.ticks == nil && !late {
-		return nil
-	}
-	if p.ticks == nil {
+	late, skipped := isLate(j, now), hasUnaskedPause(j)
+	if p.ticks == nil && late {
 		return []debt{{lock.Run{Start: p.Next, For: p.Next}, Late, p.LateAt}}
 	}
-	if wasLate {
-		list = p.debts(j, success, Time(j.Unasked), p.before(firstAskedAfter(j, j.Unasked)))
+
+	settled := max(success.For, j.Done().For)
+	for _, g := range p.gaps(j, now) {
+		if unix(g.first) > settled {
+			list = append(list, p.debts(j, success, g.first, func(tick time.Time) bool { return tick.Before(g.next) })...)
+		}
 	}
 	if !late && !skipped {
 		return list
 	}
-	asked, last := p.asked(j, now), unix(p.lastDue(now))
-	if skipped { // its last tick may not be late yet
-		last = max(last, j.Pause.Until)
+	isOwed := func(tick time.Time) bool { // the last tick of a pause may not be late yet
+		return skipped && unix(tick) <= j.Pause.Until || p.isDue(tick, now)
 	}
-	return append(list, p.debts(j, success, asked[len(asked)-1].Next, Time(last))...)
+	asked := p.asked(j, now)
+	return append(list, p.debts(j, success, asked[len(asked)-1].Next, isOwed)...)
+}
+
+// gap is a series of ticks without a request.
+type gap struct {
+	first time.Time
+	next  time.Time // the tick that had a request again
+}
+
+// gaps returns the gaps under the job's schedule, oldest first. There are none if this node can't parse that.
+//
+// For a job with the lock, the record's Unasked says where the latest one begins. The results of a watched job arrive in any
+// order, and fill or split a gap. So its runs decide, and Unasked only adds the ticks before the first of them.
+func (p plan) gaps(j *lock.Job, now *Clock) (list []gap) {
+	if p.ticks == nil {
+		return nil
+	}
+	if j.Unasked > p.Since {
+		list = []gap{{Time(j.Unasked), firstAskedAfter(j, j.Unasked)}}
+	}
+	if !j.OnlyWatched {
+		return list
+	}
+
+	asked := p.asked(j, now)
+	isFilled := slices.ContainsFunc(entries(j), func(r lock.Run) bool { return r.For == j.Unasked })
+	precedesRuns := len(j.Runs) < lock.MaxRuns && j.Unasked < unix(asked[0].Tick)
+	if isFilled || !precedesRuns {
+		list = nil
+	}
+	for i, period := range asked[1:] {
+		if asked[i].Next.Before(period.Tick) {
+			list = append(list, gap{asked[i].Next, period.Tick})
+		}
+	}
+	return list
 }
 
 // firstAskedAfter returns the first tick after an earlier one for which the record has a request.
@@ -144,18 +176,15 @@ func firstAskedAfter(j *lock.Job, tick time.Duration) time.Time {
 	return Time(first)
 }
 
-// debts describes the ticks from first to last, which had no request. One debt stands for all ticks before the
+// debts describes the ticks from first on that are owed, which had no request. One debt stands for all ticks before the
 // last pause, one for those in it, and one for those after it.
-func (p plan) debts(j *lock.Job, success *lock.Run, first, last time.Time) (list []debt) {
+func (p plan) debts(j *lock.Job, success *lock.Run, first time.Time, isOwed func(tick time.Time) bool) (list []debt) {
 	if covers(success, unix(first), unix(p.ticks.Next(first))) {
 		first = p.ticks.Latest(Time(success.End))
 	}
-	for tick := first; !tick.IsZero() && !tick.After(last); {
+	for tick := first; !tick.IsZero() && isOwed(tick); {
 		at, next := unix(tick), unix(p.ticks.Next(tick))
-		d := debt{lock.Run{Start: at, For: at, PeriodEnd: next, Paused: InPause(j, at)}, Late, at + p.LateAfter}
-		if d.due >= next { // if the next tick's request arrives, one tick was lost, and nobody needs to act
-			d.due = next + startDelay
-		}
+		d := debt{lock.Run{Start: at, For: at, PeriodEnd: next, Paused: InPause(j, at)}, Late, tickDue(p.Plan, at, next)}
 		list = append(list, d)
 
 		switch {
@@ -168,4 +197,13 @@ func (p plan) debts(j *lock.Job, success *lock.Run, first, last time.Time) (list
 		}
 	}
 	return list
+}
+
+// tickDue returns when somebody must act for a tick without a request. next is the tick after it.
+func tickDue(p *lock.Plan, tick, next time.Duration) time.Duration {
+	due := tick + p.LateAfter
+	if next != 0 && due >= next { // if the next tick's request arrives, one tick was lost, and nobody needs to act
+		return next + startDelay
+	}
+	return due
 }

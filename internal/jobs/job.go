@@ -30,7 +30,7 @@ type Job struct {
 	Runs        []Run     `json:"runs"` // oldest first
 	Now         time.Time `json:"now"`  // by the server's clock
 
-	Alerting   bool      `json:"alerting"`                // see Alerting
+	Alerting   bool      `json:"alerting"`                // see Status.Alerting
 	AlertAfter int       `json:"alert_after,omitempty"`   // periods in a row without a success that raise an alert
 	WarnAfter  int64     `json:"warn_after_ms,omitempty"` // the limit in effect; 0 for none
 	SlowAt     time.Time `json:"slow_at,omitzero"`        // while it runs
@@ -50,9 +50,10 @@ func Describe(j *lock.Job, now time.Time) Job { return Explained(j, now, nil) }
 
 // Explained is Describe with the causes that the history knows. c may be nil.
 func Explained(j *lock.Job, now time.Time, c Causes) Job {
-	j = withStalledTicks(j, now)
+	clock := At(now)
+	j = withStalledTicks(j, clock)
 	f := Job{
-		Key: j.Key, State: StateOf(j, now), Overdue: j.Overdue.Milliseconds(), Created: Time(j.Created), Now: now.UTC().Truncate(time.Millisecond),
+		Key: j.Key, State: stateOf(j, clock), Overdue: j.Overdue.Milliseconds(), Created: Time(j.Created), Now: now.UTC().Truncate(time.Millisecond),
 		LastRun: describeEntry(j, lastRun(j), now, c), LastSuccess: RunOf(j.LastSuccess, now), LastFailure: describeEntry(j, j.LastFailure, now, c),
 	}
 	f.Watched, f.Machines = j.OnlyWatched, machinesOf(j)
@@ -75,14 +76,15 @@ func Explained(j *lock.Job, now time.Time, c Causes) Job {
 	if rival != nil {
 		f.Conflict = parsePlan(rival).describe(now)
 	}
-	if isPaused(j, now) {
+	if isPaused(j, clock) {
 		f.Pause = PauseOf(&j.Pause)
 	}
 	f.Stop = StopOf(new(stoppedRun(j).Stopped))
 	if j.AlertAfter > 1 {
 		f.AlertAfter = int(j.AlertAfter)
 	}
-	f.Alerting = Alerting(j, now)
+	problem, slow := problems(j, f.State, clock)
+	f.Alerting = problem != "" || slow
 	f.WarnAfter, f.SlowAt = WarnAfter(j).Milliseconds(), SlowAt(j)
 	f.Text, f.Detail = f.summary(j, now, c)
 	f.Advise(advice(j, f.State, now)...)

@@ -26,6 +26,8 @@ func on(d time.Duration, e lock.Ending) lock.Run {
 	return r
 }
 
+func statusAt(j *lock.Job, now time.Time) *Status { return new(Evaluate(j, &Leader{}, At(now))) }
+
 func daily(runs ...lock.Run) *lock.Job {
 	j := &lock.Job{Key: "report", Period: day, Zone: "Europe/London +00:00/+01:00", Created: day}
 	for _, r := range runs {
@@ -140,9 +142,12 @@ type records struct {
 	scans int
 }
 
-func (r *records) Jobs() []*lock.Job {
+func (r *records) Statuses() (list []*Status) {
 	r.scans++
-	return r.all
+	for _, j := range r.all {
+		list = append(list, statusAt(j, Time(2*day)))
+	}
+	return list
 }
 
 func (r *records) Job(key string) *lock.Job {

@@ -16,10 +16,10 @@ const maxCountedTicks = 100
 // roughOutage precedes the times of an outage in a record. They can be lock.Beat too early.
 const roughOutage = ": the server was unavailable from about "
 
-// isLate reports whether the time to ask for a tick has passed. All jobs are checked each second, so it parses
-// the schedule only if a machine without it may have asked.
-func isLate(j *lock.Job, now time.Time) bool {
-	if j.Plan.ID == 0 || !now.After(Time(j.Plan.LateAt)) {
+// isLate reports whether the time to ask for a tick has passed. It needs the schedule only if a machine without it
+// may have asked.
+func isLate(j *lock.Job, now *Clock) bool {
+	if j.Plan.ID == 0 || !now.Passed(shown(j.Plan.LateAt)) {
 		return false
 	}
 	mayHaveAsked := func(r lock.Run) bool { return r.For >= j.Plan.Next-period.MaxEarly }
@@ -28,12 +28,18 @@ func isLate(j *lock.Job, now time.Time) bool {
 	}
 	p := parsePlan(&j.Plan)
 	asked := p.asked(j, now)
-	return !asked[len(asked)-1].Next.After(p.lastDue(now))
+	return p.isDue(asked[len(asked)-1].Next, now)
 }
 
-// UnaskedReason explains the series of ticks that begins with the record's Unasked.
-func UnaskedReason(j *lock.Job, now time.Time, c Causes) string {
-	p, first := parsePlan(&j.Plan), Time(j.Unasked)
+// isDue reports whether the time to ask for a tick has passed.
+func (p plan) isDue(tick time.Time, now *Clock) bool {
+	return now.turned(func(t time.Time) bool { return !tick.After(p.lastDue(t)) })
+}
+
+// UnaskedReason explains the series of ticks that begins with a job's Gap.
+func UnaskedReason(s *Status, now time.Time, c Causes) string {
+	j := s.Job
+	p, first := parsePlan(&j.Plan), Time(s.Gap)
 	for _, series := range p.unasked(j, now) {
 		if series.Tick.Equal(first) {
 			return Explain(&series, j.Key, c).Text
@@ -64,7 +70,7 @@ func (p plan) before(t time.Time) time.Time { return p.ticks.Latest(t.Add(-time.
 //
 // They begin with the oldest run that was started on time under this schedule. Of earlier ticks, the record
 // can't tell whether they had a run, or were ticks at all.
-func (p plan) asked(j *lock.Job, now time.Time) []schedule.Period {
+func (p plan) asked(j *lock.Job, now *Clock) []schedule.Period {
 	all, from := entries(j), p.Tick
 	for _, r := range all {
 		onTime := r.PlanID == p.ID && r.Start >= p.Since && r.Start < r.PeriodEnd
@@ -75,7 +81,7 @@ func (p plan) asked(j *lock.Job, now time.Time) []schedule.Period {
 
 	periods := []schedule.Period{{Tick: Time(p.Tick), Next: Time(p.Next)}}
 	for i := range all {
-		inRange := from <= all[i].For && all[i].For <= unix(now)+lock.MaxSkew
+		inRange := from <= all[i].For && now.Reached(all[i].For-lock.MaxSkew)
 		if !inRange {
 			continue
 		}
@@ -88,7 +94,8 @@ func (p plan) asked(j *lock.Job, now time.Time) []schedule.Period {
 	return periods
 }
 
-// mayHaveOutlasted reports whether entries that followed a run may have left the full record before that run ended.
+// mayHaveOutlasted reports whether entries that followed a run may have left the full record before that run ended, or
+// before its late result arrived.
 func mayHaveOutlasted(r *lock.Run, j *lock.Job) bool {
 	if len(j.Runs) < lock.MaxRuns || r.Token == 0 {
 		return false
@@ -97,13 +104,13 @@ func mayHaveOutlasted(r *lock.Run, j *lock.Job) bool {
 	if oldestOther.Token == r.Token {
 		oldestOther = j.Runs[1]
 	}
-	return r.Start < oldestOther.Start && (r.Ending == 0 || r.End > oldestOther.Start)
+	return r.Start < oldestOther.Start && (r.Ending == 0 || r.Watch != 0 || r.End > oldestOther.Start)
 }
 
 // unasked returns an entry for each series of ticks without a request, oldest first.
 func (p plan) unasked(j *lock.Job, now time.Time) []Run {
 	var list []Run
-	asked := p.asked(j, now)
+	asked := p.asked(j, At(now))
 	for i, period := range asked {
 		first, last := period.Next, time.Time{}
 		switch {

@@ -21,7 +21,7 @@ const (
 
 // Records are the job records of a server.
 type Records interface {
-	Jobs() []*lock.Job
+	Statuses() []*Status
 	Job(key string) *lock.Job // nil if there is none
 }
 
@@ -77,14 +77,14 @@ type listing struct {
 	matches []place // in the filter's order
 }
 
-func (f Filter) apply(all []*lock.Job, now time.Time) *listing {
-	l := &listing{made: now, states: Count(nil, now)}
+func (f Filter) apply(all []*Status, now time.Time) *listing {
+	l := &listing{made: now, states: Count(nil)}
 	for _, j := range all {
 		if !f.Within.Contains(j.Key) {
 			continue
 		}
 		l.total++
-		state := StateOf(j, now)
+		state := j.State
 		l.states[state]++
 		hasState := f.State == "" || f.State == state
 		if hasState && strings.Contains(j.Key, f.Text) {
@@ -114,7 +114,7 @@ func (p *Pager) Page(records Records, q Query, now time.Time) (List, error) {
 
 	l := p.continued(q, now)
 	if l == nil {
-		l = q.apply(records.Jobs(), now)
+		l = q.apply(records.Statuses(), now)
 	}
 	rest := l.matches
 	if q.After != "" {

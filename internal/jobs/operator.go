@@ -39,7 +39,7 @@ func StopOf(s *lock.Stop) *Stop {
 }
 
 // isPaused reports whether a pause lasts. The record shows its end only with the next log entry.
-func isPaused(j *lock.Job, now time.Time) bool { return j.Paused() && unix(now) < j.Pause.Until }
+func isPaused(j *lock.Job, now *Clock) bool { return j.Paused() && !now.Reached(j.Pause.Until) }
 
 func pauseReason(j *lock.Job) string {
 	text := fmt.Sprintf("by %s until %s (%s)", j.Pause.By, Time(j.Pause.Until).Format(timeLayout), j.Pause.Reason)

@@ -105,7 +105,7 @@ func hasUnaskedPause(j *lock.Job) bool {
 // SkippedByPause describes what the job's last pause has skipped, and what follows. It is "" while the pause lasts, and
 // if it has skipped nothing.
 func SkippedByPause(j *lock.Job, now time.Time) string {
-	if j.Pause.Until == 0 || isPaused(j, now) {
+	if j.Pause.Until == 0 || isPaused(j, At(now)) {
 		return ""
 	}
 	wasSkipped := func(r lock.Run) bool { return r.Paused && r.PeriodEnd > j.Pause.Since }

@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"sync"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -30,8 +31,28 @@ type plan struct {
 	ticks *schedule.Schedule
 }
 
+// maxParsed is how many schedules parsePlan remembers.
+const maxParsed = 4096
+
+// parsed has the results of parsePlan by text and zone. Many jobs share a schedule, and one evaluation needs it several times.
+var parsed = struct {
+	sync.Mutex
+	ticks map[[2]string]*schedule.Schedule
+}{ticks: map[[2]string]*schedule.Schedule{}}
+
 func parsePlan(stored *lock.Plan) plan {
-	ticks, _ := schedule.Parse(stored.Text, stored.Zone)
+	key := [2]string{stored.Text, stored.Zone}
+	parsed.Lock()
+	defer parsed.Unlock()
+	ticks, known := parsed.ticks[key]
+	if known {
+		return plan{stored, ticks}
+	}
+	if len(parsed.ticks) == maxParsed {
+		clear(parsed.ticks)
+	}
+	ticks, _ = schedule.Parse(stored.Text, stored.Zone)
+	parsed.ticks[key] = ticks
 	return plan{stored, ticks}
 }
 

@@ -26,7 +26,7 @@ func (f *Job) summary(j *lock.Job, now time.Time, c Causes) (text, detail string
 		return current + "; " + f.reason(j, now, c), ""
 	}
 
-	ran, missed := lastRuns(j, now)
+	ran, missed := lastRuns(j, At(now))
 	switch f.State {
 	case Missed:
 		detail = missedReason(j, missed, now, c).Detail
@@ -53,7 +53,7 @@ func (f *Job) currentProblem(j *lock.Job, now time.Time) string {
 
 // reason explains a state other than Paused and Slow.
 func (f *Job) reason(j *lock.Job, now time.Time, c Causes) string {
-	ran, missed := lastRuns(j, now)
+	ran, missed := lastRuns(j, At(now))
 	switch {
 	case f.State == Impossible:
 		future := Time(j.Impossible(unix(now))).Format(timeLayout)
@@ -92,7 +92,7 @@ func (f *Job) reason(j *lock.Job, now time.Time, c Causes) string {
 func missedReason(j *lock.Job, last lock.Run, now time.Time, c Causes) *Run {
 	entry, periods := describeEntry(j, last, now, c), 0
 	for _, r := range slices.Backward(j.Runs) {
-		if pending(&r, now) || r.Start > last.Start {
+		if pending(&r, At(now)) || r.Start > last.Start {
 			continue
 		}
 		if !isMissed(&r) || r.Paused != last.Paused {

@@ -112,7 +112,7 @@ func RunOf(r lock.Run, now time.Time) *Run {
 		return f
 	}
 	if r.Ending == lock.Missed {
-		if pending(&r, now) {
+		if pending(&r, At(now)) {
 			f.Outcome, f.End = OutcomeWaiting, time.Time{}
 		}
 		f.Behind = r.Holder

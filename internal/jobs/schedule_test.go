@@ -161,7 +161,7 @@ func TestAJobIsLateOnlyAfterATick(t *testing.T) {
 	w.want("6 02:04", Late, "succeeded not_asked", "no machine asked for 2 ticks since 2027-01-04 02:00 UTC")
 	w.run(weekdays, "6 09:00", lock.Succeeded)
 	j = w.want("6 12:00", Succeeded, "succeeded not_asked succeeded", "started 7h after its tick")
-	if j.Runs[1].Periods != 2 || UnaskedReason(w.record(), j.Now, nil) != j.Runs[1].Text {
+	if j.Runs[1].Periods != 2 || UnaskedReason(statusAt(w.record(), j.Now), j.Now, nil) != j.Runs[1].Text {
 		t.Errorf("got %+v", j.Runs[1])
 	}
 }
@@ -172,7 +172,7 @@ func TestATickWhoseMachineGaveUpIsMissedBeforeItsPeriodEnds(t *testing.T) {
 	w.ask(nightly, "2 02:03")
 	w.want("2 02:08", Succeeded, "succeeded waiting", "no run yet")
 	j := w.want("2 02:09", Missed, "succeeded missed", "missed")
-	if StateOf(w.record(), j.Now) != Missed || LastSetback(w.record(), j.Now).Ending != lock.Missed {
+	if statusAt(w.record(), j.Now).State != Missed || statusAt(w.record(), j.Now).Setback.Ending != lock.Missed {
 		t.Error("the metrics or the webhook don't see the missed tick")
 	}
 	w.want("2 02:08", Succeeded, "succeeded waiting", "") // the record is unchanged
@@ -305,19 +305,4 @@ func TestAScheduleThatThisNodeCannotReadIsStillWatched(t *testing.T) {
 	j.Plan.Zone = "Europe/Future"
 	w.wantOf(j, "2 02:04", Succeeded, "succeeded", "")
 	w.wantOf(j, "9 02:06", Late, "succeeded not_asked", "no machine asked for the tick of 2027-01-02")
-}
-
-// BenchmarkCount measures what the webhook does each second, with a full table of late jobs.
-func BenchmarkCount(b *testing.B) {
-	w := newTable(b)
-	for d := range lock.MaxRuns {
-		w.run(nightly, w.time("1 02:00").AddDate(0, 0, d).Format("2 15:04"), lock.Succeeded)
-	}
-	list, now := make([]*lock.Job, lock.MaxJobs), w.time("25 12:00")
-	for i := range list {
-		list[i] = w.record()
-	}
-	for b.Loop() {
-		Count(list, now)
-	}
 }

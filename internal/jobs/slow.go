@@ -57,9 +57,11 @@ func SlowAt(j *lock.Job) time.Time {
 }
 
 // IsSlow reports whether the current run is too long. The job's state may be a more urgent one than Slow.
-func IsSlow(j *lock.Job, now time.Time) bool {
+func IsSlow(j *lock.Job, now time.Time) bool { return isSlow(j, At(now)) }
+
+func isSlow(j *lock.Job, now *Clock) bool {
 	at := SlowAt(j)
-	return !at.IsZero() && now.After(at)
+	return !at.IsZero() && now.Passed(unix(at))
 }
 
 // longestSuccess returns the longest duration of the recent successes. If the job has never reported an outcome,

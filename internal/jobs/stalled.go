@@ -11,7 +11,7 @@ import (
 //
 // A record calls a period missed when it ends, which can take a month. It doesn't show whether the machine
 // that asked still waits, or has given up.
-func withStalledTicks(j *lock.Job, now time.Time) *lock.Job {
+func withStalledTicks(j *lock.Job, now *Clock) *lock.Job {
 	result := j
 	for i := range j.Runs {
 		r := &j.Runs[i]
@@ -35,11 +35,16 @@ func withStalledTicks(j *lock.Job, now time.Time) *lock.Job {
 //
 // For a period that a pause has skipped, that is the end of the pause: its machines have given up. A tick is stalled
 // if no run has started within the schedule's LateAfter of the request. While an earlier run continues, a wait is expected.
-func stalledSince(j *lock.Job, r *lock.Run, now time.Time) (deadline time.Duration, stalled bool) {
-	if r.Paused {
-		return min(j.Pause.Until, unix(now)), !isPaused(j, now)
+func stalledSince(j *lock.Job, r *lock.Run, now *Clock) (deadline time.Duration, stalled bool) {
+	switch {
+	case r.Paused && now.Reached(j.Pause.Until):
+		return j.Pause.Until, true
+	case r.Paused && j.Paused():
+		return 0, false
+	case r.Paused: // the clock that has ended the pause was ahead
+		return now.Read(), true
 	}
 	deadline = max(r.For, r.Start) + j.Plan.LateAfter
 	isTick := j.Plan.ID != 0 && r.PlanID != 0
-	return deadline, isTick && j.Running.Token == 0 && unix(now) > deadline
+	return deadline, isTick && j.Running.Token == 0 && now.Passed(deadline)
 }

@@ -19,11 +19,11 @@ func TestATickWhoseClientGaveUpIsMissedBeforeItsPeriodEnds(t *testing.T) {
 	if early.State.Bad() || late.State != Missed {
 		t.Errorf("got %s, then %s: %s", early.State, late.State, late.Text)
 	}
-	if setback := LastSetback(j, tick.Add(6*time.Minute)); setback.Ending != lock.Missed || setback.End != at+5*time.Minute {
+	if setback := statusAt(j, tick.Add(6*time.Minute)).Setback; setback.Ending != lock.Missed || setback.End != at+5*time.Minute {
 		t.Errorf("got the setback %+v", setback)
 	}
 	j.Running = lock.Run{Token: 1, Start: at - time.Hour}
-	if got := StateOf(j, tick.Add(time.Hour)); got != Running {
+	if got := statusAt(j, tick.Add(time.Hour)).State; got != Running {
 		t.Errorf("behind the job's previous run: got %s", got)
 	}
 }

@@ -57,18 +57,17 @@ func (s State) Words() string {
 	return strings.ReplaceAll(string(s), "_", " ")
 }
 
-// StateOf returns the state of a job.
-func StateOf(j *lock.Job, now time.Time) State {
-	j = withStalledTicks(j, now)
+// stateOf returns the state of a record that has its stalled ticks.
+func stateOf(j *lock.Job, now *Clock) State {
 	ran, missed := lastRuns(j, now)
 	switch {
-	case j.Impossible(unix(now)) != 0:
+	case isImpossible(j, now):
 		return Impossible
 	case isPaused(j, now):
 		return Paused
 	case j.Retired && !j.InProgress():
 		return Idle
-	case j.Overdue != 0 && now.After(OverdueAt(j)):
+	case j.Overdue != 0 && now.Passed(unix(OverdueAt(j))):
 		return Overdue
 	case isLate(j, now):
 		return Late
@@ -78,18 +77,28 @@ func StateOf(j *lock.Job, now time.Time) State {
 		return Missed
 	case inConflict(j, now):
 		return Conflict
-	case IsSlow(j, now):
+	case isSlow(j, now):
 		return Slow
 	case ran.Ending == lock.CutShort:
 		return CutShort
 	case j.InProgress():
 		return Running
-	case ran.Ending == 0 || unaskedSince(j, now).Periods > 0:
+	case ran.Ending == 0 || hasUnaskedPeriod(j, now):
 		return Idle
 	case ran.Ending == lock.Finished:
 		return Finished
 	}
 	return Succeeded
+}
+
+func isImpossible(j *lock.Job, now *Clock) bool {
+	return !now.turned(func(t time.Time) bool { return j.Impossible(unix(t)) == 0 })
+}
+
+// hasUnaskedPeriod reports whether a whole period has passed since the last request of a job without a schedule.
+func hasUnaskedPeriod(j *lock.Job, now *Clock) bool {
+	hasPeriods := j.Period != 0 && j.Plan.ID == 0
+	return hasPeriods && now.turned(func(t time.Time) bool { return unaskedSince(j, t).Periods > 0 })
 }
 
 // Counts has the number of jobs in each of the States.
@@ -105,13 +114,13 @@ func (c Counts) Bad() int {
 }
 
 // Count counts jobs by their state.
-func Count(list []*lock.Job, now time.Time) Counts {
+func Count(list []*Status) Counts {
 	counts := make(Counts, len(States))
 	for _, s := range States {
 		counts[s] = 0
 	}
-	for _, j := range list {
-		counts[StateOf(j, now)]++
+	for _, s := range list {
+		counts[s.State]++
 	}
 	return counts
 }
@@ -138,8 +147,8 @@ func failed(e lock.Ending) bool {
 func isMissed(r *lock.Run) bool { return r.Ending == lock.Missed && !r.Yielded }
 
 // pending reports whether the entry is a period in which a run can still start.
-func pending(r *lock.Run, now time.Time) bool {
-	return isMissed(r) && now.Before(Time(r.End))
+func pending(r *lock.Run, now *Clock) bool {
+	return isMissed(r) && !now.Reached(shown(r.End))
 }
 
 // lastRuns returns the run that decides the job's state, and the last period that was missed after its start.
@@ -148,7 +157,7 @@ func pending(r *lock.Run, now time.Time) bool {
 // That is the last run that has ended, with two exceptions. A run that makes up for an earlier period says
 // nothing about the latest one, and neither does a start that has yielded.
 // And a run without an outcome, or one that has overlapped a failure, hides no failure that still counts.
-func lastRuns(j *lock.Job, now time.Time) (ran, missed lock.Run) {
+func lastRuns(j *lock.Job, now *Clock) (ran, missed lock.Run) {
 	latest, passedOver := latestPeriod(j, now), false
 	for i := len(j.Runs) - 1; i >= 0 && ran.Ending == 0; i-- {
 		r := &j.Runs[i]
@@ -176,10 +185,10 @@ func lastRuns(j *lock.Job, now time.Time) (ran, missed lock.Run) {
 }
 
 // latestPeriod returns the tick or start of the latest period that has a result.
-func latestPeriod(j *lock.Job, now time.Time) time.Duration {
+func latestPeriod(j *lock.Job, now *Clock) time.Duration {
 	latest := j.Done().For
 	consider := func(r *lock.Run) {
-		plausible := r.For <= unix(now)+lock.MaxSkew
+		plausible := now.Reached(r.For - lock.MaxSkew)
 		if plausible && !pending(r, now) && !r.Yielded {
 			latest = max(latest, r.For)
 		}
@@ -194,16 +203,4 @@ func latestPeriod(j *lock.Job, now time.Time) time.Duration {
 // makesUp reports whether the caller has asked for a period that had ended by the tick or start of the latest one.
 func makesUp(r *lock.Run, latest time.Duration) bool {
 	return (r.Again || r.Chosen) && r.PeriodEnd != 0 && r.PeriodEnd <= latest
-}
-
-// LastSetback returns the failure or the missed period that has ended last. It may be zero.
-func LastSetback(j *lock.Job, now time.Time) lock.Run {
-	j = withStalledTicks(j, now)
-	last := j.LastFailure
-	for i := range j.Runs {
-		if r := &j.Runs[i]; isMissed(r) && !pending(r, now) && r.End > last.End {
-			last = *r
-		}
-	}
-	return last
 }

@@ -10,23 +10,26 @@ import (
 
 // tolerance says how many bad periods in a row raise no alert.
 type tolerance struct {
-	below    uint32 // such as the job's AlertAfter
-	forgiven bool   // the periods that a pause has skipped don't count
+	below    uint32   // such as the job's AlertAfter
+	forgiven bool     // the periods that a pause has skipped don't count
+	missing  *results // those that may yet arrive don't count either; may be nil
 }
 
-// isTolerated reports whether a job's series of bad periods is short enough.
+// isTolerated reports whether the series of bad periods is short enough in a record that has its stalled ticks.
 //
 // Failed, missed and late periods all count. A period that a pause has skipped is not tolerated unless it is forgiven,
 // and neither is a series that is too long to count.
-func isTolerated(j *lock.Job, t tolerance, now time.Time) bool {
+func isTolerated(j *lock.Job, t tolerance, now *Clock) bool {
 	if t.below <= 1 {
 		return false
 	}
-	j = withStalledTicks(j, now)
 	since := cmp.Or(j.Done().Start, j.LastSuccess.Start)
 	periods := int(j.FailedPeriods)
 	if j.Failing() {
 		periods = max(1, periods) // a failure below lock.PauseLevel is not counted
+	}
+	if t.missing != nil {
+		periods = max(0, periods-t.missing.awaitedFailures())
 	}
 
 	mayBeDisplaced := len(j.Runs) == lock.MaxRuns && j.Runs[0].Start > since
@@ -42,44 +45,48 @@ func isTolerated(j *lock.Job, t tolerance, now time.Time) bool {
 		periods++
 	}
 
-	ticks, counted := unaskedTicks(j, Time(since), t.forgiven, now)
-	return counted && periods+ticks < int(t.below)
+	return periods < int(t.below) && t.allowsTicks(j, since, int(t.below)-periods, now)
 }
 
-// unaskedTicks counts the ticks without a request since a time. counted is false if there may be more.
-func unaskedTicks(j *lock.Job, since time.Time, forgiven bool, now time.Time) (ticks int, counted bool) {
+// allowsTicks reports whether fewer than limit ticks since a Unix time had no request.
+func (t tolerance) allowsTicks(j *lock.Job, since time.Duration, limit int, now *Clock) bool {
 	if j.Plan.ID == 0 {
-		return 0, true
+		return true
 	}
 	p := parsePlan(&j.Plan)
-	for _, series := range p.unasked(j, now) {
-		if series.Start.Before(since) {
-			continue
+	asked := p.asked(j, now)
+	if p.ticks == nil {
+		return !p.isDue(asked[len(asked)-1].Next, now)
+	}
+
+	for i, period := range asked {
+		isUnasked := func(tick time.Time) bool { return p.isDue(tick, now) }
+		if i+1 < len(asked) {
+			isUnasked = asked[i+1].Tick.After
 		}
-		if p.ticks == nil || series.Periods == maxCountedTicks {
-			return 0, false
+		tick := period.Next
+		if unix(tick) < since {
+			tick = p.ticks.Next(Time(since))
 		}
-		ticks += series.Periods
-		if forgiven {
-			ticks -= p.ticksInPause(j, &series)
+		for length := 1; !tick.IsZero() && isUnasked(tick); length++ {
+			at := unix(tick)
+			tick = p.ticks.Next(tick)
+			if t.missing != nil && t.missing.awaitsTick(at, unix(tick)) {
+				break
+			}
+			isForgiven := t.forgiven && InPause(j, at)
+			if !isForgiven {
+				limit--
+			}
+			if limit == 0 || length == maxCountedTicks {
+				return false
+			}
 		}
 	}
-	return ticks, true
+	return true
 }
 
-// ticksInPause counts the ticks of a series without a request that the job's last pause contains.
-func (p plan) ticksInPause(j *lock.Job, series *Run) (n int) {
-	tick := series.Tick
-	for range series.Periods {
-		if InPause(j, unix(tick)) {
-			n++
-		}
-		tick = p.ticks.Next(tick)
-	}
-	return n
-}
-
-// Tolerates reports whether a LastSetback needs no report, now that a success has followed it: a pause has caused it,
+// Tolerates reports whether a Setback needs no report, now that a success has followed it: a pause has caused it,
 // or it ended a series of fewer periods than the job's AlertAfter.
 func Tolerates(j *lock.Job, setback lock.Run) bool {
 	if setback.Paused {

@@ -7,15 +7,6 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// ReturnTime is how long clients may take to reach a new leader. Until then, its queues and records are incomplete.
-const ReturnTime = 15 * time.Second
-
-// Waiters is what the leader's queues say about jobs. It has the fields of service.JobWaiters.
-type Waiters struct {
-	Keys  map[string]bool // of the jobs with a run that waits, and whose period has not ended
-	Since time.Time       // when this leader began to serve
-}
-
 // Verdict says whether somebody must act for a job. It is the one rule for pagers, chats and the alerts in Prometheus.
 //
 // It has three values: somebody must act, that is undecided, or all is well. Only the first opens an incident, and
@@ -40,18 +31,8 @@ type Verdict struct {
 // MustAct reports whether the job needs an incident.
 func (v *Verdict) MustAct() bool { return v.Problem != "" || v.Slow }
 
-// Judge decides whether somebody must act for a job.
-func Judge(j *lock.Job, waiters Waiters, now time.Time) Verdict {
-	v := judge(withStalledTicks(j, now), waiters.Keys[j.Key], now)
-	clientsReturn := j.Created < unix(waiters.Since) && now.Sub(waiters.Since) < ReturnTime
-	if clientsReturn && v.MustAct() {
-		return Verdict{Undecided: true}
-	}
-	return v
-}
-
-func judge(j *lock.Job, waits bool, now time.Time) Verdict {
-	state := StateOf(j, now)
+// judge decides whether somebody must act for a record that has its stalled ticks.
+func judge(j *lock.Job, state State, missing *results) Verdict {
 	switch {
 	case state == Impossible:
 		return Verdict{Problem: Impossible, Cause: Impossible}
@@ -59,17 +40,24 @@ func judge(j *lock.Job, waits bool, now time.Time) Verdict {
 		return Verdict{}
 	}
 
+	now := missing.now
 	debts, forgiven := afterPause(j, debtsOf(j, now))
-	v := Verdict{Slow: IsSlow(j, now)}
-	s := situation{job: j, now: now, waits: waits, slow: v.Slow, crashes: keepsCrashing(debts), tolerance: tolerance{j.AlertAfter, forgiven}}
+	hasAwaitedDebt := slices.ContainsFunc(debts, missing.awaitsDebt)
+	debts = slices.DeleteFunc(debts, missing.awaitsDebt)
+	looksSlow := isSlow(j, now)
+	v := Verdict{Slow: looksSlow && !missing.awaitsEnd()}
+	s := situation{
+		job: j, now: now, waits: missing.leader.Waiting[j.Key], slow: v.Slow, crashes: keepsCrashing(debts),
+		tolerance: tolerance{j.AlertAfter, forgiven, missing},
+	}
 	if isSteadyService(j, debts, now) || len(debts) > 0 && isTolerated(j, s.tolerance, now) {
 		debts = nil
 	}
 	due := s.due(debts)
 
 	// The pause has made the job overdue, so its next run decides.
-	awaitsNextRun := forgiven && (unix(now) < j.Pause.Until+nextTickSoon || j.InProgress())
-	overdue := state == Overdue && !awaitsNextRun
+	awaitsNextRun := forgiven && (j.InProgress() || !now.Reached(j.Pause.Until+nextTickSoon))
+	overdue := state == Overdue && !awaitsNextRun && (len(due) > 0 || v.Slow || !missing.awaitsSuccess())
 	hasState := func(d debt) bool { return d.state == state }
 	switch {
 	case overdue, slices.ContainsFunc(due, hasState):
@@ -79,7 +67,7 @@ func judge(j *lock.Job, waits bool, now time.Time) Verdict {
 	case inConflict(j, now):
 		v.Problem = Conflict
 	default:
-		v.Undecided = len(debts) > 0 || state == Overdue || awaitsLateResult(j, now)
+		v.Undecided = len(debts) > 0 || hasAwaitedDebt || looksSlow != v.Slow || state == Overdue || awaitsLateResult(j, now)
 	}
 
 	if v.MustAct() {
@@ -93,7 +81,7 @@ func judge(j *lock.Job, waits bool, now time.Time) Verdict {
 // situation is what decides, besides the time, whether a debt can still be settled without a person.
 type situation struct {
 	job                  *lock.Job
-	now                  time.Time
+	now                  *Clock
 	waits, slow, crashes bool
 	tolerance            tolerance
 }
@@ -106,7 +94,8 @@ func (s *situation) due(debts []debt) []debt {
 	}
 
 	// A period that can still succeed doesn't count towards the job's AlertAfter.
-	oneMore := tolerance{s.tolerance.below + 1, s.tolerance.forgiven}
+	oneMore := s.tolerance
+	oneMore.below++
 	if s.tolerance.below > 1 && isOpen(debts[len(debts)-1]) && isTolerated(s.job, oneMore, s.now) {
 		return nil
 	}
@@ -114,19 +103,19 @@ func (s *situation) due(debts []debt) []debt {
 }
 
 func (s *situation) isDue(d *debt) bool {
-	now := unix(s.now)
+	now := s.now
 	switch {
 	case s.slow:
 		return true
 	case d.state != Failing:
-		handsOver := now < lastEnd(s.job)+startDelay
+		handsOver := !now.Reached(lastEnd(s.job) + startDelay)
 		resumes := d.Paused && s.waits
-		return now >= d.due && !s.job.InProgress() && !handsOver && !resumes
-	case d.PeriodEnd != 0 && now >= d.PeriodEnd, d.PeriodEnd == 0 && s.crashes:
+		return now.Reached(d.due) && !s.job.InProgress() && !handsOver && !resumes
+	case d.PeriodEnd != 0 && now.Reached(d.PeriodEnd), d.PeriodEnd == 0 && s.crashes:
 		return true
 	}
 	retries := func(r lock.Run) bool { return r.PeriodEnd == d.PeriodEnd || d.PeriodEnd == 0 }
-	return now >= d.due && !s.waits && !slices.ContainsFunc(s.job.Current(), retries)
+	return now.Reached(d.due) && !s.waits && !slices.ContainsFunc(s.job.Current(), retries)
 }
 
 // lastEnd returns when a run last ended, or 0.
@@ -134,7 +123,7 @@ func lastEnd(j *lock.Job) time.Duration { return max(j.LastSuccess.End, j.LastFa
 
 // awaitsLateResult reports whether a job without debts may have had an incident that only a success should close.
 // A request removes the state Late from the record, and a start removes the state Missed.
-func awaitsLateResult(j *lock.Job, now time.Time) bool {
+func awaitsLateResult(j *lock.Job, now *Clock) bool {
 	if !j.InProgress() {
 		return slices.ContainsFunc(j.Runs, func(r lock.Run) bool { return pending(&r, now) })
 	}

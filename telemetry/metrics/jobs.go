@@ -1,8 +1,6 @@
 package metrics
 
 import (
-	"cmp"
-	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -10,6 +8,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/jobs/board"
 	"github.com/ticketing-io/ticketing/internal/scope"
 )
 
@@ -25,6 +24,19 @@ type Jobs struct {
 	Receivers []Receiver
 
 	Waiters service.JobWaiters
+
+	// Evaluated is for Ticketing's own server, which keeps the states of its jobs. It replaces Records and Waiters.
+	Evaluated any
+}
+
+// statuses returns the status of all jobs. The oldest are first, and get the series. So a new job takes none away,
+// and every leader chooses the same.
+func (st *Jobs) statuses() []*jobs.Status {
+	all, isEvaluated := st.Evaluated.([]*jobs.Status)
+	if isEvaluated {
+		return all
+	}
+	return board.Of(st.Records, jobs.Leader{Waiting: st.Waiters.Keys, Since: st.Waiters.Since})
 }
 
 // Receiver has the totals of a receiver of the webhook.
@@ -87,8 +99,8 @@ func (s *jobState) Collect(ch chan<- prometheus.Metric) {
 		return
 	}
 
-	now := time.Now()
-	for state, n := range jobs.Count(st.Records, now) {
+	all := st.statuses()
+	for state, n := range jobs.Count(all) {
 		s.jobs(ch, float64(n), string(state))
 	}
 	s.deadlocks(ch, float64(st.Deadlocks))
@@ -96,14 +108,10 @@ func (s *jobState) Collect(ch chan<- prometheus.Metric) {
 		return
 	}
 
-	// The oldest jobs get the series, so that a new job takes none away, and every leader chooses the same.
-	st.Records = slices.SortedFunc(slices.Values(st.Records), func(a, b *lock.Job) int {
-		return cmp.Or(cmp.Compare(a.Created, b.Created), cmp.Compare(a.Key, b.Key))
-	})
-	s.collectNamespaces(ch, &st, now)
-	s.collectAlerting(ch, &st, now)
-	s.collectVerdicts(ch, &st, now)
-	s.collectEachJob(ch, &st, now)
+	s.collectNamespaces(ch, &st, all)
+	s.collectAlerting(ch, &st, all)
+	s.collectVerdicts(ch, &st, all)
+	s.collectEachJob(ch, &st, all)
 }
 
 func (s *jobState) collectWebhook(ch chan<- prometheus.Metric, st *Jobs) {
@@ -118,23 +126,26 @@ func (s *jobState) collectWebhook(ch chan<- prometheus.Metric, st *Jobs) {
 }
 
 // prefixLabel returns the label of a job's namespace. It is "*" outside of all namespaces.
-func (st *Jobs) prefixLabel(j *lock.Job) string {
+func (st *Jobs) prefixLabel(j *jobs.Status) string {
 	prefix, _ := scope.NamespaceOf(st.Prefixes, j.Key)
 	return prefix + "*"
 }
 
-func (s *jobState) collectNamespaces(ch chan<- prometheus.Metric, st *Jobs, now time.Time) {
-	members := map[string][]*lock.Job{"*": nil}
-	for _, prefix := range st.Prefixes {
-		members[prefix+"*"] = nil
+func (s *jobState) collectNamespaces(ch chan<- prometheus.Metric, st *Jobs, all []*jobs.Status) {
+	members := map[string][]*jobs.Status{"": all}
+	if len(st.Prefixes) > 0 {
+		members[""] = nil
+		for _, prefix := range st.Prefixes {
+			members[prefix] = nil
+		}
+		for _, j := range all {
+			prefix, _ := scope.NamespaceOf(st.Prefixes, j.Key)
+			members[prefix] = append(members[prefix], j)
+		}
 	}
-	for _, j := range st.Records {
-		label := st.prefixLabel(j)
-		members[label] = append(members[label], j)
-	}
-	for label, list := range members {
-		for state, n := range jobs.Count(list, now) {
-			s.byNamespace(ch, float64(n), label, string(state))
+	for prefix, list := range members {
+		for state, n := range jobs.Count(list) {
+			s.byNamespace(ch, float64(n), prefix+"*", string(state))
 		}
 	}
 }
@@ -147,10 +158,10 @@ type jobSeries struct {
 
 // collectAlerting names up to MaxKeys of the jobs that raise an alert, whether or not they have other series.
 // It counts the rest by namespace, with an empty key.
-func (s *jobState) collectAlerting(ch chan<- prometheus.Metric, st *Jobs, now time.Time) {
+func (s *jobState) collectAlerting(ch chan<- prometheus.Metric, st *Jobs, all []*jobs.Status) {
 	counts, named := map[jobSeries]int{}, 0
-	for _, j := range st.Records {
-		state, slow := jobs.Problems(j, now)
+	for _, j := range all {
+		state, slow := j.Problem, j.Slow
 		if state == "" && !slow {
 			continue
 		}
@@ -173,10 +184,10 @@ func (s *jobState) collectAlerting(ch chan<- prometheus.Metric, st *Jobs, now ti
 
 // collectVerdicts names up to MaxKeys jobs, like collectAlerting. A job keeps its key while it is undecided, so that the rules
 // can keep its alert. One series of undecided jobs always exists: the rules tell older servers by its absence.
-func (s *jobState) collectVerdicts(ch chan<- prometheus.Metric, st *Jobs, now time.Time) {
+func (s *jobState) collectVerdicts(ch chan<- prometheus.Metric, st *Jobs, all []*jobs.Status) {
 	actionable, undecided, named := map[jobSeries]int{}, map[jobSeries]int{{prefix: "*"}: 0}, 0
-	for _, j := range st.Records {
-		v := jobs.Judge(j, jobs.Waiters(st.Waiters), now)
+	for _, j := range all {
+		v := &j.Verdict
 		if !v.MustAct() && !v.Undecided {
 			continue
 		}
@@ -199,12 +210,13 @@ func (s *jobState) collectVerdicts(ch chan<- prometheus.Metric, st *Jobs, now ti
 	}
 }
 
-func (s *jobState) collectEachJob(ch chan<- prometheus.Metric, st *Jobs, now time.Time) {
-	named := min(len(st.Records), st.MaxKeys)
-	s.without(ch, float64(len(st.Records)-named))
-	for _, j := range st.Records[:named] {
+func (s *jobState) collectEachJob(ch chan<- prometheus.Metric, st *Jobs, all []*jobs.Status) {
+	now := time.Now()
+	named := min(len(all), st.MaxKeys)
+	s.without(ch, float64(len(all)-named))
+	for _, j := range all[:named] {
 		prefix, key := st.prefixLabel(j), jobs.Label(j.Key)
-		s.state(ch, 1, prefix, key, string(jobs.StateOf(j, now)))
+		s.state(ch, 1, prefix, key, string(j.State))
 		if last := &j.LastSuccess; last.Token != 0 {
 			s.success(ch, last.End.Seconds(), prefix, key)
 			s.duration(ch, (last.End - last.Start).Seconds(), prefix, key)

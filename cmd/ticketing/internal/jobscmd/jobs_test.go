@@ -27,7 +27,7 @@ func TestJobsOutput(t *testing.T) {
 		{Key: "report\x1b", Period: day, Zone: "UTC +00:00/+00:00", Overdue: 26 * time.Hour, LastSuccess: first, LastFailure: failure, Runs: []lock.Run{first, on(3, lock.Missed, 0), failure}},
 	}
 	now := jobs.Time(4*day + 9*time.Hour)
-	list := jobs.List{Total: 2, Matched: 2, States: jobs.Count(records, now)}
+	list := jobs.List{Total: 2, Matched: 2, States: countAt(records, now)}
 	list.Rows = []jobs.Job{jobs.Describe(records[0], now), jobs.Describe(records[1], now)}
 	list.Rows[1].CooldownUntil = jobs.Time(5 * day)
 	clitest.Golden(t, "console/job", jobDetailsText(&list.Rows[1], "", time.UTC))
@@ -160,10 +160,18 @@ func TestOutputOfDeclaredAndWatchedJobs(t *testing.T) {
 		{Key: "retired", Retired: true},
 	}
 	now := jobs.Time(tick + time.Hour)
-	list := jobs.List{Total: len(records), States: jobs.Count(records, now)}
+	list := jobs.List{Total: len(records), States: countAt(records, now)}
 	for _, record := range records {
 		list.Rows = append(list.Rows, jobs.Describe(record, now))
 	}
 	texts := []string{jobListText(&list) + "\n", jobDetailsText(&list.Rows[0], "", time.UTC), jobDetailsText(&list.Rows[1], "", time.UTC)}
 	clitest.Golden(t, "console/jobs-watched", strings.Join(texts, "\n"))
+}
+
+func countAt(records []*lock.Job, now time.Time) jobs.Counts {
+	counts := jobs.Count(nil)
+	for _, j := range records {
+		counts[jobs.Describe(j, now).State]++
+	}
+	return counts
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/internal/facts"
+	"github.com/ticketing-io/ticketing/internal/jobs/board"
 	"github.com/ticketing-io/ticketing/internal/kept"
 	"github.com/ticketing-io/ticketing/internal/runs"
 	"github.com/ticketing-io/ticketing/telemetry"
@@ -78,6 +79,7 @@ type Instance struct {
 	node      *node.Node
 	telemetry *telemetry.Telemetry
 	history   *history.Store
+	jobs      *board.Board
 	runs      *runs.Store
 	profile   profiler
 	files     []*kept.File // of the history and the tables; none without a data directory
@@ -129,6 +131,7 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 // watch starts the node's telemetry and console.
 func (i *Instance) watch(ctx context.Context) error {
 	n := i.node
+	i.jobs = newBoard(n.Service(), i.history)
 	sources := metrics.Sources{
 		Service: n.ServiceStats, LongestHeld: n.Service().LongestHeld, Server: n.ServerStats, Ready: n.Ready, Jobs: i.jobMetrics,
 		Namespaces:   n.Service().Namespaces,

@@ -17,7 +17,8 @@ import (
 const (
 	// fileFormat is the number of the file's format. A file with a greater one is left unchanged.
 	fileFormat = 2
-	maxFile    = 32 << 20
+	// maxFile has room for an open problem of each job that the table can have.
+	maxFile = 96 << 20
 	// saveRate is how many bytes are written per second at most. With thousands of problems, it spares the log's disk.
 	saveRate = 256 << 10
 	// saveTimeout is how long a stop waits for the last save.

@@ -3,6 +3,8 @@ package webhook
 import (
 	"slices"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
 // Limits of an outbox.
@@ -21,6 +23,10 @@ type finder struct {
 
 	differences differences
 	setbacks    map[string]sighting
+	rounds      *rounds
+
+	// clock is that of the job that is being compared. A rule that waits for a time must ask it, or call repeat.
+	clock *jobs.Clock
 
 	jobEvents int // in the outbox
 }
@@ -28,7 +34,7 @@ type finder struct {
 func newFinder(j *journal, v *view, pages bool, counts *eventCounts) *finder {
 	return &finder{
 		ledger: &j.ledger, view: v, pages: pages, counts: counts,
-		differences: j.differences, setbacks: j.setbacks, jobEvents: j.Outbox.size(true),
+		differences: j.differences, setbacks: j.setbacks, rounds: &j.rounds, clock: jobs.At(v.now), jobEvents: j.Outbox.size(true),
 	}
 }
 
@@ -37,6 +43,7 @@ func newFinder(j *journal, v *view, pages bool, counts *eventCounts) *finder {
 // A chat must not be flooded, so it gets a count instead of the events that have no room. Only the closing event
 // of a problem that the chat knows by name waits for room. For a pager, every event waits.
 func (f *finder) reportJob(s subject, p phase, describe func() event) bool {
+	f.repeat() // either it must wait, or the ledger changes
 	hasRoom, mustWait := f.jobEvents < maxPagerEvents, true
 	if !f.pages {
 		hasRoom = f.jobEvents < maxChatJobEvents

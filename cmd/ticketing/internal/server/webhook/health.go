@@ -83,7 +83,7 @@ func (f *finder) ofNotices() {
 	}
 
 	ended := map[subject]bool{}
-	for _, p := range f.Open {
+	for _, p := range f.openHealth() {
 		s := p.Last.Subject
 		if !s.isNotice() || current[s] != "" {
 			continue
@@ -99,10 +99,8 @@ func (f *finder) ofNotices() {
 
 // closeHealth closes the problems of health for a receiver that has been limited to namespaces since.
 func (f *finder) closeHealth() {
-	for _, p := range f.Open {
-		if s := p.Last.Subject; !s.isJob() {
-			f.reportHealth(s, closes, event{State: p.Last.State, Text: "this receiver no longer gets changes of health"})
-		}
+	for _, p := range f.openHealth() {
+		f.reportHealth(p.Last.Subject, closes, event{State: p.Last.State, Text: "this receiver no longer gets changes of health"})
 	}
 }
 

@@ -2,7 +2,6 @@ package webhook
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -30,37 +29,17 @@ type reported struct {
 	Victim uint64 `json:"victim,omitempty"` // the token of the last run that the post of an outage has named
 }
 
-// ofJobs reports the jobs in the namespaces, or all jobs if those are nil. It returns their numbers by state.
-func (f *finder) ofJobs(namespaces []string) jobs.Counts {
-	counts := jobs.Count(nil, f.view.now)
-	routed := make(map[string]bool, len(f.view.jobs)) // has all jobs
-	for i := range f.view.jobs {
-		j := &f.view.jobs[i]
-		routed[j.label] = namespaces == nil || slices.Contains(namespaces, j.prefix)
-		if routed[j.label] {
-			counts[j.state]++
-			f.ofJob(j)
-		}
-	}
-
-	for _, p := range f.Open {
-		s := p.Last.Subject
-		isRouted, exists := routed[s.Name]
-		if s.isJob() && !isRouted {
-			f.reportJob(s, closes, func() event { return goneEvent(s, exists) })
-		}
-	}
-	for label := range f.Jobs {
-		if !routed[label] {
-			delete(f.Jobs, label)
-			f.changed = true
-		}
-	}
-	maps.DeleteFunc(f.setbacks, func(label string, _ sighting) bool { return !routed[label] })
-	return counts
+// ofJob compares a job with the ledger. It returns the Unix time until which that need not be repeated for the same status.
+func (f *finder) ofJob(j *jobView) (until time.Duration) {
+	f.clock = jobs.At(f.view.now)
+	f.compare(j)
+	return f.clock.Until()
 }
 
-func (f *finder) ofJob(j *jobView) {
+// repeat has the current job compared again with the next view.
+func (f *finder) repeat() { f.clock.Read() }
+
+func (f *finder) compare(j *jobView) {
 	isRecorded := f.isRecorded(j)
 	if !isRecorded || f.leavesToOutage(j) {
 		return
@@ -77,12 +56,13 @@ func (f *finder) ofJob(j *jobView) {
 	}
 	if r != before {
 		f.Jobs[j.label], f.changed = r, true
+		f.repeat()
 	}
 }
 
 // ofIncident keeps a job's one incident in a pager open for as long as somebody must act. Its topic is that of its cause.
 func (f *finder) ofIncident(j *jobView, r *reported) {
-	v := &j.verdict
+	v := &j.Verdict
 	if !v.MustAct() {
 		f.closeIfWell(topicSlow, j, r) // 0.3.0 can have opened both
 		f.closeIfWell(topicJob, j, r)
@@ -103,14 +83,14 @@ func (f *finder) ofIncident(j *jobView, r *reported) {
 // ofMessages tells a chat what a pager gets, and also what has passed without an incident.
 func (f *finder) ofMessages(j *jobView, r *reported) {
 	f.ofSlowRun(j, r)
-	if j.verdict.Problem != "" {
-		f.openOrUpdate(topicJob, j.verdict.Problem, j, r)
+	if j.Verdict.Problem != "" {
+		f.openOrUpdate(topicJob, j.Verdict.Problem, j, r)
 	} else {
 		f.closeIfWell(topicJob, j, r)
 		f.ofEndedPause(j, r)
 		f.ofPassedSetback(j, r)
 	}
-	if !j.verdict.Undecided {
+	if !j.Verdict.Undecided {
 		f.ofUnaskedTick(j, r)
 	}
 }
@@ -135,7 +115,8 @@ func (f *finder) openProblem(t topic, j *jobView) *problem {
 
 // closeIfWell closes an open problem, unless its job's result is still to come.
 func (f *finder) closeIfWell(t topic, j *jobView, r *reported) {
-	if j.verdict.Undecided || f.openProblem(t, j) == nil {
+	open := f.openProblem(t, j)
+	if j.Verdict.Undecided || open == nil {
 		return
 	}
 	kind := kindRecovered
@@ -143,8 +124,12 @@ func (f *finder) closeIfWell(t topic, j *jobView, r *reported) {
 		kind = kindSlowEnded
 	}
 	closed := f.reportJob(subject{t, j.label}, closes, func() event { return jobEvent(kind, j, f.view.now) })
-	if closed {
-		r.Setback = max(r.Setback, j.setback.End)
+	if !closed {
+		return
+	}
+	r.Setback = max(r.Setback, j.Setback.End)
+	if j.OnlyWatched && wasLate(open) { // the results for its other ticks are probably on their way
+		r.Unasked = max(r.Unasked, j.Plan.Tick)
 	}
 }
 
@@ -152,7 +137,7 @@ func (f *finder) closeIfWell(t topic, j *jobView, r *reported) {
 func (f *finder) openOrUpdate(t topic, state jobs.State, j *jobView, r *reported) {
 	open, now := f.openProblem(t, j), f.view.now
 	known := open != nil && !open.Stale && open.Last.State == string(state)
-	hasNewSetback := j.setback.End > r.Setback && j.state == state // otherwise the state's setbacks are tolerated
+	hasNewSetback := j.Setback.End > r.Setback && j.State == state // otherwise the state's setbacks are tolerated
 	if known && !hasNewSetback {
 		return
 	}
@@ -165,7 +150,7 @@ func (f *finder) openOrUpdate(t topic, state jobs.State, j *jobView, r *reported
 	case known && state != jobs.Conflict: // a conflict doesn't explain a failure
 		pause = reminderPause
 	}
-	if unix(now)-r.At < pause {
+	if !f.clock.Reached(r.At + pause) {
 		return
 	}
 
@@ -176,7 +161,7 @@ func (f *finder) openOrUpdate(t topic, state jobs.State, j *jobView, r *reported
 	}
 	r.At = unix(now)
 	if kind != kindConflict { // a setback gets its own event
-		r.Setback = max(r.Setback, j.setback.End)
+		r.Setback = max(r.Setback, j.Setback.End)
 	}
 }
 
@@ -187,15 +172,15 @@ func wasLate(open *problem) bool { return open != nil && open.Last.State == stri
 // the retry of a failing job can hang.
 func (f *finder) ofSlowRun(j *jobView, r *reported) {
 	s, open, now := subject{topicSlow, j.label}, f.openProblem(topicSlow, j), f.view.now
-	if !j.verdict.Slow {
-		if open != nil && (j.state == jobs.Paused || !jobs.IsSlow(j.Job, now)) { // a new leader has no verdict yet
+	if !j.Verdict.Slow {
+		if open != nil && !j.Slow { // a new leader has no verdict yet
 			f.reportJob(s, closes, func() event { return jobEvent(kindSlowEnded, j, now) })
 		}
 		return
 	}
 
 	isNew := open == nil || open.Last.Page != runPage(j.Key, fmt.Sprint(jobs.OldestRun(j.Job).Token))
-	due := isNew && unix(now)-r.SlowAt >= jobPause || open != nil && open.Stale
+	due := isNew && f.clock.Reached(r.SlowAt+jobPause) || open != nil && open.Stale
 	if !due {
 		return
 	}
@@ -209,7 +194,7 @@ func (f *finder) ofSlowRun(j *jobView, r *reported) {
 func (f *finder) ofEndedPause(j *jobView, r *reported) {
 	now := f.view.now
 	isNews := j.Pause.Until > max(r.At, f.Since, unix(now)-oldestSetback)
-	mayOpen := j.verdict.Undecided && j.state.Bad() && !j.InProgress() && unix(now) < j.Pause.Until+jobs.ReturnTime
+	mayOpen := j.Verdict.Undecided && j.State.Bad() && !j.InProgress() && !f.clock.Reached(j.Pause.Until+jobs.ReturnTime)
 	if !isNews || mayOpen {
 		return
 	}
@@ -224,51 +209,50 @@ func (f *finder) ofEndedPause(j *jobView, r *reported) {
 // ofPassedSetback reports a failure or a missed period for which nobody has had to act, together with what has followed it.
 func (f *finder) ofPassedSetback(j *jobView, r *reported) {
 	now := f.view.now
-	if j.setback.End <= r.Setback || f.openProblem(topicJob, j) != nil {
+	if j.Setback.End <= r.Setback || f.openProblem(topicJob, j) != nil {
 		return
 	}
-	wasTakenOver := j.setback.PeriodEnd == 0 && j.InProgress() && unix(now)-j.setback.End >= takeoverWait
-	if j.verdict.Undecided && !wasTakenOver {
+	wasTakenOver := j.Setback.PeriodEnd == 0 && j.InProgress() && f.clock.Reached(j.Setback.End+takeoverWait)
+	if j.Verdict.Undecided && !wasTakenOver {
 		return
 	}
-	problem, _ := jobs.Problems(j.Job, now)
-	stillTolerated := j.state.Bad() && j.state != jobs.Slow && problem == ""
-	if stillTolerated || j.state == jobs.Paused || jobs.Tolerates(j.Job, j.setback) {
-		r.Setback = j.setback.End
+	stillTolerated := j.State.Bad() && j.State != jobs.Slow && j.Problem == ""
+	if stillTolerated || j.State == jobs.Paused || jobs.Tolerates(j.Job, j.Setback) {
+		r.Setback = j.Setback.End
 		return
 	}
-	if unix(now)-r.At < jobPause {
+	if !f.clock.Reached(r.At + jobPause) {
 		return
 	}
 	f.reportJob(subject{topicJob, j.label}, passed, func() event { return jobEvent(kindOf("", j, false), j, now) })
-	r.Setback, r.At = j.setback.End, unix(now)
+	r.Setback, r.At = j.Setback.End, unix(now)
 }
 
 // ofUnaskedTick reports a tick that had no request, although the job was never reported as late. That happens if
 // the next tick's request arrives before, or moments after, the job would be late.
 func (f *finder) ofUnaskedTick(j *jobView, r *reported) {
 	now := f.view.now
-	if state := j.verdict.Problem; state == jobs.Late || state == jobs.Overdue {
+	if state := j.Verdict.Problem; state == jobs.Late || state == jobs.Overdue {
 		open := f.openProblem(topicJob, j)
 		alerted := open != nil && open.Last.State == string(state)
-		if alerted && now.After(jobs.Time(j.Plan.LateAt)) {
+		if alerted && f.clock.Passed(j.Plan.LateAt) {
 			r.Unasked = max(r.Unasked, j.Plan.Next)
 		} else if alerted && state == jobs.Late {
-			r.Unasked = max(r.Unasked, j.Unasked)
+			r.Unasked = max(r.Unasked, j.Gap)
 		}
 	}
-	if j.Unasked <= r.Unasked {
+	if j.Gap <= r.Unasked {
 		return
 	}
-	if j.state == jobs.Paused || jobs.InPause(j.Job, j.Unasked) || toleratesUnasked(j, now) {
-		r.Unasked = j.Unasked
+	if j.State == jobs.Paused || jobs.InPause(j.Job, j.Gap) || toleratesUnasked(j, now) {
+		r.Unasked = j.Gap
 		return
 	}
-	if unix(now)-r.At < jobPause {
+	if !f.clock.Reached(r.At + jobPause) {
 		return
 	}
 	f.reportJob(subject{topicJob, j.label}, passed, func() event { return unaskedEvent(j, now) })
-	r.Unasked, r.At = j.Unasked, unix(now)
+	r.Unasked, r.At = j.Gap, unix(now)
 }
 
 // toleratesUnasked reports whether the latest series of ticks without a request is shorter than the job's --alert-after.
@@ -277,7 +261,7 @@ func toleratesUnasked(j *jobView, now time.Time) bool {
 		return false
 	}
 	isShortSeries := func(r jobs.Run) bool {
-		return r.Outcome == jobs.OutcomeNotAsked && r.Tick.Equal(jobs.Time(j.Unasked)) && r.Periods < int(j.AlertAfter)
+		return r.Outcome == jobs.OutcomeNotAsked && r.Tick.Equal(jobs.Time(j.Gap)) && r.Periods < int(j.AlertAfter)
 	}
 	return slices.ContainsFunc(jobs.Describe(j.Job, now).Runs, isShortSeries)
 }

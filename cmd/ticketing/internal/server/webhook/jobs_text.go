@@ -36,14 +36,14 @@ func kindOf(state jobs.State, j *jobView, known bool) string {
 }
 
 // entry returns the failure or the missed period that an event describes.
-func (j *jobView) entry() lock.Run { return cmp.Or(j.verdict.Last, j.setback) }
+func (j *jobView) entry() lock.Run { return cmp.Or(j.Verdict.Last, j.Setback) }
 
 // run describes an entry of the job's record with its cause. It returns nil for the zero entry.
 func (j *jobView) run(r lock.Run, now time.Time) *jobs.Run { return j.explain(jobs.RunOf(r, now)) }
 
 // jobEvent describes a job. Its page is that of the run that has caused the trouble, if there is one.
 func jobEvent(kind string, record *jobView, now time.Time) event {
-	j, problem := record.describe(now), record.verdict.Problem
+	j, problem := record.describe(now), record.Verdict.Problem
 	e := event{Kind: kind, State: string(cmp.Or(problem, j.State)), Prefix: record.prefix}
 	var text string
 	var linked *jobs.Run
@@ -53,7 +53,7 @@ func jobEvent(kind string, record *jobView, now time.Time) event {
 		text = " is slow: " + jobs.SlowReason(record.Job, now) + whereAndWhen(linked)
 	case kindOverdue:
 		text = overdueText(record, &j)
-		linked = jobs.RunOf(cmp.Or(slowRun(record), record.verdict.Last), now)
+		linked = jobs.RunOf(cmp.Or(slowRun(record), record.Verdict.Last), now)
 	case kindConflict:
 		text = " is in conflict: " + j.Text + "; last run: " + runText(j.LastRun)
 	case kindImpossible:
@@ -76,20 +76,20 @@ func jobEvent(kind string, record *jobView, now time.Time) event {
 
 // slowRun returns the run that takes too long, or zero.
 func slowRun(j *jobView) lock.Run {
-	if !j.verdict.Slow {
+	if !j.Verdict.Slow {
 		return lock.Run{}
 	}
 	return jobs.OldestRun(j.Job)
 }
 
 func overdueText(record *jobView, j *jobs.Job) string {
-	state, reason := record.verdict.Problem, j.Text
+	state, reason := record.Verdict.Problem, j.Text
 	skipped := jobs.SkippedByPause(record.Job, j.Now)
 	switch {
-	case state == jobs.Late && skipped != "" && record.verdict.Skipped:
+	case state == jobs.Late && skipped != "" && record.Verdict.Skipped:
 		reason = skipped
 	case state != j.State: // a machine has asked for a later tick, which has had no success either
-		reason = jobs.UnaskedReason(record.Job, j.Now, record.causes)
+		reason = jobs.UnaskedReason(record.Status, j.Now, record.causes)
 	}
 	return fmt.Sprintf(" is %s: %s; last run: %s", state, reason, runText(j.LastRun))
 }
@@ -98,14 +98,14 @@ func overdueText(record *jobView, j *jobs.Job) string {
 func missedText(record *jobView, j *jobs.Job) (text string, inTheWay *jobs.Run) {
 	missed := record.entry()
 	skipped := jobs.SkippedByPause(record.Job, j.Now)
-	if record.verdict.Skipped && skipped != "" {
+	if record.Verdict.Skipped && skipped != "" {
 		return ": " + skipped, nil
 	}
 	text, inTheWay = ": "+runText(record.run(missed, j.Now)), record.run(jobs.InTheWay(record.Job, missed), j.Now)
 	if inTheWay != nil {
 		text += "; that run: " + runText(inTheWay)
 	}
-	if record.verdict.Problem == "" && record.LastSuccess.Start > missed.Start {
+	if record.Verdict.Problem == "" && record.LastSuccess.Start > missed.Start {
 		text += "; it has recovered since"
 	}
 	return text, inTheWay
@@ -119,7 +119,7 @@ func failureText(j *jobView, now time.Time) (text string, run *jobs.Run) {
 	if failure.Again {
 		return text + "; that run had --again", run
 	}
-	if earlier := j.verdict.Earlier; earlier.Token != 0 {
+	if earlier := j.Verdict.Earlier; earlier.Token != 0 {
 		text += "; before that: " + runText(j.run(earlier, now))
 	}
 
@@ -127,7 +127,7 @@ func failureText(j *jobView, now time.Time) (text string, run *jobs.Run) {
 	switch {
 	case successor != nil && successor.Outcome == jobs.OutcomeRunning:
 		text += "; another run has taken over" + whereAndWhen(successor)
-	case successor != nil && j.verdict.Problem == "":
+	case successor != nil && j.Verdict.Problem == "":
 		text += "; it has recovered since: " + runText(successor)
 	}
 	return text, run
@@ -154,12 +154,12 @@ func closingText(kind string, j *jobs.Job) string {
 
 func pauseEndedEvent(j *jobView, skipped string) event {
 	text := fmt.Sprintf("job %q is no longer paused: %s", j.Key, skipped)
-	return event{Kind: kindMissed, State: string(j.state), Text: text, Prefix: j.prefix, Page: pageOf(j.Key, nil)}
+	return event{Kind: kindMissed, State: string(j.State), Text: text, Prefix: j.prefix, Page: pageOf(j.Key, nil)}
 }
 
 func unaskedEvent(j *jobView, now time.Time) event {
-	text := fmt.Sprintf("job %q was late: %s", j.Key, jobs.UnaskedReason(j.Job, now, j.causes))
-	return event{Kind: kindOverdue, State: string(j.state), Text: text, Prefix: j.prefix, Page: pageOf(j.Key, nil)}
+	text := fmt.Sprintf("job %q was late: %s", j.Key, jobs.UnaskedReason(j.Status, now, j.causes))
+	return event{Kind: kindOverdue, State: string(j.State), Text: text, Prefix: j.prefix, Page: pageOf(j.Key, nil)}
 }
 
 // goneEvent closes the problem of a job that has no record any more, or that now belongs to other receivers.

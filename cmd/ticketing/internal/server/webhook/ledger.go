@@ -29,7 +29,22 @@ type ledger struct {
 
 	Outages outageMarks `json:"outages,omitzero"`
 
-	changed bool // since it was published
+	changed bool       // since it was published
+	health  []*problem // the result of openHealth; nil if it is outdated
+}
+
+// openHealth returns the open problems that are not those of jobs, of which thousands may be open for days.
+func (l *ledger) openHealth() []*problem {
+	if l.health != nil {
+		return l.health
+	}
+	l.health = []*problem{}
+	for _, p := range l.Open {
+		if !p.Last.Subject.isJob() {
+			l.health = append(l.health, p)
+		}
+	}
+	return l.health
 }
 
 // problem is a problem that has not been closed.
@@ -72,6 +87,9 @@ func (l *ledger) record(e *event, named bool) {
 	l.changed = true
 	if e.Phase == passed {
 		return
+	}
+	if !e.Subject.isJob() {
+		l.health = nil
 	}
 	id := e.Subject.String()
 	var pages []string

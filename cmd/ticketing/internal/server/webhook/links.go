@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"cmp"
+	"maps"
 	"net/url"
 	"slices"
 	"strconv"
@@ -52,16 +53,36 @@ func sortedRuns(ids []runs.ID) []runs.ID {
 	return slices.Compact(ids)
 }
 
-// linkedRuns returns the runs to which the open problems of all receivers link. They are unknown until each has read its file.
-func linkedRuns(senders map[string]*sender) (ids []runs.ID, known bool) {
-	for _, s := range senders {
-		published := s.published.Load()
-		if published == nil {
-			return nil, false
+// linkKeeper passes on the runs to which the open problems of all receivers link.
+type linkKeeper struct {
+	keep func([]runs.ID)
+	from map[string]*snapshot // by receiver; nil before the first call of keep
+	kept []runs.ID
+}
+
+// update calls keep if the runs have changed. They are unknown until each sender has read its file.
+func (k *linkKeeper) update(senders map[string]*sender) {
+	from := make(map[string]*snapshot, len(senders))
+	for name, s := range senders {
+		from[name] = s.published.Load()
+		if from[name] == nil {
+			return
 		}
+	}
+	isFirst := k.from == nil
+	if !isFirst && maps.Equal(from, k.from) {
+		return
+	}
+
+	var ids []runs.ID
+	for _, published := range from {
 		ids = append(ids, published.linked...)
 	}
-	return sortedRuns(ids), true
+	ids = sortedRuns(ids)
+	if isFirst || !slices.Equal(ids, k.kept) {
+		k.keep(ids)
+	}
+	k.from, k.kept = from, ids
 }
 
 // SavedLinks returns the runs to which open problems linked when the server stopped. The server needs them before it loads

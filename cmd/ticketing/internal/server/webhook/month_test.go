@@ -84,33 +84,33 @@ func TestAMonthOfTroublePagesByTheTable(t *testing.T) {
 // mistake is a wrong rule, between the real verdict and the real finder.
 type mistake struct {
 	name, job, fault string
-	ofWaiters        func(*jobs.Waiters)
+	ofWaiters        func(*jobs.Leader)
 	ofJob            func(*jobView, *simulation)
 }
 
 // silence returns a mistake that hides the verdict in some cases.
 func silence(hides func(*jobView, *simulation) bool) func(*jobView, *simulation) {
 	return func(j *jobView, s *simulation) {
-		if j.verdict.MustAct() && hides(j, s) {
-			j.verdict = jobs.Verdict{Undecided: true}
+		if j.Verdict.MustAct() && hides(j, s) {
+			j.Verdict = jobs.Verdict{Undecided: true}
 		}
 	}
 }
 
 var mistakes = []mistake{
-	{name: "waiters are ignored", job: "once per hour", fault: "needless", ofWaiters: func(w *jobs.Waiters) { w.Keys = nil }},
-	{name: "a new leader doesn't wait for clients", job: "once per hour", fault: "needless", ofWaiters: func(w *jobs.Waiters) { w.Since = time.Time{} }},
-	{name: "somebody always waits", job: "daily", fault: "silent", ofWaiters: func(w *jobs.Waiters) { w.Keys = map[string]bool{"a": true} }},
-	{name: "each bad state pages", job: "hourly", fault: "needless", ofJob: func(j *jobView, s *simulation) {
-		j.verdict.Problem, _ = jobs.Problems(j.Job, s.time())
+	{name: "waiters are ignored", job: "once per hour", fault: "needless", ofWaiters: func(w *jobs.Leader) { w.Waiting = nil }},
+	{name: "a new leader doesn't wait for clients", job: "once per hour", fault: "needless", ofWaiters: func(w *jobs.Leader) { w.Since = time.Time{} }},
+	{name: "somebody always waits", job: "daily", fault: "silent", ofWaiters: func(w *jobs.Leader) { w.Waiting = map[string]bool{"a": true} }},
+	{name: "each bad state pages", job: "hourly", fault: "needless", ofJob: func(j *jobView, _ *simulation) {
+		j.Verdict.Problem = j.Problem
 	}},
-	{name: "a start resolves", job: "hourly", fault: "early", ofJob: func(j *jobView, _ *simulation) { j.verdict.Undecided = false }},
-	{name: "nothing resolves", job: "daily", fault: "open", ofJob: func(j *jobView, _ *simulation) { j.verdict.Undecided = true }},
+	{name: "a start resolves", job: "hourly", fault: "early", ofJob: func(j *jobView, _ *simulation) { j.Verdict.Undecided = false }},
+	{name: "nothing resolves", job: "daily", fault: "open", ofJob: func(j *jobView, _ *simulation) { j.Verdict.Undecided = true }},
 	{name: "late jobs don't page", job: "daily", fault: "silent", ofJob: silence(func(j *jobView, _ *simulation) bool {
-		return j.verdict.Problem == jobs.Late
+		return j.Verdict.Problem == jobs.Late
 	})},
-	{name: "slow runs don't page", job: "hourly", fault: "silent", ofJob: silence(func(j *jobView, _ *simulation) bool { return j.verdict.Slow })},
-	{name: "no pause pages", job: "weekly", fault: "silent", ofJob: silence(func(j *jobView, _ *simulation) bool { return j.verdict.Skipped })},
+	{name: "slow runs don't page", job: "hourly", fault: "silent", ofJob: silence(func(j *jobView, _ *simulation) bool { return j.Verdict.Slow })},
+	{name: "no pause pages", job: "weekly", fault: "silent", ofJob: silence(func(j *jobView, _ *simulation) bool { return j.Verdict.Skipped })},
 	{name: "a takeover hides each crash", job: "service", fault: "silent", ofJob: silence(func(j *jobView, s *simulation) bool {
 		return j.InProgress() || len(s.queue) > 0
 	})},

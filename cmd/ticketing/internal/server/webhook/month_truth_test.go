@@ -14,8 +14,9 @@ import (
 // what the pager received. It reads no job record, and has its own constants.
 
 const (
-	patience = 4 * time.Second  // for the webhook to notice
-	moment   = 15 * time.Second // for a start that is expected, and for the return of clients to a new leader
+	patience   = 4 * time.Second  // for the webhook to notice
+	moment     = 15 * time.Second // for a start that is expected, and for the return of clients to a new leader
+	resultWait = 5 * time.Minute  // for the stored results of watched runs
 )
 
 // span is a time from its first to its last instant.
@@ -195,6 +196,9 @@ func (t *truth) deadline(since time.Duration, excuses []span) time.Duration {
 	all := slices.Concat(excuses, t.pauses)
 	for _, o := range t.outages {
 		all = append(all, span{o.from, o.to + moment})
+		if t.watched && o.from <= since+moment {
+			all = append(all, span{o.from, o.to + resultWait})
+		}
 	}
 	all = slices.DeleteFunc(all, func(s span) bool { return s.to < since })
 	slices.SortFunc(all, func(a, b span) int { return cmp.Compare(a.from, b.from) })

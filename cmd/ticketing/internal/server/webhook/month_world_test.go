@@ -77,9 +77,16 @@ type simulation struct {
 	claims        uint64
 
 	pager, chat journal
+	compared    map[*journal]comparison
 	view        view
 	looks       map[time.Duration]bool // that are on the agenda
 	mistake     *mistake
+}
+
+// comparison is the last one of a journal, with the result of ofJob.
+type comparison struct {
+	status jobs.Status
+	until  time.Duration
 }
 
 // agenda is a heap of what is to happen.
@@ -105,6 +112,7 @@ func simulate(k jobKind, seed uint64, m *mistake) *truth {
 	s := &simulation{
 		truth: truth{jobKind: k}, random: rand.New(rand.NewPCG(seed, uint64(k.gap+k.takes))), now: monthStart, table: lock.New(),
 		view: view{Settings: &Settings{}, leads: true, causes: new(history.Store).Causes()}, looks: map[time.Duration]bool{}, mistake: m,
+		compared: map[*journal]comparison{},
 	}
 	s.elect()
 	s.apply(lock.Command{Kind: lock.KindLevel, Level: lock.Level})
@@ -183,8 +191,12 @@ func (s *simulation) elect() {
 			panic(err)
 		}
 		j.restart()
+		delete(s.compared, j)
 	}
 	s.watch(s.now)
+	if s.watched {
+		s.watch(s.now + resultWait)
+	}
 }
 
 // watch lets the webhook look after a time at which a rule may apply. A look in each second would take minutes.
@@ -206,28 +218,40 @@ func (s *simulation) look() {
 	if record == nil || !s.serves() {
 		return
 	}
-	waiters := jobs.Waiters{Since: time.Unix(0, int64(s.epochStart))}
+	waiters := jobs.Leader{Since: time.Unix(0, int64(s.epochStart))}
+	for _, o := range s.outages {
+		waiters.Outages = append(waiters.Outages, lock.Outage{From: o.from, To: o.to})
+	}
 	if slices.ContainsFunc(s.queue, s.isQueued) {
-		waiters.Keys = map[string]bool{"a": true}
+		waiters.Waiting = map[string]bool{"a": true}
 	}
 	if s.mistake != nil && s.mistake.ofWaiters != nil {
 		s.mistake.ofWaiters(&waiters)
 	}
 	s.view.now = s.time()
-	s.view.jobs = append(s.view.jobs[:0], s.view.ofJob(record, waiters))
+	withoutOutages := *record // this leader commits no lock.Beat, so each quiet time looks like one
+	withoutOutages.Outages = nil
+	j := s.view.ofJob(new(jobs.Evaluate(&withoutOutages, &waiters, jobs.At(s.view.now))))
+	j.Job = record
 	if s.mistake != nil && s.mistake.ofJob != nil {
-		s.mistake.ofJob(&s.view.jobs[0], s)
+		s.mistake.ofJob(j, s)
 	}
 
-	for _, e := range s.find(&s.pager, true) {
+	for _, e := range s.find(&s.pager, j, true) {
 		s.receive(&e, s.now)
 	}
-	s.messages += len(s.find(&s.chat, false))
+	s.messages += len(s.find(&s.chat, j, false))
 }
 
-func (s *simulation) find(j *journal, pages bool) []event {
+func (s *simulation) find(j *journal, job *jobView, pages bool) []event {
 	j.prepare(j.Format, "", s.view.now)
-	newFinder(j, &s.view, pages, new(eventCounts)).ofJob(&s.view.jobs[0])
+	j.changed = false
+	until := newFinder(j, &s.view, pages, new(eventCounts)).ofJob(job)
+	last := s.compared[j]
+	if j.changed && last.status == *job.Status && s.now < last.until {
+		panic(fmt.Sprintf("at %s, a sender would have skipped a comparison that changes its ledger: %+v", s.view.now, j.Outbox.Waiting))
+	}
+	s.compared[j] = comparison{*job.Status, until}
 	found := j.Outbox.Waiting
 	j.Outbox.Waiting = nil
 	return found

@@ -100,7 +100,7 @@ func (f *finder) endMissingLeader(report *event, ended time.Time, cluster *ledge
 	isDelivered := f.Outbox.size(false) == 0
 	if isPosted && isDelivered && !f.pages {
 		delete(f.Open, report.Subject.String())
-		f.changed = true
+		f.changed, f.health = true, nil
 		return
 	}
 
@@ -140,7 +140,7 @@ func (f *finder) ofOutages() {
 func (f *finder) ofOutage(o history.Outage) {
 	v, victims := f.view, subject{topicOutage, "victims"}
 	age := v.now.Sub(time.UnixMicro(o.To))
-	mayGrow := age < maxVictimWait && slices.ContainsFunc(v.jobs, func(j jobView) bool { return v.threatens(o, &j) })
+	mayGrow := age < maxVictimWait && slices.ContainsFunc(v.jobs, func(j *jobs.Status) bool { return v.threatens(o, j.Job) })
 	isComplete := f.differences.lasted(victims, !mayGrow, v.now, settleTime) // the history learns of an end after the record
 	if !isComplete || age < recordTime {
 		return
@@ -159,7 +159,7 @@ func (f *finder) ofOutage(o history.Outage) {
 }
 
 // threatens reports whether a job has a current run that may still turn out to be a victim of an outage.
-func (v *view) threatens(o history.Outage, j *jobView) bool {
+func (v *view) threatens(o history.Outage, j *lock.Job) bool {
 	for _, w := range j.Watched {
 		lastReport := w.Start + w.Ran
 		if id, _ := v.causes.OutageOfReports(lastReport); id == o.ID() {
@@ -193,14 +193,14 @@ func (f *finder) postOutage(o history.Outage, losses []loss) bool {
 // markReported notes that a chat knows the setbacks that the post of an outage names.
 func (f *finder) markReported(losses []loss) {
 	for _, l := range losses {
-		if !l.endedJob() || l.job.setback.Token != l.Token {
+		if !l.endedJob() || l.job.Setback.Token != l.Token {
 			continue
 		}
 		r, known := f.Jobs[l.job.label]
 		if !known {
 			r = f.assumedReported(l.job)
 		}
-		r.Setback, r.Victim = max(r.Setback, l.job.setback.End), l.Token
+		r.Setback, r.Victim = max(r.Setback, l.job.Setback.End), l.Token
 		f.Jobs[l.job.label] = r
 	}
 }
@@ -208,16 +208,20 @@ func (f *finder) markReported(losses []loss) {
 // isRecorded reports whether the history has had the time to learn if an outage has ended a job's last setback. It learns
 // of an end after the record does.
 func (f *finder) isRecorded(j *jobView) bool {
-	mayBeVictim := j.setback.Ending == lock.Lost || j.setback.Ending == lock.Interrupted
+	mayBeVictim := j.Setback.Ending == lock.Lost || j.Setback.Ending == lock.Interrupted
 	if !mayBeVictim {
 		return true
 	}
 	seen := f.setbacks[j.label]
-	if seen.token != j.setback.Token {
-		seen = sighting{j.setback.Token, f.view.now}
+	if seen.token != j.Setback.Token {
+		seen = sighting{j.Setback.Token, f.view.now}
 		f.setbacks[j.label] = seen
 	}
-	return hasLasted(seen.at, f.view.now, settleTime)
+	isSettled := hasLasted(seen.at, f.view.now, settleTime)
+	if !isSettled {
+		f.repeat()
+	}
+	return isSettled
 }
 
 // sighting says when a view first had the end of a run.
@@ -232,15 +236,16 @@ type sighting struct {
 // there is other news.
 func (f *finder) leavesToOutage(j *jobView) bool {
 	switch {
-	case f.pages || j.setback.Token == 0:
+	case f.pages || j.Setback.Token == 0:
 		return false
-	case f.Jobs[j.label].Victim == j.setback.Token:
+	case f.Jobs[j.label].Victim == j.Setback.Token:
 		isKnown := f.openProblem(topicJob, j) != nil || f.openProblem(topicSlow, j) != nil
-		return j.state == jobs.Failing && !isKnown && !jobs.IsSlow(j.Job, f.view.now)
+		return j.State == jobs.Failing && !isKnown && !j.Slow
 	case len(f.Outages.pending(f.view)) == 0:
 		return false
 	}
-	_, outage := j.causes.OutageOfGrant(j.setback.Token)
+	f.repeat()
+	_, outage := j.causes.OutageOfGrant(j.Setback.Token)
 	return outage.To.Microseconds() > f.Outages.Decided
 }
 

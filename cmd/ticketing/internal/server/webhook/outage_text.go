@@ -22,8 +22,8 @@ func (l loss) endedJob() bool { return l.job != nil && !l.Watched }
 // lossesOf returns the victims of an outage. The runs of jobs are first.
 func (v *view) lossesOf(o history.Outage) []loss {
 	records, byKey := make([]*lock.Job, len(v.jobs)), make(map[string]*jobView, len(v.jobs))
-	for i := range v.jobs {
-		records[i], byKey[v.jobs[i].Key] = v.jobs[i].Job, &v.jobs[i]
+	for i, s := range v.jobs {
+		records[i], byKey[s.Key] = s.Job, v.ofJob(s)
 	}
 	var runs, locks []loss
 	for _, victim := range v.causes.Victims(o, records) {

@@ -38,7 +38,6 @@ type sender struct {
 	own        journal // of this node's outages
 	cluster    journal // of all else; only the leader changes it
 	leads      bool
-	counts     jobs.Counts
 	nextAt     time.Time // when a chat may get the next batch
 	quietUntil time.Time // the end of the pause that the receiver has asked for
 }
@@ -48,6 +47,7 @@ type journal struct {
 	ledger
 	differences differences
 	setbacks    map[string]sighting // by the job's label
+	rounds      rounds
 	attempts    int
 	retryAt     time.Time
 	repeatAt    time.Time
@@ -109,7 +109,7 @@ func (s *sender) step(ctx context.Context, v *view) {
 		if j.Outbox.Sending != nil && !time.Now().Before(j.retryAt) && !s.isQuiet() {
 			s.attempt(ctx, j, v.Origin)
 		}
-		s.sealIfDue(j)
+		s.sealIfDue(j, v)
 		s.publish()
 		if s.format.forgets && j.attempts == 0 && !s.isQuiet() {
 			s.repeat(ctx, j, v.Origin)
@@ -166,7 +166,7 @@ func (s *sender) find(v *view) {
 	} else {
 		f.forgetOutages()
 	}
-	s.counts = f.ofJobs(s.target.Namespaces)
+	f.ofJobs(s.target.Namespaces)
 	switch {
 	case !getsHealth:
 		f.closeHealth()
@@ -181,7 +181,7 @@ func (s *sender) find(v *view) {
 }
 
 // sealIfDue starts the next batch.
-func (s *sender) sealIfDue(j *journal) {
+func (s *sender) sealIfDue(j *journal, v *view) {
 	box, now := &j.Outbox, time.Now()
 	if box.Sending != nil || len(box.Waiting) == 0 {
 		return
@@ -202,7 +202,7 @@ func (s *sender) sealIfDue(j *journal) {
 
 	var counts jobs.Counts
 	if s.leads {
-		counts = s.counts
+		counts = v.counts(s.target.Namespaces)
 	}
 	box.seal(s.format.batchSize, counts)
 	j.changed = true

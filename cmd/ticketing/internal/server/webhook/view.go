@@ -1,11 +1,11 @@
 package webhook
 
 import (
+	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/history"
-	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
@@ -20,21 +20,18 @@ type view struct {
 	state   node.State
 	members []replica.MemberState
 	health  api.Health
-	leads   bool      // this node serves, so it knows all jobs and problems
-	jobs    []jobView // only if it leads
+	leads   bool           // this node serves, so it knows all jobs and problems
+	jobs    []*jobs.Status // only if it leads
 	causes  *history.Causes
 	key     func(string) service.Key // reads the current state
 }
 
-// jobView is a job's record, and what follows from it.
+// jobView is a job's status, with what its events need.
 type jobView struct {
-	*lock.Job
-	label   string // see jobs.Label
-	prefix  string // of its namespace
-	state   jobs.State
-	verdict jobs.Verdict
-	setback lock.Run
-	causes  *history.Causes
+	*jobs.Status
+	label  string // see jobs.Label
+	prefix string // of its namespace
+	causes *history.Causes
 }
 
 // explain names the outage that a run fell victim to, or the decided cause of its wait. It returns the run, which may be nil.
@@ -50,27 +47,33 @@ func look(c Config, settings *Settings) *view {
 	}
 
 	// A node that has stopped serving returns no jobs, which must not look as if all were forgotten.
-	waiters := jobs.Waiters(c.Waiters())
-	records := c.Jobs()
+	all := c.Jobs()
 	after := c.State()
 	v.leads = after.Outage() == nil && after.Term == v.state.Term
-	if !v.leads {
-		return v
-	}
-
-	v.jobs = make([]jobView, len(records))
-	for i, j := range records {
-		v.jobs[i] = v.ofJob(j, waiters)
+	if v.leads {
+		v.jobs = all
 	}
 	return v
 }
 
-func (v *view) ofJob(j *lock.Job, waiters jobs.Waiters) jobView {
-	prefix, _ := scope.NamespaceOf(v.Prefixes, j.Key)
-	return jobView{
-		Job: j, label: jobs.Label(j.Key), prefix: prefix, causes: v.causes,
-		state: jobs.StateOf(j, v.now), verdict: jobs.Judge(j, waiters, v.now), setback: jobs.LastSetback(j, v.now),
+func (v *view) ofJob(s *jobs.Status) *jobView {
+	prefix, _ := scope.NamespaceOf(v.Prefixes, s.Key)
+	return &jobView{Status: s, label: jobs.Label(s.Key), prefix: prefix, causes: v.causes}
+}
+
+// routes reports whether a job is in the namespaces. Each job is if those are nil.
+func (v *view) routes(s *jobs.Status, namespaces []string) bool {
+	if namespaces == nil {
+		return true
 	}
+	prefix, _ := scope.NamespaceOf(v.Prefixes, s.Key)
+	return slices.Contains(namespaces, prefix)
+}
+
+// counts returns the numbers of the jobs in the namespaces by state.
+func (v *view) counts(namespaces []string) jobs.Counts {
+	isOther := func(s *jobs.Status) bool { return !v.routes(s, namespaces) }
+	return jobs.Count(slices.DeleteFunc(slices.Clone(v.jobs), isOther))
 }
 
 // follows reports whether another node is the leader.

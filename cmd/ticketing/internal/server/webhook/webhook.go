@@ -15,7 +15,6 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -23,10 +22,10 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/runs"
 	"github.com/ticketing-io/ticketing/internal/wakeup"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
@@ -41,8 +40,7 @@ type Config struct {
 	State      func() node.State
 	Members    func() []replica.MemberState
 	Health     func() api.Health
-	Jobs       func() []*lock.Job
-	Waiters    func() service.JobWaiters
+	Jobs       func() []*jobs.Status // see board.Board.Look
 	History    *history.Store
 	Key        func(string) service.Key
 	// KeepRuns gets all runs to which open problems link, when they change (runs.Store.Keep).
@@ -85,8 +83,8 @@ func (n *Notifier) Run(ctx context.Context, c Config) {
 
 	poll := wakeup.NewTicker(pollInterval)
 	defer poll.Stop()
-	var kept []runs.ID
-	for isFirst := true; ; {
+	links := linkKeeper{keep: c.KeepRuns}
+	for {
 		settings := n.settings.Load()
 		senders := n.updateSenders(ctx, c, settings.Receivers, &running)
 		if len(senders) > 0 {
@@ -96,11 +94,7 @@ func (n *Notifier) Run(ctx context.Context, c Config) {
 			}
 		}
 
-		linked, known := linkedRuns(senders)
-		if known && (isFirst || !slices.Equal(linked, kept)) {
-			c.KeepRuns(linked)
-			kept, isFirst = linked, false
-		}
+		links.update(senders)
 
 		select {
 		case <-ctx.Done():

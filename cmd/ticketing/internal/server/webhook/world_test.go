@@ -27,6 +27,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/facts"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/jobs/board"
 	"github.com/ticketing-io/ticketing/internal/runs"
 )
 
@@ -148,11 +150,24 @@ func (w *world) start(id string) {
 			return list
 		}),
 		History: w.history, Key: w.grantOf,
-		Health:  locked(w, func() api.Health { return w.health }),
-		Jobs:    locked(w, func() []*lock.Job { return slices.Collect(maps.Values(w.jobs)) }),
-		Waiters: locked(w, func() service.JobWaiters { return w.waiters }),
+		Health: locked(w, func() api.Health { return w.health }),
+		Jobs:   board.New(board.Source{Leader: locked(w, w.leaderFacts), Changes: w.changes}).Look,
 	}
 	running.Go(func() { n.Run(ctx, c) })
+}
+
+func (w *world) leaderFacts() jobs.Leader {
+	l := jobs.Leader{Waiting: maps.Clone(w.waiters.Keys), Since: w.waiters.Since}
+	for _, o := range w.history.Outages(0) {
+		l.Outages = append(l.Outages, lock.Outage{From: unix(time.UnixMicro(o.From)), To: unix(time.UnixMicro(o.To))})
+	}
+	return l
+}
+
+func (w *world) changes(lock.JobMark) lock.JobChanges {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return lock.JobChanges{All: true, Records: slices.Collect(maps.Values(w.jobs))}
 }
 
 // kill stops a node. It stays a member.

@@ -1,0 +1,44 @@
+package jobs
+
+import (
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// Status is all that the readers of many jobs need of one. It has no texts, so it stays the same for long.
+type Status struct {
+	*lock.Job
+	State State
+	// Problem is why the job raises an alert: a bad state other than Slow, or "". Slow says whether its run is too long.
+	// A pause hides both. The job's AlertAfter only delays the alerts for periods without a success.
+	Problem State
+	Slow    bool
+	Verdict Verdict
+
+	// These leave out what a late result may yet correct.
+
+	// Setback is the failure or the missed period that has ended last. It may be zero.
+	Setback lock.Run
+	// Gap is the first tick of the latest series without a request that a request has followed, or 0.
+	Gap time.Duration
+}
+
+// Alerting reports whether the job needs attention, as the health and the lists show it. The Verdict says whether that is
+// worth a page.
+func (s *Status) Alerting() bool { return s.Problem != "" || s.Slow }
+
+// Evaluate returns the status of a job. For the same record and leader, that holds until now.Until.
+func Evaluate(j *lock.Job, leader *Leader, now *Clock) Status {
+	s := Status{Job: j}
+	j = withStalledTicks(j, now)
+	missing := &results{j, leader, now}
+	s.State = stateOf(j, now)
+	s.Problem, s.Slow = problems(j, s.State, now)
+	s.Verdict = judge(j, s.State, missing)
+	if s.Verdict.MustAct() && leader.clientsReturn(j, now) {
+		s.Verdict = Verdict{Undecided: true}
+	}
+	s.Setback, s.Gap = missing.lastSetback(), missing.lastUnasked()
+	return s
+}
