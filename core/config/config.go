@@ -123,11 +123,11 @@ type Trace struct {
 
 // Metrics configures the metrics.
 type Metrics struct {
-	MaxJobKeys int `toml:"max_job_keys" value:"N" reload:"true" help:"maximum number of jobs that have series of their own, with their key as a label, 0 to 10000"`
+	MaxJobKeys int `toml:"max_job_keys" value:"N" reload:"true" help:"maximum number of jobs that have series of their own, with their key as a label, 0 to 30000"`
 }
 
 // maxJobKeys is the number of job records that a server keeps.
-const maxJobKeys = 10_000
+const maxJobKeys = 30_000
 
 // Default returns the configuration of a server without any settings. It serves only this machine.
 func Default() Config {

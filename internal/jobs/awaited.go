@@ -46,10 +46,10 @@ func (r *results) awaitsTick(tick, next time.Duration) bool {
 }
 
 // awaitsRun reports whether the result of a run may yet arrive, although the table has given it up. Its End is its last
-// sign of life.
+// sign of life, or the end of an outage in which nobody could hear one.
 func (r *results) awaitsRun(run *lock.Run) bool {
 	wasGivenUp := run.Watch != 0 && (run.Ending == lock.Lost || run.Ending == lock.Finished)
-	return wasGivenUp && r.awaits(run.End, r.hasOwnLimit(), run.End, run.End+resultWait)
+	return wasGivenUp && r.awaits(run.End, r.hasOwnLimit(), run.End-ReturnTime, run.End+resultWait)
 }
 
 func (r *results) awaitsDebt(d debt) bool {

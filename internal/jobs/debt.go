@@ -144,18 +144,20 @@ func (p plan) gaps(j *lock.Job, now *Clock) (list []gap) {
 	if p.ticks == nil {
 		return nil
 	}
-	if j.Unasked > p.Since {
-		list = []gap{{Time(j.Unasked), firstAskedAfter(j, j.Unasked)}}
-	}
-	if !j.OnlyWatched {
-		return list
+	hasUnasked := j.Unasked > p.Since
+	switch {
+	case !j.OnlyWatched && hasUnasked:
+		return []gap{{Time(j.Unasked), firstAskedAfter(j, j.Unasked)}}
+	case !j.OnlyWatched:
+		return nil
 	}
 
 	asked := p.asked(j, now)
-	isFilled := slices.ContainsFunc(entries(j), func(r lock.Run) bool { return r.For == j.Unasked })
-	precedesRuns := len(j.Runs) < lock.MaxRuns && j.Unasked < unix(asked[0].Tick)
-	if isFilled || !precedesRuns {
-		list = nil
+	if hasUnasked && len(j.Runs) < lock.MaxRuns { // no run was displaced
+		first := p.firstWithoutRun(j, Time(j.Unasked))
+		if !first.IsZero() && first.Before(asked[0].Tick) {
+			list = []gap{{first, firstAskedAfter(j, unix(first))}}
+		}
 	}
 	for i, period := range asked[1:] {
 		if asked[i].Next.Before(period.Tick) {
@@ -163,6 +165,15 @@ func (p plan) gaps(j *lock.Job, now *Clock) (list []gap) {
 		}
 	}
 	return list
+}
+
+// firstWithoutRun returns the first tick from one on for which the record has no entry.
+func (p plan) firstWithoutRun(j *lock.Job, tick time.Time) time.Time {
+	all := entries(j)
+	for slices.ContainsFunc(all, func(r lock.Run) bool { return r.For == unix(tick) }) {
+		tick = p.ticks.Next(tick)
+	}
+	return tick
 }
 
 // firstAskedAfter returns the first tick after an earlier one for which the record has a request.

@@ -31,9 +31,15 @@ func isLate(j *lock.Job, now *Clock) bool {
 	return p.isDue(asked[len(asked)-1].Next, now)
 }
 
-// isDue reports whether the time to ask for a tick has passed.
+// isDue reports whether the time to ask for a tick has passed: whether it is lastDue, or earlier.
 func (p plan) isDue(tick time.Time, now *Clock) bool {
-	return now.turned(func(t time.Time) bool { return !tick.After(p.lastDue(t)) })
+	switch {
+	case !now.Passed(shown(p.LateAt)):
+		return !tick.After(Time(p.Tick))
+	case p.ticks == nil:
+		return !tick.After(Time(p.Next))
+	}
+	return now.Passed(unix(tick)+p.LateAfter) || now.Reached(unix(p.ticks.Next(tick)))
 }
 
 // UnaskedReason explains the series of ticks that begins with a job's Gap.

@@ -97,7 +97,7 @@ var limitRows = map[string]string{
 	"runs that are kept for one open problem of a receiver": "webhook.maxLinkedRuns",
 	"events of jobs that wait for a receiver":               "webhook.maxChatJobEvents, webhook.maxPagerEvents",
 	"the text of an event":                                  "webhook.maxJobText, webhook.maxHealthText",
-	"metrics.max_job_keys":                                  "config.maxJobKeys == lock.MaxJobs",
+	"metrics.max_job_keys":                                  "config.maxJobKeys == lock.MaxJobs+lock.MaxWatchedJobs",
 	"connections to the admin port":                         "admin.connectionsMax",
 	"consoles with live updates":                            "feed.MaxConsoles, feed.adminReserved",
 	"consoles and event streams through one follower":       "feed.MaxConsoles, feed.adminReserved",

@@ -170,7 +170,7 @@ func FuzzEveryMessageIsWithinItsLimitsAndInert(f *testing.F) {
 		}
 		counts := jobs.Counts{}
 		for _, s := range jobs.States {
-			counts[s] = lock.MaxJobs
+			counts[s] = lock.MaxJobs + lock.MaxWatchedJobs
 		}
 		for name, format := range formats {
 			box := outbox{Waiting: slices.Repeat([]event{e}, min(4, format.batchSize)), Omitted: 1e9, Undelivered: 1e9}
