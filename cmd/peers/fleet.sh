@@ -1,0 +1,22 @@
+#!/usr/bin/env bash
+# The watched jobs of a fleet beside locked jobs, on three nodes with TLS. It takes about 20 minutes, and fails if a goal is
+# not reached. README.md explains the table.
+#
+#   BENCH_MACHINES  machines with 20 watched jobs each (1000)
+#   BENCH_LOCKED    records of locked jobs (9900)
+#   BENCH_DIR       where the nodes store their data (/var/tmp)
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+scratch=${BENCH_DIR:-/var/tmp}
+# shellcheck source=cmd/peers/measure.sh
+source cmd/peers/measure.sh
+
+say "building"
+CGO_ENABLED=0 go build -o "$work/ticketing" ./cmd/ticketing
+go -C cmd/peers build -o "$work/fleet" ./fleet
+machine
+echo
+ulimit -n "$(ulimit -Hn)"
+"$work/fleet" -dir "$work" -program "$work/ticketing" -machines "${BENCH_MACHINES:-1000}" -locked "${BENCH_LOCKED:-9900}" &
+running=$!
+wait "$running"

@@ -1,0 +1,195 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/ticketing-io/ticketing/client"
+)
+
+const (
+	nodeCount = 3
+	// commandTime limits each command, and the start of a cluster.
+	commandTime = 10 * time.Minute
+	// firstPort is below the ports of outgoing connections, so none of those takes the port of a node that restarts.
+	firstPort, lastPort = 10000, 19000
+)
+
+// cluster is a generated bundle with TLS and default limits, and the processes of its nodes.
+type cluster struct {
+	program, dir string
+	nodes        [nodeCount]*exec.Cmd // nil while it doesn't run
+	peakMemory   int                  // of the processes that have ended, in MiB
+}
+
+// startCluster starts a new cluster whose chat and pager are at a URL. The caller must call stop, also after an error.
+func startCluster(ctx context.Context, program, dir, receivers string) (*cluster, error) {
+	c := &cluster{program: program, dir: dir}
+	spec := "name = 'fleet'\nhttp = true\n[client_tls]\nmode = 'generated'\n[[client]]\nname = 'app'\n[[admin]]\nname = 'admin'\nrole = 'admin'\n" +
+		"[[settings.webhook.receiver]]\nname = 'pager'\nformat = 'pagerduty'\nrouting_key_file = 'webhook-key'\nurl_file = 'webhook-pager'\n"
+	ports, err := freePorts(4 * nodeCount)
+	if err != nil {
+		return c, err
+	}
+	for i := range nodeCount {
+		spec += fmt.Sprintf("[[node]]\nid = '%s'\nhosts = ['127.0.0.1']\ndata_dir = 'data'\n", nodeID(i))
+		spec += fmt.Sprintf("client_port = %d\nraft_port = %d\nhttp_port = %d\nadmin_port = %d\n", ports+4*i, ports+4*i+1, ports+4*i+2, ports+4*i+3)
+	}
+
+	err = os.MkdirAll(dir, 0o700)
+	for name, text := range map[string]string{
+		"cluster.toml": spec, "webhook-url": receivers + chatPath, "webhook-pager": receivers + pagerPath, "webhook-key": "0123456789abcdef0123456789abcdef",
+	} {
+		err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+	}
+	if err != nil {
+		return c, err
+	}
+	_, err = c.command(ctx, "generate", "render", dir)
+	for i := 0; i < nodeCount && err == nil; i++ {
+		err = c.start(i)
+	}
+	if err != nil {
+		return c, err
+	}
+	return c, c.awaitLeader(ctx)
+}
+
+func nodeID(i int) string { return fmt.Sprint("n", i) }
+
+// freePorts returns the first of some consecutive ports that nobody listens on.
+func freePorts(count int) (first int, err error) {
+	first = firstPort
+	for port := firstPort; port < lastPort; port++ {
+		listener, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
+		if err != nil {
+			first = port + 1
+			continue
+		}
+		listener.Close()
+		if port-first+1 == count {
+			return first, nil
+		}
+	}
+	return 0, errors.New("no free ports")
+}
+
+func (c *cluster) clientFile() string { return filepath.Join(c.dir, "clients/app/client.json") }
+
+func (c *cluster) start(i int) error {
+	log, err := os.OpenFile(filepath.Join(c.dir, nodeID(i)+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	node := exec.Command(c.program, "serve", "--config", filepath.Join(c.dir, "nodes", nodeID(i), "ticketing.toml"))
+	node.Stdout, node.Stderr = log, log
+	err = node.Start()
+	if err == nil {
+		c.nodes[i] = node
+	}
+	return err
+}
+
+func (c *cluster) kill(i int) {
+	node := c.nodes[i]
+	if node == nil {
+		return
+	}
+	_ = node.Process.Kill() // it may have ended by itself
+	_ = node.Wait()         // reports the signal
+	c.nodes[i] = nil
+	usage, ok := node.ProcessState.SysUsage().(*syscall.Rusage)
+	if ok {
+		c.peakMemory = max(c.peakMemory, int(usage.Maxrss>>10))
+	}
+}
+
+func (c *cluster) stop() {
+	for i := range c.nodes {
+		c.kill(i)
+	}
+}
+
+func (c *cluster) awaitLeader(ctx context.Context) error {
+	broker, err := client.New(client.Config{ClientFile: c.clientFile()})
+	if err != nil {
+		return err
+	}
+	defer broker.Close()
+	ctx, cancel := context.WithTimeout(ctx, commandTime)
+	defer cancel()
+	return broker.WaitReady(ctx)
+}
+
+func (c *cluster) command(ctx context.Context, args ...string) (output string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, commandTime)
+	defer cancel()
+	out, err := exec.CommandContext(ctx, c.program, args...).CombinedOutput()
+	if err != nil {
+		return "", fmt.Errorf("ticketing %v: %w: %s", args, err, out)
+	}
+	return string(out), nil
+}
+
+func (c *cluster) admin(ctx context.Context, args ...string) (output string, err error) {
+	return c.command(ctx, append(args, "--bundle", c.dir)...)
+}
+
+var leaderRow = regexp.MustCompile(`(?m)^n(\d) .*\bleader\b`)
+
+func (c *cluster) leader(ctx context.Context) (int, error) {
+	members, err := c.admin(ctx, "members", "list")
+	if err != nil {
+		return 0, err
+	}
+	row := leaderRow.FindStringSubmatch(members)
+	if row == nil {
+		return 0, fmt.Errorf("no leader among:\n%s", members)
+	}
+	return strconv.Atoi(row[1])
+}
+
+// idleLoad is the processor time per second of nodes without clients.
+type idleLoad struct{ leader, follower time.Duration }
+
+func (c *cluster) measureIdle(ctx context.Context, length time.Duration) (load idleLoad, err error) {
+	leader, err := c.leader(ctx)
+	if err != nil {
+		return load, err
+	}
+	err = sleepUntil(ctx, time.Now().Add(length)) // until snapshots and the history are saved
+	before, beforeErr := c.processorTimes()
+	err = errors.Join(err, beforeErr, sleepUntil(ctx, time.Now().Add(length)))
+	after, afterErr := c.processorTimes()
+	for i := range after {
+		perSecond := time.Duration(float64(after[i]-before[i]) / length.Seconds())
+		if i == leader {
+			load.leader = perSecond
+		} else {
+			load.follower += perSecond / (nodeCount - 1)
+		}
+	}
+	return load, errors.Join(err, afterErr)
+}
+
+func (c *cluster) processorTimes() (times [nodeCount]time.Duration, err error) {
+	for i, node := range c.nodes {
+		clock := int32(^node.Process.Pid<<3 | 2) // as clock_getcpuclockid(3) makes it
+		var t unix.Timespec
+		err = errors.Join(err, unix.ClockGettime(clock, &t))
+		times[i] = time.Duration(t.Nano())
+	}
+	return times, err
+}
