@@ -4,10 +4,11 @@
 #
 #   BENCH_MACHINES  machines with 20 watched jobs each (1000)
 #   BENCH_LOCKED    records of locked jobs (9900)
-#   BENCH_DIR       where the nodes store their data (/var/tmp)
+#   BENCH_DIR       data directory of the nodes; must be on a disk (build)
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-scratch=${BENCH_DIR:-/var/tmp}
+scratch=${BENCH_DIR:-build}
+mkdir -p "$scratch"
 # shellcheck source=cmd/peers/measure.sh
 source cmd/peers/measure.sh
 

@@ -8,13 +8,9 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-const (
-	// signSlack is how late the leader may notice that a sign of life is missing. Later, it was suspended or stuck
-	// itself, and may have missed the sign.
-	signSlack = 2 * time.Second
-	// slowLease is the shortest lease of a client that delivers its result however late.
-	slowLease = 3 * wire.SignInterval
-)
+// signSlack is how late the leader may notice that a sign of life is missing. Later, it was suspended or stuck itself,
+// and may have missed the sign.
+const signSlack = 2 * time.Second
 
 // signs has the watched runs in progress, by when their next sign of life is due. Only the leader has it, so
 // a sign needs no entry.
@@ -70,7 +66,7 @@ func (ss *signs) next() time.Duration {
 
 // ending returns what the silence after a sign means. A client with a short lease may have ended in an outage, and never tell.
 func (last *sign) ending() lock.Ending {
-	if last.heard || last.lease >= slowLease {
+	if last.heard || last.lease >= wire.SignLease {
 		return lock.Lost
 	}
 	return lock.Finished

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 )
@@ -161,8 +162,7 @@ func (f *finder) ofOutage(o history.Outage) {
 // threatens reports whether a job has a current run that may still turn out to be a victim of an outage.
 func (v *view) threatens(o history.Outage, j *lock.Job) bool {
 	for _, w := range j.Watched {
-		lastReport := w.Start + w.Ran
-		if id, _ := v.causes.OutageOfReports(lastReport); id == o.ID() {
+		if v.mayHaveEndedIn(o, &w) {
 			return true
 		}
 	}
@@ -171,6 +171,18 @@ func (v *view) threatens(o history.Outage, j *lock.Job) bool {
 	}
 	k := v.key(j.Key)
 	return v.causes.Threatens(o, k.HeldFor, k.Lease, k.Left)
+}
+
+// mayHaveEndedIn reports whether a watched run can still be given up without a result, because of an outage.
+func (v *view) mayHaveEndedIn(o history.Outage, w *lock.WatchedRun) bool {
+	hasSignsInLog := w.Lease == 0
+	if hasSignsInLog {
+		id, _ := v.causes.OutageOfReports(w.Start + w.Ran)
+		return id == o.ID()
+	}
+	end := time.Duration(o.To) * time.Microsecond
+	deliversLate := w.Lease >= wire.SignLease
+	return !deliversLate && w.Start < end && unix(v.now) < end+w.Lease
 }
 
 // postOutage reports whether it has added the event.

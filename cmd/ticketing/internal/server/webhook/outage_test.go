@@ -15,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 const testLease = 15 * time.Second
@@ -160,6 +161,26 @@ func TestNodesWithoutALeaderOpenOneIncident(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestThePostOfAnOutageWaitsForWatchedRunsThatCannotReportLate(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		run := c.newRun()
+		run.Watch = 1
+		c.edit("quick").Watched = []lock.WatchedRun{{Run: run, Lease: testLease}}
+		c.edit("slow").Watched = []lock.WatchedRun{{Run: run, Lease: wire.SignLease}}
+		c.pass(time.Minute)
+		c.killAll(time.Minute)
+		c.serve("b")
+		run.Ending, run.End = lock.Finished, unix(time.Now())+time.Second
+		c.pass(testLease)
+		c.wantChat("chat")
+
+		j := c.edit("quick")
+		j.Watched, j.Runs = nil, []lock.Run{run}
+		c.pass(10 * time.Second)
+		c.wantChat("chat", `job "quick"`)
+	})
 }
 
 func TestAShortOutageIsPostedOnlyIfItEndsAJob(t *testing.T) {
