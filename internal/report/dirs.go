@@ -41,8 +41,8 @@ func createStore(dirs []string) (*store, error) {
 	return nil, all
 }
 
-// makeDir creates a directory and at most its two parents. It creates no home, and nothing in the directory of another user, as
-// root under sudo would.
+// makeDir creates a directory and at most its two parents. So it creates no home. Root creates nothing in the directory of
+// another user, whose HOME it may have under sudo.
 func makeDir(dir string) error {
 	const mostMissing = 3 // .local/state/ticketing-results
 	existing := dir
@@ -53,7 +53,7 @@ func makeDir(dir string) error {
 			existing = filepath.Dir(existing)
 		case err != nil:
 			return err
-		case isMine(info) || info.Mode()&fs.ModeSticky != 0:
+		case os.Geteuid() != 0 || isMine(info) || info.Mode()&fs.ModeSticky != 0:
 			return os.MkdirAll(dir, 0o700)
 		default:
 			return fs.ErrPermission

@@ -17,7 +17,7 @@ var constantPackages = []string{
 	"cmd/ticketing/internal/cli/lockcli", "cmd/ticketing/internal/deploycmd", "cmd/ticketing/internal/inspectcmd",
 	"client", "cmd/ticketing/internal/cli/adminclient", "deploy", "internal/bounded", "internal/input", "internal/volume",
 	"core/config", "core/control", "core/internal/httpapi", "core/link", "core/lock", "core/replica", "core/service", "core/wire",
-	"core/node", "cmd/ticketing/internal/server/systemd", "internal/kept", "internal/backups", "internal/clientfile",
+	"internal/report", "core/node", "cmd/ticketing/internal/server/systemd", "internal/kept", "internal/backups", "internal/clientfile",
 	"cmd/ticketing/internal/server/webhook", "internal/openid", "internal/revision", "cmd/ticketing/internal/crontabcmd/crontab",
 	"core/server", "cmd/ticketing/internal/server/catchup", "cmd/ticketing/internal/server/instance", "internal/manual",
 }

@@ -23,6 +23,9 @@ rm -rf /etc/ticketing /etc/ticketing-client /etc/systemd/system/ticketing* /etc/
 for dir in /run /dev/shm /opt /usr/local /var/lib /var/log /var/spool; do
   mount -t tmpfs -o mode=755 none "$dir"
 done
+if [[ $state != /var/tmp/* ]]; then
+  mount -t tmpfs none /var/tmp # for the results of watched runs, which would otherwise go to the shared /tmp
+fi
 if [ $$ = 1 ]; then
   mount -t proc none /proc
 fi
