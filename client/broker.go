@@ -70,6 +70,7 @@ type Broker struct {
 	namings      uint64        // counts the ready frames and L frames of all sessions
 	named        naming        // the last one of the identity that takes the requests
 	disconnected chan struct{} // closed by reconnect; nil unless the broker has left a crowded server
+	resting      bool          // it has left because the server closed an idle session
 
 	credentials credentialsHash // current credentials, which new sessions use
 
@@ -242,7 +243,7 @@ func (b *Broker) Stats() Stats {
 	b.mu.Lock()
 	defer b.unlock()
 	s := Stats{
-		Serving:              b.ready(),
+		Serving:              b.ready() || b.resting,
 		Pending:              b.acquires.used,
 		Held:                 b.heldCount,
 		Compensations:        b.compensations,

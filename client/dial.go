@@ -10,10 +10,12 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"syscall"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/certs"
+	"github.com/ticketing-io/ticketing/internal/clienthook"
 )
 
 // Timeouts and sizes of a connection.
@@ -138,6 +140,8 @@ func (s *session) startTLS(cfg *tls.Config) error {
 		return fmt.Errorf("TLS: the server does not use TLS, but the client does: %w", err)
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return fmt.Errorf("%s: %w", awaitingTLS, err)
+	case isHangUp(err):
+		return fmt.Errorf("%w: %w", clienthook.ErrClosedAtOnce, err)
 	case err != nil:
 		return fmt.Errorf("TLS: %w", err)
 	}
@@ -168,12 +172,19 @@ func (s *session) readChallenge(mode TLSMode) (wire.Nonce, error) {
 			return nonce, nil
 		case errors.Is(err, os.ErrDeadlineExceeded), err != nil && s.b.clock.mono()-began >= refusalTime:
 			return wire.Nonce{}, fmt.Errorf("%s: %w", awaited, err)
+		case isHangUp(err) && mode == TLSOff:
+			return wire.Nonce{}, fmt.Errorf("%w, or it may require TLS: %w", clienthook.ErrClosedAtOnce, err)
 		case errors.Is(err, io.EOF):
-			return wire.Nonce{}, fmt.Errorf("the server closed the connection before its challenge; its connection limit may be reached, or it may require TLS: %w", err)
+			return wire.Nonce{}, fmt.Errorf("%w: %w", clienthook.ErrClosedAtOnce, err)
 		case err != nil:
 			return wire.Nonce{}, fmt.Errorf("handshake: %w", err)
 		}
 	}
+}
+
+// isHangUp reports whether the peer has closed the connection. That causes a reset if it has not read all input.
+func isHangUp(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }
 
 var errNotACluster = errors.New("this is a single server, but several addresses are configured; use one address, or a cluster")

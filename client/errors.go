@@ -155,6 +155,7 @@ var codeKinds = map[string]error{
 	wire.CodeSchedule:    ErrSchedule,
 	wire.CodeClock:       ErrClock,
 	wire.CodeJobsFull:    ErrJobsFull,
+	wire.CodeCrowded:     errCrowded,
 	wire.CodeOutdated:    errOutdated,
 }
 
@@ -171,6 +172,7 @@ var reasonKinds = map[wire.Reason]error{
 	wire.AuthFailed:  ErrAuthFailed,
 	wire.NotActive:   errNotServing,
 	wire.NoLeader:    errNotServing,
+	wire.Idle:        errCrowded,
 }
 
 // Reasons for the end of a session that callers can't test for. The calls of the session get
@@ -183,7 +185,7 @@ var (
 	errOtherIdentity = errors.New("the node doesn't belong to the cluster that this client follows")
 	errTokenRemoved  = errors.New("the server no longer accepts the client token of this connection")
 	errBrokerClosed  = errors.New("the broker was closed")
-	errCrowded       = errors.New("the server keeps its last connections for holders")
+	errCrowded       = errors.New("the server is at its connection limit (max_connections), and keeps its last connections for holders")
 	errStalled       = errors.New("the server does not accept data")
 	errSilent        = errors.New("the server does not respond")
 )

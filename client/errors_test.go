@@ -38,7 +38,7 @@ func TestEveryReplyHasItsError(t *testing.T) {
 }
 
 func TestEveryProtocolReasonHasItsError(t *testing.T) {
-	reasons := []wire.Reason{wire.BadOp, wire.BadRequest, wire.LineTooLong, wire.BadLease, wire.BadKey, wire.AuthFailed, wire.NotActive, wire.NoLeader}
+	reasons := []wire.Reason{wire.BadOp, wire.BadRequest, wire.LineTooLong, wire.BadLease, wire.BadKey, wire.AuthFailed, wire.NotActive, wire.NoLeader, wire.Idle}
 	for _, reason := range reasons {
 		kind, ok := reasonKinds[reason]
 		if !ok {

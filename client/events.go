@@ -61,7 +61,7 @@ type Event struct {
 // Stats are the current counters of a broker.
 type Stats struct {
 	Sessions             int    // open connections that completed the handshake
-	Serving              bool   // a connection can take requests
+	Serving              bool   // a connection can take requests, or a full server has closed an idle one and the next call reconnects
 	Pending              int    // acquires without an answer, sent or not
 	Held                 int    // tickets that hold a lock
 	Compensations        int    // pending releases of locks that no ticket holds

@@ -7,6 +7,7 @@ import (
 	"net"
 
 	"github.com/ticketing-io/ticketing/internal/certs"
+	"github.com/ticketing-io/ticketing/internal/clienthook"
 	"github.com/ticketing-io/ticketing/internal/follow"
 )
 
@@ -66,8 +67,8 @@ func (b *Broker) refusal() error {
 	return b.markCause(kind)
 }
 
-// markCause returns kind, which then also matches certs.ErrHandshake, certs.ErrExpired or follow.ErrMixedList if that
-// keeps the broker from a node. The commands choose their advice by them. Callers hold b.mu.
+// markCause returns kind, which then also matches certs.ErrHandshake, certs.ErrExpired, follow.ErrMixedList or
+// clienthook.ErrClosedAtOnce if that keeps the broker from a node. The commands choose their advice by them. Callers hold b.mu.
 func (b *Broker) markCause(kind error) error {
 	if kind == ErrAuthFailed {
 		return kind
@@ -77,6 +78,9 @@ func (b *Broker) markCause(kind error) error {
 		for _, sl := range n.slots {
 			if errors.Is(sl.err, certs.ErrExpired) {
 				return markedError{kind, certs.ErrExpired}
+			}
+			if errors.Is(sl.err, clienthook.ErrClosedAtOnce) && result == kind {
+				result = markedError{kind, clienthook.ErrClosedAtOnce}
 			}
 			if certs.IsTLSFailure(sl.err) {
 				result = markedError{kind, certs.ErrHandshake}

@@ -140,9 +140,10 @@ func (b *Broker) ended(sl *slot, s *session, err error) (pause time.Duration, ag
 	ready := s != nil && s.readyAt > 0
 	sl.sess, sl.dialing, n.failedAt = nil, false, now
 	b.noteEnd(sl, s, err, now)
+	hasLeft := errors.Is(err, errLeft) || b.resting
 
 	switch {
-	case ready && (errors.Is(err, errRetired) || errors.Is(err, errReplaced) || errors.Is(err, errCrowded) || now-s.readyAt >= stableTime):
+	case ready && (errors.Is(err, errRetired) || errors.Is(err, errReplaced) || hasLeft || now-s.readyAt >= stableTime):
 		sl.fails = 0
 		pause = backoff(0)
 	case b.leaseAtRisk(n):

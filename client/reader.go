@@ -277,6 +277,9 @@ func (s *session) handleError(reason string, now time.Duration) {
 		err.detail += "; check the client token: " + s.tokenHint
 	}
 	s.b.end(s, err, now)
+	if wire.Reason(reason) == wire.Idle {
+		s.b.restIfIdle()
+	}
 }
 
 // compensateStray releases a grant that matches no acquire. If a ticket holds the same grant,

@@ -22,7 +22,7 @@ const (
 func (h *Health) AllowsRestart() bool {
 	harmless := len(h.Deadlocks)
 	for _, p := range h.Problems {
-		if p.isEndingCertificate() || p.isAboutBundle() || p.Kind == kindLostRecords {
+		if p.isEndingCertificate() || p.isAboutBundle() || p.isAboutLimit() || p.Kind == kindLostRecords {
 			harmless++
 		}
 	}

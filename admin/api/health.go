@@ -72,6 +72,7 @@ func (a *API) health(s *Stats, members []Member) Health {
 	a.addStrangers(&h)
 	a.addCuts(&h, members)
 	a.addLimits(&h, s.Limits)
+	a.addRefusals(&h, s.Limits)
 	addDifferentRules(&h, s.Node.ID, a.Node.Members())
 	a.addCertificates(&h)
 	a.addBundleProblems(&h)

@@ -1649,7 +1649,7 @@ components:
       properties:
         message: {type: string}
         hint: {type: string}
-        kind: {type: string, description: "set for notices that programs tell from the others: lost_records, certificate_ending, certificate_expired, limit_reached, restart_due, settings_returned, stranger, credentials_unconfirmed"}
+        kind: {type: string, description: "set for notices that programs tell from the others: lost_records, certificate_ending, certificate_expired, limit_reached, refused_work, restart_due, settings_returned, stranger, credentials_unconfirmed"}
         topic: {type: string, description: "the console's address manual/topic/TOPIC leads to the section of the manual that explains it"}
         without_keys: {$ref: "#/components/schemas/NoticeWithoutKeys"}
     NoticeWithoutKeys:

@@ -142,9 +142,11 @@ func (a *API) addLimits(h *Health, limits []limitForm) {
 	}
 }
 
+const hintSlowCommits = "Commits are too slow for the load: check the disks. See the runbook: TicketingAdmissionLimitReached."
+
 // limitNotice describes a limit that rejects acquires.
 func limitNotice(g *limitForm, u *Usage) Notice {
-	who, hint := "", "Commits are too slow for the load: check the disks. See the runbook: TicketingAdmissionLimitReached."
+	who, hint := "", hintSlowCommits
 	switch g.Name {
 	case service.GateKeys.String():
 		who, hint = culpritsOf(u.Locks), releaseHint(u)

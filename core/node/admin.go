@@ -78,6 +78,8 @@ type State struct {
 	Facts *facts.Facts
 	// LostGrants is nil unless clients have recently asked this node for grants that it has lost.
 	LostGrants *replica.LostGrants
+	// LimitsReached names the limits that have recently refused work on this node, separated by spaces.
+	LimitsReached string
 	// Records says whether the earlier records are lost.
 	Records Records
 }
@@ -95,7 +97,7 @@ type Records struct {
 // State returns the current state. It doesn't contact other nodes.
 func (n *Node) State() State {
 	st := n.state()
-	st.Facts, st.LostGrants = n.facts.Load(), n.lost.recent()
+	st.Facts, st.LostGrants, st.LimitsReached = n.facts.Load(), n.lost.recent(), n.refusals.Reached()
 	if n.cluster != nil {
 		st.Displacement = n.cluster.replica.Displacement()
 		st.Identity = n.cluster.replica.Identity()

@@ -46,10 +46,11 @@ type cluster struct {
 	drain     chan struct{} // closed when the node drains
 	drainLoop chan struct{} // closed when transferWhileDraining has returned
 
-	namespaces   func() string // returns the digest of the rules in force
-	reloadFailed func() bool
-	facts        func() *facts.Facts
-	lostGrants   func() *replica.LostGrants
+	namespaces    func() string // returns the digest of the rules in force
+	reloadFailed  func() bool
+	facts         func() *facts.Facts
+	lostGrants    func() *replica.LostGrants
+	limitsReached func() string
 }
 
 // newCluster opens the link and locks the data directory. It passes fail to the replica,
@@ -150,7 +151,7 @@ func configuredMembers(cfg config.Config) (members []replica.Member) {
 func (c *cluster) status() replica.Status {
 	st := c.replica.Status()
 	st.Namespaces, st.ReloadFailed = c.namespaces(), c.reloadFailed()
-	st.Facts, st.LostGrants = c.facts(), c.lostGrants()
+	st.Facts, st.LostGrants, st.LimitsReached = c.facts(), c.lostGrants(), c.limitsReached()
 	if c.isDraining() {
 		st.Ready, st.Reason, st.Draining = false, ErrDraining.Error(), true
 	}

@@ -29,7 +29,7 @@ type HTTPObserver = httpapi.Observer
 func (n *Node) startHTTP(cfg config.Config, o Options, listenerTLS *tls.Config) {
 	c := httpapi.Config{
 		Service: n.service, Node: n, Durable: n.cluster != nil, Tokens: tokens(cfg), TLS: n.reloadable(listenerTLS),
-		MaxConnections: cfg.HTTP.MaxConnections, Logger: n.log, Gate: o.Credentials,
+		MaxConnections: cfg.HTTP.MaxConnections, Logger: n.log, Gate: o.Credentials, Refused: n.refusals.Note,
 	}
 	c.Observer, _ = o.Server.(HTTPObserver)
 	if cfg.Clustered() {

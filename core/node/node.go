@@ -23,6 +23,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/certs"
 	"github.com/ticketing-io/ticketing/internal/facts"
+	"github.com/ticketing-io/ticketing/internal/limits"
 )
 
 // Without these, the service would run without claims, jobs and namespaces.
@@ -77,7 +78,8 @@ type Node struct {
 	closed   chan struct{} // closed when Close begins
 	closeErr error
 
-	lost lostGrants
+	lost     lostGrants
+	refusals limits.Record
 
 	http         *httpapi.Server
 	httpListener net.Listener // nil if the HTTP API is off
@@ -115,7 +117,8 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 		return nil, err
 	}
 	n.config.Store(&cfg)
-	raiseFileLimit(connectionLimit(&cfg), n.log)
+	withoutPlace := 2 * cfg.MaxConnections / wire.UnauthenticatedShare // they wait for one, or have just lost it
+	raiseFileLimit(connectionLimit(&cfg)+withoutPlace, n.log)
 	// A cluster node listens later, but reports now if the address is in use.
 	listener, err := server.Listen(ctx, cfg.Listen)
 	if err != nil {
@@ -145,6 +148,7 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 		Durable:        cfg.Durable(),
 		Gate:           o.Credentials,
 		Adopt:          adopt,
+		Refused:        n.refusals.Note,
 		ExplainTLS:     func(err error) error { return certs.Explain(err, certs.Served(n.tls.Load())) },
 	})
 	n.startHTTP(cfg, o, listenerTLS)
@@ -161,20 +165,20 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 
 // startService creates the service, and the cluster unless locks are only in memory.
 func (n *Node) startService(ctx context.Context, cfg config.Config, o Options) error {
-	limits := service.DefaultLimits()
-	limits.WaitersPerKey, limits.Waiters = cfg.MaxWaiters, cfg.MaxTotalWaiters
+	sc := service.Config{Limits: service.DefaultLimits(), Observer: o.Service, Profile: o.Profile, Losses: &n.lost, Refused: n.refusals.Note}
+	sc.Limits.WaitersPerKey, sc.Limits.Waiters = cfg.MaxWaiters, cfg.MaxTotalWaiters
 	if !cfg.Clustered() && !cfg.Durable() {
-		n.service = service.New(local.New(uint64(time.Now().UnixMicro())), service.Config{Limits: limits, Observer: o.Service, Profile: o.Profile, Losses: &n.lost})
+		n.service = service.New(local.New(uint64(time.Now().UnixMicro())), sc)
 		return nil
 	}
 	c, err := newCluster(ctx, cfg, n.log, n.fail, o)
 	if err != nil {
 		return err
 	}
-	limits.Keys = wire.MaxKeysCluster
+	sc.Limits.Keys, sc.Clustered = wire.MaxKeysCluster, true
 	n.cluster, c.namespaces, c.reloadFailed = c, n.namespaceDigest, n.reloadFailed.Load
-	c.facts, c.lostGrants = n.facts.Load, n.lost.recent
-	n.service = service.New(c.replica, service.Config{Limits: limits, Observer: o.Service, Profile: o.Profile, Losses: &n.lost, Clustered: true})
+	c.facts, c.lostGrants, c.limitsReached = n.facts.Load, n.lost.recent, n.refusals.Reached
+	n.service = service.New(c.replica, sc)
 	return nil
 }
 
@@ -262,6 +266,9 @@ func (n *Node) ServiceStats() service.Stats { return n.service.Stats() }
 
 // ServerStats returns the figures about connections.
 func (n *Node) ServerStats() server.Stats { return n.server.Stats() }
+
+// Refusals returns how often each limit has refused work since the start.
+func (n *Node) Refusals() map[string]uint64 { return n.refusals.Totals() }
 
 // ReplicaStats returns the figures about raft. They are zero if locks are only in memory.
 func (n *Node) ReplicaStats() replica.Stats {

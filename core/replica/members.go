@@ -37,11 +37,12 @@ type MemberState struct {
 	Empty       bool   // it says that it has no data
 	Needed      string // why the other voters would lack a connected majority without it, although enough of them run
 
-	Namespaces   string       // from its last status
-	Displacement Displacement // from its last status
-	ReloadFailed bool         // from its last status
-	Facts        *facts.Facts // from its last status; nil if it has sent none
-	LostGrants   *LostGrants  // from its last status; may be nil
+	Namespaces    string       // from its last status
+	Displacement  Displacement // from its last status
+	ReloadFailed  bool         // from its last status
+	Facts         *facts.Facts // from its last status; nil if it has sent none
+	LimitsReached string       // from its status, while it answers
+	LostGrants    *LostGrants  // from its last status; may be nil
 }
 
 // leading returns the current generation if this node serves, and otherwise ErrNotLeader.
@@ -98,6 +99,7 @@ func (r *Replica) memberState(m Member, self *Status) MemberState {
 	st.Namespaces, st.ReloadFailed = s.status.Namespaces, s.status.ReloadFailed
 	st.Facts, st.LostGrants = s.status.Facts, s.status.LostGrants
 	if s.err == nil {
+		st.LimitsReached = s.status.LimitsReached
 		st.Starting, st.Empty = s.status.Starting, s.status.Storage == Empty
 		st.Displacement = s.status.Displacement
 	}

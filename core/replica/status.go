@@ -100,6 +100,9 @@ type Status struct {
 
 	Facts      *facts.Facts `json:"facts,omitempty"`       // set by core/node
 	LostGrants *LostGrants  `json:"lost_grants,omitempty"` // set by core/node
+
+	// LimitsReached names the limits that have recently refused work, separated by spaces. core/node sets it.
+	LimitsReached string `json:"limits_reached,omitempty"`
 }
 
 // Status returns the node's status. It doesn't contact other nodes.

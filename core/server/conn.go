@@ -23,7 +23,7 @@ const maxPolledRequests = 32
 // are guarded by it.
 type conn struct {
 	server       *Server
-	id           uint64 // set by Server.register
+	id           uint64 // set by Server.admit
 	socket       *socket
 	stream       net.Conn // carries the protocol: the socket, or TLS on top of it
 	opened       time.Time
@@ -34,7 +34,9 @@ type conn struct {
 	decoder      wire.RequestDecoder
 	yielded      bool   // whether yield let others go first the last time
 	lastAnswered uint64 // Server.answered after this connection's last read
+	hasReported  bool   // it has sent the report of a watched run; used only by the reader
 	traffic      traffic
+	patience     patience
 
 	mu           sync.Mutex
 	subject      string           // subject of the client certificate, if there is one
@@ -53,6 +55,12 @@ type conn struct {
 	lastFrame    wire.Reply       // sent before the close, unless it is noReply
 	closed       bool             // no write may start; queued replies are undelivered
 	closeTimer   *time.Timer      // closes the connection if ending it takes too long; may be nil
+
+	activity   activity
+	spare      bool // see census
+	dismissed  bool // it ends because it was idle
+	sendAway   bool // see reportRun
+	sendAwayID uint64
 }
 
 func newConn(s *Server, nc net.Conn) *conn {
@@ -77,9 +85,20 @@ func (c *conn) Polled() bool { return c.socket.polled != nil }
 // TokenSum implements service.TokenSink.
 func (c *conn) TokenSum() service.TokenSum { return c.firstToken.sum }
 
+// start serves a registered connection in the background.
+func (c *conn) start() {
+	c.socket.startReader(func() {
+		defer c.server.wg.Done()
+		c.run()
+	})
+}
+
 // run serves the connection from accept to close.
 func (c *conn) run() {
-	if rest, ok := c.handshake(); ok {
+	c.socket.inHandshake = true
+	rest, ok := c.handshake()
+	c.socket.inHandshake = false
+	if ok {
 		c.serve(rest)
 	}
 	c.finish()
@@ -124,7 +143,7 @@ func (c *conn) isEnding() bool {
 func (c *conn) consume(data []byte) {
 	c.decoder.Feed(data)
 	handled := 0
-	for req, ok := c.decoder.Next(); ok && c.ensureQueueSpace(); req, ok = c.decoder.Next() {
+	for req, ok := c.decoder.Next(); ok && c.beginRequest(&req); req, ok = c.decoder.Next() {
 		if handled == maxPolledRequests {
 			c.socket.detach()
 		}
@@ -173,12 +192,12 @@ func (c *conn) handle(req *wire.Request) {
 	}
 }
 
-// identify stores the name that the client sent. It is shown to operators and has no other
-// effect.
+// identify stores the name that the client sent. It is shown to operators, and gives no rights.
 func (c *conn) identify(name string) {
 	c.mu.Lock()
 	c.name = name
 	c.mu.Unlock()
+	c.server.recognizeHolder(c, name)
 	c.server.service.Identify(c.session, name)
 }
 
@@ -298,6 +317,10 @@ func (c *conn) endGracefullyLocked(reason CloseReason, last wire.Reply) bool {
 func (c *conn) endWithTimeout(timeout time.Duration, reason CloseReason, last wire.Reply) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	return c.endWithTimeoutLocked(timeout, reason, last)
+}
+
+func (c *conn) endWithTimeoutLocked(timeout time.Duration, reason CloseReason, last wire.Reply) bool {
 	if !c.endGracefullyLocked(reason, last) {
 		return false
 	}

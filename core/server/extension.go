@@ -24,6 +24,11 @@ var _ extendedService = (*service.Service)(nil)
 // extend answers the hello, if the service has the extension.
 func (c *conn) extend() {
 	if s := c.server.extended; s != nil {
+		c.mu.Lock()
+		if !c.activity.extended {
+			c.activity.extended, c.activity.idleSince = true, c.server.uptime()
+		}
+		c.mu.Unlock()
 		c.decoder.Extend()
 		s.Extend(c.session)
 	}
@@ -33,7 +38,8 @@ func (c *conn) handleExtended(req *wire.Request) {
 	s, x := c.server.extended, req.Ext
 	switch req.Op {
 	case wire.OpAcquire:
-		s.Acquire(c.session, service.Acquire{Key: req.Key, Owner: req.Owner, Wait: x.Wait, Lease: x.Lease, Ext: x, Crowded: c.server.crowded.Load()})
+		crowded := x.Wait > 0 && c.server.isCrowded()
+		s.Acquire(c.session, service.Acquire{Key: req.Key, Owner: req.Owner, Wait: x.Wait, Lease: x.Lease, Ext: x, Crowded: crowded})
 	case wire.OpRelease:
 		s.ReleaseWith(c.session, req.Owner, req.Key, req.Token, x)
 	case wire.OpRenew:
@@ -44,10 +50,10 @@ func (c *conn) handleExtended(req *wire.Request) {
 		if req.Token != 0 {
 			s.WatchGrant(c.session, req.Owner, req.Key, req.Token, x)
 		} else {
-			s.Observe(c.session, req.Owner, req.Key, x, c.server.crowded.Load())
+			s.Observe(c.session, req.Owner, req.Key, x, c.server.isCrowded())
 		}
 	case wire.OpWatch:
-		s.ReportRun(c.session, req.Owner, req.Key, x)
+		c.reportRun(req.Owner, req.Key, x)
 	case wire.OpDeclare:
 		s.Declare(c.session, req.Owner, req.Key, x)
 	default: // the decoder has found a mistake
@@ -63,6 +69,3 @@ func (s *Server) abandon(a *service.Answer) {
 		s.extended.AbandonAttempt(a.Key, a.Token, a.Attempt)
 	}
 }
-
-// updateCrowded is called with mu held, when the number of connections has changed.
-func (s *Server) updateCrowded() { s.crowded.Store(100*len(s.conns) > wire.CrowdedPercent*s.max) }

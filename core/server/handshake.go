@@ -110,6 +110,7 @@ func (c *conn) readLine() (line, rest []byte, err error) {
 // once. In the meantime it reads nothing, and the connection still counts towards the
 // limits. The delay ends early if the connection ends.
 func (c *conn) rejectToken(at time.Time) {
+	c.patience.end()
 	over := false
 	timer := time.AfterFunc(time.Until(at), func() {
 		c.mu.Lock()

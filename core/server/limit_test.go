@@ -34,7 +34,7 @@ func TestConnectionLimit(t *testing.T) {
 }
 
 // A quarter of the connections may be in their handshake. Beyond that, the oldest of them
-// is closed. Authenticated connections are never closed for this reason.
+// is closed once it has stalled. Authenticated connections are never closed for this reason.
 func TestOldestUnauthenticatedConnectionIsClosedFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestServer(t, Config{MaxConnections: 16})
@@ -46,6 +46,7 @@ func TestOldestUnauthenticatedConnectionIsClosedFirst(t *testing.T) {
 		synctest.Wait()
 		w.observer.expectClosed(t, map[CloseReason]int{})
 
+		time.Sleep(firstBytePatience)
 		pending[0].authenticate("") // the oldest authenticates and is safe from now on
 		for range 3 {
 			pending = append(pending, w.dial())
@@ -118,7 +119,7 @@ func TestAuthenticatedConnectionIsNotDisplaced(t *testing.T) {
 		synctest.Wait()
 		w.dial()
 		w.dial()
-		synctest.Wait()
+		time.Sleep(firstBytePatience + lobbyInterval)
 		c.end.setWindow(defaultWindow)
 		c.expect("\n")
 		c.send(acquire("k", 0, 1, 7))
@@ -133,11 +134,9 @@ func TestDisplacedConnectionCannotAuthenticate(t *testing.T) {
 		seen := newCountingObserver()
 		s := New(&fakeService{}, Config{MaxConnections: 4, Observer: seen})
 		end, nc := newLink()
-		first, second := newConn(s, nc), newConn(s, nc)
+		first := newConn(s, nc)
 		s.register(first)
-		if displaced, _ := s.register(second); displaced != first {
-			t.Fatal("register did not displace the oldest connection")
-		}
+		s.displace(first)
 		go first.run()
 		c := &client{t: t, nc: end, end: end, stream: end, timeout: timeout}
 		c.challenge()

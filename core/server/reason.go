@@ -13,8 +13,8 @@ const (
 	ClosedReset CloseReason = "reset"
 	// ClosedLimit: the connection limit was reached.
 	ClosedLimit CloseReason = "limit"
-	// ClosedDisplaced: too many connections were in their handshake, and this was the
-	// oldest.
+	// ClosedDisplaced: too many connections were in their handshake, and this one had
+	// stalled, or could not begin its own in time.
 	ClosedDisplaced CloseReason = "displaced"
 	// ClosedHandshake: the client disconnected during the handshake, or sent a line that is
 	// too long.
@@ -49,6 +49,7 @@ const (
 	ClosedKey       = CloseReason(wire.BadKey)
 	ClosedNotActive = CloseReason(wire.NotActive)
 	ClosedNoLeader  = CloseReason(wire.NoLeader)
+	ClosedIdle      = CloseReason(wire.Idle)
 )
 
 // CloseReasons returns all reasons.
@@ -58,6 +59,6 @@ func CloseReasons() []CloseReason {
 		ClosedHandshakeTimeout, ClosedTLS, ClosedSlow, ClosedWrite, ClosedDrain,
 		ClosedOperator, ClosedRevoked, ClosedMoved,
 		ClosedAuth, ClosedOp, ClosedRequest, ClosedLine, ClosedLease, ClosedKey,
-		ClosedNotActive, ClosedNoLeader,
+		ClosedNotActive, ClosedNoLeader, ClosedIdle,
 	}
 }

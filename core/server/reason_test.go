@@ -40,6 +40,13 @@ var closeCases = []struct {
 	{"a newer unauthenticated connection", ClosedDisplaced, 4, false, "WARN", func(w *testServer) {
 		w.dial()
 		w.dial()
+		time.Sleep(firstBytePatience + lobbyInterval)
+	}},
+	{"an idle session on a full server", ClosedIdle, 1, false, "", func(w *testServer) {
+		idle := w.connectExtended()
+		w.connect()
+		idle.expect("Eidle\n")
+		idle.end.Close()
 	}},
 	{"the client closes in the handshake", ClosedHandshake, 0, false, "", func(w *testServer) { w.dial().end.Close() }},
 	{"the client resets in the handshake", ClosedHandshake, 0, false, "", func(w *testServer) { w.dial().end.Reset() }},

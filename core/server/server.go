@@ -7,15 +7,18 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/limits"
 )
 
 // Service decides the requests of the connections. The methods of service.Service describe
@@ -51,13 +54,18 @@ type Config struct {
 	// Adopt may replace a new connection without TLS. A node uses it to move connections to its own poller,
 	// which must run until Shutdown has returned. It is optional.
 	Adopt func(net.Conn) net.Conn
+	// Refused is called with the name of a limit each time that refuses a connection or a waiter. It is optional,
+	// and must not block.
+	Refused func(limit string)
 }
 
 // Server accepts and serves connections.
 type Server struct {
 	service  Service
 	extended extendedService // the service, or nil
-	crowded  atomic.Bool
+	created  time.Time
+	load     atomic.Int64 // len(conns)
+	spares   atomic.Int64 // see census
 	max      int
 	durable  bool
 	tls      *tls.Config
@@ -67,6 +75,7 @@ type Server struct {
 	answered atomic.Uint64            // number of reads after which the reader sent replies
 
 	explainTLS func(error) error
+	refused    func(limit string)
 	gate       Gate                    // may be nil
 	adopt      func(net.Conn) net.Conn // may be nil
 
@@ -80,6 +89,9 @@ type Server struct {
 	closedTraffic   struct{ received, sent uint64 } // bytes of closed connections
 	lastID          uint64                          // ID of the latest connection
 	closedConns     ring                            // the latest closed connections
+	lobby           lobby
+	census          census
+	absent          absentHolders
 	stopping        bool
 	stop            chan struct{} // closed when stopping
 	wg              sync.WaitGroup
@@ -89,7 +101,10 @@ type Server struct {
 func New(service Service, cfg Config) *Server {
 	s := &Server{
 		service: service, max: cfg.MaxConnections, durable: cfg.Durable, tls: cfg.TLS,
-		log: cfg.Logger, observer: cfg.Observer, explainTLS: cfg.ExplainTLS, gate: cfg.Gate,
+		log: cfg.Logger, observer: cfg.Observer, explainTLS: cfg.ExplainTLS, gate: cfg.Gate, refused: cfg.Refused,
+		created:   time.Now(),
+		lobby:     lobby{wake: make(chan struct{}, 1)},
+		absent:    make(absentHolders),
 		listeners: make(map[*net.Listener]struct{}),
 		conns:     make(map[*conn]struct{}),
 		displaced: make(map[*conn]struct{}),
@@ -109,6 +124,9 @@ func New(service Service, cfg Config) *Server {
 	}
 	if s.explainTLS == nil {
 		s.explainTLS = func(err error) error { return err }
+	}
+	if s.refused == nil {
+		s.refused = func(string) {}
 	}
 	s.SetTokens(cfg.Tokens)
 	return s
@@ -149,6 +167,9 @@ func (s *Server) Serve(ln net.Listener) error {
 			return fmt.Errorf("accept on %s: %w", ln.Addr(), err)
 		}
 		s.observer.AcceptFailed(err)
+		if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {
+			s.refused(limits.OpenFiles)
+		}
 		if failures++; failures == 1 {
 			s.log.Warn("cannot accept new connections; existing connections are not affected",
 				"error", err, "max_retry_delay", maxAcceptDelay)
@@ -159,54 +180,6 @@ func (s *Server) Serve(ln net.Listener) error {
 		}
 		delay = min(2*delay, maxAcceptDelay)
 	}
-}
-
-// admit starts to serve a new connection, or closes it if a limit is reached.
-func (s *Server) admit(nc net.Conn) {
-	c := newConn(s, nc)
-	s.observer.ConnectionOpened()
-	displaced, refused := s.register(c)
-	if displaced != nil {
-		displaced.abort(ClosedDisplaced)
-	}
-	if refused != "" {
-		c.socket.Close()
-		s.recordClosed(c, refused)
-		s.report(c, refused)
-		return
-	}
-	c.socket.startReader(func() {
-		defer s.wg.Done()
-		c.run()
-	})
-}
-
-// register adds a connection, or returns why it was rejected. Only a share of all
-// connections may be in their handshake, so that silent connections can't lock out clients.
-// Beyond this share, register displaces the oldest of them. A displaced connection no
-// longer counts, so its place is free even if the server was full.
-func (s *Server) register(c *conn) (displaced *conn, refused CloseReason) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.lastID++
-	c.id = s.lastID
-	if s.stopping {
-		return nil, ClosedDrain
-	}
-	if s.unauthenticated.Len() >= max(1, s.max/wire.UnauthenticatedShare) {
-		displaced = s.unauthenticated.Front().Value.(*conn)
-		s.removeUnauthenticated(displaced)
-		delete(s.conns, displaced)
-		s.displaced[displaced] = struct{}{}
-	}
-	if len(s.conns) >= s.max {
-		return displaced, ClosedLimit
-	}
-	s.conns[c] = struct{}{}
-	s.updateCrowded()
-	c.handshaking = s.unauthenticated.PushBack(c)
-	s.wg.Add(1)
-	return displaced, ""
 }
 
 // markAuthenticated records that the connection proved token t of the given set. It returns
@@ -223,6 +196,7 @@ func (s *Server) markAuthenticated(c *conn, set *tokenSet, t *clientToken) (disp
 		return false, true
 	}
 	s.removeUnauthenticated(c)
+	s.lobby.notify()
 	c.token = t
 	return false, false
 }
@@ -240,7 +214,9 @@ func (s *Server) unregister(c *conn, reason CloseReason) {
 	s.removeUnauthenticated(c)
 	delete(s.conns, c)
 	delete(s.displaced, c)
-	s.updateCrowded()
+	s.updateLoad()
+	s.lobby.notify()
+	s.rememberHolder(c)
 	s.addTraffic(c)
 	s.closedConns.put(ClosedConnection{c.view(c.token), reason, time.Now()})
 	s.mu.Unlock()
@@ -305,10 +281,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 
 func (s *Server) each(f func(*conn)) {
 	s.mu.Lock()
-	conns := make([]*conn, 0, len(s.conns))
-	for c := range s.conns {
-		conns = append(conns, c)
-	}
+	conns := slices.AppendSeq(slices.Collect(maps.Keys(s.conns)), maps.Keys(s.displaced))
 	s.mu.Unlock()
 	for _, c := range conns {
 		f(c)

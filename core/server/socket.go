@@ -24,6 +24,8 @@ type socket struct {
 	of     *conn
 	direct directSocket   // nil if not available
 	polled *direct.Polled // the same as Conn, if a direct.Poller has adopted it; otherwise nil
+
+	inHandshake bool // used only by the reader
 }
 
 // directSocket is a *direct.Socket or a *direct.Polled.
@@ -75,6 +77,14 @@ func (s *socket) readInPoller(b []byte) (int, error) {
 
 // Read implements net.Conn.
 func (s *socket) Read(b []byte) (n int, err error) {
+	if s.inHandshake {
+		s.of.patience.await(s.of, func() { n, err = s.read(b) })
+		return n, err
+	}
+	return s.read(b)
+}
+
+func (s *socket) read(b []byte) (n int, err error) {
 	if s.direct != nil {
 		n, err = s.direct.Read(b)
 	} else {

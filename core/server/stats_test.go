@@ -57,6 +57,7 @@ func TestByteCountersNeverDecrease(t *testing.T) {
 	first, second := newConn(s, nc), newConn(s, nc)
 	s.register(first)
 	first.traffic.received.Add(10)
+	s.displace(first)
 	s.register(second)
 	first.traffic.received.Add(1) // it was displaced, but still reads
 	second.traffic.received.Add(100)

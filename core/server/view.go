@@ -98,13 +98,6 @@ func (r *ring) put(e ClosedConnection) {
 	r.n++
 }
 
-// recordClosed adds a connection to the closed ones.
-func (s *Server) recordClosed(c *conn, reason CloseReason) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.closedConns.put(ClosedConnection{c.view(c.token), reason, time.Now()})
-}
-
 // ClosedConnections returns the latest closed connections, at most 256, newest first. It includes
 // connections that were rejected.
 func (s *Server) ClosedConnections() []ClosedConnection {

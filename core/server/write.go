@@ -7,6 +7,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/limits"
 )
 
 // maxReplyFrame is the length of the longest reply with a key, including its newline.
@@ -49,7 +50,14 @@ func reply(a *service.Answer) wire.Reply {
 
 // Deliver implements service.Sink. It queues a reply.
 func (c *conn) Deliver(a service.Answer) {
+	isCrowded := a.Outcome == service.Busy && a.Ext != nil && a.Ext.Code == wire.CodeCrowded
+	if isCrowded {
+		c.server.refused(limits.Connections)
+	}
 	c.mu.Lock()
+	if a.Outcome == service.Watched {
+		c.replaceWatched(&a)
+	}
 	c.queue = append(c.queue, a)
 	c.mu.Unlock()
 }
@@ -196,6 +204,7 @@ func (c *conn) startWrite(buf *[]byte) bool {
 		}
 	}
 	*buf = out
+	c.activity.answered(c.queue[:n], c.server.uptime())
 	c.dequeue(n)
 	c.writing, c.blockedSince = true, time.Time{}
 	c.cond.Broadcast()
@@ -246,11 +255,13 @@ func (c *conn) endWrite(err error) (more bool) {
 // callers on one connection, this gives an eighth more throughput than full batches.
 const earlyFlush = wire.MaxWriteBatch / 2
 
-// ensureQueueSpace flushes the queue if it is long enough, and blocks while it is full. It
-// returns false if the connection is closed.
-func (c *conn) ensureQueueSpace() bool {
+// beginRequest notes a request that is about to be handled. It flushes the queue if that is long enough, and blocks while
+// it is full. It returns false if the connection is closed, or was ended as idle.
+func (c *conn) beginRequest(req *wire.Request) bool {
 	c.mu.Lock()
-	full, closed := len(c.queue) >= earlyFlush || c.queueFull(), c.closed
+	full, closed := len(c.queue) >= earlyFlush || c.queueFull(), c.closed || c.dismissed
+	c.activity.requested(req)
+	c.setSpare(c.spare && c.activity.unanswered == 0)
 	c.mu.Unlock()
 	if full && !closed {
 		c.socket.detach()

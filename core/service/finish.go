@@ -50,6 +50,9 @@ func (s *Service) finish(w *waiter, v verdict) {
 	if v.result == AcquireSkipped && w.hasPeriod() {
 		s.noteSkip(w)
 	}
+	if v.result == AcquireBusy {
+		s.noteRefusal(limitOf[v.why])
+	}
 	cause, stoodBy := s.profile.finished(w, v)
 	sent := s.events.acquire(w, v, &cause, stoodBy)
 	s.answer(w, v, sent)

@@ -3,6 +3,7 @@ package service
 import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/limits"
 )
 
 // maxJobRequests bounds the queued reports and declarations.
@@ -23,8 +24,8 @@ type jobRequest struct {
 
 func (r *jobRequest) isReport() bool { return r.command.Notice != nil }
 
-func (r *jobRequest) refuse(why Refusal, out *outbox) {
-	out.deliver(r.session, &Answer{Outcome: Busy, Key: r.key, Owner: r.id, Ext: &wire.Fields{Code: why.String()}})
+func (r *jobRequest) refuse(code string, out *outbox) {
+	out.deliver(r.session, &Answer{Outcome: Busy, Key: r.key, Owner: r.id, Ext: &wire.Fields{Code: code}})
 }
 
 // admitJobRequest blocks like a probe. It answers the request and returns false if the node or the rules don't allow it.
@@ -39,7 +40,8 @@ func (s *Service) admitJobRequest(r *jobRequest) bool {
 	case r.key != "" && !s.usage.spaces.of(r.key).mayLock(c):
 		s.deny(c, r.id, r.key, "acquire")
 	case len(s.backlog.jobRequests) >= maxJobRequests:
-		r.refuse(RefusedAcquires, &s.out)
+		s.noteRefusal(limits.Reports)
+		r.refuse(limits.Reports, &s.out)
 	default:
 		return true
 	}
@@ -56,6 +58,7 @@ func (s *Service) settleJobRequest(r *jobRequest, result *lock.Result) {
 	switch {
 	case result.Status == lock.JobsFull:
 		a.Outcome, a.Ext = Failed, s.table.jobsFull(&r.command)
+		s.noteFullRoom(a.Ext)
 	case result.Status == lock.Exhausted:
 		s.end(r.session, EndNotActive, "")
 		return

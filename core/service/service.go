@@ -41,7 +41,8 @@ func DefaultLimits() Limits {
 type Service struct {
 	clustered bool
 	durable   bool
-	immediate bool // the proposer applies each entry at once
+	immediate bool               // the proposer applies each entry at once
+	refused   func(limit string) // may be nil
 
 	// stateMu serializes changes of the serving state. A change takes and releases mu many times.
 	stateMu sync.Mutex
@@ -87,6 +88,8 @@ type Config struct {
 	WallClock interface{ Now() time.Time }
 	// Losses is told of each request for a lost grant. It may be nil.
 	Losses LossObserver
+	// Refused is called with the name of a limit each time that refuses a request. It may be nil, and must not block.
+	Refused func(limit string)
 }
 
 // New starts a service. Close stops it.
@@ -97,7 +100,7 @@ func New(p Proposer, c Config) *Service {
 }
 
 func newService(p Proposer, c Config) *Service {
-	s := &Service{clustered: c.Clustered, durable: c.Durable, immediate: !c.Clustered}
+	s := &Service{clustered: c.Clustered, durable: c.Durable, immediate: !c.Clustered, refused: c.Refused}
 	s.cond.L = &s.mu
 	s.clock = newClock(bootclock.Suspended, c.WallClock)
 	s.clock.update()

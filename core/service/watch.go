@@ -6,6 +6,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/internal/due"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/limits"
 )
 
 // watchGrain is the grid on which the waits of observers end, so that one entry confirms many.
@@ -101,7 +102,8 @@ func (s *Service) watch(w *watch, wait time.Duration, crowded bool) {
 	case crowded && startsToWait:
 		s.out.deliver(c, w.refusal(wire.CodeCrowded))
 	case s.usage.observersFull(p):
-		s.out.deliver(c, w.refusal("observers"))
+		s.noteRefusal(limits.Observers)
+		s.out.deliver(c, w.refusal(limits.Observers))
 	default:
 		s.watches.add(w, wait, &s.flight)
 		s.proposeNext()

@@ -98,6 +98,6 @@ const (
 	MaxConnections     = 8192
 
 	// UnauthenticatedShare limits the connections without a completed handshake to a
-	// quarter of all connections. Beyond that, the server closes the oldest of them.
+	// quarter of all connections. Beyond that, a new one waits, or displaces one that has stalled.
 	UnauthenticatedShare = 4
 )

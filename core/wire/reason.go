@@ -24,6 +24,8 @@ const (
 	NotActive Reason = "not_active"
 	// NoLeader: the cluster node knows no leader.
 	NoLeader Reason = "no_leader"
+	// Idle: the server needs the place of a session with the extension that neither holds nor waits.
+	Idle Reason = "idle"
 )
 
 // Errors that only a client reports, because the server violated the protocol. They are

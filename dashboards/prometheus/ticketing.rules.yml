@@ -218,6 +218,15 @@ groups:
           description: "{{ $labels.instance }} ({{ $labels.job }}) has been closing new connections for 5 minutes, about {{ $value | humanize }} in the last 2 minutes. The connection limit is reached, or no file descriptor is free."
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingconnectionlimitreached
 
+      - alert: TicketingLimitRefusesWork
+        expr: sum by (job, limit) (increase(ticketing_limit_refusals_total[5m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.job }} refuses work: limit for {{ $labels.limit }} reached"
+          description: "The limit has refused connections or requests in the last 5 minutes. \"ticketing status\" says what to do."
+          runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketinglimitrefuseswork
+
       - alert: TicketingLongWaits
         # p99 needs at least 100 grants. A standby that takes over has waited long, too.
         expr: |

@@ -241,6 +241,23 @@ tests:
               description: "a (ticketing) has been closing new connections for 5 minutes, about 40 in the last 2 minutes. The connection limit is reached, or no file descriptor is free."
               runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingconnectionlimitreached
 
+  - name: one refusal by a limit
+    interval: 1m
+    input_series:
+      - {series: 'ticketing_limit_refusals_total{job="ticketing", instance="a", limit="watched_jobs"}', values: 0x5 1x20}
+      - {series: 'ticketing_limit_refusals_total{job="ticketing", instance="a", limit="connections"}', values: 0x26}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: TicketingLimitRefusesWork, exp_alerts: []}
+      - eval_time: 8m
+        alertname: TicketingLimitRefusesWork
+        exp_alerts:
+          - exp_labels: {job: ticketing, limit: watched_jobs, severity: warning}
+            exp_annotations:
+              summary: "ticketing refuses work: limit for watched_jobs reached"
+              description: "The limit has refused connections or requests in the last 5 minutes. \"ticketing status\" says what to do."
+              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketinglimitrefuseswork
+      - {eval_time: 13m, alertname: TicketingLimitRefusesWork, exp_alerts: []}
+
   - name: waits of seconds, and of minutes; timeouts are for the clients to judge
     interval: 1m
     input_series:

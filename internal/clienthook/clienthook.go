@@ -46,6 +46,9 @@ func Terms[Options any](b Broker[Options], key string, options Options) (wire.Op
 	return b.hook().terms(key, options)
 }
 
+// ErrClosedAtOnce marks the error of a client whose server has closed the connection before the handshake, as a full one does.
+var ErrClosedAtOnce = errors.New("the server closed the connection before its challenge; its connection limit (max_connections) may be reached")
+
 // TransientError wraps an error of Query or Linker.Open after which another attempt may succeed.
 type TransientError struct{ Err error }
 

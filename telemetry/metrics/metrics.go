@@ -64,7 +64,8 @@ type Sources struct {
 	Certificates func() []Certificate
 	Jobs         func() Jobs
 	ConfigHash   func() string
-	Disagreeing  func() int // members with other credentials
+	Disagreeing  func() int               // members with other credentials
+	Refusals     func() map[string]uint64 // totals by limit
 	Namespaces   func() []service.NamespaceUse
 	// OutOfService makes a scrape leave out the gauges of locks, waiters and jobs, which are unknown then.
 	OutOfService func() bool

@@ -4,6 +4,8 @@ import (
 	"runtime"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/ticketing-io/ticketing/internal/limits"
 )
 
 // nodeState collects the metrics of the node as a whole and of its telemetry.
@@ -14,7 +16,7 @@ type nodeState struct {
 
 	build, config, ready, notAfter, lifetime sendFunc
 	recorded, limited, dropped, failures     sendFunc
-	disagreeing                              sendFunc
+	disagreeing, refusals                    sendFunc
 }
 
 func newNodeState(m *Metrics, c Config) *nodeState {
@@ -22,6 +24,7 @@ func newNodeState(m *Metrics, c Config) *nodeState {
 	s.build = s.gauge("ticketing_build_info", "Always 1, labeled with the program's version, its revision and the Go version that built it.", "version", "revision", "goversion")
 	s.config = s.gauge("ticketing_config_info", "Always 1, labeled with a hash of the active configuration.", "hash")
 	s.disagreeing = s.gauge("ticketing_credentials_differing_members", "Number of reachable members whose credentials differ from this node's.")
+	s.refusals = s.counter("ticketing_limit_refusals_total", "Total number of connections and requests that a limit of the node has refused.", "limit")
 	s.ready = s.gauge("ticketing_ready", "Whether the node is ready to serve clients (1).")
 	s.notAfter = s.gauge("ticketing_certificate_expiration_timestamp_seconds", "Expiration time of a configured certificate as a Unix timestamp in seconds.", "use")
 	s.lifetime = s.gauge("ticketing_certificate_lifetime_seconds", "Time from the start of a configured certificate to its expiration in seconds.", "use")
@@ -51,6 +54,13 @@ func (s *nodeState) Collect(ch chan<- prometheus.Metric) {
 	s.config(ch, 1, hash)
 	s.ready(ch, boolValue(ready))
 	s.disagreeing(ch, float64(disagreeing))
+	var refusals map[string]uint64
+	if from.Refusals != nil {
+		refusals = from.Refusals()
+	}
+	for _, limit := range limits.All() {
+		s.refusals(ch, float64(refusals[limit]), limit)
+	}
 	if from.Certificates != nil {
 		for _, c := range from.Certificates() {
 			s.notAfter(ch, float64(c.NotAfter.Unix()), c.Use)

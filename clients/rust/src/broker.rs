@@ -97,13 +97,15 @@ impl TicketBroker {
         self.0.cluster.session(Instant::now() + limit, true).await.is_ok()
     }
 
-    /// Reports whether the broker is connected to a serving node.
+    /// Reports whether the broker is connected to a serving node. It also counts as connected after a full server has
+    /// closed its idle connection, because the next call connects again.
     ///
     /// # Errors
     ///
     /// The error says for each node why it can't serve, or which nodes belong to another cluster.
     pub fn ready(&self) -> Result<(), Error> {
-        if self.0.cluster.is_ready() { Ok(()) } else { Err(self.0.cluster.why_not()) }
+        let cluster = &self.0.cluster;
+        if cluster.is_ready() || cluster.is_resting() { Ok(()) } else { Err(cluster.why_not()) }
     }
 
     pub(crate) fn held(&self) -> MutexGuard<'_, HashMap<Token, Lock>> {
@@ -129,14 +131,7 @@ impl TicketBroker {
 
     /// Closes all connections, unless a lock or a request needs them.
     pub(crate) fn leave_if_idle(&self) -> Option<Away<'_>> {
-        let broker = &*self.0;
-        broker.cluster.leave(|| {
-            broker.acquires.available_permits() == broker.max_pending as usize
-                && broker.releases.available_permits() == MAX_CHANGES
-                && broker.observers.available_permits() == MAX_OBSERVERS
-                && !broker.is_renewing()
-                && self.held().is_empty()
-        })
+        self.0.cluster.leave(|| self.0.is_idle())
     }
 
     /// Has `close` wait until the result is dropped.
@@ -208,6 +203,14 @@ impl TicketBroker {
 }
 
 impl Leases for Broker {
+    fn is_idle(&self) -> bool {
+        self.acquires.available_permits() == self.max_pending as usize
+            && self.releases.available_permits() == MAX_CHANGES
+            && self.observers.available_permits() == MAX_OBSERVERS
+            && !self.is_renewing()
+            && self.held.lock().unwrap_or_else(PoisonError::into_inner).is_empty()
+    }
+
     fn is_renewing(&self) -> bool {
         self.renewals.available_permits() < MAX_CHANGES
     }

@@ -46,6 +46,8 @@ const REPLACE_TIME: Duration = Duration::from_secs(256);
 pub(crate) trait Leases: Send + Sync {
     /// Reports whether a renewal waits for its answer.
     fn is_renewing(&self) -> bool;
+    /// Reports whether no lock and no request needs a connection.
+    fn is_idle(&self) -> bool;
     /// Releases a lock that was granted to no acquire.
     fn release_stray(self: Arc<Self>, key: Arc<str>, token: Token);
 }
@@ -110,6 +112,8 @@ struct Serving {
     stopped: bool,
     /// The broker leaves the connections of a crowded server to others.
     away: bool,
+    /// It is away until it has work, because the server has closed an idle session.
+    resting: bool,
     /// The session has owed an answer for so long that another node may lead.
     silent: bool,
     /// What the last `L` of any session said.
@@ -263,6 +267,9 @@ impl Cluster {
                     }
                 }
             };
+            if end.crowded {
+                self.rest_if_idle();
+            }
             if self.serving.borrow().away {
                 self.failed(&addr, Error::new(ErrorKind::NotConnected, CROWDED));
                 continue;
@@ -456,8 +463,27 @@ impl Cluster {
         Some(Away(self))
     }
 
+    /// Keeps a broker without work away from a server that has closed its session as idle. If it connected again, it
+    /// would displace another client. A follower's close doesn't count while the leader has room.
+    fn rest_if_idle(&self) {
+        let Some(broker) = self.broker.upgrade().filter(|_| !self.is_serving()) else { return };
+        if let Some(away) = self.leave(|| broker.is_idle()) {
+            mem::forget(away); // the next call comes back
+            self.serving.send_modify(|serving| serving.resting = serving.away);
+        }
+    }
+
+    /// Reports whether the broker has no connections only because it has no work.
+    pub fn is_resting(&self) -> bool {
+        let serving = self.serving.borrow();
+        serving.resting && serving.problem.is_none()
+    }
+
     fn come_back(&self) {
-        self.serving.send_if_modified(|serving| mem::take(&mut serving.away));
+        self.serving.send_if_modified(|serving| {
+            serving.resting = false;
+            mem::take(&mut serving.away)
+        });
     }
 
     /// Waits for a session that serves. New acquires are `strict`: they fail at once after a

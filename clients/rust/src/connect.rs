@@ -122,6 +122,16 @@ fn not_connected(what: &str, err: &io::Error) -> Error {
     }
 }
 
+/// A full server closes a new connection without an answer. That causes a reset if it has not read all input.
+fn tls_failed(err: &io::Error) -> Error {
+    use io::ErrorKind::{BrokenPipe, ConnectionReset, UnexpectedEof};
+    if !matches!(err.kind(), UnexpectedEof | ConnectionReset | BrokenPipe) {
+        return not_connected("TLS", err);
+    }
+    let what = "TLS: the server closed the connection; its connection limit (max_connections) may be reached";
+    not_connected(what, err)
+}
+
 /// Returns the first connection, or the error of the first attempt. If packets are dropped, TCP backs off
 /// for seconds. So while a lease is at risk, more attempts start beside the first.
 pub(crate) async fn redial<T, F>(connect: impl Fn() -> F, at_risk: impl Fn() -> bool) -> io::Result<T>
@@ -161,7 +171,7 @@ async fn dial(config: &Config, addr: &str, at_risk: impl Fn() -> bool) -> Result
     let name = config.server_name.as_deref().unwrap_or(host);
     let name = ServerName::try_from(name.to_owned())
         .map_err(|err| Error::new(ErrorKind::NotConnected, format!("TLS: server name {name:?}: {err}")).mismatched())?;
-    let tls = tls::client(config)?.connect(name, tcp).await.map_err(|err| not_connected("TLS", &err))?;
+    let tls = tls::client(config)?.connect(name, tcp).await.map_err(|err| tls_failed(&err))?;
     Ok(Box::new(tls))
 }
 
@@ -213,7 +223,7 @@ async fn read_ready(stream: &mut Box<dyn Stream>, input: &mut Vec<u8>) -> Result
 async fn read_more(stream: &mut Box<dyn Stream>, input: &mut Vec<u8>) -> Result<(), Error> {
     match stream.read_buf(input).await {
         Ok(0) => {
-            let why = "the server closed the connection during the handshake; its connection limit may be reached, it may require TLS, or this may be an HTTP port";
+            let why = "the server closed the connection during the handshake; its connection limit (max_connections) may be reached, it may require TLS, or this may be an HTTP port";
             Err(Error::new(ErrorKind::NotConnected, why))
         }
         Ok(_) => Ok(()),
@@ -228,6 +238,7 @@ pub(crate) fn malformed(what: &str) -> Error {
 /// The reason of an `E`, which ends a session.
 pub(crate) fn closed_by_server(reason: &str) -> Error {
     let kind = match reason {
+        "idle" => return Error::closed_as_idle(),
         "auth_failed" => ErrorKind::AuthenticationFailed,
         "not_active" | "no_leader" => ErrorKind::NotConnected,
         _ => ErrorKind::Protocol,

@@ -2,7 +2,8 @@ use std::{borrow::Cow, fmt, sync::Arc, time::Duration};
 
 use crate::{Pause, Skip, Stop};
 
-pub(crate) const CROWDED: &str = "the server is crowded, and keeps its last connections for holders";
+pub(crate) const CROWDED: &str =
+    "the server is crowded: it is at its connection limit (max_connections), and keeps the rest for holders";
 
 /// What went wrong. [`Error::is`] tests for a kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -146,7 +147,7 @@ pub struct Error {
     call: Option<Call>,
     /// With `Held`: how long the request was on the server.
     pub(crate) queued: Duration,
-    /// With `Busy`: the server needs its last connections for holders.
+    /// With `Busy`, or as the end of an idle session: the server needs its last connections for holders.
     pub(crate) crowded: bool,
     /// The server doesn't fit the settings, so another connection to it would fail too.
     pub(crate) mismatch: bool,
@@ -222,6 +223,11 @@ impl Error {
             "crowded" => Self { crowded: true, ..Self::new(ErrorKind::Busy, CROWDED) },
             _ => Self::new(ErrorKind::Busy, format!("reason {code:?}; try again later")),
         }
+    }
+
+    /// The end of a session that a full server has closed as idle.
+    pub(crate) fn closed_as_idle() -> Self {
+        Self { crowded: true, ..Self::new(ErrorKind::NotConnected, CROWDED) }
     }
 
     /// An `F` with this code.

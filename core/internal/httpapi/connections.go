@@ -17,6 +17,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/limits"
 )
 
 const (
@@ -34,6 +35,7 @@ const (
 type connections struct {
 	limit    int
 	observer Observer
+	refused  func(limit string)
 
 	mu       sync.Mutex
 	accepted uint64
@@ -115,6 +117,7 @@ func (l listener) Accept() (net.Conn, error) {
 		if c := l.conns.add(nc); c != nil {
 			return c, nil
 		}
+		l.conns.refused(limits.HTTPConnections)
 		nc.Close()
 	}
 }

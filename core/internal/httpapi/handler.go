@@ -15,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/input"
 	"github.com/ticketing-io/ticketing/internal/jsonbody"
+	"github.com/ticketing-io/ticketing/internal/limits"
 )
 
 // All answers share these values of headers. Package http doesn't change them.
@@ -128,6 +129,9 @@ func (s *Server) answer(w http.ResponseWriter, req *http.Request, name string) (
 		a, forwarded = s.route(ctx, from, c, r)
 		return a
 	})
+	if c.Crowded && a.Code == codeBusy {
+		s.Refused(limits.HTTPConnections)
+	}
 	return a, forwarded
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/local"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/limits"
 )
 
 // pipes is a listener without a network.
@@ -83,6 +84,7 @@ type testNode struct {
 	api        *Server
 	port, link *pipes
 	draining   atomic.Bool
+	refusals   limits.Record
 }
 
 func (n *testNode) Ready() error   { return nil }
@@ -128,7 +130,10 @@ func at(t *testing.T, id string, test func(*testing.T, *testNode)) {
 		w.setLeader("a")
 		for _, id := range []string{"a", "b", "c"} {
 			n := &testNode{world: w, id: id, port: newPipes(), link: newPipes()}
-			n.api = New(Config{Service: w.service, Node: n, Cluster: n, Tokens: testTokens, MaxConnections: testConnections, Logger: slog.New(slog.DiscardHandler)})
+			n.api = New(Config{
+				Service: w.service, Node: n, Cluster: n, Tokens: testTokens, MaxConnections: testConnections,
+				Logger: slog.New(slog.DiscardHandler), Refused: n.refusals.Note,
+			})
 			n.api.Serve(n.port, func(err error) { t.Error(err) })
 			n.api.ServeNodes(n.link)
 			w.nodes[id] = n

@@ -65,6 +65,8 @@ type Config struct {
 	Logger         *slog.Logger
 	Observer       Observer    // optional
 	Gate           server.Gate // optional
+	// Refused is called with the name of a limit each time that refuses a connection or a waiter. It is optional.
+	Refused func(limit string)
 }
 
 // Server answers HTTP clients, and the calls that other nodes forward.
@@ -91,7 +93,10 @@ func New(c Config) *Server {
 	if c.Observer == nil {
 		c.Observer = noObserver{}
 	}
-	s := &Server{Config: c, conns: connections{limit: c.MaxConnections, observer: c.Observer, open: map[uint64]*conn{}}}
+	if c.Refused == nil {
+		c.Refused = func(string) {}
+	}
+	s := &Server{Config: c, conns: connections{limit: c.MaxConnections, observer: c.Observer, refused: c.Refused, open: map[uint64]*conn{}}}
 	s.running, s.stop = context.WithCancel(context.Background())
 	s.waitable, s.endWaits = context.WithCancel(s.running)
 	s.http = http.Server{

@@ -173,6 +173,9 @@ func TestWaitersAndStrangersCannotLockOutAHolder(t *testing.T) {
 			n.port.dial(t.Context(), "", "")
 		}
 		n.wantWaiters(room)
+		if n.refusals.Reached() != "http_connections" {
+			t.Errorf("got the refusals %q", n.refusals.Reached())
+		}
 		n.post("renew", `{"key": "k", "token": "1"}`).want(200)
 		n.post("acquire", `{"key": "free", "wait": "1s"}`).want(200)
 		open := n.api.OpenConnections()

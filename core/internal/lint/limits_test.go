@@ -189,6 +189,8 @@ var limitSentences = map[string]string{
 
 	"A lease lasts":                 "client.DefaultLease == httpapi.defaultLease, client.DefaultHoldLease",
 	"By default, acquire":           "lockcli.DefaultWait",
+	"A quarter of the client":       "server.maxLobbyWait",
+	"When a limit refuses work":     "limits.Window",
 	"Waits over HTTP get":           "httpapi.waitPercent",
 	"A key can have any number":     "wire.MaxListed",
 	"The server ends a transfer":    "node.SnapshotTime, forward.silence, systemd.startSilence",

@@ -35,6 +35,7 @@ const (
 	Quorum        = "quorum"
 	Quota         = "quota"
 	Reach         = "reach"
+	Refusals      = "refusals"
 	Reload        = "reload"
 	Restart       = "restart"
 	Rules         = "rules"
@@ -77,6 +78,7 @@ var Sections = [...]struct{ Topic, Section string }{
 	{Quorum, runbook + "#ticketingquorumatrisk"},
 	{Quota, "docs/namespaces.md#choose-quotas"},
 	{Reach, cures + "#a-node-cant-reach-another"},
+	{Refusals, runbook + "#ticketinglimitrefuseswork"},
 	{Reload, "docs/COMMANDS.md#reload"},
 	{Restart, operate + "#restart-the-nodes"},
 	{Rules, "docs/namespaces.md#rules"},

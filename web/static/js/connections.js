@@ -24,6 +24,7 @@ const reasons = {
   token_removed: 'client token removed',
   not_active: 'node stopped serving',
   no_leader: 'no leader',
+  idle: 'idle on a full server',
 };
 
 /** @param {{of: import('./parts/data.js').Polled<Api.Routes['/connections']>}} props */

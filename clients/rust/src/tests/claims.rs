@@ -191,6 +191,21 @@ async fn an_idle_broker_leaves_a_crowded_server() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_broker_that_was_closed_as_idle_returns_only_with_work() {
+    let (broker, mut node, mut peer) = open_at(3).await;
+    peer.raw(b"Eidle\n").await;
+    node.quiet(secs(600)).await;
+    broker.ready().unwrap();
+
+    let call = acquire(&broker, "k", 5);
+    let mut peer = node.session_at("\n", 3).await;
+    peer.answer('A', "k", b'A').await;
+    let _ticket = call.await.unwrap().unwrap();
+    peer.raw(b"Eidle\n").await;
+    node.session_at("\n", 3).await; // a holder returns at once
+}
+
+#[tokio::test(start_paused = true)]
 async fn try_once_is_not_held_by_the_lock_that_it_gives_back() {
     let (broker, mut node, mut peer) = open_at(3).await;
     let hold = start(broker.hold(["a", "b"]).lease(secs(1)).try_once());

@@ -7,6 +7,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/internal/certs"
+	"github.com/ticketing-io/ticketing/internal/clienthook"
 	"github.com/ticketing-io/ticketing/internal/follow"
 )
 
@@ -34,7 +35,7 @@ var outcomes = []Outcome{
 		cli.Advice{Means: "No server is reachable. Nothing was acquired.", Todo: unreachableTodo},
 		cli.Advice{Means: "No server is reachable. The lock was not released; it is free when its lease expires.", Todo: unreachableTodo}},
 	{client.ErrBusy, "busy", exitcode.Busy, exitcode.RunUnavailable,
-		cli.Advice{Means: "The server is at a limit, stopping, or in its grace period after a restore. Nothing was acquired.", Todo: "Try again in a few seconds."},
+		cli.Advice{Means: "The server is at a limit, stopping, or in its grace period after a restore. Nothing was acquired.", Todo: `Try again in a few seconds. "ticketing status" names the limit.`},
 		cli.Advice{Means: "The server is at a limit or stopping. Nothing was released.", Todo: "Try again in a few seconds."}},
 	{client.ErrClientCapacity, "client_capacity", exitcode.Error, exitcode.RunError,
 		cli.Advice{Means: "This process has too many requests in flight. Nothing was acquired.", Todo: "Send fewer requests at once."},
@@ -177,6 +178,9 @@ func (o Outcome) withCauseAdvice(err error) Outcome {
 	case errors.Is(err, certs.ErrHandshake):
 		cause = "A server answered, but the TLS handshake failed."
 		todo = "Check --tls and --ca, that the server's certificate names the host in --addr, and --cert if the server requires one."
+	case errors.Is(err, clienthook.ErrClosedAtOnce):
+		cause = "A server answered, but closed the connection at once: it has probably reached its connection limit."
+		todo = `Try again. "ticketing status" on the server shows whether it has, and what to do. If not, check --tls and any proxy in between.`
 	default:
 		return o
 	}

@@ -138,6 +138,7 @@ func (i *Instance) watch(ctx context.Context) error {
 		OutOfService: func() bool { return n.State().Reason != "" },
 		ConfigHash:   func() string { return i.config.Load().Hash() },
 		Certificates: i.certificateMetrics,
+		Refusals:     n.Refusals,
 	}
 	sources.Disagreeing = func() int {
 		members, _ := i.disagreement()

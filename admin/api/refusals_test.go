@@ -1,0 +1,54 @@
+package api
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/limits"
+)
+
+type withMembers struct {
+	*fakeNode
+	members []replica.MemberState
+}
+
+func (n withMembers) Members() []replica.MemberState { return n.members }
+
+func TestEachLimitThatRefusesWorkDegradesTheHealthButAllowsARestart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.api.Node = withMembers{w.node, nil}
+		hints := map[string]bool{} // notifications tell problems apart by them
+		for _, limit := range limits.All() {
+			w.node.state.LimitsReached = limit
+			h := w.api.Health()
+			if h.State != StateDegraded || len(h.Problems) != 1 || !h.AllowsRestart() {
+				t.Fatalf("%s: got %+v, want one problem that allows a restart", limit, h)
+			}
+			p := h.Problems[0]
+			if p.Hint == "" || hints[p.Hint] || p.Topic == "" {
+				t.Errorf("%s: got %+v, want a hint of its own and a topic", limit, p)
+			}
+			hints[p.Hint] = true
+		}
+	})
+}
+
+func TestTheHealthNamesTheMembersThatRefuseWork(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.node.state.Clustered, w.node.state.ID, w.node.state.LimitsReached = true, "b", limits.Connections
+		w.api.Node = withMembers{w.node, []replica.MemberState{
+			{Member: replica.Member{ID: "a"}, LimitsReached: limits.Connections + " of_a_later_version"},
+			{Member: replica.Member{ID: "b"}},
+			{Member: replica.Member{ID: "c"}},
+		}}
+		var h Health
+		w.api.addRefusals(&h, nil)
+		if len(h.Problems) != 1 || !strings.HasPrefix(h.Problems[0].Message, "connection limit reached on node a, b in the last 5 minutes") {
+			t.Errorf("got %+v", h.Problems)
+		}
+	})
+}
