@@ -45,6 +45,9 @@ func (k *claim) noteAnswer(c *call, r wire.Reply) {
 	if r.Ext != nil && r.Ext.Stamp != (wire.Stamp{}) {
 		k.stamp = r.Ext.Stamp
 	}
+	if r.Op == wire.OpAcquire {
+		c.trace.noteGrant(r.Ext)
+	}
 	// The answer to a cancel, or of a busy server, may lack what an earlier one has said.
 	if r.Ext != nil && r.Op != wire.OpBusy && (r.Ext.PeriodEnd != 0 || k.answer.periodEnd == 0) {
 		k.answer = jobAnswer{r.Ext.JobInfo, r.Ext.PeriodEnd, c.sess.level}

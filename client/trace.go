@@ -15,6 +15,7 @@ import (
 	"go.opentelemetry.io/otel/trace/noop"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/clienthook"
 )
 
 // tracerName is the instrumentation scope of the spans.
@@ -154,13 +155,24 @@ func WithTraceState(ctx context.Context, tracestate string) context.Context {
 type traceParent struct {
 	id    wire.Trace
 	state trace.TraceState
+	run   *clienthook.Start // nil unless "ticketing run" has chosen a span; only then id can be zero
 }
 
 // addTo adds the parent to a request. It leaves out a state that is too long.
 func (t *traceParent) addTo(x *wire.Fields) {
 	x.Trace = t.id
+	if t.run != nil {
+		x.Span = t.run.Span
+	}
 	if state := t.state.String(); len(state) <= wire.MaxTraceState {
 		x.TraceState = state
+	}
+}
+
+// noteGrant tells "ticketing run" whether the server will export its span. t and x may be nil.
+func (t *traceParent) noteGrant(x *wire.Fields) {
+	if t != nil && t.run != nil {
+		t.run.Traced.Store(x != nil && x.Traced)
 	}
 }
 
@@ -170,16 +182,23 @@ func traceOf(ctx context.Context, s *span) *traceParent {
 		ctx = s.ctx
 	}
 	parent := trace.SpanContextFromContext(ctx)
-	if !parent.IsValid() {
+	run := clienthook.StartOf(ctx)
+	if run != nil && run.Span == (wire.Trace{}) {
+		run = nil
+	}
+	if !parent.IsValid() && run == nil {
 		return nil
 	}
-	t := &traceParent{state: parent.TraceState()}
+	t := &traceParent{state: parent.TraceState(), run: run}
 	*(*trace.TraceID)(t.id[:]), *(*trace.SpanID)(t.id[16:]), t.id[24] = parent.TraceID(), parent.SpanID(), byte(parent.TraceFlags())
 	return t
 }
 
 // continueTrace returns ctx with the parent t, unless t is nil or ctx has a span.
 func continueTrace(ctx context.Context, t *traceParent) context.Context {
+	if t != nil && t.run != nil {
+		ctx = clienthook.WithStart(ctx, t.run)
+	}
 	if t == nil || trace.SpanContextFromContext(ctx).IsValid() {
 		return ctx
 	}

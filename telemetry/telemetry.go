@@ -15,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/telemetry/logs"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
 	"github.com/ticketing-io/ticketing/telemetry/trace"
@@ -40,6 +41,7 @@ type Telemetry struct {
 	tracer  *trace.Tracer // nil when tracing is off
 	gates   *logs.Gates
 	denials *logs.Denials
+	runs    *logs.Runs
 }
 
 // Setup starts a node's telemetry. The caller must call Shutdown.
@@ -58,7 +60,7 @@ func Setup(ctx context.Context, c Config) (*Telemetry, error) {
 		c.Logger.Warn("invalid OpenTelemetry variable: using its default", "error", err)
 	}
 	if settings.Disabled {
-		t.gates, t.denials = logs.NewGates(c.Logger), logs.NewDenials(c.Logger)
+		t.startLogs(c.Logger)
 		return t, nil
 	}
 	var exporter *trace.Exporter
@@ -71,7 +73,7 @@ func Setup(ctx context.Context, c Config) (*Telemetry, error) {
 		}
 		c.Logger.Info("exporting traces to a collector", "protocol", settings.Protocol, "sample_ratio", settings.Sample)
 	}
-	t.gates, t.denials = logs.NewGates(c.Logger), logs.NewDenials(c.Logger)
+	t.startLogs(c.Logger)
 	var console io.Writer
 	if settings.Console {
 		console = c.Console
@@ -82,6 +84,10 @@ func Setup(ctx context.Context, c Config) (*Telemetry, error) {
 		Node:    c.Node.Cluster.NodeID, Salt: salt(c.Node), Exporter: exporter, Console: console, Logger: c.Logger,
 	})
 	return t, nil
+}
+
+func (t *Telemetry) startLogs(log *slog.Logger) {
+	t.gates, t.denials, t.runs = logs.NewGates(log), logs.NewDenials(log), logs.NewRuns(log)
 }
 
 // address returns the address that clients use for this node, or "" if it listens on all interfaces and names none.
@@ -144,7 +150,7 @@ func (t *Telemetry) NamespaceCounts(current []service.NamespaceUse) []metrics.Na
 // Traces returns the recent traces in memory, or nil if tracing is disabled.
 func (t *Telemetry) Traces() *trace.Ring { return t.tracer.Ring() }
 
-// Service returns the observer for core/service. It is a service.DenialObserver too.
+// Service returns the observer for core/service. It is a service.DenialObserver, RunObserver and RunTracer too.
 func (t *Telemetry) Service() service.Observer { return serviceObserver{t} }
 
 // Acquire counts an acquire and may record its trace. It is the observer's AcquireDecided, but also returns the ID of
@@ -167,6 +173,14 @@ func (t *Telemetry) Expiry(e *service.LeaseEvent) (traceID string) {
 	return trace.Text(t.tracer.Expired(e))
 }
 
+// Run counts the end of a run, logs a failure, and may record its trace. It returns the ID of that trace, or "".
+func (t *Telemetry) Run(e *service.RunEvent) (traceID string) {
+	traceID = trace.Text(t.tracer.RunEnded(e))
+	t.metrics.RunEnded(e)
+	t.runs.Ended(e, traceID)
+	return traceID
+}
+
 // Server returns the observer for core/server.
 func (t *Telemetry) Server() server.Observer { return t.metrics.Connections }
 
@@ -182,6 +196,7 @@ func (t *Telemetry) Replica() replica.Observer {
 func (t *Telemetry) Shutdown(ctx context.Context) error {
 	t.gates.Close()
 	t.denials.Close()
+	t.runs.Close()
 	if err := t.tracer.Close(ctx); err != nil {
 		return errors.Join(errors.New("shut down telemetry: some traces were not exported"), err)
 	}
@@ -213,7 +228,17 @@ func (l serviceObserver) GateChanged(g service.Gate, closed bool) {
 	l.gates.Changed(g.String(), closed)
 }
 
-var _ service.DenialObserver = serviceObserver{}
+var (
+	_ service.DenialObserver = serviceObserver{}
+	_ service.RunObserver    = serviceObserver{}
+	_ service.RunTracer      = serviceObserver{}
+)
+
+// RunEnded counts a run, logs a failure, and may record its trace.
+func (l serviceObserver) RunEnded(e *service.RunEvent) { l.Run(e) }
+
+// ExportsSpan reports whether the span of a run will be exported.
+func (l serviceObserver) ExportsSpan(span wire.Trace) bool { return l.tracer.ExportsSpan(span) }
 
 // Denied counts and logs a request that a namespace didn't allow.
 func (l serviceObserver) Denied(d *service.Denial) {

@@ -81,6 +81,7 @@ func (a *API) activity(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	q.Job = a.jobOf
 	q.Operators = access.Of(r.Context()).Role >= access.Operator
 	q.Outages = slices.DeleteFunc(a.outagesSince(q.From), func(o history.Outage) bool { return o.From > q.To })
 	inRange := q.Outages
@@ -100,6 +101,9 @@ func (a *API) activity(w http.ResponseWriter, r *http.Request) error {
 		e := &found.Events[i]
 		entry := ActivityEntry{Topic: e.Topic(), At: e.At / 1000, Event: form, Ongoing: e.Ongoing}
 		_, entry.Run = a.Runs.Find(e.Key, e.Token)
+		if e.Kind == events.Watched && !entry.Run {
+			_, entry.Run = recordedRun(a.jobOf(e.Key), e.Token)
+		}
 		if e.Kind == events.Action {
 			entry.Action = pastActionOf(e, q.Operators)
 		}

@@ -1272,7 +1272,7 @@ components:
         pile_up_id: {type: string, description: "of a wait: the pile-up that it is in. With group=1, the end of its grant has it too"}
         ongoing: {type: boolean, description: "an outage, a deadlock or a node's absence has not ended"}
         ago_ms: {type: integer}
-        kind: {type: string, description: "granted, released, expired, forced, timeout, busy, skipped, paused, rejected, cancelled, disconnected, unknown, not_current, cooldown_ended, limit, leader, action, started, node_down, node_up, node_removed, deadlock, deadlock_ended, outage or pile_up"}
+        kind: {type: string, description: "granted, released, expired, forced, timeout, busy, skipped, paused, rejected, cancelled, disconnected, unknown, not_current, cooldown_ended, limit, leader, action, started, node_down, node_up, node_removed, deadlock, deadlock_ended, outage, pile_up or watched. That is the end of a watched run, at its true time: token is its number, and held_for_ms its duration"}
         key: {type: string}
         client: {type: string, description: "who acquired, waited or held"}
         address: {type: string}
@@ -1285,9 +1285,9 @@ components:
         cooldown_ms: {type: integer, description: "at the end of a grant: how long the key was to cool down"}
         text: {type: string, description: "what else there is to say, such as the reason of a rejection"}
     GrantOutcome:
-      description: "at the end of a grant: what its holder reported, or lost if its lease expired. cut_short is a success whose child processes had to be stopped"
+      description: "at the end of a grant: what its holder reported, or lost if its lease expired. cut_short is a success whose child processes had to be stopped. The end of a watched run has it too, and finished if its reports ended during an outage"
       type: string
-      enum: [succeeded, failed, signalled, timed_out, cut_short, interrupted, lost]
+      enum: [succeeded, failed, signalled, timed_out, cut_short, interrupted, lost, finished]
     Slots:
       description: "how many holders the acquire allows: 4294967295 for a shared lock, and missing for an exclusive one"
       type: integer
@@ -1330,7 +1330,7 @@ components:
       type: object
       additionalProperties: false
       required: [ago_ms, granted, released, expired, timeout, busy, max_wait_ms]
-      properties: {ago_ms: {type: integer, description: "since the minute began"}, granted: {type: integer, description: "grants of this minute that have ended"}, released: {type: integer, description: "including forced releases"}, expired: {type: integer}, timeout: {type: integer}, busy: {type: integer}, max_wait_ms: {type: integer, maximum: 4294967295, description: "longest wait that ended in this minute; 0 if it was less than 100 ms"}, rejected: {type: integer, description: "by a rule; busy counts rejections for load"}, succeeded: {type: integer, description: "releases that reported a success"}, failed: {type: integer, description: "releases that reported another outcome"}}
+      properties: {ago_ms: {type: integer, description: "since the minute began"}, granted: {type: integer, description: "grants of this minute that have ended"}, released: {type: integer, description: "including forced releases"}, expired: {type: integer}, timeout: {type: integer}, busy: {type: integer}, max_wait_ms: {type: integer, maximum: 4294967295, description: "longest wait that ended in this minute; 0 if it was less than 100 ms"}, rejected: {type: integer, description: "by a rule; busy counts rejections for load"}, succeeded: {type: integer, description: "releases that reported a success"}, failed: {type: integer, description: "releases that reported another outcome"}, watched_succeeded: {type: integer, description: "watched runs that ended in this minute with a success"}, watched_failed: {type: integer, description: "those with another result; a lost run has none"}}
     RunDetails:
       description: "one run of a job, with what the server remembers beside the job's record"
       type: object
@@ -1365,6 +1365,8 @@ components:
         grants: {type: integer, description: "grants that have ended"}
         succeeded: {type: integer, description: "grants whose holders reported a success"}
         failed: {type: integer, description: "grants whose holders reported a failure, a signal, a time limit or an interruption"}
+        watched_succeeded: {type: integer, description: "watched runs that reported a success; they are no grants"}
+        watched_failed: {type: integer, description: "watched runs that reported another result; a lost run has none"}
         expired: {type: integer}
         timeout: {type: integer}
         rejected: {type: integer, description: "for load or by a rule"}

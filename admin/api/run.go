@@ -70,7 +70,7 @@ func (a *API) runDetails(w http.ResponseWriter, r *http.Request) error {
 		Key: key, Run: *jobs.RunOf(run, now), Job: record != nil,
 		Address: kept.Address, Waited: kept.Waited, TraceID: kept.Trace, HasOutput: len(kept.Output) > 0,
 	}
-	if !recorded { // the store doesn't say how a run was started, but it has the wait of a grant
+	if !recorded && !kept.Watched { // 0.4.0 didn't store how a run was started, but only a grant has a wait
 		f.Run.Watched = kept.Waited == nil && record != nil && record.OnlyWatched
 	}
 	f.LogURL = a.logURL(&f, now)

@@ -31,13 +31,18 @@ func (o observer) AcquireDecided(e *service.AcquireEvent) func() {
 	return nil
 }
 
-func (o observer) ReleaseDecided(e *service.ReleaseEvent) {
+func (o observer) RunEnded(e *service.RunEvent) {
 	trace := ""
-	if e.Job && e.Report.Ending == lock.Failed && e.Holder.Name == "web" {
+	if e.Run.Ending == lock.Failed && e.Holder.Name == "web" {
 		trace = testTrace
 	}
-	o.runs.Released(e, trace)
-	o.Recorder.Released(e, trace)
+	o.runs.Ended(e, trace)
+	o.Recorder.RunTraced(e, trace)
+}
+
+func (o observer) ReleaseDecided(e *service.ReleaseEvent) {
+	o.runs.Released(e, "")
+	o.Recorder.ReleaseDecided(e)
 }
 
 func newClaim() (claim wire.Claim) {

@@ -76,6 +76,9 @@ type Minute struct {
 	Rejected  uint32 `json:"rejected,omitempty"`
 	Succeeded uint32 `json:"succeeded,omitempty"`
 	Failed    uint32 `json:"failed,omitempty"`
+
+	WatchedSucceeded uint32 `json:"watched_succeeded,omitempty"`
+	WatchedFailed    uint32 `json:"watched_failed,omitempty"`
 }
 
 // Timeline is the answer to GET /timeline.
@@ -147,7 +150,7 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	q := history.Query{Key: v.Get("key"), Since: from, Limit: timelineRows}
+	q := history.Query{Key: v.Get("key"), Since: from, Limit: timelineRows, Job: a.jobOf}
 	if v.Has("to") {
 		q.Until = to
 	}
@@ -194,7 +197,7 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 			f.Minutes = append(f.Minutes, Minute{
 				Ago: now.UnixMilli() - int64(m.Minute)*time.Minute.Milliseconds(), Granted: m.Granted, Released: m.Released,
 				Expired: m.Expired, Timeout: m.Timeout, Busy: m.Busy, MaxWait: m.MaxWait, Rejected: m.Rejected,
-				Succeeded: m.Succeeded, Failed: m.Failed,
+				Succeeded: m.Succeeded, Failed: m.Failed, WatchedSucceeded: m.WatchedSucceeded, WatchedFailed: m.WatchedFailed,
 			})
 		}
 		f.Outages = outagesOf(t.Outages)

@@ -14,6 +14,10 @@ type Totals struct {
 	Timeout    uint64 `json:"timeout"`
 	Rejected   uint64 `json:"rejected"`
 	MaxWait    uint32 `json:"max_wait_ms"`
+
+	// The results of watched runs, which are no grants.
+	WatchedSucceeded uint64 `json:"watched_succeeded,omitempty"`
+	WatchedFailed    uint64 `json:"watched_failed,omitempty"`
 }
 
 // TotalsOf adds up the minutes of the last span ms. Only the last counted ms are known completely. A minute can't be
@@ -30,6 +34,8 @@ func TotalsOf(list []Minute, span, counted int64) *Totals {
 		t.Grants += uint64(m.Released) + uint64(m.Expired)
 		t.Succeeded += uint64(m.Succeeded)
 		t.Failed += uint64(m.Failed)
+		t.WatchedSucceeded += uint64(m.WatchedSucceeded)
+		t.WatchedFailed += uint64(m.WatchedFailed)
 		t.Expired += uint64(m.Expired)
 		t.Timeout += uint64(m.Timeout)
 		t.Rejected += uint64(m.Busy) + uint64(m.Rejected)

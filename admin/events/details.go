@@ -63,13 +63,8 @@ func releaseDetails(e *service.ReleaseEvent) (d *Details, unusual bool) {
 	if !other && e.Report.Ending == 0 && e.Slots == 0 {
 		return nil, false
 	}
-	d = &Details{Outcome: e.Report.Ending.String(), Slots: e.Slots}
-	switch e.Report.Ending {
-	case lock.Failed:
-		d.ExitCode = e.Report.Code
-	case lock.Signalled, lock.Interrupted:
-		d.Signal = e.Report.Code
-	}
+	d = ReportDetails(e.Report)
+	d.Slots = e.Slots
 	if other {
 		d.ReleasedBy = Client{e.By.Name, e.By.Addr}
 		unusual = Program(e.By.Name) != Program(e.Holder.Name) || host(e.By) != host(e.Holder)

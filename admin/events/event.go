@@ -31,6 +31,8 @@ const (
 	Reclaimed     Kind = "reclaimed"      // a claim that was sent again received its grant
 	Interrupted   Kind = "interrupted"    // an attempt of a claim has ended, but not its wait
 	CooldownEnded Kind = "cooldown_ended" // by an operator
+
+	Watched Kind = "watched" // the end of a watched run; Held is its duration, and Token only its number
 )
 
 // The kinds of events about the state of the servers, and about deadlocks. Holder.Name is the ID of a node, or the
@@ -149,7 +151,7 @@ func (e *Event) Form(now time.Time) Form {
 	}
 	if e.Holder != (lock.Holder{}) {
 		f.Client, f.Address = e.Holder.Name, e.Holder.Addr
-		if e.Kind != NotCurrent && !e.Kind.OfNode() && !e.Kind.OfDeadlock() { // their grant is unknown, or there is none
+		if e.Kind != NotCurrent && e.Kind != Watched && !e.Kind.OfNode() && !e.Kind.OfDeadlock() { // their grant is unknown, or there is none
 			f.Owner = strconv.FormatUint(e.Owner, 10)
 		}
 	}

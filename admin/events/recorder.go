@@ -148,8 +148,14 @@ func unusual(e *service.AcquireEvent) bool {
 // ReleaseDecided implements service.Observer.
 func (r *Recorder) ReleaseDecided(e *service.ReleaseEvent) { r.Released(e, "") }
 
-// Released records a release. trace is the ID of the trace of a failed run, or "".
+// Released records a release, unless it was part of a run's end. trace is the ID of the trace of a failed run, or "".
 func (r *Recorder) Released(e *service.ReleaseEvent, trace string) {
+	if !e.EndsRun {
+		r.addRelease(e, trace)
+	}
+}
+
+func (r *Recorder) addRelease(e *service.ReleaseEvent, trace string) {
 	switch {
 	case e.Current && e.Forced:
 		r.add(new(ended(Forced, e.Key, &e.End, shareDetails(lock.Share{Slots: e.Slots}).traced(trace), true)))
@@ -185,6 +191,12 @@ func (r *Recorder) LeaseEnded(e *service.LeaseEvent) { r.Expired(e, "") }
 
 // Expired is like Released, for an expired lease.
 func (r *Recorder) Expired(e *service.LeaseEvent, trace string) {
+	if !e.EndsRun {
+		r.addExpiry(e, trace)
+	}
+}
+
+func (r *Recorder) addExpiry(e *service.LeaseEvent, trace string) {
 	note := ended(Expired, e.Key, &e.End, shareDetails(lock.Share{Slots: e.Slots}).traced(trace), true)
 	note.Lease, note.Unrenewed, note.Stopped = e.Lease, e.Lease+e.Lag, e.Stopped
 	r.add(&note)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/scope"
 )
 
@@ -55,7 +56,8 @@ func (e *Event) Topic() Topic {
 	case events.Action, events.CooldownEnded:
 		return TopicAction
 	}
-	if isFailure(e.Details) {
+	lacksResult := e.Kind == events.Watched && e.Details.For(e.Kind).Outcome == lock.Finished.String()
+	if isFailure(e.Details) && !lacksResult {
 		return TopicFailure
 	}
 	return TopicOther
@@ -72,6 +74,7 @@ type ActivityQuery struct {
 	Operators   bool        // Text may match Event.Operator
 	Before      int64       // as in a Query
 	Limit       int
+	Job         func(key string) *lock.Job // as in a Query
 	View
 }
 
@@ -93,6 +96,7 @@ type Activity struct {
 func (s *Store) Activity(q ActivityQuery) Activity {
 	a, r, log, recent := s.activityOf(&q)
 	log = withStates(log, time.Now().UnixMicro())
+	log = withRecorded(log, q.Job, q.Key, q.View)
 	log = slices.DeleteFunc(log, func(e *Event) bool { return !q.hasKey(e) })
 	r.addLog(log, q.From, q.To)
 	for i := range recent {

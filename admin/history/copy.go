@@ -46,6 +46,11 @@ type Part struct {
 	// Releases up to 0.3.0 ignore these.
 	Background []Event `json:"background,omitempty"`   // see Event.isBackground
 	LostByRoom []int64 `json:"lost_by_room,omitempty"` // replaces Lost, which is the latest of them
+
+	// Releases up to 0.4.0 ignore these.
+	Watched     []Event   `json:"watched,omitempty"`      // the events of watchedRoom
+	WatchedLost int64     `json:"watched_lost,omitempty"` // what that room has lost
+	WatchedKeys []KeyPart `json:"watched_keys,omitempty"` // the keys that only count watched runs
 }
 
 // KeyPart contains the changes of a key.
@@ -91,9 +96,12 @@ func (s *Store) Part(from Cursor) Part {
 		}
 		part := k.part(complete)
 		holdings += part.rows()
-		p.add(k, part)
+		s.addKey(&p, k, part)
 		p.Next.Keys = k.stamp
 		countsChanged = min(countsChanged, firstCounted(part.Holders))
+	}
+	if s.backdated > complete {
+		countsChanged = 0
 	}
 	p.Minutes = s.all.since(countsChanged)
 	return p
@@ -101,17 +109,25 @@ func (s *Store) Part(from Cursor) Part {
 
 // header returns a part that only says how complete the history is.
 func (s *Store) header() Part {
-	lost := s.log.lost
-	return Part{Began: s.began, Lost: slices.Max(lost[:]), LostByRoom: lost[:], Pushed: s.pushed, Missed: s.missed, PushedClient: s.pushedClient}
+	lost := slices.Clone(s.log.lost[:watchedRoom])
+	return Part{
+		Began: s.began, Lost: slices.Max(lost), LostByRoom: lost, WatchedLost: s.log.lost[watchedRoom],
+		Pushed: s.pushed, Missed: s.missed, PushedClient: s.pushedClient,
+	}
 }
 
 func (p *Part) addEvent(e *Event) {
-	if e.isBackground() {
+	switch {
+	case e.Kind == events.Watched:
+		p.Watched = append(p.Watched, *e)
+	case e.isBackground():
 		p.Background = append(p.Background, *e)
-	} else {
+	default:
 		p.Events = append(p.Events, e.sent())
 	}
 }
+
+func (p *Part) eventCount() int { return len(p.Events) + len(p.Background) + len(p.Watched) }
 
 // sent returns an event with its cause also in the form that releases up to 0.3.0 show.
 func (e *Event) sent() Event {
@@ -135,16 +151,22 @@ func (e *Event) improves(known *Event) bool {
 	if e.Kind != known.Kind || e.Key != known.Key {
 		return false
 	}
+	if e.Kind == events.Watched {
+		return e.corrects(known)
+	}
 	if e.Tally != nil && known.Tally != nil {
 		return e.Tally.Version > known.Tally.Version
 	}
 	return e.Cause != nil && known.Cause == nil
 }
 
-func (p *Part) add(k *key, part KeyPart) {
-	if k.isClient() {
+func (s *Store) addKey(p *Part, k *key, part KeyPart) {
+	switch k.share {
+	case &s.clients:
 		p.Clients = append(p.Clients, part)
-	} else {
+	case &s.watched:
+		p.WatchedKeys = append(p.WatchedKeys, part)
+	default:
 		p.Keys = append(p.Keys, part)
 	}
 }
@@ -172,7 +194,11 @@ func (k *key) part(from int64) KeyPart {
 			p.Waits = append(p.Waits, w)
 		}
 	}
-	p.Minutes = k.minutes.since(min(from-late, firstCounted(p.Holders)))
+	countsChanged := min(from-late, firstCounted(p.Holders))
+	if k.backdated > from {
+		countsChanged = 0
+	}
+	p.Minutes = k.minutes.since(countsChanged)
 	for _, e := range k.skips {
 		if e.stamp > from {
 			p.Skips = append(p.Skips, e.sent())
@@ -204,7 +230,7 @@ func (s *Store) snapshot() (iter.Seq[any], Cursor) {
 	return func(yield func(any) bool) {
 		for p := first; yield(p) && len(log)+len(names) > 0; {
 			p = &Part{Began: first.Began}
-			for ; len(log) > 0 && len(p.Events)+len(p.Background) < partEvents; log = log[1:] {
+			for ; len(log) > 0 && p.eventCount() < partEvents; log = log[1:] {
 				p.addEvent(log[0])
 			}
 			names = s.addWholeKeys(p, names)
@@ -219,7 +245,7 @@ func (s *Store) addWholeKeys(p *Part, names []string) (rest []string) {
 	for rows := 0; len(names) > 0 && rows < partHoldings; names = names[1:] {
 		if k := s.keys[names[0]]; k != nil {
 			part := k.part(0)
-			p.add(k, part)
+			s.addKey(p, k, part)
 			rows += part.rows()
 		}
 	}
@@ -231,17 +257,16 @@ func (s *Store) Merge(p *Part) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.tick(time.Now())
-	for _, e := range slices.Concat(p.Events, p.Background) {
-		if known := s.log.byTime[e.At]; known == nil || e.improves(known) {
-			s.put(received(e))
-		}
+	for _, e := range slices.Concat(p.Events, p.Background, p.Watched) {
+		s.mergeEvent(received(e))
 	}
 	s.trimKeys()
-	for i := range p.Keys {
-		s.mergeKey(&p.Keys[i])
+	for _, part := range slices.Concat(p.Keys, p.Clients) {
+		s.mergeKey(s.key(part.Key), &part)
 	}
-	for i := range p.Clients {
-		s.mergeKey(&p.Clients[i])
+	for _, part := range p.WatchedKeys {
+		counts := KeyPart{Since: part.Since, Minutes: part.Minutes}
+		s.mergeKey(s.keyIn(&s.watched, part.Key), &counts)
 	}
 	for _, t := range p.Terms {
 		s.mergeTerm(t)
@@ -258,7 +283,8 @@ func (s *Store) Merge(p *Part) {
 }
 
 func (s *Store) mergeLost(p *Part) {
-	if len(p.LostByRoom) != int(rooms) {
+	s.log.lost[watchedRoom] = max(s.log.lost[watchedRoom], p.WatchedLost)
+	if len(p.LostByRoom) != int(watchedRoom) {
 		s.log.lose(p.Lost)
 		return
 	}
@@ -267,8 +293,7 @@ func (s *Store) mergeLost(p *Part) {
 	}
 }
 
-func (s *Store) mergeKey(p *KeyPart) {
-	k := s.key(p.Key)
+func (s *Store) mergeKey(k *key, p *KeyPart) {
 	before, news := k.size(), k.stamp == 0
 	k.since = min(k.since, p.Since)
 	for _, h := range p.Holders {
@@ -286,6 +311,9 @@ func (s *Store) mergeKey(p *KeyPart) {
 		was := *m
 		m.merge(&p.Minutes[i])
 		news = news || *m != was
+		if m.WatchedSucceeded+m.WatchedFailed != was.WatchedSucceeded+was.WatchedFailed {
+			s.noteCount(k, startOf(m.Minute+1))
+		}
 	}
 	if news {
 		s.changed(k, before)

@@ -18,7 +18,7 @@ func clientName(to []byte, h lock.Holder) []byte {
 }
 
 // isClient reports whether the entry has the counts of a client, and nothing else.
-func (k *key) isClient() bool { return k.clientEntry != nil }
+func (k *key) isClient() bool { return strings.Contains(k.name, " ") }
 
 // client returns whom an entry with the counts of a client is about.
 func (k *key) client() lock.Holder {
@@ -36,7 +36,8 @@ func (k *key) mostMinutes() int {
 // countForClient counts an event for its client. The last holders of keys can't replace that: others displace them.
 func (s *Store) countForClient(e *events.Event, at int64, t taken) {
 	isEnd := e.Kind == events.Released || e.Kind == events.Forced || e.Kind == events.Expired
-	if !isEnd && !isWait(e.Kind) {
+	isCounted := isEnd || isWait(e.Kind) || e.Kind == events.Watched
+	if !isCounted {
 		return
 	}
 	s.name = clientName(s.name[:0], e.Holder)
@@ -52,6 +53,7 @@ func (s *Store) countForClient(e *events.Event, at int64, t taken) {
 		t.fate = omitted
 	}
 	k.minutes.at(s.rowAt(at), clientMinutes).count(e, t)
+	s.noteCount(k, at)
 	s.changed(k, before)
 }
 

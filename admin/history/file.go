@@ -13,8 +13,8 @@ import (
 const (
 	// fileFormat is the number of the file's format. Format 2 only adds to format 1: the writers and outcomes of minutes,
 	// the counts of clients, terms, and further kinds and fields of events. Format 3 adds the causes of waits,
-	// tallies, the holds that made others wait, and what each room has lost.
-	fileFormat = 3
+	// tallies, the holds that made others wait, and what each room has lost. Format 4 adds the failures and the counts of watched runs.
+	fileFormat = 4
 	// heartbeat is how often an idle server saves that it still serves, in µs. After kill -9, an outage seems to begin up
 	// to this much too early.
 	heartbeat = 5e6
@@ -59,7 +59,7 @@ func (s *saver) Unsaved() (part any, more bool) {
 		return found && saved == m
 	})
 	s.saved, s.minutes = p.Next, all
-	idle := len(p.Events)+len(p.Background)+len(p.Keys)+len(p.Clients)+len(p.Minutes) == 0
+	idle := p.eventCount()+len(p.Keys)+len(p.Clients)+len(p.WatchedKeys)+len(p.Minutes) == 0
 	if idle && !slices.ContainsFunc(p.Terms, s.isDue) {
 		return nil, false
 	}

@@ -28,7 +28,7 @@ func TestAFullHistoryOf030OpensWhole(t *testing.T) {
 	if len(s.log.byTime) != len(full.Events) || len(s.keys) != len(full.Keys) {
 		t.Errorf("got %d of %d events, and %d of %d keys", len(s.log.byTime), len(full.Events), len(s.keys), len(full.Keys))
 	}
-	if size := unsafe.Sizeof(Minute{}); size != minuteSize+4 {
+	if size := unsafe.Sizeof(Minute{}); size != minuteSize+12 {
 		t.Errorf("a minute takes %d bytes", size)
 	}
 }

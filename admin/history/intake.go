@@ -17,6 +17,8 @@ const (
 	listedMinuteMax = 1000
 	// tallyMinuteMax is how many pile-ups without a kept waiter are still counted in one minute.
 	tallyMinuteMax = 600
+	// watchedMinuteMax replaces minuteMax for the failures of watched runs. It counts their keys and minutes.
+	watchedMinuteMax = 20_000
 )
 
 // Tally counts the waits of a pile-up that one process saw in one minute, and did not keep. Only that process changes it.
@@ -44,6 +46,7 @@ type intake struct {
 type usage struct {
 	kept     [rooms]int
 	ofKey    map[string][rooms]int
+	failures map[keyMinute]int // of watched runs
 	listed   int
 	tallies  int
 	crowds   map[culprit]*crowd
@@ -99,7 +102,9 @@ func (in *intake) turn(minute uint32) {
 		return
 	}
 	in.minute, in.before = minute, in.now.crowds
-	in.now = usage{ofKey: map[string][rooms]int{}, crowds: map[culprit]*crowd{}, programs: map[crowdProgram]bool{}}
+	in.now = usage{
+		ofKey: map[string][rooms]int{}, failures: map[keyMinute]int{}, crowds: map[culprit]*crowd{}, programs: map[crowdProgram]bool{},
+	}
 }
 
 // admit uses up a place in a room, if the limits of the minute allow it.

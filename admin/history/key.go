@@ -49,7 +49,9 @@ type key struct {
 	stamp   int64 // when it was last changed here
 	entry   *list.Element
 
-	clientEntry *list.Element // in Store.clients; nil for a key
+	share     *share // nil for the key of a lock
+	inShare   *list.Element
+	backdated int64 // like Store.backdated
 }
 
 // Estimated memory in bytes: of a key with its map entry but without its name, and of each holder
@@ -57,7 +59,7 @@ type key struct {
 const (
 	keySize     = 320
 	holdingSize = 112
-	minuteSize  = 52 // 4 too few, so that a full history of 0.3.0 still fits
+	minuteSize  = 52 // 12 too few, so that a full history of 0.3.0 still fits
 	waitSize    = 24
 )
 

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"iter"
 	"slices"
+
+	"github.com/ticketing-io/ticketing/admin/events"
 )
 
 const (
@@ -21,6 +23,7 @@ const (
 	failureRoom   room = iota // also lost locks, deadlocks, nodes and operators' actions
 	waitRoom                  // also the holds that caused the waits
 	rejectionRoom             // also the topic "other"
+	watchedRoom               // the failures of watched runs; see watched.go
 	rooms
 )
 
@@ -35,6 +38,9 @@ func (t Topic) room() room {
 }
 
 func (e *Event) room() room {
+	if e.Kind == events.Watched {
+		return watchedRoom
+	}
 	if e.isBackground() {
 		return waitRoom
 	}
@@ -42,7 +48,9 @@ func (e *Event) room() room {
 }
 
 // isBackground reports whether a stored event is not unusual itself. Releases up to 0.3.0 would list it as if it were.
-func (e *Event) isBackground() bool { return e.stoodBy() || e.Kind == kindHold || e.Tally != nil }
+func (e *Event) isBackground() bool {
+	return e.stoodBy() || e.Kind == kindHold || e.Tally != nil || e.wentWell()
+}
 
 // stoodBy reports whether the event is the wait of a standby. A rejection is trouble for a standby too.
 func (e *Event) stoodBy() bool { return e.Standby && e.Topic() == TopicWait }
@@ -51,12 +59,13 @@ func (e *Event) stoodBy() bool { return e.Standby && e.Topic() == TopicWait }
 type eventLog struct {
 	events [rooms][]*Event // in the order of their stamps
 	bytes  [rooms]int
-	lost   [rooms]int64     // Unix time in µs of the last event that was evicted or missed
-	byTime map[int64]*Event // by Event.At
+	lost   [rooms]int64      // Unix time in µs of the last event that was evicted or missed
+	byTime map[int64]*Event  // by Event.At; without watched runs
+	byRun  map[uint64]*Event // the watched runs, by token
 }
 
 func (l *eventLog) size() int {
-	return l.bytes[failureRoom] + l.bytes[waitRoom] + l.bytes[rejectionRoom]
+	return l.bytes[failureRoom] + l.bytes[waitRoom] + l.bytes[rejectionRoom] + l.bytes[watchedRoom]
 }
 
 func (l *eventLog) each() iter.Seq[*Event] {
@@ -116,6 +125,9 @@ func (s *Store) completeSince(key string, topics ...Topic) int64 {
 	since := max(s.began, uncountedFailures)
 	for _, t := range topics {
 		since = max(since, s.log.lost[t.room()])
+		if t == TopicFailure {
+			since = max(since, s.log.lost[watchedRoom])
+		}
 		if t.room() != failureRoom {
 			since = max(since, uncounted)
 		}
@@ -131,21 +143,46 @@ func (s *Store) keep(e *Event) {
 	s.put(e)
 }
 
-// put stores an event in place of the one with the same time, if there is one, and evicts the oldest ones if necessary.
+// copyOf returns the stored event with the same identity, or nil.
+func (l *eventLog) copyOf(e *Event) *Event {
+	if e.Kind == events.Watched {
+		return l.byRun[e.Token]
+	}
+	return l.byTime[e.At]
+}
+
+// mergeEvent stores an event, unless the log has a copy that is as good.
+func (s *Store) mergeEvent(e *Event) {
+	known := s.log.copyOf(e)
+	if known == nil || e.improves(known) {
+		s.put(e)
+	}
+}
+
+// put stores an event in place of its copy, if it has one, and evicts the oldest ones if necessary.
 func (s *Store) put(e *Event) {
-	if old := s.log.byTime[e.At]; old != nil {
+	old := s.log.copyOf(e)
+	if old != nil {
 		s.remove(old)
 	}
 	r := e.room()
 	e.stamp = s.stamp
 	s.log.events[r] = append(s.log.events[r], e)
 	s.log.bytes[r] += e.size()
-	s.log.byTime[e.At] = e
+	if r == watchedRoom {
+		s.log.byRun[e.Token] = e
+	} else {
+		s.log.byTime[e.At] = e
+	}
 	s.noteState(e)
 
 	// Only failures push out failures.
 	for s.log.bytes[failureRoom] > s.limit/eventPart {
 		s.evictFrom(failureRoom)
+	}
+
+	for s.log.bytes[watchedRoom] > s.limit/watchedPart {
+		s.evictFrom(watchedRoom)
 	}
 
 	// Waits and rejections share what is left, and the larger of the two gives way.
@@ -181,6 +218,10 @@ func (s *Store) remove(e *Event) {
 
 func (s *Store) forget(e *Event) {
 	s.log.bytes[e.room()] -= e.size()
-	delete(s.log.byTime, e.At)
+	if e.Kind == events.Watched {
+		delete(s.log.byRun, e.Token)
+	} else {
+		delete(s.log.byTime, e.At)
+	}
 	s.forgetState(e)
 }

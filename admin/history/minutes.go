@@ -37,7 +37,11 @@ type Minute struct {
 	Omitted   uint32 `json:"omitted,omitempty"`  // unusual events that were not stored, unless a Tally counts them
 
 	Kept            uint32 `json:"kept,omitempty"`             // unusual events that were stored
-	OmittedFailures uint32 `json:"omitted_failures,omitempty"` // of Omitted: those of the room for failures
+	OmittedFailures uint32 `json:"omitted_failures,omitempty"` // of Omitted: those of the rooms for failures
+
+	// The results of watched runs. A run that was given up counts only when its result arrives.
+	WatchedSucceeded uint32 `json:"watched_succeeded,omitempty"`
+	WatchedFailed    uint32 `json:"watched_failed,omitempty"`
 }
 
 // minuteOf returns the number of the minute of a Unix time in µs.
@@ -50,7 +54,7 @@ func (m *Minute) count(e *events.Event, t taken) {
 		m.Kept++
 	case omitted:
 		m.Omitted++
-		if t.room == failureRoom {
+		if t.room == failureRoom || t.room == watchedRoom {
 			m.OmittedFailures++
 		}
 	}
@@ -59,6 +63,8 @@ func (m *Minute) count(e *events.Event, t taken) {
 	case events.Released, events.Forced:
 		m.Released++
 		m.countOutcome(e.Details)
+	case events.Watched:
+		m.countWatched(e.Details)
 	case events.Expired:
 		m.Expired++
 	case events.Timeout:
@@ -85,13 +91,26 @@ func (m *Minute) countOutcome(d *events.Details) {
 	}
 }
 
+func (m *Minute) countWatched(d *events.Details) {
+	switch {
+	case isGivenUp(d):
+	case isFailure(d):
+		m.WatchedFailed++
+	default:
+		m.WatchedSucceeded++
+	}
+}
+
 // isFailure reports whether a holder reported something else than a success. d may be nil.
 func isFailure(d *events.Details) bool {
 	return d != nil && d.Outcome != "" && d.Outcome != lock.Succeeded.String() && d.Outcome != lock.CutShort.String()
 }
 
-func (m *Minute) counts() [9]*uint32 {
-	return [...]*uint32{&m.Granted, &m.Released, &m.Succeeded, &m.Failed, &m.Expired, &m.Timeout, &m.Busy, &m.Rejected, &m.Omitted}
+func (m *Minute) counts() [11]*uint32 {
+	return [...]*uint32{
+		&m.Granted, &m.Released, &m.Succeeded, &m.Failed, &m.Expired, &m.Timeout, &m.Busy, &m.Rejected, &m.Omitted,
+		&m.WatchedSucceeded, &m.WatchedFailed,
+	}
 }
 
 // merge combines two copies of a row. Counts only rise, so the greater one is right.

@@ -75,16 +75,24 @@ type Store struct {
 	states map[subject]*Event // the last event in log about each node and deadlock
 	name   []byte             // a buffer for clientName
 
-	clients      list.List // the entries of recent that count for clients, in the same order
-	inClients    int       // their part of inKeys
-	pushedClient int64     // like pushed
+	clients      share // the entries of recent that count for clients
+	watched      share // and those that only count watched runs
+	pushedClient int64 // like pushed
+	backdated    int64 // stamp of the last change to the counts of a minute long ago
+}
+
+// share is a part of the keys with a limit of its own, so that its entries can't evict all others.
+type share struct {
+	list.List    // of *key, the last changed one first
+	bytes, limit int
 }
 
 // New returns a store that uses at most limit bytes.
 func New(limit int) *Store {
 	return &Store{
 		limit: limit, writer: rand.Uint32() | 1, began: time.Now().UnixMicro(),
-		log: eventLog{byTime: map[int64]*Event{}}, keys: map[string]*key{}, states: map[subject]*Event{},
+		log: eventLog{byTime: map[int64]*Event{}, byRun: map[uint64]*Event{}}, keys: map[string]*key{}, states: map[subject]*Event{},
+		clients: share{limit: limit / clientPart}, watched: share{limit: limit / watchedPart},
 	}
 }
 
@@ -129,6 +137,13 @@ func (s *Store) add(e *events.Event, at int64) {
 	switch e.Kind {
 	case events.Renewed, events.Interrupted, redirected:
 		return
+	case events.Watched:
+		s.addWatched(e, at)
+		return
+	case events.NotCurrent:
+		if s.repeatsRelease(e) {
+			return
+		}
 	case events.Reclaimed: // a leader that failed may not have recorded the grant; a token appears only once
 		repeated = s.knowsLongWait(e)
 		e = new(*e)
@@ -163,6 +178,17 @@ func (s *Store) add(e *events.Event, at int64) {
 	k.minutes.at(s.rowAt(at), keyMinutes).count(e, t)
 	s.changed(k, before)
 	s.countForClient(e, at, t)
+}
+
+// repeatsRelease reports whether an event is the release of a grant that an earlier release has ended. A client sends a
+// release again if the answer was lost.
+func (s *Store) repeatsRelease(e *events.Event) bool {
+	k := s.keys[e.Key]
+	if k == nil || e.Text != "release" {
+		return false
+	}
+	h := k.find(e.Token)
+	return h != nil && h.End == events.Released
 }
 
 // knowsLongWait reports whether the grant of an event was already recorded with a long wait.
@@ -226,20 +252,39 @@ func (e *Event) size() int {
 	return n
 }
 
-// key returns the entry of a key and creates it if necessary.
+// key returns the entry of a key or a client, and creates it if necessary.
 func (s *Store) key(name string) *key {
+	if strings.Contains(name, " ") {
+		return s.keyIn(&s.clients, name)
+	}
+	k := s.keyIn(nil, name)
+	k.leaveShare() // it is more than a watched job
+	return k
+}
+
+// keyIn returns an entry. A new one belongs to a share, unless that is nil.
+func (s *Store) keyIn(part *share, name string) *key {
 	k := s.keys[name]
-	if k == nil {
-		k = &key{name: name, since: max(s.began, s.pushed)}
-		s.keys[name] = k
-		k.entry = s.recent.PushFront(k)
-		s.inKeys += k.size()
-		if strings.Contains(name, " ") {
-			k.clientEntry = s.clients.PushFront(k)
-			s.inClients += k.size()
-		}
+	if k != nil {
+		return k
+	}
+	k = &key{name: name, since: max(s.began, s.pushed), share: part}
+	s.keys[name] = k
+	k.entry = s.recent.PushFront(k)
+	s.inKeys += k.size()
+	if part != nil {
+		k.inShare = part.PushFront(k)
+		part.bytes += k.size()
 	}
 	return k
+}
+
+func (k *key) leaveShare() {
+	if k.share != nil {
+		k.share.Remove(k.inShare)
+		k.share.bytes -= k.size()
+		k.share, k.inShare = nil, nil
+	}
 }
 
 // changed updates the order and size after a change of a key. before is the size before the change.
@@ -248,12 +293,13 @@ func (s *Store) changed(k *key, before int) {
 	k.stamp = s.stamp
 	s.recent.MoveToFront(k.entry)
 	s.inKeys += k.size() - before
-	if k.isClient() {
-		s.clients.MoveToFront(k.clientEntry)
-		s.inClients += k.size() - before
+	part := k.share
+	if part != nil {
+		part.MoveToFront(k.inShare)
+		part.bytes += k.size() - before
 	}
-	for s.inClients > s.limit/clientPart {
-		s.evict(s.clients.Back().Value.(*key))
+	for part != nil && part.bytes > part.limit {
+		s.evict(part.Back().Value.(*key))
 	}
 	s.trimKeys()
 }
@@ -269,11 +315,10 @@ func (s *Store) evict(k *key) {
 	s.recent.Remove(k.entry)
 	delete(s.keys, k.name)
 	s.inKeys -= k.size()
-	if !k.isClient() {
+	k.leaveShare()
+	if k.isClient() {
+		s.pushedClient = max(s.pushedClient, k.stamp)
+	} else {
 		s.pushed = max(s.pushed, k.stamp)
-		return
 	}
-	s.clients.Remove(k.clientEntry)
-	s.inClients -= k.size()
-	s.pushedClient = max(s.pushedClient, k.stamp)
 }

@@ -24,6 +24,8 @@ type Query struct {
 	Sharing []Holding // like Current, for any number of grants
 	Before  int64     // only events before this Unix time in µs; 0 for all
 	Limit   int
+	// Job returns the record of a job, or nil. Without it, the only watched runs are the failures.
+	Job func(key string) *lock.Job
 	View
 }
 
@@ -47,6 +49,7 @@ func (s *Store) Timeline(q Query) Timeline {
 	ofServer := q.Key == "" && q.Client == nil
 	t, r, log, recent := s.find(&q)
 	log = slices.DeleteFunc(log, func(e *Event) bool { return q.Key != "" && e.Key != q.Key })
+	log = withRecorded(log, q.Job, q.Key, q.View)
 	if q.Group {
 		log = withStates(log, time.Now().UnixMicro())
 	}
@@ -79,7 +82,7 @@ func (s *Store) Timeline(q Query) Timeline {
 
 // inRange also accepts the later end of a grant, which says who held the key during the range.
 func (q *Query) inRange(e *Event) bool {
-	heldThen := e.isOfGrant() && e.At >= q.Since && e.At-1000*e.Held <= q.Until
+	heldThen := (e.isOfGrant() || e.Kind == events.Watched) && e.At >= q.Since && e.At-1000*e.Held <= q.Until
 	return heldThen || e.overlaps(q.Since, q.Until)
 }
 
@@ -155,7 +158,7 @@ func (s *Store) Leaders(since int64) (list []Event) {
 // isOfGrant reports whether the event is a grant or its end. A token has at most one event of each
 // kind.
 func (e *Event) isOfGrant() bool {
-	return e.Token != 0 && e.Kind != events.NotCurrent && !e.Kind.OfDeadlock()
+	return e.Token != 0 && e.Kind != events.NotCurrent && e.Kind != events.Watched && !e.Kind.OfDeadlock()
 }
 
 // event returns the start of a grant.

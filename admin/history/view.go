@@ -24,6 +24,8 @@ func (e *Event) ID() string {
 	switch {
 	case e.Kind == KindPileUp && e.PileUp != nil:
 		return e.PileUp.ID
+	case e.Kind == events.Watched:
+		return e.watchedID()
 	case e.isOfGrant():
 		return string(e.Kind) + "-" + strconv.FormatUint(e.Token, 10)
 	case isSkip(e.Kind): // its time is only unique for its key

@@ -198,7 +198,7 @@ func TestTablesSurviveElections(t *testing.T) {
 		store := func(id string) *runs.Store { return n.node(id).Tables.all()["runs"].(*runs.Store) }
 		output := strings.Repeat("\xff", 4096)
 		for i := range outputs {
-			store("a").Released(&service.ReleaseEvent{Key: fmt.Sprint(i), Current: true, End: service.End{Token: 7, Job: true}, Output: output}, "")
+			store("a").Ended(&service.RunEvent{Key: fmt.Sprint(i), Run: lock.Run{Token: 7}, Output: output}, "")
 		}
 		if p := n.node("a").Part(Cursor{}); len(p.Tables) > 0 {
 			t.Error("a node of an earlier release receives tables")

@@ -163,6 +163,7 @@ func (s *Service) addFields(a *Answer, w *waiter, v verdict) {
 			setIdentity(a.Ext, s.table.summary.Identity)
 		}
 		a.Ext = withStop(a.Ext, v.stop)
+		a.Ext = s.events.withTraced(a.Ext, w, v)
 	case TimedOut:
 		g, _ := s.table.current(w.key, s.clock.now)
 		if g.Cooling {

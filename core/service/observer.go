@@ -95,6 +95,7 @@ type AcquireEvent struct {
 
 	Trace      wire.Trace // the caller's; may be zero
 	TraceState string     // the W3C tracestate of Trace, unchecked
+	Span       wire.Trace // the IDs that the client has chosen for the span of its run; may be zero
 	Job        bool       // its grant is the run of a job; without a new grant: it asked for that
 	Attempt    uint32     // of its claim; 0 without one
 	Reclaimed  bool       // an earlier attempt got this grant, so it is not a new one
@@ -124,6 +125,7 @@ type End struct {
 	Renewals uint64        // number of renewals
 	Forced   bool          // an operator released it
 	Job      bool          // it was the run of a job
+	EndsRun  bool          // the observer has already received this end in a RunEvent
 	Stopped  bool          // an operator had asked it to stop
 	Expired  bool          // its lease expired; otherwise it was released
 	At       time.Time     // when the end was decided
@@ -207,8 +209,8 @@ type ReleaseEvent struct {
 }
 
 // RepeatObserver is an Observer that also receives the output of releases that had already taken effect. Their first
-// copy may have gone to a leader that has died. They end nothing, so they are not ReleaseEvents. Neither is the end of
-// a watched run, whose output arrives in the same way.
+// copy may have gone to a leader that has died. They end nothing, so they are not ReleaseEvents. The output of a
+// watched run arrives in the same way, unless it is part of a RunEvent.
 type RepeatObserver interface{ ReleaseRepeated(*RepeatEvent) }
 
 // RepeatEvent is a release with output that was sent again, or the end of a watched run with output.

@@ -16,6 +16,7 @@ type reporter struct {
 	denials  DenialObserver // the observer, or nil
 	repeats  RepeatObserver // the observer, or nil
 	runs     RunObserver    // the observer, or nil
+	tracer   RunTracer      // the observer, or nil
 	table    *table
 	clock    *clock
 	entry    EntryInfo // the last entry that was settled
@@ -30,6 +31,7 @@ func newReporter(o Observer, t *table, c *clock) reporter {
 	r.denials, _ = o.(DenialObserver)
 	r.repeats, _ = o.(RepeatObserver)
 	r.runs, _ = o.(RunObserver)
+	r.tracer, _ = o.(RunTracer)
 	return r
 }
 
@@ -42,13 +44,10 @@ func (r *reporter) acquire(w *waiter, v verdict, cause *WaitCause, stoodBy bool)
 	*e = AcquireEvent{}
 	e.Key, e.Owner, e.Holder, e.Namespace = w.key, w.owner, w.session.holder, w.namespace()
 	e.Wait, e.Lease, e.Share = w.waited+w.wait, w.lease, w.share()
-	e.Trace, e.TraceState, e.Attempt = w.trace, w.traceState, w.attempt
+	e.Trace, e.TraceState, e.Span, e.Attempt = w.trace, w.traceState, w.span, w.attempt
 	e.Result, e.Refused, e.Token = eventResult(w, v), v.why, v.token
 	e.Reclaimed = w.reclaims && v.token != 0
-	e.Job = v.isRun
-	if v.token == 0 || e.Reclaimed {
-		e.Job = w.options != nil && w.options.Job
-	}
+	e.Job = w.isRun(v)
 	e.At, e.Waited, e.Position = r.clock.timeOf(w.parsedAt), r.clock.now-w.parsedAt, w.position
 	if w.proposedAt != 0 {
 		e.Proposed = w.proposedAt - w.parsedAt
@@ -60,6 +59,14 @@ func (r *reporter) acquire(w *waiter, v verdict, cause *WaitCause, stoodBy bool)
 		r.denial(w.session, w.key, w.namespace(), "acquire")
 	}
 	return sent
+}
+
+// isRun reports whether a new grant is the run of a job, or else whether the acquire has asked for that.
+func (w *waiter) isRun(v verdict) bool {
+	if v.token == 0 || w.reclaims {
+		return w.isJob()
+	}
+	return v.isRun
 }
 
 // eventResult names a verdict for the observer. A claim outlasts its attempts, so the end of one is not always a
@@ -116,6 +123,13 @@ func (r *reporter) release(request *tokenRequest, result *lock.Result) *End {
 	if r.observer == nil {
 		return nil
 	}
+	e := r.describeRelease(request, result)
+	r.observer.ReleaseDecided(e)
+	return &e.End
+}
+
+// describeRelease returns an event that is valid until the next release.
+func (r *reporter) describeRelease(request *tokenRequest, result *lock.Result) *ReleaseEvent {
 	e := &r.releaseEvent
 	*e = ReleaseEvent{}
 	e.Key, e.Token, e.Namespace = request.key, request.token, request.space.rules
@@ -125,6 +139,8 @@ func (r *reporter) release(request *tokenRequest, result *lock.Result) *End {
 	e.Held, e.Cooldown = result.Held, result.Left
 	e.Lease, e.Unrenewed = result.Lease, result.Unrenewed
 	e.Job, e.Stopped = result.Job, result.Stop != nil
+	neverBegan := request.revoke && request.forced == nil // the grant was cancelled or undelivered
+	e.EndsRun = e.Job && !neverBegan && r.runs != nil
 	e.At, e.Took, e.Entry = r.clock.timeOf(r.clock.now), r.clock.now-request.since, r.entry
 	if request.ext != nil {
 		e.Trace, e.Report = request.ext.trace, request.ext.report
@@ -133,8 +149,7 @@ func (r *reporter) release(request *tokenRequest, result *lock.Result) *End {
 	if request.session != nil {
 		e.By = request.session.holder
 	}
-	r.observer.ReleaseDecided(e)
-	return &e.End
+	return e
 }
 
 // repeat reports the output of a release that had already taken effect.
@@ -150,7 +165,7 @@ func (r *reporter) repeat(request *tokenRequest) {
 	r.output(request.key, run, request.ext.output)
 }
 
-// output reports the output of a run whose end is no ReleaseEvent.
+// output reports the output of a run that had already ended.
 func (r *reporter) output(key string, run lock.Run, output string) {
 	if r.repeats != nil && output != "" {
 		r.repeats.ReleaseRepeated(&RepeatEvent{Key: key, Run: run, Output: output})
@@ -176,15 +191,20 @@ func (r *reporter) expiry(g *lock.Grant, now time.Duration, p *space) *End {
 	if r.observer == nil {
 		return nil
 	}
+	e := r.describeExpiry(g, now, p)
+	r.observer.LeaseEnded(e)
+	return &e.End
+}
+
+func (r *reporter) describeExpiry(g *lock.Grant, now time.Duration, p *space) *LeaseEvent {
 	e := &LeaseEvent{Key: g.Key, Slots: g.Slots, Lease: g.Lease, Namespace: p.rules, End: End{
 		Token: g.Token, Owner: g.Owner, Holder: g.Holder, Renewals: g.Renewals, Expired: true, Job: g.Job, Stopped: g.Stop != nil,
-		At: r.clock.timeOf(r.clock.now), Held: now - g.Since, Lag: now - g.Deadline, Entry: r.entry,
+		At: r.clock.timeOf(r.clock.now), Held: now - g.Since, Lag: now - g.Deadline, Entry: r.entry, EndsRun: g.Job && r.runs != nil,
 	}}
 	if g.WallEnd != 0 { // it has a minimum
 		e.Cooldown = r.table.behind(g.Key).Cooldown
 	}
-	r.observer.LeaseEnded(e)
-	return &e.End
+	return e
 }
 
 func (r *reporter) denial(c *Session, key string, rules *Namespace, op string) {

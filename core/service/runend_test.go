@@ -56,7 +56,7 @@ func TestAWatchedRunEndsOnceUnlessItsResultCorrectsItsLoss(t *testing.T) {
 		if loss.Run.Token != number || loss.Run.Ending != lock.Lost || loss.Output != "" {
 			t.Errorf("got the loss %+v", loss)
 		}
-		if result.Run != w.s.Job("k").LastFailure || result.Run.Token != number || result.Output != "disk full" || result.By != a.session.holder {
+		if result.Run != w.s.Job("k").LastFailure || result.Run.Token != number || result.Output != "disk full" || result.Holder != a.session.holder {
 			t.Errorf("got the result %+v", result)
 		}
 	})

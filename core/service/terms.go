@@ -16,6 +16,7 @@ type terms struct {
 	attempt    uint32
 	trace      wire.Trace
 	traceState string
+	span       wire.Trace
 	stoppable  bool
 	extended   bool
 	crowded    bool // see Acquire.Crowded
@@ -50,6 +51,7 @@ func unix(milliseconds uint64) time.Duration { return time.Duration(milliseconds
 func termsOf(a *Acquire, job jobView) (t terms) {
 	if x := a.Ext; x != nil {
 		t.extended, t.trace, t.traceState, t.crowded = true, x.Trace, x.TraceState, a.Crowded
+		t.span = x.Span
 		if x.Claim != (wire.Claim{}) {
 			t.claim, t.attempt = lock.NewClaim(a.Key, x.Claim), uint32(x.Attempt)
 			t.stamp, t.minimum, t.stoppable = x.Stamp, x.Minimum, x.Stoppable

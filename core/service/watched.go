@@ -89,7 +89,7 @@ func (s *Service) settleWatch(r *jobRequest, result *lock.Result) *wire.Fields {
 	switch {
 	case run.Ending != 0:
 		s.signs.remove(id)
-		s.events.output(r.key, run, r.remarks.output)
+		s.events.resultOutput(r, run, result)
 	case known && r.command.Kind == lock.KindReport:
 		s.noteSign(&r.command)
 	}

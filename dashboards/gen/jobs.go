@@ -42,5 +42,10 @@ func jobs() []*dashboard.Panel {
 			"time() - "+clusterSeries("ticketing_job_last_success_timestamp_seconds")),
 		ofEachJob("Duration of a job's last success", "A line that keeps rising is a job that will outgrow its period.",
 			clusterSeries("ticketing_job_last_success_duration_seconds")),
+		graph(panel{
+			title: "Runs that failed", unit: count, width: 24, height: 7, limits: limits(good),
+			about:   "Runs of locked and watched jobs, by outcome. The command ticketing history lists them.",
+			queries: []query{{expr: increase("ticketing_job_runs_total", "outcome", `outcome!~"succeeded|cut_short|finished"`), legend: "{{outcome}}"}},
+		}, stacked),
 	}
 }

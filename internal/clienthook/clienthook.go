@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync/atomic"
 
 	"github.com/ticketing-io/ticketing/core/wire"
 )
@@ -79,10 +80,12 @@ func (h *TicketHook) hook() *TicketHook { return h }
 // Logger returns the logger of a ticket's broker, or else slog's default.
 func Logger(t Ticket) *slog.Logger { return cmp.Or(t.hook().logger, slog.Default()) }
 
-// Start is what "ticketing run" and a Hold with a schedule tell each other.
+// Start is what "ticketing run" and its Hold tell each other. Unattended and Answer need a schedule.
 type Start struct {
 	Unattended bool         // see wire.Options
 	Answer     wire.JobInfo // of the server's latest reply; Hold sets it before it calls its work or returns
+	Span       wire.Trace   // see wire.Fields
+	Traced     atomic.Bool  // the server that granted the lock will export Span
 }
 
 type startKey struct{}

@@ -10,14 +10,14 @@ import (
 func fail(s *Store, key string, from, to uint64) {
 	for token := from; token <= to; token++ {
 		start(s, key, token)
-		s.Released(release(key, token, lock.Failed, longOutput), "")
+		s.Ended(ended(key, token, lock.Failed, longOutput), "")
 	}
 }
 
 func TestTheFirstFailureOfASeriesIsKept(t *testing.T) {
 	s := New(limit)
 	fail(s, "k", 1, 100)
-	s.Released(release("k", 101, lock.Succeeded, ""), "")
+	s.Ended(ended("k", 101, lock.Succeeded, ""), "")
 	fail(s, "k", 102, 1000)
 	copied := New(limit)
 	copyAll(t, s, copied)

@@ -13,14 +13,15 @@ import (
 	"github.com/ticketing-io/ticketing/core/service"
 )
 
-// Format is the number of the file format, whose rows are the JSON of Run.
-const Format = 1
+// Format is the number of the file format, whose rows are the JSON of Run. Format 2 adds Watched.
+const Format = 2
 
 // Run is a run of a job, or another grant whose release had output. A leader may have seen only its start or its end.
 type Run struct {
 	Key     string `json:"key"`
 	Token   uint64 `json:"token"`
 	Job     bool   `json:"job,omitempty"`
+	Watched bool   `json:"watched,omitempty"`
 	Client  string `json:"client,omitempty"`
 	Address string `json:"address,omitempty"`
 	Start   int64  `json:"start,omitempty"`  // Unix time in ms
@@ -35,10 +36,14 @@ type Run struct {
 
 // Record returns the run as a job's record has it.
 func (r *Run) Record() lock.Run {
-	return lock.Run{
+	run := lock.Run{
 		Report: lock.Report{Ending: r.Ending, Code: r.Code}, Token: r.Token, Holder: cmp.Or(r.Client, r.Address),
 		Start: time.Duration(r.Start) * time.Millisecond, End: time.Duration(r.End) * time.Millisecond,
 	}
+	if r.Watched {
+		run.Watch = r.Token // readers only ask whether it has an ID
+	}
+	return run
 }
 
 // complete adds what another report knows about the same run. It returns false if that was nothing.
@@ -46,11 +51,22 @@ func (r *Run) complete(other *Run) (changed bool) {
 	if r.Waited == nil && other.Waited != nil {
 		r.Waited, changed = other.Waited, true
 	}
-	ends := r.Ending == 0 && other.Ending != 0
+	if other.Watched && !r.Watched {
+		r.Watched, changed = true, true
+	}
+	if other.Address != "" && r.Address == "" {
+		r.Address, changed = other.Address, true
+	}
+	corrects := r.Watched && other.corrects(r)
+	ends := r.Ending == 0 && other.Ending != 0 || corrects
+	if corrects {
+		r.Trace = "" // that of the loss
+	}
 	if ends {
 		r.End, r.Ending, r.Code, changed = other.End, other.Ending, other.Code, true
 	}
-	if other.Trace != "" && (ends || r.Trace == "") { // the trace of the end has the failure
+	isOutdated := r.Watched && other.isGivenUp() && !r.isGivenUp()
+	if other.Trace != "" && !isOutdated && (ends || r.Trace == "") { // the trace of the end has the failure
 		r.Trace, changed = other.Trace, true
 	}
 	if len(r.Output) == 0 && len(other.Output) > 0 {
@@ -58,6 +74,13 @@ func (r *Run) complete(other *Run) (changed bool) {
 	}
 	return changed
 }
+
+// corrects reports whether r is a better end of a watched run than the one with which the table has given it up.
+func (r *Run) corrects(known *Run) bool {
+	return known.isGivenUp() && r.Ending != 0 && (!r.isGivenUp() || r.End > known.End)
+}
+
+func (r *Run) isGivenUp() bool { return r.Ending == lock.Lost || r.Ending == lock.Finished }
 
 // Acquired records the start of a job's run. trace is the ID of the acquire's trace, or "".
 func (s *Store) Acquired(e *service.AcquireEvent, trace string) {
@@ -70,16 +93,27 @@ func (s *Store) Acquired(e *service.AcquireEvent, trace string) {
 	})
 }
 
-// Released records the end of a job's run, and the output of any grant.
+// Ended records the end of a job's run. trace is the ID of its trace, or "".
+func (s *Store) Ended(e *service.RunEvent, trace string) {
+	s.add(&Run{
+		Key: e.Key, Token: e.Run.Token, Job: true, Watched: e.Run.Watch != 0, Client: e.Holder.Name, Address: e.Holder.Addr,
+		Start: e.Run.Start.Milliseconds(), End: e.Run.End.Milliseconds(), Ending: e.Run.Ending, Code: e.Run.Code,
+		Trace: trace, Output: []byte(e.Output),
+	})
+}
+
+// Released keeps the output of a release that ends no run of a job.
 func (s *Store) Released(e *service.ReleaseEvent, trace string) {
 	switch {
-	case !e.Job && e.Output == "": // most releases
+	case e.Output == "", e.EndsRun: // most releases
 	case !e.Current:
 		s.addLateOutput(e.Key, e.Token, []byte(e.Output))
-	case e.Forced:
-		s.ended(e.Key, &e.End, lock.Report{Ending: lock.Revoked}, "", trace)
 	default:
-		s.ended(e.Key, &e.End, e.Report, e.Output, trace)
+		now := time.Now()
+		s.add(&Run{
+			Key: e.Key, Token: e.Token, Client: e.Holder.Name, Address: e.Holder.Addr, Trace: trace, Output: []byte(e.Output),
+			Start: now.Add(-e.Held).UnixMilli(), End: now.UnixMilli(), Ending: cmp.Or(e.Report.Ending, lock.Finished), Code: e.Report.Code,
+		})
 	}
 }
 
@@ -88,6 +122,7 @@ func (s *Store) Released(e *service.ReleaseEvent, trace string) {
 func (s *Store) Repeated(e *service.RepeatEvent) {
 	r := Run{Key: e.Key, Token: e.Run.Token, Client: e.Run.Holder, Code: e.Run.Code, Output: []byte(e.Output)}
 	r.Ending, r.Job = cmp.Or(e.Run.Ending, lock.Finished), e.Run.End != 0
+	r.Watched = e.Run.Watch != 0
 	if r.Job {
 		r.Start, r.End = e.Run.Start.Milliseconds(), e.Run.End.Milliseconds()
 	} else {
@@ -97,21 +132,10 @@ func (s *Store) Repeated(e *service.RepeatEvent) {
 	s.add(&r)
 }
 
-// Expired records the end of a job's run whose lease expired.
-func (s *Store) Expired(e *service.LeaseEvent, trace string) {
-	if e.Job {
-		s.ended(e.Key, &e.End, lock.Report{Ending: lock.Lost}, "", trace)
-	}
-}
-
-func (s *Store) ended(key string, e *service.End, report lock.Report, output, trace string) {
-	now := time.Now()
-	s.add(&Run{
-		Key: key, Token: e.Token, Job: e.Job, Client: e.Holder.Name, Address: e.Holder.Addr, Trace: trace,
-		Start: now.Add(-e.Held).UnixMilli(), End: now.UnixMilli(), Ending: cmp.Or(report.Ending, lock.Finished), Code: report.Code,
-		Output: []byte(output),
-	})
-}
+// Expired does nothing. An earlier release has exported it.
+//
+// Deprecated: Ended records a run whose lease expired.
+func (s *Store) Expired(*service.LeaseEvent, string) {}
 
 // addLateOutput keeps the output of a release that found its grant ended. The lock was lost, or the release of a
 // lock without a record was sent again.

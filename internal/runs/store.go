@@ -128,6 +128,10 @@ func (s *Store) add(r *Run) {
 	s.stamp = max(s.stamp+1, time.Now().UnixMicro())
 	p := &s.pools[e.pool()]
 	e.stamp, e.inPool, e.inChanges = s.stamp, p.entries.PushBack(e), s.changes.PushBack(e)
+	addsLittle := e.Watched && e.wentWell() && e.Trace == "" // to the job's record
+	if addsLittle {                                          // so that a fleet's successes evict nothing else
+		p.entries.MoveToFront(e.inPool)
+	}
 	p.used += e.size()
 	s.keys[e.Key] = slices.Insert(s.keys[e.Key], at, e)
 	if s.linked[ID{e.Key, e.Token}] {

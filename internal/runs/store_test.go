@@ -21,8 +21,19 @@ func start(s *Store, key string, token uint64) {
 	s.Acquired(&service.AcquireEvent{Key: key, Token: token, Job: true, Waited: time.Second, Holder: lock.Holder{Name: "db-1 backup"}}, "aa")
 }
 
-func release(key string, token uint64, ending lock.Ending, output string) *service.ReleaseEvent {
-	return &service.ReleaseEvent{Key: key, Current: true, End: service.End{Token: token, Job: true}, Report: lock.Report{Ending: ending}, Output: output}
+func ended(key string, token uint64, ending lock.Ending, output string) *service.RunEvent {
+	return &service.RunEvent{Key: key, Run: lock.Run{Token: token, Report: lock.Report{Ending: ending}}, Output: output}
+}
+
+func watched(key string, token uint64, ending lock.Ending, end time.Duration) *service.RunEvent {
+	e := ended(key, token, ending, "")
+	e.Run.Watch, e.Run.Start, e.Run.End = 99, time.Second, end
+	return e
+}
+
+// releasePlain releases a lock that is no job.
+func releasePlain(s *Store, key string, token uint64, output string) {
+	s.Released(&service.ReleaseEvent{Key: key, Current: true, End: service.End{Token: token}, Output: output}, "")
 }
 
 func outputOf(s *Store, key string, token uint64) string {
@@ -46,33 +57,60 @@ func copyAll(t *testing.T, from, to *Store) {
 }
 
 func TestNoiseEvictsNoOtherJobsOutput(t *testing.T) {
-	for name, noise := range map[string]func(i uint64) *service.ReleaseEvent{
-		"a job that fails in a loop": func(i uint64) *service.ReleaseEvent { return release("noisy", i, lock.Failed, longOutput) },
-		"many successful jobs":       func(i uint64) *service.ReleaseEvent { return release(fmt.Sprint(i), i, lock.Succeeded, "") },
-		"errors on many keys": func(i uint64) *service.ReleaseEvent {
-			e := release(fmt.Sprint(i), i, lock.Failed, longOutput)
-			e.Job = false
-			return e
-		},
+	for name, noise := range map[string]func(s *Store, key string, token uint64){
+		"a job that fails in a loop": func(s *Store, _ string, i uint64) { s.Ended(ended("noisy", i, lock.Failed, longOutput), "") },
+		"many successful jobs":       func(s *Store, key string, i uint64) { s.Ended(ended(key, i, lock.Succeeded, ""), "") },
+		"errors on many keys":        func(s *Store, key string, i uint64) { releasePlain(s, key, i, longOutput) },
 	} {
 		s := New(limit)
-		s.Released(release("daily", 1, lock.Failed, "disk full"), "")
+		s.Ended(ended("daily", 1, lock.Failed, "disk full"), "")
 		for i := range uint64(10_000) {
-			s.Released(noise(i+2), "")
+			noise(s, fmt.Sprint(i+2), i+2)
 		}
-		last := noise(10_001)
-		if _, found := s.Find(last.Key, last.Token); !found || outputOf(s, "daily", 1) != "disk full" {
+		last := s.changes.Back().Value.(*entry)
+		if last.Token != 10_001 || outputOf(s, "daily", 1) != "disk full" {
 			t.Errorf("%s: the quiet job's output or the last run is missing", name)
+		}
+	}
+}
+
+func TestTheSuccessesOfAFleetEvictNoOtherRun(t *testing.T) {
+	s := New(limit)
+	s.Ended(ended("locked", 1, lock.Succeeded, ""), "")
+	s.Ended(watched("failed", 2, lock.Failed, time.Minute), "")
+	for i := range uint64(20_000) {
+		s.Ended(watched(fmt.Sprint(i), i+3, lock.Succeeded, time.Minute), "")
+	}
+	_, hasLocked := s.Find("locked", 1)
+	_, hasFailed := s.Find("failed", 2)
+	if !hasLocked || !hasFailed {
+		t.Errorf("the locked run is kept: %t; the failure: %t", hasLocked, hasFailed)
+	}
+}
+
+func TestAResultCorrectsAWatchedRunThatWasGivenUp(t *testing.T) {
+	for _, givenUp := range []lock.Ending{lock.Lost, lock.Finished} {
+		first, second := New(limit), New(limit)
+		first.Ended(watched("k", 7, givenUp, time.Hour), "aa")
+		second.Ended(watched("k", 7, lock.Succeeded, time.Minute), "")
+		copyAll(t, first, second)
+		copyAll(t, second, first)
+		for _, s := range []*Store{first, second} {
+			r, _ := s.Find("k", 7)
+			run := r.Record()
+			if run.Ending != lock.Succeeded || run.End != time.Minute || run.Watch == 0 || r.Trace != "" {
+				t.Errorf("%v: got %+v", givenUp, r)
+			}
 		}
 	}
 }
 
 func TestFailureOutlastsLaterSuccesses(t *testing.T) {
 	s := New(limit)
-	s.Released(release("k", 1, lock.Failed, "disk full"), "")
+	s.Ended(ended("k", 1, lock.Failed, "disk full"), "")
 	for token := uint64(2); token <= 1000; token++ {
 		start(s, "k", token)
-		s.Released(release("k", token, lock.Succeeded, ""), "")
+		s.Ended(ended("k", token, lock.Succeeded, ""), "")
 	}
 	if _, found := s.Find("k", 1001-lock.MaxRuns); !found || outputOf(s, "k", 1) != "disk full" {
 		t.Error("a run of the record, or the failure, is missing")
@@ -88,11 +126,13 @@ func TestMemoryStaysWithinTheLimit(t *testing.T) {
 	}
 	before, s := heap(), New(limit)
 	for i := range uint64(30_000) {
-		e := release(fmt.Sprint("key-", i), i+1, lock.Failed, longOutput[:i%3/2*3000])
-		if e.Job = i%2 == 0; e.Job {
-			start(s, e.Key, e.Token)
+		key, output := fmt.Sprint("key-", i), longOutput[:i%3/2*3000]
+		if i%2 == 0 {
+			start(s, key, i+1)
+			s.Ended(ended(key, i+1, lock.Failed, output), "")
+		} else {
+			releasePlain(s, key, i+1, output)
 		}
-		s.Released(e, "")
 	}
 	if used := heap() - before; used > limit || used < limit/2 {
 		t.Errorf("%d bytes are used of %d", used, limit)
@@ -104,7 +144,7 @@ func TestMemoryStaysWithinTheLimit(t *testing.T) {
 func TestHalvesMergeInAnyOrder(t *testing.T) {
 	first, second := New(limit), New(limit)
 	start(first, "k", 7)
-	second.Released(release("k", 7, lock.Failed, "\xff\x00"), "bb")
+	second.Ended(ended("k", 7, lock.Failed, "\xff\x00"), "bb")
 	copyAll(t, first, second)
 	copyAll(t, second, first)
 	for _, s := range []*Store{first, second} {
@@ -123,8 +163,8 @@ func TestHalvesMergeInAnyOrder(t *testing.T) {
 func TestLostRunKeepsItsLateOutput(t *testing.T) {
 	s := New(limit)
 	start(s, "k", 1)
-	s.Expired(&service.LeaseEvent{Key: "k", End: service.End{Token: 1, Job: true}}, "")
-	s.Released(release("k", 2, lock.Succeeded, ""), "")
+	s.Ended(ended("k", 1, lock.Lost, ""), "")
+	s.Ended(ended("k", 2, lock.Succeeded, ""), "")
 	for token := range uint64(4) {
 		s.Released(&service.ReleaseEvent{Key: "k", End: service.End{Token: token}, Output: "late"}, "")
 	}
@@ -160,7 +200,7 @@ func TestRepeatedReleaseKeepsItsOutputWhateverTheNewLeaderKnew(t *testing.T) {
 func TestFormat1(t *testing.T) {
 	s := New(limit)
 	err := s.Merge([]byte(format1))
-	want := Run{"k", 7, true, "c", "h:1", 5, new(int64), "aa", 9, lock.Failed, 3, []byte("hi")}
+	want := Run{"k", 7, true, false, "c", "h:1", 5, new(int64), "aa", 9, lock.Failed, 3, []byte("hi")}
 	if got, _ := s.Find("k", 7); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v", got, err)
 	}

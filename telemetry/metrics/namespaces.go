@@ -60,6 +60,7 @@ type NamespaceCounts struct {
 	LastDenial             service.Denial
 	LastDenialAt           time.Time
 	denials                [len(operations)]uint64
+	runs                   runCounts
 }
 
 // countsOf returns the totals of a namespace. The caller holds the buffer's lock.
@@ -133,8 +134,8 @@ type namespaceState struct {
 	collector
 	metrics *Metrics
 
-	grants, rejections, denials, use, quota sendFunc
-	waits, holds                            *prometheus.Desc
+	grants, rejections, denials, runs, use, quota sendFunc
+	waits, holds                                  *prometheus.Desc
 }
 
 func newNamespaceState(m *Metrics) *namespaceState {
@@ -142,6 +143,7 @@ func newNamespaceState(m *Metrics) *namespaceState {
 	s.grants = s.counter("ticketing_namespace_grants_total", "Total number of grants in a namespace.", "prefix")
 	s.rejections = s.counter("ticketing_namespace_rejections_total", "Total number of acquires in a namespace that were rejected by a quota, or as busy.", "prefix", "reason")
 	s.denials = s.counter("ticketing_namespace_denials_total", "Total number of requests from clients that a namespace doesn't allow.", "prefix", "operation")
+	s.runs = s.counter("ticketing_job_runs_total", "Total number of ended runs of jobs, locked or watched.", "prefix", "outcome")
 	s.use = s.gauge("ticketing_namespace_in_use", "Number of locks or waiters that count towards the quota of a namespace.", "prefix", "resource")
 	s.quota = s.gauge("ticketing_namespace_quota", "Quota of a namespace. Missing if it has none.", "prefix", "resource")
 	s.waits = prometheus.NewDesc("ticketing_namespace_wait_seconds", "Time that the granted acquires of a namespace waited in seconds.", []string{"prefix"}, nil)
@@ -152,6 +154,7 @@ func newNamespaceState(m *Metrics) *namespaceState {
 
 // Collect implements prometheus.Collector.
 func (s *namespaceState) Collect(ch chan<- prometheus.Metric) {
+	s.metrics.otherRunCounts().send(ch, s.runs, otherKeys)
 	read := s.metrics.sources.Load().Namespaces
 	if read == nil {
 		return
@@ -166,6 +169,9 @@ func (s *namespaceState) Collect(ch chan<- prometheus.Metric) {
 		s.rejections(ch, float64(c.Busy), label, "busy")
 		for j, operation := range operations {
 			s.denials(ch, float64(c.denials[j]), label, operation)
+		}
+		if label != otherKeys {
+			c.runs.send(ch, s.runs, label)
 		}
 		if known {
 			s.use(ch, float64(n.Locks), label, "locks")

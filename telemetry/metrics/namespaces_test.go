@@ -7,6 +7,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 )
 
@@ -59,5 +60,20 @@ func TestNamespacesAreCountedApartAndAcrossReloads(t *testing.T) {
 	current = current[:1]
 	if text = scrape(t, m, "text/plain").Body.String(); strings.Contains(text, "a/*") || strings.Contains(text, "namespace_quota") || len(m.namespaces) != 1 {
 		t.Error("a removed namespace still has series, or a missing quota has one")
+	}
+}
+
+func TestRunsAreCountedByNamespaceAndOutcome(t *testing.T) {
+	m := New(Config{})
+	a, rest := &service.Namespace{Prefix: "a/"}, &service.Namespace{}
+	m.Watch(Sources{Namespaces: func() []service.NamespaceUse { return []service.NamespaceUse{{Namespace: rest}, {Namespace: a}} }})
+	for _, in := range []*service.Namespace{a, rest, nil} {
+		m.RunEnded(&service.RunEvent{Namespace: in, Run: lock.Run{Report: lock.Report{Ending: lock.Failed}}})
+	}
+	text := scrape(t, m, "text/plain").Body.String()
+	for _, want := range []string{`{outcome="failed",prefix="a/*"} 1`, `{outcome="failed",prefix="*"} 2`, `{outcome="lost",prefix="a/*"} 0`} {
+		if !strings.Contains(text, "ticketing_job_runs_total"+want+"\n") {
+			t.Errorf("missing: %s", want)
+		}
 	}
 }

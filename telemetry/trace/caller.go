@@ -31,11 +31,11 @@ func (t *Tracer) caller(c *wire.Trace) (parent id, declined bool) {
 	if *c == (wire.Trace{}) { // most requests
 		return id{}, false
 	}
-	parent = id{trace.TraceID(c[:16]), trace.SpanID(c[16:24])}
+	parent = idOf(c)
 	if !parent.valid() {
 		return id{}, false
 	}
-	sampled := trace.TraceFlags(c[24]).IsSampled()
+	sampled := isSampled(c)
 	if t.config.Callers == IgnoreCallers {
 		sampled = t.ratio.samples(binary.BigEndian.Uint64(parent.trace[8:]))
 	}
@@ -45,18 +45,22 @@ func (t *Tracer) caller(c *wire.Trace) (parent id, declined bool) {
 	return parent, false
 }
 
+func idOf(c *wire.Trace) id { return id{trace.TraceID(c[:16]), trace.SpanID(c[16:24])} }
+
+func isSampled(c *wire.Trace) bool { return trace.TraceFlags(c[24]).IsSampled() }
+
 // rate counts the traces of one kind in the current second. It is guarded by the service's lock.
 type rate struct {
 	second   time.Time
 	inSecond int
 }
 
-// within counts a trace, and reports whether callerRate allows it.
-func (t *Tracer) within(r *rate) bool {
+// within counts a trace, and reports whether a limit per second allows it.
+func (t *Tracer) within(r *rate, limit int) bool {
 	if now := time.Now(); now.Sub(r.second) >= time.Second {
 		r.second, r.inSecond = now, 0
 	}
-	if r.inSecond == callerRate {
+	if r.inSecond == limit {
 		t.limited.Add(1)
 		return false
 	}
@@ -64,7 +68,7 @@ func (t *Tracer) within(r *rate) bool {
 	return true
 }
 
-// Limited returns how many failed runs, and requests that their callers had sampled, exceeded the rate limit.
+// Limited returns how many runs, and requests that their callers had sampled, exceeded the rate limit.
 func (t *Tracer) Limited() uint64 {
 	if t == nil {
 		return 0

@@ -1,5 +1,7 @@
 package trace
 
+import "github.com/ticketing-io/ticketing/core/wire"
+
 // grantsKept is how many current grants the tracer remembers at least, and how many ended ones. It keeps
 // at most twice as many. It treats a forgotten grant like one of an earlier leader.
 const grantsKept = 8192
@@ -7,7 +9,8 @@ const grantsKept = 8192
 // grantSpans are the spans of a grant. Those that are not recorded are zero.
 type grantSpans struct {
 	caller, acquire, end id
-	state                string // the caller's tracestate, until the grant ends
+	state                string     // the caller's tracestate, until the grant ends
+	run                  wire.Trace // the span that its client has chosen for the run
 }
 
 // grants maps tokens to spans. It forgets the older half when the newer one is full.

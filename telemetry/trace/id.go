@@ -53,7 +53,7 @@ func (s salt) end(token uint64) id {
 	return newID(s.mix(token, endHigh), s.mix(token, endLow), s.mix(token, endRoot))
 }
 
-// run returns the ID of the span that covers the failed run with token.
+// run returns the ID of the span that covers the run with token, unless its client has chosen one.
 func (s salt) run(token uint64) id {
 	return newID(s.mix(token, runHigh), s.mix(token, runLow), s.mix(token, runRoot))
 }

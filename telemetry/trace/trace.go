@@ -25,7 +25,7 @@ const (
 	SpanDeliver = "deliver" // from the outcome to writing the reply
 	SpanRelease = "release"
 	SpanExpire  = "expire"
-	SpanRun     = "run" // a run of a job that did not succeed, from its grant to its end
+	SpanRun     = "run" // a run of a job, from its start to its end
 )
 
 // Span attributes.
@@ -68,17 +68,18 @@ const (
 	workAttr        = attribute.Key("ticketing.work.outcome")
 	exitCodeAttr    = attribute.Key("ticketing.work.exit_code")
 	signalAttr      = attribute.Key("ticketing.work.signal")
+	watchedAttr     = attribute.Key("ticketing.watched")
 	lagAttr         = attribute.Key("ticketing.expiry_lag_s")
 	indexAttr       = attribute.Key("ticketing.raft.index")
 	termAttr        = attribute.Key("ticketing.raft.term")
 	commandsAttr    = attribute.Key("ticketing.raft.commands")
 )
 
-// Trace is the trace of one acquire, release, expiry or failed run. Those of one caller's trace have the same ID.
+// Trace is the trace of one acquire, release, expiry or run. Those of one caller's trace have the same ID.
 type Trace struct {
 	ID      trace.TraceID
 	Key     string           // or its hash, with Config.HashKeys
-	Outcome string           // of an acquire, or OutcomeRunFailed; "" for a release or expiry
+	Outcome string           // of an acquire or a run; "" for a release or expiry
 	State   trace.TraceState // the caller's
 	Spans   []Span           // starts with the root
 }
@@ -108,7 +109,7 @@ func (t *Tracer) traceOf(q *request) *Trace {
 	switch {
 	case q.acquire != nil:
 		built = t.acquireTrace(q)
-	case q.reason == ReasonFailed:
+	case q.run != nil:
 		built = t.runTrace(q)
 	default:
 		built = t.endTrace(q)

@@ -90,8 +90,9 @@ type Tracer struct {
 	ring   *Ring
 
 	// Guarded by the service's lock.
-	held, ended       grants // separate, so that many short grants don't displace a long one
-	callers, failures rate   // separate, so that busy callers don't hide a failed run
+	held, ended                  grants // separate, so that many short grants don't displace a long one
+	failed                       grants // the spans of failed runs, as their ends
+	callers, successes, failures rate   // separate, so that busy callers don't hide a failed run
 
 	limited atomic.Uint64
 	dropped atomic.Uint64
@@ -114,13 +115,14 @@ type request struct {
 	parent  id                    // the caller's span; may be zero
 	state   string                // the caller's tracestate; only with a parent
 	grant   grantSpans            // of the grant that the acquire waited for, or that has ended
-	wanted  bool                  // a caller's trace links to it
+	wanted  bool                  // a caller's trace links to it, or a job's spans are below it
 
-	// For the end of a grant:
+	// For the end of a grant or a run:
 	key       string
 	namespace *service.Namespace
 	end       service.End
 	report    lock.Report
+	run       *lock.Run // nil for a grant
 }
 
 // took returns the duration of an acquire, including its reply.
@@ -161,9 +163,14 @@ func (t *Tracer) Acquire(e *service.AcquireEvent) (id trace.TraceID, answered fu
 		low = t.salt.acquireLow(e.Token)
 	}
 	parent, declined := t.caller(&e.Trace)
+	startsRun := e.Job && e.Token != 0
+	isBelowRun := startsRun && !parent.valid() && t.samplesSpan(&e.Span)
+	if isBelowRun {
+		parent = idOf(&e.Span)
+	}
 	reason := ReasonRatio
 	switch {
-	case parent.valid() && t.within(&t.callers):
+	case parent.valid() && t.within(&t.callers, callerRate):
 		reason = ReasonCaller
 	case t.ratio.samples(low) && !declined:
 	case e.Result == service.AcquireUnknown:
@@ -171,8 +178,10 @@ func (t *Tracer) Acquire(e *service.AcquireEvent) (id trace.TraceID, answered fu
 	case e.Waited >= t.config.Slow && !waitContinues(e):
 		reason = ReasonSlow
 	default: // most acquires
-		if newGrant && t.ratio.samples(low) {
-			t.held.set(e.Token, grantSpans{}) // the caller has overruled the ratio
+		overruledRatio := newGrant && t.ratio.samples(low)
+		choseSpan := startsRun && idOf(&e.Span).valid()
+		if overruledRatio || choseSpan {
+			t.held.set(e.Token, grantSpans{run: e.Span})
 		}
 		return id, nil
 	}
@@ -194,7 +203,7 @@ func waitContinues(e *service.AcquireEvent) bool {
 // record prepares the trace of an acquire. It is complete when answered is called.
 func (t *Tracer) record(p *request, e *service.AcquireEvent) (answered func()) {
 	if e.Token != 0 {
-		t.held.set(e.Token, grantSpans{caller: p.parent, acquire: p.id, state: p.state})
+		t.held.set(e.Token, grantSpans{caller: p.parent, acquire: p.id, state: p.state, run: e.Span})
 	}
 	if b := &e.Behind; b.Token != 0 {
 		p.grant = t.knownSpans(b.Token)

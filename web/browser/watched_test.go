@@ -116,7 +116,24 @@ func TestDeclaredAndWatchedJobsAreShownAndStopped(t *testing.T) {
 
 	w.click(".job-runs tbody a")
 	w.await(fact("Lock") + "?.startsWith('none') && document.querySelector('.output')")
-	if eval[bool](w, "/Waited|Trace/.test(document.querySelector('.run-facts').innerText) || !!document.querySelector('.run-facts dd a')") {
-		t.Error("the page of a watched run has a wait, a trace or a link to a client")
+	if eval[bool](w, `/Waited/.test(document.querySelector('.run-facts').innerText) || !!document.querySelector('.run-facts a[href*=client]')`) {
+		t.Error("the page of a watched run has a wait or a link to a client")
+	}
+}
+
+func TestAWatchedRunOpensItsOwnEntryInHistory(t *testing.T) {
+	s, tokens := startSingle(t, "--data-dir", t.TempDir())
+	w := openTab(t)
+	w.signIn(s, tokens["admin"])
+	for key, script := range map[string]string{"backup": "exit 3", "report": "exit 4", "cleanup": "true"} {
+		awaitEnd(runJob(t, s, script, key, "--watch-only"))
+	}
+	for key, story := range map[string]string{"backup": "failed with exit code 3", "cleanup": "succeeded after"} {
+		w.to("/job?key=" + key)
+		w.click(".job-runs tbody a")
+		w.click(".run-facts header a")
+		w.await(fmt.Sprintf(`/%s.*%s/s.test(document.querySelector('#chosen-entry')?.innerText)`, key, story))
+		w.awaitText("failed with exit code 4")
+		w.inspect("watched-history-"+key, "")
 	}
 }

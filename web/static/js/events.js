@@ -22,6 +22,7 @@ export const kinds = {
   reclaimed: '',
   interrupted: '',
   cooldown_ended: 'accent',
+  watched: '',
   skipped: '',
   paused: '',
   rejected: 'bad',

@@ -21,6 +21,12 @@ const outcomes = {
   lost: ['bad', 'The holder reported nothing. It may have crashed, or lost its connection.'],
 };
 
+/** These replace the outcomes for a watched run. @type {Record<string, [tone: string, explanation: string]>} */
+const withoutResult = {
+  lost: ['bad', 'Its machine stopped reporting. A late result can still correct this.'],
+  finished: ['', 'Its reports ended while the server was unavailable. A late result can still correct this.'],
+};
+
 /** The reasons of the result "rejected". @type {Record<string, string>} */
 const rules = {
   denied: 'Its client token is not allowed in this namespace.',
@@ -40,7 +46,8 @@ const rules = {
  */
 export function resultOf(e) {
   const outcome = e.outcome ?? (e.kind === 'expired' ? 'lost' : ''); // an older leader sends none
-  const [tone, means] = outcomes[outcome] ?? [kinds[e.kind] ?? '', reasonOf(e)];
+  const known = (e.kind === 'watched' && withoutResult[outcome]) || outcomes[outcome];
+  const [tone, means] = known ?? [kinds[e.kind] ?? '', reasonOf(e)];
   const name = outcome ? outcomeName(outcome) : kindName(e.kind);
   return { name, tone, means, code: codeOf(e) };
 }

@@ -56,14 +56,6 @@ export function OutageLink({ of, button = false }) {
   return html`<a class=${button ? 'button' : 'to-outage'} href=${href('/history', { id: of.lost_in.id })}>Show the outage</a>`;
 }
 
-/**
- * Returns the filter of History for a job or a run. History has no watched runs, so those get all keys.
- * @param {string} key @param {boolean} [watched]
- */
-export function historyFilter(key, watched) {
-  return { key: watched ? '' : key };
-}
-
 /** @param {string} key @param {string} token */
 export function runLink(key, token) {
   return href('/run', { key, token });
@@ -147,7 +139,7 @@ export function Durations({ of: job }) {
     <span>slow after ${setting(slowAfter)}</span>
   </div>`;
   return html`<${Scrub} class="durations" label="Durations" timeAt=${timeAt} steps=${places}
-    query=${historyFilter(job.key, job.watched)}>
+    query=${{ key: job.key }}>
     <div class="scale" aria-hidden="true"><span>${setting(scale)}</span><span>${setting(scale / 2)}</span><span>0</span></div>
     <div class="bars" aria-hidden="true">${bars}${showsLimit && limit}</div>
     <div class="ends">${runs.length > 1 && `${at(job, runs[0].start)} to `}${at(job, runs[runs.length - 1].start)}</div>

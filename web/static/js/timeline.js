@@ -144,6 +144,7 @@ function subjectCell({ first, last }, ofClient) {
 /** @param {Row} row */
 function heldCell({ last, held }) {
   if (held) return html`<span class="muted">until now</span>`;
+  if (last.kind === 'watched') return html`<span class="muted">no lock</span>`;
   return isEnd(last) && duration(last.held_for_ms);
 }
 

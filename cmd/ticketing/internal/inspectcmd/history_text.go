@@ -144,7 +144,19 @@ func totalsText(t *api.Timeline) string {
 	if sum.Program != "" {
 		text = ", for all processes of " + cli.Printable(sum.Program)
 	}
-	text += fmt.Sprintf(": %d ended (", sum.Grants)
+	watched := sum.WatchedSucceeded + sum.WatchedFailed
+	text += ": "
+	if watched > 0 {
+		text += fmt.Sprintf("%d watched (%d succeeded, %d failed)", watched, sum.WatchedSucceeded, sum.WatchedFailed)
+	}
+	onlyWatched := watched > 0 && sum.Grants+sum.Timeout+sum.Rejected == 0 && sum.MaxWait == 0
+	if onlyWatched {
+		return text
+	}
+	if watched > 0 {
+		text += "; with a lock, "
+	}
+	text += fmt.Sprintf("%d ended (", sum.Grants)
 	if sum.Succeeded+sum.Failed > 0 {
 		text += fmt.Sprintf("%d succeeded, %d failed, ", sum.Succeeded, sum.Failed)
 	}
@@ -176,6 +188,8 @@ func details(e *api.TimelineEvent) string {
 	case e.HeldFor == 0:
 	case e.Ongoing:
 		list = append(list, "has lasted "+view.Measured(e.HeldFor)+" so far")
+	case kind == events.Watched:
+		list = append(list, "ran for "+view.Measured(e.HeldFor))
 	case kind.OfNode():
 		list = append(list, "was down for "+view.Measured(e.HeldFor))
 	case kind.OfDeadlock() || kind == events.Outage:

@@ -177,7 +177,11 @@ func (e *eventJSON) line(now time.Time) string {
 	if e.Waited > 0 {
 		part("  waited %s", view.Millis(e.Waited).String())
 	}
-	if e.Held > 0 {
+	switch {
+	case e.Held == 0:
+	case kind == events.Watched:
+		part("  ran %s", view.Millis(e.Held).String())
+	default:
 		part("  held %s", view.Millis(e.Held).String())
 	}
 	if e.Renewed > 0 {

@@ -31,6 +31,7 @@ func (r *runner) startReports() (stop <-chan struct{}, finish func(client.Releas
 	requested := make(chan struct{})
 	run := report.Run{Key: r.key, Job: r.jobOptions(), Warning: r.watchWarning}
 	run.Fields.Unattended = r.isUnattended()
+	r.span.addTo(&run.Fields)
 	if r.flags.LeaseGiven {
 		run.Lease = lockcli.WholeSeconds(r.flags.Lease)
 	}

@@ -50,7 +50,7 @@ func newRun(p *cli.Program) *cobra.Command {
 				return cli.UsageFault(cmd, err)
 			}
 			lockcli.WarnOfKey(p, args[0])
-			r := &runner{p: p, flags: flags, key: args[0], argv: args[1:], startedAt: time.Now()}
+			r := &runner{p: p, flags: flags, key: args[0], argv: args[1:], startedAt: time.Now(), span: chooseSpan(p)}
 			if flags.WatchOnly {
 				return r.watch()
 			}
@@ -86,6 +86,7 @@ type runner struct {
 	startedAt   time.Time       // before anything that can be slow
 	period      schedule.Period // zero without --schedule
 	start       clienthook.Start
+	span        runSpan
 	cronDiffers *schedule.Schedule // the schedule as Kubernetes reads it, if that has other days
 	broker      *client.Broker
 	signals     chan os.Signal
@@ -239,6 +240,9 @@ func (r *runner) jobEnviron(lock *client.Ticket) []string {
 		"TICKETING_KEY=" + lock.Key(),
 		"TICKETING_FENCE=" + token,
 		cli.HoldingEnv + "=" + strings.Join(append(slices.Clip(r.holding), token), ","),
+	}
+	if r.start.Traced.Load() {
+		env = append(env, r.span.environ())
 	}
 	return append(env, r.timesEnviron()...)
 }

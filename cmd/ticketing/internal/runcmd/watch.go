@@ -49,6 +49,9 @@ func (r *runner) watchedEnviron() []string {
 	if r.p.Getenv("TICKETING_FENCE") == "" {
 		env = append(env, "TICKETING_KEY="+r.key)
 	}
+	if r.span.isWanted() {
+		env = append(env, r.span.environ())
+	}
 	isReplaced := func(old string) bool {
 		name, _, _ := strings.Cut(old, "=")
 		return slices.ContainsFunc(env, func(e string) bool { return strings.HasPrefix(e, name+"=") })

@@ -140,8 +140,14 @@ function factsOf(event, acquire) {
     ['Note', acquire.note && html`<${Name} of=${acquire.note} whole />`],
     ['Renewed', event.renewals > 0 && times(event.renewals)],
     ['Cooldown', event.cooldown_ms && duration(event.cooldown_ms)],
-    [event.slots ? 'Token' : 'Fencing token', event.token && html`<span class="mono">${event.token}</span>`],
+    [tokenName(event), event.token && html`<span class="mono">${event.token}</span>`],
   ];
+}
+
+/** @param {Api.PastEvent} event */
+function tokenName({ kind, slots }) {
+  if (kind === 'watched') return 'Number of the run';
+  return slots ? 'Token' : 'Fencing token';
 }
 
 /** @param {Api.AuditLine} [line] @returns {import('../parts/facts.js').Fact[]} */

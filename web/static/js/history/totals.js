@@ -8,8 +8,8 @@ export function Totals({ of: totals, now }) {
   const unreported = totals.grants - totals.succeeded - totals.failed - totals.expired;
   /** @type {[number, string, string][]} */
   const counts = [
-    [totals.succeeded, 'succeeded', 'ok'],
-    [totals.failed, 'failed', 'bad'],
+    [totals.succeeded + (totals.watched_succeeded ?? 0), 'succeeded', 'ok'],
+    [totals.failed + (totals.watched_failed ?? 0), 'failed', 'bad'],
     [totals.expired, 'expired', 'bad'],
     [unreported, 'released', ''],
     [totals.timeout, 'gave up waiting', 'warn'],

@@ -81,16 +81,18 @@ const samplingReasons = {
   caller: 'Sampled by the caller',
   slow: 'Recorded because it was slow',
   unknown: 'Recorded because its outcome is unknown',
+  failed: 'Recorded because it failed',
 };
 
 /** Whether a holder reported something else than a success. @param {Api.PastEvent} event */
 function isFailure(event) {
-  return event.kind === 'released' && resultOf(event).tone === 'bad';
+  return ['released', 'watched'].includes(event.kind) && resultOf(event).tone === 'bad';
 }
 
 /** Returns the short name of an entry and its colour. @param {Entry} entry @returns {[string, Tone]} */
 export function headingOf({ event }) {
   if (event.standby) return ['Standby', ''];
+  if (event.kind === 'watched' && event.outcome === 'lost') return ['Run lost', 'bad'];
   if (isFailure(event)) return ['Run failed', 'bad'];
   if (event.kind === 'granted') return event.waited_ms >= longWait ? ['Long wait', 'warn'] : ['Granted', ''];
   const { name, tone } = resultOf(event);
@@ -142,7 +144,7 @@ export function factsText(event) {
     event.note && `note ${keyText(event.note)}`,
     event.renewals && `renewed ${times(event.renewals)}`,
     event.cooldown_ms && `cooling down for ${duration(event.cooldown_ms)}`,
-    event.token && `token ${event.token}`,
+    event.token && `${event.kind === 'watched' ? 'run' : 'token'} ${event.token}`,
   ]);
 }
 
@@ -181,7 +183,8 @@ function describeAction(action, line) {
 
 /** @param {Api.TraceRow} trace @returns {[string, string]} */
 function describeTrace({ outcome, duration_ms: took, sampling_reason: reason }) {
-  const sentence = outcome ? `An acquire took ${length(took)}` : 'A grant ended';
+  const what = outcome?.startsWith('run_') ? 'A run' : 'An acquire';
+  const sentence = outcome ? `${what} took ${length(took)}` : 'A grant ended';
   return [sentence, samplingReasons[reason] ?? `Recorded because of: ${reason}`];
 }
 
@@ -195,6 +198,16 @@ function describeRelease(event) {
   if (isFailure(event)) return [`${who} ${ending(event)} after ${held}`, ''];
   if (event.released_by) return [`${nameOf(event.released_by)} released the lock of ${who}`, ''];
   return [`${who} ${event.outcome ? 'succeeded' : 'released the lock'} after ${held}`, resultOf(event).means];
+}
+
+/** @param {Api.PastEvent} event @returns {[string, string]} */
+function describeWatched(event) {
+  const who = nameOf(event);
+  const ran = length(event.held_for_ms);
+  const { means } = resultOf(event);
+  if (event.outcome === 'lost' || event.outcome === 'finished') return [`${who} sent no result after ${ran}`, means];
+  const result = isFailure(event) ? ending(event) : 'succeeded';
+  return [`${who} ${result} after ${ran}`, 'It was only watched, and held no lock.'];
 }
 
 /**
@@ -243,6 +256,8 @@ export function describe(entry) {
       return [`${event.client || event.address ? who : 'An admin'} sent a ${text} for a grant that had ended`, ''];
     case 'released':
       return describeRelease(event);
+    case 'watched':
+      return describeWatched(event);
     case 'renewed':
       return [`${who} renewed the lock, which it has held for ${held}`, ''];
     case 'granted':

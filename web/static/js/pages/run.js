@@ -7,7 +7,7 @@ import { Output } from '../output.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { Time } from '../parts/time.js';
-import { OutageLink, RunClient, historyFilter, runLink, runText, toneOf } from '../runs.js';
+import { OutageLink, RunClient, runLink, runText, toneOf } from '../runs.js';
 import { back, currentPage, href } from '../state.js';
 import { PauseButton, PauseNote, StopButton, StopNote, targetsOf } from '../stop.js';
 import { whyLink } from '../timeline.js';
@@ -105,21 +105,14 @@ function LastSuccess({ of: { key, last_success: success }, besides: run }) {
   return html`<p class="last-success">Last success: <a href=${runLink(key, success.token)}>${time}${where}</a></p>`;
 }
 
-/** The kind of History's entry for each outcome that it lists. @type {Record<string, string>} */
-const entryKinds = {
-  failed: 'released',
-  signalled: 'released',
-  timed_out: 'released',
-  interrupted: 'released',
-  lost: 'expired',
-  revoked: 'forced',
-};
+/** The kind of History's entry for the locked runs that no release has ended. @type {Record<string, string>} */
+const entryKinds = { lost: 'expired', revoked: 'forced' };
 
-/** Returns the link to a run's entry in History, or to its time if it has none. @param {string} key @param {Api.JobRun} run */
+/** Returns the link to a run's entry in History, or to its job while it runs. @param {string} key @param {Api.JobRun} run */
 function historyLink(key, run) {
-  const kind = !run.watched && entryKinds[run.outcome];
-  if (kind) return href('/history', { id: `${kind}-${run.token}` });
-  return href('/history', { ...historyFilter(key, run.watched), at: String(Date.parse(run.end ?? run.start)) });
+  if (run.outcome === 'running') return href('/history', { key });
+  const id = run.watched ? `watched-${run.token}-${key}` : `${entryKinds[run.outcome] ?? 'released'}-${run.token}`;
+  return href('/history', { id });
 }
 
 /** @param {{of: Api.RunDetails}} props */
@@ -136,7 +129,7 @@ function RunFacts({ of: { key, run, address, waited_ms: waited, trace_id: trace 
     ['Started', html`<${Time} at=${run.start} />`],
     ['Ended', run.end && html`<${Time} at=${run.end} />`],
     ['Duration', `${duration(run.duration_ms)}${run.end ? '' : ' so far'}`],
-    ['Trace', !run.watched && (traceLink || muted('none recorded'))],
+    ['Trace', traceLink || muted('none recorded')],
   ];
   return html`<section class="card run-facts">
     <header><h2>This run</h2><a class="more" href=${historyLink(key, run)}>Show it in History</a></header>

@@ -13,6 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/runs"
 	"github.com/ticketing-io/ticketing/telemetry"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
@@ -83,7 +84,21 @@ func (o observers) ReleaseDecided(e *service.ReleaseEvent) {
 	o.runs.Released(e, trace)
 }
 
-var _ service.RepeatObserver = observers{}
+var (
+	_ service.RunObserver    = observers{}
+	_ service.RunTracer      = observers{}
+	_ service.RepeatObserver = observers{}
+)
+
+func (o observers) RunEnded(e *service.RunEvent) {
+	trace := o.telemetry.Run(e)
+	o.events.RunTraced(e, trace)
+	o.runs.Ended(e, trace)
+}
+
+func (o observers) ExportsSpan(span wire.Trace) bool {
+	return o.telemetry.Service().(service.RunTracer).ExportsSpan(span)
+}
 
 func (o observers) ReleaseRepeated(e *service.RepeatEvent) { o.runs.Repeated(e) }
 
@@ -95,7 +110,6 @@ func (o observers) LeaseRenewed(e *service.RenewEvent) {
 func (o observers) LeaseEnded(e *service.LeaseEvent) {
 	trace := o.telemetry.Expiry(e)
 	o.events.Expired(e, trace)
-	o.runs.Expired(e, trace)
 }
 
 func (o observers) GateChanged(g service.Gate, closed bool) {

@@ -1,0 +1,39 @@
+package metrics
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/service"
+)
+
+// otherKeys is the label of the keys that no namespace has. The namespace without a prefix has the same, but leaves no such keys.
+const otherKeys = "*"
+
+// runCounts counts ended runs by their lock.Ending.
+type runCounts [lock.Interrupted + 1]uint64
+
+func (c *runCounts) send(ch chan<- prometheus.Metric, to sendFunc, prefix string) {
+	for ending := lock.Succeeded; ending <= lock.Interrupted; ending++ {
+		if ending != lock.Missed { // that is no run
+			to(ch, float64(c[ending]), prefix, ending.String())
+		}
+	}
+}
+
+// RunEnded counts a run of a job.
+func (l *Locks) RunEnded(e *service.RunEvent) {
+	l.buffer.mu.Lock()
+	defer l.buffer.mu.Unlock()
+	counts := &l.otherRuns
+	if e.Namespace != nil && e.Namespace.Prefix != "" {
+		counts = &l.countsOf(e.Namespace).runs
+	}
+	counts[e.Run.Ending]++
+}
+
+func (l *Locks) otherRunCounts() *runCounts {
+	l.buffer.mu.Lock()
+	defer l.buffer.mu.Unlock()
+	return new(l.otherRuns)
+}
