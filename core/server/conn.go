@@ -27,6 +27,7 @@ type conn struct {
 	socket       *socket
 	stream       net.Conn // carries the protocol: the socket, or TLS on top of it
 	opened       time.Time
+	host         string        // of the remote address
 	handshaking  *list.Element // element of Server.unauthenticated; guarded by Server.mu
 	token        *clientToken  // set after authentication; guarded by Server.mu
 	firstToken   clientToken   // token at the handshake; never changes
@@ -65,6 +66,7 @@ type conn struct {
 
 func newConn(s *Server, nc net.Conn) *conn {
 	c := &conn{server: s, opened: time.Now()}
+	c.host, _, _ = net.SplitHostPort(nc.RemoteAddr().String())
 	c.cond.L = &c.mu
 	c.socket = newSocket(c, nc)
 	c.stream = c.socket

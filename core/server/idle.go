@@ -2,7 +2,6 @@ package server
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"time"
 
@@ -17,13 +16,15 @@ const (
 	censusInterval = 50 * time.Millisecond
 )
 
-// census is the last scan for spare sessions. Only a server that is nearly full takes one. Server.mu guards it.
+// census is the last scan for spare sessions. Only a server that is near a limit takes one. Server.mu guards it.
 //
 // Invariant: Server.spares counts the connections with conn.spare. The census sets that, and a request or the end of the
 // connection clears it. So the count may be too low, but is never too high.
 type census struct {
 	next time.Duration // the earliest time of the next scan
 	idle []idleSession // the last one is closed first
+
+	holderHosts map[string]bool // the machines of present and absent holders
 }
 
 type idleSession struct {
@@ -57,17 +58,27 @@ func (s *Server) takeCensus(at time.Time) {
 	if now < s.census.next {
 		return
 	}
+	holderHosts := make(map[string]bool)
+	for _, h := range s.absent {
+		if h.any(now) {
+			holderHosts[h.host] = true
+		}
+	}
+
 	var idle []idleSession
 	for c := range s.conns {
 		c.mu.Lock()
 		c.setSpare(c.activity.isSpare(now) && !c.ending)
+		if c.activity.holdings.any(now) {
+			holderHosts[c.host] = true
+		}
 		if c.isIdle(now) {
 			idle = append(idle, idleSession{c, c.activity.usesLocks, c.activity.idleSince})
 		}
 		c.mu.Unlock()
 	}
 	slices.SortFunc(idle, byNeed)
-	s.census = census{next: now + censusInterval, idle: idle}
+	s.census = census{next: now + censusInterval, idle: idle, holderHosts: holderHosts}
 }
 
 // closeIdle begins to close an idle session, and returns it. It returns nil if none is idle.
@@ -130,50 +141,3 @@ func (s *Server) isAbove(percent int) bool { return 100*int(s.load.Load()) > per
 
 // updateLoad is called with mu held, when the number of connections has changed.
 func (s *Server) updateLoad() { s.load.Store(int64(len(s.conns))) }
-
-// absentHolders has the holdings of sessions that have ended, by the names of their clients. With them, a holder's next
-// session is not idle before its first renewal. Each entry serves one session, so a shared name protects no further ones.
-// Server.mu guards it.
-type absentHolders map[string]holdings
-
-// rememberHolder keeps the holdings of a connection that has ended. The caller holds mu.
-func (s *Server) rememberHolder(c *conn) {
-	now := s.uptime()
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.setSpare(false)
-	isHolder := c.name != "" && c.activity.holdings.any(now)
-	if !isHolder {
-		return
-	}
-	if len(s.absent) >= s.max {
-		s.forgetHolders(now)
-	}
-	s.absent[c.name] = c.activity.holdings
-}
-
-// forgetHolders makes room in absent, which has at most as many entries as the server has connections. If few have
-// expired, it removes others too, so that it seldom runs.
-func (s *Server) forgetHolders(now time.Duration) {
-	maps.DeleteFunc(s.absent, func(_ string, h holdings) bool { return !h.any(now) })
-	maps.DeleteFunc(s.absent, func(string, holdings) bool { return len(s.absent) > s.max-s.share() })
-}
-
-// recognizeHolder gives a session that holds nothing the holdings of its client's previous one.
-func (s *Server) recognizeHolder(c *conn, name string) {
-	now := s.uptime()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	h := s.absent[name]
-	delete(s.absent, name)
-
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	own := &c.activity.holdings
-	inherits := h.any(now) && !own.any(now)
-	if inherits {
-		h.lease = max(h.lease, own.lease)
-		*own = h
-		c.setSpare(false)
-	}
-}

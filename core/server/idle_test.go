@@ -2,6 +2,7 @@ package server
 
 import (
 	"fmt"
+	"net"
 	"slices"
 	"sync"
 	"testing"
@@ -293,6 +294,41 @@ func TestStalledHandshakesDontLockOutAClient(t *testing.T) {
 		})
 	}
 }
+
+func TestMachineOfAHolderOvertakesABurst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newTestServer(t, Config{MaxConnections: 8})
+		dialFromHolder := func() *client {
+			end, server := newLink()
+			w.ln.arrivals <- fromHolder{server}
+			return &client{t: t, nc: end, end: end, stream: end, timeout: timeout}
+		}
+		before := dialFromHolder()
+		before.authenticate("")
+		before.send(identify("payroll") + acquire("k", 0, 60, 1))
+		before.expect(granted("k", 1, 1))
+		before.end.Reset()
+		synctest.Wait()
+
+		first := w.dial()
+		for range 10 {
+			w.dial()
+		}
+		holder := dialFromHolder()
+		for range 100 {
+			w.dial()
+		}
+		first.authenticate("")
+		holder.authenticate("")
+		if w.now() != 0 {
+			t.Errorf("connected after %v, want the first free place", w.now())
+		}
+	})
+}
+
+type fromHolder struct{ net.Conn }
+
+func (fromHolder) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.IPv4(192, 0, 2, 77), Port: 1} }
 
 func TestShutdownClosesTheLobby(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

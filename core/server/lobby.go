@@ -2,6 +2,7 @@ package server
 
 import (
 	"net"
+	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -24,6 +25,12 @@ type lobby struct {
 	waiting  []*conn
 	attended bool
 	wake     chan struct{} // capacity 1: a place may be free
+}
+
+func (l *lobby) take(i int) *conn {
+	c := l.waiting[i]
+	l.waiting = slices.Delete(l.waiting, i, i+1)
+	return c
 }
 
 func (l *lobby) notify() {
@@ -83,34 +90,44 @@ func runAll(steps []func()) {
 	}
 }
 
-// decideLobby admits or refuses connections, oldest first, until one may wait. The caller holds mu, as for the
-// functions below, and runs the steps after it has released mu.
+// decideLobby admits or refuses connections until the rest may wait. The caller holds mu, as for the functions below, and
+// runs the steps after it has released mu.
 //
 // A full lobby refuses its oldest connection. So each client soon has a place or an answer, and a holder, which dials
-// again without backoff, gets many more attempts than other clients.
+// again without backoff, gets many more attempts than other clients. The machines of known holders go first, and are
+// refused last.
 func (s *Server) decideLobby() (steps []func()) {
 	l, now := &s.lobby, time.Now()
 	for len(l.waiting) > 0 {
-		first := l.waiting[0]
-		hasPlace := !s.stopping && s.makeRoom(now, &steps)
-		mayWait := len(l.waiting) <= s.share() && now.Sub(first.opened) < maxLobbyWait
+		if s.stopping {
+			steps = append(steps, s.refuse(l.take(0), ClosedDrain, ""))
+			continue
+		}
+		hasPlace := s.makeRoom(now, &steps)
 		switch {
 		case hasPlace:
-			s.register(first)
-			steps = append(steps, first.start)
-		case s.stopping:
-			steps = append(steps, s.refuse(first, ClosedDrain, ""))
-		case mayWait && s.expectsRoom(now):
-			return steps
-		case len(s.conns) >= s.max:
-			steps = append(steps, s.refuse(first, ClosedLimit, limits.Connections))
+			c := l.take(s.oldestWaiting(true, now))
+			s.register(c)
+			steps = append(steps, c.start)
+		case now.Sub(l.waiting[0].opened) >= maxLobbyWait, !s.expectsRoom(now):
+			steps = append(steps, s.refuseAtLimit(l.take(0)))
+		case len(l.waiting) > s.share():
+			steps = append(steps, s.refuseAtLimit(l.take(s.oldestWaiting(false, now))))
 		default:
-			steps = append(steps, s.refuse(first, ClosedDisplaced, limits.Handshakes))
+			return steps
 		}
-		l.waiting[0] = nil
-		l.waiting = l.waiting[1:]
 	}
 	return steps
+}
+
+// oldestWaiting returns the index of the oldest connection from a holder's machine, or from another one. If the lobby
+// has none, it returns 0.
+func (s *Server) oldestWaiting(ofHolder bool, now time.Time) int {
+	if len(s.lobby.waiting) == 1 {
+		return 0
+	}
+	s.takeCensus(now)
+	return max(0, slices.IndexFunc(s.lobby.waiting, func(c *conn) bool { return s.census.holderHosts[c.host] == ofHolder }))
 }
 
 // makeRoom reports whether a further handshake may begin. If necessary, it displaces a stalled handshake or an idle
@@ -169,6 +186,13 @@ func (s *Server) register(c *conn) {
 	c.handshaking = s.unauthenticated.PushBack(c)
 	s.updateLoad()
 	s.wg.Add(1)
+}
+
+func (s *Server) refuseAtLimit(c *conn) func() {
+	if len(s.conns) >= s.max {
+		return s.refuse(c, ClosedLimit, limits.Connections)
+	}
+	return s.refuse(c, ClosedDisplaced, limits.Handshakes)
 }
 
 // refuse returns the step that closes a connection without an answer. limit is "" if no limit is the cause.
