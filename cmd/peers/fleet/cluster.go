@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -36,27 +37,7 @@ type cluster struct {
 // startCluster starts a new cluster whose chat and pager are at a URL. The caller must call stop, also after an error.
 func startCluster(ctx context.Context, program, dir, receivers string) (*cluster, error) {
 	c := &cluster{program: program, dir: dir}
-	spec := "name = 'fleet'\nhttp = true\n[client_tls]\nmode = 'generated'\n[[client]]\nname = 'app'\n[[admin]]\nname = 'admin'\nrole = 'admin'\n" +
-		"[[settings.webhook.receiver]]\nname = 'pager'\nformat = 'pagerduty'\nrouting_key_file = 'webhook-key'\nurl_file = 'webhook-pager'\n"
-	ports, err := freePorts(4 * nodeCount)
-	if err != nil {
-		return c, err
-	}
-	for i := range nodeCount {
-		spec += fmt.Sprintf("[[node]]\nid = '%s'\nhosts = ['127.0.0.1']\ndata_dir = 'data'\n", nodeID(i))
-		spec += fmt.Sprintf("client_port = %d\nraft_port = %d\nhttp_port = %d\nadmin_port = %d\n", ports+4*i, ports+4*i+1, ports+4*i+2, ports+4*i+3)
-	}
-
-	err = os.MkdirAll(dir, 0o700)
-	for name, text := range map[string]string{
-		"cluster.toml": spec, "webhook-url": receivers + chatPath, "webhook-pager": receivers + pagerPath, "webhook-key": "0123456789abcdef0123456789abcdef",
-	} {
-		err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
-	}
-	if err != nil {
-		return c, err
-	}
-	_, err = c.command(ctx, "generate", "render", dir)
+	err := c.generate(ctx, receivers)
 	for i := 0; i < nodeCount && err == nil; i++ {
 		err = c.start(i)
 	}
@@ -64,6 +45,41 @@ func startCluster(ctx context.Context, program, dir, receivers string) (*cluster
 		return c, err
 	}
 	return c, c.awaitLeader(ctx)
+}
+
+// generate writes the bundle. Only one that exists can take the files of receivers.
+func (c *cluster) generate(ctx context.Context, receivers string) error {
+	first, err := freePorts(4 * nodeCount)
+	if err != nil {
+		return err
+	}
+	spec := "name = 'fleet'\nhttp = true\n[client_tls]\nmode = 'generated'\n[[client]]\nname = 'app'\n[[admin]]\nname = 'admin'\nrole = 'admin'\n"
+	for i := range nodeCount {
+		port := first + 4*i
+		spec += fmt.Sprintf("[[node]]\nid = '%s'\nhosts = ['127.0.0.1']\ndata_dir = 'data'\n", nodeID(i))
+		spec += fmt.Sprintf("client_port = %d\nraft_port = %d\nhttp_port = %d\nadmin_port = %d\n", port, port+1, port+2, port+3)
+	}
+	err = os.WriteFile(c.dir+".toml", []byte(spec), 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = c.command(ctx, "generate", "render", c.dir+".toml", "--out", c.dir)
+	if err != nil {
+		return err
+	}
+
+	spec += "[[settings.webhook.receiver]]\nname = 'pager'\nformat = 'pagerduty'\nrouting_key_file = 'webhook-key'\nurl_file = 'webhook-pager'\n"
+	files := map[string]string{
+		"cluster.toml": spec, "webhook-url": receivers + chatPath, "webhook-pager": receivers + pagerPath, "webhook-key": strings.Repeat("0", 32),
+	}
+	for name, text := range files {
+		err = errors.Join(err, os.WriteFile(filepath.Join(c.dir, name), []byte(text), 0o600))
+	}
+	if err != nil {
+		return err
+	}
+	_, err = c.command(ctx, "generate", "render", c.dir)
+	return err
 }
 
 func nodeID(i int) string { return fmt.Sprint("n", i) }
