@@ -166,6 +166,7 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 // startService creates the service, and the cluster unless locks are only in memory.
 func (n *Node) startService(ctx context.Context, cfg config.Config, o Options) error {
 	sc := service.Config{Limits: service.DefaultLimits(), Observer: o.Service, Profile: o.Profile, Losses: &n.lost, Refused: n.refusals.Note}
+	sc.Dropped = n.logDropped
 	sc.Limits.WaitersPerKey, sc.Limits.Waiters = cfg.MaxWaiters, cfg.MaxTotalWaiters
 	if !cfg.Clustered() && !cfg.Durable() {
 		n.service = service.New(local.New(uint64(time.Now().UnixMicro())), sc)
@@ -266,6 +267,10 @@ func (n *Node) ServiceStats() service.Stats { return n.service.Stats() }
 
 // ServerStats returns the figures about connections.
 func (n *Node) ServerStats() server.Stats { return n.server.Stats() }
+
+func (n *Node) logDropped(key string) {
+	n.log.Warn("the room for watched jobs is full, so a job that has been late for 30 days was forgotten", "key", key)
+}
 
 // Refusals returns how often each limit has refused work since the start.
 func (n *Node) Refusals() map[string]uint64 { return n.refusals.Totals() }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -322,11 +321,29 @@ func (f *lateFleet) disturb() {
 	}
 }
 
-func TestAFullRoomTellsItsClientWhichOneItIs(t *testing.T) {
-	withMachines(t, func(w *world, _, _ *machine) {
-		report, locked := lock.Command{Notice: new(lock.Notice)}, lock.Command{Declaration: new(lock.Declaration)}
-		if !strings.Contains(w.s.table.jobsFull(&report).Message, "20000") || !strings.Contains(w.s.table.jobsFull(&locked).Message, "10000") {
-			t.Error("a message names the wrong room")
+func TestAFullRoomNamesItselfAndTheJobThatMakesRoom(t *testing.T) {
+	withMachines(t, func(w *world, a, _ *machine) {
+		var dropped []string
+		w.s.dropped = func(key string) { dropped = append(dropped, key) }
+		x := &wire.Fields{Lease: time.Second, Options: wire.Options{Run: 1, Outcome: wire.OutcomeSucceeded}}
+		for i := range lock.MaxWatchedJobs {
+			w.s.ReportRun(a.session, 1, fmt.Sprint(i), x)
+			if i%maxRound == 0 {
+				w.commitAll()
+			}
+		}
+		w.commitAll()
+		a.Flush()
+		a.take()
+
+		result := a.begin(wire.Fields{}).store(wire.OutcomeFailed)
+		if got := result.deliver().Ext; got != watchedJobsFullFields {
+			t.Errorf("got %+v", got)
+		}
+		w.sleep(31 * 24 * time.Hour)
+		result.wantCode("")
+		if !slices.Equal(dropped, []string{"0"}) {
+			t.Errorf("dropped %q", dropped)
 		}
 	})
 }

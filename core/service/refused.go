@@ -31,3 +31,13 @@ func (s *Service) noteRefusal(limit string) {
 		s.refused(limit)
 	}
 }
+
+// reportDropped reports the records that an entry has dropped from a full room.
+func (s *Service) reportDropped(keys []string) {
+	if s.dropped == nil {
+		return
+	}
+	for _, key := range keys {
+		s.out.afterUnlock(func() { s.dropped(key) })
+	}
+}

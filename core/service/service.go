@@ -43,6 +43,7 @@ type Service struct {
 	durable   bool
 	immediate bool               // the proposer applies each entry at once
 	refused   func(limit string) // may be nil
+	dropped   func(key string)   // may be nil
 
 	// stateMu serializes changes of the serving state. A change takes and releases mu many times.
 	stateMu sync.Mutex
@@ -90,6 +91,8 @@ type Config struct {
 	Losses LossObserver
 	// Refused is called with the name of a limit each time that refuses a request. It may be nil, and must not block.
 	Refused func(limit string)
+	// Dropped is called with the key of each watched job whose record has made room for another. It may be nil.
+	Dropped func(key string)
 }
 
 // New starts a service. Close stops it.
@@ -100,7 +103,7 @@ func New(p Proposer, c Config) *Service {
 }
 
 func newService(p Proposer, c Config) *Service {
-	s := &Service{clustered: c.Clustered, durable: c.Durable, immediate: !c.Clustered, refused: c.Refused}
+	s := &Service{clustered: c.Clustered, durable: c.Durable, immediate: !c.Clustered, refused: c.Refused, dropped: c.Dropped}
 	s.cond.L = &s.mu
 	s.clock = newClock(bootclock.Suspended, c.WallClock)
 	s.clock.update()

@@ -43,6 +43,7 @@ func (s *Service) settle(out *lock.Outcome) {
 	for _, key := range out.Intervened {
 		s.intervened(key)
 	}
+	s.reportDropped(out.Dropped)
 	s.flight.answerProbes(&s.out)
 	s.watches.answer(out, &s.flight)
 	if s.flight.lost {
