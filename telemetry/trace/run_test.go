@@ -17,7 +17,8 @@ import (
 
 func lockedRun(token uint64, ending lock.Ending, code uint32) *service.RunEvent {
 	began := time.Duration(start.UnixNano())
-	e := &service.RunEvent{Key: "k", Run: lock.Run{Report: lock.Report{Ending: ending, Code: code}, Token: token, Start: began, End: began + time.Minute}}
+	e := &service.RunEvent{Key: "k", Run: lock.Run{Token: token, Start: began, End: began + time.Minute}}
+	e.Run.Report = lock.Report{Ending: ending, Code: code}
 	end := service.End{Token: token, Job: true, EndsRun: true, At: start.Add(time.Minute), Held: time.Minute}
 	e.Release = &service.ReleaseEvent{Key: "k", Current: true, End: end, Report: e.Run.Report}
 	return e
