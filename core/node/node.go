@@ -79,7 +79,7 @@ type Node struct {
 	closeErr error
 
 	lost     lostGrants
-	refusals limits.Record
+	refusals *limits.Record
 
 	http         *httpapi.Server
 	httpListener net.Listener // nil if the HTTP API is off
@@ -102,7 +102,8 @@ type Node struct {
 // Start fails if a port or the data directory can't be used. Then it leaves nothing running.
 func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 	n := &Node{
-		log: o.Logger, level: o.Level, served: make(chan error, 2), snapshot: make(chan struct{}, 1),
+		refusals: new(limits.Record),
+		log:      o.Logger, level: o.Level, served: make(chan error, 2), snapshot: make(chan struct{}, 1),
 		drained: make(chan struct{}), closed: make(chan struct{}),
 	}
 	if n.log == nil {
@@ -165,8 +166,7 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 
 // startService creates the service, and the cluster unless locks are only in memory.
 func (n *Node) startService(ctx context.Context, cfg config.Config, o Options) error {
-	sc := service.Config{Limits: service.DefaultLimits(), Observer: o.Service, Profile: o.Profile, Losses: &n.lost, Refused: n.refusals.Note}
-	sc.Dropped = n.logDropped
+	sc := service.Config{Limits: service.DefaultLimits(), Observer: o.Service, Profile: o.Profile, Losses: &n.lost, Overload: overload{n}}
 	sc.Limits.WaitersPerKey, sc.Limits.Waiters = cfg.MaxWaiters, cfg.MaxTotalWaiters
 	if !cfg.Clustered() && !cfg.Durable() {
 		n.service = service.New(local.New(uint64(time.Now().UnixMicro())), sc)
@@ -268,8 +268,13 @@ func (n *Node) ServiceStats() service.Stats { return n.service.Stats() }
 // ServerStats returns the figures about connections.
 func (n *Node) ServerStats() server.Stats { return n.server.Stats() }
 
-func (n *Node) logDropped(key string) {
-	n.log.Warn("the room for watched jobs is full, so a job that has been late for 30 days was forgotten", "key", key)
+// overload is the node's service.OverloadObserver.
+type overload struct{ node *Node }
+
+func (o overload) Refused(limit string) { o.node.refusals.Note(limit) }
+
+func (o overload) Dropped(key string) {
+	o.node.log.Warn("the room for watched jobs is full, so a job that has been late for 30 days was forgotten", "key", key)
 }
 
 // Refusals returns how often each limit has refused work since the start.

@@ -323,8 +323,8 @@ func (f *lateFleet) disturb() {
 
 func TestAFullRoomNamesItselfAndTheJobThatMakesRoom(t *testing.T) {
 	withMachines(t, func(w *world, a, _ *machine) {
-		var dropped []string
-		w.s.dropped = func(key string) { dropped = append(dropped, key) }
+		var seen overloads
+		w.s.overload = &seen
 		x := &wire.Fields{Lease: time.Second, Options: wire.Options{Run: 1, Outcome: wire.OutcomeSucceeded}}
 		for i := range lock.MaxWatchedJobs {
 			w.s.ReportRun(a.session, 1, fmt.Sprint(i), x)
@@ -342,8 +342,8 @@ func TestAFullRoomNamesItselfAndTheJobThatMakesRoom(t *testing.T) {
 		}
 		w.sleep(31 * 24 * time.Hour)
 		result.wantCode("")
-		if !slices.Equal(dropped, []string{"0"}) {
-			t.Errorf("dropped %q", dropped)
+		if !slices.Equal(seen.dropped, []string{"0"}) {
+			t.Errorf("dropped %q", seen.dropped)
 		}
 	})
 }

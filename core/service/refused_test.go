@@ -11,6 +11,14 @@ import (
 	"github.com/ticketing-io/ticketing/internal/limits"
 )
 
+type overloads struct {
+	limits.Record
+	dropped []string
+}
+
+func (o *overloads) Refused(limit string) { o.Note(limit) }
+func (o *overloads) Dropped(key string)   { o.dropped = append(o.dropped, key) }
+
 func TestEachLimitReportsItsRefusal(t *testing.T) {
 	const long = time.Minute
 	waitTwice := func(w *world, c *client) {
@@ -57,9 +65,9 @@ func TestEachLimitReportsItsRefusal(t *testing.T) {
 	} {
 		t.Run(want, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var refusals limits.Record
+				var refusals overloads
 				w := newSlowWorld(t, fill(test.limits), nil)
-				w.s.refused = refusals.Note
+				w.s.overload = &refusals
 				test.fill(w, w.open())
 				if refusals.Reached() != want || refusals.Totals()[want] != 1 {
 					t.Errorf("got %v, want one refusal", refusals.Totals())

@@ -41,9 +41,8 @@ func DefaultLimits() Limits {
 type Service struct {
 	clustered bool
 	durable   bool
-	immediate bool               // the proposer applies each entry at once
-	refused   func(limit string) // may be nil
-	dropped   func(key string)   // may be nil
+	overload  OverloadObserver // may be nil
+	immediate bool             // the proposer applies each entry at once
 
 	// stateMu serializes changes of the serving state. A change takes and releases mu many times.
 	stateMu sync.Mutex
@@ -89,10 +88,8 @@ type Config struct {
 	WallClock interface{ Now() time.Time }
 	// Losses is told of each request for a lost grant. It may be nil.
 	Losses LossObserver
-	// Refused is called with the name of a limit each time that refuses a request. It may be nil, and must not block.
-	Refused func(limit string)
-	// Dropped is called with the key of each watched job whose record has made room for another. It may be nil.
-	Dropped func(key string)
+	// Overload is told when a limit has an effect. It may be nil.
+	Overload OverloadObserver
 }
 
 // New starts a service. Close stops it.
@@ -103,7 +100,7 @@ func New(p Proposer, c Config) *Service {
 }
 
 func newService(p Proposer, c Config) *Service {
-	s := &Service{clustered: c.Clustered, durable: c.Durable, immediate: !c.Clustered, refused: c.Refused, dropped: c.Dropped}
+	s := &Service{clustered: c.Clustered, durable: c.Durable, immediate: !c.Clustered, overload: c.Overload}
 	s.cond.L = &s.mu
 	s.clock = newClock(bootclock.Suspended, c.WallClock)
 	s.clock.update()

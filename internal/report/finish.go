@@ -20,6 +20,8 @@ const (
 	finishTime = 920 * time.Millisecond
 	// unwindTime is how long a cancelled goroutine gets to end, and to say why it has failed.
 	unwindTime = 30 * time.Millisecond
+	// turnTime is the step in which finishTime is counted.
+	turnTime = 10 * time.Millisecond
 )
 
 // useStore recalls the cluster. It then delivers what a dead sender has left, until the run ends.
@@ -74,6 +76,9 @@ func (r *Reporter) Finish(outcome client.ReleaseOptions) string {
 }
 
 // within returns what work says, once work has ended or its time is over. say reports whether the caller has received the line.
+//
+// The time in which this process gets no processor hardly counts. The limit is for work that hangs. On a machine that is
+// overloaded at midnight, it would pass before work has had its turn, and the result would be lost.
 func within(limit time.Duration, work func(say func(line string) bool)) (line string, inTime bool) {
 	said, ended, left := make(chan string), make(chan struct{}), make(chan struct{})
 	defer close(left)
@@ -89,17 +94,18 @@ func within(limit time.Duration, work func(say func(line string) bool)) (line st
 		})
 	}()
 
-	timeout := time.After(limit)
-	for {
+	for limit > 0 {
+		turn := time.Now()
 		select {
 		case line = <-said:
 			inTime = true
 		case <-ended:
 			return line, inTime
-		case <-timeout:
-			return line, inTime
+		case <-time.After(min(turnTime, limit)):
 		}
+		limit -= min(time.Since(turn), 2*turnTime)
 	}
+	return line, inTime
 }
 
 // settle waits for the result's answer, or stores the result.
@@ -130,7 +136,7 @@ func (r *Reporter) settle(began time.Time, say func(string) bool) {
 	b.settle(own, say)
 }
 
-// endReports returns the progress when the run sends nothing any more.
+// endReports returns the progress when the run sends nothing any more. It can hang, like all that uses files.
 func (r *Reporter) endReports(began time.Time) progress {
 	await(r.reported, handOverTime)
 	p := r.snapshot()
@@ -142,6 +148,9 @@ func (r *Reporter) endReports(began time.Time) progress {
 	r.giveUp()
 	await(r.reported, unwindTime)
 
+	if r.snapshot().servers == nil { // it has had no turn yet, and nothing can be stored without the settings
+		<-r.reported
+	}
 	p = r.snapshot()
 	if p.servers == nil {
 		r.stopHelp()
@@ -151,7 +160,7 @@ func (r *Reporter) endReports(began time.Time) progress {
 		await(r.helped, time.Until(deadline))
 	}
 	r.stopHelp()
-	await(r.helped, finishTime) // until then, it has the lock that the next sender needs
+	<-r.helped // it opens the store, and may have the lock that the next sender needs
 	return r.snapshot()
 }
 

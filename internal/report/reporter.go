@@ -91,6 +91,12 @@ func (p *progress) cluster() cluster { return cmp.Or(p.seen, p.earlier) }
 
 // Start starts the reports of a run that begins now. It doesn't block. The caller must call Finish.
 func (m Machine) Start(run Run) *Reporter {
+	r := m.newReporter(run)
+	go r.sendReports()
+	return r
+}
+
+func (m Machine) newReporter(run Run) *Reporter {
 	r := &Reporter{machine: m, run: run, began: m.clock.now(), pace: pace{given: run.Lease}}
 	r.machine.Client.Name = cmp.Or(m.Client.Name, client.ProcessName("run"))
 	r.run.Fields.Run = max(rand.Uint64(), 1)
@@ -98,16 +104,17 @@ func (m Machine) Start(run Run) *Reporter {
 	r.sending, r.giveUp = context.WithCancel(context.Background())
 	r.helping, r.stopHelp = context.WithCancel(context.Background())
 	r.reported, r.recalled, r.helped = make(chan struct{}), make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(r.reported)
-		defer r.hangUp()
-		err := r.sendSigns()
-		cannotConnect := isFinal(err) && r.line == nil // a second rejection of the token would come too late for the line
-		if !cannotConnect {
-			r.sendResult()
-		}
-	}()
 	return r
+}
+
+// sendReports is the goroutine of the network.
+func (r *Reporter) sendReports() {
+	defer close(r.reported)
+	defer r.hangUp()
+	err := r.sendSigns()
+	if !isFinal(err) {
+		r.sendResult()
+	}
 }
 
 func (r *Reporter) update(change func(*progress)) {
@@ -176,14 +183,15 @@ func (r *Reporter) sendSign(began time.Time) error {
 	})
 }
 
-// sendResult returns when a server has the result, or a sender must take over.
+// sendResult returns when a server has the result, or a sender must take over. Its first attempt reads the settings, even if
+// it comes too late to send anything.
 func (r *Reporter) sendResult() {
-	for r.sending.Err() == nil {
+	for {
 		hadLine := r.line != nil
 		err := r.attempt(r.sending, r.reportResult)
 		p := r.snapshot()
 		switch {
-		case err == nil, isFinal(err):
+		case err == nil, isFinal(err), r.sending.Err() != nil:
 			return
 		case hadLine: // it may have been dead for a while
 		case p.canStore() && r.machine.SenderRisk == "":

@@ -192,6 +192,16 @@ func TestWhereNoSenderSurvivesTheNextRunDelivers(t *testing.T) {
 	})
 }
 
+func TestAResultIsStoredIfItsReportsGetNoTurnBeforeTheHandOver(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		r := w.newReporter(Run{Key: "k"})
+		time.AfterFunc(finishTime-2*turnTime, r.sendReports)
+		wantLine(t, w.finish(r), "")
+		w.pass(time.Minute)
+		w.wantResults("k")
+	})
+}
+
 func TestFinishDoesNotWaitForAStoreThatHangs(t *testing.T) {
 	inWorld(t, func(_ *testing.T, w *world) {
 		w.down = true

@@ -188,7 +188,7 @@ func (b *benchmark) printNight(seen *nightResult, locked *lockedJobs) {
 	defer b.mu.Unlock()
 	b.goal(true, "last start of a short job, after midnight", "", "%.1f s", seen.LastStart.Seconds())
 	b.goal(true, "runs that left results to a sender", "", "%d of %d", seen.Stored, b.Machines*(shortJobs+longJobs))
-	b.goal(true, "runs that printed a line", "", "%d", len(seen.Lines))
+	b.goal(len(seen.Lines) == 0, "runs that printed a line", "none", "%d", len(seen.Lines))
 	b.goal(true, "longest exit of a run, on the busy processors", "", "%.1f s", seen.LongestExit.Seconds())
 	b.goal(seen.Delivered <= maxDelivery, "last result of a short job, after midnight", "within 300 s", "%.0f s", seen.Delivered.Seconds())
 	b.goal(len(b.pages) == 0, "pages", "none", "%d", len(b.pages))

@@ -20,8 +20,8 @@ const apidiffAt = "golang.org/x/exp/cmd/apidiff@v0.0.0-20260908205506-85c1c2202a
 
 const module = "github.com/ticketing-io/ticketing"
 
-// versions are the constants that may rise.
-var versions = []string{"./core/lock.Level"}
+// versions are the constants that may rise. A program that limits a backup to MaxBackup must be able to read those of each level.
+var versions = []string{"./core/lock.Level", "./core/lock.MaxBackup", "./core/node.MaxBackup"}
 
 var removal = regexp.MustCompile(`^package (\S+): removed$`)
 

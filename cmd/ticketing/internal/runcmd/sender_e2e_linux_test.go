@@ -294,3 +294,21 @@ func TestWithServersOf040AResultIsNotStored(t *testing.T) {
 		t.Errorf("stored: %q", left)
 	}
 }
+
+func TestARunThatGetsNoProcessorAtItsEndKeepsItsResult(t *testing.T) {
+	t.Parallel()
+	c := clitest.StartCluster(t, 1, 0)
+	node := c.Serving()
+	j := startWatchedJob(t, clitest.Address(node.Addr), "k")
+	awaitOutcome(c, "k", jobs.OutcomeRunning)
+	node.Freeze()
+	clitest.NoErrors(t, os.WriteFile(j.gate, []byte("\n"), 0o600))
+	time.Sleep(200 * time.Millisecond) // the run now waits for the server
+	j.Freeze()
+	time.Sleep(time.Second)
+	j.Thaw()
+	j.Wait()
+	wantSilence(t, j.Log())
+	node.Thaw()
+	awaitOutcome(c, "k", "failed")
+}
