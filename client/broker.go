@@ -113,7 +113,7 @@ func New(cfg Config) (*Broker, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !clienthook.IsManual(&cfg) {
+	if !clienthook.IsManual(&cfg.configHook) {
 		b.start()
 	}
 	return b, nil

@@ -230,6 +230,7 @@ func (w *world) take(name string, r wire.Request, out chan<- []byte) {
 	}
 	w.arrivals = append(w.arrivals, arrival{*r.Ext, name, r.Key, time.Now()})
 	if !w.mute {
-		out <- wire.Reply{Op: wire.OpWatch, Owner: r.Owner, Text: r.Key, Ext: &wire.Fields{Intervention: wire.Intervention{Stop: w.stop}}}.Append(nil)
+		answer := &wire.Fields{Intervention: wire.Intervention{Stop: w.stop}}
+		out <- wire.Reply{Op: wire.OpWatch, Owner: r.Owner, Text: r.Key, Ext: answer}.Append(nil)
 	}
 }
