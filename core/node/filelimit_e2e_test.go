@@ -73,7 +73,7 @@ func copyProgram(t *testing.T, to string) {
 }
 
 func TestOpenFileLimitIsRaisedForConnections(t *testing.T) {
-	log := serveUnder(t, 1000, 10_000)
+	log := serveUnder(t, 1000, 13_000)
 	if !strings.Contains(log, "msg=serving") || strings.Contains(log, "open file limit is too low") {
 		t.Errorf("log:\n%s", log)
 	}
@@ -81,7 +81,7 @@ func TestOpenFileLimitIsRaisedForConnections(t *testing.T) {
 
 func TestLowOpenFileLimitIsLogged(t *testing.T) {
 	log := serveUnder(t, 1000, 2000)
-	if !strings.Contains(log, "open file limit is too low") || !strings.Contains(log, "required=8512") {
+	if !strings.Contains(log, "open file limit is too low") || !strings.Contains(log, "required=12608") {
 		t.Errorf("log:\n%s", log)
 	}
 }
