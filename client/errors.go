@@ -156,11 +156,7 @@ var codeKinds = map[string]error{
 	wire.CodeClock:       ErrClock,
 	wire.CodeJobsFull:    ErrJobsFull,
 	wire.CodeCrowded:     errCrowded,
-	wire.CodeOutdated:    errOutdated,
 }
-
-// errOutdated is only for the reports of watched runs, which the library doesn't offer to its users.
-var errOutdated = errors.New("the report is outdated")
 
 // reasonKinds maps the reason in E to an error. Other reasons are not in the protocol.
 var reasonKinds = map[wire.Reason]error{

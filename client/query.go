@@ -19,8 +19,6 @@ func (b *Broker) query(ctx context.Context, r wire.Request) (*wire.Fields, error
 	defer b.recycle(c)
 	c.op, c.key, c.token, c.fields, c.wait = r.Op, r.Key, r.Token, r.Ext, uint32(seconds(r.Ext.Wait))
 	switch {
-	case r.Ext.Ago != 0:
-		c.level = wire.FleetLevel
 	case r.Op != wire.OpObserve:
 		c.level = wire.WatchLevel
 	case r.Token != 0:
@@ -57,9 +55,6 @@ func (s *session) appendQuery(buf []byte, c *call, now instant) []byte {
 	}
 	if c.op != wire.OpObserve && x.Outcome == 0 { // the run or the declaration has gone on while the request waited for a session
 		x.Waited = min(x.Waited+now.mono-c.began, wire.MaxLongWait)
-	}
-	if x.Ago != 0 {
-		x.Ago = min(x.Ago+now.mono-c.began, wire.MaxLongWait)
 	}
 	s.acquires.remove(c)
 	s.markSent(c, now)

@@ -34,6 +34,9 @@ cmd/peers/cluster.sh
 section "Goals"
 cmd/peers/goals.sh
 
+section "Fleet"
+cmd/peers/fleet.sh
+
 section "Python"
 cmd/peers/python.sh
 
