@@ -21,14 +21,15 @@ const day = 24 * time.Hour
 // server is a real lock table with a board, and a clock that the test sets.
 type server struct {
 	*Board
-	table  *lock.Machine
-	facts  jobs.Leader
-	wall   time.Duration
-	serial uint64
+	table   *lock.Machine
+	facts   jobs.Leader
+	wall    time.Duration
+	serial  uint64
+	periods map[moment]schedule.Period // finding one is slow
 }
 
 func newServer(t testing.TB) *server {
-	s := &server{table: lock.New(), wall: time.Duration(time.Date(2027, 3, 20, 0, 0, 1, 0, time.UTC).UnixNano())}
+	s := &server{table: lock.New(), periods: map[moment]schedule.Period{}, wall: time.Duration(time.Date(2027, 3, 20, 0, 0, 1, 0, time.UTC).UnixNano())}
 	s.table.Apply(&lock.Entry{First: 1, Commands: []lock.Command{{Kind: lock.KindLevel, Level: lock.Level}}}, &lock.Outcome{})
 	leader := func() jobs.Leader {
 		return jobs.Leader{Waiting: maps.Clone(s.facts.Waiting), Since: s.facts.Since, Outages: s.facts.Outages}
@@ -44,15 +45,23 @@ func (s *server) time() time.Time { return time.Unix(0, int64(s.wall)) }
 // job is a line of a crontab. Without a schedule, it has --once-per period, or no periods.
 type job struct {
 	key                        string
-	ticks                      *schedule.Schedule
+	ticks                      *plan
 	period, lateAfter, overdue time.Duration
 	alerts                     lock.Alerts
 	watched                    bool
 }
 
-func ticksOf(text string) *schedule.Schedule {
+type plan struct {
+	*schedule.Schedule
+	id uint64 // computing it is slow
+}
+
+func ticksOf(text string) *plan {
+	if text == "" {
+		return nil
+	}
 	ticks, _ := schedule.Parse(text, "Europe/Berlin")
-	return ticks
+	return &plan{ticks, ticks.ID()}
 }
 
 func (s *server) apply(key string, c lock.Command) lock.Result {
@@ -62,17 +71,31 @@ func (s *server) apply(key string, c lock.Command) lock.Result {
 	return out.Results[0]
 }
 
+type moment struct {
+	ticks *plan
+	at    time.Duration
+}
+
+func (s *server) periodAt(ticks *plan, at time.Duration) schedule.Period {
+	p, known := s.periods[moment{ticks, at}]
+	if !known {
+		p, _ = ticks.PeriodAt(jobs.Time(at))
+		s.periods[moment{ticks, at}] = p
+	}
+	return p
+}
+
 // request returns the command of a start at a Unix time.
 func (s *server) request(kind lock.Kind, j *job, start time.Duration) lock.Command {
 	o := &lock.Options{Job: true, Alerts: j.alerts, Schedule: lock.Schedule{Overdue: j.overdue}}
 	unix := func(t time.Time) time.Duration { return time.Duration(t.UnixNano()) }
 	switch {
 	case j.ticks != nil:
-		p, _ := j.ticks.PeriodAt(jobs.Time(start))
+		p := s.periodAt(j.ticks, start)
 		o.Start, o.Tick, o.Earliest, o.End = start, unix(p.Tick), unix(p.Tick), unix(p.Next)
 		o.Plan = lock.Plan{
-			ID: j.ticks.ID(), Text: j.ticks.String(), Zone: "Europe/Berlin", LateAfter: j.lateAfter, Since: start,
-			Tick: o.Tick, Next: o.End, LateAt: min(o.End+j.lateAfter, unix(j.ticks.Next(p.Next))),
+			ID: j.ticks.id, Text: j.ticks.String(), Zone: "Europe/Berlin", LateAfter: j.lateAfter, Since: start,
+			Tick: o.Tick, Next: o.End, LateAt: min(o.End+j.lateAfter, unix(s.periodAt(j.ticks, o.End).Next)),
 		}
 	case j.period != 0:
 		o.Period, o.Start, o.End, o.Zone = j.period, start, start.Truncate(j.period)+j.period, "Europe/Berlin +01:00/+02:00"
@@ -288,32 +311,36 @@ func TestAnOutageThatEndsInTheFutureDelaysNoPage(t *testing.T) {
 // BenchmarkLook measures one second of a server: idle, with 5,000 results, and after a change of leader.
 func BenchmarkLook(b *testing.B) {
 	for _, count := range []int{1000, lock.MaxJobs + lock.MaxWatchedJobs} {
-		s := newServer(b)
-		all := s.fill(count)
-		measure := func(name string, before func()) {
-			b.Run(fmt.Sprintf("%s/%d", name, count), func(b *testing.B) {
-				s.Look()
-				for b.Loop() {
-					before()
-					s.Look()
-				}
-			})
-		}
-		began := s.wall
-		measure("idle", func() { s.wall += time.Second })
-		s.wall = began
-		measure("new leader", func() { s.facts.Since = s.facts.Since.Add(time.Second) })
-		b.Run(fmt.Sprintf("results/%d", count), func(b *testing.B) {
-			for b.Loop() {
-				b.StopTimer()
-				s.wall += time.Second
-				for _, j := range all[:min(count, 5000)] {
-					s.start(j, 0)
-					s.end(j, lock.Failed)
-				}
-				b.StartTimer()
-				s.Look()
-			}
-		})
+		b.Run(strconv.Itoa(count), func(b *testing.B) { benchmarkLook(b, count) })
 	}
+}
+
+func benchmarkLook(b *testing.B, count int) {
+	s := newServer(b)
+	all := s.fill(count)
+	s.Look()
+	b.Run("new leader", func(b *testing.B) {
+		for b.Loop() {
+			s.facts.Since = s.time().Add(-time.Hour).Add(-time.Duration(s.evaluations) * time.Second)
+			s.Look()
+		}
+	})
+	b.Run("idle", func(b *testing.B) {
+		for b.Loop() {
+			s.wall += time.Second
+			s.Look()
+		}
+	})
+	b.Run("results", func(b *testing.B) {
+		for b.Loop() {
+			b.StopTimer()
+			s.wall += time.Second
+			for _, j := range all[:min(count, 5000)] {
+				s.start(j, 0)
+				s.end(j, lock.Failed)
+			}
+			b.StartTimer()
+			s.Look()
+		}
+	})
 }

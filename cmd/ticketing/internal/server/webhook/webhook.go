@@ -2,7 +2,8 @@
 // URL. Start at Notifier.Run.
 //
 // One goroutine reads the server's state each second, so no lock waits for a receiver. Each receiver has a sender,
-// which compares that view with its ledger, queues the differences as events, and posts them.
+// which compares that view with its ledger, queues the differences as events, and posts them. Of the jobs, it compares only
+// those that can differ (rounds.go).
 //
 // The ledger is not in the Raft log, because an outage must be reported without a majority. Each node saves it in a
 // file, and followers copy the leader's. An event is in the ledger a second before it is posted. So after a crash,
