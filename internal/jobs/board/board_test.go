@@ -29,7 +29,8 @@ type server struct {
 }
 
 func newServer(t testing.TB) *server {
-	s := &server{table: lock.New(), periods: map[moment]schedule.Period{}, wall: time.Duration(time.Date(2027, 3, 20, 0, 0, 1, 0, time.UTC).UnixNano())}
+	s := &server{table: lock.New(), periods: map[moment]schedule.Period{}}
+	s.wall = time.Duration(time.Date(2027, 3, 20, 0, 0, 1, 0, time.UTC).UnixNano())
 	s.table.Apply(&lock.Entry{First: 1, Commands: []lock.Command{{Kind: lock.KindLevel, Level: lock.Level}}}, &lock.Outcome{})
 	leader := func() jobs.Leader {
 		return jobs.Leader{Waiting: maps.Clone(s.facts.Waiting), Since: s.facts.Since, Outages: s.facts.Outages}
