@@ -3,7 +3,9 @@
 package report
 
 import (
+	"context"
 	"errors"
+	"net"
 	"slices"
 	"testing"
 	"time"
@@ -228,6 +230,26 @@ func TestWithOlderServersALateResultIsLostWithALineUntilTheirUpgrade(t *testing.
 		w.wantResults("direct", "late")
 		if w.results()[0].Ago != 0 {
 			t.Error("the older server got the field ago")
+		}
+	})
+}
+
+// The former cluster still serves, and accepts the credentials.
+func TestAReportFollowsItsAddressToAnotherCluster(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		w.Client.Addrs = []string{"name:1"}
+		w.job("before", "")
+
+		var dialed []string
+		w.set(func(s *state) { s.leader = "name:1" })
+		w.Client.Dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
+			w.set(func(*state) { dialed = append(dialed, addr) })
+			return w.dial(ctx, network, addr)
+		}
+		w.job("after", "")
+		w.wantResults("before", "after")
+		if slices.Contains(dialed, "b:1") {
+			t.Errorf("got dials to %q, with the leader of the former cluster", dialed)
 		}
 	})
 }

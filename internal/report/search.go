@@ -48,7 +48,7 @@ func connect(ctx context.Context, to *servers, known cluster) (*line, error) {
 	s := &search{to: to, waiting: slices.Clone(to.linker().Addrs()), failures: map[string]error{}}
 	rand.Shuffle(len(s.waiting), func(i, j int) { s.waiting[i], s.waiting[j] = s.waiting[j], s.waiting[i] })
 	headStart := shortHeadStart
-	if known.Leader != "" {
+	if s.isConfigured(known.Leader) { // otherwise, the configured addresses may lead to another cluster by now
 		s.putFirst(known.Leader)
 	}
 	if known.Leader != "" && known.isNew() {

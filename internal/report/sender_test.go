@@ -182,6 +182,21 @@ func TestAResultGoesOnlyToItsOwnCluster(t *testing.T) {
 	})
 }
 
+func TestTheHourForARestoreBeginsWhenTheOtherClusterAppears(t *testing.T) {
+	inWorld(t, func(_ *testing.T, w *world) {
+		w.job("first", "")
+		w.set(func(s *state) { s.mute = true })
+		w.job("k", "")
+		w.pass(2 * replacedAfter)
+		w.set(func(s *state) { s.mute, s.origin = false, 8 })
+		w.pass(replacedAfter / 2)
+		w.arrivals = nil
+		w.set(func(s *state) { s.origin = 7 })
+		w.pass(longestPause)
+		w.wantResults("k")
+	})
+}
+
 func TestASenderSendsNoResultOfOtherCredentials(t *testing.T) {
 	inWorld(t, func(_ *testing.T, w *world) {
 		w.down = true
