@@ -153,8 +153,12 @@ func (t *table) periodRefusal(j *lock.Job, o *options) Refusal {
 }
 
 func (t *table) clockIsOff(o *options) bool {
-	return (o.clock-t.clock.wall()).Abs() > lock.MaxSkew || o.Start-t.clock.wall() > lock.MaxSkew
+	return (o.clock-t.clock.wall()).Abs() > lock.MaxSkew || t.startAheadBy(o) > lock.MaxSkew
 }
+
+// startAheadBy returns how far the start that a request names is after the true one. A late report must not
+// complete a period that was still in the future when its run began.
+func (t *table) startAheadBy(o *options) time.Duration { return o.Start - (t.clock.wall() - o.run.age) }
 
 // impossibleTime returns a time in the future that would decide about a job's runs, or 0. j may be nil.
 // A record without an end and a schedule skips nothing, and the next success corrects it.

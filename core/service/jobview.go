@@ -16,7 +16,7 @@ type jobView struct {
 
 	earlierTick time.Duration // of an earlier attempt or report; 0 if the leader knows none
 	started     time.Duration // the request's start, as the leader's Unix time
-	isLate      bool          // it is a stored result, so the record may have moved on since its start
+	isLate      bool          // it reports a run that began earlier, so the record may have moved on since its start
 }
 
 // viewJob returns a zero view for a request without a schedule. x may be nil.
@@ -25,13 +25,14 @@ func (s *Service) viewJob(c *Session, key string, x *wire.Fields) jobView {
 		return jobView{}
 	}
 	age := unix(x.Clock) - unix(x.Start)
+	isLate := x.Ago != 0 || x.Run != 0 && x.Waited > shortLead
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	record := s.table.job(key)
 	return jobView{
 		record: record, host: c.holder.Host(),
-		earlierTick: s.earlierTick(key, record, x), started: s.table.clock.wall() - age, isLate: x.Ago != 0,
+		earlierTick: s.earlierTick(key, record, x), started: s.table.clock.wall() - age, isLate: isLate,
 	}
 }
 
@@ -69,7 +70,7 @@ func (v jobView) isDelayedFor(tick time.Duration) bool {
 }
 
 // hasEarlierRunFor reports whether the machine had started the job for a tick before the request's start. If the record
-// doesn't show that, a late result must not use up the next tick.
+// doesn't show that, a late report must not use up the next tick.
 func (v jobView) hasEarlierRunFor(tick time.Duration) bool {
 	if v.record == nil {
 		return false

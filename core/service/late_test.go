@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -181,6 +182,49 @@ func TestALateResultRevivesNothing(t *testing.T) {
 			w.wantJob(jobs.Failing, "*")
 		})
 	}
+}
+
+func TestALateResultBringsNoOverdueLimitBackToAWithdrawnJob(t *testing.T) {
+	withMachines(t, func(w *world, a, _ *machine) {
+		a.declare("crontab", "@hourly")
+		a.begin(cron("@hourly")).tell(wire.OutcomeSucceeded)
+		w.pass(time.Minute)
+		result := a.begin(wire.Fields{Options: wire.Options{Overdue: time.Hour}}).store(wire.OutcomeSucceeded)
+		w.pass(time.Second)
+		a.declare("crontab", "")
+		result.wantCode("")
+		if j := w.s.Job("k"); !j.Retired || j.Overdue != 0 {
+			t.Errorf("got %+v", j)
+		}
+	})
+}
+
+// The machine's clock was an hour ahead at the start, and was corrected during the run.
+func TestALateResultCompletesNoTickThatCameAfterItsRun(t *testing.T) {
+	withMachines(t, func(w *world, a, b *machine) {
+		x := cron("@hourly")
+		x.Start += uint64(time.Hour.Milliseconds())
+		result := a.begin(x).store(wire.OutcomeSucceeded)
+		w.pass(time.Hour)
+		got := result.deliver()
+		if got.Outcome != Watched || got.Ext.Code != wire.CodeClock || !strings.Contains(got.Ext.Message, "1h0m0s ahead") {
+			t.Errorf("got %+v", got.Ext)
+		}
+		b.ask(cron("@hourly"), Granted)
+	})
+}
+
+func TestALateSignOfLifeDoesNotMoveItsRunToTheNextTick(t *testing.T) {
+	withMachines(t, func(w *world, a, b *machine) {
+		const schedule = "*/5 * * * *"
+		w.pass(5*time.Minute - 20*time.Second)
+		delayed := a.begin(cron(schedule))
+		w.pass(21 * time.Second)
+		b.begin(cron(schedule)).tell(wire.OutcomeFailed)
+		delayed.tell(0)
+		delayed.tell(wire.OutcomeSucceeded)
+		b.ask(cron(schedule), Granted)
+	})
 }
 
 func TestAResentResultIsNotCountedAgainAfterItHasLeftTheRecord(t *testing.T) {

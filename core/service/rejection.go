@@ -107,7 +107,7 @@ func (t *table) wrongClock(key string, o *options) *wire.Fields {
 	}
 	what, off := "this machine's clock", o.clock-t.clock.wall()
 	if off.Abs() <= lock.MaxSkew {
-		what, off = "the scheduled start", o.Start-t.clock.wall()
+		what, off = "the scheduled start", t.startAheadBy(o)
 	}
 	side := "ahead of"
 	if off < 0 {

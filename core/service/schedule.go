@@ -24,6 +24,8 @@ type jobRun struct {
 	ticks  *schedule.Schedule // nil without a schedule
 	period schedule.Period
 
+	age time.Duration // of a watched run, the time since its start; 0 for an acquire
+
 	unattended bool // see wire.Options
 	onOtherDay bool // Kubernetes has a tick at its start, but cron has none
 	triesOnce  bool // it has a schedule, and doesn't wait although its period leaves time for that

@@ -87,6 +87,20 @@ func (s *Service) adoptWatchedRuns() {
 	})
 }
 
+// excuseSigns gives each run a whole lease again if the leader was suspended for a quarter of that. The run's client has
+// found no server meanwhile, and pauses before its next attempt.
+func (s *Service) excuseSigns(suspended time.Duration) {
+	if suspended <= signSlack || len(s.signs.byRun) == 0 {
+		return
+	}
+	for id, last := range s.signs.byRun {
+		if suspended >= last.lease/4 {
+			s.signs.remove(id)
+		}
+	}
+	s.adoptWatchedRuns()
+}
+
 // assumeSign gives a run a whole lease from now on. start is its Unix time.
 func (s *Service) assumeSign(run runID, lease, start time.Duration) {
 	s.signs.expect(sign{run: run, lease: lease, ran: max(s.clock.wall()-start, 0)}, s.clock.now)

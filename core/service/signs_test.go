@@ -110,3 +110,29 @@ func TestASilentRunIsGivenUpWhateverBecomesOfItsEntries(t *testing.T) {
 		w.wantJob(jobs.Failing, "lost lost")
 	})
 }
+
+// A run that began before an upgrade was finalized changes to the slow pace.
+func TestANewLeaderWaitsForTheLatestLeaseOfARun(t *testing.T) {
+	withSlowRun(t, func(w *world, first *watchedRun) {
+		first.tell(wire.OutcomeSucceeded)
+		run := first.begin(wire.Fields{})
+		run.tell(0)
+		run.fields.Lease = wire.SignLease
+		run.tell(0)
+		w.changeLeader(time.Second)
+		w.pass(wire.SignLease - time.Second)
+		w.wantJob(jobs.Running, "succeeded running")
+	})
+}
+
+func TestASuspendedLeaderCountsMissedSignsAfresh(t *testing.T) {
+	for pause, want := range map[time.Duration]jobs.State{wire.SignLease - 10*time.Second: jobs.Running, 10 * time.Second: jobs.Failing} {
+		withSlowRun(t, func(w *world, _ *watchedRun) {
+			suspend(w.s, pause)
+			w.pass(wire.SignLease - time.Second)
+			w.wantJob(want, "*")
+			w.pass(3 * time.Second)
+			w.wantJob(jobs.Failing, "lost")
+		})
+	}
+}

@@ -17,14 +17,15 @@ const maxTimerSleep = time.Second
 // Invariant: when a call ends, wakeAt is not after the next deadline, and the goroutine runs by then. It may run
 // earlier, and then finds nothing to do.
 type timer struct {
-	wakeAt time.Duration // when the goroutine runs next; guarded by the service's lock
-	wake   chan struct{} // makes it run earlier; has capacity 1
-	stop   chan struct{}
-	done   chan struct{}
+	wakeAt   time.Duration // when the goroutine runs next; guarded by the service's lock
+	sleepEnd time.Duration // when its present sleep ends at the latest; guarded likewise
+	wake     chan struct{} // makes it run earlier; has capacity 1
+	stop     chan struct{}
+	done     chan struct{}
 }
 
 func newTimer() timer {
-	return timer{wakeAt: never, wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{})}
+	return timer{wakeAt: never, sleepEnd: never, wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{})}
 }
 
 // run calls tick until close. tick returns how long to sleep.
@@ -63,11 +64,12 @@ func (t *timer) plan(due, now time.Duration) time.Duration {
 	if t.wakeAt > now {
 		due = min(due, t.wakeAt)
 	}
-	t.wakeAt = due
+	t.wakeAt, t.sleepEnd = due, never
 	if due == never {
 		return never
 	}
-	return min(max(0, due-now), maxTimerSleep)
+	t.sleepEnd = min(max(now, due), now+maxTimerSleep)
+	return t.sleepEnd - now
 }
 
 func (t *timer) close() {
@@ -84,6 +86,7 @@ func (s *Service) tick() time.Duration {
 		s.role.state = stalled
 		s.cond.Broadcast()
 	}
+	s.excuseSigns(s.clock.now - s.timer.sleepEnd)
 	s.proposeNext()
 	moreLeases := s.flight.idle() && s.hasWork()
 	if !moreLeases {

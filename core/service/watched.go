@@ -43,7 +43,9 @@ func (s *Service) ReportRun(c *Session, id uint64, key string, x *wire.Fields) {
 // runOfSign returns the run of a report that only says that the run goes on, if the table has nothing to learn from that.
 func (s *Service) runOfSign(report *lock.Command) (run lock.Run, found bool) {
 	id := runID{report.Key, report.Notice.Watch}
-	if report.Report.Ending != 0 || s.signs.byRun[id] == nil {
+	last := s.signs.byRun[id]
+	keepsLease := last != nil && last.lease == report.Lease // the next leader has only the lease in the table
+	if report.Report.Ending != 0 || !keepsLease {
 		return lock.Run{}, false
 	}
 	return s.table.runInProgress(id)
@@ -53,20 +55,20 @@ func (s *Service) runOfSign(report *lock.Command) (run lock.Run, found bool) {
 // run is recorded without it: its success must not make a machine that locks the key skip a tick.
 func (t *table) prepareWatched(r *jobRequest, o *options) {
 	cmd, j := &r.command, t.job(r.key)
+	o.run.age = cmd.Notice.Ran + cmd.Notice.Ago
 	if why := t.periodRefusal(j, o); why != 0 {
 		r.fields = *t.explainPeriodRefusal(r.key, o, why)
 		o.Schedule = lock.Schedule{Overdue: o.Overdue, NoOverdue: o.NoOverdue}
 		return
 	}
 
-	age := cmd.Notice.Ran + cmd.Notice.Ago
-	started := cmd.Wall - age
+	started := cmd.Wall - o.run.age
 	isOvertaken := cmd.Kind == lock.KindReport && j.UsedBetween(started, cmd.Wall)
 	if isOvertaken && o.Plan.ID != 0 && o.Plan.Same(&j.Plan) {
 		o.Plan.LateAfter = j.Plan.LateAfter
 		o.Plan = askedFor(o.Plan, o.run.ticks, o.run.period)
 	}
-	t.completeRun(r.key, o, cmd.Holder, age)
+	t.completeRun(r.key, o, cmd.Holder, o.run.age)
 	if !isOvertaken { // otherwise it replaces no schedule, and starts no conflict
 		r.fields.JobInfo = o.run.info
 	}
