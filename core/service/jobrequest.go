@@ -24,8 +24,8 @@ type jobRequest struct {
 
 func (r *jobRequest) isReport() bool { return r.command.Notice != nil }
 
-func (r *jobRequest) refuse(code string, out *outbox) {
-	out.deliver(r.session, &Answer{Outcome: Busy, Key: r.key, Owner: r.id, Ext: &wire.Fields{Code: code}})
+func (r *jobRequest) refuse(why Refusal, out *outbox) {
+	out.deliver(r.session, &Answer{Outcome: Busy, Key: r.key, Owner: r.id, Ext: &wire.Fields{Code: why.String()}})
 }
 
 // admitJobRequest blocks like a probe. It answers the request and returns false if the node or the rules don't allow it.
@@ -41,7 +41,7 @@ func (s *Service) admitJobRequest(r *jobRequest) bool {
 		s.deny(c, r.id, r.key, "acquire")
 	case len(s.backlog.jobRequests) >= maxJobRequests:
 		s.noteRefusal(limits.Reports)
-		r.refuse(limits.Reports, &s.out)
+		r.refuse(RefusedAcquires, &s.out)
 	default:
 		return true
 	}

@@ -80,7 +80,7 @@ func (s *Service) abandonEntry(v verdict, err error) {
 		case p.done != nil:
 			s.out.answerOrder(p.done, lock.Result{}, err)
 		case p.ofJob != nil:
-			p.ofJob.refuse(RefusedNotProposed.String(), &s.out)
+			p.ofJob.refuse(RefusedNotProposed, &s.out)
 		case p.request.isUndelivered():
 			s.backlog.addTokenRequest(&p.request) // releasing a token twice is harmless
 		case p.isTokenRequest():

@@ -76,3 +76,19 @@ func TestEachLimitReportsItsRefusal(t *testing.T) {
 		})
 	}
 }
+
+// Released servers send this code, so programs may test for it.
+func TestAFullQueueOfReportsKeepsItsCodeOnTheWire(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSlowWorld(t, DefaultLimits(), nil)
+		c := w.open()
+		for i := range maxJobRequests + 2 { // the first is in flight
+			w.s.ReportRun(c.session, 1, fmt.Sprint("job-", i), &wire.Fields{Lease: time.Minute, Options: wire.Options{Run: 1}})
+		}
+		c.Flush()
+		got := c.take()
+		if len(got) != 1 || got[0].Outcome != Busy || got[0].Ext.Code != "acquires" {
+			t.Errorf("got %+v, want one B with the code acquires", got)
+		}
+	})
+}

@@ -129,7 +129,7 @@ func (s *Service) stepDown() {
 		s.out.answerOrder(o.done, lock.Result{}, ErrNotServing)
 	}
 	for _, r := range ofJobs {
-		r.refuse(RefusedDraining.String(), &s.out)
+		r.refuse(RefusedDraining, &s.out)
 	}
 }
 
