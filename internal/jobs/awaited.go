@@ -49,7 +49,14 @@ func (r *results) awaitsTick(tick, next time.Duration) bool {
 // sign of life, or the end of an outage in which nobody could hear one.
 func (r *results) awaitsRun(run *lock.Run) bool {
 	wasGivenUp := run.Watch != 0 && (run.Ending == lock.Lost || run.Ending == lock.Finished)
-	return wasGivenUp && r.awaits(run.End, r.hasOwnLimit(), run.End-ReturnTime, run.End+resultWait)
+	return wasGivenUp && !r.hasOnlyLosses() && r.awaits(run.End, r.hasOwnLimit(), run.End-ReturnTime, run.End+resultWait)
+}
+
+// hasOnlyLosses reports whether lost runs fill the record. If they follow each other quickly, each leaves it before its
+// wait is over, and the job would never page.
+func (r *results) hasOnlyLosses() bool {
+	isOther := func(run lock.Run) bool { return run.Ending != lock.Lost }
+	return len(r.job.Runs) == lock.MaxRuns && !slices.ContainsFunc(r.job.Runs, isOther)
 }
 
 func (r *results) awaitsDebt(d debt) bool {

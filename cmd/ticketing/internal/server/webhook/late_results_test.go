@@ -194,6 +194,25 @@ func TestALostRunWaitsForItsResult(t *testing.T) {
 	}
 }
 
+// Its record never has a loss that is five minutes old.
+func TestAWatchedJobThatIsLostEveryFewSecondsPages(t *testing.T) {
+	withCronJob(t, "", 0, func(c *cronJob) {
+		w := &watchedJob{cronJob: c}
+		crash := func(times int) {
+			for range times {
+				start := time.Now()
+				w.deliver(start, 0)
+				w.pass(5 * time.Second)
+				w.giveUp(start)
+			}
+		}
+		crash(lock.MaxRuns - 1)
+		w.wantAboutJob(nil, nil)
+		crash(int(5 * time.Minute / (5 * time.Second)))
+		w.wantAboutJob(each("its machine stopped reporting"), each("its machine stopped reporting"))
+	})
+}
+
 func TestAChatWaitsForWhatIsMissingBeforeANewerSuccess(t *testing.T) {
 	for text, isLost := range map[string]bool{"was late: no machine asked for the tick": false, "its machine stopped reporting": true} {
 		withWatchedJob(t, time.Minute, func(w *watchedJob) { w.alerts.WarnAfter = time.Hour }, func(w *watchedJob) {
