@@ -48,6 +48,22 @@ func want(t *testing.T, w *Watch, want ...string) {
 	}
 }
 
+// The history keeps a watched run only if its event is unusual.
+func TestEachFailureOfAWatchedRunIsUnusual(t *testing.T) {
+	for ending, isFailure := range map[lock.Ending]bool{
+		lock.Succeeded: false, lock.CutShort: false, lock.Finished: false,
+		lock.Failed: true, lock.Signalled: true, lock.Interrupted: true, lock.Lost: true,
+	} {
+		var stored []Event
+		r := New(func(list []Event, _ uint64) { stored = append(stored, list...) })
+		r.RunEnded(&service.RunEvent{Key: "k", Run: lock.Run{Token: 1, Watch: 1, Report: lock.Report{Ending: ending}}})
+		r.Close()
+		if len(stored) != 1 || stored[0].Kind != Watched || stored[0].Unusual != isFailure {
+			t.Errorf("%v: got %+v, want one watched run with Unusual %v", ending, stored, isFailure)
+		}
+	}
+}
+
 func TestWatchReceivesMatchingEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := New(nil)

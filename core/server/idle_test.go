@@ -115,6 +115,27 @@ func TestNewSessionHasTimeForItsFirstRequest(t *testing.T) {
 	})
 }
 
+func TestSessionThatBeginsToWaitAfterTheCensusStays(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newTestServer(t, Config{MaxConnections: 3})
+		holder := w.connect()
+		holder.send(acquire("k", 0, 60, 1))
+		holder.expect(granted("k", 1, 1))
+		waiter := w.connectExtended()
+		time.Sleep(idleTime)
+		unused := w.connectExtended()
+		time.Sleep(idleTime)
+		w.connect() // its census lists both as idle
+		unused.expectClosedAsIdle()
+
+		waiter.send(acquire("k", 60, 60, 2))
+		synctest.Wait()
+		w.dial().expectEnd()
+		holder.send(release("k", 1))
+		waiter.expect(granted("k", 2, 2))
+	})
+}
+
 func TestNewestUnusedSessionIsClosedFirstAndThenTheLongestIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestServer(t, Config{MaxConnections: 4})
