@@ -63,8 +63,8 @@ var refusalTexts = map[string]struct{ name, effect, hint, topic string }{
 	},
 }
 
-// addRefusals adds a problem for each limit that has recently refused work on any member. It leaves out the gates that
-// are still closed, for which addLimits says more.
+// addRefusals adds a problem for each limit that has recently refused work on any member, and an advisory for a short burst.
+// It leaves out the gates that are still closed, for which addLimits says more.
 func (a *API) addRefusals(h *Health, gates []limitForm) {
 	st := a.Node.State()
 	nodes := make(map[string][]string) // by limit
@@ -82,17 +82,24 @@ func (a *API) addRefusals(h *Health, gates []limitForm) {
 
 	for _, limit := range limits.All() {
 		isClosedGate := slices.ContainsFunc(gates, func(g limitForm) bool { return g.Name == limit && g.Rejecting })
-		if len(nodes[limit]) == 0 || isClosedGate {
-			continue
+		switch {
+		case isClosedGate:
+		case len(nodes[limit]) > 0:
+			h.addNotice(StateDegraded, refusalNotice(limit, nodes[limit], st.Clustered))
+		case len(nodes[limits.Burst(limit)]) > 0:
+			h.Advisories = append(h.Advisories, refusalNotice(limit, nodes[limits.Burst(limit)], st.Clustered))
 		}
-		where := ""
-		if st.Clustered {
-			where = " on node " + strings.Join(slices.Sorted(slices.Values(nodes[limit])), ", ")
-		}
-		text := refusalTexts[limit]
-		message := fmt.Sprintf("%s reached%s in the last %.0f minutes: %s", text.name, where, limits.Window.Minutes(), text.effect)
-		h.addNotice(StateDegraded, Notice{Kind: kindRefusedWork, Topic: text.topic, Message: message, Hint: text.hint})
 	}
+}
+
+func refusalNotice(limit string, nodes []string, clustered bool) Notice {
+	where := ""
+	if clustered {
+		where = " on node " + strings.Join(slices.Sorted(slices.Values(nodes)), ", ")
+	}
+	text := refusalTexts[limit]
+	message := fmt.Sprintf("%s reached%s in the last %.0f minutes: %s", text.name, where, limits.Window.Minutes(), text.effect)
+	return Notice{Kind: kindRefusedWork, Topic: text.topic, Message: message, Hint: text.hint}
 }
 
 // isAboutLimit reports whether a notice is about the load. That must not stop the restarts that raise a limit.

@@ -52,3 +52,15 @@ func TestTheHealthNamesTheMembersThatRefuseWork(t *testing.T) {
 		}
 	})
 }
+
+func TestAShortBurstOfHandshakesShowsButPagesNobody(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.api.Node = withMembers{w.node, nil}
+		w.node.state.LimitsReached = limits.Burst(limits.Handshakes)
+		h := w.api.Health()
+		if len(h.Problems)+len(h.Warnings) != 0 || len(h.Advisories) != 1 || !strings.HasPrefix(h.Advisories[0].Message, "handshake limit reached") {
+			t.Errorf("got %+v", h)
+		}
+	})
+}

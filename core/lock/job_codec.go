@@ -1,5 +1,7 @@
 package lock
 
+import "slices"
+
 // The sizes of the largest run, plan and job in a snapshot in bytes.
 const (
 	maxRunRecord  = 1 + 4 + 8 + 2 + MaxHolderName + 3*8 + 3*8 + 2
@@ -60,7 +62,9 @@ func (d *decoder) job(level uint32) *Job {
 		PeriodEnd: d.time(maxTime), Overdue: d.time(maxLease), Created: d.time(maxTime), Used: d.time(maxTime),
 		Running: d.run(highest), LastSuccess: d.run(highest), LastFailure: d.run(highest),
 	}
-	for range d.byte() {
+	count := int(d.byte())
+	j.Runs = slices.Grow(j.Runs, min(count, MaxRuns)) // append would reserve half as much again
+	for range count {
 		j.Runs = append(j.Runs, d.run(highest))
 	}
 	if len(j.Runs) > MaxRuns {

@@ -70,9 +70,9 @@ func (r *Replica) awaitNewestState(ctx context.Context) error {
 // Once its parts are being committed, ctx no longer ends a restore. It fails if they make no progress.
 // It returns when the reachable members announce the new identity: see switchover.go.
 func (r *Replica) RestoreSnapshot(ctx context.Context, from io.Reader, waive bool) error {
-	file, err := lock.ReadBackup(from)
+	file, err := readBackup(from)
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrBadSnapshot, err)
+		return err
 	}
 	if r.Status().Storage != HasState {
 		if err := r.foundForRestore(ctx); err != nil {
@@ -89,7 +89,7 @@ func (r *Replica) RestoreSnapshot(ctx context.Context, from io.Reader, waive boo
 	}
 	ctx, cancel := context.WithTimeout(ctx, restoreStartTimeout)
 	defer cancel()
-	if err := r.raiseLevel(ctx, max(file.Level(), lock.RecoveryLevel)); err != nil {
+	if err := r.raiseLevel(ctx, max(file.level, lock.RecoveryLevel)); err != nil {
 		return err
 	}
 	// The leading loop runs the task, so that nothing is granted meanwhile.
@@ -114,20 +114,39 @@ func (r *Replica) RestoreSnapshot(ctx context.Context, from io.Reader, waive boo
 	return nil
 }
 
-// restore commits a backup in parts, and then the entry that makes all nodes adopt it.
-func (g *generation) restore(file *lock.Machine, waive bool) error {
-	var encoded bytes.Buffer
-	if _, err := file.Snapshot().WriteTo(&encoded); err != nil {
-		return fmt.Errorf("encode the state to restore: %w", err)
+// backup is a valid backup in the current layout. It doesn't keep the decoded table, because the machine decodes its own,
+// and a node with a full table has no memory for both.
+type backup struct {
+	encoded  []byte
+	level    uint32
+	identity lock.Identity
+	held     int
+}
+
+func readBackup(from io.Reader) (*backup, error) {
+	table, err := lock.ReadBackup(from)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrBadSnapshot, err)
 	}
+	var encoded bytes.Buffer
+	_, err = table.Snapshot().WriteTo(&encoded)
+	if err != nil {
+		return nil, fmt.Errorf("encode the state to restore: %w", err)
+	}
+	return &backup{encoded: encoded.Bytes(), level: table.Level(), identity: table.Identity(), held: table.Held()}, nil
+}
+
+// restore commits a backup in parts, and then the entry that makes all nodes adopt it.
+func (g *generation) restore(file *backup, waive bool) error {
 	term := g.raft.CurrentTerm()
-	for part := range slices.Chunk(encoded.Bytes(), lock.MaxPart) {
+	for part := range slices.Chunk(file.encoded, lock.MaxPart) {
 		e := lock.Entry{Commands: []lock.Command{{Kind: lock.KindStage, Part: string(part)}}}
 		if _, err := g.apply(lock.AppendEntry(nil, &e), func() {}); err != nil || g.raft.CurrentTerm() != term {
 			return errRestoreInterrupted
 		}
 		g.progressed()
 	}
+	file.encoded = nil
 	err := g.awaitSilentMembers()
 	isInterrupted := err != nil || g.raft.CurrentTerm() != term
 	if isInterrupted {
@@ -145,7 +164,7 @@ func (g *generation) restore(file *lock.Machine, waive bool) error {
 
 	e := g.epochEntry(lock.Command{Kind: lock.KindRestore, Recovery: g.r.opts.Timers.operatorRecovery(waive)})
 	if g.r.Identity() != (lock.Identity{}) {
-		e.Commands = append(e.Commands, lock.Command{Kind: lock.KindLife, Lineage: g.r.restoredLife(file.Identity())})
+		e.Commands = append(e.Commands, lock.Command{Kind: lock.KindLife, Lineage: g.r.restoredLife(file.identity)})
 	}
 	switch out, err := g.apply(lock.AppendEntry(nil, &e), func() {}); {
 	case err != nil:
@@ -156,7 +175,7 @@ func (g *generation) restore(file *lock.Machine, waive bool) error {
 	g.r.mu.Lock()
 	g.r.replaced = replaced
 	g.r.mu.Unlock()
-	g.r.log.Warn("snapshot restored", "locks", file.Held(), "grace_period", g.r.opts.Timers.gracePeriod(waive))
+	g.r.log.Warn("snapshot restored", "locks", file.held, "grace_period", g.r.opts.Timers.gracePeriod(waive))
 	return nil
 }
 

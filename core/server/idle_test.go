@@ -280,7 +280,7 @@ func TestHandshakesThatMakeProgressAreNotDisplaced(t *testing.T) {
 		}
 		handshakes.Wait()
 		w.observer.expectClosed(t, map[CloseReason]int{ClosedDisplaced: 4})
-		if refusals.Reached() != limits.Handshakes {
+		if refusals.Reached() != limits.Burst(limits.Handshakes) {
 			t.Errorf("got the refusals %q", refusals.Reached())
 		}
 	})

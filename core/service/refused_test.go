@@ -2,6 +2,7 @@ package service
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -69,7 +70,7 @@ func TestEachLimitReportsItsRefusal(t *testing.T) {
 				w := newSlowWorld(t, fill(test.limits), nil)
 				w.s.overload = &refusals
 				test.fill(w, w.open())
-				if refusals.Reached() != want || refusals.Totals()[want] != 1 {
+				if !strings.HasPrefix(refusals.Reached(), want) || refusals.Totals()[want] != 1 {
 					t.Errorf("got %v, want one refusal", refusals.Totals())
 				}
 			})

@@ -219,7 +219,14 @@ groups:
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingconnectionlimitreached
 
       - alert: TicketingLimitRefusesWork
-        expr: sum by (job, limit) (increase(ticketing_limit_refusals_total[5m])) > 0
+        # Clients try again after the limits for handshakes and reports, so a burst at midnight must last to alert.
+        expr: |
+          sum by (job, limit) (increase(ticketing_limit_refusals_total{limit!~"handshakes|reports"}[5m])) > 0
+          or (
+            sum by (job, limit) (increase(ticketing_limit_refusals_total{limit=~"handshakes|reports"}[2m])) > 0
+            and sum by (job, limit) (increase(ticketing_limit_refusals_total[2m] offset 4m)) > 0
+            and sum by (job, limit) (increase(ticketing_limit_refusals_total[2m] offset 2m)) > 0
+          )
         labels:
           severity: warning
         annotations:

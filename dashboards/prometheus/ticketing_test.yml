@@ -258,6 +258,22 @@ tests:
               runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketinglimitrefuseswork
       - {eval_time: 13m, alertname: TicketingLimitRefusesWork, exp_alerts: []}
 
+  - name: handshakes that are refused in a burst, and for minutes
+    interval: 30s
+    input_series:
+      - {series: 'ticketing_limit_refusals_total{job="ticketing", instance="a", limit="handshakes"}', values: 0x20 1+9x2 19x19 20+9x20}
+    alert_rule_test:
+      - {eval_time: 12m, alertname: TicketingLimitRefusesWork, exp_alerts: []}
+      - {eval_time: 15m, alertname: TicketingLimitRefusesWork, exp_alerts: []}
+      - eval_time: 28m
+        alertname: TicketingLimitRefusesWork
+        exp_alerts:
+          - exp_labels: {job: ticketing, limit: handshakes, severity: warning}
+            exp_annotations:
+              summary: "ticketing refuses work: limit for handshakes reached"
+              description: "The limit has refused connections or requests in the last 5 minutes. \"ticketing status\" says what to do."
+              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketinglimitrefuseswork
+
   - name: waits of seconds, and of minutes; timeouts are for the clients to judge
     interval: 1m
     input_series:

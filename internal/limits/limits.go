@@ -34,6 +34,21 @@ func All() []string {
 // Window is how long a limit counts as reached after its last refusal. It outlasts the minute after which a pager is told.
 const Window = 5 * time.Minute
 
+// A fleet that starts its jobs at midnight overruns some limits for a moment. Its clients try again, and nothing is lost,
+// so that must page nobody.
+const (
+	// BurstTime is how long such a limit may refuse before it counts as reached.
+	BurstTime = 2 * time.Minute
+	// calmTime without a refusal ends a burst.
+	calmTime = 30 * time.Second
+)
+
+// onlyDelays reports whether each client tries again by itself after a refusal of the limit.
+func onlyDelays(limit string) bool { return limit == Handshakes || limit == Reports }
+
+// Burst returns the name under which Reached lists a limit that has refused only in short bursts.
+func Burst(limit string) string { return limit + "_burst" }
+
 // Record has the refusals of one node. Its zero value is ready, and it is safe for concurrent use.
 type Record struct {
 	mu      sync.Mutex
@@ -43,6 +58,8 @@ type Record struct {
 type refusals struct {
 	total uint64
 	last  time.Time
+	began time.Time // the first of the present burst
+	grave time.Time // the last one that was more than a short delay
 }
 
 // Note records that a limit has refused work.
@@ -52,7 +69,15 @@ func (r *Record) Note(limit string) {
 	if r.byLimit == nil {
 		r.byLimit = make(map[string]refusals)
 	}
-	r.byLimit[limit] = refusals{r.byLimit[limit].total + 1, time.Now()}
+	of, now := r.byLimit[limit], time.Now()
+	if now.Sub(of.last) >= calmTime {
+		of.began = now
+	}
+	if !onlyDelays(limit) || now.Sub(of.began) >= BurstTime {
+		of.grave = now
+	}
+	of.total, of.last = of.total+1, now
+	r.byLimit[limit] = of
 }
 
 // Reached returns the limits that have refused work within the Window, separated by spaces. A text keeps the
@@ -63,9 +88,11 @@ func (r *Record) Reached() string {
 	var reached []string
 	for _, limit := range All() {
 		of := r.byLimit[limit]
-		isRecent := of.total > 0 && time.Since(of.last) < Window
-		if isRecent {
+		switch {
+		case time.Since(of.grave) < Window:
 			reached = append(reached, limit)
+		case time.Since(of.last) < Window:
+			reached = append(reached, Burst(limit))
 		}
 	}
 	return strings.Join(reached, " ")

@@ -35,3 +35,27 @@ func TestALimitIsReachedUntilTheWindowAfterItsLastRefusalEnds(t *testing.T) {
 		}
 	})
 }
+
+func TestALimitThatOnlyDelaysIsReachedWhenItsBurstLasts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var r Record
+		refuseFor := func(d time.Duration, want string) {
+			t.Helper()
+			for range d / time.Second {
+				r.Note(Handshakes)
+				time.Sleep(time.Second)
+			}
+			if r.Reached() != want {
+				t.Errorf("got %q, want %q", r.Reached(), want)
+			}
+		}
+		refuseFor(BurstTime, Burst(Handshakes))
+		time.Sleep(calmTime)
+		refuseFor(BurstTime, Burst(Handshakes))
+		refuseFor(time.Second, Handshakes)
+		time.Sleep(calmTime)
+		refuseFor(time.Second, Handshakes)
+		time.Sleep(Window)
+		refuseFor(0, "")
+	})
+}

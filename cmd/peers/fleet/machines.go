@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"io"
 	"math/rand/v2"
+	"net"
 	"os"
 	"path/filepath"
 	"sync"
@@ -69,12 +70,18 @@ func (m *machines) store(machine int) string {
 	return filepath.Join(m.Dir, "stores", hostName(machine))
 }
 
+// dialerOf gives each machine its own address on the loopback interface.
+func dialerOf(machine int) *net.Dialer {
+	return &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 1, byte(machine/250), byte(1+machine%250))}}
+}
+
 // run plays one run, which starts within a second of its tick.
 func (m *machines) run(ctx context.Context, machine, job int, length time.Duration) {
 	tick := m.tickOf(job)
 	_ = sleepUntil(ctx, tick.Add(rand.N(time.Second))) // after an interrupt, the result doesn't matter
 	started, isStored := time.Now(), false
-	host := report.Machine{Client: client.Config{ClientFile: m.ClientFile, Name: hostName(machine) + " script.sh[4121]"}, Dirs: []string{m.store(machine)}}
+	host := report.Machine{Dirs: []string{m.store(machine)}}
+	host.Client = client.Config{ClientFile: m.ClientFile, Name: hostName(machine) + " script.sh[4121]", Dial: dialerOf(machine).DialContext}
 	host.StartSender = func(o report.Order) error {
 		m.update(func(*nightResult) { isStored = true })
 		m.senders.Go(func() { _ = report.Send(ctx, o) }) // a result that it doesn't deliver is missing in the backup
