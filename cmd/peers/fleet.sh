@@ -7,7 +7,7 @@
 #   BENCH_DIR       data directory of the nodes; must be on a disk (build)
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-scratch=${BENCH_DIR:-build}
+scratch=$(realpath -m "${BENCH_DIR:-build}")
 mkdir -p "$scratch"
 # shellcheck source=cmd/peers/measure.sh
 source cmd/peers/measure.sh
