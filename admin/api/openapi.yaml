@@ -1028,7 +1028,7 @@ components:
       type: object
       additionalProperties: false
       required: [held, waiters, longest_queue, oldest_wait_ms]
-      properties: {held: {type: integer}, cooling: {type: integer, description: "keys that are cooling down; they are not held"}, waiters: {type: integer}, longest_queue: {type: integer}, oldest_wait_ms: {type: integer}, longest_wait_ms: {type: integer, description: "like oldest_wait_ms, but without standbys"}}
+      properties: {job_records: {$ref: "#/components/schemas/InFlight"}, watched_job_records: {$ref: "#/components/schemas/InFlight"}, held: {type: integer}, cooling: {type: integer, description: "keys that are cooling down; they are not held"}, waiters: {type: integer}, longest_queue: {type: integer}, oldest_wait_ms: {type: integer}, longest_wait_ms: {type: integer, description: "like oldest_wait_ms, but without standbys"}}
     ConnectionsNow:
       type: object
       additionalProperties: false

@@ -9,6 +9,8 @@ import (
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/charts"
 	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/scope"
 )
@@ -70,6 +72,9 @@ type locksForm struct {
 	OldestWait   int64 `json:"oldest_wait_ms"`
 	Cooling      int   `json:"cooling"`
 	LongestWait  int64 `json:"longest_wait_ms"` // like OldestWait, but without standbys
+
+	JobRecords     laneForm `json:"job_records,omitzero"`
+	WatchedRecords laneForm `json:"watched_job_records,omitzero"`
 }
 
 // Stats is the current state of the server. The feed sends it once a second.
@@ -94,13 +99,27 @@ func (a *API) Stats() Stats {
 	st, conns := a.Locks.Stats(), a.Connections.Stats()
 	s := Stats{
 		Node:        a.nodeForm(),
-		Locks:       locksForm{st.Held, st.Waiters, st.LongestQueue, st.OldestWait.Milliseconds(), st.Cooling, a.longestWait().Milliseconds()},
+		Locks:       a.locksForm(&st),
 		Limits:      a.limitForms(&st),
 		Connections: connectionsNow{conns.Connections, conns.Limit, conns.Pending},
 		TotalsSince: a.totalsSince(),
 	}
 	s.Rates, s.Waits = a.Memory.Charts.Now()
 	return s
+}
+
+func (a *API) locksForm(st *service.Stats) locksForm {
+	f := locksForm{
+		Held: st.Held, Waiters: st.Waiters, LongestQueue: st.LongestQueue, Cooling: st.Cooling,
+		OldestWait: st.OldestWait.Milliseconds(), LongestWait: a.longestWait().Milliseconds(),
+	}
+	if st.Jobs > 0 {
+		f.JobRecords = laneForm{st.Jobs, lock.MaxJobs}
+	}
+	if st.WatchedJobs > 0 {
+		f.WatchedRecords = laneForm{st.WatchedJobs, lock.MaxWatchedJobs}
+	}
+	return f
 }
 
 type longWaitForm struct {

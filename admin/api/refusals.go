@@ -16,7 +16,7 @@ const kindRefusedWork = "refused_work"
 var refusalTexts = map[string]struct{ name, effect, hint, topic string }{
 	limits.Connections: {
 		"connection limit", "new connections or waiters were refused",
-		"Raise max_connections on all nodes, or find the client that has too many: ticketing connections list", explain.Connections,
+		"Raise max_connections on all nodes and restart them, or find the client that has too many: ticketing connections list", explain.Connections,
 	},
 	limits.Handshakes: {
 		"handshake limit", "new connections were closed, and their clients had to dial again",

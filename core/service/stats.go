@@ -1,6 +1,10 @@
 package service
 
-import "time"
+import (
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
 
 // Stats is a summary of the service's load.
 type Stats struct {
@@ -17,6 +21,9 @@ type Stats struct {
 	Limits       Limits
 	Draining     bool
 	Gates        [gateCount]GateState
+
+	// Jobs and WatchedJobs are the records in the two rooms. See lock.Summary.
+	Jobs, WatchedJobs int
 }
 
 // Stats returns the current load. Its cost doesn't grow with the keys or waiters.
@@ -25,6 +32,10 @@ func (s *Service) Stats() Stats {
 	defer s.mu.Unlock()
 	st := s.usage.stats(s.clock.now)
 	st.Held, st.Cooling = s.table.size()
+	s.table.read(func(m *lock.Machine) {
+		rooms := m.Summary() // the service's own is outdated on a follower
+		st.Jobs, st.WatchedJobs = rooms.Jobs, rooms.WatchedJobs
+	})
 	st.Overdue = s.overdueWait()
 	st.Draining = s.role.draining
 	return st

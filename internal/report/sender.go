@@ -185,7 +185,7 @@ func (s *sender) send(ctx context.Context, l *line, e entry) error {
 	case r == nil:
 		return nil
 	case !l.owns(r.origin) && now.since(s.knownSince) < replacedAfter:
-		return finalError{errOtherCluster}
+		return finalError{fmt.Errorf("%w: restore its backup within an hour", errOtherCluster)}
 	case !l.owns(r.origin):
 		return s.store.drop(e, notRecorded(r, errOtherCluster))
 	case !l.isNew():

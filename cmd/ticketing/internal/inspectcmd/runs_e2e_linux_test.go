@@ -111,6 +111,11 @@ func TestALockedAndAWatchedFailureAppearAlike(t *testing.T) {
 	if !strings.Contains(metrics, `ticketing_job_runs_total{outcome="failed",prefix="*"} 2`+"\n") {
 		t.Errorf("got %s", metrics)
 	}
+
+	status := clitest.Run(t, nil, append([]string{"status"}, history[1:]...)...).Stdout
+	if !regexp.MustCompile(`job records +1 of 10000\nwatched jobs +1 of 20000\n`).MatchString(status) {
+		t.Errorf("got %s", status)
+	}
 }
 
 func getAs(t *testing.T, s *clitest.Server, token, path string) []byte {

@@ -210,6 +210,12 @@ func printNumbers(b *strings.Builder, o *api.Overview) {
 		fmt.Fprintf(t, "%s limit\t%s, %d of %d, %d rejected since %s\n",
 			cli.Printable(l.Name), state, l.Use, l.Limit, l.Rejected, view.TotalsSinceText(o.TotalsSince))
 	}
+	if o.Locks.JobRecords.Limit > 0 {
+		fmt.Fprintf(t, "job records\t%d of %d\n", o.Locks.JobRecords.Use, o.Locks.JobRecords.Limit)
+	}
+	if o.Locks.WatchedRecords.Limit > 0 {
+		fmt.Fprintf(t, "watched jobs\t%d of %d\n", o.Locks.WatchedRecords.Use, o.Locks.WatchedRecords.Limit)
+	}
 	fmt.Fprintf(t, "connections\t%d of %d\n", o.Connections.Open, o.Connections.Limit)
 	fmt.Fprintf(t, "per second\t%.1f granted, %.1f released, %.1f renewed, %.1f expired, %.1f timed out, %.1f busy (last 10 s)\n",
 		o.Rates.Granted, o.Rates.Released, o.Rates.Renewed, o.Rates.Expired, o.Rates.Timeout, o.Rates.Busy)

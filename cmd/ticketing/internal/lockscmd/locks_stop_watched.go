@@ -55,7 +55,8 @@ func (s *stopResult) reportedItsEnd() bool {
 func (s *stopResult) watchedEndText() string {
 	switch {
 	case !s.Ended:
-		return "the work has not ended yet, and the request stays\nTo check again: " + s.checkCommand()
+		return "the work has not ended yet, and the request stays\n" +
+			"If its machine or its run is dead, it counts as lost within minutes. To check again: " + s.checkCommand()
 	case s.reportedItsEnd():
 		return "the work has ended; it was only watched, so it held no lock"
 	}

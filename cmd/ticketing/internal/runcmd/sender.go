@@ -47,6 +47,7 @@ func isSocket(f *os.File) bool {
 func sendResults(ctx context.Context, socket *os.File) error {
 	untilTerm, stop := signal.NotifyContext(ctx, syscall.SIGTERM)
 	defer stop()
+	nameSender()
 	order, err := report.DecodeOrder(socket)
 	if err != nil {
 		return err

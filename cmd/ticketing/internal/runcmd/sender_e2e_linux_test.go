@@ -309,6 +309,10 @@ func TestARunThatGetsNoProcessorAtItsEndKeepsItsResult(t *testing.T) {
 	j.Thaw()
 	j.Wait()
 	wantSilence(t, j.Log())
+	testenv.Await(t, "a sender that pgrep finds", func() bool {
+		name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", awaitSenders(t, 1)[0]))
+		return string(name) == "ticketing\n"
+	})
 	node.Thaw()
 	awaitOutcome(c, "k", "failed")
 }

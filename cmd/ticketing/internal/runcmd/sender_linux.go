@@ -65,6 +65,11 @@ func (r *runner) startSender(order report.Order) error {
 	return err
 }
 
+// nameSender replaces the name "exe", which the sender has from its path, so that ps and pgrep show it with the program.
+func nameSender() {
+	_ = os.WriteFile("/proc/self/comm", []byte("ticketing"), 0) // it is only for people
+}
+
 // closeInheritedOnExec keeps the descriptors that run has inherited, such as the lock of flock(1), from later children.
 func closeInheritedOnExec() error {
 	const firstInherited = 3

@@ -13,3 +13,5 @@ func (r *runner) startSender(report.Order) error { return errors.New("run requir
 
 // senderRisk returns "", because the error of startSender says it all.
 func (r *runner) senderRisk() string { return "" }
+
+func nameSender() {}
