@@ -17,7 +17,10 @@ CGO_ENABLED=0 go build -o "$work/ticketing" ./cmd/ticketing
 go -C cmd/peers build -o "$work/fleet" ./fleet
 machine
 echo
+stores=$(mktemp -d -p /dev/shm)
+trap 'end_all; rm -rf "$stores"' EXIT
 ulimit -n "$(ulimit -Hn)"
-"$work/fleet" -dir "$work" -program "$work/ticketing" -machines "${BENCH_MACHINES:-1000}" -locked "${BENCH_LOCKED:-9900}" &
+"$work/fleet" -dir "$work" -stores "$stores" -program "$work/ticketing" \
+  -machines "${BENCH_MACHINES:-1000}" -locked "${BENCH_LOCKED:-9900}" &
 running=$!
 wait "$running"

@@ -1,7 +1,9 @@
 package lock
 
 import (
+	"bufio"
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -85,7 +87,17 @@ func ConvertLegacySnapshot(data []byte) ([]byte, error) {
 
 // ReadBackup is like Read, but accepts the snapshots of all releases. It reads at most MaxBackup bytes.
 func ReadBackup(r io.Reader) (*Machine, error) {
-	data, err := io.ReadAll(io.LimitReader(r, MaxBackup))
+	from := bufio.NewReader(io.LimitReader(r, MaxBackup))
+	head, err := from.Peek(len(snapshotMagic) + 1)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil, fmt.Errorf("read snapshot: %w", err)
+	}
+	hasOneLayout := err == nil && head[len(snapshotMagic)] != legacyFormat
+	if hasOneLayout { // it may be large: see parts
+		return Read(from)
+	}
+
+	data, err := io.ReadAll(from)
 	if err != nil {
 		return nil, fmt.Errorf("read snapshot: %w", err)
 	}

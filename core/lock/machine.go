@@ -37,7 +37,7 @@ type Machine struct {
 	overdue   time.Duration // set by KindOverdue for the rest of its entry
 	changes   []Change      // of the current entry
 	outcome   *Outcome      // of the current entry; nil between entries
-	staged    []byte        // the parts of a backup so far
+	staged    parts         // of a backup so far
 	decoded   *Machine      // staged, if DecodeStaged has read it; else nil
 }
 
@@ -91,7 +91,7 @@ func (m *Machine) Apply(e *Entry, out *Outcome) {
 	out.Changes, m.changes = m.changes, nil
 	if e.First != 0 { // its commands may have restored or recovered
 		m.tokens.seed(e.First)
-		m.staged, m.decoded, out.Now = nil, nil, m.clock.now
+		m.staged, m.decoded, out.Now = parts{}, nil, m.clock.now
 		m.noteOutage(e.First)
 	}
 }

@@ -1,8 +1,8 @@
 package lock
 
 import (
-	"bytes"
 	"io"
+	"strings"
 	"time"
 )
 
@@ -106,22 +106,37 @@ func (m *Machine) Adopt(backup *Machine) {
 	m.splitRooms(backup.level)
 }
 
+// parts is a staged backup. It is never copied into one piece: Go can't interrupt such a copy, and if a garbage collection
+// then waits for it, the whole node stands still for longer than a leader may.
+type parts struct {
+	list []string
+	size int
+}
+
+func (p *parts) reader() io.Reader {
+	readers := make([]io.Reader, len(p.list))
+	for i, part := range p.list {
+		readers[i] = strings.NewReader(part)
+	}
+	return io.MultiReader(readers...)
+}
+
 func (m *Machine) stage(part string) Status {
 	limit := MaxBackup
 	if m.level < FleetLevel {
 		limit = maxSmallBackup
 	}
-	if len(m.staged)+len(part) > limit {
+	if m.staged.size+len(part) > limit {
 		return Refused
 	}
-	m.staged, m.decoded = append(m.staged, part...), nil
+	m.staged, m.decoded = parts{append(m.staged.list, part), m.staged.size + len(part)}, nil
 	return Done
 }
 
 // DecodeStaged does the long part of a KindRestore in advance, and changes no result. It reads the staged
 // backup through the reader that watch returns. Others may read the machine meanwhile.
 func (m *Machine) DecodeStaged(watch func(io.Reader) io.Reader) {
-	m.decoded, _ = read(watch(bytes.NewReader(m.staged))) // restore finds the error again
+	m.decoded, _ = read(watch(m.staged.reader())) // restore finds the error again
 }
 
 // restore adopts the staged backup. It refuses one above the level even if this version can read
@@ -130,9 +145,9 @@ func (m *Machine) restore(r *Recovery) Status {
 	backup := m.decoded
 	var err error
 	if backup == nil {
-		backup, err = read(bytes.NewReader(m.staged))
+		backup, err = read(m.staged.reader())
 	}
-	m.staged, m.decoded = nil, nil
+	m.staged, m.decoded = parts{}, nil
 	if err != nil || backup.level > m.level || !m.mayRestore(r) {
 		return Refused
 	}

@@ -132,7 +132,7 @@ func (m *Machine) Skipped() uint64 { return m.tokens.skipped }
 
 // Restoring reports whether parts of a backup are staged. A snapshot doesn't contain them, so it
 // can't replace the log then.
-func (m *Machine) Restoring() bool { return len(m.staged) > 0 }
+func (m *Machine) Restoring() bool { return m.staged.size > 0 }
 
 // Level returns the replicated feature level.
 func (m *Machine) Level() uint32 { return m.level }

@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -117,7 +116,7 @@ func (r *Replica) RestoreSnapshot(ctx context.Context, from io.Reader, waive boo
 // backup is a valid backup in the current layout. It doesn't keep the decoded table, because the machine decodes its own,
 // and a node with a full table has no memory for both.
 type backup struct {
-	encoded  []byte
+	parts    []string // in one piece, it would stall the node while it grows
 	level    uint32
 	identity lock.Identity
 	held     int
@@ -128,25 +127,40 @@ func readBackup(from io.Reader) (*backup, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBadSnapshot, err)
 	}
-	var encoded bytes.Buffer
-	_, err = table.Snapshot().WriteTo(&encoded)
+	b := &backup{level: table.Level(), identity: table.Identity(), held: table.Held()}
+	_, err = table.Snapshot().WriteTo(b)
 	if err != nil {
 		return nil, fmt.Errorf("encode the state to restore: %w", err)
 	}
-	return &backup{encoded: encoded.Bytes(), level: table.Level(), identity: table.Identity(), held: table.Held()}, nil
+	return b, nil
+}
+
+// Write adds to the parts. All but the last have lock.MaxPart bytes.
+func (b *backup) Write(data []byte) (int, error) {
+	rest := data
+	last := len(b.parts) - 1
+	if last >= 0 {
+		n := min(len(rest), lock.MaxPart-len(b.parts[last]))
+		b.parts[last] += string(rest[:n])
+		rest = rest[n:]
+	}
+	for part := range slices.Chunk(rest, lock.MaxPart) {
+		b.parts = append(b.parts, string(part))
+	}
+	return len(data), nil
 }
 
 // restore commits a backup in parts, and then the entry that makes all nodes adopt it.
 func (g *generation) restore(file *backup, waive bool) error {
 	term := g.raft.CurrentTerm()
-	for part := range slices.Chunk(file.encoded, lock.MaxPart) {
-		e := lock.Entry{Commands: []lock.Command{{Kind: lock.KindStage, Part: string(part)}}}
+	for _, part := range file.parts {
+		e := lock.Entry{Commands: []lock.Command{{Kind: lock.KindStage, Part: part}}}
 		if _, err := g.apply(lock.AppendEntry(nil, &e), func() {}); err != nil || g.raft.CurrentTerm() != term {
 			return errRestoreInterrupted
 		}
 		g.progressed()
 	}
-	file.encoded = nil
+	file.parts = nil
 	err := g.awaitSilentMembers()
 	isInterrupted := err != nil || g.raft.CurrentTerm() != term
 	if isInterrupted {

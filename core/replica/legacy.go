@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"bufio"
 	"bytes"
 	"fmt"
 	"io"
@@ -98,6 +99,9 @@ func (l *legacyLog) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.L
 
 func (l *legacyLog) IsMonotonic() bool { return isMonotonic(l.LogStore) }
 
+// snapshotHeadSize is enough bytes for lock.SnapshotLevel.
+const snapshotHeadSize = 64
+
 // legacySnapshots is a store that may have snapshots of release 98929e1.
 type legacySnapshots struct{ raft.SnapshotStore }
 
@@ -106,8 +110,18 @@ func (s legacySnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, err
 	if err != nil {
 		return nil, nil, err
 	}
+	content := bufio.NewReader(file)
+	head, _ := content.Peek(snapshotHeadSize) // an error comes again
+	hasOneLayout := lock.SnapshotLevel(head) > 1
+	if hasOneLayout { // it may be so large that a copy would stall the leader
+		return meta, struct {
+			io.Reader
+			io.Closer
+		}{content, file}, nil
+	}
+
 	defer file.Close()
-	data, err := io.ReadAll(file)
+	data, err := io.ReadAll(content)
 	if err == nil {
 		data, err = lock.ConvertLegacySnapshot(data)
 	}

@@ -3,6 +3,7 @@ package report
 import (
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -103,6 +104,7 @@ func within(limit time.Duration, work func(say func(line string) bool)) (line st
 			return line, inTime
 		case <-time.After(min(turnTime, limit)):
 		}
+		runtime.Gosched() // timers overtake goroutines that return from a system call
 		limit -= min(time.Since(turn), 2*turnTime)
 	}
 	return line, inTime

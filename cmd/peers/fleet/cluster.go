@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"os"
 	"os/exec"
@@ -11,7 +12,6 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -123,13 +123,23 @@ func (c *cluster) kill(i int) {
 	if node == nil {
 		return
 	}
+	c.peakMemory = max(c.peakMemory, peakMemoryOf(node.Process.Pid))
 	_ = node.Process.Kill() // it may have ended by itself
 	_ = node.Wait()         // reports the signal
 	c.nodes[i] = nil
-	usage, ok := node.ProcessState.SysUsage().(*syscall.Rusage)
-	if ok {
-		c.peakMemory = max(c.peakMemory, int(usage.Maxrss>>10))
+}
+
+var highWaterMark = regexp.MustCompile(`VmHWM:\s*(\d+) kB`)
+
+// peakMemoryOf returns MiB. The figure of wait(2) would include the memory that this process had at the fork.
+func peakMemoryOf(pid int) int {
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	mark := highWaterMark.FindSubmatch(status)
+	if mark == nil { // the node has died, which misses the goal
+		return math.MaxInt
 	}
+	kilobytes, _ := strconv.Atoi(string(mark[1])) // it has only digits
+	return kilobytes >> 10
 }
 
 func (c *cluster) stop() {

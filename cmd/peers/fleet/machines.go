@@ -67,7 +67,7 @@ func playMachines(ctx context.Context, in io.Reader, out io.Writer) error {
 }
 
 func (m *machines) store(machine int) string {
-	return filepath.Join(m.Dir, "stores", hostName(machine))
+	return filepath.Join(m.Stores, hostName(machine))
 }
 
 // dialerOf gives each machine its own address on the loopback interface.

@@ -16,7 +16,8 @@ import (
 
 // plan is the size of the fleet, and when its jobs are due.
 type plan struct {
-	Dir      string // for the bundles, the data and the machines' stores
+	Dir      string // for the bundles and the data
+	Stores   string // for the machines' results
 	Program  string
 	Machines int
 	Locked   int           // records of locked jobs
@@ -37,6 +38,7 @@ func main() {
 	log.SetFlags(log.Ltime)
 	var p plan
 	flag.StringVar(&p.Dir, "dir", "", "an empty `directory` on a disk")
+	flag.StringVar(&p.Stores, "stores", "", "an empty `directory` in memory, because real machines don't share one disk")
 	flag.StringVar(&p.Program, "program", "", "the ticketing `program`")
 	flag.IntVar(&p.Machines, "machines", 1000, "machines with 20 watched jobs each")
 	flag.IntVar(&p.Locked, "locked", 9900, "locked jobs")
@@ -49,8 +51,8 @@ func main() {
 	switch {
 	case *playsMachines:
 		err = playMachines(ctx, os.Stdin, os.Stdout)
-	case p.Dir == "" || p.Program == "" || p.Machines*jobsPerMachine < smallFleet:
-		err = errors.New("give -dir, -program, and at least 50 machines")
+	case p.Dir == "" || p.Stores == "" || p.Program == "" || p.Machines*jobsPerMachine < smallFleet:
+		err = errors.New("give -dir, -stores, -program, and at least 50 machines")
 	default:
 		err = (&benchmark{plan: p}).run(ctx)
 	}
