@@ -151,7 +151,8 @@ func (e *Event) Form(now time.Time) Form {
 	}
 	if e.Holder != (lock.Holder{}) {
 		f.Client, f.Address = e.Holder.Name, e.Holder.Addr
-		if e.Kind != NotCurrent && e.Kind != Watched && !e.Kind.OfNode() && !e.Kind.OfDeadlock() { // their grant is unknown, or there is none
+		hasKnownGrant := e.Kind != NotCurrent && e.Kind != Watched && !e.Kind.OfNode() && !e.Kind.OfDeadlock()
+		if hasKnownGrant {
 			f.Owner = strconv.FormatUint(e.Owner, 10)
 		}
 	}

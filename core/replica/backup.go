@@ -88,7 +88,8 @@ func (r *Replica) RestoreSnapshot(ctx context.Context, from io.Reader, waive boo
 	}
 	ctx, cancel := context.WithTimeout(ctx, restoreStartTimeout)
 	defer cancel()
-	if err := r.raiseLevel(ctx, max(file.level, lock.RecoveryLevel)); err != nil {
+	err = r.raiseLevel(ctx, max(file.level, lock.RecoveryLevel))
+	if err != nil {
 		return err
 	}
 	// The leading loop runs the task, so that nothing is granted meanwhile.

@@ -136,7 +136,7 @@ type gap struct {
 	next  time.Time // the tick that had a request again
 }
 
-// gaps returns the gaps under the job's schedule, oldest first. There are none if this node can't parse that.
+// gaps returns the gaps under the job's schedule, oldest first. It returns none if this node can't parse that.
 //
 // For a job with the lock, the record's Unasked says where the latest one begins. The results of a watched job arrive in any
 // order, and fill or split a gap. So its runs decide, and Unasked only adds the ticks before the first of them.

@@ -223,7 +223,8 @@ async fn read_ready(stream: &mut Box<dyn Stream>, input: &mut Vec<u8>) -> Result
 async fn read_more(stream: &mut Box<dyn Stream>, input: &mut Vec<u8>) -> Result<(), Error> {
     match stream.read_buf(input).await {
         Ok(0) => {
-            let why = "the server closed the connection during the handshake; its connection limit (max_connections) may be reached, it may require TLS, or this may be an HTTP port";
+            let why = "the server closed the connection during the handshake; \
+                its connection limit (max_connections) may be reached, it may require TLS, or this may be an HTTP port";
             Err(Error::new(ErrorKind::NotConnected, why))
         }
         Ok(_) => Ok(()),

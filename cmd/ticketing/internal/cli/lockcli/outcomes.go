@@ -35,7 +35,10 @@ var outcomes = []Outcome{
 		cli.Advice{Means: "No server is reachable. Nothing was acquired.", Todo: unreachableTodo},
 		cli.Advice{Means: "No server is reachable. The lock was not released; it is free when its lease expires.", Todo: unreachableTodo}},
 	{client.ErrBusy, "busy", exitcode.Busy, exitcode.RunUnavailable,
-		cli.Advice{Means: "The server is at a limit, stopping, or in its grace period after a restore. Nothing was acquired.", Todo: `Try again in a few seconds. "ticketing status" names the limit.`},
+		cli.Advice{
+			Means: "The server is at a limit, stopping, or in its grace period after a restore. Nothing was acquired.",
+			Todo:  `Try again in a few seconds. "ticketing status" names the limit.`,
+		},
 		cli.Advice{Means: "The server is at a limit or stopping. Nothing was released.", Todo: "Try again in a few seconds."}},
 	{client.ErrClientCapacity, "client_capacity", exitcode.Error, exitcode.RunError,
 		cli.Advice{Means: "This process has too many requests in flight. Nothing was acquired.", Todo: "Send fewer requests at once."},

@@ -232,7 +232,8 @@ func (f *finder) ofPassedSetback(j *jobView, r *reported) {
 // the next tick's request arrives before, or moments after, the job would be late.
 func (f *finder) ofUnaskedTick(j *jobView, r *reported) {
 	now := f.view.now
-	if state := j.Verdict.Problem; state == jobs.Late || state == jobs.Overdue {
+	state := j.Verdict.Problem
+	if state == jobs.Late || state == jobs.Overdue {
 		open := f.openProblem(topicJob, j)
 		alerted := open != nil && open.Last.State == string(state)
 		if alerted && f.clock.Passed(j.Plan.LateAt) {

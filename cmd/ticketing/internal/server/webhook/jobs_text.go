@@ -119,7 +119,8 @@ func failureText(j *jobView, now time.Time) (text string, run *jobs.Run) {
 	if failure.Again {
 		return text + "; that run had --again", run
 	}
-	if earlier := j.Verdict.Earlier; earlier.Token != 0 {
+	earlier := j.Verdict.Earlier
+	if earlier.Token != 0 {
 		text += "; before that: " + runText(j.run(earlier, now))
 	}
 
