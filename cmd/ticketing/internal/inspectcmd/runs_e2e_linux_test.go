@@ -113,7 +113,7 @@ func TestALockedAndAWatchedFailureAppearAlike(t *testing.T) {
 	}
 
 	status := clitest.Run(t, nil, append([]string{"status"}, history[1:]...)...).Stdout
-	if !regexp.MustCompile(`job records +1 of 10000\nwatched jobs +1 of 20000\n`).MatchString(status) {
+	if !regexp.MustCompile(`jobs limit +1 of 10000\nwatched limit +1 of 20000\n`).MatchString(status) {
 		t.Errorf("got %s", status)
 	}
 }

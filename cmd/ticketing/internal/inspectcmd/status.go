@@ -211,10 +211,10 @@ func printNumbers(b *strings.Builder, o *api.Overview) {
 			cli.Printable(l.Name), state, l.Use, l.Limit, l.Rejected, view.TotalsSinceText(o.TotalsSince))
 	}
 	if o.Locks.JobRecords.Limit > 0 {
-		fmt.Fprintf(t, "job records\t%d of %d\n", o.Locks.JobRecords.Use, o.Locks.JobRecords.Limit)
+		fmt.Fprintf(t, "jobs limit\t%d of %d\n", o.Locks.JobRecords.Use, o.Locks.JobRecords.Limit)
 	}
 	if o.Locks.WatchedRecords.Limit > 0 {
-		fmt.Fprintf(t, "watched jobs\t%d of %d\n", o.Locks.WatchedRecords.Use, o.Locks.WatchedRecords.Limit)
+		fmt.Fprintf(t, "watched limit\t%d of %d\n", o.Locks.WatchedRecords.Use, o.Locks.WatchedRecords.Limit)
 	}
 	fmt.Fprintf(t, "connections\t%d of %d\n", o.Connections.Open, o.Connections.Limit)
 	fmt.Fprintf(t, "per second\t%.1f granted, %.1f released, %.1f renewed, %.1f expired, %.1f timed out, %.1f busy (last 10 s)\n",
