@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The watched jobs of a fleet beside locked jobs, on three nodes with TLS. It takes about 20 minutes, and fails if a goal is
+# The watched jobs of a fleet beside locked jobs, on three nodes with TLS. It takes about 30 minutes, and fails if a goal is
 # not reached. README.md explains the table.
 #
 #   BENCH_MACHINES  machines with 20 watched jobs each (1000)

@@ -30,6 +30,10 @@ const (
 	// nightTime is how long after midnight a job without a result would have paged.
 	nightTime = 6 * time.Minute
 
+	// copyTime is how long the nodes copy and save the history of the 600,000 runs that fill the table. They limit that to
+	// 1.5 % of a core, which is as much as an idle node needs.
+	copyTime = 12 * time.Minute
+
 	maxDelivery  = 5 * time.Minute
 	maxMemory    = 1024 // MiB
 	maxIdleRatio = 2
@@ -95,7 +99,7 @@ func (b *benchmark) fill(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	small, err := b.cluster.measureIdle(ctx, b.IdleTime)
+	small, err := b.cluster.measureIdle(ctx, time.Minute, b.IdleTime)
 	if err != nil {
 		return err
 	}
@@ -105,7 +109,7 @@ func (b *benchmark) fill(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	full, err := b.cluster.measureIdle(ctx, b.IdleTime)
+	full, err := b.cluster.measureIdle(ctx, copyTime, b.IdleTime)
 	if err != nil {
 		return err
 	}

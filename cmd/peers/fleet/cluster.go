@@ -190,12 +190,13 @@ func (c *cluster) leader(ctx context.Context) (int, error) {
 // idleLoad is the processor time per second of nodes without clients.
 type idleLoad struct{ leader, follower time.Duration }
 
-func (c *cluster) measureIdle(ctx context.Context, length time.Duration) (load idleLoad, err error) {
+// measureIdle begins after a rest.
+func (c *cluster) measureIdle(ctx context.Context, rest, length time.Duration) (load idleLoad, err error) {
 	leader, err := c.leader(ctx)
 	if err != nil {
 		return load, err
 	}
-	err = sleepUntil(ctx, time.Now().Add(length)) // until snapshots and the history are saved
+	err = sleepUntil(ctx, time.Now().Add(rest))
 	before, beforeErr := c.processorTimes()
 	err = errors.Join(err, beforeErr, sleepUntil(ctx, time.Now().Add(length)))
 	after, afterErr := c.processorTimes()
