@@ -107,7 +107,7 @@ func TestAFrozenServerHoldsNoWatchedJobUpAndCountsItsResultOnce(t *testing.T) {
 	connected.end()
 	node.Thaw()
 	awaitOutcome(c, "k", "failed")
-	testenv.Await(t, "an empty store", func() bool { return len(storeFiles(t, "0*")) == 0 })
+	testenv.Await(t, "an empty store", func() bool { return len(storeFiles(t, "*-*-*")) == 0 })
 	awaitOutcome(c, "k", "failed")
 }
 
@@ -196,7 +196,7 @@ func TestTheSenderKeepsNothingOfTheJobAndTheStoreHasNoToken(t *testing.T) {
 	}
 	s.StartAndWait()
 	awaitSenders(t, 0)
-	left := storeFiles(t, "0*")
+	left := storeFiles(t, "*-*-*")
 	if len(left) > 0 {
 		t.Errorf("not delivered: %q", left)
 	}
