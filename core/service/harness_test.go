@@ -213,6 +213,7 @@ func (p *slowProposer) take(t tester) *lock.Entry {
 
 // grantElsewhere grants a key in the table behind the back of the service.
 func (p *slowProposer) grantElsewhere(key string, lease time.Duration) (token uint64) {
+	synctest.Wait() // the timer of a new service reads the table once
 	p.tampered = true
 	out, _ := p.Proposer.Propose(&lock.Entry{Commands: []lock.Command{{Kind: lock.KindGrant, Key: key, Lease: lease}}})
 	return out.Results[0].Token
