@@ -15,7 +15,7 @@ type Totals struct {
 	Rejected   uint64 `json:"rejected"`
 	MaxWait    uint32 `json:"max_wait_ms"`
 
-	// The results of watched runs, which are no grants.
+	// The results of watched runs, which have no grant.
 	WatchedSucceeded uint64 `json:"watched_succeeded,omitempty"`
 	WatchedFailed    uint64 `json:"watched_failed,omitempty"`
 }

@@ -130,7 +130,7 @@ func (c *conn) send(o *Operation) <-chan struct{} {
 	return decided
 }
 
-// sendReport sends the report of a watched run, and returns the channel for its answer. It is no part of the history.
+// sendReport sends the report of a watched run, and returns the channel for its answer. The history leaves it out.
 func (c *conn) sendReport(key string, x *wire.Fields) <-chan service.Answer {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -31,7 +31,7 @@ func watched(key string, token uint64, ending lock.Ending, end time.Duration) *s
 	return e
 }
 
-// releasePlain releases a lock that is no job.
+// releasePlain releases a lock without a job record.
 func releasePlain(s *Store, key string, token uint64, output string) {
 	s.Released(&service.ReleaseEvent{Key: key, Current: true, End: service.End{Token: token}, Output: output}, "")
 }

@@ -15,7 +15,7 @@ type runCounts [lock.Interrupted + 1]uint64
 
 func (c *runCounts) send(ch chan<- prometheus.Metric, to sendFunc, prefix string) {
 	for ending := lock.Succeeded; ending <= lock.Interrupted; ending++ {
-		if ending != lock.Missed { // that is no run
+		if ending != lock.Missed { // a missed period has no run
 			to(ch, float64(c[ending]), prefix, ending.String())
 		}
 	}

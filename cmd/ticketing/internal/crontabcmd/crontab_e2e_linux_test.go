@@ -41,7 +41,8 @@ func newCronHome(t *testing.T) *cronHome {
 	}
 	t.Cleanup(func() { testenv.RemoveWithSenders(dir) })
 	h := &cronHome{t, dir}
-	h.sh(`mkdir -m 755 bin cron.d; mkdir -m 1777 tmp; chmod 777 .; ln "$0" bin/ticketing || cp "$0" bin/ticketing; chmod 755 bin/ticketing`, clitest.Binary)
+	h.sh(`mkdir -m 755 bin cron.d; mkdir -m 1777 tmp; chmod 777 .; `+
+		`ln "$0" bin/ticketing || cp "$0" bin/ticketing; chmod 755 bin/ticketing`, clitest.Binary)
 	return h
 }
 

@@ -113,7 +113,8 @@ func TestAnOperatorStopsWatchedRunsThatOverlap(t *testing.T) {
 	dir := t.TempDir()
 	start := func(name string) *testcluster.Process {
 		script := "trap 'sleep 0.3; touch " + filepath.Join(dir, name) + "; echo cleaned up; exit 1' TERM; echo ready; while :; do sleep 0.1; done"
-		p := testcluster.Run(t, clitest.Command(c.Env(), "run", "report", "--watch-only", "--lease=20s", "--keep-output", "--", "sh", "-c", script))
+		cmd := clitest.Command(c.Env(), "run", "report", "--watch-only", "--lease=20s", "--keep-output", "--", "sh", "-c", script)
+		p := testcluster.Run(t, cmd)
 		p.AwaitStdout("ready")
 		return p
 	}
@@ -122,7 +123,8 @@ func TestAnOperatorStopsWatchedRunsThatOverlap(t *testing.T) {
 
 	wantPrinted(t, operate("locks", "stop", "report"), exitcode.Refused, "2 runs of", "--token")
 	stop := operate("locks", "stop", "report", "--client", fmt.Sprintf("[%d]", first.PID()), "--pause", "2h", "--reason", "it hangs", "--wait", "1m")
-	wantPrinted(t, stop, exitcode.OK, "up to a minute", "the work has ended", "held no lock", "the job is paused until", "it still runs", "other runs are in progress")
+	wantPrinted(t, stop, exitcode.OK, "up to a minute", "the work has ended", "held no lock",
+		"the job is paused until", "it still runs", "other runs are in progress")
 	if _, err := os.Stat(filepath.Join(dir, "first")); err != nil {
 		t.Errorf("the command returned before the work had ended: %v", err)
 	}

@@ -99,7 +99,8 @@ func silence(hides func(*jobView, *simulation) bool) func(*jobView, *simulation)
 
 var mistakes = []mistake{
 	{name: "waiters are ignored", job: "once per hour", fault: "needless", ofWaiters: func(w *jobs.Leader) { w.Waiting = nil }},
-	{name: "a new leader doesn't wait for clients", job: "once per hour", fault: "needless", ofWaiters: func(w *jobs.Leader) { w.Since = time.Time{} }},
+	{name: "a new leader doesn't wait for clients", job: "once per hour", fault: "needless",
+		ofWaiters: func(w *jobs.Leader) { w.Since = time.Time{} }},
 	{name: "somebody always waits", job: "daily", fault: "silent", ofWaiters: func(w *jobs.Leader) { w.Waiting = map[string]bool{"a": true} }},
 	{name: "each bad state pages", job: "hourly", fault: "needless", ofJob: func(j *jobView, _ *simulation) {
 		j.Verdict.Problem = j.Problem
@@ -109,8 +110,10 @@ var mistakes = []mistake{
 	{name: "late jobs don't page", job: "daily", fault: "silent", ofJob: silence(func(j *jobView, _ *simulation) bool {
 		return j.Verdict.Problem == jobs.Late
 	})},
-	{name: "slow runs don't page", job: "hourly", fault: "silent", ofJob: silence(func(j *jobView, _ *simulation) bool { return j.Verdict.Slow })},
-	{name: "no pause pages", job: "weekly", fault: "silent", ofJob: silence(func(j *jobView, _ *simulation) bool { return j.Verdict.Skipped })},
+	{name: "slow runs don't page", job: "hourly", fault: "silent",
+		ofJob: silence(func(j *jobView, _ *simulation) bool { return j.Verdict.Slow })},
+	{name: "no pause pages", job: "weekly", fault: "silent",
+		ofJob: silence(func(j *jobView, _ *simulation) bool { return j.Verdict.Skipped })},
 	{name: "a takeover hides each crash", job: "service", fault: "silent", ofJob: silence(func(j *jobView, s *simulation) bool {
 		return j.InProgress() || len(s.queue) > 0
 	})},
