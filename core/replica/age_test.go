@@ -21,7 +21,7 @@ func TestAgeIncludesTheWaitOfAnyFounder(t *testing.T) {
 		m.startFounders(t)
 		time.Sleep(GracePeriod)
 		wantAge(t, m.leader(t), GracePeriod, time.Since(began))
-		time.Sleep(time.Second)
+		time.Sleep((followerRounds + 1) * askPause) // a follower may learn it only when it next asks
 		for _, n := range m.nodes {
 			wantAge(t, n, GracePeriod, time.Since(began))
 		}
