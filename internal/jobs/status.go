@@ -15,6 +15,12 @@ type Status struct {
 	Problem State
 	Slow    bool
 	Verdict Verdict
+	// Incident is the open one, or nil. It alone says whether a pager has the job.
+	Incident *Incident
+
+	Site
+	Prefix string        // of its namespace
+	Heard  time.Duration // the Unix time at which a request, a result or a declaration last arrived
 
 	// These leave out what a late result may yet correct.
 
@@ -30,7 +36,7 @@ func (s *Status) Alerting() bool { return s.Problem != "" || s.Slow }
 
 // Evaluate returns the status of a job. For the same record and leader, that holds until now.Until.
 func Evaluate(j *lock.Job, leader *Leader, now *Clock) Status {
-	s := Status{Job: j}
+	s := Status{Job: j, Site: SiteOf(j)}
 	j = withStalledTicks(j, now)
 	missing := &results{j, leader, now}
 	s.State = stateOf(j, now)

@@ -1,0 +1,131 @@
+package jobs
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Trouble is a group with its jobs: what a pager has as one incident.
+type Trouble struct {
+	Group
+	Jobs     []*Status // by key; each has an open incident
+	Machines []string  // of these jobs, by name
+	// Of is the number of machines that watch the line, or for SilentMachines, that have a watched job in the namespace.
+	// It counts only within the list that Troubles got.
+	Of int
+}
+
+// Troubles returns the groups of the open incidents in a list of jobs, the latest page first.
+func Troubles(list []*Status) []*Trouble {
+	byID := map[string]*Trouble{}
+	var all []*Trouble
+	for _, s := range list {
+		if s.Incident == nil {
+			continue
+		}
+		t := byID[s.Incident.Group.ID]
+		if t == nil {
+			t = &Trouble{Group: s.Incident.Group}
+			byID[t.ID], all = t, append(all, t)
+		}
+		t.Jobs = append(t.Jobs, s)
+		if s.Machine != "" {
+			t.Machines = append(t.Machines, s.Machine)
+		}
+	}
+
+	for _, t := range all {
+		slices.SortFunc(t.Jobs, func(a, b *Status) int { return cmp.Compare(a.Key, b.Key) })
+		slices.Sort(t.Machines)
+		t.Machines = slices.Compact(t.Machines)
+	}
+	countMachines(all, list)
+	slices.SortFunc(all, func(a, b *Trouble) int { return cmp.Or(cmp.Compare(b.Paged, a.Paged), cmp.Compare(a.ID, b.ID)) })
+	return all
+}
+
+// countMachines sets the Of of each trouble.
+func countMachines(troubles []*Trouble, list []*Status) {
+	type line struct{ prefix, name string } // without a name, it stands for all lines
+	machines := map[line]map[string]bool{}
+	for _, t := range troubles {
+		if t.Kind != OneJob && t.Kind != SilentMachine {
+			machines[line{t.Prefix, t.Name}] = map[string]bool{}
+		}
+	}
+	if len(machines) == 0 {
+		return
+	}
+
+	for _, s := range list {
+		if s.Machine == "" || s.Retired {
+			continue
+		}
+		for _, set := range []map[string]bool{machines[line{s.Prefix, s.Line}], machines[line{s.Prefix, ""}]} {
+			if set != nil {
+				set[s.Machine] = true
+			}
+		}
+	}
+	for _, t := range troubles {
+		if t.Kind != OneJob && t.Kind != SilentMachine {
+			t.Of = max(len(t.Machines), len(machines[line{t.Prefix, t.Name}]))
+		}
+	}
+}
+
+// StillSilent counts the machines from which nothing has arrived since they fell silent.
+func (t *Trouble) StillSilent(list []*Status) int {
+	heard := map[string]time.Duration{}
+	for _, s := range t.Jobs {
+		heard[s.Machine] = max(heard[s.Machine], s.Incident.Heard)
+	}
+	for _, s := range list {
+		last, isSilent := heard[s.Machine]
+		if isSilent && s.Prefix == t.Prefix && s.Heard > last {
+			delete(heard, s.Machine)
+		}
+	}
+	return len(heard)
+}
+
+// Headline names the cause in one line, which begins with a lowercase word or a name. list has all jobs.
+func (t *Trouble) Headline(list []*Status) string {
+	switch t.Kind {
+	case FailingLine:
+		return fmt.Sprintf("%q %s on %d of %d machines", t.Name, t.verb(), len(t.Machines), t.Of)
+	case LateLine:
+		return fmt.Sprintf("%q is late on %d of %d machines", t.Name, len(t.Machines), t.Of)
+	case SilentMachine:
+		if t.StillSilent(list) == 0 {
+			return fmt.Sprintf("machine %s was silent: %s not succeeded since", t.Name, counted(len(t.Jobs), "job has", "jobs have"))
+		}
+		return fmt.Sprintf("machine %s is silent: %s late", t.Name, counted(len(t.Jobs), "job is", "jobs are"))
+	case SilentMachines:
+		silent := t.StillSilent(list)
+		if silent == 0 {
+			machines := counted(len(t.Machines), "machine was", "machines were")
+			return fmt.Sprintf("%s silent: %s not succeeded since", machines, counted(len(t.Jobs), "job has", "jobs have"))
+		}
+		return fmt.Sprintf("%d of %d machines are silent: %s late", silent, t.Of, counted(len(t.Jobs), "job is", "jobs are"))
+	}
+	return fmt.Sprintf("job %q is %s", t.Jobs[0].Key, t.Jobs[0].Incident.State.Words())
+}
+
+// verb says what a FailingLine does.
+func (t *Trouble) verb() string {
+	isOther := func(s *Status) bool { return s.Incident.State != Slow }
+	if slices.ContainsFunc(t.Jobs, isOther) {
+		return "fails"
+	}
+	return "is slow"
+}
+
+func counted(n int, one, many string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return fmt.Sprintf("%d %s", n, many)
+}
