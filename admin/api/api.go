@@ -20,6 +20,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/share"
 	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
@@ -128,6 +129,8 @@ type Config struct {
 	ConfigFile string
 	// WebhookError returns the error of the last post, or joins a WebhookFailure for each failing receiver. It may be nil.
 	WebhookError func() error
+	// Receivers returns the webhook's receivers, and whether it has a heartbeat URL. It may be nil.
+	Receivers func() (list []config.Receiver, heartbeat bool)
 	// Notified returns what a receiver of the webhook knows, or nil unless its version is greater than after. It may be nil.
 	Notified func(receiver string, after int64) json.RawMessage
 	// Appliance is nil on other machines.

@@ -141,6 +141,7 @@ type Overview struct {
 	Jobs         jobs.Counts    `json:"jobs,omitempty"`
 	Team         *Team          `json:"team,omitempty"`
 	Attention    *attention     `json:"attention,omitempty"`
+	Notifies     string         `json:"notifies,omitempty"` // who learns of problems, in one line
 }
 
 // MarshalJSON leaves out the figures and lists of a node that is out of service. They would be zero and empty.
@@ -177,6 +178,7 @@ func (a *API) overview(w http.ResponseWriter, r *http.Request) error {
 	st := a.Node.State()
 	f.Health, f.Upgrade = a.health(&f.Stats, members), upgradeOf(&st, members)
 	a.addFailedWebhook(&f.Health)
+	a.addReceivers(&f)
 	a.addLostGrants(&f.Health)
 	a.addTokensAhead(&f.Health)
 	all := a.jobStatuses()

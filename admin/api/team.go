@@ -144,6 +144,7 @@ type Team struct {
 	Contended []table.Form `json:"contended,omitempty"`
 	Standbys  []table.Form `json:"standbys,omitempty"`
 	Attention *attention   `json:"attention,omitempty"`
+	Notifies  string       `json:"notifies,omitempty"` // who learns of the problems of its jobs, in one line
 }
 
 // teamOf returns nil for a user who manages nothing. In an outage, it returns only the namespaces.

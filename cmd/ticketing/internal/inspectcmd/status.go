@@ -202,6 +202,9 @@ func printNumbers(b *strings.Builder, o *api.Overview) {
 	if len(o.Jobs) > 0 {
 		fmt.Fprintf(t, "jobs\t%s; see \"ticketing jobs\"\n", view.JobCountsText(o.Jobs))
 	}
+	if o.Notifies != "" {
+		fmt.Fprintf(t, "notifies\t%s\n", cli.Printable(o.Notifies))
+	}
 	for _, l := range o.Limits {
 		state := "accepting"
 		if l.Rejecting {

@@ -3,6 +3,7 @@ import { useMemo } from '../../vendor/hooks.mjs';
 import { html, Key, KeyState, TimeLeft, Title } from '../ui.js';
 import { Attention } from '../attention.js';
 import { Chart } from '../chart.js';
+import { Explain } from '../explain.js';
 import { count, duration } from '../format.js';
 import { Outage } from '../health.js';
 import { JobsCard } from '../jobs.js';
@@ -22,7 +23,14 @@ const listRows = 8;
 export function Overview() {
   useNoFeed();
   return html`<${Title} title="Overview" question="Problems, waiters and load" />
-    <${Attention} /><${Upgrade} /><${Present} /><${Charts} />`;
+    <${Attention} /><${Notifies} /><${Upgrade} /><${Present} /><${Charts} />`;
+}
+
+/** Says who learns of a problem without looking at this page. */
+function Notifies() {
+  const text = (chosenTeam() ?? overview.value?.data)?.notifies;
+  if (!text) return null;
+  return html`<p class="notifies muted">Notifies ${text}. <${Explain} topic="notifications" /></p>`;
 }
 
 /** All cards show the same response, so that they are consistent. */

@@ -147,7 +147,7 @@ func (c *console) build(i *Instance) {
 		Audit:      c.audit, Settings: func() []api.Setting { return settingsOf(i.config.Load()) }, Ready: i.node.Ready,
 		Finalize: n.Finalize, Waive: n.WaiveGracePeriod, Generator: i.Generator, Update: i.Update, Appliance: i.Appliance,
 		Version: i.fullVersion(), Attend: c.access.Attend, Logger: i.Logger, ConfigFile: i.File,
-		WebhookError: i.notifier.LastError, Notified: i.notifier.Ledger,
+		WebhookError: i.notifier.LastError, Notified: i.notifier.Ledger, Receivers: i.receivers,
 		Bundles: i.Files, Operator: forward.Operator, RemovedMembers: n.RemovedMembers, Disagreement: i.disagreement,
 	}
 	if ring := i.telemetry.Traces(); ring != nil {

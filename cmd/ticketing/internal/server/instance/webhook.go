@@ -45,6 +45,15 @@ func (i *Instance) configureWebhook(cfg *config.Config, targets config.Targets) 
 	i.notifier.Configure(webhook.Settings{Targets: targets, Origin: webhook.OriginOf(&running), Prefixes: prefixesOf(cfg)})
 }
 
+// receivers is api.Config.Receivers.
+func (i *Instance) receivers() (list []config.Receiver, heartbeat bool) {
+	targets := i.notifier.Targets()
+	for _, t := range targets.Receivers {
+		list = append(list, t.Receiver)
+	}
+	return list, targets.HeartbeatURL != ""
+}
+
 // keepLinkedRuns must precede the loading of the runs, which evicts older ones.
 func (i *Instance) keepLinkedRuns() {
 	targets, _ := i.Node.WebhookTargets() // startWebhook reports the error

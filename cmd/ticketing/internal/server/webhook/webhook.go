@@ -75,6 +75,15 @@ type Notifier struct {
 // Configure sets or replaces the settings. Call it before Run.
 func (n *Notifier) Configure(s Settings) { n.settings.Store(&s) }
 
+// Targets returns those of the current settings, or none before Configure.
+func (n *Notifier) Targets() config.Targets {
+	settings := n.settings.Load()
+	if settings == nil {
+		return config.Targets{}
+	}
+	return settings.Targets
+}
+
 // Run posts until the context ends.
 func (n *Notifier) Run(ctx context.Context, c Config) {
 	n.fallbackID = randomClusterID()
