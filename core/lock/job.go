@@ -211,7 +211,8 @@ type Job struct {
 	// Retired means that its last declaration was withdrawn, and that nothing has started it since.
 	Retired bool
 	Drifted Drifted
-	// Longest is the duration of its longest success since the last reset.
+	// Longest is the duration of its longest success since the last reset. From FleetLevel on, a slow one doesn't raise it,
+	// and a reset sets it to the longest recent one.
 	Longest time.Duration
 
 	// wasLocked is false below FleetLevel. See neverLocked.

@@ -93,6 +93,9 @@ func (m *Machine) recordEnd(j *Job, run Run) {
 	if run.Ending != 0 {
 		m.outcome.Runs = append(m.outcome.Runs, RunEnd{j.Key, run, len(m.outcome.Results)})
 	}
+	if m.level >= FleetLevel {
+		j.learnDuration(&run)
+	}
 	if m.level >= ScheduleLevel {
 		j.noteEnd(run)
 	}
@@ -122,7 +125,7 @@ func (m *Machine) recordSuccess(j *Job, run Run) {
 	if run.follows(&j.LastSuccess) {
 		j.LastSuccess = run
 	}
-	if m.level >= WatchLevel {
+	if m.level == WatchLevel { // a slow success counts too
 		j.Longest = max(j.Longest, run.End-run.Start)
 	}
 	repeats := run.Watch != 0 && j.isDone(&run, run.earliest()) // with the lock, it would have been skipped
@@ -215,6 +218,9 @@ func (m *Machine) reset(c *Command) Status {
 		j.Drifted, j.Longest = Drifted{}, 0
 		if c.Kind == KindClear {
 			j.eraseFuture(c.Wall, &c.Options.Plan)
+		}
+		if m.level >= FleetLevel { // the slow ones of the recent successes count from now on
+			j.Longest = j.UsualDuration()
 		}
 		m.putJob(j)
 	}

@@ -52,7 +52,7 @@ func slowAdvice(j *lock.Job) []Step {
 	if run.Watch != 0 {
 		stop = Step{"If the run hangs, stop it:", fmt.Sprintf("ticketing locks stop KEY --token %d", run.Token)}
 	}
-	return []Step{stop, {Text: "If runs may take this long, give the run command a longer --warn-after."}}
+	return []Step{stop, {Text: SlowHint}}
 }
 
 func stateAdvice(j *lock.Job, state State, now time.Time) []Step {
@@ -124,6 +124,7 @@ func lateAdvice(j *lock.Job, now time.Time) []Step {
 func failingAdvice(j *lock.Job, failure lock.Run, now time.Time) []Step {
 	finished := func(r lock.Run) bool { return r.Ending == lock.Finished }
 	neverReports := !j.HasReported() && slices.ContainsFunc(j.Runs, finished)
+	runsForDays := isService(j) && j.WarnAfter > crashWindow // other jobs may only lack their first success
 	switch {
 	case !j.NeedsSuccess():
 		return []Step{{Text: "The next run that releases its lock ends this state."}}
@@ -132,6 +133,10 @@ func failingAdvice(j *lock.Job, failure lock.Run, now time.Time) []Step {
 			{Text: "Runs that report no outcome don't end this state."},
 			{"Check that the work was done, then remove the record between two runs:", "ticketing jobs forget KEY"},
 		}
+	case runsForDays && j.InProgress():
+		return []Step{{Text: "This state ends once the run has worked for 5 minutes, or longer after repeated crashes."}}
+	case runsForDays:
+		return []Step{{Text: "No copy is running. Start it again."}, ifRetired}
 	case failure.PeriodEnd == 0 || j.InProgress():
 		return []Step{endsWithSuccess}
 	}

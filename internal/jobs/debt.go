@@ -52,6 +52,9 @@ func debtsOf(j *lock.Job, now *Clock) []debt {
 	}
 	list = append(list, unaskedDebts(j, &success, now)...)
 	slices.SortStableFunc(list, func(a, b debt) int { return cmp.Compare(a.Start, b.Start) })
+	if isService(j) {
+		return serviceDebts(j, list, now)
+	}
 	return list
 }
 

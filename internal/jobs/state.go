@@ -71,7 +71,7 @@ func stateOf(j *lock.Job, now *Clock) State {
 		return Overdue
 	case isLate(j, now):
 		return Late
-	case failed(ran.Ending):
+	case failed(ran.Ending) && !serviceIsUp(j, now):
 		return Failing
 	case missed.Ending != 0:
 		return Missed

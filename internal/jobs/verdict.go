@@ -50,7 +50,7 @@ func judge(j *lock.Job, state State, missing *results) Verdict {
 		job: j, now: now, waits: missing.leader.Waiting[j.Key], slow: v.Slow, crashes: keepsCrashing(debts),
 		tolerance: tolerance{j.AlertAfter, forgiven, missing},
 	}
-	if isSteadyService(j, debts, now) || len(debts) > 0 && isTolerated(j, s.tolerance, now) {
+	if len(debts) > 0 && isTolerated(j, s.tolerance, now) {
 		debts = nil
 	}
 	due := s.due(debts)

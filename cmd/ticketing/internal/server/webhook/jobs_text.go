@@ -50,7 +50,7 @@ func jobEvent(kind string, record *jobView, now time.Time) event {
 	switch kind {
 	case kindSlow:
 		linked, e.State = jobs.RunOf(jobs.OldestRun(record.Job), now), string(jobs.Slow)
-		text = " is slow: " + jobs.SlowReason(record.Job, now) + whereAndWhen(linked)
+		text = " is slow: " + jobs.SlowReason(record.Job, now) + whereAndWhen(linked) + "\n" + jobs.SlowHint
 	case kindOverdue:
 		text = overdueText(record, &j)
 		linked = jobs.RunOf(cmp.Or(slowRun(record), record.Verdict.Last), now)
@@ -146,7 +146,7 @@ func closingText(kind string, j *jobs.Job) string {
 		return fmt.Sprintf(" is %s, which its --alert-after tolerates", j.State)
 	case j.LastRun == nil || j.LastRun.Outcome != jobs.OutcomeRunning:
 		return " has recovered: " + runText(j.LastRun)
-	case j.State == jobs.Failing || j.LastSuccess == nil:
+	case j.LastSuccess == nil, j.LastFailure != nil && j.LastFailure.End.After(j.LastSuccess.End): // a service
 		worked := time.Duration(j.LastRun.Duration) * time.Millisecond
 		return " has recovered: its run has worked for " + duration.Measured(worked) + whereAndWhen(j.LastRun)
 	}

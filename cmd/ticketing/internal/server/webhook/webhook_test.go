@@ -95,6 +95,9 @@ func TestARetryThatHangsIsAProblemOfItsOwn(t *testing.T) {
 		w.want(time.Minute, `job "a": failed`)
 		w.edit("a").Running = w.newRun()
 		m := w.want(aWhile, `job "a" is slow: still running for 5m`)[0]
+		if !strings.Contains(m.Text, "--warn-after") {
+			t.Errorf("the message suggests no --warn-after: %s", m.Text)
+		}
 		if e := m.Events[0]; e.Kind != kindSlow || !strings.HasSuffix(e.URL, "#/run?key=a&token=3") {
 			w.t.Errorf("got %+v", e)
 		}
