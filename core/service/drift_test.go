@@ -244,7 +244,9 @@ func TestATryBehindTheLastRunRaisesNoAlertUntilThatIsSlow(t *testing.T) {
 			w.pass(time.Minute)
 		}
 		overlap(jobs.Running)
-		if setback := jobs.Evaluate(w.s.Job("k"), &jobs.Leader{}, jobs.At(time.Now())).Setback; setback.Ending != 0 {
+		status, _ := jobs.Evaluate(w.s.Job("k"), jobs.Memory{}, &jobs.Leader{}, jobs.At(time.Now()))
+		setback := status.Setback
+		if setback.Ending != 0 {
 			t.Errorf("got %+v", setback)
 		}
 	})

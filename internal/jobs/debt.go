@@ -99,8 +99,13 @@ func succeededElsewhere(j *lock.Job, r *lock.Run) bool {
 }
 
 // failureDue returns when no further machine can be expected to start for the period of a failed run.
+// None takes over the job of one machine, but those with the same line may fail too, and the page should count them.
 func failureDue(j *lock.Job, r *lock.Run) time.Duration {
-	if r.PlanID == 0 {
+	site := SiteOf(j)
+	switch {
+	case site.Machine != "" && site.Line != j.Key:
+		return r.End + startDelay
+	case r.PlanID == 0:
 		return r.End
 	}
 	return max(r.End, min(r.For+j.Plan.LateAfter, r.For+maxRetryWait, r.PeriodEnd))

@@ -26,7 +26,10 @@ func on(d time.Duration, e lock.Ending) lock.Run {
 	return r
 }
 
-func statusAt(j *lock.Job, now time.Time) *Status { return new(Evaluate(j, &Leader{}, At(now))) }
+func statusAt(j *lock.Job, now time.Time) *Status {
+	s, _ := Evaluate(j, Memory{}, &Leader{}, At(now))
+	return &s
+}
 
 func daily(runs ...lock.Run) *lock.Job {
 	j := &lock.Job{Key: "report", Period: day, Zone: "Europe/London +00:00/+01:00", Created: day}

@@ -17,63 +17,53 @@ func InPause(j *lock.Job, tick time.Duration) bool {
 
 func duringPause(j *lock.Job, t time.Duration) bool { return j.Pause.Since < t && t <= j.Pause.Until }
 
-// afterPause removes the debts that a planned pause explains, if the next tick follows soon. It reports whether it has.
-//
-// Those are the skipped periods, the run that an operator has stopped, and watched runs during the pause. Earlier debts
-// stay only if they have had no time for their incident: an operator who pauses a failing job knows about the failure.
-func afterPause(j *lock.Job, debts []debt) (rest []debt, forgiven bool) {
-	skipped := func(d debt) bool {
-		return d.Paused || d.Watch != 0 && d.PeriodEnd != 0 && duringPause(j, d.Start) && duringPause(j, d.End)
+// firstPause returns the next Note.Paused of a job.
+func firstPause(j *lock.Job, noted time.Duration) time.Duration {
+	satisfied := j.Satisfied()
+	switch {
+	case j.Pause.Until <= satisfied:
+		return noted
+	case satisfied <= noted && noted < j.Pause.Since:
+		return noted
 	}
-	var last lock.Run
+	return j.Pause.Since
+}
+
+// withPausesSince returns the record in which the pauses without a success between them are one. It doesn't change j.
+func withPausesSince(j *lock.Job, first time.Duration) *lock.Job {
+	if first < j.Satisfied() || first >= j.Pause.Since {
+		return j
+	}
+	joined := new(*j)
+	joined.Pause.Since = first
+	return joined
+}
+
+// afterPause removes the debts that a planned pause explains, if it has skipped a period and the next tick follows soon.
+// It reports whether it has. known is that of the job's Note.
+//
+// Those are the skipped periods, the run that an operator has stopped, and the debts of an incident that a pause has closed:
+// an operator who pauses a job that has paged knows why. A watched run that has failed since is news.
+func afterPause(j *lock.Job, debts []debt, known time.Duration) (rest []debt, forgiven bool) {
+	var skipped lock.Run
 	for _, d := range debts {
-		if skipped(d) {
-			last = d.Run
+		if d.Paused {
+			skipped = d.Run
 		}
 	}
-	if last.Start == 0 || nextAfterPause(j, &last)-j.Pause.Until > nextTickSoon {
+	if skipped.Start == 0 || nextAfterPause(j, &skipped)-j.Pause.Until > nextTickSoon {
 		return debts, false
 	}
 
-	since, until := j.Pause.Since, j.Pause.Until
-	if last.PeriodEnd <= since { // an earlier pause has skipped it, and the record no longer has its times
-		since, until = last.Start, last.Start
-	}
-	wasOpen := hadIncidentAt(j, debts, since)
 	for _, d := range debts {
-		isKnown := wasOpen || d.Stopped.At != 0 || wasDueAt(j, &d, debts, since)
-		isExplained := skipped(d) || isKnown && max(d.Start, d.End) <= until
+		hasPaged := d.Start <= known && (d.Watch == 0 || d.End <= known)
+		isKnown := hasPaged || d.Stopped.At != 0
+		isExplained := d.Paused || isKnown && max(d.Start, d.End) <= j.Pause.Until
 		if !isExplained {
 			rest = append(rest, d)
 		}
 	}
 	return rest, true
-}
-
-// hadIncidentAt reports whether the job certainly had an open incident at a Unix time. An earlier pause has closed
-// those before it, and a tick without a request or a watched run may have been in such a pause.
-func hadIncidentAt(j *lock.Job, debts []debt, t time.Duration) bool {
-	periods := map[time.Duration]bool{}
-	for _, d := range debts {
-		switch {
-		case d.Start > t:
-		case d.Paused || d.state == Late || d.Watch != 0:
-			clear(periods)
-		case wasDueAt(j, &d, debts, t):
-			periods[d.PeriodEnd] = true
-		}
-	}
-	return len(periods) >= max(1, int(j.AlertAfter))
-}
-
-// wasDueAt reports whether somebody had to act for one of the debts by a Unix time.
-func wasDueAt(j *lock.Job, d *debt, debts []debt, t time.Duration) bool {
-	wasSlow := d.cause(j) == Slow && d.Start+WarnAfter(j)+startDelay < t
-	periodEnded := d.PeriodEnd != 0 && max(d.due, d.PeriodEnd)+startDelay < t
-	isRecent := func(other debt) bool { return other.PeriodEnd == d.PeriodEnd && other.due+startDelay >= t }
-	isRetry := func(r lock.Run) bool { return r.PeriodEnd == d.PeriodEnd && r.Start <= t }
-	wasRetried := slices.ContainsFunc(debts, isRecent) || slices.ContainsFunc(j.Current(), isRetry)
-	return wasSlow || periodEnded || !wasRetried
 }
 
 // nextAfterPause returns the Unix time at which the first period after the job's last pause begins.

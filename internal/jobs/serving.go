@@ -16,6 +16,8 @@ type Leader struct {
 	Waiting map[string]bool // the keys of the jobs with a run that waits, and whose period has not ended
 	Since   time.Time       // when it began to serve
 	Outages []lock.Outage   // those of the history, oldest first
+	// Follows means that this node doesn't serve. Its records may be old, so its board changes no incident.
+	Follows bool
 }
 
 // outages are times without a serving node, by their ends. They don't overlap.

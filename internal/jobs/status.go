@@ -21,6 +21,8 @@ type Status struct {
 	Site
 	Prefix string        // of its namespace
 	Heard  time.Duration // the Unix time at which a request, a result or a declaration last arrived
+	// Missing is the Unix time at which something should have arrived for a watched job, or 0.
+	Missing time.Duration
 
 	// These leave out what a late result may yet correct.
 
@@ -30,21 +32,30 @@ type Status struct {
 	Gap time.Duration
 }
 
-// Alerting reports whether the job needs attention, as the health and the lists show it. The Verdict says whether that is
-// worth a page.
+// Alerting reports whether the job needs attention, as the health and the lists show it. Only its Incident says whether
+// that is worth a page.
 func (s *Status) Alerting() bool { return s.Problem != "" || s.Slow }
 
-// Evaluate returns the status of a job. For the same record and leader, that holds until now.Until.
-func Evaluate(j *lock.Job, leader *Leader, now *Clock) Status {
-	s := Status{Job: j, Site: SiteOf(j)}
+// Evaluate returns the status of a job, and its next memory. For the same record, memory and leader, they hold until now.Until.
+// It leaves Prefix to the caller, and the group of a new incident to Regroup.
+func Evaluate(j *lock.Job, m Memory, leader *Leader, now *Clock) (Status, Memory) {
+	s := Status{Job: j, Site: SiteOf(j), Heard: lastHeard(j)}
 	j = withStalledTicks(j, now)
 	missing := &results{j, leader, now}
 	s.State = stateOf(j, now)
 	s.Problem, s.Slow = problems(j, s.State, now)
-	s.Verdict = judge(j, s.State, missing)
+	s.Missing = missingSince(j, s.State, now)
+	s.Setback, s.Gap = missing.lastSetback(), missing.lastUnasked()
+
+	m.Paused = firstPause(j, m.Paused)
+	s.Verdict = judge(withPausesSince(j, m.Paused), s.State, missing, &m)
 	if s.Verdict.MustAct() && leader.clientsReturn(j, now) {
 		s.Verdict = Verdict{Undecided: true}
 	}
-	s.Setback, s.Gap = missing.lastSetback(), missing.lastUnasked()
-	return s
+	m.Last = nextIncident(&m, &s, now)
+	if m.Last != nil && m.Last.EndedBy == ByPause {
+		m.Known = m.Last.End
+	}
+	s.Incident = m.Open()
+	return s, m
 }

@@ -8,6 +8,26 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
+const (
+	// excuseTime is the longest period of a job whose failure waits for the next run, and how long that may take to succeed.
+	excuseTime = 2 * time.Minute
+	// excusePause is the shortest time between two such failures.
+	excusePause = time.Hour
+)
+
+// excuses reports whether the debts are one failed period of a frequent job, whose next run may still succeed in time.
+func (s *situation) excuses(debts []debt, m *Memory) bool {
+	last := &debts[len(debts)-1]
+	isOther := func(d debt) bool { return d.state != Failing || d.PeriodEnd != last.PeriodEnd }
+	isFrequent := last.PeriodEnd != 0 && cmp.Or(last.Period, last.PeriodEnd-last.For) <= excuseTime
+	isSingle := !slices.ContainsFunc(debts, isOther) && m.Open() == nil && !s.slow
+	hasExcuse := m.Excused == last.PeriodEnd || (last.PeriodEnd-m.Excused).Abs() >= excusePause
+	if !isFrequent || !isSingle || !hasExcuse || s.job.AlertAfter != 0 {
+		return false
+	}
+	return !s.now.Reached(max(last.End+excuseTime, last.PeriodEnd+startDelay))
+}
+
 // tolerance says how many bad periods in a row raise no alert.
 type tolerance struct {
 	below    uint32   // such as the job's AlertAfter

@@ -7,7 +7,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// Verdict says whether somebody must act for a job. It is the one rule for pagers, chats and the alerts in Prometheus.
+// Verdict says whether somebody must act for a job. Its incident follows from it.
 //
 // It has three values: somebody must act, that is undecided, or all is well. Only the first opens an incident, and
 // only the last closes one. So a retry, a late start or a new leader never resolves an incident.
@@ -18,6 +18,10 @@ type Verdict struct {
 	Slow bool
 	// Cause is the state with which the trouble began, or "" if nobody must act. It stays while its effects add up.
 	Cause State
+	// Since is the Unix time of the first run or period for which somebody must act, or 0.
+	Since time.Duration
+	// Unheard means that somebody must act only because ticks and results have not arrived.
+	Unheard bool
 	// Undecided means that a result is still to come. It is false if there is a Problem.
 	Undecided bool
 
@@ -31,8 +35,8 @@ type Verdict struct {
 // MustAct reports whether the job needs an incident.
 func (v *Verdict) MustAct() bool { return v.Problem != "" || v.Slow }
 
-// judge decides whether somebody must act for a record that has its stalled ticks.
-func judge(j *lock.Job, state State, missing *results) Verdict {
+// judge decides whether somebody must act for a record that has its stalled ticks. It notes an excuse in the memory.
+func judge(j *lock.Job, state State, missing *results, m *Memory) Verdict {
 	switch {
 	case state == Impossible:
 		return Verdict{Problem: Impossible, Cause: Impossible}
@@ -41,7 +45,7 @@ func judge(j *lock.Job, state State, missing *results) Verdict {
 	}
 
 	now := missing.now
-	debts, forgiven := afterPause(j, debtsOf(j, now))
+	debts, forgiven := afterPause(j, debtsOf(j, now), m.Known)
 	hasAwaitedDebt := slices.ContainsFunc(debts, missing.awaitsDebt)
 	debts = slices.DeleteFunc(debts, missing.awaitsDebt)
 	looksSlow := isSlow(j, now)
@@ -54,6 +58,9 @@ func judge(j *lock.Job, state State, missing *results) Verdict {
 		debts = nil
 	}
 	due := s.due(debts)
+	if len(due) > 0 && s.excuses(debts, m) {
+		m.Excused, due = due[0].PeriodEnd, nil
+	}
 
 	// The pause has made the job overdue, so its next run decides.
 	awaitsNextRun := forgiven && (j.InProgress() || !now.Reached(j.Pause.Until+nextTickSoon))
@@ -67,11 +74,12 @@ func judge(j *lock.Job, state State, missing *results) Verdict {
 	case inConflict(j, now):
 		v.Problem = Conflict
 	default:
-		v.Undecided = len(debts) > 0 || hasAwaitedDebt || looksSlow != v.Slow || state == Overdue || awaitsLateResult(j, now)
+		v.Undecided = len(debts) > 0 || hasAwaitedDebt || looksSlow != v.Slow || state == Overdue || awaitsLateRun(j, m.Open(), now)
 	}
 
 	if v.MustAct() {
 		v.Cause = causeOf(j, &v, debts, due)
+		v.Since, v.Unheard = sinceOf(j, &v, debts), isUnheard(j, &v, debts)
 		v.Last, v.Earlier = lastEntries(due)
 		v.Skipped = len(due) > 0 && due[len(due)-1].Paused
 	}
@@ -121,14 +129,14 @@ func (s *situation) isDue(d *debt) bool {
 // lastEnd returns when a run last ended, or 0.
 func lastEnd(j *lock.Job) time.Duration { return max(j.LastSuccess.End, j.LastFailure.End) }
 
-// awaitsLateResult reports whether a job without debts may have had an incident that only a success should close.
-// A request removes the state Late from the record, and a start removes the state Missed.
-func awaitsLateResult(j *lock.Job, now *Clock) bool {
-	if !j.InProgress() {
-		return slices.ContainsFunc(j.Runs, func(r lock.Run) bool { return pending(&r, now) })
+// awaitsLateRun reports whether a job without debts has an incident that only the end of a run may close. A request removes
+// the state Late from the record, and a start removes the state Missed. open may be nil.
+func awaitsLateRun(j *lock.Job, open *Incident, now *Clock) bool {
+	lacksRun := open != nil && (open.State == Late || open.State == Missed) && j.Satisfied() <= open.Start
+	if !lacksRun {
+		return false
 	}
-	firstAfterPause := j.Pause.Until > j.LastSuccess.End && j.Period != 0
-	return firstAfterPause || slices.ContainsFunc(j.Current(), func(r lock.Run) bool { return startedLate(j, &r) })
+	return j.InProgress() || slices.ContainsFunc(j.Runs, func(r lock.Run) bool { return pending(&r, now) })
 }
 
 // startedLate reports whether a run began after its job was late or missed, and has not only waited for the last success.
@@ -153,6 +161,25 @@ func causeOf(j *lock.Job, v *Verdict, debts, due []debt) State {
 		return Overdue
 	}
 	return cause
+}
+
+// sinceOf returns the Since of a verdict with a Problem or a slow run.
+func sinceOf(j *lock.Job, v *Verdict, debts []debt) time.Duration {
+	switch {
+	case len(debts) > 0 && v.Slow:
+		return min(debts[0].Start, OldestRun(j).Start)
+	case len(debts) > 0:
+		return debts[0].Start
+	case v.Slow:
+		return OldestRun(j).Start
+	}
+	return 0
+}
+
+// isUnheard returns the Unheard of a verdict with a Problem or a slow run.
+func isUnheard(j *lock.Job, v *Verdict, debts []debt) bool {
+	wasReported := func(d debt) bool { return d.state != Late && d.Ending != lock.Lost && d.Ending != lock.Finished }
+	return j.OnlyWatched && !v.Slow && v.Problem != Conflict && !slices.ContainsFunc(debts, wasReported)
 }
 
 // lastEntries returns the Last and Earlier of a verdict.

@@ -1,4 +1,5 @@
-// Package board keeps the status of all jobs current for the webhook, the metrics and the admin API. Start at Board.Look.
+// Package board keeps the status of all jobs current for the webhook, the metrics and the admin API. It is the one owner of
+// their incidents. Start at Board.Look.
 //
 // It evaluates a job only if its record has changed, if the leader knows something new about it, or if the time has come
 // at which the last evaluation ends (see jobs.Clock). So an idle server reads no records.
@@ -12,6 +13,8 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/jobs/incidents"
+	"github.com/ticketing-io/ticketing/internal/scope"
 )
 
 const (
@@ -29,6 +32,9 @@ const (
 type Source struct {
 	Leader  func() jobs.Leader
 	Changes func(lock.JobMark) lock.JobChanges
+	// These may be nil, for no namespaces and for a store of the board's own.
+	Prefixes  func() []string
+	Incidents *incidents.Store
 }
 
 // Board has the status of each job. It is safe for concurrent use, and does its work in the calls of its readers.
@@ -41,19 +47,25 @@ type Board struct {
 	cache
 }
 
-// cache is what a board knows as of its last look. The zero value knows nothing.
+// cache is what a board knows as of its last look. With only a store, it knows nothing.
 //
-// Invariant: for the time from looked to its until, each row's status is what jobs.Evaluate returns for its record and leader.
-// No until is before due.
+// Invariant: for the time from looked to its until, each row's status is what jobs.Evaluate returns for its record, memory and
+// leader, with the group from jobs.Regroup. No until is before due. The store has the incident of each status.
 type cache struct {
-	mark   lock.JobMark
-	leader jobs.Leader
-	looked time.Duration // Unix time, like all others
+	store    *incidents.Store
+	prefixes []string
+	mark     lock.JobMark
+	leader   jobs.Leader
+	looked   time.Duration // Unix time, like all others
 
 	rows  []row          // the oldest job first
-	index map[string]int // of rows, by key
+	index map[string]int // of rows, by label
 	due   time.Duration
 	list  []*jobs.Status // those of the rows; nil if it is outdated
+
+	regroupAt      time.Duration
+	needsTidy      bool
+	mayHaveOrphans bool // the store may have an open incident without a row
 
 	sweeps  int
 	sweepAt time.Duration
@@ -68,11 +80,19 @@ type row struct {
 }
 
 // New returns a board that reads nothing before its first look.
-func New(source Source) *Board { return &Board{source: source, now: time.Now} }
+func New(source Source) *Board {
+	if source.Incidents == nil {
+		source.Incidents = incidents.New()
+	}
+	if source.Prefixes == nil {
+		source.Prefixes = func() []string { return nil }
+	}
+	return &Board{source: source, now: time.Now, cache: cache{store: source.Incidents}}
+}
 
-// Of returns the status of some records now, like the first look at a board.
+// Of returns the status of some records now, like the first look at a board without a past.
 func Of(records []*lock.Job, leader jobs.Leader) []*jobs.Status {
-	var c cache
+	c := cache{store: incidents.New()}
 	return c.update(leader, lock.JobChanges{All: true, Records: records}, time.Now())
 }
 
@@ -88,22 +108,32 @@ func (b *Board) Look() []*jobs.Status {
 
 	leader := b.source.Leader() // first, so that a waiter that gets its grant in between is in both
 	changes := b.source.Changes(b.mark)
+	b.followPrefixes(b.source.Prefixes())
 	return b.update(leader, changes, b.now())
 }
 
 func (b *Board) forget() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.cache = cache{}
+	b.cache = cache{store: b.store}
 }
 
 func (c *cache) update(leader jobs.Leader, changes lock.JobChanges, now time.Time) []*jobs.Status {
 	c.followRecords(changes)
 	c.followLeader(leader, now)
 	c.followClock(time.Duration(now.UnixNano()))
+	c.followStore()
 	if c.due <= c.looked {
 		c.evaluate(now)
 	}
+	if !c.leader.Follows {
+		c.tidy()
+		c.regroup(now)
+	}
+	return c.statuses()
+}
+
+func (c *cache) statuses() []*jobs.Status {
 	if c.list == nil {
 		c.list = make([]*jobs.Status, len(c.rows))
 		for i := range c.rows {
@@ -124,6 +154,7 @@ func (c *cache) expireAll() {
 
 func (c *cache) followRecords(changes lock.JobChanges) {
 	c.mark = changes.Mark
+	c.mayHaveOrphans = c.mayHaveOrphans || changes.All || len(changes.Removed) > 0
 	needsOrder := false
 	if changes.All {
 		for i := range c.rows {
@@ -132,7 +163,7 @@ func (c *cache) followRecords(changes lock.JobChanges) {
 		needsOrder = len(c.rows) > 0
 	}
 	for _, key := range changes.Removed {
-		i, known := c.index[key]
+		i, known := c.index[jobs.Label(key)]
 		if known {
 			c.rows[i].record, needsOrder = nil, true
 		}
@@ -148,13 +179,13 @@ func (c *cache) followRecords(changes lock.JobChanges) {
 
 // put stores a record, and reports whether it keeps its place in the order.
 func (c *cache) put(j *lock.Job) (keepsPlace bool) {
-	i, known := c.index[j.Key]
+	i, known := c.index[jobs.Label(j.Key)]
 	if !known {
 		if c.index == nil {
 			c.index = map[string]int{}
 		}
 		i = len(c.rows)
-		c.rows, c.index[j.Key] = append(c.rows, row{}), i
+		c.rows, c.index[jobs.Label(j.Key)] = append(c.rows, row{}), i
 	}
 	r := &c.rows[i]
 	r.record = j
@@ -172,9 +203,16 @@ func (c *cache) order() {
 	})
 	clear(c.index)
 	for i := range c.rows {
-		c.index[c.rows[i].record.Key] = i
+		c.index[jobs.Label(c.rows[i].record.Key)] = i
 	}
 	c.list = nil
+}
+
+func (c *cache) followPrefixes(next []string) {
+	if !slices.Equal(next, c.prefixes) {
+		c.prefixes = next
+		c.expireAll()
+	}
 }
 
 func (c *cache) followLeader(next jobs.Leader, now time.Time) {
@@ -185,13 +223,13 @@ func (c *cache) followLeader(next jobs.Leader, now time.Time) {
 	if isSameTerm {
 		next.Since = c.leader.Since
 	}
-	if !isSameTerm || !slices.Equal(next.Outages, c.leader.Outages) {
+	if !isSameTerm || next.Follows != c.leader.Follows || !slices.Equal(next.Outages, c.leader.Outages) {
 		c.expireAll()
 	}
 
 	for _, waiting := range []map[string]bool{c.leader.Waiting, next.Waiting} {
 		for key := range waiting {
-			i, known := c.index[key]
+			i, known := c.index[jobs.Label(key)]
 			if known && c.leader.Waiting[key] != next.Waiting[key] {
 				c.expire(i)
 			}
@@ -204,7 +242,7 @@ func (c *cache) followLeader(next jobs.Leader, now time.Time) {
 func (c *cache) followClock(now time.Duration) {
 	if now < c.looked {
 		c.expireAll()
-		c.sweepAt = now
+		c.sweepAt, c.regroupAt = now, 0
 	}
 	c.looked = now
 	if now < c.sweepAt {
@@ -212,6 +250,9 @@ func (c *cache) followClock(now time.Duration) {
 	}
 	for i := c.sweeps % sweepParts; i < len(c.rows); i += sweepParts {
 		c.expire(i)
+	}
+	if c.sweeps%sweepParts == 0 {
+		c.needsTidy = true
 	}
 	c.sweeps, c.sweepAt = c.sweeps+1, now+sweepPause
 }
@@ -222,16 +263,32 @@ func (c *cache) evaluate(now time.Time) {
 	for i := range c.rows {
 		r := &c.rows[i]
 		if r.until <= c.looked {
-			clock := jobs.At(now)
-			status := jobs.Evaluate(r.record, &c.leader, clock)
-			r.until = clock.Until()
-			c.evaluations++
-			if r.status == nil || *r.status != status {
-				r.status, c.list = new(status), nil
-			}
+			c.renew(r, now)
 		}
 		c.due = min(c.due, r.until)
 	}
+}
+
+func (c *cache) renew(r *row, now time.Time) {
+	label, clock := jobs.Label(r.record.Key), jobs.At(now)
+	memory := c.store.Memory(label)
+	status, next := jobs.Evaluate(r.record, memory, &c.leader, clock)
+	status.Prefix, _ = scope.NamespaceOf(c.prefixes, r.record.Key)
+	r.until = clock.Until()
+	c.evaluations++
+	if c.leader.Follows {
+		status.Incident = memory.Open()
+	} else {
+		c.remember(label, memory, next)
+	}
+	if r.status != nil && *r.status == status {
+		return
+	}
+
+	if mattersToGroups(r.status) || mattersToGroups(&status) {
+		c.regroupAt = 0
+	}
+	r.status, c.list = &status, nil
 }
 
 // Changed returns the jobs of a list whose status is not in an earlier one. It returns false if a job has left its place,
@@ -254,6 +311,3 @@ func Changed(earlier, list []*jobs.Status) (changed []*jobs.Status, ok bool) {
 	}
 	return append(changed, list[len(earlier):]...), true
 }
-
-// Past returns the incidents of a key.
-func (b *Board) Past(key string) jobs.Past { return jobs.Past{} }

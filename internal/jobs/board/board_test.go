@@ -210,7 +210,7 @@ func TestABoardAlwaysEqualsAFreshEvaluation(t *testing.T) {
 			}
 
 			got := s.Look()
-			var fresh cache
+			fresh := cache{store: s.store}
 			want := fresh.update(s.facts, lock.JobChanges{All: true, Records: s.table.Jobs()}, s.time())
 			if len(got) != len(want) {
 				t.Fatalf("seed %d, step %d: got %d jobs, want %d", seed, step, len(got), len(want))
@@ -268,6 +268,8 @@ func (s *server) fill(count int) (all []*job) {
 func TestAnIdleBoardEvaluatesEachJobOnceAnHour(t *testing.T) {
 	s := newServer(t)
 	count := len(s.fill(120))
+	s.Look() // opens the incidents
+	s.wall += time.Second
 	first, before := s.Look(), s.evaluations
 	if bad := jobs.Count(first).Bad(); bad != count/2 {
 		t.Fatalf("%d of %d jobs are in a bad state", bad, count)

@@ -21,6 +21,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/internal/facts"
 	"github.com/ticketing-io/ticketing/internal/jobs/board"
+	"github.com/ticketing-io/ticketing/internal/jobs/incidents"
 	"github.com/ticketing-io/ticketing/internal/kept"
 	"github.com/ticketing-io/ticketing/internal/runs"
 	"github.com/ticketing-io/ticketing/telemetry"
@@ -80,6 +81,8 @@ type Instance struct {
 	telemetry *telemetry.Telemetry
 	history   *history.Store
 	jobs      *board.Board
+	stopBoard func()
+	incidents *incidents.Store
 	runs      *runs.Store
 	profile   profiler
 	files     []*kept.File // of the history and the tables; none without a data directory
@@ -103,6 +106,7 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 	}
 	past := history.New(c.Node.Admin.HistoryMemory << 20)
 	i := &Instance{Config: c, telemetry: t, history: past, events: events.New(past.Add), runs: runs.New(c.Node.Admin.OutputMemory << 20)}
+	i.incidents = incidents.New()
 	i.config.Store(&c.Node)
 	signs := &node.Signs{EarlierLife: c.EarlierLife, HasServed: c.HasServed, Serving: c.Serving}
 	options := node.Options{Logger: c.Logger, Level: c.Level, Signs: signs}
@@ -131,7 +135,7 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 // watch starts the node's telemetry and console.
 func (i *Instance) watch(ctx context.Context) error {
 	n := i.node
-	i.jobs = newBoard(n.Service(), i.history)
+	i.startBoard()
 	sources := metrics.Sources{
 		Service: n.ServiceStats, LongestHeld: n.Service().LongestHeld, Server: n.ServerStats, Ready: n.Ready, Jobs: i.jobMetrics,
 		Namespaces:   n.Service().Namespaces,
@@ -205,6 +209,7 @@ func (i *Instance) SetReloadFailed(failed bool) { i.node.SetReloadFailed(failed)
 func (i *Instance) Close(ctx context.Context) error {
 	i.stopCatchUp()
 	i.notifier.stop()
+	i.stopBoard()
 	err := i.node.Close(ctx)
 	i.stopWatching(ctx)
 	return err

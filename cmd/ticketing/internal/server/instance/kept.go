@@ -7,6 +7,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/admin/share"
 	"github.com/ticketing-io/ticketing/internal/contention"
+	"github.com/ticketing-io/ticketing/internal/jobs/incidents"
 	"github.com/ticketing-io/ticketing/internal/kept"
 	"github.com/ticketing-io/ticketing/internal/runs"
 )
@@ -22,6 +23,7 @@ func (i *Instance) tables() []keptTable {
 	return []keptTable{
 		{kept.Spec{Name: "runs", Format: runs.Format, Limit: 2 * i.Node.Admin.OutputMemory << 20}, i.runs},
 		{kept.Spec{Name: "profile", Format: contention.Format, Limit: 3 * contention.MaxMemory}, &i.profile.store},
+		{kept.Spec{Name: "incidents", Format: incidents.Format, Limit: incidents.MaxFile}, i.incidents},
 	}
 }
 

@@ -231,7 +231,8 @@ func (s *simulation) look() {
 	s.view.now = s.time()
 	withoutOutages := *record // this leader commits no lock.Beat, so each quiet time looks like one
 	withoutOutages.Outages = nil
-	j := s.view.ofJob(new(jobs.Evaluate(&withoutOutages, &waiters, jobs.At(s.view.now))))
+	status, _ := jobs.Evaluate(&withoutOutages, jobs.Memory{}, &waiters, jobs.At(s.view.now))
+	j := s.view.ofJob(&status)
 	j.Job = record
 	if s.mistake != nil && s.mistake.ofJob != nil {
 		s.mistake.ofJob(j, s)
