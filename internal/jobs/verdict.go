@@ -74,7 +74,8 @@ func judge(j *lock.Job, state State, missing *results, m *Memory) Verdict {
 	case inConflict(j, now):
 		v.Problem = Conflict
 	default:
-		v.Undecided = len(debts) > 0 || hasAwaitedDebt || looksSlow != v.Slow || state == Overdue || awaitsLateRun(j, m.Open(), now)
+		isLateRun := !v.Slow && awaitsLateRun(j, m.Open(), now)
+		v.Undecided = len(debts) > 0 || hasAwaitedDebt || looksSlow != v.Slow || state == Overdue || isLateRun
 	}
 
 	if v.MustAct() {

@@ -64,6 +64,7 @@ type simulation struct {
 	truth
 	random *rand.Rand
 	agenda agenda
+	memory jobs.Memory
 	now    time.Duration
 	mood   mood
 
@@ -231,7 +232,8 @@ func (s *simulation) look() {
 	s.view.now = s.time()
 	withoutOutages := *record // this leader commits no lock.Beat, so each quiet time looks like one
 	withoutOutages.Outages = nil
-	status, _ := jobs.Evaluate(&withoutOutages, jobs.Memory{}, &waiters, jobs.At(s.view.now))
+	status, memory := jobs.Evaluate(&withoutOutages, s.memory, &waiters, jobs.At(s.view.now))
+	s.memory = memory
 	j := s.view.ofJob(&status)
 	j.Job = record
 	if s.mistake != nil && s.mistake.ofJob != nil {

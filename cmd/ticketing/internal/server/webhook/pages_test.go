@@ -105,7 +105,7 @@ func TestAFailurePagesOnceNoOtherMachineIsExpected(t *testing.T) {
 	}{
 		"after --late-after":    {"@hourly", time.Hour, 7 * time.Minute, 7 * time.Minute},
 		"after an hour of it":   {"@daily", day, 6 * time.Hour, time.Hour},
-		"when the period ends":  {"* * * * *", time.Minute, 5 * time.Minute, time.Minute},
+		"when the period ends":  {"*/3 * * * *", 3 * time.Minute, 5 * time.Minute, 3 * time.Minute},
 		"at once with a period": {"", day, 0, time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
