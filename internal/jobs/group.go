@@ -125,6 +125,8 @@ func (g *grouping) placeUnheard(m *member) {
 	h, old := g.hearings[m.machineID()], m.Incident
 	belongs := h.explains(m.Status) || m.isSilenced()
 	switch {
+	case m.isSilenced() && old.Heard >= h.last:
+		m.origin, m.heard = originOf(old), old.Heard
 	case belongs && h.known != nil:
 		m.origin, m.heard, m.joined = originOf(h.known), h.known.Heard, h.known.Joined
 	case belongs && h.missing >= silentJobs:

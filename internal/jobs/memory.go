@@ -55,14 +55,16 @@ func nextIncident(m *Memory, s *Status, now *Clock) *Incident {
 	return updated(open, s).Closed(closureOf(open, s), now.Read())
 }
 
+// isAboutWork reports whether a success is what ends an incident.
+func (i *Incident) isAboutWork() bool { return i.State != Conflict && i.State != Impossible }
+
 func closureOf(open *Incident, s *Status) Closure {
-	isAboutWork := open.State != Conflict && open.State != Impossible
 	switch {
 	case s.State == Paused:
 		return ByPause
 	case s.Retired:
 		return ByRemoval
-	case isAboutWork && s.LastSuccess.End >= open.Since:
+	case open.isAboutWork() && s.LastSuccess.End >= open.Since:
 		return BySuccess
 	}
 	return ByChange
