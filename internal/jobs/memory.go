@@ -33,7 +33,7 @@ func (m *Memory) Open() *Incident {
 // Closed returns a copy of an open incident that has ended at a Unix time.
 func (i *Incident) Closed(by Closure, at time.Duration) *Incident {
 	closed := *i
-	closed.End, closed.EndedBy = max(at, i.Start), by
+	closed.End, closed.EndedBy = max(at, i.Start, 1), by
 	return &closed
 }
 

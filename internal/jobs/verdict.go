@@ -133,7 +133,8 @@ func lastEnd(j *lock.Job) time.Duration { return max(j.LastSuccess.End, j.LastFa
 // awaitsLateRun reports whether a job without debts has an incident that only the end of a run may close. A request removes
 // the state Late from the record, and a start removes the state Missed. open may be nil.
 func awaitsLateRun(j *lock.Job, open *Incident, now *Clock) bool {
-	lacksRun := open != nil && open.isAboutWork() && periodLength(j) != 0 && j.Satisfied() <= open.Start
+	hasPeriods := j.Period != 0 || j.Plan.ID != 0 // a service never succeeds
+	lacksRun := open != nil && open.isAboutWork() && hasPeriods && j.Satisfied() <= open.Start
 	if !lacksRun {
 		return false
 	}
