@@ -43,6 +43,10 @@ type Notice struct {
 	// WithoutKeys is the same notice for a reader who must not see the names of keys. Each notice that
 	// names a key or a prefix must have it: a support archive relies on that.
 	WithoutKeys *Notice `json:"without_keys,omitempty"`
+	// Node is the ID of another member whose health the notice describes. Away means that an ordinary restart causes
+	// the notice too. Only the server's own webhook reads them.
+	Node string `json:"-"`
+	Away bool   `json:"-"`
 }
 
 // hiddenKey replaces a key or prefix in Notice.WithoutKeys.
@@ -187,7 +191,9 @@ func healthOf(s *Stats, members []Member, gracePeriod time.Duration) Health {
 					"Replace it: ticketing generate add-node BUNDLE --id NEW --host HOST --replace " + m.ID +
 					". Without a bundle, remove it, then add a node with a new ID."
 			}
-			h.add(StateDegraded, memberTopic(m.Health), hint, "%s", memberProblem(&m))
+			n := Notice{Message: memberProblem(&m), Hint: hint, Topic: memberTopic(m.Health), Node: m.ID}
+			n.Away = mayBeRestarting(&m) && !isEmptyVoter
+			h.addNotice(StateDegraded, n)
 		}
 		if m.Health == Healthy && !m.Votes() {
 			h.add(StateDegraded, explain.NodeDown, "Make it a voter: ticketing members promote "+m.ID,
@@ -203,6 +209,11 @@ func healthOf(s *Stats, members []Member, gracePeriod time.Duration) Health {
 			"%d of %d voters are healthy: if one more fails, no locks are granted", healthy, voters)
 	}
 	return h
+}
+
+// mayBeRestarting reports whether a member's health is one that it passes through in a restart.
+func mayBeRestarting(m *Member) bool {
+	return m.Starting || slices.Contains([]string{Draining, Unreachable, NotJoined, Behind}, m.Health)
 }
 
 // notReady returns why a node can't serve clients, and a hint.

@@ -116,3 +116,16 @@ func TestACutDegradesTheHealthOnlyIfTheMajorityDependsOnOneNode(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheStatesOfARestartAreMarkedAsAway(t *testing.T) {
+	for m, want := range map[*Member]bool{
+		{Health: Draining}: true, {Health: Unreachable}: true, {Health: OutOfService, Starting: true}: true, {Health: Behind}: true,
+		{Health: OutOfService}: false, {Health: Diverged}: false, {Health: NotJoined, Empty: true}: false,
+	} {
+		m.ID, m.Role = "b", RoleVoter
+		got := healthOf(&Stats{Node: nodeForm{ID: "a", Ready: true}}, []Member{*m}, 0).Problems[0]
+		if got.Node != "b" || got.Away != want {
+			t.Errorf("%+v: got %+v", *m, got)
+		}
+	}
+}

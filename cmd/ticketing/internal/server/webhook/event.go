@@ -37,13 +37,14 @@ const (
 	topicHealth   topic = "TicketingDegraded"
 	topicDeadlock topic = "TicketingDeadlock"
 	topicOutage   topic = "TicketingNoLeader"
+	topicReceiver topic = "TicketingReceiverFailing"
 	topicTest     topic = "TicketingTest"
 )
 
 // subject identifies a problem. A job, for example, has one problem of topicJob at most, whose state can change.
 type subject struct {
 	Topic topic  `json:"topic"`
-	Name  string `json:"name,omitempty"` // the label of a job, the ID of an outage or a node, or the hash of a notice
+	Name  string `json:"name,omitempty"` // the label of a job, the ID of an outage or a node, a receiver's name, or the hash of a notice
 }
 
 func (s subject) String() string { return string(s.Topic) + " " + s.Name }

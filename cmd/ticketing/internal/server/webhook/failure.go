@@ -11,16 +11,18 @@ import (
 
 // failure is a request that has failed. It implements api.WebhookFailure.
 type failure struct {
-	name, format string // of the receiver
-	answer       Answer
-	err          error
+	config.Receiver
+	answer Answer
+	err    error
+	// onlyReports means that nothing waits for the receiver but reports about other receivers.
+	onlyReports bool
 }
 
 func (f *failure) Error() string {
-	if f.name == config.HeartbeatName {
-		return f.name + ": " + f.err.Error()
+	if f.Name == config.HeartbeatName {
+		return f.Name + ": " + f.err.Error()
 	}
-	return "receiver " + f.name + ": " + f.err.Error()
+	return "receiver " + f.Name + ": " + f.err.Error()
 }
 
 // Answer returns the start of what the receiver has answered.
@@ -28,18 +30,18 @@ func (f *failure) Answer() string { return shorten(f.answer.Body, maxShownAnswer
 
 // Advice says what to do.
 func (f *failure) Advice() string {
-	return f.answer.Advice(f.format) + " To test it: ticketing webhook test " + f.name
+	return f.answer.Advice(f.Format) + " To test it: ticketing webhook test " + f.Name
 }
 
 // lastFailure holds the result of the last request to a URL: nil after a success.
 type lastFailure struct{ atomic.Pointer[failure] }
 
-func (l *lastFailure) set(t config.Target, answer Answer, err error) {
-	if err == nil {
+func (l *lastFailure) set(f failure) {
+	if f.err == nil {
 		l.Store(nil)
 		return
 	}
-	l.Store(&failure{t.Name, t.Format, answer, err})
+	l.Store(&f)
 }
 
 // LastError joins an api.WebhookFailure for each receiver whose last request has failed, and for the heartbeat. It contains

@@ -86,6 +86,14 @@ func (e *event) severity() string {
 	return "warning"
 }
 
+// pagerDutySeverity is higher for a job, because a service that takes its urgency from the severity escalates no warning.
+func (e *event) pagerDutySeverity() string {
+	if e.Subject.isJob() {
+		return "error"
+	}
+	return e.severity()
+}
+
 // summary returns the first line of the text, in at most limit bytes.
 func (e *event) summary(limit int) string {
 	first, _, _ := strings.Cut(e.Text, "\n")

@@ -39,7 +39,7 @@ func encodePagerDuty(b batch, t config.Target, o Origin) ([]byte, bool) {
 		details["undelivered"] = b.Undelivered
 	}
 	payload := object{
-		"summary": e.summary(maxSummary), "source": o.Source, "severity": e.severity(), "timestamp": e.Time,
+		"summary": e.summary(maxSummary), "source": o.Source, "severity": e.pagerDutySeverity(), "timestamp": e.Time,
 		"class": e.Kind, "custom_details": details,
 	}
 	if e.Subject.isJob() {

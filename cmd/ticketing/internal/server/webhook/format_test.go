@@ -57,7 +57,7 @@ func TestPagerDutyHasOneIncidentForEachLastingProblem(t *testing.T) {
 		w.run("passed", lock.Failed)
 		w.run("passed", lock.Succeeded)
 		w.run("a", lock.Failed).Overdue, w.jobs["a"].Created = time.Hour, unix(time.Now())
-		open.want(w, time.Minute, `warning: job "a": failed`)
+		open.want(w, time.Minute, `error: job "a": failed`)
 		if len(w.requests) != 1 {
 			w.t.Errorf("got %q", w.requests)
 		}

@@ -15,7 +15,7 @@ import (
 const (
 	// settleTime is for a chat, and for a deadlock.
 	settleTime = time.Second
-	// pageTime is for a pager and the other problems of health, so that a restart of a node wakes nobody.
+	// pageTime is for a pager and the other problems of health that have no excuse (restarts.go).
 	pageTime = time.Minute
 	// reliefTime is for the end of a pager's problem. A new leader needs that long to learn about all of them.
 	reliefTime = 10 * time.Second
@@ -41,17 +41,25 @@ func hasLasted(since, now time.Time, atLeast time.Duration) bool {
 	return now.Sub(since) >= atLeast-pollInterval/2
 }
 
-// ofHealth reports the whole health to a chat when it changes.
+// ofHealth reports the settled health to a chat when it changes.
+//
+// A new leader excuses a node that has been dead for long. That must not look like its return, so the chat hears
+// neither "healthy" while a notice is excused, nor anything while it knows the whole health.
 func (f *finder) ofHealth() {
-	d, h, s := f.differences, f.view.health, subject{Topic: topicHealth}
-	hints, lines := []string{h.State}, []string{"health: " + h.State}
+	d, h, s := f.differences, f.view.settled, subject{Topic: topicHealth}
+	lines := []string{"health: " + h.State}
 	for _, n := range slices.Concat(h.Problems, h.Warnings) {
-		hints = append(hints, n.Hint) // a message can have figures that change all the time
 		lines = append(lines, noticeText(n))
 	}
-	identity := shortHash(strings.Join(hints, "\n"))
-	isFirst := f.Health == ""
-	if !isFirst && !d.lasted(s, identity != f.Health, f.view.now, settleTime) {
+	identity, whole := identityOf(h), identityOf(f.view.health)
+	onlySeemsWell := len(lines) == 1 && identity != whole
+	differs := identity != f.Health && whole != f.Health && !onlySeemsWell
+	isFirst, wait := f.Health == "", settleTime
+	if isFirst {
+		wait = 0
+	}
+	isDue := d.lasted(s, differs, f.view.now, wait)
+	if !isDue {
 		return
 	}
 
@@ -67,25 +75,33 @@ func (f *finder) ofHealth() {
 	delete(d, s)
 }
 
+// identityOf leaves out the messages, which can have figures that change all the time.
+func identityOf(h api.Health) string {
+	hints := []string{h.State}
+	for _, n := range slices.Concat(h.Problems, h.Warnings) {
+		hints = append(hints, n.Hint)
+	}
+	return shortHash(strings.Join(hints, "\n"))
+}
+
 // ofNotices reports each problem of health to a pager by itself, so that a lasting one doesn't hide a deadlock.
+// Only the settled health opens an incident, and only the whole health closes one.
 func (f *finder) ofNotices() {
 	d, h, now := f.differences, f.view.health, f.view.now
-	current := notices(h)
-	for s, text := range current {
-		wait := pageTime
-		if s.Topic == topicDeadlock {
-			wait = settleTime
-		}
+	current, settled := causesOf(h), causesOf(f.view.settled)
+	for s := range current {
+		c, isSettled := settled[s]
 		open := f.Open[s.String()]
-		if d.lasted(s, open == nil || open.Stale, now, wait) {
-			f.reportHealth(s, opens, event{State: h.State, Text: text})
+		isUnknown := open == nil || open.Stale
+		if d.lasted(s, isSettled && isUnknown, now, c.wait) {
+			f.reportHealth(s, opens, event{State: h.State, Text: c.text})
 		}
 	}
 
 	ended := map[subject]bool{}
 	for _, p := range f.openHealth() {
 		s := p.Last.Subject
-		if !s.isNotice() || current[s] != "" {
+		if !s.isNotice() || current[s].text != "" {
 			continue
 		}
 		ended[s] = true
@@ -94,28 +110,51 @@ func (f *finder) ofNotices() {
 			delete(d, s)
 		}
 	}
-	maps.DeleteFunc(d, func(s subject, _ time.Time) bool { return s.isNotice() && current[s] == "" && !ended[s] })
+	maps.DeleteFunc(d, func(s subject, _ time.Time) bool { return s.isNotice() && current[s].text == "" && !ended[s] })
 }
 
 // closeHealth closes the problems of health for a receiver that has been limited to namespaces since.
 func (f *finder) closeHealth() {
 	for _, p := range f.openHealth() {
-		f.reportHealth(p.Last.Subject, closes, event{State: p.Last.State, Text: "this receiver no longer gets changes of health"})
+		if p.Last.Subject.Topic != topicReceiver {
+			f.reportHealth(p.Last.Subject, closes, event{State: p.Last.State, Text: "this receiver no longer gets changes of health"})
+		}
 	}
 }
 
-// notices returns the texts of the problems and warnings. Those with the same hint are one problem.
-func notices(h api.Health) map[subject]string {
-	texts := map[subject]string{}
-	firstDeadlock := len(h.Problems) - len(h.Deadlocks)
+// healthCause is one problem of health for a pager.
+type healthCause struct {
+	text string
+	wait time.Duration // before it pages
+}
+
+// causesOf groups the problems and warnings. Those about one node are one cause, and so are others with the same hint.
+func causesOf(h api.Health) map[subject]healthCause {
+	causes := map[subject]healthCause{}
+	add := func(s subject, n api.Notice, wait time.Duration) {
+		causes[s] = healthCause{strings.TrimPrefix(causes[s].text+"\n"+noticeText(n), "\n"), wait}
+	}
+	firstDeadlock, firstNode := len(h.Problems)-len(h.Deadlocks), slices.IndexFunc(h.Problems, isOfNode)
 	for i, n := range slices.Concat(h.Problems, h.Warnings) {
-		s := subject{topicHealth, shortHash(n.Hint)}
-		if i >= firstDeadlock && i < len(h.Problems) {
+		cause, isDeadlock := n, i >= firstDeadlock && i < len(h.Problems)
+		if isOfQuorum(n) && firstNode >= 0 {
+			cause = h.Problems[firstNode]
+		}
+
+		s, wait := subject{topicHealth, shortHash(cause.Hint)}, pageTime
+		if isOfNode(cause) {
+			s.Name = shortHash("node " + cause.Node)
+		}
+		if isDeadlock {
 			s.Topic = topicDeadlock
 		}
-		texts[s] = strings.TrimPrefix(texts[s]+"\n"+noticeText(n), "\n")
+		hasWaited := excuseOf(cause) != excuse{}
+		if isDeadlock || hasWaited {
+			wait = settleTime
+		}
+		add(s, n, wait)
 	}
-	return texts
+	return causes
 }
 
 func noticeText(n api.Notice) string { return n.Message + ". " + n.Hint }

@@ -48,7 +48,7 @@ func (n *Notifier) beat(ctx context.Context, c Config) {
 		if isFirstError {
 			c.Logger.Warn("cannot request the webhook's heartbeat URL; trying again", "error", err)
 		}
-		n.heartbeat.set(target, answer, err)
+		n.heartbeat.set(failure{Receiver: target.Receiver, answer: answer, err: err})
 	}
 }
 

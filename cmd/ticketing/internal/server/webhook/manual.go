@@ -15,7 +15,7 @@ func (e *event) explanation() string {
 	switch {
 	case e.Phase == closes:
 		return ""
-	case e.Subject.Topic == topicTest:
+	case e.Subject.Topic == topicTest, e.Subject.Topic == topicReceiver:
 		return explain.Notifications
 	case e.Subject.Topic == topicDeadlock:
 		return explain.Deadlock

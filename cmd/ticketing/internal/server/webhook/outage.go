@@ -58,8 +58,8 @@ func (l *ledger) reportsOutage(v *view) bool {
 }
 
 // ofMissingLeader reports that this node has no leader, and when it has one again. A single server is its own leader.
-// cluster is the leader's ledger, or the copy of it.
-func (f *finder) ofMissingLeader(cluster *ledger) {
+// cluster is the leader's ledger, or the copy of it. Until a node has had a leader, it is starting, and gets restartTime.
+func (f *finder) ofMissingLeader(cluster *ledger, hadLeader bool) {
 	v, d := f.view, f.differences
 	isJoining := v.state.Role == replica.Waiting && !v.state.Records.LostData // an admin is setting it up
 	lacksLeader := !v.leads && !v.follows() && !isJoining
@@ -70,7 +70,11 @@ func (f *finder) ofMissingLeader(cluster *ledger) {
 
 	switch {
 	case open == nil:
-		isLong := d.lasted(clusterOutage, lacksLeader, v.now, outageTime)
+		wait := restartTime
+		if hadLeader {
+			wait = outageTime
+		}
+		isLong := d.lasted(clusterOutage, lacksLeader, v.now, wait)
 		if isLong {
 			f.reportHealth(clusterOutage, opens, missingLeaderEvent(v, d[clusterOutage]))
 			delete(d, clusterOutage)
@@ -117,7 +121,8 @@ func (f *finder) endMissingLeader(report *event, ended time.Time, cluster *ledge
 }
 
 // ofOutages posts each recorded outage that was long or has ended a job, once its victims are known.
-func (f *finder) ofOutages() {
+// hasReported means that this node's own report of a missing leader is open.
+func (f *finder) ofOutages(hasReported bool) {
 	now := f.view.now
 	isNew, clockWasAhead := f.Outages.Decided == 0, f.Outages.Decided > now.Add(lock.MaxSkew).UnixMicro()
 	if isNew || clockWasAhead { // the outage that has just made this node the leader is not old
@@ -126,7 +131,7 @@ func (f *finder) ofOutages() {
 
 	pending := f.Outages.pending(f.view)
 	if len(pending) > 0 {
-		f.ofOutage(pending[0])
+		f.ofOutage(pending[0], hasReported)
 	}
 
 	// The incident stays for a while after its delivery, because Alertmanager notifies of no alert that ends at once.
@@ -138,7 +143,7 @@ func (f *finder) ofOutages() {
 	}
 }
 
-func (f *finder) ofOutage(o history.Outage) {
+func (f *finder) ofOutage(o history.Outage, hasReported bool) {
 	v, victims := f.view, subject{topicOutage, "victims"}
 	age := v.now.Sub(time.UnixMicro(o.To))
 	mayGrow := age < maxVictimWait && slices.ContainsFunc(v.jobs, func(j *jobs.Status) bool { return v.threatens(o, j.Job) })
@@ -148,12 +153,18 @@ func (f *finder) ofOutage(o history.Outage) {
 	}
 
 	losses := v.lossesOf(o)
-	isLong := time.Duration(o.To-o.From)*time.Microsecond >= outageTime
-	if isLong || slices.ContainsFunc(losses, loss.endedJob) {
-		done := f.postOutage(o, losses)
-		if !done {
-			return
-		}
+	length := time.Duration(o.To-o.From) * time.Microsecond
+	isLong := length >= outageTime
+	isHarmless := length < restartTime && len(losses) == 0
+	done := true
+	switch {
+	case f.pages && isLong && isHarmless && !hasReported:
+		done = f.dismissOutage(o)
+	case isLong || slices.ContainsFunc(losses, loss.endedJob):
+		done = f.postOutage(o, losses)
+	}
+	if !done {
+		return
 	}
 	f.Outages.Decided, f.changed = o.To, true
 	delete(f.differences, victims)
@@ -200,6 +211,16 @@ func (f *finder) postOutage(o history.Outage, losses []loss) bool {
 		f.markReported(losses)
 	}
 	return true
+}
+
+// dismissOutage opens no incident for an outage that is over and has harmed nobody, as after a restart. But another node
+// may have opened one and died since, so a cluster sends the closing event. It reports whether that is done.
+func (f *finder) dismissOutage(o history.Outage) bool {
+	hasEarlierIncident := f.Open[clusterOutage.String()] != nil // which closes by itself
+	if !f.view.state.Clustered || hasEarlierIncident {
+		return true
+	}
+	return f.reportHealth(clusterOutage, closes, outageEvent(f.view, o, nil))
 }
 
 // markReported notes that a chat knows the setbacks that the post of an outage names.

@@ -17,7 +17,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-func TestTheChatIsNotToldToReplaceANodeThatRestarts(t *testing.T) {
+func TestANodeThatRestartsIsNeitherPostedNorDeclaredLost(t *testing.T) {
 	posts := make(chan string, 100)
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body) // await misses an incomplete post
@@ -33,10 +33,6 @@ func TestTheChatIsNotToldToReplaceANodeThatRestarts(t *testing.T) {
 			case <-end:
 				t.Fatalf("no post with %q", text)
 			}
-			t.Log(post)
-			if strings.Contains(post, "no data") || strings.Contains(post, "Replace it") || strings.Contains(post, "reach node") {
-				t.Fatal("the post is wrong")
-			}
 		}
 	}
 	c := testcluster.Start(t, testcluster.Options{TLS: true, Flags: testcluster.SlowTimers})
@@ -45,13 +41,26 @@ func TestTheChatIsNotToldToReplaceANodeThatRestarts(t *testing.T) {
 	}
 	await("health: healthy")
 
-	follower := c.Follower()
+	leader, follower := c.Leader(), c.Follower()
 	follower.Stop()
 	slow := delayOpening(t, filepath.Join(follower.DataDir, "log", "mark"))
 	follower.Start()
-	await("node " + follower.ID + " is starting")
+	testenv.Await(t, "the starting node in the status", func() bool {
+		status := leader.Command("status").Output
+		if strings.Contains(status, "no data") || strings.Contains(status, "Replace it") {
+			t.Fatalf("the node is declared lost:\n%s", status)
+		}
+		return strings.Contains(status, "node "+follower.ID+" is starting")
+	})
+	time.Sleep(settleTime + 2*pollInterval) // any other problem would be posted by now
 	slow.Close()
-	await("health: healthy")
+	follower.AwaitReady()
+	for len(posts) > 0 {
+		post := <-posts
+		if strings.Contains(post, "node "+follower.ID+" is") {
+			t.Errorf("the restart was posted: %s", post)
+		}
+	}
 }
 
 // delayOpening keeps other processes from opening a file for writing until the result is closed, or for 45 s.

@@ -38,6 +38,7 @@ type sender struct {
 	own        journal // of this node's outages
 	cluster    journal // of all else; only the leader changes it
 	leads      bool
+	hadLeader  bool      // since the sender's start
 	nextAt     time.Time // when a chat may get the next batch
 	quietUntil time.Time // the end of the pause that the receiver has asked for
 }
@@ -143,6 +144,7 @@ func (s *sender) followLeadership(ctx context.Context, v *view) {
 		s.adopt(s.fetch(ctx, v.state.Leader, s.cluster.Version))
 	}
 	s.leads = v.leads
+	s.hadLeader = s.hadLeader || v.leads || v.follows()
 }
 
 // find adds the events that are due to the outboxes.
@@ -154,7 +156,7 @@ func (s *sender) find(v *view) {
 	getsHealth := s.target.Namespaces == nil
 	own := finderOf(&s.own)
 	if getsHealth || len(own.Open) > 0 {
-		own.ofMissingLeader(&s.cluster.ledger)
+		own.ofMissingLeader(&s.cluster.ledger, s.hadLeader)
 	}
 	if !s.leads {
 		return
@@ -162,7 +164,7 @@ func (s *sender) find(v *view) {
 
 	f := finderOf(&s.cluster)
 	if getsHealth {
-		f.ofOutages()
+		f.ofOutages(s.own.Open[clusterOutage.String()] != nil)
 	} else {
 		f.forgetOutages()
 	}
@@ -178,6 +180,7 @@ func (s *sender) find(v *view) {
 	if getsHealth && s.format.pages {
 		f.ofRemovedMembers()
 	}
+	f.ofOtherReceivers(s.target)
 }
 
 // sealIfDue starts the next batch.
@@ -213,7 +216,8 @@ func (s *sender) isQuiet() bool { return time.Now().Before(s.quietUntil) }
 // post sends a message, and notes the result.
 func (s *sender) post(ctx context.Context, body []byte) (Answer, error) {
 	answer, err := post(ctx, s.Transport, s.target, body)
-	s.last.set(s.target, answer, err)
+	onlyReports := !s.own.Outbox.hasNews() && !s.cluster.Outbox.hasNews() && s.cluster.Outbox.Sending != nil
+	s.last.set(failure{s.target.Receiver, answer, err, onlyReports})
 	s.quietUntil = time.Now().Add(answer.RetryAfter)
 	return answer, err
 }

@@ -24,6 +24,10 @@ type view struct {
 	jobs    []*jobs.Status // only if it leads
 	causes  *history.Causes
 	key     func(string) service.Key // reads the current state
+
+	// Only a leader has these.
+	settled  api.Health          // without what a restart or an apply still excuses
+	failures map[string]*failure // by receiver
 }
 
 // jobView is a job's status, with what its events need.
