@@ -26,7 +26,7 @@ func firstPause(j *lock.Job, noted time.Duration) time.Duration {
 	case satisfied <= noted && noted < j.Pause.Since:
 		return noted
 	}
-	return j.Pause.Since
+	return max(j.Pause.Since, satisfied)
 }
 
 // withPausesSince returns the record in which the pauses without a success between them are one. It doesn't change j.

@@ -9,6 +9,7 @@ import (
 
 // service is a job with the flag of "Run a standby" in docs/running-jobs.md, and the incidents that its verdicts open.
 type service struct {
+	memory Memory
 	*timeline
 	isOpen    bool
 	incidents int
@@ -32,11 +33,12 @@ func (s *service) pass(d time.Duration) {
 	end := s.now + d
 	for s.now < end {
 		clock := At(time.Unix(0, int64(s.now)))
-		v := Evaluate(s.record(), &Leader{}, clock).Verdict
-		if v.MustAct() && !s.isOpen {
+		var status Status
+		status, s.memory = Evaluate(s.record(), s.memory, &Leader{}, clock)
+		if status.Incident != nil && !s.isOpen {
 			s.incidents++
 		}
-		s.isOpen = v.MustAct() || s.isOpen && v.Undecided
+		s.isOpen = status.Incident != nil
 		s.now = min(end, clock.Until())
 	}
 }

@@ -1,6 +1,7 @@
 package board
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -33,7 +34,7 @@ func newServer(t testing.TB) *server {
 	s.wall = time.Duration(time.Date(2027, 3, 20, 0, 0, 1, 0, time.UTC).UnixNano())
 	s.table.Apply(&lock.Entry{First: 1, Commands: []lock.Command{{Kind: lock.KindLevel, Level: lock.Level}}}, &lock.Outcome{})
 	leader := func() jobs.Leader {
-		return jobs.Leader{Waiting: maps.Clone(s.facts.Waiting), Since: s.facts.Since, Outages: s.facts.Outages}
+		return jobs.Leader{Waiting: maps.Clone(s.facts.Waiting), Since: s.facts.Since, Outages: s.facts.Outages, Follows: s.facts.Follows}
 	}
 	s.Board = New(Source{Leader: leader, Changes: s.table.JobsSince})
 	s.Board.now = s.time
@@ -45,7 +46,7 @@ func (s *server) time() time.Time { return time.Unix(0, int64(s.wall)) }
 
 // job is a line of a crontab. Without a schedule, it has --once-per period, or no periods.
 type job struct {
-	key                        string
+	key, host                  string
 	ticks                      *plan
 	period, lateAfter, overdue time.Duration
 	alerts                     lock.Alerts
@@ -103,7 +104,8 @@ func (s *server) request(kind lock.Kind, j *job, start time.Duration) lock.Comma
 	}
 	s.serial++
 	claim := lock.Claim{1, byte(s.serial), byte(s.serial >> 8), byte(s.serial >> 16)}
-	return lock.Command{Kind: kind, Lease: day, Claim: claim, Holder: lock.Holder{Name: "db-1 job[1]"}, Options: o}
+	holder := lock.Holder{Name: cmp.Or(j.host, "db-1") + " job[1]"}
+	return lock.Command{Kind: kind, Lease: day, Claim: claim, Holder: holder, Options: o}
 }
 
 // start begins a run. A watched one may have begun earlier.
