@@ -60,6 +60,8 @@ var limitRows = map[string]string{
 	"watched runs of a job at a time":                        "lock.MaxWatched",
 	"undelivered results of one user on a machine":           "report.MaxResults, report.maxFileSize",
 	"age of an undelivered result":                           "report.MaxAge",
+	"incidents of a job":                                     "incidents.MaxPerJob, incidents.MaxAge",
+	"incidents of all jobs":                                  "incidents.MaxRows",
 	"machines in a job record":                               "lock.MaxAskers",
 	"declarations in a job record":                           "lock.MaxDeclarations",
 	"reports and declarations that wait for the next commit": "service.maxJobRequests",
