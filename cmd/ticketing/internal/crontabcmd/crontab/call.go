@@ -117,10 +117,31 @@ func (c *call) zone() string {
 	return c.env.machine.Zone
 }
 
+const (
+	// shellOfLine is the shell to which Wrap gives a command. Supercronic sets no SHELL.
+	shellOfLine = `"${SHELL:-/bin/sh}"`
+	// formerShellOfLine is what 0.4.0 wrote instead.
+	formerShellOfLine = `"$SHELL"`
+)
+
+// shell returns the environment of the shell whose -c the call runs, or nil.
+func (c *call) shell() *environment {
+	if len(c.command) < 3 || c.command[1].text != "-c" {
+		return nil
+	}
+	env := c.env
+	if c.command[0].raw != shellOfLine {
+		env = env.with("SHELL", c.command[0].text)
+	}
+	if !env.hasPOSIXShell() {
+		return nil
+	}
+	return env
+}
+
 // script returns what the call runs. It looks into the argument of a shell's -c.
 func (c *call) script() script {
-	hasShell := len(c.command) >= 3 && c.command[1].text == "-c" && c.env.with("SHELL", c.command[0].text).hasPOSIXShell()
-	if !hasShell {
+	if c.shell() == nil {
 		return script{commands: []command{{words: c.command}}}
 	}
 	if c.command[2].isUnknown {
@@ -135,7 +156,10 @@ func (c *call) code(command string) string {
 		return ""
 	}
 	code := command[c.command[0].start:c.command[len(c.command)-1].end]
-	quoted, hasShell := strings.CutPrefix(code, `"$SHELL" -c '`)
+	quoted, hasShell := strings.CutPrefix(code, shellOfLine+" -c '")
+	if !hasShell {
+		quoted, hasShell = strings.CutPrefix(code, formerShellOfLine+" -c '")
+	}
 	if !hasShell {
 		return code
 	}

@@ -27,6 +27,9 @@ func (l *line) note(problem, cure string) *Finding {
 	return &Finding{Line: l.number, Problem: problem, Cure: cure, IsNote: true}
 }
 
+// example returns a line to copy, for the end of a cure.
+func example(text string) string { return "\n    " + text }
+
 func sorted(findings []Finding) []Finding {
 	slices.SortStableFunc(findings, func(a, b Finding) int { return cmp.Compare(a.Line, b.Line) })
 	return findings

@@ -42,6 +42,7 @@ type line struct {
 	// rejected is set if the line makes cron ignore the file. It can still have a job, which then never starts.
 	rejected *Finding
 	job      *job // nil for a comment or a variable
+	manager  manager
 }
 
 // job is what a line tells cron to start.
@@ -80,6 +81,7 @@ func Parse(text string, source Source, m *Machine) (*File, error) {
 	}
 
 	var variables *variable
+	var marked markers
 	for text := range strings.Lines(text) {
 		l := &line{number: len(f.lines) + 1, text: text}
 		f.lines = append(f.lines, l)
@@ -87,9 +89,11 @@ func Parse(text string, source Source, m *Machine) (*File, error) {
 		assigned := parseVariable(content, variables)
 		switch {
 		case isComment(content):
+			marked.read(content)
 		case assigned != nil:
 			variables = assigned
 		default:
+			l.manager = marked.next()
 			f.parseJob(l, content, variables)
 		}
 		if strings.HasPrefix(text, byteOrderMark) {

@@ -19,6 +19,8 @@ type Options struct {
 	ServerIsDefault bool
 	// NoServer says why there are no such flags. Wrap fails with it if a line needs them.
 	NoServer error
+	// LeaveManaged leaves the lines of tools such as Ansible alone, and makes it an error to lock one. Otherwise they get a warning.
+	LeaveManaged bool
 }
 
 // plan is what becomes of a line.
@@ -28,6 +30,7 @@ type plan struct {
 	isNew  bool // it isn't wrapped yet
 	locks  bool // it was named in Options.Lock, or shares its key with such a line
 	result string
+	undone *Finding // set if a tool would undo the result
 }
 
 // Wrap returns the crontab with each job under run, and notes about what it has left alone. It fails if it can't lock a line.
@@ -137,6 +140,10 @@ func (f *File) rewrite(group []*plan, o Options, left map[*line]Finding) error {
 		for _, p := range group {
 			command := p.command(schedules, o)
 			flaw := f.flawOf(p, command, schedules)
+			p.undone = p.managedFinding(command)
+			if o.LeaveManaged {
+				flaw = cmp.Or(flaw, p.undone)
+			}
 			switch {
 			case flaw == nil:
 				p.result = p.text[:p.job.start] + command + p.text[p.job.start+len(p.job.command):]
@@ -197,7 +204,7 @@ func (p *plan) wrapped(schedules []*schedule.Schedule, o Options) string {
 	if !p.locks {
 		words = append(words, "--watch-only")
 	}
-	words = append(words, p.addedFlags(schedules, Run{}, j.script)...)
+	words = append(words, p.addedFlags(schedules, Run{})...)
 	words = append(words, o.serverFlags(p)...)
 	words = append(words, "--")
 
@@ -205,7 +212,7 @@ func (p *plan) wrapped(schedules []*schedule.Schedule, o Options) string {
 		return strings.Join(append(words, j.command), " ")
 	}
 	code, comment := j.codeAndComment()
-	return strings.Join(append(words, `"$SHELL"`, "-c", singleQuoted(code)), " ") + comment + j.input
+	return strings.Join(append(words, shellOfLine, "-c", singleQuoted(code)), " ") + comment + j.input
 }
 
 // givesServer reports whether a line gets the flags of Server. A wrapped line gets them only with its lock, and if it has none.
@@ -253,7 +260,7 @@ func (o Options) checkServers(plans []*plan, left map[*line]Finding) error {
 }
 
 // addedFlags returns the flags that the line needs besides those that it has.
-func (p *plan) addedFlags(schedules []*schedule.Schedule, has Run, s script) (words []string) {
+func (p *plan) addedFlags(schedules []*schedule.Schedule, has Run) (words []string) {
 	j, m := p.job, p.job.env.machine
 	present, _ := m.ticks(has.Schedule, j.expected().Zone().String())
 	for _, ticks := range schedules {
@@ -269,7 +276,7 @@ func (p *plan) addedFlags(schedules []*schedule.Schedule, has Run, s script) (wo
 	if getsFirstSchedule && has.Zone == "" && inherited != "" && inherited != j.env.cronZone() {
 		words = append(words, "--zone", written(j.env.cronZone()))
 	}
-	if p.locks && s.leavesChildren() && !has.WaitsForChildren {
+	if p.locks && !has.WaitsForChildren { // any program may start tasks in the background
 		words = append(words, "--wait-children")
 	}
 	return words
@@ -281,7 +288,7 @@ func (p *plan) edited(schedules []*schedule.Schedule, o Options) string {
 	if c.err != nil {
 		return text
 	}
-	added := append(p.addedFlags(schedules, c.Run, c.script()), o.serverFlags(p)...)
+	added := append(p.addedFlags(schedules, c.Run), o.serverFlags(p)...)
 	if len(added) > 0 {
 		text = text[:c.dashes] + strings.Join(added, " ") + " " + text[c.dashes:]
 	}
@@ -335,6 +342,9 @@ func (f *File) notes(plans []*plan, left map[*line]Finding) (notes []Finding) {
 	}
 	notes = append(notes, f.ignoredFile()...)
 	for _, p := range plans {
+		if p.undone != nil && p.result != "" {
+			notes = append(notes, *p.undone)
+		}
 		if !p.isNew || p.result == "" {
 			continue
 		}
