@@ -1740,6 +1740,8 @@ components:
         stop: {$ref: "#/components/schemas/Stop", description: "the request to the current run"}
         stoppable: {type: boolean, description: "only in GET /job: the current run can be asked to stop. Its token is in last_run"}
         watched: {type: boolean, description: "its runs hold no lock, so a pause doesn't skip them"}
+        label: {type: string, description: "what people call the job, such as artisan schedule:run. A client has chosen it, so escape it"}
+        caveat: {type: string, description: "why the exit code of its crontab line isn't that of its work"}
         machines:
           description: "the machines that ask for it or have declared it; those that asked last come first"
           type: array

@@ -111,8 +111,10 @@ const (
 	KindGiveUp Kind = 35
 	// KindRemove is KindForget with Wall. The reports of earlier runs can't bring the record back.
 	KindRemove Kind = 36
+	// KindDescribe replaces the Description of a record.
+	KindDescribe Kind = 38
 
-	lastKind = KindRemove
+	lastKind = KindDescribe
 )
 
 // Grants reports whether a command of this kind can take a token.
@@ -148,6 +150,8 @@ type Command struct {
 	Recovery *Recovery // KindRecover, KindRestore
 	Part     string    // KindStage: at most MaxPart bytes
 	Lineage  *Lineage  // KindLife
+
+	Description *Description // KindDescribe
 
 	// The kinds of WatchLevel also have Wall and Options. The first two have Holder, and KindWatch has Lease and Report.
 	Notice      *Notice      // KindNotice, KindWatch, KindReport; KindGiveUp has only Watch and Ran, and a Report

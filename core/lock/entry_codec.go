@@ -78,6 +78,7 @@ import (
 // Format 10 adds:
 //
 //	loss     wall (8)
+//	describe key, label, caveat
 //	report   as watch, then ago (8), resent (1)
 //	give up  key, ID (8), ran (8), ending (1), code (4)
 //	remove   key, wall (8)
@@ -154,6 +155,8 @@ func appendCommand(dst []byte, c *Command) []byte {
 		return appendWatch(appendNotice(appendKey(dst, c.Key), c), c)
 	case KindReport:
 		return appendLateness(appendWatch(appendNotice(appendKey(dst, c.Key), c), c), c)
+	case KindDescribe:
+		return appendDescription(appendKey(dst, c.Key), c.Description)
 	case KindGiveUp:
 		return appendGiveUp(appendKey(dst, c.Key), c)
 	case KindDeclare, KindWithdraw:
@@ -280,6 +283,8 @@ func (d *decoder) command(c *Command) error {
 		d.notice(c)
 		d.watch(c)
 		d.lateness(c)
+	case KindDescribe:
+		c.Key, c.Description = d.key(), new(d.description())
 	case KindGiveUp:
 		c.Key = d.key()
 		d.giveUp(c)

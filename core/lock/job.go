@@ -215,6 +215,8 @@ type Job struct {
 	// and a reset sets it to the longest recent one.
 	Longest time.Duration
 
+	// Description is zero below FleetLevel.
+	Description Description
 	// wasLocked is false below FleetLevel. See neverLocked.
 	wasLocked bool
 }

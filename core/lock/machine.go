@@ -189,6 +189,8 @@ func (m *Machine) apply(c *Command, out *Outcome) Result {
 		return Result{Status: m.pause(c, out)}
 	case KindResume:
 		return Result{Status: m.resume(c, out)}
+	case KindDescribe:
+		return Result{Status: m.describe(c)}
 	case KindNotice:
 		return Result{Status: m.notice(c)}
 	case KindWatch, KindReport:

@@ -123,6 +123,7 @@ func TestAFullTableFitsIntoABackup(t *testing.T) {
 	j := &Job{
 		Key: text(MaxKey), Running: run, LastSuccess: run, LastFailure: run, done: run, Runs: slices.Repeat([]Run{run}, MaxRuns),
 		Plan: Plan{ID: 1, Text: text(MaxPlanText), Zone: text(MaxZone), Holder: run.Holder}, Outages: make([]Outage, MaxOutages),
+		Description:  Description{Label: text(MaxLabel), Caveat: text(MaxCaveat)},
 		Askers:       slices.Repeat([]Asker{{Host: run.Holder}}, 3),
 		Declarations: slices.Repeat([]Declaration{{Host: run.Holder, File: text(MaxFile), Schedule: text(MaxPlanText), Zone: text(MaxZone)}}, 3),
 	}

@@ -10,7 +10,7 @@ const (
 	maxDeclarationRecord = maxHostRecord + 2 + MaxFile + 2 + MaxPlanText + 2 + MaxZone + 8 + 1 + 3*8
 	maxJobWatchRecord    = (4+MaxRuns)*maxRunWatchRecord + 1 + MaxWatched*maxWatchedRecord + 1 + MaxAskers*(maxHostRecord+2*8+1) +
 		1 + MaxDeclarations*maxDeclarationRecord + 1 + maxHostRecord + 4*8 + 1 + 8 + 2
-	maxJobFleetRecord = 1 + MaxWatched*8
+	maxJobFleetRecord = 1 + MaxWatched*8 + maxDescriptionRecord
 )
 
 // appendNotice appends what KindNotice and KindWatch have in common.
@@ -160,7 +160,7 @@ func appendJobFleet(b []byte, j *Job) []byte {
 	for i := range j.Watched {
 		b = appendLease(b, j.Watched[i].Lease)
 	}
-	return b
+	return appendDescription(b, &j.Description)
 }
 
 func (d *decoder) jobFleet(j *Job) {
@@ -168,4 +168,5 @@ func (d *decoder) jobFleet(j *Job) {
 	for i := range j.Watched {
 		j.Watched[i].Lease = d.time(maxLease)
 	}
+	j.Description = d.description()
 }

@@ -82,6 +82,7 @@ func TestTheLargestRecordCanBeRead(t *testing.T) {
 		Plan: plan, Replaced: slices.Repeat([]Plan{plan}, MaxReplaced), Outages: make([]Outage, MaxOutages),
 		Pause: Pause{By: run.Stopped.By, Reason: run.Stopped.Reason}, Drifted: Drifted{Host: run.Holder},
 		Watched: slices.Repeat([]WatchedRun{{Run: run}}, MaxWatched), Askers: slices.Repeat([]Asker{{Host: run.Holder}}, MaxAskers),
+		Description:  Description{Label: text(MaxLabel), Caveat: text(MaxCaveat)},
 		Declarations: slices.Repeat([]Declaration{{Host: run.Holder, File: text(MaxFile), Schedule: plan.Text, Zone: plan.Zone}}, MaxDeclarations),
 	})
 	if Digest(decoded(t, encoded(t, m))) != Digest(m) {

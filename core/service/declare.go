@@ -32,9 +32,13 @@ func (s *Service) Declare(c *Session, id uint64, key string, x *wire.Fields) {
 		return
 	}
 	admitted := s.admitJobRequest(r)
-	if admitted {
-		s.proposeJobRequest(r)
+	if !admitted {
+		return
 	}
+	if key != "" {
+		r.then = s.table.describing(key, lock.Description{Label: x.Label, Caveat: x.Caveat})
+	}
+	s.proposeJobRequest(r)
 }
 
 // beginDeclaration completes a request with its machine, and without a key, with the job to withdraw. It returns that

@@ -50,6 +50,9 @@ func (s *Service) finish(w *waiter, v verdict) {
 	if v.result == AcquireSkipped && w.hasPeriod() {
 		s.noteSkip(w)
 	}
+	if v.isRun && w.isJob() {
+		s.noteLabel(w)
+	}
 	if v.result == AcquireBusy {
 		s.noteRefusal(limitOf[v.why])
 	}

@@ -92,10 +92,13 @@ func (f *flight) addTokenRequest(r *tokenRequest) *lock.Command {
 	return appendZero(&f.entry.Commands)
 }
 
-// addJobRequest adds the command of a report or a declaration.
+// addJobRequest adds the commands of a report or a declaration.
 func (f *flight) addJobRequest(r *jobRequest) {
 	appendZero(&f.proposals).ofJob = r
 	f.entry.Commands = append(f.entry.Commands, r.command)
+	if r.then != nil {
+		f.addOrder(*r.then, nil)
+	}
 }
 
 // addOrder adds a command of the node itself. done is nil if nobody needs its result.

@@ -18,8 +18,9 @@ type jobRequest struct {
 	id      uint64
 	key     string // of the answer
 	command lock.Command
-	fields  wire.Fields // of the answer, as far as they are known before the entry
-	remarks remarks     // of a watched run
+	then    *lock.Command // describes the job in the same entry; may be nil
+	fields  wire.Fields   // of the answer, as far as they are known before the entry
+	remarks remarks       // of a watched run
 }
 
 func (r *jobRequest) isReport() bool { return r.command.Notice != nil }

@@ -27,6 +27,7 @@ type options struct {
 	lock.Options
 	clock      time.Duration // the client's Unix time
 	holding    wire.Tokens
+	label      string
 	stateless  bool
 	skipPaused bool
 	arrivedAt  time.Duration // of a stateless attempt
@@ -34,7 +35,7 @@ type options struct {
 }
 
 func optionsOf(x *wire.Options, job jobView) *options {
-	o := &options{clock: unix(x.Clock), holding: x.Holding, skipPaused: x.SkipPaused}
+	o := &options{clock: unix(x.Clock), holding: x.Holding, label: x.Label, skipPaused: x.SkipPaused}
 	o.setSchedule(x, job)
 	o.Note = x.Note
 	if x.Slots > 1 {

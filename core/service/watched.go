@@ -33,6 +33,7 @@ func (s *Service) ReportRun(c *Session, id uint64, key string, x *wire.Fields) {
 
 	run, isKnown := s.runOfSign(&r.command)
 	if !isKnown {
+		r.then = s.table.labelingByReport(&r.command, x.Label)
 		s.proposeJobRequest(r)
 		return
 	}

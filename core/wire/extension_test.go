@@ -51,7 +51,7 @@ type extensionVector struct {
 		Resent, Traced           uint64
 		Span                     string
 
-		File, Withdrawn                    string
+		File, Withdrawn, Label, Caveat     string
 		Run, Unattended, Needless, Watched uint64
 		BehindRun                          uint64 `json:"behind_run"`
 	}
@@ -108,6 +108,7 @@ func (v *extensionVector) body() body {
 	hex.Decode(b.Trace[:], []byte(f.Trace))
 	hex.Decode(b.Span[:], []byte(f.Span))
 	b.Traced = f.Traced == 1
+	b.Label, b.Caveat = f.Label, f.Caveat
 	return b
 }
 

@@ -107,6 +107,8 @@ var fields = [...]field{
 	{172, "resent", "W", 1},
 	{173, "span", "ARW", 0},
 	{174, "traced", "", 1},
+	{175, "label", "AWJ", MaxLabel},
+	{176, "caveat", "J", MaxCaveat},
 }
 
 // value returns a pointer to the value with a tag of fields.
@@ -254,6 +256,10 @@ func (b *body) value(tag byte) any {
 		return &b.Span
 	case 174:
 		return &b.Traced
+	case 175:
+		return &b.Label
+	case 176:
+		return &b.Caveat
 	}
 	panic("wire: a field has no value")
 }

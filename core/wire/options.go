@@ -26,6 +26,10 @@ const (
 	MaxNote = 256
 	// MaxFile is the longest Declaration.File in bytes.
 	MaxFile = 128
+	// MaxLabel is the longest Label in bytes.
+	MaxLabel = 96
+	// MaxCaveat is the longest Declaration.Caveat in bytes.
+	MaxCaveat = 16
 	// MaxHolding is the largest number of tokens in Holding.
 	MaxHolding = 16
 	// MaxListed is the largest number of Holders in a reply.
@@ -78,6 +82,7 @@ type Options struct {
 
 	Run        uint64 // watch: a random number that is the same in all reports of a run
 	Unattended bool   // with Schedule: a scheduler has started it, and should do so only once for each tick
+	Label      string // run of a job, declare: what people call the job; ignored below FleetLevel
 
 	Slots uint64 // acquire: how many may hold the key at once; 0 means 1
 	Note  string // acquire: for observers
@@ -123,6 +128,7 @@ type JobInfo struct {
 type Declaration struct {
 	File      string // names the file among those of the client's machine
 	Watched   bool   // the job's runs hold no lock
+	Caveat    string // a code for why the job's exit code isn't that of its work; ignored below FleetLevel
 	Withdrawn string // reply to a request without a key: the key that was withdrawn, or "" if none is left
 }
 

@@ -40,6 +40,9 @@ type Job struct {
 	Watched  bool      `json:"watched,omitempty"` // its runs hold no lock, so a pause doesn't skip them
 	Machines []Machine `json:"machines,omitempty"`
 
+	Label  string `json:"label,omitempty"`  // what people call it, such as "artisan schedule:run"; a client has chosen it
+	Caveat string `json:"caveat,omitempty"` // why its exit code isn't that of its work, in sentences
+
 	// These are not in the record, so Describe doesn't set them.
 	Stoppable     bool      `json:"stoppable,omitempty"` // the current run can be asked to stop
 	CooldownUntil time.Time `json:"cooldown_until,omitzero"`
@@ -57,6 +60,7 @@ func Explained(j *lock.Job, now time.Time, c Causes) Job {
 		LastRun: describeEntry(j, lastRun(j), now, c), LastSuccess: RunOf(j.LastSuccess, now), LastFailure: describeEntry(j, j.LastFailure, now, c),
 	}
 	f.Watched, f.Machines = j.OnlyWatched, machinesOf(j)
+	f.Label, f.Caveat = j.Description.Label, caveatText(j.Description.Caveat)
 	if j.Overdue != 0 {
 		f.OverdueAt = OverdueAt(j)
 	}

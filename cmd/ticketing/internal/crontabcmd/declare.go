@@ -19,6 +19,7 @@ type declaredJob struct {
 	Key, Schedule, Zone string
 	LateAfter           time.Duration // 0 for the default
 	Watched             bool
+	Label, Caveat       string
 }
 
 // declareJobs replaces what this machine has declared for a file, and returns the keys that the file no longer has.
@@ -26,7 +27,8 @@ type declaredJob struct {
 func declareJobs(ctx context.Context, broker *client.Broker, file string, jobs []declaredJob) (withdrawn []string, err error) {
 	version, began := lockcli.RandomID(), time.Now()
 	ask := func(j declaredJob) (*wire.Fields, error) {
-		x := &wire.Fields{Declaration: wire.Declaration{File: file, Watched: j.Watched}}
+		x := &wire.Fields{Declaration: wire.Declaration{File: file, Watched: j.Watched, Caveat: j.Caveat}}
+		x.Label = j.Label
 		x.Version, x.Schedule, x.Zone, x.LateAfter = version, j.Schedule, j.Zone, j.LateAfter
 		return declareOne(ctx, broker, wire.Request{Op: wire.OpDeclare, Key: j.Key, Ext: x}, began)
 	}

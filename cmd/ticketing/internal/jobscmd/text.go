@@ -272,6 +272,9 @@ func jobDetailsText(j *jobs.Job, output string, zone *time.Location) string {
 	if output != "" {
 		b.WriteString("\n" + output)
 	}
+	if j.Caveat != "" {
+		b.WriteString("\n" + cli.Printable(j.Caveat) + "\n")
+	}
 	if j.Advice != "" {
 		b.WriteString("\n" + adviceText(j))
 	}

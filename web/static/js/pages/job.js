@@ -71,6 +71,7 @@ function Summary({ of: job }) {
     ${others.length > 0 && html`<p>${running.length} runs are in progress, the oldest for ${duration(oldest.duration_ms)}.</p>`}
     <${PauseNote} of=${job.pause} />
     ${running.map((run) => html`<${StopNote} of=${run.stopped} pending watched=${run.watched} />`)}
+    ${job.caveat && html`<p class="order caveat-note">${job.caveat}</p>`}
     <${SilenceNote} of=${job} />
     ${newest?.lost_in && html`<p><${OutageLink} of=${newest} button /></p>`}
     ${failure && html`<${Failure} key=${failure} query=${{ key: job.key, token: failure }} />`}

@@ -15,6 +15,8 @@ type Declared struct {
 	Key, Schedule, Zone string
 	LateAfter           time.Duration // 0 for the default
 	Watched             bool
+	Label               string
+	Caveat              string // a code such as jobs.CaveatPipe, or "" if the exit code is that of the work
 }
 
 // declares reports whether the line is meant to start a job with a schedule.
