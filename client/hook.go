@@ -46,5 +46,7 @@ func (h *holder) linkToCommand(ctx context.Context) {
 		return
 	}
 	h.start = clienthook.StartOf(ctx)
-	h.terms.Unattended = h.start != nil && h.start.Unattended
+	if h.start != nil {
+		h.terms.Unattended, h.terms.Label = h.start.Unattended, h.start.Label
+	}
 }

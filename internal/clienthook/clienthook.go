@@ -80,9 +80,10 @@ func (h *TicketHook) hook() *TicketHook { return h }
 // Logger returns the logger of a ticket's broker, or else slog's default.
 func Logger(t Ticket) *slog.Logger { return cmp.Or(t.hook().logger, slog.Default()) }
 
-// Start is what "ticketing run" and its Hold tell each other. Unattended and Answer need a schedule.
+// Start is what "ticketing run" and its Hold tell each other. Unattended, Label and Answer need a schedule.
 type Start struct {
 	Unattended bool         // see wire.Options
+	Label      string       // see wire.Options
 	Answer     wire.JobInfo // of the server's latest reply; Hold sets it before it calls its work or returns
 	Span       wire.Trace   // see wire.Fields
 	Traced     atomic.Bool  // the server that granted the lock will export Span

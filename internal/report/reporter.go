@@ -315,7 +315,7 @@ func (r *Reporter) warn(warning string) {
 func (r *Reporter) fields(p *progress, at moment) wire.Fields {
 	x := r.run.Fields
 	x.Options = p.terms
-	x.Run, x.Unattended = r.run.Fields.Run, r.run.Fields.Unattended
+	x.Run, x.Unattended, x.Label = r.run.Fields.Run, r.run.Fields.Unattended, r.run.Fields.Label
 	x.Lease, x.Waited = r.pace.lease(p.cluster()), min(at.since(r.began), wire.MaxLongWait)
 	if x.Start != 0 {
 		x.Clock = wireClock(at.Wall)

@@ -46,6 +46,7 @@ var limitRows = map[string]string{
 	"releases in flight":     "wire.MaxReleasesInFlight",
 	"namespaces":             "config.MaxNamespaces",
 	"a holder's note":        "wire.MaxNote",
+	"a job's label":          "wire.MaxLabel",
 	"tokens in holding":      "wire.MaxHolding",
 	"observers, and holders that watch for a stop":           "wire.MaxObservers",
 	"an observer's wait":                                     "wire.MaxObserveWait",

@@ -38,6 +38,7 @@ func parseRunArguments(args []string, getenv func(string) string) (crontab.Run, 
 		Schedule: f.Schedule, LateAfter: f.LateAfter, Watched: f.WatchOnly, Again: f.Again,
 		WaitsForChildren: f.WaitChildren, HasOtherPeriod: f.OncePer > 0 || f.Cooldown > 0,
 	}
+	run.Note = f.Note
 	if fs.NArg() > 0 && fs.ArgsLenAtDash() != 0 {
 		run.Key = fs.Arg(0)
 	}

@@ -30,7 +30,7 @@ func (r *runner) startReports() (stop <-chan struct{}, finish func(client.Releas
 
 	requested := make(chan struct{})
 	run := report.Run{Key: r.key, Job: r.jobOptions(), Warning: r.watchWarning}
-	run.Fields.Unattended = r.isUnattended()
+	run.Fields.Unattended, run.Fields.Label = r.isUnattended(), r.label()
 	r.span.addTo(&run.Fields)
 	if r.flags.LeaseGiven {
 		run.Lease = lockcli.WholeSeconds(r.flags.Lease)

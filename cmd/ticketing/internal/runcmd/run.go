@@ -18,6 +18,7 @@ import (
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/label"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/runflags"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
@@ -154,6 +155,9 @@ func (r *runner) run(ctx context.Context) error {
 
 // processName returns the name under which operators see this run.
 func (r *runner) processName() string { return client.ProcessName(filepath.Base(r.argv[0])) }
+
+// label returns what people should call the job, or "".
+func (r *runner) label() string { return label.ForRun(r.key, r.flags.Note, r.argv) }
 
 func (r *runner) holdOptions() client.HoldOptions {
 	o := r.jobOptions()

@@ -46,7 +46,7 @@ func (r *runner) hold(ctx context.Context, work func(context.Context, *client.Ti
 			fmt.Fprintf(r.p.Stderr, "ticketing run: still waiting for %q after %s: %s\n", r.key, time.Since(began).Round(time.Second), cli.Printable(status.Reason))
 		}
 	}
-	r.start.Unattended, r.start.Span = r.isUnattended(), r.span.id
+	r.start.Unattended, r.start.Label, r.start.Span = r.isUnattended(), r.label(), r.span.id
 	waiting = clienthook.WithStart(waiting, &r.start)
 	err := r.broker.Hold(waiting, []string{r.key}, o, func(ctx context.Context, locks []*client.Ticket) error { return work(ctx, locks[0]) })
 	if err == nil {

@@ -103,7 +103,7 @@ func (f *Flags) Add(cmd *cobra.Command) {
 		"4 KiB of stdout and stderr")
 	fs.IntVar(&f.Slots, "slots", 1, "let up to `N` hold the lock at once\nabove 1, fencing doesn't work")
 	fs.BoolVar(&f.Shared, "shared", false, "hold the lock together with other shared holders\nfencing doesn't work then")
-	cli.TextVar(fs, &f.Note, "note", "TEXT", "text for \"ticketing holder\", such as an address\nup to 256 bytes")
+	cli.TextVar(fs, &f.Note, "note", "TEXT", "a job's label, or text for \"ticketing holder\"\nup to 256 bytes")
 	cli.NotBoth(cmd, "slots", "shared")
 	cli.NotBoth(cmd, "schedule", "once-per")
 	cli.NotBoth(cmd, "try", "wait")

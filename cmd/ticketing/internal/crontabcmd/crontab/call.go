@@ -12,6 +12,7 @@ import (
 // Run is what the arguments of "ticketing run" say.
 type Run struct {
 	Key              string
+	Note             string
 	Schedule         string // all of them, joined
 	Zone             string // "" without --zone
 	LateAfter        time.Duration

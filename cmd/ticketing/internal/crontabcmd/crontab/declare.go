@@ -65,6 +65,7 @@ func (f *File) Declared() ([]Declared, error) {
 // declared returns the job of the lines that share a key.
 func (f *File) declared(group []*line) (Declared, error) {
 	job := Declared{Key: group[0].job.call.Key, Watched: true}
+	job.Label = group[0].job.call.label()
 	var times []string
 	for _, l := range group {
 		ticks := l.job.expected()
