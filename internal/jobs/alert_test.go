@@ -145,7 +145,7 @@ func TestASkippedPeriodIsReportedWhenThePauseEnds(t *testing.T) {
 
 		w.run(q, "3 03:01", lock.Succeeded)
 		w.wantProblems("3 03:02", "", false)
-		if !Tolerates(w.record(), statusAt(w.record(), w.time("3 03:02")).Setback) {
+		if !statusAt(w.record(), w.time("3 03:02")).Setback.Paused {
 			t.Error("a skipped period is reported although a success has followed")
 		}
 	}
@@ -216,21 +216,5 @@ func TestAlertAfterDoesNotHideAHungRetry(t *testing.T) {
 	_, sum := Survey([]*Status{statusAt(w.record(), w.time("1 02:03")), statusAt(daily(on(1, lock.Failed)), w.time("1 02:03"))})
 	if sum.Message != "2 jobs need attention (1 failing, 1 slow)" {
 		t.Errorf("got %+v", sum)
-	}
-}
-
-func TestASeriesThatHasEndedIsToleratedByItsLength(t *testing.T) {
-	for failures := 1; failures <= 2; failures++ {
-		w := newTable(t)
-		for d := 1; d <= 4; d++ {
-			ending, at := lock.Succeeded, fmt.Sprint(d, " 02:00")
-			if d < 4 && d >= 4-failures {
-				ending = lock.Failed
-			}
-			w.end(w.start(nightly, at, lock.Alerts{AlertAfter: 2}), at, ending)
-		}
-		if got := Tolerates(w.record(), w.record().LastFailure); got != (failures == 1) {
-			t.Errorf("%d failures: got %t", failures, got)
-		}
 	}
 }

@@ -2,6 +2,7 @@ package jobs
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -52,4 +53,31 @@ func (p plan) markSilent(list []Machine, j *lock.Job, now time.Time) {
 		isExpected := asker.Returns || slices.ContainsFunc(j.Declarations, declaredBefore)
 		m.Silent = isExpected && max(asker.Tick, asker.At) < unix(due)
 	}
+}
+
+// absentMachines returns the Absent of a status. A machine is absent once it is late for a tick for which another has asked.
+func absentMachines(j *lock.Job, now *Clock) string {
+	if j.OnlyWatched || j.Plan.ID == 0 || len(j.Declarations) == 0 {
+		return ""
+	}
+	p := parsePlan(&j.Plan)
+	if p.ticks == nil {
+		return ""
+	}
+
+	var hosts []string
+	for _, d := range j.Declarations {
+		asker := j.Asker(d.Host)
+		mayBeDisplaced := asker.Host == "" && len(j.Askers) == lock.MaxAskers
+		last := max(asker.Tick, asker.At, d.Since, p.Since)
+		if mayBeDisplaced || last >= p.Tick {
+			continue
+		}
+		missed := unix(p.ticks.Next(Time(last)))
+		if missed <= p.Tick && now.Passed(missed+p.LateAfter) {
+			hosts = append(hosts, d.Host)
+		}
+	}
+	slices.Sort(hosts)
+	return strings.Join(slices.Compact(hosts), " ")
 }

@@ -104,8 +104,12 @@ func SkippedByPause(j *lock.Job, now time.Time) string {
 		return ""
 	}
 
-	text := "the pause by " + j.Pause.By + " (" + j.Pause.Reason + ") has skipped its runs from " +
-		Time(j.Pause.Since).Format(timeLayout) + " to " + Time(j.Pause.Until).Format(timeLayout)
+	pause := "the pause by " + j.Pause.By + " (" + j.Pause.Reason + ")"
+	text := pause + " has skipped its runs"
+	if j.OnlyWatched { // a pause doesn't keep it from running
+		text = "ticks had no reported run during " + pause
+	}
+	text += " from " + Time(j.Pause.Since).Format(timeLayout) + " to " + Time(j.Pause.Until).Format(timeLayout)
 	p := parsePlan(&j.Plan)
 	if p.ticks != nil {
 		text += "; the next tick is at " + p.format(p.ticks.Next(now))

@@ -24,6 +24,9 @@ type Status struct {
 	// Missing is the Unix time at which something should have arrived for a watched job, or 0.
 	Missing time.Duration
 
+	// Absent has the machines that declare a job with the lock but have stopped asking for it, separated by spaces.
+	Absent string
+
 	// These leave out what a late result may yet correct.
 
 	// Setback is the failure or the missed period that has ended last. It may be zero.
@@ -45,6 +48,7 @@ func Evaluate(j *lock.Job, m Memory, leader *Leader, now *Clock) (Status, Memory
 	s.State = stateOf(j, now)
 	s.Problem, s.Slow = problems(j, s.State, now)
 	s.Missing = missingSince(j, s.State, now)
+	s.Absent = absentMachines(j, now)
 	s.Setback, s.Gap = missing.lastSetback(), missing.lastUnasked()
 
 	m.Paused = firstPause(j, m.Paused)

@@ -105,24 +105,3 @@ func (t tolerance) allowsTicks(j *lock.Job, since time.Duration, limit int, now 
 	}
 	return true
 }
-
-// Tolerates reports whether a Setback needs no report, now that a success has followed it: a pause has caused it,
-// or it ended a series of fewer periods than the job's AlertAfter.
-func Tolerates(j *lock.Job, setback lock.Run) bool {
-	if setback.Paused {
-		return true
-	}
-	periods := map[time.Duration]bool{}
-	for _, r := range slices.Backward(j.Runs) {
-		if r.Start > setback.Start {
-			continue
-		}
-		if r.Ending.Success() {
-			break
-		}
-		if isMissed(&r) || failed(r.Ending) {
-			periods[cmp.Or(r.PeriodEnd, r.Start)] = true
-		}
-	}
-	return max(1, len(periods)) < int(j.AlertAfter)
-}

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -19,6 +20,8 @@ const (
 	kindRecovered  = "job_recovered" // closes the five kinds above, also if the job was paused or forgotten
 	kindSlow       = "job_slow"
 	kindSlowEnded  = "job_slow_ended"
+	kindCutShort   = "job_cut_short"
+	kindAbsent     = "job_machine_absent" // a machine has stopped asking for a job that it declares
 	kindTest       = "test"
 )
 
@@ -34,6 +37,7 @@ type topic string
 const (
 	topicJob      topic = "TicketingJobProblem"
 	topicSlow     topic = "TicketingJobSlow"
+	topicGroup    topic = "TicketingJobGroup" // only in chats, which also have the problems of its jobs
 	topicHealth   topic = "TicketingDegraded"
 	topicDeadlock topic = "TicketingDeadlock"
 	topicOutage   topic = "TicketingNoLeader"
@@ -43,13 +47,16 @@ const (
 
 // subject identifies a problem. A job, for example, has one problem of topicJob at most, whose state can change.
 type subject struct {
-	Topic topic  `json:"topic"`
-	Name  string `json:"name,omitempty"` // the label of a job, the ID of an outage or a node, a receiver's name, or the hash of a notice
+	Topic topic `json:"topic"`
+	// Name is the label of a job, the ID of a group, an outage or a node, a receiver's name, or the hash of a notice.
+	Name string `json:"name,omitempty"`
 }
 
 func (s subject) String() string { return string(s.Topic) + " " + s.Name }
 
-func (s subject) isJob() bool { return s.Topic == topicJob || s.Topic == topicSlow }
+func (s subject) isJob() bool {
+	return s.Topic == topicJob || s.Topic == topicSlow || s.Topic == topicGroup
+}
 
 func (s subject) isNotice() bool { return s.Topic == topicHealth || s.Topic == topicDeadlock }
 
@@ -74,22 +81,36 @@ type event struct {
 	Text    string    `json:"text"`
 	Page    string    `json:"page,omitempty"` // of the console, such as "job?key=a"
 
+	Group   string `json:"group,omitempty"`   // the ID of the incident's group; "" in the files of 0.4.0
+	Job     string `json:"job,omitempty"`     // the label of its job or of one in its group, if that is not the subject's name
+	Members int    `json:"members,omitempty"` // the number of jobs, if it is about a group of several
+	Digest  string `json:"digest,omitempty"`  // of these jobs and their states
+	Bulk    bool   `json:"bulk,omitempty"`    // see laneBulk
+
 	// These are the same in all events of a problem, because receivers recognize it by them.
 	Since     time.Time `json:"since"`
 	Cluster   string    `json:"cluster"`
 	ClusterID string    `json:"cluster_id,omitempty"`
 	Prefix    string    `json:"prefix,omitempty"`
+	Machine   string    `json:"machine,omitempty"`
+	Line      string    `json:"line,omitempty"`
 
 	greeting bool // the first report of health; not stored
 }
 
-// key returns the label of the event's job, or "".
+// key returns the label of the event's job, or "" if it is not about a single job.
 func (e *event) key() string {
-	if e.Subject.isJob() {
-		return e.Subject.Name
+	if e.Subject.isJob() && e.Members == 0 {
+		return e.job()
 	}
 	return ""
 }
+
+// job returns the label of the event's job, or of one in its group.
+func (e *event) job() string { return cmp.Or(e.Job, e.Subject.Name) }
+
+// groupID returns the ID of the event's group. Up to 0.4.0, each job was a group of its own.
+func (e *event) groupID() string { return cmp.Or(e.Group, e.Subject.Name) }
 
 // link returns the address of the event's page in the console.
 func (e *event) link(o Origin) string { return o.Console + "/#/" + e.Page }

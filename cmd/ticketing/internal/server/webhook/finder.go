@@ -9,9 +9,12 @@ import (
 
 // Limits of an outbox.
 const (
-	maxChatJobEvents    = 20
+	maxChatJobEvents    = 20 // in each of the two lanes
 	maxChatHealthEvents = 5
-	maxPagerEvents      = 500 // about jobs, and as many about health
+	maxPagerEvents      = 500 // in each lane
+	maxSingles          = 100
+	// maxClosingSingles replaces maxSingles for an event that closes a problem that programs know by name.
+	maxClosingSingles = 1000
 )
 
 // finder compares one view with a ledger, and adds the differences to its outbox.
@@ -28,40 +31,88 @@ type finder struct {
 	// clock is that of the job that is being compared. A rule that waits for a time must ask it, or call repeat.
 	clock *jobs.Clock
 
-	jobEvents int // in the outbox
+	queued [lanes]int // the outbox's events about jobs
 }
 
 func newFinder(j *journal, v *view, pages bool, counts *eventCounts) *finder {
 	return &finder{
 		ledger: &j.ledger, view: v, pages: pages, counts: counts,
-		differences: j.differences, setbacks: j.setbacks, rounds: &j.rounds, clock: jobs.At(v.now), jobEvents: j.Outbox.size(true),
+		differences: j.differences, setbacks: j.setbacks, rounds: &j.rounds, clock: jobs.At(v.now), queued: j.Outbox.sizes(),
 	}
 }
 
-// reportJob adds an event about a job, and reports whether that is done. If not, a later view must try again.
-//
-// A chat must not be flooded, so it gets a count instead of the events that have no room. Only the closing event
-// of a problem that the chat knows by name waits for room. For a pager, every event waits.
-func (f *finder) reportJob(s subject, p phase, describe func() event) bool {
-	f.repeat() // either it must wait, or the ledger changes
-	hasRoom, mustWait := f.jobEvents < maxPagerEvents, true
-	if !f.pages {
-		hasRoom = f.jobEvents < maxChatJobEvents
-		mustWait = p == closes && !f.Open[s.String()].Unnamed
+// route says where an event about a job or a group waits.
+type route struct {
+	lane   lane
+	single bool // see singles
+}
+
+// routeOf returns the route of the events about a job.
+func routeOf(j *jobs.Status) route {
+	if j.OnlyWatched {
+		return route{lane: laneBulk}
 	}
+	return route{lane: laneLocked}
+}
+
+func (f *finder) hasRoom(r route, closesNamed bool) bool {
+	singles := len(f.Outbox.Singles)
+	if f.Outbox.Sending != nil {
+		singles += len(f.Outbox.Sending.Singles)
+	}
+	switch {
+	case f.pages:
+		return f.queued[r.lane] < maxPagerEvents
+	case !r.single:
+		return f.queued[r.lane] < maxChatJobEvents
+	case closesNamed:
+		return singles < maxClosingSingles
+	}
+	return singles < maxSingles
+}
+
+// report adds an event about a job or a group, and reports whether that is done. If not, a later view must try again.
+//
+// A chat must not be flooded, so it gets a count instead of the events that have no room. Only the events of groups wait
+// for room, and the closing event of a problem that the chat knows by name. For a pager, every event waits.
+func (f *finder) report(s subject, p phase, r route, describe func() event) bool {
+	f.repeat() // either it must wait, or the ledger changes
+	closesNamed := p == closes && !f.Open[s.String()].Unnamed
+	hasRoom := f.hasRoom(r, closesNamed)
+	mustWait := f.pages || closesNamed || s.Topic == topicGroup
 	if !hasRoom && mustWait {
 		return false
 	}
 
 	e := f.complete(describe(), s, p, maxJobText)
+	e.Bulk = r.lane == laneBulk
 	f.record(&e, hasRoom)
-	if !hasRoom {
+	switch {
+	case r.single && hasRoom:
+		f.Outbox.Singles = append(f.Outbox.Singles, e)
+	case r.single:
+		f.Outbox.OmittedSingles++
+		f.counts.omitted.Add(1)
+	case hasRoom:
+		f.Outbox.add(e)
+		f.queued[r.lane]++
+	default:
 		f.omit()
-		return true
 	}
-	f.Outbox.add(e)
-	f.jobEvents++
 	return true
+}
+
+// reportJob is report for an event about one job. In a chat, that is a single while the job belongs to a group.
+func (f *finder) reportJob(s subject, p phase, j *jobView, describe func() event) bool {
+	r := routeOf(j.Status)
+	r.single = !f.pages && (j.isGrouped() || p == closes && f.wasGrouped(s))
+	return f.report(s, p, r, func() event { return j.identify(describe(), s) })
+}
+
+// wasGrouped reports whether a chat's open problem of a job belongs to a group that the chat still has.
+func (f *finder) wasGrouped(s subject) bool {
+	group := subject{topicGroup, f.Open[s.String()].Last.Group}
+	return f.Open[group.String()] != nil
 }
 
 // reportHealth adds an event about health, unless a pager's outbox is full. It returns whether it has.

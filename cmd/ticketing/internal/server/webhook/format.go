@@ -26,7 +26,7 @@ type format struct {
 	encode func(batch, config.Target, Origin) (body []byte, fits bool)
 }
 
-const chatBatchSize = maxChatJobEvents + maxChatHealthEvents
+const chatBatchSize = 2*maxChatJobEvents + maxChatHealthEvents
 
 var formats = map[string]format{
 	config.FormatSlack:        {batchSize: chatBatchSize, encode: encodeSlack},
@@ -35,14 +35,13 @@ var formats = map[string]format{
 	config.FormatAlertmanager: {pages: true, forgets: true, batchSize: maxAlerts, path: alertsPath, encode: encodeAlertmanager},
 }
 
-// next returns the message with the first events of a batch, and their number. The last message has the counts.
+// next returns the message with the first events of a batch, and their number.
 func (f format) next(b batch, t config.Target, o Origin) (body []byte, events int) {
-	for {
-		body, fits := f.encode(b, t, o)
-		if fits || len(b.Events) == 1 {
-			return body, len(b.Events)
+	for n := len(b.Events); ; n-- {
+		body, fits := f.encode(b.first(n), t, o)
+		if fits || n == 1 {
+			return body, n
 		}
-		b.Events, b.Omitted, b.Undelivered = b.Events[:len(b.Events)-1], 0, 0
 	}
 }
 

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -47,19 +48,37 @@ type slackEvent struct {
 	Kind      string    `json:"kind"`
 	Time      time.Time `json:"time"`
 	Key       string    `json:"key,omitempty"`
+	Machine   string    `json:"machine,omitempty"`
+	Line      string    `json:"line,omitempty"`
+	Group     string    `json:"group,omitempty"`
 	State     string    `json:"state"`
 	Text      string    `json:"text"`
 	URL       string    `json:"url"`
 	ManualURL string    `json:"manual_url,omitempty"`
 }
 
+// slackEvents returns a message's events for programs, which get single jobs instead of groups.
+func slackEvents(b *batch, o Origin) []slackEvent {
+	all := slices.Concat(b.Singles, b.Events)
+	if len(b.Singles) > 0 {
+		slices.SortStableFunc(all, func(a, b event) int { return a.Time.Compare(b.Time) })
+	}
+	list := []slackEvent{}
+	for _, e := range all {
+		if e.Members == 0 {
+			list = append(list, slackEvent{e.Kind, e.Time, e.key(), e.Machine, e.Line, e.Group, e.State, e.Text, e.link(o), e.manual(o)})
+		}
+	}
+	return list
+}
+
 func encodeSlack(b batch, _ config.Target, o Origin) ([]byte, bool) {
-	m := slackMessage{ID: b.ID, Source: o.Source, Omitted: b.Omitted, Undelivered: b.Undelivered, Jobs: b.Jobs}
+	m := slackMessage{ID: b.ID, Source: o.Source, Omitted: b.Omitted + b.OmittedSingles, Undelivered: b.Undelivered, Jobs: b.Jobs}
+	m.Events = slackEvents(&b, o)
 	lines, footer := []string{heading(o)}, strings.Join(b.footer(), "\n")
 	block := func(text, link string) string { return "```\n" + text + "\n```\n<" + link + ">" }
-	for _, e := range b.Events {
+	for _, e := range b.blocks() {
 		link := e.link(o)
-		m.Events = append(m.Events, slackEvent{e.Kind, e.Time, e.key(), e.State, e.Text, link, e.manual(o)})
 		room := maxSlackText - len(heading(o)+"\n"+block("", link)+"\n"+footer)
 		lines = append(lines, block(shorten(inert(e.Text), room), link))
 	}
@@ -80,7 +99,7 @@ func encodeTeams(b batch, _ config.Target, o Origin) ([]byte, bool) {
 		return object{"type": "RichTextBlock", "inlines": []object{{"type": "TextRun", "text": text, "color": color}}}
 	}
 	body := []object{paragraph(heading(o), "Accent")}
-	for _, e := range b.Events {
+	for _, e := range b.blocks() {
 		color := map[phase]string{opens: "Attention", closes: "Good", passed: "Warning"}[e.Phase]
 		first, rest, hasMore := strings.Cut(shorten(inert(e.Text), maxTeamsText), "\n")
 		items := []object{paragraph(first, color)}

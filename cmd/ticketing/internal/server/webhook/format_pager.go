@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"time"
@@ -43,7 +44,7 @@ func encodePagerDuty(b batch, t config.Target, o Origin) ([]byte, bool) {
 		"class": e.Kind, "custom_details": details,
 	}
 	if e.Subject.isJob() {
-		payload["component"], payload["group"] = inert(e.key()), e.Prefix+"*"
+		payload["component"], payload["group"] = inert(cmp.Or(e.key(), e.Machine, e.Line, "machines")), e.Prefix+"*"
 	}
 	m["event_action"], m["payload"] = "trigger", payload
 	m["client"], m["client_url"] = "Ticketing", e.link(o)
@@ -100,6 +101,9 @@ func labelsOf(e *event) map[string]string {
 	switch {
 	case e.Subject.isJob():
 		labels["prefix"], labels["key"] = e.Prefix+"*", e.key()
+		if e.Machine != "" {
+			labels["machine"], labels["line"] = e.Machine, e.Line
+		}
 	case e.Subject.Topic == topicTest:
 		labels["prefix"] = e.Prefix + "*"
 	case e.Subject.Topic != topicOutage:

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
@@ -27,6 +28,7 @@ type reported struct {
 	SlowAt  time.Duration `json:"slow_at,omitempty"`
 
 	Victim uint64 `json:"victim,omitempty"` // the token of the last run that the post of an outage has named
+	Absent string `json:"absent,omitempty"` // see jobs.Status
 }
 
 // ofJob compares a job with the ledger. It returns the Unix time until which that need not be repeated for the same status.
@@ -44,54 +46,91 @@ func (f *finder) compare(j *jobView) {
 	if !isRecorded || f.leavesToOutage(j) {
 		return
 	}
+	if f.pages {
+		f.withEntry(j, func(r *reported) { f.ofAlert(j, r) })
+	} else {
+		f.withEntry(j, func(r *reported) { f.ofMessages(j, r) })
+	}
+}
+
+// withEntry lets a function change what the ledger has about a job's past.
+func (f *finder) withEntry(j *jobView, change func(*reported)) {
 	before, known := f.Jobs[j.label]
 	if !known {
 		before = f.assumedReported(j)
 	}
 	r := before
-	if f.pages {
-		f.ofIncident(j, &r)
-	} else {
-		f.ofMessages(j, &r)
-	}
+	change(&r)
 	if r != before {
 		f.Jobs[j.label], f.changed = r, true
 		f.repeat()
 	}
 }
 
-// ofIncident keeps a job's one incident in a pager open for as long as somebody must act. Its topic is that of its cause.
-func (f *finder) ofIncident(j *jobView, r *reported) {
-	v := &j.Verdict
-	if !v.MustAct() {
-		f.closeIfWell(topicSlow, j, r) // 0.3.0 can have opened both
-		f.closeIfWell(topicJob, j, r)
+// ofAlert gives Alertmanager one alert for a job's incident.
+func (f *finder) ofAlert(j *jobView, r *reported) {
+	if j.Incident == nil {
+		f.closeIfOver(topicSlow, j, r) // 0.3.0 can have opened both
+		f.closeIfOver(topicJob, j, r)
 		return
 	}
-
-	t, state := topicJob, v.Problem
-	beganSlow := f.openProblem(topicSlow, j) != nil || v.Cause == jobs.Slow
-	if beganSlow && f.openProblem(topicJob, j) == nil {
-		t = topicSlow
-	}
-	if v.Slow { // the missed ticks and the lack of a success follow from it
-		state = jobs.Slow
-	}
-	f.openOrUpdate(t, state, j, r)
+	f.openOrUpdate(f.subjectOf(j.label, j.Incident), j.Incident.State, j, r)
 }
 
-// ofMessages tells a chat what a pager gets, and also what has passed without an incident.
+// subjectOf returns a pager's subject for an incident. Its topic is that of its cause, and stays while it is open.
+func (f *finder) subjectOf(name string, incident *jobs.Incident) subject {
+	usual, slow := subject{topicJob, name}, subject{topicSlow, name}
+	beganSlow := f.Open[slow.String()] != nil || incident.Cause == jobs.Slow
+	if beganSlow && f.Open[usual.String()] == nil {
+		return slow
+	}
+	return usual
+}
+
+// ofMessages tells a chat about a job's incident, and also what has passed without one.
 func (f *finder) ofMessages(j *jobView, r *reported) {
+	f.followGroup(j)
 	f.ofSlowRun(j, r)
-	if j.Verdict.Problem != "" {
-		f.openOrUpdate(topicJob, j.Verdict.Problem, j, r)
-	} else {
-		f.closeIfWell(topicJob, j, r)
+	switch {
+	case j.Incident == nil:
+		f.closeIfOver(topicJob, j, r)
 		f.ofEndedPause(j, r)
 		f.ofPassedSetback(j, r)
+	case j.problem() != "":
+		f.openOrUpdate(subject{topicJob, j.label}, j.problem(), j, r)
 	}
-	if !j.Verdict.Undecided {
+	if !j.isUnsettled() {
 		f.ofUnaskedTick(j, r)
+	}
+	f.ofCutShort(j)
+	f.ofAbsentMachines(j, r)
+}
+
+// problem returns the state of the job's incident apart from a slow run, which a chat gets by itself. It may be "".
+func (j *jobView) problem() jobs.State {
+	switch {
+	case j.Incident == nil:
+		return ""
+	case j.Incident.State == jobs.Slow:
+		return j.Verdict.Problem
+	}
+	return j.Incident.State
+}
+
+// isUnsettled reports whether the board has yet to decide what the job's latest trouble means.
+func (j *jobView) isUnsettled() bool {
+	return j.Verdict.Undecided || j.Verdict.MustAct() != (j.Incident != nil)
+}
+
+// followGroup notes the group of a chat's open problems, so that their closing events go with that group's.
+func (f *finder) followGroup(j *jobView) {
+	if j.Incident == nil {
+		return
+	}
+	for _, open := range []*problem{f.openProblem(topicJob, j), f.openProblem(topicSlow, j)} {
+		if open != nil && open.Last.Group != j.Incident.Group.ID {
+			open.Last.Group, f.changed = j.Incident.Group.ID, true
+		}
 	}
 }
 
@@ -113,17 +152,30 @@ func (f *finder) openProblem(t topic, j *jobView) *problem {
 	return f.Open[subject{t, j.label}.String()]
 }
 
-// closeIfWell closes an open problem, unless its job's result is still to come.
-func (f *finder) closeIfWell(t topic, j *jobView, r *reported) {
+// mayReturn reports whether a delivered problem must stay although its job has no incident. After an upgrade or a restore,
+// the board has no past, and the job may get its incident in a moment, or when its run ends. Closing would page twice.
+func (f *finder) mayReturn(p *problem, j *jobView) bool {
+	hasSucceeded := j.LastSuccess.End > unix(p.Last.Time)
+	owesResult := j.InProgress() && jobs.OldestRun(j.Job).PeriodEnd != 0 && j.State != jobs.Paused && !hasSucceeded
+	if j.Incident != nil || !j.isUnsettled() && !owesResult {
+		return false
+	}
+	past := f.view.past(j.Key).Incidents
+	hasEnded := len(past) > 0 && past[0].End >= unix(p.Last.Since)
+	return !hasEnded
+}
+
+// closeIfOver closes the open problem of a job without an incident.
+func (f *finder) closeIfOver(t topic, j *jobView, r *reported) {
 	open := f.openProblem(t, j)
-	if j.Verdict.Undecided || open == nil {
+	if open == nil || f.mayReturn(open, j) {
 		return
 	}
 	kind := kindRecovered
 	if t == topicSlow {
 		kind = kindSlowEnded
 	}
-	closed := f.reportJob(subject{t, j.label}, closes, func() event { return jobEvent(kind, j, f.view.now) })
+	closed := f.reportJob(subject{t, j.label}, closes, j, func() event { return jobEvent(kind, j, f.view.now) })
 	if !closed {
 		return
 	}
@@ -133,17 +185,21 @@ func (f *finder) closeIfWell(t topic, j *jobView, r *reported) {
 	}
 }
 
-// openOrUpdate reports the state for which somebody must act, if that is news to the receiver.
-func (f *finder) openOrUpdate(t topic, state jobs.State, j *jobView, r *reported) {
-	open, now := f.openProblem(t, j), f.view.now
-	known := open != nil && !open.Stale && open.Last.State == string(state)
+// openOrUpdate reports the state of a job's incident, if that is news to the receiver.
+func (f *finder) openOrUpdate(s subject, state jobs.State, j *jobView, r *reported) {
+	open, now := f.Open[s.String()], f.view.now
+	isDelivered := open != nil && !open.Stale && open.Last.Members == 0
+	known := isDelivered && open.Last.State == string(state)
 	hasNewSetback := j.Setback.End > r.Setback && j.State == state // otherwise the state's setbacks are tolerated
-	if known && !hasNewSetback {
+	groupReminds := !f.pages && j.isGrouped()
+	needsReminder := hasNewSetback && !groupReminds
+	awaitsResult := isDelivered && !j.Verdict.MustAct()
+	if known && !needsReminder || awaitsResult {
 		return
 	}
 	pause := jobPause
 	switch {
-	case open == nil && f.pages, open != nil && open.Stale:
+	case !isDelivered && (f.pages || open != nil || j.isGrouped()):
 		pause = 0
 	case wasLate(open) && state == jobs.Failing: // the result of a late run is news
 		pause = 0
@@ -155,7 +211,7 @@ func (f *finder) openOrUpdate(t topic, state jobs.State, j *jobView, r *reported
 	}
 
 	kind := kindOf(state, j, known)
-	done := f.reportJob(subject{t, j.label}, opens, func() event { return jobEvent(kind, j, now) })
+	done := f.reportJob(s, opens, j, func() event { return incidentEvent(kind, j, now) })
 	if !done {
 		return
 	}
@@ -172,9 +228,10 @@ func wasLate(open *problem) bool { return open != nil && open.Last.State == stri
 // the retry of a failing job can hang.
 func (f *finder) ofSlowRun(j *jobView, r *reported) {
 	s, open, now := subject{topicSlow, j.label}, f.openProblem(topicSlow, j), f.view.now
-	if !j.Verdict.Slow {
-		if open != nil && !j.Slow { // a new leader has no verdict yet
-			f.reportJob(s, closes, func() event { return jobEvent(kindSlowEnded, j, now) })
+	isReported := j.Incident != nil && j.Incident.State == jobs.Slow && j.Slow
+	if !isReported {
+		if open != nil && !j.Slow { // a new leader may have no incident yet
+			f.reportJob(s, closes, j, func() event { return jobEvent(kindSlowEnded, j, now) })
 		}
 		return
 	}
@@ -184,7 +241,7 @@ func (f *finder) ofSlowRun(j *jobView, r *reported) {
 	if !due {
 		return
 	}
-	done := f.reportJob(s, opens, func() event { return jobEvent(kindSlow, j, now) })
+	done := f.reportJob(s, opens, j, func() event { return jobEvent(kindSlow, j, now) })
 	if done {
 		r.SlowAt = unix(now)
 	}
@@ -194,7 +251,7 @@ func (f *finder) ofSlowRun(j *jobView, r *reported) {
 func (f *finder) ofEndedPause(j *jobView, r *reported) {
 	now := f.view.now
 	isNews := j.Pause.Until > max(r.At, f.Since, unix(now)-oldestSetback)
-	mayOpen := j.Verdict.Undecided && j.State.Bad() && !j.InProgress() && !f.clock.Reached(j.Pause.Until+jobs.ReturnTime)
+	mayOpen := j.isUnsettled() && j.State.Bad() && !j.InProgress() && !f.clock.Reached(j.Pause.Until+jobs.ReturnTime)
 	if !isNews || mayOpen {
 		return
 	}
@@ -202,7 +259,7 @@ func (f *finder) ofEndedPause(j *jobView, r *reported) {
 	if skipped == "" {
 		return
 	}
-	f.reportJob(subject{topicJob, j.label}, passed, func() event { return pauseEndedEvent(j, skipped) })
+	f.reportJob(subject{topicJob, j.label}, passed, j, func() event { return pauseEndedEvent(j, skipped) })
 	r.At = unix(now)
 }
 
@@ -213,18 +270,18 @@ func (f *finder) ofPassedSetback(j *jobView, r *reported) {
 		return
 	}
 	wasTakenOver := j.Setback.PeriodEnd == 0 && j.InProgress() && f.clock.Reached(j.Setback.End+takeoverWait)
-	if j.Verdict.Undecided && !wasTakenOver {
+	if j.isUnsettled() && !wasTakenOver {
 		return
 	}
 	stillTolerated := j.State.Bad() && j.State != jobs.Slow && j.Problem == ""
-	if stillTolerated || j.State == jobs.Paused || jobs.Tolerates(j.Job, j.Setback) {
+	if stillTolerated || j.State == jobs.Paused || j.Setback.Paused || j.AlertAfter > 1 {
 		r.Setback = j.Setback.End
 		return
 	}
 	if !f.clock.Reached(r.At + jobPause) {
 		return
 	}
-	f.reportJob(subject{topicJob, j.label}, passed, func() event { return jobEvent(kindOf("", j, false), j, now) })
+	f.reportJob(subject{topicJob, j.label}, passed, j, func() event { return jobEvent(kindOf("", j, false), j, now) })
 	r.Setback, r.At = j.Setback.End, unix(now)
 }
 
@@ -232,7 +289,7 @@ func (f *finder) ofPassedSetback(j *jobView, r *reported) {
 // the next tick's request arrives before, or moments after, the job would be late.
 func (f *finder) ofUnaskedTick(j *jobView, r *reported) {
 	now := f.view.now
-	state := j.Verdict.Problem
+	state := j.problem()
 	if state == jobs.Late || state == jobs.Overdue {
 		open := f.openProblem(topicJob, j)
 		alerted := open != nil && open.Last.State == string(state)
@@ -245,24 +302,17 @@ func (f *finder) ofUnaskedTick(j *jobView, r *reported) {
 	if j.Gap <= r.Unasked {
 		return
 	}
-	if j.State == jobs.Paused || jobs.InPause(j.Job, j.Gap) || toleratesUnasked(j, now) {
+
+	// A series that is too long for --alert-after has had its incident, unless no server was there to open it.
+	metOutage := slices.ContainsFunc(j.Outages, func(o lock.Outage) bool { return o.To > j.Gap })
+	isTolerated := j.AlertAfter > 1 && !metOutage
+	if j.State == jobs.Paused || jobs.InPause(j.Job, j.Gap) || isTolerated {
 		r.Unasked = j.Gap
 		return
 	}
 	if !f.clock.Reached(r.At + jobPause) {
 		return
 	}
-	f.reportJob(subject{topicJob, j.label}, passed, func() event { return unaskedEvent(j, now) })
+	f.reportJob(subject{topicJob, j.label}, passed, j, func() event { return unaskedEvent(j, now) })
 	r.Unasked, r.At = j.Gap, unix(now)
-}
-
-// toleratesUnasked reports whether the latest series of ticks without a request is shorter than the job's --alert-after.
-func toleratesUnasked(j *jobView, now time.Time) bool {
-	if j.AlertAfter <= 1 {
-		return false
-	}
-	isShortSeries := func(r jobs.Run) bool {
-		return r.Outcome == jobs.OutcomeNotAsked && r.Tick.Equal(jobs.Time(j.Gap)) && r.Periods < int(j.AlertAfter)
-	}
-	return slices.ContainsFunc(jobs.Describe(j.Job, now).Runs, isShortSeries)
 }

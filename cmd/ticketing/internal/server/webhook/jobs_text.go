@@ -41,9 +41,19 @@ func (j *jobView) entry() lock.Run { return cmp.Or(j.Verdict.Last, j.Setback) }
 // run describes an entry of the job's record with its cause. It returns nil for the zero entry.
 func (j *jobView) run(r lock.Run, now time.Time) *jobs.Run { return j.explain(jobs.RunOf(r, now)) }
 
+// incidentEvent describes a job's open incident. While a result is still to come, the record may no longer show its cause.
+func incidentEvent(kind string, j *jobView, now time.Time) event {
+	if j.Verdict.MustAct() {
+		return jobEvent(kind, j, now)
+	}
+	state := j.Incident.State
+	text := fmt.Sprintf("job %q was %s, and its incident is still open; now: %s", j.Key, state.Words(), j.describe(now).Text)
+	return event{Kind: kind, State: string(state), Text: text, Prefix: j.prefix, Page: pageOf(j.Key, nil)}
+}
+
 // jobEvent describes a job. Its page is that of the run that has caused the trouble, if there is one.
 func jobEvent(kind string, record *jobView, now time.Time) event {
-	j, problem := record.describe(now), record.Verdict.Problem
+	j, problem := record.describe(now), record.problem()
 	e := event{Kind: kind, State: string(cmp.Or(problem, j.State)), Prefix: record.prefix}
 	var text string
 	var linked *jobs.Run
@@ -83,7 +93,7 @@ func slowRun(j *jobView) lock.Run {
 }
 
 func overdueText(record *jobView, j *jobs.Job) string {
-	state, reason := record.Verdict.Problem, j.Text
+	state, reason := record.problem(), j.Text
 	skipped := jobs.SkippedByPause(record.Job, j.Now)
 	switch {
 	case state == jobs.Late && skipped != "" && record.Verdict.Skipped:
@@ -105,7 +115,7 @@ func missedText(record *jobView, j *jobs.Job) (text string, inTheWay *jobs.Run) 
 	if inTheWay != nil {
 		text += "; that run: " + runText(inTheWay)
 	}
-	if record.Verdict.Problem == "" && record.LastSuccess.Start > missed.Start {
+	if record.Incident == nil && !record.State.Bad() && record.LastSuccess.Start > missed.Start {
 		text += "; it has recovered since"
 	}
 	return text, inTheWay
@@ -128,7 +138,9 @@ func failureText(j *jobView, now time.Time) (text string, run *jobs.Run) {
 	switch {
 	case successor != nil && successor.Outcome == jobs.OutcomeRunning:
 		text += "; another run has taken over" + whereAndWhen(successor)
-	case successor != nil && j.Verdict.Problem == "":
+	case successor != nil && j.Incident == nil && j.State == jobs.Failing: // the console still shows the failure
+		text += "; nobody is paged, because another run has " + runText(successor)
+	case successor != nil && j.Incident == nil:
 		text += "; it has recovered since: " + runText(successor)
 	}
 	return text, run
@@ -164,8 +176,9 @@ func unaskedEvent(j *jobView, now time.Time) event {
 }
 
 // goneEvent closes the problem of a job that has no record any more, or that now belongs to other receivers.
-func goneEvent(s subject, exists bool) event {
-	e := event{Kind: kindRecovered, State: stateForgotten, Page: "jobs"}
+func goneEvent(last *event, exists bool) event {
+	s := last.Subject
+	e := event{Kind: kindRecovered, State: stateForgotten, Page: "jobs", Machine: last.Machine, Line: last.Line}
 	e.Text = fmt.Sprintf("job %q was forgotten: the server has no record of it any more", s.Name)
 	if exists {
 		e.State, e.Text = stateRerouted, fmt.Sprintf("job %q is no longer in the namespaces of this receiver", s.Name)

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"time"
 )
 
@@ -27,6 +28,9 @@ type ledger struct {
 	// MemberIDs is the same for the cluster's ID.
 	MemberIDs map[string]string `json:"member_ids,omitempty"`
 
+	// Hints has the Unix time of a chat's last hint about each line, job or machine. See hints.go.
+	Hints map[string]time.Duration `json:"hints,omitempty"`
+
 	Outages outageMarks `json:"outages,omitzero"`
 
 	changed bool       // since it was published
@@ -52,7 +56,7 @@ type problem struct {
 	Last event `json:"last"`
 	// Unnamed means that the receiver got only a count that includes it.
 	Unnamed bool `json:"unnamed,omitempty"`
-	// Stale means that it was reported to an earlier address.
+	// Stale means that the receiver may lack it, as after a change of its address.
 	Stale bool `json:"stale,omitempty"`
 	// Earlier has the pages of runs to which events before Last link.
 	Earlier []string `json:"earlier,omitempty"`
@@ -72,6 +76,9 @@ func (l *ledger) prepare(format, address string, now time.Time) {
 	}
 	if l.Jobs == nil {
 		l.Jobs = map[string]reported{}
+	}
+	if l.Hints == nil {
+		l.Hints = map[string]time.Duration{}
 	}
 	if l.Address == address {
 		return
@@ -96,6 +103,10 @@ func (l *ledger) record(e *event, named bool) {
 	if earlier := l.Open[id]; earlier != nil {
 		e.ClusterID, pages = earlier.Last.ClusterID, earlier.pagesBefore(e.Page)
 		e.Since, e.Cluster, e.Prefix = earlier.Last.Since, earlier.Last.Cluster, earlier.Last.Prefix
+		e.Group = cmp.Or(e.Group, earlier.Last.Group)
+		if formats[l.Format].forgets { // other labels would be another alert
+			e.Machine, e.Line = earlier.Last.Machine, earlier.Last.Line
+		}
 		named = named || !earlier.Unnamed
 	}
 	if e.Phase == closes {

@@ -23,6 +23,8 @@ func (e *event) explanation() string {
 		return explain.NoLeader
 	case !e.Subject.isJob():
 		return explain.Problems
+	case e.Kind == kindCutShort, e.Kind == kindAbsent:
+		return explain.Notifications
 	case e.Kind == kindSlow:
 		return state(jobs.Slow)
 	case e.Kind == kindFailed:

@@ -25,6 +25,10 @@ var jobKinds = []jobKind{
 		warnAfter: 75 * time.Minute, hosts: 2, alertAfter: 3,
 	},
 	{name: "hourly", schedule: "@hourly", gap: time.Hour, lateAfter: usualLateAfter, takes: 10 * time.Minute, warnAfter: 90 * time.Minute, hosts: 3},
+	{
+		name: "without --warn-after", schedule: "0 */2 * * *", gap: 2 * time.Hour, lateAfter: usualLateAfter, takes: time.Minute,
+		warnAfter: 6 * time.Minute, learns: true, hosts: 2,
+	},
 	{name: "daily", schedule: "@daily", gap: day, lateAfter: 6 * time.Hour, takes: time.Hour, warnAfter: 3 * time.Hour, hosts: 3},
 	{name: "weekly", schedule: "0 0 * * 1", gap: 7 * day, lateAfter: usualLateAfter, takes: time.Hour, warnAfter: 3 * time.Hour, hosts: 2},
 	{name: "once per hour", gap: time.Hour, lateAfter: usualLateAfter, takes: 10 * time.Minute, warnAfter: 90 * time.Minute, hosts: 3},
@@ -65,7 +69,7 @@ func TestAMonthOfTroublePagesByTheTable(t *testing.T) {
 			var sum tally
 			var periods, runs, outages, pauses, incidents, messages int
 			for seed := first; seed < first+months; seed++ {
-				got := simulate(k, seed, nil)
+				got := simulate(t, k, seed, nil)
 				got.tally = sum
 				faults := got.check()
 				if len(faults) > 0 {
@@ -81,18 +85,27 @@ func TestAMonthOfTroublePagesByTheTable(t *testing.T) {
 	}
 }
 
-// mistake is a wrong rule, between the real verdict and the real finder.
+// mistake is a wrong rule, between the real board and the real finder.
 type mistake struct {
 	name, job, fault string
 	ofWaiters        func(*jobs.Leader)
-	ofJob            func(*jobView, *simulation)
+	ofJob            func(*jobs.Status, *simulation)
 }
 
-// silence returns a mistake that hides the verdict in some cases.
-func silence(hides func(*jobView, *simulation) bool) func(*jobView, *simulation) {
-	return func(j *jobView, s *simulation) {
-		if j.Verdict.MustAct() && hides(j, s) {
-			j.Verdict = jobs.Verdict{Undecided: true}
+// silence returns a mistake that hides the incident in some cases.
+func silence(hides func(*jobs.Status, *simulation) bool) func(*jobs.Status, *simulation) {
+	return func(j *jobs.Status, s *simulation) {
+		if j.Incident != nil && hides(j, s) {
+			j.Incident, j.Verdict = nil, jobs.Verdict{}
+		}
+	}
+}
+
+// invent returns a mistake that adds an incident in some cases.
+func invent(adds func(*jobs.Status, *simulation) bool) func(*jobs.Status, *simulation) {
+	return func(j *jobs.Status, s *simulation) {
+		if j.Incident == nil && adds(j, s) {
+			j.Incident = &jobs.Incident{State: jobs.Failing, Group: jobs.Group{ID: j.Key}}
 		}
 	}
 }
@@ -102,22 +115,27 @@ var mistakes = []mistake{
 	{name: "a new leader doesn't wait for clients", job: "once per hour", fault: "needless",
 		ofWaiters: func(w *jobs.Leader) { w.Since = time.Time{} }},
 	{name: "somebody always waits", job: "daily", fault: "silent", ofWaiters: func(w *jobs.Leader) { w.Waiting = map[string]bool{"a": true} }},
-	{name: "each bad state pages", job: "hourly", fault: "needless", ofJob: func(j *jobView, _ *simulation) {
-		j.Verdict.Problem = j.Problem
-	}},
-	{name: "a start resolves", job: "hourly", fault: "early", ofJob: func(j *jobView, _ *simulation) { j.Verdict.Undecided = false }},
-	{name: "nothing resolves", job: "daily", fault: "open", ofJob: func(j *jobView, _ *simulation) { j.Verdict.Undecided = true }},
-	{name: "late jobs don't page", job: "daily", fault: "silent", ofJob: silence(func(j *jobView, _ *simulation) bool {
+	{name: "each bad state pages", job: "hourly", fault: "needless",
+		ofJob: invent(func(j *jobs.Status, _ *simulation) bool { return j.Problem != "" })},
+	{name: "an expected retry resolves", job: "hourly", fault: "early", ofJob: silence(func(j *jobs.Status, _ *simulation) bool {
+		return j.State == jobs.Failing && !j.Verdict.MustAct() && !j.InProgress()
+	})},
+	{name: "nothing resolves", job: "daily", fault: "open",
+		ofJob: invent(func(_ *jobs.Status, s *simulation) bool { return len(s.incidents) > 0 })},
+	{name: "a stall raises the limit", job: "without --warn-after", fault: "silent", ofJob: silence(func(j *jobs.Status, s *simulation) bool {
+		return j.Slow && slices.ContainsFunc(s.runs, func(r *trueRun) bool { return r.succeeded && r.to-r.from > s.warnAfter })
+	})},
+	{name: "late jobs don't page", job: "daily", fault: "silent", ofJob: silence(func(j *jobs.Status, _ *simulation) bool {
 		return j.Verdict.Problem == jobs.Late
 	})},
 	{name: "slow runs don't page", job: "hourly", fault: "silent",
-		ofJob: silence(func(j *jobView, _ *simulation) bool { return j.Verdict.Slow })},
+		ofJob: silence(func(j *jobs.Status, _ *simulation) bool { return j.Verdict.Slow })},
 	{name: "no pause pages", job: "weekly", fault: "silent",
-		ofJob: silence(func(j *jobView, _ *simulation) bool { return j.Verdict.Skipped })},
-	{name: "a takeover hides each crash", job: "service", fault: "silent", ofJob: silence(func(j *jobView, s *simulation) bool {
+		ofJob: silence(func(j *jobs.Status, _ *simulation) bool { return j.Verdict.Skipped })},
+	{name: "a takeover hides each crash", job: "service", fault: "silent", ofJob: silence(func(j *jobs.Status, s *simulation) bool {
 		return j.InProgress() || len(s.queue) > 0
 	})},
-	{name: "incidents are 5 minutes apart", job: "no period", fault: "silent", ofJob: silence(func(_ *jobView, s *simulation) bool {
+	{name: "incidents are 5 minutes apart", job: "no period", fault: "silent", ofJob: silence(func(_ *jobs.Status, s *simulation) bool {
 		return len(s.incidents) > 0 && s.now < s.incidents[len(s.incidents)-1].to+jobPause
 	})},
 }
@@ -128,7 +146,7 @@ func TestTheMonthFindsPlantedMistakes(t *testing.T) {
 		isExpected := func(fault string) bool { return strings.HasPrefix(fault, m.fault) }
 		found := false
 		for seed := uint64(1); seed <= 20 && !found; seed++ {
-			found = slices.ContainsFunc(simulate(k, seed, &m).check(), isExpected)
+			found = slices.ContainsFunc(simulate(t, k, seed, &m).check(), isExpected)
 		}
 		if !found {
 			t.Errorf("%s: no fault of the kind %q in 20 months", m.name, m.fault)

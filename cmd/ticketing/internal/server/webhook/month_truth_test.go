@@ -10,13 +10,14 @@ import (
 	"time"
 )
 
-// This file judges a simulation by the rules in docs/notifications.md. It knows only what the simulated machines did and
+// This file judges a simulation by the rules in docs/job-states.md. It knows only what the simulated machines did and
 // what the pager received. It reads no job record, and has its own constants.
 
 const (
 	patience   = 4 * time.Second  // for the webhook to notice
 	moment     = 15 * time.Second // for a start that is expected, and for the return of clients to a new leader
 	resultWait = 5 * time.Minute  // for the stored results of watched runs
+	excuseTime = 2 * time.Minute  // for the next run of a frequent job that has failed once
 )
 
 // span is a time from its first to its last instant.
@@ -68,21 +69,39 @@ type truth struct {
 	incidents            []span
 	subject              subject // of the last one
 	messages, openInChat int
+	differsSince         time.Duration // the console from the pager; 0 if it doesn't
+	excusedAt            time.Duration // the last failure that only the next run has excused
 
 	faults []string
 	tally
 }
 
 // tally counts what the checks have seen.
-type tally struct{ unsuccessful, paged, takeovers, byPause, byAlertAfter, bySuccess, unasked int }
+type tally struct{ unsuccessful, paged, takeovers, byPause, byAlertAfter, byNextRun, bySuccess, unasked int }
 
 func (t *truth) faultf(format string, args ...any) {
 	t.faults = append(t.faults, fmt.Sprintf(format, args...))
 }
 
+func (t *truth) isOpen() bool {
+	return len(t.incidents) > 0 && t.incidents[len(t.incidents)-1].to == never
+}
+
+// checkConsole checks that the pager has an incident exactly while the console shows one. The text about a lost run may wait a second.
+func (t *truth) checkConsole(showsIncident bool, now time.Duration) {
+	switch {
+	case showsIncident == t.isOpen():
+		t.differsSince = 0
+	case t.differsSince == 0 && showsIncident:
+		t.differsSince = now
+	case !showsIncident || now-t.differsSince > settleTime:
+		t.faultf("differs: at %s, the pager's incident is open: %t%s", clock(now), t.isOpen(), t.around(now))
+	}
+}
+
 // receive is the pager.
 func (t *truth) receive(e *event, now time.Duration) {
-	isOpen := len(t.incidents) > 0 && t.incidents[len(t.incidents)-1].to == never
+	isOpen := t.isOpen()
 	switch {
 	case isOpen && e.Subject != t.subject:
 		t.faultf("double: a second incident at %s", clock(now))
@@ -217,7 +236,7 @@ func (t *truth) wasOpen(s span) bool {
 
 // retriesEnd returns when no further machine is expected for a period with a failure.
 func (t *truth) retriesEnd(p *truePeriod) time.Duration {
-	if t.schedule == "" {
+	if t.schedule == "" || t.hasOneMachine() {
 		return p.from
 	}
 	return min(p.from+t.lateAfter, p.from+time.Hour, p.to)
@@ -229,6 +248,9 @@ func (t *truth) periodDeadline(p *truePeriod) time.Duration {
 	if failed := p.failureAt(); failed != never {
 		for _, s := range t.busy(p) {
 			excuses = append(excuses, span{s.from, min(s.to, p.to)})
+		}
+		if t.hasOneMachine() { // a script may retry at once
+			failed += moment
 		}
 		return t.deadline(max(failed, t.retriesEnd(p)), excuses)
 	}
@@ -291,20 +313,33 @@ func (t *truth) endsBeforeATick(pause span) bool {
 	return t.gap-(pause.to-monthStart)%t.gap <= day
 }
 
-// isPartOfPause reports whether a run was stopped for a pause, or only watched in it, and the next tick follows within 24 hours.
+// isPartOfPause reports whether a run was stopped for a pause, and the next tick follows within 24 hours.
 func (t *truth) isPartOfPause(r *trueRun) bool {
 	return slices.ContainsFunc(t.pauses, func(pause span) bool {
-		belongs := r.stopped && pause.has(r.to) || t.watched && pause.has(r.from)
-		return belongs && t.endsBeforeATick(pause)
+		return r.stopped && pause.has(r.to) && t.endsBeforeATick(pause)
 	})
 }
 
-// isPausedAfterOutage reports whether a period meets an outage that a pause follows before anything can be posted.
-func (t *truth) isPausedAfterOutage(p *truePeriod) bool {
-	return slices.ContainsFunc(t.outages, func(o span) bool {
-		follows := func(pause span) bool { return span{o.to, o.to + moment + patience}.has(pause.from) }
-		return o.from < p.to && p.from < o.to && slices.ContainsFunc(t.pauses, follows)
-	})
+func (k jobKind) isFrequent() bool { return k.gap != 0 && k.gap <= excuseTime && k.alertAfter == 0 }
+
+// failsOnce reports whether a frequent job's period has failed after a success, and returns until when its next run may succeed.
+func (t *truth) failsOnce(i int) (until time.Duration, once bool) {
+	p := t.periods[i]
+	once = t.isFrequent() && p.failureAt() != never && t.settledAt(t.periods[max(0, i-1)], p.failureAt()) <= p.failureAt()
+	return p.failureAt() + excuseTime, once
+}
+
+// deservesExcuse reports whether a period has the only failed run in an hour, and the next run succeeds in time.
+func (t *truth) deservesExcuse(i int) bool {
+	p := t.periods[i]
+	until, once := t.failsOnce(i)
+	if !once || i+1 == len(t.periods) || len(p.runs) != 1 || t.periods[i+1].successAt() >= until {
+		return false
+	}
+	isOtherTrouble := func(other *truePeriod) bool {
+		return other != p && (other.failureAt() != never || other.successAt() >= other.to)
+	}
+	return p.failureAt() < p.to && !slices.ContainsFunc(t.periods[max(0, i-int(time.Hour/t.gap)-3):i+2], isOtherTrouble)
 }
 
 // badPeriods counts the periods in a row without a success, up to the one with an index. A planned pause doesn't count.
@@ -332,6 +367,12 @@ func (t *truth) checkPeriod(i int) {
 	if anyHas(t.pauses, since) {
 		since = p.from
 	}
+	if !succeeded && t.deservesExcuse(i) && t.wasOpen(span{p.failureAt(), t.periods[i+1].successAt()}) {
+		t.faultf("needless: an incident for the single failure in the period from %s%s", p.span, t.around(p.to+t.gap))
+	}
+	nextRunEnd, failsOnce := t.failsOnce(i)
+	excuseEnd := max(deadline, t.deadline(nextRunEnd, nil))
+	mayBeExcused := failsOnce && p.failureAt() >= t.excusedAt+time.Hour-excuseTime
 	switch {
 	case succeeded && p.successAt() <= deadline:
 		t.takeovers++
@@ -339,7 +380,7 @@ func (t *truth) checkPeriod(i int) {
 		if !succeeded {
 			t.paged++
 		}
-	case t.plannedAway(p, t.end), slices.ContainsFunc(p.runs, t.isPartOfPause), t.isPausedAfterOutage(p):
+	case t.plannedAway(p, t.end), slices.ContainsFunc(p.runs, t.isPartOfPause):
 		t.byPause++
 	case t.alertAfter > 1 && t.badPeriods(i-1)+1 < int(t.alertAfter):
 		t.byAlertAfter++
@@ -347,6 +388,10 @@ func (t *truth) checkPeriod(i int) {
 		t.unasked++
 	case t.settledAt(p, deadline) <= deadline:
 		t.bySuccess++
+	case mayBeExcused && t.wasOpen(span{since, excuseEnd}):
+		t.paged++
+	case mayBeExcused && t.settledAt(p, excuseEnd) <= excuseEnd:
+		t.byNextRun, t.excusedAt = t.byNextRun+1, p.failureAt()
 	default:
 		t.faultf("silent: the period from %s, asked %s, by %s%s", p.span, clock(p.asked), clock(deadline), t.around(deadline))
 	}

@@ -9,11 +9,15 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/jobs/board"
 )
 
 // All times of the simulation are Unix times. Things happen at whole seconds, and the webhook looks in between.
@@ -34,6 +38,17 @@ type jobKind struct {
 	alertAfter       uint32
 	hosts            int
 	watched          bool
+	// learns means that it has no --warn-after. Its usual runs all take the same time, so warnAfter is the limit that follows.
+	learns bool
+}
+
+func (k jobKind) hasOneMachine() bool { return k.watched && k.hosts == 1 }
+
+func (k jobKind) key() string {
+	if k.hasOneMachine() {
+		return "a@db-0"
+	}
+	return "a"
 }
 
 // trouble returns how long things go wrong: a month, or as long as maxTicks take.
@@ -58,13 +73,12 @@ const (
 	moods
 )
 
-// simulation runs one job on a real lock table, with a real finder for a pager and for a chat. Its machines write down
+// simulation runs one job on a real lock table, with a real board, and a real finder for a pager and for a chat. Its machines write down
 // what they do in truth. The queue is its own, and follows core/service.
 type simulation struct {
 	truth
 	random *rand.Rand
 	agenda agenda
-	memory jobs.Memory
 	now    time.Duration
 	mood   mood
 
@@ -77,17 +91,11 @@ type simulation struct {
 	queue         []*trueWait
 	claims        uint64
 
+	board       *board.Board
 	pager, chat journal
-	compared    map[*journal]comparison
 	view        view
 	looks       map[time.Duration]bool // that are on the agenda
 	mistake     *mistake
-}
-
-// comparison is the last one of a journal, with the result of ofJob.
-type comparison struct {
-	status jobs.Status
-	until  time.Duration
 }
 
 // agenda is a heap of what is to happen.
@@ -109,16 +117,27 @@ func (a *agenda) Pop() any {
 }
 
 // simulate runs a month of trouble, and then enough calm time for two successes. m may be nil.
-func simulate(k jobKind, seed uint64, m *mistake) *truth {
+func simulate(t *testing.T, k jobKind, seed uint64, m *mistake) (result *truth) {
+	synctest.Test(t, func(*testing.T) { result = newSimulation(k, seed, m).run() })
+	return result
+}
+
+func newSimulation(k jobKind, seed uint64, m *mistake) *simulation {
 	s := &simulation{
 		truth: truth{jobKind: k}, random: rand.New(rand.NewPCG(seed, uint64(k.gap+k.takes))), now: monthStart, table: lock.New(),
 		view: view{Settings: &Settings{}, leads: true, causes: new(history.Store).Causes()}, looks: map[time.Duration]bool{}, mistake: m,
-		compared: map[*journal]comparison{},
 	}
+	s.board = board.New(board.Source{Leader: s.leader, Changes: s.changes})
+	s.view.past = s.board.Past
+	s.pager.prepare(config.FormatPagerDuty, "", s.time())
+	s.chat.prepare(config.FormatSlack, "", s.time())
+	return s
+}
+
+func (s *simulation) run() *truth {
+	k := s.jobKind
 	s.elect()
 	s.apply(lock.Command{Kind: lock.KindLevel, Level: lock.Level})
-	s.pager.prepare("pager", "", s.time())
-	s.chat.prepare("chat", "", s.time())
 
 	end := monthStart + k.trouble() + 3*k.gap + 6*time.Hour + min(3*k.gap, 2*day)
 	if k.gap == 0 {
@@ -169,7 +188,7 @@ func (s *simulation) send(t time.Duration, do func()) {
 // apply commits an entry. Without a command, that only lets leases expire.
 func (s *simulation) apply(commands ...lock.Command) (result lock.Result) {
 	for i := range commands {
-		commands[i].Key, commands[i].Wall = "a", s.now
+		commands[i].Key, commands[i].Wall = s.key(), s.now
 	}
 	var out lock.Outcome
 	s.table.Apply(&lock.Entry{Epoch: s.epoch, Elapsed: s.now - s.epochStart, Commands: commands}, &out)
@@ -192,7 +211,6 @@ func (s *simulation) elect() {
 			panic(err)
 		}
 		j.restart()
-		delete(s.compared, j)
 	}
 	s.watch(s.now)
 	if s.watched {
@@ -214,56 +232,77 @@ func (s *simulation) lookAt(t time.Duration) {
 	}
 }
 
-func (s *simulation) look() {
-	record := s.table.Job("a")
-	if record == nil || !s.serves() {
-		return
-	}
-	waiters := jobs.Leader{Since: time.Unix(0, int64(s.epochStart))}
+func (s *simulation) leader() jobs.Leader {
+	l := jobs.Leader{Since: time.Unix(0, int64(s.epochStart))}
 	for _, o := range s.outages {
-		waiters.Outages = append(waiters.Outages, lock.Outage{From: o.from, To: o.to})
+		l.Outages = append(l.Outages, lock.Outage{From: o.from, To: o.to})
 	}
 	if slices.ContainsFunc(s.queue, s.isQueued) {
-		waiters.Waiting = map[string]bool{"a": true}
+		l.Waiting = map[string]bool{s.key(): true}
 	}
 	if s.mistake != nil && s.mistake.ofWaiters != nil {
-		s.mistake.ofWaiters(&waiters)
+		s.mistake.ofWaiters(&l)
 	}
-	s.view.now = s.time()
-	withoutOutages := *record // this leader commits no lock.Beat, so each quiet time looks like one
-	withoutOutages.Outages = nil
-	status, memory := jobs.Evaluate(&withoutOutages, s.memory, &waiters, jobs.At(s.view.now))
-	s.memory = memory
-	j := s.view.ofJob(&status)
-	j.Job = record
-	if s.mistake != nil && s.mistake.ofJob != nil {
-		s.mistake.ofJob(j, s)
-	}
-
-	for _, e := range s.find(&s.pager, j, true) {
-		s.receive(&e, s.now)
-	}
-	s.messages += len(s.find(&s.chat, j, false))
+	return l
 }
 
-func (s *simulation) find(j *journal, job *jobView, pages bool) []event {
-	j.prepare(j.Format, "", s.view.now)
-	j.changed = false
-	until := newFinder(j, &s.view, pages, new(eventCounts)).ofJob(job)
-	last := s.compared[j]
-	if j.changed && last.status == *job.Status && s.now < last.until {
-		panic(fmt.Sprintf("at %s, a sender would have skipped a comparison that changes its ledger: %+v", s.view.now, j.Outbox.Waiting))
+// changes hides the record's outages. This leader commits no lock.Beat, so each quiet time looks like one.
+func (s *simulation) changes(mark lock.JobMark) lock.JobChanges {
+	changes := s.table.JobsSince(mark)
+	for i, j := range changes.Records {
+		changes.Records[i] = new(*j)
+		changes.Records[i].Outages = nil
 	}
-	s.compared[j] = comparison{*job.Status, until}
-	found := j.Outbox.Waiting
-	j.Outbox.Waiting = nil
+	return changes
+}
+
+func (s *simulation) look() {
+	if s.table.Job(s.key()) == nil || !s.serves() {
+		return
+	}
+	time.Sleep(time.Until(s.time()))
+	s.view.now, s.view.jobs = s.time(), s.board.Look()
+	if s.mistake != nil && s.mistake.ofJob != nil {
+		wrong := *s.view.jobs[0]
+		s.mistake.ofJob(&wrong, s)
+		s.view.jobs = []*jobs.Status{&wrong}
+	}
+
+	for _, e := range s.find(&s.pager, true) {
+		s.receive(&e, s.now)
+	}
+	s.messages += len(s.find(&s.chat, false))
+	s.checkConsole(s.view.jobs[0].Incident != nil, s.now)
+}
+
+// find returns a receiver's new events. Some rounds are followed by a full one, which must find nothing more.
+func (s *simulation) find(j *journal, pages bool) []event {
+	round := func() []event {
+		j.prepare(j.Format, "", s.view.now)
+		j.changed = false
+		newFinder(j, &s.view, pages, new(eventCounts)).ofJobs(nil)
+		found := j.Outbox.Waiting
+		j.Outbox.Waiting = nil
+		return found
+	}
+	found := round()
+	isChecked := !j.changed && s.now/time.Second%3 == 0
+	if isChecked {
+		kept := j.rounds
+		j.rounds = rounds{}
+		skipped := round()
+		if len(skipped) > 0 {
+			s.faultf("skipped: at %s, only a full round finds %+v", clock(s.now), skipped)
+		}
+		j.rounds = kept
+	}
 	return found
 }
 
 // disturb causes a change of leader, an outage of all nodes or a pause.
 func (s *simulation) disturb() {
 	switch n := s.random.IntN(10); {
-	case s.calm():
+	case s.calm(), s.learns: // a slow run that nobody could report may raise the limit
 	case n < 4:
 		s.stopServing(time.Second + s.upTo(3*time.Second))
 	case n < 6:
@@ -383,11 +422,14 @@ func (s *simulation) request(kind lock.Kind, p *truePeriod, host int) lock.Comma
 	}
 	options := &lock.Options{Job: true, Schedule: scheduleAt(time.Unix(0, int64(p.from)), s.schedule, gap, s.lateAfter, holder)}
 	options.Alerts = lock.Alerts{WarnAfter: s.warnAfter, AlertAfter: s.alertAfter}
+	if s.learns {
+		options.WarnAfter = 0
+	}
 	return lock.Command{Kind: kind, Lease: 2 * month, Holder: lock.Holder{Name: holder}, Options: options}
 }
 
 func (s *simulation) isDone(p *truePeriod) bool {
-	return s.table.Job("a").Prevents(&s.request(lock.KindRun, p, 0).Options.Schedule) == lock.Skipped
+	return s.table.Job(s.key()).Prevents(&s.request(lock.KindRun, p, 0).Options.Schedule) == lock.Skipped
 }
 
 // ask is a start of the run command.
@@ -451,12 +493,17 @@ func (s *simulation) fate() (time.Duration, lock.Ending) {
 	}
 
 	usual := time.Second + s.upTo(s.takes)
+	if s.learns {
+		usual = s.takes
+	}
 	either := []lock.Ending{lock.Succeeded, failure}[s.random.IntN(2)]
 	switch n := s.random.IntN(10); {
 	case s.mood == healthy:
 		return usual, lock.Succeeded
 	case s.mood == broken:
 		return usual, failure
+	case n < 4 && s.learns:
+		return s.warnAfter + time.Minute + s.upTo(s.gap/2), either
 	case n == 0:
 		return time.Second + s.upTo(s.warnAfter-time.Second), either
 	case n == 1:
@@ -492,7 +539,7 @@ func (s *simulation) start(p *truePeriod, host int) {
 		s.watch(s.now + s.warnAfter)
 	}
 	switch {
-	case hangs && !s.watched && s.chance(0.3):
+	case hangs && !s.watched && !s.learns && s.chance(0.3):
 		s.send(s.now+s.warnAfter+s.upTo(lasts-s.warnAfter), func() { s.stop(r) })
 	case s.mood != healthy && s.chance(0.1):
 		s.at(s.now+s.upTo(lasts+2*time.Second), s.disturb)
@@ -526,7 +573,7 @@ func (s *simulation) finish(r *trueRun, e lock.Ending) {
 		s.apply(finish(r.token, e))
 	default:
 		s.apply()
-		if s.table.Job("a").Running.Token == r.token { // the time without a leader doesn't count towards its lease
+		if s.table.Job(s.key()).Running.Token == r.token { // the time without a leader doesn't count towards its lease
 			s.send(s.now+time.Second, func() { s.finish(r, e) })
 			return
 		}
@@ -534,6 +581,9 @@ func (s *simulation) finish(r *trueRun, e lock.Ending) {
 	r.to, r.succeeded, r.interrupted = s.now, e.Success(), e == lock.Interrupted
 	if !r.succeeded || len(s.pager.Open) > 0 || s.now >= r.period.to {
 		s.watch(s.now)
+	}
+	if !r.succeeded && s.isFrequent() {
+		s.watch(s.now + excuseTime)
 	}
 	if s.watched {
 		return

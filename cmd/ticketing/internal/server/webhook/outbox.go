@@ -3,16 +3,45 @@ package webhook
 import (
 	"crypto/rand"
 	"slices"
+	"sort"
 
 	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
 // outbox has the events that a receiver has not accepted yet, and counts those that it will never get.
 type outbox struct {
-	Sending     *batch  `json:"sending,omitempty"`
-	Waiting     []event `json:"waiting,omitempty"` // those about health first
-	Omitted     int     `json:"omitted,omitempty"`
-	Undelivered int     `json:"undelivered,omitempty"`
+	Sending *batch  `json:"sending,omitempty"`
+	Waiting []event `json:"waiting,omitempty"` // by lane
+	singles
+	Omitted     int `json:"omitted,omitempty"`
+	Undelivered int `json:"undelivered,omitempty"`
+}
+
+// singles are a chat's events about the jobs of a group. People read the group's event instead, so these are only for
+// programs, and cause no message. They leave with the next batch.
+type singles struct {
+	Singles        []event `json:"singles,omitempty"` // oldest first
+	OmittedSingles int     `json:"omitted_singles,omitempty"`
+}
+
+// lane is the rank of an event in an outbox. Each lane has its own room, so a flood in one delays no earlier one.
+type lane int
+
+const (
+	laneHealth lane = iota
+	laneLocked      // jobs with the lock
+	laneBulk        // watched jobs and hints, of which one cause can have thousands
+	lanes
+)
+
+func (e *event) lane() lane {
+	switch {
+	case !e.Subject.isJob():
+		return laneHealth
+	case e.Bulk:
+		return laneBulk
+	}
+	return laneLocked
 }
 
 // batch is a group of events that are sent together, in as many messages as their format needs.
@@ -22,22 +51,43 @@ type batch struct {
 	Omitted     int         `json:"omitted,omitempty"`     // events that had no room in the outbox
 	Undelivered int         `json:"undelivered,omitempty"` // events of dropped messages
 	Jobs        jobs.Counts `json:"jobs,omitempty"`
+	singles
 }
 
-// size returns the number of events about jobs, or else of those about health.
-func (o *outbox) size(ofJobs bool) (n int) {
+// first returns the message with the first n events. The last message has the counts.
+// Singles go with the events of their time, so that programs get the events of each job in order.
+func (b batch) first(n int) batch {
+	if n == len(b.Events) {
+		return b
+	}
+	b.Events, b.Omitted, b.Undelivered, b.OmittedSingles = b.Events[:n], 0, 0, 0
+	last := &b.Events[n-1]
+	isEarlier := func(i int) bool { return last.Bulk && !b.Singles[i].Time.After(last.Time) }
+	b.Singles = b.Singles[:sort.Search(len(b.Singles), func(i int) bool { return !isEarlier(i) })]
+	return b
+}
+
+// sizes returns the number of events in each lane.
+func (o *outbox) sizes() (n [lanes]int) {
 	lists := [][]event{o.Waiting}
 	if o.Sending != nil {
 		lists = append(lists, o.Sending.Events)
 	}
 	for _, list := range lists {
 		for i := range list {
-			if list[i].Subject.isJob() == ofJobs {
-				n++
-			}
+			n[list[i].lane()]++
 		}
 	}
 	return n
+}
+
+// size returns the number of events about jobs, or else of those about health.
+func (o *outbox) size(ofJobs bool) int {
+	n := o.sizes()
+	if ofJobs {
+		return n[laneLocked] + n[laneBulk]
+	}
+	return n[laneHealth]
 }
 
 // waitingHealth returns the number of events about health at the start of Waiting.
@@ -49,12 +99,20 @@ func (o *outbox) waitingHealth() int {
 	return firstJob
 }
 
+// add puts an event at the end of its lane. It never overtakes an event of its own subject, whose job may have changed lanes.
 func (o *outbox) add(e event) {
 	at := len(o.Waiting)
-	if !e.Subject.isJob() {
-		at = o.waitingHealth()
+	for at > 0 && o.Waiting[at-1].lane() > e.lane() && o.Waiting[at-1].Subject != e.Subject {
+		at--
 	}
 	o.Waiting = slices.Insert(o.Waiting, at, e)
+}
+
+// withdraw removes the waiting events that open or update a problem, and returns their number.
+func (o *outbox) withdraw(s subject) int {
+	before := len(o.Waiting)
+	o.Waiting = slices.DeleteFunc(o.Waiting, func(e event) bool { return e.Subject == s && e.Phase == opens })
+	return before - len(o.Waiting)
 }
 
 // seal starts to send up to most events.
@@ -62,10 +120,12 @@ func (o *outbox) seal(most int, counts jobs.Counts) {
 	n := min(most, len(o.Waiting))
 	o.Sending = &batch{ID: rand.Text(), Events: slices.Clone(o.Waiting[:n]), Omitted: o.Omitted, Undelivered: o.Undelivered, Jobs: counts}
 	o.Waiting, o.Omitted, o.Undelivered = slices.Delete(o.Waiting, 0, n), 0, 0
+	o.Sending.singles, o.singles = o.singles, singles{}
 }
 
 // delivered removes the first n events of the batch.
 func (o *outbox) delivered(n int) {
+	o.Sending.Singles = o.Sending.Singles[len(o.Sending.first(n).Singles):]
 	o.Sending.ID, o.Sending.Events = rand.Text(), o.Sending.Events[n:]
 	if len(o.Sending.Events) == 0 {
 		o.Sending = nil
@@ -99,6 +159,7 @@ func (o *outbox) drop() (lost int) {
 	}
 	o.Omitted += o.Sending.Omitted
 	o.Undelivered += o.Sending.Undelivered
+	o.singles = singles{slices.Concat(o.Sending.Singles, o.Singles), o.Sending.OmittedSingles + o.OmittedSingles}
 	o.Sending, o.Waiting = nil, nil
 
 	for _, e := range all {

@@ -94,7 +94,7 @@ func TestAWatchedFailureBesideAnotherMachinesSuccessIsNoPage(t *testing.T) {
 			c.apply(cmd)
 		}
 		c.pass(aWhile)
-		c.wantPosts(each("it has recovered since: succeeded (on db-2"), nil)
+		c.wantPosts(each("nobody is paged, because another run has succeeded (on db-2"), nil)
 	})
 }
 

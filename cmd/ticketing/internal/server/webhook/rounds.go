@@ -21,6 +21,7 @@ type rounds struct {
 	seen     []*jobs.Status
 	waiting  map[*jobs.Status]time.Duration // Unix times
 	due      time.Duration                  // none in waiting is earlier
+	groupsAt time.Duration                  // when the groups need the next comparison, if no incident changes
 }
 
 // ofJobs reports the jobs in the namespaces, or all jobs if those are nil.
@@ -30,20 +31,42 @@ func (f *finder) ofJobs(namespaces []string) {
 	isFull := !arePlacesKept || r.settings != v.Settings || v.now.Sub(r.fullAt) >= fullRoundPause
 	if isFull {
 		f.ofAllJobs(namespaces)
-		return
+	} else {
+		f.ofChangedJobs(changed, namespaces)
 	}
 
-	r.forgetReplaced(v.jobs, len(changed) > 0)
-	for _, s := range slices.Concat(changed, r.takeDue(unix(v.now))) {
+	if f.hasGroups() && unix(v.now) >= r.groupsAt {
+		r.groupsAt = f.ofGroups(namespaces)
+	}
+}
+
+// hasSingles reports whether the receiver gets the events of each job. PagerDuty gets only those of groups.
+func (f *finder) hasSingles() bool { return !f.pages || formats[f.Format].forgets }
+
+// hasGroups reports whether the receiver gets the events of groups. Alertmanager groups its alerts by itself.
+func (f *finder) hasGroups() bool { return !formats[f.Format].forgets }
+
+func (f *finder) ofChangedJobs(changed []*jobs.Status, namespaces []string) {
+	r, singles := f.rounds, len(f.Outbox.Singles)
+	r.forgetReplaced(f.view.jobs, len(changed) > 0)
+	for _, s := range slices.Concat(changed, r.takeDue(unix(f.view.now))) {
 		f.ofStatus(s, namespaces)
+	}
+	hasIncident := func(s *jobs.Status) bool { return s.Incident != nil }
+	if slices.ContainsFunc(changed, hasIncident) || len(f.Outbox.Singles) > singles {
+		r.groupsAt = 0
 	}
 }
 
 // forgetReplaced moves on to a list in which each job has kept its place.
 func (r *rounds) forgetReplaced(list []*jobs.Status, hasChanged bool) {
 	for i := 0; hasChanged && i < len(r.seen); i++ {
-		if r.seen[i] != list[i] {
-			delete(r.waiting, r.seen[i])
+		if r.seen[i] == list[i] {
+			continue
+		}
+		delete(r.waiting, r.seen[i])
+		if r.seen[i].Incident != nil {
+			r.groupsAt = 0
 		}
 	}
 	r.seen = list
@@ -68,7 +91,7 @@ func (r *rounds) takeDue(now time.Duration) (list []*jobs.Status) {
 
 // ofStatus reports a job if it is in the namespaces, and notes when it needs the next comparison.
 func (f *finder) ofStatus(s *jobs.Status, namespaces []string) {
-	if !f.view.routes(s, namespaces) {
+	if !f.hasSingles() || !f.view.routes(s, namespaces) {
 		return
 	}
 	until := f.ofJob(f.view.ofJob(s))
@@ -90,10 +113,12 @@ func (f *finder) ofAllJobs(namespaces []string) {
 	for _, p := range f.Open {
 		s := p.Last.Subject
 		isRouted, exists := routed[s.Name]
-		if !s.isJob() || isRouted {
+		isSingle := f.hasSingles() && s.isJob() && s.Topic != topicGroup
+		if !isSingle || isRouted {
 			continue
 		}
-		closed := f.reportJob(s, closes, func() event { return goneEvent(s, exists) })
+		way := route{lane: p.Last.lane(), single: f.wasGrouped(s)}
+		closed := f.report(s, closes, way, func() event { return goneEvent(&p.Last, exists) })
 		if !closed {
 			f.rounds.settings = nil
 		}
@@ -104,5 +129,6 @@ func (f *finder) ofAllJobs(namespaces []string) {
 			f.changed = true
 		}
 	}
+	f.forgetOldHints()
 	maps.DeleteFunc(f.setbacks, func(label string, _ sighting) bool { return !routed[label] })
 }

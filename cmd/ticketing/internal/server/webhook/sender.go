@@ -40,6 +40,7 @@ type sender struct {
 	leads      bool
 	hadLeader  bool      // since the sender's start
 	nextAt     time.Time // when a chat may get the next batch
+	nextBulkAt time.Time // the same for a batch with only laneBulk, which doesn't move nextAt
 	quietUntil time.Time // the end of the pause that the receiver has asked for
 }
 
@@ -100,7 +101,6 @@ func (s *sender) step(ctx context.Context, v *view) {
 	s.followLeadership(ctx, v)
 	s.identify(v)
 	s.find(v)
-	s.publish()
 
 	journals := []*journal{&s.own}
 	if s.leads {
@@ -111,7 +111,9 @@ func (s *sender) step(ctx context.Context, v *view) {
 			s.attempt(ctx, j, v.Origin)
 		}
 		s.sealIfDue(j, v)
-		s.publish()
+	}
+	s.publish() // only here, because it encodes the whole ledgers
+	for _, j := range journals {
 		if s.format.forgets && j.attempts == 0 && !s.isQuiet() {
 			s.repeat(ctx, j, v.Origin)
 		}
@@ -185,22 +187,12 @@ func (s *sender) find(v *view) {
 
 // sealIfDue starts the next batch.
 func (s *sender) sealIfDue(j *journal, v *view) {
-	box, now := &j.Outbox, time.Now()
+	box := &j.Outbox
 	if box.Sending != nil || len(box.Waiting) == 0 {
 		return
 	}
-	if !s.format.pages {
-		due := s.nextAt
-		if box.waitingHealth() > 0 {
-			due = due.Add(-healthLead)
-		}
-		if now.Before(due) {
-			return
-		}
-		onlyGreeting := len(box.Waiting) == 1 && box.Waiting[0].greeting
-		if !onlyGreeting { // the first alert must not wait because of it
-			s.nextAt = now.Add(max(0, s.nextAt.Sub(now)) + chatInterval)
-		}
+	if !s.format.pages && !s.takeTurn(box) {
+		return
 	}
 
 	var counts jobs.Counts
@@ -209,6 +201,22 @@ func (s *sender) sealIfDue(j *journal, v *view) {
 	}
 	box.seal(s.format.batchSize, counts)
 	j.changed = true
+}
+
+// takeTurn reports whether a chat may get its waiting events now. If so, it sets the time of the next batch.
+func (s *sender) takeTurn(box *outbox) bool {
+	now, first := time.Now(), box.Waiting[0].lane()
+	due := [lanes]time.Time{s.nextAt.Add(-healthLead), s.nextAt, later(s.nextAt, s.nextBulkAt)}[first]
+	onlyGreeting := len(box.Waiting) == 1 && box.Waiting[0].greeting
+	switch {
+	case now.Before(due):
+		return false
+	case first == laneBulk:
+		s.nextBulkAt = now.Add(chatInterval)
+	case !onlyGreeting: // the first alert must not wait because of it
+		s.nextAt = later(s.nextAt, now).Add(chatInterval)
+	}
+	return true
 }
 
 func (s *sender) isQuiet() bool { return time.Now().Before(s.quietUntil) }
@@ -238,7 +246,7 @@ func (s *sender) attempt(ctx context.Context, j *journal, o Origin) {
 	switch {
 	case err == nil:
 		s.notifier.delivered.Add(1)
-		s.events.delivered.Add(uint64(events))
+		s.events.delivered.Add(uint64(events + len(j.Outbox.Sending.first(events).Singles)))
 		j.Outbox.delivered(events)
 	case j.attempts < maxAttempts:
 		s.Logger.Warn("cannot post to the webhook; trying again", "attempt", j.attempts, "error", err)

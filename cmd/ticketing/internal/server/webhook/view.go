@@ -24,6 +24,7 @@ type view struct {
 	jobs    []*jobs.Status // only if it leads
 	causes  *history.Causes
 	key     func(string) service.Key // reads the current state
+	past    func(string) jobs.Past   // so does this
 
 	// Only a leader has these.
 	settled  api.Health          // without what a restart or an apply still excuses
@@ -38,6 +39,21 @@ type jobView struct {
 	causes *history.Causes
 }
 
+// isGrouped reports whether the job's incident shares its cause with others.
+func (j *jobView) isGrouped() bool { return j.Incident != nil && j.Incident.Group.Kind != jobs.OneJob }
+
+// identify adds to an event what programs group it by.
+func (j *jobView) identify(e event, s subject) event {
+	e.Machine, e.Line = jobs.Label(j.Machine), jobs.Label(j.Line)
+	if j.Incident != nil {
+		e.Group = j.Incident.Group.ID
+	}
+	if s.Name != j.label {
+		e.Job = j.label
+	}
+	return e
+}
+
 // explain names the outage that a run fell victim to, or the decided cause of its wait. It returns the run, which may be nil.
 func (j *jobView) explain(run *jobs.Run) *jobs.Run { return jobs.Explain(run, j.Key, j.causes) }
 
@@ -46,6 +62,7 @@ func (j *jobView) describe(now time.Time) jobs.Job { return jobs.Explained(j.Job
 
 func look(c Config, settings *Settings) *view {
 	v := &view{Settings: settings, now: time.Now(), state: c.State(), members: c.Members(), health: c.Health(), causes: c.History.Causes(), key: c.Key}
+	v.past = c.Past
 	if v.state.Outage() != nil {
 		return v
 	}

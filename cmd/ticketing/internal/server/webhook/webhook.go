@@ -42,6 +42,7 @@ type Config struct {
 	Members    func() []replica.MemberState
 	Health     func() api.Health
 	Jobs       func() []*jobs.Status // see board.Board.Look
+	Past       func(key string) jobs.Past
 	History    *history.Store
 	Key        func(string) service.Key
 	// KeepRuns gets all runs to which open problems link, when they change (runs.Store.Keep).

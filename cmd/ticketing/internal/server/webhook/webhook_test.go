@@ -260,7 +260,7 @@ func TestTheNextLeaderDeliversWhatWasStillWaiting(t *testing.T) {
 }
 
 func TestADamagedFileIsReplacedAndANewerOneKept(t *testing.T) {
-	for content, kept := range map[string]bool{`{"format":3}`: true, `{"for`: false, `{"own":{},"cluster":{"open":{"a":null}}}`: false} {
+	for content, kept := range map[string]bool{`{"format":4}`: true, `{"for`: false, `{"own":{},"cluster":{"open":{"a":null}}}`: false} {
 		withChat(t, func(w *world) {
 			w.kill("a")
 			file := filepath.Join(w.dir, "a-chat")

@@ -43,6 +43,7 @@ type world struct {
 	grace    time.Duration
 	health   api.Health
 	jobs     map[string]*lock.Job
+	fleet    *lock.Machine    // replaces jobs, unless it is nil
 	history  *history.Store   // all nodes share it
 	grants   map[string]grant // of the runs that an outage has hit
 	waiters  service.JobWaiters
@@ -128,6 +129,8 @@ func (w *world) start(id string) {
 	n := &member{Notifier: new(Notifier), stop: func() { cancel(); running.Wait() }}
 	n.Configure(w.settings)
 	w.nodes[id] = n
+	prefixes := locked(w, func() []string { return w.settings.Prefixes })
+	b := board.New(board.Source{Leader: locked(w, w.leaderFacts), Changes: w.changes, Prefixes: prefixes})
 	c := Config{
 		FilePrefix: filepath.Join(w.dir, id+"-"), Transport: w, Ask: w.ask, Ping: func() {}, Logger: slog.New(slog.NewTextHandler(w, nil)),
 		KeepRuns: func(ids []runs.ID) { n.kept.Store(&ids) },
@@ -151,7 +154,7 @@ func (w *world) start(id string) {
 		}),
 		History: w.history, Key: w.grantOf,
 		Health: locked(w, func() api.Health { return w.health }),
-		Jobs:   board.New(board.Source{Leader: locked(w, w.leaderFacts), Changes: w.changes}).Look,
+		Jobs:   b.Look, Past: b.Past,
 	}
 	running.Go(func() { n.Run(ctx, c) })
 }
@@ -164,9 +167,12 @@ func (w *world) leaderFacts() jobs.Leader {
 	return l
 }
 
-func (w *world) changes(lock.JobMark) lock.JobChanges {
+func (w *world) changes(mark lock.JobMark) lock.JobChanges {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if w.fleet != nil {
+		return w.fleet.JobsSince(mark)
+	}
 	return lock.JobChanges{All: true, Records: slices.Collect(maps.Values(w.jobs))}
 }
 

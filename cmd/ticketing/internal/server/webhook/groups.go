@@ -1,0 +1,214 @@
+package webhook
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/jobs"
+)
+
+// The board decides which groups exist. PagerDuty gets one incident for each, and a chat one problem for each group of
+// several jobs. This file only keeps the deliveries in step with the board, and paces the updates.
+
+const (
+	// pagerGroupPause is the shortest time between two updates of a group in PagerDuty.
+	pagerGroupPause = time.Minute
+	// chatGroupPause is the same for a chat, where each update is a message.
+	chatGroupPause = 30 * time.Minute
+	// groupSurge is how many jobs must join a group for an earlier update in a chat. The group must have doubled too.
+	groupSurge = 10
+)
+
+// ofGroups compares the groups in the namespaces with the ledger. It returns the Unix time until which that need not be
+// repeated for the same incidents.
+func (f *finder) ofGroups(namespaces []string) (until time.Duration) {
+	f.clock = jobs.At(f.view.now)
+	isOther := func(t *jobs.Trouble) bool {
+		return !f.view.routes(t.Jobs[0], namespaces) || !f.pages && t.Kind == jobs.OneJob
+	}
+	troubles := slices.DeleteFunc(jobs.Troubles(f.view.jobs), isOther)
+	slices.SortStableFunc(troubles, func(a, b *jobs.Trouble) int { return cmp.Compare(a.Paged, b.Paged) })
+	current := make(map[string]bool, len(troubles))
+	for _, t := range troubles {
+		current[t.ID] = true
+	}
+
+	delivered := f.deliveredGroups()
+	var known []*jobs.Trouble
+	for _, t := range troubles {
+		if delivered[t.ID] == nil {
+			delivered[t.ID] = f.inherit(t, current)
+		}
+		if delivered[t.ID] == nil {
+			f.ofTrouble(f.newSubject(t), t)
+		} else {
+			known = append(known, t)
+		}
+	}
+	f.closeGroups(current, namespaces)
+	for _, t := range known { // last, because an update gives way to all other events
+		f.ofTrouble(delivered[t.ID].Last.Subject, t)
+	}
+	return f.clock.Until()
+}
+
+func (f *finder) isOfGroup(p *problem) bool {
+	s := p.Last.Subject
+	return s.Topic == topicGroup || f.pages && s.isJob()
+}
+
+// deliveredGroups returns the open problems of groups by their IDs. If 0.3.0 has opened two for a job, it has the usual one.
+func (f *finder) deliveredGroups() map[string]*problem {
+	byID := map[string]*problem{}
+	for _, p := range f.Open {
+		id := p.Last.groupID()
+		if f.isOfGroup(p) && (byID[id] == nil || p.Last.Subject.Topic == topicJob) {
+			byID[id] = p
+		}
+	}
+	return byID
+}
+
+// inherit gives a new group the incident that 0.4.0 or earlier has opened for one of its jobs, so that an upgrade pages
+// nobody again. It returns nil if it finds none.
+func (f *finder) inherit(t *jobs.Trouble, current map[string]bool) *problem {
+	for _, s := range t.Jobs {
+		label := jobs.Label(s.Key)
+		p := cmp.Or(f.Open[subject{topicJob, label}.String()], f.Open[subject{topicSlow, label}.String()])
+		isFree := p != nil && f.isOfGroup(p) && p.Last.Group == "" && !current[label]
+		if isFree {
+			p.Last.Group, f.changed = t.ID, true
+			return p
+		}
+	}
+	return nil
+}
+
+// newSubject returns the subject of a group that the receiver doesn't have.
+func (f *finder) newSubject(t *jobs.Trouble) subject {
+	if !f.pages {
+		return subject{topicGroup, t.ID}
+	}
+	s := f.subjectOf(t.ID, t.Jobs[0].Incident)
+	for f.Open[s.String()] != nil { // another group has inherited it
+		s.Name += " again"
+	}
+	return s
+}
+
+// ofTrouble opens or updates the problem of a group.
+func (f *finder) ofTrouble(s subject, t *jobs.Trouble) {
+	j, open := f.view.ofJob(t.Jobs[0]), f.Open[s.String()]
+	if open != nil {
+		f.follow(open, t)
+	}
+	if t.Kind == jobs.OneJob {
+		isRecorded := f.isRecorded(j)
+		if isRecorded {
+			f.withEntry(j, func(r *reported) { f.openOrUpdate(s, j.Incident.State, j, r) })
+		}
+		return
+	}
+
+	isDue := open == nil || open.Stale || f.needsUpdate(&open.Last, t)
+	if isDue {
+		f.withdraw(open)
+		f.report(s, opens, routeOf(j.Status), func() event { return groupEvent(t, f.view) })
+	}
+}
+
+// follow lets a problem name its group, and a job that is still in it. That job later says why the group is gone.
+func (f *finder) follow(p *problem, t *jobs.Trouble) {
+	if p.Last.Group != t.ID {
+		p.Last.Group, f.changed = t.ID, true
+	}
+	isNamed := func(s *jobs.Status) bool { return jobs.Label(s.Key) == p.Last.job() }
+	if !slices.ContainsFunc(t.Jobs, isNamed) {
+		p.Last.Job, f.changed = jobs.Label(t.Jobs[0].Key), true
+	}
+}
+
+// needsUpdate reports whether the receiver should get a group again, whose last event was last.
+func (f *finder) needsUpdate(last *event, t *jobs.Trouble) bool {
+	at, hasChanged := unix(last.Time), last.Digest != digestOf(t)
+	isWaiting := slices.ContainsFunc(f.Outbox.Waiting, func(e event) bool { return e.Subject == last.Subject && e.Phase == opens })
+	if f.pages {
+		wasAlone := last.Members == 0
+		isDue := hasChanged && (wasAlone || f.clock.Reached(at+pagerGroupPause))
+		if isDue && len(f.Outbox.Waiting) > 0 { // other events would wait for it
+			f.repeat()
+			return false
+		}
+		return isDue
+	}
+
+	hasSingles := slices.ContainsFunc(f.Outbox.Singles, func(e event) bool { return e.Group == t.ID })
+	hasSurged := len(t.Jobs) >= last.Members+max(last.Members, groupSurge)
+	switch {
+	case hasSurged, hasChanged && isWaiting:
+		return true
+	case hasChanged, hasSingles:
+		return f.clock.Reached(at + chatGroupPause)
+	}
+	hasFailedAgain := slices.ContainsFunc(t.Jobs, func(s *jobs.Status) bool { return s.Setback.End > at })
+	return hasFailedAgain && f.clock.Reached(at+reminderPause)
+}
+
+// withdraw removes the waiting events that a problem's next event outdates. p may be nil.
+func (f *finder) withdraw(p *problem) {
+	if p == nil {
+		return
+	}
+	n := f.Outbox.withdraw(p.Last.Subject)
+	if n > 0 {
+		f.queued[p.Last.lane()] -= n
+		p.Stale, f.changed = true, true // in case the next event has to wait, and the group returns
+	}
+}
+
+// closeGroups closes the problems of the groups that are gone.
+func (f *finder) closeGroups(current map[string]bool, namespaces []string) {
+	var byLabel map[string]*jobs.Status
+	for _, p := range f.Open {
+		if !f.isOfGroup(p) || current[p.Last.groupID()] {
+			continue
+		}
+		if byLabel == nil {
+			byLabel = make(map[string]*jobs.Status, len(f.view.jobs))
+			for _, s := range f.view.jobs {
+				byLabel[jobs.Label(s.Key)] = s
+			}
+		}
+		f.closeGroup(p, byLabel[p.Last.job()], namespaces)
+	}
+}
+
+// closeGroup closes the problem of a group that is gone. last is the status of one of its last jobs, or nil.
+func (f *finder) closeGroup(p *problem, last *jobs.Status, namespaces []string) {
+	s, isRouted := p.Last.Subject, last != nil && f.view.routes(last, namespaces)
+	if isRouted && f.mayReturn(p, f.view.ofJob(last)) {
+		f.repeat() // the job has no incident whose change would say when
+		return
+	}
+
+	hasMoved := isRouted && last.Incident != nil
+	if hasMoved && !f.pages && last.Incident.Group.Kind != jobs.OneJob { // the other group's event says how things stand
+		f.withdraw(p)
+		delete(f.Open, s.String())
+		f.changed = true
+		return
+	}
+
+	// Hundreds of incidents can merge at once. Their ends must not delay the next incident.
+	way := route{lane: p.Last.lane()}
+	if hasMoved && f.pages {
+		way.lane = laneBulk
+		f.withdraw(p)
+		if f.queued[laneBulk] > 1 {
+			f.repeat()
+			return
+		}
+	}
+	f.report(s, closes, way, func() event { return groupEndEvent(&p.Last, last != nil && !isRouted) })
+}
