@@ -111,8 +111,11 @@ const (
 	KindGiveUp Kind = 35
 	// KindRemove is KindForget with Wall. The reports of earlier runs can't bring the record back.
 	KindRemove Kind = 36
+	// KindLeave takes the Host of a Declaration out of a record. The Plan of the command is that of the remaining declarations.
+	// If the Declaration is Watched, it removes a record that is OnlyWatchedBy that host, even during a run or a pause.
+	KindLeave Kind = 37
 
-	lastKind = KindRemove
+	lastKind = KindLeave
 )
 
 // Grants reports whether a command of this kind can take a token.
@@ -151,7 +154,7 @@ type Command struct {
 
 	// The kinds of WatchLevel also have Wall and Options. The first two have Holder, and KindWatch has Lease and Report.
 	Notice      *Notice      // KindNotice, KindWatch, KindReport; KindGiveUp has only Watch and Ran, and a Report
-	Declaration *Declaration // KindDeclare, KindWithdraw
+	Declaration *Declaration // KindDeclare, KindWithdraw, KindLeave
 }
 
 // Options are what the levels above ClaimLevel add to an acquire.

@@ -156,7 +156,7 @@ func appendCommand(dst []byte, c *Command) []byte {
 		return appendLateness(appendWatch(appendNotice(appendKey(dst, c.Key), c), c), c)
 	case KindGiveUp:
 		return appendGiveUp(appendKey(dst, c.Key), c)
-	case KindDeclare, KindWithdraw:
+	case KindDeclare, KindWithdraw, KindLeave:
 		dst = appendPlan(appendWall(appendKey(dst, c.Key), c.Wall), &c.Options.Plan)
 		return appendDeclaration(dst, c.Declaration)
 	case KindReset, KindForget:
@@ -283,7 +283,7 @@ func (d *decoder) command(c *Command) error {
 	case KindGiveUp:
 		c.Key = d.key()
 		d.giveUp(c)
-	case KindDeclare, KindWithdraw:
+	case KindDeclare, KindWithdraw, KindLeave:
 		c.Key, c.Wall, c.Options = d.key(), d.time(maxTime), &Options{Schedule: Schedule{Plan: d.plan()}}
 		c.Declaration = new(d.declaration())
 	case KindReset, KindForget:

@@ -27,7 +27,7 @@ const (
 	WatchLevel = 9
 	// LossLevel adds KindLoss.
 	LossLevel = 10
-	// FleetLevel is the same level. It also adds KindReport, KindGiveUp and KindRemove, and a room of their own for watched jobs.
+	// FleetLevel is the same level. It also adds KindReport, KindGiveUp, KindRemove and KindLeave, and a room for watched jobs.
 	FleetLevel = LossLevel
 )
 

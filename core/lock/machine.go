@@ -199,6 +199,8 @@ func (m *Machine) apply(c *Command, out *Outcome) Result {
 		return Result{Status: m.declare(c)}
 	case KindWithdraw:
 		return Result{Status: m.withdraw(c)}
+	case KindLeave:
+		return Result{Status: m.leave(c, out)}
 	case KindMember:
 		return Result{Status: m.members.apply(c.Member)}
 	case KindLevel:

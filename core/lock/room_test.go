@@ -173,7 +173,7 @@ func TestFormatsOfLateResultsAreStable(t *testing.T) {
 		late, reportOf("k", someDay, 0), reportOf("k", someDay+1, 0),
 		{Kind: KindGiveUp, Key: "k", Notice: &Notice{Watch: uint64(someDay), Ran: time.Second}, Report: Report{Ending: Lost}},
 		reportOf("gone", someDay, Succeeded), {Kind: KindRemove, Key: "gone", Wall: someDay},
-		lockedRunOf("locked", someDay), {Kind: KindLoss, Wall: time.Hour},
+		lockedRunOf("locked", someDay), {Kind: KindLoss, Wall: time.Hour}, leaveOf("unknown", "web-1", true),
 	}
 	entry := AppendEntry(nil, &Entry{First: 1, Commands: commands})
 	for name, got := range map[string][]byte{"entry_v10.hex": entry, "snapshot_v10.hex": encoded(t, startedAt(1, commands...))} {

@@ -110,7 +110,8 @@ func randomJobCommand(r *rand.Rand, m *Machine, wall time.Duration) Command {
 	case 6:
 		c = Command{Kind: KindStop, Key: c.Key, Token: token, Wall: wall, Cause: new(Cause), Cooldown: time.Duration(r.IntN(2)) * time.Second}
 	case 7:
-		c.Kind = []Kind{KindClear, KindForget, KindRemove}[r.IntN(3)]
+		c.Kind = []Kind{KindClear, KindForget, KindRemove, KindLeave}[r.IntN(4)]
+		c.Declaration = &Declaration{Host: c.Holder.Name, Watched: r.IntN(2) == 0}
 	case 8:
 		silent := &Notice{Watch: 1 + uint64(wall/time.Minute) + r.Uint64N(4), Ran: time.Second}
 		c = Command{Kind: KindGiveUp, Key: c.Key, Notice: silent, Report: Report{Ending: Finished + Ending(r.IntN(2))}}

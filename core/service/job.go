@@ -81,16 +81,19 @@ func (t *table) job(key string) (j *lock.Job) {
 	return j
 }
 
+// jobToChange returns what an admin's command for a job depends on: its record or nil, the feature level, and the Unix time.
+func (s *Service) jobToChange(key string) (j *lock.Job, level uint32, now time.Duration) {
+	s.lock(nil)
+	defer s.unlock()
+	s.table.read(func(m *lock.Machine) { j, level = m.Job(key), m.Level() })
+	return j, level, s.clock.wall()
+}
+
 // ResetJob lets a job run again in its period, and in another zone. It ends a conflict, and from lock.ScheduleLevel
 // on, it erases the times that are in the future. With forget, it removes the whole record.
 // It calls done like ProposeCommand, which can also get ErrNoJob, ErrJobRunning or ErrJobPaused.
 func (s *Service) ResetJob(key string, forget bool, done func(error)) {
-	var j *lock.Job
-	var level uint32
-	s.lock(nil)
-	s.table.read(func(m *lock.Machine) { j, level = m.Job(key), m.Level() })
-	now := s.clock.wall()
-	s.unlock()
+	j, level, now := s.jobToChange(key)
 	if j == nil { // otherwise the feature level allows the command
 		done(ErrNoJob)
 		return
