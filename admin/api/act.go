@@ -43,6 +43,7 @@ type action struct {
 	Client     string `json:"client"`
 	Admin      string `json:"admin"`
 	Prefix     string `json:"prefix"`
+	Machine    string `json:"machine"`
 	Cooldowns  string `json:"cooldowns"`
 	UpToToken  string `json:"up_to_token"`
 	Confirm    string `json:"confirm"`
@@ -66,7 +67,7 @@ func (a *action) target() map[string]string {
 		"id": a.ID, "to": a.To, "raft": a.Raft, "client": a.Client, "admin": a.Admin,
 		"prefix": a.Prefix, "cooldowns": a.Cooldowns, "up_to_token": a.UpToToken, "released": a.released,
 		"excluded": a.excluded, "pause_ms": a.PauseMs.String(), "for_ms": a.ForMs.String(),
-		"added": a.added, "revoked": a.revoked, "confirm": a.Confirm,
+		"added": a.added, "revoked": a.revoked, "confirm": a.Confirm, "machine": a.Machine,
 	} {
 		if value != "" {
 			t[name] = value
@@ -101,6 +102,10 @@ func readAction(w http.ResponseWriter, r *http.Request, fields ...string) (*acti
 	var a action
 	if err := bounded.Settings.JSON(data, &a); err != nil {
 		return nil, badRequest("all fields must be strings, and those that end in _ms numbers")
+	}
+	hasEmptyMachine := given["machine"] != nil && a.Machine == "" // an unset variable must not widen the action to the whole job
+	if hasEmptyMachine {
+		return nil, badRequest("machine must not be empty")
 	}
 	for name, value := range a.target() {
 		if !utf8.ValidString(value) || len(value) > maxReason {

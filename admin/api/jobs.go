@@ -66,7 +66,14 @@ func (a *API) jobs(w http.ResponseWriter, r *http.Request) error {
 	if sort != "" && sort != "state" && sort != "key" {
 		return badRequest("sort must be state or key")
 	}
-	filter := jobs.Filter{Text: v.Get("q"), State: jobs.State(v.Get("state")), ByKey: sort == "key"}
+	group := v.Get("group")
+	if group != "" && group != "line" {
+		return badRequest("group must be line")
+	}
+	filter := jobs.Filter{
+		Text: v.Get("q"), State: jobs.State(v.Get("state")), Machine: v.Get("machine"), Line: v.Get("line"),
+		ByKey: sort == "key", Grouped: group != "",
+	}
 	filter.Within, err = a.listedKeys(r)
 	if err != nil {
 		return err
@@ -166,11 +173,11 @@ func (a *API) resetJob(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (a *API) forgetJob(w http.ResponseWriter, r *http.Request) error {
-	return a.changeJob(w, r, "forget-job", true)
+	return a.changeJob(w, r, "forget-job", true, "machine")
 }
 
-func (a *API) changeJob(w http.ResponseWriter, r *http.Request, name string, forget bool) error {
-	body, err := readAction(w, r, "key")
+func (a *API) changeJob(w http.ResponseWriter, r *http.Request, name string, forget bool, moreFields ...string) error {
+	body, err := readAction(w, r, append(moreFields, "key")...)
 	if err != nil {
 		return err
 	}
@@ -178,6 +185,9 @@ func (a *API) changeJob(w http.ResponseWriter, r *http.Request, name string, for
 		return badRequest(messageInvalidKey)
 	}
 	return a.do(w, r, name, body, func(ctx context.Context) error {
+		if body.Machine != "" {
+			return a.forgetMachine(ctx, body)
+		}
 		records, ok := a.Locks.(jobRecords)
 		if !ok {
 			return noJob(body.Key)

@@ -105,6 +105,9 @@ paths:
       parameters:
         - {name: q, in: query, required: false, schema: {type: string}, description: "only keys that contain this text"}
         - {name: state, in: query, required: false, schema: {$ref: "#/components/schemas/JobState"}, description: "only jobs in this state"}
+        - {name: machine, in: query, required: false, schema: {type: string}, description: "only the watched jobs of this machine, and the other jobs that it asks for or declares. Since 0.5.0"}
+        - {name: line, in: query, required: false, schema: {type: string}, description: "only the watched jobs with this key before the @ and their machine. Since 0.5.0"}
+        - {name: group, in: query, required: false, schema: {type: string, enum: [line]}, description: "answer with entries instead of rows. Three or more jobs of a line are one entry, except with machine, line or an @ in q. Since 0.5.0"}
         - {name: sort, in: query, required: false, schema: {type: string, enum: [state, key], default: state}, description: "state: those that need attention come first. Use key to read all pages, because a state can change meanwhile"}
         - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 500, default: 100}, description: "page size"}
         - {name: after, in: query, required: false, schema: {type: string}, description: "cursor: the next field of the previous page. Rows are always current; the counts, and which jobs match, can be 30 s old"}
@@ -609,7 +612,7 @@ paths:
       x-role: admin
       x-node: leader
       x-teams: true
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}}}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, machine: {type: string, minLength: 1, description: "remove the record only if this machine alone watches the job, then also during a run or a pause. Otherwise only withdraw its declarations and requests. Needs feature level 10"}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
         default: {$ref: "#/components/responses/Problem"}
@@ -631,7 +634,7 @@ paths:
       x-role: admin
       x-node: leader
       x-teams: true
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key, for_ms], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, for_ms: {type: [integer, string], description: "up to 30 days"}}}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key, for_ms], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, machine: {type: string, minLength: 1, description: "reject the action with 409 unless this machine alone watches the job"}, for_ms: {type: [integer, string], description: "up to 30 days"}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
         default: {$ref: "#/components/responses/Problem"}
@@ -642,7 +645,7 @@ paths:
       x-role: admin
       x-node: leader
       x-teams: true
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}}}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, machine: {type: string, minLength: 1, description: "reject the action with 409 unless this machine alone watches the job"}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
         default: {$ref: "#/components/responses/Problem"}
@@ -1683,7 +1686,7 @@ components:
           type: array
           items: {type: object, additionalProperties: false, required: [message, hint, key, token, client], properties: {topic: {type: string}, message: {type: string}, hint: {type: string}, without_keys: {$ref: "#/components/schemas/NoticeWithoutKeys"}, key: {type: string}, token: {type: string}, client: {type: string}}}
     JobState: {type: string, enum: [impossible, paused, overdue, late, failing, missed, conflict, slow, cut_short, running, idle, succeeded, finished], description: "the first that applies. Those up to slow are bad, except paused. People see finished as result unknown"}
-    JobCounts: {type: object, additionalProperties: {type: integer}, description: "the number of all jobs by state"}
+    JobCounts: {type: object, additionalProperties: {type: integer}, description: "the number of all jobs by state; with the parameter machine or line, of all its jobs"}
     JobAlerts:
       description: "present while jobs raise alerts. They don't change state"
       type: object
@@ -1697,7 +1700,33 @@ components:
       type: object
       additionalProperties: false
       required: [rows, total, matched, states, next]
-      properties: {rows: {type: array, items: {$ref: "#/components/schemas/Job"}}, total: {type: integer}, matched: {type: integer}, states: {$ref: "#/components/schemas/JobCounts"}, next: {type: string, description: "empty on the last page"}}
+      properties: {rows: {type: array, items: {$ref: "#/components/schemas/Job"}}, total: {type: integer}, matched: {type: integer}, states: {$ref: "#/components/schemas/JobCounts"}, next: {type: string, description: "empty on the last page"}, entries: {type: array, items: {$ref: "#/components/schemas/JobEntry"}, description: "with group; missing if nothing matches"}, machine: {type: string, description: "repeats the parameter"}}
+    JobEntry:
+      description: "a job, or a line that many machines watch"
+      type: object
+      additionalProperties: false
+      required: [job]
+      properties:
+        job: {$ref: "#/components/schemas/Job"}
+        line: {$ref: "#/components/schemas/JobLine"}
+        incident: {type: boolean, description: "the job has an open incident"}
+        machine: {type: string, description: "the machine of a watched job"}
+        own: {type: boolean, description: "that machine alone watches the job, and nobody has locked its key"}
+    JobLine:
+      description: "the jobs of one crontab line. The job of its entry is one of them, in the state that describes the line best"
+      type: object
+      additionalProperties: false
+      required: [name, machines, states, parts]
+      properties:
+        name: {type: string, description: "for the parameter line"}
+        machines: {type: integer, description: "without those that have withdrawn the line"}
+        states: {type: object, additionalProperties: {type: integer}, description: "the number of these machines by the state of their job"}
+        last_success: {type: string, format: date-time, description: "on any machine"}
+        schedules_differ: {type: boolean, description: "some machines have another schedule than the entry's job"}
+        parts:
+          description: "what is not in order, the most important first"
+          type: array
+          items: {type: object, additionalProperties: false, required: [text], properties: {text: {type: string, description: "for people, such as: fails on 3 of 500"}, machines: {type: array, items: {type: string}, description: "only if they are at most three"}}}
     Job:
       type: object
       additionalProperties: false

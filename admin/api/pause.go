@@ -50,7 +50,7 @@ func (a *API) stopGrant(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (a *API) pauseJob(w http.ResponseWriter, r *http.Request) error {
-	body, err := readAction(w, r, "key", "for_ms")
+	body, err := readAction(w, r, "key", "for_ms", "machine")
 	if err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func (a *API) pauseJob(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (a *API) resumeJob(w http.ResponseWriter, r *http.Request) error {
-	body, err := readAction(w, r, "key")
+	body, err := readAction(w, r, "key", "machine")
 	if err != nil {
 		return err
 	}
@@ -94,25 +94,30 @@ func (a *API) intervene(
 		if !ok {
 			return noJob(body.Key)
 		}
-		err := awaitCommit(ctx, func(done func(error)) { propose(locks, access.Of(r.Context()).Name, done) })
+		err := a.checkMachine(body)
+		if err != nil {
+			return err
+		}
+		err = awaitCommit(ctx, func(done func(error)) { propose(locks, access.Of(r.Context()).Name, done) })
 		return a.interventionProblem(body, err)
 	})
 }
 
+func jobRejection(message, hint string) error {
+	return answer.Problem{Status: http.StatusConflict, Code: answer.Rejected, Message: message}.WithHint(answer.NothingChanged, hint)
+}
+
 func (a *API) interventionProblem(body *action, err error) error {
-	rejected := func(message, hint string) error {
-		return answer.Problem{Status: http.StatusConflict, Code: answer.Rejected, Message: message}.WithHint(answer.NothingChanged, hint)
-	}
 	switch {
 	case errors.Is(err, service.ErrLevel):
-		return rejected(err.Error(), `"ticketing status" shows which nodes are left.`)
+		return jobRejection(err.Error(), `"ticketing status" shows which nodes are left.`)
 	case errors.Is(err, service.ErrNotPaused):
-		return rejected(err.Error(), "Its pause may have ended by itself.")
+		return jobRejection(err.Error(), "Its pause may have ended by itself.")
 	case errors.Is(err, service.ErrNotStoppable):
 		const causes = ": its program doesn't allow that, it is older than 0.3.0, or it got the lock before the upgrade was finalized"
-		return rejected(err.Error()+causes, a.manualStopHint(body))
+		return jobRejection(err.Error()+causes, a.manualStopHint(body))
 	case errors.Is(err, service.ErrNoJob) && body.Token != "":
-		return rejected("only a job can be paused, and this key is not a job", "Stop it without a pause.")
+		return jobRejection("only a job can be paused, and this key is not a job", "Stop it without a pause.")
 	case errors.Is(err, service.ErrNotCurrent) && a.namesWatchedRun(body):
 		return answer.Problem{
 			Status: http.StatusConflict, Code: answer.StaleToken, Message: "the run has ended, or its reports have stopped",

@@ -1,6 +1,8 @@
 package jobs
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"slices"
 	"strings"
 
@@ -23,6 +25,7 @@ func SiteOf(j *lock.Job) Site {
 		return Site{}
 	}
 	hosts := hostsOf(j)
+	hasOneMachine := len(hosts) == 1 && (j.Asker(hosts[0]).Returns || len(j.Declarations) > 0) // a pod asks only once
 	at := strings.LastIndexByte(j.Key, '@')
 	if at > 0 && at < len(j.Key)-1 {
 		line, name := j.Key[:at], j.Key[at+1:]
@@ -30,22 +33,31 @@ func SiteOf(j *lock.Job) Site {
 		switch {
 		case i >= 0:
 			return Site{hosts[i], line}
-		case endsWithHash(line): // the machine was renamed, or its name doesn't fit into a key
+		case endsWithHash(line) && hasOneMachine: // the line was wrapped under another name, as in an image
+			return Site{hosts[0], line}
+		case endsWithHash(line):
 			return Site{name, line}
 		}
 	}
 
-	if len(hosts) != 1 {
-		return Site{}
-	}
-	isPod := !j.Asker(hosts[0]).Returns && len(j.Declarations) == 0
-	if isPod {
+	if !hasOneMachine {
 		return Site{}
 	}
 	return Site{hosts[0], j.Key}
 }
 
-// hostsOf returns the machines that have asked for a job, or have declared it.
+// IsOwn reports whether --machine may pause or remove a job: the machine is its site, and nobody else depends on its record.
+func IsOwn(j *lock.Job, machine string) bool {
+	return machine != "" && SiteOf(j).Machine == machine && j.OnlyWatchedBy(machine)
+}
+
+// concerns reports whether a machine is the site of a job, has asked for it, or has declared it.
+func (s *Status) concerns(machine string) bool {
+	declares := func(d lock.Declaration) bool { return d.Host == machine }
+	return s.Machine == machine || s.Asker(machine).Host != "" || slices.ContainsFunc(s.Declarations, declares)
+}
+
+// hostsOf returns the machines that have asked for a job, or have declared it. A retired job has only that of its last run.
 func hostsOf(j *lock.Job) (hosts []string) {
 	for _, a := range j.Askers {
 		hosts = append(hosts, a.Host)
@@ -55,13 +67,22 @@ func hostsOf(j *lock.Job) (hosts []string) {
 			hosts = append(hosts, d.Host)
 		}
 	}
+	if len(hosts) == 0 && j.Retired {
+		hosts = append(hosts, lock.Holder{Name: lastRun(j).Holder}.Host())
+	}
 	return hosts
 }
 
-// namesHost reports whether a name is that of a host, with or without its domain.
+// namesHost reports whether a name is that of a host, with or without its domain. If a host's name doesn't fit into
+// a key, "crontab wrap" shortens it and appends its hash.
 func namesHost(name, host string) bool {
 	short, _, _ := strings.Cut(host, ".")
-	return strings.EqualFold(name, host) || strings.EqualFold(name, short)
+	isPlain := strings.EqualFold(name, host) || strings.EqualFold(name, short)
+	if isPlain || !endsWithHash(name) {
+		return isPlain
+	}
+	sum := sha256.Sum256([]byte(host))
+	return strings.HasSuffix(name, hex.EncodeToString(sum[:hashedKeyEnd/2]))
 }
 
 func endsWithHash(line string) bool {

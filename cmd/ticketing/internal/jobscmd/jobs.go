@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 
@@ -19,14 +18,15 @@ import (
 )
 
 func newJobs(p *cli.Program) *cobra.Command {
-	var match, state string
+	var match, state, machine string
 	cmd := &cobra.Command{
 		Use:   "jobs [KEY]",
 		Short: "Show whether jobs ran, where, and whether they succeeded",
 		Args:  cli.OptionalArg("KEY"),
 	}
 	cli.TextVar(cmd.Flags(), &match, "match", "TEXT", "only keys that contain TEXT")
-	cli.TextVar(cmd.Flags(), &state, "state", "STATE", "only jobs in this state, such as failing or late")
+	cli.TextVar(cmd.Flags(), &state, "state", "STATE", "only jobs in this state, such as failing")
+	cli.TextVar(cmd.Flags(), &machine, "machine", "NAME", "only this machine's jobs")
 	cmd.AddCommand(newJobsPause(p), newJobsResume(p), newJobsReset(p), newJobsForget(p))
 	return admincli.Command(p, cmd, func(ctx context.Context, c *admincli.Call) error {
 		if len(c.Args) == 0 || c.Args[0] == "list" && cmd.ArgsLenAtDash() != 0 { // as in "locks list"
@@ -34,14 +34,15 @@ func newJobs(p *cli.Program) *cobra.Command {
 			if err != nil {
 				return cli.UsageFault(cmd, err)
 			}
-			list, err := listJobs(ctx, c.Remote, url.Values{"q": {match}, "state": {string(wanted)}})
+			err = checkMachineFlag(cmd, machine)
 			if err != nil {
 				return err
 			}
-			return c.Show(list, jobListText(&list))
+			return showList(ctx, c, url.Values{"q": {match}, "state": {string(wanted)}}, machine)
 		}
-		if match != "" || state != "" {
-			return cli.UsageFault(c.Cmd, errors.New("--match and --state filter the list: use them without KEY"))
+		hasFilter := match != "" || state != "" || cmd.Flags().Changed("machine")
+		if hasFilter {
+			return cli.UsageFault(c.Cmd, errors.New("--match, --state and --machine filter the list: use them without KEY"))
 		}
 		return showJob(ctx, c, c.Args[0])
 	})
@@ -68,30 +69,6 @@ func jobStateNamed(name string) (jobs.State, error) {
 	}
 	return "", fmt.Errorf("invalid --state %q: use one of %s", name, jobs.StateNames())
 }
-
-// listJobs reads all pages. It reads them by key, so that it misses no job whose state changes meanwhile.
-func listJobs(ctx context.Context, r *admincli.Remote, query url.Values) (jobs.List, error) {
-	query.Set("limit", jobPage)
-	query.Set("sort", "key")
-	rows := []jobs.Job{}
-	for {
-		var page jobs.List
-		if err := r.Get(ctx, "/jobs", query, &page); err != nil {
-			return page, err
-		}
-		rows = append(rows, page.Rows...)
-		isLastPage := page.Next == "" || len(page.Rows) == 0
-		if isLastPage {
-			slices.SortFunc(rows, jobs.Compare)
-			page.Rows = rows
-			return page, nil
-		}
-		query.Set("after", page.Next)
-	}
-}
-
-// jobPage is the number of jobs in a request. Each comes with its runs.
-const jobPage = "200"
 
 func newJobsReset(p *cli.Program) *cobra.Command {
 	return admincli.ChangeCommand(p, &cobra.Command{
@@ -129,16 +106,4 @@ func stateCaveat(ctx context.Context, c *admincli.Call) string {
 		return ""
 	}
 	return "\nIts state is still " + view.JobStateText(j.State) + jobs.WithKey(". To see how that ends: ticketing jobs KEY", c.Args[0])
-}
-
-func newJobsForget(p *cli.Program) *cobra.Command {
-	return admincli.ChangeCommand(p, &cobra.Command{
-		Use:   "forget KEY",
-		Short: "Remove the record of a job that no longer runs",
-		Args:  cli.ExactArgs("KEY"),
-	}, admincli.Change{
-		Action: "forget-job",
-		Fields: func(args []string) (admincli.Fields, error) { return admincli.Fields{"key": args[0]}, nil },
-		Done:   `removed the record of "{key}"`,
-	})
 }

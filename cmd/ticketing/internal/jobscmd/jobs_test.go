@@ -34,8 +34,8 @@ func TestJobsOutput(t *testing.T) {
 	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
 		a, one, two := f.Node("a"), list, list
 		one.Rows, one.Next, two.Rows = list.Rows[:1], "more", list.Rows[1:]
-		a.Answers["/jobs?limit=200&q=&sort=key&state="] = one
-		a.Answers["/jobs?after=more&limit=200&q=&sort=key&state="] = two
+		a.Answers["/jobs?group=line&limit=200&q=&sort=key&state="] = one
+		a.Answers["/jobs?after=more&group=line&limit=200&q=&sort=key&state="] = two
 		clitest.Golden(t, "console/jobs", f.Run("jobs", "--node", "a.example:5226").String())
 		clitest.Golden(t, "console/jobs", f.Run("jobs", "list", "--node", "a.example:5226").String())
 		if r := f.Run("jobs", "--state", "failed", "--node", "a.example:5226"); r.Code != exitcode.Usage {

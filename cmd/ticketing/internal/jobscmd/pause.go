@@ -29,9 +29,18 @@ func newJobsPause(p *cli.Program) *cobra.Command {
 			ms, err := admincli.PauseMillis("--for", length)
 			return admincli.Fields{"for_ms": ms}, err
 		},
-		caveat: pauseCaveat,
-		undo:   func(resume string) string { return "To end the pause sooner: " + resume },
+		caveat:      pauseCaveat,
+		briefCaveat: pauseEnd,
+		undo:        func(resume string) string { return "To end the pause sooner: " + resume },
 	})
+}
+
+// pauseEnd says when a pause ends.
+func pauseEnd(j *jobs.Job) string {
+	if j.Pause == nil {
+		return ""
+	}
+	return " until " + view.ZonedTime(j.Pause.Until, time.Local)
 }
 
 // pauseCaveat says when a pause ends, and what runs in spite of it.
@@ -39,7 +48,7 @@ func pauseCaveat(j *jobs.Job) string {
 	if j.Pause == nil {
 		return ""
 	}
-	text := " until " + view.ZonedTime(j.Pause.Until, time.Local)
+	text := pauseEnd(j)
 	if j.Watched {
 		text += "\nThe job is only watched, so it still runs. The pause only holds back its alerts."
 	}
@@ -54,18 +63,27 @@ func newJobsResume(p *cli.Program) *cobra.Command {
 		Use:   "resume KEY",
 		Short: "End the pause of a job",
 	}, jobChange{
-		action:     "resume-job",
-		verb:       "resumed",
-		onlyPaused: true,
-		fields:     func() (admincli.Fields, error) { return admincli.Fields{}, nil },
-		caveat:     resumeCaveat,
+		action:      "resume-job",
+		verb:        "resumed",
+		onlyPaused:  true,
+		fields:      func() (admincli.Fields, error) { return admincli.Fields{}, nil },
+		caveat:      resumeCaveat,
+		briefCaveat: badState,
 	})
 }
 
-// resumeCaveat names the problem that a pause has left, and how it ends.
+// badState names the problem that a pause has left.
+func badState(j *jobs.Job) string {
+	if !j.State.Bad() {
+		return ""
+	}
+	return "\nIts state is " + jobStateWithReason(j)
+}
+
+// resumeCaveat is badState, and how that ends.
 func resumeCaveat(j *jobs.Job) string {
 	if !j.State.Bad() {
 		return ""
 	}
-	return "\nIts state is " + jobStateWithReason(j) + "\n" + adviceText(j)
+	return badState(j) + "\n" + adviceText(j)
 }

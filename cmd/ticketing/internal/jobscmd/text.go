@@ -124,40 +124,6 @@ func scheduleText(s *jobs.Schedule) string {
 	return cli.Printable(fmt.Sprintf("%s, in %s (%s)", s.Words, s.Zone, s.Text))
 }
 
-// jobListText returns the output of jobs without KEY.
-func jobListText(list *jobs.List) string {
-	if list.Total == 0 {
-		return "no jobs\n" + jobs.HowToAdd
-	}
-	var b strings.Builder
-	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "JOB\tSTATE\tLAST SUCCESS\tHOST\tDURATION\tRUNS\tDETAILS")
-	for _, j := range list.Rows {
-		success, host, took, details := "-", "-", "-", "-"
-		if r := j.LastSuccess; r != nil {
-			success = view.Measured(max(0, j.Now.Sub(r.End).Milliseconds())) + " ago"
-			if r.End.Sub(j.Now) > time.Minute { // more than the clocks of two leaders may differ
-				success = "in the future"
-			}
-		}
-		if r := j.LastRun; r != nil {
-			host, took = view.Shortened(cli.Printable(r.Host), view.MaxClient), view.Measured(r.Duration)
-		}
-		details = cmp.Or(jobSummaryText(&j), details)
-		var strip strings.Builder
-		for _, r := range j.Runs[max(0, len(j.Runs)-lock.MaxRuns):] {
-			strip.WriteString(runMark(&r))
-		}
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", cli.Printable(j.Key), view.JobStateText(j.State), success, host, took, cmp.Or(strip.String(), "-"), details)
-	}
-	t.Flush()
-	fmt.Fprintf(&b, "\n%d of %d jobs; in total: %s\n%s", len(list.Rows), list.Total, view.JobCountsText(list.States), runLegend)
-	if list.States.Bad() > 0 {
-		b.WriteString("\nFor the cause and what to do: ticketing jobs KEY")
-	}
-	return b.String()
-}
-
 // jobStateWithReason returns a text such as "FAILING (failed with exit code 3)".
 func jobStateWithReason(j *jobs.Job) string {
 	if j.State == jobs.Paused {

@@ -87,7 +87,7 @@ func TestAPrefixNamesEachJobThatItLeavesOut(t *testing.T) {
 			args := strings.Fields("jobs pause --prefix db/ --for 1s --node a.example:5226")
 			asText, asJSON := f.Run(args...), f.Run(append(args, "--json")...)
 
-			var result prefixResult
+			var result selectionResult
 			err := json.Unmarshal([]byte(asJSON.Stdout), &result)
 			if err != nil || result.Done || len(result.Jobs) != 3 || asJSON.Code != c.code {
 				t.Fatalf("%s: got %v, %v", c.problem.Code, asJSON, err)

@@ -17,78 +17,75 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
-	"github.com/ticketing-io/ticketing/core/display"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
-// jobChange describes a command that requests an action for one job, or for each job of a prefix.
+// jobChange describes a command that requests an action for one job, or for each job of a selection.
 // The server checks the rights and writes the audit log for each job, as it does for a single one.
 type jobChange struct {
 	action     string
 	verb       string // such as "paused"
-	onlyPaused bool   // a prefix selects only its paused jobs
+	onlyPaused bool   // a selection has only its paused jobs
+	// forgets means that --machine also selects the jobs that the machine shares, and that --prefix only narrows --machine.
+	forgets bool
 	// fields returns those of the action, without the key. An error means invalid arguments.
 	fields func() (admincli.Fields, error)
-	// caveat returns text about a job after the action, to append to its key.
-	caveat func(j *jobs.Job) string
+	// caveat returns text about a job after the action, to append to its key. briefCaveat is for the many jobs of a machine.
+	caveat, briefCaveat func(j *jobs.Job) string
 	// undo, unless it is nil, returns a last line. It gets the command that resumes the same jobs.
 	undo func(resume string) string
 }
 
-// prefixResult is the output of a jobChange with --prefix and --json.
-type prefixResult struct {
-	Done   bool        `json:"done"` // for all jobs
-	Prefix string      `json:"prefix"`
-	Jobs   []jobResult `json:"jobs"`
+// selectionResult is the output of a jobChange with --prefix or --machine, and --json.
+type selectionResult struct {
+	Done bool `json:"done"` // for all jobs
+	selection
+	Jobs []jobResult `json:"jobs"`
 }
 
-// jobResult is the result for one job of a prefix.
+// jobResult is the result for one job of a selection.
 type jobResult struct {
 	Key        string      `json:"key"`
 	Done       bool        `json:"done"`
 	Watched    bool        `json:"watched,omitempty"` // it runs in spite of a pause
+	Kept       bool        `json:"kept,omitempty"`    // forget has only taken the machine out of its record
 	Error      string      `json:"error,omitempty"`
 	EndedPause *jobs.Pause `json:"ended_pause,omitempty"` // the one that it had before
 
 	problem *cli.Fault // nil if it is done, or was not tried
 }
 
-// jobChangeCommand completes a command that takes KEY or --prefix. See admincli.Command.
+// jobChangeCommand completes a command that takes KEY or a selection. See admincli.Command.
 func jobChangeCommand(p *cli.Program, cmd *cobra.Command, j jobChange) *cobra.Command {
-	var prefix string
-	cli.TextVar(cmd.Flags(), &prefix, "prefix", "TEXT", "instead of KEY: all jobs whose keys start with TEXT")
+	var s selection
+	s.addFlags(cmd, j.forgets)
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
-		switch {
-		case namesAJob(cmd, args):
-		case !cmd.Flags().Changed("prefix"):
-			return cli.ExactArgs("KEY")(cmd, args)
-		case len(args) > 0:
-			return cli.UsageFault(cmd, errors.New("use either KEY or --prefix"))
-		case prefix == "": // an unset shell variable must not select all jobs
-			return cli.UsageFault(cmd, errors.New(`empty --prefix: give the start of the keys, which "ticketing jobs" lists`))
+		if j.namesAJob(cmd, args) {
+			return nil
 		}
-		return nil
+		return s.check(cmd, args, j.forgets)
 	}
 	reason := admincli.ReasonFlag(cmd)
 	return admincli.Command(p, cmd, func(ctx context.Context, c *admincli.Call) error {
-		if namesAJob(cmd, c.Args) {
+		if j.namesAJob(cmd, c.Args) {
 			return showJobNamedLikeCommand(ctx, c)
 		}
 		of, err := j.fields()
 		if err != nil {
 			return cli.UsageFault(cmd, err)
 		}
-		if prefix != "" {
-			return j.forPrefix(ctx, c, prefix, of, reason())
+		if len(c.Args) == 0 {
+			return j.forSelection(ctx, c, s, of, reason())
 		}
 		return j.forKey(ctx, c, c.Args[0], of, reason())
 	})
 }
 
 // namesAJob reports whether a subcommand has nothing to act on, so that its name is the KEY of "jobs KEY".
-// Scripts for 0.2.0, which had no such subcommand, rely on that.
-func namesAJob(cmd *cobra.Command, args []string) bool {
-	return len(args) == 0 && !slices.ContainsFunc([]string{"prefix", "for", "reason"}, cmd.Flags().Changed)
+// Scripts for 0.2.0, which had neither pause nor resume, rely on that.
+func (j *jobChange) namesAJob(cmd *cobra.Command, args []string) bool {
+	hasFlags := slices.ContainsFunc([]string{"prefix", "machine", "for", "reason"}, cmd.Flags().Changed)
+	return !j.forgets && len(args) == 0 && !hasFlags
 }
 
 // showJobNamedLikeCommand shows the job with the subcommand's name. If none exists, the user has probably forgotten KEY.
@@ -107,19 +104,22 @@ func (j *jobChange) forKey(ctx context.Context, c *admincli.Call, key string, of
 		Fields: func([]string) (admincli.Fields, error) { return of, nil },
 		Done:   j.verb + ` "{key}"`,
 		Caveat: func(ctx context.Context, c *admincli.Call) string {
-			return j.caveatOf(ctx, c, key) + j.undoLine(view.CommandFor("jobs resume", key))
+			return caveatOf(ctx, c, key, j.caveat) + j.undoLine(view.CommandFor("jobs resume", key))
 		},
+	}
+	if j.forgets {
+		one.Done, one.Caveat = `removed the record of "{key}"`, nil
 	}
 	return one.Request(ctx, c, reason)
 }
 
-func (j *jobChange) caveatOf(ctx context.Context, c *admincli.Call, key string) string {
+func caveatOf(ctx context.Context, c *admincli.Call, key string, caveat func(*jobs.Job) string) string {
 	var job jobs.Job
 	err := c.Get(ctx, "/job", url.Values{"key": {key}}, &job)
 	if err != nil {
 		return ""
 	}
-	return j.caveat(&job)
+	return caveat(&job)
 }
 
 func (j *jobChange) undoLine(resume string) string {
@@ -129,20 +129,23 @@ func (j *jobChange) undoLine(resume string) string {
 	return "\n" + j.undo(resume)
 }
 
-func (j *jobChange) forPrefix(ctx context.Context, c *admincli.Call, prefix string, of admincli.Fields, reason string) error {
-	selected, err := j.selected(ctx, c.Remote, prefix)
+func (j *jobChange) forSelection(ctx context.Context, c *admincli.Call, s selection, of admincli.Fields, reason string) error {
+	selected, others, err := s.read(ctx, c.Remote, j)
 	if err != nil {
 		return err
 	}
+	if s.Machine != "" {
+		of["machine"] = s.Machine // the server checks again what belongs to it
+	}
 
-	result := prefixResult{Prefix: prefix}
+	result := selectionResult{selection: s}
 	goesOn := true
-	for _, job := range selected {
-		r := jobResult{Key: job.Key, Error: "not tried"}
+	for _, e := range selected {
+		r := jobResult{Key: e.Job.Key, Error: "not tried"}
 		if goesOn {
-			of["key"] = job.Key
+			of["key"] = e.Job.Key
 			err := c.Act(ctx, j.action, reason, of)
-			r = resultOf(&job, c.Fault(ctx, err))
+			r = j.resultOf(&e, s, c.Fault(ctx, err))
 			goesOn = err == nil || concernsOneJob(err)
 		}
 		result.Jobs = append(result.Jobs, r)
@@ -152,7 +155,7 @@ func (j *jobChange) forPrefix(ctx context.Context, c *admincli.Call, prefix stri
 
 	text := ""
 	if !c.AsJSON {
-		text = j.prefixText(ctx, c, &result, goesOn)
+		text = j.selectionText(ctx, c, &result, selected, goesOn) + j.lastLines(&result, others)
 	}
 	err = c.Show(result, text)
 	if problem != nil {
@@ -161,32 +164,18 @@ func (j *jobChange) forPrefix(ctx context.Context, c *admincli.Call, prefix stri
 	return err
 }
 
-// selected returns the jobs of a prefix in the order of their keys. It fails if there is none.
-func (j *jobChange) selected(ctx context.Context, r *admincli.Remote, prefix string) ([]jobs.Job, error) {
-	list, err := listJobs(ctx, r, url.Values{"q": {prefix}})
-	if err != nil {
-		return nil, err
-	}
-	nothing := cli.Advice{Means: "Nothing was changed.", Todo: "To see the keys and their states: ticketing jobs"}
-	selected := slices.DeleteFunc(list.Rows, func(job jobs.Job) bool { return !strings.HasPrefix(job.Key, prefix) })
-	if len(selected) == 0 {
-		return nil, &cli.Fault{Exit: exitcode.Refused, Err: fmt.Errorf("no job has a key that starts with %q", prefix), Advice: nothing}
-	}
-	selected = slices.DeleteFunc(selected, func(job jobs.Job) bool { return j.onlyPaused && job.Pause == nil })
-	if len(selected) == 0 {
-		return nil, &cli.Fault{Exit: exitcode.Refused, Err: fmt.Errorf("no job whose key starts with %q is paused", prefix), Advice: nothing}
-	}
-	slices.SortFunc(selected, func(a, b jobs.Job) int { return strings.Compare(a.Key, b.Key) })
-	return selected, nil
-}
-
 // resultOf returns the result for a job as it was before the action. err is nil or a fault.
-func resultOf(before *jobs.Job, err error) jobResult {
+func (j *jobChange) resultOf(before *jobs.Entry, s selection, err error) jobResult {
+	r := jobResult{Key: before.Job.Key}
 	problem, failed := errors.AsType[*cli.Fault](err)
 	if !failed {
-		return jobResult{Key: before.Key, Done: true, Watched: before.Watched, EndedPause: before.Pause}
+		r.Done, r.Watched, r.Kept = true, before.Job.Watched, j.forgets && !isOwn(before, s.Machine)
+		if !r.Kept {
+			r.EndedPause = before.Job.Pause
+		}
+		return r
 	}
-	r := jobResult{Key: before.Key, Error: problem.Error(), problem: problem}
+	r.Error, r.problem = problem.Error(), problem
 	if problem.Exit == exitcode.Indeterminate {
 		r.Error = "the result is unknown: " + r.Error
 	}
@@ -200,7 +189,7 @@ func concernsOneJob(err error) bool {
 	return ok && !adminclient.IsUnknownRoute(p) && slices.Contains([]answer.Code{answer.Forbidden, answer.NotFound, answer.Rejected}, p.Code)
 }
 
-func (r *prefixResult) changed() (n int) {
+func (r *selectionResult) changed() (n int) {
 	for _, job := range r.Jobs {
 		if job.Done {
 			n++
@@ -210,7 +199,7 @@ func (r *prefixResult) changed() (n int) {
 }
 
 // problem returns nil if all jobs were changed. Otherwise it has the advice for the last error.
-func (r *prefixResult) problem(verb string) *cli.Fault {
+func (r *selectionResult) problem(verb string) *cli.Fault {
 	var last *cli.Fault
 	for _, job := range r.Jobs {
 		if job.problem != nil {
@@ -227,26 +216,43 @@ func (r *prefixResult) problem(verb string) *cli.Fault {
 	return f
 }
 
-// prefixText has a paragraph for each job. It asks the server for the caveats only if that still answers.
-func (j *jobChange) prefixText(ctx context.Context, c *admincli.Call, r *prefixResult, answers bool) string {
+// selectionText has a paragraph for each job. It asks the server for the caveats only if that still answers.
+func (j *jobChange) selectionText(ctx context.Context, c *admincli.Call, r *selectionResult, before []jobs.Entry, answers bool) string {
 	var lines []string
-	for _, job := range r.Jobs {
+	for i, job := range r.Jobs {
 		if !job.Done {
 			lines = append(lines, cli.Printable(fmt.Sprintf(`FAILED "%s": %s`, job.Key, job.Error)))
 			continue
 		}
 		text := fmt.Sprintf(`%s "%s"`, j.verb, cli.Printable(job.Key))
-		if answers {
-			text += j.caveatOf(ctx, c, job.Key)
+		switch {
+		case j.forgets:
+			text = forgottenText(&before[i], r.Machine)
+		case !answers:
+		case r.Machine != "":
+			text += caveatOf(ctx, c, job.Key, j.briefCaveat)
+		default:
+			text += caveatOf(ctx, c, job.Key, j.caveat)
 		}
-		if job.EndedPause != nil {
+		if job.EndedPause != nil && !j.forgets {
 			text += "\nBefore, it was paused " + view.PauseText(job.EndedPause, time.Local)
 		}
 		lines = append(lines, cli.Indented(strings.TrimSuffix(text, "\n")))
 	}
-	text := strings.Join(lines, "\n")
-	if r.changed() > 0 {
-		text += j.undoLine(cli.Printable("ticketing jobs resume --prefix " + display.ShellWord(r.Prefix)))
+	return strings.Join(lines, "\n")
+}
+
+// lastLines returns what holds for all jobs of a result. others is the number of the machine's jobs that were not selected.
+func (j *jobChange) lastLines(r *selectionResult, others int) string {
+	if r.changed() == 0 || j.undo == nil {
+		return ""
 	}
-	return text
+	text := ""
+	if r.Machine != "" {
+		text = "\nThese jobs are only watched, so they still run. The pause only holds back their alerts."
+	}
+	if others > 0 {
+		text += fmt.Sprintf("\nJobs that the machine locks or shares are not paused: %d.", others)
+	}
+	return text + j.undoLine(cli.Printable("ticketing jobs resume"+r.flags()))
 }

@@ -1,0 +1,56 @@
+package api
+
+import (
+	"context"
+	"errors"
+
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+)
+
+// An action for a job can name a machine. It then changes only what belongs to that machine.
+
+// machineRecords is the optional part of Locks that takes a machine out of a job.
+type machineRecords interface {
+	ForgetMachine(key, host string, isOwn bool, done func(error))
+}
+
+var _ machineRecords = (*service.Service)(nil)
+
+// checkMachine rejects the pause or the resume of a job that is not the named machine's own.
+func (a *API) checkMachine(body *action) error {
+	if body.Machine == "" {
+		return nil
+	}
+	record := a.jobOf(body.Key)
+	if record == nil {
+		return noJob(body.Key)
+	}
+	if !jobs.IsOwn(record, body.Machine) {
+		return notOwnJob(body)
+	}
+	return nil
+}
+
+func notOwnJob(body *action) error {
+	message := "the job doesn't belong to machine " + quoted(body.Machine) + " alone: it has held the lock, or another machine starts it"
+	return jobRejection(message, "To change it for all machines, name its key and no machine.")
+}
+
+// forgetMachine removes a machine's own job, or takes the machine out of any other.
+func (a *API) forgetMachine(ctx context.Context, body *action) error {
+	records, ok := a.Locks.(machineRecords)
+	record := a.jobOf(body.Key)
+	if !ok || record == nil {
+		return noJob(body.Key)
+	}
+	isOwn := jobs.IsOwn(record, body.Machine)
+	err := awaitCommit(ctx, func(done func(error)) { records.ForgetMachine(body.Key, body.Machine, isOwn, done) })
+	switch {
+	case errors.Is(err, service.ErrNoMachine):
+		return notOwnJob(body)
+	case errors.Is(err, service.ErrFleetLevel):
+		return jobRejection(err.Error(), "Until then, forget each job by its key.")
+	}
+	return jobProblem(body.Key, err)
+}

@@ -1,0 +1,108 @@
+package jobscmd
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+)
+
+// jobListText returns the output of jobs without KEY.
+func jobListText(list *jobs.List) string {
+	entries := entriesOf(list)
+	counts := view.JobCountsText(list.States)
+	switch {
+	case list.Total == 0:
+		return "no jobs\n" + jobs.HowToAdd
+	case list.Machine != "" && counts == "":
+		return fmt.Sprintf("machine %q has no jobs\n%s", list.Machine, machineNameHint(list.Machine))
+	}
+
+	var b strings.Builder
+	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(t, "JOB\tSTATE\tLAST SUCCESS\tHOST\tDURATION\tRUNS\tDETAILS")
+	shown, firstLine := len(entries), ""
+	for _, e := range entries {
+		if e.Line == nil {
+			printJobRow(t, &e)
+			continue
+		}
+		printLineRow(t, &e)
+		shown, firstLine = list.Matched, cmp.Or(firstLine, e.Line.Name)
+	}
+	t.Flush()
+
+	whose := "in total"
+	if list.Machine != "" {
+		whose = "on " + cli.Printable(list.Machine)
+	}
+	fmt.Fprintf(&b, "\n%d of %d jobs; %s: %s\n%s", shown, list.Total, whose, counts, runLegend)
+	if firstLine != "" {
+		b.WriteString("\nFor the machines of a line, add @ to its name: " + matchCommand(firstLine+"@"))
+	}
+	if list.States.Bad() > 0 {
+		b.WriteString("\nFor the cause and what to do: ticketing jobs KEY")
+	}
+	return b.String()
+}
+
+func printJobRow(t io.Writer, e *jobs.Entry) {
+	j := &e.Job
+	success, host, took := "-", "-", "-"
+	if j.LastSuccess != nil {
+		success = ageText(j.LastSuccess.End, j.Now)
+	}
+	if j.LastRun != nil {
+		host, took = view.Shortened(cli.Printable(j.LastRun.Host), view.MaxClient), view.Measured(j.LastRun.Duration)
+	}
+	var strip strings.Builder
+	for _, r := range j.Runs[max(0, len(j.Runs)-lock.MaxRuns):] {
+		strip.WriteString(runMark(&r))
+	}
+	runs, details := cmp.Or(strip.String(), "-"), cmp.Or(jobSummaryText(j), "-")
+	fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", cli.Printable(j.Key), entryStateText(e), success, host, took, runs, details)
+}
+
+func printLineRow(t io.Writer, e *jobs.Entry) {
+	line, success := e.Line, "-"
+	if !line.LastSuccess.IsZero() {
+		success = ageText(line.LastSuccess, e.Job.Now)
+	}
+	var parts []string
+	for _, p := range line.Parts {
+		text := p.Text
+		if len(p.Machines) > 0 {
+			text += " (" + strings.Join(p.Machines, ", ") + ")"
+		}
+		parts = append(parts, cli.Printable(text))
+	}
+	machines := fmt.Sprintf("%d machines", line.Machines)
+	if line.Machines == 1 {
+		machines = "1 machine"
+	}
+	details := cmp.Or(strings.Join(parts, "; "), "only watched")
+	fmt.Fprintf(t, "%s\t%s\t%s\t%s\t-\t-\t%s\n", cli.Printable(line.Name), entryStateText(e), success, machines, details)
+}
+
+// entryStateText names a state, and an open incident that this state would hide.
+func entryStateText(e *jobs.Entry) string {
+	text := view.JobStateText(e.Job.State)
+	if e.Incident && !e.Job.State.Bad() {
+		text += ", OPEN INCIDENT"
+	}
+	return text
+}
+
+func ageText(t, now time.Time) string {
+	if t.Sub(now) > time.Minute { // more than the clocks of two leaders may differ
+		return "in the future"
+	}
+	return view.Measured(max(0, now.Sub(t).Milliseconds())) + " ago"
+}
