@@ -46,6 +46,7 @@ export function Dialog({ title, onClose, children }) {
  * @property {Upload} [upload] a file that the request sends instead of the body
  * @property {{name: string, label: string, hint: string, optional?: boolean}[]} [fields] further members of the body
  * @property {boolean} [harmless]
+ * @property {(path: string, body: object) => Promise<unknown>} [send] replaces the one request
  */
 
 /**
@@ -82,6 +83,7 @@ export function ActionDialog({
   onDone,
   fields = [],
   harmless = false,
+  send = post,
   children,
 }) {
   const [reason, setReason] = useState('');
@@ -108,7 +110,7 @@ export function ActionDialog({
       if (upload && uploaded)
         answer = await post(`${path}?reason=${encodeURIComponent(sent.reason)}`, await checked(uploaded, upload));
       else if (file) save(await download(path, sent), file);
-      else answer = await post(path, sent);
+      else answer = await send(path, sent);
       notify(typeof done === 'string' ? done : done(/** @type {Answer} */ (answer)));
       onDone?.();
       onClose();

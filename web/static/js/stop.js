@@ -23,6 +23,7 @@ import { mayOperate } from './team.js';
 /** @typedef {Pick<Api.Job, 'key' | 'pause' | 'watched'>} Pausable */
 
 const hour = 3600000;
+export const defaultPause = hour;
 
 /** @type {[ms: number, label: string][]} */
 const pauseLengths = [
@@ -122,12 +123,13 @@ function CannotStop({ of: { key, client, job }, onClose }) {
  * @param {string} props.label
  * @param {number} props.ms
  * @param {boolean} [props.watched] a pause skips no run of the job
+ * @param {string} [props.effect] replaces the text about one job
  * @param {{label: string, means: string}} [props.without] offers 0
  * @param {(ms: number) => void} props.onChange
  */
-function PauseField({ label, ms, watched, without, onChange }) {
+export function PauseField({ label, ms, watched, effect, without, onChange }) {
   const end = moment(new Date(Date.now() + ms), new Date());
-  const effect = watched
+  const onOneJob = watched
     ? 'the job raises no alert. It still runs.'
     : 'all machines skip the job, and it raises no alert.';
   const choose = (/** @type {Typed} */ event) => onChange(Number(event.currentTarget.value));
@@ -137,7 +139,7 @@ function PauseField({ label, ms, watched, without, onChange }) {
       ${without && html`<option value="0">${without.label}</option>`}
       ${pauseLengths.map(([length, text]) => html`<option value=${length}>${text}</option>`)}
     </select>
-    <small>${ms ? `Until ${end}, ${effect}` : without?.means}</small>
+    <small>${ms ? `Until ${end}, ${effect ?? onOneJob}` : without?.means}</small>
   </label>`;
 }
 
@@ -154,7 +156,7 @@ export function PauseButton({ of: { key, pause, watched }, onDone }) {
 
 /** @param {PauseProps} props */
 function PauseDialog({ jobKey: key, watched, onClose, onDone }) {
-  const [ms, setMs] = useState(hour);
+  const [ms, setMs] = useState(defaultPause);
   const skips = html`<p>No new run of ${keyName(key)} starts during the pause. A run that has started goes on.</p>
     <p>After the pause, the job reports a period that it has skipped.</p>`;
   const stillRuns = html`<p>${keyName(key)} is only watched, so <b>it still runs during the pause</b>. Only its alerts stop.</p>

@@ -1,11 +1,13 @@
-import { useRef } from '../../vendor/hooks.mjs';
-import { html, Title, Key, Name, Empty } from '../ui.js';
+import { useEffect, useRef, useState } from '../../vendor/hooks.mjs';
+import { html, Badge, Title, Key, Name, Empty } from '../ui.js';
 import { count, duration, keyText } from '../format.js';
 import { currentPage, href, replaceParams } from '../state.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { table } from '../parts/table.js';
 import { Explain } from '../explain.js';
 import { JobState, states, words, at, ago, currentRuns, reason, schedule, until } from '../jobs.js';
+import { LineParts, StateBar, machineCount } from '../lines.js';
+import { MachineActions } from '../machine-actions.js';
 import { silence } from '../machines.js';
 import { RunLegend, RunStrip } from '../runs.js';
 import { mineParameter, onlyMine } from '../team.js';
@@ -13,9 +15,13 @@ import { zoneName } from '../zone.js';
 
 const pageRows = '50';
 
+/** @typedef {{machine: string, line: string}} Subject what the page shows; with neither, all jobs */
+
 export function Jobs() {
-  const [q, state, after] = ['q', 'state', 'after'].map((name) => currentPage().query.get(name) ?? '');
-  const answer = useApi('/jobs', { q, state, after, limit: pageRows, ...mineParameter() }, 2000);
+  const names = ['q', 'state', 'after', 'machine', 'line'];
+  const [q, state, after, machine, line] = names.map((name) => currentPage().query.get(name) ?? '');
+  const subject = { machine, line };
+  const answer = useJobs({ q, state, after, ...subject, limit: pageRows, ...mineParameter() });
   const counts = useRef(/** @type {Record<string, number>} */ ({})); // the filters stay while another list loads
   counts.current = answer.data?.states ?? counts.current;
   useNoFeed();
@@ -23,67 +29,120 @@ export function Jobs() {
     .filter((s) => counts.current[s] || s === state)
     .map(
       (s) => html`<button type="button" class="small" key=${s} aria-pressed=${s === state ? 'true' : 'false'}
-        onClick=${() => replaceParams('/jobs', { q, state: s === state ? '' : s })}>
+        onClick=${() => replaceParams('/jobs', { ...subject, q, state: s === state ? '' : s })}>
         ${count(counts.current[s] ?? 0)} ${words(s)}
       </button>`,
     );
-  const content = answered(
-    answer,
-    ({ rows, total, next }) => html`<section class="card flush">
-        ${rows.length === 0 ? html`<${NoJobs} total=${total} />` : html`<${List} rows=${rows} />`}
+  const content = answered(answer, (list) => {
+    const entries = entriesOf(list);
+    const here = { ...subject, q, state };
+    const nothing = html`<${NoJobs} list=${list} subject=${subject} />`;
+    return html`<section class="card flush">
+        ${entries.length === 0 ? nothing : html`<${List} entries=${entries} subject=${subject} filter=${{ q, state }} />`}
       </section>
       <div class="toolbar below">
-        ${after && html`<a class="button" href=${href('/jobs', { q, state })}>First page</a>`}
-        ${next && html`<a class="button" href=${href('/jobs', { q, state, after: next })}>Next page</a>`}
-      </div>`,
-  );
+        ${after && html`<a class="button" href=${href('/jobs', here)}>First page</a>`}
+        ${list.next && html`<a class="button" href=${href('/jobs', { ...here, after: list.next })}>Next page</a>`}
+      </div>`;
+  });
   const { data } = answer;
-  return html`<${Title} title="Jobs" question="Did it run, where, and did it succeed?">
-      <${Explain} topic="job-states">What the states mean</${Explain}>
-    </${Title}>
+  const hasJobs = Object.values(counts.current).some(Boolean);
+  return html`<${Heading} of=${subject}>
+      ${machine && !line && hasJobs && html`<${MachineActions} key=${machine} machine=${machine} onDone=${answer.reload} />`}
+    </${Heading}>
     <div class="toolbar">
-      <input type="search" aria-label="Search jobs" placeholder="Search jobs" value=${q} maxlength="128"
-        onInput=${(/** @type {Typed} */ e) => replaceParams('/jobs', { q: e.currentTarget.value, state })} />
+      <input type="search" aria-label="Search jobs" placeholder=${line ? 'Search machines' : 'Search jobs'}
+        value=${q} maxlength="128"
+        onInput=${(/** @type {Typed} */ e) => replaceParams('/jobs', { ...subject, q: e.currentTarget.value, state })} />
       ${filters}
-      ${data && data.total > 0 && html`<span class="count">${count(data.rows.length)} of ${count(data.matched)}</span>`}
+      ${data && data.total > 0 && html`<span class="count">${shownText(data)}</span>`}
     </div>
     ${content}`;
 }
 
-/** @param {{rows: Api.Job[]}} props */
-function List({ rows }) {
-  const hasTicks = rows.some((j) => j.schedule);
+/** Polls the list. During an upgrade, the leader may not know lines yet. @param {Record<string, string>} query */
+function useJobs(query) {
+  const [group, setGroup] = useState('line');
+  const answer = useApi('/jobs', { ...query, group }, 2000);
+  const isUnknown = answer.problem?.message === 'unknown parameter: "group"';
+  useEffect(() => {
+    if (isUnknown) setGroup('');
+  }, [isUnknown]);
+  return answer;
+}
+
+/** @param {Api.Jobs} list @returns {Api.JobEntry[]} */
+function entriesOf(list) {
+  return list.entries ?? list.rows.map((job) => ({ job }));
+}
+
+/** @param {Api.Jobs} list */
+function shownText(list) {
+  const entries = entriesOf(list);
+  if (!entries.some((e) => e.line)) return `${count(entries.length)} of ${count(list.matched)}`;
+  return `${count(list.matched)} jobs`;
+}
+
+/** @param {{of: Subject, children?: Content}} props children: the actions */
+function Heading({ of: { machine, line }, children }) {
+  if (!machine && !line)
+    return html`<${Title} title="Jobs" question="Did it run, where, and did it succeed?">
+      <${Explain} topic="job-states">What the states mean</${Explain}>
+    </${Title}>`;
+  const name = line ? html`<${Key} of=${line} whole link=${false} />` : html`<${Name} of=${machine} whole />`;
+  const head = html`<a class="crumb" href="#/jobs">Jobs</a> ${name}`;
+  const question = line ? 'This line on each machine' : 'The jobs of this machine';
+  return html`<${Title} title=${`Jobs of ${keyText(line || machine)}`} head=${head} question=${question}>${children}</${Title}>`;
+}
+
+/** @param {{entries: Api.JobEntry[], subject: Subject, filter: {q: string, state: string}}} props */
+function List({ entries, subject, filter }) {
+  const singles = entries.filter((e) => !e.line).map((e) => e.job);
+  const hasTicks = entries.some((e) => e.job.schedule);
   const list = table({
     label: 'Jobs',
     box: { class: 'jobs' },
-    rows,
-    rowKey: (j) => j.key,
+    rows: entries,
+    rowKey: (e) => (e.line ? `line ${e.line.name}` : e.job.key),
     keyAttribute: 'data-job',
     columns: [
-      { name: 'Job', kind: 'key', cell: summary },
-      { name: 'State', cell: state },
+      { name: 'Job', kind: 'key', cell: (e) => (e.line ? lineSummary(e.job, e.line, filter) : summary(e)) },
+      { name: 'State', cell: (e) => state(e, subject) },
       { name: 'Last success', from: 'tablet', cell: lastSuccess },
-      hasTicks && { name: 'Next tick', from: 'tablet', cell: nextTick },
+      hasTicks && {
+        name: 'Next tick',
+        from: 'tablet',
+        cell: (e) => (e.line?.schedules_differ ? 'varies' : nextTick(e.job)),
+      },
       { name: 'Last run on', kind: 'name', from: 'desktop', cell: lastHost },
       {
         name: 'Duration',
         kind: 'num',
         from: 'desktop',
-        cell: (j) => (j.last_run ? duration(j.last_run.duration_ms) : '–'),
+        cell: ({ job, line }) => (job.last_run && !line ? duration(job.last_run.duration_ms) : '–'),
       },
-      { name: 'Recent runs', kind: 'num', from: 'desktop', cell: (j) => html`<${RunStrip} of=${j} />` },
+      {
+        name: 'Recent runs',
+        kind: 'num',
+        from: 'desktop',
+        cell: ({ job, line }) => (line ? html`<${StateBar} of=${line} />` : html`<${RunStrip} of=${job} />`),
+      },
     ],
   });
   return html`${list}
-    <${RunLegend} runs=${rows.flatMap((j) => j.runs)}>
-      A bar's height is its run's duration. Times without a zone are in ${zoneName()}.
+    <${RunLegend} runs=${singles.flatMap((j) => j.runs)}>
+      ${singles.length > 0 && "A bar's height is its run's duration. "}
+      ${singles.length < entries.length && 'A flat bar shows the states of all machines. '}
+      Times without a zone are in ${zoneName()}.
     </${RunLegend}>`;
 }
 
-/** @param {Api.Job} j */
-function summary(j) {
+/** @param {Api.JobEntry} entry */
+function summary(entry) {
+  const j = entry.job;
   const run = j.last_run;
-  const lastRun = run && `${at(j, run.start)} on ${keyText(run.host ?? '')}, ${duration(run.duration_ms)}`;
+  const host = run && toMachine(entry, run.host ?? '', keyText(run.host ?? ''));
+  const lastRun = run && html`${at(j, run.start)} on ${host}, ${duration(run.duration_ms)}`;
   return html`<a href=${href('/job', { key: j.key })}><${Key} of=${j.key} link=${false} /></a>
     <div class="job-note">${schedule(j)}</div>
     <div class="job-note job-reason">${reason(j)}</div>
@@ -91,18 +150,30 @@ function summary(j) {
     <div class="narrow early">${lastRun}<${RunStrip} of=${j} /></div>`;
 }
 
-/** @param {Api.Job} j */
-function state(j) {
-  const running = currentRuns(j).length;
+/** @param {Api.Job} example @param {Api.JobLine} line @param {{q: string, state: string}} filter */
+function lineSummary(example, line, filter) {
+  return html`<a href=${href('/jobs', { line: line.name, ...filter })}><${Key} of=${line.name} link=${false} /></a>
+    <${LineParts} of=${line} example=${example} />
+    <div class="narrow early"><${StateBar} of=${line} /></div>`;
+}
+
+/** @param {Api.JobEntry} entry @param {Subject} subject */
+function state({ job: j, line, incident, machine }, subject) {
+  const running = line ? 0 : currentRuns(j).length;
+  const isHidden = incident && states[j.state] !== 'bad';
+  const isShared = subject.machine && machine !== subject.machine;
   return html`<${JobState} of=${j.state} />
+    ${isHidden && html`<div class="job-incident"><${Badge} kind="bad">open incident</${Badge}></div>`}
     ${j.watched && html`<div class="job-note job-mode">only watched</div>`}
+    ${isShared && html`<div class="job-note job-mode">${j.watched ? 'shared' : 'with the lock'}</div>`}
     ${running > 1 && html`<div class="job-note job-mode">${running} runs at once</div>`}`;
 }
 
-/** @param {Api.Job} j */
-function lastSuccess(j) {
-  if (!j.last_success) return html`<span class="muted">none</span>`;
-  return html`${ago(j, j.last_success.end)}<div class="job-note">${at(j, j.last_success.end)}</div>`;
+/** @param {Api.JobEntry} entry */
+function lastSuccess({ job, line }) {
+  const end = line ? line.last_success : job.last_success?.end;
+  if (!end) return html`<span class="muted">none</span>`;
+  return html`${ago(job, end)}<div class="job-note">${at(job, end)}</div>`;
 }
 
 /** @param {Api.Job} j */
@@ -111,16 +182,29 @@ function nextTick(j) {
   return next ? html`${until(j, next)}<div class="job-note">${at(j, next)}</div>` : '–';
 }
 
-/** @param {Api.Job} j */
-function lastHost(j) {
+/** @param {Api.JobEntry} entry */
+function lastHost(entry) {
+  const { job: j, line } = entry;
+  if (line) return html`<a href=${href('/jobs', { line: line.name })}>${machineCount(line.machines)}</a>`;
   if (!j.last_run) return '–';
   const { host = '', client = '', start } = j.last_run;
-  return html`<${Name} of=${host} title=${keyText(client)} /><div class="job-note">${at(j, start)}</div>`;
+  const name = html`<${Name} of=${host} title=${keyText(client)} />`;
+  return html`${toMachine(entry, host, name)}<div class="job-note">${at(j, start)}</div>`;
 }
 
-/** @param {{total: number}} props */
-function NoJobs({ total }) {
-  if (total > 0) return html`<${Empty} title="No job matches"><a href="#/jobs">Show all jobs</a></${Empty}>`;
+/** Links to a machine, unless it was forgotten. @param {Api.JobEntry} entry @param {string} host @param {Content} name */
+function toMachine({ job, machine }, host, name) {
+  const isListed = host === machine || job.machines?.some((m) => m.host === host);
+  return isListed ? html`<a class="to-machine" href=${href('/jobs', { machine: host })}>${name}</a>` : name;
+}
+
+/** @param {{list: Api.Jobs, subject: Subject}} props */
+function NoJobs({ list, subject: { machine, line } }) {
+  const all = html`<a href="#/jobs">Show all jobs</a>`;
+  const isUnknown = !Object.values(list.states).some(Boolean);
+  if (machine && isUnknown)
+    return html`<${Empty} title="This machine has no jobs"><p>It was forgotten, or has another name.</p>${all}</${Empty}>`;
+  if (list.total > 0 || line) return html`<${Empty} title="No job matches">${all}</${Empty}>`;
   return html`<${Empty} title=${onlyMine() ? 'No jobs in your namespaces' : 'No jobs yet'}>
     <p>Watch the jobs of a crontab. They run as before:</p>
     ${command('crontab -l | ticketing crontab wrap --declare | crontab -')}

@@ -1,0 +1,124 @@
+// Pausing, resuming and forgetting the jobs of one machine. Like the command, it requests the action for each job.
+import { useState } from '../vendor/hooks.mjs';
+import { html, Name } from './ui.js';
+import { post, Problem } from './api.js';
+import { ActionDialog } from './dialog.js';
+import { count, keyText } from './format.js';
+import { useApi } from './parts/data.js';
+import { defaultPause, PauseField } from './stop.js';
+import { mayOperate, mineParameter } from './team.js';
+
+/** The largest page of jobs. */
+const pageRows = '500';
+/** The codes of errors after which the action can succeed for other jobs. */
+const errorsOfOneJob = ['forbidden', 'not_found', 'rejected'];
+
+/** @typedef {'pause' | 'resume' | 'forget'} Verb */
+
+/** Which of a machine's jobs each action changes. @type {Record<Verb, (entry: Api.JobEntry, machine: string) => boolean>} */
+const selects = {
+  pause: isOwn,
+  resume: (entry, machine) => isOwn(entry, machine) && entry.job.pause !== undefined,
+  forget: () => true,
+};
+
+/** @param {Api.JobEntry} entry @param {string} machine */
+function isOwn(entry, machine) {
+  return Boolean(entry.own) && entry.machine === machine;
+}
+
+/** @param {number} n */
+function jobs(n) {
+  return `${count(n)} ${n === 1 ? 'job' : 'jobs'}`;
+}
+
+/** @param {string} machine */
+function queryOf(machine) {
+  return { machine, group: 'line', sort: 'key', limit: pageRows, ...mineParameter() };
+}
+
+/** Returns the jobs of a list that the user's action changes. @param {Api.Jobs | null} list @param {Verb} verb */
+function selected(list, verb) {
+  return (list?.entries ?? []).filter(
+    (entry) => mayOperate(entry.job.key) && selects[verb](entry, list?.machine ?? ''),
+  );
+}
+
+/** The buttons of a machine's page. They ignore its search and its pages. @param {{machine: string, onDone: () => void}} props */
+export function MachineActions({ machine, onDone }) {
+  const all = useApi('/jobs', queryOf(machine), 5000);
+  const [open, setOpen] = useState(/** @type {{verb: Verb, entries: Api.JobEntry[]} | null} */ (null));
+  if (all.data?.next)
+    return html`<span class="muted">For so many jobs, use <code>ticketing jobs --machine</code></span>`;
+
+  /** The dialog keeps the jobs of the click. @param {Verb} verb @param {string} label */
+  const button = (verb, label) => {
+    const entries = selected(all.data, verb);
+    const kind = verb === 'forget' ? 'danger' : '';
+    return (
+      entries.length > 0 &&
+      html`<button type="button" class=${kind} onClick=${() => setOpen({ verb, entries })}>${label}</button>`
+    );
+  };
+  const close = () => {
+    setOpen(null);
+    all.reload();
+    onDone();
+  };
+  return html`${button('pause', 'Pause…')}${button('resume', 'Resume…')}${button('forget', 'Forget…')}
+    ${open && html`<${MachineDialog} machine=${machine} ...${open} onClose=${close} />`}`;
+}
+
+/** @param {{machine: string, verb: Verb, entries: Api.JobEntry[], onClose: () => void}} props */
+function MachineDialog({ machine, verb, entries, onClose }) {
+  const [ms, setMs] = useState(defaultPause);
+  const [left] = useState(() => new Set(entries.map((entry) => entry.job.key)));
+  const name = html`<b><${Name} of=${machine} whole /></b>`;
+  const own = entries.filter((entry) => isOwn(entry, machine)).length;
+  const common = { path: `/actions/${verb}-job`, body: { machine }, send: sendEach.bind(null, left), onClose };
+
+  if (verb === 'pause') {
+    const says = html`<p>This holds back the alerts of the ${jobs(own)} that only ${name} watches. <b>They still run.</b></p>
+      <p>Jobs that it locks or shares are not paused.</p>`;
+    return html`<${ActionDialog} ...${common} title="Pause machine" body=${{ machine, for_ms: ms }} says=${says}
+      button=${`Pause ${jobs(own)}`} done="Alerts paused. The jobs still run.">
+      <${PauseField} label="Pause for" ms=${ms} effect="these jobs raise no alert." onChange=${setMs} />
+    </${ActionDialog}>`;
+  }
+  if (verb === 'resume') {
+    const says = html`<p>${jobs(own)} of ${name} can raise alerts again, no matter who paused them.</p>`;
+    return html`<${ActionDialog} ...${common} title="Resume machine" says=${says} harmless
+      button=${`Resume ${jobs(own)}`} done="Jobs resumed." />`;
+  }
+  const kept = entries.length - own;
+  const others = html`<p>It locks or shares ${jobs(kept)}. Such a job keeps its record and its schedule,
+    but no longer expects this machine.</p>`;
+  const says = html`<p>This removes the records of the ${jobs(own)} that only ${name} watches,
+      even during a run or a pause.</p>
+    ${kept > 0 && others}
+    <p><b>If the machine still starts its jobs, they come back.</b></p>`;
+  return html`<${ActionDialog} ...${common} title="Forget machine" says=${says}
+    button="Forget machine" done="Machine forgotten." />`;
+}
+
+/**
+ * Requests an action for each key, and removes those that are done, so that a second try repeats none. It throws a Problem.
+ * @param {Set<string>} left @param {string} path @param {object} body
+ */
+async function sendEach(left, path, body) {
+  let failure;
+  for (const key of [...left]) {
+    try {
+      await post(path, { ...body, key });
+      left.delete(key);
+    } catch (err) {
+      if (!(err instanceof Problem)) throw err;
+      failure = { key, err };
+      if (!errorsOfOneJob.includes(err.code)) break;
+    }
+  }
+  if (!failure) return;
+  const { key, err } = failure;
+  const message = `${jobs(left.size)} not done. ${keyText(key)}: ${err.message}`;
+  throw new Problem(err.status, { code: err.code, message, hint: 'Any other jobs were changed.' });
+}
