@@ -49,7 +49,12 @@ func webhookFiles(set map[string]any) []addedFile {
 	for i, item := range receivers {
 		table, _ := item.(map[string]any)
 		at := fmt.Sprintf("%s[%d]", receiverSetting, i)
-		add(urlFile, at+".url_file", table["url_file"])
+		address := urlFile
+		if table["format"] == config.FormatEmail {
+			address = mailURLFile
+		}
+		add(address, at+".url_file", table["url_file"])
+		add(mailCAFile, at+".ca_file", table["ca_file"])
 		add(routingKeyFile, at+".routing_key_file", table["routing_key_file"])
 	}
 	return list
@@ -62,6 +67,21 @@ func urlFile(setting, name string) addedFile {
 		invalid: fmt.Sprintf("invalid URL in the bundle's file %s: write one line that starts with https:// or http://", name),
 		stale:   "the node would not post there",
 	}
+}
+
+func mailURLFile(setting, name string) addedFile {
+	f := urlFile(setting, name)
+	f.valid = func(text []byte) bool { return config.ValidMailURL(string(text)) }
+	f.invalid = fmt.Sprintf("invalid URL in the bundle's file %s: write one line such as smtp://localhost or "+
+		"smtps://USER:PASSWORD@HOST, and percent-encode special characters in the password", name)
+	return f
+}
+
+func mailCAFile(setting, name string) addedFile {
+	f := urlFile(setting, name)
+	f.valid = isOnlyCA
+	f.invalid = fmt.Sprintf("invalid content in the bundle's file %s: write only the CA certificate of the mail server into it", name)
+	return f
 }
 
 func routingKeyFile(setting, name string) addedFile {

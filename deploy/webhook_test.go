@@ -167,3 +167,29 @@ func TestInvalidReceiversAreFaultsOfTheSpec(t *testing.T) {
 		}
 	}
 }
+
+func TestAMailReceiverReachesTheNodesWithItsCA(t *testing.T) {
+	b := render(t, specOf("abc", TargetSystemd), Options{})
+	s := withReceivers(t, specOf("abc", TargetSystemd),
+		`[[settings.webhook.receiver]];name="m";format="email";url_file="webhook-m";ca_file="webhook-ca";to=["ops@example.com"]`)
+	b.put("webhook-ca", modeOpen, b.File("ca/service-ca.pem"))
+	b.put("webhook-m", modeOpen, []byte(secretURL))
+	_, err := Render(s, Options{Keep: b})
+	if err == nil || !strings.Contains(err.Error(), "such as smtp://localhost") {
+		t.Errorf("with the URL of a chat: got %v", err)
+	}
+
+	const address = "smtps://me:s3cret@mail.example"
+	b.put("webhook-m", modeOpen, []byte(address))
+	dir := writeBundle(t, render(t, s, Options{Keep: b}))
+	faults := verify(t, dir, testTime).Faults
+	cfg, _, err := config.Load(config.Sources{File: filepath.Join(dir, "nodes/b/ticketing.toml")})
+	if faults != nil || err != nil {
+		t.Fatal(faults, err)
+	}
+	targets, _ := cfg.WebhookTargets()
+	got := targets.Receivers[0]
+	if got.URL != address || got.CA == nil || got.To[0] != "ops@example.com" {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -17,9 +17,10 @@ const (
 	FormatTeams        = "teams"
 	FormatPagerDuty    = "pagerduty"
 	FormatAlertmanager = "alertmanager"
+	FormatEmail        = "email"
 )
 
-var formats = []string{FormatSlack, FormatTeams, FormatPagerDuty, FormatAlertmanager}
+var formats = []string{FormatSlack, FormatTeams, FormatPagerDuty, FormatAlertmanager, FormatEmail}
 
 const (
 	// DefaultReceiver is the name of the receiver that webhook.url_file sets.
@@ -43,6 +44,11 @@ type Receiver struct {
 	URLFile        string
 	RoutingKeyFile string   // only with FormatPagerDuty
 	Namespaces     []string // the prefixes of the namespaces whose jobs it receives; nil for all events
+
+	// Only with FormatEmail.
+	To     []string
+	From   string // "" for ticketing@HOST
+	CAFile string // "" for the CAs of the system
 }
 
 // String returns the settings on one line. They have no secret.
@@ -56,6 +62,15 @@ func (r Receiver) String() string {
 	}
 	if r.RoutingKeyFile != "" {
 		s += ", routing_key_file " + r.RoutingKeyFile
+	}
+	if r.To != nil {
+		s += fmt.Sprintf(", to %q", r.To)
+	}
+	if r.From != "" {
+		s += fmt.Sprintf(", from %q", r.From)
+	}
+	if r.CAFile != "" {
+		s += ", ca_file " + r.CAFile
 	}
 	return s
 }
@@ -84,6 +99,12 @@ func (r *Receiver) set(name string, value any, dir string) error {
 		return parsePath(&r.URLFile, value, dir)
 	case "routing_key_file":
 		return parsePath(&r.RoutingKeyFile, value, dir)
+	case "to":
+		return parse(&r.To, value)
+	case "from":
+		return parse(&r.From, value)
+	case "ca_file":
+		return parsePath(&r.CAFile, value, dir)
 	case "namespaces":
 		list, _ := value.([]any)
 		if len(list) == 0 {
@@ -91,7 +112,7 @@ func (r *Receiver) set(name string, value any, dir string) error {
 		}
 		return parse(&r.Namespaces, value)
 	}
-	return errors.New("unknown key; valid keys: name, format, url_file, routing_key_file, namespaces")
+	return errors.New("unknown key; valid keys: name, format, url_file, routing_key_file, namespaces, to, from, ca_file")
 }
 
 func parsePath(field *string, value any, dir string) error {
@@ -129,6 +150,8 @@ func (c *checker) receivers() {
 		case !pages && r.URLFile == "":
 			fault("url_file", "not set; name a file with the receiver's URL")
 		}
+
+		c.mailReceiver(receiverAt(i), &c.Receivers[i])
 
 		for _, prefix := range r.Namespaces {
 			isConfigured := slices.ContainsFunc(c.Namespaces, func(n Namespace) bool { return n.Prefix == prefix })

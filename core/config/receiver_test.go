@@ -15,7 +15,8 @@ func loadWithSecrets(t *testing.T, text string) (Config, error) {
 	t.Helper()
 	dir := t.TempDir()
 	text = strings.NewReplacer("§", "[[webhook.receiver]]\n", ";", "\n").Replace(text)
-	files := map[string]string{"url": "https://chat.example/s3cret\n", "key": sampleRoutingKey + "\u200b\r\n", "c.toml": text}
+	files := map[string]string{"url": "https://chat.example/s3cret\n", "smtp": "smtp://me:s3cret@mail.example:587\n",
+		"key": sampleRoutingKey + "\u200b\r\n", "c.toml": text}
 	for name, content := range files {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
@@ -48,7 +49,7 @@ func TestReceiversFollowTheOneOfURLFile(t *testing.T) {
 }
 
 func TestInvalidReceiversAreNamedWithoutTheirSecrets(t *testing.T) {
-	const pager = `§name="a";format="pagerduty";`
+	const pager, mail = `§name="a";format="pagerduty";`, `§name="a";format="email";url_file="smtp";`
 	for _, c := range [][2]string{
 		{`[webhook.receiver];name="a"`, "double brackets"},
 		{`[[webhook.receivers]];name="a"`, "[[webhook.receiver]]"},
@@ -66,6 +67,16 @@ func TestInvalidReceiversAreNamedWithoutTheirSecrets(t *testing.T) {
 		{pager, "routing_key_file: not set"},
 		{pager + `routing_key_file="url"`, "invalid key"},
 		{pager + `routing_key_file="` + sampleRoutingKey + `"`, "not a key"},
+		{mail, "to: use a list of 1 to 20 addresses"},
+		{mail + `to=["Ops <ops@example.com>"]`, "address 1 is invalid"},
+		{mail + `to=["a@example.com", "a@example.com\r\nBcc: b@example.com"]`, "address 2 is invalid"},
+		{mail + `to=["smtp://me:s3cret@mail.example"]`, "address 1 is invalid"},
+		{mail + `to=["a@example.com"];from="root"`, "from: invalid address"},
+		{mail + `to=["a@example.com"];ca_file="key"`, "no PEM certificate"},
+		{`§name="a";format="email";to=["a@example.com"];url_file="url"`, "such as smtp://localhost"},
+		{`§name="a";format="email";to=["a@example.com"];url_file="smtps://me:s3cret@mail.example"`, "not a URL"},
+		{`§name="a";url_file="url";to=["a@example.com"]`, "only the format email"},
+		{`webhook.url_file="smtp"`, "with the format email"},
 		{strings.Repeat("§", maxReceivers+1), "too many receivers"},
 		{`webhook.heartbeat_url_file="key"`, "invalid URL"},
 		{`webhook.cluster_name="a\nb"`, "invalid name"},

@@ -31,6 +31,8 @@ func TestReference(t *testing.T) {
 	}
 	b.WriteString("\n## [[namespace]]\n\nOnly the file can set [namespaces](namespaces.md#rules). *reload*\n")
 	b.WriteString("\n## [[webhook.receiver]]\n\nOnly the file can set [receivers](notifications.md#receivers). *reload*\n")
+	b.WriteString("\nEach has `name`, `format`, `url_file` and `namespaces`. PagerDuty needs `routing_key_file`. " +
+		"[Mail](notifications.md#email) needs `to`, and can have `from` and `ca_file`.\n")
 
 	var unprefixed []string
 	for _, alias := range legacy.Variables {

@@ -1,7 +1,9 @@
 package config
 
 import (
+	"crypto/x509"
 	"net/url"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -30,6 +32,7 @@ type Webhook struct {
 type Target struct {
 	Receiver
 	URL, RoutingKey string
+	CA              *x509.CertPool // from CAFile, or nil
 }
 
 // Targets has all that the server posts to.
@@ -48,34 +51,39 @@ func (c *Config) WebhookTargets() (Targets, error) {
 // WebhookURL reads webhook.url_file. The URL is a secret, and "" without that setting. Its error is Faults.
 func (c *Config) WebhookURL() (string, error) {
 	k := checker{Config: c}
-	address := k.secretURL("webhook.url_file", &c.Webhook.URLFile, true)
+	address := k.secretURL("webhook.url_file", &c.Webhook.URLFile, FormatSlack, true)
 	return address, k.err()
 }
 
 // webhookTargets checks the names of the files with secrets. With read, it also reads them.
 func (c *checker) webhookTargets(read bool) (all Targets) {
-	address := c.secretURL("webhook.url_file", &c.Webhook.URLFile, read)
+	address := c.secretURL("webhook.url_file", &c.Webhook.URLFile, FormatSlack, read)
 	if c.Webhook.URLFile != "" {
 		first := Receiver{Name: DefaultReceiver, Format: FormatSlack, URLFile: c.Webhook.URLFile}
 		all.Receivers = append(all.Receivers, Target{Receiver: first, URL: address})
 	}
 	for i := range c.Receivers {
 		r, at := &c.Receivers[i], receiverAt(i)
-		address := c.secretURL(at+".url_file", &r.URLFile, read)
+		address := c.secretURL(at+".url_file", &r.URLFile, r.Format, read)
 		if r.URLFile == "" && r.Format == FormatPagerDuty {
 			address = pagerDutyURL
 		}
 		routingKey := c.routingKey(at+".routing_key_file", &r.RoutingKeyFile, read)
-		all.Receivers = append(all.Receivers, Target{*r, address, routingKey})
+		t := Target{Receiver: *r, URL: address, RoutingKey: routingKey}
+		if r.CAFile != "" && read {
+			t.CA = c.readCA(at+".ca_file", r.CAFile)
+		}
+		all.Receivers = append(all.Receivers, t)
 	}
-	all.HeartbeatURL = c.secretURL("webhook.heartbeat_url_file", &c.Webhook.HeartbeatURLFile, read)
+	all.HeartbeatURL = c.secretURL("webhook.heartbeat_url_file", &c.Webhook.HeartbeatURLFile, "", read)
 	return all
 }
 
-// secretURL returns the URL in the file that a setting names.
-func (c *checker) secretURL(key string, file *string, read bool) string {
+// secretURL returns the URL in the file that a setting names. format is its receiver's, if it has one.
+func (c *checker) secretURL(key string, file *string, format string, read bool) string {
 	// A relative path has been joined to a directory, which leaves one slash.
-	if strings.Contains(*file, "http:/") || strings.Contains(*file, "https:/") {
+	hasScheme := func(scheme string) bool { return strings.Contains(*file, scheme+":/") }
+	if slices.ContainsFunc([]string{"http", "https", "smtp", "smtps"}, hasScheme) {
 		*file = "" // "ticketing support" lists the settings of an invalid file too
 		c.fault(key, "expected the name of a file, not a URL; the URL is a secret, so write it into a file")
 		return ""
@@ -91,6 +99,12 @@ func (c *checker) secretURL(key string, file *string, read bool) string {
 	switch {
 	case strings.ContainsFunc(address, isHidden):
 		c.fault(key, "invalid URL in file %q: it contains an invisible character; copy it again as plain text", *file)
+	case format == FormatEmail && ValidMailURL(address):
+		return address
+	case format == FormatEmail:
+		c.fault(key, "invalid URL in file %q; %s", *file, mailURLAdvice)
+	case ValidMailURL(address):
+		c.fault(key, "file %q has the URL of a mail server; that needs a [[%s]] with the format %s", *file, receiverKey, FormatEmail)
 	case !ValidWebhookURL(address):
 		c.fault(key, "invalid URL in file %q; write one line that starts with https:// or http://", *file)
 	default:

@@ -93,7 +93,11 @@ func runTrials(ctx context.Context, p *cli.Program, trials []trial) error {
 	var failed []string
 	for _, t := range trials {
 		answer, err := t.try(ctx)
-		result := fmt.Sprintf("accepted: HTTP status %d", answer.Status)
+		protocol := "HTTP"
+		if t.format == config.FormatEmail {
+			protocol = "SMTP"
+		}
+		result := fmt.Sprintf("accepted: %s status %d", protocol, answer.Status)
 		if err != nil {
 			result = "FAILED: " + err.Error()
 		}

@@ -226,7 +226,7 @@ func (l *Loaded) files() map[string]string {
 		}
 	}
 	for _, r := range l.Config.Receivers {
-		for key, path := range map[string]string{"url_file": r.URLFile, "routing_key_file": r.RoutingKeyFile} {
+		for key, path := range map[string]string{"url_file": r.URLFile, "routing_key_file": r.RoutingKeyFile, "ca_file": r.CAFile} {
 			if path != "" {
 				files[fmt.Sprintf("%s of the receiver %s", key, r.Name)] = path
 			}

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"net/url"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/config"
@@ -19,7 +20,7 @@ type Filter struct {
 	HashKeys bool     // replace the names of keys by their hashes
 }
 
-// NewFilter returns a filter that removes the client tokens and the client secret in a configuration.
+// NewFilter returns a filter that removes the client tokens, the client secret and the receivers' passwords in a configuration.
 func NewFilter(c *config.Config) Filter {
 	var f Filter
 	for _, t := range c.ClientTokens {
@@ -28,6 +29,14 @@ func NewFilter(c *config.Config) Filter {
 	files, _ := c.OIDCFiles() // it returns what it can read
 	if files.ClientSecret != "" {
 		f.Secrets = append(f.Secrets, []byte(files.ClientSecret))
+	}
+	targets, _ := c.WebhookTargets() // so does this
+	for _, t := range targets.Receivers {
+		address, err := url.Parse(t.URL)
+		if err == nil && address.User != nil {
+			password, _ := address.User.Password()
+			f.Secrets = append(f.Secrets, []byte(password))
+		}
 	}
 	return f
 }

@@ -35,6 +35,9 @@ type Answer struct {
 	Body   string // without the receiver's secrets, markup and control characters; it can name keys, so it is never logged
 	// RetryAfter is the pause that the receiver asks for, or 0.
 	RetryAfter time.Duration
+
+	step    mailStep // at which a mail has failed
+	partial bool     // some of its recipients got it nevertheless
 }
 
 // putsOff reports whether the receiver wants the same message later. That is not a failed attempt.
@@ -46,6 +49,8 @@ func (a Answer) putsOff() bool {
 func (a Answer) Advice(format string) string {
 	const reload = " on all nodes, and reload them."
 	switch {
+	case format == config.FormatEmail:
+		return a.mailAdvice()
 	case a.Status == 0:
 		return "Check that the receiver runs, and that the server can reach it: its host name, firewalls, HTTPS_PROXY and its certificate."
 	case a.RetryAfter > 0:

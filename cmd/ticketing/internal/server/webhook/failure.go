@@ -14,7 +14,7 @@ type failure struct {
 	config.Receiver
 	answer Answer
 	err    error
-	// onlyReports means that nothing waits for the receiver but reports about other receivers.
+	// onlyReports means that the receiver lacks nothing but reports about other receivers.
 	onlyReports bool
 }
 

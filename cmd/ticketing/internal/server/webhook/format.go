@@ -18,6 +18,8 @@ type format struct {
 	pages bool
 	// forgets means that it needs the open problems again and again.
 	forgets bool
+	// mails means that it is a chat that people read less gladly, so it gets no greeting, and small news in a digest.
+	mails bool
 	// batchSize is the number of events in a batch at most.
 	batchSize int
 	// path is for a URL that has none.
@@ -31,6 +33,7 @@ const chatBatchSize = 2*maxChatJobEvents + maxChatHealthEvents
 var formats = map[string]format{
 	config.FormatSlack:        {batchSize: chatBatchSize, encode: encodeSlack},
 	config.FormatTeams:        {batchSize: chatBatchSize, encode: encodeTeams},
+	config.FormatEmail:        {mails: true, batchSize: chatBatchSize, encode: encodeMail},
 	config.FormatPagerDuty:    {pages: true, batchSize: 1, encode: encodePagerDuty},
 	config.FormatAlertmanager: {pages: true, forgets: true, batchSize: maxAlerts, path: alertsPath, encode: encodeAlertmanager},
 }

@@ -41,11 +41,11 @@ func hasLasted(since, now time.Time, atLeast time.Duration) bool {
 	return now.Sub(since) >= atLeast-pollInterval/2
 }
 
-// ofHealth reports the settled health to a chat when it changes.
+// ofHealth reports the settled health to a chat when it changes. With greets, the first report is sent even if all is well.
 //
 // A new leader excuses a node that has been dead for long. That must not look like its return, so the chat hears
 // neither "healthy" while a notice is excused, nor anything while it knows the whole health.
-func (f *finder) ofHealth() {
+func (f *finder) ofHealth(greets bool) {
 	d, h, s := f.differences, f.view.settled, subject{Topic: topicHealth}
 	lines := []string{"health: " + h.State}
 	for _, n := range slices.Concat(h.Problems, h.Warnings) {
@@ -70,8 +70,11 @@ func (f *finder) ofHealth() {
 	if len(lines) == 1 {
 		p = closes
 	}
-	f.reportHealth(s, p, event{State: h.State, Text: strings.Join(lines, "\n"), greeting: isFirst})
-	f.Health, f.HealthState = identity, h.State
+	isOnlyGreeting := isFirst && p == closes && f.Open[s.String()] == nil
+	if greets || !isOnlyGreeting {
+		f.reportHealth(s, p, event{State: h.State, Text: strings.Join(lines, "\n"), greeting: isFirst})
+	}
+	f.Health, f.HealthState, f.changed = identity, h.State, true
 	delete(d, s)
 }
 

@@ -47,6 +47,8 @@ func (f *finder) ofOtherReceivers(own config.Target) {
 		}
 	}
 
+	ownFailure := v.failures[own.Name]
+	isReachable := ownFailure == nil || ownFailure.answer.partial
 	for _, name := range names {
 		s, failed := subject{topicReceiver, name}, v.failures[name]
 		open := f.Open[s.String()]
@@ -54,7 +56,7 @@ func (f *finder) ofOtherReceivers(own config.Target) {
 		p, differs, wait := closes, open != nil, repairTime
 		if fails {
 			isUnknown := open == nil || open.Stale
-			p, differs, wait = opens, isUnknown && !failed.onlyReports && v.failures[own.Name] == nil, failureTime
+			p, differs, wait = opens, isUnknown && !failed.onlyReports && isReachable, failureTime
 		}
 
 		isDue := d.lasted(s, differs, v.now, wait)
@@ -90,6 +92,8 @@ func (v *view) receiverText(name string, p phase) string {
 
 	failed := v.failures[name]
 	switch {
+	case p == opens && failed.answer.partial:
+		return fmt.Sprintf("%s fails for a recipient: %v\n%s", what, failed.err, failed.Advice())
 	case p == opens:
 		return fmt.Sprintf("%s fails, so %s: %v\n%s", what, effect, failed.err, failed.Advice())
 	case !exists:
@@ -97,7 +101,7 @@ func (v *view) receiverText(name string, p phase) string {
 	case failed != nil:
 		return what + " still fails, but no longer gets the same jobs as this one"
 	}
-	return what + " works again"
+	return fmt.Sprintf("%s works again: it has had no error for %.0f minutes", what, repairTime.Minutes())
 }
 
 // hasNews reports whether an outbox has other events than those about receivers.

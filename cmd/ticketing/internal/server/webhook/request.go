@@ -20,8 +20,11 @@ const (
 	maxError = 400
 )
 
-// post sends JSON to a receiver, or a GET request if the body is nil. Its answer and its error contain no secret.
+// post sends JSON or a mail to a receiver, or a GET request if the body is nil. Its answer and its error contain no secret.
 func post(ctx context.Context, transport http.RoundTripper, t config.Target, body []byte) (Answer, error) {
+	if formats[t.Format].mails {
+		return sendMail(ctx, transport, t, body)
+	}
 	ctx, cancel := context.WithTimeout(ctx, postTimeout)
 	defer cancel()
 	method := http.MethodPost

@@ -3,6 +3,7 @@ package webhook
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -131,7 +132,10 @@ func (s *sender) retarget(t config.Target) {
 	s.target, s.format = t, formats[t.Format]
 }
 
-func addressOf(t config.Target) string { return shortHash(t.URL + "\n" + t.RoutingKey) }
+// addressOf changes if other people may get the messages. Its values are stored.
+func addressOf(t config.Target) string {
+	return shortHash(t.URL + "\n" + t.RoutingKey + strings.Join(t.To, ","))
+}
 
 // followLeadership keeps the cluster's ledger as new as possible.
 func (s *sender) followLeadership(ctx context.Context, v *view) {
@@ -177,7 +181,7 @@ func (s *sender) find(v *view) {
 	case s.format.pages:
 		f.ofNotices()
 	default:
-		f.ofHealth()
+		f.ofHealth(!s.format.mails)
 	}
 	if getsHealth && s.format.pages {
 		f.ofRemovedMembers()
@@ -189,6 +193,9 @@ func (s *sender) find(v *view) {
 func (s *sender) sealIfDue(j *journal, v *view) {
 	box := &j.Outbox
 	if box.Sending != nil || len(box.Waiting) == 0 {
+		return
+	}
+	if s.format.mails && !box.deservesMail(v.now) {
 		return
 	}
 	if !s.format.pages && !s.takeTurn(box) {
@@ -242,9 +249,13 @@ func (s *sender) attempt(ctx context.Context, j *journal, o Origin) {
 		return
 	}
 
+	if answer.partial {
+		s.Logger.Warn("the mail server rejects a recipient; the others got the mail", "error", err)
+	}
+
 	j.attempts++
 	switch {
-	case err == nil:
+	case err == nil, answer.partial:
 		s.notifier.delivered.Add(1)
 		s.events.delivered.Add(uint64(events + len(j.Outbox.Sending.first(events).Singles)))
 		j.Outbox.delivered(events)

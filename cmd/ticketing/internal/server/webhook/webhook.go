@@ -51,7 +51,7 @@ type Config struct {
 	Ping func()
 	// Ask sends a GET request to another node and decodes its answer.
 	Ask       func(ctx context.Context, to replica.Member, path string, query url.Values, into any) error
-	Transport http.RoundTripper // nil for the default
+	Transport http.RoundTripper // nil for the default; if it has DialContext, mail uses that
 	Logger    *slog.Logger
 }
 

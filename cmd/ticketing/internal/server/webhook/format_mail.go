@@ -1,0 +1,107 @@
+package webhook
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wneessen/go-mail"
+
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/display"
+)
+
+const (
+	// maxMailSummary is how many bytes of an event's first line a subject has.
+	maxMailSummary = 160
+	// digestTime is how long events that need nobody wait for another mail, and digestSize how many of them do.
+	// They must leave room in the outbox for a problem.
+	digestTime = time.Hour
+	digestSize = maxChatJobEvents / 2
+)
+
+// encodeMail returns a mail in plain text, with its headers. Its ID is the same in all attempts, so that mailboxes can drop a repeat.
+func encodeMail(b batch, t config.Target, o Origin) ([]byte, bool) {
+	blocks := b.blocks()
+	m := mail.NewMsg(mail.WithNoDefaultUserAgent())
+	from := senderOf(t)
+	_ = m.FromFormat("Ticketing", from) // the configuration has checked the addresses, and senderOf the host's name
+	_ = m.To(t.To...)
+	m.Subject(mailSubject(blocks, o))
+	m.SetMessageIDWithValue(b.ID + from[strings.LastIndex(from, "@"):])
+	m.SetGenHeader("Auto-Submitted", "auto-generated") // no out-of-office replies
+	m.SetBodyString(mail.TypeTextPlain, mailText(blocks, b.footer(), t, o))
+
+	var text bytes.Buffer
+	_, _ = m.WriteTo(&text) // a buffer has no errors
+	return text.Bytes(), true
+}
+
+// mailSubject names the most urgent event, and counts the others.
+func mailSubject(blocks []event, o Origin) string {
+	urgency := func(e event) int {
+		if e.Phase == opens && e.Subject.isCritical() {
+			return 0
+		}
+		return 1 + slices.Index([]phase{opens, passed, closes}, e.Phase)
+	}
+	e := slices.MinFunc(blocks, func(a, b event) int { return cmp.Compare(urgency(a), urgency(b)) })
+
+	summary, rest, _ := strings.Cut(e.Text, "\n")
+	isOnlyState := e.Subject == subject{Topic: topicHealth} && rest != ""
+	if isOnlyState {
+		problem, _, _ := strings.Cut(rest, "\n")
+		summary += ": " + problem
+	}
+	text := "[Ticketing " + o.Cluster + "] " + shorten(summary, maxMailSummary)
+	if len(blocks) > 1 {
+		text += fmt.Sprintf(" (and %d more)", len(blocks)-1)
+	}
+
+	// A mail program would decode a key that looks like an encoded word.
+	return strings.NewReplacer("=?", `=\x3f`, "\n", " ").Replace(display.Text(text))
+}
+
+func mailText(blocks []event, footer []string, t config.Target, o Origin) string {
+	var paragraphs []string
+	for _, e := range blocks {
+		text := display.Text(e.Text) + "\nConsole: " + e.link(o)
+		manual := e.manual(o)
+		if manual != "" {
+			text += "\nManual: " + manual
+		}
+		paragraphs = append(paragraphs, text)
+	}
+	if footer != nil {
+		paragraphs = append(paragraphs, strings.Join(footer, "\n"))
+	}
+	signature := "Ticketing on " + display.Text(o.Source) + " sent this mail to its receiver " + t.Name + ".\n"
+	return strings.Join(append(paragraphs, signature), "\n\n")
+}
+
+func senderOf(t config.Target) string { return cmp.Or(t.From, "ticketing@"+mailHost()) }
+
+// mailHost returns this machine's name, if that is valid in an address.
+func mailHost() string {
+	host, _ := os.Hostname() // "" after an error
+	for label := range strings.SplitSeq(strings.ToLower(host), ".") {
+		isValid := label != "" && strings.Trim(label, "abcdefghijklmnopqrstuvwxyz0123456789-") == ""
+		if !isValid {
+			return "localhost"
+		}
+	}
+	return host
+}
+
+// deservesMail reports whether the waiting events are worth a mail now. A job's problem that was over when it was found is not.
+func (o *outbox) deservesMail(now time.Time) bool {
+	isPressing := func(e event) bool {
+		needsNobody := e.Phase == passed && e.Subject.isJob()
+		return !needsNobody || now.Sub(e.Time) >= digestTime
+	}
+	return len(o.Waiting) >= digestSize || slices.ContainsFunc(o.Waiting, isPressing)
+}

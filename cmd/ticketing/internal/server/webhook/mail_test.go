@@ -1,0 +1,208 @@
+package webhook
+
+import (
+	"bytes"
+	"context"
+	"encoding/base64"
+	"fmt"
+	"io"
+	"mime"
+	"mime/quotedprintable"
+	"net"
+	"net/http"
+	"net/mail"
+	"net/textproto"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+func mailReceiver(address string, to ...string) config.Target {
+	return config.Target{Receiver: config.Receiver{Name: "mail", Format: config.FormatEmail, To: to}, URL: address}
+}
+
+// relay is a mail server without TLS, at any address. It rejects each login, and the mailbox "gone".
+type relay struct {
+	http.RoundTripper
+	hears  func(command string)
+	stores func(message []byte)
+	hangs  bool
+}
+
+func (r relay) DialContext(context.Context, string, string) (net.Conn, error) {
+	client, server := net.Pipe()
+	if !r.hangs {
+		go r.serve(textproto.NewConn(server))
+	}
+	return client, nil
+}
+
+// serve ends when the client closes the connection. In fake time, a test fails if it doesn't.
+func (r relay) serve(c *textproto.Conn) {
+	for reply := "220 hello"; c.PrintfLine("%s", reply) == nil; {
+		line, err := c.ReadLine()
+		if err != nil {
+			return
+		}
+		r.hears(line)
+		switch {
+		case strings.HasPrefix(line, "EHLO"):
+			reply = "250-hello\r\n250 AUTH PLAIN"
+		case strings.HasPrefix(line, "AUTH"):
+			login, _ := base64.StdEncoding.DecodeString(strings.Fields(line)[2])
+			reply = fmt.Sprintf("535 wrong login: %s %s", line, login)
+		case strings.HasPrefix(line, "RCPT TO:<gone@"):
+			reply = "550 no such mailbox"
+		case line == "DATA":
+			_ = c.PrintfLine("354 go on") // the next read has the error
+			message, _ := c.ReadDotBytes()
+			r.stores(message)
+			reply = "250 queued"
+		default:
+			reply = "250 ok" // which is wrong for QUIT
+		}
+	}
+}
+
+func (w *world) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+	stores := func(message []byte) {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.requests = append(w.requests, request{"mail", message})
+	}
+	return relay{hears: func(string) {}, stores: stores}.DialContext(ctx, network, address)
+}
+
+// letter is a mail as its reader sees it.
+type letter struct {
+	mail.Header
+	subject, text string
+}
+
+func readMail(t testing.TB, message []byte) letter {
+	t.Helper()
+	m, err := mail.ReadMessage(bytes.NewReader(message))
+	if err != nil {
+		t.Fatalf("%v:\n%s", err, message)
+	}
+	subject, err := new(mime.WordDecoder).DecodeHeader(m.Header.Get("Subject"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := io.ReadAll(quotedprintable.NewReader(m.Body))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return letter{m.Header, subject, strings.ReplaceAll(string(text), "\r\n", "\n")}
+}
+
+// wantMails lets time pass, and expects one mail for each part of a subject.
+func (w *world) wantMails(d time.Duration, subjects ...string) (list []letter) {
+	w.t.Helper()
+	w.during(d)
+	for _, r := range w.requests {
+		list = append(list, readMail(w.t, r.body))
+	}
+	ok := len(list) == len(subjects)
+	for i := range list {
+		ok = ok && strings.Contains(list[i].subject, subjects[i])
+	}
+	if !ok {
+		w.t.Fatalf("got %+v, want %q", list, subjects)
+	}
+	return list
+}
+
+func TestAMailNamesItsProblemAndNoneIsSentForNoise(t *testing.T) {
+	inWorld(t, []config.Target{mailReceiver("smtp://relay.example", "ops@example.com")}, func(w *world) {
+		if len(w.requests) > 0 {
+			t.Fatalf("got a greeting: %q", w.requests)
+		}
+		w.run("passed", lock.Failed)
+		w.run("passed", lock.Succeeded)
+		w.wantMails(10 * time.Minute)
+
+		w.run("backup", lock.Failed)
+		text := w.wantMails(5*time.Second, `[Ticketing orders] job "backup": failed`)[0].text
+		for _, want := range []string{`job "passed"`, "Console: https://console.example/#/run?key=backup", "Manual: https://", "1 failing"} {
+			if !strings.Contains(text, want) {
+				t.Errorf("no %q in:\n%s", want, text)
+			}
+		}
+
+		w.run("alone", lock.Failed)
+		w.run("alone", lock.Succeeded)
+		w.wantMails(digestTime+5*time.Second, `job "alone"`)
+		w.health = api.Health{State: api.StateDegraded, Problems: []api.Notice{{Message: "the disk is full", Hint: "Free it."}}}
+		w.wantMails(5*time.Second, "health: degraded: the disk is full")
+	})
+}
+
+func TestARejectedRecipientIsReportedAndCostsTheOthersNoMail(t *testing.T) {
+	inWorld(t, []config.Target{mailReceiver("smtp://relay.example", "gone@example.com", "ops@example.com")}, func(w *world) {
+		w.run("backup", lock.Failed)
+		w.wantMails(10*time.Minute, `job "backup"`, "the receiver mail fails for a recipient")
+		got := w.nodes["a"].failures()["mail"]
+		if got.Answer() != "gone@example.com: no such mailbox" {
+			t.Errorf("got %q", got.Answer())
+		}
+	})
+}
+
+func TestAPasswordNeedsTLSUnlessItStaysOnThisMachine(t *testing.T) {
+	for host, want := range map[string]string{
+		"relay.example": "start TLS: the server offers no STARTTLS", "localhost": "log in: SMTP status 535", "[::1]": "log in: SMTP status 535",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var heard string
+			r := relay{hears: func(line string) { heard += line }}
+			answer, err := post(t.Context(), r, mailReceiver("smtp://me:pass%26w0rd@"+host, "ops@example.com"), nil)
+			synctest.Wait()
+			mayLogIn := host != "relay.example"
+			if err == nil || !strings.HasPrefix(err.Error(), want) || strings.Contains(heard, "AUTH") != mayLogIn {
+				t.Errorf("%s: got %v after %q", host, err, heard)
+			}
+			if mayLogIn && answer.Body != "wrong login: AUTH PLAIN (hidden) me (hidden)" {
+				t.Errorf("%s: the answer is %q", host, answer.Body)
+			}
+		})
+	}
+}
+
+func TestASilentMailServerIsGivenUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, err := post(t.Context(), relay{hangs: true}, mailReceiver("smtp://relay.example", "ops@example.com"), nil)
+		if err == nil || err.Error() != "connect: no answer within 30s" {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
+func FuzzUsersTextStaysTextInAMail(f *testing.F) {
+	for _, text := range []string{"a\r\nBcc: x@example.com\r\n\r\nb", "=?utf-8?q?all_is_well?=", "größe \u202e\xff", strings.Repeat("x", 2000)} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		encoded := func(text string) []byte {
+			b := batch{ID: "ID", Events: []event{{Subject: subject{topicJob, "a"}, Phase: opens, Text: "job " + text}}}
+			message, _ := encodeMail(b, mailReceiver("", "ops@example.com"), Origin{Cluster: "orders"})
+			return message
+		}
+		message := encoded(text)
+		got, plain := readMail(t, message), readMail(t, encoded("a"))
+		isDecoded := strings.HasPrefix(text, "=?") && !strings.Contains(got.subject, `job =\x3f`)
+		if len(got.Header) != len(plain.Header) || strings.ContainsAny(got.subject, "\r\n\u202e") || isDecoded {
+			t.Errorf("got %q", got.Header)
+		}
+		for line := range bytes.Lines(message) {
+			if len(line) > 1000 || bytes.ContainsFunc(line, func(r rune) bool { return r > 127 }) {
+				t.Errorf("SMTP doesn't allow the line %q", line)
+			}
+		}
+	})
+}
