@@ -217,7 +217,7 @@ func (f *finder) postOutage(o history.Outage, losses []loss) bool {
 // may have opened one and died since, so a cluster sends the closing event. It reports whether that is done.
 func (f *finder) dismissOutage(o history.Outage) bool {
 	hasEarlierIncident := f.Open[clusterOutage.String()] != nil // which closes by itself
-	if !f.view.state.Clustered || hasEarlierIncident {
+	if len(f.view.members) <= 1 || hasEarlierIncident {
 		return true
 	}
 	return f.reportHealth(clusterOutage, closes, outageEvent(f.view, o, nil))

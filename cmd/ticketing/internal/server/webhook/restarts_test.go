@@ -110,7 +110,7 @@ func TestANodeThatStartsSlowlyReportsNoOutageInItsFirstMinute(t *testing.T) {
 	})
 }
 
-func TestAHarmlessRestartOfAllNodesIsOneMessageAndNoIncident(t *testing.T) {
+func TestAHarmlessRestartOfTheOnlyNodeIsOneMessageAndNoPage(t *testing.T) {
 	inWorld(t, chatAndPager, func(w *world) {
 		w.kill("a")
 		w.stopServing()
@@ -118,10 +118,8 @@ func TestAHarmlessRestartOfAllNodesIsOneMessageAndNoIncident(t *testing.T) {
 		w.wantSilence(30 * time.Second)
 		w.serve("a")
 		w.want(3*time.Minute, "no locks were granted for 30s")
-		for _, e := range decoded[pagerEvent](w, "pager") {
-			if e.Action != "resolve" {
-				t.Errorf("got %+v", e)
-			}
+		if len(w.requests) != 1 {
+			t.Errorf("got %q", w.requests)
 		}
 	})
 }
