@@ -139,6 +139,19 @@ func TestFilterRemovesTheClientSecretOfTheProvider(t *testing.T) {
 	}
 }
 
+func TestFilterRemovesThePasswordOfAMailServer(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "webhook-mail")
+	err := os.WriteFile(file, []byte("smtps://me:pass%2Fword@mail.example\n"), 0o600)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := NewFilter(&config.Config{Receivers: []config.Receiver{{Format: config.FormatEmail, URLFile: file}}})
+	got := string(f.Apply([]byte("a pass/word b")))
+	if got != "a (removed) b" {
+		t.Errorf("got %q", got)
+	}
+}
+
 // A server can send the files about its machine, without its client tokens.
 func TestHandler(t *testing.T) {
 	const secret = "a-client-token"
