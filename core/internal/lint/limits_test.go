@@ -94,6 +94,7 @@ var limitRows = map[string]string{
 	"admin.history_memory":                                  "config.defaultHistory<<20, config.minHistory<<20, config.maxHistory<<20",
 	"admin.output_memory":                                   "config.defaultOutput<<20, config.minOutput<<20, config.maxOutput<<20",
 	"receivers of notifications":                            "config.maxReceivers",
+	"recipients of a mail":                                  "config.maxRecipients",
 	"the name of a receiver":                                "config.maxReceiverName",
 	"admin.public_url; webhook.cluster_name":                "config.maxPublicURL, config.maxClusterName",
 	"a receiver's answer; its part in ticketing status":     "webhook.maxAnswer, webhook.maxShownAnswer",
