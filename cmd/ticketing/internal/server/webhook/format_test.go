@@ -173,6 +173,9 @@ func FuzzEveryMessageIsWithinItsLimitsAndInert(f *testing.F) {
 			counts[s] = lock.MaxJobs + lock.MaxWatchedJobs
 		}
 		for name, format := range formats {
+			if format.mails { // see FuzzUsersTextStaysTextInAMail
+				continue
+			}
 			box := outbox{Waiting: slices.Repeat([]event{e}, min(4, format.batchSize)), Omitted: 1e9, Undelivered: 1e9}
 			for box.seal(format.batchSize, counts); box.Sending != nil; {
 				body, n := format.next(*box.Sending, receiver("r", name), o)

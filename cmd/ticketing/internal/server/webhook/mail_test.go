@@ -143,6 +143,19 @@ func TestAMailNamesItsProblemAndNoneIsSentForNoise(t *testing.T) {
 	})
 }
 
+func TestALineThatFailsOnManyMachinesIsOneBlockOfOneMail(t *testing.T) {
+	inWorld(t, []config.Target{mailReceiver("smtp://relay.example", "ops@example.com")}, func(w *world) {
+		w.fleet = newTable()
+		for _, machine := range webMachines(0, 30) {
+			applyNow(w.fleet, hourly("rotate").result(machine, time.Now(), lock.Failed))
+		}
+		got := w.wantMails(10*time.Minute, "30 machines")[0]
+		if strings.Count(got.text, "Console: ") != 1 {
+			t.Errorf("got:\n%s", got.text)
+		}
+	})
+}
+
 func TestARejectedRecipientIsReportedAndCostsTheOthersNoMail(t *testing.T) {
 	inWorld(t, []config.Target{mailReceiver("smtp://relay.example", "gone@example.com", "ops@example.com")}, func(w *world) {
 		w.run("backup", lock.Failed)

@@ -26,6 +26,9 @@ func TestEachFormatLinksToTheManualUntilTheProblemEnds(t *testing.T) {
 		for name, f := range formats {
 			origin := Origin{Console: "https://ops/locks"}
 			body, _ := f.encode(batch{Events: []event{test.event}}, config.Target{}, origin)
+			if f.mails { // its links end with their lines
+				body = []byte(strings.NewReplacer("Manual: ", `"`, "\n", `"`).Replace(readMail(t, body).text))
+			}
 			_, rest, _ := strings.Cut(string(body), `"https://ops/locks/manual/topic/`)
 			if got, _, _ := strings.Cut(rest, `"`); got != test.topic {
 				t.Errorf("%s, %s: got the topic %q, want %q", name, test.event.Kind, got, test.topic)
