@@ -87,14 +87,14 @@ func (t *truth) isOpen() bool {
 	return len(t.incidents) > 0 && t.incidents[len(t.incidents)-1].to == never
 }
 
-// checkConsole checks that the pager has an incident exactly while the console shows one. The text about a lost run may wait a second.
+// checkConsole checks that the pager has an incident exactly while the console shows one. The text about a lost run may wait a moment.
 func (t *truth) checkConsole(showsIncident bool, now time.Duration) {
 	switch {
 	case showsIncident == t.isOpen():
 		t.differsSince = 0
 	case t.differsSince == 0 && showsIncident:
 		t.differsSince = now
-	case !showsIncident || now-t.differsSince > settleTime:
+	case !showsIncident || now-t.differsSince > patience:
 		t.faultf("differs: at %s, the pager's incident is open: %t%s", clock(now), t.isOpen(), t.around(now))
 	}
 }
@@ -326,7 +326,10 @@ func (k jobKind) isFrequent() bool { return k.gap != 0 && k.gap <= excuseTime &&
 func (t *truth) failsOnce(i int) (until time.Duration, once bool) {
 	p := t.periods[i]
 	once = t.isFrequent() && p.failureAt() != never && t.settledAt(t.periods[max(0, i-1)], p.failureAt()) <= p.failureAt()
-	return p.failureAt() + excuseTime, once
+	for _, r := range p.runs {
+		until = max(until, min(r.to, t.end)+excuseTime)
+	}
+	return until, once
 }
 
 // deservesExcuse reports whether a period has the only failed run in an hour, and the next run succeeds in time.

@@ -203,7 +203,7 @@ func (s *simulation) apply(commands ...lock.Command) (result lock.Result) {
 func (s *simulation) elect() {
 	var out lock.Outcome
 	s.table.Apply(&lock.Entry{First: uint64(s.now / time.Microsecond)}, &out)
-	s.epoch, s.epochStart = out.Epoch, s.now
+	s.epoch, s.epochStart, s.differsSince = out.Epoch, s.now, 0
 	for _, j := range []*journal{&s.pager, &s.chat} {
 		copied := encode(&j.ledger)
 		j.ledger = ledger{}

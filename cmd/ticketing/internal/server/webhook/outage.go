@@ -21,6 +21,8 @@ const (
 	outageTime = 10 * time.Second
 	// recordTime is how long after an outage the nodes have exchanged their terms, and the late releases have arrived.
 	recordTime = 5 * time.Second
+	// maxRecordWait limits the wait for the history if a job loses one run after another.
+	maxRecordWait = 2 * settleTime
 	// maxVictimWait is how long the post of an outage waits for leases. A later victim gets a message of its own.
 	maxVictimWait = 2 * time.Minute
 	// maxHandOver is how long a node leaves the end of its report to the leader, which may lack the receiver.
@@ -245,22 +247,28 @@ func (f *finder) isRecorded(j *jobView) bool {
 	if !mayBeVictim {
 		return true
 	}
-	seen := f.setbacks[j.label]
+	seen, now := f.setbacks[j.label], f.view.now
 	if seen.token != j.Setback.Token {
-		seen = sighting{j.Setback.Token, f.view.now}
-		f.setbacks[j.label] = seen
+		seen.token, seen.at = j.Setback.Token, now
+		if seen.waitsSince.IsZero() {
+			seen.waitsSince = now
+		}
 	}
-	isSettled := hasLasted(seen.at, f.view.now, settleTime)
-	if !isSettled {
+	isSettled := seen.waitsSince.IsZero() || hasLasted(seen.at, now, settleTime) || hasLasted(seen.waitsSince, now, maxRecordWait)
+	if isSettled {
+		seen.waitsSince = time.Time{}
+	} else {
 		f.repeat()
 	}
+	f.setbacks[j.label] = seen
 	return isSettled
 }
 
 // sighting says when a view first had the end of a run.
 type sighting struct {
-	token uint64
-	at    time.Time
+	token      uint64
+	at         time.Time
+	waitsSince time.Time // the job's events, also for earlier runs; zero if they don't
 }
 
 // leavesToOutage reports whether a job gets no event now, because an outage has ended its last run.

@@ -218,6 +218,20 @@ func TestAServiceThatKeepsCrashingIsOneIncident(t *testing.T) {
 	}
 }
 
+func TestAJobThatLosesARunEachSecondPages(t *testing.T) {
+	withPager(t, func(w *world, _ incidents) {
+		var posts []request
+		for range posted/time.Second + 1 {
+			w.run("a", lock.Lost)
+			w.during(time.Second)
+			posts = append(posts, w.requests...)
+		}
+		if len(posts) != 1 {
+			t.Errorf("got %q", posts)
+		}
+	})
+}
+
 func TestOneCrashOrARolloutOfAServiceIsNoPage(t *testing.T) {
 	withCronJob(t, "", 0, func(c *cronJob) {
 		c.end(c.start(), lock.Failed)
