@@ -39,6 +39,31 @@ func withPausesSince(j *lock.Job, first time.Duration) *lock.Job {
 	return joined
 }
 
+// gapBeforePause returns the next Note.Unasked of a job. The record of a job with the lock has only its latest gap, so a
+// tick without a request during a pause would hide those that are still owed.
+func gapBeforePause(j *lock.Job, state State, n *Note) time.Duration {
+	isOwed := func(tick time.Duration) bool { return tick > max(j.Satisfied(), n.Known) && !InPause(j, tick) }
+	switch {
+	case j.OnlyWatched || j.AlertAfter > 1: // their runs say which ticks count
+		return 0
+	case isOwed(n.Unasked):
+		return n.Unasked
+	case state == Paused && isOwed(j.Unasked):
+		return j.Unasked
+	}
+	return 0
+}
+
+// withGap returns the record in which a gap from gapBeforePause is the latest one. It doesn't change j.
+func withGap(j *lock.Job, first time.Duration) *lock.Job {
+	if first == 0 || !InPause(j, j.Unasked) {
+		return j
+	}
+	earlier := new(*j)
+	earlier.Unasked = first
+	return earlier
+}
+
 // afterPause removes the debts that a planned pause explains, if it has skipped a period and the next tick follows soon.
 // It reports whether it has. known is that of the job's Note.
 //

@@ -52,7 +52,9 @@ func Evaluate(j *lock.Job, m Memory, leader *Leader, now *Clock) (Status, Memory
 	s.Setback, s.Gap = missing.lastSetback(), missing.lastUnasked()
 
 	m.Paused = firstPause(j, m.Paused)
-	s.Verdict = judge(withPausesSince(j, m.Paused), s.State, missing, &m)
+	j = withPausesSince(j, m.Paused)
+	m.Unasked = gapBeforePause(j, s.State, &m.Note)
+	s.Verdict = judge(withGap(j, m.Unasked), s.State, missing, &m)
 	if s.Verdict.MustAct() && leader.clientsReturn(j, now) {
 		s.Verdict = Verdict{Undecided: true}
 	}

@@ -403,6 +403,27 @@ func TestAResumeDoesNotPageAgainForTheFailureThatLedToThePause(t *testing.T) {
 	})
 }
 
+func TestAPauseDoesNotHideTheTicksOfAnOutageBeforeIt(t *testing.T) {
+	withCronJob(t, "* * * * *", time.Minute, func(c *cronJob) {
+		c.succeed(1, 0)
+		c.skip(4 * time.Minute)
+		c.waiters.Since = time.Now()
+		token := c.start()
+		c.apply(lock.Command{Kind: lock.KindPause, Cooldown: time.Hour, Cause: &lock.Cause{By: "ann"}})
+		c.pass(50 * time.Second)
+		c.end(token, lock.Failed) // alone, that would be excused
+		c.pass(70 * time.Second)
+		c.apply(c.request(lock.KindAsk))
+		c.pass(time.Second)
+		c.apply(lock.Command{Kind: lock.KindResume})
+		c.pass(posted)
+		got := decoded[pagerEvent](c.world, "pager")
+		if len(got) != 1 {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
+
 func TestATickThatAnOutageHasEndedPagesLikeAnyFailure(t *testing.T) {
 	for _, returns := range []bool{true, false} {
 		withCronJob(t, "@hourly", time.Hour, func(c *cronJob) {
