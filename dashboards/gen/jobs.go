@@ -15,6 +15,7 @@ func jobs() []*dashboard.Panel {
 		}, logarithmic)
 	}
 	badJobs := clusterSeries("ticketing_namespace_jobs", `state=~"impossible|overdue|late|failing|missed|conflict|slow"`)
+	incidents := clusterSeries("ticketing_job_incidents")
 	return []*dashboard.Panel{
 		graph(panel{
 			title: "Jobs that need attention", unit: count, width: 8, height: 7, limits: limits(good),
@@ -43,7 +44,12 @@ func jobs() []*dashboard.Panel {
 		ofEachJob("Duration of a job's last success", "A line that keeps rising is a job that will outgrow its period.",
 			clusterSeries("ticketing_job_last_success_duration_seconds")),
 		graph(panel{
-			title: "Runs that failed", unit: count, width: 24, height: 7, limits: limits(good),
+			title: "Jobs with an open incident", unit: count, width: 12, height: 7, limits: limits(good),
+			about:   "The jobs that a pager has, by the prefix of their namespace. The command ticketing status names the causes.",
+			queries: []query{{expr: aggregate("max", "prefix", aggregate("sum", "prefix, instance", incidents)), legend: "{{prefix}}"}},
+		}, stacked),
+		graph(panel{
+			title: "Runs that failed", unit: count, width: 12, height: 7, limits: limits(good),
 			about:   "Runs of locked and watched jobs, by outcome. The command ticketing history lists them.",
 			queries: []query{{expr: increase("ticketing_job_runs_total", "outcome", `outcome!~"succeeded|cut_short|finished"`), legend: "{{outcome}}"}},
 		}, stacked),

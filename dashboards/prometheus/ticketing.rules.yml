@@ -408,30 +408,37 @@ groups:
             and on (job) max_over_time(up{job=~"ticketing.*"}[6h])
             unless on (job) job:ticketing_jobs_known:count
           )
-      # The jobs for which somebody must act, each with the state with which its trouble began. The last result stays
-      # while a job is undecided, as during a retry or for a new leader, and while no leader can be scraped.
-      # The last part is for servers up to 0.3.0. They can't tell a takeover from a failure, so a failure must last 4 minutes more.
-      - record: job_key:ticketing_jobs_actionable:held
+      # The jobs with an open incident, while the jobs are known. The server decides, so the alerts add no delay.
+      # The second part is for servers of 0.4.0. The last is for earlier ones. They can't tell a takeover from a failure,
+      # or a rollout from a conflict, so these must last 5 minutes.
+      - record: job_key:ticketing_job_incidents:open
         expr: |
-          max by (job, prefix, key, state) (ticketing_jobs_actionable)
-          or job_key:ticketing_jobs_actionable:held and on (job, prefix, key) ticketing_jobs_undecided > 0
-          or (
-            job_key:ticketing_jobs_actionable:held
-            and on (job) max_over_time(up{job=~"ticketing.*"}[6h])
-            unless on (job) job:ticketing_jobs_known:count
-          )
+          max by (job, prefix, key, state, machine, line) (ticketing_job_incidents) > 0
+          or (max by (job, prefix, key, state) (ticketing_jobs_actionable) unless on (job) ticketing_job_incidents)
           or (
             (
-              job_key:ticketing_jobs_alerting:held{state!~"failing|missed"}
-              or job_key:ticketing_jobs_alerting:held and job_key:ticketing_jobs_alerting:held offset 4m
+              job_key:ticketing_jobs_alerting:held{state!~"failing|missed|conflict"}
+              or job_key:ticketing_jobs_alerting:held and job_key:ticketing_jobs_alerting:held offset 5m
             )
             and on (job) job:ticketing_jobs_known:count
             unless on (job) ticketing_jobs_undecided
           )
+      # The same with 0 for each incident that is known to have ended. Without a leader, that is unknown. It is also unknown
+      # for an undecided job if the server stores no incidents, or has just started, as after an upgrade.
+      - record: job_key:ticketing_job_incidents:known
+        expr: |
+          job_key:ticketing_job_incidents:open
+          or (
+            0 * last_over_time(job_key:ticketing_job_incidents:open[6h])
+            and on (job) job:ticketing_jobs_known:count
+            unless on (job, prefix, key) (ticketing_jobs_undecided > 0 unless on (job) ticketing_job_incidents offset 1m)
+          )
+      # The incidents that were open when they were last known. So no alert resolves in the first 6 hours without a leader.
+      - record: job_key:ticketing_jobs_actionable:held
+        expr: last_over_time(job_key:ticketing_job_incidents:known[6h]) > 0
 
       - alert: TicketingJobOverdue
-        expr: sum by (job, prefix, key) (job_key:ticketing_jobs_actionable:held{state=~"overdue|late"})
-        for: 2m
+        expr: sum by (job, prefix, key, machine, line) (job_key:ticketing_jobs_actionable:held{state=~"overdue|late"})
         labels:
           severity: warning
         annotations:
@@ -440,8 +447,7 @@ groups:
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjoboverdue
 
       - alert: TicketingJobFailing
-        expr: sum by (job, prefix, key) (job_key:ticketing_jobs_actionable:held{state=~"failing|missed"})
-        for: 1m
+        expr: sum by (job, prefix, key, machine, line) (job_key:ticketing_jobs_actionable:held{state=~"failing|missed"})
         labels:
           severity: warning
         annotations:
@@ -450,8 +456,7 @@ groups:
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
 
       - alert: TicketingJobSlow
-        expr: sum by (job, prefix, key) (job_key:ticketing_jobs_actionable:held{state="slow"})
-        for: 1m
+        expr: sum by (job, prefix, key, machine, line) (job_key:ticketing_jobs_actionable:held{state="slow"})
         labels:
           severity: warning
         annotations:
@@ -460,9 +465,7 @@ groups:
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobslow
 
       - alert: TicketingJobConflict
-        # A rollout can cause a short conflict.
-        expr: sum by (job, prefix, key) (job_key:ticketing_jobs_actionable:held{state="conflict"})
-        for: 15m
+        expr: sum by (job, prefix, key, machine, line) (job_key:ticketing_jobs_actionable:held{state="conflict"})
         labels:
           severity: warning
         annotations:
@@ -471,8 +474,7 @@ groups:
           runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobconflict
 
       - alert: TicketingJobRecordImpossible
-        expr: sum by (job, prefix, key) (job_key:ticketing_jobs_actionable:held{state="impossible"})
-        for: 2m
+        expr: sum by (job, prefix, key, machine, line) (job_key:ticketing_jobs_actionable:held{state="impossible"})
         labels:
           severity: warning
         annotations:

@@ -1,5 +1,6 @@
 # Tests of the alerts about jobs, deadlocks and the webhook. The tests that have only ticketing_jobs are servers before 0.3.0,
-# and those with ticketing_jobs_alerting are 0.3.0. ticketing_pages_test.yml has the later ones.
+# and those with ticketing_jobs_alerting are 0.3.0. ticketing_pages_test.yml has 0.4.0,
+# and ticketing_incidents_test.yml the later ones.
 rule_files:
   - ticketing.rules.yml
 evaluation_interval: 15s
@@ -12,7 +13,7 @@ tests:
       - series: ticketing_jobs{job="ticketing", instance="b", state="overdue"}
         values: 0x25 2x10 0x30
     alert_rule_test:
-      - {eval_time: 3m, alertname: TicketingJobOverdue, exp_alerts: []}
+      - {eval_time: 1m45s, alertname: TicketingJobOverdue, exp_alerts: []}
       - {eval_time: 12m, alertname: TicketingJobOverdue, exp_alerts: []}
       - eval_time: 6m15s
         alertname: TicketingJobOverdue
@@ -31,7 +32,7 @@ tests:
       - series: ticketing_jobs{job="ticketing", instance="a", state="overdue"}
         values: 0x40
     alert_rule_test:
-      - {eval_time: 2m, alertname: TicketingJobOverdue, exp_alerts: []}
+      - {eval_time: 45s, alertname: TicketingJobOverdue, exp_alerts: []}
       - {eval_time: 7m, alertname: TicketingJobOverdue, exp_alerts: []}
       - eval_time: 4m
         alertname: TicketingJobOverdue
@@ -46,9 +47,9 @@ tests:
     interval: 1m
     input_series:
       - series: ticketing_jobs{job="ticketing", instance="a", state="conflict"}
-        values: 1x9 0x9 1x30
+        values: 1x3 0x23 1x22
     alert_rule_test:
-      - {eval_time: 9m, alertname: TicketingJobConflict, exp_alerts: []}
+      - {eval_time: 3m, alertname: TicketingJobConflict, exp_alerts: []}
       - {eval_time: 30m, alertname: TicketingJobConflict, exp_alerts: []}
       - eval_time: 36m
         alertname: TicketingJobConflict
@@ -65,7 +66,6 @@ tests:
       - series: ticketing_jobs{job="ticketing", instance="a", state="impossible"}
         values: 1x15 0x20
     alert_rule_test:
-      - {eval_time: 1m, alertname: TicketingJobRecordImpossible, exp_alerts: []}
       - {eval_time: 6m, alertname: TicketingJobRecordImpossible, exp_alerts: []}
       - eval_time: 3m
         alertname: TicketingJobRecordImpossible
@@ -180,7 +180,6 @@ tests:
       - series: ticketing_jobs_alerting{job="ticketing", instance="a", prefix="data/*", key="data/backup", state="slow"}
         values: 1x4 stale
     alert_rule_test:
-      - {eval_time: 30s, alertname: TicketingJobSlow, exp_alerts: []}
       - {eval_time: 5m, alertname: TicketingJobSlow, exp_alerts: []}
       - eval_time: 2m
         alertname: TicketingJobSlow

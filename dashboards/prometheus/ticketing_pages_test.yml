@@ -1,4 +1,4 @@
-# Tests of the alerts about jobs, by the section "What is reported" in docs/notifications.md.
+# Tests of the alerts about jobs for servers of 0.4.0, which store no incidents.
 rule_files:
   - ticketing.rules.yml
 evaluation_interval: 15s
@@ -36,7 +36,7 @@ tests:
         eval_time: 9m
         exp_samples: []
 
-  - name: a failure without a success, or a service that keeps crashing, alerts after a minute, and through a retry
+  - name: a failure without a success, or a service that keeps crashing, alerts, also through a retry
     interval: 15s
     input_series:
       - series: ticketing_jobs_known{job="ticketing", instance="a"}
@@ -48,9 +48,6 @@ tests:
       - series: ticketing_jobs_undecided{job="ticketing", instance="a", prefix="data/*", key="data/etl"}
         values: _x12 1x15 stale
     promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~"TicketingJob.*"})
-        eval_time: 45s
-        exp_samples: []
       - expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~"TicketingJob.*"})
         eval_time: 1m
         exp_samples: [{labels: '{alertname="TicketingJobFailing"}', value: 1}]

@@ -1,6 +1,8 @@
 package metrics
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -52,7 +54,7 @@ type jobState struct {
 	metrics *Metrics
 
 	jobs, deadlocks, known, byNamespace, alerting sendFunc
-	actionable, undecided                         sendFunc
+	actionable, undecided, incidents              sendFunc
 	state, success, duration, running, without    sendFunc
 	messages, events, failing                     sendFunc
 }
@@ -71,6 +73,9 @@ func newJobState(m *Metrics) *jobState {
 		"prefix", "key", "state")
 	s.undecided = s.gauge("ticketing_jobs_undecided",
 		"Number of jobs whose result is still to come, such as that of a retry or a late run. Only on the leader.", "prefix", "key")
+	s.incidents = s.gauge("ticketing_job_incidents",
+		"Number of jobs with an open incident, by the state with which it began. Only on the leader.",
+		"prefix", "key", "state", "machine", "line")
 
 	s.state = s.gauge("ticketing_job_state", "1 for the current state of a job.", "prefix", "key", "state")
 	s.success = s.gauge("ticketing_job_last_success_timestamp_seconds",
@@ -111,6 +116,7 @@ func (s *jobState) Collect(ch chan<- prometheus.Metric) {
 	s.collectNamespaces(ch, &st, all)
 	s.collectAlerting(ch, &st, all)
 	s.collectVerdicts(ch, &st, all)
+	s.collectIncidents(ch, &st, all)
 	s.collectEachJob(ch, &st, all)
 }
 
@@ -208,6 +214,46 @@ func (s *jobState) collectVerdicts(ch chan<- prometheus.Metric, st *Jobs, all []
 	for one, n := range undecided {
 		s.undecided(ch, float64(n), one.prefix, one.key)
 	}
+}
+
+// collectIncidents names up to MaxKeys jobs, with their machine and line, and counts the rest by namespace.
+// One series always exists: the rules tell older servers by its absence.
+func (s *jobState) collectIncidents(ch chan<- prometheus.Metric, st *Jobs, all []*jobs.Status) {
+	type series struct {
+		jobSeries
+		jobs.Site
+	}
+	counts := map[series]int{{jobSeries: jobSeries{prefix: "*"}}: 0}
+	for i, j := range inOrderOfNaming(all) {
+		one := series{jobSeries: jobSeries{prefix: st.prefixLabel(j), state: j.Incident.Cause}}
+		if i < st.MaxKeys {
+			one.key, one.Site = jobs.Label(j.Key), j.Site
+		}
+		counts[one]++
+	}
+	for one, n := range counts {
+		s.incidents(ch, float64(n), one.prefix, one.key, string(one.state), jobs.Label(one.Machine), jobs.Label(one.Line))
+	}
+}
+
+// inOrderOfNaming returns the jobs with an open incident: locked jobs, then watched jobs by the size of their group. So a line
+// that fails everywhere takes no key from another cause. Among equals, the older incident keeps its key.
+func inOrderOfNaming(all []*jobs.Status) (open []*jobs.Status) {
+	watched := map[string]int{} // by the ID of their group; a locked job is alone, and so has 0
+	for _, j := range all {
+		if j.Incident == nil {
+			continue
+		}
+		open = append(open, j)
+		if j.OnlyWatched {
+			watched[j.Incident.Group.ID]++
+		}
+	}
+	slices.SortStableFunc(open, func(x, y *jobs.Status) int {
+		a, b := x.Incident, y.Incident
+		return cmp.Or(cmp.Compare(watched[a.Group.ID], watched[b.Group.ID]), cmp.Compare(a.Start, b.Start))
+	})
+	return open
 }
 
 func (s *jobState) collectEachJob(ch chan<- prometheus.Metric, st *Jobs, all []*jobs.Status) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
 func TestJobsAddNoSeriesByDefault(t *testing.T) {
@@ -126,5 +127,32 @@ func TestTheOldestOfSeveralWatchedRunsHasTheAge(t *testing.T) {
 	age := read(families(t, m)["ticketing_job_running_seconds"].GetMetric()[0])
 	if age < time.Hour.Seconds() || age > 2*time.Hour.Seconds() {
 		t.Errorf("got an age of %v s, want an hour", age)
+	}
+}
+
+func TestOpenIncidentsOfLockedAndLoneJobsAreNamedFirst(t *testing.T) {
+	open := func(key string, site jobs.Site, group string, start time.Duration) *jobs.Status {
+		incident := &jobs.Incident{Start: start, Cause: jobs.Late, State: jobs.Failing, Group: jobs.Group{ID: group}}
+		return &jobs.Status{Job: &lock.Job{Key: key, OnlyWatched: site.Line != ""}, State: jobs.Running, Site: site, Incident: incident}
+	}
+	all := []*jobs.Status{
+		open("sync@a", jobs.Site{Machine: "a", Line: "sync"}, "sync", 2),
+		open("sync@b", jobs.Site{Machine: "b", Line: "sync"}, "sync", 1),
+		open("sync@c", jobs.Site{Machine: "c", Line: "sync"}, "sync", 3),
+		open("lone@a", jobs.Site{Machine: "a", Line: "lone"}, "lone@a", 4),
+		open("locked", jobs.Site{}, "locked", 5),
+		{Job: &lock.Job{Key: "no-incident"}, State: jobs.Failing, Verdict: jobs.Verdict{Problem: jobs.Failing}},
+	}
+	for maxKeys, want := range map[int][]string{
+		0: {"[   * late] 5"},
+		1: {"[   * late] 4", "[locked   * late] 1"},
+		3: {"[   * late] 2", "[locked   * late] 1", "[lone@a lone a * late] 1", "[sync@b sync b * late] 1"},
+	} {
+		m := New(Config{})
+		m.Watch(Sources{Jobs: func() Jobs { return Jobs{Known: true, MaxKeys: maxKeys, Evaluated: all} }})
+		got := nonZero(t, m, "ticketing_job_incidents")
+		if !slices.Equal(got, want) {
+			t.Errorf("with %d keys: got %q, want %q", maxKeys, got, want)
+		}
 	}
 }

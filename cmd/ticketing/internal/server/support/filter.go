@@ -68,8 +68,9 @@ func patterns(format string, words ...string) (list []lazy.Regexp) {
 	return list
 }
 
-// keys match the name or the pattern of a key in JSON, and in the text format of logs and traces.
-var keys = lazy.MustCompile(`("(?:(?:ticketing\.)?key|pattern)": ?|\bkey=)("(?:[^"\\\n]|\\.)*"|[^\s"]+)`)
+// keys match the name or the pattern of a key in JSON, and in the text format of logs, traces and metrics.
+// They also match the line and the machine of a watched job, which together are its key.
+var keys = lazy.MustCompile(`("(?:(?:ticketing\.)?key|pattern|line|machine)": ?|\b(?:key|line|machine)=)("(?:[^"\\\n]|\\.)*"|[^\s"]+)`)
 
 // Apply returns a text without secrets.
 func (f *Filter) Apply(text []byte) []byte {
@@ -86,6 +87,10 @@ func (f *Filter) Apply(text []byte) []byte {
 	}
 	return keys.ReplaceAllFunc(text, func(match []byte) []byte {
 		parts := keys.FindSubmatch(match)
+		isJSONWithoutText := parts[1][0] == '"' && parts[2][0] != '"' // such as the number of a line
+		if isJSONWithoutText {
+			return match
+		}
 		return slices.Concat(parts[1], hashed(parts[2]))
 	})
 }

@@ -125,6 +125,16 @@ func TestFilter(t *testing.T) {
 			t.Errorf("%q: got %q, want the hash %s", text, got, hash)
 		}
 	}
+	for text, want := range map[string]string{
+		`x{key="order-42",line="order-42",machine="order-42"} 1`: `x{key="HASH",line="HASH",machine="HASH"} 1`,
+		`{"machine": "order-42", "line": "order-42"}`:            `{"machine": "HASH", "line": "HASH"}`,
+		`{"line": 42} deadline=42`:                               `{"line": 42} deadline=42`,
+	} {
+		got := string(f.Apply([]byte(text)))
+		if got != strings.ReplaceAll(want, "HASH", hash) {
+			t.Errorf("%q: got %q", text, got)
+		}
+	}
 }
 
 func TestFilterRemovesTheClientSecretOfTheProvider(t *testing.T) {
