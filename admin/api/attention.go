@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// maxConcerns is how many deadlocks, jobs, queues and quotas the attention names, of each. One more item counts the rest.
+	// maxConcerns is how many deadlocks, problems of jobs without an incident, queues and quotas the attention names, of each.
+	// One more item counts the rest.
 	maxConcerns = 5
 	// nearQuota is the part of a namespace's quota from which it needs attention.
 	nearQuota = 0.8
@@ -27,6 +28,15 @@ type attention struct {
 	Items []concern `json:"items"`
 	// AllClear is set only if this node knows all locks and jobs, and Items is empty.
 	AllClear string `json:"all_clear,omitempty"`
+	// Causes is nil if this node doesn't know the jobs.
+	Causes *causeCounts `json:"causes,omitempty"`
+}
+
+// causeCounts counts what is wrong with jobs, also beyond the items. It names no keys.
+type causeCounts struct {
+	Incidents int `json:"incidents"` // open ones, as a pager counts them
+	Jobs      int `json:"jobs"`      // in these incidents
+	Others    int `json:"others"`    // jobs, lines, machines and outages with a problem, but without an incident
 }
 
 // concern is one thing that is wrong.
@@ -39,6 +49,17 @@ type concern struct {
 	Links  []pageLink   `json:"links,omitempty"`  // the first leads to the cause
 	Stop   *stopTarget  `json:"stop,omitempty"`   // stopping it may end the problem
 	Pause  *pauseTarget `json:"pause,omitempty"`
+
+	// These are only for jobs.
+	Headline string        `json:"headline,omitempty"` // the cause in one line
+	Commands []command     `json:"commands,omitempty"` // the first shows the details
+	Incident *openIncident `json:"incident,omitempty"` // nil if no pager has it
+}
+
+// command is a command line, with the case in which it helps.
+type command struct {
+	Text    string `json:"text"`
+	Command string `json:"command"`
 }
 
 type pageLink struct {
@@ -74,6 +95,7 @@ type survey struct {
 	within scope.Scope
 	causes jobs.Causes
 	items  []concern
+	counts *causeCounts
 	// explained has the keys whose holders and waiters an earlier item explains.
 	explained map[string]bool
 }
@@ -100,7 +122,7 @@ func (a *API) attentionOf(o *Overview, within scope.Scope, allClear string) *att
 
 	severeFirst := slices.DeleteFunc(slices.Clone(s.items), func(c concern) bool { return !c.Severe })
 	others := slices.DeleteFunc(s.items, func(c concern) bool { return c.Severe })
-	f := &attention{Items: append(severeFirst, others...)}
+	f := &attention{Items: append(severeFirst, others...), Causes: s.counts}
 	if knowsLocks && len(f.Items) == 0 {
 		f.AllClear = allClear
 	}

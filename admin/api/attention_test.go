@@ -66,8 +66,8 @@ func TestAttentionNamesEachCauseOnceAndTheWorstFirst(t *testing.T) {
 		time.Sleep(13 * time.Second)
 
 		f := w.attention()
-		w.wantItems(f, "deadlock", "failing pay&roll", "slow backup", "29 waiting stock", "warning")
-		deadlock, failing, slow, queue := f.Items[0], f.Items[1], f.Items[2], f.Items[3]
+		w.wantItems(f, "deadlock", "slow backup", "failing pay&roll", "29 waiting stock", "warning")
+		deadlock, slow, failing, queue := f.Items[0], f.Items[1], f.Items[2], f.Items[3]
 		if deadlock.Stop != nil || deadlock.Links[0].Text != "Show the lock to release" {
 			t.Errorf("no holder of the deadlock can be stopped, but got %+v", deadlock)
 		}
@@ -90,6 +90,7 @@ func TestAttentionIsBoundedAndManyJobsHideNothingElse(t *testing.T) {
 		for i := range maxConcerns + 20 {
 			w.runJob(fmt.Sprintf("job-%02d", i), lock.Failed)
 		}
+		w.withoutIncidents()
 		c, _ := w.session()
 		w.acquire(c, "stock", 0)
 		w.acquire(c, "stock", time.Minute)
@@ -99,7 +100,7 @@ func TestAttentionIsBoundedAndManyJobsHideNothingElse(t *testing.T) {
 	})
 }
 
-func TestAttentionHasOneItemForTheVictimsOfAnOutage(t *testing.T) {
+func TestAttentionHasOneItemForTheVictimsOfAnOutageWithoutIncidents(t *testing.T) {
 	inCalmWorld(t, func(t *testing.T, w *world) {
 		w.runJob("failed-before", lock.Failed)
 		time.Sleep(time.Minute)
@@ -111,6 +112,13 @@ func TestAttentionHasOneItemForTheVictimsOfAnOutage(t *testing.T) {
 		time.Sleep(2 * time.Minute) // their leases expire
 
 		f := w.attention()
+		w.wantItems(f, "failing a", "failing b", "failing failed-before") // as a pager has them
+		if f.Items[0].Links[1].Text != "Show the outage" {
+			t.Errorf("got %+v", f.Items[0])
+		}
+
+		w.withoutIncidents()
+		f = w.attention()
 		w.wantItems(f, "2 jobs hit by an outage", "failing failed-before")
 		victims, id := f.Items[0], w.jobNamed("a").LastRun.LostIn.ID
 		if !strings.HasPrefix(victims.Lines[0].Message, "a, b lost a run in the outage of 3m at ") || victims.Links[0].Page != "history?id="+id {

@@ -34,7 +34,10 @@ func (a *API) allJobs() []*lock.Job {
 }
 
 // jobBoard is the optional part of Locks that keeps the status of all jobs. Without it, each request evaluates them.
-type jobBoard interface{ Look() []*jobs.Status }
+type jobBoard interface {
+	Look() []*jobs.Status
+	Past(key string) jobs.Past
+}
 
 var _ jobBoard = (*board.Board)(nil)
 
@@ -106,8 +109,24 @@ func (a *API) job(w http.ResponseWriter, r *http.Request) error {
 		j.Stoppable = j.LastRun.Outcome == jobs.OutcomeRunning
 	}
 	a.adviseOfUncountedRun(&j, record)
+	a.addIncidentsOf(&j, record)
 	answer.JSON(w, j)
 	return nil
+}
+
+// addIncidentsOf adds the incidents of a job. Only a board has any.
+func (a *API) addIncidentsOf(j *jobs.Job, record *lock.Job) {
+	b, hasBoard := a.Locks.(jobBoard)
+	if !hasBoard {
+		return
+	}
+	isKept := func(token uint64) bool {
+		_, isRecorded := recordedRun(record, token)
+		_, isStored := a.Runs.Find(j.Key, token)
+		return isRecorded || isStored
+	}
+	list := b.Look() // first, because a look opens and ends incidents
+	j.SetIncidents(b.Past(j.Key), list, isKept)
 }
 
 // adviseOfUncountedRun adds advice if a job lacks a success although the last holder of its key had one. Somebody has

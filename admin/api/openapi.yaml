@@ -1076,16 +1076,25 @@ components:
       required: [items]
       properties:
         items:
-          description: "one for each cause, the worst first. After 5 deadlocks, jobs, queues or quotas, one item counts the rest of them"
+          description: "one for each cause, the worst first. After 100 open incidents, or 5 deadlocks, other problems of jobs, queues or quotas, one item counts the rest of them"
           type: array
           items: {$ref: "#/components/schemas/Concern"}
         all_clear: {type: string, description: "present only if the node knows all locks and jobs, and items is empty"}
+        causes:
+          description: "counts what is wrong with jobs, also beyond items. Missing if the node doesn't know the jobs, and from a server of 0.4.0"
+          type: object
+          additionalProperties: false
+          required: [incidents, jobs, others]
+          properties:
+            incidents: {type: integer, description: "open incidents, as a pager counts them"}
+            jobs: {type: integer, description: "the jobs in these incidents"}
+            others: {type: integer, description: "jobs, lines, machines and outages with a problem, but without an incident"}
     Concern:
       type: object
       additionalProperties: false
       required: [kind, label, lines]
       properties:
-        kind: {type: string, description: "outage, nodes, problem, limit, deadlock, job, victims, queue, quota or warning"}
+        kind: {type: string, description: "outage, nodes, problem, limit, deadlock, job, line, machine, machines, victims, queue, quota or warning"}
         label: {type: string, description: "its state in a word or two"}
         severe: {type: boolean, description: "work is not being done"}
         key: {type: string}
@@ -1106,6 +1115,20 @@ components:
           additionalProperties: false
           required: [key]
           properties: {key: {type: string}, watched: {type: boolean}}
+        headline: {type: string, description: "the cause in one line. For an incident of several jobs, receivers get the same text"}
+        commands:
+          description: "command lines for jobs, each with the case in which it helps. The first shows the details"
+          type: array
+          items: {type: object, additionalProperties: false, required: [text, command], properties: {text: {type: string}, command: {type: string}}}
+        incident:
+          description: "present if the item is an open incident of jobs"
+          type: object
+          additionalProperties: false
+          required: [id, since, jobs]
+          properties:
+            id: {type: string, description: "it changes when the incident pages anew"}
+            since: {type: string, format: date-time, description: "when its first job went wrong"}
+            jobs: {type: integer}
     NamespaceList:
       type: object
       additionalProperties: false
@@ -1769,6 +1792,8 @@ components:
         stop: {$ref: "#/components/schemas/Stop", description: "the request to the current run"}
         stoppable: {type: boolean, description: "only in GET /job: the current run can be asked to stop. Its token is in last_run"}
         watched: {type: boolean, description: "its runs hold no lock, so a pause doesn't skip them"}
+        incidents: {type: array, items: {$ref: "#/components/schemas/JobIncident"}, description: "only in GET /job: those of up to 90 days, the newest first. Only that can be open"}
+        incidents_since: {type: string, format: date-time, description: "only in GET /job: from when incidents is complete"}
         machines:
           description: "the machines that ask for it or have declared it; those that asked last come first"
           type: array
@@ -1800,6 +1825,40 @@ components:
         by: {type: string}
         reason: {type: string}
         at: {type: string, format: date-time}
+    JobIncident:
+      description: "A time in which somebody had to act for a job"
+      type: object
+      additionalProperties: false
+      required: [since, opened, cause]
+      properties:
+        since: {type: string, format: date-time, description: "the start of the first run or period that went wrong"}
+        opened: {type: string, format: date-time, description: "when somebody had to act"}
+        end: {type: string, format: date-time, description: "absent while it is open"}
+        ended_by: {type: string, description: "succeeded, paused, forgotten or cleared"}
+        cause: {$ref: "#/components/schemas/JobState", description: "the state with which it began"}
+        runs:
+          description: "its first and latest failed runs, slow runs and missed periods, oldest first"
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [start, text]
+            properties:
+              start: {type: string, format: date-time}
+              text: {type: string}
+              host: {type: string}
+              token: {type: string, description: "present while GET /run has the run"}
+        group:
+          description: "the cause that it shares with other jobs. For a pager, they are one incident"
+          type: object
+          additionalProperties: false
+          required: [id, kind, text]
+          properties:
+            id: {type: string}
+            kind: {type: string, description: "failing_line, late_line, silent_machine or silent_machines"}
+            text: {type: string, description: "for people"}
+            machine: {type: string}
+            line: {type: string}
     JobSchedule:
       type: object
       additionalProperties: false

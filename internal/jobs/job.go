@@ -43,6 +43,10 @@ type Job struct {
 	// These are not in the record, so Describe doesn't set them.
 	Stoppable     bool      `json:"stoppable,omitempty"` // the current run can be asked to stop
 	CooldownUntil time.Time `json:"cooldown_until,omitzero"`
+
+	// SetIncidents sets these.
+	Incidents      []JobIncident `json:"incidents,omitempty"`      // the newest first; only that can be open
+	IncidentsSince time.Time     `json:"incidents_since,omitzero"` // from when that list is complete
 }
 
 // Describe returns what a record says about its job.

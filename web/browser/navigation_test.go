@@ -120,6 +120,8 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 
 	subtest("the header leads to a failing job, whose bars are durations", func(t *testing.T) {
 		w.click(".strip .job-alerts")
+		w.await(concern("etl"))
+		w.to("/jobs")
 		w.await("document.querySelector('[data-job=etl]')")
 		check := func(bars string) {
 			w.await(fmt.Sprintf("document.querySelectorAll(%q).length >= %d", bars, len(runs)))

@@ -109,7 +109,7 @@ var limitRows = map[string]string{
 	"the same, while the leader runs an older version":      "forward.maxOlderFeeds, forward.olderReserved",
 	"requests that a follower forwards at a time":           "forward.maxRequests, forward.reservedRequests",
 	"admin connections of commands and of other nodes":      "link.MaxAdmin",
-	"problems that the overview names":                      "api.maxConcerns",
+	"problems that the overview names":                      "api.maxIncidents, api.maxConcerns",
 	"console sessions of a credential":                      "access.maxSessions",
 	"a console session":                                     "access.sessionTime, access.idleTime",
 

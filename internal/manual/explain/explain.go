@@ -22,6 +22,7 @@ const (
 	Diverged      = "diverged"
 	FirstStart    = "first-start"
 	GracePeriod   = "grace-period"
+	Incidents     = "incidents"
 	JobStates     = "job-states"
 	LostGrants    = "lost-grants"
 	LostRecords   = "lost-records"
@@ -65,6 +66,7 @@ var Sections = [...]struct{ Topic, Section string }{
 	{Diverged, runbook + "#ticketingstatediverged"},
 	{FirstStart, cures + "#a-new-cluster-doesnt-start"},
 	{GracePeriod, operate + "#back-up-and-restore"},
+	{Incidents, states + "#when-somebody-must-act"},
 	{JobStates, states},
 	{LostGrants, cures + "#lost-grants"},
 	{LostRecords, operate + "#undo-a-loss-of-data"},

@@ -1,11 +1,18 @@
 // The current problems, with their causes and actions. The server writes and orders the items.
 import { html, Badge, Key, Loading } from './ui.js';
 import { Explain } from './explain.js';
-import { keyText } from './format.js';
+import { count, keyText } from './format.js';
 import { groupByHint } from './members.js';
+import { Time } from './parts/time.js';
 import { isOverviewCurrent, overview, refreshHealth, stale } from './state.js';
 import { PauseButton, StopButton } from './stop.js';
 import { chosenTeam } from './team.js';
+
+/** How many incidents are shown before the rest is folded. The server lets locked jobs, groups and watched jobs take turns. */
+const shownIncidents = 9;
+
+/** The kinds of the items that are about jobs. */
+const kindsOfJobs = ['job', 'line', 'machine', 'machines', 'victims'];
 
 /** The top of Overview. It says that nothing is wrong only if a current answer does. */
 export function Attention() {
@@ -14,8 +21,11 @@ export function Attention() {
   const current = isOverviewCurrent(); // also in an outage, in which the feed is stale
   if (attention?.items.length) {
     return html`<section class="card flush attention ${current ? '' : 'old'}" aria-labelledby="attention">
-      <header><h2 id="attention">What is wrong</h2>${!current && html`<span class="muted">out of date</span>`}</header>
-      <${Concerns} list=${attention.items} />
+      <header>
+        <h2 id="attention">What is wrong</h2>
+        <span class="muted">${current ? incidentSummary(attention) : 'out of date'}</span>
+      </header>
+      <${Items} of=${attention} />
     </section>`;
   }
   if (attention?.all_clear && current && !stale.value) {
@@ -25,30 +35,60 @@ export function Attention() {
   return html`<p class="card not-known"><${Badge}>not known</${Badge}>Problems can't be listed now. ${why}</p>`;
 }
 
-/** @param {{list: Api.Concern[]}} props */
-export function Concerns({ list }) {
-  return html`<ul class="concerns">${list.map((item) => html`<${Concern} key=${identity(item)} of=${item} />`)}</ul>`;
+/** Returns a text such as "3 open incidents, with 511 jobs", or ''. @param {Api.Attention} attention */
+export function incidentSummary({ causes }) {
+  if (!causes?.incidents) return '';
+  const open = causes.incidents === 1 ? '1 open incident' : `${count(causes.incidents)} open incidents`;
+  return causes.jobs > causes.incidents ? `${open}, with ${count(causes.jobs)} jobs` : open;
+}
+
+/** Lists the items, and folds the incidents that would hide the others. @param {{of: Api.Attention}} props */
+function Items({ of: { items, causes } }) {
+  const folded = items.filter(({ incident }) => incident).slice(shownIncidents);
+  const shown = items.filter((item) => !folded.includes(item));
+  const further = html`<details class="further">
+    <summary>${folded.length === 1 ? '1 more incident' : `${count(folded.length)} more incidents`}</summary>
+    <${Concerns} list=${folded} />
+  </details>`;
+  return html`<${Concerns} list=${shown} knowsIncidents=${Boolean(causes)} />${folded.length > 0 && further}`;
+}
+
+/** @param {{list: Api.Concern[], knowsIncidents?: boolean}} props A leader of 0.4.0 doesn't know what a pager has. */
+export function Concerns({ list, knowsIncidents = false }) {
+  const items = list.map((item) => {
+    const unpaged = knowsIncidents && kindsOfJobs.includes(item.kind) && !item.severe;
+    return html`<${Concern} key=${identity(item)} of=${item} unpaged=${unpaged} />`;
+  });
+  return html`<ul class="concerns">${items}</ul>`;
 }
 
 /** Stays the same while an item's figures change, so that its open dialog does too. @param {Api.Concern} item */
-function identity({ kind, key, links, lines }) {
-  return `${kind} ${key ?? `${links?.[0].page} ${lines[0].hint}`}`;
+function identity({ kind, key, incident, label, links, lines }) {
+  const state = kindsOfJobs.includes(kind) ? label : lines[0].hint;
+  return `${kind} ${key ?? incident?.id ?? `${links?.[0].page} ${state}`}`;
 }
 
-/** @param {{of: Api.Concern}} props */
-function Concern({ of: { kind, label, severe, key, lines, links = [], stop, pause } }) {
+/** @param {{of: Api.Concern, unpaged: boolean}} props */
+function Concern({ of: item, unpaged }) {
+  const { kind, label, severe, key, lines, links = [], stop, pause, headline, commands = [], incident } = item;
   const texts = groupByHint(lines).map(
     ({ messages, hint, topic }) => html`<p>
       ${messages.map((message) => html`<span>${keyText(message)}</span>`)}
       ${(hint || topic) && html`<small>${keyText(hint)} <${Explain} topic=${topic} /></small>`}
     </p>`,
   );
-  return html`<li data-kind=${kind}>
+  const name = key && html`<b><${Key} of=${key} whole link=${false} /></b>`;
+  const remedies = commands
+    .slice(1) // the first link shows the same details
+    .map(({ text, command }) => html`<small>${text} <code>${keyText(command)}</code></small>`);
+  return html`<li data-kind=${kind} class=${unpaged ? 'unpaged' : ''}>
     <div class="what">
       <${Badge} kind=${severe ? 'bad' : 'warn'}>${label}</${Badge}>
-      ${key && html`<b><${Key} of=${key} whole link=${false} /></b>`}
+      ${headline ? html`<b class="headline">${keyText(headline)}</b>` : name}
+      ${incident && html`<span class="muted">since <${Time} at=${incident.since} /></span>`}
+      ${unpaged && html`<span class="muted">no incident, so nobody is paged</span>`}
     </div>
-    <div class="cause">${texts}</div>
+    <div class="cause">${texts}${remedies.length > 0 && html`<p class="remedies">${remedies}</p>`}</div>
     <div class="acts">
       ${links.map(({ text, page }) => html`<a class="button" href="#/${page}">${text}</a>`)}
       <${StopButton} of=${stop} onDone=${refreshHealth} />

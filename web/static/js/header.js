@@ -1,6 +1,7 @@
 // The status bar above every page, and the same state for screen readers.
 import { useEffect, useState } from '../vendor/hooks.mjs';
 import { html, Badge } from './ui.js';
+import { incidentSummary } from './attention.js';
 import { clock, count, duration } from './format.js';
 import { lastUpdate, outage, overview, serverProblem, stale, thisNode } from './state.js';
 import { chosenTeam } from './team.js';
@@ -26,18 +27,31 @@ function serverState() {
   return health.warnings && health.state === 'healthy' ? states.degraded : states[health.state];
 }
 
+/** Counts what is wrong with jobs by its causes. Open incidents come first, because a pager has them. */
 function jobAlerts() {
   const team = chosenTeam();
-  return team ? team.alerts : overview.value?.data.health.jobs;
+  const attention = (team ?? overview.value?.data)?.attention;
+  const jobs = team ? team.alerts : overview.value?.data.health.jobs;
+  const causes = attention?.causes;
+  if (attention && causes?.incidents) {
+    const short = causes.incidents === 1 ? '1 incident' : `${count(causes.incidents)} incidents`;
+    return { tone: 'bad', short, rest: ' open', message: incidentSummary(attention) };
+  }
+  if (!jobs) return undefined;
+  if (causes?.others) {
+    const short = causes.others === 1 ? '1 problem' : `${count(causes.others)} problems`;
+    return { tone: 'warn', short, rest: ' of jobs, no incident', message: jobs.message };
+  }
+  const [short, verb] = jobs.alerting === 1 ? ['1 job', 'needs'] : [`${count(jobs.alerting)} jobs`, 'need']; // a leader of 0.4.0
+  return { tone: 'bad', short, rest: ` ${verb} attention`, message: jobs.message };
 }
 
 /** A healthy server says nothing about its jobs, so they have a badge of their own. */
 function JobAlerts() {
-  const jobs = jobAlerts();
-  if (!jobs || stale.value) return null;
-  const [subject, verb] = jobs.alerting === 1 ? ['1 job', 'needs'] : [`${count(jobs.alerting)} jobs`, 'need'];
-  return html`<a class="job-alerts" href="#/jobs" title=${jobs.message}>
-    <${Badge} kind="bad"><span>${subject}<span class="wide"> ${verb} attention</span></span></${Badge}>
+  const alerts = jobAlerts();
+  if (!alerts || stale.value) return null;
+  return html`<a class="job-alerts" href="#/" title=${alerts.message}>
+    <${Badge} kind=${alerts.tone}><span>${alerts.short}<span class="wide">${alerts.rest}</span></span></${Badge}>
   </a>`;
 }
 

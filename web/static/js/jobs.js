@@ -38,7 +38,7 @@ export function at(job, time) {
 }
 
 /** Formats a duration, and leaves out the seconds after minutes. @param {number} ms */
-function roughly(ms) {
+export function roughly(ms) {
   return duration(ms).replace(/(min) \d+ s$/, '$1');
 }
 

@@ -32,7 +32,7 @@ func newStatus(p *cli.Program) *cobra.Command {
 		Args:  cli.ExactArgs(),
 	}
 	cmd.Flags().BoolVar(&alive, "alive", false, "only check that the server responds")
-	cmd.Flags().BoolVar(&strict, "strict", false, "also fail for warnings, deadlocks, and jobs in a bad state")
+	cmd.Flags().BoolVar(&strict, "strict", false, "also fail for warnings, deadlocks, open incidents, and jobs in a bad state")
 	cmd.Flags().BoolVar(&canRestart, "can-restart", false, "succeed if a node may be restarted now, even if certificates expire soon")
 	return admincli.Command(p, cmd, func(ctx context.Context, c *admincli.Call) error {
 		if canRestart && (alive || strict) {
@@ -55,7 +55,7 @@ func newStatus(p *cli.Program) *cobra.Command {
 			return admincli.CheckNoneNeeded(o.Members)
 		case o.Health.OnlyDeadlocks() && !strict:
 			return nil
-		case o.Health.State == api.StateHealthy && strict && alertingJobs(o)+len(o.Health.Warnings) > 0:
+		case o.Health.State == api.StateHealthy && strict && openIncidents(o)+alertingJobs(o)+len(o.Health.Warnings) > 0:
 			return healthExit(api.StateDegraded)
 		}
 		return healthExit(o.Health.State)
@@ -138,8 +138,9 @@ func addLocalNode(o *api.Overview, own string) {
 func statusText(o *api.Overview) string {
 	var b strings.Builder
 	verdict := cmp.Or(view.Verdicts[o.Health.State], cli.Printable(o.Health.State))
-	if o.Health.State == api.StateHealthy && o.Health.Jobs != nil {
-		verdict += ", but " + cli.Printable(o.Health.Jobs.Message)
+	ofJobs := jobsVerdict(o)
+	if o.Health.State == api.StateHealthy && ofJobs != "" {
+		verdict += ", but " + ofJobs
 	}
 	if o.Health.OnlyDeadlocks() {
 		verdict = "DEADLOCK: the server works, but clients wait for each other"
@@ -148,6 +149,7 @@ func statusText(o *api.Overview) string {
 	for i, problem := range o.Health.Problems {
 		fmt.Fprintf(&b, "\n%d. %s\n   %s\n", i+1, cli.Printable(problem.Message), cli.Printable(problem.Hint))
 	}
+	printJobProblems(&b, o, time.Local)
 	for _, w := range slices.Concat(o.Health.Warnings, o.Health.Advisories) {
 		fmt.Fprintf(&b, "\nWARNING: %s\n   %s\n", cli.Printable(w.Message), cli.Printable(w.Hint))
 	}

@@ -206,6 +206,7 @@ func jobDetailsText(j *jobs.Job, output string, zone *time.Location) string {
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	state := jobStateWithReason(j)
 	fmt.Fprintf(t, "%s\t%s\nlast success\t%s\nlast failure\t%s\n", cli.Printable(j.Key), state, ended(j.LastSuccess), ended(j.LastFailure))
+	printOpenIncident(t, j, at)
 	if j.Watched {
 		fmt.Fprintln(t, "only watched\tit holds no lock and always runs; to run it once among machines, see \"ticketing crontab wrap --help\"")
 	}
@@ -244,6 +245,8 @@ func jobDetailsText(j *jobs.Job, output string, zone *time.Location) string {
 	printMachines(t, j, zone)
 	t.Flush()
 	printRuns(t, j, at)
+	t.Flush()
+	printIncidents(t, j, at)
 	t.Flush()
 	fmt.Fprintf(&b, "\nTimes without a zone are in this machine's time zone, now %s.\n", j.Now.In(zone).Format("MST"))
 	return b.String()

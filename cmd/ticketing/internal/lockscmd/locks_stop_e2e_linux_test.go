@@ -69,7 +69,7 @@ func TestAnOperatorStopsPausesAndResumesAHungJob(t *testing.T) {
 	awaitJob(`| no such table`)
 	wantPrinted(t, clitest.Run(t, env, "run", "report", "--", "true"), exitcode.OK)
 	awaitJob("it lacked the job's flags")
-	wantPrinted(t, operate("status"), exitcode.OK, "healthy: locks are granted, but 1 job needs attention (1 failing)")
+	wantPrinted(t, operate("status"), exitcode.OK, "healthy: locks are granted, but 1 ", `job "report" is failing`)
 
 	cleanedUp := filepath.Join(t.TempDir(), "cleaned-up")
 	hung := testcluster.Run(t, clitest.Command(env, job("trap 'sleep 0.3; touch "+cleanedUp+"; exit 1' TERM; echo ready; while :; do sleep 0.1; done")...))

@@ -1,8 +1,9 @@
-// The page of a job: its state and the reason, its settings, and its recent runs.
+// The page of a job: its state and the reason, its settings, its recent runs and its incidents.
 import { useState } from '../../vendor/hooks.mjs';
 import { html, Empty, Key, Title } from '../ui.js';
 import { ActionDialog } from '../dialog.js';
 import { duration, keyText } from '../format.js';
+import { IncidentNote, Incidents } from '../incidents.js';
 import {
   ExplainState,
   JobState,
@@ -49,7 +50,7 @@ export function JobPage({ note }) {
       polled,
       (job) => html`<div class="grid aside">
         <${Summary} of=${job} />
-        <div class="stack span-8"><${RecentRuns} of=${job} /></div>
+        <div class="stack span-8"><${RecentRuns} of=${job} /><${Incidents} of=${job} /></div>
         <div class="stack span-4"><${Settings} of=${job} onChanged=${reload} /><${Machines} of=${job} /></div>
       </div>`,
     )}`;
@@ -68,6 +69,7 @@ function Summary({ of: job }) {
       <${JobState} of=${job.state} />${job.watched && html`<${OnlyWatched} />`}${headline(job)}
       <${ExplainState} of=${job.state} />
     </p>
+    <${IncidentNote} of=${job} />
     ${others.length > 0 && html`<p>${running.length} runs are in progress, the oldest for ${duration(oldest.duration_ms)}.</p>`}
     <${PauseNote} of=${job.pause} />
     ${running.map((run) => html`<${StopNote} of=${run.stopped} pending watched=${run.watched} />`)}

@@ -12,7 +12,9 @@ var withheld = api.Notice{Message: removed, Hint: "This server is older than 0.3
 // HideKeysOfProblems replaces each problem that names keys by its form without them. Filter.Apply can't do
 // that: it finds keys only in their own fields, not in sentences.
 func HideKeysOfProblems(o *api.Overview) {
-	o.Attention = nil // its sentences name keys, and have no other form
+	if o.Attention != nil { // the items name keys, lines and machines, and have no other form
+		o.Attention.Items = o.Attention.Items[:0]
+	}
 	if o.Team != nil {
 		o.Team.Attention = nil
 	}

@@ -1,0 +1,195 @@
+package api
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/manual/explain"
+)
+
+const (
+	// maxLateExamined is how many late jobs are examined for an outage. That needs their schedules.
+	maxLateExamined = 200
+	// itemsPerTurn is how many locked jobs, groups or watched jobs are listed before it is the turn of the next kind.
+	itemsPerTurn = 3
+)
+
+// addJobs adds the open incidents, and then the bad jobs without one. Otherwise "nothing is wrong" would stand beside "1 failing".
+func (s *survey) addJobs() {
+	now := time.Now()
+	var list, others []*jobs.Status
+	for _, j := range s.api.jobStatuses() {
+		if !s.within.Contains(j.Key) {
+			continue
+		}
+		list = append(list, j)
+		hangsInDeadlock := j.Slow && s.explained[j.Key]
+		if j.Incident == nil && j.State.Bad() && !hangsInDeadlock {
+			others = append(others, j)
+		}
+	}
+
+	s.counts = &causeCounts{}
+	s.addIncidents(list, now)
+	slices.SortFunc(others, compareUrgency)
+	others = s.addVictims(others, now)
+	s.addFolds(others, now)
+}
+
+// compareUrgency puts the jobs that raise an alert first, and orders them like the list of jobs.
+func compareUrgency(x, y *jobs.Status) int {
+	switch {
+	case x.Alerting() && !y.Alerting():
+		return -1
+	case y.Alerting() && !x.Alerting():
+		return 1
+	}
+	return cmp.Or(slices.Index(jobs.States, x.State)-slices.Index(jobs.States, y.State), cmp.Compare(x.Key, y.Key))
+}
+
+// inTurns lets locked jobs, groups and single watched jobs take turns, so that no kind pushes out another.
+// Each kind keeps its order.
+func inTurns[T any](causes []T, jobsOf func(T) []*jobs.Status) []T {
+	var locked, groups, watched []T
+	for _, cause := range causes {
+		members := jobsOf(cause)
+		switch {
+		case len(members) > 1:
+			groups = append(groups, cause)
+		case members[0].OnlyWatched:
+			watched = append(watched, cause)
+		default:
+			locked = append(locked, cause)
+		}
+	}
+
+	ordered := make([]T, 0, len(causes))
+	for from := 0; len(ordered) < len(causes); from += itemsPerTurn {
+		for _, kind := range [][]T{locked, groups, watched} {
+			rest := kind[min(from, len(kind)):]
+			ordered = append(ordered, rest[:min(itemsPerTurn, len(rest))]...)
+		}
+	}
+	return ordered
+}
+
+// jobConcern describes one job that is in a bad state, or has an open incident.
+func (s *survey) jobConcern(status *jobs.Status, now time.Time) concern {
+	record := status.Job
+	j := jobs.Explained(record, now, s.causes)
+	c := concern{Kind: "job", Label: j.State.Words(), Key: j.Key}
+	c.Commands = []command{{"Details:", jobs.WithKey("ticketing jobs KEY", j.Key)}}
+	text := cmp.Or(j.Detail, j.Text)
+	topic := explain.State(string(j.State))
+	runLink := func(token string) []pageLink {
+		return []pageLink{{"Show the run", keyPage("run", j.Key) + "&token=" + token}}
+	}
+	switch {
+	case j.State != jobs.Impossible && jobs.IsSlow(record, now): // the run also explains the ticks that it has blocked
+		run := jobs.RunOf(jobs.OldestRun(record), now)
+		c.Label, topic = jobs.Slow.Words(), explain.State(string(jobs.Slow))
+		c.Lines = slices.Concat(oneLine(topic, "on %s: %s", run.Host, text), s.waitersOf(j.Key))
+		c.Links = runLink(run.Token)
+		if run.Stopped != nil {
+			c.Lines[0].Hint = j.Steps[0].Text
+			break
+		}
+		c.Stop = s.api.stopTargetOfRun(record)
+	case j.State == jobs.Failing && j.LastFailure != nil && j.LastFailure.Token != "":
+		c.Lines = oneLine(topic, "%s (on %s, %s ago)", text, j.LastFailure.Host, age(now.Sub(j.LastFailure.End)))
+		c.Links = runLink(j.LastFailure.Token)
+		c.Pause = &pauseTarget{j.Key, j.Watched}
+	case !j.State.Bad():
+		c.Lines = oneLine(explain.Incidents, "its state is now %q, but the incident is still open", j.State.Words())
+		c.Lines[0].Hint = "It ends when a run succeeds, or when a service has worked steadily."
+		c.Links = []pageLink{{"Show the job", keyPage("job", j.Key)}}
+		c.Pause = &pauseTarget{j.Key, j.Watched}
+	default:
+		c.Lines = oneLine(topic, "%s", text)
+		c.Links = []pageLink{{"Show what to do", keyPage("job", j.Key)}}
+		c.Pause = &pauseTarget{j.Key, j.Watched}
+	}
+	return c
+}
+
+// addVictims adds one item for each outage that explains the state of several jobs. It returns the other jobs.
+func (s *survey) addVictims(bad []*jobs.Status, now time.Time) []*jobs.Status {
+	victims := map[jobs.Outage][]*jobs.Status{}
+	late := 0
+	for _, j := range bad {
+		if j.State == jobs.Late {
+			late++
+		}
+		if j.State == jobs.Late && late > maxLateExamined {
+			continue
+		}
+		outage := s.outageBehind(j, now)
+		if outage != nil {
+			victims[*outage] = append(victims[*outage], j)
+		}
+	}
+	maps.DeleteFunc(victims, func(_ jobs.Outage, list []*jobs.Status) bool { return len(list) == 1 })
+
+	named := map[*jobs.Status]bool{}
+	newestFirst := slices.SortedFunc(maps.Keys(victims), func(x, y jobs.Outage) int { return cmp.Compare(y.From, x.From) })
+	for _, outage := range newestFirst[:min(len(newestFirst), maxConcerns)] {
+		s.counts.Others++
+		s.items = append(s.items, victimsConcern(&outage, victims[outage]))
+		for _, j := range victims[outage] {
+			named[j] = true
+		}
+	}
+	return slices.DeleteFunc(bad, func(j *jobs.Status) bool { return named[j] })
+}
+
+// outageBehind returns the outage that the newest problem of a job comes from, or nil.
+func (s *survey) outageBehind(j *jobs.Status, now time.Time) *jobs.Outage {
+	switch {
+	case jobs.IsSlow(j.Job, now):
+	case j.State == jobs.Failing && j.Failing():
+		return jobs.Explain(jobs.RunOf(j.LastFailure, now), j.Key, s.causes).LostIn
+	case j.State == jobs.Late && len(j.Outages) > 0:
+		for _, run := range slices.Backward(jobs.Explained(j.Job, now, s.causes).Runs) {
+			if run.Outcome == jobs.OutcomeNotAsked {
+				return run.LostIn
+			}
+		}
+	}
+	return nil
+}
+
+// victimsConcern describes the jobs that have had no success since an outage. The first one is the most urgent.
+func victimsConcern(outage *jobs.Outage, victims []*jobs.Status) concern {
+	names := someOf(namesOf(victims, keyOf))
+	return concern{
+		Kind: "victims", Label: fmt.Sprintf("%d jobs hit by an outage", len(victims)),
+		Lines: oneLine(explain.Victims, "%s lost a run in %s, and have not succeeded since", names, jobs.OutageText(outage)),
+		Links: []pageLink{showOutage(outage), showJobs},
+	}
+}
+
+func showOutage(o *jobs.Outage) pageLink { return pageLink{"Show the outage", "history?id=" + o.ID} }
+
+func keyOf(j *jobs.Status) string     { return j.Key }
+func lineOf(j *jobs.Status) string    { return j.Line }
+func machineOf(j *jobs.Status) string { return j.Machine }
+
+func namesOf(list []*jobs.Status, name func(*jobs.Status) string) (names []string) {
+	for _, j := range list {
+		names = append(names, name(j))
+	}
+	return names
+}
+
+// someOf lists the first names, and counts the others.
+func someOf(names []string) string {
+	if len(names) <= maxConcerns {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:maxConcerns], ", "), len(names)-maxConcerns)
+}

@@ -1,0 +1,81 @@
+package inspectcmd
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
+)
+
+// kindsOfJobs are the kinds of the overview's items that are about jobs.
+var kindsOfJobs = []string{"job", "line", "machine", "machines", "victims"}
+
+// hasCauses reports whether the overview knows incidents. That of a server up to 0.4.0 doesn't.
+func hasCauses(o *api.Overview) bool { return o.Attention != nil && o.Attention.Causes != nil }
+
+// openIncidents returns the number of incidents that a pager has for jobs.
+func openIncidents(o *api.Overview) int {
+	if !hasCauses(o) {
+		return 0
+	}
+	return o.Attention.Causes.Incidents
+}
+
+// jobsVerdict says in a few words what is wrong with the jobs, or returns "".
+func jobsVerdict(o *api.Overview) string {
+	open := openIncidents(o)
+	switch {
+	case open == 1:
+		return "1 incident is open"
+	case open > 1:
+		return fmt.Sprintf("%d incidents are open", open)
+	case o.Health.Jobs != nil:
+		return cli.Printable(o.Health.Jobs.Message)
+	}
+	return ""
+}
+
+// printJobProblems prints the overview's items about jobs: each open incident with what to do, and one line for each other problem.
+func printJobProblems(w io.Writer, o *api.Overview, zone *time.Location) {
+	if !hasCauses(o) {
+		return
+	}
+	heading := "\nNo incident, so nobody is paged:\n"
+	for _, item := range o.Attention.Items {
+		if !slices.Contains(kindsOfJobs, item.Kind) || len(item.Lines) == 0 {
+			continue
+		}
+		cause := cli.Printable(item.Lines[0].Message)
+		switch {
+		case item.Incident != nil:
+			fmt.Fprintf(w, "\nINCIDENT: %s, since %s\n", cli.Printable(item.Headline), view.ZonedTime(item.Incident.Since, zone))
+			printNotices(w, item.Lines)
+			for _, c := range item.Commands {
+				fmt.Fprintf(w, "   %s %s\n", cli.Printable(c.Text), cli.Printable(c.Command))
+			}
+		case item.Severe: // it counts the further incidents
+			fmt.Fprintf(w, "\n%s: %s\n", cli.Printable(item.Label), cause)
+		default:
+			title := cmp.Or(item.Headline, item.Label)
+			if item.Key != "" {
+				title = fmt.Sprintf("job %q is %s", item.Key, item.Label)
+			}
+			fmt.Fprintf(w, "%s   %s: %s\n", heading, cli.Printable(title), cause)
+			heading = ""
+		}
+	}
+}
+
+func printNotices(w io.Writer, notices []api.Notice) {
+	for _, n := range notices {
+		fmt.Fprintf(w, "   %s\n", cli.Printable(n.Message))
+		if n.Hint != "" {
+			fmt.Fprintf(w, "   %s\n", cli.Printable(n.Hint))
+		}
+	}
+}

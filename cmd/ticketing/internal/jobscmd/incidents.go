@@ -1,0 +1,62 @@
+package jobscmd
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+)
+
+// printOpenIncident prints the rows that say whether a pager has the job. A server up to 0.4.0 doesn't know that.
+func printOpenIncident(t io.Writer, j *jobs.Job, at func(time.Time) string) {
+	if j.IncidentsSince.IsZero() {
+		return
+	}
+	isOpen := len(j.Incidents) > 0 && j.Incidents[0].End.IsZero()
+	if !isOpen {
+		fmt.Fprintln(t, "incident\tnone is open")
+		return
+	}
+
+	open := &j.Incidents[0]
+	fmt.Fprintf(t, "incident\tOPEN: %s since %s\n", cli.Printable(open.Cause), at(open.Since))
+	if open.Group != nil {
+		fmt.Fprintf(t, "part of\t%s\n", cli.Printable(open.Group.Text))
+	}
+}
+
+// printIncidents prints the table of a job's incidents, the newest first, and what that table can't show.
+func printIncidents(t io.Writer, j *jobs.Job, at func(time.Time) string) {
+	if j.IncidentsSince.IsZero() {
+		return
+	}
+	summary := "\nNo incident since %s.\n"
+	if len(j.Incidents) > 0 {
+		fmt.Fprintln(t, "\nINCIDENT FROM\tUNTIL\tENDED AS\tCAUSE")
+		summary = "The list of incidents is complete since %s.\n"
+	}
+	for _, i := range j.Incidents {
+		cause := i.Cause
+		if i.Group != nil {
+			cause += ": " + i.Group.Text
+		}
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", at(i.Since), at(i.End), cli.Printable(cmp.Or(i.EndedBy, "still OPEN")), cli.Printable(cause))
+		for _, r := range i.Runs {
+			text := r.Text
+			if r.Host != "" {
+				text += " (on " + r.Host + ")"
+			}
+			fmt.Fprintf(t, "\t\t\t  %s %s\n", at(r.Start), cli.Printable(text))
+		}
+	}
+
+	fmt.Fprintf(t, summary, at(j.IncidentsSince))
+	if j.Schedule == nil && j.Overdue == 0 {
+		fmt.Fprintln(t, "Without --schedule or --overdue, a run that never starts opens no incident.")
+		return
+	}
+	fmt.Fprintln(t, "A period without a success can lack an incident, as during a pause or with --alert-after.")
+}

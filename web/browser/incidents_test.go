@@ -1,0 +1,94 @@
+package browser
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// crontabLines are the lines that each machine of troubledFleet watches.
+var crontabLines = strings.Fields(`sync-config logrotate apt-update clean-tmp renew-certs fstrim ship-logs check-disks rotate-keys
+	prune-images updatedb scan-files trim-journal report-usage check-ntp purge-cache audit-users pull-secrets warm-cache send-metrics`)
+
+// troubledFleet returns a table in which 500 machines watch 20 daily lines. Three things have gone wrong at the last tick,
+// about an hour ago: web-317 was dead, sync-config has failed on 490 machines, and the locked job db/backup has failed.
+func troubledFleet(t *testing.T) *lock.Machine {
+	m, now := lock.New(), time.Now().UTC()
+	m.Apply(&lock.Entry{First: 1, Commands: []lock.Command{{Kind: lock.KindLevel, Level: lock.Level}}}, &lock.Outcome{})
+	apply := func(c lock.Command) uint64 {
+		var out lock.Outcome
+		m.Apply(&lock.Entry{Epoch: 1, Commands: []lock.Command{c}}, &out)
+		return out.Results[0].Token
+	}
+	start := func(kind lock.Kind, key, host string, s lock.Schedule) lock.Command {
+		s.Plan.Holder = host + " job.sh[4121]"
+		options := &lock.Options{Job: true, Schedule: s}
+		return lock.Command{Kind: kind, Key: key, Lease: time.Second, Wall: s.Start, Holder: lock.Holder{Name: s.Plan.Holder}, Options: options}
+	}
+	daily := pastJob{schedule: fmt.Sprintf("0 %d * * *", now.Add(-time.Hour).Hour()), runs: "++"}
+
+	for day, tick := range daily.requests(t, time.Duration(now.UnixNano())) {
+		isLast := day == len(daily.runs)-1
+		for n := 1; n <= 500; n++ {
+			host := fmt.Sprintf("web-%03d", n)
+			if isLast && host == "web-317" {
+				continue
+			}
+			for i, line := range crontabLines {
+				c := start(lock.KindReport, line+"@"+host, host, tick)
+				c.Wall, c.Report = tick.Start+time.Second, pastEndings['+']
+				c.Notice = &lock.Notice{Watch: uint64(day + 1), Ran: time.Second}
+				if isLast && i == 0 && n <= 491 {
+					c.Report = pastEndings['x']
+				}
+				apply(c)
+			}
+		}
+
+		token := apply(start(lock.KindRun, "db/backup", "db-1", tick))
+		finish := lock.Command{Kind: lock.KindFinish, Key: "db/backup", Token: token, Report: pastEndings['+'], Wall: tick.Start + time.Minute}
+		if isLast {
+			finish.Report = lock.Report{Ending: lock.Failed, Code: 1}
+		}
+		apply(finish)
+	}
+	return m
+}
+
+// It leaves its pictures in artefacts/fleet-*.png.
+func TestOverviewNamesThreeCausesAmong500Machines(t *testing.T) {
+	t.Parallel()
+	s, tokens := startSingle(t, "--data-dir", t.TempDir())
+	restoreTable(t, s, tokens["admin"], troubledFleet(t))
+	w, axe := openTab(t), loadAxe(t)
+	w.signIn(s, tokens["admin"])
+	w.setTheme(themes[0])
+	w.await("document.querySelector('.job-alerts')?.textContent === '3 incidents open'") // after a restore, that takes 15 s
+
+	causes := []string{`job "db/backup" is failing`, `"sync-config" fails on 490 of 500 machines`, "machine web-317 is silent: 20 jobs are late"}
+	shown := eval[[]string](w, "[...document.querySelectorAll('.concerns .headline')].map((e) => e.textContent)")
+	status, _ := manage(t, s, tokens["admin"], "status").CombinedOutput()
+	for _, cause := range causes {
+		w.awaitOnFirstScreen(cause)
+		if len(shown) != len(causes) || !slices.Contains(shown, cause) || !strings.Contains(string(status), "INCIDENT: "+cause) {
+			t.Errorf("want %s, got %q and:\n%s", cause, shown, status)
+		}
+	}
+	t.Logf("%s", status)
+	w.inspect("fleet-overview", axe)
+	for _, th := range []theme{themes[1], themes[3]} {
+		w.setTheme(th)
+		save(t, filepath.Join(artefacts, "fleet-overview-"+th.name+".png"), w.screenshot())
+	}
+
+	w.to("/job?key=sync-config@web-001")
+	w.await("/An incident is open.*490 of 500/s.test(document.querySelector('.incident-note')?.innerText)")
+	w.inspect("fleet-job", "")
+	w.click(".job-incidents li a[href*=token]")
+	w.await("document.querySelector('.run-facts')")
+}
