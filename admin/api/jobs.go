@@ -34,7 +34,10 @@ func (a *API) allJobs() []*lock.Job {
 }
 
 // jobBoard is the optional part of Locks that keeps the status of all jobs. Without it, each request evaluates them.
-type jobBoard interface{ Look() []*jobs.Status }
+type jobBoard interface {
+	Look() []*jobs.Status
+	Past(key string) jobs.Past
+}
 
 var _ jobBoard = (*board.Board)(nil)
 
@@ -66,7 +69,14 @@ func (a *API) jobs(w http.ResponseWriter, r *http.Request) error {
 	if sort != "" && sort != "state" && sort != "key" {
 		return badRequest("sort must be state or key")
 	}
-	filter := jobs.Filter{Text: v.Get("q"), State: jobs.State(v.Get("state")), ByKey: sort == "key"}
+	group := v.Get("group")
+	if group != "" && group != "line" {
+		return badRequest("group must be line")
+	}
+	filter := jobs.Filter{
+		Text: v.Get("q"), State: jobs.State(v.Get("state")), Machine: v.Get("machine"), Line: v.Get("line"),
+		ByKey: sort == "key", Grouped: group != "",
+	}
 	filter.Within, err = a.listedKeys(r)
 	if err != nil {
 		return err
@@ -99,8 +109,24 @@ func (a *API) job(w http.ResponseWriter, r *http.Request) error {
 		j.Stoppable = j.LastRun.Outcome == jobs.OutcomeRunning
 	}
 	a.adviseOfUncountedRun(&j, record)
+	a.addIncidentsOf(&j, record)
 	answer.JSON(w, j)
 	return nil
+}
+
+// addIncidentsOf adds the incidents of a job. Only a board has any.
+func (a *API) addIncidentsOf(j *jobs.Job, record *lock.Job) {
+	b, hasBoard := a.Locks.(jobBoard)
+	if !hasBoard {
+		return
+	}
+	isKept := func(token uint64) bool {
+		_, isRecorded := recordedRun(record, token)
+		_, isStored := a.Runs.Find(j.Key, token)
+		return isRecorded || isStored
+	}
+	list := b.Look() // first, because a look opens and ends incidents
+	j.SetIncidents(b.Past(j.Key), list, isKept)
 }
 
 // adviseOfUncountedRun adds advice if a job lacks a success although the last holder of its key had one. Somebody has
@@ -166,11 +192,11 @@ func (a *API) resetJob(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (a *API) forgetJob(w http.ResponseWriter, r *http.Request) error {
-	return a.changeJob(w, r, "forget-job", true)
+	return a.changeJob(w, r, "forget-job", true, "machine")
 }
 
-func (a *API) changeJob(w http.ResponseWriter, r *http.Request, name string, forget bool) error {
-	body, err := readAction(w, r, "key")
+func (a *API) changeJob(w http.ResponseWriter, r *http.Request, name string, forget bool, moreFields ...string) error {
+	body, err := readAction(w, r, append(moreFields, "key")...)
 	if err != nil {
 		return err
 	}
@@ -178,6 +204,9 @@ func (a *API) changeJob(w http.ResponseWriter, r *http.Request, name string, for
 		return badRequest(messageInvalidKey)
 	}
 	return a.do(w, r, name, body, func(ctx context.Context) error {
+		if body.Machine != "" {
+			return a.forgetMachine(ctx, body)
+		}
 		records, ok := a.Locks.(jobRecords)
 		if !ok {
 			return noJob(body.Key)

@@ -111,6 +111,9 @@ const (
 	KindGiveUp Kind = 35
 	// KindRemove is KindForget with Wall. The reports of earlier runs can't bring the record back.
 	KindRemove Kind = 36
+	// KindLeave takes the Host of a Declaration out of a record. The Plan of the command is that of the remaining declarations.
+	// If the Declaration is Watched, it removes a record that is OnlyWatchedBy that host, even during a run or a pause.
+	KindLeave Kind = 37
 	// KindDescribe replaces the Description of a record.
 	KindDescribe Kind = 38
 
@@ -155,7 +158,7 @@ type Command struct {
 
 	// The kinds of WatchLevel also have Wall and Options. The first two have Holder, and KindWatch has Lease and Report.
 	Notice      *Notice      // KindNotice, KindWatch, KindReport; KindGiveUp has only Watch and Ran, and a Report
-	Declaration *Declaration // KindDeclare, KindWithdraw
+	Declaration *Declaration // KindDeclare, KindWithdraw, KindLeave
 }
 
 // Options are what the levels above ClaimLevel add to an acquire.

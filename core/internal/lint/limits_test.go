@@ -95,6 +95,7 @@ var limitRows = map[string]string{
 	"admin.history_memory":                                  "config.defaultHistory<<20, config.minHistory<<20, config.maxHistory<<20",
 	"admin.output_memory":                                   "config.defaultOutput<<20, config.minOutput<<20, config.maxOutput<<20",
 	"receivers of notifications":                            "config.maxReceivers",
+	"recipients of a mail":                                  "config.maxRecipients",
 	"the name of a receiver":                                "config.maxReceiverName",
 	"admin.public_url; webhook.cluster_name":                "config.maxPublicURL, config.maxClusterName",
 	"a receiver's answer; its part in ticketing status":     "webhook.maxAnswer, webhook.maxShownAnswer",
@@ -109,7 +110,7 @@ var limitRows = map[string]string{
 	"the same, while the leader runs an older version":      "forward.maxOlderFeeds, forward.olderReserved",
 	"requests that a follower forwards at a time":           "forward.maxRequests, forward.reservedRequests",
 	"admin connections of commands and of other nodes":      "link.MaxAdmin",
-	"problems that the overview names":                      "api.maxConcerns",
+	"problems that the overview names":                      "api.maxIncidents, api.maxConcerns",
 	"console sessions of a credential":                      "access.maxSessions",
 	"a console session":                                     "access.sessionTime, access.idleTime",
 

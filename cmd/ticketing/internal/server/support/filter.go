@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"net/url"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/config"
@@ -19,7 +20,7 @@ type Filter struct {
 	HashKeys bool     // replace the names of keys by their hashes
 }
 
-// NewFilter returns a filter that removes the client tokens and the client secret in a configuration.
+// NewFilter returns a filter that removes the client tokens, the client secret and the receivers' passwords in a configuration.
 func NewFilter(c *config.Config) Filter {
 	var f Filter
 	for _, t := range c.ClientTokens {
@@ -28,6 +29,14 @@ func NewFilter(c *config.Config) Filter {
 	files, _ := c.OIDCFiles() // it returns what it can read
 	if files.ClientSecret != "" {
 		f.Secrets = append(f.Secrets, []byte(files.ClientSecret))
+	}
+	targets, _ := c.WebhookTargets() // so does this
+	for _, t := range targets.Receivers {
+		address, err := url.Parse(t.URL)
+		if err == nil && address.User != nil {
+			password, _ := address.User.Password()
+			f.Secrets = append(f.Secrets, []byte(password))
+		}
 	}
 	return f
 }
@@ -59,8 +68,9 @@ func patterns(format string, words ...string) (list []lazy.Regexp) {
 	return list
 }
 
-// keys match the name or the pattern of a key in JSON, and in the text format of logs and traces.
-var keys = lazy.MustCompile(`("(?:(?:ticketing\.)?key|pattern)": ?|\bkey=)("(?:[^"\\\n]|\\.)*"|[^\s"]+)`)
+// keys match the name or the pattern of a key in JSON, and in the text format of logs, traces and metrics.
+// They also match the line and the machine of a watched job, which together are its key.
+var keys = lazy.MustCompile(`("(?:(?:ticketing\.)?key|pattern|line|machine)": ?|\b(?:key|line|machine)=)("(?:[^"\\\n]|\\.)*"|[^\s"]+)`)
 
 // Apply returns a text without secrets.
 func (f *Filter) Apply(text []byte) []byte {
@@ -77,6 +87,10 @@ func (f *Filter) Apply(text []byte) []byte {
 	}
 	return keys.ReplaceAllFunc(text, func(match []byte) []byte {
 		parts := keys.FindSubmatch(match)
+		isJSONWithoutText := parts[1][0] == '"' && parts[2][0] != '"' // such as the number of a line
+		if isJSONWithoutText {
+			return match
+		}
 		return slices.Concat(parts[1], hashed(parts[2]))
 	})
 }

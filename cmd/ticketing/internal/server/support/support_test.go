@@ -125,6 +125,16 @@ func TestFilter(t *testing.T) {
 			t.Errorf("%q: got %q, want the hash %s", text, got, hash)
 		}
 	}
+	for text, want := range map[string]string{
+		`x{key="order-42",line="order-42",machine="order-42"} 1`: `x{key="HASH",line="HASH",machine="HASH"} 1`,
+		`{"machine": "order-42", "line": "order-42"}`:            `{"machine": "HASH", "line": "HASH"}`,
+		`{"line": 42} deadline=42`:                               `{"line": 42} deadline=42`,
+	} {
+		got := string(f.Apply([]byte(text)))
+		if got != strings.ReplaceAll(want, "HASH", hash) {
+			t.Errorf("%q: got %q", text, got)
+		}
+	}
 }
 
 func TestFilterRemovesTheClientSecretOfTheProvider(t *testing.T) {
@@ -135,6 +145,19 @@ func TestFilterRemovesTheClientSecretOfTheProvider(t *testing.T) {
 	}
 	f := NewFilter(&c)
 	if got := string(f.Apply([]byte("a of-the-console b"))); got != "a (removed) b" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestFilterRemovesThePasswordOfAMailServer(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "webhook-mail")
+	err := os.WriteFile(file, []byte("smtps://me:pass%2Fword@mail.example\n"), 0o600)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := NewFilter(&config.Config{Receivers: []config.Receiver{{Format: config.FormatEmail, URLFile: file}}})
+	got := string(f.Apply([]byte("a pass/word b")))
+	if got != "a (removed) b" {
 		t.Errorf("got %q", got)
 	}
 }

@@ -18,6 +18,8 @@ type format struct {
 	pages bool
 	// forgets means that it needs the open problems again and again.
 	forgets bool
+	// mails means that it is a chat that people read less gladly, so it gets no greeting, and small news in a digest.
+	mails bool
 	// batchSize is the number of events in a batch at most.
 	batchSize int
 	// path is for a URL that has none.
@@ -26,23 +28,23 @@ type format struct {
 	encode func(batch, config.Target, Origin) (body []byte, fits bool)
 }
 
-const chatBatchSize = maxChatJobEvents + maxChatHealthEvents
+const chatBatchSize = 2*maxChatJobEvents + maxChatHealthEvents
 
 var formats = map[string]format{
 	config.FormatSlack:        {batchSize: chatBatchSize, encode: encodeSlack},
 	config.FormatTeams:        {batchSize: chatBatchSize, encode: encodeTeams},
+	config.FormatEmail:        {mails: true, batchSize: chatBatchSize, encode: encodeMail},
 	config.FormatPagerDuty:    {pages: true, batchSize: 1, encode: encodePagerDuty},
 	config.FormatAlertmanager: {pages: true, forgets: true, batchSize: maxAlerts, path: alertsPath, encode: encodeAlertmanager},
 }
 
-// next returns the message with the first events of a batch, and their number. The last message has the counts.
+// next returns the message with the first events of a batch, and their number.
 func (f format) next(b batch, t config.Target, o Origin) (body []byte, events int) {
-	for {
-		body, fits := f.encode(b, t, o)
-		if fits || len(b.Events) == 1 {
-			return body, len(b.Events)
+	for n := len(b.Events); ; n-- {
+		body, fits := f.encode(b.first(n), t, o)
+		if fits || n == 1 {
+			return body, n
 		}
-		b.Events, b.Omitted, b.Undelivered = b.Events[:len(b.Events)-1], 0, 0
 	}
 }
 

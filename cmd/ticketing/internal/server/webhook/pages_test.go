@@ -94,7 +94,7 @@ func TestAWatchedFailureBesideAnotherMachinesSuccessIsNoPage(t *testing.T) {
 			c.apply(cmd)
 		}
 		c.pass(aWhile)
-		c.wantPosts(each("it has recovered since: succeeded (on db-2"), nil)
+		c.wantPosts(each("nobody is paged, because another run has succeeded (on db-2"), nil)
 	})
 }
 
@@ -216,6 +216,20 @@ func TestAServiceThatKeepsCrashingIsOneIncident(t *testing.T) {
 			c.wantResolved("has recovered: its run has worked for")
 		})
 	}
+}
+
+func TestAJobThatLosesARunEachSecondPages(t *testing.T) {
+	withPager(t, func(w *world, _ incidents) {
+		var posts []request
+		for range posted/time.Second + 1 {
+			w.run("a", lock.Lost)
+			w.during(time.Second)
+			posts = append(posts, w.requests...)
+		}
+		if len(posts) != 1 {
+			t.Errorf("got %q", posts)
+		}
+	})
 }
 
 func TestOneCrashOrARolloutOfAServiceIsNoPage(t *testing.T) {
@@ -386,6 +400,27 @@ func TestAResumeDoesNotPageAgainForTheFailureThatLedToThePause(t *testing.T) {
 		c.apply(lock.Command{Kind: lock.KindResume})
 		c.succeed(2, time.Second)
 		c.wantPosts(each("is no longer paused"), nil)
+	})
+}
+
+func TestAPauseDoesNotHideTheTicksOfAnOutageBeforeIt(t *testing.T) {
+	withCronJob(t, "* * * * *", time.Minute, func(c *cronJob) {
+		c.succeed(1, 0)
+		c.skip(4 * time.Minute)
+		c.waiters.Since = time.Now()
+		token := c.start()
+		c.apply(lock.Command{Kind: lock.KindPause, Cooldown: time.Hour, Cause: &lock.Cause{By: "ann"}})
+		c.pass(50 * time.Second)
+		c.end(token, lock.Failed) // alone, that would be excused
+		c.pass(70 * time.Second)
+		c.apply(c.request(lock.KindAsk))
+		c.pass(time.Second)
+		c.apply(lock.Command{Kind: lock.KindResume})
+		c.pass(posted)
+		got := decoded[pagerEvent](c.world, "pager")
+		if len(got) != 1 {
+			t.Errorf("got %+v", got)
+		}
 	})
 }
 

@@ -42,6 +42,7 @@ type Config struct {
 	Members    func() []replica.MemberState
 	Health     func() api.Health
 	Jobs       func() []*jobs.Status // see board.Board.Look
+	Past       func(key string) jobs.Past
 	History    *history.Store
 	Key        func(string) service.Key
 	// KeepRuns gets all runs to which open problems link, when they change (runs.Store.Keep).
@@ -50,7 +51,7 @@ type Config struct {
 	Ping func()
 	// Ask sends a GET request to another node and decodes its answer.
 	Ask       func(ctx context.Context, to replica.Member, path string, query url.Values, into any) error
-	Transport http.RoundTripper // nil for the default
+	Transport http.RoundTripper // nil for the default; if it has DialContext, mail uses that
 	Logger    *slog.Logger
 }
 
