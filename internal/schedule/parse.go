@@ -129,9 +129,11 @@ func Join(texts ...string) string {
 		return texts[0]
 	}
 	var parts []string
+	isKnown := map[string]bool{"": true}
 	for part := range strings.SplitSeq(strings.Join(texts, separator), separator) {
 		part = strings.TrimSpace(part)
-		if part != "" && !slices.Contains(parts, part) {
+		if !isKnown[part] {
+			isKnown[part] = true
 			parts = append(parts, part)
 		}
 	}

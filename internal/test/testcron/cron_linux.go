@@ -31,6 +31,10 @@ type Options struct {
 	Now     time.Time
 	// Setup is a shell script that runs in the namespace before cron, for example to fill the empty /etc/cron.d.
 	Setup string
+	// Daemon is the program and the arguments of another cron than Debian's. Wake may not work with it.
+	Daemon []string
+	// RealClock is for a static program, which can't load libfaketime. Start then returns at once.
+	RealClock bool
 }
 
 // isolate hides the machine's crontabs, process ID file and PAM rules. It runs in a new mount namespace.
@@ -43,13 +47,18 @@ mkdir -m 1730 /var/spool/cron/crontabs
 mount --bind crontab /etc/crontab
 printf '%s required pam_permit.so\n' auth account session >/etc/pam.d/cron
 eval "$2"
+library=$1; shift 2
+[ -n "$library" ] || exec "$0" "$@"
 mkdir /run/loader
-ln -s "$(ldd "$0" | grep -o '/[^ ]*/ld-[^ ]*' | tail -1)" /run/loader/cron
-exec /run/loader/cron --preload "$1" "$0" -f -L 0`
+ln -s "$(ldd "$0" | grep -o '/[^ ]*/ld-[^ ]*' | head -1)" /run/loader/cron
+exec /run/loader/cron --preload "$library" "$0" "$@"`
 
 // Start starts cron, and returns when it has read its crontabs. It skips the test if this machine can't run it.
 func Start(t *testing.T, o Options) *Cron {
-	program, unshare := need.Tool(t, "/usr/sbin/cron"), need.Tool(t, "unshare")
+	if o.Daemon == nil {
+		o.Daemon = []string{"/usr/sbin/cron", "-f", "-L", "0"}
+	}
+	program, unshare := need.Tool(t, o.Daemon[0]), need.Tool(t, "unshare")
 	libraries, _ := filepath.Glob("/usr/lib/*/faketime/libfaketime.so.1")
 	if len(libraries) == 0 {
 		need.Missing(t, "libfaketime")
@@ -58,11 +67,17 @@ func Start(t *testing.T, o Options) *Cron {
 		t.Skip("needs root, and mount namespaces")
 	}
 
+	library := libraries[0]
+	if o.RealClock {
+		library = ""
+	}
+
 	c := &Cron{t: t, dir: t.TempDir()}
 	c.write("crontab", o.Crontab)
 	c.SetClock(o.Now)
 
-	cmd := exec.Command(unshare, "--mount", "--propagation", "private", "sh", "-c", isolate, program, libraries[0], o.Setup)
+	cmd := exec.Command(unshare, "--mount", "--propagation", "private", "sh", "-c", isolate, program, library, o.Setup)
+	cmd.Args = append(cmd.Args, o.Daemon[1:]...)
 	cmd.Dir, cmd.Stderr = c.dir, os.Stderr
 	cmd.Env = []string{
 		"PATH=" + os.Getenv("PATH"), "TZ=" + o.Zone,
@@ -78,7 +93,9 @@ func Start(t *testing.T, o Options) *Cron {
 		_ = cmd.Wait()
 	})
 	c.process = cmd.Process
-	c.awaitSleep(-1)
+	if !o.RealClock {
+		c.awaitSleep(-1)
+	}
 	return c
 }
 

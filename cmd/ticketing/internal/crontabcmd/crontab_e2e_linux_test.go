@@ -164,7 +164,8 @@ func TestWrappedLinesMeanTheSameToDebiansCron(t *testing.T) {
 
 	wrapped := h.crontab("", "wrap", file, "--addr", s.Addr)
 	wrappedOfUser := h.crontab(ofUser, "wrap", "--user", "daemon", "--addr", s.Addr, "--lock", "7")
-	if strings.Count(wrapped.Stdout, " --watch-only --schedule ") != len(lines) || wrappedOfUser.Code != exitcode.OK {
+	dependOnCron := strings.Count(wrapped.Stderr, "BusyBox and supercronic don't") + strings.Count(wrapped.Stderr, "BusyBox ends")
+	if strings.Count(wrapped.Stdout, " --watch-only --schedule ") != len(lines)-dependOnCron || wrappedOfUser.Code != exitcode.OK {
 		t.Fatalf("not all lines are wrapped: %v\n%v", wrapped, wrappedOfUser)
 	}
 	again := h.crontab(wrapped.Stdout, "wrap", "--system")

@@ -58,7 +58,7 @@ func wrappedText(t *testing.T, m *crontab.Machine, text string, o crontab.Option
 	if err != nil {
 		return "", "", err
 	}
-	for _, again := range []crontab.Options{o, {}} {
+	for _, again := range []crontab.Options{o, {LeaveManaged: o.LeaveManaged}} {
 		twice, _, err := once.Wrap(again)
 		if err != nil || twice.String() != once.String() {
 			t.Errorf("wrapping again: %v\nonce:  %stwice: %s", err, once, twice)
@@ -83,11 +83,12 @@ func TestWrapPutsEachJobUnderRun(t *testing.T) {
 
 		"@daily a \xff\xfe":             "@daily RUN a-H@web1" + daily + "-- a \xff\xfe",
 		"@daily a >log 2>&1 # b":        "@daily RUN a-H@web1" + daily + `-- "${SHELL:-/bin/sh}" -c 'a >log 2>&1' # b`,
-		"@daily a 'b' | c":              "@daily RUN a-H@web1" + daily + `-- "${SHELL:-/bin/sh}" -c 'a '\''b'\'' | c'`,
+		"@daily a 'b' && c":             "@daily RUN a-H@web1" + daily + `-- "${SHELL:-/bin/sh}" -c 'a '\''b'\'' && c'`,
+		"@daily a $B # 100% c":          "@daily RUN a-H@web1" + daily + `-- "${SHELL:-/bin/sh}" -c 'a $B' # 100% c`,
 		`@daily a $(date +\%F)`:         "@daily RUN a-H@web1" + daily + `-- "${SHELL:-/bin/sh}" -c 'a $(date +\%F)'`,
-		"@daily cat >a%it's%b":          "@daily RUN cat-H@web1" + daily + `-- "${SHELL:-/bin/sh}" -c 'cat >a'%it's%b`,
+		"@daily cat a%it's%b":           "@daily RUN cat-H@web1" + daily + "-- cat a%it's%b",
 		"@daily echo a":                 "@daily RUN echo-H@web1" + daily + `-- "${SHELL:-/bin/sh}" -c 'echo a'`,
-		"@daily flock -n /a b":          "@daily RUN b-H@web1" + daily + "-- flock -n /a b",
+		"@daily flock /a b":             "@daily RUN b-H@web1" + daily + "-- flock /a b",
 		"SHELL=/bin/zsh\n@daily a":      "SHELL=/bin/zsh\n@daily RUN a-H@web1" + daily + `-- "${SHELL:-/bin/sh}" -c 'a'`,
 		"TZ=Asia/Tokyo\n@daily a":       "TZ=Asia/Tokyo\n@daily RUN a-H@web1" + daily + "--zone Europe/Berlin -- a",
 		"CRON_TZ=UTC\n@daily a":         "CRON_TZ=UTC\n@daily RUN a-H@web1" + daily + "--zone Europe/Berlin -- a",
@@ -117,8 +118,6 @@ func TestWrapGivesAWrappedLineTheScheduleOfANewTwin(t *testing.T) {
 
 func TestWrapWarnsOfWhatItCannotJudge(t *testing.T) {
 	for text, want := range map[string]string{
-		"@daily cd / && curl a%20b\n":              "the rest its input\n  Write each % as \\%, and move",
-		"@daily tar cf $(date +%F) 'a'\n":          "line 1: cron ends the command at the unescaped %",
 		"SHELL=/bin/bash\nBASH_ENV=/a\n@daily b\n": "line 3: bash now reads BASH_ENV twice",
 	} {
 		got, notes, _ := wrappedText(t, crontabMachine(), text, crontab.Options{})
@@ -130,7 +129,7 @@ func TestWrapWarnsOfWhatItCannotJudge(t *testing.T) {
 
 func TestWrapFollowsCronTZWhereCronDoes(t *testing.T) {
 	m := crontabMachine()
-	m.Cronie = true
+	m.Cron = crontab.Cronie
 	got, _, _ := wrappedText(t, m, "TZ=UTC\n@daily a\nCRON_TZ=Asia/Tokyo\n@daily b\n", crontab.Options{})
 	if !strings.Contains(got, "--zone Europe/Berlin -- a") || !strings.Contains(got, "@daily -- b") {
 		t.Errorf("got %s", got)
@@ -233,8 +232,8 @@ func TestCheckIsSilentAboutLinesThatWork(t *testing.T) {
 @daily RUN a --schedule '0 0 * * *' --zone Europe/Berlin -- ls
 @daily RUN b/web1 --watch-only --schedule @daily -- ls
 */10 * * * * RUN retry --schedule '0 2 * * *' --late-after 6h -- ls
-@daily test -x /missing && /missing
-@daily command -v missing >/dev/null && missing
+@daily test ! -x /missing || /missing
+@daily if command -v missing >/dev/null; then missing; fi
 @daily . /profile; missing
 @daily cd /bin && ./ls "$(date +\%F)" >/dev/null 2>&1 # 100% sure
 @daily mkdir /missing && cd /missing && ls >log
@@ -333,7 +332,7 @@ func TestTheFormatOfACrontabIsNeverGuessedInSilence(t *testing.T) {
 		{text: "# no job\n", path: "cron.d/.placeholder", stdout: "# no job\n"},
 		{text: "@daily root ls\n@daily /bin/ls\n", stdout: "@daily root ls\n", stderr: "line 1 seems to, and line 2 doesn't"},
 	} {
-		if m.Cronie && strings.Contains(c.path, ".cron") {
+		if m.Cron == crontab.Cronie && strings.Contains(c.path, ".cron") {
 			continue
 		}
 		args := strings.Fields("crontab wrap " + c.flag)
@@ -391,7 +390,7 @@ func TestTheCrontabOfAnotherUserDoesNotCountAsTheCallers(t *testing.T) {
 func TestWrappedLinesFindTheServerWithoutAToken(t *testing.T) {
 	token := clitest.WriteFile(t, "50% token", "secret-of-mine")
 	t.Chdir(filepath.Dir(token))
-	asWritten := "'" + strings.ReplaceAll(token, "%", `\%`) + "'"
+	asWritten := "'" + strings.ReplaceAll(token, "%", `'\%'`) + "'"
 	for _, c := range []struct {
 		text string
 		env  []string
@@ -515,7 +514,7 @@ func TestTheZoneOfCronIsNotThatOfTheCaller(t *testing.T) {
 	r := clitest.Run(t, []string{"TZ=Pacific/Chatham", "CRON_TZ=Pacific/Chatham"}, "crontab", "wrap", clitest.WriteFile(t, "mine", text))
 	m, _ := crontab.Local(parseRunArguments)
 	zone, err := time.LoadLocation(m.Zone)
-	if err != nil || time.Now().In(zone).Format("-0700\n") != string(want) || !m.Cronie && !strings.Contains(r.Stdout, "--zone "+m.Zone) {
+	if err != nil || time.Now().In(zone).Format("-0700\n") != string(want) || m.Cron != crontab.Cronie && !strings.Contains(r.Stdout, "--zone "+m.Zone) {
 		t.Errorf("got %s, %v, want the offset %s%v", m.Zone, err, want, r)
 	}
 }

@@ -39,7 +39,7 @@ func TestLockEditsOrRefusesALine(t *testing.T) {
 		"@daily a &":                            `@daily RUN a-H --schedule @daily --wait-children -- "${SHELL:-/bin/sh}" -c 'a &'` + "\n",
 		"@daily a\n@daily a":                    "cannot lock line 2: line 1 has the same key, and both start on Mon 2 Mar at 00:00",
 		"@daily a\n*/5 * * * * a":               "only one of them runs",
-		"@daily date +%F >a":                    "cannot lock line 1: cron ends the command",
+		"@daily date +%F >a":                    "cannot lock line 1: Debian's cron ends the command",
 		"@reboot a":                             "cannot lock line 1: @reboot",
 		"# a":                                   "that line has no job",
 		"@daily RUN web1 --watch-only -- a":     "no valid key is left",
@@ -78,7 +78,7 @@ func TestLockKeepsDifferentCommandsApart(t *testing.T) {
 		t.Errorf("check: got %s", got)
 	}
 
-	for _, command := range []string{"a ~/b # c", `a 'b' \\ \% | c $D # e`, "cat >a%it's"} {
+	for _, command := range []string{"a ~/b # c", `a 'b' \\ \% | c $D # e`, "cat a%it's"} {
 		first, _, _ := parsedCrontab(t, crontabMachine(), "@daily "+command+"\n").Wrap(crontab.Options{})
 		got, _, err := wrappedText(t, crontabMachine(), first.String()+"0 5 * * * "+command+"\n", crontab.Options{Lock: []string{"2"}})
 		if err != nil || strings.Contains(got, "--watch-only") {

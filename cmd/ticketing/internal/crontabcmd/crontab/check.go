@@ -30,6 +30,16 @@ func (l *line) note(problem, cure string) *Finding {
 // example returns a line to copy, for the end of a cure.
 func example(text string) string { return "\n    " + text }
 
+// appendFound appends the findings that are not nil.
+func appendFound(findings []Finding, more ...*Finding) []Finding {
+	for _, finding := range more {
+		if finding != nil {
+			findings = append(findings, *finding)
+		}
+	}
+	return findings
+}
+
 func sorted(findings []Finding) []Finding {
 	slices.SortStableFunc(findings, func(a, b Finding) int { return cmp.Compare(a.Line, b.Line) })
 	return findings
@@ -57,11 +67,7 @@ func (f *File) Check(o CheckOptions) []Finding {
 	findings := f.ignoredFile()
 	var scheduled []*line
 	for _, l := range f.lines {
-		for _, finding := range l.findings(o) {
-			if finding != nil {
-				findings = append(findings, *finding)
-			}
-		}
+		findings = appendFound(findings, l.findings(o)...)
 		if l.hasComparableSchedule() {
 			scheduled = append(scheduled, l)
 		}
@@ -79,9 +85,11 @@ func (l *line) findings(o CheckOptions) []*Finding {
 	case l.rejected != nil:
 		return []*Finding{l.rejected}
 	case j == nil:
-		return nil
+		return []*Finding{l.variableNote()}
 	case j.hasCarriageReturn():
 		return []*Finding{l.finding(carriageReturn, crlfCure)}
+	case j.input != "" && !j.env.machine.Cron.endsAtPercent(): // the shell gets more than was read here
+		return nil
 	case j.isBrokenByPercent():
 		return []*Finding{l.percentFinding()}
 	}
@@ -90,7 +98,7 @@ func (l *line) findings(o CheckOptions) []*Finding {
 	if j.hasStrayPercent() {
 		findings = append(findings, l.percentFinding())
 	}
-	findings = append(findings, l.startProblem())
+	findings = append(findings, l.startProblem(), l.resultNote())
 	switch {
 	case j.hidesRun:
 		return append(findings, l.note(hiddenRun, hiddenRunCure))
@@ -99,7 +107,8 @@ func (l *line) findings(o CheckOptions) []*Finding {
 	case j.call == nil:
 		return findings
 	}
-	return append(findings, l.callProblem(), l.serverProblem(o), l.keyProblem(), l.childrenProblem(), l.timesProblem(o))
+	return append(findings, l.callProblem(), l.serverProblem(o), l.keyProblem(), l.childrenProblem(), l.timesProblem(o),
+		l.dispatcherNote(), l.delayNote())
 }
 
 // callProblem returns why run would refuse its flags or lack its client's files, or nil.
@@ -157,8 +166,6 @@ func (l *line) serverProblem(o CheckOptions) *Finding {
 
 func (l *line) keyProblem() *Finding {
 	c, m := l.job.call, l.job.env.machine
-	made := madeKey.FindStringSubmatch(c.Key)
-	isCopied := made != nil && made[2] != "" && made[2] != m.nameInKeys()
 	namesMachine := m.withoutMachine(c.Key) != c.Key || strings.Contains(strings.ToLower(c.key.raw), "hostname") && c.key.expands
 	switch {
 	case c.err != nil:
@@ -166,16 +173,34 @@ func (l *line) keyProblem() *Finding {
 	case !c.Watched && namesMachine:
 		return l.finding(fmt.Sprintf("the line is locked, but its key %s names a machine, so other machines don't share the lock", c.Key),
 			fmt.Sprintf("To run it once among all machines, use: ticketing crontab wrap --lock %d. To run it on each, add --watch-only.", l.number))
-	case isCopied:
-		return l.note(fmt.Sprintf("the key %s names another machine, whose successes hide this one's failures", c.Key),
-			fmt.Sprintf("Write the key %s@%s.", made[1], m.nameInKeys()))
 	}
-	return nil
+	return l.machineNote()
+}
+
+// machineNote returns a note if the line watches the key of another machine, or nil.
+// Only the user knows whether this is that machine with a new name, or a clone of it.
+func (l *line) machineNote() *Finding {
+	if l.job == nil || l.job.call == nil || !l.job.call.Watched {
+		return nil
+	}
+	c, m := l.job.call, l.job.env.machine
+	made := madeKey.FindStringSubmatch(c.Key)
+	if made == nil || made[2] == "" || made[2] == m.nameInKeys() || made[2] == m.Name {
+		return nil
+	}
+	return l.note(fmt.Sprintf("the key %s names another machine, whose successes hide this one's failures", c.Key),
+		fmt.Sprintf("Write the key %s@%s, and declare the crontab again. If this is a clone and %s still runs, that is all.\n", made[1], m.nameInKeys(), made[2])+
+			"  If this machine was renamed, its old jobs page until you run:"+example("ticketing jobs forget --machine "+made[2]))
 }
 
 func (l *line) childrenProblem() *Finding {
 	c := l.job.call
-	if c.err != nil || c.Watched || c.WaitsForChildren || !c.script().leavesChildren() {
+	switch {
+	case c.err != nil || c.Watched || c.WaitsForChildren:
+		return nil
+	case l.job.isDispatcher():
+		return l.finding("the command can start tasks in the background, and run stops them soon after the command has ended", "Add --wait-children.")
+	case !c.script().leavesChildren():
 		return nil
 	}
 	return l.finding("the command puts a program into the background, and run stops it soon after the command has ended",
@@ -242,12 +267,9 @@ func (f *File) checkKey(group []*line, o CheckOptions) (findings []Finding) {
 		}
 	}
 	all := schedule.Join(times...)
+	all = all[:min(len(all), schedule.MaxLength+1)] // each line reads it, and this much is invalid already
 	for _, l := range group {
-		for _, finding := range []*Finding{l.scheduleProblem(all, o), l.zoneProblem(), l.copyProblem(group[0])} {
-			if finding != nil {
-				findings = append(findings, *finding)
-			}
-		}
+		findings = appendFound(findings, l.scheduleProblem(all, o), l.zoneProblem(), l.copyProblem(group[0]))
 	}
 	return append(findings, f.overlaps(locked)...)
 }

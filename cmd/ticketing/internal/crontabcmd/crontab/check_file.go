@@ -23,7 +23,7 @@ func (f *File) ignoredFile() (findings []Finding) {
 	}
 
 	name := path.Base(f.Source.Path)
-	isIgnored := !f.machine.Cronie && !debianName.MatchString(name) || unfitForCronie.MatchString(name)
+	isIgnored := f.machine.Cron != Cronie && !debianName.MatchString(name) || unfitForCronie.MatchString(name)
 	if f.Source.inCronD() && isIgnored && len(f.jobs()) > 0 { // Debian has a .placeholder there
 		better := strings.Trim(unfitForDebian.ReplaceAllString(name, "-"), "-")
 		add(0, "the file's name has other characters than letters, digits, _ and -", fmt.Sprintf("Rename it, for example to %s.", better))

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // place is where a job looks for its files.
@@ -79,6 +81,9 @@ func (p place) program(name string) string {
 		return ""
 	}
 	directories := p.env.get("PATH")
+	if strings.Count(directories, ":") >= maxDirectories {
+		return ""
+	}
 	for directory := range strings.SplitSeq(directories, ":") {
 		if p.program(cmp.Or(directory, ".")+"/"+name) == "" {
 			return ""
@@ -123,6 +128,28 @@ func (l *line) startProblem() *Finding {
 var undecided = strings.Fields(`test [ [[ if while until for case command type which hash mountpoint pgrep pidof
 	. source export eval set pushd exit env sudo`)
 
+// onlyInBash has what to write in dash instead of a word of bash.
+var onlyInBash = map[string]string{"source": "a dot (.) instead", "[[": "[ and ] instead"}
+
+var (
+	interpreter = lazy.MustCompile(`^((python|php|perl|ruby)[\d.]*|node|(ba|da)?sh)$`)
+	// scriptFile matches what an interpreter takes for a file as it is. Node adds an ending, and bash searches PATH.
+	scriptFile = lazy.MustCompile(`^[^-].*\.(py|php|pl|rb|[cm]?js)$|/.*\.sh$|(^|/)artisan$`)
+)
+
+// interpreted returns the file of the script that the command gives to an interpreter, or "" if that isn't certain.
+func (c command) interpreted() string {
+	programs := c.programs()
+	if !interpreter.MatchString(c.name()) {
+		return ""
+	}
+	args := c.words[slices.Index(c.words, programs[len(programs)-1])+1:]
+	if len(args) == 0 || args[0].isUnknown || !scriptFile.MatchString(args[0].text) {
+		return ""
+	}
+	return args[0].text
+}
+
 // follow goes through a script as the shell would, and returns the first thing that is missing. It stops where it
 // can't know what happens next. c is the call of run in the script, or nil.
 func (p place) follow(s script, c *call) (problem, cure string) {
@@ -132,6 +159,10 @@ func (p place) follow(s script, c *call) (problem, cure string) {
 			if filesAreAsNow && !w.isUnknown && p.output(w.text) != "" {
 				return "the shell can't redirect the output: " + p.output(w.text), "Create the directory, or let the user write there."
 			}
+		}
+		name := cmd.name()
+		if p.env.hasDash() && onlyInBash[name] != "" {
+			return "the shell is dash, which doesn't know " + name, "Write " + onlyInBash[name] + ", or set SHELL=/bin/bash above the line."
 		}
 		if len(cmd.words) > 0 && slices.Contains(undecided, cmd.words[0].raw) {
 			return "", ""
@@ -154,9 +185,14 @@ func (p place) follow(s script, c *call) (problem, cure string) {
 				return "the program can't start: " + problem, "Install it, or correct its path or its permissions. Cron's PATH is not that of your shell."
 			}
 		}
+		problem = here.file(cmd.interpreted(), mayRead)
+		if problem != "" && filesAreAsNow {
+			return "the script can't start: " + problem, "Correct its path or its permissions. Cron starts in the user's home directory."
+		}
 
 		switch {
 		case c != nil && len(c.command) > 0 && slices.Contains(cmd.words, c.command[0]):
+			here.env = cmp.Or(c.shell(), here.env)
 			return here.follow(c.script(), nil)
 		case cmd.then == "||" || cmd.then == ")":
 			return "", ""

@@ -18,6 +18,8 @@ const (
 	MaxLines = 10_000
 	// MaxCommand is cron's limit of a command in bytes. A longer one makes it ignore the whole file.
 	MaxCommand = 998
+	// maxRead limits the bytes of a longer command that are read. They are enough to find its key.
+	maxRead = 2 * MaxCommand
 )
 
 const (
@@ -33,6 +35,8 @@ type File struct {
 	Guessed bool   // the lines have decided the format
 	machine *Machine
 	lines   []*line
+	// variables has those of all lines by name, so that finding one doesn't take longer with each line.
+	variables map[string][]*variable
 }
 
 // line is a line of a crontab.
@@ -43,6 +47,7 @@ type line struct {
 	rejected *Finding
 	job      *job // nil for a comment or a variable
 	manager  manager
+	ignored  string // the name of its variable, if cron ignores that
 }
 
 // job is what a line tells cron to start.
@@ -74,29 +79,39 @@ func Parse(text string, source Source, m *Machine) (*File, error) {
 	case strings.Contains(text, "\r") && !strings.Contains(text, "\n"):
 		return nil, errors.New(`the lines end with CR, so cron reads them as one: convert them with tr '\r' '\n'`)
 	}
-	f := &File{machine: m}
+	f := &File{machine: m, variables: map[string][]*variable{}}
 	err := f.setSource(source, text)
 	if err != nil {
 		return nil, err
 	}
 
-	var variables *variable
 	var marked markers
+	var others []*line
 	for text := range strings.Lines(text) {
 		l := &line{number: len(f.lines) + 1, text: text}
 		f.lines = append(f.lines, l)
 		content := contentOf(text)
-		assigned := parseVariable(content, variables)
+		assigned := m.Cron.variable(content)
 		switch {
 		case isComment(content):
 			marked.read(content)
+		case assigned != nil && m.Cron.ignores(assigned):
+			l.ignored = assigned.name
 		case assigned != nil:
-			variables = assigned
+			assigned.line = l.number
+			f.variables[assigned.name] = append(f.variables[assigned.name], assigned)
 		default:
 			l.manager = marked.next()
-			f.parseJob(l, content, variables)
+			others = append(others, l)
 		}
-		if strings.HasPrefix(text, byteOrderMark) {
+	}
+
+	// A variable below a job can count too, so the jobs come second.
+	for _, l := range others {
+		f.parseJob(l, contentOf(l.text))
+	}
+	for _, l := range f.lines {
+		if strings.HasPrefix(l.text, byteOrderMark) {
 			l.reject("the line starts with a byte order mark", "Save the file as UTF-8 without that mark.")
 		}
 	}
@@ -143,7 +158,7 @@ var looksLikeVariable = lazy.MustCompile(`^(export\s+)?[A-Za-z_]\w*\s*=`)
 const crlfCure = `Convert the file, for example with: sed -i 's/\r$//' FILE`
 
 // parseJob reads a line that is neither a comment nor a variable.
-func (f *File) parseJob(l *line, content string, variables *variable) {
+func (f *File) parseJob(l *line, content string) {
 	switch {
 	case strings.TrimSpace(content) == "":
 		l.reject("the empty line has a Windows line ending (CRLF)", crlfCure)
@@ -160,11 +175,12 @@ func (f *File) parseJob(l *line, content string, variables *variable) {
 		j.user, j.command = cutField(withUser)
 		j.padding = max(0, len(withUser)-len(j.user)-len(j.command)-1)
 	}
+	j.command = f.machine.Cron.withoutOption(j.command)
 	j.start = len(strings.TrimSuffix(l.text, "\n")) - len(j.command)
-	j.env = &environment{variables, f.machine, j.user}
+	j.env = &environment{ofFile: f.variables, line: l.number, machine: f.machine, user: j.user}
 	l.job = j
 
-	timesErr := checkTimes(j.times, f.machine.Cronie)
+	timesErr := checkTimes(j.times, f.machine.Cron == Cronie)
 	j.ticks, j.noTicks = f.machine.ticks(j.times, j.env.cronZone())
 	_, userExists := f.machine.account(j.user)
 	switch {
@@ -177,11 +193,11 @@ func (f *File) parseJob(l *line, content string, variables *variable) {
 		l.reject("the line lacks its user or its command", "In this file, write the user between the times and the command, such as root.")
 	case j.padding+len(j.command) > MaxCommand:
 		l.reject(fmt.Sprintf("the command has more than %d bytes", MaxCommand), "Move it into a script.")
-		j.command = j.command[:min(len(j.command), 2*MaxCommand)] // enough to find its key
 	}
+	j.command = j.command[:min(len(j.command), maxRead)]
 	j.readCommand()
 	if timesErr != nil && j.call == nil { // a field may be missing, so the command may begin earlier
-		j.call = findCall(lex(content, j.env), j.env)
+		j.call = findCall(lex(content[:min(len(content), maxRead)], j.env), j.env)
 	}
 }
 

@@ -1,6 +1,7 @@
 package crontab
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -78,6 +79,7 @@ func (f *File) declared(group []*line) (Declared, error) {
 		times = append(times, ticks.String())
 		job.Zone = ticks.Zone().String()
 		job.LateAfter = min(max(job.LateAfter, l.job.call.LateAfter), wire.MaxLateAfter)
+		job.Caveat = cmp.Or(job.Caveat, l.job.caveatCode())
 		job.Watched = job.Watched && l.job.call.Watched
 	}
 	job.Schedule = schedule.Join(times...)

@@ -9,22 +9,26 @@ import (
 	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
-// variable is a variable of a crontab, and through before, all that were set above it.
+// variable is a variable of a crontab or of a command.
 type variable struct {
 	name, value string
-	before      *variable
+	line        int // that sets it, or 0
 }
+
+// maxValue limits the bytes of a variable that are read, because each job below it may use it. It is the longest path.
+const maxValue = 4096
 
 // variableLine matches what cron takes as a variable. An empty value needs quotes, and nothing may follow the closing one.
 var variableLine = lazy.MustCompile(`^("[^"=]*"|'[^'=]*'|[^\s='"][^\s=]*|)\s*=\s*("[^"]*"|'[^']*'|[^\s'"].*?)\s*$`)
 
 // parseVariable returns the variable that a line sets, or nil.
-func parseVariable(content string, before *variable) *variable {
+func parseVariable(content string) *variable {
 	match := variableLine.FindStringSubmatch(content)
 	if match == nil {
 		return nil
 	}
-	return &variable{unquoted(match[1]), unquoted(match[2]), before}
+	value := unquoted(match[2])
+	return &variable{name: unquoted(match[1]), value: value[:min(len(value), maxValue)]}
 }
 
 func unquoted(text string) string {
@@ -37,19 +41,26 @@ func unquoted(text string) string {
 
 // environment is what cron gives to a job.
 type environment struct {
-	variables *variable
-	machine   *Machine
-	user      string
+	ofFile  map[string][]*variable // by name, in the order of their lines
+	line    int                    // of the job
+	own     []variable             // that the command sets
+	machine *Machine
+	user    string
 }
 
 // ofCrontab returns a variable that the crontab sets.
 func (e *environment) ofCrontab(name string) (value string, ok bool) {
-	for v := e.variables; v != nil; v = v.before {
+	for _, v := range slices.Backward(e.own) {
 		if v.name == name {
 			return v.value, true
 		}
 	}
-	return "", false
+	all := e.ofFile[name]
+	above, _ := slices.BinarySearchFunc(all, e.line, func(v *variable, line int) int { return cmp.Compare(v.line, line) })
+	if above == 0 {
+		return "", false
+	}
+	return all[above-1].value, true
 }
 
 func (e *environment) lookup(name string) (value string, ok bool) {
@@ -78,7 +89,9 @@ func (e *environment) get(name string) string {
 
 // with returns the environment with one more variable.
 func (e *environment) with(name, value string) *environment {
-	return &environment{&variable{name, value, e.variables}, e.machine, e.user}
+	more := *e
+	more.own = append(slices.Clip(e.own), variable{name: name, value: value})
+	return &more
 }
 
 // expand returns the value of an expansion of the shell, such as $HOME or $(hostname), if it is known.
@@ -105,6 +118,11 @@ func (e *environment) hasPOSIXShell() bool {
 	return slices.Contains([]string{"sh", "dash", "ash", "bash", "ksh", "ksh93", "mksh", "zsh"}, e.shell())
 }
 
+// hasDash reports whether the shell is dash, which lacks source, [[, &> and, before 0.5.12, pipefail.
+func (e *environment) hasDash() bool {
+	return e.shell() == "dash" || e.shell() == "sh" && e.machine.ShIsDash
+}
+
 // mayHaveFunctions reports whether a name can mean more to the shell than shellWords and the programs in PATH.
 func (e *environment) mayHaveFunctions() bool {
 	return !slices.Contains([]string{"sh", "dash", "ash", "bash"}, e.shell()) || e.readsBashEnv()
@@ -115,8 +133,12 @@ func (e *environment) readsBashEnv() bool { return e.shell() == "bash" && e.get(
 // cronZone returns the name of the zone in which cron reads the job's times.
 func (e *environment) cronZone() string {
 	chosen, _ := e.ofCrontab("CRON_TZ")
-	if e.machine.Cronie && chosen != "" {
+	all := e.ofFile["CRON_TZ"]
+	switch {
+	case e.machine.Cron == Cronie && chosen != "":
 		return chosen
+	case e.machine.Cron == Supercronic && len(all) > 0:
+		return all[len(all)-1].value
 	}
 	return e.machine.Zone
 }

@@ -64,7 +64,8 @@ func (j *job) work() string {
 // is certain where they begin.
 func (j *job) codeAndComment() (code, comment string) {
 	head := strings.TrimSuffix(j.command, j.input)
-	if !j.script.isStatic() {
+	hasPlainComment := j.script.hasComment && !j.script.isOpen && !strings.Contains(head[:j.script.end], "case ")
+	if !j.script.isStatic() && !hasPlainComment {
 		return head, ""
 	}
 	return head[:j.script.end], head[j.script.end:]

@@ -2,7 +2,6 @@ package crontab
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -25,6 +24,13 @@ func (f *File) lock(plans []*plan, names []string, left map[*line]Finding) error
 		named[shared] = append(named[shared], found...)
 	}
 
+	isNamed := map[[2]string]bool{} // by the key and the work
+	for shared, found := range named {
+		for _, p := range found {
+			isNamed[[2]string{shared, p.job.work()}] = true
+		}
+	}
+
 	var locked []*plan
 	for _, p := range plans {
 		shared := f.machine.withoutMachine(p.key)
@@ -32,7 +38,7 @@ func (f *File) lock(plans []*plan, names []string, left map[*line]Finding) error
 			continue
 		}
 		switch {
-		case !slices.ContainsFunc(named[shared], p.hasWorkOf):
+		case !isNamed[[2]string{shared, p.job.work()}]:
 			problem := fmt.Sprintf("line %d has another command, and would share the key %s", p.number, shared)
 			return lockError(*named[shared][0].finding(problem, "Give one of them another key. If they are one job, name both."))
 		case p.job.isBrokenByPercent():

@@ -15,11 +15,12 @@ const localtimeFile = "/etc/localtime"
 // Machine is where cron reads a crontab. It remembers its answers, so it serves one command.
 type Machine struct {
 	Name      string
-	Zone      string            // the name of its time zone
-	User      string            // who runs this process
-	Users     []string          // others whose crontab may have been piped in
-	Program   string            // the absolute path of this program
-	Cronie    bool              // its cron follows CRON_TZ and reads more names in cron.d, unlike Debian's
+	Zone      string   // the name of its time zone
+	User      string   // who runs this process
+	Users     []string // others whose crontab may have been piped in
+	Program   string   // the absolute path of this program
+	Cron      Cron
+	ShIsDash  bool
 	Variables map[string]string // that all jobs get
 	Now       time.Time
 	ParseRun  RunParser
@@ -102,12 +103,16 @@ func (m *Machine) allows(user string, p permission, file string) bool {
 	return remembered(&m.tests, fileTest{user, p, file}, func() bool { return a.allows(user, p, file) })
 }
 
+// maxDirectories limits the search for a program in PATH.
+const maxDirectories = 64
+
 // usualDirectories have the programs that a crontab may start by name.
 var usualDirectories = []string{"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"}
 
 // isProgram reports whether a word after the times is likely to start a command. searchPath is the crontab's PATH, or "".
 func (m *Machine) isProgram(word, searchPath string) bool {
 	directories := slices.Concat(usualDirectories, filepath.SplitList(searchPath))
+	directories = directories[:min(len(directories), maxDirectories)]
 	isInstalled := func(directory string) bool { return path.IsAbs(directory) && !isMissing(path.Join(directory, word)) }
 	return !userName.MatchString(word) || slices.Contains(shellWords, word) || slices.ContainsFunc(directories, isInstalled)
 }

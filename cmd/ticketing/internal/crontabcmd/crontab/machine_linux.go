@@ -30,8 +30,10 @@ const (
 
 // Local returns this machine.
 func Local(parseRun RunParser) (*Machine, error) {
-	m := &Machine{ParseRun: parseRun, Now: time.Now(), Cronie: hasCronie(), Variables: systemVariables(), User: currentUser()}
+	m := &Machine{ParseRun: parseRun, Now: time.Now(), Cron: localCron(), Variables: systemVariables(), User: currentUser()}
 	m.Users = localUsers()
+	sh, _ := filepath.EvalSymlinks(defaultShell)
+	m.ShIsDash = filepath.Base(sh) == "dash"
 	zone, err := period.OfMachine(m.Now)
 	if err != nil {
 		return nil, err
@@ -63,15 +65,23 @@ func thisProgram() (string, error) {
 	return resolved, nil
 }
 
-// hasCronie looks for the name CRON_TZ in cron's program. Its path doesn't tell, because SUSE calls cronie "cron".
-func hasCronie() bool {
-	for _, name := range []string{"/usr/sbin/cron", "/usr/sbin/crond"} {
-		program, err := input.ReadBytes(name, maxDaemon)
-		if err == nil {
-			return bytes.Contains(program, []byte("CRON_TZ"))
-		}
+// localCron looks into cron's program. Its path doesn't tell, because SUSE calls cronie "cron".
+func localCron() Cron {
+	program, err := input.ReadBytes("/usr/sbin/cron", maxDaemon)
+	if err != nil {
+		program, err = input.ReadBytes("/usr/sbin/crond", maxDaemon)
 	}
-	return false
+	isBusyBox := bytes.Contains(program, []byte("BusyBox v"))
+	_, noSupercronic := exec.LookPath("supercronic")
+	switch {
+	case noSupercronic == nil && (err != nil || isBusyBox): // Alpine has BusyBox in any case
+		return Supercronic
+	case isBusyBox:
+		return BusyBox
+	case bytes.Contains(program, []byte("CRON_TZ")):
+		return Cronie
+	}
+	return Debian
 }
 
 // systemVariables returns the variables that PAM gives to each job.
@@ -79,7 +89,7 @@ func systemVariables() map[string]string {
 	text, _ := input.ReadBytes("/etc/environment", MaxSize) // it is optional
 	variables := map[string]string{}
 	for line := range strings.Lines(string(text)) {
-		v := parseVariable(strings.TrimPrefix(contentOf(line), "export "), nil)
+		v := parseVariable(strings.TrimPrefix(contentOf(line), "export "))
 		if v != nil {
 			variables[v.name] = v.value
 		}

@@ -72,6 +72,19 @@ func (m *markers) next() manager {
 // anyMachine is the machine's name in a key that a tool writes to several machines. The shell finds it, so it works with each tool.
 const anyMachine = "$(uname -n)"
 
+// forAnyMachine returns a command of the job in which anyMachine replaces this machine's name in the key.
+func (j *job) forAnyMachine(command string) string {
+	c := findCall(lex(command, j.env), j.env)
+	if c == nil || !c.hasKey() || c.key.expands {
+		return command
+	}
+	shared, namesMachine := strings.CutSuffix(c.Key, "@"+j.env.machine.nameInKeys())
+	if !namesMachine {
+		return command
+	}
+	return command[:c.key.start] + written(shared) + "@" + anyMachine + command[c.key.end:]
+}
+
 // managedFinding says what to put into the line's tool so that it writes a command. It returns nil if the line has no
 // tool, or has that command already.
 func (p *plan) managedFinding(command string) *Finding {
@@ -79,15 +92,11 @@ func (p *plan) managedFinding(command string) *Finding {
 	if p.manager.tool == "" || command == j.command {
 		return nil
 	}
-	shared, namesMachine := strings.CutSuffix(p.key, "@"+j.env.machine.nameInKeys())
-	if namesMachine {
-		command = strings.Replace(command, " "+written(p.key)+" ", " "+written(shared)+"@"+anyMachine+" ", 1)
-	}
 	problem := p.manager.tool + " manages the line, and its next run would undo the change"
 	if p.locks {
 		problem += ", so that the job runs without its lock"
 	}
-	return p.finding(problem, p.manager.advice(command))
+	return p.finding(problem, p.manager.advice(j.forAnyMachine(command)))
 }
 
 // advice returns a sentence, and below it the command in the language of the tool.

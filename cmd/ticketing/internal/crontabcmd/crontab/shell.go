@@ -27,6 +27,7 @@ type command struct {
 	words   []word
 	outputs []word // the files that it is redirected to
 	then    string // the operator that follows, or ""
+	thenAt  int    // its position in the crontab's command
 }
 
 type word struct {
@@ -63,7 +64,11 @@ type lexer struct {
 	at        int
 	env       *environment
 	isOpen    bool
+	expanded  int // bytes of the values so far
 }
+
+// maxExpanded limits the bytes that variables add to one command. Further values count as unknown.
+const maxExpanded = 4 * maxValue
 
 // lex reads a command as it is written in a crontab.
 func lex(written string, env *environment) (s script) {
@@ -85,6 +90,7 @@ func lex(written string, env *environment) (s script) {
 			x.at += len(redirect)
 		case operator.MatchString(rest) && !isArithmetic:
 			c.then, s.hasSyntax = operator.FindString(rest), true
+			c.thenAt = x.positions[x.at]
 			x.at += len(c.then)
 			s.commands = append(s.commands, c)
 			c, redirect = command{}, ""
@@ -149,6 +155,8 @@ func (x *lexer) word() (w word) {
 		case c == '$' || c == '`' || c == '(' && !inQuotes:
 			length = x.expansion(rest, inQuotes)
 			text, known := x.env.expand(rest[:length])
+			x.expanded += len(text)
+			known = known && x.expanded <= maxExpanded
 			if !known {
 				text = rest[:length]
 			}
@@ -246,7 +254,7 @@ func written(value string) string {
 	if plainWord.MatchString(value) {
 		return value
 	}
-	return singleQuoted(strings.ReplaceAll(value, "%", `\%`))
+	return strings.ReplaceAll(singleQuoted(value), "%", `'\%'`) // outside the quotes, the shell removes a backslash that cron has left
 }
 
 // Writable reports whether a value can be part of a crontab's command. Crons disagree about backslashes.

@@ -111,15 +111,16 @@ func (m *Machine) namesUsers(text string) (bool, error) {
 	searchPath := m.Variables["PATH"]
 	for line := range strings.Lines(text) {
 		number++
-		assigned := parseVariable(contentOf(line), nil)
+		assigned := parseVariable(contentOf(line))
 		if assigned != nil && assigned.name == "PATH" {
 			searchPath = assigned.value
 		}
 		times, rest := cutTimes(contentOf(line))
-		if checkTimes(times, m.Cronie) != nil {
+		if checkTimes(times, m.Cron == Cronie) != nil {
 			continue
 		}
 		word, rest := cutField(rest)
+		rest = m.Cron.withoutOption(rest)
 		startsRun := programName.MatchString(word) && strings.HasPrefix(rest, "run ") // the package also has a user of that name
 		canBeUser := !startsRun && userName.MatchString(word) && rest != "" && !strings.ContainsAny(rest[:1], "-|&;>#%")
 		_, isUser := m.account(word)

@@ -128,7 +128,7 @@ func (l *line) obstacle() *Finding {
 	case j.script.searchesProcesses():
 		return l.finding("the command searches the command lines of all processes, and would find that of run", "Move it into a script.")
 	}
-	return nil
+	return l.dependsOnCron()
 }
 
 // rewrite sets the results of the lines that share a key. Each gets the schedules of all. A line whose result would
@@ -276,6 +276,9 @@ func (p *plan) addedFlags(schedules []*schedule.Schedule, has Run) (words []stri
 	if getsFirstSchedule && has.Zone == "" && inherited != "" && inherited != j.env.cronZone() {
 		words = append(words, "--zone", written(j.env.cronZone()))
 	}
+	if getsFirstSchedule && has.LateAfter == 0 && j.env.randomDelay() > 0 {
+		words = append(words, "--late-after", j.env.lateAfterDelay())
+	}
 	if p.locks && !has.WaitsForChildren { // any program may start tasks in the background
 		words = append(words, "--wait-children")
 	}
@@ -341,15 +344,17 @@ func (f *File) notes(plans []*plan, left map[*line]Finding) (notes []Finding) {
 		notes = append(notes, finding)
 	}
 	notes = append(notes, f.ignoredFile()...)
+	for _, l := range f.lines {
+		notes = appendFound(notes, l.variableNote())
+	}
 	for _, p := range plans {
+		l := f.lines[p.number-1]
+		notes = appendFound(notes, l.resultNote(), l.dispatcherNote(), l.machineNote())
 		if p.undone != nil && p.result != "" {
 			notes = append(notes, *p.undone)
 		}
 		if !p.isNew || p.result == "" {
 			continue
-		}
-		if p.job.hasStrayPercent() {
-			notes = append(notes, *f.lines[p.number-1].percentFinding())
 		}
 		if p.job.env.readsBashEnv() {
 			notes = append(notes, *p.finding("bash now reads BASH_ENV twice: before run, and before the command", "Check that this does no harm."))

@@ -1,0 +1,19 @@
+package crontab
+
+import "github.com/ticketing-io/ticketing/internal/lazy"
+
+// dispatcher matches the commands that start whichever tasks of an application are due: those of Laravel, Symfony,
+// Magento, WordPress, Drupal, Django, Moodle and Nextcloud.
+var dispatcher = lazy.MustCompile(`\b(schedule:run|cron:run|cron event run|cron\.php|drush\b.* (core:)?cron|runcrons)\b`)
+
+func (j *job) isDispatcher() bool { return dispatcher.MatchString(j.work()) }
+
+// dispatcherNote returns a note if the line locks a dispatcher, or nil.
+func (l *line) dispatcherNote() *Finding {
+	j := l.job
+	if j == nil || j.call == nil || j.call.err != nil || j.call.Watched || !j.isDispatcher() {
+		return nil
+	}
+	return l.note("the line locks a dispatcher: while one of its tasks runs, later ticks are skipped, and so are the tasks that are due in them",
+		"Keep the line watched, and lock each task in the application, such as with onOneServer() in Laravel.")
+}
