@@ -136,9 +136,10 @@ var limitRows = map[string]string{
 
 	"the time in which apply lists the clients that a change shuts out; those that it prints for each cause": "deploycmd.clientsTimeout, deploycmd.maxShownClients",
 
-	"a crontab":              "crontab.MaxSize, crontab.MaxLines",
-	"a command in a crontab": "crontab.MaxCommand",
-	"wrap --prefix":          "crontab.MaxPrefix",
+	"a crontab":                     "crontab.MaxSize, crontab.MaxLines",
+	"a command in a crontab":        "crontab.MaxCommand",
+	"wrap --prefix":                 "crontab.MaxPrefix",
+	"a call of the program crontab": "installed.programTime",
 
 	"former admins whose certificates a bundle has withdrawn": "revision.MaxWithdrawn",
 

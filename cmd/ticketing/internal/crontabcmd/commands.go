@@ -1,4 +1,5 @@
-// Package crontabcmd has the commands below crontab. The package crontab below it parses, wraps and checks the files.
+// Package crontabcmd has the commands below crontab. The package crontab below it parses, wraps and checks the files,
+// and the package installed replaces them.
 package crontabcmd
 
 import (

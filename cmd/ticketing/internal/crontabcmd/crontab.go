@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -19,12 +20,12 @@ import (
 
 func newCrontab(p *cli.Program) *cobra.Command {
 	cmd := cli.Group("crontab", "Watch or lock the jobs of a crontab, and check it",
-		newCrontabWrap(p), newCrontabCheck(p))
+		newCrontabWrap(p), newCrontabUnwrap(p), newCrontabCheck(p))
 	keepCrontabOnHelp(p, cmd)
 	return cmd
 }
 
-// crontabFlags are the flags that wrap and check share.
+// crontabFlags are the flags that the commands below crontab share.
 type crontabFlags struct {
 	client  lockcli.Flags
 	user    string
@@ -33,10 +34,15 @@ type crontabFlags struct {
 }
 
 func (f *crontabFlags) add(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&f.declare, "declare", false, "make the server expect the jobs")
+	f.addSource(cmd)
+}
+
+// addSource adds all flags but --declare.
+func (f *crontabFlags) addSource(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.BoolVar(&f.declare, "declare", false, "make the server expect the jobs from their next tick on, so that one that never starts is late")
-	cli.TextVar(fs, &f.user, "user", "NAME", "the input is this user's crontab (default from the path, or else your own)")
-	fs.BoolVar(&f.system, "system", false, "each line names its user, as in /etc/crontab (default from the path, or else from the lines)")
+	cli.TextVar(fs, &f.user, "user", "NAME", "whose crontab (default yours)")
+	fs.BoolVar(&f.system, "system", false, "lines name their users (default detected)")
 	cli.NotBoth(cmd, "user", "system")
 	f.client.Add(cmd)
 }
@@ -71,17 +77,22 @@ func checkCrontabUser(file *crontab.File) error {
 // wrapFlags are the flags of crontab wrap.
 type wrapFlags struct {
 	crontabFlags
-	lock   []string
-	prefix string
+	install bool
+	lock    []string
+	prefix  string
 }
 
 func newCrontabWrap(p *cli.Program) *cobra.Command {
 	var flags wrapFlags
 	cmd := &cobra.Command{
 		Use:   "wrap [FILE]",
-		Short: "Print a crontab with each job under run",
+		Short: "Put each job of a crontab under run",
 		Args:  cli.OptionalArg("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if flags.install {
+				return runEdit(p, cmd, flags.crontabFlags, args, flags.wrapInPlace)
+			}
+
 			// A signal, or a note to a closed stderr, must not end the process with an empty stdout.
 			signals.SurvivePipes()
 			ctx, stop := signals.Interruptible(cmd.Context())
@@ -95,8 +106,10 @@ func newCrontabWrap(p *cli.Program) *cobra.Command {
 			return printOrKeep(p, in, func() (string, error) { return flags.wrap(ctx, p, cmd, in) })
 		},
 	}
-	cmd.Flags().Var(cli.ListFlag{To: &flags.lock, Kind: "LINE"}, "lock", "run this line once among all machines: its number, its program or its key; can be repeated")
-	cli.TextVar(cmd.Flags(), &flags.prefix, "prefix", "TEXT", "start new keys with this text, such as the namespace billing/")
+	cmd.Flags().BoolVar(&flags.install, "install", false, "keep a copy, install the result, and declare it")
+	cmd.Flags().Var(cli.ListFlag{To: &flags.lock, Kind: "LINE"}, "lock", "run this line once among all machines\nits number, program or key; repeatable")
+	cli.TextVar(cmd.Flags(), &flags.prefix, "prefix", "TEXT", "start of new keys, such as billing/")
+	addPassedFlags(cmd)
 	flags.add(cmd)
 	return cmd
 }
@@ -107,17 +120,9 @@ func (f *wrapFlags) wrap(ctx context.Context, p *cli.Program, cmd *cobra.Command
 	if err != nil {
 		return "", err
 	}
-	options, err := wrapOptions(&f.client, p)
+	wrapped, notes, err := f.wrapFile(p, cmd, file)
 	if err != nil {
-		return "", cli.NewFault(exitcode.Usage, err, "", "Check the client flags, and the files that they name.")
-	}
-	options.Prefix, options.Lock = input.Trim(f.prefix), cli.SplitList(strings.Join(f.lock, ","))
-	if len(f.lock) > 0 && len(options.Lock) == 0 {
-		return "", cli.UsageFault(cmd, errors.New("--lock is empty: give the number of a line, its program or its key"))
-	}
-	wrapped, notes, err := file.Wrap(options)
-	if err != nil {
-		return "", cli.NewFault(exitcode.Error, err, "", "")
+		return "", err
 	}
 	if ctx.Err() != nil {
 		return "", interruptedFault(ctx)
@@ -141,6 +146,38 @@ func (f *wrapFlags) wrap(ctx context.Context, p *cli.Program, cmd *cobra.Command
 		fmt.Fprintf(p.Stderr, "%s: the input is empty\n", cmd.CommandPath())
 	}
 	return wrapped.String(), nil
+}
+
+// wrapFile returns the crontab as the flags want it, and the notes about it.
+func (f *wrapFlags) wrapFile(p *cli.Program, cmd *cobra.Command, file *crontab.File) (*crontab.File, []crontab.Finding, error) {
+	options, err := wrapOptions(&f.client, p)
+	if err != nil {
+		return nil, nil, cli.NewFault(exitcode.Usage, err, "", "Check the client flags, and the files that they name.")
+	}
+	options.LeaveManaged = f.install
+	options.Prefix, options.Lock = input.Trim(f.prefix), cli.SplitList(strings.Join(f.lock, ","))
+	if len(f.lock) > 0 && len(options.Lock) == 0 {
+		return nil, nil, cli.UsageFault(cmd, errors.New("--lock is empty: give the number of a line, its program or its key"))
+	}
+	passed, err := passedFlags(cmd)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	var serverNotes, wrapNotes, flagNotes []crontab.Finding
+	if f.install && isSet(&f.client) { // it declares all lines on that server
+		file, serverNotes, err = file.PassServer(options)
+	}
+	if err == nil {
+		file, wrapNotes, err = file.Wrap(options)
+	}
+	if err == nil {
+		file, flagNotes, err = file.Pass(passed, options)
+	}
+	if err != nil {
+		return nil, nil, cli.NewFault(exitcode.Error, err, "", "")
+	}
+	return file, slices.Concat(serverNotes, wrapNotes, flagNotes), nil
 }
 
 func newCrontabCheck(p *cli.Program) *cobra.Command {

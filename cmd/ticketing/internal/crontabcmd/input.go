@@ -24,8 +24,8 @@ import (
 	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
-// People pipe the output of wrap into "crontab -", which installs whatever it gets, also nothing. So however a command
-// line that was meant as wrap ends, stdout has the wrapped crontab, or the whole input, or noCrontab.
+// The manual of 0.4.0 taught people to pipe the output of wrap into "crontab -", which installs whatever it gets, also nothing.
+// So however a command line that was meant as wrap ends, stdout has the wrapped crontab, or the whole input, or noCrontab.
 
 // noCrontab is a line that crontab rejects.
 const noCrontab = "ticketing crontab has failed, and could not read its input. This line keeps crontab from installing the result."
@@ -170,6 +170,10 @@ func KeepCrontab(p *cli.Program, cmd *cobra.Command, args []string, err error) {
 	isMistyped := cli.ShortPath(cmd) == "crontab" || !cmd.HasParent() && slices.Contains(args, "wrap")
 	toPerson := cli.IsTerminalStream(p.Stdout)
 	meantWrap := cli.ShortPath(cmd) == "crontab wrap" || isMistyped && !toPerson
+	if !isKept && editsInPlace(cmd, args) {
+		fmt.Fprintln(p.Stdout, notChanged)
+		return
+	}
 	if isKept || !meantWrap {
 		return
 	}

@@ -59,7 +59,7 @@ func TestGettingStartedLeadsToAWatchedCronJob(t *testing.T) {
 		h.run(fmt.Sprintf("echo '%s %s' | ssh root@%s crontab -", readerTimes, guideScript, name))
 	}
 	for _, line := range typed {
-		if strings.HasPrefix(line, "crontab ") {
+		if strings.HasPrefix(line, "ticketing crontab ") {
 			typeOnBothMachines(h, line)
 		} else {
 			t.Logf("$ %s\n%s", line, h.run(line))

@@ -138,7 +138,7 @@ function NoRuns({ of: job }) {
 
 /** @param {{of: Api.Job, onChanged: () => void}} props */
 function Settings({ of: job, onChanged }) {
-  const lock = html`none, so it always runs. <code>ticketing crontab wrap --lock</code> runs it once among machines.`;
+  const lock = html`none, so it always runs. <code>ticketing crontab wrap --install --lock</code> runs it once among machines.`;
   const facts = [...runFacts(job), ['Lock', job.watched && lock], ...scheduleFacts(job), ...alertFacts(job)];
   return html`<section class="card job-facts">
     <${Facts} of=${facts} />

@@ -207,7 +207,7 @@ function NoJobs({ list, subject: { machine, line } }) {
   if (list.total > 0 || line) return html`<${Empty} title="No job matches">${all}</${Empty}>`;
   return html`<${Empty} title=${onlyMine() ? 'No jobs in your namespaces' : 'No jobs yet'}>
     <p>Watch the jobs of a crontab. They run as before:</p>
-    ${command('crontab -l | ticketing crontab wrap --declare | crontab -')}
+    ${command('ticketing crontab wrap --install')}
     <p>Or watch one command:</p>
     ${command("ticketing run report --watch-only --schedule '0 2 * * *' -- ./report.sh")}
     <p>Without <code>--watch-only</code>, it runs on one machine per tick.</p></${Empty}>`;

@@ -172,7 +172,7 @@ func (l *line) keyProblem() *Finding {
 		return nil
 	case !c.Watched && namesMachine:
 		return l.finding(fmt.Sprintf("the line is locked, but its key %s names a machine, so other machines don't share the lock", c.Key),
-			fmt.Sprintf("To run it once among all machines, use: ticketing crontab wrap --lock %d. To run it on each, add --watch-only.", l.number))
+			fmt.Sprintf("To run it once among all machines, use: ticketing crontab wrap --install --lock %d. To run it on each, add --watch-only.", l.number))
 	}
 	return l.machineNote()
 }

@@ -142,3 +142,11 @@ func (m *Machine) namesUsers(text string) (bool, error) {
 	}
 	return withUser != 0, nil
 }
+
+// SpoolUser returns the user whose installed crontab the path is, or "".
+func (s Source) SpoolUser() string {
+	if !s.inSpool() {
+		return ""
+	}
+	return path.Base(s.Path)
+}

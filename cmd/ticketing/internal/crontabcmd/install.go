@@ -1,0 +1,67 @@
+package crontabcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/crontabcmd/crontab"
+)
+
+// wrapInPlace is wrap --install. It declares last, so that the server never expects a job that was not installed.
+func (f *wrapFlags) wrapInPlace(ctx context.Context, e *edit) error {
+	wrapped, notes, err := f.wrapFile(e.p, e.cmd, e.before)
+	if err != nil {
+		return err
+	}
+	server, serverErr := e.declarerFor(wrapped)
+
+	// A locked job doesn't start without its server, so that must answer first. Declaring the old lines also lets
+	// the second declaration withdraw their watched keys.
+	if len(f.lock) > 0 && serverErr == nil {
+		err = server.declare(ctx, e.before, io.Discard)
+		if err != nil && !errors.Is(err, client.ErrUnsupported) {
+			return withAdvice(err, "A locked job doesn't start without its server.", "Check the server and the client flags, and try again.")
+		}
+	}
+
+	isCopy := wrapped.Source.Path != "" && !wrapped.Source.System
+	if isCopy {
+		notes = append(notes, crontab.Finding{
+			Problem: "the jobs are declared for this file, and become late unless a cron reads it", IsNote: true,
+			Cure: "If it is only a copy of a user's crontab, unwrap it, and use --install without a file.",
+		})
+	}
+	err = e.install(ctx, wrapped, notes)
+	if err != nil {
+		return err
+	}
+
+	const undeclared = "The crontab is installed, but the server may not notice a job that never starts."
+	if serverErr != nil {
+		return cli.NewFault(exitcode.Error, fmt.Errorf("declare: %w", serverErr), undeclared, "Name the server with --client-file or --addr.")
+	}
+	err = server.declare(ctx, wrapped, e.p.Stdout)
+	switch {
+	case errors.Is(err, client.ErrUnsupported):
+		return withAdvice(err, undeclared, "To store declarations, the server needs a data directory and a finalized upgrade.")
+	case errors.Is(err, client.ErrDenied):
+		return withAdvice(err, undeclared, "If the client token is limited to a namespace, unwrap the crontab, and wrap it with --prefix.")
+	case err != nil:
+		return withAdvice(err, undeclared, "Correct that, and then run: "+server.commandLine("wrap --install"))
+	}
+	return nil
+}
+
+// withAdvice returns an error with its exit code, but other advice.
+func withAdvice(err error, means, todo string) error {
+	fault, isFault := errors.AsType[*cli.Fault](err)
+	if isFault {
+		return cli.NewFault(fault.Exit, fault.Err, means, todo)
+	}
+	return cli.NewFault(exitcode.Error, err, means, todo)
+}
