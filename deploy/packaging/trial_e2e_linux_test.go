@@ -126,9 +126,9 @@ func (m *machine) awaitRecordedRun() {
 
 func TestGettingStartedOnOneMachineAndUninstall(t *testing.T) {
 	m := bootOnly(t, "only", "10.78.0.41")
-	m.enter(`ln -s /bin/true /opt/backup.sh; printf '0 2 * * * /opt/backup.sh\n* * * * * /bin/true\n' | crontab -`,
-		"crontab -l > crontab.before")
+	m.enter(`ln -s /bin/true /opt/backup.sh; printf '0 2 * * * /opt/backup.sh\n* * * * * /bin/true\n' | crontab -`)
 	m.follow(startGuide, "Watch your crontab")
+	m.follow(startGuide, "See why a job failed")
 	m.follow(startGuide, "Try it on this machine")
 	m.enter("ticketing run report --once-per 24h -- true")
 	first := m.acquire("held")
@@ -161,6 +161,7 @@ func TestGettingStartedOnOneMachineAndUninstall(t *testing.T) {
 
 	t.Log("everything goes")
 	m.enter("systemctl start ticketing-backup")
+	m.enter("ticketing crontab unwrap --line backup.sh")
 	m.follow(installGuide, "Uninstall a client")
 	node := strings.Join(printed(t, installGuide, "Uninstall a node"), "\n")
 	m.enter(strings.ReplaceAll(node, "/var/lib/ticketing ", "/srv/locks "))

@@ -1,6 +1,7 @@
 #!/bin/sh
-# Stops the service before a removal. The argument is "remove" for Debian packages and 0 for RPM packages.
-# An upgrade doesn't stop the service.
+# Names the crontabs that need the program, and stops the service before a removal.
+# The argument is "remove" for Debian packages and 0 for RPM packages.
+# An upgrade does neither.
 set -eu
 
 # runs_from_package fails if the service has another program, such as that of a bundle in /usr/local/bin.
@@ -9,14 +10,78 @@ runs_from_package() {
     readlink "/proc/$(systemctl show --property MainPID --value ticketing)/exe" | grep -q '^/usr/bin/ticketing'
 }
 
+root=${DPKG_ROOT:-}
+export LC_ALL=C # a crontab can have any bytes
+
+# These are extended regular expressions. A bare "ticketing" counts only before "run", because it is also a user.
+edge='[^[:alnum:]_./-]'
+uses_program="(^|$edge)((/usr)?/bin/ticketing(\$|$edge)|ticketing.?[[:blank:]]+run[[:blank:]])"
+# unwrap removes run from watched lines, up to the first " -- ". What follows that is a command by itself.
+unwrap='/--timeout.* -- /!s,(\s)(/usr)?/bin/ticketing run [^ ]+ --watch-only( +-?[^ -][^ ]*| +--[^ ]+)* +-- ,\1,'
+# move leads to the program that an installer has left.
+move='s,(^|[^[:alnum:]_./-])(/usr)?/bin/ticketing($|[^[:alnum:]_./-]),\1/usr/local/bin/ticketing\3,g'
+
+# count_uses prints how many lines of its input need the program.
+count_uses() {
+  grep -av '^[[:blank:]]*#' | grep -acE "$uses_program" || true
+}
+
+quoted() {
+  printf "'%s'" "$(printf %s "$1" | sed "s/'/'\\\\''/g")"
+}
+
+# print_cure prints a command that applies a script of sed to a crontab. It installs nothing after an error, keeps the
+# file's owner, mode and links, and creates no file where cron would read it.
+print_cure() {
+  case $1 in
+    /var/spool/cron/*) get="crontab -u $(quoted "${1##*/}") -l" put="crontab -u $(quoted "${1##*/}") \"\$t\"" ;;
+    *) get="cat $(quoted "$1")" put="cat \"\$t\" > $(quoted "$1")" ;;
+  esac
+  printf '    %s\n' "t=\$(mktemp) && $get > \"\$t\" && sed -Ei '$2' \"\$t\" && $put && rm \"\$t\""
+}
+
+# warn_of_crontab says what a crontab loses, and how its jobs can go on without the program.
+warn_of_crontab() {
+  uses=$(count_uses < "$root$1")
+  [ "$uses" -gt 0 ] || return 0
+  printf 'ticketing: WARNING: jobs in %s need /usr/bin/ticketing, and will no longer run\n' "$1"
+
+  if [ -x "$root/usr/local/bin/ticketing" ]; then
+    script=$move purpose="To use /usr/local/bin/ticketing instead"
+  else
+    script=$unwrap purpose="To run its watched jobs without Ticketing"
+  fi
+  left=$(sed -E "$script" "$root$1" | count_uses)
+  if [ "$left" -lt "$uses" ]; then
+    echo "  $purpose, run this as root:"
+    print_cure "$1" "$script"
+  fi
+  if [ "$left" -gt 0 ]; then
+    echo "  Lines that need your decision, because they are locked or handwritten, or have --timeout: $left"
+    echo '  Install the package again, or delete everything from "ticketing run" up to "--". A locked job then runs on each machine.'
+  fi
+  [ "$script" = "$move" ] || needs_withdrawal=yes
+}
+
+warn_of_crontabs() {
+  needs_withdrawal=no
+  for file in "$root"/etc/crontab "$root"/etc/anacrontab "$root"/etc/cron.*/* \
+    "$root"/var/spool/cron/* "$root"/var/spool/cron/crontabs/* "$root"/var/spool/cron/tabs/*; do
+    if [ -f "$file" ] && [ -r "$file" ]; then
+      warn_of_crontab "${file#"$root"}"
+    fi
+  done
+  if [ $needs_withdrawal = yes ]; then
+    echo 'ticketing: a server on another machine will report these jobs as late. Run "ticketing jobs forget KEY" there for each'
+  fi
+}
+
 case $1 in
   remove | 0) ;;
-  upgrade) exec "${DPKG_ROOT:-}/usr/share/ticketing/check-level" replace-by "$2" ;;
+  upgrade) exec "$root/usr/share/ticketing/check-level" replace-by "$2" ;;
   *) exit 0 ;;
 esac
-grep -rls '^[^#]*/usr/bin/ticketing ' /etc/crontab /etc/cron.d /var/spool/cron | while read -r crontab; do
-  echo "ticketing: WARNING: jobs in $crontab need /usr/bin/ticketing, and will no longer run. Edit their lines" >&2
-done
+warn_of_crontabs >&2
 if [ -d /run/systemd/system ] && runs_from_package; then
   # The timer is there if install.sh of a generated bundle has installed it.
   if [ -e /etc/systemd/system/ticketing-backup.timer ]; then
