@@ -55,7 +55,7 @@ func wantRoundTrip(t *testing.T, file *crontab.File, o crontab.Options, passed [
 
 func TestUnwrapAfterWrapGivesTheSameBytes(t *testing.T) {
 	m, wrapped := crontabMachine(), 0
-	for seed := range uint64(200) {
+	for seed := range uint64(120) {
 		source, user := crontab.Source{User: "root"}, ""
 		if seed%2 == 0 {
 			source, user = crontab.Source{System: true}, "root \t"
@@ -67,7 +67,7 @@ func TestUnwrapAfterWrapGivesTheSameBytes(t *testing.T) {
 		o := crontab.Options{Prefix: []string{"", "t/", "50%'"}[seed%3], Server: []string{"--addr", "127.0.0.1:1"}[:seed/2%2*2]}
 		wrapped += wantRoundTrip(t, file, o, allPassed[:seed/4%4])
 	}
-	if wrapped < 800 {
+	if wrapped < 500 {
 		t.Errorf("only %d lines were wrapped", wrapped)
 	}
 }

@@ -111,7 +111,7 @@ func TestRootKeepsNoCopyInTheHomeOfAnotherUser(t *testing.T) {
 	kept, err := keepCopy("a", []byte("old"), withHome(home))
 	must(t, err)
 	defer os.RemoveAll(kept.directory())
-	if !strings.HasPrefix(string(kept), "/var/tmp/ticketing-crontab-") {
+	if filepath.Dir(kept.directory()) != "/var/tmp" {
 		t.Errorf("got %s", kept)
 	}
 }
