@@ -12,7 +12,7 @@ import (
 )
 
 // noteTick adds the minute and the key of its run to a file.
-const noteTick = `echo $(($(date +\%s) / 60)) ${TICKETING_KEY:-plain} >> /var/tmp/ticks.$LOGNAME`
+const noteTick = `echo $(($(date +\%s) / 60)) ${TICKETING_KEY:-plain} >> /srv/ticks/$LOGNAME`
 
 // A user's crontab and a file of cron.d each have a job of every minute. The machine's own cron starts them after each step.
 func TestNoTickIsLostFromInstallationToRemoval(t *testing.T) {
@@ -21,7 +21,7 @@ func TestNoTickIsLostFromInstallationToRemoval(t *testing.T) {
 	step := func(command string) string { return m.enter(strings.ReplaceAll(both, "STEP", command)) }
 	const crontabs = "crontab -u alice -l; cat /etc/cron.d/ticks; stat -c '%U %a' /etc/cron.d/ticks; ls -A /etc/cron.d"
 	ticksOf := func(user string) []string {
-		return strings.Fields(m.run("cat /var/tmp/ticks." + user + " 2> /dev/null || true"))
+		return strings.Fields(m.run("cat /srv/ticks/" + user + " 2> /dev/null || true"))
 	}
 	awaitTick := func(wrapped bool) {
 		t.Helper()
@@ -35,7 +35,7 @@ func TestNoTickIsLostFromInstallationToRemoval(t *testing.T) {
 		}
 	}
 
-	m.enter("useradd --create-home alice", "echo '* * * * * "+noteTick+"' | crontab -u alice -", "echo '* * * * * root "+noteTick+"' > /etc/cron.d/ticks")
+	m.enter("useradd --create-home alice; mkdir -m 777 /srv/ticks", "echo '* * * * * "+noteTick+"' | crontab -u alice -", "echo '* * * * * root "+noteTick+"' > /etc/cron.d/ticks")
 	original := m.enter(crontabs)
 	awaitTick(false)
 
