@@ -113,7 +113,7 @@ ticketing crontab unwrap /etc/cron.d/out >said.out 2>&1; wait $in; wait $lock`)
 	h.says("cat said.in cron.d/in", "The crontab is installed", "ticketing crontab wrap --install /etc/cron.d/in --addr '"+addr, "--watch-only")
 	h.says("cat said.lock; ! grep run cron.d/lock", "A locked job doesn't start", notChanged)
 	h.says("cat said.out; grep -x '@daily root ls' cron.d/out; ! grep secret said.out",
-		"still owed", "ticketing crontab unwrap /etc/cron.d/out --addr '"+addr, "ticketing jobs forget ls-")
+		"still owed", "ticketing crontab unwrap /etc/cron.d/out --addr '"+addr, "ticketing jobs forget 'ls-")
 }
 
 func TestAFailedInstallChangesNothing(t *testing.T) {
