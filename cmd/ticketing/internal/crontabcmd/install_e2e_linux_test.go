@@ -13,6 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/internal/test/need"
 	"github.com/ticketing-io/ticketing/internal/test/released"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
@@ -76,15 +77,24 @@ func TestInstallAndUnwrapChangeTheCrontabAndTheServer(t *testing.T) {
 	}
 }
 
-func TestUnwrapWithdrawsAJobThatWasNeverDeclared(t *testing.T) {
+func TestUnwrapWithdrawsARunningJobThatWasNeverDeclared(t *testing.T) {
 	t.Parallel()
 	h, s := newCronHome(t), clitest.StartServer(t, "--data-dir", t.TempDir())
-	h.says("echo '@daily root sleep 1' | ticketing crontab wrap --system --addr " + s.Addr + " >cron.d/a")
-	testenv.Await(t, "the record of a run", func() bool {
-		h.says("cut -d' ' -f3- cron.d/a | XDG_STATE_HOME=$PWD/tmp sh")
-		return strings.Contains(clitest.Run(t, s.OperatorEnv(), "jobs").Stdout, "sleep-")
-	})
-	h.says("ticketing crontab unwrap /etc/cron.d/a", "/etc/cron.d/a: withdrew sleep-")
+	awaitJobs := func(text string) {
+		t.Helper()
+		testenv.Await(t, text, func() bool { return strings.Contains(clitest.Run(t, s.OperatorEnv(), "jobs").Stdout, text) })
+	}
+	h.says("echo '@daily root cat' | ticketing crontab wrap --system --addr " + s.Addr + " >cron.d/a")
+	job := clitest.Command(nil, strings.Fields(clitest.ReadFile(t, h.dir+"/cron.d/a"))[3:]...)
+	stdin, err := job.StdinPipe()
+	clitest.NoErrors(t, err)
+	process := testcluster.Run(t, job)
+	awaitJobs("running")
+
+	h.says("ticketing crontab unwrap /etc/cron.d/a", "/etc/cron.d/a: withdrew cat-")
+	clitest.NoErrors(t, stdin.Close())
+	process.Wait()
+	awaitJobs("no longer expected")
 }
 
 func TestInstallLeadsWrappedLinesToTheServerOfItsFlags(t *testing.T) {
