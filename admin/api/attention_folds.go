@@ -67,7 +67,7 @@ func (s *survey) foldConcern(f *fold, now time.Time) concern {
 	state, topic := f.state.Words(), explain.State(string(f.state))
 	if f.site.Line != "" {
 		c := lineConcern(f.site.Line)
-		c.Label, c.Headline = state, fmt.Sprintf("%q is %s on %d machines", f.site.Line, state, len(f.jobs))
+		c.Label, c.Headline = state, fmt.Sprintf("%s is %s on %d machines", f.jobs[0].LineTitle(), state, len(f.jobs))
 		c.Lines = oneLine(topic, "on %s", someOf(namesOf(f.jobs, machineOf)))
 		return c
 	}

@@ -83,6 +83,9 @@ func (s *survey) jobConcern(status *jobs.Status, now time.Time) concern {
 	record := status.Job
 	j := jobs.Explained(record, now, s.causes)
 	c := concern{Kind: "job", Label: j.State.Words(), Key: j.Key}
+	if j.Label != "" {
+		c.Headline = fmt.Sprintf("job %s is %s", jobs.Title(record), c.Label)
+	}
 	c.Commands = []command{{"Details:", jobs.WithKey("ticketing jobs KEY", j.Key)}}
 	text := cmp.Or(j.Detail, j.Text)
 	topic := explain.State(string(j.State))
@@ -176,7 +179,7 @@ func victimsConcern(outage *jobs.Outage, victims []*jobs.Status) concern {
 func showOutage(o *jobs.Outage) pageLink { return pageLink{"Show the outage", "history?id=" + o.ID} }
 
 func keyOf(j *jobs.Status) string     { return j.Key }
-func lineOf(j *jobs.Status) string    { return j.Line }
+func lineOf(j *jobs.Status) string    { return j.ShortName() }
 func machineOf(j *jobs.Status) string { return j.Machine }
 
 func namesOf(list []*jobs.Status, name func(*jobs.Status) string) (names []string) {

@@ -57,6 +57,7 @@ func eventfulJobs(now time.Duration) []*lock.Job {
 			Runs:         []lock.Run{{Report: lock.Report{Ending: lock.Missed}, Start: tick, Yielded: true}},
 			Askers:       []lock.Asker{{Host: "db-1", At: now}},
 			Declarations: []lock.Declaration{{Host: "db-2", File: "/etc/crontab"}},
+			Description:  lock.Description{Label: "pg_dump", Caveat: jobs.CaveatPipe},
 		},
 		{Key: "impossible", Created: now + day},
 		{Key: "overdue", Created: tick, Period: day, PeriodEnd: now + day, Overdue: time.Hour},

@@ -103,7 +103,7 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: q, in: query, required: false, schema: {type: string}, description: "only keys that contain this text"}
+        - {name: q, in: query, required: false, schema: {type: string}, description: "only jobs whose key, label or declaring file contains this text"}
         - {name: state, in: query, required: false, schema: {$ref: "#/components/schemas/JobState"}, description: "only jobs in this state"}
         - {name: machine, in: query, required: false, schema: {type: string}, description: "only the watched jobs of this machine, and the other jobs that it asks for or declares. Since 0.5.0"}
         - {name: line, in: query, required: false, schema: {type: string}, description: "only the watched jobs with this key before the @ and their machine. Since 0.5.0"}
@@ -1336,7 +1336,7 @@ components:
             type: object
             additionalProperties: false
             required: [key, ago_ms, job]
-            properties: {key: {type: string}, ago_ms: {type: integer, description: "since its last use"}, job: {type: boolean}, last: {$ref: "#/components/schemas/Past"}}
+            properties: {key: {type: string}, ago_ms: {type: integer, description: "since its last use"}, job: {type: boolean}, label: {type: string, description: "of its job"}, last: {$ref: "#/components/schemas/Past"}}
         matched: {type: integer, description: "all matching keys"}
         traces:
           description: "if q is a trace ID or a traceparent header: the runs and unusual events in that trace"
@@ -1793,6 +1793,7 @@ components:
         stoppable: {type: boolean, description: "only in GET /job: the current run can be asked to stop. Its token is in last_run"}
         watched: {type: boolean, description: "its runs hold no lock, so a pause doesn't skip them"}
         label: {type: string, description: "what people call the job, such as artisan schedule:run. A client has chosen it, so escape it"}
+        file: {type: string, description: "a file that declares it; machines has all"}
         caveat: {type: string, description: "why the exit code of its crontab line isn't that of its work"}
         incidents: {type: array, items: {$ref: "#/components/schemas/JobIncident"}, description: "only in GET /job: those of up to 90 days, the newest first. Only that can be open"}
         incidents_since: {type: string, format: date-time, description: "only in GET /job: from when incidents is complete"}

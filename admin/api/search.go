@@ -10,6 +10,8 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
@@ -22,10 +24,11 @@ type Search struct {
 }
 
 type pastKeyForm struct {
-	Key  string    `json:"key"`
-	Ago  int64     `json:"ago_ms"`
-	Job  bool      `json:"job"`
-	Last *pastForm `json:"last,omitempty"`
+	Key   string    `json:"key"`
+	Ago   int64     `json:"ago_ms"`
+	Job   bool      `json:"job"`
+	Label string    `json:"label,omitempty"` // of its job
+	Last  *pastForm `json:"last,omitempty"`
 }
 
 type programForm struct {
@@ -60,21 +63,25 @@ func (a *API) search(w http.ResponseWriter, r *http.Request) error {
 // pastKeys returns the matching keys: an exact match, then jobs, then the others, each the last used first.
 func (a *API) pastKeys(q *table.Query, now time.Time) []pastKeyForm {
 	found := map[string]pastKeyForm{}
-	add := func(key string, at int64, job bool) {
-		if !q.MatchesKey(key) {
+	add := func(key string, at int64, job *lock.Job) {
+		isMentioned := job != nil && q.Match != table.Prefix && jobs.Mentions(job, q.Q)
+		if !q.MatchesKey(key) && !isMentioned {
 			return
 		}
-		k := pastKeyForm{Key: key, Ago: ageOf(at, now), Job: job}
+		k := pastKeyForm{Key: key, Ago: ageOf(at, now), Job: job != nil}
+		if job != nil {
+			k.Label = job.Description.Label
+		}
 		if known, ok := found[key]; ok {
 			k.Ago = min(k.Ago, known.Ago)
 		}
 		found[key] = k
 	}
 	for _, use := range a.Memory.History.Keys() {
-		add(use.Key, use.At, false)
+		add(use.Key, use.At, nil)
 	}
 	for _, j := range a.allJobs() {
-		add(j.Key, j.Used.Microseconds(), true)
+		add(j.Key, j.Used.Microseconds(), j)
 	}
 	rank := func(k *pastKeyForm) int { return slices.Index([]bool{k.Key == q.Q, k.Job, true}, true) }
 	list := slices.AppendSeq([]pastKeyForm{}, maps.Values(found))

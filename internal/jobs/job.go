@@ -41,6 +41,7 @@ type Job struct {
 	Machines []Machine `json:"machines,omitempty"`
 
 	Label  string `json:"label,omitempty"`  // what people call it, such as "artisan schedule:run"; a client has chosen it
+	File   string `json:"file,omitempty"`   // one that declares it; Machines has all
 	Caveat string `json:"caveat,omitempty"` // why its exit code isn't that of its work, in sentences
 
 	// These are not in the record, so Describe doesn't set them.
@@ -64,7 +65,7 @@ func Explained(j *lock.Job, now time.Time, c Causes) Job {
 		LastRun: describeEntry(j, lastRun(j), now, c), LastSuccess: RunOf(j.LastSuccess, now), LastFailure: describeEntry(j, j.LastFailure, now, c),
 	}
 	f.Watched, f.Machines = j.OnlyWatched, machinesOf(j)
-	f.Label, f.Caveat = j.Description.Label, caveatText(j.Description.Caveat)
+	f.Label, f.File, f.Caveat = labelOf(j), fileOf(j), caveatText(j.Description.Caveat)
 	if j.Overdue != 0 {
 		f.OverdueAt = OverdueAt(j)
 	}

@@ -74,7 +74,16 @@ func (e *Entry) place() place {
 	if e.Line != nil {
 		p.key = lineKey(e.Line.Name)
 	}
+	p.key = shownKey(e.Job.Label, p.key)
 	return p
+}
+
+// shownKey returns the text by which a grouped list sorts a job or a line. People read the label first.
+func shownKey(label, key string) string {
+	if label == "" {
+		return key
+	}
+	return strings.ToLower(label) + "  " + key
 }
 
 // lineKey returns the key by which a line is sorted. No job has it, because no key contains a space.
@@ -107,7 +116,7 @@ func (f Filter) linesOf(found []*Status) map[string]item {
 			continue
 		}
 		it := f.itemOf(conditionsOf(matches)[0].jobs[0])
-		it.key, it.line = lineKey(name), summaryOf(it.job, all)
+		it.key, it.line = shownKey(labelOf(it.job.Job), lineKey(name)), summaryOf(it.job, all)
 		items[name] = it
 	}
 	return items

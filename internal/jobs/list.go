@@ -28,7 +28,7 @@ type Records interface {
 // Filter selects and orders jobs.
 type Filter struct {
 	Within  scope.Scope // other jobs are not even counted
-	Text    string      // part of the key
+	Text    string      // part of the key, the label or a file that declares it
 	State   State       // "" for all
 	Machine string      // its watched jobs, and the others that it asks for or declares
 	Line    string      // see Site
@@ -134,7 +134,7 @@ func (f Filter) apply(all []*Status, now time.Time) *listing {
 			continue
 		}
 		l.states[j.State]++
-		if !strings.Contains(j.Key, f.Text) {
+		if !strings.Contains(j.Key, f.Text) && !Mentions(j.Job, f.Text) {
 			continue
 		}
 		found = append(found, j)
@@ -161,6 +161,7 @@ func (f Filter) itemOf(j *Status) item {
 	p := place{state: urgency(j.State, j.Incident != nil), key: j.Key}
 	if f.Grouped {
 		p.tier = tierOf(p.state, j.OnlyWatched)
+		p.key = shownKey(labelOf(j.Job), j.Key)
 	}
 	return item{place: p, job: j}
 }

@@ -95,9 +95,9 @@ func (t *Trouble) StillSilent(list []*Status) int {
 func (t *Trouble) Headline(list []*Status) string {
 	switch t.Kind {
 	case FailingLine:
-		return fmt.Sprintf("%q %s on %d of %d machines", t.Name, t.verb(), len(t.Machines), t.Of)
+		return fmt.Sprintf("%s %s on %d of %d machines", t.Jobs[0].LineTitle(), t.verb(), len(t.Machines), t.Of)
 	case LateLine:
-		return fmt.Sprintf("%q is late on %d of %d machines", t.Name, len(t.Machines), t.Of)
+		return fmt.Sprintf("%s is late on %d of %d machines", t.Jobs[0].LineTitle(), len(t.Machines), t.Of)
 	case SilentMachine:
 		if t.StillSilent(list) == 0 {
 			return fmt.Sprintf("machine %s was silent: %s not succeeded since", t.Name, counted(len(t.Jobs), "job has", "jobs have"))
@@ -111,7 +111,7 @@ func (t *Trouble) Headline(list []*Status) string {
 		}
 		return fmt.Sprintf("%d of %d machines are silent: %s late", silent, t.Of, counted(len(t.Jobs), "job is", "jobs are"))
 	}
-	return fmt.Sprintf("job %q is %s", t.Jobs[0].Key, t.Jobs[0].Incident.State.Words())
+	return fmt.Sprintf("job %s is %s", Title(t.Jobs[0].Job), t.Jobs[0].Incident.State.Words())
 }
 
 // verb says what a FailingLine does.

@@ -1,6 +1,7 @@
 // How the Jobs page sums up a line that many machines watch.
 import { html, Name } from './ui.js';
 import { count } from './format.js';
+import { withFile } from './job-label.js';
 import { schedule, states, words } from './jobs.js';
 import { href } from './state.js';
 
@@ -13,7 +14,7 @@ export function machineCount(n) {
 export function LineParts({ of: line, example }) {
   const when = line.schedules_differ ? 'at different times' : schedule(example);
   const usual = [when, `on ${machineCount(line.machines)}`].filter(Boolean).join(', ');
-  if (line.parts.length === 0) return html`<div class="job-note">${usual}</div>`;
+  if (line.parts.length === 0) return html`<div class="job-note">${withFile(usual, example)}</div>`;
   const link = (/** @type {string} */ machine) =>
     html`${' '}<a href=${href('/jobs', { machine })}><${Name} of=${machine} whole /></a>`;
   const parts = line.parts.map(

@@ -64,8 +64,9 @@ function PastKeys({ of: { keys, matched } }) {
       {
         name: 'Key',
         kind: 'key',
-        cell: ({ key, job }) => html`<div class="who">
+        cell: ({ key, job, label }) => html`<div class="who">
           <${Key} of=${key} />${job && html`<a class="badge" href=${href('/job', { key })}>job</a>`}
+          ${label && html`<${Name} of=${label} />`}
         </div>`,
       },
       { name: 'Last holder', kind: 'name', from: 'tablet', cell: (k) => html`<${Who} of=${k.last ?? {}} brief />` },

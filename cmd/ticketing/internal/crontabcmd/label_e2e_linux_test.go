@@ -97,6 +97,12 @@ func TestAHundredLinesGetLabelsAndNoSecretIsSent(t *testing.T) {
 		t.Fatalf("got %d lines: %v", len(keys), wrapped)
 	}
 
+	dump := keys[slices.Index(want, "pg_dump db1.internal")]
+	shown := clitest.Run(t, declared.OperatorEnv(), "jobs", dump).Stdout
+	if !strings.Contains(shown, "pg_dump db1.internal, in crontab of root") || !strings.Contains(shown, "the last program in a pipe") {
+		t.Errorf("the job lacks its label, its file or its caveat:\n%s", shown)
+	}
+
 	for s, sent := range map[*clitest.Server]*clitest.SharedText{declared: declaration, started: reports} {
 		var got map[string]string
 		testenv.Await(t, "the labels of all lines", func() bool { // a result may be left to the sender

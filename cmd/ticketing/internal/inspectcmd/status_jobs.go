@@ -62,7 +62,7 @@ func printJobProblems(w io.Writer, o *api.Overview, zone *time.Location) {
 			fmt.Fprintf(w, "\n%s: %s\n", cli.Printable(item.Label), cause)
 		default:
 			title := cmp.Or(item.Headline, item.Label)
-			if item.Key != "" {
+			if item.Key != "" && item.Headline == "" {
 				title = fmt.Sprintf("job %q is %s", item.Key, item.Label)
 			}
 			fmt.Fprintf(w, "%s   %s: %s\n", heading, cli.Printable(title), cause)

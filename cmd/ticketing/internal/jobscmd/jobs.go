@@ -24,7 +24,7 @@ func newJobs(p *cli.Program) *cobra.Command {
 		Short: "Show whether jobs ran, where, and whether they succeeded",
 		Args:  cli.OptionalArg("KEY"),
 	}
-	cli.TextVar(cmd.Flags(), &match, "match", "TEXT", "only keys that contain TEXT")
+	cli.TextVar(cmd.Flags(), &match, "match", "TEXT", "only keys, labels or files that contain TEXT")
 	cli.TextVar(cmd.Flags(), &state, "state", "STATE", "only jobs in this state, such as failing")
 	cli.TextVar(cmd.Flags(), &machine, "machine", "NAME", "only this machine's jobs")
 	cmd.AddCommand(newJobsPause(p), newJobsResume(p), newJobsReset(p), newJobsForget(p))

@@ -66,7 +66,7 @@ func printJobRow(t io.Writer, e *jobs.Entry) {
 	for _, r := range j.Runs[max(0, len(j.Runs)-lock.MaxRuns):] {
 		strip.WriteString(runMark(&r))
 	}
-	runs, details := cmp.Or(strip.String(), "-"), cmp.Or(jobSummaryText(j), "-")
+	runs, details := cmp.Or(strip.String(), "-"), cmp.Or(labeled(j, jobSummaryText(j)), "-")
 	fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", cli.Printable(j.Key), entryStateText(e), success, host, took, runs, details)
 }
 
@@ -87,8 +87,24 @@ func printLineRow(t io.Writer, e *jobs.Entry) {
 	if line.Machines == 1 {
 		machines = "1 machine"
 	}
-	details := cmp.Or(strings.Join(parts, "; "), "only watched")
+	details := labeled(&e.Job, cmp.Or(strings.Join(parts, "; "), "only watched"))
 	fmt.Fprintf(t, "%s\t%s\t%s\t%s\t-\t-\t%s\n", cli.Printable(line.Name), entryStateText(e), success, machines, details)
+}
+
+// labeled puts the label of a job, if it has one, before its details.
+func labeled(j *jobs.Job, details string) string {
+	if j.Label == "" {
+		return details
+	}
+	return strings.TrimSuffix(labelText(j)+": "+details, ": ")
+}
+
+// labelText returns the label of a job with the file that declares it.
+func labelText(j *jobs.Job) string {
+	if j.File == "" {
+		return cli.Printable(j.Label)
+	}
+	return cli.Printable(j.Label + ", in " + j.File)
 }
 
 // entryStateText names a state, and an open incident that this state would hide.

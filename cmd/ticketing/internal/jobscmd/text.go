@@ -205,7 +205,11 @@ func jobDetailsText(j *jobs.Job, output string, zone *time.Location) string {
 	var b strings.Builder
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	state := jobStateWithReason(j)
-	fmt.Fprintf(t, "%s\t%s\nlast success\t%s\nlast failure\t%s\n", cli.Printable(j.Key), state, ended(j.LastSuccess), ended(j.LastFailure))
+	fmt.Fprintf(t, "%s\t%s\n", cli.Printable(j.Key), state)
+	if j.Label != "" {
+		fmt.Fprintf(t, "label\t%s\n", labelText(j))
+	}
+	fmt.Fprintf(t, "last success\t%s\nlast failure\t%s\n", ended(j.LastSuccess), ended(j.LastFailure))
 	printOpenIncident(t, j, at)
 	if j.Watched {
 		fmt.Fprintln(t, "only watched\tit holds no lock and always runs; to run it once among machines, see \"ticketing crontab wrap --help\"")

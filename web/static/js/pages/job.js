@@ -17,6 +17,7 @@ import {
   setting,
   until,
 } from '../jobs.js';
+import { JobName, LabeledKey, withFile } from '../job-label.js';
 import { useKeys } from '../keyboard.js';
 import { Machines, SilenceNote } from '../machines.js';
 import { Output } from '../output.js';
@@ -38,9 +39,11 @@ export function JobPage({ note }) {
   useKeys({ Escape: () => back('/jobs') });
 
   const { data, reload } = polled;
-  const head = html`<span class="name"><${Key} of=${key} whole link=${false} /></span>`;
+  const head = html`<span class="name"><${JobName} label=${data?.label} name=${key} whole /></span>`;
+  const when = (data && withFile(schedule(data), data)) || 'A job and its recent runs';
+  const question = html`<${LabeledKey} label=${data?.label} name=${key} />${when}`;
   const [oldest, ...others] = data ? targetsOf(data) : [];
-  return html`<${Title} title=${keyText(key)} head=${head} question=${(data && schedule(data)) || 'A job and its recent runs'}>
+  return html`<${Title} title=${keyText(data?.label ?? key)} head=${head} question=${question}>
       ${!data?.watched && html`<a class="button" href=${href('/key', { key })}>Show its lock</a>`}
       <${StopButton} of=${oldest} others=${others} onDone=${reload} />
       ${data && html`<${PauseButton} of=${data} onDone=${reload} />`}

@@ -6,6 +6,7 @@ import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { table } from '../parts/table.js';
 import { Explain } from '../explain.js';
 import { JobState, states, words, at, ago, currentRuns, reason, schedule, until } from '../jobs.js';
+import { JobName, LabeledKey, withFile } from '../job-label.js';
 import { LineParts, StateBar, machineCount } from '../lines.js';
 import { MachineActions } from '../machine-actions.js';
 import { silence } from '../machines.js';
@@ -143,8 +144,9 @@ function summary(entry) {
   const run = j.last_run;
   const host = run && toMachine(entry, run.host ?? '', keyText(run.host ?? ''));
   const lastRun = run && html`${at(j, run.start)} on ${host}, ${duration(run.duration_ms)}`;
-  return html`<a href=${href('/job', { key: j.key })}><${Key} of=${j.key} link=${false} /></a>
-    <div class="job-note">${schedule(j)}</div>
+  return html`<a href=${href('/job', { key: j.key })}><${JobName} label=${j.label} name=${j.key} /></a>
+    <${LabeledKey} label=${j.label} name=${j.key} />
+    <div class="job-note">${withFile(schedule(j), j)}</div>
     <div class="job-note job-reason">${reason(j)}</div>
     <div class="job-note job-silence">${silence(j)}</div>
     <div class="narrow early">${lastRun}<${RunStrip} of=${j} /></div>`;
@@ -152,7 +154,9 @@ function summary(entry) {
 
 /** @param {Api.Job} example @param {Api.JobLine} line @param {{q: string, state: string}} filter */
 function lineSummary(example, line, filter) {
-  return html`<a href=${href('/jobs', { line: line.name, ...filter })}><${Key} of=${line.name} link=${false} /></a>
+  const name = html`<${JobName} label=${example.label} name=${line.name} />`;
+  return html`<a href=${href('/jobs', { line: line.name, ...filter })}>${name}</a>
+    <${LabeledKey} label=${example.label} name=${line.name} />
     <${LineParts} of=${line} example=${example} />
     <div class="narrow early"><${StateBar} of=${line} /></div>`;
 }

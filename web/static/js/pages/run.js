@@ -1,7 +1,8 @@
 // The page of one run: how it ended and why. Notifications link to it.
-import { html, Badge, Key, Name, Title } from '../ui.js';
+import { html, Badge, Name, Title } from '../ui.js';
 import { duration, keyText } from '../format.js';
 import { ExplainState, JobState, OnlyWatched, headline, setting, words } from '../jobs.js';
+import { JobName } from '../job-label.js';
 import { useKeys } from '../keyboard.js';
 import { Output } from '../output.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
@@ -34,7 +35,7 @@ export function RunPage() {
     record.reload();
   };
   const parent = href(details.data?.job === false ? '/key' : '/job', { key });
-  const head = html`<a class="name" href=${parent}><${Key} of=${key} whole link=${false} /></a>`;
+  const head = html`<a class="name" href=${parent}><${JobName} label=${job?.label} name=${key} whole /></a>`;
   const subtitle = details.data ? html`The run of <${Time} at=${details.data.run.start} />` : 'A run';
   return html`<${Title} title=${`Run of ${keyText(key)}`} head=${head} question=${subtitle}>
       <${StopButton} of=${target} onDone=${reload} />

@@ -1,7 +1,6 @@
 package webhook
 
 import (
-	"cmp"
 	"fmt"
 	"net/url"
 	"slices"
@@ -63,7 +62,7 @@ func digestOf(t *jobs.Trouble) string {
 
 func linesOf(t *jobs.Trouble) (lines []string) {
 	for _, s := range t.Jobs {
-		lines = append(lines, cmp.Or(s.Line, s.Key))
+		lines = append(lines, s.ShortName())
 	}
 	slices.Sort(lines)
 	return lines

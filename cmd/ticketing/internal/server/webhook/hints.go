@@ -61,7 +61,7 @@ func (f *finder) ofCutShort(j *jobView) {
 	}
 
 	run := jobs.RunOf(last, now)
-	text := fmt.Sprintf("job %q was cut short: its command succeeded, but left child processes that were stopped%s", j.Key, whereAndWhen(run))
+	text := fmt.Sprintf("job %s was cut short: its command succeeded, but left child processes that were stopped%s", j.title(), whereAndWhen(run))
 	text += "\nIf they do a part of the work, add --wait-children to the job's flags."
 	f.hint(j, event{Kind: kindCutShort, Text: text, Page: pageOf(j.Key, run)})
 	f.Hints[about] = unix(now)
@@ -87,7 +87,7 @@ func (f *finder) ofAbsentMachines(j *jobView, r *reported) {
 	if hosts == nil {
 		return
 	}
-	text := fmt.Sprintf("job %q is no longer asked for by every machine that declares it; missing: %s", j.Key, listed(hosts))
+	text := fmt.Sprintf("job %s is no longer asked for by every machine that declares it; missing: %s", j.title(), listed(hosts))
 	text += "\nOther machines still ask, but fewer can take over. Check cron there, because other jobs may be affected too."
 	f.hint(j, event{Kind: kindAbsent, Text: text, Page: pageOf(j.Key, nil)})
 }

@@ -35,6 +35,8 @@ func kindOf(state jobs.State, j *jobView, known bool) string {
 	return kindFailed
 }
 
+func (j *jobView) title() string { return jobs.Title(j.Job) }
+
 // entry returns the failure or the missed period that an event describes.
 func (j *jobView) entry() lock.Run { return cmp.Or(j.Verdict.Last, j.Setback) }
 
@@ -47,7 +49,7 @@ func incidentEvent(kind string, j *jobView, now time.Time) event {
 		return jobEvent(kind, j, now)
 	}
 	state := j.Incident.State
-	text := fmt.Sprintf("job %q was %s, and its incident is still open; now: %s", j.Key, state.Words(), j.describe(now).Text)
+	text := fmt.Sprintf("job %s was %s, and its incident is still open; now: %s", j.title(), state.Words(), j.describe(now).Text)
 	return event{Kind: kind, State: string(state), Text: text, Prefix: j.prefix, Page: pageOf(j.Key, nil)}
 }
 
@@ -80,7 +82,7 @@ func jobEvent(kind string, record *jobView, now time.Time) event {
 	if needsAdvice && problem != "" && j.Advice != "" {
 		text += "\n" + j.Advice
 	}
-	e.Text, e.Page = fmt.Sprintf("job %q%s", j.Key, text), pageOf(j.Key, linked)
+	e.Text, e.Page = fmt.Sprintf("job %s%s", record.title(), text), pageOf(j.Key, linked)
 	return e
 }
 
@@ -166,12 +168,12 @@ func closingText(kind string, j *jobs.Job) string {
 }
 
 func pauseEndedEvent(j *jobView, skipped string) event {
-	text := fmt.Sprintf("job %q is no longer paused: %s", j.Key, skipped)
+	text := fmt.Sprintf("job %s is no longer paused: %s", j.title(), skipped)
 	return event{Kind: kindMissed, State: string(j.State), Text: text, Prefix: j.prefix, Page: pageOf(j.Key, nil)}
 }
 
 func unaskedEvent(j *jobView, now time.Time) event {
-	text := fmt.Sprintf("job %q was late: %s", j.Key, jobs.UnaskedReason(j.Status, now, j.causes))
+	text := fmt.Sprintf("job %s was late: %s", j.title(), jobs.UnaskedReason(j.Status, now, j.causes))
 	return event{Kind: kindOverdue, State: string(j.State), Text: text, Prefix: j.prefix, Page: pageOf(j.Key, nil)}
 }
 

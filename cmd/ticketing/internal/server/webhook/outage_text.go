@@ -45,13 +45,13 @@ func (l loss) text() string {
 	case l.job == nil:
 		return fmt.Sprintf("lock %q: lost by %s", l.Key, l.Client)
 	case l.Watched:
-		return fmt.Sprintf("job %q: the result of the watched run on %s is unknown", l.Key, lock.Holder{Name: l.Client}.Host())
+		return fmt.Sprintf("job %s: the result of the watched run on %s is unknown", l.job.title(), lock.Holder{Name: l.Client}.Host())
 	}
 	end := "lost its lock"
 	if run, _ := l.job.EndedRun(l.Token); run.Ending == lock.Failed {
 		end = "had an error of its own, or lost its lock"
 	}
-	text := fmt.Sprintf("job %q: the run on %s %s", l.Key, lock.Holder{Name: l.Client}.Host(), end)
+	text := fmt.Sprintf("job %s: the run on %s %s", l.job.title(), lock.Holder{Name: l.Client}.Host(), end)
 	switch {
 	case l.job.LastSuccess.Token > l.Token:
 		text += "; a later run has succeeded"
