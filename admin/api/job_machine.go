@@ -50,7 +50,7 @@ func (a *API) forgetMachine(ctx context.Context, body *action) error {
 	case errors.Is(err, service.ErrNoMachine):
 		return notOwnJob(body)
 	case errors.Is(err, service.ErrFleetLevel):
-		return jobRejection(err.Error(), "Until then, forget each job by its key.")
+		return jobRejection(err.Error(), "Until then, forget its watched jobs by their keys.")
 	}
 	return jobProblem(body.Key, err)
 }

@@ -85,8 +85,7 @@ func (t *table) job(key string) (j *lock.Job) {
 func (s *Service) jobToChange(key string) (j *lock.Job, level uint32, now time.Duration) {
 	s.lock(nil)
 	defer s.unlock()
-	s.table.read(func(m *lock.Machine) { j, level = m.Job(key), m.Level() })
-	return j, level, s.clock.wall()
+	return s.table.job(key), s.table.summary.Level, s.clock.wall()
 }
 
 // ResetJob lets a job run again in its period, and in another zone. It ends a conflict, and from lock.ScheduleLevel
