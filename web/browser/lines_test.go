@@ -55,6 +55,12 @@ func fleetJobs(t *testing.T) *lock.Machine {
 func TestAFleetFitsOnOnePageAndAMachineIsPausedAndForgotten(t *testing.T) {
 	s, tokens := startSingle(t, "--data-dir", t.TempDir())
 	restoreTable(t, s, tokens["admin"], fleetJobs(t))
+	out, err := manage(t, s, tokens["viewer"], "jobs").Output()
+	lines := strings.Split(string(out), "\n")
+	if err != nil || len(lines) > 30 || !strings.HasPrefix(lines[1], "payroll") {
+		t.Errorf("jobs: got %v and %.2000s", err, out)
+	}
+
 	w, axe := openTab(t), loadAxe(t)
 	w.signIn(s, tokens["admin"])
 	rows := func(n int, pattern string) {

@@ -6,7 +6,7 @@ import { ActionDialog } from './dialog.js';
 import { count, keyText } from './format.js';
 import { useApi } from './parts/data.js';
 import { defaultPause, PauseField } from './stop.js';
-import { mayOperate, mineParameter } from './team.js';
+import { mayOperate } from './team.js';
 
 /** The largest page of jobs. */
 const pageRows = '500';
@@ -34,7 +34,7 @@ function jobs(n) {
 
 /** @param {string} machine */
 function queryOf(machine) {
-  return { machine, group: 'line', sort: 'key', limit: pageRows, ...mineParameter() };
+  return { machine, group: 'line', sort: 'key', limit: pageRows };
 }
 
 /** Returns the jobs of a list that the user's action changes. @param {Api.Jobs | null} list @param {Verb} verb */

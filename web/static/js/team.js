@@ -53,7 +53,7 @@ function choose(all) {
 }
 
 /** The parameters of a search or a link that name keys. Such a page is never filtered, so it finds other teams' keys too. */
-const keyParams = ['q', 'key', 'prefix'];
+const keyParams = ['q', 'key', 'prefix', 'machine', 'line'];
 
 function namesKeys() {
   const { query } = currentPage();
