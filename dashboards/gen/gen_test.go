@@ -182,7 +182,7 @@ func TestPanelsHaveDescriptionUnitAndThresholds(t *testing.T) {
 // follower, the dashboard would show no leader and no majority.
 var clusterMetrics = []string{
 	"ALERTS", "ticketing_raft_serving", "ticketing_raft_healthy_voters", "ticketing_raft_voters", "ticketing_raft_quorum", "ticketing_raft_peer_lag_entries",
-	"ticketing_jobs", "ticketing_deadlocks", "ticketing_namespace_jobs",
+	"ticketing_jobs", "ticketing_deadlocks", "ticketing_namespace_jobs", "ticketing_job_incidents",
 	"ticketing_job_last_success_timestamp_seconds", "ticketing_job_last_success_duration_seconds",
 }
 

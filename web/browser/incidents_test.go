@@ -86,6 +86,8 @@ func TestOverviewNamesThreeCausesAmong500Machines(t *testing.T) {
 		save(t, filepath.Join(artefacts, "fleet-overview-"+th.name+".png"), w.screenshot())
 	}
 
+	w.actOn("web-317 is silent", "Show the machine")
+	w.await(`document.querySelectorAll('[data-job$="@web-317"]').length === 20`)
 	w.to("/job?key=sync-config@web-001")
 	w.await("/An incident is open.*490 of 500/s.test(document.querySelector('.incident-note')?.innerText)")
 	w.inspect("fleet-job", "")

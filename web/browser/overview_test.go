@@ -62,6 +62,7 @@ func TestOverviewNamesWhatIsWrong(t *testing.T) {
 	for _, text := range []string{deadlock, failed, hangs, waits} {
 		w.await(concern(text))
 	}
+	w.await(concern(hangs) + "?.querySelector('.headline')") // an incident that opens later would move the items
 	kinds := eval[[]string](w, "[...document.querySelectorAll('.concerns > li')].map((item) => item.dataset.kind)")
 	if got := strings.Join(kinds, " "); got != "deadlock job job queue" {
 		t.Errorf("got the items %s", got)
