@@ -89,6 +89,11 @@ func TestAPagerGetsEveryOneOfManyProblemsAtItsPace(t *testing.T) {
 		if w.during(10 * time.Second); len(w.requests) != 9 {
 			w.t.Errorf("PagerDuty got %d events in 10 s", len(w.requests))
 		}
+		// In fake time, a second encoding within one step would add a microsecond.
+		version := w.nodes["a"].currentSenders()["pager"].published.Load().version
+		if version != time.Now().UnixMicro() {
+			w.t.Errorf("the ledger has the version %d at %d", version, time.Now().UnixMicro())
+		}
 	})
 	inWorld(t, []config.Target{receiver("alerts", config.FormatAlertmanager)}, func(w *world) {
 		fail(w, many)
