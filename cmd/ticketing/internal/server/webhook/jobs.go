@@ -157,7 +157,8 @@ func (f *finder) openProblem(t topic, j *jobView) *problem {
 func (f *finder) mayReturn(p *problem, j *jobView) bool {
 	hasSucceeded := j.LastSuccess.End > unix(p.Last.Time)
 	owesResult := j.InProgress() && jobs.OldestRun(j.Job).PeriodEnd != 0 && j.State != jobs.Paused && !hasSucceeded
-	if j.Incident != nil || !j.isUnsettled() && !owesResult {
+	mayGetIncident := j.Incident == nil && (j.isUnsettled() || owesResult)
+	if !mayGetIncident {
 		return false
 	}
 	past := f.view.past(j.Key).Incidents
@@ -194,12 +195,15 @@ func (f *finder) openOrUpdate(s subject, state jobs.State, j *jobView, r *report
 	groupReminds := !f.pages && j.isGrouped()
 	needsReminder := hasNewSetback && !groupReminds
 	awaitsResult := isDelivered && !j.Verdict.MustAct()
-	if known && !needsReminder || awaitsResult {
+	isOldNews := known && !needsReminder
+	if isOldNews || awaitsResult {
 		return
 	}
+
+	isChatsFirst := open == nil && !f.pages && !j.isGrouped() // a job that flaps must not flood it
 	pause := jobPause
 	switch {
-	case !isDelivered && (f.pages || open != nil || j.isGrouped()):
+	case !isDelivered && !isChatsFirst:
 		pause = 0
 	case wasLate(open) && state == jobs.Failing: // the result of a late run is news
 		pause = 0

@@ -17,9 +17,10 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/jobs/board"
+	"github.com/ticketing-io/ticketing/telemetry/metrics"
 )
 
-// This month has the watched jobs of many machines, on a real table, board and finders. It moves in steps of a minute.
+// This month has the watched jobs of many machines, on a real table, board, metrics and finders. It moves in steps of a minute.
 // Its checks are in month_fleet_truth_test.go.
 
 const (
@@ -49,6 +50,7 @@ type fleetMonth struct {
 	random   *rand.Rand
 	table    *lock.Machine
 	board    *board.Board
+	metrics  *metrics.Metrics
 	leader   jobs.Leader
 	view     view
 	journals map[string]*journal // by format
@@ -77,6 +79,10 @@ func newFleetMonth(seed uint64) *fleetMonth {
 	m.board = board.New(board.Source{
 		Leader: func() jobs.Leader { return m.leader }, Changes: m.table.JobsSince, Prefixes: func() []string { return fleetPrefixes },
 	})
+	m.metrics = metrics.New(metrics.Config{})
+	m.metrics.Watch(metrics.Sources{Jobs: func() metrics.Jobs {
+		return metrics.Jobs{Known: true, Prefixes: fleetPrefixes, MaxKeys: len(m.jobs), Evaluated: m.board.Look()}
+	}})
 	m.view = view{Settings: &Settings{Prefixes: fleetPrefixes}, leads: true, causes: new(history.Store).Causes(), past: m.board.Past}
 	for _, format := range []string{config.FormatPagerDuty, config.FormatAlertmanager, config.FormatSlack} {
 		m.journals[format] = &journal{}
@@ -221,7 +227,7 @@ func (m *fleetMonth) runOf(j *fleetJob) *fleetTick {
 func (m *fleetMonth) look() {
 	earlier := m.view.jobs
 	m.view.now, m.view.jobs = time.Now(), m.board.Look()
-	isNews := !slices.Equal(earlier, m.view.jobs)
+	hasEvents := false
 	for _, format := range slices.Sorted(maps.Keys(m.journals)) {
 		j := m.journals[format]
 		for more := true; more; { // as in the seconds of this step
@@ -231,19 +237,42 @@ func (m *fleetMonth) look() {
 				m.receive(format, &e)
 			}
 			more = len(j.Outbox.Waiting) > 0
-			isNews = isNews || more
+			hasEvents = hasEvents || more
 			if more {
 				j.Outbox, j.rounds.groupsAt = outbox{}, 0
 			}
 		}
 	}
-	if isNews {
+	if hasEvents || !slices.Equal(earlier, m.view.jobs) {
 		m.checkAgreement(m.view.jobs)
+	}
+	if hasEvents {
+		m.checkMetrics(m.scrape())
 	}
 	m.checkJobs()
 	if m.now%time.Hour == 10*time.Minute {
 		m.checkGroups()
 	}
+}
+
+// scrape returns the keys of the jobs that have an incident in the metrics, sorted.
+func (m *fleetMonth) scrape() (keys []string) {
+	families, err := m.metrics.Gather()
+	if err != nil {
+		m.faultf("scrape: %v", err)
+	}
+	for _, family := range families {
+		for _, series := range family.GetMetric() {
+			isOpen := family.GetName() == "ticketing_job_incidents" && series.GetGauge().GetValue() > 0
+			for _, label := range series.GetLabel() {
+				if isOpen && label.GetName() == "key" {
+					keys = append(keys, label.GetValue())
+				}
+			}
+		}
+	}
+	slices.Sort(keys)
+	return keys
 }
 
 func (j *fleetJob) String() string {

@@ -111,7 +111,7 @@ func (t *fleetTruth) receive(format string, e *event) {
 	}
 }
 
-// checkAgreement checks that the pagers have what the console and the metrics read.
+// checkAgreement checks that the pagers have what the console reads.
 func (t *fleetTruth) checkAgreement(list []*jobs.Status) {
 	var groups []string
 	groupOf := map[string]string{}
@@ -135,6 +135,13 @@ func (t *fleetTruth) checkAgreement(list []*jobs.Status) {
 	}
 	if !slices.Equal(slices.Sorted(maps.Keys(groupOf)), alerted) {
 		t.faultf("the console has %v, and Alertmanager %q", groupOf, alerted)
+	}
+}
+
+func (t *fleetTruth) checkMetrics(keys []string) {
+	alerted := slices.Sorted(maps.Keys(t.alerts))
+	if !slices.Equal(keys, alerted) {
+		t.faultf("the metrics have %q, and Alertmanager %q", keys, alerted)
 	}
 }
 
