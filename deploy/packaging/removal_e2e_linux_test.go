@@ -42,7 +42,7 @@ func TestNoTickIsLostFromInstallationToRemoval(t *testing.T) {
 	m.enter("apt install ./*.deb", "systemctl enable --now ticketing")
 	step("wrap --install")
 	awaitTick(true)
-	m.await("[ $(ticketing jobs | grep -c succeeded) = 2 ]")
+	m.await("[ $(ticketing jobs | grep -c '@.*succeeded') = 2 ]")
 
 	t.Log(step("unwrap"))
 	restored := m.enter(crontabs)
