@@ -10,7 +10,7 @@ FUZZTIME ?= 10s
 # The file that build writes.
 BIN ?= bin/ticketing
 
-.PHONY: help run cluster build dist dist-test appliance appliance-test test test-all race sim evidence fuzz lint bench bench-cluster
+.PHONY: help run cluster build dist dist-test crons-test appliance appliance-test test test-all race sim evidence fuzz lint bench bench-cluster
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -35,6 +35,9 @@ dist-test: dist build/debian.tar ## install the release on test machines, as roo
 build/debian.tar:
 	mkdir -p build
 	mmdebstrap --variant=essential --include=systemd,procps,rpm,cron,tzdata,apt,sudo '' $@ - < /etc/apt/sources.list.d/debian.sources
+
+crons-test: ## test wrapped lines under cronie, supercronic and Ansible, as root; CRONIE=FILE names cronie's crond
+	CI=1 go test -tags e2e,crons -count=1 -run '^TestOthers' ./cmd/ticketing/internal/crontabcmd
 
 appliance: ## build the appliance's disk image in build/appliance, as root on Debian; SIGNING_KEY=FILE signs updates
 	SIGNING_KEY=$(SIGNING_KEY) deploy/appliance/build.sh build/appliance

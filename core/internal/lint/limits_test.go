@@ -139,10 +139,13 @@ var limitRows = map[string]string{
 
 	"the time in which apply lists the clients that a change shuts out; those that it prints for each cause": "deploycmd.clientsTimeout, deploycmd.maxShownClients",
 
-	"a crontab":                     "crontab.MaxSize, crontab.MaxLines",
-	"a command in a crontab":        "crontab.MaxCommand",
-	"wrap --prefix":                 "crontab.MaxPrefix",
-	"a call of the program crontab": "installed.programTime",
+	"a call of the program crontab":                        "installed.programTime",
+	"a crontab":                                            "crontab.MaxSize, crontab.MaxLines",
+	"a command in a crontab":                               "crontab.MaxCommand",
+	"what is read of a crontab's variable":                 "crontab.maxValue",
+	"directories of PATH that check searches":              "crontab.maxDirectories",
+	"nested groups and shells whose exit code is examined": "crontab.maxNesting",
+	"wrap --prefix":                                        "crontab.MaxPrefix",
 
 	"former admins whose certificates a bundle has withdrawn": "revision.MaxWithdrawn",
 

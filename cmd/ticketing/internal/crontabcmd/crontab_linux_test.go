@@ -539,6 +539,7 @@ func TestTheGuideShowsWhatWrapPrints(t *testing.T) {
 func FuzzWrap(f *testing.F) {
 	f.Add("A=b\n0 2 * * * cd /a && b 'c' \\% # d%e\n@daily a &\n@hourly a &\n", "2")
 	f.Add("@daily ticketing run k/web1 --watch-only --schedule @daily -- sh -c 'a'%b\n* * *\n", "k")
+	f.Add("#Ansible: a\n@daily [ a ] && { flock -n f sh -c 'b | grep -v c'; d &>e; } || (f & wait) | head\n", "")
 	f.Fuzz(func(t *testing.T, text, lock string) {
 		file, err := crontab.Parse(text, crontab.Source{User: "root"}, crontabMachine())
 		if err != nil {

@@ -70,6 +70,7 @@ func TestACorrectedLineExitsWithTheCodeOfItsWork(t *testing.T) {
 		{"flock free -c 'job | cat'", jobs.CaveatPipe, "job"},
 		{"job 2>&1 | grep -v 'all done' >>log", jobs.CaveatFilter, "job"},
 		{"job | grep -v 'all done' | cat", jobs.CaveatPipe, "job"},
+		{"job | grep -v 'all done' || true", jobs.CaveatFallback, "job"},
 		{"job; other;", jobs.CaveatSequence, "job other"},
 		{"{ job; echo end; } >log && other", jobs.CaveatSequence, "job"},
 		{"job; exit 0", jobs.CaveatSequence, "job"},
@@ -124,7 +125,7 @@ func TestALineWhoseExitCodeIsRightGetsNoNote(t *testing.T) {
 		"if [ -x job ]; then job; fi", "job && test -s out", "curl url | grep -q OK", "ping -c1 host || ifup eth0", "flock file job -n",
 		"flock -n -E 0 file job", "set -e; a; b", "job; rc=$?; rm file; exit $rc", "bash -o pipefail -c 'a | b'", "a || exit; b",
 		"SHELL=/bin/bash\n@daily set -o pipefail; a | b &>log", "RUN k --success-codes 1 -- flock -n file job", "RUN k -- job | logger",
-		"case a in a) job;; esac", "ssh host -c 'a | b'",
+		"case a in a) job;; esac", "ssh host -c 'a | b'", "yes | job", "job >log; grep -q OK log", "job && exit 0; exit 1",
 	} {
 		if !strings.Contains(command, "@daily") {
 			command = "@daily " + command

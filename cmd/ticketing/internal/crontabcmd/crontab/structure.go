@@ -135,11 +135,12 @@ func (c command) isCondition() bool {
 	switch {
 	case name == "":
 		return false
-	case c.words[0].raw == "!" || strings.HasPrefix(c.words[0].raw, "(("):
+	case c.hasLeadingNot() || strings.HasPrefix(c.words[0].raw, "(("):
 		return true
 	case c.isGrep():
-		discards := slices.ContainsFunc(c.outputs, func(w word) bool { return w.text == "/dev/null" }) && !c.hasSwitch("v")
-		return discards || c.hasSwitch("q") || c.hasWord("--quiet") || c.then == "&&" || c.then == "||"
+		discards := slices.ContainsFunc(c.outputs, func(w word) bool { return w.text == "/dev/null" })
+		isAsked := discards || c.then == "&&" || c.then == "||"
+		return c.hasSwitch("q") || c.hasWord("--quiet") || isAsked && !c.hasSwitch("v")
 	case name == "flock": // of a descriptor, without a command
 		return digits.MatchString(c.words[len(c.words)-1].raw) && !c.hasWord("-c")
 	}
@@ -149,7 +150,8 @@ func (c command) isCondition() bool {
 // isWork reports whether the command does more than prepare or ask. A program in a variable counts too.
 func (c command) isWork() bool {
 	isUnnamed := c.name() == "" && len(c.programs()) > 0
-	return !c.isCondition() && (isUnnamed || !isPreparation(c.name()))
+	isEndless := c.name() == "yes" // it always ends with SIGPIPE
+	return !c.isCondition() && !isEndless && (isUnnamed || !isPreparation(c.name()))
 }
 
 func (s stage) isWork() bool { return slices.ContainsFunc(s.commands, command.isWork) }
