@@ -164,6 +164,8 @@ func (f *wrapFlags) wrapFile(p *cli.Program, cmd *cobra.Command, file *crontab.F
 		return nil, nil, err
 	}
 
+	options.Passed = passed
+
 	var serverNotes, wrapNotes, flagNotes []crontab.Finding
 	if f.install && isSet(&f.client) { // it declares all lines on that server
 		file, serverNotes, err = file.PassServer(options)

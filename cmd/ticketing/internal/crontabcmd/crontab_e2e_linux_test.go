@@ -164,7 +164,7 @@ func TestWrappedLinesMeanTheSameToDebiansCron(t *testing.T) {
 
 	wrapped := h.crontab("", "wrap", file, "--addr", s.Addr)
 	wrappedOfUser := h.crontab(ofUser, "wrap", "--user", "daemon", "--addr", s.Addr, "--lock", "7")
-	dependOnCron := strings.Count(wrapped.Stderr, "BusyBox and supercronic don't") + strings.Count(wrapped.Stderr, "BusyBox ends")
+	dependOnCron := strings.Count(wrapped.Stderr, ", but BusyBox and") + strings.Count(wrapped.Stderr, ", but other crons")
 	if strings.Count(wrapped.Stdout, " --watch-only --schedule ") != len(lines)-dependOnCron || wrappedOfUser.Code != exitcode.OK {
 		t.Fatalf("not all lines are wrapped: %v\n%v", wrapped, wrappedOfUser)
 	}

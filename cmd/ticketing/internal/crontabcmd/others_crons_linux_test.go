@@ -46,7 +46,10 @@ func supercronic(h *cronHome, file string) {
 
 func TestOthersCronieKeepsTheMeaning(t *testing.T) { compareMeanings(t, cronie, "$(date +%F)") }
 
-func TestOthersSupercronicKeepsTheMeaning(t *testing.T) { compareMeanings(t, supercronic, "%it's") }
+func TestOthersSupercronicKeepsTheMeaning(t *testing.T) {
+	// Without SHELL, the lines for bash can't be read.
+	compareMeanings(t, supercronic, "%it's", "SHELL=/", "$'a", "<<<", "list=(", "|&")
+}
 
 func TestOthersCronieRunsItsOwnForms(t *testing.T) {
 	h, s := newCronHome(t), clitest.StartServer(t, "--data-dir", t.TempDir())

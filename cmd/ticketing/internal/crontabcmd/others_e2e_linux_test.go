@@ -124,5 +124,5 @@ func compareMeanings(t *testing.T, cron otherCron, unreadable ...string) {
 }
 
 func TestWrappedLinesMeanTheSameToBusyBox(t *testing.T) {
-	compareMeanings(t, busyBox, "%it's", "${UNSET:-a #b}", "'#c'")
+	compareMeanings(t, busyBox, "%it's", "${UNSET:-a #b}", "'#c'", `trailing\`)
 }

@@ -3,7 +3,9 @@ package crontabcmd
 import (
 	"fmt"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/crontabcmd/crontab"
 )
@@ -55,6 +57,7 @@ func TestALineWhoseMeaningDependsOnTheCronIsLeftAlone(t *testing.T) {
 		"@daily tar cf $(date +%F) 'a'\n": "but BusyBox and supercronic don't",
 		"@daily cd / && sed s/%/x/ a\n":   "but BusyBox and supercronic don't",
 		"@daily curl a#b >log\n":          "BusyBox ends the command at the #",
+		"@daily cd / && a \\\n":           "BusyBox continues the line",
 		"0 0 2 * * 1-5 a\n":               "sixth time field",
 	} {
 		got, notes, _ := wrappedText(t, crontabMachine(), text, crontab.Options{})
@@ -85,6 +88,16 @@ func TestWrapFollowsTheRulesOfTheMachinesCron(t *testing.T) {
 		if !strings.Contains(got, c.want) || !strings.Contains(findings, c.note) || c.note == "" && findings != "" {
 			t.Errorf("%+v: got\n%s%s", c, got, findings)
 		}
+	}
+}
+
+func TestAPassedFlagReachesTemplatesAndOutranksTheRandomDelay(t *testing.T) {
+	m := crontabMachine()
+	m.Cron = crontab.Cronie
+	o := crontab.Options{LeaveManaged: true, Passed: []crontab.Flag{{Name: "--late-after", Value: "2h"}}}
+	got, notes, _ := wrappedText(t, m, "RANDOM_DELAY=30\n@daily a\n#Ansible: b\n@daily b\n", o)
+	if !strings.Contains(got, "@daily --late-after 2h -- a") || !strings.Contains(notes, "@daily --late-after 2h -- b") {
+		t.Errorf("got %s%s", got, notes)
 	}
 }
 
@@ -130,7 +143,16 @@ func TestARenamedMachineLearnsHowToForgetItsOldName(t *testing.T) {
 	}
 }
 
-// BenchmarkHugeCrontabs wraps, checks and declares crontabs of an eighth of the limits, and at the limits. Their MB/s should agree.
+func processorTime(b *testing.B) time.Duration {
+	var usage syscall.Rusage
+	err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage)
+	if err != nil {
+		b.Fatal(err)
+	}
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+}
+
+// BenchmarkHugeCrontabs wraps, checks and declares crontabs of an eighth of the limits, and at the limits. Their cpu-ns/B should agree.
 func BenchmarkHugeCrontabs(b *testing.B) {
 	lines := func(n int, format string) string {
 		var text strings.Builder
@@ -157,6 +179,7 @@ func BenchmarkHugeCrontabs(b *testing.B) {
 			text := shape(n)
 			b.Run(fmt.Sprint(name, "/", n), func(b *testing.B) {
 				b.SetBytes(int64(len(text)))
+				before := processorTime(b)
 				for b.Loop() {
 					file, err := crontab.Parse(text, crontab.Source{User: "root"}, dashMachine())
 					if err == nil {
@@ -168,6 +191,7 @@ func BenchmarkHugeCrontabs(b *testing.B) {
 					file.Check(crontab.CheckOptions{})
 					_, _ = file.Declared() // some shapes have too many times for one job
 				}
+				b.ReportMetric(float64(processorTime(b)-before)/float64(b.N*len(text)), "cpu-ns/B")
 			})
 		}
 	}

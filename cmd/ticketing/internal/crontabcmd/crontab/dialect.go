@@ -17,8 +17,8 @@ type Cron int
 const (
 	Debian      Cron = iota
 	Cronie           // follows CRON_TZ and RANDOM_DELAY, and reads -n, empty variables and more names in cron.d
-	BusyBox          // gives % no meaning, ends a line at any #, and knows only busyBoxVariables
-	Supercronic      // gives % no meaning, sets no SHELL, reads up to seven time fields, and follows the last CRON_TZ
+	BusyBox          // gives % no meaning, ends a line at any #, continues one after a backslash, and knows only busyBoxVariables
+	Supercronic      // gives % no meaning, sets no SHELL, reads up to seven time fields, follows CRON_TZ, and gives all jobs the last values
 )
 
 func (c Cron) endsAtPercent() bool { return c == Debian || c == Cronie }
@@ -77,6 +77,8 @@ func (l *line) dependsOnCron() *Finding {
 		return finding
 	case needsQuotes && hasHash && !lex(beforeHash, j.env).isOpen:
 		return l.finding("BusyBox ends the command at the #, but other crons don't", "Put the word into quotes, or move the command into a script.")
+	case strings.HasSuffix(j.command, `\`):
+		return l.finding("BusyBox continues the line after the backslash, but other crons don't", "Write the command on one line.")
 	case furtherTimeField.MatchString(first):
 		return l.finding("the command starts like a sixth time field, which only supercronic reads", "Use five time fields, or a path for the program.")
 	}

@@ -57,6 +57,9 @@ func (e *environment) ofCrontab(name string) (value string, ok bool) {
 	}
 	all := e.ofFile[name]
 	above, _ := slices.BinarySearchFunc(all, e.line, func(v *variable, line int) int { return cmp.Compare(v.line, line) })
+	if e.machine.Cron == Supercronic {
+		above = len(all)
+	}
 	if above == 0 {
 		return "", false
 	}
@@ -133,12 +136,9 @@ func (e *environment) readsBashEnv() bool { return e.shell() == "bash" && e.get(
 // cronZone returns the name of the zone in which cron reads the job's times.
 func (e *environment) cronZone() string {
 	chosen, _ := e.ofCrontab("CRON_TZ")
-	all := e.ofFile["CRON_TZ"]
-	switch {
-	case e.machine.Cron == Cronie && chosen != "":
+	isFollowed := e.machine.Cron == Cronie || e.machine.Cron == Supercronic
+	if isFollowed && chosen != "" {
 		return chosen
-	case e.machine.Cron == Supercronic && len(all) > 0:
-		return all[len(all)-1].value
 	}
 	return e.machine.Zone
 }

@@ -19,6 +19,8 @@ type Options struct {
 	ServerIsDefault bool
 	// NoServer says why there are no such flags. Wrap fails with it if a line needs them.
 	NoServer error
+	// Passed are further flags of run for new lines. Pass gives them to the others.
+	Passed []Flag
 	// LeaveManaged leaves the lines of tools such as Ansible alone, and makes it an error to lock one. Otherwise they get a warning.
 	LeaveManaged bool
 }
@@ -206,6 +208,7 @@ func (p *plan) wrapped(schedules []*schedule.Schedule, o Options) string {
 	}
 	words = append(words, p.addedFlags(schedules, Run{})...)
 	words = append(words, o.serverFlags(p)...)
+	words = append(words, o.passedFlags(j.env)...)
 	words = append(words, "--")
 
 	if j.script.isSimple(j.env) {
@@ -231,6 +234,18 @@ func (o Options) serverFlags(p *plan) (words []string) {
 	}
 	for _, flag := range o.Server {
 		words = append(words, written(flag))
+	}
+	return words
+}
+
+// passedFlags returns the flags of Passed. Unless they have a --late-after, it adds one that allows for a random delay.
+func (o Options) passedFlags(env *environment) (words []string) {
+	for _, flag := range o.Passed {
+		words = append(words, writtenAll(flag.Words()...))
+	}
+	hasLateAfter := slices.ContainsFunc(o.Passed, func(f Flag) bool { return f.Name == "--late-after" })
+	if !hasLateAfter && env.randomDelay() > 0 {
+		words = append(words, "--late-after", env.lateAfterDelay())
 	}
 	return words
 }
@@ -275,9 +290,6 @@ func (p *plan) addedFlags(schedules []*schedule.Schedule, has Run) (words []stri
 	getsFirstSchedule := has.Schedule == "" && len(words) > 0
 	if getsFirstSchedule && has.Zone == "" && inherited != "" && inherited != j.env.cronZone() {
 		words = append(words, "--zone", written(j.env.cronZone()))
-	}
-	if getsFirstSchedule && has.LateAfter == 0 && j.env.randomDelay() > 0 {
-		words = append(words, "--late-after", j.env.lateAfterDelay())
 	}
 	if p.locks && !has.WaitsForChildren { // any program may start tasks in the background
 		words = append(words, "--wait-children")
