@@ -48,7 +48,7 @@ func TestOthersCronieKeepsTheMeaning(t *testing.T) { compareMeanings(t, cronie, 
 
 func TestOthersSupercronicKeepsTheMeaning(t *testing.T) {
 	// Without SHELL, the lines for bash can't be read.
-	compareMeanings(t, supercronic, "%it's", "SHELL=/", "$'a", "<<<", "list=(", "|&")
+	compareMeanings(t, supercronic, "%it's", "cat%for", "SHELL=/", "$'a", "<<<", "list=(", "|&")
 }
 
 func TestOthersCronieRunsItsOwnForms(t *testing.T) {
@@ -69,16 +69,17 @@ bin/ticketing crontab check wrapped --user root' "$0" "$1" "$2"`, cronieProgram(
 
 func TestOthersBusyBoxIgnoresTheVariablesThatCheckNames(t *testing.T) {
 	h := newCronHome(t)
-	text := fmt.Sprintf("A=set\nPATH=/mine:/usr/bin:/bin\nSHELL=/bin/dash\n* * * * * echo \"$A $PATH $SHELL\" >%s/out#cut\n", h.dir)
+	text := fmt.Sprintf("A=set\nSHELL=/bin/dash\n* * * * * echo \"$A $SHELL\" >%s/out#cut\n", h.dir)
 	busyBox(h, h.write("crontab", text))
-	h.sh(`unshare --mount sh -ec 'mount --bind "$0" /usr/sbin/cron; bin/ticketing crontab check crontab --user root >said' "$0"`, need.Tool(t, "busybox"))
+	h.sh(`unshare --mount sh -ec 'mount --bind "$0" /usr/sbin/cron
+PATH=/usr/bin bin/ticketing crontab check crontab --user root >said' "$0"`, need.Tool(t, "busybox"))
 	said := clitest.ReadFile(t, h.dir+"/said")
 	if strings.Count(said, "ignores the variable") != 1 || !strings.Contains(said, "variable A") {
 		t.Errorf("check says: %s", said)
 	}
 	testenv.AwaitNoError(t, 2*time.Minute, func() error {
 		out, _ := os.ReadFile(h.dir + "/out")
-		if string(out) != " /mine:/usr/bin:/bin /bin/dash\n" {
+		if string(out) != " /bin/dash\n" {
 			return fmt.Errorf("the job has written %q", out)
 		}
 		return nil

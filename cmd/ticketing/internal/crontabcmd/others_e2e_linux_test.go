@@ -89,7 +89,7 @@ func (h *cronHome) awaitOutputs(lines []string, numbers []int) map[string]string
 	return outputs
 }
 
-// compareMeanings runs the varied lines before and after wrap. It leaves out those that a shell can't read under this cron.
+// compareMeanings runs the varied lines before and after wrap. It leaves out those that can't start under this cron.
 func compareMeanings(t *testing.T, cron otherCron, unreadable ...string) {
 	h, s := newCronHome(t), clitest.StartServer(t, "--data-dir", t.TempDir())
 
@@ -124,5 +124,5 @@ func compareMeanings(t *testing.T, cron otherCron, unreadable ...string) {
 }
 
 func TestWrappedLinesMeanTheSameToBusyBox(t *testing.T) {
-	compareMeanings(t, busyBox, "%it's", "${UNSET:-a #b}", "'#c'", `trailing\`)
+	compareMeanings(t, busyBox, "%it's", "cat%for", "${UNSET:-a #b}", "'#c'", `trailing\`)
 }

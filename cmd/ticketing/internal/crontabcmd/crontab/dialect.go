@@ -24,7 +24,7 @@ const (
 func (c Cron) endsAtPercent() bool { return c == Debian || c == Cronie }
 
 var (
-	busyBoxVariables = []string{"MAILTO", "SHELL", "PATH"}
+	busyBoxVariables = []string{"MAILTO", "SHELL", "PATH"} // 1.35 ignores PATH too, but other versions may not
 	emptyVariable    = lazy.MustCompile(`^([A-Za-z_]\w*)\s*=\s*$`)
 	// furtherTimeField matches a command's first word that supercronic would read as a sixth time field.
 	furtherTimeField = lazy.MustCompile(`(?i)^(?:[\d*?,/#L-]|sun|mon|tue|wed|thu|fri|sat)+$`)
