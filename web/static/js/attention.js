@@ -35,11 +35,11 @@ export function Attention() {
   return html`<p class="card not-known"><${Badge}>not known</${Badge}>Problems can't be listed now. ${why}</p>`;
 }
 
-/** Returns a text such as "3 open incidents of 511 jobs", or ''. @param {Api.Attention} attention */
+/** Returns a text such as "3 open incidents, for 511 jobs", or ''. @param {Api.Attention} attention */
 export function incidentSummary({ causes }) {
   if (!causes?.incidents) return '';
   const open = causes.incidents === 1 ? '1 open incident' : `${count(causes.incidents)} open incidents`;
-  return `${open} of ${causes.jobs === 1 ? '1 job' : `${count(causes.jobs)} jobs`}`;
+  return `${open}, for ${causes.jobs === 1 ? '1 job' : `${count(causes.jobs)} jobs`}`;
 }
 
 /** Lists the items, and folds the incidents that would hide the others. @param {{of: Api.Attention}} props */
