@@ -61,6 +61,7 @@ type File struct {
 	name    string
 	log     *slog.Logger
 	free    func(dir string) (int64, bool)
+	loaded  chan struct{}
 	stop    chan struct{}
 	done    chan struct{}
 
@@ -87,10 +88,19 @@ func open(c Content, spec Spec, dir string, log *slog.Logger, free func(string) 
 	name := filepath.Join(dir, "."+spec.Name)
 	f := &File{
 		spec: spec, content: c, name: name, log: log.With("file", name), free: free,
-		stop: make(chan struct{}), done: make(chan struct{}),
+		loaded: make(chan struct{}), stop: make(chan struct{}), done: make(chan struct{}),
 	}
 	go f.run()
 	return f
+}
+
+// AwaitLoad waits until the content has all that can be read from the file, or until the context ends.
+func (f *File) AwaitLoad(ctx context.Context) {
+	select {
+	case <-f.loaded:
+	case <-ctx.Done():
+		f.log.Warn("the history file loads slowly; the server continues without waiting for it")
+	}
 }
 
 // Close saves the last changes. It waits for that until the context ends.
@@ -105,7 +115,9 @@ func (f *File) Close(ctx context.Context) {
 
 func (f *File) run() {
 	defer close(f.done)
-	if err := f.load(); err != nil {
+	err := f.load()
+	close(f.loaded)
+	if err != nil {
 		f.log.Warn("cannot read the history file; history is kept only in memory until you remove the file and restart", "error", err)
 		return
 	}

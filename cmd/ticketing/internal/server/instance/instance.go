@@ -119,7 +119,7 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 	i.stopCatchUp = i.startCatchUp()
 	i.startProfile()
 	if dir := support.DataDir(&c.Node); dir != "" { // the node has checked and locked it
-		i.openFiles(dir)
+		i.openFiles(ctx, dir)
 	}
 	if err := i.watch(ctx); err != nil {
 		end, cancel := context.WithTimeout(context.WithoutCancel(ctx), failedStartTime)

@@ -3,6 +3,7 @@ package instance
 import (
 	"context"
 	"sync"
+	"time"
 
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/admin/share"
@@ -11,6 +12,9 @@ import (
 	"github.com/ticketing-io/ticketing/internal/kept"
 	"github.com/ticketing-io/ticketing/internal/runs"
 )
+
+// incidentsLoadTime is how long a start waits for the file of the incidents. The node serves its clients meanwhile.
+const incidentsLoadTime = 5 * time.Second
 
 // keptTable is a table that the nodes copy from each other, and that each saves in a file.
 type keptTable struct {
@@ -36,11 +40,20 @@ func (i *Instance) tablesByName() *share.ByName[kept.Table] {
 }
 
 // openFiles starts to load and save the history and the tables in the data directory.
-func (i *Instance) openFiles(dir string) {
+//
+// It waits for the incidents. Their file has earlier versions of each, so a board that saw only a part of it would take a
+// closed incident for an open one. It would also replace what it had not seen yet.
+func (i *Instance) openFiles(ctx context.Context, dir string) {
+	ctx, cancel := context.WithTimeout(ctx, incidentsLoadTime)
+	defer cancel()
 	i.keepLinkedRuns()
 	i.files = append(i.files, history.Open(i.history, dir, i.Logger).File)
 	for _, t := range i.tables() {
-		i.files = append(i.files, kept.OpenTable(t.Table, t.Spec, dir, i.Logger))
+		file := kept.OpenTable(t.Table, t.Spec, dir, i.Logger)
+		i.files = append(i.files, file)
+		if t.Table == i.incidents {
+			file.AwaitLoad(ctx)
+		}
 	}
 }
 
