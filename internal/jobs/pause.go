@@ -29,6 +29,19 @@ func firstPause(j *lock.Job, noted time.Duration) time.Duration {
 	return max(j.Pause.Since, satisfied)
 }
 
+// lastClosedByPause returns the next Note.Known of a job. It ignores a time from a clock that was ahead, by which
+// each later failure would seem to have paged.
+func lastClosedByPause(m *Memory, now *Clock) time.Duration {
+	wasClosed := m.Last != nil && m.Last.EndedBy == ByPause
+	switch {
+	case wasClosed && now.Reached(m.Last.End):
+		return m.Last.End
+	case now.Reached(m.Known):
+		return m.Known
+	}
+	return 0
+}
+
 // withPausesSince returns the record in which the pauses without a success between them are one. It doesn't change j.
 func withPausesSince(j *lock.Job, first time.Duration) *lock.Job {
 	if first < j.Satisfied() || first >= j.Pause.Since {

@@ -51,6 +51,7 @@ func Evaluate(j *lock.Job, m Memory, leader *Leader, now *Clock) (Status, Memory
 	s.Absent = absentMachines(j, now)
 	s.Setback, s.Gap = missing.lastSetback(), missing.lastUnasked()
 
+	m.Known = lastClosedByPause(&m, now)
 	m.Paused = firstPause(j, m.Paused)
 	j = withPausesSince(j, m.Paused)
 	m.Unasked = gapBeforePause(j, s.State, &m.Note)
@@ -59,9 +60,7 @@ func Evaluate(j *lock.Job, m Memory, leader *Leader, now *Clock) (Status, Memory
 		s.Verdict = Verdict{Undecided: true}
 	}
 	m.Last = nextIncident(&m, &s, now)
-	if m.Last != nil && m.Last.EndedBy == ByPause {
-		m.Known = m.Last.End
-	}
+	m.Known = lastClosedByPause(&m, now)
 	s.Incident = m.Open()
 	return s, m
 }

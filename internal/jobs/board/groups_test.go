@@ -72,6 +72,20 @@ func TestLateJobsOfAMachineThatIsHeardPageByThemselves(t *testing.T) {
 	f.want(70*time.Minute, `job "sync@web-1" is late`, `job "sweep@web-1" is late`)
 }
 
+func TestLateJobsOfManyMachinesThatAreHeardAreNoSilence(t *testing.T) {
+	const machines = 6
+	f := newFleet(t)
+	f.add("ping", everyMinute, 1, machines)
+	var want []string
+	for i := 1; i <= machines; i++ {
+		f.add(fmt.Sprint("own", i), everyTen, i, i)
+		want = append(want, "is late")
+	}
+	f.each("own", kill)
+	f.want(20*time.Minute, want...)
+	f.wantOpen(want...)
+}
+
 func TestAnOldIncidentDoesNotStandInForALaterSilence(t *testing.T) {
 	f := newFleet(t)
 	f.add("removed", everyTen, 1, 1)

@@ -205,3 +205,19 @@ func TestTwoPausesWithoutASuccessBetweenThemPageNobody(t *testing.T) {
 	f.want(40 * time.Minute)
 	f.want(10*time.Minute, "is late")
 }
+
+func TestAPauseUnderAClockThatWasAheadHidesNoLaterFailure(t *testing.T) {
+	f := newFleet(t)
+	f.add("sync", hourly, 1, 1)
+	ahead := f.wall + 30*day
+	late := jobs.Incident{Key: "sync@web-1", Start: ahead, Cause: jobs.Late, State: jobs.Late, Group: jobs.Group{ID: "sync@web-1"}}
+	f.store.Put(late.Closed(jobs.ByPause, ahead), ahead)
+	f.want(10 * time.Minute)
+
+	f.pause("sync@web-1", 140*time.Minute)
+	f.each("sync", spoil)
+	f.want(60 * time.Minute)
+	f.each("sync", kill)
+	f.want(79 * time.Minute)
+	f.want(2*time.Minute, "sync@web-1")
+}
