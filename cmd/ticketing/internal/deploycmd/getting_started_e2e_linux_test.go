@@ -65,6 +65,8 @@ func TestGettingStartedLeadsToAWatchedCronJob(t *testing.T) {
 			t.Logf("$ %s\n%s", line, h.run(line))
 		}
 	}
+	// Otherwise, the first failure of so frequent a job would wait two minutes for a success.
+	typeOnBothMachines(h, "ticketing crontab wrap --install --alert-after 1")
 	key := sharedKey(h)
 	watch := typed[len(typed)-1]
 	onServer := "ssh root@" + guideServer + " ticketing "
