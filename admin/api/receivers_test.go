@@ -21,7 +21,8 @@ func TestOverviewSaysWhoIsToldAndStaysHealthy(t *testing.T) {
 		}{
 			{nil, false, "nobody: no receiver is set; no heartbeat"},
 			{[]config.Receiver{opsReceiver, dataReceiver}, true, "ops (slack), data (teams, some namespaces); the heartbeat is on"},
-			{[]config.Receiver{dataReceiver}, false, "data (teams, some namespaces); nobody for other jobs and the server's health; no heartbeat"},
+			{[]config.Receiver{dataReceiver}, false,
+				"data (teams, some namespaces); nobody for other jobs and the server's health; no heartbeat"},
 		} {
 			w.api.Receivers = func() ([]config.Receiver, bool) { return c.receivers, c.heartbeat }
 			var o Overview

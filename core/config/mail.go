@@ -16,7 +16,8 @@ const (
 	// maxMailAddress is the length of an address in bytes, as in SMTP.
 	maxMailAddress = 254
 
-	mailURLAdvice = "write one line such as smtp://localhost or smtps://USER:PASSWORD@HOST, and percent-encode special characters in the password"
+	mailURLAdvice = "write one line such as smtp://localhost or smtps://USER:PASSWORD@HOST, " +
+		"and percent-encode special characters in the password"
 )
 
 // ValidMailURL reports whether a text is valid as the content of url_file for FormatEmail.

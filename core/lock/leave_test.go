@@ -7,7 +7,8 @@ import (
 )
 
 func leaveOf(key, host string, isOwn bool) Command {
-	return Command{Kind: KindLeave, Key: key, Wall: someDay + time.Second, Options: new(Options), Declaration: &Declaration{Host: host, Watched: isOwn}}
+	return Command{Kind: KindLeave, Key: key, Wall: someDay + time.Second, Options: new(Options),
+		Declaration: &Declaration{Host: host, Watched: isOwn}}
 }
 
 func declarationOf(key, host, file string, watched bool) Command {

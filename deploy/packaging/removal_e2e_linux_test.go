@@ -35,7 +35,8 @@ func TestNoTickIsLostFromInstallationToRemoval(t *testing.T) {
 		}
 	}
 
-	m.enter("useradd --create-home alice; mkdir -m 777 /srv/ticks", "echo '* * * * * "+noteTick+"' | crontab -u alice -", "echo '* * * * * root "+noteTick+"' > /etc/cron.d/ticks")
+	m.enter("useradd --create-home alice; mkdir -m 777 /srv/ticks", "echo '* * * * * "+noteTick+"' | crontab -u alice -",
+		"echo '* * * * * root "+noteTick+"' > /etc/cron.d/ticks")
 	original := m.enter(crontabs)
 	awaitTick(false)
 

@@ -73,7 +73,8 @@ func TestRemovalNamesEachCrontabAndPrintsACureThatNeedsNoProgram(t *testing.T) {
 		"var/spool/cron/crontabs/alice": watchedLine + script + lockedLine + limitedLine,
 		"srv/target":                    strings.Replace(watchedLine, " /usr", " root\t/usr", 1) + "a --timeout 5\n",
 		"etc/cron.d/bare":               "@daily root ticketing run k -- a\n",
-		"etc/cron.d/unrelated":          "# " + lockedLine + "@daily ticketing /usr/local/bin/ticketing run k -- a\n@daily root /usr/bin/ticketing-sync\n",
+		"etc/cron.d/unrelated": "# " + lockedLine +
+			"@daily ticketing /usr/local/bin/ticketing run k -- a\n@daily root /usr/bin/ticketing-sync\n",
 	})
 	err := os.Symlink(r.root+"/srv/target", r.root+"/etc/cron.d/it's linked")
 	if err != nil {

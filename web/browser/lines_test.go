@@ -65,7 +65,8 @@ func TestAFleetFitsOnOnePageAndAMachineIsPausedAndForgotten(t *testing.T) {
 	w.signIn(s, tokens["admin"])
 	rows := func(n int, pattern string) {
 		t.Helper()
-		w.await(fmt.Sprintf(`document.querySelectorAll('[data-job]').length === %d && /%s/s.test(document.querySelector('.jobs tbody').textContent)`,
+		w.await(fmt.Sprintf(`document.querySelectorAll('[data-job]').length === %d && `+
+			`/%s/s.test(document.querySelector('.jobs tbody').textContent)`,
 			n, pattern))
 	}
 	confirm := func(button string) {

@@ -159,7 +159,8 @@ func TestManySilentMachinesAreAHandfulOfIncidents(t *testing.T) {
 				f.pass(c.spread)
 			}
 			f.pass(150 * time.Minute)
-			if most := 1 + 5*int(c.spread.Minutes()); len(f.pages) > most {
+			most := 1 + 5*int(c.spread.Minutes())
+			if len(f.pages) > most {
 				t.Errorf("more than %d pages: %q", most, f.pages)
 			}
 			f.wantOpen("30 of 30 machines are silent")

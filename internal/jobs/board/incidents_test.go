@@ -32,7 +32,8 @@ func (f *fleet) changeLeader(store *incidents.Store) {
 func copyStore(t *testing.T, from, to *incidents.Store) *incidents.Store {
 	rows, _, _ := from.Changes(0)
 	data, _ := json.Marshal(rows)
-	if err := to.Merge(data); err != nil {
+	err := to.Merge(data)
+	if err != nil {
 		t.Fatal(err)
 	}
 	return to
@@ -56,7 +57,8 @@ func TestAnIncidentHasItsStartCauseRunsAndEnd(t *testing.T) {
 	if first.Start != i.Since || last.Start != began+time.Hour || last.Ending != lock.Failed || last.Host != "web-1" {
 		t.Errorf("got the runs %+v", i.Runs)
 	}
-	if since := f.Past("sync@web-1").Since; since != began {
+	since := f.Past("sync@web-1").Since
+	if since != began {
 		t.Errorf("the list is complete since %v, want %v", since, began)
 	}
 }
@@ -70,7 +72,8 @@ func TestAnIncidentEndsWithAPauseOrWithItsRecord(t *testing.T) {
 	f.apply("sync@web-2", lock.Command{Kind: lock.KindForget})
 	f.wantOpen()
 	for key, want := range map[string]jobs.Closure{"sync@web-1": jobs.ByPause, "sync@web-2": jobs.ByRemoval} {
-		if got := f.onlyIncident(key); got.EndedBy != want || got.End != f.wall {
+		got := f.onlyIncident(key)
+		if got.EndedBy != want || got.End != f.wall {
 			t.Errorf("got %+v, want the end %q", got, want)
 		}
 	}
@@ -83,7 +86,8 @@ func TestALateJobKeepsItsIncidentWhileItRuns(t *testing.T) {
 	f.want(70*time.Minute, "is late")
 	f.start(f.lines[0].job, 0)
 	f.want(2 * time.Minute)
-	if s := f.Look()[0]; s.State != jobs.Running || s.Incident == nil {
+	s := f.Look()[0]
+	if s.State != jobs.Running || s.Incident == nil {
 		t.Fatalf("it is %s, with the incident %+v", s.State, s.Incident)
 	}
 	f.end(f.lines[0].job, lock.Succeeded)
@@ -107,10 +111,12 @@ func TestANewLeaderContinuesTheIncidentsThatItHasCopied(t *testing.T) {
 		copyStore(t, old, next)
 		f.want(2 * time.Minute)
 		f.wantOpen("fails on 2 of 2")
-		if got := f.onlyIncident("sync@web-1"); got.Start != want.Start || got.Group != want.Group {
+		got := f.onlyIncident("sync@web-1")
+		if got.Start != want.Start || got.Group != want.Group {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
-		if got := f.onlyIncident("sync@web-3"); got.EndedBy != jobs.ByRemoval {
+		got = f.onlyIncident("sync@web-3")
+		if got.EndedBy != jobs.ByRemoval {
 			t.Errorf("the forgotten job has %+v", got)
 		}
 	}

@@ -42,7 +42,8 @@ func parts(s *Store, after int64) (list []json.RawMessage, next int64) {
 func mergeAll(t *testing.T, s *Store, list []json.RawMessage) {
 	t.Helper()
 	for _, part := range list {
-		if err := s.Merge(part); err != nil {
+		err := s.Merge(part)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -56,7 +57,8 @@ func TestACopyEqualsItsSourceInAnyOrderOfRows(t *testing.T) {
 		for at := day; at < day+200; at++ {
 			key := fmt.Sprint(random.IntN(3))
 			memory := source.Memory(key)
-			switch open := memory.Open(); {
+			open := memory.Open()
+			switch {
 			case open == nil:
 				source.Put(opened(key, at), at)
 			case random.IntN(2) == 0:
@@ -108,7 +110,8 @@ func TestIncidentsStayFor90DaysAfterTheirEnd(t *testing.T) {
 	addClosed(s, "old", 5*day)
 	addClosed(s, "new", 15*day)
 	early, stamp := parts(s, 0)
-	if got := s.Past("none", 50*day).Since; got != day {
+	got := s.Past("none", 50*day).Since
+	if got != day {
 		t.Errorf("the list is complete since %v", got)
 	}
 
@@ -155,7 +158,8 @@ func TestRowsOfFormat1OpenWhole(t *testing.T) {
 		Runs:  []jobs.IncidentRun{{Token: 7, Start: 11, End: 12, Ending: lock.Failed, Code: 2, Host: "web-1"}},
 		Group: jobs.Group{ID: "b@web-1", Kind: jobs.SilentMachine, Name: "web-1", Prefix: "p/", Paged: 21}, Joined: 22, Heard: 9,
 	}}
-	if got := s.Memory("a@web-1"); !reflect.DeepEqual(got, want) || s.Past("a@web-1", 50).Since != 6 {
+	got := s.Memory("a@web-1")
+	if !reflect.DeepEqual(got, want) || s.Past("a@web-1", 50).Since != 6 {
 		t.Errorf("got %+v with %+v", got, got.Last)
 	}
 }

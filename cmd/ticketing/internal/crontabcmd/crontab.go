@@ -107,7 +107,8 @@ func newCrontabWrap(p *cli.Program) *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&flags.install, "install", false, "keep a copy, install the result, and declare it")
-	cmd.Flags().Var(cli.ListFlag{To: &flags.lock, Kind: "LINE"}, "lock", "run this line once among all machines\nits number, program or key; repeatable")
+	cmd.Flags().Var(cli.ListFlag{To: &flags.lock, Kind: "LINE"}, "lock",
+		"run this line once among all machines\nits number, program or key; repeatable")
 	cli.TextVar(cmd.Flags(), &flags.prefix, "prefix", "TEXT", "start of new keys, such as billing/")
 	addPassedFlags(cmd)
 	flags.add(cmd)

@@ -514,7 +514,8 @@ func TestTheZoneOfCronIsNotThatOfTheCaller(t *testing.T) {
 	r := clitest.Run(t, []string{"TZ=Pacific/Chatham", "CRON_TZ=Pacific/Chatham"}, "crontab", "wrap", clitest.WriteFile(t, "mine", text))
 	m, _ := crontab.Local(parseRunArguments)
 	zone, err := time.LoadLocation(m.Zone)
-	if err != nil || time.Now().In(zone).Format("-0700\n") != string(want) || m.Cron != crontab.Cronie && !strings.Contains(r.Stdout, "--zone "+m.Zone) {
+	if err != nil || time.Now().In(zone).Format("-0700\n") != string(want) ||
+		m.Cron != crontab.Cronie && !strings.Contains(r.Stdout, "--zone "+m.Zone) {
 		t.Errorf("got %s, %v, want the offset %s%v", m.Zone, err, want, r)
 	}
 }

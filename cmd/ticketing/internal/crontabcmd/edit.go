@@ -91,7 +91,8 @@ func (e *edit) read(args []string) (err error) {
 
 func (e *edit) findFile(name string) (err error) {
 	if name == "-" || name == "" {
-		return cli.UsageFault(e.cmd, errors.New("this command changes a crontab in place, and reads no stdin: name a file, or none for your own crontab"))
+		return cli.UsageFault(e.cmd,
+			errors.New("this command changes a crontab in place, and reads no stdin: name a file, or none for your own crontab"))
 	}
 	e.in.path, err = filepath.Abs(input.Path(name))
 	if err != nil {

@@ -19,7 +19,8 @@ import (
 
 // ownSpool shows a directory's crontabs instead of the machine's. It runs in a new mount namespace.
 // Unlike "!", its function fails ends the script if a command succeeds.
-const ownSpool = `fails() { if "$@"; then return 1; fi; }; mkdir -p spool/crontabs; mount --bind spool /var/spool/cron; mount --bind cron.d /etc/cron.d; `
+const ownSpool = `fails() { if "$@"; then return 1; fi; }; mkdir -p spool/crontabs; ` +
+	`mount --bind spool /var/spool/cron; mount --bind cron.d /etc/cron.d; `
 
 // shell runs a script with the real program crontab, for crontabs that only this directory has.
 func (h *cronHome) shell(script string) clitest.Result {
@@ -57,7 +58,8 @@ func TestInstallAndUnwrapChangeTheCrontabAndTheServer(t *testing.T) {
 	h.write("plain", plainCrontab)
 	install := "ticketing crontab wrap --install --user daemon --addr " + s.Addr
 
-	r := h.says("crontab -u daemon plain; "+install, "line 3:\n- 0 2 * * * ls -l\n+ 0 2", "changed 2 lines", "declared 2 jobs", "left as it is: Ansible")
+	r := h.says("crontab -u daemon plain; "+install, "line 3:\n- 0 2 * * * ls -l\n+ 0 2", "changed 2 lines", "declared 2 jobs",
+		"left as it is: Ansible")
 	_, kept, _ := strings.Cut(regexp.MustCompile(`is in \S+`).FindString(r.Stdout), "is in ")
 	if clitest.ReadFile(t, kept) != plainCrontab {
 		t.Errorf("the copy has %q", clitest.ReadFile(t, kept))
@@ -101,7 +103,8 @@ func TestInstallLeadsWrappedLinesToTheServerOfItsFlags(t *testing.T) {
 	t.Parallel()
 	h, s := newCronHome(t), clitest.StartServer(t, "--data-dir", t.TempDir())
 	h.says(`printf '@daily root ls\n@daily root cat\n' | ticketing crontab wrap --system --lock cat >target; ln -s "$PWD/target" cron.d/a`)
-	h.says("ticketing crontab wrap --install /etc/cron.d/a --addr "+s.Addr, "/etc/cron.d/a: declared 2 jobs", "line 2: note: the locked line now uses")
+	h.says("ticketing crontab wrap --install /etc/cron.d/a --addr "+s.Addr, "/etc/cron.d/a: declared 2 jobs",
+		"line 2: note: the locked line now uses")
 	h.says("test -L cron.d/a; grep -c -e '--addr "+s.Addr+" ' target", "2\n")
 }
 
@@ -141,7 +144,8 @@ func TestAFailedInstallChangesNothing(t *testing.T) {
 	}
 
 	// The habit of the pipe does no harm, because crontab rejects the output.
-	h.says("crontab -l | " + install + " --lock 9 | fails crontab -; crontab -l | ticketing crontab unwrap --lin 1 | fails crontab -; crontab -l | cmp - plain")
+	h.says("crontab -l | " + install +
+		" --lock 9 | fails crontab -; crontab -l | ticketing crontab unwrap --lin 1 | fails crontab -; crontab -l | cmp - plain")
 
 	h.write("bin/crontab", "#!/bin/sh\n[ $1 = -l ] || { echo 'disk full' >&2; exit 1; }\nexec /usr/bin/crontab -l\n")
 	h.says("fails "+install+"; crontab -l | cmp - plain", "disk full", notChanged)

@@ -131,7 +131,8 @@ func TestOthersAnsibleGivesEachMachineItsOwnKey(t *testing.T) {
 	apply(template(" --lock 2"))
 	locked := clitest.ReadFile(t, h.dir+"/spool.web1/root")
 	_, line, _ := strings.Cut(locked, "#Ansible")
-	if strings.Contains(line, "--watch-only") || strings.Contains(line, "@") || !strings.HasSuffix(clitest.ReadFile(t, h.dir+"/spool.web2/root"), line) {
+	if strings.Contains(line, "--watch-only") || strings.Contains(line, "@") ||
+		!strings.HasSuffix(clitest.ReadFile(t, h.dir+"/spool.web2/root"), line) {
 		t.Errorf("the machines don't share a lock: %s", locked)
 	}
 }

@@ -25,7 +25,8 @@ func TestAManagedLineGetsATemplateForItsTool(t *testing.T) {
 		"# This is not managed by Chef\n" + own + "# Chef Name: a\n" + job:        "command " + inRuby,
 		own + salt + "# why SALT_CRON_IDENTIFIER:old one\n" + job:                 "- name: " + inYAML + "\n    - identifier: 'old one'",
 		own + salt + job: "cron.absent",
-		"# Begin Whenever generated tasks for: shop\n" + job + "\n# End Whenever generated tasks for: shop\n" + own: `\'b\' %', job_template: nil`,
+		"# Begin Whenever generated tasks for: shop\n" + job + "\n# End Whenever generated tasks for: shop\n" +
+			own: `\'b\' %', job_template: nil`,
 	} {
 		got, notes, _ := wrappedText(t, crontabMachine(), text, crontab.Options{})
 		if strings.Count(got, "RUN ") != 2 || strings.Count(notes, "manages the line") != 1 {
@@ -33,7 +34,8 @@ func TestAManagedLineGetsATemplateForItsTool(t *testing.T) {
 		}
 
 		got, notes, _ = wrappedText(t, crontabMachine(), text, crontab.Options{LeaveManaged: true})
-		if !strings.Contains(got, "\n"+job) || !strings.Contains(got, "RUN own-H") || !strings.Contains(keyHash.ReplaceAllString(notes, "-H"), want) {
+		if !strings.Contains(got, "\n"+job) || !strings.Contains(got, "RUN own-H") ||
+			!strings.Contains(keyHash.ReplaceAllString(notes, "-H"), want) {
 			t.Errorf("left alone: got\n%s%swant %s", got, notes, want)
 		}
 
@@ -137,7 +139,8 @@ func TestARenamedMachineLearnsHowToForgetItsOldName(t *testing.T) {
 	file := parsedCrontab(t, crontabMachine(), "@daily RUN ls-0123abcd@old --watch-only --schedule @daily -- ls\n")
 	wrapped, notes, _ := file.Wrap(crontab.Options{})
 	for _, got := range []string{findingsText(notes), findingsText(file.Check(crontab.CheckOptions{}))} {
-		if !strings.Contains(got, "ticketing jobs forget --machine old\n") || !strings.Contains(got, "clone") || wrapped.String() != file.String() {
+		if !strings.Contains(got, "ticketing jobs forget --machine old\n") || !strings.Contains(got, "clone") ||
+			wrapped.String() != file.String() {
 			t.Errorf("got %s%s", wrapped, got)
 		}
 	}

@@ -31,7 +31,8 @@ func newCrontabUnwrap(p *cli.Program) *cobra.Command {
 			return runEdit(p, cmd, flags.crontabFlags, args, flags.unwrap)
 		},
 	}
-	cmd.Flags().Var(cli.ListFlag{To: &flags.lines, Kind: "LINE"}, "line", "restore only this line, of any kind\nits number, program or key; repeatable")
+	cmd.Flags().Var(cli.ListFlag{To: &flags.lines, Kind: "LINE"}, "line",
+		"restore only this line, of any kind\nits number, program or key; repeatable")
 	flags.addSource(cmd)
 	return cmd
 }
@@ -86,7 +87,8 @@ func removedKeys(before, after *crontab.File) (keys []string) {
 func printOwed(server declarer, keys []string, err error) {
 	w := server.p.Stderr
 	fmt.Fprintf(w, "%s: the withdrawal is still owed: %s\n", server.cmd.CommandPath(), cli.Indented(cli.Printable(err.Error())))
-	fmt.Fprintf(w, "  A server that still expects the jobs reports them as late. When it answers, run:\n    %s\n", cli.Printable(server.commandLine("unwrap")))
+	fmt.Fprintf(w, "  A server that still expects the jobs reports them as late. When it answers, run:\n    %s\n",
+		cli.Printable(server.commandLine("unwrap")))
 	if len(keys) > 0 {
 		fmt.Fprintln(w, "  If this program is gone by then, or a job was never declared, run on the server:")
 	}

@@ -22,11 +22,14 @@ func randomCrontab(seed uint64, lines int, user string) string {
 			continue
 		}
 		b.WriteString(pick("", "", " ", "\t") + pick("@daily", "@hourly", "0 2 * * *", "*/5  1-3\t* * mon", "@reboot") + blank() + user)
-		b.WriteString(pick("/opt/a.sh", "php", "cd /srv &&", "nice -n 5 b", "A=1 c", "echo", "cat", "~/d", `"$SHELL" -c`, `"${SHELL:-/bin/sh}" -c`))
+		b.WriteString(pick("/opt/a.sh", "php", "cd /srv &&", "nice -n 5 b", "A=1 c", "echo", "cat", "~/d", `"$SHELL" -c`,
+			`"${SHELL:-/bin/sh}" -c`))
 		for range r.IntN(6) {
 			b.WriteString(pick(blank(), blank(), blank(), ""))
-			b.WriteString(pick("a", "--", "--timeout", "--watch-only", "-c", "'b c'", `"d's"`, `'e'\''f'`, "''", "'", `"`, `\`, `\\`, `\'`, `\%`, "%", "%in'put",
-				"$A", "${A:-x #y}", `$(date +\%F)`, "`id`", "*", "|", "&&", ";", "&", ">log", "2>&1", "(g)", "#", "# it's", "ü", "\xff", fmt.Sprint(r.IntN(1000))))
+			b.WriteString(pick("a", "--", "--timeout", "--watch-only", "-c", "'b c'", `"d's"`, `'e'\''f'`, "''", "'", `"`, `\`, `\\`,
+				`\'`, `\%`, "%", "%in'put",
+				"$A", "${A:-x #y}", `$(date +\%F)`, "`id`", "*", "|", "&&", ";", "&", ">log", "2>&1", "(g)", "#",
+				"# it's", "ü", "\xff", fmt.Sprint(r.IntN(1000))))
 		}
 		b.WriteString(pick("", "", "", "", "", "", " ", "\t", "\r") + "\n")
 	}
@@ -133,7 +136,8 @@ func TestUnwrapLeavesWhatRunChangesUnlessItIsNamed(t *testing.T) {
 }
 
 func TestUnwrapWithNamesChangesOnlyTheirJobs(t *testing.T) {
-	file := parsedCrontab(t, crontabMachine(), "@daily RUN k -- php a\n@hourly RUN k -- php a\n@daily RUN l -- php b\n@daily "+watchedRun+"-- c\n")
+	file := parsedCrontab(t, crontabMachine(),
+		"@daily RUN k -- php a\n@hourly RUN k -- php a\n@daily RUN l -- php b\n@daily "+watchedRun+"-- c\n")
 	for names, want := range map[string]string{
 		"1": "2 left", "k": "2 left", "c": "3 left", "k,3": "1 left", "php": "one of the keys k, l", "9": "no line under run",
 	} {

@@ -36,7 +36,8 @@ func TestTheListHasOneRowForALineOfManyMachines(t *testing.T) {
 	now := jobs.Time(100 * time.Hour)
 	var all fleet
 	add := func(key, host string, ending lock.Ending) *jobs.Status {
-		run := lock.Run{Report: lock.Report{Ending: ending}, Token: 1, Holder: host + " job[7]", Start: 99 * time.Hour, End: 99*time.Hour + time.Second}
+		run := lock.Run{Report: lock.Report{Ending: ending}, Token: 1, Holder: host + " job[7]", Start: 99 * time.Hour,
+			End: 99*time.Hour + time.Second}
 		j := &lock.Job{Key: key, OnlyWatched: strings.Contains(key, "@"), Runs: []lock.Run{run}, Askers: []lock.Asker{{Host: host}}}
 		if ending == lock.Succeeded {
 			j.LastSuccess = run

@@ -20,9 +20,10 @@ type tool struct {
 var (
 	framework = tool{options: options{"-q -n -v --no-debug", "-e --env"}}
 	django    = tool{}
-	container = tool{compose.options, `builder compose container down exec image login network prune pull restart run start stop system up volume`}
-	apt       = tool{options{"-q -y", "-o"}, "autoclean autoremove clean dist-upgrade update upgrade"}
-	scripts   = tool{options: options{"-s", "-C --prefix --cwd"}}
+	container = tool{compose.options,
+		`builder compose container down exec image login network prune pull restart run start stop system up volume`}
+	apt     = tool{options{"-q -y", "-o"}, "autoclean autoremove clean dist-upgrade update upgrade"}
+	scripts = tool{options: options{"-s", "-C --prefix --cwd"}}
 )
 
 var tools = map[string]tool{

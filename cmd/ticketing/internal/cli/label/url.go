@@ -16,7 +16,8 @@ const (
 var (
 	// plainURL has the host and the path as groups. It allows no @ after the host, which would then be a part of a password.
 	plainURL = lazy.MustCompile(
-		`^(?:https?|s?ftp|rsync|s3|gs|postgres|postgresql|mysql|mongodb|redis)://(?:[^/?#]*@)?([A-Za-z0-9.-]+)(?::\d+)?(/[^?#@]*)?(?:[?#][^@]*)?$`)
+		`^(?:https?|s?ftp|rsync|s3|gs|postgres|postgresql|mysql|mongodb|redis)://` +
+			`(?:[^/?#]*@)?([A-Za-z0-9.-]+)(?::\d+)?(/[^?#@]*)?(?:[?#][^@]*)?$`)
 	// randomName matches a part of a host that may be a token, as some receivers of webhooks have them.
 	randomName = lazy.MustCompile(`[^.]{25,}|[^.]*\d[A-Za-z]+\d[^.]*|[^.]*[A-Z][^.]*`)
 )

@@ -172,7 +172,8 @@ func (l *line) keyProblem() *Finding {
 		return nil
 	case !c.Watched && namesMachine:
 		return l.finding(fmt.Sprintf("the line is locked, but its key %s names a machine, so other machines don't share the lock", c.Key),
-			fmt.Sprintf("To run it once among all machines, use: ticketing crontab wrap --install --lock %d. To run it on each, add --watch-only.", l.number))
+			fmt.Sprintf("To run it once among all machines, use: ticketing crontab wrap --install --lock %d. "+
+				"To run it on each, add --watch-only.", l.number))
 	}
 	return l.machineNote()
 }
@@ -189,7 +190,8 @@ func (l *line) machineNote() *Finding {
 		return nil
 	}
 	return l.note(fmt.Sprintf("the key %s names another machine, whose successes hide this one's failures", c.Key),
-		fmt.Sprintf("Write the key %s@%s, and declare the crontab again. If this is a clone and %s still runs, that is all.\n", made[1], m.nameInKeys(), made[2])+
+		fmt.Sprintf("Write the key %s@%s, and declare the crontab again. If this is a clone and %s still runs, that is all.\n",
+			made[1], m.nameInKeys(), made[2])+
 			"  If this machine was renamed, its old jobs page until you run:"+example("ticketing jobs forget --machine "+made[2]))
 }
 
@@ -199,7 +201,8 @@ func (l *line) childrenProblem() *Finding {
 	case c.err != nil || c.Watched || c.WaitsForChildren:
 		return nil
 	case l.job.isDispatcher():
-		return l.finding("the command can start tasks in the background, and run stops them soon after the command has ended", "Add --wait-children.")
+		return l.finding("the command can start tasks in the background, and run stops them soon after the command has ended",
+			"Add --wait-children.")
 	case !c.script().leavesChildren():
 		return nil
 	}

@@ -76,11 +76,13 @@ func (l *line) dependsOnCron() *Finding {
 		finding.Cure += "\n  Under BusyBox or supercronic, move the command into a script."
 		return finding
 	case needsQuotes && hasHash && !lex(beforeHash, j.env).isOpen:
-		return l.finding("BusyBox ends the command at the #, but other crons don't", "Put the word into quotes, or move the command into a script.")
+		return l.finding("BusyBox ends the command at the #, but other crons don't",
+			"Put the word into quotes, or move the command into a script.")
 	case strings.HasSuffix(j.command, `\`):
 		return l.finding("BusyBox continues the line after the backslash, but other crons don't", "Write the command on one line.")
 	case furtherTimeField.MatchString(first):
-		return l.finding("the command starts like a sixth time field, which only supercronic reads", "Use five time fields, or a path for the program.")
+		return l.finding("the command starts like a sixth time field, which only supercronic reads",
+			"Use five time fields, or a path for the program.")
 	}
 	return nil
 }

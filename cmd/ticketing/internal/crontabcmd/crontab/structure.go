@@ -144,7 +144,9 @@ func (c command) isCondition() bool {
 	case name == "flock": // of a descriptor, without a command
 		return digits.MatchString(c.words[len(c.words)-1].raw) && !c.hasWord("-c")
 	}
-	return slices.Contains(conditions, name) || name == "command" && c.hasSwitch("v") || name == "systemctl" && c.hasWord("is-active", "is-enabled")
+	asksForProgram := name == "command" && c.hasSwitch("v")
+	asksForUnit := name == "systemctl" && c.hasWord("is-active", "is-enabled")
+	return slices.Contains(conditions, name) || asksForProgram || asksForUnit
 }
 
 // isWork reports whether the command does more than prepare or ask. A program in a variable counts too.

@@ -46,7 +46,8 @@ func TestAFileKeepsItsOwnerModeAndLinks(t *testing.T) {
 			must(t, err)
 			after, err := os.Stat(target)
 			must(t, err)
-			if textOf(t, target) != "new\n" || textOf(t, linked) != "new\n" || after.Mode() != before.Mode() || statusOf(after) != statusOf(before) {
+			if textOf(t, target) != "new\n" || textOf(t, linked) != "new\n" || after.Mode() != before.Mode() ||
+				statusOf(after) != statusOf(before) {
 				t.Errorf("got %q, %v, %+v", textOf(t, target), after.Mode(), statusOf(after))
 			}
 			_, err = unix.Getxattr(target, "user.label", nil)

@@ -71,7 +71,8 @@ func patterns(format string, words ...string) (list []lazy.Regexp) {
 // keys match the name or the pattern of a key in JSON, and in the text format of logs, traces and metrics.
 // They also match the line and the machine of a watched job, which together are its key.
 // A job's label names it too, and so does the note that replaces a label.
-var keys = lazy.MustCompile(`("(?:(?:ticketing\.)?key|pattern|line|machine|label|note)": ?|\b(?:key|line|machine)=)("(?:[^"\\\n]|\\.)*"|[^\s"]+)`)
+var keys = lazy.MustCompile(
+	`("(?:(?:ticketing\.)?key|pattern|line|machine|label|note)": ?|\b(?:key|line|machine)=)("(?:[^"\\\n]|\\.)*"|[^\s"]+)`)
 
 // Apply returns a text without secrets.
 func (f *Filter) Apply(text []byte) []byte {

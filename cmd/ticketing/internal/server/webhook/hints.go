@@ -61,7 +61,8 @@ func (f *finder) ofCutShort(j *jobView) {
 	}
 
 	run := jobs.RunOf(last, now)
-	text := fmt.Sprintf("job %s was cut short: its command succeeded, but left child processes that were stopped%s", j.title(), whereAndWhen(run))
+	text := fmt.Sprintf("job %s was cut short: its command succeeded, but left child processes that were stopped%s", j.title(),
+		whereAndWhen(run))
 	text += "\nIf they do a part of the work, add --wait-children to the job's flags."
 	f.hint(j, event{Kind: kindCutShort, Text: text, Page: pageOf(j.Key, run)})
 	f.Hints[about] = unix(now)

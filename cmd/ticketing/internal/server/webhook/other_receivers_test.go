@@ -29,7 +29,8 @@ func TestAReceiversFailureAndItsEndReachTheOthersOnce(t *testing.T) {
 		w.status["pager"], w.answer = http.StatusBadRequest, "no such key: private/key"
 		w.run("a", lock.Failed)
 		w.want(failureTime, `job "a"`)
-		report := w.want(10*time.Minute, "the receiver pager fails, so its notifications don't arrive: HTTP status 400\nCheck the integration key")
+		report := w.want(10*time.Minute,
+			"the receiver pager fails, so its notifications don't arrive: HTTP status 400\nCheck the integration key")
 		if strings.Contains(report[0].Text, "private/key") {
 			t.Errorf("the report has the receiver's answer: %s", report[0].Text)
 		}
