@@ -109,3 +109,32 @@ func TestRemovalLeadsAllLinesToAnInstallersProgram(t *testing.T) {
 		"var/spool/cron/crontabs/alice": strings.ReplaceAll(text, "/usr/bin/", "/usr/local/bin/"),
 	})
 }
+
+func TestRemovalKnowsThatALinkToItsProgramBreaksToo(t *testing.T) {
+	linked := strings.Replace(watchedLine, "/usr/bin/", "/usr/local/bin/", 1)
+	r := newRemoval(t, map[string]string{
+		"var/spool/cron/crontabs/alice": watchedLine + "a\n",
+		"var/spool/cron/crontabs/bob":   linked + "b\n",
+		"usr/bin/ticketing":             "",
+		"usr/local/bin/other":           "",
+	})
+	err := os.Symlink("../../bin/ticketing", r.root+"/usr/local/bin/ticketing")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.cure(r.sh("scripts/preremove.sh", "remove"), map[string]string{
+		"var/spool/cron/crontabs/alice": "0 2 * * * a\n",
+		"var/spool/cron/crontabs/bob":   "0 2 * * * b\n",
+	})
+}
+
+func TestTheCureCutsALineOnlyAtTheDashesOfRun(t *testing.T) {
+	const run = "@daily /usr/bin/ticketing run k --watch-only "
+	r := newRemoval(t, map[string]string{
+		"var/spool/cron/crontabs/alice": run + "--note 'a -- b' -- c\n" + run + `--note "it's -- b" -- d` + "\n" + run + "--\tgit log -- e\n" +
+			run + `--client-file 'a'\%'b' --note 'it'\''s' -- f 'g' -- h` + "\n",
+	})
+	r.cure(r.sh("scripts/preremove.sh", "remove"), map[string]string{
+		"var/spool/cron/crontabs/alice": "@daily c\n@daily d\n@daily git log -- e\n@daily f 'g' -- h\n",
+	})
+}

@@ -13,11 +13,21 @@ runs_from_package() {
 root=${DPKG_ROOT:-}
 export LC_ALL=C # a crontab can have any bytes
 
+# /usr/local/bin/ticketing is an installer's program, or a link that breaks with the package.
+directory='(/usr)?/bin' has_other_program=no
+if [ "$(readlink -f "$root/usr/local/bin/ticketing")" = "$(readlink -f "$root/usr/bin/ticketing" || echo none)" ]; then
+  directory='(/usr|/usr/local)?/bin'
+elif [ -x "$root/usr/local/bin/ticketing" ]; then
+  has_other_program=yes
+fi
+
 # These are extended regular expressions. A bare "ticketing" counts only before "run", because it is also a user.
 edge='[^[:alnum:]_./-]'
-uses_program="(^|$edge)((/usr)?/bin/ticketing(\$|$edge)|ticketing.?[[:blank:]]+run[[:blank:]])"
-# unwrap removes run from watched lines, up to the first " -- ". What follows that is a command by itself.
-unwrap='/--timeout.* -- /!s,(\s)(/usr)?/bin/ticketing run [^ ]+ --watch-only( +-?[^ -][^ ]*| +--[^ ]+)* +-- ,\1,'
+uses_program="(^|$edge)($directory/ticketing(\$|$edge)|ticketing.?[[:blank:]]+run[[:blank:]])"
+# flag is a word with more than dashes. It may have quotes; \x27 is the single one.
+flag='(-*([^-[:blank:]\x27"\\]|\\.|\x27[^\x27]*\x27|"[^"\\]*"))+-*'
+# unwrap removes run from watched lines, up to the first "--" outside quotes. What follows that is a command by itself.
+unwrap="/--timeout.*\\s--\\s/!s,(\\s)$directory/ticketing run \\S+ --watch-only(\\s+$flag)*\\s+--\\s,\\1,"
 # move leads to the program that an installer has left.
 move='s,(^|[^[:alnum:]_./-])(/usr)?/bin/ticketing($|[^[:alnum:]_./-]),\1/usr/local/bin/ticketing\3,g'
 
@@ -46,7 +56,7 @@ warn_of_crontab() {
   [ "$uses" -gt 0 ] || return 0
   printf 'ticketing: WARNING: jobs in %s need /usr/bin/ticketing, and will no longer run\n' "$1"
 
-  if [ -x "$root/usr/local/bin/ticketing" ]; then
+  if [ $has_other_program = yes ]; then
     script=$move purpose="To use /usr/local/bin/ticketing instead"
   else
     script=$unwrap purpose="To run its watched jobs without Ticketing"
