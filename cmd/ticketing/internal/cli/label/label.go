@@ -104,7 +104,7 @@ func nameOf(word string) string {
 		return "sh"
 	case interpreter != nil:
 		return strings.ToLower(interpreter[1])
-	case !fileName.MatchString(name) || strings.Contains(word, "://"):
+	case !fileName.MatchString(name) || strings.Contains(word, "://") || strings.Contains(word, "="): // such as db.password=a/b
 		return ""
 	}
 	return strings.TrimSuffix(name, ".phar")

@@ -25,6 +25,7 @@ var unusual = map[string]string{
 	`$PHP_BIN artisan up`:                      "artisan up",
 	`$hush hush`:                               "",
 	`sudo -p hush job`:                         "sudo",
+	`env db.password=a/hush job`:               "env",
 	`env -S hush job`:                          "env",
 	`timeout --new hush 5 job`:                 "timeout",
 	`python --new hush.py job.py`:              "python",

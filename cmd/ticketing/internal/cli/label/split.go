@@ -55,6 +55,15 @@ func split(text string) (commands []command) {
 	}
 }
 
+// Unquoted returns a word of a shell without its quotes, or "" if that isn't certain. It expands nothing.
+func Unquoted(raw string) string {
+	word, length := readWord(raw)
+	if length < len(raw) {
+		return ""
+	}
+	return word
+}
+
 // readWord returns the first word of a text without its quotes. Substitutions stay as they are written. The length is 0 if
 // the word is empty or doesn't end.
 func readWord(text string) (word string, length int) {

@@ -13,7 +13,7 @@ func (c *call) label() string {
 	for i, w := range c.command {
 		command[i] = w.text
 		if w.expands {
-			command[i] = strings.ReplaceAll(w.raw, `"`, "")
+			command[i] = label.Unquoted(w.raw)
 		}
 	}
 	note := c.Note
