@@ -22,10 +22,15 @@ func (f *wrapFlags) wrapInPlace(ctx context.Context, e *edit) error {
 
 	// A locked job doesn't start without its server, so that must answer first. Declaring the old lines also lets
 	// the second declaration withdraw their watched keys.
-	if len(f.lock) > 0 && serverErr == nil {
+	const needsServer, nameServer = "A locked job doesn't start without its server.", "Name the server with --client-file or --addr."
+	changesLock := len(f.lock) > 0 || wrapped.MovesLock(e.before)
+	if changesLock && serverErr != nil {
+		return cli.NewFault(exitcode.Error, serverErr, needsServer, nameServer)
+	}
+	if changesLock {
 		err = server.declare(ctx, e.before, io.Discard)
 		if err != nil && !errors.Is(err, client.ErrUnsupported) {
-			return withAdvice(err, "A locked job doesn't start without its server.", "Check the server and the client flags, and try again.")
+			return withAdvice(err, needsServer, "Check the server and the client flags, and try again.")
 		}
 	}
 
@@ -43,7 +48,7 @@ func (f *wrapFlags) wrapInPlace(ctx context.Context, e *edit) error {
 
 	const undeclared = "The crontab is installed, but the server may not notice a job that never starts."
 	if serverErr != nil {
-		return cli.NewFault(exitcode.Error, fmt.Errorf("declare: %w", serverErr), undeclared, "Name the server with --client-file or --addr.")
+		return cli.NewFault(exitcode.Error, fmt.Errorf("declare: %w", serverErr), undeclared, nameServer)
 	}
 	err = server.declare(ctx, wrapped, e.p.Stdout)
 	switch {

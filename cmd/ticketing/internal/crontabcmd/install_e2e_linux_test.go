@@ -3,6 +3,7 @@
 package crontabcmd
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"regexp"
@@ -108,7 +109,7 @@ func TestInstallLeadsWrappedLinesToTheServerOfItsFlags(t *testing.T) {
 	h.says("test -L cron.d/a; grep -c -e '--addr "+s.Addr+" ' target", "2\n")
 }
 
-// Each of the three commands waits for declareTime, so they run at once.
+// Each of the commands waits for declareTime, so they run at once.
 func TestWithoutAServerOnlyLockingIsRefused(t *testing.T) {
 	t.Parallel()
 	h := newCronHome(t)
@@ -121,12 +122,23 @@ func TestWithoutAServerOnlyLockingIsRefused(t *testing.T) {
 (echo TICKETING_TOKEN=secret-of-mine; ticketing crontab wrap cron.d/out $A) >new; cat new >cron.d/out
 (! ticketing crontab wrap --install /etc/cron.d/in $A >said.in 2>&1) & in=$!
 (! ticketing crontab wrap --install /etc/cron.d/lock --lock 1 $A >said.lock 2>&1) & lock=$!
-ticketing crontab unwrap /etc/cron.d/out >said.out 2>&1; wait $in; wait $lock`)
+ticketing crontab wrap cron.d/lock --lock 1 >locked; cp locked cron.d/move
+(! ticketing crontab wrap --install /etc/cron.d/move $A >said.move 2>&1) & move=$!
+ticketing crontab unwrap /etc/cron.d/out >said.out 2>&1; wait $in; wait $lock; wait $move`)
 
 	h.says("cat said.in cron.d/in", "The crontab is installed", "ticketing crontab wrap --install /etc/cron.d/in --addr '"+addr, "--watch-only")
 	h.says("cat said.lock; ! grep run cron.d/lock", "A locked job doesn't start", notChanged)
+	h.says("cat said.move; cmp locked cron.d/move", "A locked job doesn't start", notChanged)
 	h.says("cat said.out; grep -x '@daily root ls' cron.d/out; ! grep secret said.out",
 		"still owed", "ticketing crontab unwrap /etc/cron.d/out --addr '"+addr, "ticketing jobs forget 'ls-")
+}
+
+func TestLockingIsRefusedIfTheLinesNameDifferentServers(t *testing.T) {
+	t.Parallel()
+	h := newCronHome(t)
+	const line = "@daily root ticketing run %s --watch-only --schedule @daily --addr %s -- ls\n"
+	h.write("cron.d/a", fmt.Sprintf(line, "a", testenv.FreeAddr(t))+fmt.Sprintf(line, "b", testenv.FreeAddr(t)))
+	h.says("cp cron.d/a old; fails ticketing crontab wrap --install /etc/cron.d/a --lock 1; cmp old cron.d/a", "different client flags", notChanged)
 }
 
 func TestAFailedInstallChangesNothing(t *testing.T) {

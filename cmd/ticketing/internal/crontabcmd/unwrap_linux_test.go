@@ -153,6 +153,20 @@ func TestUnwrapWithNamesChangesOnlyTheirJobs(t *testing.T) {
 	}
 }
 
+func TestUnwrapKeepsTheLockOfAnotherCommandWithTheSameKey(t *testing.T) {
+	file := parsedCrontab(t, crontabMachine(), "@daily RUN db -- dump\n@hourly RUN db -- dump\n@weekly RUN db -- vacuum\n")
+	for name, want := range map[string]int{"1": 1, "dump": 1, "3": 2, "db": 0} {
+		got, _, err := file.Unwrap([]string{name})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, left := got.Count()
+		if left != want {
+			t.Errorf("%s: want %d lines under run, got\n%s", name, want, got)
+		}
+	}
+}
+
 func TestPassedFlagsReachEachLineButReplaceNoValue(t *testing.T) {
 	const all = "--keep-output --late-after 15m --alert-after 2 "
 	long := strings.Repeat("x", 920)

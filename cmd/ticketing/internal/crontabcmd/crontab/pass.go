@@ -2,6 +2,7 @@ package crontab
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -46,13 +47,22 @@ func (f *File) PassServer(o Options) (*File, []Finding, error) {
 		return nil, nil, err
 	}
 	for i, l := range moved.lines {
-		movesLock := l.text != f.lines[i].text && !f.lines[i].job.call.Watched
-		if movesLock {
+		if l.movesLock(f.lines[i]) {
 			const cure = "Give each machine that has this line the same server, or each of them runs the job."
 			notes = append(notes, *l.note("the locked line now uses the server of this command", cure))
 		}
 	}
 	return moved, notes, nil
+}
+
+// MovesLock reports whether a locked line of an earlier version of the crontab has other client flags now.
+func (f *File) MovesLock(before *File) bool {
+	return slices.ContainsFunc(f.lines, func(l *line) bool { return l.movesLock(before.lines[l.number-1]) })
+}
+
+func (l *line) movesLock(old *line) bool {
+	wasLocked := old.job != nil && old.job.call != nil && !old.job.call.Watched
+	return wasLocked && l.job.call != nil && !slices.Equal(l.job.call.Server, old.job.call.Server)
 }
 
 // addFlags gives each line under run the arguments that lacking returns for it.

@@ -13,7 +13,7 @@ import (
 // Unwrap returns the crontab without run in the watched lines that Wrap has made, and notes about the other lines with run.
 // With names, it unwraps only their lines, of any kind. Each name is a line's number, a program's name or a key.
 func (f *File) Unwrap(names []string) (*File, []Finding, error) {
-	named, err := f.keysNamed(names)
+	named, err := f.jobsNamed(names)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -25,7 +25,7 @@ func (f *File) Unwrap(names []string) (*File, []Finding, error) {
 		if c == nil && !l.job.hidesRun {
 			continue
 		}
-		isNamed := c != nil && named[c.Key]
+		isNamed := c != nil && named[l.job.identity()]
 		command, isPlain := l.job.withoutRun()
 		reason := l.job.reasonToKeepRun()
 		switch {
@@ -49,15 +49,20 @@ func (f *File) Unwrap(names []string) (*File, []Finding, error) {
 
 const unusualRun = "it starts run in an unusual form, or with invalid flags"
 
-// keysNamed returns the keys of the lines that the names stand for. Lines that share a key go together, because each has
-// the schedules of all.
-func (f *File) keysNamed(names []string) (map[string]bool, error) {
-	named := map[string]bool{}
+// identity is what the lines of one job have in common. Different commands may share a key to exclude each other.
+type identity struct{ key, work string }
+
+func (j *job) identity() identity { return identity{j.call.Key, j.work()} }
+
+// jobsNamed returns the jobs that the names stand for. The lines of one job go together, because each has the schedules of all.
+func (f *File) jobsNamed(names []string) (map[identity]bool, error) {
+	named := map[identity]bool{}
 	for _, name := range names {
 		var keys []string
 		for _, l := range f.jobs() {
 			if l.job.call != nil && l.hasName(name) {
 				keys = append(keys, l.job.call.Key)
+				named[l.job.identity()] = true
 			}
 		}
 		slices.Sort(keys)
@@ -68,7 +73,6 @@ func (f *File) keysNamed(names []string) (map[string]bool, error) {
 		case len(keys) > 1:
 			return nil, fmt.Errorf("--line %q fits different jobs: give one of the keys %s", name, strings.Join(keys, ", "))
 		}
-		named[keys[0]] = true
 	}
 	return named, nil
 }
