@@ -14,3 +14,11 @@ func TestADeclaredLabelRespectsTheQuotesInAWordWithAVariable(t *testing.T) {
 		}
 	}
 }
+
+func TestADeclaredLabelHasNoValueOfAVariable(t *testing.T) {
+	text := "WORD=hush\n@daily " + watchedRun + "-- php artisan $WORD\n"
+	declared, err := parsedCrontab(t, crontabMachine(), text).Declared()
+	if err != nil || len(declared) != 1 || declared[0].Label != "artisan" {
+		t.Errorf("got %+v, %v", declared, err)
+	}
+}

@@ -138,3 +138,13 @@ func TestALineWhoseExitCodeIsRightGetsNoNote(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheSuccessCodeOneExcusesAnExitWithOne(t *testing.T) {
+	for codes, want := range map[string]string{"24": jobs.CaveatOwnLock, "1,24": ""} {
+		text := "@daily " + watchedRun + "--success-codes " + codes + " -- flock -n file job\n"
+		declared, err := parsedCrontab(t, dashMachine(), text).Declared()
+		if err != nil || len(declared) != 1 || declared[0].Caveat != want {
+			t.Errorf("%s: got %+v, %v", codes, declared, err)
+		}
+	}
+}

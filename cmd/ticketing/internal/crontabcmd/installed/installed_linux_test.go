@@ -116,3 +116,19 @@ func TestRootKeepsNoCopyInTheHomeOfAnotherUser(t *testing.T) {
 		t.Errorf("got %s", kept)
 	}
 }
+
+// tornFile is a file whose write fails after one byte.
+type tornFile struct{ File }
+
+func (f tornFile) write(_, text []byte, _ string) error {
+	return errors.Join(os.WriteFile(string(f.File), text[:1], 0o644), unix.ENOSPC)
+}
+
+func TestTheCopyStaysIfAFailedWriteHasChangedTheCrontab(t *testing.T) {
+	file := t.TempDir() + "/a"
+	must(t, os.WriteFile(file, []byte("old"), 0o644))
+	kept, err := Replace(tornFile{File(file)}, []byte("old"), []byte("new"), withHome(t.TempDir()))
+	if !errors.Is(err, unix.ENOSPC) || kept == "" || textOf(t, kept) != "old" {
+		t.Errorf("got %q, %v", kept, err)
+	}
+}
