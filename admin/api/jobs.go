@@ -93,7 +93,7 @@ func (a *API) jobs(w http.ResponseWriter, r *http.Request) error {
 func (a *API) job(w http.ResponseWriter, r *http.Request) error {
 	key := r.URL.Query().Get("key")
 	if !validKey(key) {
-		return badRequest(messageInvalidKey)
+		return badRequest(messageInvalidKey).WithHint("", "To find a job by its label: ticketing jobs --match TEXT")
 	}
 	record := a.jobOf(key)
 	if record == nil {
@@ -169,11 +169,11 @@ func noJob(key string) *answer.Problem {
 // maxSimilarJobs is how many keys noJobToShow names.
 const maxSimilarJobs = 3
 
-// noJobToShow is noJob with the keys that contain the given one. Nobody remembers the hash in the key of a wrapped line.
+// noJobToShow is noJob with the jobs whose key or label contains the text. Nobody remembers the hash in the key of a wrapped line.
 func (a *API) noJobToShow(key string) error {
 	var similar []string
 	for _, j := range a.allJobs() {
-		if strings.Contains(j.Key, key) {
+		if strings.Contains(j.Key, key) || strings.Contains(j.Description.Label, key) {
 			similar = append(similar, quoted(j.Key))
 		}
 	}

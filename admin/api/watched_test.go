@@ -99,4 +99,8 @@ func TestAPartOfAKeyLeadsToItsJob(t *testing.T) {
 	if got.Code != http.StatusNotFound || !strings.Contains(got.Body.String(), `Did you mean \"backup.sh-4752f8d0@web1\"?`) {
 		t.Errorf("got %d %s", got.Code, got.Body)
 	}
+	got = w.as(access.Viewer, http.MethodGet, "/job?key=artisan+schedule:run", "")
+	if got.Code != http.StatusBadRequest || !strings.Contains(got.Body.String(), "ticketing jobs --match") {
+		t.Errorf("for a label, got %d %s", got.Code, got.Body)
+	}
 }

@@ -239,7 +239,8 @@ func TestATryBehindTheLastRunRaisesNoAlertUntilThatIsSlow(t *testing.T) {
 		}
 		overlap(jobs.Slow) // no run has taken that long yet
 		w.wantJob(jobs.Succeeded, "succeeded overlapped overlapped")
-		for range 25 { // these displace it from the record
+		overlap(jobs.Running) // so the first was no stall
+		for range 25 {        // these displace both from the record
 			a.succeed(unattended("* * * * *"))
 			w.pass(time.Minute)
 		}

@@ -86,7 +86,7 @@ function Concern({ of: item, unpaged }) {
       <${Badge} kind=${severe ? 'bad' : 'warn'}>${label}</${Badge}>
       ${headline ? html`<b class="headline">${keyText(headline)}</b>` : name}
       ${incident && html`<span class="muted">since <${Time} at=${incident.since} /></span>`}
-      ${unpaged && html`<span class="muted">no incident, so nobody is paged</span>`}
+      ${unpaged && html`<span class="muted">no incident, so nobody is paged yet</span>`}
     </div>
     <div class="cause">${texts}${remedies.length > 0 && html`<p class="remedies">${remedies}</p>`}</div>
     <div class="acts">
