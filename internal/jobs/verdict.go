@@ -174,6 +174,8 @@ func sinceOf(j *lock.Job, v *Verdict, debts []debt) time.Duration {
 		return debts[0].Start
 	case v.Slow:
 		return OldestRun(j).Start
+	case v.Problem == Overdue:
+		return unix(OverdueAt(j))
 	}
 	return 0
 }

@@ -227,3 +227,15 @@ func TestAPauseUnderAClockThatWasAheadHidesNoLaterFailure(t *testing.T) {
 	f.want(79 * time.Minute)
 	f.want(2*time.Minute, "sync@web-1")
 }
+
+func TestTheIncidentOfAnOverdueJobCountsFromItsLimit(t *testing.T) {
+	f := newFleet(t)
+	f.run(&job{key: "sync", overdue: time.Hour}, lock.Succeeded)
+	limit := f.wall + time.Hour
+	f.wall += day
+	f.wantOpen("is overdue")
+	got := f.onlyIncident("sync")
+	if got.Since != limit || got.Start != f.wall {
+		t.Errorf("got %+v, want it since %v", got, limit)
+	}
+}
