@@ -60,7 +60,8 @@ func (l *ledger) reportsOutage(v *view) bool {
 }
 
 // ofMissingLeader reports that this node has no leader, and when it has one again. A single server is its own leader.
-// cluster is the leader's ledger, or the copy of it. Until a node has had a leader, it is starting, and gets restartTime.
+// cluster is the leader's ledger, or the copy of it. Until a node has had a leader, it is starting, and gets restartTime,
+// unless it has lost its data.
 func (f *finder) ofMissingLeader(cluster *ledger, hadLeader bool) {
 	v, d := f.view, f.differences
 	isJoining := v.state.Role == replica.Waiting && !v.state.Records.LostData // an admin is setting it up
@@ -73,7 +74,7 @@ func (f *finder) ofMissingLeader(cluster *ledger, hadLeader bool) {
 	switch {
 	case open == nil:
 		wait := restartTime
-		if hadLeader {
+		if hadLeader || v.state.Records.LostData {
 			wait = outageTime
 		}
 		isLong := d.lasted(clusterOutage, lacksLeader, v.now, wait)
