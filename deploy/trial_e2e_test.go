@@ -73,7 +73,7 @@ func TestTrialIsTakenOverOrSetAside(t *testing.T) {
 					chmod +x bin/*
 					PATH=$PWD/bin:$PATH %[2]s || %[2]s`, command, installNode))
 				m.shell("grep node_id etc/ticketing/ticketing.toml; test ! -s etc/ticketing/has-served; " + c.want)
-				if !strings.Contains(out, "TICKETING_CLIENT_FILE") {
+				if !strings.Contains(out, "crontab wrap --install --client-file") {
 					t.Errorf("no advice for the trial's jobs:\n%s", out)
 				}
 			})
