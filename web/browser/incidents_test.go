@@ -57,6 +57,11 @@ func troubledFleet(t *testing.T) *lock.Machine {
 		}
 		apply(finish)
 	}
+
+	// Without a recent entry, the time since the tick would be an outage, and the missing results would get five more minutes.
+	recent := lock.Schedule{Start: time.Duration(now.UnixNano()), Overdue: 24 * time.Hour}
+	token := apply(start(lock.KindRun, "db/vacuum", "db-1", recent))
+	apply(lock.Command{Kind: lock.KindFinish, Key: "db/vacuum", Token: token, Report: pastEndings['+'], Wall: recent.Start})
 	return m
 }
 
