@@ -239,7 +239,7 @@ func TestATryBehindTheLastRunRaisesNoAlertUntilThatIsSlow(t *testing.T) {
 		}
 		overlap(jobs.Slow) // no run has taken that long yet
 		w.wantJob(jobs.Succeeded, "succeeded overlapped overlapped")
-		overlap(jobs.Running) // so the first was no stall
+		overlap(jobs.Running) // this confirms the first duration
 		for range 25 {        // these displace both from the record
 			a.succeed(unattended("* * * * *"))
 			w.pass(time.Minute)

@@ -11,7 +11,7 @@ const (
 	manySilences = 5
 	togetherTime = time.Hour
 	// pageAgainTime is how long after its page a group that has grown pages anew. Those that join within gatherTime
-	// are no growth: the machines of one line don't end at the same moment.
+	// don't count, because the machines of one line don't end at the same moment.
 	pageAgainTime = time.Hour
 	gatherTime    = 5 * time.Minute
 )
@@ -245,7 +245,7 @@ func (g *grouping) pagesAgain(kind GroupKind, list []*member, paged time.Duratio
 	if kind == OneJob || kind == SilentMachine {
 		return false
 	}
-	firstJoined := map[string]time.Duration{} // by machine; its further late jobs are no news
+	firstJoined := map[string]time.Duration{} // by machine; only its first job counts
 	for _, m := range list {
 		firstJoined[m.Machine] = min(cmp.Or(firstJoined[m.Machine], Never), m.joined)
 	}

@@ -1,4 +1,4 @@
-// What people call a job, beside its key.
+// Shows a job's label beside its key.
 import { html, Key, Name } from './ui.js';
 import { keyText } from './format.js';
 

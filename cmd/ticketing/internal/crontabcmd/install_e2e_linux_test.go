@@ -126,7 +126,8 @@ ticketing crontab wrap cron.d/lock --lock 1 >locked; cp locked cron.d/move
 (! ticketing crontab wrap --install /etc/cron.d/move $A >said.move 2>&1) & move=$!
 ticketing crontab unwrap /etc/cron.d/out >said.out 2>&1; wait $in; wait $lock; wait $move`)
 
-	h.says("cat said.in cron.d/in", "The crontab is installed", "ticketing crontab wrap --install /etc/cron.d/in --addr '"+addr, "--watch-only")
+	h.says("cat said.in cron.d/in", "The crontab is installed",
+		"ticketing crontab wrap --install /etc/cron.d/in --addr '"+addr, "--watch-only")
 	h.says("cat said.lock; ! grep run cron.d/lock", "A locked job doesn't start", notChanged)
 	h.says("cat said.move; cmp locked cron.d/move", "A locked job doesn't start", notChanged)
 	h.says("cat said.out; grep -x '@daily root ls' cron.d/out; ! grep secret said.out",
@@ -138,7 +139,8 @@ func TestLockingIsRefusedIfTheLinesNameDifferentServers(t *testing.T) {
 	h := newCronHome(t)
 	const line = "@daily root ticketing run %s --watch-only --schedule @daily --addr %s -- ls\n"
 	h.write("cron.d/a", fmt.Sprintf(line, "a", testenv.FreeAddr(t))+fmt.Sprintf(line, "b", testenv.FreeAddr(t)))
-	h.says("cp cron.d/a old; fails ticketing crontab wrap --install /etc/cron.d/a --lock 1; cmp old cron.d/a", "different client flags", notChanged)
+	h.says("cp cron.d/a old; fails ticketing crontab wrap --install /etc/cron.d/a --lock 1; cmp old cron.d/a",
+		"different client flags", notChanged)
 }
 
 func TestAFailedInstallChangesNothing(t *testing.T) {

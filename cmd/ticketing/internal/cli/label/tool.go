@@ -93,7 +93,7 @@ func subcommands(name string, args []string) []string {
 	return []string{first}
 }
 
-// operand returns the first argument that is no known option, variable or site alias, and those after it.
+// operand returns the first argument after the known options, variables and site aliases, and those that follow it.
 func (t tool) operand(args []string) (first string, rest []string) {
 	for args = t.skip(args); len(args) > 0; args = t.skip(args[1:]) {
 		if !assignment.MatchString(args[0]) && !strings.HasPrefix(args[0], "@") {

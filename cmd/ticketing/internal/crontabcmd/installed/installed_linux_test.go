@@ -88,7 +88,8 @@ func TestEachCopyIsPrivateAndNew(t *testing.T) {
 	must(t, err)
 	info, err := os.Stat(first)
 	must(t, err)
-	if textOf(t, first)+textOf(t, second) != "12" || info.Mode() != 0o600 || filepath.Dir(first) != home+"/.local/state/ticketing/crontabs" {
+	isPrivate := info.Mode() == 0o600 && filepath.Dir(first) == home+"/.local/state/ticketing/crontabs"
+	if textOf(t, first)+textOf(t, second) != "12" || !isPrivate {
 		t.Errorf("got %s with %v, and %s", first, info.Mode(), second)
 	}
 }

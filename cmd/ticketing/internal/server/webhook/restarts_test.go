@@ -59,7 +59,7 @@ func TestAnInterruptedApplyIsToldAfterFiveMinutes(t *testing.T) {
 	})
 }
 
-func TestADeadNodeIsOneIncidentAfterAMinuteWhoeverLeads(t *testing.T) {
+func TestADeadNodeIsOneIncidentAfterAMinuteUnderAnyLeader(t *testing.T) {
 	inWorld(t, chatAndPager, func(w *world) {
 		open := incidents{}
 		w.start("b")

@@ -241,7 +241,7 @@ type limitedConn struct {
 
 func (c limitedConn) Read(p []byte) (int, error) { return c.limited.Read(p) }
 
-// mailSecretsOf returns the password in all forms that a server has seen. Its host is no secret, and errors of TLS need it.
+// mailSecretsOf returns the password in all forms that a server has seen. It leaves out the host, which errors of TLS need.
 func mailSecretsOf(server *url.URL) (s secrets) {
 	password, hasPassword := server.User.Password()
 	if !hasPassword {
