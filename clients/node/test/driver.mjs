@@ -99,13 +99,21 @@ async function work(task, keys, lock) {
   }
 }
 
+/** The clients of the option `client`, by their files. */
+const otherClients = new Map();
+
+function clientOf(clientFile) {
+  if (!otherClients.has(clientFile)) otherClients.set(clientFile, new library.Locks({ clientFile }));
+  return otherClients.get(clientFile);
+}
+
 async function hold(task, [list, ...settings]) {
   const keys = list.split(',');
   const given = Object.fromEntries(settings.map((setting) => setting.split(/=(.*)/s)));
   const options = optionsOf(given, task.caller.signal);
   const run = (lock) => work(task, keys, lock);
   try {
-    const client = given.client ? new library.Locks({ clientFile: given.client }) : locks;
+    const client = given.client ? clientOf(given.client) : locks;
     await (given.form === 'scheduler' ? client.scheduled(keys[0], options, run)() : client.hold(keys, options, run));
     task.print('end ok');
   } catch (error) {

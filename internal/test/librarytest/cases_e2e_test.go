@@ -19,6 +19,10 @@ const casesAtOnce = 10
 // processors busy, so more would be no faster, and would starve the renewals of short leases.
 const databaseCasesAtOnce = 3
 
+// timedAttempts is how often a check of a time limit may be made. A busy machine can delay one attempt, but a library
+// that overruns the limit does so in each.
+const timedAttempts = 3
+
 // TestCases plays the table in clients/cases. Its subtests are LANGUAGE/FORM/CASE and LANGUAGE/DRIVER:DATABASE/CASE.
 //
 // They run in goroutines, because t.Parallel would allow only one for each processor.
@@ -100,10 +104,23 @@ func (w *world) playLane(t *testing.T, driver *libraryDriver, ln *lane, prepared
 		places <- struct{}{}
 		running.Go(func() {
 			defer func() { <-places }()
-			t.Run(c.name, func(t *testing.T) { w.newPlay(t, cmp.Or(own[c.name], driver), ln, db, c.name).run(c) })
+			t.Run(c.name, func(t *testing.T) { w.playCase(t, cmp.Or(own[c.name], driver), ln, db, c) })
 		})
 	}
 	running.Wait()
+}
+
+// playCase plays a case, and repeats it with new keys if it was late.
+func (w *world) playCase(t *testing.T, driver *libraryDriver, ln *lane, db *database, c laneCase) {
+	name := c.name
+	for attempt := 1; attempt <= timedAttempts; attempt++ {
+		late := w.newPlay(t, driver, ln, db, name).run(c)
+		if !late {
+			return
+		}
+		name += "-again"
+	}
+	t.Errorf("the case was late %d times", timedAttempts)
 }
 
 // play is one run of one case.
@@ -122,6 +139,7 @@ type play struct {
 	routeFile string
 	mend      func()
 	periodEnd time.Time
+	calledAt  time.Time // of the latest hold
 }
 
 type grant struct{ key, token string }
@@ -133,7 +151,8 @@ func (w *world) newPlay(t *testing.T, driver *libraryDriver, ln *lane, db *datab
 	}
 }
 
-func (p *play) run(c laneCase) {
+// run fails the test at the first wrong result, unless that only says that the case is late.
+func (p *play) run(c laneCase) (late bool) {
 	p.takePlace()
 	defer p.leavePlace()
 	defer p.tidy()
@@ -143,13 +162,18 @@ func (p *play) run(c laneCase) {
 		want := p.expand(s.want)
 		got := p.do(strings.Fields(p.expand(s.command)), want)
 		fmt.Fprintf(&story, "  %-50s %s\n", s.command, strings.ReplaceAll(got, p.prefix, "@"))
+		if matches(got, tooLate) {
+			p.t.Logf("%s\n%s%s", c.rule, &story, s.expectation())
+			return true
+		}
 		if want != "" && !matches(got, want) {
 			p.t.Fatalf("%s\n%s%s", c.rule, &story, s.expectation())
 		}
 		if s.last {
-			return
+			break
 		}
 	}
+	return false
 }
 
 // takePlace waits until a case with a database may work. It has its place until it ends or sleeps.
@@ -240,6 +264,7 @@ func (p *play) drive(letter string, command []string, want string) string {
 func (p *play) complete(letter string, command []string) []string {
 	switch command[0] {
 	case "hold":
+		p.calledAt = time.Now()
 		p.asked[letter] = strings.Split(command[1], ",")
 		if !slices.ContainsFunc(command, func(word string) bool { return strings.HasPrefix(word, "lease=") }) {
 			command = append(command, fmt.Sprint("lease=", scenarioLongLease))

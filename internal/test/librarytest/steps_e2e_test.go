@@ -28,6 +28,9 @@ const (
 
 const rival = "rival"
 
+// tooLate starts the result of "clock within" if the time is over.
+const tooLate = "too-late"
+
 // runnerStep gets the rest of its command, and the result that the table wants.
 type runnerStep func(p *play, argument, want string) string
 
@@ -60,6 +63,7 @@ var runnerSteps = map[string]runnerStep{
 	"process logged": until((*play).logged),
 
 	"clock sleep":  silent(func(p *play, seconds string) { time.Sleep(p.duration(seconds)) }),
+	"clock within": (*play).within,
 	"clock period": silent((*play).enterPeriod),
 	"clock now":    func(p *play, _, _ string) string { return p.placeInPeriod() },
 
@@ -198,6 +202,14 @@ func (p *play) duration(seconds string) time.Duration {
 	d, err := time.ParseDuration(seconds + "s")
 	check(p.t, err)
 	return d
+}
+
+func (p *play) within(seconds, _ string) string {
+	took := time.Since(p.calledAt)
+	if took > p.duration(seconds) {
+		return fmt.Sprintf("%s (%.1f s)", tooLate, took.Seconds())
+	}
+	return "on-time"
 }
 
 // enterPeriod waits for the next period of this length if the current one is nearly over.

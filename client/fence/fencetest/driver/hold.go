@@ -59,7 +59,7 @@ func (a *actor) hold(ctx context.Context, broker *client.Broker, command []strin
 		given[name] = value
 	}
 	if file := given["client"]; file != "" {
-		broker = connect(client.Config{ClientFile: file})
+		broker = brokerOf(file)
 	}
 	if given["form"] == "scheduler" {
 		a.print("end", wordFor(a.callJob(ctx, broker, keys[0], holdOptions(given)), holdEndings))

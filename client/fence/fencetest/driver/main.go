@@ -74,6 +74,15 @@ func configFromVariables() client.Config {
 	}
 }
 
+// brokers has a function for each file of the option "client", which returns that file's only broker.
+var brokers sync.Map
+
+func brokerOf(file string) *client.Broker {
+	open := sync.OnceValue(func() *client.Broker { return connect(client.Config{ClientFile: file}) })
+	first, _ := brokers.LoadOrStore(file, open)
+	return first.(func() *client.Broker)()
+}
+
 func connect(config client.Config) *client.Broker {
 	config.Logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	broker, err := client.New(config)

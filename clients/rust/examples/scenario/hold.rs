@@ -61,9 +61,11 @@ async fn call(dialog: &mut Dialog, command: &str) -> Result<Result<(), String>, 
 
 fn broker(driver: &Driver, options: &Options) -> Result<TicketBroker, Error> {
     let Some(file) = options.get("client") else { return Ok(driver.broker.clone()) };
-    let broker = TicketBroker::builder().client_file(file).connect()?;
-    driver.other_brokers.borrow_mut().push(broker.clone());
-    Ok(broker)
+    let mut brokers = driver.other_brokers.borrow_mut();
+    if !brokers.contains_key(*file) {
+        brokers.insert(file.to_string(), TicketBroker::builder().client_file(file).connect()?);
+    }
+    Ok(brokers[*file].clone())
 }
 
 fn seconds(value: &str) -> Duration {

@@ -41,8 +41,8 @@ impl<S: Subscriber> Layer<S> for Warnings {
 /// What all IDs share.
 struct Driver {
     broker: TicketBroker,
-    /// The brokers of the option `client`, which stay open.
-    other_brokers: RefCell<Vec<TicketBroker>>,
+    /// The brokers of the option `client`, by their files.
+    other_brokers: RefCell<HashMap<String, TicketBroker>>,
     /// The first lock of each ID that has held one.
     locks: RefCell<HashMap<String, Lock>>,
     databases: transaction::Databases,

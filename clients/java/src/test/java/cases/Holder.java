@@ -25,6 +25,7 @@ final class Holder {
     static final Map<String, Lock> GRANTED = new ConcurrentHashMap<>();
 
     private static final Locks LOCKS = Locks.fromEnvironment();
+    private static final Map<String, Locks> BY_FILE = new ConcurrentHashMap<>();
     private static final Duration ENDLESS = Duration.ofDays(1);
 
     private final Driver driver;
@@ -59,7 +60,7 @@ final class Holder {
 
     private LockRequest request() {
         String file = options.remove("client");
-        Locks locks = file == null ? LOCKS : Locks.builder().clientFile(Path.of(file)).build();
+        Locks locks = file == null ? LOCKS : BY_FILE.computeIfAbsent(file, path -> Locks.builder().clientFile(Path.of(path)).build());
         LockRequest request = locks.requestAll(keys).onPause(pause -> isPaused = true);
         options.forEach((name, value) -> set(request, name, value));
         return request;
