@@ -25,6 +25,9 @@ echo "# Benchmarks of $(git describe --always --dirty)"
 echo
 echo "$(date -u +%F), $(uname -sr), $(awk '/^MemTotal/ { printf "%.0f", $2 / 2^20 }' /proc/meminfo) GiB, $(findmnt -n -o FSTYPE -T "${BENCH_DIR:-.}")"
 
+section "Libraries"
+cmd/peers/libraries.sh
+
 section "Single server"
 cmd/peers/bench.sh
 

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/cmd/peers/internal/stats"
 )
 
 // benchmark is a line in the output of go test -bench.
@@ -76,7 +78,7 @@ func writeBenchmarks(out io.Writer, benchmarks []benchmark) {
 // decimals.
 func metricValue(value float64) string {
 	if value >= 100 || value == float64(int64(value)) {
-		return thousands(value)
+		return stats.Thousands(value)
 	}
 	return strconv.FormatFloat(value, 'g', 3, 64)
 }

@@ -6,6 +6,8 @@ import (
 	"io"
 	"runtime"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/cmd/peers/internal/stats"
 )
 
 // counts are figures of a measurement by name. A figure that could not be measured has no entry.
@@ -110,7 +112,7 @@ func writeCounts(out io.Writer, run rounds, columns []column) {
 		for _, c := range columns {
 			cell := "missing"
 			if values := run.counted(w.name, c.name); len(values) > 0 {
-				cell, measured = amount(median(values)), true
+				cell, measured = amount(stats.Median(values)), true
 			}
 			cells = append(cells, cell)
 		}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"io"
 	"slices"
+
+	"github.com/ticketing-io/ticketing/cmd/peers/internal/stats"
 )
 
 // namedFigure is a row in the table of figures other than rates, such as memory.
@@ -36,7 +38,7 @@ func writeFigures(out io.Writer, values map[string][]float64) {
 		if len(v) == 0 {
 			continue
 		}
-		fmt.Fprintf(out, "| %s | %s %s | %s to %s | %s |\n", f.title, metricValue(median(v)), f.unit,
+		fmt.Fprintf(out, "| %s | %s %s | %s to %s | %s |\n", f.title, metricValue(stats.Median(v)), f.unit,
 			metricValue(slices.Min(v)), metricValue(slices.Max(v)), f.goal)
 	}
 }

@@ -3,6 +3,8 @@ package main
 import (
 	"fmt"
 	"io"
+
+	"github.com/ticketing-io/ticketing/cmd/peers/internal/stats"
 )
 
 // releaseWorkloads are those of release.sh. It records each as old-NAME and as new-NAME.
@@ -40,7 +42,7 @@ func writeRelease(out io.Writer, run rounds) {
 				continue
 			}
 			fmt.Fprintf(out, "%s| %s | %s | %s | %s | %s | %s |\n", heading, w.title, row.title,
-				amount(median(run.all(older))), amount(median(run.all(newer))), ratioCells(values, 2), row.goal)
+				amount(stats.Median(run.all(older))), amount(stats.Median(run.all(newer))), ratioCells(values, 2), row.goal)
 			heading = ""
 		}
 	}
@@ -51,5 +53,5 @@ func amount(value float64) string {
 	if value < 100 {
 		return fmt.Sprintf("%.2f", value)
 	}
-	return thousands(value)
+	return stats.Thousands(value)
 }

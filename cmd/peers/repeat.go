@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"syscall"
 	"time"
+
+	"github.com/ticketing-io/ticketing/cmd/peers/internal/stats"
 )
 
 // The counts of one run of a command. They include the children that it has waited for.
@@ -37,8 +39,8 @@ func printRepeated(times string, command []string, out io.Writer) error {
 		faults = append(faults, float64(usage.Minflt+usage.Majflt))
 	}
 	return printCounts(counts{
-		commandTime:      median(took),
-		commandProcessor: median(processor),
-		commandFaults:    median(faults),
+		commandTime:      stats.Median(took),
+		commandProcessor: stats.Median(processor),
+		commandFaults:    stats.Median(faults),
 	}, out)
 }

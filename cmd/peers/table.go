@@ -9,6 +9,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/cmd/peers/internal/stats"
 )
 
 // workload is a row in the table of measurements. The scripts record measurements with its name.
@@ -260,9 +262,10 @@ func writeMeasurements(out io.Writer, run rounds) {
 		if len(rates) == 0 || slices.Max(rates) == 0 {
 			continue
 		}
-		fmt.Fprintf(out, "%s| %s | %s | %s to %s | %s µs | %s µs | %s |\n", heading, w.title, thousands(median(rates)),
-			thousands(slices.Min(rates)), thousands(slices.Max(rates)),
-			thousands(median(run.all(p50(w.name)))), thousands(median(run.all(p99(w.name)))), run.processorTime(w.name))
+		fmt.Fprintf(out, "%s| %s | %s | %s to %s | %s µs | %s µs | %s |\n", heading, w.title, stats.Thousands(stats.Median(rates)),
+			stats.Thousands(slices.Min(rates)), stats.Thousands(slices.Max(rates)),
+			stats.Thousands(stats.Median(run.all(p50(w.name)))), stats.Thousands(stats.Median(run.all(p99(w.name)))),
+			run.processorTime(w.name))
 		heading = ""
 	}
 }
@@ -270,11 +273,11 @@ func writeMeasurements(out io.Writer, run rounds) {
 // processorTime formats the server's processor time for a pair: its own, and that of the kernel for it. It
 // is empty if it was not measured.
 func (run rounds) processorTime(workload string) string {
-	spent := median(run.all(own(workload)))
+	spent := stats.Median(run.all(own(workload)))
 	if spent == 0 {
 		return ""
 	}
-	kernel := median(run.all(figure{workload, func(r recorded) float64 { return r.Server.Kernel }}))
+	kernel := stats.Median(run.all(figure{workload, func(r recorded) float64 { return r.Server.Kernel }}))
 	return fmt.Sprintf("%.1f + %.0f µs", spent, kernel)
 }
 
@@ -293,7 +296,7 @@ func writeRatios(out io.Writer, run rounds, list []ratio, decimals int) {
 
 // ratioCells returns two cells of a row: the median, and the lowest to the highest value.
 func ratioCells(values []float64, decimals int) string {
-	return fmt.Sprintf("%.*f | %.*f to %.*f", decimals, median(values), decimals, slices.Min(values), decimals, slices.Max(values))
+	return fmt.Sprintf("%.*f | %.*f to %.*f", decimals, stats.Median(values), decimals, slices.Min(values), decimals, slices.Max(values))
 }
 
 // writeErrors lists the errors of each measurement, because they make its results less reliable.
@@ -326,26 +329,4 @@ func (run rounds) ratios(r ratio) []float64 {
 		}
 	}
 	return values
-}
-
-func median(values []float64) float64 {
-	sorted := slices.Sorted(slices.Values(values))
-	middle := len(sorted) / 2
-	if len(sorted)%2 == 0 {
-		return (sorted[middle-1] + sorted[middle]) / 2
-	}
-	return sorted[middle]
-}
-
-// thousands formats a number without decimals, with commas between the thousands.
-func thousands(value float64) string {
-	digits := fmt.Sprintf("%.0f", value)
-	var grouped strings.Builder
-	for i, digit := range digits {
-		if i > 0 && (len(digits)-i)%3 == 0 {
-			grouped.WriteByte(',')
-		}
-		grouped.WriteRune(digit)
-	}
-	return grouped.String()
 }

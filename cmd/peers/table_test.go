@@ -6,6 +6,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/cmd/peers/internal/stats"
 )
 
 var update = flag.Bool("update", false, "update the golden file")
@@ -38,7 +40,7 @@ func TestTableRejectsAnIncompleteRecord(t *testing.T) {
 
 func TestThousands(t *testing.T) {
 	for value, want := range map[float64]string{0: "0", 999.4: "999", 1000: "1,000", 43718.6: "43,719", 1234567: "1,234,567"} {
-		if got := thousands(value); got != want {
+		if got := stats.Thousands(value); got != want {
 			t.Errorf("%v: got %s, want %s", value, got, want)
 		}
 	}
