@@ -79,6 +79,7 @@ export interface Attempt {
 /** The real servers, or the fake. */
 export interface Servers {
   readonly urls: string[];
+  readonly isFake?: boolean;
   /** Makes one attempt. It never rejects. */
   send(attempt: Attempt): Promise<Answer>;
 }

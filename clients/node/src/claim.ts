@@ -33,6 +33,12 @@ export interface Call {
   startedAt: number;
 }
 
+/** Returns how long a call has waited. With the fake, the wall clock counts too, because fake timers advance it. */
+export function timeWaited({ client, began, startedAt }: Call): number {
+  const waited = now() - began;
+  return client.servers.isFake ? Math.max(waited, Date.now() - startedAt) : waited;
+}
+
 export class Claim {
   #id = randomUUID();
   #stamp?: string;
@@ -82,7 +88,7 @@ export class Claim {
   }
 
   #waited(): number {
-    return now() - this.call.began;
+    return timeWaited(this.call);
   }
 
   #periodLeft(): number {

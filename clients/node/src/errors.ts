@@ -33,7 +33,7 @@ export class UnavailableError extends LockError {}
 /** The request can't succeed as it is, for example because of the client token or the CA. */
 export class RejectedError extends LockError {}
 
-/** The caller would wait for its own lock. */
+/** The caller seems to wait for its own lock: the hold that has started this call still runs after 4 s. */
 export class NestedError extends LockError {}
 
 /** The lock ended before the work did. Another holder may have worked at the same time. */

@@ -1,14 +1,13 @@
 // One hold: it acquires all keys, runs the work, releases the keys, and judges the result.
 
-import { AsyncLocalStorage } from 'node:async_hooks';
 import { inspect } from 'node:util';
 import { type Answer, type Body, type Fields, failure } from './api';
-import { type Call, Claim } from './claim';
+import { type Call, Claim, timeWaited } from './claim';
 import { type Client, traceHeaders } from './client';
-import { LockLostError, NestedError, PeriodOverError, StoppedError } from './errors';
-import { UnavailableError, UnconfirmedError } from './errors';
+import { LockLostError, PeriodOverError, StoppedError, UnavailableError, UnconfirmedError } from './errors';
 import { Lease } from './lease';
 import { Lock, type Outcome, type Tenure } from './lock';
+import { Nesting, enclose, tokensOf } from './nesting';
 import { type Terms, duration } from './terms';
 import { SECOND, now, onAbort, within } from './time';
 
@@ -24,13 +23,10 @@ const MAX_OUTPUT = 4096; // bytes
 /** The work under a lock. The lock is released when its result has settled. */
 export type Work<T> = (lock: Lock) => T | PromiseLike<T>;
 
-/** The holds inside whose work the current code runs, or was started. */
-const enclosing = new AsyncLocalStorage<{ client: Client; tenure: Tenure }[]>();
-
 export async function hold<T>(client: Client, terms: Terms, work: Work<T>): Promise<T> {
   const call = { client, terms, trace: traceHeaders(), began: now(), startedAt: Date.now() };
   const { signal } = terms.options;
-  const holding = enclosingTokens(call);
+  const nesting = new Nesting(client, terms.keys);
   for (;;) {
     signal?.throwIfAborted();
     const lease = new Lease(terms.lease, client.warn);
@@ -39,7 +35,10 @@ export async function hold<T>(client: Client, terms: Terms, work: Work<T>): Prom
     const tenure: Tenure = { lease, grants: new Map() };
     client.leases.add(lease);
     try {
-      for (const claim of claims) tenure.grants.set(claim.key, await claim.acquire([...holding, ...tokensOf(tenure)]));
+      for (const claim of claims) {
+        const acquire = claim.acquire([...nesting.tokens(), ...tokensOf(tenure)]);
+        tenure.grants.set(claim.key, await nesting.watch(claim.key, lease, acquire));
+      }
       lease.signal.throwIfAborted();
       checkPeriod(call, tenure.grants.get(terms.keys[0]));
     } catch (error) {
@@ -48,7 +47,7 @@ export async function hold<T>(client: Client, terms: Terms, work: Work<T>): Prom
       const isUrgent = error instanceof UnavailableError || error instanceof PeriodOverError;
       await within(isUrgent ? URGENT_WAIT : CLEANUP_WAIT, cancels);
       if (error !== lease.loss()) throw error;
-      if (now() - call.began >= terms.wait) throw lostTooEarly(lease.loss());
+      if (timeWaited(call) >= terms.wait) throw lostTooEarly(lease.loss());
       client.warn(`lock ${JSON.stringify(terms.keys[0])}: the work has not begun, so the wait starts again`);
       continue;
     }
@@ -68,23 +67,6 @@ export async function hold<T>(client: Client, terms: Terms, work: Work<T>): Prom
 /** All libraries acquire keys in this order, so that two callers can't deadlock. */
 function inByteOrder(keys: string[]): string[] {
   return keys.toSorted((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
-}
-
-function tokensOf({ grants }: Tenure): string[] {
-  return [...grants.values()].map((grant) => String(grant.token));
-}
-
-function activeHolds() {
-  return (enclosing.getStore() ?? []).filter(({ tenure }) => !tenure.lease.ended.aborted);
-}
-
-/** Returns the tokens that the caller keeps while it waits. It throws if the caller would wait for itself. */
-function enclosingTokens({ client, terms }: Call): string[] {
-  const sharesServers = (other: Client) => other.servers.urls.some((url) => client.servers.urls.includes(url));
-  const outer = activeHolds().filter((other) => sharesServers(other.client));
-  const own = terms.keys.find((key) => outer.some(({ tenure }) => tenure.grants.has(key)));
-  if (own) throw new NestedError(own, 'nested', 'locks are not reentrant: call the work directly, or use another key');
-  return outer.flatMap(({ tenure }) => tokensOf(tenure));
 }
 
 function lostTooEarly(cause: LockLostError | undefined): UnavailableError {
@@ -107,7 +89,7 @@ interface Result<T> {
 
 async function run<T>({ client, terms }: Call, tenure: Tenure, work: Work<T>): Promise<Result<T>> {
   const start = async () => work(new Lock(tenure, terms.keys[0]));
-  const [settled] = await Promise.allSettled([enclosing.run([...activeHolds(), { client, tenure }], start)]);
+  const [settled] = await Promise.allSettled([enclose({ client, tenure }, start)]);
   const { stop } = tenure.lease;
   const { signal } = terms.options;
   if (stop) return { settled, interruption: { reason: stop } };

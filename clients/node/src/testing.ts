@@ -49,6 +49,7 @@ const slotsOf = ({ shared, slots = 1 }: Fields) => (shared ? Infinity : slots);
 
 class FakeServer implements Servers {
   readonly urls = [`fake:${++fakes}`];
+  readonly isFake = true;
   readonly #keys = new Map<string, Key>();
   readonly #changes = new EventEmitter().setMaxListeners(0);
 
@@ -101,7 +102,7 @@ class FakeServer implements Servers {
     const pause = key.isPaused && { paused_until: tomorrow, by: 'a test' };
     const period = fields.zone && { period_end: tomorrow }; // so that the real clock ends no wait
     const isOver = fields.wait === '0ms' || (key.isPaused && fields.skip_paused);
-    return answer(isOver ? 'held' : 'waiting', { ...pause, ...period });
+    return answer(isOver ? 'held' : 'waiting', { ...pause, ...period, stamp: 'fake' }); // a stamp allows long polls
   }
 
   /** Also cancels. The leases are endless, so nothing renews. */

@@ -1,7 +1,13 @@
 // The clock, timers and signals. All times are milliseconds. No timer here keeps the process alive but keepAlive's.
+//
+// A test's fake timers replace only setTimeout here. They can neither stop nor advance `now`, by which leases count.
 
 import { uptime } from 'node:os';
 import { performance } from 'node:perf_hooks';
+import * as timers from 'node:timers';
+
+// When fake timers fire several timeouts at once, the real setImmediate lets each take effect before the next.
+const { setImmediate, clearImmediate, setInterval, clearInterval } = timers;
 
 export const SECOND = 1000;
 export const MINUTE = 60 * SECOND;

@@ -11,7 +11,7 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect, promisify } from 'node:util';
 import { ROOT_CONTEXT, context, trace } from '@opentelemetry/api';
-import { HeldError, LockLostError, Locks, NestedError, StoppedError } from 'ticketing-locks';
+import { HeldError, LockLostError, Locks, StoppedError } from 'ticketing-locks';
 import { FakeLocks } from 'ticketing-locks/testing';
 
 const { TEST_URL: url, TEST_CLIENT_FILE: clientFile, TEST_OTHER_CA: otherCa } = process.env;
@@ -202,9 +202,9 @@ test('the fake occupies, stops, pauses and completes, also with a logger that th
   const fake = new FakeLocks({ logger: { warn: assert.fail } });
   const free = fake.occupy('k');
   await assert.rejects(fake.hold('k', { wait: 0 }, assert.fail), HeldError);
-  const nested = fake.hold('k', () => fake.hold('k', assert.fail));
+  const waiter = fake.hold('k', () => 'ran');
   free();
-  await assert.rejects(nested, NestedError);
+  assert.equal(await waiter, 'ran');
 
   const stopped = fake.hold('k', { job: true, stoppable: true }, (lock) => {
     fake.stop('k');

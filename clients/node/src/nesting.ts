@@ -1,0 +1,80 @@
+// Detects a call that waits for its caller's own lock.
+//
+// The asynchronous context only shows where a call was started. A shared queue or a driver's callback passes one
+// request's context on to another. So such a call waits like any other, and only a long wait counts as nested.
+
+import { AsyncLocalStorage } from 'node:async_hooks';
+import type { Body } from './api';
+import type { Client } from './client';
+import { HeldError, NestedError } from './errors';
+import type { Lease } from './lease';
+import type { Tenure } from './lock';
+import { SECOND, after } from './time';
+
+const NESTED_WAIT = 4 * SECOND; // Jest and Vitest give up on a test after 5 s
+const ADVICE = 'locks are not reentrant, so call the work directly, or use another key';
+
+interface Hold {
+  client: Client;
+  tenure: Tenure;
+}
+
+/** The holds inside whose work the current code runs, or was started. */
+const context = new AsyncLocalStorage<Hold[]>();
+const warned = new WeakSet<Client>();
+
+const isRunning = ({ tenure }: Hold) => !tenure.lease.ended.aborted;
+const runningHolds = () => (context.getStore() ?? []).filter(isRunning);
+
+/** Calls the work of a hold, so that the calls which it starts can find that hold. */
+export function enclose<T>(hold: Hold, work: () => T): T {
+  return context.run([...runningHolds(), hold], work);
+}
+
+export function tokensOf({ grants }: Tenure): string[] {
+  return [...grants.values()].map((grant) => String(grant.token));
+}
+
+/** The holds on the same servers that seem to enclose a call. */
+export class Nesting {
+  readonly #holds: Hold[];
+
+  constructor(
+    private readonly client: Client,
+    private readonly keys: string[],
+  ) {
+    const sharesServers = (other: Hold) => other.client.servers.urls.some((url) => client.servers.urls.includes(url));
+    this.#holds = runningHolds().filter(sharesServers);
+  }
+
+  /** Returns the tokens that the caller keeps while it waits. A hold of the same key would show as a deadlock. */
+  tokens(): string[] {
+    const hasOtherKeys = ({ tenure }: Hold) => !this.keys.some((key) => tenure.grants.has(key));
+    return this.#holds.filter(hasOtherKeys).flatMap(({ tenure }) => tokensOf(tenure));
+  }
+
+  /** Passes on the result of an acquire. It ends the acquire if an enclosing hold keeps the key for NESTED_WAIT. */
+  watch(key: string, lease: Lease, acquire: Promise<Body>): Promise<Body> {
+    if (!this.#hasKey(key)) return acquire;
+
+    const cancelTimer = after(NESTED_WAIT, () => {
+      const problem = `the work that has started this call still holds it after ${NESTED_WAIT / SECOND} s`;
+      if (this.#hasKey(key)) lease.cancel(new NestedError(key, 'nested', `${problem}: ${ADVICE}`));
+    });
+    return acquire.finally(cancelTimer).catch((error: unknown) => {
+      if (error instanceof HeldError && this.#hasKey(key)) this.#warnOnce(key);
+      throw error;
+    });
+  }
+
+  #hasKey(key: string): boolean {
+    return this.#holds.some((hold) => isRunning(hold) && hold.tenure.grants.has(key));
+  }
+
+  /** A shorter wait ends as held. Callers skip their work then, which would hide a call that is really nested. */
+  #warnOnce(key: string): void {
+    if (warned.has(this.client)) return;
+    warned.add(this.client);
+    this.client.warn(`lock ${JSON.stringify(key)}: held, perhaps by the work that has started this call: ${ADVICE}`);
+  }
+}

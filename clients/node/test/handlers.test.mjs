@@ -1,0 +1,108 @@
+// Calls that only seem nested, and fake timers.
+
+import assert from 'node:assert/strict';
+import { AsyncResource } from 'node:async_hooks';
+import { test } from 'node:test';
+import { HeldError, LockLostError, Locks, NestedError } from 'ticketing-locks';
+import { FakeLocks } from 'ticketing-locks/testing';
+
+const { TEST_URL: url } = process.env;
+assert.ok(url, 'run these tests with: go test -tags e2e ./internal/test/nodetest');
+const logger = { warn() {} };
+const locks = new Locks({ urls: url, logger });
+
+const { setImmediate } = globalThis;
+const settle = () => new Promise((resolve) => setImmediate(resolve));
+const useFakeTimers = (t) => t.mock.timers.enable({ now: Date.now() });
+
+/** Starts a hold that lasts until `end`. `inherit` calls a function in its context, as a shared queue does. */
+function startHold(client, key, options = {}) {
+  return new Promise((resolve, reject) => {
+    const work = () => {
+      const inherit = AsyncResource.bind((task) => task());
+      return new Promise((finish) => resolve({ inherit, end: () => (finish(), held) }));
+    };
+    const held = client.hold(key, options, work).catch(reject);
+  });
+}
+
+test('a call that only seems nested waits for the holder, or shares with it', async () => {
+  const first = await startHold(locks, 'inherited', { shared: true });
+  assert.equal(await first.inherit(() => locks.hold('inherited', { shared: true }, () => 'shared')), 'shared');
+
+  const events = [];
+  const second = first.inherit(() => locks.hold('inherited', () => events.push('second')));
+  await assert.rejects(locks.hold('inherited', { wait: 100 }, assert.fail), HeldError);
+  events.push('first');
+  await Promise.all([first.end(), second]);
+  assert.deepEqual(events, ['first', 'second']);
+});
+
+test('a call that seems nested keeps its own wait and signal, and the first "held" is logged', async (t) => {
+  const warn = t.mock.fn();
+  const client = new Locks({ urls: url, logger: { warn } });
+  await client.hold('own-wait', async () => {
+    await assert.rejects(client.hold('own-wait', { wait: 0 }, assert.fail), HeldError);
+    await assert.rejects(client.hold('own-wait', { wait: 50 }, assert.fail), HeldError);
+    const signal = AbortSignal.timeout(50);
+    await assert.rejects(client.hold('own-wait', { signal }, assert.fail), { name: 'TimeoutError' });
+  });
+  const hints = warn.mock.calls.filter(({ arguments: [message] }) => message.includes('not reentrant'));
+  assert.equal(hints.length, 1);
+});
+
+test('a call is nested if the enclosing hold still runs after 4 s, and frees its other keys', async (t) => {
+  useFakeTimers(t);
+  const fake = new FakeLocks({ logger });
+  await fake.hold('k', async () => {
+    const failed = t.mock.fn();
+    const inner = fake.hold(['a', 'k'], assert.fail);
+    inner.catch(failed);
+    await settle();
+    t.mock.timers.tick(3999);
+    await settle();
+    assert.equal(failed.mock.callCount(), 0);
+
+    t.mock.timers.tick(1);
+    await assert.rejects(inner, NestedError);
+    await fake.hold('a', { wait: 0 }, () => {});
+  });
+});
+
+test('a call goes on waiting for others after the enclosing hold has ended', async (t) => {
+  useFakeTimers(t);
+  const fake = new FakeLocks({ logger });
+  const [first, other] = [await startHold(fake, 'k', { shared: true }), await startHold(fake, 'k', { shared: true })];
+  const waiter = first.inherit(() => fake.hold('k', () => 'ran'));
+  await first.end();
+  t.mock.timers.tick(60_000);
+  await settle();
+  await other.end();
+  assert.equal(await waiter, 'ran');
+});
+
+test("fake timers end the fake's wait as held, however far and soon they advance", async (t) => {
+  useFakeTimers(t);
+  const fake = new FakeLocks({ logger });
+  fake.occupy('k');
+  for (const isWaiting of [false, true]) {
+    for (const time of [60_000, 3_600_000]) {
+      const waiter = fake.hold('k', { wait: 60_000 }, assert.fail);
+      if (isWaiting) await settle();
+      t.mock.timers.tick(time);
+      await assert.rejects(waiter, HeldError);
+    }
+  }
+});
+
+test('a real lease expires although fake timers and a fake clock stand still', async (t) => {
+  const held = locks.hold('fake-timers', { lease: 2000 }, (lock) => {
+    useFakeTimers(t);
+    t.mock.getter(globalThis, 'performance', () => ({ now: () => 0 }));
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, lock.remaining + 20);
+    const { remaining } = lock;
+    t.mock.reset();
+    assert.equal(remaining, 0);
+  });
+  await assert.rejects(held, (error) => error instanceof LockLostError && error.cause === undefined);
+});
