@@ -51,9 +51,9 @@ func (f *Fence) Check(ctx context.Context, tx *sql.Tx, ticket Ticket) error {
 type check struct {
 	*Fence
 	tx      transaction
-	once    bool // an equal token is already applied
-	lenient bool // it is a call of Check or CheckOnce
-	marked  bool // the transaction has the mark of a holder
+	tickets []Ticket // one for each key, in the order of the keys
+	once    bool     // an equal token is already applied
+	lenient bool     // it is a call of Check or CheckOnce
 }
 
 // protect checks the application's transaction. After an error, it makes sure that none of its writes can commit.
@@ -147,6 +147,7 @@ func (f *Fence) sortTickets(tickets []Ticket) ([]Ticket, error) {
 
 // raiseAll stores the tokens. A stale one wins over an applied one, and both over a lost lock.
 func (c *check) raiseAll(ctx context.Context, tickets []Ticket) error {
+	c.tickets = tickets
 	var applied, lost error
 	for _, ticket := range tickets {
 		raise := c.raise
@@ -172,19 +173,10 @@ func findLost(tickets []Ticket) error {
 
 // raise stores the token if the database accepts it, and locks the key's row until the transaction ends.
 func (c *check) raise(ctx context.Context, ticket Ticket) error {
-	statement := c.dialect.many
-	if c.once {
-		statement = c.dialect.once
-	}
-	result, err := c.execWatched(ctx, ticket, statement)
+	stored, accepted, err := c.dialect.store(c, ctx, ticket)
 	if errors.Is(err, client.ErrLost) {
 		return err
 	}
-	if err != nil {
-		return failed("check token", ticket, err)
-	}
-
-	stored, accepted, err := c.readResult(ctx, ticket, result)
 	if err != nil {
 		return failed("check token", ticket, err)
 	}
@@ -192,20 +184,6 @@ func (c *check) raise(ctx context.Context, ticket Ticket) error {
 		return nil
 	}
 	return rejection(ticket, stored)
-}
-
-// readResult reports whether the statement has accepted the token. If not, it also returns the stored one.
-func (c *check) readResult(ctx context.Context, t Ticket, result sql.Result) (stored uint64, accepted bool, err error) {
-	if !c.dialect.countsRows {
-		err = c.tx.queryRow(ctx, c.dialect.result, t.Key()).Scan(&stored, &accepted)
-		return stored, accepted, err
-	}
-	rows, err := result.RowsAffected()
-	if err != nil || rows == 1 {
-		return 0, rows == 1, err
-	}
-	stored, err = c.readStored(ctx, t)
-	return stored, false, err
 }
 
 // readStored returns the stored token without locking its row, or 0 if the key has none.

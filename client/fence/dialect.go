@@ -8,35 +8,25 @@ import (
 // dialect contains the statements for one kind of database. Those in sql.go come from clients/fence-sql.
 type dialect struct {
 	table       string
-	once, many  string
 	stored      string
-	result      string // only without countsRows
 	inSavepoint string // empty if the database can't tell
 	seal        string // begins a read-only transaction; empty if the database has none
 
-	// countsRows means that once and many change one row if they accept the token, otherwise none.
-	countsRows bool
-	// endsSessions means that the fence can end frozen holders.
-	endsSessions bool
 	// inspect fails unless the database has an open transaction for tx. It also says whether that has used a table.
 	inspect func(ctx context.Context, tx transaction) (lateness, error)
+	// store compares and stores a token. If that isn't accepted, it also returns the stored one.
+	// It gives up its wait for another holder with a lostError once a lock is lost.
+	store func(c *check, ctx context.Context, ticket Ticket) (stored uint64, accepted bool, err error)
 }
 
 var postgreSQL = &dialect{
-	table: PostgreSQLTable, once: postgreSQLOnce, many: postgreSQLMany, stored: postgreSQLResult,
-	inSavepoint: postgreSQLInSavepoint, seal: postgreSQLSeal,
-	countsRows: true, endsSessions: true, inspect: inspectPostgreSQL,
+	table: PostgreSQLTable, stored: postgreSQLResult, inSavepoint: postgreSQLInSavepoint, seal: postgreSQLSeal,
+	inspect: inspectPostgreSQL, store: (*check).storeInPostgreSQL,
 }
 
-var mySQL = &dialect{
-	table: MySQLTable, once: mySQLOnce, many: mySQLMany, stored: mySQLStored, result: mySQLResult, seal: mySQLSeal,
-	inspect: inspectMySQL,
-}
+var mySQL = &dialect{table: MySQLTable, stored: mySQLStored, seal: mySQLSeal, inspect: inspectMySQL, store: (*check).storeInMySQL}
 
-var sqlite = &dialect{
-	table: SQLiteTable, once: sqliteOnce, many: sqliteMany, stored: sqliteResult,
-	countsRows: true, inspect: inspectSQLite,
-}
+var sqlite = &dialect{table: SQLiteTable, stored: sqliteResult, inspect: inspectSQLite, store: (*check).storeInSQLite}
 
 // PostgreSQL returns a Fence for a PostgreSQL database.
 func PostgreSQL(db *sql.DB) *Fence { return &Fence{db: db, dialect: postgreSQL} }

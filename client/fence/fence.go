@@ -48,6 +48,9 @@ type Ticket interface {
 	Domain() client.Domain
 }
 
+// DefaultFrozenAfter is the default of Fence.FrozenAfter.
+const DefaultFrozenAfter = 10 * time.Second
+
 // Fence protects the transactions of one database. It is safe for concurrent use. Set its
 // fields before the first use.
 type Fence struct {
@@ -60,7 +63,7 @@ type Fence struct {
 	AllowSingleProcess bool
 	// FrozenAfter bounds the wait for a frozen holder in PostgreSQL. If a transaction with a
 	// smaller token of the same key blocks this one and has been idle for this long, the fence
-	// ends its session. That needs a second connection from the pool, and the same database role.
+	// ends its session. That needs the same database role.
 	// 0 means DefaultFrozenAfter. A negative value turns it off.
 	FrozenAfter time.Duration
 	// IdleTimeout, if positive, is PostgreSQL's idle_in_transaction_session_timeout for fenced

@@ -91,7 +91,7 @@ func field(pointer any, name string) any {
 }
 
 // Pgx returns the Tx for a pgx.Tx, also one of a pgxpool.Pool. The compiler infers the type parameters.
-// The Fence still needs a *sql.DB, for its table and to end frozen holders:
+// The Fence still needs a *sql.DB, to create its table:
 //
 //	payments := fence.PostgreSQL(stdlib.OpenDBFromPool(pool))
 func Pgx[

@@ -29,6 +29,8 @@ var released = map[string]string{
 var (
 	block     = regexp.MustCompile(`^-- (\w+): (.+\n(?:-- .+\n)*)((?s).+);$`)
 	parameter = regexp.MustCompile(`\{\w+\}`)
+	body      = regexp.MustCompile(`(?s)\$\$.*\$\$`)
+	remark    = regexp.MustCompile(`(?m)^ +-- .*\n`)
 )
 
 type statement struct {
@@ -46,6 +48,7 @@ func readStatements(t *testing.T) (all []statement) {
 				t.Fatalf("%s: want \"-- name: comment\", a statement and a semicolon:\n%s", file, text)
 			}
 			s := statement{database, parts[1], strings.Split(strings.TrimSpace(parts[2]), "\n-- "), parts[3]}
+			s.text = body.ReplaceAllStringFunc(s.text, plainString)
 			if strings.ContainsAny(s.text, "%?$\\\"`") {
 				t.Fatalf("%s: %s has a character that is special in a driver or a string", file, s.name)
 			}
@@ -60,6 +63,12 @@ func readStatements(t *testing.T) (all []statement) {
 		}
 	}
 	return all
+}
+
+// plainString turns the body of a DO block into an ordinary string without comments, because some drivers rewrite $$.
+func plainString(dollarQuoted string) string {
+	code := remark.ReplaceAllString(strings.Trim(dollarQuoted, "$"), "")
+	return "'" + strings.ReplaceAll(code, "'", "''") + "'"
 }
 
 func read(t *testing.T, path string) string {

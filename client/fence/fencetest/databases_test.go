@@ -52,10 +52,10 @@ func TestPostgreSQL(t *testing.T) {
 			db := open(t, driver, dsn)
 			t.Run("late", func(t *testing.T) { testLateWarning(t, db) })
 			t.Run("loss during the wait", func(t *testing.T) { testLossDuringWait(t, db) })
-			t.Run("pool of one", func(t *testing.T) { testPoolOfOne(t, db, open(t, driver, dsn)) })
 			t.Run("frozen", func(t *testing.T) { testFrozen(t, open(t, driver, dsn)) })
 		})
 	}
+	t.Run("waits", func(t *testing.T) { testWaits(t, dsn) })
 	t.Run("pgx's own transaction", func(t *testing.T) { testPgxMistakes(t, open(t, "pgx", dsn), dsn) })
 	t.Run("GORM", func(t *testing.T) { testGORMWithoutTransaction(t, open(t, "pgx", dsn)) })
 	testRust(t, "postgresql", "TEST_POSTGRES="+dsn)

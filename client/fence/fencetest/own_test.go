@@ -97,17 +97,3 @@ func testLossDuringWait(t *testing.T, db *sql.DB) {
 		t.Errorf("holder: %v", err)
 	}
 }
-
-func testPoolOfOne(t *testing.T, db, small *sql.DB) {
-	t.Parallel()
-	freeze(t, fence.PostgreSQL(db), ticket{t.Name(), 1})
-	small.SetMaxOpenConns(1)
-	f := fence.PostgreSQL(small)
-	f.FrozenAfter = 10 * time.Millisecond
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
-	defer cancel()
-	err := f.Once(ctx, ticket{t.Name(), 2}, noWork)
-	if err == nil || !strings.Contains(err.Error(), "no second connection") {
-		t.Errorf("got %v", err)
-	}
-}

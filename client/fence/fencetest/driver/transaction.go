@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"strings"
 	"sync"
 
 	"github.com/ticketing-io/ticketing/client"
@@ -73,6 +74,8 @@ func (a *actor) serve(ctx context.Context, tx transaction) error {
 			a.print(wordFor(tx.check(ctx, ticket.(*client.Ticket), len(command) > 2), rejections))
 		case "read":
 			a.print(wordFor(tx.exec(ctx, "SELECT count(*) FROM case_rows"), nil))
+		case "execute":
+			a.print(wordFor(tx.exec(ctx, strings.Join(command[1:], " ")), nil))
 		case "write":
 			a.print(wordFor(tx.write(ctx, command[1]), nil))
 		case "savepoint":

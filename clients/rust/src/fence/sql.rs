@@ -23,6 +23,106 @@ INSERT INTO ticketing_fences (lock_key, token) VALUES ($1, $2::text::numeric)
 ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
 WHERE ticketing_fences.token <= excluded.token";
 
+// Passes the arguments of try_store, all as text, in settings that end with the transaction.
+// once is true or false. frozen_ms is the idle time after which a predecessor counts as frozen, or 0 for never.
+// Unless it is 0, the transaction's first key marks the session, because an uncommitted row hides its token.
+// The mark is three shared advisory locks: the key's hash, and the halves of the token. Releases rely on that form.
+// Parameters: {key}, {token}, {once}, {frozen_ms}.
+pub(super) const POSTGRESQL_PREPARE_STORE: &str = "\
+SELECT set_config('ticketing.key', lock_key, true) AS lock_key,
+  set_config('ticketing.token', token, true) AS token,
+  set_config('ticketing.once', once, true) AS once,
+  set_config('ticketing.frozen_ms', frozen_ms, true) AS frozen_ms,
+  set_config('ticketing.since', extract(epoch FROM clock_timestamp())::text, true) AS since,
+  set_config('ticketing.outcome', 'new', true) AS outcome,
+  set_config('ticketing.warning', '', true) AS warning,
+  CASE WHEN frozen_ms <> '0' AND current_setting('ticketing.marked', true) IS DISTINCT FROM 'true' THEN
+    set_config('ticketing.marked', (
+      pg_try_advisory_xact_lock_shared(1953195520, hashtext(lock_key)) AND
+      pg_try_advisory_xact_lock_shared(1953195521, div(token::numeric, 4294967296)::bigint::bit(32)::integer) AND
+      pg_try_advisory_xact_lock_shared(1953195522, mod(token::numeric, 4294967296)::bigint::bit(32)::integer)
+    )::text, true)
+  END AS marked
+FROM (SELECT $1::text, $2::text, $3::text, $4::text) AS given (lock_key, token, once, frozen_ms)";
+
+// Compares and stores the token like once, but waits for the key's row only for one slice of time.
+// After a slice that ran out, it first ends a frozen predecessor. Call it only while the lock is held.
+pub(super) const POSTGRESQL_TRY_STORE: &str = "\
+DO '
+DECLARE
+  my_key text := current_setting(''ticketing.key'');
+  my_token numeric := current_setting(''ticketing.token'');
+  frozen_ms numeric := nullif(current_setting(''ticketing.frozen_ms''), ''0'');
+  since_ms numeric := 1000 * current_setting(''ticketing.since'')::numeric;
+  waited_ms numeric := 1000 * extract(epoch FROM clock_timestamp()) - since_ms;
+  callers_lock_timeout text := current_setting(''lock_timeout'');
+  lock_ms numeric := nullif(1000 * extract(epoch FROM callers_lock_timeout::interval), 0);
+  statement_ms numeric := nullif(1000 * extract(epoch FROM current_setting(''statement_timeout'')::interval), 0);
+  short_slice_ms numeric := least(500, frozen_ms);
+  slice_ms numeric := short_slice_ms;
+  predecessor integer;
+  idle_ms numeric;
+  is_silent boolean;
+  obstacle text;
+  ignored text;
+BEGIN
+  IF current_setting(''ticketing.outcome'') = ''waiting'' THEN
+    BEGIN
+      slice_ms := 1000 * extract(epoch FROM current_setting(''deadlock_timeout'')::interval) + short_slice_ms;
+      IF NOT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid))) THEN
+        slice_ms := short_slice_ms;
+      END IF;
+      SELECT pid INTO predecessor FROM (
+        SELECT pid, array_agg(objid::bigint ORDER BY classid) FILTER (WHERE locktype = ''advisory'') AS mark FROM pg_locks
+        WHERE granted AND pid <> pg_backend_pid() AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
+          AND (locktype = ''advisory'' AND objsubid = 2 AND classid BETWEEN 1953195520 AND 1953195522
+            OR relation = ''ticketing_fences''::regclass AND mode = ''RowExclusiveLock'')
+        GROUP BY pid HAVING bool_or(locktype = ''relation'')
+      ) AS writers
+      WHERE cardinality(mark) = 3 AND mark[1] = hashtext(my_key)::oid::bigint AND mark[2] * 4294967296.0 + mark[3] < my_token;
+      PERFORM pg_stat_clear_snapshot();
+      SELECT 1000 * extract(epoch FROM clock_timestamp() - state_change), wait_event_type = ''Client'' INTO idle_ms, is_silent
+      FROM pg_stat_activity WHERE pid = predecessor;
+      IF is_silent AND idle_ms >= frozen_ms THEN
+        PERFORM pg_terminate_backend(predecessor);
+        ignored := set_config(''ticketing.warning'', ''ended session '' || predecessor || '' of a frozen earlier holder'', true);
+      ELSIF predecessor IS NULL THEN
+        obstacle := ''the blocking transaction has no mark of an earlier holder of this key: look for it in pg_stat_activity'';
+      ELSIF FOUND AND idle_ms IS NULL THEN
+        obstacle := ''this role cannot see the activity of session '' || predecessor || '': grant it pg_read_all_stats and pg_signal_backend'';
+      END IF;
+    EXCEPTION WHEN insufficient_privilege THEN
+      obstacle := SQLERRM;
+    END;
+  END IF;
+  slice_ms := greatest(1, ceil(least(slice_ms, lock_ms - waited_ms, statement_ms - waited_ms)));
+  BEGIN
+    ignored := set_config(''lock_timeout'', slice_ms::text, true);
+    INSERT INTO ticketing_fences (lock_key, token) VALUES (my_key, my_token)
+    ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
+    WHERE ticketing_fences.token < excluded.token
+      OR ticketing_fences.token = excluded.token AND current_setting(''ticketing.once'') = ''false'';
+    ignored := set_config(''ticketing.outcome'', CASE WHEN FOUND THEN ''accepted'' ELSE ''rejected'' END, true);
+    ignored := set_config(''lock_timeout'', callers_lock_timeout, true);
+  EXCEPTION WHEN lock_not_available THEN
+    waited_ms := 1000 * extract(epoch FROM clock_timestamp()) - since_ms;
+    IF waited_ms >= statement_ms AND statement_ms = least(statement_ms, lock_ms) THEN
+      RAISE query_canceled USING MESSAGE = ''canceling statement due to statement timeout'';
+    ELSIF waited_ms >= lock_ms THEN
+      RAISE;
+    END IF;
+    ignored := set_config(''ticketing.outcome'', ''waiting'', true);
+    IF obstacle IS NOT NULL AND waited_ms >= frozen_ms THEN
+      ignored := set_config(''ticketing.warning'', ''the check waits, and cannot end a frozen holder: '' || obstacle, true);
+    END IF;
+  END;
+END
+'";
+
+// After try_store, returns accepted, rejected or waiting, and the latest warning or an empty text.
+pub(super) const POSTGRESQL_STORE_OUTCOME: &str = "\
+SELECT current_setting('ticketing.outcome') AS outcome, current_setting('ticketing.warning') AS warning";
+
 // Reads the stored token as text.
 // Parameters: {key}.
 pub(super) const POSTGRESQL_RESULT: &str = "\
@@ -50,7 +150,7 @@ pub(super) const POSTGRESQL_USED_TABLES: &str = "\
 SELECT count(*) FROM pg_locks
 WHERE pid = pg_backend_pid() AND locktype = 'relation' AND relation >= 16384";
 
-// After once or many, returns more than 0 if that ran inside a savepoint, which then has a transaction
+// After try_store, returns more than 0 if that ran inside a savepoint, which then has a transaction
 // ID of its own. A read of the row's xmin would make transactions of other keys fail at SERIALIZABLE.
 pub(super) const POSTGRESQL_IN_SAVEPOINT: &str = "\
 SELECT count(*) - 1 FROM pg_locks WHERE pid = pg_backend_pid() AND locktype = 'transactionid'";

@@ -1,0 +1,294 @@
+//go:build unix
+
+package fencetest
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"log"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/ticketing-io/ticketing/client/fence"
+)
+
+// These tests are for the statements in clients/fence-sql with which all libraries wait in PostgreSQL.
+
+const (
+	soon      = 50 * time.Millisecond // FrozenAfter, and so the length of a slice
+	someTries = 8 * soon
+)
+
+// How release 0.4.0 marks a holder, and ends a frozen one from a second connection.
+const (
+	releasedMark = `SELECT pg_try_advisory_xact_lock_shared(1953195520, hashtext($1)) AND
+  pg_try_advisory_xact_lock_shared(1953195521, $2) AND pg_try_advisory_xact_lock_shared(1953195522, $3)`
+	releasedEndFrozen = `WITH RECURSIVE waiter (pid) AS (
+  SELECT $1::integer
+), blockers (pid) AS (
+  SELECT pid FROM waiter UNION SELECT unnest(pg_blocking_pids(pid)) FROM blockers
+), marks AS (
+  SELECT pid, array_agg(objid::bigint ORDER BY classid) AS mark FROM pg_locks
+  WHERE locktype = 'advisory' AND objsubid = 2 AND classid BETWEEN 1953195520 AND 1953195522
+  GROUP BY pid HAVING count(*) = 3
+)
+SELECT pg_terminate_backend(theirs.pid)
+FROM blockers JOIN marks theirs USING (pid) JOIN pg_stat_activity USING (pid), waiter JOIN marks mine USING (pid)
+WHERE theirs.mark[1] = mine.mark[1] AND theirs.mark < mine.mark
+  AND wait_event_type = 'Client' AND extract(epoch FROM clock_timestamp() - state_change) >= $2::float8`
+	plainUpsert = `INSERT INTO ticketing_fences VALUES ($1, 1) ON CONFLICT (lock_key) DO UPDATE SET token = 1`
+)
+
+// bigToken has the sign bit in both halves.
+const bigToken uint64 = 0xF000_0000_F000_0000
+
+func testWaits(t *testing.T, dsn string) {
+	db := open(t, "pgx", dsn)
+	t.Run("warnings", func(t *testing.T) { testObstacles(t, db, dsn) }) // alone, because it reads the standard logger
+	for name, test := range map[string]func(*testing.T, *sql.DB, string){
+		"pool of one":        testPoolOfOne,
+		"late predecessor":   testLatePredecessor,
+		"released successor": testReleasedSuccessor,
+		"busy predecessor":   testBusyPredecessor,
+		"second key":         testFrozenAtSecondKey,
+		"other schema":       testOtherSchema,
+		"timeouts":           testTimeouts,
+		"deadlock":           testDeadlock,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, db, dsn)
+		})
+	}
+}
+
+func impatient(db *sql.DB) *fence.Fence {
+	f := fence.PostgreSQL(db)
+	f.FrozenAfter = soon
+	return f
+}
+
+func executeIn(t *testing.T, tx *sql.Tx, statement string, args ...any) {
+	t.Helper()
+	_, err := tx.Exec(statement, args...)
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func markAsReleased(t *testing.T, tx *sql.Tx, holder ticket) {
+	executeIn(t, tx, releasedMark, holder.Key(), int32(holder.Token()>>32), int32(holder.Token()))
+}
+
+// inBackground returns the channel for the result of a call, which gets a minute.
+func inBackground(t *testing.T, call func(context.Context) error) <-chan error {
+	result := make(chan error, 1)
+	go func() {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		result <- call(ctx)
+	}()
+	return result
+}
+
+func startOnce(t *testing.T, f *fence.Fence, holder ticket) <-chan error {
+	return inBackground(t, func(ctx context.Context) error { return f.Once(ctx, holder, noWork) })
+}
+
+func wantTakeover(t *testing.T, successorErr, predecessorErr error) {
+	t.Helper()
+	if successorErr != nil || predecessorErr == nil {
+		t.Errorf("successor: %v; predecessor: %v; want only the predecessor to fail", successorErr, predecessorErr)
+	}
+}
+
+func sqlState(err error) string {
+	failure, ok := errors.AsType[*pgconn.PgError](err)
+	if !ok {
+		return ""
+	}
+	return failure.Code
+}
+
+func testPoolOfOne(t *testing.T, db *sql.DB, dsn string) {
+	small := open(t, "pgx", dsn)
+	small.SetMaxOpenConns(1)
+	for _, level := range allLevels {
+		key := t.Name() + level.String()
+		thaw := freeze(t, impatient(db), ticket{key, 1})
+		f := impatient(small)
+		f.Isolation = level
+		wantTakeover(t, <-startOnce(t, f, ticket{key, 2}), thaw())
+	}
+}
+
+// A blocker without a mark is left alone. It is ended once it shows the mark of a released library.
+func testLatePredecessor(t *testing.T, db *sql.DB, _ string) {
+	blocker := begin(t, db)
+	executeIn(t, blocker, plainUpsert, t.Name())
+	successor := startOnce(t, impatient(db), ticket{t.Name(), bigToken + 1})
+	time.Sleep(someTries)
+
+	markAsReleased(t, blocker, ticket{t.Name(), bigToken})
+	wantTakeover(t, <-successor, blocker.Commit())
+}
+
+func testReleasedSuccessor(t *testing.T, db *sql.DB, _ string) {
+	thaw := freeze(t, impatient(db), ticket{t.Name(), bigToken})
+	successor := begin(t, db)
+	markAsReleased(t, successor, ticket{t.Name(), bigToken + 1})
+	var session int
+	err := successor.QueryRow("SELECT pg_backend_pid()").Scan(&session)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	stored := inBackground(t, func(ctx context.Context) error {
+		_, err := successor.ExecContext(ctx, plainUpsert, t.Name())
+		return err
+	})
+	for err == nil && len(stored) == 0 {
+		time.Sleep(soon)
+		_, err = db.Exec(releasedEndFrozen, session, soon.Seconds())
+	}
+	wantTakeover(t, errors.Join(err, <-stored), thaw())
+}
+
+// The successor sees the predecessor's current activity, although PostgreSQL caches that in a transaction.
+func testBusyPredecessor(t *testing.T, db *sql.DB, _ string) {
+	f := fence.PostgreSQL(db)
+	f.FrozenAfter = 2 * time.Second
+	predecessor := begin(t, db)
+	err := f.Protect(t.Context(), fence.SQL(predecessor), ticket{t.Name(), 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	successor := startOnce(t, f, ticket{t.Name(), 2})
+	time.Sleep(700 * time.Millisecond) // idle during the successor's first look
+	executeIn(t, predecessor, "SELECT pg_sleep(2.5)")
+	err = errors.Join(predecessor.Commit(), <-successor)
+	if err != nil {
+		t.Error(err)
+	}
+}
+
+func testFrozenAtSecondKey(t *testing.T, db *sql.DB, _ string) {
+	first, second := t.Name()+"/a", t.Name()+"/b"
+	thaw := freeze(t, impatient(db), ticket{second, 1})
+	tx := begin(t, db)
+	successor := inBackground(t, func(ctx context.Context) error {
+		return impatient(db).Protect(ctx, fence.SQL(tx), ticket{first, 2}, ticket{second, 2})
+	})
+	wantTakeover(t, <-successor, thaw())
+}
+
+// The table of another schema may belong to another lock service, whose tokens say nothing about ours.
+func testOtherSchema(t *testing.T, db *sql.DB, dsn string) {
+	_, err := db.Exec("CREATE SCHEMA tenant")
+	tenant := impatient(open(t, "pgx", dsn+"&search_path=tenant"))
+	err = errors.Join(err, tenant.Migrate(t.Context()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	bystander := freeze(t, tenant, ticket{t.Name(), 1})
+
+	blocker := begin(t, db)
+	executeIn(t, blocker, plainUpsert, t.Name())
+	successor := startOnce(t, impatient(db), ticket{t.Name(), 2})
+	time.Sleep(someTries)
+	err = errors.Join(blocker.Rollback(), <-successor, bystander())
+	if err != nil {
+		t.Error(err)
+	}
+}
+
+// The shorter of the caller's timeouts ends the wait, not before its time, and with its usual SQLSTATE.
+func testTimeouts(t *testing.T, db *sql.DB, dsn string) {
+	const timeout = 300 * time.Millisecond
+	executeIn(t, begin(t, db), plainUpsert, t.Name())
+	for settings, want := range map[string]string{
+		"&lock_timeout=300":                        "55P03",
+		"&lock_timeout=300&statement_timeout=1min": "55P03",
+		"&statement_timeout=300":                   "57014",
+		"&statement_timeout=300&lock_timeout=1d":   "57014",
+	} {
+		start := time.Now()
+		err := <-startOnce(t, impatient(open(t, "pgx", dsn+settings)), ticket{t.Name(), 2})
+		waited := time.Since(start)
+		if sqlState(err) != want || waited < timeout {
+			t.Errorf("%s: got %v after %v, want SQLSTATE %s", settings, err, waited, want)
+		}
+	}
+}
+
+// Two checks that wait for each other fail as a deadlock, although their usual slices are too short to find one.
+func testDeadlock(t *testing.T, db *sql.DB, _ string) {
+	f := impatient(db)
+	holders := []ticket{{t.Name() + "/a", 1}, {t.Name() + "/b", 1}}
+	transactions := []*sql.Tx{begin(t, db), begin(t, db)}
+	for i, tx := range transactions {
+		err := f.Check(t.Context(), tx, holders[i])
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	first := inBackground(t, func(ctx context.Context) error { return f.Check(ctx, transactions[0], holders[1]) })
+	second := inBackground(t, func(ctx context.Context) error { return f.Check(ctx, transactions[1], holders[0]) })
+	err := errors.Join(<-first, <-second)
+	if sqlState(err) != "40P01" {
+		t.Errorf("got %v, want a deadlock", err)
+	}
+}
+
+// logLines is the output of a logger.
+type logLines chan string
+
+func (lines logLines) Write(line []byte) (int, error) {
+	lines <- string(line)
+	return len(line), nil
+}
+
+// A check that can't end its blocker says why, and passes when the blocker has ended.
+func testObstacles(t *testing.T, db *sql.DB, dsn string) {
+	_, err := db.Exec(`CREATE ROLE blind LOGIN; CREATE ROLE observer LOGIN IN ROLE pg_read_all_stats;
+		GRANT ALL ON ticketing_fences TO blind, observer`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	logged := make(logLines, 16)
+	log.SetOutput(logged)
+	defer log.SetOutput(os.Stderr)
+
+	unmarked := fence.PostgreSQL(db)
+	unmarked.FrozenAfter = -1
+	for _, c := range []struct {
+		role   string
+		holder *fence.Fence
+		want   string
+	}{
+		{"postgres", unmarked, "has no mark"},
+		{"blind", impatient(db), "grant it pg_read_all_stats"},
+		{"observer", impatient(db), "terminate"},
+	} {
+		key := t.Name() + c.role
+		thaw := freeze(t, c.holder, ticket{key, 1})
+		successor := startOnce(t, impatient(open(t, "pgx", dsn+"&user="+c.role)), ticket{key, 2})
+		var line string
+		select {
+		case line = <-logged:
+		case err := <-successor:
+			t.Fatalf("%s: the check ended without a warning: %v", c.role, err)
+		}
+		err := errors.Join(thaw(), <-successor)
+		if err != nil || !strings.Contains(line, c.want) {
+			t.Errorf("%s: logged %q, want %q; error: %v", c.role, line, c.want, err)
+		}
+	}
+}
