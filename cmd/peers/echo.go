@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
 	"io"
 	"net"
@@ -38,9 +39,13 @@ func openEcho(ctx context.Context, addrs []string) (locker, error) {
 	return echo{conn}, err
 }
 
-// dial opens a connection with the deadline of ctx.
+// dial opens a connection with the deadline of ctx, and with clientTLS.
 func dial(ctx context.Context, addr string) (net.Conn, error) {
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
+	connect := new(net.Dialer).DialContext
+	if clientTLS != nil {
+		connect = (&tls.Dialer{Config: clientTLS}).DialContext
+	}
+	conn, err := connect(ctx, "tcp", addr)
 	if err != nil {
 		return nil, err
 	}

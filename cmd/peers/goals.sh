@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
 # Measures the main ratios that have a goal, and the counts that explain them, and prints Markdown tables. The machine
-# must be quiet. It needs redis-server, taskset, flock and two processors. See README.md.
+# must be quiet. It needs redis-server, openssl, taskset, flock and two processors. See README.md.
 #
-# The arguments select rows. Without any, it measures all five:
+# The arguments select rows. Without any, it measures all seven:
 #
 #   durable   a durable server to Redis with fsync, and the durable floor
 #   pinned    the same with each server on one processor, and the clients on another
+#   tls       a durable server to Redis with fsync, both with TLS; also over HTTP
 #   cluster   three nodes to etcd
+#   http      three nodes over HTTP to etcd
 #   idle      the processor time of three idle nodes, to etcd
 #   run       the time of "run KEY -- true", to "flock FILE true"
 #
@@ -23,13 +25,13 @@ other=${BENCH_OTHER:+$(realpath -e "$BENCH_OTHER")}
 cd "$(dirname "$0")/../.."
 
 rows=("$@")
-(($# > 0)) || rows=(durable pinned cluster idle run)
+(($# > 0)) || rows=(durable pinned tls cluster http idle run)
 for row in "${rows[@]}"; do
-  if [[ ! $row =~ ^(durable|pinned|cluster|idle|run)$ ]]; then
-    echo "usage: $0 [durable] [pinned] [cluster] [idle] [run]" >&2
+  if [[ ! $row =~ ^(durable|pinned|tls|cluster|http|idle|run)$ ]]; then
+    echo "usage: $0 [durable] [pinned] [tls] [cluster] [http] [idle] [run]" >&2
     exit 2
   fi
-  if [[ $row =~ ^(durable|pinned)$ ]] && ! command -v redis-server >/dev/null; then
+  if [[ $row =~ ^(durable|pinned|tls)$ ]] && ! command -v redis-server >/dev/null; then
     echo "bench: redis-server is not installed, but the row $row needs it" >&2
     exit 1
   fi
@@ -48,7 +50,7 @@ source cmd/peers/measure.sh
 builds=(this ${other:+other})
 declare -A programs prefix=([this]="" [other]=other-) # of each build: its file, and the prefix of its workloads
 declare -A addrs                                      # of each system, separated by commas
-declare -A pid_at admin_at                            # of each server, by its client address
+declare -A pid_at admin_at http_at                    # of each server, by its client address
 data=$work/data
 versions=
 
@@ -82,32 +84,58 @@ start_single() {
   bounded "$peers" ready "${ports[0]}"
 }
 
+# start_redis FLAGS: start a Redis that syncs each write. The flags say where it listens.
+start_redis() {
+  start_server redis "${addrs[redis]}" redis-server --bind 127.0.0.1 "$@" \
+    --save '' --appendonly yes --appendfsync always --dir "$data"
+  await_port redis "${addrs[redis]}"
+}
+
 start_durable_servers() {
   local build
   for build in "${builds[@]}"; do
     start_single "$build" --data-dir "$data/$build"
   done
   addrs[redis]=$("$peers" ports 1)
-  start_server redis "${addrs[redis]}" redis-server --bind 127.0.0.1 --port "${addrs[redis]#*:}" \
-    --save '' --appendonly yes --appendfsync always --dir "$data"
-  await_port redis "${addrs[redis]}"
+  start_redis --port "${addrs[redis]#*:}"
   addrs[floor]=$("$peers" ports 1)
   start_server floor "${addrs[floor]}" "$peers" floor "${addrs[floor]}" "$data/floor"
   await_port floor "${addrs[floor]}"
 }
 
+# start_tls_servers: start durable servers with one certificate. Ticketing's clients need a client token, as with a bundle.
+start_tls_servers() {
+  local build ports token
+  bounded openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout "$data/key" -out "$data/cert" \
+    -subj /CN=bench -addext subjectAltName=IP:127.0.0.1
+  token=$(openssl rand -hex 32)
+  (umask 077 && echo "$token" >"$data/tokens")
+  export TICKETING_TOKEN=$token
+  for build in "${builds[@]}"; do
+    mapfile -t ports < <("$peers" ports 3)
+    addrs[$build]=${ports[0]} admin_at[${ports[0]}]=${ports[1]} http_at[${ports[0]}]=${ports[2]}
+    start_server "$build" "${ports[0]}" env -u TICKETING_TOKEN "${programs[$build]}" serve --listen "${ports[0]}" \
+      --admin-listen "${ports[1]}" --http-listen "${ports[2]}" --data-dir "$data/$build" \
+      --tls-cert "$data/cert" --tls-key "$data/key" --client-tokens-file "$data/tokens"
+    await_port "$build" "${ports[0]}"
+    bounded "$peers" run -ca "$data/cert" -addr "${ports[0]}" -workers 1 -time 100ms # waits until it serves
+  done
+  addrs[redis]=$("$peers" ports 1)
+  start_redis --port 0 --tls-port "${addrs[redis]#*:}" --tls-cert-file "$data/cert" --tls-key-file "$data/key" --tls-auth-clients no
+}
+
 # start_cluster BUILD: start three nodes of Ticketing.
 start_cluster() {
   local n ports members=''
-  mapfile -t ports < <("$peers" ports 9)
+  mapfile -t ports < <("$peers" ports 12)
   for n in 0 1 2; do
     members+=,n$n=${ports[n + 3]}=${ports[n]}
   done
   for n in 0 1 2; do
-    admin_at[${ports[n]}]=${ports[n + 6]}
+    admin_at[${ports[n]}]=${ports[n + 6]} http_at[${ports[n]}]=${ports[n + 9]}
     start_server "$1-$n" "${ports[n]}" "${programs[$1]}" serve --listen "${ports[n]}" --admin-listen "${ports[n + 6]}" \
       --cluster-node-id "n$n" --cluster-data-dir "$data/$1-$n" --cluster-listen "${ports[n + 3]}" \
-      --cluster-members "${members#,}"
+      --http-listen "${ports[n + 9]}" --cluster-members "${members#,}"
   done
   addrs[$1]=${ports[0]},${ports[1]},${ports[2]}
   bounded "$peers" ready "${addrs[$1]}"
@@ -138,10 +166,10 @@ start_clusters() {
   done
 }
 
-# counted_loop WORKLOAD PEER ADDRS WORKERS SERVER: measure the loop, with the counts of the server at the address SERVER.
+# counted_loop WORKLOAD PEER ADDRS WORKERS SERVER FLAGS: measure the loop, with the counts of the server at the address SERVER.
 counted_loop() {
   measure "$1" "${on_client[@]}" "$peers" run -peer "$2" -addr "$3" -workers "$4" -time "${seconds}s" \
-    -server "${pid_at[$5]}" -admin "${admin_at[$5]:-}"
+    -server "${pid_at[$5]}" -admin "${admin_at[$5]:-}" "${@:6}"
 }
 
 # measure_durable SYSTEM WORKERS
@@ -155,6 +183,17 @@ measure_durable() {
   esac
 }
 
+# measure_tls SYSTEM WORKERS
+measure_tls() {
+  local addr=${addrs[$1]}
+  if [[ $1 == redis ]]; then
+    counted_loop "redis-always-tls-$2" redis "$addr" "$2" "$addr" -ca "$data/cert"
+  else
+    counted_loop "${prefix[$1]}durable-tls-$2" ticketing "$addr" "$2" "$addr" -ca "$data/cert"
+    counted_loop "${prefix[$1]}durable-https-$2" http "${http_at[$addr]}" "$2" "$addr" -ca "$data/cert"
+  fi
+}
+
 # measure_cluster SYSTEM WORKERS: the counts are those of the leader.
 measure_cluster() {
   local leader
@@ -165,6 +204,21 @@ measure_cluster() {
     leader=$("$peers" leader "${addrs[$1]}")
     counted_loop "${prefix[$1]}cluster-$2" ticketing "${addrs[$1]}" "$2" "$leader"
   fi
+}
+
+# measure_http SYSTEM WORKERS: the clients are spread over all nodes, and then all at the leader. The counts are the leader's.
+measure_http() {
+  local leader node all=''
+  if [[ $1 == etcd ]]; then
+    measure_cluster "$@"
+    return
+  fi
+  leader=$("$peers" leader "${addrs[$1]}")
+  for node in ${addrs[$1]//,/ }; do
+    all+=,${http_at[$node]}
+  done
+  counted_loop "${prefix[$1]}cluster-http-$2" http "${all#,}" "$2" "$leader"
+  counted_loop "${prefix[$1]}cluster-http-leader-$2" http "${http_at[$leader]}" "$2" "$leader"
 }
 
 # measure_idle SYSTEM SECONDS
@@ -197,6 +251,15 @@ for row in "${rows[@]}"; do
     durable | pinned)
       start_durable_servers
       each_round "${builds[*]} redis floor" measure_durable 16 64
+      ;;
+    tls)
+      start_tls_servers
+      each_round "${builds[*]} redis" measure_tls 16 64
+      unset TICKETING_TOKEN
+      ;;
+    http)
+      start_clusters
+      each_round "${builds[*]} etcd" measure_http 16
       ;;
     cluster)
       start_clusters

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"strings"
 	"sync/atomic"
 )
@@ -15,6 +16,7 @@ import (
 type httpLocker struct {
 	client *http.Client
 	url    string
+	token  string // the client token, or ""
 }
 
 var httpWorkers atomic.Int64
@@ -22,7 +24,12 @@ var httpWorkers atomic.Int64
 // openHTTP spreads the workers over all addresses, like a load balancer.
 func openHTTP(_ context.Context, addrs []string) (locker, error) {
 	addr := addrs[httpWorkers.Add(1)%int64(len(addrs))]
-	return httpLocker{&http.Client{Transport: new(http.Transport)}, "http://" + addr + "/v1/"}, nil
+	scheme := "http://"
+	if clientTLS != nil {
+		scheme = "https://"
+	}
+	client := &http.Client{Transport: &http.Transport{TLSClientConfig: clientTLS}}
+	return httpLocker{client, scheme + addr + "/v1/", os.Getenv("TICKETING_TOKEN")}, nil
 }
 
 func (h httpLocker) lock(ctx context.Context, key string) (func() error, error) {
@@ -48,6 +55,9 @@ func (h httpLocker) post(ctx context.Context, operation, body string) ([]byte, e
 		return nil, err
 	}
 	req.Header.Set("Content-Type", "application/json")
+	if h.token != "" {
+		req.Header.Set("Authorization", "Bearer "+h.token)
+	}
 	resp, err := h.client.Do(req)
 	if err != nil {
 		return nil, err

@@ -131,6 +131,7 @@ func runCommand(args []string, out io.Writer) error {
 	length := flags.Duration("time", 5*time.Second, "measured time, after a warm-up of a fifth of it")
 	server := flags.Int("server", 0, "PID of the server, to measure its processor time, thread switches and system calls")
 	admin := flags.String("admin", "", "admin address of a Ticketing server, to count its allocations and entries")
+	flags.Func("ca", "with ticketing, http or redis: use TLS, and trust the certificates in this PEM file", trust)
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
