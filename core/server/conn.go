@@ -15,8 +15,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// maxPolledRequests is how many requests of one read the goroutine that polls handles. The reader detaches for the rest,
-// so that a burst delays neither other connections nor the next commit.
+// maxPolledRequests is how many requests of one read of the socket the goroutine that polls handles. The reader detaches
+// for the rest, so that a burst delays neither other connections nor the next commit.
 const maxPolledRequests = 32
 
 // conn is a connection. Its reader runs run, as a goroutine or as a coroutine of a direct.Poller. The fields after mu
@@ -144,13 +144,12 @@ func (c *conn) isEnding() bool {
 // are already decided, in as few writes as possible.
 func (c *conn) consume(data []byte) {
 	c.decoder.Feed(data)
-	handled := 0
 	for req, ok := c.decoder.Next(); ok && c.beginRequest(&req); req, ok = c.decoder.Next() {
-		if handled == maxPolledRequests {
+		if c.socket.requests == maxPolledRequests {
 			c.socket.detach()
 		}
 		c.handle(&req)
-		handled++
+		c.socket.requests++
 	}
 	if err := c.decoder.Err(); err != nil {
 		var reason wire.Reason
@@ -239,10 +238,10 @@ func (c *conn) read(buf []byte) (int, error) {
 // Invariant: from there to its next read, the reader calls socket.detach before it waits for the client or the service,
 // and before long work. Otherwise, it would hold up all connections, or wait for a commit that it prevents.
 func (c *conn) readRequests(buf []byte) (int, error) {
-	if c.Polled() {
-		return c.socket.readInPoller(buf)
-	}
-	return c.stream.Read(buf)
+	c.socket.stayInPoller = c.Polled()
+	n, err := c.stream.Read(buf)
+	c.socket.stayInPoller = false
+	return n, err
 }
 
 // setReadDeadline sets the reader's deadline. It does nothing if the connection is ending,
@@ -401,7 +400,8 @@ func (c *conn) sendLastFrame() {
 		return
 	}
 	if last != noReply {
-		if _, err := c.stream.Write(last.Append(nil)); err != nil {
+		err := c.write(last.Append(nil))
+		if err != nil {
 			return
 		}
 	}
@@ -411,6 +411,7 @@ func (c *conn) sendLastFrame() {
 func (c *conn) halfClose() {
 	if t, ok := c.stream.(*tls.Conn); ok {
 		t.CloseWrite() // close_notify
+		c.socket.drain()
 	}
 	socket, ok := c.socket.Conn.(interface{ CloseWrite() error })
 	if !ok || socket.CloseWrite() != nil {

@@ -64,7 +64,8 @@ func (c *conn) sendChallenge(nonce wire.Nonce) error {
 			return err
 		}
 	}
-	if _, err := c.stream.Write(wire.AppendChallenge(nil, nonce)); err != nil {
+	err := c.write(wire.AppendChallenge(nil, nonce))
+	if err != nil {
 		c.handleHandshakeError(err, ClosedHandshake)
 		return err
 	}

@@ -2,12 +2,17 @@ package server
 
 import (
 	"context"
+	"crypto/tls"
+	"errors"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/ticketing-io/ticketing/core/local"
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -31,18 +36,23 @@ type polledServer struct {
 	polls   *atomic.Int64 // of the goroutine that has taken over; nil if there is none
 }
 
-// withPoller runs a test while the Poller polls by itself, and while another goroutine has taken over.
+// withPoller runs a test while the Poller polls by itself, while another goroutine has taken over, and with TLS.
 func withPoller(t *testing.T, test func(t *testing.T, start func(Service, Config) *polledServer)) {
-	for name, takenOver := range map[string]bool{"background": false, "taken over": true} {
+	for _, name := range []string{"background", "taken over", "taken over with TLS"} {
 		t.Run(name, func(t *testing.T) {
 			test(t, func(svc Service, cfg Config) *polledServer {
 				poller := newPoller(t)
 				cfg.Adopt = poller.Adopt
 				s := &polledServer{service: &spyService{Service: svc}}
-				if takenOver {
+				if name != "background" {
 					s.polls = takeOver(t, poller)
 				}
+				var trusting *tls.Config
+				if name == "taken over with TLS" {
+					cfg.TLS, trusting = testTLS(t)
+				}
 				s.tcpServer = newTCPServerWith(t, s.service, cfg, func(c *net.TCPConn) { c.SetWriteBuffer(4096) })
+				s.tls = trusting
 				return s
 			})
 		})
@@ -119,17 +129,33 @@ func (s *polledServer) expectOthersServed(other *client, answer string) {
 	}
 }
 
-// stalledStream is like a client that doesn't read, but no timeout ends the wait for it.
-type stalledStream struct {
-	net.Conn
+// fullSocket is like that of a client that doesn't read, but no timeout ends the wait for it.
+type fullSocket struct {
+	*direct.Polled
 	blocked atomic.Bool
+	resume  context.CancelFunc
 	resumed <-chan struct{}
 }
 
-func (s *stalledStream) Write(b []byte) (int, error) {
+func (*fullSocket) TryWrite([]byte) (int, error) { return 0, nil }
+
+func (s *fullSocket) Write(b []byte) (int, error) {
 	s.blocked.Store(true)
 	<-s.resumed
-	return s.Conn.Write(b)
+	s.SetWriteDeadline(time.Time{})
+	return s.Polled.Write(b)
+}
+
+// fill makes the writes to a client wait, until the test resumes them or ends.
+func (s *polledServer) fill(c *client) *fullSocket {
+	stalled, resume := context.WithCancel(s.t.Context())
+	full := &fullSocket{resume: resume, resumed: stalled.Done()}
+	s.inReader(c, func(c *conn) {
+		full.Polled = c.socket.polled
+		c.socket.Conn, c.socket.direct = full, full
+	})
+	s.enterPoller(c)
+	return full
 }
 
 // Each case makes the reader wait for a write in another place.
@@ -147,24 +173,61 @@ func TestPolledReaderThatWaitsForItsClientHoldsUpNobody(t *testing.T) {
 				svc.onAcquire = func(sink service.Sink, _ service.Acquire) { decide(sink, many) }
 				s := start(svc, Config{})
 				c, other := s.connect(), s.connect()
-				stalled, resume := context.WithCancel(t.Context())
-				defer resume()
-				stream := &stalledStream{resumed: stalled.Done()}
-				s.inReader(c, func(c *conn) { stream.Conn, c.stream = c.stream, stream })
-				s.enterPoller(c)
+				full := s.fill(c)
 				c.send(test.requests)
-				testenv.Await(t, "a write is blocked", stream.blocked.Load)
+				testenv.Await(t, "a write is blocked", full.blocked.Load)
 				s.expectOthersServed(other, released("probe", 0))
-				resume()
+				full.resume()
 				c.expect(test.replies)
 			})
 		})
 	}
 }
 
+// TLS answers a broken record with an alert, from inside its read.
+func TestPolledReadThatWritesHoldsUpNobody(t *testing.T) {
+	withPoller(t, func(t *testing.T, start func(Service, Config) *polledServer) {
+		s := start(answering(), Config{})
+		c, other := s.connect(), s.connect()
+		full := s.fill(c)
+		c.send(release("k", 1))
+		testenv.Await(t, "a write is blocked", full.blocked.Load)
+		c.nc.Write([]byte("\x17\x03\x03\x00\x01\n"))
+		s.expectOthersServed(other, released("probe", 0))
+	})
+}
+
+// A client can make TLS answer without a request, by asking for new keys.
+func TestUnsentWritesAreLimited(t *testing.T) {
+	s := &socket{of: new(conn), direct: new(fullSocket)}
+	for range maxUnsentWrites {
+		_, err := s.Write([]byte("record"))
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	_, err := s.Write([]byte("record"))
+	if !errors.Is(err, errSlow) {
+		t.Errorf("got %v, want %v", err, errSlow)
+	}
+}
+
+func TestLongestBatchFitsIntoTheUnsentWrites(t *testing.T) {
+	server, trusting := testTLS(t)
+	s := &polledServer{service: &spyService{Service: answering()}}
+	s.tcpServer = newTCPServerWith(t, s.service, Config{TLS: server, Adopt: newPoller(t).Adopt})
+	s.tls = trusting
+	c := s.connect()
+	s.fill(c)
+	_, err := s.connOf(c).stream.Write(make([]byte, wire.MaxWriteBatch*(wire.MaxReplyBody+wire.MaxFrame)))
+	if err != nil {
+		t.Error(err)
+	}
+}
+
 func TestBurstWithoutRepliesLeavesThePollingGoroutine(t *testing.T) {
 	withPoller(t, func(t *testing.T, start func(Service, Config) *polledServer) {
-		const burst = 2 * maxPolledRequests
+		const burst = maxPolledRequests + 4 // fits into one read of TLS
 		s := start(answering(), Config{})
 		c := s.connect()
 		s.enterPoller(c)
@@ -176,12 +239,29 @@ func TestBurstWithoutRepliesLeavesThePollingGoroutine(t *testing.T) {
 			}
 			handled.Add(1)
 		}))
-		c.send(strings.Repeat(identify("test"), burst))
+		c.sendInOnePacket(slices.Repeat([]string{identify("test")}, burst))
 		testenv.Await(t, "the burst is handled", func() bool { return handled.Load() == burst })
 		if got := inPoller.Load(); got > maxPolledRequests {
 			t.Errorf("the polling goroutine handled %d requests, want at most %d", got, maxPolledRequests)
 		}
 	})
+}
+
+// sendInOnePacket gives each request its own TLS record, but the server receives all of them at once.
+func (c *client) sendInOnePacket(requests []string) {
+	c.t.Helper()
+	raw, err := c.nc.(*net.TCPConn).SyscallConn()
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	cork := func(on int) {
+		raw.Control(func(fd uintptr) { unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_CORK, on) })
+	}
+	cork(1)
+	defer cork(0)
+	for _, request := range requests {
+		c.send(request)
+	}
 }
 
 func TestPolledClientThatDoesNotReadIsClosed(t *testing.T) {
@@ -327,18 +407,6 @@ func TestShutdownEndsPolledConnections(t *testing.T) {
 		shutdown.Wait()
 		if got := s.observer.reasons(); got[ClosedDrain] != 2 {
 			t.Errorf("closed connections: got %v, want two that were drained", got)
-		}
-	})
-}
-
-func TestTLSConnectionsDontUseThePoller(t *testing.T) {
-	server, trusting := testTLS(t)
-	s := newTCPServerWith(t, answering(), Config{TLS: server, Adopt: newPoller(t).Adopt})
-	s.tls = trusting
-	s.connect()
-	s.server.each(func(c *conn) {
-		if c.socket.polled != nil {
-			t.Error("the poller has adopted a TLS connection")
 		}
 	})
 }

@@ -51,7 +51,7 @@ type Config struct {
 	// ExplainTLS adds what its owner knows to the error of a TLS handshake, for the log. It may be nil.
 	ExplainTLS func(error) error
 	Gate       Gate // optional
-	// Adopt may replace a new connection without TLS. A node uses it to move connections to its own poller,
+	// Adopt may replace a new connection. A node uses it to move connections to its own poller,
 	// which must run until Shutdown has returned. It is optional.
 	Adopt func(net.Conn) net.Conn
 	// Refused is called with the name of a limit each time that refuses a connection or a waiter. It is optional,
@@ -102,6 +102,7 @@ func New(service Service, cfg Config) *Server {
 	s := &Server{
 		service: service, max: cfg.MaxConnections, durable: cfg.Durable, tls: cfg.TLS,
 		log: cfg.Logger, observer: cfg.Observer, explainTLS: cfg.ExplainTLS, gate: cfg.Gate, refused: cfg.Refused,
+		adopt:     cfg.Adopt,
 		created:   time.Now(),
 		lobby:     lobby{wake: make(chan struct{}, 1)},
 		absent:    make(absentHolders),
@@ -113,9 +114,6 @@ func New(service Service, cfg Config) *Server {
 		processors: uint64(runtime.GOMAXPROCS(0)),
 	}
 	s.extended, _ = service.(extendedService)
-	if s.tls == nil { // a read over TLS can write, and so wait for the client
-		s.adopt = cfg.Adopt
-	}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}

@@ -1,9 +1,12 @@
 package server
 
 import (
+	"bytes"
 	"errors"
 	"net"
 	"os"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -13,19 +16,33 @@ import (
 // errSlow means that the client doesn't read its replies.
 var errSlow = errors.New("client does not read its responses")
 
-// writeCheckInterval is how often a blocked write checks whether it must fail.
-const writeCheckInterval = 250 * time.Millisecond
+const (
+	// writeCheckInterval is how often a blocked write checks whether it must fail.
+	writeCheckInterval = 250 * time.Millisecond
+	// maxUnsentWrites limits socket.unsent. The longest batch of replies has under 150 TLS records. Only a client
+	// that makes TLS itself answer, and doesn't read, can cause more.
+	maxUnsentWrites = 256
+)
 
 // socket is the socket of a connection. It counts the bytes, and its writes fail with errSlow
 // when the client doesn't read (docs/PROTOCOL.md, section 4). It is below TLS, because a TLS
 // connection can't continue after a write deadline has expired.
+//
+// Invariant: if direct is set, Write never waits. It keeps what the system doesn't accept, and drain waits for that.
+// So TLS never holds its lock while a client is slow, and its reads, which can write, may run in a goroutine that polls.
 type socket struct {
 	net.Conn
 	of     *conn
 	direct directSocket   // nil if not available
 	polled *direct.Polled // the same as Conn, if a direct.Poller has adopted it; otherwise nil
 
-	inHandshake bool // used only by the reader
+	// Used only by the reader.
+	inHandshake  bool
+	stayInPoller bool // see conn.readRequests
+	requests     int  // handled since the last read
+
+	mu     sync.Mutex
+	unsent [][]byte // oldest first; each stays here until drain has written it
 }
 
 // directSocket is a *direct.Socket or a *direct.Polled.
@@ -68,55 +85,85 @@ func (s *socket) detach() {
 	}
 }
 
-// readInPoller is like Read, for a socket that is polled.
-func (s *socket) readInPoller(b []byte) (int, error) {
-	n, err := s.polled.ReadInPoller(b)
-	s.of.traffic.received.Add(uint64(n))
-	return n, err
-}
-
 // Read implements net.Conn.
 func (s *socket) Read(b []byte) (n int, err error) {
-	if s.inHandshake {
-		s.of.patience.await(s.of, func() { n, err = s.read(b) })
-		return n, err
+	if !s.inHandshake {
+		return s.read(b)
 	}
-	return s.read(b)
+	err = s.drain() // the client may be waiting for it
+	if err != nil {
+		return 0, err
+	}
+	s.of.patience.await(s.of, func() { n, err = s.read(b) })
+	return n, err
 }
 
 func (s *socket) read(b []byte) (n int, err error) {
-	if s.direct != nil {
+	switch {
+	case s.stayInPoller:
+		n, err = s.polled.ReadInPoller(b)
+	case s.direct != nil:
 		n, err = s.direct.Read(b)
-	} else {
+	default:
 		n, err = s.Conn.Read(b)
 	}
+	s.requests = 0
 	s.of.traffic.received.Add(uint64(n))
 	return n, err
 }
 
-// Write writes all of b. It fails with errSlow if the client accepts nothing for
-// WriteTimeout, or if the queue is full and the current batch has taken SlowWrite. Most
-// writes succeed at once and need no deadline. Only one goroutine may write at a time, as
-// conn.writing and TLS ensure.
+// Write accepts all of b, or fails. Call drain afterwards. Most writes reach the system at once and need no deadline.
 func (s *socket) Write(b []byte) (int, error) {
 	if s.direct == nil {
 		return s.writeInTime(b)
 	}
-	n, err := s.writeDirectly(b)
-	if err != nil || n == len(b) {
-		return n, err
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.unsent) == maxUnsentWrites {
+		return 0, errSlow
 	}
-	more, err := s.writeInTime(b[n:])
-	return n + more, err
+
+	sent := 0
+	if len(s.unsent) == 0 {
+		var err error
+		sent, err = s.direct.TryWrite(b)
+		if err != nil {
+			return 0, err
+		}
+		s.of.traffic.sent.Add(uint64(sent))
+	}
+	if sent < len(b) {
+		s.unsent = append(s.unsent, bytes.Clone(b[sent:]))
+	}
+	return len(b), nil
 }
 
-// writeDirectly writes as much as the socket accepts at once.
-func (s *socket) writeDirectly(b []byte) (int, error) {
-	n, err := s.direct.TryWrite(b)
-	s.of.traffic.sent.Add(uint64(n))
-	return n, err
+// oldestUnsent returns nil if the system has accepted all writes.
+func (s *socket) oldestUnsent() []byte {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.unsent) == 0 {
+		return nil
+	}
+	return s.unsent[0]
 }
 
+// drain blocks until the system has accepted all writes. Only one goroutine may call it at a time, as conn.writing ensures.
+func (s *socket) drain() error {
+	for b := s.oldestUnsent(); b != nil; b = s.oldestUnsent() {
+		_, err := s.writeInTime(b)
+		if err != nil {
+			return err
+		}
+		s.mu.Lock()
+		s.unsent = slices.Delete(s.unsent, 0, 1)
+		s.mu.Unlock()
+	}
+	return nil
+}
+
+// writeInTime writes all of b. It fails with errSlow if the client accepts nothing for WriteTimeout, or if the queue is
+// full and the current batch has taken SlowWrite.
 func (s *socket) writeInTime(b []byte) (int, error) {
 	defer s.Conn.SetWriteDeadline(time.Time{})
 	batchStart := s.of.batchBlocked()

@@ -101,7 +101,7 @@ func (c *conn) End(reason service.EndReason, addr string) {
 // delay the client more than the write costs the caller. The rest is written in the
 // background.
 func (c *conn) Flush() {
-	if c.stream == c.socket && c.socket.direct != nil && !c.flushDirectly() {
+	if c.socket.direct != nil && !c.flushDirectly() {
 		return
 	}
 	c.flushInBackground()
@@ -111,27 +111,25 @@ func (c *conn) Flush() {
 // nothing more to do.
 func (c *conn) flushDirectly() bool {
 	batch := batches.Get().(*[]byte)
+	defer batches.Put(batch)
 	if !c.startWrite(batch) {
-		batches.Put(batch)
 		return false
 	}
-	n, err := c.socket.writeDirectly(*batch)
-	if err == nil && n < len(*batch) {
-		c.writeInBackground((*batch)[n:])
+	_, err := c.stream.Write(*batch)
+	if err == nil && c.socket.oldestUnsent() != nil {
+		c.drainInBackground()
 		return false
 	}
-	batches.Put(batch)
 	return c.endWrite(err)
 }
 
-// writeInBackground completes a write in a new goroutine, and then flushes the queue.
-func (c *conn) writeInBackground(rest []byte) {
+// drainInBackground completes a write in a new goroutine, and then flushes the queue.
+func (c *conn) drainInBackground() {
 	// The counter is not zero here: the reader is counted until no write is in progress.
 	c.server.wg.Add(1)
 	go func() {
 		defer c.server.wg.Done()
-		_, err := c.stream.Write(rest)
-		c.endWrite(err)
+		c.endWrite(c.socket.drain())
 		c.flush()
 	}()
 }
@@ -163,10 +161,19 @@ func (c *conn) flush() (sent bool) {
 	batch := batches.Get().(*[]byte)
 	defer batches.Put(batch)
 	for more := true; more && c.startWrite(batch); sent = true {
-		_, err := c.stream.Write(*batch)
+		err := c.write(*batch)
 		more = c.endWrite(err)
 	}
 	return sent
+}
+
+// write blocks until the system has accepted b.
+func (c *conn) write(b []byte) error {
+	_, err := c.stream.Write(b)
+	if err != nil {
+		return err
+	}
+	return c.socket.drain()
 }
 
 // flushAll returns when the queue is empty or the connection is closed.
