@@ -45,6 +45,18 @@ func TestACallerWhoseClockIsAheadLosesNoRun(t *testing.T) {
 	})
 }
 
+func TestTheSkipOfAnEarlyStartIsNotExpected(t *testing.T) {
+	const success = "success=map[at:2000-01-01T00:00:00Z by:web-1 expected:%t for:2000-01-01T00:00:00Z]"
+	anywhere(t, func(_ *testing.T, n *testNode) {
+		n.run(`"once_per": "hour"`, 200)
+		time.Sleep(time.Hour - time.Second)
+		n.run(`"once_per": "hour", "scheduled_at": "2000-01-01T00:58:59Z"`, 409, fmt.Sprintf(success, true), "warning=<nil>")
+		n.run(`"once_per": "hour", "started_at": "2000-01-01T00:59:00Z"`, 409, fmt.Sprintf(success, false))
+		n.run(`"once_per": "hour", "scheduled_at": "2000-01-01T00:59:58Z"`, 409, fmt.Sprintf(success, false),
+			"warning=this run started only 2s before the next period: use schedule, which accepts an early start")
+	})
+}
+
 func TestAJobThatIsDueAtTheEndOfItsPeriodRunsOnce(t *testing.T) {
 	at(t, "a", func(_ *testing.T, n *testNode) {
 		time.Sleep(59*time.Minute + time.Second)

@@ -256,8 +256,18 @@ func (s *Server) bodyOf(c *call, r *request, a *service.Answer, took time.Durati
 
 func skip(r *request, x *wire.Fields) problem {
 	p := problem{Code: codeDone, Message: "the job has already succeeded in this period: skip this run", jobInfo: jobInfoOf(r, x)}
-	if x.SucceededAt != 0 {
-		p.Success = &lastSuccess{utc(x.SucceededAt), x.SucceededBy, utc(x.SucceededFor), x.Expected}
+	if x.SucceededAt == 0 {
+		return p
+	}
+	p.Success = &lastSuccess{utc(x.SucceededAt), x.SucceededBy, utc(x.SucceededFor), x.Expected}
+
+	// The service's own answer stays expected, because clients of the lock port name this doubt only then.
+	left := utc(r.PeriodEnd).Sub(utc(r.Start))
+	mayBeForNextPeriod := x.Expected && r.Period != 0 && left <= r.earlyBy()
+	if mayBeForNextPeriod {
+		p.Success.Expected = false
+		early := fmt.Sprintf("this run started only %v before the next period: use schedule, which accepts an early start", left)
+		p.Warning = cmp.Or(p.Warning, early)
 	}
 	return p
 }

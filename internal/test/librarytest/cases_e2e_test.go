@@ -217,7 +217,8 @@ func (p *play) expand(text string) string {
 	if strings.Contains(text, "$network") {
 		p.openRoute()
 	}
-	text = strings.NewReplacer("@", p.prefix, "$network", p.routeFile).Replace(text)
+	lastSecond := fmt.Sprint(p.periodEnd.Unix() - 1)
+	text = strings.NewReplacer("@", p.prefix, "$network", p.routeFile, "$last-second", lastSecond).Replace(text)
 	return p.variables.Replace(text)
 }
 
