@@ -42,7 +42,7 @@ func (c *check) storeInPostgreSQL(ctx context.Context, ticket Ticket) (stored ui
 			stored, err = c.readStored(ctx, ticket)
 			return stored, false, err
 		case "waiting":
-			err = findLost(c.tickets)
+			err = c.prepareRetry(ctx)
 		default:
 			err = fmt.Errorf("unexpected outcome %q", outcome)
 		}
@@ -77,6 +77,16 @@ func (c *check) tryStore(ctx context.Context) (outcome, warning string, err erro
 	}
 	err = c.tx.queryRow(ctx, postgreSQLStoreOutcome).Scan(&outcome, &warning)
 	return outcome, warning, err
+}
+
+// prepareRetry ends a frozen predecessor. It fails if a lock is lost, or a timeout of the caller has expired.
+func (c *check) prepareRetry(ctx context.Context) error {
+	lost := findLost(c.tickets)
+	if lost != nil {
+		return lost
+	}
+	_, err := c.tx.exec(ctx, postgreSQLPrepareRetry)
+	return err
 }
 
 func (c *check) storeInMySQL(ctx context.Context, ticket Ticket) (stored uint64, accepted bool, err error) {

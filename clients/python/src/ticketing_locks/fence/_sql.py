@@ -32,6 +32,10 @@ SELECT set_config('ticketing.key', lock_key, true) AS lock_key,
   set_config('ticketing.once', once, true) AS once,
   set_config('ticketing.frozen_ms', frozen_ms, true) AS frozen_ms,
   set_config('ticketing.since', extract(epoch FROM clock_timestamp())::text, true) AS since,
+  set_config('ticketing.lock_timeout', current_setting('lock_timeout'), true) AS lock_timeout,
+  set_config('ticketing.slice_ms', least(
+    500, nullif(frozen_ms::bigint, 0), nullif(1000 * extract(epoch FROM current_setting('lock_timeout')::interval), 0)
+  )::integer::text, true) AS slice_ms,
   set_config('ticketing.outcome', 'new', true) AS outcome,
   set_config('ticketing.warning', '', true) AS warning,
   CASE WHEN frozen_ms <> '0' AND current_setting('ticketing.marked', true) IS DISTINCT FROM 'true' THEN
@@ -44,76 +48,76 @@ SELECT set_config('ticketing.key', lock_key, true) AS lock_key,
 FROM (SELECT %s::text, %s::text, %s::text, %s::text) AS given (lock_key, token, once, frozen_ms)"""
 
 # Compares and stores the token like once, but waits for the key's row only for one slice of time.
-# After a slice that ran out, it first ends a frozen predecessor. Call it only while the lock is held.
+# The server compiles it for each check, so keep it short. An assignment is cheaper than PERFORM.
 POSTGRESQL_TRY_STORE = """\
 DO '
 DECLARE
-  my_key text := current_setting(''ticketing.key'');
-  my_token numeric := current_setting(''ticketing.token'');
+  ignored text;
+BEGIN
+  ignored := set_config(''lock_timeout'', current_setting(''ticketing.slice_ms''), true);
+  INSERT INTO ticketing_fences (lock_key, token) VALUES (current_setting(''ticketing.key''), current_setting(''ticketing.token'')::numeric)
+  ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
+  WHERE ticketing_fences.token < excluded.token OR ticketing_fences.token = excluded.token AND current_setting(''ticketing.once'') = ''false'';
+  ignored := set_config(''ticketing.outcome'', CASE WHEN FOUND THEN ''accepted'' ELSE ''rejected'' END, true);
+  ignored := set_config(''lock_timeout'', current_setting(''ticketing.lock_timeout''), true);
+EXCEPTION WHEN lock_not_available THEN
+  ignored := set_config(''ticketing.outcome'', ''waiting'', true);
+END
+'"""
+
+# After the outcome waiting, applies the caller's timeouts, ends a frozen predecessor, and chooses the
+# next slice. Run it only while the lock is held.
+POSTGRESQL_PREPARE_RETRY = """\
+DO '
+DECLARE
   frozen_ms numeric := nullif(current_setting(''ticketing.frozen_ms''), ''0'');
-  since_ms numeric := 1000 * current_setting(''ticketing.since'')::numeric;
-  waited_ms numeric := 1000 * extract(epoch FROM clock_timestamp()) - since_ms;
-  callers_lock_timeout text := current_setting(''lock_timeout'');
-  lock_ms numeric := nullif(1000 * extract(epoch FROM callers_lock_timeout::interval), 0);
+  waited_ms numeric := 1000 * (extract(epoch FROM clock_timestamp()) - current_setting(''ticketing.since'')::numeric);
+  lock_ms numeric := nullif(1000 * extract(epoch FROM current_setting(''lock_timeout'')::interval), 0);
   statement_ms numeric := nullif(1000 * extract(epoch FROM current_setting(''statement_timeout'')::interval), 0);
+  left_ms numeric := least(lock_ms, statement_ms) - waited_ms;
   short_slice_ms numeric := least(500, frozen_ms);
-  slice_ms numeric := short_slice_ms;
+  slice_ms numeric := short_slice_ms + 1000 * extract(epoch FROM current_setting(''deadlock_timeout'')::interval);
   predecessor integer;
   idle_ms numeric;
   is_silent boolean;
   obstacle text;
-  ignored text;
 BEGIN
-  IF current_setting(''ticketing.outcome'') = ''waiting'' THEN
-    BEGIN
-      slice_ms := 1000 * extract(epoch FROM current_setting(''deadlock_timeout'')::interval) + short_slice_ms;
-      IF NOT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid))) THEN
-        slice_ms := short_slice_ms;
-      END IF;
-      SELECT pid INTO predecessor FROM (
-        SELECT pid, array_agg(objid::bigint ORDER BY classid) FILTER (WHERE locktype = ''advisory'') AS mark FROM pg_locks
-        WHERE granted AND pid <> pg_backend_pid() AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
-          AND (locktype = ''advisory'' AND objsubid = 2 AND classid BETWEEN 1953195520 AND 1953195522
-            OR relation = ''ticketing_fences''::regclass AND mode = ''RowExclusiveLock'')
-        GROUP BY pid HAVING bool_or(locktype = ''relation'')
-      ) AS writers
-      WHERE cardinality(mark) = 3 AND mark[1] = hashtext(my_key)::oid::bigint AND mark[2] * 4294967296.0 + mark[3] < my_token;
-      PERFORM pg_stat_clear_snapshot();
-      SELECT 1000 * extract(epoch FROM clock_timestamp() - state_change), wait_event_type = ''Client'' INTO idle_ms, is_silent
-      FROM pg_stat_activity WHERE pid = predecessor;
-      IF is_silent AND idle_ms >= frozen_ms THEN
-        PERFORM pg_terminate_backend(predecessor);
-        ignored := set_config(''ticketing.warning'', ''ended session '' || predecessor || '' of a frozen earlier holder'', true);
-      ELSIF predecessor IS NULL THEN
-        obstacle := ''the blocking transaction has no mark of an earlier holder of this key: look for it in pg_stat_activity'';
-      ELSIF FOUND AND idle_ms IS NULL THEN
-        obstacle := ''this role cannot see the activity of session '' || predecessor || '': grant it pg_read_all_stats and pg_signal_backend'';
-      END IF;
-    EXCEPTION WHEN insufficient_privilege THEN
-      obstacle := SQLERRM;
-    END;
+  IF left_ms <= 0 AND statement_ms = least(lock_ms, statement_ms) THEN
+    RAISE query_canceled USING MESSAGE = ''canceling statement due to statement timeout'';
+  ELSIF left_ms <= 0 THEN
+    RAISE lock_not_available USING MESSAGE = ''canceling statement due to lock timeout'';
   END IF;
-  slice_ms := greatest(1, ceil(least(slice_ms, lock_ms - waited_ms, statement_ms - waited_ms)));
   BEGIN
-    ignored := set_config(''lock_timeout'', slice_ms::text, true);
-    INSERT INTO ticketing_fences (lock_key, token) VALUES (my_key, my_token)
-    ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
-    WHERE ticketing_fences.token < excluded.token
-      OR ticketing_fences.token = excluded.token AND current_setting(''ticketing.once'') = ''false'';
-    ignored := set_config(''ticketing.outcome'', CASE WHEN FOUND THEN ''accepted'' ELSE ''rejected'' END, true);
-    ignored := set_config(''lock_timeout'', callers_lock_timeout, true);
-  EXCEPTION WHEN lock_not_available THEN
-    waited_ms := 1000 * extract(epoch FROM clock_timestamp()) - since_ms;
-    IF waited_ms >= statement_ms AND statement_ms = least(statement_ms, lock_ms) THEN
-      RAISE query_canceled USING MESSAGE = ''canceling statement due to statement timeout'';
-    ELSIF waited_ms >= lock_ms THEN
-      RAISE;
+    IF NOT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid))) THEN
+      slice_ms := short_slice_ms;
     END IF;
-    ignored := set_config(''ticketing.outcome'', ''waiting'', true);
-    IF obstacle IS NOT NULL AND waited_ms >= frozen_ms THEN
-      ignored := set_config(''ticketing.warning'', ''the check waits, and cannot end a frozen holder: '' || obstacle, true);
+    SELECT pid INTO predecessor FROM (
+      SELECT pid, array_agg(objid::bigint ORDER BY classid) FILTER (WHERE locktype = ''advisory'') AS mark FROM pg_locks
+      WHERE granted AND pid <> pg_backend_pid() AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
+        AND (locktype = ''advisory'' AND objsubid = 2 AND classid BETWEEN 1953195520 AND 1953195522
+          OR relation = ''ticketing_fences''::regclass AND mode = ''RowExclusiveLock'')
+      GROUP BY pid HAVING bool_or(locktype = ''relation'')
+    ) AS writers
+    WHERE cardinality(mark) = 3 AND mark[1] = hashtext(current_setting(''ticketing.key''))::oid::bigint
+      AND mark[2] * 4294967296.0 + mark[3] < current_setting(''ticketing.token'')::numeric;
+    PERFORM pg_stat_clear_snapshot();
+    SELECT 1000 * extract(epoch FROM clock_timestamp() - state_change), wait_event_type = ''Client'' INTO idle_ms, is_silent
+    FROM pg_stat_activity WHERE pid = predecessor;
+    IF is_silent AND idle_ms >= frozen_ms THEN
+      PERFORM pg_terminate_backend(predecessor);
+      PERFORM set_config(''ticketing.warning'', ''ended session '' || predecessor || '' of a frozen earlier holder'', true);
+    ELSIF predecessor IS NULL THEN
+      obstacle := ''the blocking transaction has no mark of an earlier holder of this key: look for it in pg_stat_activity'';
+    ELSIF FOUND AND idle_ms IS NULL THEN
+      obstacle := ''this role cannot see the activity of session '' || predecessor || '': grant it pg_read_all_stats and pg_signal_backend'';
     END IF;
+  EXCEPTION WHEN insufficient_privilege THEN
+    obstacle := SQLERRM;
   END;
+  IF obstacle IS NOT NULL AND waited_ms >= frozen_ms THEN
+    PERFORM set_config(''ticketing.warning'', ''the check waits, and cannot end a frozen holder: '' || obstacle, true);
+  END IF;
+  PERFORM set_config(''ticketing.slice_ms'', ceil(least(slice_ms, left_ms))::text, true);
 END
 '"""
 
