@@ -36,8 +36,9 @@ func (b *Broker) Acquire(ctx context.Context, key string, wait, lease, minWork t
 type request struct {
 	key                  string
 	wait, lease, minWork time.Duration
-	invalid              *fault // why the request is invalid, or nil
-	claim                *claim // nil for Acquire
+	limit                time.Duration // on the broker's clock: when it ends at the latest, or 0
+	invalid              *fault        // why the request is invalid, or nil
+	claim                *claim        // nil for Acquire
 	trace                *traceParent
 }
 
@@ -68,6 +69,9 @@ func (b *Broker) acquire(ctx context.Context, began time.Duration, trail *timeli
 	c.began, c.deadline, c.timeline = began, began+r.wait, trail
 	if c.wait == 0 {
 		c.deadline = began + immediateTimeout
+	}
+	if r.limit != 0 {
+		c.deadline = min(c.deadline, r.limit)
 	}
 	ticket := &Ticket{ticketHook: b.hookOfTickets, b: b, key: r.key, trace: r.trace}
 	c.ticket, c.claim, c.trace = ticket, r.claim, r.trace

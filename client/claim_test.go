@@ -251,7 +251,9 @@ func TestFreeKeyIsNotHeldRightAfterAnElection(t *testing.T) {
 		c := l.realCluster()
 		b := l.broker(c.expose(""))
 		c.elect(0)
-		l.holdKeys(b, HoldOptions{Wait: 20 * time.Millisecond}, "k").wantError("indeterminate", "timeout")
+		h := l.holdKeys(b, HoldOptions{Wait: 20 * time.Millisecond}, "k")
+		l.sleep(time.Second)
+		h.succeed()
 		l.wantFree(b, "k", true)
 	})
 }

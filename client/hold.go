@@ -22,6 +22,7 @@ type HoldOptions struct {
 	// servers for about two thirds of the lease.
 	Lease time.Duration
 	// Wait is the maximum time to wait for the locks. 0 means until ctx ends. It is not rounded.
+	// If a cluster has not answered by then, Hold tries for up to 3 s more, which gets it past a silent node.
 	Wait time.Duration
 	// Try makes Hold return ErrHeld at once if a lock is held. If no server is
 	// available, Hold retries for up to 30 s. Wait is ignored.
@@ -203,7 +204,7 @@ func (h *holder) hold(ctx context.Context, keys []string, work func(context.Cont
 		if lost != nil && end.outcome != TimedOut {
 			end.outcome = Failed
 		}
-		atRelease := h.release(caller, locks, h.options.releaseAfter(end))
+		atRelease := h.release(caller, context.WithoutCancel(caller), locks, h.options.releaseAfter(end))
 		err = h.options.errorAfter(end, cmp.Or(lost, atRelease))
 	}()
 	defer cancel(nil)

@@ -35,8 +35,10 @@ type holder struct {
 	options  HoldOptions
 	lease    time.Duration
 	interval time.Duration // between two renewals
-	deadline time.Duration // end of the wait
 	gaveBack bool          // it has started again, and the server may still have its earlier locks
+
+	deadline   time.Duration // end of the attempts, including those in the grace
+	graceStart time.Duration // end of HoldOptions.Wait, or never
 
 	logger *slog.Logger // for warnings about the job
 
@@ -61,7 +63,7 @@ type holder struct {
 }
 
 func newHolder(b *Broker, keys []string, o HoldOptions) (*holder, error) {
-	h := &holder{b: b, keys: slices.Sorted(slices.Values(keys)), options: o, lease: o.Lease, deadline: never}
+	h := &holder{b: b, keys: slices.Sorted(slices.Values(keys)), options: o, lease: o.Lease, deadline: never, graceStart: never}
 	h.logger = b.cfg.Logger
 	if h.lease == 0 {
 		h.lease = DefaultHoldLease
@@ -90,11 +92,11 @@ func newHolder(b *Broker, keys []string, o HoldOptions) (*holder, error) {
 	if f != nil {
 		return nil, invalid(h.keys[0], f)
 	}
-	switch now := b.clock.mono(); {
+	switch {
 	case o.Try:
-		h.deadline = now + tryTimeout
+		h.deadline = b.clock.mono() + tryTimeout
 	case o.Wait > 0:
-		h.deadline = now + min(o.Wait, never-now)
+		h.limitWait(o.Wait)
 	}
 	if f := h.setTerms(); f != nil {
 		return nil, invalid(h.keys[0], f)
@@ -112,13 +114,20 @@ func (h *holder) acquireAll(ctx context.Context) ([]*Ticket, error) {
 		if err == nil {
 			return locks, nil
 		}
-		h.void(locks)
-		h.release(ctx, locks, ReleaseOptions{})
+		h.giveBack(ctx, locks)
 		if ctx.Err() != nil || !errors.Is(err, ErrLost) {
 			return nil, err
 		}
 		h.gaveBack = true
 	}
+}
+
+// giveBack frees locks whose work has not started. Releases that outlast the grace go on in the background.
+func (h *holder) giveBack(ctx context.Context, locks []*Ticket) {
+	h.void(locks)
+	limited, cancel := h.withinGrace(context.WithoutCancel(ctx))
+	defer cancel()
+	h.release(ctx, limited, locks, ReleaseOptions{})
 }
 
 // void cancels the claims of unused locks with a minimum or a record. After a release, other processes
@@ -205,14 +214,15 @@ func (h *holder) acquire(ctx context.Context, key string, holding wire.Tokens) (
 func (h *holder) attempt(ctx context.Context, key string, k *claim) (*Ticket, error) {
 	b, pause, start := h.b, holdRetryFirst, h.b.clock.mono()
 	var last error
+	var decided bool           // a server has answered the last attempt
 	var ownLease time.Duration // with Try: how long a lost attempt of this call may hold the lock, or 0
 	mayBeOwn := h.gaveBack     // a lost attempt without the claim may hold the lock
 	for {
 		began := b.clock.mono()
-		wait := min(h.deadline-began, wire.MaxLongWait)
-		if wait <= 0 {
+		if began >= h.endOfAttempts(began, decided) {
 			return nil, h.timeout(key, last)
 		}
+		wait := min(max(h.endOfWait()-began, 0), wire.MaxLongWait)
 		if h.options.Try {
 			wait = min(wait, ownLease)
 		}
@@ -221,7 +231,7 @@ func (h *holder) attempt(ctx context.Context, key string, k *claim) (*Ticket, er
 		}
 		h.setReason(key, "")
 		k.sentOn = nil
-		t, err := b.acquireOnce(ctx, request{key: key, lease: h.lease, wait: wait, claim: k})
+		t, err := b.acquireOnce(ctx, request{key: key, lease: h.lease, wait: wait, limit: h.attemptLimit(), claim: k})
 		h.learn(k)
 		if err == nil {
 			return t, nil
@@ -231,6 +241,7 @@ func (h *holder) attempt(ctx context.Context, key string, k *claim) (*Ticket, er
 			e.took = now - start // the caller has waited for all attempts
 		}
 		held, unknown := errors.Is(err, ErrHeld), errors.Is(err, ErrIndeterminate)
+		decided = held || errors.Is(err, ErrBusy)
 		if k.sentOn == nil {
 			mayBeOwn = mayBeOwn || unknown
 		} else if unknown || errors.Is(err, ErrInsufficientLease) {
@@ -255,10 +266,11 @@ func (h *holder) attempt(ctx context.Context, key string, k *claim) (*Ticket, er
 			continue // rejoin the queue
 		case mayBeOwn && h.options.Try && ownLease == 0:
 			ownLease = min(h.lease+electionTime, maxPlainWait)
-			h.deadline = max(h.deadline, now+pause+ownLease)
+			h.deadline = min(max(h.deadline, now+pause+ownLease), after(h.graceStart, graceForAttempts))
 		}
 		h.setReason(key, err.Error())
-		if pause = b.pause(ctx, pause, h.deadline, k.sentOn, err); ctx.Err() != nil {
+		pause = b.pause(ctx, pause, h.endOfAttempts(now, decided), k.sentOn, err)
+		if ctx.Err() != nil {
 			return nil, &callError{op: "acquire", key: key, fault: fault{kind: ErrCancelled, cause: ctx.Err()}}
 		}
 	}
@@ -314,8 +326,8 @@ func (b *Broker) pause(ctx context.Context, d, deadline time.Duration, sentOn *s
 // release releases all held locks concurrently. Locks whose release gets no
 // answer, or that can't be sent, are released in the background. If the broker is closing,
 // Close releases the locks. The error is ErrLost if the server says that a lock was lost, or
-// that of unconfirmed.
-func (h *holder) release(ctx context.Context, locks []*Ticket, with ReleaseOptions) error {
+// that of unconfirmed. The end of caller only prevents further attempts, and that of ctx ends the wait for an answer.
+func (h *holder) release(caller, ctx context.Context, locks []*Ticket, with ReleaseOptions) error {
 	h.b.mu.Lock()
 	closing, away := h.b.closing, h.b.serving == nil && with.Cooldown == 0 && !h.mustRecord(with)
 	for _, t := range locks {
@@ -335,12 +347,12 @@ func (h *holder) release(ctx context.Context, locks []*Ticket, with ReleaseOptio
 		return nil
 	}
 	if len(locks) == 1 {
-		return h.releaseOne(ctx, locks[0], with)
+		return h.releaseOne(caller, ctx, locks[0], with)
 	}
 	var released sync.WaitGroup
 	errs := make([]error, len(locks))
 	for i, t := range locks {
-		released.Go(func() { errs[i] = h.releaseOne(ctx, t, with) })
+		released.Go(func() { errs[i] = h.releaseOne(caller, ctx, t, with) })
 	}
 	released.Wait()
 	if i := slices.IndexFunc(errs, func(err error) bool { return errors.Is(err, ErrLost) }); i >= 0 {
@@ -349,14 +361,14 @@ func (h *holder) release(ctx context.Context, locks []*Ticket, with ReleaseOptio
 	return cmp.Or(errs...)
 }
 
-func (h *holder) releaseOne(ctx context.Context, t *Ticket, with ReleaseOptions) error {
+func (h *holder) releaseOne(caller, ctx context.Context, t *Ticket, with ReleaseOptions) error {
 	if t.currentState() != ticketHeld {
 		if h.mustRecord(with) && (t.releaseOptions().Outcome == 0 || t.currentState() != ticketReleased) {
 			return h.unconfirmed(with, "the ticket ended without a confirmed outcome")
 		}
 		return nil
 	}
-	err := h.report(ctx, t, with)
+	err := h.report(caller, ctx, t, with)
 	switch {
 	case err == nil:
 		return nil

@@ -42,11 +42,13 @@ func (b *Broker) termsOf(key string, options HoldOptions) (wire.Options, error) 
 
 // linkToCommand takes what only "ticketing run" knows about a start from its context.
 func (h *holder) linkToCommand(ctx context.Context) {
-	if h.options.Schedule == "" {
+	start := clienthook.StartOf(ctx)
+	if start == nil {
 		return
 	}
-	h.start = clienthook.StartOf(ctx)
-	if h.start != nil {
-		h.terms.Unattended, h.terms.Label = h.start.Unattended, h.start.Label
+	h.dropGrace() // scripts rely on --wait
+	if h.options.Schedule != "" {
+		h.start = start
+		h.terms.Unattended, h.terms.Label = start.Unattended, start.Label
 	}
 }

@@ -131,15 +131,15 @@ func unanswered(err error) bool {
 	return !decided && (errors.Is(err, ErrTimeout) || errors.Is(err, ErrIndeterminate))
 }
 
-// report releases t, also if ctx has ended. If the outcome must be recorded, it tries again until
-// ReportTimeout or the end of ctx.
-func (h *holder) report(ctx context.Context, t *Ticket, with ReleaseOptions) error {
+// report releases t, also if caller has ended. If the outcome must be recorded, it tries again until
+// ReportTimeout or the end of caller.
+func (h *holder) report(caller, ctx context.Context, t *Ticket, with ReleaseOptions) error {
 	if !h.mustRecord(with) {
-		return t.ReleaseWith(context.WithoutCancel(ctx), with)
+		return t.ReleaseWith(ctx, with)
 	}
-	repeat, cancel := context.WithTimeout(ctx, ReportTimeout-releaseTimeout/2) // the last attempt ends on time
+	repeat, cancel := context.WithTimeout(caller, ReportTimeout-releaseTimeout/2) // the last attempt ends on time
 	defer cancel()
-	return t.releaseUntilAnswered(context.WithoutCancel(ctx), repeat, with)
+	return t.releaseUntilAnswered(ctx, repeat, with)
 }
 
 // unconfirmed returns the error of Hold for a release that no server has confirmed, or nil if that does no

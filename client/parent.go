@@ -37,7 +37,9 @@ func (h *holder) attemptUnlessNested(ctx context.Context, key string, k *claim) 
 
 	// After ErrHeld, the caller would leave its job to the process that waits for it.
 	if errors.Is(err, ErrHeld) {
-		answer, observeErr := h.b.observeOnce(ctx, key, observeRequest{})
+		limited, stop := h.withinGrace(ctx)
+		defer stop()
+		answer, observeErr := h.b.observeOnce(limited, key, observeRequest{})
 		if observeErr == nil && h.isBlockedByParent(observationOf(answer)) {
 			cancel(errHeldByParent)
 		}

@@ -20,7 +20,7 @@ use crate::{
 /// The I/O deadline of an acquire with wait 0.
 const IMMEDIATE_TIME: Duration = Duration::from_secs(5);
 /// How long the server's own answer is awaited at the end of the wait, before the acquire is cancelled.
-const TIMEOUT_TIME: Duration = Duration::from_millis(100);
+pub(crate) const TIMEOUT_TIME: Duration = Duration::from_millis(100);
 /// How long an acquire keeps its place in a full broker, and the longest wait without a claim.
 pub(crate) const TURN: Duration = Duration::from_secs(wire::MAX_WAIT);
 const UNFOLLOWED: &str = "granted by another cluster, or by this one as it was before a restore; the grant is void";
@@ -30,6 +30,8 @@ pub(crate) struct Attempt<'a> {
     pub key: &'a Arc<str>,
     /// It is exact.
     pub wait: Duration,
+    /// When it ends although its own timeout is longer.
+    pub latest: Option<Instant>,
     pub lease: u8,
     pub min_work: Duration,
     pub claim: Option<&'a Arc<Claim>>,
@@ -84,7 +86,8 @@ impl TicketBroker {
             return Err(Error::new(ErrorKind::InsufficientLease, why));
         }
         let wait = Duration::from_secs(seconds(wait));
-        self.acquire_once(&mut Attempt { key: &key, wait, lease, min_work, claim: None, session: None }).await
+        let mut attempt = Attempt { key: &key, wait, latest: None, lease, min_work, claim: None, session: None };
+        self.acquire_once(&mut attempt).await
     }
 
     pub(crate) async fn acquire_once(&self, attempt: &mut Attempt<'_>) -> Result<Ticket, Error> {
@@ -101,11 +104,12 @@ impl TicketBroker {
     }
 
     async fn attempt(&self, attempt: &mut Attempt<'_>, trace: Option<Trace>) -> Result<Ticket, Error> {
-        let Attempt { key, wait, lease, min_work, claim, .. } = *attempt;
+        let Attempt { key, wait, latest, lease, min_work, claim, .. } = *attempt;
         let broker = &*self.0;
         let immediate = wait.is_zero();
         let began = Instant::now();
         let deadline = began + if immediate { IMMEDIATE_TIME } else { wait };
+        let deadline = latest.map_or(deadline, |latest| latest.min(deadline));
         let owner = self.next_id()?;
         let mut pause = FIRST_PAUSE;
         loop {

@@ -530,6 +530,14 @@ impl Cluster {
         serving.session.is_some() && serving.rivalry().is_none()
     }
 
+    /// Reports whether the broker is connected or connecting to what may be a node of a cluster. Only then can a silent
+    /// server be replaced soon.
+    pub fn expects_leader(&self) -> bool {
+        let is_first_attempt = |node: &Node| node.session.is_none() && node.failed_at.is_none();
+        let is_connecting = self.nodes().iter().any(is_first_attempt);
+        is_connecting || self.sessions().iter().any(|session| session.is_open() && session.role().is_some())
+    }
+
     /// Reports whether a session takes renewals and releases.
     pub fn takes_changes(&self) -> bool {
         self.serving.borrow().for_changes().is_some()

@@ -1,8 +1,8 @@
-use std::{fmt, future::poll_fn, sync::Arc, task::Poll, time::Duration};
+use std::{fmt, sync::Arc, time::Duration};
 
 use tokio::{
-    task::{AbortHandle, JoinSet},
-    time::{Instant, sleep, sleep_until, timeout},
+    task::JoinSet,
+    time::{Instant, timeout},
 };
 
 use crate::{
@@ -10,7 +10,10 @@ use crate::{
     acquire::{Attempt, TURN},
     broker::{LATER_TIME, RELEASE_TIME, check_cooldown, check_key, check_lease},
     claim::Claim,
-    cutoff, parent,
+    cutoff,
+    kept::{Kept, first_of, first_stopped},
+    limit::Limit,
+    parent,
     requests::Action,
     session::Session,
     terms::Terms,
@@ -35,8 +38,6 @@ const LONGEST_CROWDED_PAUSE: Duration = Duration::from_secs(8);
 /// The wait of an attempt without a limit. It has a reserve, so that a request that is written late still
 /// has the longest wait, which the server shows as endless.
 const ENDLESS: Duration = MAX_LONG_WAIT.saturating_add(Duration::from_hours(24));
-/// Renewals within this time are sent together.
-const GROUP: Duration = Duration::from_millis(100);
 
 tokio::task_local! {
     /// The locks of the holds whose work is being polled.
@@ -85,7 +86,8 @@ impl Hold {
         self
     }
 
-    /// Sets the longest wait for the locks. The default is to wait without limit.
+    /// Sets the longest wait for the locks. The default is to wait without limit. If a cluster has not answered by
+    /// then, `run` tries for up to 3 s more, which gets it past a silent node.
     pub fn wait(mut self, wait: Duration) -> Self {
         self.wait = Some(wait);
         self
@@ -273,24 +275,23 @@ impl Hold {
     /// Acquires all locks. If one is lost before the last is granted, all are released, and it starts again.
     async fn acquire_all(&self, keys: &[Arc<str>]) -> Result<Vec<Kept>, Error> {
         let waiting = Waiting::new(&self.broker, &keys[0]);
-        let mut until = match (self.once, self.wait) {
-            (true, _) => Some(Instant::now() + TRY_TIME),
-            (false, wait) => wait.and_then(|wait| Instant::now().checked_add(wait)),
+        let mut limit = match (self.once, self.wait) {
+            (true, _) => Limit::default().shortened_to(TRY_TIME),
+            (false, wait) => wait.map(Limit::of_wait).unwrap_or_default(),
         };
         if let Some(left) = self.terms.period_left() {
             // A run that starts near or after the end still needs time to reach a server.
-            let end = Instant::now() + left.max(TRY_TIME);
-            until = Some(until.map_or(end, |until| until.min(end)));
+            limit = limit.shortened_to(left.max(TRY_TIME));
         }
         let acquire = async {
             let mut gave_back = false;
             loop {
                 let mut kept = Vec::new();
-                let result = self.acquire_each(keys, &mut kept, &mut until, &waiting, gave_back).await;
+                let result = self.acquire_each(keys, &mut kept, &mut limit, &waiting, gave_back).await;
                 match result {
                     Ok(()) => return Ok(kept),
                     Err(err) => {
-                        drop(self.release(kept).await);
+                        drop(limit.within_grace(self.release(kept)).await); // the rest goes on in the background
                         let timed_out = err.kind() == ErrorKind::Timeout && !err.is(ErrorKind::Paused);
                         if timed_out && self.terms.is_period_over() {
                             return Err(err.into_kind(ErrorKind::PeriodOver));
@@ -314,14 +315,15 @@ impl Hold {
         &self,
         keys: &[Arc<str>],
         kept: &mut Vec<Kept>,
-        until: &mut Option<Instant>,
+        limit: &mut Limit,
         waiting: &Waiting<'_>,
         gave_back: bool,
     ) -> Result<(), Error> {
         for key in keys {
-            let acquire = self.acquire(key, kept, until, waiting, gave_back);
+            let (slots, grace) = (self.terms.slots.unwrap_or(1), *limit);
+            let acquire = self.acquire(key, kept, limit, waiting, gave_back);
             let ticket = tokio::select! {
-                ticket = parent::unless_nested(&self.broker, key, self.terms.slots.unwrap_or(1), acquire) => ticket?,
+                ticket = parent::unless_nested(&self.broker, key, slots, grace, acquire) => ticket?,
                 lost = self.first_lost(kept) => return Err(lost),
                 stopped = first_stopped(kept, Duration::ZERO) => return Err(stopped),
             };
@@ -340,13 +342,14 @@ impl Hold {
         &self,
         key: &Arc<str>,
         kept: &[Kept],
-        until: &mut Option<Instant>,
+        limit: &mut Limit,
         waiting: &Waiting<'_>,
         gave_back: bool,
     ) -> Result<Ticket, Error> {
         let claim = Arc::new(Claim::new(self.terms.clone(), &self.holding(kept))?);
         let _cancel = CancelOnDrop { broker: &self.broker, key, claim: &claim };
-        let left = |until: Option<Instant>| until.map_or(ENDLESS, |at| at.saturating_duration_since(Instant::now()));
+        let left =
+            |limit: &Limit, decided: bool| limit.attempts_left(|| !decided && self.broker.cluster().expects_leader());
         let (mut pause, mut crowded_pause) = (FIRST_PAUSE, FIRST_CROWDED_PAUSE);
         // With `try_once`: how long an attempt of ours may hold the lock.
         let mut behind = Duration::ZERO;
@@ -354,9 +357,10 @@ impl Hold {
         let mut may_be_own = gave_back;
         let lease = check_lease(self.lease)?;
         let mut last: Option<Error> = None;
+        // A server has answered the last attempt.
+        let mut decided = false;
         loop {
-            let mut wait = left(*until).min(ENDLESS);
-            if wait.is_zero() {
+            if left(limit, decided).is_zero() {
                 let err = match last {
                     Some(err) if err.kind() == ErrorKind::Timeout => err,
                     Some(err) => Error::new(ErrorKind::Timeout, err.why().to_owned()).because(err.kind()),
@@ -364,6 +368,7 @@ impl Hold {
                 };
                 return Err(err.during("acquire", key, None, Duration::ZERO));
             }
+            let mut wait = limit.wait_left().min(ENDLESS);
             if self.once {
                 wait = wait.min(behind);
             }
@@ -372,8 +377,8 @@ impl Hold {
             }
             waiting.attempt_begins(key);
             let (began, attempts) = (Instant::now(), claim.attempts());
-            let mut attempt =
-                Attempt { key, wait, lease, min_work: Duration::ZERO, claim: Some(&claim), session: None };
+            let (min_work, latest) = (Duration::ZERO, limit.of_attempt());
+            let mut attempt = Attempt { key, wait, latest, lease, min_work, claim: Some(&claim), session: None };
             let mut err = match self.broker.acquire_once(&mut attempt).await {
                 Ok(ticket) => return Ok(ticket),
                 Err(err) => err,
@@ -381,8 +386,9 @@ impl Hold {
             if err.is(ErrorKind::Paused) && self.terms.period.is_some() {
                 return Err(err);
             }
-            self.end_wait_at_next_tick(until);
+            self.end_wait_at_next_tick(limit);
             let (held, crowded, claimed) = (err.is(ErrorKind::Held), err.crowded, claim.attempts() > attempts);
+            decided = held || err.is(ErrorKind::Busy);
             // Nobody renews the grant of a lost attempt, so it can't last longer than one lease.
             let outlasted = err.queued.as_secs() >= lease.into();
             may_be_own = err.is(ErrorKind::Indeterminate) && !claimed || may_be_own && !outlasted;
@@ -398,14 +404,14 @@ impl Hold {
                 }
                 ErrorKind::Indeterminate if self.once && !claimed && behind.is_zero() => {
                     behind = (self.lease + ELECTION_TIME).min(TURN);
-                    *until = (*until).max(Some(Instant::now() + pause + behind));
+                    *limit = limit.extended_to(pause + behind);
                 }
                 ErrorKind::Timeout | ErrorKind::Busy | ErrorKind::Indeterminate | ErrorKind::InsufficientLease => {}
                 _ => return Err(err),
             }
             waiting.attempt_failed(&err);
             last = Some(err);
-            let jitter = |pause: Duration| pause.mul_f64(0.5 + fastrand::f64() / 2.0).min(left(*until));
+            let jitter = |pause: Duration| pause.mul_f64(0.5 + fastrand::f64() / 2.0).min(left(limit, decided));
             if crowded {
                 let _away = self.broker.leave_if_idle();
                 self.pause(jitter(crowded_pause), None).await;
@@ -418,11 +424,10 @@ impl Hold {
     }
 
     /// Limits the wait of a job with a schedule, once a server has named the next tick.
-    fn end_wait_at_next_tick(&self, until: &mut Option<Instant>) {
+    fn end_wait_at_next_tick(&self, limit: &mut Limit) {
         let has_schedule = self.terms.period.as_ref().is_some_and(|period| period.timing.schedule.is_some());
         if has_schedule && let Some(left) = self.terms.period_left() {
-            let end = Instant::now() + left;
-            *until = Some(until.map_or(end, |until| until.min(end)));
+            *limit = limit.shortened_to(left);
         }
     }
 
@@ -499,25 +504,6 @@ impl Hold {
     }
 }
 
-/// Waits until one of the futures is ready. Returns its position and its output.
-async fn first_of<F: Future>(futures: Vec<F>) -> (usize, F::Output) {
-    let mut futures: Vec<_> = futures.into_iter().map(Box::pin).collect();
-    poll_fn(|cx| {
-        let mut polled = futures.iter_mut().enumerate().map(|(at, f)| f.as_mut().poll(cx).map(|output| (at, output)));
-        polled.find(Poll::is_ready).unwrap_or(Poll::Pending)
-    })
-    .await
-}
-
-/// Waits until one of the locks is asked to stop, and then for `delay`.
-async fn first_stopped(kept: &[Kept], delay: Duration) -> Error {
-    let (at, stop) = first_of(kept.iter().map(|kept| kept.ticket.stopped()).collect()).await;
-    if !delay.is_zero() {
-        sleep(delay).await;
-    }
-    Error::stopped(kept[at].ticket.shared_key(), stop)
-}
-
 /// Logs a run that a pause has skipped, because callers may ignore `Held`.
 fn log_pause(err: &Error, terms: &Terms) {
     if err.is(ErrorKind::Paused) && !terms.for_scheduler {
@@ -544,49 +530,5 @@ impl Drop for CancelOnDrop<'_> {
 impl fmt::Debug for Hold {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Hold").field("keys", &self.keys).finish_non_exhaustive()
-    }
-}
-
-/// A lock that is renewed until this is dropped.
-struct Kept {
-    ticket: Ticket,
-    renewals: Renewals,
-}
-
-struct Renewals(AbortHandle);
-
-impl Drop for Renewals {
-    fn drop(&mut self) {
-        self.0.abort();
-    }
-}
-
-impl Kept {
-    fn new(broker: &TicketBroker, ticket: Ticket, lease: u8) -> Self {
-        ticket.keep();
-        let renewals = tokio::spawn(renew(broker.clone(), (*ticket).clone(), lease));
-        Self { ticket, renewals: Renewals(renewals.abort_handle()) }
-    }
-}
-
-/// Renews a lock after each third of its lease, so that two renewals can fail before it is lost.
-async fn renew(broker: TicketBroker, lock: Lock, lease: u8) {
-    let interval = Duration::from_secs(lease.into()) / 3;
-    let group = GROUP.min(interval / 10);
-    // The first renewal comes at a random time, so that locks that were acquired together aren't
-    // renewed together for ever.
-    let start = lock.end().timer - 3 * interval;
-    let mut at = start + interval.mul_f64(0.3 + 0.7 * fastrand::f64());
-    loop {
-        sleep_until(broker.grouped(at, group)).await;
-        let renewed = tokio::select! {
-            renewed = broker.renew_lock(&lock, lease) => renewed,
-            never = broker.cluster().suspect_silence(interval) => match never {},
-        };
-        at = match renewed {
-            Ok(start) => start.timer + interval.mul_f64(0.9 + 0.1 * fastrand::f64()),
-            Err(_) if lock.remaining().is_zero() => return,
-            Err(_) => Instant::now() + group,
-        };
     }
 }

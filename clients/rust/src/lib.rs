@@ -25,6 +25,8 @@ mod input;
 mod intervention;
 mod job;
 mod json;
+mod kept;
+mod limit;
 mod lock;
 mod log;
 mod observe;

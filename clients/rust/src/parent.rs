@@ -8,7 +8,7 @@ use std::{
 
 use tokio::time::sleep;
 
-use crate::{Error, ErrorKind, Holders, TicketBroker, Token};
+use crate::{Error, ErrorKind, Holders, TicketBroker, Token, limit::Limit};
 
 /// How long a hold waits before it asks whether a parent holds the key. So a free key costs no further request.
 const CHECK_AFTER: Duration = Duration::from_secs(1);
@@ -22,6 +22,7 @@ pub(crate) async fn unless_nested<T>(
     broker: &TicketBroker,
     key: &Arc<str>,
     slots: u32,
+    limit: Limit,
     acquire: impl Future<Output = Result<T, Error>>,
 ) -> Result<T, Error> {
     if TOKENS.is_empty() {
@@ -49,7 +50,8 @@ pub(crate) async fn unless_nested<T>(
 
     // After `Held`, the caller would leave its job to the process that waits for it.
     let is_held = result.as_ref().is_err_and(|err| err.is(ErrorKind::Held));
-    if is_held && is_blocked().await.unwrap_or(false) { nested() } else { result }
+    let is_nested = is_held && matches!(limit.within_grace(is_blocked()).await, Some(Ok(true)));
+    if is_nested { nested() } else { result }
 }
 
 fn parents_fill(holders: &Holders, slots: u32) -> bool {

@@ -7,6 +7,7 @@ mod cluster;
 mod extension;
 #[cfg(any(feature = "postgres", feature = "mysql", feature = "sqlite"))]
 mod fence;
+mod grace;
 mod hold;
 mod identities;
 mod input;
@@ -62,6 +63,8 @@ fn modules_import_only_those_before_them() {
         "acquire",
         "observe Observer",
         "waiting",
+        "limit",
+        "kept",
         "parent",
         "hold Hold",
         "job Job",

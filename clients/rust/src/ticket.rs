@@ -148,12 +148,9 @@ impl Drop for Ticket {
             {
                 *outcome = Outcome::Failed; // nobody told the work to stop
             }
-            // The end of the lease can't replace a cooldown, an outcome or a cancel.
-            self.release_in_background(if self.ending.needs_claim_level() || self.ending.has_outcome() {
-                LATER_TIME
-            } else {
-                RELEASE_TIME
-            });
+            // The end of the lease can't replace a cooldown, an outcome or a cancel. A hold's release outlasts an outage too.
+            let must_arrive = self.ending.needs_claim_level() || self.ending.has_outcome() || self.is_kept();
+            self.release_in_background(if must_arrive { LATER_TIME } else { RELEASE_TIME });
         }
     }
 }

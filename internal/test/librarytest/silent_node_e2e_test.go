@@ -22,7 +22,11 @@ type silentCall struct {
 func TestOneSilentNodeFailsNoCall(t *testing.T) {
 	var libraries []library
 	for _, l := range loadLanguages(t) {
-		t.Run(l.name, func(*testing.T) { libraries = append(libraries, buildLibrary(t, l)) })
+		selected := false
+		t.Run(l.name, func(*testing.T) { selected = true })
+		if selected {
+			libraries = append(libraries, buildLibrary(t, l))
+		}
 	}
 	c := testcluster.Start(t, testcluster.Options{TLS: true})
 	var calls []silentCall

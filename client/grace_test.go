@@ -1,0 +1,116 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/clienthook"
+)
+
+const shortWait = 500 * time.Millisecond
+
+// wantEndWithinGrace checks that a call with shortWait ends on time, with an error of these kinds.
+func (a *attempt) wantEndWithinGrace(began time.Time, kinds ...string) {
+	a.l.Helper()
+	a.wantError(kinds...)
+	wantBetween(a.l, "the call", time.Since(began), shortWait, shortWait+waitGrace)
+}
+
+func TestASilentLeaderFailsNoShortWait(t *testing.T) {
+	for _, warm := range []bool{true, false} {
+		t.Run(fmt.Sprint("warm=", warm), func(t *testing.T) {
+			inLab(t, func(l *lab) {
+				c := l.realCluster()
+				addrs := c.expose("")
+				var b *Broker
+				if warm {
+					b = l.broker(addrs)
+					l.sleep(time.Second)
+				}
+				c.leader.mute.Store(true)
+				if !warm {
+					b = l.broker(addrs)
+				}
+				h := l.holdKeys(b, HoldOptions{Wait: shortWait}, "j", "k")
+				l.sleep(shortWait + 2*time.Second)
+				c.elect(0)
+				l.sleep(300 * time.Millisecond)
+				h.succeed()
+			})
+		})
+	}
+}
+
+func TestTheGraceIsNoFurtherWaitForAHeldKey(t *testing.T) {
+	inCluster(t, func(l *lab, c *cluster, b *Broker) {
+		l.holdKeys(b, HoldOptions{}, "k").wantWorking(true)
+		c.leader.mute.Store(true)
+		began := time.Now()
+		h := l.holdKeys(b, HoldOptions{Wait: shortWait}, "k")
+		l.sleep(time.Second)
+		c.elect(0)
+		h.wantError("timeout", "held")
+		wantBetween(l, "the call", time.Since(began), time.Second, 1200*time.Millisecond)
+	})
+}
+
+func TestASilentClusterEndsAWaitOnTimeAndItsLateGrantIsFreed(t *testing.T) {
+	for name, o := range map[string]HoldOptions{"plain": {}, "period that is over": {OncePer: time.Minute}} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, func(l *lab, c *cluster, b *Broker) {
+				l.sleep(time.Second)
+				c.leader.mute.Store(true)
+				if o.OncePer > 0 {
+					o.ScheduledAt = time.Now().Add(-time.Minute)
+				}
+				o.Wait, o.Lease = shortWait, 250*time.Second
+				began := time.Now()
+				h := l.holdKeys(b, o, "k").join()
+				wantBetween(l, "the call", time.Since(began), shortWait, shortWait+waitGrace)
+				if !errors.Is(h.err, ErrTimeout) || errors.Is(h.err, ErrHeld) {
+					l.Fatalf("got %v", h.err)
+				}
+				c.elect(0)
+				l.wantFree(b, "k", true)
+			})
+		})
+	}
+}
+
+func TestUnansweredReleasesOfEarlierKeysEndWithTheGrace(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, _, p := l.openExtended(wire.ClaimLevel)
+		began := time.Now()
+		h := l.holdKeys(b, HoldOptions{Wait: shortWait}, "j", "k")
+		p.send(extended(grant(p.acquire("j"), 7), wire.Fields{}))
+		h.wantEndWithinGrace(began, "timeout", "indeterminate")
+	})
+}
+
+func TestAnUnansweredSearchForAParentEndsWithTheGrace(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, _, p := l.openExtended(wire.PauseLevel, func(c *Config) { c.Holding = "41" })
+		began := time.Now()
+		h := l.holdKeys(b, HoldOptions{Wait: shortWait}, "k")
+		r := p.acquire("k")
+		l.sleep(shortWait)
+		p.send(extended(answer(wire.OpTimeout, r), wire.Fields{}))
+		h.wantEndWithinGrace(began, "timeout", "held")
+	})
+}
+
+func TestRunHasNoGrace(t *testing.T) {
+	inCluster(t, func(l *lab, c *cluster, b *Broker) {
+		l.sleep(time.Second)
+		c.leader.mute.Store(true)
+		run := l.begin(func(ctx context.Context, a *attempt) {
+			a.err = b.Hold(clienthook.WithStart(ctx, new(clienthook.Start)), []string{"k"}, HoldOptions{Wait: shortWait}, nil)
+		})
+		run.wantError("timeout", "indeterminate")
+		run.wantTook(shortWait + serverTimeoutGrace + cancelTimeout)
+	})
+}

@@ -1,0 +1,80 @@
+//! An explicit wait ends on time, and its grace gets it past a silent node.
+
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep};
+
+use super::lab::{Net, Peer, millis, open_at, secs, start};
+use crate::{Error, ErrorKind, TicketBroker};
+
+const WAIT: Duration = Duration::from_millis(500);
+
+/// Returns a broker with sessions to a leader and a follower.
+async fn open_cluster() -> (TicketBroker, Peer, Peer) {
+    let net = Net::default();
+    let (mut one, mut two) = (net.node("a:1"), net.node("b:1"));
+    let broker = net.builder(&["a:1", "b:1"]).connect().unwrap();
+    (broker, one.session_at("La:1\n", 3).await, two.session_at("La:1\n", 0).await)
+}
+
+async fn elect(follower: &mut Peer) {
+    follower.state(3).await;
+    follower.raw(b"Lb:1\n").await;
+}
+
+fn assert_unavailable_on_time(err: &Error, began: Instant) {
+    assert!(err.is(ErrorKind::Timeout) && !err.is(ErrorKind::Held), "{err}");
+    assert!((WAIT..=WAIT + secs(3)).contains(&began.elapsed()), "{:?}", began.elapsed());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_silent_leader_fails_no_short_wait() {
+    let (broker, _silent, mut follower) = open_cluster().await;
+    let hold = start(broker.hold(["j", "k"]).wait(WAIT));
+    sleep(WAIT + secs(2)).await;
+    elect(&mut follower).await;
+    for (key, token) in [("j", 7), ("k", 8)] {
+        let asked = follower.next('A', key).await;
+        assert_eq!(asked.fields().wait, 0);
+        follower.grant(&asked, token).await;
+    }
+    for _ in 0..2 {
+        let release = follower.read().await.unwrap();
+        follower.send(b'R', &release, release.token).await;
+    }
+    hold.await.unwrap().unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_grace_is_no_further_wait_for_a_held_key() {
+    let (broker, _silent, mut follower) = open_cluster().await;
+    let (began, hold) = (Instant::now(), start(broker.hold(["k"]).wait(WAIT)));
+    sleep(secs(1)).await;
+    elect(&mut follower).await;
+    follower.answer('A', "k", b'T').await;
+    assert!(hold.await.unwrap().unwrap_err().is(ErrorKind::Held));
+    assert!(began.elapsed() < millis(1200), "{:?}", began.elapsed());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_silent_cluster_ends_a_wait_on_time_and_the_claim_is_cancelled() {
+    let (broker, mut silent, mut follower) = open_cluster().await;
+    let (began, hold) = (Instant::now(), start(broker.hold(["k"]).wait(WAIT)));
+    let claim = silent.next('A', "k").await.fields().claim;
+    assert_unavailable_on_time(&hold.await.unwrap().unwrap_err(), began);
+    elect(&mut follower).await;
+    assert_eq!(follower.next('C', "k").await.fields().claim, claim);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_unanswered_release_of_an_earlier_key_goes_on_in_the_background() {
+    let (broker, mut node, mut peer) = open_at(3).await;
+    let (began, hold) = (Instant::now(), start(broker.hold(["j", "k"]).wait(WAIT)));
+    peer.answer('A', "j", b'A').await;
+    assert_unavailable_on_time(&hold.await.unwrap().unwrap_err(), began);
+
+    sleep(secs(12)).await; // longer than a release of a ticket is repeated
+    let mut peer = node.session_at("\n", 3).await;
+    let requests = [peer.read().await.unwrap(), peer.read().await.unwrap()];
+    assert!(requests.iter().any(|asked| (asked.op, asked.token) == (b'R', 7)), "{requests:?}");
+}
