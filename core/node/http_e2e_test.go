@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -93,6 +94,36 @@ func TestHTTPJobRunsOnceThroughAnyNodeAndAChangeOfLeader(t *testing.T) {
 	}
 	if a := <-second; a.Status != 409 || a.Code != "done" || a.Token != "" {
 		t.Errorf("second run: got %+v", a)
+	}
+}
+
+// The server reads a usual request itself, and hands the connection to package http for a long one.
+func TestHTTPSServesUsualAndLongRequestsOnOneConnection(t *testing.T) {
+	ca := testca.New(t)
+	cert, key := ca.Server(t).WriteFiles(t, t.TempDir())
+	n, _, _ := start(t, map[string]string{"http-listen": "127.0.0.1:0", "tls-cert": cert, "tls-key": key})
+	client := &http.Client{Timeout: time.Minute, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: ca.Pool()}}}
+	defer client.CloseIdleConnections()
+	for i, padding := range []int{0, 0, 6000, 0} {
+		body := fmt.Sprintf(`{"key": "k%d"}%s`, i, strings.Repeat(" ", padding))
+		resp, err := client.Post(fmt.Sprintf("https://%s/v1/acquire", n.HTTPAddr()), "application/json", strings.NewReader(body))
+		if err != nil {
+			t.Fatal(err)
+		}
+		answer, _ := io.ReadAll(resp.Body)
+		resp.Body.Close()
+		if resp.StatusCode != 200 {
+			t.Fatalf("request %d: got %s %s", i, resp.Status, answer)
+		}
+	}
+	open := n.Clients().OpenConnections()
+	if len(open) != 1 {
+		t.Errorf("got the connections %+v", open)
+	}
+
+	plain := postJSON(n, nil, "acquire", `{"key": "k"}`)
+	if plain.Status != 400 {
+		t.Errorf("a client without TLS got %+v", plain)
 	}
 }
 

@@ -16,8 +16,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/internal/sockopt"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/direct"
 	"github.com/ticketing-io/ticketing/internal/input"
-	"github.com/ticketing-io/ticketing/internal/limits"
 )
 
 const (
@@ -35,7 +35,6 @@ const (
 type connections struct {
 	limit    int
 	observer Observer
-	refused  func(limit string)
 
 	mu       sync.Mutex
 	accepted uint64
@@ -47,6 +46,8 @@ type connections struct {
 // conn is an accepted connection, below TLS.
 type conn struct {
 	net.Conn
+	tcp            *net.TCPConn         // below Conn; nil for other networks
+	tls            *tls.ConnectionState // set after the handshake; nil without TLS
 	received, sent atomic.Uint64
 
 	// Guarded by connections.mu.
@@ -68,23 +69,22 @@ func (c *conn) Write(b []byte) (int, error) {
 
 // CloseWrite lets package http deliver an error before it closes a connection with unread input.
 func (c *conn) CloseWrite() error {
-	if tcp, ok := c.Conn.(*net.TCPConn); ok {
-		return tcp.CloseWrite()
+	if c.tcp == nil {
+		return errors.ErrUnsupported
 	}
-	return errors.ErrUnsupported
+	return c.tcp.CloseWrite()
 }
 
 // isAbandoned reports whether the caller left before its request was read, as happens while this process is frozen.
-// Package http notices that too, but only while the request is already on its way to the leader.
+// The connection's reader notices that too, but only while the request is already on its way to the leader.
 //
 // A TLS client sends data when it closes, so the age of its request is unknown.
-func (c *conn) isAbandoned(hasTLS bool) bool {
-	tcp, ok := c.Conn.(*net.TCPConn)
-	if !ok {
+func (c *conn) isAbandoned() bool {
+	if c.tcp == nil {
 		return false
 	}
-	closed, silence := sockopt.PeerClosed(tcp)
-	return closed && (hasTLS || silence >= abandonedAfter)
+	closed, silence := sockopt.PeerClosed(c.tcp)
+	return closed && (c.tls != nil || silence >= abandonedAfter)
 }
 
 type connKey struct{}
@@ -96,30 +96,14 @@ func withConn(ctx context.Context, nc net.Conn) context.Context {
 }
 
 func connOf(nc net.Conn) *conn {
+	rest, isHandedOver := nc.(*handedOver)
+	if isHandedOver {
+		nc = rest.Conn
+	}
 	if t, ok := nc.(*tls.Conn); ok {
 		nc = t.NetConn()
 	}
 	return nc.(*conn)
-}
-
-// listener returns the connections for which there is room.
-type listener struct {
-	net.Listener
-	conns *connections
-}
-
-func (l listener) Accept() (net.Conn, error) {
-	for {
-		nc, err := l.Listener.Accept()
-		if err != nil {
-			return nil, err
-		}
-		if c := l.conns.add(nc); c != nil {
-			return c, nil
-		}
-		l.conns.refused(limits.HTTPConnections)
-		nc.Close()
-	}
 }
 
 // add returns nil if all connections have a request in progress.
@@ -137,7 +121,9 @@ func (cs *connections) add(nc net.Conn) *conn {
 		cs.close(oldest.Value.(*conn))
 	}
 	cs.accepted++
-	c := &conn{Conn: nc, view: server.Connection{ID: firstID + cs.accepted, Address: nc.RemoteAddr().String(), Since: time.Now()}}
+	c := &conn{Conn: direct.Conn(nc)}
+	c.tcp, _ = nc.(*net.TCPConn)
+	c.view = server.Connection{ID: firstID + cs.accepted, Address: nc.RemoteAddr().String(), Since: time.Now()}
 	cs.open[c.view.ID], c.spare = c, cs.unused.PushBack(c)
 	cs.observer.HTTPConnections(len(cs.open), cs.limit)
 	return c
@@ -149,8 +135,8 @@ func (cs *connections) begin(req *http.Request, token, name string) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	cs.unlist(c)
-	if !c.view.Open && req.TLS != nil && len(req.TLS.PeerCertificates) > 0 {
-		c.view.Subject = input.Truncate(req.TLS.PeerCertificates[0].Subject.String(), maxSubject)
+	if !c.view.Open && c.tls != nil && len(c.tls.PeerCertificates) > 0 {
+		c.view.Subject = input.Truncate(c.tls.PeerCertificates[0].Subject.String(), maxSubject)
 	}
 	c.view.Open, c.view.Client, c.view.Name = true, token, cmp.Or(name, c.view.Name)
 }
@@ -173,6 +159,17 @@ func (cs *connections) closeUnused() {
 	for cs.unused.Len() > 0 {
 		cs.close(cs.unused.Front().Value.(*conn))
 	}
+}
+
+// closeAll reports whether a connection had a valid request in progress.
+func (cs *connections) closeAll() (interrupted bool) {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	for _, c := range cs.open {
+		interrupted = interrupted || c.spare == nil
+		cs.close(c)
+	}
+	return interrupted
 }
 
 // close and unlist are called with mu held.

@@ -33,7 +33,7 @@ func unknownPath(path string) reply {
 	return failure(codeNotFound, "unknown path "+strconv.Quote(input.Truncate(path, maxShownPath))+": "+advice)
 }
 
-// serveHTTP answers one request.
+// serveHTTP answers one request. On the fast path, req has only the fields that usualRequest and serveFast set.
 func (s *Server) serveHTTP(w http.ResponseWriter, req *http.Request) {
 	name := strings.TrimPrefix(req.URL.Path, "/v1/")
 	h, a, forwarded := w.Header(), reply{}, false
@@ -117,7 +117,7 @@ func (s *Server) answer(w http.ResponseWriter, req *http.Request, name string) (
 	if err != nil {
 		return failure(wire.CodeInvalid, err.Error()), false
 	}
-	if r.op == wire.OpAcquire && connOfRequest(req).isAbandoned(req.TLS != nil) {
+	if r.op == wire.OpAcquire && connOfRequest(req).isAbandoned() {
 		return abandoned(), false // nobody would release its grant
 	}
 	s.conns.begin(req, from.name, r.name)
@@ -153,7 +153,7 @@ func (s *Server) checkHeaders(req *http.Request, anonymous bool) *problem {
 	switch cluster := req.Header["Ticketing-Cluster"]; {
 	case req.Header["Origin"] != nil || req.Header["Sec-Fetch-Site"] != nil:
 		return &problem{Code: codeBrowser, Message: "web pages can't use this API: send the request from a server, without an Origin header"}
-	case anonymous && s.local && req.TLS == nil && !loopback.Is(req.Host):
+	case anonymous && s.local && s.TLS == nil && !loopback.Is(req.Host):
 		return &problem{Code: codeBrowser, Message: "a server without client tokens accepts only localhost or a loopback address as Host: use one, or set client_tokens_file"}
 	case !strings.EqualFold(strings.TrimSpace(mediaType), "application/json"):
 		return &problem{Code: codeMediaType, Message: `send "Content-Type: application/json"; curl does so with --json`}

@@ -1,12 +1,12 @@
-// Package httpapi serves locks over HTTP and JSON (docs/http-api.md). The node that receives a request checks
-// it (handler.go) and passes it to the leader (route.go, stream.go). There it gets a session of core/service
-// (decide.go).
+// Package httpapi serves locks over HTTP and JSON (docs/http-api.md). A node reads a request itself if it is usual
+// (fast.go), and otherwise with package http (handover.go). It checks the request (handler.go) and passes it to the
+// leader (route.go, stream.go). There it gets a session of core/service (decide.go).
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
-	"errors"
 	"log/slog"
 	"net"
 	"net/http"
@@ -84,6 +84,10 @@ type Server struct {
 	stop, endWaits    context.CancelFunc
 	wg                sync.WaitGroup
 
+	closing      context.Context // ends when connections must close after their answer
+	startClosing context.CancelFunc
+	fast         sync.WaitGroup // accept, and the connections on the fast path
+
 	mu      sync.Mutex
 	clients map[string]client // by digest
 }
@@ -96,9 +100,10 @@ func New(c Config) *Server {
 	if c.Refused == nil {
 		c.Refused = func(string) {}
 	}
-	s := &Server{Config: c, conns: connections{limit: c.MaxConnections, observer: c.Observer, refused: c.Refused, open: map[uint64]*conn{}}}
+	s := &Server{Config: c, conns: connections{limit: c.MaxConnections, observer: c.Observer, open: map[uint64]*conn{}}}
 	s.running, s.stop = context.WithCancel(context.Background())
 	s.waitable, s.endWaits = context.WithCancel(s.running)
+	s.closing, s.startClosing = context.WithCancel(s.running)
 	s.http = http.Server{
 		Handler: http.HandlerFunc(s.serveHTTP), ConnContext: withConn, ConnState: s.conns.changed,
 		ReadTimeout: readTime, WriteTimeout: readTime, IdleTimeout: idleTime, MaxHeaderBytes: maxHeader,
@@ -117,11 +122,11 @@ func New(c Config) *Server {
 func (s *Server) Serve(ln net.Listener, fail func(error)) {
 	s.local = loopback.Is(ln.Addr().String())
 	s.Observer.HTTPConnections(0, s.MaxConnections)
-	if ln = (listener{ln, &s.conns}); s.TLS != nil {
-		ln = tls.NewListener(ln, s.TLS)
-	}
+	h := handOver{ln, s.closing, make(chan accepted)}
+	s.fast.Go(func() { s.accept(h) })
 	s.background(func() {
-		if err := s.http.Serve(ln); !errors.Is(err, http.ErrServerClosed) {
+		err := s.http.Serve(h)
+		if s.closing.Err() == nil {
 			fail(err)
 		}
 	})
@@ -134,14 +139,33 @@ func (s *Server) EndWaits() { s.endWaits() }
 // Shutdown closes each connection after its answer, or when ctx ends.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.endWaits()
+	s.startClosing()
 	s.conns.closeUnused() // package http would wait 5 s for their first request
 	err := s.http.Shutdown(ctx)
+	s.awaitFast(ctx)
 	s.http.Close()
+	interrupted := s.conns.closeAll()
+	if interrupted {
+		err = cmp.Or(err, ctx.Err())
+	}
 	s.mu.Lock()
 	s.stop()
 	s.mu.Unlock()
 	s.wg.Wait()
 	return err
+}
+
+// awaitFast waits until no connection is on the fast path, or ctx ends.
+func (s *Server) awaitFast(ctx context.Context) {
+	done := make(chan struct{})
+	go func() { // it ends soon after Shutdown has closed all connections
+		s.fast.Wait()
+		close(done)
+	}()
+	select {
+	case <-done:
+	case <-ctx.Done():
+	}
 }
 
 // background runs a function that ends soon after s.running does.
