@@ -204,6 +204,14 @@ const postgreSQLForbidWrites = `SET TRANSACTION READ ONLY`
 // Fails inside a savepoint.
 const postgreSQLRequireOutermost = `SELECT pg_export_snapshot()`
 
+// Makes a commit fail until allow_commit, for a language whose caller can go on during the check.
+// Only the commit runs the cursor's query. So this fails at once outside a transaction.
+const postgreSQLForbidCommit = `DECLARE ticketing_check CURSOR WITH HOLD FOR
+SELECT CAST((SELECT text 'the commit came before the end of the fence''s check: await the check') AS integer)`
+
+// Undoes forbid_commit. Fails in any other transaction.
+const postgreSQLAllowCommit = `CLOSE ticketing_check`
+
 // Creates the table, also in MariaDB.
 const MySQLTable = `CREATE TABLE IF NOT EXISTS ticketing_fences (
   lock_key varchar(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PRIMARY KEY,

@@ -196,3 +196,11 @@ SET TRANSACTION READ ONLY;
 
 -- require_outermost: Fails inside a savepoint.
 SELECT pg_export_snapshot();
+
+-- forbid_commit: Makes a commit fail until allow_commit, for a language whose caller can go on during the check.
+-- Only the commit runs the cursor's query. So this fails at once outside a transaction.
+DECLARE ticketing_check CURSOR WITH HOLD FOR
+SELECT CAST((SELECT text 'the commit came before the end of the fence''s check: await the check') AS integer);
+
+-- allow_commit: Undoes forbid_commit. Fails in any other transaction.
+CLOSE ticketing_check;

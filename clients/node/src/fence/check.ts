@@ -1,61 +1,76 @@
 // One check of one transaction.
+//
+// A caller that forgets its await goes on during the check, and then gives the connection to somebody else. So the
+// first statement makes a commit fail. The last step, which allows the commit or seals the transaction, waits for the
+// caller's await. The mistake then never passes by luck, and the seal doesn't hit another caller's transaction.
 
-import { messageOf } from '../errors';
 import type { Lock } from '../lock';
-import { SECOND, now, sleep, within } from '../time';
+import { SECOND, now } from '../time';
 import { type Query, isClientTimeout } from './drivers';
 import { AlreadyAppliedError, StaleError, UnprotectedError } from './errors';
 import * as sql from './sql';
 
-const WATCH_INTERVAL = SECOND; // how often a check that waits asks its locks, and looks for a frozen holder
-const POOL_WAIT = 10 * SECOND; // for the second connection, before a warning
 const SEAL_WAIT = 30 * SECOND; // how long the end of a rejected transaction is repeated after timeouts of pg
 
 export interface Rules {
   once: boolean;
   frozenAfter: number;
   allowInMemory: boolean;
+  /** Resolves when the caller waits for the check. */
+  awaited: Promise<void>;
 }
 
 export class Check {
-  /** The ID of the transaction's session, once it has the mark of the first lock. */
-  #session?: string;
-  #hasFailed = false;
-
   constructor(
     private readonly transaction: Query,
-    private readonly pool: Query,
     private readonly rules: Rules,
     private readonly locks: [Lock, ...Lock[]],
   ) {}
 
   async run(): Promise<void> {
-    const ended = new AbortController();
-    void this.#watch(ended.signal);
+    await this.#forbidCommit();
     try {
-      await this.#inspect();
-      await this.#storeTokens();
-      // Only a write shows a savepoint.
-      const savepoints = await this.transaction(sql.POSTGRESQL_IN_SAVEPOINT);
-      if (Number(savepoints) > 0) throw this.#late('is inside a savepoint, whose rollback would undo it');
+      await this.#decide().finally(() => this.rules.awaited);
+      await this.transaction(sql.POSTGRESQL_ALLOW_COMMIT);
     } catch (error) {
-      this.#hasFailed = true;
       await seal(this.transaction, error);
       throw error;
-    } finally {
-      ended.abort();
     }
   }
 
-  /** Throws unless the locks can fence, and the transaction is open and unused. */
-  async #inspect(): Promise<void> {
-    await this.transaction(sql.POSTGRESQL_SET_FLAG);
-    const flag = await this.transaction(sql.POSTGRESQL_HAS_FLAG);
-    if (flag !== '1') {
+  async #decide(): Promise<void> {
+    await this.#inspect();
+    await this.#storeTokens();
+
+    // Only a write shows a savepoint.
+    const savepoints = await this.#value(sql.POSTGRESQL_IN_SAVEPOINT);
+    if (savepoints !== '0') throw this.#late('is inside a savepoint, whose rollback would undo it');
+  }
+
+  /** Throws unless a transaction is open. */
+  async #forbidCommit(): Promise<void> {
+    try {
+      await this.transaction(sql.POSTGRESQL_FORBID_COMMIT);
+    } catch (error) {
+      // Each library wraps the error in its own way, so two more statements look for its cause.
+      const mayBeOpen = await this.#isInTransaction().catch(() => true);
+      if (mayBeOpen) {
+        await seal(this.transaction, error);
+        throw error;
+      }
       const message = 'each statement would commit by itself: pass a transaction that has begun, not the pool';
       throw new UnprotectedError(this.locks[0].key, 'no_transaction', message);
     }
+  }
 
+  async #isInTransaction(): Promise<boolean> {
+    await this.transaction(sql.POSTGRESQL_SET_FLAG);
+    const flag = await this.#value(sql.POSTGRESQL_HAS_FLAG);
+    return flag === '1';
+  }
+
+  /** Throws unless the locks can fence, and the transaction is unused. */
+  async #inspect(): Promise<void> {
     for (const { key, exclusive, durable } of this.locks) {
       if (!exclusive) throw new UnprotectedError(key, 'not_exclusive', "a shared lock or a slot can't fence");
       if (durable || this.rules.allowInMemory) continue;
@@ -63,16 +78,12 @@ export class Check {
       throw new UnprotectedError(key, 'in_memory', `the server's tokens can repeat after a restart: ${advice}`);
     }
 
-    const tables = await this.transaction(sql.POSTGRESQL_USED_TABLES);
-    if (Number(tables) > 0) throw this.#late('follows the use of a table, which an earlier holder may have changed');
+    const tables = await this.#value(sql.POSTGRESQL_USED_TABLES);
+    if (tables !== '0') throw this.#late('follows the use of a table, which an earlier holder may have changed');
   }
 
   /** A stale token wins over an applied one, and both over a lost lock. */
   async #storeTokens(): Promise<void> {
-    const [first] = this.locks;
-    const halves = [half(first.token >> 32n), half(first.token)];
-    this.#session = await this.transaction(sql.POSTGRESQL_MARK_HOLDER, first.key, ...halves);
-
     let applied: AlreadyAppliedError | undefined;
     for (const lock of this.locks) {
       // After a loss, it only reads, which waits for no other holder.
@@ -80,7 +91,7 @@ export class Check {
       if (isAccepted) continue;
 
       const { key, token } = lock;
-      const stored = BigInt((await this.transaction(sql.POSTGRESQL_RESULT, key)) ?? 0);
+      const stored = BigInt((await this.#value(sql.POSTGRESQL_RESULT, key)) ?? 0);
       if (stored > token) {
         throw new StaleError(key, 'stale', `token ${token} is stale: a newer holder has written with token ${stored}`);
       }
@@ -96,42 +107,31 @@ export class Check {
   }
 
   /** Locks the key's row until the transaction ends, and reports whether the database has accepted the token. */
-  async #store({ key, token }: Lock): Promise<boolean> {
-    const statement = this.rules.once ? sql.POSTGRESQL_ONCE : sql.POSTGRESQL_MANY;
+  async #store({ key, token, tenure }: Lock): Promise<boolean> {
+    const { once, frozenAfter } = this.rules;
+    const frozenMs = frozenAfter === Infinity ? 0n : BigInt(Math.ceil(frozenAfter));
+    let logged = '';
     try {
-      const row = await this.transaction(`${statement} RETURNING 1`, key, String(token));
-      return row !== undefined;
+      await this.transaction(sql.POSTGRESQL_PREPARE_STORE, key, String(token), String(once), String(frozenMs));
+      for (;;) {
+        await this.transaction(sql.POSTGRESQL_TRY_STORE); // waits for one slice of time
+        const [outcome, warning = ''] = await this.transaction(sql.POSTGRESQL_STORE_OUTCOME);
+        if (warning !== logged) tenure.lease.warn(`lock ${JSON.stringify(key)}: fence: ${warning}`);
+        logged = warning;
+
+        // A lost lock must end no other session.
+        if (outcome !== 'waiting' || this.#loss()) return outcome === 'accepted';
+        await this.transaction(sql.POSTGRESQL_PREPARE_RETRY);
+      }
     } catch (cause) {
       throw this.#loss({ cause }) ?? cause;
     }
   }
 
-  /** Uses a second connection while the check waits. It never rejects, and warns only once. */
-  async #watch(ended: AbortSignal): Promise<void> {
-    const [first] = this.locks;
-    let hasWarned = false;
-    for (;;) {
-      await sleep(Math.min(WATCH_INTERVAL, this.rules.frozenAfter), ended);
-      if (ended.aborted) return;
-
-      const attempt = this.#unblock().then(() => '', messageOf);
-      const obstacle = (await within(POOL_WAIT, attempt)) ?? 'the pool has no second connection';
-      if (obstacle && !hasWarned) {
-        hasWarned = true;
-        first.tenure.lease.warn(`lock "${first.key}": the fence waits, and cannot end a frozen holder: ${obstacle}`);
-      }
-      await attempt; // so that attempts don't pile up in the pool's queue
-    }
-  }
-
-  /** Ends frozen predecessors. A check that can't pass anymore ends only its own wait. */
-  async #unblock(): Promise<void> {
-    if (!this.#session) return;
-    if (this.#hasFailed || this.#loss()) {
-      await this.pool(sql.POSTGRESQL_CANCEL_WAIT, this.#session, half(this.locks[0].token));
-    } else if (this.rules.frozenAfter < Infinity) {
-      await this.pool(sql.POSTGRESQL_END_FROZEN, this.#session, String(this.rules.frozenAfter / SECOND));
-    }
+  /** Returns the first column of a statement's first row. */
+  async #value(statement: string, ...values: string[]): Promise<string | undefined> {
+    const [value] = await this.transaction(statement, ...values);
+    return value;
   }
 
   #loss(options?: ErrorOptions): StaleError | undefined {
@@ -141,7 +141,7 @@ export class Check {
   }
 
   #late(reason: string): UnprotectedError {
-    const advice = 'check first in the outermost transaction, with all locks in one call';
+    const advice = 'await the check first in the outermost transaction, with all locks in one call';
     const [{ key, tenure }] = this.locks;
     const error = new UnprotectedError(key, 'late', `the fence's check ${reason}: ${advice}`);
     tenure.lease.warn(error.message); // Knex replaces the error when it misses its savepoint
@@ -149,20 +149,16 @@ export class Check {
   }
 }
 
-/** Returns the low 32 bits as a signed number, as advisory locks take them. */
-function half(bits: bigint): string {
-  return String(BigInt.asIntN(32, bits));
-}
-
 /**
  * Replaces a rejected transaction, with all its savepoints, by one that can't write. The driver doesn't notice that.
  * After "already applied" it is read-only, so it can end normally. Otherwise it has failed. This never rejects.
  */
 export async function seal(transaction: Query, rejection: unknown): Promise<void> {
-  if (rejection instanceof UnprotectedError && rejection.code === 'no_transaction') return;
   const deadline = now() + SEAL_WAIT;
   while (now() < deadline) {
     try {
+      // The new transaction inherits this, so a write that is already queued fails too.
+      await transaction(sql.POSTGRESQL_FORBID_WRITES).catch(() => {});
       await transaction(sql.POSTGRESQL_RESTART);
       await transaction(rejection instanceof AlreadyAppliedError ? sql.POSTGRESQL_FORBID_WRITES : sql.POSTGRESQL_FAIL);
       return;

@@ -17,26 +17,96 @@ interface Prisma {
   $queryRawUnsafe(statement: string, ...values: string[]): PromiseLike<unknown>;
 }
 
-/** A pool or a transaction of pg, Knex or Prisma, on PostgreSQL. */
-export type Database = Pg | Knex | Prisma;
+/** Runs one statement, which has no parameters. It returns the rows as objects, or a result with `rows`. */
+type Execute = (statement: string) => PromiseLike<unknown>;
 
-/** Runs a statement, and returns the first column of its first row, if it has one. */
-export type Query = (statement: string, ...values: string[]) => Promise<string | undefined>;
+/** A pool or a transaction of pg, Knex or Prisma, or a function that runs SQL in any other. All on PostgreSQL. */
+export type Database = Pg | Knex | Prisma | Execute;
 
-export function queryOf(database: Database): Query {
+/** Runs a statement, and returns the columns of its first row as text, or none without a row. */
+export type Query = (statement: string, ...values: string[]) => Promise<string[]>;
+
+type Driver = (statement: string, values: string[]) => PromiseLike<unknown>;
+
+const ADVICE = 'pass pg, Knex or Prisma, or a function that runs a statement, as in (sql) => tx.execute(sql)';
+
+/** Adapts what a Fence is made from. It throws a TypeError for an unknown object. */
+export function poolQuery(pool: Database): Query {
+  const query = queryOf(driverOf(pool));
+
+  // Drizzle and Kysely use the clients of such a pool, but don't show them to the fence.
+  const isPgPool = isPg(pool) && 'totalCount' in pool;
+  if (isPgPool) {
+    const events = pool as unknown as NodeJS.EventEmitter;
+    events.off('acquire', surviveTermination).on('acquire', surviveTermination);
+  }
+  return query;
+}
+
+/** Adapts what a check is given. It throws a TypeError for an unknown object. */
+export function transactionQuery(transaction: Database): Query {
+  const query = queryOf(driverOf(transaction));
+  if (isPrisma(transaction) || isKnex(transaction) || isExecute(transaction)) return query;
+  if (!isPg(transaction)) throw refusal(nameOf(transaction), ADVICE);
+  surviveTermination(transaction);
+  return query;
+}
+
+const has = (value: unknown, method: string) => typeof (value as Record<string, unknown>)?.[method] === 'function';
+
+const isPrisma = (value: unknown): value is Prisma => has(value, '$queryRawUnsafe');
+const isKnex = (value: unknown): value is Knex => has(value, 'raw');
+const isExecute = (value: unknown): value is Execute => typeof value === 'function';
+const isPg = (value: unknown): value is Pg => has(value, 'query') && has(value, 'on') && has(value, 'off');
+
+function driverOf(database: Database): Driver {
+  if (has(database, 'unsafe')) throw refusal('the sql of postgres.js', 'pass (sql) => tx.unsafe(sql)');
+  if (has(database, 'escapeId')) throw refusal(`${nameOf(database)} of MySQL`, 'the fence needs PostgreSQL');
+
+  if (isPrisma(database)) return (statement, values) => database.$queryRawUnsafe(statement, ...values);
+  if (isKnex(database)) {
+    const dialect = (database as { client?: { dialect?: string } }).client?.dialect ?? 'postgresql';
+    if (dialect !== 'postgresql') throw refusal(`Knex on ${dialect}`, 'the fence needs PostgreSQL');
+    return (statement, values) => database.raw(statement.replace(/\$\d/g, '?'), values);
+  }
+  if (isExecute(database)) return (statement, values) => database(withLiterals(statement, values));
+  if (has(database, 'query')) return (statement, values) => database.query(statement, values);
+  throw refusal(nameOf(database), ADVICE);
+}
+
+function refusal(name: string, advice: string): TypeError {
+  return new TypeError(`fence: cannot use ${name}: ${advice}`);
+}
+
+/** Never prints the value, which may be a URL with a password. */
+function nameOf(value: unknown): string {
+  return value === undefined || value === null ? String(value) : `this ${value.constructor?.name || 'object'}`;
+}
+
+/**
+ * Replaces the parameters, which each library passes in its own way. All characters but letters and digits become
+ * escapes, so no key can end its literal, or look like a library's placeholder.
+ */
+function withLiterals(statement: string, values: string[]): string {
+  const escape = (character: string) => `\\U${character.codePointAt(0)?.toString(16).padStart(8, '0')}`;
+  const literals = values.map((value) => `E'${value.replace(/[^A-Za-z0-9]/gu, escape)}'`);
+  return statement.replace(/\$(\d)/g, (parameter, number) => literals[number - 1] ?? parameter);
+}
+
+function queryOf(driver: Driver): Query {
   return async (statement, ...values) => {
-    const rows = await rowsOf(database, statement, values);
-    if (!Array.isArray(rows)) throw new TypeError('fence: unknown database driver: use pg, Knex or Prisma');
-    return rows.length === 0 ? undefined : String(Object.values(rows[0] as object)[0]);
+    const [row] = rowsOf(await driver(statement, values));
+    return Object.values(row ?? {}).map(String);
   };
 }
 
-async function rowsOf(database: Database, statement: string, values: string[]): Promise<unknown> {
-  if ('$queryRawUnsafe' in database) return database.$queryRawUnsafe(statement, ...values);
-  const isKnex = 'raw' in database;
-  const running = isKnex ? database.raw(statement.replace(/\$\d/g, '?'), values) : database.query(statement, values);
-  const result = (await running) as { rows?: unknown };
-  return result.rows;
+/** Refuses any other shape, because a misread result could pass for an accepted token. */
+function rowsOf(result: unknown): object[] {
+  const isSequelize = Array.isArray(result) && result.length === 2 && Array.isArray(result[0]); // rows and metadata
+  const rows: unknown = isSequelize ? result[0] : ((result as { rows?: unknown } | undefined)?.rows ?? result);
+  const areObjects = Array.isArray(rows) && rows.every((row) => typeof row === 'object' && row);
+  if (areObjects) return rows;
+  throw new TypeError('fence: a statement gave no rows: return them as an array of objects, or as { rows }');
 }
 
 const ignore = () => {};
@@ -45,13 +115,13 @@ const ignore = () => {};
  * Keeps the process alive if a successor ends this session. A client of pg then emits an error, for which its pool
  * doesn't listen while the client is in use. The next statement fails anyway. Knex and Prisma listen themselves.
  */
-export function surviveTermination(transaction: Database): void {
-  if ('$queryRawUnsafe' in transaction || 'raw' in transaction) return;
-  transaction.off('error', ignore);
-  transaction.on('error', ignore);
+function surviveTermination(client: Pg): void {
+  client.off('error', ignore);
+  client.on('error', ignore);
 }
 
 /** Reports whether pg has given up at its query_timeout. The server may still run the statement, or never get it. */
 export function isClientTimeout(error: unknown): boolean {
-  return String(error).includes('Query read timeout');
+  const cause = (error as Error | undefined)?.cause; // Drizzle wraps the driver's errors
+  return [error, cause].some((one) => String(one).includes('Query read timeout'));
 }

@@ -2,9 +2,10 @@
 
 import { Lock } from '../lock';
 import { SECOND } from '../time';
-import { Check, seal } from './check';
-import { type Database, type Query, queryOf, surviveTermination } from './drivers';
+import { Check, type Rules, seal } from './check';
+import { type Database, type Query, poolQuery, transactionQuery } from './drivers';
 import { POSTGRESQL_TABLE } from './sql';
+import { WatchedPromise } from './watched';
 
 export type { Database } from './drivers';
 export { AlreadyAppliedError, StaleError, UnprotectedError } from './errors';
@@ -34,11 +35,11 @@ export class Fence {
   readonly #pool: Query;
   readonly #options: Required<FenceOptions>;
 
-  /** Takes a Pool of pg, a Knex instance or a PrismaClient. A check that waits needs a second connection from it. */
+  /** Takes a Pool of pg, a Knex instance, a PrismaClient, or a function that runs a statement. */
   constructor(pool: Database, { frozenAfter = FROZEN_AFTER, allowInMemory = false }: FenceOptions = {}) {
     const isDuration = typeof frozenAfter === 'number' && frozenAfter > 0;
     if (!isDuration) throw new RangeError('invalid frozenAfter: use a positive number of milliseconds');
-    this.#pool = queryOf(pool);
+    this.#pool = poolQuery(pool);
     this.#options = { frozenAfter, allowInMemory };
   }
 
@@ -58,8 +59,13 @@ export class Fence {
    * Protects a transaction with all keys of the locks' holds. Await it first, in the outermost transaction.
    * After any error, no write of that transaction can commit. Roll it back as usual.
    */
-  async check(transaction: Database, locks: Lock | readonly Lock[], options?: CheckOptions): Promise<void> {
-    const query = queryOf(transaction);
+  check(transaction: Database, locks: Lock | readonly Lock[], options?: CheckOptions): Promise<void> {
+    const once = Boolean(options?.once);
+    return WatchedPromise.of((awaited) => this.#check(transaction, locks, { ...this.#options, once, awaited }));
+  }
+
+  async #check(transaction: Database, locks: Lock | readonly Lock[], rules: Rules): Promise<void> {
+    const query = transactionQuery(transaction);
     const [first, ...more] = eachKey([locks].flat());
     if (!first) {
       const error = new TypeError('fence: pass the lock that the work has got from hold, or an array of such locks');
@@ -67,9 +73,7 @@ export class Fence {
       throw error;
     }
 
-    surviveTermination(transaction);
-    const rules = { ...this.#options, once: Boolean(options?.once) };
-    await new Check(query, this.#pool, rules, [first, ...more]).run();
+    await new Check(query, rules, [first, ...more]).run();
   }
 }
 

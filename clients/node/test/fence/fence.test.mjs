@@ -70,14 +70,14 @@ test('a loss ends the wait, and spares the other session', async (t) => {
     locks.lose('loss');
     await checking;
   });
-  await assert.rejects(holding, (error) => error.code === 'lost' && error.cause.code === '57014');
+  await assert.rejects(holding, (error) => error instanceof fences.StaleError && error.code === 'lost');
   await assertSealed(client);
   await frozen.query('COMMIT');
 });
 
 test("pg's query_timeout leaves no transaction that can write", async (t) => {
   const frozen = await freeze(t, 'timeout');
-  const client = await begin(t, { query_timeout: 1500 });
+  const client = await begin(t, { query_timeout: 400 });
   const holding = locks.hold('timeout', (lock) => fence.check(client, lock));
   await assert.rejects(holding, /Query read timeout/);
   await frozen.query('COMMIT');
@@ -85,14 +85,46 @@ test("pg's query_timeout leaves no transaction that can write", async (t) => {
 });
 
 test('a check that cannot end a frozen holder says so', async (t) => {
-  const frozen = await freeze(t, 'warning');
+  const frozen = await begin(t);
+  await frozen.query("INSERT INTO ticketing_fences VALUES ('warning', 1)"); // without a mark
   const client = await begin(t);
-  const closed = new pg.Pool({ connectionString });
-  await closed.end();
-  const holding = locks.hold('warning', (lock) => new fences.Fence(closed, { frozenAfter: 50 }).check(client, lock));
+  const holding = locks.hold('warning', (lock) => new fences.Fence(pool, { frozenAfter: 50 }).check(client, lock));
   while (!warnings.some((warning) => warning.includes('cannot end a frozen holder'))) await setTimeout(20);
   await frozen.query('COMMIT');
   await holding;
+});
+
+test('a write and a commit that are already queued store nothing, whichever statement they follow', () =>
+  locks.hold('queued', async (lock) => {
+    await pool.query("INSERT INTO ticketing_fences VALUES ('queued', $1)", [lock.token + 1n]);
+    const client = await pool.connect();
+    for (let position = 1, count = Infinity; position <= count; position++) {
+      await client.query('BEGIN');
+      count = 0;
+      const execute = async (sql) => {
+        const result = await client.query(sql);
+        if (++count === position) await client.query('INSERT INTO payments VALUES (7); COMMIT').catch(() => {});
+        return result;
+      };
+      await assert.rejects(fence.check(execute, lock));
+      await client.query('ROLLBACK');
+    }
+    client.release();
+    assert.equal((await pool.query('SELECT FROM payments WHERE order_id = 7')).rowCount, 0);
+  }));
+
+test('a function that returns no rows fails its transaction', async (t) => {
+  for (const result of [undefined, 1, [], [[]]]) {
+    const client = await begin(t);
+    const execute = (sql) => client.query(sql).then(() => result);
+    await assert.rejects(locks.hold('no-rows', (lock) => fence.check(execute, lock)));
+    await assert.rejects(client.query('INSERT INTO payments VALUES (1)').then(() => client.query('COMMIT')));
+  }
+});
+
+test('another database is refused by name, and a URL is not repeated', () => {
+  assert.throws(() => new fences.Fence(knex({ client: 'mysql2' })), /cannot use Knex on mysql/);
+  assert.throws(() => new fences.Fence('postgresql://me:s3cret@localhost'), /cannot use this String: pass pg/);
 });
 
 test('invalid arguments are refused', async (t) => {

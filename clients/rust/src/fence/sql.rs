@@ -229,6 +229,16 @@ SET TRANSACTION READ ONLY";
 pub(super) const POSTGRESQL_REQUIRE_OUTERMOST: &str = "\
 SELECT pg_export_snapshot()";
 
+// Makes a commit fail until allow_commit, for a language whose caller can go on during the check.
+// Only the commit runs the cursor's query. So this fails at once outside a transaction.
+pub(super) const POSTGRESQL_FORBID_COMMIT: &str = "\
+DECLARE ticketing_check CURSOR WITH HOLD FOR
+SELECT CAST((SELECT text 'the commit came before the end of the fence''s check: await the check') AS integer)";
+
+// Undoes forbid_commit. Fails in any other transaction.
+pub(super) const POSTGRESQL_ALLOW_COMMIT: &str = "\
+CLOSE ticketing_check";
+
 // Creates the table, also in MariaDB.
 pub(super) const MYSQL_TABLE: &str = "\
 CREATE TABLE IF NOT EXISTS ticketing_fences (

@@ -233,6 +233,16 @@ final class Sql {
     static final String POSTGRESQL_REQUIRE_OUTERMOST = """
     SELECT pg_export_snapshot()""";
 
+    // Makes a commit fail until allow_commit, for a language whose caller can go on during the check.
+    // Only the commit runs the cursor's query. So this fails at once outside a transaction.
+    static final String POSTGRESQL_FORBID_COMMIT = """
+    DECLARE ticketing_check CURSOR WITH HOLD FOR
+    SELECT CAST((SELECT text 'the commit came before the end of the fence''s check: await the check') AS integer)""";
+
+    // Undoes forbid_commit. Fails in any other transaction.
+    static final String POSTGRESQL_ALLOW_COMMIT = """
+    CLOSE ticketing_check""";
+
     // Creates the table, also in MariaDB.
     static final String MYSQL_TABLE = """
     CREATE TABLE IF NOT EXISTS ticketing_fences (
