@@ -16,7 +16,7 @@ program=${BENCH_PROGRAM:+$(realpath -e "$BENCH_PROGRAM")}
 built=${BENCH_BUILT:+$(realpath -m "$BENCH_BUILT")}
 cd "$(dirname "$0")/../.."
 
-known=(go python node)
+known=(go python node java)
 languages=("$@")
 (($# > 0)) || languages=("${known[@]}")
 for language in "${languages[@]}"; do
@@ -61,6 +61,14 @@ build_node() {
 }
 
 use_node() { driver=(node "$1/driver.mjs") peer=redlock systems+=,bare; }
+
+build_java() {
+  mvn --batch-mode --quiet -f clients/java "-Dticketing.target=$1" compile dependency:copy-dependencies
+  mvn --batch-mode --quiet -f clients/java/bench "-DoutputDirectory=$1/lib" dependency:copy-dependencies
+  javac -proc:none -cp "$1/classes:$1/lib/*" -d "$1/classes" clients/java/bench/Driver.java
+}
+
+use_java() { driver=(java -cp "$1/classes:$1/lib/*" Driver) peer=Redisson warm_up=8; }
 
 build_programs() {
   go -C cmd/peers build -o "$1" . ./libraries
