@@ -60,7 +60,8 @@ final class Holder {
 
     private LockRequest request() {
         String file = options.remove("client");
-        Locks locks = file == null ? LOCKS : BY_FILE.computeIfAbsent(file, path -> Locks.builder().clientFile(Path.of(path)).build());
+        Locks locks = file == null ? LOCKS
+                : BY_FILE.computeIfAbsent(file, path -> Locks.builder().clientFile(Path.of(path)).build());
         LockRequest request = locks.requestAll(keys).onPause(pause -> isPaused = true);
         options.forEach((name, value) -> set(request, name, value));
         return request;
