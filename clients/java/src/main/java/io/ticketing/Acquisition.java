@@ -24,6 +24,10 @@ final class Acquisition {
     private static final Duration YIELD_OVERRUN = Duration.ofMillis(300);
     /** A working server may need longer than this for an answer. */
     private static final Duration SHORT_ATTEMPT = Duration.ofSeconds(1);
+    /** A call with a positive wait returns at most this long after it. All libraries have the same. */
+    private static final Duration GRACE = Duration.ofSeconds(3);
+    /** The part of the grace that is left for late timers and for the return. */
+    private static final Duration GRACE_MARGIN = Duration.ofMillis(200);
 
     private final Locks locks;
     private final Terms terms;
@@ -41,13 +45,40 @@ final class Acquisition {
      * @param waitEnd the end of the wait for a locked key
      * @param retryEnd the end of the retries while no server decides
      * @param graceEnd the same after a silent attempt, which has used up time through no fault of the key
+     * @param end ends everything that a call with a positive wait does, but without the code of startBy
      * @param startBy ends everything; null if there is none
      */
-    record Limits(Duration waitTime, Deadline waitEnd, Deadline retryEnd, Deadline graceEnd, Instant startBy) {
+    record Limits(Duration waitTime, Deadline waitEnd, Deadline retryEnd, Deadline graceEnd, Deadline end,
+            Instant startBy) {
         static Limits of(Duration wait, Duration retryTime, Instant startBy) {
-            Duration retry = wait.isZero() ? retryTime : wait;
-            Duration grace = Deadline.max(retry, wait.plus(Attempts.LONGEST_SILENCE));
-            return new Limits(wait, Deadline.after(wait), Deadline.after(retry), Deadline.after(grace), startBy);
+            Deadline now = Deadline.now();
+            if (wait.isZero()) {
+                Deadline graceEnd = now.plus(Deadline.max(retryTime, Attempts.LONGEST_SILENCE));
+                return new Limits(wait, now, now.plus(retryTime), graceEnd, now.plus(Deadline.FOREVER), startBy);
+            }
+            Deadline waitEnd = now.plus(wait);
+            Deadline end = waitEnd.plus(GRACE.minus(GRACE_MARGIN));
+            return new Limits(wait, waitEnd, waitEnd, end, end, startBy);
+        }
+
+        /** Returns the time until the call must return. */
+        Duration left() {
+            return Deadline.min(end.left(), untilStartBy());
+        }
+
+        /** Returns the limit of an attempt. The first silent one leaves time for another node. */
+        Duration forAttempt(boolean hadSilence) {
+            Duration left = end.left();
+            boolean leavesTime = !hadSilence && left.compareTo(SHORT_ATTEMPT.multipliedBy(2)) > 0;
+            Duration share = leavesTime ? left.minus(SHORT_ATTEMPT) : left;
+            return Deadline.min(Deadline.min(share, graceEnd.left().plusSeconds(1)), untilStartBy());
+        }
+
+        /** Returns the end of the retries. A node that falls silent often shows only as the election that follows. */
+        Deadline endOfRetries(Answer last, boolean hadSilence) {
+            boolean mayBeElecting = last.is("no_leader") || last.is(Answer.UNKNOWN);
+            boolean getsGrace = hadSilence || mayBeElecting && !waitTime.isZero();
+            return getsGrace ? graceEnd : retryEnd;
         }
 
         boolean isEndless() {
@@ -95,7 +126,7 @@ final class Acquisition {
                 if (!accepted) {
                     hold.abandon();
                     Duration wait = terms.minimum().isZero() ? CANCEL_WAIT : CANCEL_WAIT_WITH_MINIMUM;
-                    Duration left = Deadline.min(limits.untilStartBy(), untilYield().plus(YIELD_OVERRUN));
+                    Duration left = Deadline.min(limits.left(), untilYield().plus(YIELD_OVERRUN));
                     Claim.cancelAll(claims, Deadline.min(wait, left));
                 }
             }
@@ -131,6 +162,10 @@ final class Acquisition {
         List<Long> tokens = new ArrayList<>(holding);
         for (String key : terms.keys().stream().sorted(BYTE_ORDER).toList()) {
             checkInTime(key, "no request was sent", null);
+            if (limits.end().passed()) {
+                throw new TicketingException("acquire", key, Answer.UNREACHABLE,
+                        "the wait ended before a request for this key was sent; use a longer wait");
+            }
             Claim claim = new Claim(locks, key, terms, tokens);
             claims.add(claim);
             Answer answer = decide(claim, hold);
@@ -165,7 +200,7 @@ final class Acquisition {
         try (WaitLog log = new WaitLog(locks, claim.key)) {
             while (true) {
                 Duration poll = Deadline.min(locks.poll, log.untilNext());
-                Duration limit = Deadline.min(limits.graceEnd().left().plusSeconds(1), limits.untilStartBy());
+                Duration limit = limits.forAttempt(claim.attempts.hadSilence());
                 if (!triesOnce) {
                     limit = Deadline.min(limit, untilYield().plus(YIELD_OVERRUN));
                 }
@@ -190,15 +225,18 @@ final class Acquisition {
                     obstacle = answer;
                 }
                 checkInTime(claim.key, obstacle);
-                Deadline retryEnd = claim.attempts.hadSilence() ? limits.graceEnd() : limits.retryEnd();
+                Deadline retryEnd = limits.endOfRetries(answer, claim.attempts.hadSilence());
                 if (!isWaiting && !mayFollow && retryEnd.passed()) {
-                    return answer;
+                    return undecided(obstacle);
                 }
                 log.report(answer);
                 if (!isWaiting) {
                     Duration left = Deadline.min(limits.untilStartBy(), untilYield());
                     claim.attempts.pause(Deadline.min(retryEnd.left(), left));
                     checkInTime(claim.key, obstacle);
+                }
+                if (limits.end().passed()) {
+                    return undecided(obstacle);
                 }
                 if (untilYield().isZero()) {
                     throw new TicketingException("acquire", claim.key, "period_over",
@@ -209,14 +247,18 @@ final class Acquisition {
         }
     }
 
+    /** Returns the result of a call whose time is over. It never claims that the key is held. */
+    private static Answer undecided(Answer obstacle) {
+        return obstacle.is("waiting") ? Answer.unknown("no server decided by the end of the wait") : obstacle;
+    }
+
     private Duration untilYield() {
         return terms.period() == null ? Deadline.FOREVER : terms.period().untilYield();
     }
 
     /** Throws if the caller is in its own way. Returns false if no server says who holds the key. */
     private boolean isHeldByOthers(String key) throws InterruptedException {
-        Duration share = limits.untilStartBy().dividedBy(2); // an attempt can begin at the end of the retry time
-        Answer answer = new KeyObserver(locks, key).poll(Deadline.min(Attempts.NORMAL, share), share);
+        Answer answer = new KeyObserver(locks, key).poll(Attempts.NORMAL, Deadline.after(limits.left().dividedBy(2)));
         if (!answer.is(Answer.OK)) {
             return false;
         }

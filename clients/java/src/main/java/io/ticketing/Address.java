@@ -1,10 +1,7 @@
 package io.ticketing;
 
-import java.net.Inet6Address;
-import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.net.UnknownHostException;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -42,19 +39,32 @@ record Address(boolean tls, String host, String rest) {
         return LOOPBACK.matcher(host).matches();
     }
 
-    /** Java's HTTP client and its check of certificates reject underscores, which the names of containers can have. */
+    /** Java's check of certificates rejects underscores, which the names of containers can have. */
     boolean isValidForJava() {
         return !host.contains("_");
     }
 
-    /** Returns the URI of an operation. It has the IP address of a host whose name Java would reject. */
-    URI resolve(String operation) throws UnknownHostException {
-        String target = host;
-        if (!isValidForJava()) {
-            InetAddress ip = InetAddress.getByName(host);
-            target = ip instanceof Inet6Address ? "[" + ip.getHostAddress() + "]" : ip.getHostAddress();
-        }
-        return URI.create(new Address(tls, target, rest) + "/v1/" + operation);
+    int port() {
+        return rest.startsWith(":") ? Integer.parseInt(rest.substring(1, pathStart())) : defaultPort();
+    }
+
+    /** Returns the path before that of the API. It is empty, or starts with a slash. */
+    String path() {
+        return rest.substring(pathStart());
+    }
+
+    /** Returns what follows the host in the header Host. */
+    String portSuffix() {
+        return port() == defaultPort() ? "" : ":" + port();
+    }
+
+    private int pathStart() {
+        int slash = rest.indexOf('/');
+        return slash < 0 ? rest.length() : slash;
+    }
+
+    private int defaultPort() {
+        return tls ? 443 : 80;
     }
 
     @Override

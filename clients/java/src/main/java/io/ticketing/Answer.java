@@ -53,16 +53,19 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
         return failure(Kind.FAILURE, UNKNOWN, message, null);
     }
 
+    static Answer unknown(Throwable cause) {
+        return failure(Kind.FAILURE, UNKNOWN, cause.toString(), cause);
+    }
+
     /** Reads a response. Anything that is not of the API, such as the page of a proxy, is an unknown result. */
     static Answer parse(String operation, int status, String text, Deadline sent) {
-        Answer foreign = unknown("status " + status + " without an answer of Ticketing; check the address");
         try {
             if (!(JsonParser.parseString(text) instanceof JsonObject body)) {
-                return foreign;
+                return foreign(status);
             }
             Answer success = new Answer(Kind.SERVER, OK, "", body, sent, null, Identity.NONE, Duration.ZERO);
             if (status == 200) {
-                return success.isComplete(operation) ? success : foreign;
+                return success.isComplete(operation) ? success : foreign(status);
             }
             // Gateways send JSON with a code of their own.
             String code = success.text("code").orElse(OK);
@@ -70,15 +73,19 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
                     : code.equals("no_leader") || code.equals(UNKNOWN) || code.equals(OTHER_CLUSTER);
             String message = success.text("message").orElse("status " + status);
             Answer error = new Answer(Kind.SERVER, code, message, body, sent, null, Identity.NONE, Duration.ZERO);
-            return isError ? error : foreign;
+            return isError ? error : foreign(status);
         } catch (JsonParseException e) {
-            return foreign;
+            return foreign(status);
         }
+    }
+
+    private static Answer foreign(int status) {
+        return unknown("status " + status + " without an answer of Ticketing; check the address");
     }
 
     private boolean isComplete(String operation) {
         return switch (operation) {
-            case "acquire" -> millis("valid_ms").isPresent() && text("token").orElse("").matches("\\d{1,20}");
+            case "acquire" -> millis("valid_ms").isPresent() && Text.isDigits(text("token").orElse(""), 20);
             case "renew" -> millis("valid_ms").isPresent();
             case "holders" -> text("version").isPresent() && body.has("holders") && body.get("holders").isJsonArray();
             case Endpoint.READY -> flag("ready");
@@ -104,7 +111,7 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
     }
 
     Optional<Duration> millis(String name) {
-        return text(name).filter(number -> number.matches("\\d{1,18}")).map(Long::parseLong).map(Duration::ofMillis);
+        return text(name).filter(number -> Text.isDigits(number, 18)).map(Long::parseLong).map(Duration::ofMillis);
     }
 
     long token() {

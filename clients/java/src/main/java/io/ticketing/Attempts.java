@@ -59,12 +59,14 @@ final class Attempts {
         Deadline before = Deadline.now();
         boolean earlierUnknown = hadUnknown;
         hadUnknown = true; // stays so after an interrupt
+        Deadline earlierSent = firstSent;
+        firstSent = earlierSent == null ? before : earlierSent; // stays so after an interrupt
         Answer answer = transport.send(copies, route, operation, body, trace, timeout);
         hadUnknown = earlierUnknown || answer.is(Answer.UNKNOWN);
         hasFailed = answer.kind() != Kind.SERVER || answer.is("no_leader");
         boolean mayHaveArrived = !route.isRefused() && !answer.is(Answer.UNREACHABLE);
-        if (firstSent == null && mayHaveArrived) {
-            firstSent = before;
+        if (!mayHaveArrived) {
+            firstSent = earlierSent;
         }
 
         if (answer.kind() == Kind.SILENCE) {
@@ -86,7 +88,9 @@ final class Attempts {
     Answer hedge(Exchanges copies, String operation, JsonObject body, TraceContext trace, Duration left)
             throws InterruptedException {
         Duration share = Deadline.min(left, left.dividedBy(3).plus(SHORTEST_TIMEOUT));
-        return send(copies, operation, body, trace, Duration.ZERO, share);
+        Answer answer = send(copies, operation, body, trace, Duration.ZERO, share);
+        copies.resume();
+        return answer;
     }
 
     /** Repeats a request until it is decided or the time is over. An interrupt stays set, and doesn't stop it. */

@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /** The place of one caller in the queue of one key. Its secret makes the acquire safe to repeat. */
@@ -19,8 +18,6 @@ final class Claim {
     private static final Duration SHORTEST_POLL = Duration.ofMillis(1);
     private static final Duration CANCEL_TIME = Duration.ofSeconds(30);
     private static final Duration LONGEST_CANCEL_PAUSE = Duration.ofSeconds(5);
-    /** Limits the cancels that go on for the whole time of a minimum. */
-    private static final Semaphore LONG_CANCELS = new Semaphore(256);
     /** Servers before version 0.3.0 reject these fields. The lock is the same without them. */
     private static final List<String> NEW_FIELDS = List.of("stoppable", "skip_paused", "warn_after", "alert_after");
 
@@ -118,8 +115,12 @@ final class Claim {
 
     /** Ends the wait or the grant of this claim in the background, and voids its minimum. */
     CompletableFuture<Void> cancel() {
-        return mayHold ? CompletableFuture.runAsync(this::sendCancel, Transport.THREADS)
-                : CompletableFuture.completedFuture(null);
+        if (!mayHold) {
+            return CompletableFuture.completedFuture(null);
+        }
+        Deadline deadline = Deadline.after(Deadline.max(terms.minimum(), CANCEL_TIME));
+        return locks.transport.cancels.add(() -> sendCancel(deadline),
+                () -> logUncancelled(Level.WARNING, "limit of " + Cancels.MAX_QUEUED + " waiting cancels reached"));
     }
 
     /** Cancels claims, and waits for the answers for up to a time. An interrupt stays set, and doesn't stop it. */
@@ -129,24 +130,19 @@ final class Claim {
                 .join();
     }
 
-    private void sendCancel() {
-        boolean isLong = terms.minimum().compareTo(CANCEL_TIME) > 0 && LONG_CANCELS.tryAcquire();
-        try {
-            Deadline deadline = Deadline.after(isLong ? terms.minimum() : CANCEL_TIME);
-            Attempts cancels = locks.transport.attempts(LONGEST_CANCEL_PAUSE);
-            Answer answer = cancels.finish("cancel", request(), null, deadline);
-            if (!answer.is(Answer.OK)) {
-                // A port with another protocol can reset the connection before its refusal arrives. That looks like an
-                // acquire with an unknown result, but settings that have never worked have locked nothing.
-                boolean hasWrongSettings = answer.kind() == Answer.Kind.MISMATCH && !locks.transport.hasWorked();
-                Transport.LOG.log(hasWrongSettings ? Level.DEBUG : Level.WARNING,
-                        "cancel \"{0}\": the key may stay locked for its lease or minimum: {1}", key, answer);
-            }
-        } finally {
-            if (isLong) {
-                LONG_CANCELS.release();
-            }
+    /** Sends at least one attempt, also if the deadline has passed in the queue. */
+    private void sendCancel(Deadline deadline) {
+        Answer answer = locks.transport.attempts(LONGEST_CANCEL_PAUSE).finish("cancel", request(), null, deadline);
+        if (!answer.is(Answer.OK)) {
+            // A port with another protocol can reset the connection before its refusal arrives. That looks like an
+            // acquire with an unknown result, but settings that have never worked have locked nothing.
+            boolean hasWrongSettings = answer.kind() == Answer.Kind.MISMATCH && !locks.transport.hasWorked();
+            logUncancelled(hasWrongSettings ? Level.DEBUG : Level.WARNING, answer.toString());
         }
+    }
+
+    private void logUncancelled(Level level, String reason) {
+        Transport.LOG.log(level, "cancel \"{0}\": the key may stay locked for its lease or minimum: {1}", key, reason);
     }
 
     private JsonObject request() {

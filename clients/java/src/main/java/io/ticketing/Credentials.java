@@ -7,6 +7,7 @@ import java.util.regex.Pattern;
 /** Reads client tokens. No error repeats a part of a token. */
 final class Credentials {
     private static final int MAX_TOKEN_BYTES = 4 << 10;
+    private static final Pattern PRINTABLE = Pattern.compile("[ -~]+");
     /** Equals signs at the end are the padding of base64. */
     private static final Pattern ASSIGNMENT = Pattern.compile("[^=]+=.*[^=].*");
 
@@ -15,7 +16,7 @@ final class Credentials {
 
     static String checkToken(String text) {
         String token = Text.trim(text);
-        if (!token.matches("[ -~]+")) {
+        if (!PRINTABLE.matcher(token).matches()) {
             throw new IllegalArgumentException(
                     "invalid client token: it must be one line of printable ASCII" + hint(token));
         }

@@ -39,7 +39,11 @@ record Deadline(long nanos, long wallMillis) {
     }
 
     boolean passed() {
-        return left().isZero();
+        return nanos - System.nanoTime() <= 0;
+    }
+
+    boolean isBefore(Deadline other) {
+        return nanos - other.nanos < 0;
     }
 
     static Duration min(Duration a, Duration b) {

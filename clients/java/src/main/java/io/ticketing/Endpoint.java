@@ -6,10 +6,10 @@ interface Endpoint {
     String READY = "ready";
 
     /**
-     * Sends a request and waits for the answer, until the thread is interrupted. The trace context may be null. The
-     * server rejects the request unless it has the required identity, or a later life of it.
+     * Prepares a request. The trace context may be null. The server rejects the request unless it has the required
+     * identity, or a later life of it.
      */
-    Answer exchange(String operation, String json, TraceContext trace, Identity required) throws InterruptedException;
+    Exchange exchange(String operation, String json, TraceContext trace, Identity required);
 
     /** Makes later requests use new connections, unless that has happened since a failed request was sent. */
     default void dropConnections(Deadline failedSince) {

@@ -5,10 +5,10 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
@@ -16,8 +16,7 @@ import java.util.concurrent.TimeoutException;
  * Copies of one request that are under way at the same time. A copy that timed out stays open until the close, and its
  * late success counts for the next one. So a short timeout finds a way around a frozen node, and spares a slow one.
  *
- * <p>Each copy has a thread. HttpClient's own timeout ends with the headers, and its sendAsync needs the common pool,
- * which the work of the application can occupy for longer than a lease.
+ * <p>The first copy runs in the caller's thread, where an interrupt closes it. Later ones have a thread each.
  */
 final class Exchanges implements AutoCloseable {
     private static final int MAX_OPEN = 4;
@@ -26,25 +25,36 @@ final class Exchanges implements AutoCloseable {
     private final CompletableFuture<Answer> success = new CompletableFuture<>();
     /** The result of the latest copy. */
     private volatile CompletableFuture<Answer> latest = new CompletableFuture<>();
+    private boolean hasBegun;
+    /** The first copy from its timeout until {@link #resume}, or null. */
+    private Exchange suspended;
+
+    /** Returns the answer to a request without further copies, or silence. */
+    static Answer once(Exchange exchange, Duration timeout) throws InterruptedException {
+        try (exchange) {
+            return await(exchange, Deadline.after(timeout)).orElseGet(() -> silence(timeout));
+        }
+    }
 
     /** Starts a copy. Returns its answer, the success of an earlier copy, or silence. */
-    Answer add(Callable<Answer> exchange, Duration timeout) throws InterruptedException {
+    Answer add(Exchange exchange, Duration timeout) throws InterruptedException {
+        if (!hasBegun) {
+            hasBegun = true;
+            return runFirst(exchange, timeout);
+        }
+
         CompletableFuture<Answer> result = new CompletableFuture<>();
         latest = result;
         if (success.isDone()) {
             return success.join();
         }
-        if (open.size() == MAX_OPEN) {
-            open.remove().cancel(true);
-        }
-        open.add(Transport.THREADS.submit(() -> run(exchange, result)));
+        start(exchange, result);
         try {
             return result.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
-            String silence = "no answer within " + Durations.show(Duration.ofMillis(timeout.toMillis()));
-            return Answer.failure(Kind.SILENCE, Answer.UNKNOWN, silence, null);
+            return silence(timeout);
         } catch (ExecutionException e) {
-            return Answer.failure(Kind.FAILURE, Answer.UNKNOWN, e.getCause().toString(), e.getCause());
+            return Answer.unknown(e.getCause());
         }
     }
 
@@ -53,22 +63,68 @@ final class Exchanges implements AutoCloseable {
         return Optional.ofNullable(success.getNow(null));
     }
 
-    private void run(Callable<Answer> exchange, CompletableFuture<Answer> result) {
-        try {
-            Answer answer = exchange.call();
-            if (answer.is(Answer.OK)) {
-                success.complete(answer);
-                latest.complete(answer);
-            }
-            result.complete(answer);
-        } catch (Exception e) {
-            result.completeExceptionally(e);
+    /** Lets the first copy go on in the background, if it has timed out. */
+    void resume() {
+        if (suspended != null) {
+            start(suspended, new CompletableFuture<>());
+            suspended = null;
         }
+    }
+
+    private Answer runFirst(Exchange exchange, Duration timeout) throws InterruptedException {
+        try {
+            Optional<Answer> answer = await(exchange, Deadline.after(timeout));
+            suspended = answer.isEmpty() ? exchange : null;
+            return answer.orElseGet(() -> silence(timeout));
+        } finally {
+            if (suspended == null) {
+                exchange.close();
+            }
+        }
+    }
+
+    private void start(Exchange exchange, CompletableFuture<Answer> result) {
+        if (open.size() == MAX_OPEN) {
+            open.remove().cancel(true);
+        }
+        FutureTask<Answer> copy = new FutureTask<>(() -> run(exchange, result));
+        open.add(copy);
+        Transport.THREADS.execute(() -> {
+            try (exchange) { // also if the copy is cancelled before it runs
+                copy.run();
+            }
+        });
+    }
+
+    private Answer run(Exchange exchange, CompletableFuture<Answer> result) throws InterruptedException {
+        Answer answer = await(exchange, Deadline.after(Deadline.FOREVER)).orElseThrow();
+        if (answer.is(Answer.OK)) {
+            success.complete(answer);
+            latest.complete(answer);
+        }
+        result.complete(answer);
+        return answer;
+    }
+
+    private static Optional<Answer> await(Exchange exchange, Deadline end) throws InterruptedException {
+        try {
+            return exchange.await(end);
+        } catch (RuntimeException e) {
+            return Optional.of(Answer.unknown(e));
+        }
+    }
+
+    private static Answer silence(Duration timeout) {
+        String message = "no answer within " + Durations.show(Duration.ofMillis(timeout.toMillis()));
+        return Answer.failure(Kind.SILENCE, Answer.UNKNOWN, message, null);
     }
 
     /** Closes the connections of the copies that have no answer. */
     @Override
     public void close() {
+        if (suspended != null) {
+            suspended.close();
+        }
         open.forEach(copy -> copy.cancel(true));
     }
 }

@@ -91,8 +91,11 @@ final class FakeServer implements Endpoint {
     }
 
     @Override
-    public synchronized Answer exchange(String operation, String json, TraceContext trace, Identity required)
-            throws InterruptedException {
+    public Exchange exchange(String operation, String json, TraceContext trace, Identity required) {
+        return Exchange.inThread(() -> answer(operation, json));
+    }
+
+    private synchronized Answer answer(String operation, String json) throws InterruptedException {
         Deadline sent = Deadline.now();
         Request request = new Request(JsonParser.parseString(json).getAsJsonObject());
         Key key = key(request.text("key"));

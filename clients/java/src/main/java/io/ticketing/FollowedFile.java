@@ -1,6 +1,5 @@
 package io.ticketing;
 
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -25,6 +24,10 @@ final class FollowedFile {
     /** The URLs of that version that the client may use. */
     private List<Address> listed;
     private volatile List<Endpoint> endpoints = List.of();
+    /** What the file looked like before the last read, or null if that failed. */
+    private volatile Stamp stamp;
+    /** Why the last read failed, or "". */
+    private String readProblem = "";
 
     /** One valid version of the file. */
     record Version(ClientFile content, Map<Address, Access> urls) {
@@ -42,9 +45,9 @@ final class FollowedFile {
         return endpoints;
     }
 
-    /** Reads the file again. While it is missing or invalid, the last valid version counts. */
+    /** While the file is missing or invalid, the last valid version counts. */
     private synchronized Access access(Address address) {
-        String problem = reload();
+        String problem = problem();
         Access access = byAddress.get(address);
         if (problem.isEmpty()) {
             return access;
@@ -54,20 +57,40 @@ final class FollowedFile {
     }
 
     /** Returns why the current version doesn't count, or "". */
-    private String reload() {
+    private String problem() {
+        if (!readProblem.isEmpty()) {
+            return readProblem;
+        }
+        return newest == inUse ? "" : "the new URLs in " + path + " have not shown the cluster in use";
+    }
+
+    /** Reads the file again if it may have changed. Each request begins with this. */
+    void refresh() {
+        Stamp known = stamp;
+        Stamp found = Stamp.of(path);
+        if (known == null || !known.vouchesFor(found)) {
+            reload(found);
+        }
+    }
+
+    /** The stamp is older than the read, so a change between them causes another read. */
+    private synchronized void reload(Stamp found) {
         try {
             // A pipe can be read only once.
-            ClientFile content = Files.isRegularFile(path) ? ClientFile.read(path) : newest.content();
+            ClientFile content = found == null ? newest.content() : ClientFile.read(path);
             if (!content.equals(newest.content())) {
                 newest = new Version(content, accessOf(content));
             }
         } catch (IllegalArgumentException e) {
-            return e.getMessage();
+            readProblem = e.getMessage();
+            stamp = null;
+            return;
         }
+        readProblem = "";
         if (newest != inUse && continues(newest)) {
             use(newest, listed);
         }
-        return newest == inUse ? "" : "the new URLs in " + path + " have not shown the cluster in use";
+        stamp = found;
     }
 
     /** Reports whether a version is for the servers in use, so that its credentials need no check. */
@@ -85,8 +108,7 @@ final class FollowedFile {
         listed = checked.stream().filter(version.urls()::containsKey).distinct().toList();
         for (Address address : listed) {
             byAddress.put(address, version.urls().get(address));
-            endpointOf.computeIfAbsent(address,
-                    key -> new HttpEndpoint(key, byAddress.get(key).tls(), () -> access(key), this::isList));
+            endpointOf.computeIfAbsent(address, key -> new HttpEndpoint(key, () -> access(key), this::isList));
         }
         endpoints = listed.stream().map(endpointOf::get).toList();
     }
@@ -95,15 +117,19 @@ final class FollowedFile {
         return endpoints.size() > 1;
     }
 
-    /** Reads the file again, and returns its last valid version. */
+    /** Returns the last valid version. */
     synchronized Version newest() {
-        reload();
         return newest;
     }
 
     /** Returns the URLs of a version that need a check. */
     synchronized List<Address> unchecked(Version version) {
         return version.urls().keySet().stream().filter(url -> version != inUse || !listed.contains(url)).toList();
+    }
+
+    /** Reports whether all URLs of the last valid version are in use. */
+    synchronized boolean isSettled() {
+        return newest == inUse && listed.size() == newest.urls().size();
     }
 
     synchronized boolean uses(Version version) {

@@ -13,6 +13,7 @@ final class Grant {
 
     private final Transport transport;
     private final Terms terms;
+    private final long token;
     private volatile Deadline leaseEnd;
     private Deadline nextRenewal;
     private Answer failedRenewal;
@@ -22,6 +23,7 @@ final class Grant {
         this.terms = terms;
         this.claim = claim;
         this.answer = answer;
+        token = answer.token();
         count(answer);
     }
 
@@ -30,7 +32,7 @@ final class Grant {
     }
 
     long token() {
-        return answer.token();
+        return token;
     }
 
     /** Returns the time for which the holder may rely on the lease. */

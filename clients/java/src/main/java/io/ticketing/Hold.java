@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 final class Hold {
     private static final Set<Hold> ALL = ConcurrentHashMap.newKeySet();
     /** How often the leases are checked against the wall clock. Timers don't count while the machine sleeps. */
-    private static final Duration CHECK_TIME = Duration.ofSeconds(1);
+    private static final Duration CHECK_TIME = Timer.TICK;
     private static final Duration RELEASE_TIME = Duration.ofSeconds(10);
     /** The time to record a success. It can exceed the lease, which stands still while a cluster has no leader. */
     private static final Duration REPORT_TIME = Duration.ofSeconds(30);
@@ -28,6 +28,7 @@ final class Hold {
     final Owner owner;
 
     private final List<Grant> grants = new CopyOnWriteArrayList<>();
+    private final List<Keeper> keepers = new ArrayList<>();
     private final List<Runnable> lossListeners = new ArrayList<>();
     private final List<Runnable> endListeners = new ArrayList<>();
     private Deadline maximum = Deadline.after(Deadline.FOREVER);
@@ -68,12 +69,13 @@ final class Hold {
     }
 
     /** Starts to renew another key. */
-    void add(Claim claim, Answer answer) {
+    synchronized void add(Claim claim, Answer answer) {
         Grant grant = new Grant(locks.transport, terms, claim, answer);
         grants.add(grant);
         ALL.add(this);
         noteStop(grant, answer);
-        Transport.THREADS.execute(() -> keep(grant));
+        keepers.add(new Keeper(() -> keep(grant), () -> endRenewals(grant)));
+        wakeIfSoon(grant.untilRenewal());
     }
 
     /** Starts to count the maximum. Returns false if a key is lost already, and throws after a stop. */
@@ -85,7 +87,7 @@ final class Hold {
             return false;
         }
         maximum = Deadline.after(terms.maximum());
-        notifyAll();
+        wakeIfSoon(terms.maximum());
         return true;
     }
 
@@ -194,7 +196,7 @@ final class Hold {
         }
         maximum = Deadline.after(time);
         grants.forEach(Grant::renewNow);
-        notifyAll();
+        wake();
         return true;
     }
 
@@ -211,6 +213,7 @@ final class Hold {
         }
         isHeld(); // notices a lease that has just expired
         closed = true;
+        keepers.forEach(Keeper::cancel);
         ALL.remove(this);
         notifyAll();
         notifyListeners();
@@ -278,11 +281,7 @@ final class Hold {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
-            ALL.remove(this);
-            synchronized (this) {
-                lose(new Loss(grant.key(), "its renewals have stopped", false));
-                notifyListeners();
-            }
+            endRenewals(grant);
         }
         Loss lost = loss();
         if (lost != null && lost.key().equals(grant.key())) {
@@ -293,6 +292,12 @@ final class Hold {
         }
     }
 
+    private synchronized void endRenewals(Grant grant) {
+        ALL.remove(this);
+        lose(new Loss(grant.key(), "its renewals have stopped", false));
+        notifyListeners();
+    }
+
     /** Waits until a renewal is due. Returns false if the hold has ended. */
     private synchronized boolean awaitRenewal(Grant grant) throws InterruptedException {
         while (isHeld() && !grant.untilRenewal().isZero()) {
@@ -300,6 +305,19 @@ final class Hold {
             TimeUnit.NANOSECONDS.timedWait(this, time.toNanos());
         }
         return isHeld();
+    }
+
+    /** Each keeper looks at the state within CHECK_TIME anyway. */
+    private void wakeIfSoon(Duration untilEvent) {
+        if (untilEvent.compareTo(CHECK_TIME) < 0) {
+            wake();
+        }
+    }
+
+    /** Makes the keepers and all waiting threads look at the state now. */
+    private void wake() {
+        keepers.forEach(Keeper::start);
+        notifyAll();
     }
 
     /** Repeats a renewal until it succeeds or the hold ends. Also a rejected one, because the token file can change. */
@@ -340,7 +358,7 @@ final class Hold {
     private void lose(Loss reason) {
         if (!closed && loss == null) {
             loss = reason;
-            notifyAll();
+            wake();
         }
     }
 

@@ -3,151 +3,156 @@ package io.ticketing;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ticketing.Answer.Kind;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.ProtocolException;
 import java.net.UnknownHostException;
-import java.net.http.HttpClient;
-import java.net.http.HttpConnectTimeoutException;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.channels.UnresolvedAddressException;
+import java.nio.ByteBuffer;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
-import javax.net.ssl.SSLHandshakeException;
 
 /** The connections to one address. */
 final class HttpEndpoint implements Endpoint {
-    private static final Duration CONNECT_TIME = Duration.ofSeconds(3);
-    /** Has room for 64 holders whose names and notes are escaped completely. */
-    private static final int MAX_ANSWER_BYTES = 256 << 10;
+    /** A larger body may not fit into the socket's buffer. Its write could then block the caller beyond a deadline. */
+    private static final int MAX_DIRECT_BYTES = 4 << 10;
     /** With these, another program says that it has not passed the request on. */
     private static final Set<Integer> REFUSALS = Set.of(301, 302, 303, 307, 308, 400, 401, 403, 404, 405, 415, 421);
+    private static final int USUAL_HEAD_BYTES = 384;
     private static final String CHECK_PORT = "check that this is the port of http.listen";
 
     private final Address address;
     private final Supplier<Access> source;
     private final BooleanSupplier needsCluster;
-    private final AtomicReference<Pool> waiters;
-    /** A client has one thread for all its connections. Renewals and releases must not queue behind many waiters. */
-    private final AtomicReference<Pool> holders;
+    private final Dialer dialer;
+    private final Pool pool = new Pool(Pool.IDLE_TIME);
     /** A server has answered here. A later refusal then comes from a proxy whose routes are changing. */
     private volatile boolean hasWorked;
 
-    /** Java's client can't close its idle connections, so it is replaced when they may be dead. */
-    private static final class Pool {
-        private final SSLContext tls;
-        private final HttpClient http;
-        private final Deadline created = Deadline.now();
-        private final AtomicBoolean mayHaveIdle = new AtomicBoolean();
-
-        Pool(SSLContext tls) {
-            this.tls = tls;
-            var builder = HttpClient.newBuilder()
-                    .version(HttpClient.Version.HTTP_1_1)
-                    .proxy(HttpClient.Builder.NO_PROXY)
-                    .executor(Transport.THREADS)
-                    .connectTimeout(CONNECT_TIME);
-            http = (tls == null ? builder : builder.sslContext(tls)).build();
-        }
-    }
-
-    /** The suppliers are asked for each request. The context is that of the first connections, or null. */
-    HttpEndpoint(Address address, SSLContext tls, Supplier<Access> source, BooleanSupplier needsCluster) {
+    /** The suppliers are asked for each request. */
+    HttpEndpoint(Address address, Supplier<Access> source, BooleanSupplier needsCluster) {
         this.address = address;
         this.source = source;
         this.needsCluster = needsCluster;
-        waiters = new AtomicReference<>(new Pool(tls));
-        holders = new AtomicReference<>(new Pool(tls));
+        dialer = new Dialer(address);
     }
 
     /** Returns an endpoint with fixed credentials, whose requests a single server rejects. */
     static Endpoint toCheck(Address address, Access access) {
-        return new HttpEndpoint(address, access.tls(), () -> access, () -> true);
+        return new HttpEndpoint(address, () -> access, () -> true);
     }
 
     @Override
-    public Answer exchange(String operation, String json, TraceContext trace, Identity required)
-            throws InterruptedException {
-        Access access;
-        try {
-            access = source.get();
-        } catch (IllegalArgumentException e) { // the file may be in the middle of a rotation
-            return Answer.failure(Kind.FAILURE, Answer.UNREACHABLE, e.getMessage(), e);
-        }
-
-        var text = new ByteArrayOutputStream();
-        var bounded = BodyHandlers.ofByteArrayConsumer(
-                part -> part.filter(bytes -> text.size() < MAX_ANSWER_BYTES).ifPresent(text::writeBytes));
-        boolean canWait = Scout.isExclusive(operation) || operation.equals(READY);
-        Pool used = (canWait ? waiters : holders)
-                .updateAndGet(pool -> pool.tls == access.tls() ? pool : new Pool(access.tls()));
-        Deadline sent = Deadline.now();
-        try {
-            HttpRequest request = operation.equals(READY) ? HttpRequest.newBuilder(address.resolve(READY)).build()
-                    : request(operation, json, access.token(), trace, required);
-            var response = used.http.send(request, bounded);
-            used.mayHaveIdle.set(true);
-            Identity identity = Identity.parse(response.headers().firstValue(Identity.HEADER).orElse(""));
-            Duration age = Identity.parseAge(response.headers().firstValue(Identity.AGE_HEADER).orElse(""));
-            Answer answer = read(operation, response.statusCode(), text.toString(UTF_8), sent)
-                    .withIdentity(identity, age);
-            boolean isRejected = answer.is("unauthorized") && access.token() != null;
-            if (!isRejected) {
-                return answer;
-            }
-            String message = "the client token is wrong or revoked" + access.hint();
-            return access.listed() ? answer.withMessage(message) : mismatch(message, null);
-        } catch (IOException e) {
-            return explain(e);
-        }
+    public Exchange exchange(String operation, String json, TraceContext trace, Identity required) {
+        byte[] body = operation.equals(READY) ? new byte[0] : json.getBytes(UTF_8);
+        Exchange direct = new Request(operation, body, trace, required);
+        return body.length <= MAX_DIRECT_BYTES ? direct
+                : Exchange.inThread(() -> Exchanges.once(direct, Deadline.FOREVER));
     }
 
     @Override
     public void dropConnections(Deadline failedSince) {
-        replace(waiters, failedSince);
-        replace(holders, failedSince);
+        pool.drop(failedSince);
     }
 
-    private void replace(AtomicReference<Pool> pool, Deadline failedSince) {
-        Pool old = pool.get();
-        boolean isSuspect = old.created.nanos() - failedSince.nanos() < 0;
-        // Without idle connections, a new client would only leave a thread behind for each attempt of a long outage.
-        if (isSuspect && old.mayHaveIdle.getAndSet(false)) {
-            pool.compareAndSet(old, new Pool(old.tls));
+    /** An exchange in the thread of its caller. */
+    private final class Request implements Exchange {
+        private final String operation;
+        private final byte[] body;
+        private final TraceContext trace;
+        private final Identity required;
+        private Access access;
+        private HttpCall call;
+
+        Request(String operation, byte[] body, TraceContext trace, Identity required) {
+            this.operation = operation;
+            this.body = body;
+            this.trace = trace;
+            this.required = required;
+        }
+
+        @Override
+        public Optional<Answer> await(Deadline end) throws InterruptedException {
+            if (call == null) {
+                try {
+                    access = source.get();
+                } catch (IllegalArgumentException e) { // the file may be in the middle of a rotation
+                    return Optional.of(unreachable(e.getMessage(), e));
+                }
+                call = new HttpCall(dialer, pool, access.tls(), this::encode);
+            }
+            try {
+                return call.await(end).map(this::decode);
+            } catch (IOException e) {
+                return Optional.of(explain(e, call.sent() != null));
+            }
+        }
+
+        private byte[] encode(String host) {
+            boolean isProbe = operation.equals(READY);
+            StringBuilder head = new StringBuilder(USUAL_HEAD_BYTES).append(isProbe ? "GET " : "POST ");
+            head.append(address.path()).append("/v1/").append(operation).append(" HTTP/1.1\r\n");
+            addHeader(head, "Host", host + address.portSuffix());
+            addHeader(head, "User-Agent", "ticketing-java");
+            if (!isProbe) {
+                addApiHeaders(head);
+            }
+
+            byte[] start = head.append("\r\n").toString().getBytes(UTF_8);
+            return ByteBuffer.allocate(start.length + body.length).put(start).put(body).array();
+        }
+
+        private void addApiHeaders(StringBuilder head) {
+            addHeader(head, "Content-Type", "application/json");
+            addHeader(head, "Content-Length", Integer.toString(body.length));
+            if (needsCluster.getAsBoolean()) {
+                addHeader(head, "Ticketing-Cluster", "required");
+            }
+            if (!required.isNone()) {
+                addHeader(head, Identity.HEADER, required.toString());
+            }
+            if (access.token() != null) {
+                addHeader(head, "Authorization", "Bearer " + access.token());
+            }
+            if (trace != null) {
+                addHeader(head, "traceparent", trace.parent());
+            }
+            if (trace != null && !trace.state().isEmpty()) {
+                addHeader(head, "tracestate", trace.state());
+            }
+        }
+
+        private Answer decode(Response response) {
+            Identity identity = Identity.parse(response.header(Identity.HEADER));
+            Duration age = Identity.parseAge(response.header(Identity.AGE_HEADER));
+            Answer answer = read(operation, response.status(), response.body(), call.sent());
+            Answer announced = answer.withIdentity(identity, age);
+            boolean isRejected = answer.is("unauthorized") && access.token() != null;
+            if (!isRejected) {
+                return announced;
+            }
+            String message = "the client token is wrong or revoked" + access.hint();
+            return access.listed() ? announced.withMessage(message) : mismatch(message, null);
+        }
+
+        @Override
+        public void close() {
+            if (call != null) {
+                call.close();
+            }
         }
     }
 
-    private HttpRequest request(String operation, String json, String secret, TraceContext trace, Identity required)
-            throws UnknownHostException {
-        HttpRequest.Builder request = HttpRequest.newBuilder(address.resolve(operation))
-                .header("Content-Type", "application/json")
-                .POST(HttpRequest.BodyPublishers.ofString(json));
-        if (needsCluster.getAsBoolean()) {
-            request.header("Ticketing-Cluster", "required");
+    private static void addHeader(StringBuilder head, String name, String value) {
+        if (value.contains("\r") || value.contains("\n")) {
+            throw new IllegalArgumentException("the header " + name + " has a line break");
         }
-        if (!required.isNone()) {
-            request.header(Identity.HEADER, required.toString());
-        }
-        if (secret != null) {
-            request.header("Authorization", "Bearer " + secret);
-        }
-        if (trace != null) {
-            request.header("traceparent", trace.parent());
-        }
-        if (trace != null && !trace.state().isEmpty()) {
-            request.header("tracestate", trace.state());
-        }
-        return request.build();
+        head.append(name).append(": ").append(value).append("\r\n");
     }
 
     private Answer read(String operation, int status, String text, Deadline sent) {
@@ -166,14 +171,14 @@ final class HttpEndpoint implements Endpoint {
         return hasWorked ? unreachable(message, null) : mismatch(message, null);
     }
 
-    private Answer explain(IOException e) {
+    private Answer explain(IOException e, boolean wasSent) {
         String reason = Causes.of(e).map(Throwable::toString).reduce((outer, inner) -> inner).orElseThrow();
         String alert = Causes.of(e).filter(SSLException.class::isInstance).map(Throwable::toString)
                 .findFirst().orElse("");
-        if (has(e, UnknownHostException.class) || has(e, UnresolvedAddressException.class)) {
+        if (has(e, UnknownHostException.class)) {
             return unreachable("can't connect: unknown host", e);
         }
-        if (e instanceof ConnectException || e instanceof HttpConnectTimeoutException) {
+        if (e instanceof ConnectException) {
             return unreachable("can't connect; check that the server runs and has http.listen set", e);
         }
         if (has(e, CertificateExpiredException.class)) {
@@ -193,8 +198,8 @@ final class HttpEndpoint implements Endpoint {
         if (alert.matches("(?s).*(Unrecognized (SSL message|record version)|plaintext).*")) {
             return mismatch("the port has no TLS: use http://, or " + CHECK_PORT, e);
         }
-        if (has(e, SSLHandshakeException.class)) {
-            return unreachable("the TLS handshake failed: " + reason, e);
+        if (!wasSent) {
+            return unreachable((alert.isEmpty() ? "can't connect: " : "the TLS handshake failed: ") + reason, e);
         }
         if (has(e, ProtocolException.class) && !hasWorked) {
             return mismatch("the answer is not HTTP; " + CHECK_PORT, e);

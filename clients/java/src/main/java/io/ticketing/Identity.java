@@ -13,7 +13,7 @@ record Identity(String origin, String life, BigInteger generation) {
     static final Identity NONE = new Identity("", "", BigInteger.ZERO);
 
     private static final Pattern FORMAT = Pattern.compile("([0-9a-f]{16})-([0-9a-f]{16})-([0-9]{1,20})");
-    private static final Pattern AGE_FORMAT = Pattern.compile("[0-9]{1,12}");
+    private static final int MAX_AGE_DIGITS = 12;
 
     static Identity parse(String header) {
         Matcher parts = FORMAT.matcher(header);
@@ -22,7 +22,7 @@ record Identity(String origin, String life, BigInteger generation) {
 
     /** Returns the age of an origin, or zero if the header has none. */
     static Duration parseAge(String header) {
-        return AGE_FORMAT.matcher(header).matches() ? Duration.ofMillis(Long.parseLong(header)) : Duration.ZERO;
+        return Text.isDigits(header, MAX_AGE_DIGITS) ? Duration.ofMillis(Long.parseLong(header)) : Duration.ZERO;
     }
 
     boolean isNone() {

@@ -30,7 +30,7 @@ public final class KeyObserver {
      *     state may be wrong. The next call waits for a server, and returns the current state even if it is the same.
      */
     public Holders next() throws InterruptedException {
-        Answer answer = poll(isCutOff ? Deadline.FOREVER : RETRY_TIME, Deadline.FOREVER);
+        Answer answer = poll(isCutOff ? Deadline.FOREVER : RETRY_TIME, Deadline.after(Deadline.FOREVER));
         if (answer.is(Answer.OK)) {
             isCutOff = false;
             return Holders.of(answer);
@@ -43,15 +43,15 @@ public final class KeyObserver {
         throw new TicketingException("observe", key, "cut_off", "the holders are unknown: " + answer, answer.cause());
     }
 
-    /** Returns a new state, or the last failure after the retry time. No attempt takes longer than the limit. */
-    Answer poll(Duration retryTime, Duration limit) throws InterruptedException {
+    /** Returns a new state, or the last failure after the retry time. It returns by the deadline. */
+    Answer poll(Duration retryTime, Deadline end) throws InterruptedException {
         Attempts attempts = locks.transport.attempts(Attempts.NORMAL);
         Deadline retryEnd = null; // set while attempts fail
         while (true) {
             // After a failure, a request without a wait shows at once whether a server answers.
             boolean waits = version != null && retryEnd == null;
             Duration wait = waits ? Deadline.min(locks.poll, LONGEST_POLL) : Duration.ZERO;
-            Answer answer = attempts.send("holders", request(wait), null, wait, limit);
+            Answer answer = attempts.send("holders", request(wait), null, wait, end.left());
             if (answer.is(Answer.OK)) {
                 String previous = version;
                 version = answer.text("version").orElseThrow();
@@ -62,13 +62,13 @@ public final class KeyObserver {
                 continue;
             }
             if (retryEnd == null) {
-                retryEnd = Deadline.after(retryTime);
+                retryEnd = Deadline.after(Deadline.min(retryTime, end.left()));
             }
             if (!attempts.canRetry(answer) || retryEnd.passed()) {
                 return answer;
             }
             if (answer.is("busy")) { // a crowded server rejects each wait, and answers each look
-                Thread.sleep(Attempts.NORMAL.toMillis());
+                Thread.sleep(Deadline.min(Attempts.NORMAL, end.left()).toMillis());
             }
             attempts.pause(retryEnd.left());
         }

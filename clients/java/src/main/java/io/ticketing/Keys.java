@@ -44,7 +44,9 @@ public final class Keys {
     }
 
     static boolean isValid(String key) {
-        return !key.isEmpty() && !FORBIDDEN.matcher(key).find() && truncate(key, MAX_BYTES).equals(key);
+        byte[] bytes = key.getBytes(UTF_8);
+        boolean hasLoneSurrogate = !new String(bytes, UTF_8).equals(key);
+        return !key.isEmpty() && bytes.length <= MAX_BYTES && !hasLoneSurrogate && !FORBIDDEN.matcher(key).find();
     }
 
     /** Returns the valid characters within the first bytes of a text. */

@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
@@ -90,7 +91,7 @@ public final class Locks {
      * @throws TicketingException also if no server answers within the {@link Builder#retryTime}
      */
     public Holders holders(String key) throws InterruptedException {
-        Answer answer = observe(key).poll(retryTimeOrDefault(), Deadline.FOREVER);
+        Answer answer = observe(key).poll(retryTimeOrDefault(), Deadline.after(Deadline.FOREVER));
         if (!answer.is(Answer.OK)) {
             throw answer.exception("observe", key);
         }
@@ -304,10 +305,18 @@ public final class Locks {
             List<Endpoint> endpoints = new ArrayList<>();
             for (Address address : addresses) {
                 SSLContext context = address.tls() ? tls.contextFor(address) : null;
-                Supplier<Access> source = () -> access(context, secret.get());
-                endpoints.add(new HttpEndpoint(address, source.get().tls(), source, () -> addresses.size() > 1));
+                endpoints.add(new HttpEndpoint(address, sourceOf(context, secret), () -> addresses.size() > 1));
             }
             return endpoints;
+        }
+
+        /** Checks the token now, and later computes its hint only when it has changed. */
+        private static Supplier<Access> sourceOf(SSLContext context, Supplier<String> token) {
+            AtomicReference<Access> last = new AtomicReference<>(access(context, token.get()));
+            return () -> {
+                String secret = token.get();
+                return last.updateAndGet(old -> Objects.equals(old.token(), secret) ? old : access(context, secret));
+            };
         }
 
         private static Access access(SSLContext context, String secret) {

@@ -26,7 +26,7 @@ final class Scout {
     /** During such a round, failed probes are repeated this often, because an election may end. */
     private static final Duration ASK_AGAIN = Duration.ofMillis(100);
     private static final Duration PROBE_TIME = Duration.ofSeconds(5);
-    /** A new connection lets a load balancer choose another node. It costs a thread, so it is kept this long. */
+    /** A new connection lets a load balancer choose another node. It costs a handshake, so it is kept this long. */
     private static final Duration KEEP_CONNECTIONS = Duration.ofSeconds(2);
 
     private final Supplier<List<Endpoint>> source;
@@ -209,8 +209,8 @@ final class Scout {
     private void run(Probe probe) {
         Endpoint endpoint = endpoint(probe.address);
         Answer answer = Answer.unknown("interrupted");
-        try (Exchanges single = new Exchanges()) {
-            answer = single.add(() -> endpoint.exchange(Endpoint.READY, "", null, Identity.NONE), PROBE_TIME);
+        try {
+            answer = Exchanges.once(endpoint.exchange(Endpoint.READY, "", null, Identity.NONE), PROBE_TIME);
             boolean isOther = answer.is(Answer.OK) && !followed().isNone() && !answer.identity().equals(followed());
             if (isOther || answer.kind() == Answer.Kind.SILENCE) {
                 endpoint.dropConnections(Deadline.after(KEEP_CONNECTIONS.negated()));

@@ -27,6 +27,16 @@ final class Text {
         return MARGINS.matcher(value).replaceAll("");
     }
 
+    /** Reports whether a text has one or more ASCII digits, up to a limit, and nothing else. */
+    static boolean isDigits(String text, int limit) {
+        for (int i = 0; i < text.length(); i++) {
+            if (text.charAt(i) < '0' || text.charAt(i) > '9') {
+                return false;
+            }
+        }
+        return !text.isEmpty() && text.length() <= limit;
+    }
+
     /** Quotes a text of another client, so that it can't forge a line of the log. */
     static String quote(String text) {
         return new JsonPrimitive(text).toString();

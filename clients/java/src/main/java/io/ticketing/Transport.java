@@ -11,12 +11,8 @@ import java.util.function.Supplier;
 
 /** Sends requests to one address until that fails, and then to the next that its route allows. */
 final class Transport {
-    /** Has a thread for each held key and each request in progress. Idle threads end after a minute. */
-    static final ExecutorService THREADS = Executors.newCachedThreadPool(task -> {
-        Thread thread = new Thread(null, task, "ticketing", 0, false);
-        thread.setDaemon(true);
-        return thread;
-    });
+    /** Has a thread for each key that is renewed, each probe and each late request. Idle threads end after a minute. */
+    static final ExecutorService THREADS = Executors.newCachedThreadPool(Transport::newThread);
     static final System.Logger LOG = System.getLogger("io.ticketing");
     /** The flag of an answer whose claim was cancelled at a server that this client doesn't follow. */
     static final String TAKEN_BACK = "taken_back";
@@ -26,6 +22,7 @@ final class Transport {
     private static final Duration TAKE_BACK_TIME = Duration.ofSeconds(1);
 
     final Scout scout;
+    final Cancels cancels = new Cancels();
 
     /** Null without a client file. */
     private final Vetting vetting;
@@ -48,7 +45,13 @@ final class Transport {
         vetting = file == null ? null : new Vetting(file, scout);
     }
 
-    /** Looks for new URLs in the client file. An urgent caller waits a moment for them, within the limit. */
+    static Thread newThread(Runnable task) {
+        Thread thread = new Thread(null, task, "ticketing", 0, false);
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    /** Looks for changes of the client file. An urgent caller waits a moment for new URLs, within the limit. */
     void followFile(boolean isUrgent, Duration limit) throws InterruptedException {
         if (vetting != null) {
             vetting.advance(isUrgent, limit);
@@ -106,7 +109,9 @@ final class Transport {
         Endpoint endpoint = scout.endpoint(address);
         String json = body.toString();
         Deadline sent = Deadline.now();
-        Answer answer = copies.add(() -> exchange(address, route, operation, json, trace), timeout);
+        Identity required = Scout.isExclusive(operation) ? scout.followed() : Identity.NONE;
+        Exchange exchange = endpoint.exchange(operation, json, trace, required);
+        Answer answer = copies.add(exchange.map(raw -> judge(raw, address, route, operation)), timeout);
         if (answer.kind() == Answer.Kind.SERVER) {
             hasWorked = true;
         }
@@ -145,11 +150,7 @@ final class Transport {
     }
 
     /** Returns the server's answer if it counts, and otherwise "other_cluster". */
-    private Answer exchange(String address, Route route, String operation, String json, TraceContext trace)
-            throws InterruptedException {
-        Endpoint endpoint = scout.endpoint(address);
-        Identity required = Scout.isExclusive(operation) ? scout.followed() : Identity.NONE;
-        Answer answer = endpoint.exchange(operation, json, trace, required);
+    private Answer judge(Answer answer, String address, Route route, String operation) {
         if (!answer.isDecision()) {
             return answer;
         }
@@ -173,10 +174,8 @@ final class Transport {
     private void takeBack(Endpoint endpoint, JsonObject acquire, Duration limit) throws InterruptedException {
         JsonObject cancel = request(acquire.get("key").getAsString());
         cancel.add("claim", acquire.get("claim"));
-        try (Exchanges single = new Exchanges()) {
-            Duration timeout = Deadline.min(limit, TAKE_BACK_TIME);
-            single.add(() -> endpoint.exchange("cancel", cancel.toString(), null, Identity.NONE), timeout);
-        }
+        Duration timeout = Deadline.min(limit, TAKE_BACK_TIME);
+        Exchanges.once(endpoint.exchange("cancel", cancel.toString(), null, Identity.NONE), timeout);
     }
 
     @Override

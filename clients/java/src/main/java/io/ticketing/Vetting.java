@@ -37,7 +37,7 @@ final class Vetting {
         private final Map<Address, Identity> refused = new HashMap<>();
         /** Why the last check of a URL has not passed. */
         private final Map<Address, String> problems = new HashMap<>();
-        /** Each endpoint costs threads, so repeated checks share one. */
+        /** Repeated checks share their connections. */
         private final Map<Address, Endpoint> endpoints = new HashMap<>();
         /** When the last checks ended, or null. */
         private Deadline ended;
@@ -53,8 +53,15 @@ final class Vetting {
         this.scout = scout;
     }
 
-    /** Starts the checks that are due. An urgent caller waits a moment for them, but no longer than the limit. */
-    synchronized void advance(boolean isUrgent, Duration limit) throws InterruptedException {
+    /** Follows the file. An urgent caller waits a moment for the checks of new URLs, but no longer than the limit. */
+    void advance(boolean isUrgent, Duration limit) throws InterruptedException {
+        file.refresh();
+        if (!file.isSettled()) {
+            startChecks(isUrgent, limit);
+        }
+    }
+
+    private synchronized void startChecks(boolean isUrgent, Duration limit) throws InterruptedException {
         if (running == 0) {
             start(isUrgent ? URGENT_INTERVAL : CHECK_INTERVAL);
         }
@@ -140,9 +147,7 @@ final class Vetting {
     }
 
     private static Answer ask(Endpoint endpoint, String operation) throws InterruptedException {
-        try (Exchanges single = new Exchanges()) {
-            return single.add(() -> endpoint.exchange(operation, "{}", null, Identity.NONE), CHECK_TIME);
-        }
+        return Exchanges.once(endpoint.exchange(operation, "{}", null, Identity.NONE), CHECK_TIME);
     }
 
     private synchronized Endpoint endpointOf(Progress current, Address url) {

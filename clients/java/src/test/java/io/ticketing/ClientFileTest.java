@@ -20,6 +20,9 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -53,6 +56,34 @@ class ClientFileTest {
     private void assertRefused(Locks.Builder builder, String problem) {
         assertThatIllegalArgumentException().isThrownBy(builder::build).withMessageContaining(problem)
                 .withMessageNotContaining("s3cret");
+    }
+
+    @Test
+    void changeThatKeepsTheSizeAndTheTimeIsNoticed() throws IOException {
+        write("token-1", URL);
+        FollowedFile followed = new FollowedFile(file);
+
+        // Such a time can hide a second change, so it makes each request read the file.
+        FileTime recent = FileTime.from(Instant.now());
+        Stamp fresh = new Stamp(attributesAt(recent), new Deadline(System.nanoTime(), recent.toMillis()));
+        assertThat(fresh.vouchesFor(fresh)).isFalse();
+
+        attributesAt(FileTime.fromMillis(0));
+        followed.refresh();
+        write("token-2", URL);
+        attributesAt(FileTime.fromMillis(0));
+        Server.await(() -> {
+            followed.refresh();
+            return followed.newest().content().token().equals("token-2");
+        });
+
+        write("token-3", URL);
+        followed.refresh();
+        assertThat(followed.newest().content().token()).isEqualTo("token-3");
+    }
+
+    private BasicFileAttributes attributesAt(FileTime modified) throws IOException {
+        return Files.readAttributes(Files.setLastModifiedTime(file, modified), BasicFileAttributes.class);
     }
 
     @Test

@@ -105,6 +105,24 @@ class FaultsTest {
     }
 
     @Test
+    void interruptDuringAnAcquireLeavesNoGrant() throws Exception {
+        Thread caller = Thread.currentThread();
+        proxy.once.put("acquire", (exchange, status, body) -> caller.interrupt());
+        assertThrows(InterruptedException.class, () -> locks.request(key).minimum(ofHours(1)).hold());
+        other.hold(key).close();
+    }
+
+    @Test
+    void interruptDuringAReleaseIsNoLoss() throws Exception {
+        Thread caller = Thread.currentThread();
+        Lock lock = locks.hold(key);
+        proxy.once.put("release", (exchange, status, body) -> caller.interrupt());
+        lock.close();
+        Server.await(Thread::interrupted);
+        assertThat(Server.holders(key)).isEmpty();
+    }
+
+    @Test
     void nestedHoldNamesItsGrantsAndCannotWaitForItself() throws Exception {
         try (Lock outer = locks.hold(key)) {
             proxy.sent("acquire").clear();

@@ -173,7 +173,7 @@ class StopTest {
 
     @Test
     void oldServerGetsRequestsWithoutTheNewFields() throws Exception {
-        Endpoint real = (operation, json, trace, required) -> {
+        Endpoint real = (operation, json, trace, required) -> Exchange.inThread(() -> {
             for (String name : List.of("stoppable", "skip_paused", "warn_after", "output")) {
                 if (JsonParser.parseString(json).getAsJsonObject().has(name)) {
                     String error = "{\"code\": \"invalid\", \"message\": \"unknown field \\\"" + name + "\\\"\"}";
@@ -183,7 +183,7 @@ class StopTest {
             Deadline sent = Deadline.now();
             var response = Server.post(operation, json);
             return Answer.parse(operation, response.statusCode(), response.body(), sent);
-        };
+        });
         LockRequest daily = Locks.builder().build(List.of(real)).request(key).oncePer(ofDays(1)).zone(UTC)
                 .scheduledAt(Instant.now()).warnAfter(ofHours(1)).keepOutput();
         assertThrows(IOException.class, () -> daily.tryRun(lock -> {
@@ -196,13 +196,13 @@ class StopTest {
 
     @Test
     void optionsThatTheServerIgnoresAreLogged() throws Exception {
-        Endpoint belowLevel7 = (operation, json, trace, required) -> {
+        Endpoint belowLevel7 = (operation, json, trace, required) -> Exchange.inThread(() -> {
             Deadline sent = Deadline.now();
             var response = Server.post(operation, json);
             JsonObject body = JsonParser.parseString(response.body()).getAsJsonObject();
             body.addProperty("ignored", "warn_after has no effect");
             return Answer.parse(operation, response.statusCode(), body.toString(), sent);
-        };
+        });
         Locks.builder().build(List.of(belowLevel7)).request(key).warnAfter(ofHours(1)).run(Lock::check);
         assertThat(Checks.logged(key)).singleElement().asString().contains("warn_after has no effect");
     }

@@ -2,21 +2,27 @@ package io.ticketing;
 
 import static io.ticketing.Checks.fails;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.Gson;
 import io.ticketing.shedlock.TicketingLockProvider;
+import java.io.IOException;
 import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import org.junit.jupiter.api.BeforeAll;
@@ -96,9 +102,7 @@ class TlsTest {
 
     @Test
     void contextWorks() throws Exception {
-        var tls = new Tls(null, Pem.of(file("server")), Pem.of(file("ec")), Pem.of(file("ec-key")), "");
-        var context = tls.contextFor(Address.parse("a", true));
-        assertWorks(Locks.builder().urls(ADDRESS).sslContext(context));
+        assertWorks(Locks.builder().urls(ADDRESS).sslContext(contextFor(Address.parse("a", true))));
     }
 
     @Test
@@ -124,6 +128,37 @@ class TlsTest {
     @Test
     void wrongCaFailsAtOnce() {
         assertThat(assertFailsAtOnce(client().ca(file("ec")), "check the CA")).hasCauseInstanceOf(SSLException.class);
+    }
+
+    private static SSLContext contextFor(Address address) {
+        var tls = new Tls(null, Pem.of(file("server")), Pem.of(file("ec")), Pem.of(file("ec-key")), "");
+        return tls.contextFor(address);
+    }
+
+    private static Connection open(Address address, SSLContext context) throws IOException {
+        return new Dialer(address).open(InetAddress.getByName("127.0.0.1"), context, Deadline.after(Server.TIMEOUT));
+    }
+
+    @Test
+    void certificateMustListTheHost() throws Exception {
+        Address other = Address.parse(ADDRESS.replace("127.0.0.1", "other.test"), true);
+        try (Connection connection = open(other, contextFor(other))) {
+            assertThatThrownBy(() -> connection.establish(Deadline.after(Server.TIMEOUT)))
+                    .hasCauseInstanceOf(CertificateException.class).hasMessageContaining("other.test");
+        }
+    }
+
+    @Test
+    void lateHandshakeEndsInThePool() throws Exception {
+        Address address = Address.parse(ADDRESS, true);
+        SSLContext context = contextFor(address);
+        Connection late = open(address, context);
+        assertThatThrownBy(() -> late.establish(Deadline.now())).isInstanceOf(SocketTimeoutException.class);
+
+        Pool pool = new Pool(Pool.IDLE_TIME);
+        pool.adopt(late, context);
+        Server.await(() -> pool.take(context) != null);
+        late.close();
     }
 
     @Test

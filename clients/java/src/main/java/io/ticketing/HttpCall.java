@@ -1,0 +1,134 @@
+package io.ticketing;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Function;
+import javax.net.ssl.SSLContext;
+
+/**
+ * The steps of one HTTP request, in the thread of its caller. Each step ends at a deadline, and the next call goes on
+ * from there. The connection returns to its pool only after a whole response, so no answer can reach another request.
+ */
+final class HttpCall implements AutoCloseable {
+    private static final Duration CONNECT_TIME = Duration.ofSeconds(3);
+    private static final int USUAL_ANSWER_BYTES = 512;
+
+    private final Dialer dialer;
+    private final Pool pool;
+    private final SSLContext tls;
+    private final Function<String, byte[]> requestForHost;
+    private final ByteArrayOutputStream received = new ByteArrayOutputStream(USUAL_ANSWER_BYTES);
+    private InetAddress ip;
+    private Deadline connectEnd;
+    /** The connection until the end of its handshake, or null. */
+    private Connection opening;
+    /** The connection from then until the response, or null. */
+    private Pool.Member member;
+    private Deadline sent;
+    private boolean hasTimedOut;
+
+    /** The context is null without TLS. The function returns the bytes of the request for the name of a host. */
+    HttpCall(Dialer dialer, Pool pool, SSLContext tls, Function<String, byte[]> requestForHost) {
+        this.dialer = dialer;
+        this.pool = pool;
+        this.tls = tls;
+        this.requestForHost = requestForHost;
+    }
+
+    /** Returns a moment before the first byte of the request was sent, or null if none was. */
+    Deadline sent() {
+        return sent;
+    }
+
+    /** Returns the response, or nothing at the deadline. */
+    Optional<Response> await(Deadline end) throws IOException, InterruptedException {
+        hasTimedOut = false;
+        checkInterrupt(); // it would close a good connection
+        try {
+            if (sent == null) {
+                send(end);
+            }
+            return Optional.of(receive(end));
+        } catch (SocketTimeoutException e) {
+            hasTimedOut = true;
+            boolean isUnreachable = sent == null && connectEnd != null && connectEnd.passed();
+            if (isUnreachable) {
+                throw new ConnectException("no connection within " + Durations.show(CONNECT_TIME));
+            }
+            return Optional.empty();
+        } catch (IOException e) {
+            checkInterrupt();
+            throw e;
+        }
+    }
+
+    private void send(Deadline end) throws IOException, InterruptedException {
+        if (opening == null) {
+            member = pool.take(tls);
+        }
+        if (member == null) {
+            connect(end);
+        }
+        byte[] request = requestForHost.apply(dialer.hostAt(member.connection().peer()));
+        sent = Deadline.now();
+        member.connection().write(ByteBuffer.wrap(request));
+    }
+
+    private void connect(Deadline end) throws IOException, InterruptedException {
+        if (ip == null) {
+            ip = dialer.resolve(end);
+            connectEnd = Deadline.after(CONNECT_TIME);
+        }
+        Deadline first = end.isBefore(connectEnd) ? end : connectEnd;
+        if (opening == null) {
+            opening = dialer.open(ip, tls, first);
+        }
+        opening.establish(first);
+        member = new Pool.Member(opening, tls, Deadline.now());
+        opening = null;
+    }
+
+    private Response receive(Deadline end) throws IOException {
+        Optional<Response> response = Optional.empty();
+        while (response.isEmpty()) {
+            boolean isOpen = member.connection().read(received, end);
+            response = Response.parse(received.toString(ISO_8859_1), !isOpen);
+        }
+
+        boolean isReusable = response.get().keepsAlive() && member.connection().isDrained();
+        if (isReusable) {
+            Pool.Member done = member;
+            member = null;
+            pool.put(done);
+        }
+        return response.get();
+    }
+
+    private static void checkInterrupt() throws InterruptedException {
+        boolean wasInterrupted = Thread.interrupted();
+        if (wasInterrupted) {
+            throw new InterruptedException();
+        }
+    }
+
+    @Override
+    public void close() {
+        if (member != null) {
+            member.connection().close();
+        } else if (opening != null && hasTimedOut) {
+            pool.adopt(opening, tls);
+        } else if (opening != null) {
+            opening.close();
+        }
+        member = null;
+        opening = null;
+    }
+}
