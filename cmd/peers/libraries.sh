@@ -7,7 +7,7 @@
 #   BENCH_PROGRAM     the program ticketing to measure (built from this tree)
 #   BENCH_ROUNDS      number of measurements of each row (9); 0 only builds
 #   BENCH_SECONDS     length of a measurement in seconds (1)
-#   BENCH_WARM_UP     seconds in which each driver runs before its first measurement (8 for Java, otherwise 2)
+#   BENCH_WARM_UP     seconds in which each driver runs before its first measurement (20 for Java, otherwise 2)
 #   BENCH_CALLERS     numbers of concurrent callers, separated by commas (1,32)
 #   BENCH_BUILT       a directory that keeps the programs and drivers; those that it has are not built again (none)
 #   BENCH_DIR         data directory of the servers; must be on a disk (build)
@@ -68,7 +68,7 @@ build_java() {
   javac -proc:none -cp "$1/classes:$1/lib/*" -d "$1/classes" clients/java/bench/Driver.java
 }
 
-use_java() { driver=(java -cp "$1/classes:$1/lib/*" Driver) peer=Redisson warm_up=8; }
+use_java() { driver=(java -cp "$1/classes:$1/lib/*" Driver) peer=Redisson warm_up=20; }
 
 build_programs() {
   go -C cmd/peers build -o "$1" . ./libraries
