@@ -79,12 +79,12 @@ func (c *conn) CloseWrite() error {
 // The connection's reader notices that too, but only while the request is already on its way to the leader.
 //
 // A TLS client sends data when it closes, so the age of its request is unknown.
-func (c *conn) isAbandoned() bool {
+func (c *conn) isAbandoned(hasTLS bool) bool {
 	if c.tcp == nil {
 		return false
 	}
 	closed, silence := sockopt.PeerClosed(c.tcp)
-	return closed && (c.tls != nil || silence >= abandonedAfter)
+	return closed && (hasTLS || silence >= abandonedAfter)
 }
 
 type connKey struct{}

@@ -117,7 +117,7 @@ func (s *Server) answer(w http.ResponseWriter, req *http.Request, name string) (
 	if err != nil {
 		return failure(wire.CodeInvalid, err.Error()), false
 	}
-	if r.op == wire.OpAcquire && connOfRequest(req).isAbandoned() {
+	if r.op == wire.OpAcquire && connOfRequest(req).isAbandoned(s.TLS != nil) {
 		return abandoned(), false // nobody would release its grant
 	}
 	s.conns.begin(req, from.name, r.name)
