@@ -3,6 +3,7 @@
 import { EventEmitter, once } from 'node:events';
 import { type Answer, type Attempt, type Body, type Servers } from './api';
 import { StoppedError } from './errors';
+import { calendarMistake } from './fake-calendar';
 import type { Outcome } from './lock';
 import { Locks, type LocksOptions, SERVERS } from './locks';
 import { DAY, now, within } from './time';
@@ -95,6 +96,8 @@ class FakeServer implements Servers {
   }
 
   #acquire(key: Key, fields: Fields): Answer {
+    const mistake = calendarMistake(fields.schedule, fields.zone);
+    if (mistake) return { ...answer('schedule'), message: mistake };
     if (key.isDone && fields.zone && !fields.again) return answer('done');
     const isFree = key.grants.length < Math.min(slotsOf(fields), ...key.grants.map(slotsOf));
     if (isFree && !key.isPaused) return answer('ok', this.grant(fields));

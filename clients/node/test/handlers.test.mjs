@@ -1,8 +1,10 @@
-// Calls that only seem nested, and fake timers.
+// Calls that only seem nested, the fake and its timers, and bundles.
 
 import assert from 'node:assert/strict';
 import { AsyncResource } from 'node:async_hooks';
 import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { build } from 'esbuild';
 import { HeldError, LockLostError, Locks, NestedError } from 'ticketing-locks';
 import { FakeLocks } from 'ticketing-locks/testing';
 
@@ -105,4 +107,31 @@ test('a real lease expires although fake timers and a fake clock stand still', a
     assert.equal(remaining, 0);
   });
   await assert.rejects(held, (error) => error instanceof LockLostError && error.cause === undefined);
+});
+
+test('the fake judges a schedule and a zone as the server does', async () => {
+  const valid = ['@daily; 20 6 * * *', '0/15 * * * ?', '*/90 1,,2 * JAN-dec 7', '+5 *-5 1-31/2 * mon-fri'];
+  const invalid = ['0 25 * *', '0 25 * * *', '*/0 * * * *', '0 0 0 * *', '0 0 * * monday', '@nightly', '@daily;'];
+  const zones = ['Europe/Berlin', 'Etc/GMT+5', 'posix/UTC', 'Europe/Berln', 'europe/berlin', '+01:00'];
+  const cases = [
+    ...[...valid, ...invalid].map((schedule) => ({ schedule, zone: 'UTC' })),
+    ...zones.map((zone) => ({ schedule: '@daily', zone })),
+  ];
+  for (const [i, options] of cases.entries()) {
+    const judge = (client) => client.hold(`calendar-${i}`, options, () => 'ran').catch(({ name, code }) => name + code);
+    assert.equal(await judge(new FakeLocks({ logger })), await judge(locks), JSON.stringify(options));
+  }
+});
+
+test('a minified bundle in ESM format holds a lock, and its errors keep their names', async () => {
+  const contents = ['', '/fence', '/testing'].map((entry) => `export * from 'ticketing-locks${entry}';`).join('');
+  const stdin = { contents, resolveDir: fileURLToPath(new URL('.', import.meta.url)) };
+  const options = { bundle: true, minify: true, platform: 'node', format: 'esm', write: false };
+  const { outputFiles } = await build({ stdin, ...options });
+  const bundle = await import(`data:text/javascript;base64,${Buffer.from(outputFiles[0].contents).toString('base64')}`);
+
+  assert.equal(await new bundle.Locks({ urls: url }).hold('bundle', () => 'held'), 'held');
+  const names = Object.keys(bundle).filter((name) => name.endsWith('Error'));
+  assert.ok(names.includes('HeldError') && names.includes('StaleError'));
+  for (const name of names) assert.equal(new bundle[name]('k', 'code', 'message').name, name);
 });

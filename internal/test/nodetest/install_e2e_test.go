@@ -38,7 +38,8 @@ func TestInstallation(t *testing.T) {
 		t.Parallel()
 		project, found := newProject(t), findInGuide(t, cloneCommands)
 		commands := strings.Replace(found[0], found[1], `"$0"`, 1)
-		testenv.Run(t, project, testenv.NpmEnv, "sh", "-e", "-c", commands, newRepository(t))
+		withScripts := slices.Concat(testenv.NpmEnv, []string{"npm_config_ignore_scripts=false"}) // as users have it
+		testenv.Run(t, project, withScripts, "sh", "-e", "-c", commands, newRepository(t))
 		runExample(t, project, addr)
 	})
 }

@@ -14,11 +14,11 @@ func NodeLibrary(t testing.TB) string {
 	t.Helper()
 	const script = `set -e
 		if ! cmp -s package.json node_modules/.installed; then
-			npm install --no-audit --no-fund --no-package-lock
+			npm install --ignore-scripts --no-audit --no-fund --no-package-lock
 			cp package.json node_modules/.installed
 		fi
-		if [ ! -e dist/index.js ] || [ -n "$(find src tsconfig.json -newer dist/index.js)" ]; then
-			npm run build -- --noEmitOnError
+		if [ ! -e dist/esm/package.json ] || [ -n "$(find src tsconfig.json build.mjs -newer dist/esm/package.json)" ]; then
+			npm run build
 		fi`
 	need.Tool(t, "npm")
 	dir := filepath.Join(Root(t), "clients/node")

@@ -13,7 +13,7 @@ func NodePackage(t testing.TB) string {
 	t.Helper()
 	need.Tool(t, "npm")
 	library := filepath.Join(Root(t), "clients/node")
-	hash := hashFiles(t, library, "", "package.json", "tsconfig.json", "pack.mjs", "src")
+	hash := hashFiles(t, library, "", "package.json", "tsconfig.json", "build.mjs", "pack.mjs", "src")
 	dir := filepath.Join(cache(t), fmt.Sprintf("npm-%.6x", hash))
 	if err := download(t, "network", library, NpmEnv, once(t, dir, need.Tool(t, "node"), "pack.mjs", dir)...); err != nil {
 		t.Fatal(err)

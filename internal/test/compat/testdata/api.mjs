@@ -11,9 +11,10 @@ const [library, tools] = process.argv.slice(2);
 /** @type {typeof import('typescript')} */
 const ts = createRequire(join(tools, 'package.json'))('typescript');
 
-/** @type {Record<string, string>} */
+/** @type {Record<string, string | { default: string }>} */
 const exported = JSON.parse(readFileSync(join(library, 'package.json'), 'utf8')).exports;
 const entries = Object.entries(exported)
+  .map(([name, target]) => [name, typeof target === 'string' ? target : target.default])
   .filter(([, file]) => file.endsWith('.js'))
   .map(([name, file]) => ({ name: join('ticketing-locks', name), file: join(library, file.replace(/js$/, 'd.ts')) }));
 const program = ts.createProgram(
