@@ -16,7 +16,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from ticketing_locks import Locks, _transport
+from ticketing_locks import Locks, _keeper, _transport
 
 ROOT = Path(__file__).parents[3]
 PROGRAM = os.environ.get("TICKETING_PROGRAM", ROOT / "bin/ticketing")
@@ -32,6 +32,12 @@ def eventually(condition):
         assert time.monotonic() < deadline
         time.sleep(0.005)
     return result
+
+
+def has_no_threads():
+    """Report whether the library's threads have ended. The keeper of a busy process ends only before a fork."""
+    _keeper.prepare_fork()
+    return not any(thread.name.startswith("ticketing") for thread in threading.enumerate())
 
 
 def fails(error, hold, match=None):
@@ -132,6 +138,12 @@ def first_timeout(monkeypatch):
     return lambda: monkeypatch.setattr(_transport, "FIRST_TIMEOUT", real)
 
 
+@pytest.fixture(autouse=True)
+def quiet_process():
+    """The holds of earlier tests must not make this process count as busy."""
+    _keeper.prepare_fork()
+
+
 @pytest.fixture
 def locks(server):
     return Locks(server)
@@ -196,7 +208,7 @@ class Proxy(ThreadingHTTPServer):
     def __exit__(self, *error):
         self.always.clear()
         try:  # Every test also shows that its holds leave no thread behind.
-            eventually(lambda: not any(thread.name.startswith("ticketing") for thread in threading.enumerate()))
+            eventually(has_no_threads)
         finally:
             self.shutdown()
             self.server_close()

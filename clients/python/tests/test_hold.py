@@ -178,6 +178,7 @@ def test_an_interrupt_at_any_call_strands_nothing(proxy, key):
             if ours and event in ("call", "c_return") and next(calls) == position:
                 raise KeyboardInterrupt
 
+        proxy.locks.holders(key)  # with an idle connection, the caller itself sends the requests
         hold = proxy.locks.hold(key, lease=250, wait=TIMEOUT)
         try:
             sys.setprofile(interrupt)
@@ -188,7 +189,7 @@ def test_an_interrupt_at_any_call_strands_nothing(proxy, key):
             eventually(lambda: not proxy.locks.holders(key))
         finally:
             sys.setprofile(None)
-    assert position > 30
+    assert position > 200
 
 
 def test_sigint_cancels_a_wait(proxy, locks, key, other):

@@ -2,14 +2,14 @@
 
 import logging
 import math
-import secrets
+import os
 import time
-from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
 from datetime import datetime, timezone
 from typing import Any
 
+from ._driver import Driver
 from ._errors import AlreadyDone, Error, Held, Nested, Paused, PeriodOver, Rejected, Unavailable
 from ._lease import MARGIN, Lease, Stop
 from ._lock import Grant
@@ -17,10 +17,9 @@ from ._next_tick import WaitLimit
 from ._observe import Observation, parse_observation
 from ._options import Options
 from ._outcome import FAILED
-from ._threads import Thread
 from ._trace import Headers
-from ._transport import TEMPORARY, Answer, Breaker, Request, Transport
-from ._turns import turn
+from ._transport import ANSWER_TIMEOUT, TEMPORARY, Answer, Breaker, Request, Transport
+from ._turns import Place
 from ._values import DAY, millis, now, parse_time
 
 log = logging.getLogger("ticketing_locks")
@@ -33,6 +32,9 @@ TRY_TIMEOUT = 30  # for finding a server with wait=0
 MAX_RENEW_INTERVAL = 25  # keeps the connection in the pool; a TLS handshake needs the GIL many times
 CALLBACK_WAIT = 1  # how long a release waits for the callbacks of on_end
 RELEASE_RETRIES = 300  # in the background, because leases don't expire while no node serves
+OWN_CANCEL = 1  # how long a claim's own thread repeats its cancel, before that joins the client's backlog
+GRACE_PAUSE = 0.1  # between two rounds of attempts after the wait
+MIN_TIMEOUT = 0.5  # for one attempt, however close the caller's deadline is
 FIRST_WARNING, NEXT_WARNING = 2, 60  # about a wait without a server
 FIRST_REPORT, MAX_REPORT_INTERVAL = 10, 3600  # about the holders
 LOOK_TIMEOUT = 1  # for asking who holds the key; the claim keeps its place for 2 s
@@ -49,7 +51,7 @@ VERDICTS: dict[str, type[Error]] = {"held": Held, "done": AlreadyDone, "period_o
 NEW_FIELDS = ("stoppable", "skip_paused", "warn_after", "alert_after")
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Caller:
     """What the claims of one hold have in common."""
 
@@ -61,33 +63,89 @@ class Caller:
     started_at: datetime
     limit: WaitLimit
     ancestors: frozenset[int]  # the tokens of processes that started this one under a lock
+    gives_up_at: float  # within the grace after an explicit wait; otherwise infinite
+    is_task: bool
 
 
-class Claim:
-    """A thread sends all requests, so no cancellation or signal of the caller can drop an answer."""
+class Claim(Driver):
+    """`_run` has the whole life of a claim. The caller's steps send its first acquire and its first release early."""
 
     def __init__(self, caller: Caller, lease: Lease, key: str, holding: list[int]) -> None:
-        self.key = key
+        super().__init__(key, lease)
         self.grant: Grant | None = None
         self.error: Exception | None = None
         self.accepted = False  # the work starts, so the claim must never be cancelled
-        self.running = False
         self.release: Answer | None = None
-        self.breaker = Breaker()  # of the acquire and the renewals
+        self._breaker = Breaker()  # of the acquire and the renewals
         self._caller, self._transport, self._options = caller, caller.transport, caller.options
-        self._lease, self._holding = lease, holding
         self._common = {"key": key, "name": caller.name}
-        self._id = secrets.token_hex(16)
+        self._id = os.urandom(16).hex()
         self._may_hold = False  # an attempt may have been granted
         self._unanswered = False  # an attempt may still arrive at the leader
         self._ancestors_checked = not caller.ancestors
         self._report_after: float = FIRST_REPORT
         self._warn_at = caller.began + FIRST_WARNING
         self._stuck_at = math.inf
-        self._thread = Thread(key, self._run)
+        self._place = Place((self._transport.config, key), lease)
+        self._acquiring = self._transport.request("acquire", self._breaker, caller.trace)
+        self._body = self._acquire_fields(holding)
+        self._releasing: Request | None = None
+
+    # The caller's steps.
 
     def start(self) -> None:
-        self._thread.start()
+        self._begin(self._caller.is_task)
+        self._step(self._post_acquire)
+
+    def finish(self) -> None:
+        """Start the release or the cancel, after the lease has ended. The caller must then collect the answer."""
+        self._step(self._post_release)
+        if self._is_handed_over:
+            self.abandon()
+
+    def abandon(self) -> None:
+        """Leave the release or the cancel to the thread, after the lease has ended. This never waits."""
+        if self.running and not self._lease.inherited():
+            self._breaker.trip()
+            self._lease.notify()  # in case a signal has interrupted the lease's end
+            self.hand_over()
+
+    def _post_acquire(self) -> bool:
+        has_turn = self._place.join()
+        if not has_turn:
+            return False
+        hold = self._set_times(self._body)
+        self._acquiring.post(self._body, hold=hold, limit=self._attempt_limit())
+        return self._expect(self._acquiring)
+
+    def _post_release(self) -> bool:
+        if self._releasing:
+            return True
+        is_plain = self.accepted and not self._lease.watchers and not self._lease.lost_key
+        if not (self.grant and is_plain):
+            return False
+        self._releasing = self._transport.request("release", trace=self._caller.trace)
+        self._releasing.post(self._release_fields(self.grant))
+        return self._expect(self._releasing)
+
+    def _take(self, answer: Answer) -> bool:
+        if self._releasing:
+            if answer.code == "ok":
+                self.release = answer
+                self._end()
+            return answer.code == "ok"
+
+        is_verdict = answer.code in VERDICTS and self._ancestors_checked
+        if not (is_verdict or self._is_usable(answer)):
+            return False
+        self._learn(answer)
+        self._place.leave()
+        if is_verdict:
+            self.error = self._verdict(answer)
+            self._end()
+        else:
+            self.grant = self._use_grant(answer)
+        return True
 
     def warn_if_stuck(self) -> None:
         """Log from the caller's thread, because a stuck thread can't log why the wait takes long."""
@@ -101,13 +159,12 @@ class Claim:
             self._waited(),
         )
 
+    # The thread.
+
     def _run(self) -> None:
         lease = self._lease
-        self.running = True
         try:
-            line = (self._transport.config, self.key)
-            with turn(line, lease, self._wait_left()) as is_first, self._request("acquire") as request:
-                self.grant = self._acquire(request, is_first)
+            self.grant = self.grant or self._acquire_in_turn()
             lease.notify()
             with self._request("renew") as request:
                 self._renew(request, self.grant)
@@ -122,15 +179,15 @@ class Claim:
             if self.grant and self.accepted:
                 lease.wait(lambda: not lease.watchers, CALLBACK_WAIT)
                 self.release = self._release(self.grant)
-            elif self._may_hold:
-                self._deliver("cancel", {"claim": self._id})
+            elif self._may_hold or self._acquiring.posted:
+                self._cancel()
         finally:
             self._thread.expect_end()
-            self.running = False
+            self._end()
             lease.notify()
 
     def _request(self, op: str) -> Request:
-        return self._transport.request(op, self.breaker, self._caller.trace if op == "acquire" else None)
+        return self._transport.request(op, self._breaker)
 
     # Acquire.
 
@@ -140,16 +197,28 @@ class Claim:
     def _wait_left(self) -> float:
         return max(0, self._caller.limit.seconds - self._waited())
 
-    def _acquire(self, request: Request, is_first: Callable[[], bool]) -> Grant:
+    def _attempt_limit(self) -> float:
+        """Return how late an answer may be, so that the caller has time left for another node."""
+        if self._caller.gives_up_at == math.inf:
+            return ANSWER_TIMEOUT
+        return min(ANSWER_TIMEOUT, max((self._caller.gives_up_at - now()) / 2, MIN_TIMEOUT))
+
+    def _acquire_in_turn(self) -> Grant:
+        try:
+            self._lease.wait(lambda: self._place.join() or self._lease.over(), self._wait_left())
+            with self._acquiring as request:
+                return self._acquire(request)
+        finally:
+            self._place.leave()
+
+    def _acquire(self, request: Request) -> Grant:
         """Wait for the grant. Only the first of a client's waiters for the key logs why it takes long."""
-        lease, options, body = self._lease, self._options, self._acquire_fields()
+        lease, options, body = self._lease, self._options, self._body
         late_failures = 0
         while not lease.over():
             answer = self._ask(request, body)
-            if answer.code == "ok" and answer.valid_until - now() > lease.length / 3:
-                lease.extend(self.key, answer.valid_until)
-                self._note_stop(answer)
-                return self._parse_grant(answer.body)
+            if self._is_usable(answer):
+                return self._use_grant(answer)
             if _rejects_new_field(answer, body):
                 self._transport.old_server_until = now() + OLD_SERVER_MEMORY
                 self._drop_new_fields(body)
@@ -157,7 +226,7 @@ class Claim:
             if answer.code == "waiting":
                 lease.obstacle, self._warn_at = "", now() + FIRST_WARNING
                 self._check_ancestors()
-                self._report_wait(answer, is_first)
+                self._report_wait(answer)
                 continue
             if answer.code in VERDICTS:
                 self._may_hold = self._unanswered
@@ -175,22 +244,25 @@ class Claim:
             # After the wait, each node gets one more attempt: a silent one may have used up the time.
             give_up_after = min(self._caller.limit.seconds or TRY_TIMEOUT, max(options.period, TRY_TIMEOUT))
             late_failures += self._waited() >= give_up_after
-            if late_failures > request.round:
+            # If the leader was silent, the others need time for an election, so the attempts fill the grace.
+            uses_grace = request.silences > 0 and now() < self._caller.gives_up_at < math.inf
+            if late_failures > request.round and not uses_grace:
                 raise Unavailable(self.key, answer.message, answer.code)
-            if now() >= self._warn_at and not lease.ended and is_first():
+            if now() >= self._warn_at and not lease.ended and self._place.is_first():
                 log.warning("lock %r: still trying: %s", self.key, answer.message)
                 self._warn_at = now() + NEXT_WARNING
-            lease.wait(lease.over, min(request.pause(1), give_up_after - self._waited()))
+            longest_pause = GRACE_PAUSE if uses_grace and late_failures else give_up_after - self._waited()
+            lease.wait(lease.over, min(request.pause(1), longest_pause))
         raise Unavailable(self.key, lease.loss() or "the wait was cancelled")
 
-    def _acquire_fields(self) -> dict[str, Any]:
+    def _acquire_fields(self, holding: list[int]) -> dict[str, Any]:
         body = {**self._common, **self._options.fields, "claim": self._id, "lease": millis(self._lease.length)}
-        if self._holding:
-            body["holding"] = [str(token) for token in self._holding[-MAX_HOLDING:]]
+        if holding:
+            body["holding"] = [str(token) for token in holding[-MAX_HOLDING:]]
         if self._options.periodic and "scheduled_at" not in body:
             # Only started_at lets a run be slightly early for its tick. Servers of 0.2.0 know only scheduled_at.
             body["started_at" if "schedule" in body else "scheduled_at"] = self._caller.started_at.isoformat()
-        if now() < self._transport.old_server_until:
+        if self._transport.old_server_until and now() < self._transport.old_server_until:
             self._drop_new_fields(body)
         return body
 
@@ -200,24 +272,30 @@ class Claim:
         for name in NEW_FIELDS:
             body.pop(name, None)
 
-    def _ask(self, request: Request, body: dict[str, Any]) -> Answer:
-        """Send one attempt, and note its stamp in the body."""
-        waited, left = self._waited(), min(self._wait_left(), MAX_WAIT)
-        useful = min(POLL_GROWTH * waited, self._report_after - waited) if "stamp" in body else 0
-        poll = min(max(useful, FIRST_POLL), self._transport.config.poll)
-        if request.failures:
-            poll = min(poll, FIRST_POLL)
-        body.update(wait=millis(left), poll=millis(poll), waited=millis(min(waited, MAX_WAIT)))
+    def _set_times(self, body: dict[str, Any]) -> float:
+        """Prepare the body for an attempt, and return how long the server may keep that."""
+        waited = self._waited()
+        left = min(max(0, self._caller.limit.seconds - waited), MAX_WAIT)
+        poll = FIRST_POLL
+        if "stamp" in body and not self._acquiring.failures:
+            poll = max(min(POLL_GROWTH * waited, self._report_after - waited), FIRST_POLL)
+        poll = min(poll, self._transport.config.poll)
+        body["wait"], body["poll"], body["waited"] = millis(left), millis(poll), millis(min(waited, MAX_WAIT))
         if self._options.periodic:
             body["clock"] = datetime.now(timezone.utc).isoformat()
 
-        self._stuck_at = now() + poll + STUCK_AFTER
-        answer = request.send(body, hold=min(left, poll))
-        self._caller.limit.learn(parse_time(answer.body.get("period_end")))
+        self._stuck_at = self._caller.began + waited + poll + STUCK_AFTER
+        return min(left, poll)
+
+    def _ask(self, request: Request, body: dict[str, Any]) -> Answer:
+        """Send one attempt, and note its stamp in the body."""
+        hold = self._set_times(body)
+        answer = request.send(body, hold=hold, limit=self._attempt_limit())
+        self._learn(answer)
         if "stamp" in answer.body:
             body["stamp"] = answer.body["stamp"]
         if request.took_back:  # that cancel may still be on its way, and would end a later grant of the same claim
-            self._id = body["claim"] = secrets.token_hex(16)
+            self._id = body["claim"] = os.urandom(16).hex()
             request.took_back = False
         if answer.code in ("ok", "waiting", "unknown", "superseded"):
             self._may_hold = True
@@ -225,7 +303,17 @@ class Claim:
             self._unanswered = True
         return answer
 
-    def _parse_grant(self, fields: dict[str, Any]) -> Grant:
+    def _learn(self, answer: Answer) -> None:
+        if "period_end" in answer.body:
+            self._caller.limit.learn(parse_time(answer.body["period_end"]))
+
+    def _is_usable(self, answer: Answer) -> bool:
+        return answer.code == "ok" and answer.valid_until - now() > self._lease.length / 3
+
+    def _use_grant(self, answer: Answer) -> Grant:
+        self._lease.extend(self.key, answer.valid_until)
+        self._note_stop(answer)
+        fields = answer.body
         tick, period_end = parse_time(fields.get("tick")), parse_time(fields.get("period_end"))
         if fields.get("ignored"):
             log.warning("lock %r: %s", self.key, fields["ignored"])
@@ -274,12 +362,12 @@ class Claim:
             problem = f"{theirs[0].name!r} holds it, and has started this process"
             raise Nested(self.key, f"{problem}: locks are not reentrant, so hold it only there, or use another key")
 
-    def _report_wait(self, answer: Answer, is_first: Callable[[], bool]) -> None:
+    def _report_wait(self, answer: Answer) -> None:
         waited = self._waited()
         if waited < self._report_after:
             return
         self._report_after = waited + min(2 * waited, MAX_REPORT_INTERVAL)
-        if is_first():
+        if self._place.is_first():
             is_paused = "paused_until" in answer.body
             cause = _paused(self.key, answer.body).message if is_paused else _describe(self._look())
             log.warning("lock %r: still waiting after %.0f s: %s", self.key, waited, cause)
@@ -322,32 +410,48 @@ class Claim:
 
     # Release.
 
-    def _release(self, grant: Grant) -> Answer:
-        ending = FAILED if self._lease.loss() else self._lease.ending
-        fields: dict[str, Any] = {"token": str(grant.token)}
+    def _release_fields(self, grant: Grant) -> dict[str, Any]:
+        ending = FAILED if self._lease.lost_key else self._lease.ending
+        fields: dict[str, Any] = {**self._common, "token": str(grant.token)}
         if self._options.is_job:
             fields["outcome"] = ending.outcome
         if self._options.is_job and ending.exit:
             fields["exit"] = ending.exit
-        if ending.succeeded and self._options.cooldown:
+        if self._options.cooldown and ending.succeeded:
             fields["cooldown"] = millis(self._options.cooldown)
         if self._lease.ending.output:
             fields["output"] = self._lease.ending.output
+        return fields
 
-        answer = self._deliver("release", fields)
+    def _release(self, grant: Grant) -> Answer:
+        fields = self._release_fields(grant)
+        answer = self._deliver("release", fields, now() + RELEASE_RETRIES, self._releasing)
         if answer.code == "invalid" and fields.get("outcome") == "interrupted":  # unknown to servers of 0.2.0
-            answer = self._deliver("release", fields | {"outcome": "signalled"})
+            answer = self._deliver("release", fields | {"outcome": "signalled"}, now() + RELEASE_RETRIES)
         return answer
 
-    def _deliver(self, op: str, fields: dict[str, Any]) -> Answer:
-        deadline, unanswered = now() + RELEASE_RETRIES, False
-        with self._transport.request(op, trace=self._caller.trace) as request:
+    def _cancel(self) -> None:
+        """Cancel the claim. If no server answers soon, leave that to the client's backlog."""
+        began, fields = now(), {**self._common, "claim": self._id}
+        answer = self._deliver("cancel", fields, began + min(OWN_CANCEL, RELEASE_RETRIES))
+        if answer.code not in TEMPORARY or self._lease.inherited():
+            return
+
+        def go_on() -> None:
+            if now() < began + RELEASE_RETRIES:
+                self._deliver("cancel", fields, began + RELEASE_RETRIES)
+
+        self._transport.backlog().deliver(go_on)
+
+    def _deliver(self, op: str, fields: dict[str, Any], deadline: float, posted: Request | None = None) -> Answer:
+        unanswered = False
+        with posted or self._transport.request(op, trace=self._caller.trace) as request:
             while True:
                 if self._lease.inherited():  # under gevent, this thread survives a fork
                     return Answer("unknown", self._lease.loss())
+                answer = request.send(fields)
                 if not unanswered:
-                    first_sent = now()  # of the first attempt that may have arrived
-                answer = request.send(self._common | fields)
+                    first_sent = request.began  # of the first attempt that may have arrived
                 if "output" in fields and _may_reject_output(answer, request):
                     del fields["output"]
                     log.warning("lock %r: releasing without the output: %s", self.key, answer.message)

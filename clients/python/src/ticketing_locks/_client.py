@@ -1,7 +1,6 @@
 """The client."""
 
 import functools
-import math
 import os
 import socket
 import ssl
@@ -15,12 +14,12 @@ from ._config import Config
 from ._hold import Hold
 from ._input import File
 from ._observe import Holder, Observer, look
-from ._options import Options, alert_fields, calendar_fields, limit_fields, note_fields, period_length, sharing_fields
+from ._options import Options, calendar_fields, checked_options, period_length
 from ._tenure import Tenure
 from ._threads import settle
 from ._trace import current_traceparent, trace_headers
 from ._transport import Transport
-from ._values import DAY, Duration, checked_key, checked_keys, seconds
+from ._values import Duration, checked_key, checked_keys
 
 DEFAULT_LEASE = 15
 MAX_NAME = 128
@@ -148,23 +147,25 @@ class Locks:
                 thread that checks its lock, and an async block can't be asked. False refuses all stops.
         """
         keys = key if callable(key) else checked_keys(key)
-        period, cooldown = period_length(once_per), seconds("cooldown", cooldown, 0, 7 * DAY)
-        fields = calendar_fields(period, schedule, late_after, zone, scheduled_at, again)
-        fields |= limit_fields(overdue, minimum) | alert_fields(warn_after, alert_after)
-        if job or cooldown or keep_output or fields.keys() & {"zone", "overdue", "warn_after", "alert_after"}:
-            fields["job"] = True
-
-        sharing = sharing_fields(slots, shared)
-        if sharing and fields:
-            raise ValueError("job, the options that imply it, and minimum need an exclusive lock")
-        fields |= sharing | note_fields(note)
-        if stoppable or stoppable is None:
-            fields["stoppable"] = True
-        if "zone" in fields:
-            fields["skip_paused"] = True
-
-        wait = math.inf if wait is None else seconds("wait", wait, 0, math.inf)
-        options = Options(seconds("lease", lease, 1, 250), wait, cooldown, period, fields, keep_output, bool(stoppable))
+        period = period_length(once_per)
+        calendar = tuple(calendar_fields(period, schedule, late_after, zone, scheduled_at, again).items())
+        options = checked_options(
+            calendar,
+            period,
+            wait,
+            lease,
+            slots,
+            shared,
+            note,
+            job,
+            overdue,
+            cooldown,
+            minimum,
+            warn_after,
+            alert_after,
+            keep_output,
+            stoppable,
+        )
         if not callable(keys):
             options.check_keys(keys)
         return Hold(self._new_tenure, options, keys, scheduled_at if callable(scheduled_at) else None)
@@ -192,7 +193,12 @@ class Locks:
 
 
 def _process_name() -> str:
-    script = sys.argv[0] if sys.argv and not sys.argv[0].startswith("-") else ""
+    return _name_of(sys.argv[0] if sys.argv else "", os.getpid())
+
+
+@functools.lru_cache(1)
+def _name_of(command: str, process: int) -> str:
+    script = "" if command.startswith("-") else command
     program = os.path.basename(script.removesuffix(os.sep + "__main__.py")) or "python"
-    name, pid = "".join(filter(str.isprintable, f"{socket.gethostname()} {program}")), f"[{os.getpid()}]"
+    name, pid = "".join(filter(str.isprintable, f"{socket.gethostname()} {program}")), f"[{process}]"
     return name.encode()[: MAX_NAME - len(pid)].decode(errors="ignore") + pid

@@ -32,9 +32,8 @@ def _is_context_manager(frame: FrameType) -> bool:
 
 
 def _is_contextlib_generator(frame: FrameType) -> bool:
-    caller = frame.f_back
-    by_contextlib = caller is not None and caller.f_globals.get("__name__") == "contextlib"
-    return by_contextlib and bool(frame.f_code.co_flags & inspect.CO_ASYNC_GENERATOR)
+    caller = frame.f_back if frame.f_code.co_flags & inspect.CO_ASYNC_GENERATOR else None
+    return caller is not None and caller.f_globals.get("__name__") == "contextlib"
 
 
 def task_inside(frame: FrameType) -> "asyncio.Task[Any] | None":

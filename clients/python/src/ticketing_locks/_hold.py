@@ -1,6 +1,5 @@
 """The forms of a hold: with, async with and the decorator."""
 
-import asyncio
 import functools
 import inspect
 import logging
@@ -10,7 +9,6 @@ import weakref
 from collections.abc import Callable, Coroutine, Sequence
 from dataclasses import replace
 from datetime import datetime
-from types import FrameType
 from typing import TYPE_CHECKING, Any, NoReturn, ParamSpec, TypeVar, cast, overload
 
 from . import _generators, _nesting
@@ -18,6 +16,7 @@ from ._calls import KeyFunction, check_complete, keys_of_call, with_arguments
 from ._errors import AlreadyDone, Error, Held, LockLost, Paused, Stopped
 from ._lock import Lock
 from ._options import Options
+from ._stopper import Stopper
 from ._tenure import Tenure
 
 log = logging.getLogger("ticketing_locks")
@@ -42,51 +41,6 @@ class _WatchedExit:
         bound = functools.partial(self._method, hold)
         hold._exits[threading.get_ident()] = weakref.ref(bound)
         return bound
-
-
-class _Stopper:
-    """Stops an `async with` block when its lock is lost, or an operator asks for that."""
-
-    def __init__(self, tenure: Tenure, lock: Lock, generator: FrameType | None) -> None:
-        self._lease, self._lock, self._generator = tenure.lease, lock, generator
-        self._task = cast("asyncio.Task[Any]", asyncio.current_task())
-        self._earlier_cancels = _cancels(self._task)
-        self._cancelled = False
-        self._watcher = asyncio.create_task(self._watch())
-
-    async def _watch(self) -> None:
-        await self._lease.wait_async(self._lease.must_stop)
-        if self._lease.ended:
-            return
-        if self._generator:
-            inside = _generators.task_inside(self._generator)
-            if not inside:
-                _generators.raise_on_resume(self._generator, self._lock.check)
-                return
-            self._task, self._earlier_cancels = inside, _cancels(inside)
-        self._lease.see_stop()
-        self._cancelled = self._task.cancel()
-
-    def told_to_stop(self) -> bool:
-        """Report whether somebody has cancelled the block's task."""
-        return not self._generator and _cancels(self._task) > self._earlier_cancels
-
-    def close(self, error: BaseException | None) -> BaseException | None:
-        """Return the block's exception, or None if that is only the cancellation after a loss or a stop."""
-        if self._generator:
-            _generators.forget(self._generator)
-            self._generator = None
-        if isinstance(error, GeneratorExit):  # the event loop may be closed
-            return error
-        self._watcher.cancel()
-        if not self._cancelled:
-            return error
-        only_ours = sys.version_info < (3, 11) or self._task.uncancel() <= self._earlier_cancels
-        return None if only_ours and isinstance(error, asyncio.CancelledError) else error
-
-
-def _cancels(task: "asyncio.Task[Any]") -> int:
-    return task.cancelling() if sys.version_info >= (3, 11) else 0
 
 
 class Hold:
@@ -117,7 +71,6 @@ class Hold:
         if not self._used.acquire(blocking=False):
             raise RuntimeError("this hold was already used: call hold() for each block")
         self._tenure = self._tenure_of(self._keys)
-        self._tenure.outer_leases = _nesting.stoppable_leases()
         return self._tenure
 
     def _report(self, error: BaseException | None) -> None:
@@ -149,10 +102,10 @@ class Hold:
         __exit__ = _WatchedExit(__exit__)
 
     async def __aenter__(self) -> Lock:
-        tenure, generator = self._prepare(), _generators.owning_generator(inspect.currentframe())
+        tenure, generator = self._prepare(), _generators.owning_generator(sys._getframe(1))
         try:
             lock = await tenure.acquire_async(*_nesting.check(tenure, blocks_thread=False))
-            self._stopper = _Stopper(tenure, lock, generator)
+            self._stopper = Stopper(tenure.lease, lock, generator)
             self._entry = _nesting.enter(tenure)
             return lock
         except GeneratorExit:  # a coroutine that is being closed can't wait
@@ -164,11 +117,13 @@ class Hold:
 
     async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         _nesting.leave(self._tenure, self._entry, error)
-        self._tenure.end(self._tenure.ending(error, self._stopper.told_to_stop()))
+        self._tenure.end_work(self._tenure.ending(error, self._stopper.told_to_stop()))
         error = self._stopper.close(error)
-        if not isinstance(error, GeneratorExit):
-            await self._tenure.finish_async()
-            self._report(error)
+        if isinstance(error, GeneratorExit):
+            self._tenure.end()
+            return
+        await self._tenure.finish_async()
+        self._report(error)
 
     def __call__(self, function: Callable[P, R]) -> Callable[P, R]:
         """Hold the lock during each call of a function or coroutine function."""

@@ -3,12 +3,14 @@
 A request also needs few system calls. That matters because each one gives the GIL away.
 """
 
+import functools
 import io
 import math
 import os
 import select
 import socket
 import ssl
+import time
 import weakref
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
@@ -17,15 +19,19 @@ from http.client import HTTPException, HTTPResponse, IncompleteRead
 from typing import cast
 from urllib.parse import SplitResult
 
-from ._threads import waiting
+from ._threads import PerProcess, waiting
 from ._tls import Tls
 from ._values import now
 
 MAX_ANSWER = 1 << 20
+MAX_LOOKUPS = 32  # of one host name at once; a lookup that hangs can't be ended, and keeps its thread
+LOOKUP_PAUSE = 0.01  # seconds between two looks for room among them
+MAX_HEADS = 32  # whose parsed form is kept
 
 _NOT_READY = (BlockingIOError, ssl.SSLWantReadError, ssl.SSLWantWriteError)
 
 _sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
+_lookups: PerProcess[dict[str | None, set[object]]] = PerProcess(dict)  # those under way, for each host
 
 
 def _close_inherited() -> None:
@@ -46,14 +52,21 @@ class NotHTTP(Exception):
     """The port speaks another protocol."""
 
 
-@dataclass
-class Response:
+@dataclass(frozen=True, slots=True)
+class Head:
     status: int
-    body: bytes
+    length: int | None  # of the body
+    chunked: bool
     forwarded: bool
     reusable: bool
     identity: str
     age: str
+
+
+@dataclass(slots=True)
+class Response:
+    head: Head
+    body: bytes
 
 
 class Connection:
@@ -75,11 +88,24 @@ class Connection:
             raise
         _sockets.add(sock)
         self.socket = sock
-        self._url = url
+        self.is_watched = False  # a caller waits for its descriptor, which must not get another meaning meanwhile
+        base, host = url.path.replace("%", "%%"), url.netloc.replace("%", "%%")
+        self._head = f"%s {base}%s HTTP/1.1\r\nHost: {host}\r\nContent-Length: %d\r\n"
         self._received = b""
+        self._is_closed = False
 
     def close(self) -> None:
-        self.socket.close()
+        self._is_closed = True
+        if not self.is_watched:
+            self.socket.close()
+            return
+        with suppress(OSError):
+            socket.socket.shutdown(self.socket, socket.SHUT_RDWR)  # SSLSocket's own would turn encryption off first
+
+    def unwatch(self) -> None:
+        self.is_watched = False
+        if self._is_closed:
+            self.socket.close()
 
     def is_open(self) -> bool:
         """Report whether an idle connection can take a request, as far as this machine knows."""
@@ -91,12 +117,13 @@ class Connection:
             pass
         return False
 
-    def send(self, method: str, path: str, headers: Mapping[str, str], body: bytes = b"") -> None:
-        fields = {"Host": self._url.netloc, "Content-Length": len(body), **headers}
-        lines = [f"{method} {self._url.path}{path} HTTP/1.1", *(f"{name}: {value}" for name, value in fields.items())]
+    def send(self, method: str, path: str, headers: bytes, body: bytes = b"") -> None:
+        data = (self._head % (method, path, len(body))).encode() + headers + b"\r\n" + body
         self._received = b""
         try:
-            self.socket.sendall("\r\n".join(lines).encode() + b"\r\n\r\n" + body)  # it fits the empty send buffer
+            sent = self.socket.send(data)
+            if sent < len(data):
+                self.socket.sendall(data[sent:])  # it fits the empty send buffer
         except OSError:
             self.receive()  # raises the TLS alert, if that says why the server has closed the connection
             raise
@@ -105,7 +132,7 @@ class Connection:
         """Read what has arrived, and return the response if it is complete."""
         while len(self._received) <= MAX_ANSWER:
             try:
-                data = self.socket.recv(1 << 16)
+                data = self.socket.recv(1 << 14)
             except _NOT_READY:
                 return None
             self._received += data
@@ -125,8 +152,25 @@ class Connection:
         return response
 
 
+def header_lines(headers: Mapping[str, str]) -> bytes:
+    return "".join(f"{name}: {value}\r\n" for name, value in headers.items()).encode()
+
+
+def _look_up(host: str | None, port: int, timeout: float) -> list[str]:
+    under_way, lookup, deadline = _lookups.get().setdefault(host, set()), object(), now() + timeout
+    while len(under_way) >= MAX_LOOKUPS:
+        if now() >= deadline:
+            raise TimeoutError(f"{MAX_LOOKUPS} earlier lookups of the host name have no answer yet")
+        time.sleep(LOOKUP_PAUSE)
+    try:
+        under_way.add(lookup)
+        return [str(info[4][0]) for info in socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)]
+    finally:
+        under_way.discard(lookup)
+
+
 def _dial(host: str | None, port: int, timeout: float, rotation: int) -> socket.socket:
-    addresses = [str(info[4][0]) for info in socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)]
+    addresses = _look_up(host, port, timeout)
     first = rotation % len(addresses)
     *others, last = addresses[first:] + addresses[:first]
     for address in others:
@@ -146,24 +190,26 @@ def _shake_hands(sock: ssl.SSLSocket, timeout: float) -> None:
         except (ssl.SSLWantReadError, ssl.SSLWantWriteError) as error:
             if is_late:
                 raise TimeoutError("the TLS handshake timed out") from None
-            _wait([sock], max(0, deadline - now()), to_write=isinstance(error, ssl.SSLWantWriteError))
+            with waiting():
+                wait_ready([sock], max(0, deadline - now()), to_write=isinstance(error, ssl.SSLWantWriteError))
 
 
 def wait_readable(connections: Sequence[Connection], timeout: float) -> None:
-    _wait([connection.socket for connection in connections], timeout, to_write=False)
-
-
-def _wait(sockets: Sequence[socket.socket], timeout: float, to_write: bool) -> None:
-    if any(sock.fileno() < 0 for sock in sockets):  # after a fork
-        return
     with waiting():
-        if not hasattr(select, "poll"):
-            select.select([] if to_write else sockets, sockets if to_write else [], [], timeout)
-            return
-        poller = select.poll()  # select can't take descriptors above 1023
-        for sock in sockets:
-            poller.register(sock, select.POLLOUT if to_write else select.POLLIN)
-        poller.poll(math.ceil(timeout * 1000))
+        wait_ready([connection.socket for connection in connections], timeout)
+
+
+def wait_ready(sockets: Sequence[socket.socket], timeout: float, to_write: bool = False) -> None:
+    descriptors = [sock.fileno() for sock in sockets]
+    if -1 in descriptors:  # after a fork
+        return
+    if not hasattr(select, "poll"):
+        select.select([] if to_write else sockets, sockets if to_write else [], [], timeout)
+        return
+    poller = select.poll()  # select can't take descriptors above 1023
+    for descriptor in descriptors:
+        poller.register(descriptor, select.POLLOUT if to_write else select.POLLIN)
+    poller.poll(math.ceil(timeout * 1000))
 
 
 class _Recording:
@@ -176,22 +222,38 @@ class _Recording:
         return io.BytesIO(self._data)
 
 
-def _parse(data: bytes, closed: bool) -> Response | None:
-    if not b"HTTP/".startswith(data[:5]):
-        raise NotHTTP
-    if b"\r\n\r\n" not in data:
-        return None
+def _begin(data: bytes) -> HTTPResponse:
     response = HTTPResponse(cast(socket.socket, _Recording(data)))
     response.begin()
-    ends_with_connection = response.length is None and not response.chunked
-    if ends_with_connection and not closed:
+    return response
+
+
+@functools.lru_cache(MAX_HEADS)  # the parser is slow, and a server's heads differ only in length and date
+def _parse_head(lines: bytes) -> Head:
+    response = _begin(lines + b"\r\n\r\n")
+    forwarded, identity = response.getheader("Ticketing-Forwarded"), response.getheader("Ticketing-Identity", "")
+    age, reusable = response.getheader("Ticketing-Age-Ms", ""), not response.will_close
+    return Head(response.status, response.length, bool(response.chunked), bool(forwarded), reusable, identity, age)
+
+
+def _parse(data: bytes, closed: bool) -> Response | None:
+    lines, blank, body = data.partition(b"\r\n\r\n")
+    if lines == b"HTTP/1.1 100 Continue":  # a proxy's interim answer
+        data = body
+        lines, blank, body = data.partition(b"\r\n\r\n")
+    if not b"HTTP/".startswith(data[:5]):
+        raise NotHTTP
+    if not blank:
         return None
-    if response.chunked and not data.endswith(b"\r\n\r\n"):
+
+    head = _parse_head(lines)
+    if head.length is not None:
+        return Response(head, body[: head.length]) if len(body) >= head.length else None
+    if not head.chunked:
+        return Response(head, body) if closed else None
+    if not data.endswith(blank):
         return None
     try:
-        body = response.read()
+        return Response(head, _begin(data).read())
     except IncompleteRead:
         return None
-    forwarded, identity = response.getheader("Ticketing-Forwarded"), response.getheader("Ticketing-Identity", "")
-    age = response.getheader("Ticketing-Age-Ms", "")
-    return Response(response.status, body, bool(forwarded), not response.will_close, identity, age)

@@ -1,16 +1,19 @@
 """Which cluster a client follows, given what it has seen and when (docs/CLIENT.md). Nothing here does any I/O."""
 
+import functools
 import itertools
 import math
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass
+from typing import NamedTuple
+
+from ._values import MAX_REMEMBERED
 
 SWITCH_AFTER = 250  # seconds; the longest lease, so no holder of the followed cluster still relies on its lock
 
 
-@dataclass(frozen=True)
-class Identity:
+class Identity(NamedTuple):
     """A restore or recovery keeps the origin, and has a new life and a higher generation."""
 
     origin: str = ""
@@ -46,6 +49,7 @@ class Sighting:
     age: float = 0  # of its origin, in seconds; 0 if it announces none
 
 
+@functools.lru_cache(MAX_REMEMBERED)
 def parse_sighting(identity: str, age_ms: str) -> Sighting:
     age = int(age_ms) / 1000 if re.fullmatch("[0-9]{1,12}", age_ms) else 0
     return Sighting(parse_identity(identity), age)
@@ -113,6 +117,7 @@ class Choice:
 
     def __init__(self, addresses: Sequence[str]) -> None:
         self.followed = NO_IDENTITY
+        self.steady: Route | None = None  # of all requests, while only the followed identity serves
         self._addresses = addresses
         self._serving: dict[str, Identity] = {}
         self._born: dict[str, float] = {}  # when the origin at an address began; infinite without an age
@@ -123,13 +128,22 @@ class Choice:
         self._warnings: list[str] = []
 
     def set_addresses(self, addresses: Sequence[str]) -> None:
-        """Replace the addresses, and forget what others have shown."""
+        """Replace the addresses, and forget what others have shown. Only this makes the choice `steady`."""
         self._addresses = addresses
         self._serving = {address: identity for address, identity in self._serving.items() if address in addresses}
+        self.steady = Route(self.own()) if set(self._serving.values()) == {self.followed} else None
+
+    def confirm(self, address: str, identity: Identity, now: float) -> bool:
+        """Like `see` and `settle` for a sighting that changes nothing. Report whether it is one. It needs no mutex."""
+        steady = self.steady
+        is_known = steady is not None and identity == self.followed and address in steady.addresses
+        if is_known:
+            self._followed_seen = now
+        return is_known
 
     def see(self, address: str, sighting: Sighting, now: float) -> None:
         """Note that an address serves."""
-        identity = sighting.identity
+        identity, self.steady = sighting.identity, None
         self._born[address] = now - sighting.age if sighting.age else math.inf
         self._serving[address] = identity
         if identity == self.followed:
@@ -141,6 +155,7 @@ class Choice:
 
     def forget(self, address: str) -> None:
         """Note that an address doesn't serve."""
+        self.steady = None
         self._serving.pop(address, None)
 
     def settle(self, now: float) -> None:

@@ -31,7 +31,8 @@ def trim(text: str) -> str:
 
 
 def variable(name: str) -> str:
-    return trim(os.environ.get(name, ""))
+    text = os.environ.get(name)
+    return trim(text) if text else ""
 
 
 def parse_duration(name: str, text: str) -> float:

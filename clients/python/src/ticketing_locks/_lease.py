@@ -50,10 +50,11 @@ class Lease:
         self.stop_seen = False  # the work knows of the stop, so it may be incomplete although it returns
         self.watchers: list[object] = []  # callbacks that must get their turn before the release
         self._ends: dict[str, float] = {}  # of the granted keys
+        self._first_end = math.inf  # the earliest of them
         self._loss = ""
         self._pid = os.getpid()
         self._mutex = threading.RLock()
-        self._listeners: list[Callable[[], object]] = []
+        self.listeners: list[Callable[[], object]] = []
 
     def inherited(self) -> bool:
         return self._pid != os.getpid()
@@ -63,18 +64,21 @@ class Lease:
 
     def left(self, key: str | None = None) -> float:
         """Return the seconds that one key has left, or the key that ends first."""
-        end = self._ends[key] if key else min(self._ends.copy().values(), default=math.inf)
-        return end - now()
+        return (self._ends[key] if key else self._first_end) - now()
 
     def loss(self) -> str:
         """Return why the lock was lost, or "". A lost lock stays lost."""
-        if self.inherited():
+        if self._pid != os.getpid():
             return "it belongs to the parent process"
+        if not self.ended and self._first_end <= now():
+            self._note_expiry()
+        return self._loss
+
+    def _note_expiry(self) -> None:
         with self._mutex:
             if self.left() <= 0:
                 key = min(self._ends, key=self._ends.__getitem__)
                 self.lose(key, f"the lease was not renewed in time: {self.obstacle or PAUSED}")
-            return self._loss
 
     def over(self) -> bool:
         return self.ended or bool(self.loss())
@@ -104,9 +108,12 @@ class Lease:
 
     def extend(self, key: str, valid_until: float) -> None:
         with self._mutex:
-            self.loss()
-            if self._ends.get(key, math.inf) > now():
+            clock = now()
+            if self._first_end <= clock:
+                self._note_expiry()
+            if self._ends.get(key, math.inf) > clock:
                 self._ends[key], self.obstacle = valid_until - self.length * MARGIN, ""
+                self._first_end = min(self._ends.values())
 
     def lose(self, key: str, reason: str) -> None:
         with self._mutex:
@@ -115,42 +122,51 @@ class Lease:
                 self.notify()
 
     def end(self, ending: Ending) -> None:
+        """End the work, unless that has happened, or it is the parent's."""
+        if self.ended or self.inherited():
+            return
         with self._mutex:
-            self.loss()
+            if self._first_end <= now():
+                self._note_expiry()
             if not self.ended:
                 self.ending = ending
             self.ended = True
         self.notify()
 
     def notify(self) -> None:
-        for listener in self._listeners.copy():
-            with suppress(RuntimeError):  # its event loop is closed
+        for listener in self.listeners.copy():
+            try:
                 listener()
+            except RuntimeError:  # its event loop is closed
+                continue
 
     def wait(self, condition: Callable[[], bool], timeout: float = math.inf) -> bool:
+        if condition():
+            return True
         deadline = now() + timeout
         changes: queue.SimpleQueue[None] = queue.SimpleQueue()
-        self._listeners.append(listener := lambda: changes.put(None))
+        self.listeners.append(listener := lambda: changes.put(None))
         try:
             while not condition() and now() < deadline:
                 with suppress(queue.Empty):
-                    changes.get(timeout=self._step(deadline))
+                    changes.get(timeout=self.pause(deadline))
             return condition()
         finally:
-            self._listeners.remove(listener)
+            self.listeners.remove(listener)
 
     async def wait_async(self, condition: Callable[[], bool], limit: float = math.inf) -> None:
         deadline = now() + limit
         loop, changed = asyncio.get_running_loop(), asyncio.Event()
-        self._listeners.append(listener := lambda: loop.call_soon_threadsafe(changed.set))
+        self.listeners.append(listener := lambda: loop.call_soon_threadsafe(changed.set))
         try:
             while not condition() and now() < deadline:
-                timer = loop.call_later(self._step(deadline), changed.set)
+                timer = loop.call_later(self.pause(deadline), changed.set)
                 await changed.wait()
                 timer.cancel()
                 changed.clear()
         finally:
-            self._listeners.remove(listener)
+            self.listeners.remove(listener)
 
-    def _step(self, deadline: float) -> float:
+    def pause(self, deadline: float = math.inf) -> float:
+        """Return how long a waiter may sleep before it reads the clock again."""
         return max(0, min(TICK, deadline - now(), math.inf if self.over() else self.left()))

@@ -18,7 +18,7 @@ from ._values import Duration, seconds
 F = TypeVar("F", bound="asyncio.Future[Any] | concurrent.futures.Future[Any]")
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Grant:
     token: int
     exclusive: bool
@@ -28,7 +28,7 @@ class Grant:
     warning: str
 
 
-@dataclass
+@dataclass(slots=True)
 class Work:
     """What the Lock objects of one hold share."""
 

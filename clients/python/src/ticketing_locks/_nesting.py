@@ -7,7 +7,6 @@ from contextvars import ContextVar, Token
 
 from ._errors import Nested
 from ._input import variable
-from ._lease import Lease
 from ._lock import Lock
 from ._tenure import Tenure
 
@@ -18,17 +17,13 @@ Entry = Token[tuple[Tenure, ...]]
 # Ended holds can remain here, because a block can end in another context than it began in.
 _entered: ContextVar[tuple[Tenure, ...]] = ContextVar("ticketing_locks", default=())
 
-# The holds that can't end while their event loop is blocked. Only the loop's own thread uses its set.
-_on_loop: weakref.WeakKeyDictionary[asyncio.AbstractEventLoop, weakref.WeakSet[Tenure]] = weakref.WeakKeyDictionary()
+# The holds that can't end while their event loop is blocked. Only the loop's own thread adds to its set.
+_on_loop: weakref.WeakKeyDictionary[asyncio.AbstractEventLoop, set[weakref.ref[Tenure]]] = weakref.WeakKeyDictionary()
 
 
 def _enclosing() -> list[Tenure]:
-    return [tenure for tenure in _entered.get() if not tenure.lease.ended]
-
-
-def stoppable_leases() -> list[Lease]:
-    """Return the enclosing leases whose stop ends a wait. Work that knows of its stop may need locks to clean up."""
-    return [outer.lease for outer in _enclosing() if outer.options.stop_breaks_off and not outer.lease.stop_seen]
+    entered = _entered.get()
+    return [tenure for tenure in entered if not tenure.lease.ended] if entered else []
 
 
 def current_lock() -> Lock:
@@ -52,17 +47,19 @@ def leave(tenure: Tenure, entry: Entry, error: BaseException | None) -> None:
     """Remove a hold from the context in which its block began. The threads and tasks that it started keep it."""
     if isinstance(error, GeneratorExit):  # the garbage collector can close a generator in the middle of any code
         return
-    others = tuple(other for other in _entered.get() if other is not tenure)
+    entered = _entered.get()
+    others = () if entered == (tenure,) else tuple(other for other in entered if other is not tenure)
     try:
         _entered.reset(entry)
     except (ValueError, RuntimeError):  # the block began in another context, or has already ended
         return
-    _entered.set(others)
+    if _entered.get() != others:
+        _entered.set(others)
     tenure.left_context = True
 
 
 def check(tenure: Tenure, blocks_thread: bool) -> tuple[list[int], list[int]]:
-    """Raise Nested if the caller would wait for itself.
+    """Raise Nested if the caller would wait for itself, and note the enclosing holds whose stop ends its wait.
 
     Return the tokens that it keeps while it waits, and the tokens of the processes that started this one.
     """
@@ -70,6 +67,8 @@ def check(tenure: Tenure, blocks_thread: bool) -> tuple[list[int], list[int]]:
     holding = _tokens_of_run()
     ancestors = holding.copy()
     for outer in _enclosing():
+        if outer.options.stop_breaks_off and not outer.lease.stop_seen:  # work that knows may need locks to clean up
+            tenure.outer_leases.append(outer.lease)
         if not outer.lock or not outer.transport.shares_servers(tenure.transport):
             continue
         if outer.lease.inherited():
@@ -85,21 +84,28 @@ def check(tenure: Tenure, blocks_thread: bool) -> tuple[list[int], list[int]]:
 
 def _check_loop(tenure: Tenure, blocks_thread: bool) -> None:
     try:
-        neighbours = _on_loop.setdefault(asyncio.get_running_loop(), weakref.WeakSet())
+        loop = asyncio.get_running_loop()
     except RuntimeError:
         return
+    neighbours = _on_loop.get(loop)
+    if neighbours is None:
+        neighbours = _on_loop[loop] = set()
     if blocks_thread and tenure.options.wait:
-        active = [other for other in neighbours if other.transport.shares_servers(tenure.transport)]
+        alive = filter(None, [reference() for reference in neighbours.copy()])
+        active = [other for other in alive if other.transport.shares_servers(tenure.transport)]
         for key in tenure.keys:
             # A waiter counts too: it gets the lock first, and then can't run.
             slots = [other.options.slots for other in active if key in other.keys and not other.lease.over()]
             if slots and len(slots) >= min(tenure.options.slots, *slots):
                 problem = "a task of this thread holds or awaits it, and can't run while the thread waits"
                 raise Nested(key, f"{problem}: use async with, or asyncio.to_thread")
-    neighbours.add(tenure)
+    neighbours.add(weakref.ref(tenure, neighbours.discard))
 
 
 def _tokens_of_run() -> list[int]:
     """Return the tokens of the enclosing `ticketing run` commands. Malformed ones are skipped."""
-    texts = [text for text in variable("TICKETING_HOLDING").split(",") if re.fullmatch("[0-9]{1,20}", text)]
+    listed = variable("TICKETING_HOLDING")
+    if not listed:
+        return []
+    texts = [text for text in listed.split(",") if re.fullmatch("[0-9]{1,20}", text)]
     return [int(text) for text in texts if 0 < int(text) <= MAX_TOKEN]

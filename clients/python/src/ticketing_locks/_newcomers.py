@@ -14,7 +14,7 @@ from http.client import HTTPException
 from urllib.parse import SplitResult
 
 from ._config import Credentials, FromClientFile, Version
-from ._http import Connection, NotHTTP
+from ._http import Connection, NotHTTP, header_lines
 from ._identity import NO_IDENTITY, Identity, InUse, Newcomer
 from ._scout import Scout, fetch_sighting
 from ._threads import Thread, waiting
@@ -140,10 +140,10 @@ def _is_single(url: SplitResult, credentials: Credentials) -> bool:
     if credentials.token:
         headers["Authorization"] = f"Bearer {credentials.token}"
     with closing(Connection(url, credentials.tls, CHECK_TIMEOUT, 0)) as connection:
-        connection.send("POST", "/v1/holders", headers, b"{}")
+        connection.send("POST", "/v1/holders", header_lines(headers), b"{}")
         response = connection.await_response(CHECK_TIMEOUT)
     body = json.loads(response.body)
     code = body.get("code") if isinstance(body, dict) else None
     if code not in ("not_cluster", "invalid"):
-        raise ValueError("it rejects the client token" if code == "unauthorized" else f"status {response.status}")
+        raise ValueError("it rejects the client token" if code == "unauthorized" else f"status {response.head.status}")
     return bool(code == "not_cluster")

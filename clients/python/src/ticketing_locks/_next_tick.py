@@ -23,10 +23,10 @@ class WaitLimit:
     def __init__(self, options: Options, started_at: datetime) -> None:
         self.seconds = options.wait
         self.ends_with_period = False
-        self._options, self._started = options, started_at.timestamp()
         self._follows_period = options.for_scheduler and options.periodic and "again" not in options.fields
         if not self._follows_period:
             return
+        self._options, self._started = options, started_at.timestamp()
         if "schedule" not in options.fields:
             self._end_at(_period_end(options, started_at))
         elif options.wait == math.inf:

@@ -4,10 +4,11 @@ import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timezone
+from functools import cached_property, lru_cache
 from typing import Any
 
 from ._input import trim, variable
-from ._values import DAY, Duration, local_zone, millis, seconds
+from ._values import DAY, MAX_REMEMBERED, Duration, local_zone, millis, seconds
 
 MAX_NOTE = 256
 MAX_ALERT_AFTER = 1000
@@ -26,8 +27,9 @@ class Options:
     stop_breaks_off: bool  # a stop may end the block at a point that the program has not chosen
     for_scheduler: bool = False  # the wait ends before the scheduler's next call
 
+    @cached_property
     def for_task(self) -> "Options":
-        """Return the options for an async block, which a stop cancels.
+        """The options for an async block, which a stop cancels.
 
         A cancelled `await` returns while its thread or process still works, and the release would follow. So the
         block can be asked to stop only if the program allows that.
@@ -39,11 +41,11 @@ class Options:
     def due_at(self, scheduled_at: datetime) -> "Options":
         return replace(self, fields=self.fields | due_fields(scheduled_at))
 
-    @property
+    @cached_property
     def is_job(self) -> bool:
         return "job" in self.fields
 
-    @property
+    @cached_property
     def periodic(self) -> bool:
         return "zone" in self.fields
 
@@ -54,6 +56,43 @@ class Options:
     def check_keys(self, keys: Sequence[str]) -> None:
         if self.periodic and len(keys) > 1:
             raise ValueError("once_per and schedule need exactly one key: nest a second hold for the others")
+
+
+@lru_cache(MAX_REMEMBERED, typed=True)
+def checked_options(
+    calendar: tuple[tuple[str, Any], ...],
+    period: float,
+    wait: Duration | None,
+    lease: Duration,
+    slots: int,
+    shared: bool,
+    note: str,
+    job: bool,
+    overdue: Duration,
+    cooldown: Duration,
+    minimum: Duration,
+    warn_after: Duration,
+    alert_after: int,
+    keep_output: bool,
+    stoppable: bool | None,
+) -> Options:
+    """Return the options for the arguments of `Locks.hold`. `calendar` has the items of `calendar_fields`."""
+    cooldown = seconds("cooldown", cooldown, 0, 7 * DAY)
+    fields = dict(calendar) | limit_fields(overdue, minimum) | alert_fields(warn_after, alert_after)
+    if job or cooldown or keep_output or fields.keys() & {"zone", "overdue", "warn_after", "alert_after"}:
+        fields["job"] = True
+
+    sharing = sharing_fields(slots, shared)
+    if sharing and fields:
+        raise ValueError("job, the options that imply it, and minimum need an exclusive lock")
+    fields |= sharing | note_fields(note)
+    if stoppable or stoppable is None:
+        fields["stoppable"] = True
+    if "zone" in fields:
+        fields["skip_paused"] = True
+
+    wait = math.inf if wait is None else seconds("wait", wait, 0, math.inf)
+    return Options(seconds("lease", lease, 1, 250), wait, cooldown, period, fields, keep_output, bool(stoppable))
 
 
 def period_length(once_per: str | Duration | None) -> float:

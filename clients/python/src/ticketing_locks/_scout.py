@@ -13,7 +13,7 @@ from http.client import HTTPException
 from urllib.parse import SplitResult
 
 from ._config import Config
-from ._http import Connection, NotHTTP
+from ._http import Connection, NotHTTP, header_lines
 from ._identity import NO_IDENTITY, Choice, Identity, Route, Sighting, parse_sighting
 from ._threads import PerProcess, Thread
 from ._tls import Tls
@@ -40,7 +40,7 @@ class _Probe:
     done: bool = False
     served_at: float = math.inf
     is_late: bool = False  # a round has ended without it
-    listeners: "list[queue.SimpleQueue[None]]" = field(default_factory=list)
+    listeners: "set[queue.SimpleQueue[None]]" = field(default_factory=set)
 
 
 class _Process:
@@ -75,14 +75,23 @@ class Scout:
     def followed(self) -> Identity:
         return self._choice.followed
 
-    def route(self, op: str, limit: float, is_cancelled: Callable[[], bool]) -> Route:
-        """Return where a request may go. If the addresses must be asked first, that takes at most `limit`."""
+    def known_route(self, op: str) -> Route | None:
+        """Return where a request may go, or None if the addresses must be asked first."""
+        steady = self._choice.steady
+        if steady and not self._needs_round and self._listed == self._config.source.urls:
+            return steady
         self._update()
         is_due = self._needs_round and op in EXCLUSIVE
-        if not is_due:
-            route = self._current_route(op)
-            if route.addresses and not route.is_detour:
-                return route
+        if is_due:
+            return None
+        route = self._current_route(op)
+        return route if route.addresses and not route.is_detour else None
+
+    def route(self, op: str, limit: float, is_cancelled: Callable[[], bool]) -> Route:
+        """Return where a request may go. If the addresses must be asked first, that takes at most `limit`."""
+        known = self.known_route(op)
+        if known:
+            return known
 
         probes = self._round(min(limit, MAX_ROUND), is_cancelled)
         if is_cancelled():
@@ -90,6 +99,10 @@ class Scout:
         self._end_round(probes)
         self._update()
         return self._current_route(op)
+
+    def confirms(self, address: str, sighting: Sighting, clock: float) -> bool:
+        """Report whether an answer is from the only identity that serves. It then counts, and needs no `admits`."""
+        return self._choice.confirm(address, sighting.identity, clock)
 
     def admits(self, op: str, address: str, sighting: Sighting, route: Route, is_success: bool) -> bool:
         """Note the identity of an answer, and report whether the answer counts."""
@@ -171,6 +184,8 @@ class Scout:
                 again_at = now() + ASK_AGAIN
             with suppress(queue.Empty):
                 changes.get(timeout=max(0, min(end - now(), ASK_AGAIN)))
+        for probe in probes:  # one whose name lookup hangs would collect the listeners of all later rounds
+            probe.listeners.discard(changes)
         return probes
 
     def _end_round(self, probes: list[_Probe]) -> None:
@@ -191,7 +206,7 @@ class Scout:
             with process.mutex:
                 probe = process.probes.setdefault((self, address), new)
                 if listener:
-                    probe.listeners.append(listener)
+                    probe.listeners.add(listener)
             if probe is new:
                 Thread("probe", lambda: self._run(process, new), is_brief=True).start()
             return probe
@@ -228,7 +243,7 @@ class Scout:
                     self._slow.add(probe.address)
             probe.done = True
             del process.probes[self, probe.address]
-        for listener in probe.listeners:
+        for listener in probe.listeners.copy():
             listener.put(None)
         self._log_warnings()
 
@@ -240,8 +255,8 @@ def _has_failed(probe: _Probe) -> bool:
 def fetch_sighting(url: SplitResult, tls: Tls, timeout: float, rotation: int) -> Sighting | None:
     """Return None if the node doesn't serve. The connection is new, so a load balancer can choose another node."""
     with closing(Connection(url, tls, timeout, rotation)) as connection:
-        connection.send("GET", "/v1/ready", {"Connection": "close"})
+        connection.send("GET", "/v1/ready", header_lines({"Connection": "close"}))
         response = connection.await_response(timeout)
     body = json.loads(response.body)
-    is_ready = response.status == 200 and isinstance(body, dict) and body.get("ready") is True
-    return parse_sighting(response.identity, response.age) if is_ready else None
+    is_ready = response.head.status == 200 and isinstance(body, dict) and body.get("ready") is True
+    return parse_sighting(response.head.identity, response.head.age) if is_ready else None

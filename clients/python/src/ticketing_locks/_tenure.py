@@ -3,18 +3,20 @@
 import asyncio
 import dataclasses
 import logging
+import math
 from collections.abc import Callable, Iterator, Sequence
 from datetime import datetime, timezone
 
 from ._claim import TRY_TIMEOUT, Caller, Claim
 from ._errors import LockLost, PeriodOver, Stopped, Unavailable, Unconfirmed
+from ._keeper import current_keeper
 from ._lease import Lease, stop_error
 from ._lock import Grant, Lock, Work
 from ._next_tick import WaitLimit
 from ._options import Options
 from ._outcome import INTERRUPTED, STOPPED, Ending, ending_of, is_clean_exit, output_of
 from ._pools import spare_thread
-from ._threads import settle, settle_async
+from ._threads import must_settle, settle, settle_async
 from ._trace import Headers
 from ._transport import Answer, Transport
 from ._values import now
@@ -22,7 +24,10 @@ from ._values import now
 log = logging.getLogger("ticketing_locks")
 
 # In seconds.
-LATE_ANSWER = 5  # how long the caller waits for an answer after the wait
+GRACE = 3  # a call returns at the latest this long after an explicit, positive wait
+GRACE_CLEANUP = 0.4  # the last part of the grace is for the cancels, and no longer for an answer
+GRACE_MARGIN = 0.2  # the end of that part is left for the delays of a busy machine
+LATE_ANSWER = 5  # how long the caller waits for an answer after a try, or after a wait that follows from a schedule
 SHORT_WAIT = 0.05  # a longer wait must not take a thread away from its pool
 STUCK_CHECK = 5  # how often a waiting caller looks whether the library's thread makes progress
 PROMPT_GRANT = 1  # a run that gets its grant this fast may start, although its period has just ended
@@ -42,6 +47,7 @@ class Tenure:
         self._name, self._trace = name, trace
         self._began, self._started_at = now(), datetime.now(timezone.utc)
         self._limit = WaitLimit(options, self._started_at)
+        self._grace_end = self._began + options.wait + GRACE if options.wait else math.inf
         self._claims: list[Claim] = []
         self._work: Work | None = None
         self._ended = False
@@ -55,24 +61,34 @@ class Tenure:
     @property
     def _deadline(self) -> float:
         late = HURRIED_WAIT if self._is_hurried else LATE_ANSWER
-        return self._began + (self._limit.seconds or TRY_TIMEOUT) + late
+        return min(self._began + (self._limit.seconds or TRY_TIMEOUT) + late, self._grace_end - GRACE_CLEANUP)
 
     def acquire(self, holding: Sequence[int] = (), ancestors: Sequence[int] = ()) -> Lock:
-        for condition in self._steps(holding, ancestors):
-            if not self.lease.wait(condition, SHORT_WAIT):
+        for condition in self._steps(holding, ancestors, is_task=False):
+            is_prompt = self._wait(condition, SHORT_WAIT)
+            if not is_prompt:
                 with spare_thread(self.keys[0]):
                     for timeout in self._timeouts(condition):
-                        self.lease.wait(condition, timeout)
+                        self._wait(condition, timeout)
         assert self.lock
         return self.lock
 
     async def acquire_async(self, holding: Sequence[int], ancestors: Sequence[int]) -> Lock:
-        self.options = self.options.for_task()
-        for condition in self._steps(holding, ancestors):
+        self.options = self.options.for_task
+        for condition in self._steps(holding, ancestors, is_task=True):
+            await self._claims[-1].collect_async()
+            if condition():
+                continue
             for timeout in self._timeouts(condition):
                 await self.lease.wait_async(condition, timeout)
         assert self.lock
         return self.lock
+
+    def _wait(self, condition: Callable[[], bool], timeout: float) -> bool:
+        deadline = now() + timeout
+        for claim in self._claims:
+            claim.collect(deadline)
+        return self.lease.wait(condition, deadline - now())
 
     def _timeouts(self, condition: Callable[[], bool]) -> Iterator[float]:
         """Divide the wait for a condition into parts, between which the caller looks at the thread."""
@@ -80,7 +96,7 @@ class Tenure:
             self._claims[-1].warn_if_stuck()
             yield min(STUCK_CHECK, self._deadline - now())
 
-    def _steps(self, holding: Sequence[int], ancestors: Sequence[int]) -> Iterator[Callable[[], bool]]:
+    def _steps(self, holding: Sequence[int], ancestors: Sequence[int], is_task: bool) -> Iterator[Callable[[], bool]]:
         """Acquire all keys. Each step is a condition for which the caller waits, as a thread or as a task."""
         caller = Caller(
             self.transport,
@@ -91,11 +107,14 @@ class Tenure:
             self._started_at,
             self._limit,
             frozenset(ancestors),
+            self._grace_end - GRACE_CLEANUP,
+            is_task,
         )
         while True:
             grants: dict[str, Grant] = {}
+            tokens = [*holding]
             for key in sorted(self.keys):  # the order of their bytes, as in all libraries, so that none deadlock
-                claim = Claim(caller, self.lease, key, [*holding, *(grant.token for grant in grants.values())])
+                claim = Claim(caller, self.lease, key, tokens)
                 self._claims.append(claim)
                 claim.start()
                 yield self._decided
@@ -104,14 +123,15 @@ class Tenure:
                     break
                 if not claim.grant:
                     raise claim.error or Unavailable(key, self.lease.obstacle or "no server answered", "unknown")
-                grants[key] = claim.grant
+                grants[key], tokens = claim.grant, [*tokens, claim.grant.token]
             else:
                 self._accept(grants, self._started_at)
                 return
 
             # A key was lost before the work began, so nothing is harmed by starting again.
             failure = Unavailable(self.lease.lost_key or key, self.lease.loss() or "the wait was cancelled", "unknown")
-            self._end_claims(INTERRUPTED)
+            self.lease.end(INTERRUPTED)
+            self._hand_over()
             yield self._finished
             if self._ended or self.lease.inherited() or now() >= self._deadline:
                 raise failure
@@ -119,8 +139,9 @@ class Tenure:
 
     def _decided(self) -> bool:
         claim = self._claims[-1]
-        outer_is_stopped = any(outer.stop for outer in self.outer_leases)
-        return bool(claim.grant or claim.error or self._ended or self.lease.must_stop() or outer_is_stopped)
+        if claim.grant or claim.error:
+            return True
+        return self._ended or self.lease.must_stop() or any(outer.stop for outer in self.outer_leases)
 
     def _check_stops(self) -> None:
         if self.lease.stop:  # of an earlier key, or of a grant whose first answer was lost
@@ -139,8 +160,10 @@ class Tenure:
 
     def _check_period(self, grant: Grant, started_at: datetime) -> None:
         """Raise PeriodOver if the period ended during the wait. The server grants a free key even then."""
+        if not grant.period_end:
+            return
         clock = datetime.now(timezone.utc)
-        ended_meanwhile = grant.period_end and started_at < grant.period_end <= clock
+        ended_meanwhile = started_at < grant.period_end <= clock
         prompt = (clock - started_at).total_seconds() < PROMPT_GRANT
         if ended_meanwhile and not prompt and "again" not in self.options.fields:
             error = PeriodOver(self.keys[0], "the period ended before the lock was granted", "period_over")
@@ -184,41 +207,73 @@ class Tenure:
         return INTERRUPTED
 
     def end(self, ending: Ending = INTERRUPTED) -> None:
-        """Start the release or the cancel. It doesn't block, and can be repeated."""
-        self._ended = True
-        self._end_claims(ending)
+        """Leave the release or the cancel to threads. It doesn't block, and can be repeated."""
+        self.end_work(ending)
+        self._hand_over()
 
-    def _end_claims(self, ending: Ending) -> None:
-        if self.lease.inherited():
-            return
+    def end_work(self, ending: Ending) -> None:
+        """Note how the work has ended. Without a `finish`, the release follows within a second."""
+        self._ended = True
         self.lease.end(ending)
+
+    def _hand_over(self) -> None:
         for claim in self._claims:
-            claim.breaker.trip()
+            claim.abandon()
 
     def finish(self, ending: Ending = INTERRUPTED) -> None:
-        self.end(ending)
-        self.lease.wait(self._finished, self._finish_timeout())
-        settle()
+        """Release or cancel, and wait for the result."""
+        try:
+            self._begin_finish(ending)
+            self._wait(self._finished, self._finish_timeout())
+        except BaseException:
+            self.end(ending)
+            raise
+        if must_settle():
+            settle(self._time_left())
+            current_keeper().note_return()
 
     async def finish_async(self) -> None:
-        self.end()
-        await self.lease.wait_async(self._finished, self._finish_timeout())
-        await settle_async()
+        try:
+            began = now()
+            self._begin_finish(INTERRUPTED)
+            for claim in self._claims:
+                await claim.collect_async()
+        except BaseException:
+            self.end()
+            raise
+        if not self._finished():
+            await self.lease.wait_async(self._finished, began + self._finish_timeout() - now())
+        if must_settle():
+            await settle_async(self._time_left())
+
+    def _begin_finish(self, ending: Ending) -> None:
+        self.end_work(ending)
+        for claim in self._claims:
+            claim.finish()
+
+    def _time_left(self) -> float:
+        """Return how long the clean-up may take, as far as the grace of a failed call limits it."""
+        return math.inf if self.lock else self._grace_end - GRACE_MARGIN - now()
 
     def _finished(self) -> bool:
-        return self.lease.inherited() or not any(claim.running for claim in self._claims)
+        for claim in self._claims:
+            if claim.running:
+                return self.lease.inherited()
+        return True
 
     def _finish_timeout(self) -> float:
         if not self.lock and self._is_hurried:
-            return HURRIED_WAIT
+            return min(HURRIED_WAIT, self._time_left())
         if not self.lock or self.lease.loss():
-            return CLEANUP_WAIT
+            return min(CLEANUP_WAIT, self._time_left())
         return REPORT_WAIT if self.lease.ending.succeeded and self.options.periodic else RELEASE_WAIT
 
     def check_result(self, error: Exception | None = None) -> None:
         """Raise LockLost, Unconfirmed or Stopped after the release. `error` is the block's own exception."""
         lease = self.lease
-        if lease.inherited():
+        unconfirmed = [claim for claim in self._claims if not claim.release or claim.release.code != "ok"]
+        is_plain = not (unconfirmed or lease.stop or lease.lost_key)
+        if is_plain or lease.inherited():
             return
         silence = Answer("unknown", lease.obstacle or "no server answered")
         answers = {claim.key: claim.release or silence for claim in self._claims}

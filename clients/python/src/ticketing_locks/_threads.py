@@ -5,6 +5,7 @@ is forked in that moment inherits the locked mutex, and its first handshake wait
 its threads are gone. Nothing here relies on Python's fork hooks, because uWSGI doesn't run them.
 
 Threads are not kept for reuse: an idle one would make Python warn about each fork, and would have to exit at some time.
+The only exception is the keeper of a busy process.
 """
 
 import asyncio
@@ -37,9 +38,10 @@ class PerProcess(Generic[T]):
 
     def get(self) -> T:
         pid = os.getpid()
-        if pid in self._values:
+        try:
             return self._values[pid]
-        return self._values.setdefault(pid, self._create())
+        except KeyError:
+            return self._values.setdefault(pid, self._create())
 
 
 _ending: PerProcess[set["Thread"]] = PerProcess(set)
@@ -97,23 +99,30 @@ def waiting() -> Iterator[None]:
         thread.waits_since = math.inf
 
 
-def settle() -> None:
+def must_settle() -> bool:
+    return bool(_ending.get())
+
+
+def settle(limit: float = math.inf) -> None:
     """Wait until the threads that are about to end are gone."""
-    for pause in _pauses():
+    for pause in _pauses(limit):
         time.sleep(pause)
 
 
-async def settle_async() -> None:
-    for pause in _pauses():
+async def settle_async(limit: float) -> None:
+    for pause in _pauses(limit):
         await asyncio.sleep(pause if pause > 4 * FIRST_PAUSE else 0)  # the loop's timers take a millisecond
 
 
-def _pauses() -> Iterator[float]:
-    ending, deadline, pause = _ending.get(), now() + EXIT_WAIT, FIRST_PAUSE
+def _pauses(limit: float) -> Iterator[float]:
+    ending = _ending.get()
+    began, pause = now(), FIRST_PAUSE
     for thread in ending.copy() - {threading.current_thread()}:
         while now() - thread.waits_since < SILENCE:
-            if thread.is_gone() or now() >= deadline:  # a stuck thread must not delay each later hold
+            if thread.is_gone() or now() - began >= EXIT_WAIT:  # a stuck thread must not delay each later hold
                 ending.discard(thread)
                 break
+            if now() - began >= limit:
+                return
             yield pause
             pause = min(2 * pause, MAX_PAUSE)

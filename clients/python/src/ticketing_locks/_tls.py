@@ -2,6 +2,7 @@
 
 import os
 import ssl
+import stat
 import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -91,10 +92,11 @@ def _private_file(text: str) -> Iterator[str]:
 
 def file_version(path: str) -> object:
     """Return a value that changes with the file. A pipe never changes, because it can be read only once."""
-    if not os.path.isfile(path):
+    try:
+        status = os.stat(path)
+    except (OSError, ValueError):
         return None
-    status = os.stat(path)
-    return (status.st_ino, status.st_mtime_ns, status.st_size)
+    return (status.st_ino, status.st_mtime_ns, status.st_size) if stat.S_ISREG(status.st_mode) else None
 
 
 def _clean_pem(text: str) -> str:

@@ -1,8 +1,8 @@
 """Requests to the HTTP API: the choice of a node, and the attempts that get past a silent one."""
 
+import functools
 import json
 import math
-import os
 import random
 import re
 import socket
@@ -12,17 +12,19 @@ import weakref
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
-from functools import cached_property
 from http.client import HTTPException
 from typing import Any
 from urllib.parse import SplitResult, urlsplit
 
+from ._backlog import Backlog
 from ._config import Config, FromClientFile
-from ._http import Connection, NotHTTP, Response, wait_readable
-from ._identity import NO_IDENTITY, Route, parse_sighting
+from ._http import Connection, Head, NotHTTP, Response, header_lines, wait_readable
+from ._identity import NO_IDENTITY, Identity, Route, Sighting, parse_sighting
 from ._lease import Lease
 from ._newcomers import Vetting
+from ._nodes import Node
 from ._scout import EXCLUSIVE, Scout
+from ._threads import PerProcess
 from ._trace import Headers
 from ._values import now
 
@@ -31,11 +33,11 @@ FIRST_TIMEOUT = 0.5  # an answer that is this late gets a second attempt
 ANSWER_TIMEOUT = 10  # a working server answers within this time after the poll
 TAKE_BACK_TIMEOUT = 1  # for cancelling a claim at a server that this client doesn't follow
 MAX_LATENCY = 1  # the most that one slow answer counts for in later timeouts
+JUST_RELOADED = 0.002  # files that were read this recently count as unchanged
 AVOID_FAILED = 60  # for how long other nodes are preferred
-MAX_IDLE_TIME = 30  # below the timeouts of the server and of common load balancers
 
-MAX_IDLE = 8  # connections to each node
 MAX_PENDING = 4  # unanswered attempts of one request
+MAX_HEADER_SETS = 4  # that a client keeps encoded
 MIN_ROUND = 3  # attempts that count as trying every node; one address can be a load balancer
 
 # The codes after which another node may succeed. "unreachable", "certificate" and "protocol" are this library's.
@@ -53,8 +55,11 @@ RENEW = """its operator must renew it ("ticketing generate renew"), or this mach
 # The field that proves a success. A proxy's page can have status 200 too.
 PROOF = {"acquire": "token", "renew": "valid_ms", "release": "released", "cancel": "released", "holders": "count"}
 
+_encode = json.JSONEncoder(check_circular=False).encode
+_decode = json.JSONDecoder().raw_decode
 
-@dataclass
+
+@dataclass(slots=True)
 class Answer:
     code: str  # "ok" for a success
     message: str
@@ -62,38 +67,16 @@ class Answer:
     valid_until: float = 0
 
 
-@dataclass
-class _Node:
-    url: SplitResult
-    failed: float = -math.inf
-    failures: int = 0  # a host name can have several addresses, and each failure moves on to the next
-    not_leader: float = -math.inf  # when it last forwarded a request or failed
-    idle: list[tuple[Connection, float, int]] = field(default_factory=list)  # with time and process ID
-
-    @cached_property
-    def address(self) -> str:
-        return self.url.geturl()
-
-    def take_idle(self) -> Connection | None:
-        with suppress(IndexError):
-            while True:
-                connection, since, pid = self.idle.pop()
-                if pid == os.getpid() and now() - since < MAX_IDLE_TIME and connection.is_open():
-                    return connection
-                connection.close()
-        return None
-
-    def fail(self) -> None:
-        self.failed = self.not_leader = now()
-        self.failures += 1
-        _close_idle([self])  # a load balancer may lead a new connection to a better node
+# What counts for an attempt if a signal interrupts the caller that writes or reads it.
+INTERRUPTED = Answer("unknown", "the caller was interrupted")
 
 
-def _close_idle(nodes: list[_Node]) -> None:
-    for node in nodes:
-        with suppress(IndexError):
-            while True:
-                node.idle.pop()[0].close()
+def _close_idle(nodes: dict[str, Node]) -> None:
+    for node in nodes.values():
+        node.close_idle(0, math.inf)
+
+
+_backlogs: PerProcess[weakref.WeakKeyDictionary["Transport", Backlog]] = PerProcess(weakref.WeakKeyDictionary)
 
 
 class Transport:
@@ -102,9 +85,11 @@ class Transport:
     def __init__(self, config: Config) -> None:
         self.config = config
         self.latency = 0.0  # of the last answer that didn't wait for a lock
-        self.old_server_until = -math.inf  # until then, acquires leave out the fields that a server has rejected
+        self.old_server_until = 0.0  # until then, acquires leave out the fields that a server has rejected
         self.scout = Scout(config)
-        self._nodes = [_Node(url) for url in config.urls]
+        self.headers = functools.lru_cache(MAX_HEADER_SETS)(_common_headers)
+        self.reloaded_at = -math.inf  # by a post
+        self._nodes = {url.geturl(): Node(url) for url in config.urls}
         self._vetting = Vetting(config.source, self.scout) if isinstance(config.source, FromClientFile) else None
         weakref.finalize(self, _close_idle, self._nodes)
 
@@ -120,24 +105,34 @@ class Transport:
         if self._vetting:
             self._vetting.advance(is_urgent, limit)
 
-    def best_node(self, addresses: Sequence[str]) -> _Node:
-        known = [node.address for node in self._nodes]
-        self._nodes.extend([_Node(urlsplit(address)) for address in addresses if address not in known])
+    def backlog(self) -> Backlog:
+        return _backlogs.get().setdefault(self, Backlog())
+
+    def best_node(self, addresses: Sequence[str]) -> Node:
+        for address in addresses:
+            if address not in self._nodes:
+                self._nodes.setdefault(address, Node(urlsplit(address)))
+        if len(addresses) == 1:
+            return self._nodes[addresses[0]]
         recent = now() - AVOID_FAILED
-        nodes = [node for node in self._nodes if node.address in addresses]
+        nodes = [node for node in self._nodes.copy().values() if node.address in addresses]
         return min(nodes, key=lambda node: (max(node.failed, recent), node.not_leader))
 
     def shares_servers(self, other: "Transport") -> bool:
-        return not set(self.config.urls).isdisjoint(other.config.urls)
+        return other is self or not set(self.config.urls).isdisjoint(other.config.urls)
 
 
 class Breaker:
     """Lets another thread end the wait for an answer."""
 
-    def __init__(self) -> None:
-        self.tripped = False
-        self._socket: socket.socket | None = None
-        self._mutex = threading.RLock()
+    tripped = False
+    _socket: socket.socket | None = None
+
+    @property
+    def _mutex(self) -> threading.RLock:
+        """It is created on first use, because most requests never wait in a thread."""
+        mutex: threading.RLock = vars(self).get("mutex") or vars(self).setdefault("mutex", threading.RLock())
+        return mutex
 
     def trip(self) -> None:
         with self._mutex:
@@ -151,13 +146,15 @@ class Breaker:
                 socket.socket.shutdown(sock, socket.SHUT_RDWR)  # SSLSocket's own would turn encryption off first
 
 
-@dataclass
+@dataclass(slots=True, eq=False)
 class _Attempt:
-    node: _Node
+    node: Node
     connection: Connection
     sent: float
     route: Route
     body: dict[str, Any]
+    deadline: float
+    response: Response | None = None  # complete, but not judged yet
 
 
 class Request:
@@ -165,19 +162,29 @@ class Request:
 
     A frozen node looks like a slow one. So the next attempt starts early, on a new connection, and the earlier ones
     stay open: the first answer counts. Only an acquire closes them, because it may accept only its latest grant.
+
+    A caller that must not block can make the first attempt with `post` and `peek`. The next `send` takes that attempt
+    over in whatever state it is, and returns its answer.
     """
 
     def __init__(self, transport: Transport, op: str, breaker: Breaker, trace: Headers | None) -> None:
         self.failures = 0  # since the last answer that was not temporary
         self.took_back = False  # a cancel of the claim was sent to a server that this client didn't follow
-        self.round = max(len(transport.config.urls), MIN_ROUND)
         self._transport, self._config = transport, transport.config
         self._op, self._breaker, self._trace = op, breaker, trace
-        self._url, self._token = transport.config.urls[0], ""  # of the last attempt
-        self._silences = 0
+        self._url: SplitResult | None = None  # of the last attempt
+        self._token = ""
+        self.silences = 0
+        self.began = 0.0  # the latest attempt
         self._timed_out = False
         self._latest: list[Answer] = []  # the last failures, one for each address
         self._pending: list[_Attempt] = []
+        self.posted: _Attempt | Answer | None = None
+
+    @property
+    def round(self) -> int:
+        """The number of attempts that count as trying every node."""
+        return max(len(self._config.urls), MIN_ROUND)
 
     def __enter__(self) -> "Request":
         return self
@@ -185,13 +192,47 @@ class Request:
     def __exit__(self, *error: object) -> None:
         self._close_pending(keep=0)
 
+    def post(self, body: dict[str, Any], *, hold: float = 0, limit: float = ANSWER_TIMEOUT) -> None:
+        """Send the first attempt if that needs no wait: the node is known, and has an idle connection."""
+        transport, clock = self._transport, now()
+        if self._op == "acquire" and clock - transport.reloaded_at >= JUST_RELOADED:  # a release follows soon after
+            transport.reloaded_at = clock
+            transport.reload(False, limit)
+        route = transport.scout.known_route(self._op)
+        if not route:
+            return
+        node = transport.best_node(route.addresses)
+        connection = node.take_idle(clock)
+        if not connection:
+            return
+        self._url, self._token = node.url, self._config.source.credentials(node.url).token
+        self.began, self.posted = clock, INTERRUPTED
+        self.posted = self._write(node, connection, route, body, clock, hold + self._timeout(limit))
+
+    def peek(self) -> Answer | None:
+        """Return the answer to the posted attempt if it has arrived, and needs no wait to be judged."""
+        attempt = self.posted
+        if not isinstance(attempt, _Attempt):
+            return attempt
+        self.posted = INTERRUPTED
+        answer = self._read(attempt, may_wait=False)
+        self.posted = answer or attempt
+        return answer
+
+    def awaited(self) -> _Attempt | None:
+        """Return the posted attempt while its response is incomplete."""
+        attempt = self.posted
+        return attempt if isinstance(attempt, _Attempt) and not attempt.response else None
+
     def send(self, body: dict[str, Any], *, hold: float = 0, limit: float = ANSWER_TIMEOUT) -> Answer:
         """Make one attempt. The server may take `hold` seconds, and the answer may be up to `limit` late."""
-        usual = max(FIRST_TIMEOUT, 3 * self._transport.latency)
-        timeout = min(usual * 2 ** min(self._silences // MIN_ROUND, 10), limit)
         self._timed_out = False
-        answer = self._attempt(body, hold, timeout, limit)
-        self._silences += self._timed_out
+        attempt, self.posted = self.posted, None
+        if not attempt:
+            self.began = now()
+            attempt = self._attempt(body, hold, self._timeout(limit), limit)
+        answer = attempt if isinstance(attempt, Answer) else self._await(attempt)
+        self.silences += self._timed_out
 
         if answer.code in TEMPORARY:
             self.failures += 1
@@ -216,9 +257,20 @@ class Request:
         if not (tried_all and reached and all(answer.code in REFUSALS for answer in reached)):
             return None
         self._transport.reload(True, ANSWER_TIMEOUT)
-        return reached[-1] if self._token == self._config.source.credentials(self._url).token else None
+        return (
+            reached[-1]
+            if self._token == self._config.source.credentials(self._url or self._config.urls[0]).token
+            else None
+        )
 
-    def _attempt(self, body: dict[str, Any], hold: float, timeout: float, limit: float) -> Answer:
+    def _timeout(self, limit: float) -> float:
+        usual = max(FIRST_TIMEOUT, 3 * self._transport.latency)
+        if self.silences:
+            usual *= 1 << min(self.silences // MIN_ROUND, 10)
+        return min(usual, limit)
+
+    def _attempt(self, body: dict[str, Any], hold: float, timeout: float, limit: float) -> _Attempt | Answer:
+        """Return the attempt that was sent, or the answer if none could be."""
         self._close_pending(keep=MAX_PENDING - 1)
         if self._op != "renew" or self.failures:  # reading a file delays a renewal while the GIL is scarce
             self._transport.reload(self.failures > 0, limit)
@@ -229,35 +281,34 @@ class Request:
         credentials = self._config.source.credentials(node.url)
         self._url, self._token = node.url, credentials.token
         try:
-            idle = None if self.failures else node.take_idle()
+            idle = None if self.failures else node.take_idle(now())
             connection = idle or Connection(node.url, credentials.tls, max(timeout, FIRST_TIMEOUT), node.failures)
         except OSError as error:
             self._timed_out = isinstance(error, TimeoutError)
             unreachable = Answer("unreachable", f"{error}: check that the server runs and has http.listen set")
             return self._earlier_answer() or self._judge(node, _tls_refusal(error) or unreachable)
+        return self._write(node, connection, route, body, now(), hold + timeout)
 
-        attempt = _Attempt(node, connection, now(), route, body)
+    def _write(
+        self, node: Node, connection: Connection, route: Route, body: dict[str, Any], sent: float, timeout: float
+    ) -> _Attempt | Answer:
         try:
-            connection.send("POST", f"/v1/{self._op}", self._headers(), json.dumps(body).encode())
+            connection.send("POST", f"/v1/{self._op}", self._headers(), _encode(body).encode())
         except (OSError, HTTPException, NotHTTP) as error:
             connection.close()
             return self._judge(node, _failure(error))
+        attempt = _Attempt(node, connection, sent, route, body, sent + timeout)
         self._pending.append(attempt)
-        return self._await(attempt, now() + hold + timeout)
+        return attempt
 
-    def _headers(self) -> dict[str, str]:
-        headers = {"Content-Type": "application/json"}
-        if self._token:
-            headers["Authorization"] = f"Bearer {self._token}"
-        if len(self._config.urls) > 1:
-            headers["Ticketing-Cluster"] = "required"
-        followed = self._transport.scout.followed
-        if self._op in EXCLUSIVE and followed != NO_IDENTITY:
-            headers["Ticketing-Identity"] = str(followed)
-        return headers | (self._trace or {})
+    def _headers(self) -> bytes:
+        followed = self._transport.scout.followed if self._op in EXCLUSIVE else NO_IDENTITY
+        common = self._transport.headers(self._token, len(self._config.source.urls) > 1, followed)
+        return common + header_lines(self._trace) if self._trace else common
 
-    def _await(self, latest: _Attempt, deadline: float) -> Answer:
+    def _await(self, latest: _Attempt) -> Answer:
         """Return the answer to the latest attempt, or a final answer to an earlier one."""
+        deadline = 0 if latest.response else latest.deadline
         while True:
             late = now() >= deadline  # read before the sockets, so that a pause of this process is not a timeout
             self._breaker.watch(latest.connection.socket)
@@ -279,62 +330,68 @@ class Request:
                 return answer
         return None
 
-    def _read(self, attempt: _Attempt) -> Answer | None:
-        node, reusable = attempt.node, False
+    def _read(self, attempt: _Attempt, may_wait: bool = True) -> Answer | None:
+        node, scout, reusable = attempt.node, self._transport.scout, False
         try:
-            response = attempt.connection.receive()
+            attempt.response = response = attempt.response or attempt.connection.receive()
             if not response:
                 return None
-            answer = self._check_identity(attempt, response, _parse(self._op, response, attempt.sent))
-            reusable = response.reusable and answer.code not in NODE_FAILURES and not self._breaker.tripped
-            node.not_leader = now() if response.forwarded else -math.inf
-            if response.forwarded:
-                self._transport.scout.refresh()
+            head, clock = response.head, now()
+            answer, sighting = _parse(self._op, response, attempt.sent), parse_sighting(head.identity, head.age)
+            is_usual = answer.code == "ok" and scout.confirms(node.address, sighting, clock)
+            if not is_usual:
+                may_need_cancel = sighting.identity != scout.followed
+                if may_need_cancel and not may_wait:
+                    return None
+                answer = self._check_identity(attempt, head, sighting, answer)
+            reusable = head.reusable and answer.code not in NODE_FAILURES and not self._breaker.tripped
+            node.not_leader = clock if head.forwarded else -math.inf
+            if head.forwarded:
+                scout.refresh()
         except (OSError, HTTPException, NotHTTP) as error:
             answer = _failure(error)
 
         self._pending.remove(attempt)
-        if reusable and len(node.idle) < MAX_IDLE:
-            node.idle.append((attempt.connection, now(), os.getpid()))
+        if reusable and not attempt.connection.is_watched:
+            node.keep(attempt.connection, clock)
         else:
             attempt.connection.close()
         if answer.code == "ok" and self._op in ("renew", "release"):
-            self._transport.latency = min(now() - attempt.sent, MAX_LATENCY)
+            self._transport.latency = min(clock - attempt.sent, MAX_LATENCY)
         return self._judge(node, answer)
 
-    def _check_identity(self, attempt: _Attempt, response: Response, answer: Answer) -> Answer:
+    def _check_identity(self, attempt: _Attempt, head: Head, sighting: Sighting, answer: Answer) -> Answer:
         """Return the answer if it counts, and otherwise "other_cluster"."""
         if answer.code not in DECISIONS:
             return answer
-        scout, sighting = self._transport.scout, parse_sighting(response.identity, response.age)
-        identity = sighting.identity
+        scout, identity = self._transport.scout, sighting.identity
         counts = scout.admits(self._op, attempt.node.address, sighting, attempt.route, answer.code == "ok")
         if not counts:
             if self._op == "acquire" and answer.code in ("ok", "waiting"):
-                self._take_back(attempt, response)
+                self._take_back(attempt, head)
             problem = f"the server has the identity {identity}, but this client follows {scout.followed}"
             return Answer("other_cluster", problem)
 
         is_lost = answer.code == "not_current" and (answer.body.get("lost") or identity != scout.followed)
         return Answer(answer.code, LOST_DATA, answer.body | {"lost": True}) if is_lost else answer
 
-    def _take_back(self, attempt: _Attempt, response: Response) -> None:
+    def _take_back(self, attempt: _Attempt, head: Head) -> None:
         """Cancel a claim at a server that has ignored the followed identity. If this fails, the lease ends it."""
         self.took_back, url = True, attempt.node.url
         body = json.dumps({name: attempt.body[name] for name in ("key", "name", "claim")}).encode()
         with suppress(OSError, HTTPException, NotHTTP):
-            if not response.reusable:  # otherwise the same connection leads past a load balancer to the same server
+            if not head.reusable:  # otherwise the same connection leads past a load balancer to the same server
                 attempt.connection.close()
                 attempt.connection = Connection(url, self._config.source.credentials(url).tls, TAKE_BACK_TIMEOUT, 0)
             attempt.connection.send("POST", "/v1/cancel", self._headers(), body)
             attempt.connection.await_response(TAKE_BACK_TIMEOUT)
 
-    def _judge(self, node: _Node, answer: Answer) -> Answer:
+    def _judge(self, node: Node, answer: Answer) -> Answer:
         """Note what an answer says about its node, and name the node in the message."""
         if answer.code not in NODE_FAILURES:
             node.failed = -math.inf
         elif not self._breaker.tripped:
-            node.fail()
+            node.fail(self.began if self._timed_out else math.inf)
             if answer.code != "other_cluster":
                 self._transport.scout.lose(node.address)
         if answer.code == "unauthorized":
@@ -345,6 +402,17 @@ class Request:
     def _close_pending(self, keep: int) -> None:
         while len(self._pending) > keep:
             self._pending.pop().connection.close()  # a slow server answers the oldest attempt first
+
+
+def _common_headers(token: str, needs_cluster: bool, followed: Identity) -> bytes:
+    headers = {"Content-Type": "application/json"}
+    if token:
+        headers["Authorization"] = f"Bearer {token}"
+    if needs_cluster:
+        headers["Ticketing-Cluster"] = "required"
+    if followed != NO_IDENTITY:
+        headers["Ticketing-Identity"] = str(followed)
+    return header_lines(headers)
 
 
 def _failure(error: Exception) -> Answer:
@@ -374,13 +442,15 @@ def _tls_refusal(error: Exception) -> Answer | None:
 
 
 def _parse(op: str, response: Response, sent: float) -> Answer:
-    status = response.status
-    with suppress(ValueError, LookupError, TypeError, AttributeError, RecursionError):
-        body = json.loads(response.body)
+    status = response.head.status
+    try:
+        body = _decode(response.body.decode().lstrip())[0]
         if status == 200 and body[PROOF[op]] is not None:
             return Answer("ok", "ok", body, sent + body.get("valid_ms", 0) / 1000)
         if status >= 400 and body["code"] != "ok" and (status < 500 or body["code"] in NODE_FAILURES):
             return Answer(str(body["code"]), str(body["message"]), body)
+    except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
+        pass
     if status == 400 and b"HTTPS" in response.body:
         return Answer("protocol", "the server requires TLS: use https://")
     # An answer that was cut off has one of the API's statuses.

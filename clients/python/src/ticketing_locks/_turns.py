@@ -2,8 +2,7 @@
 
 import itertools
 import threading
-from collections.abc import Callable, Hashable, Iterator
-from contextlib import contextmanager
+from collections.abc import Hashable
 
 from ._lease import Lease
 from ._threads import PerProcess
@@ -13,37 +12,37 @@ MAX_WAITERS = 64  # for one key; each needs a connection, and renewals must stil
 
 class _Lines:
     def __init__(self) -> None:
-        self.mutex = threading.Lock()  # only the library's threads take it, so no signal handler can interrupt them
+        self.mutex = threading.RLock()  # only in plain with blocks, which a signal can't leave locked
         self.lines: dict[Hashable, dict[Lease, bool]] = {}  # in order of arrival; True if it has its turn
 
 
 _lines = PerProcess(_Lines)
 
 
-@contextmanager
-def turn(name: Hashable, lease: Lease, timeout: float) -> Iterator[Callable[[], bool]]:
-    """Wait until the caller is among the first of its line, its hold has ended, or the time is up.
+class Place:
+    """A place in a line. A thread can repeat `join` or `leave` after a signal has interrupted its caller."""
 
-    The block gets a function that reports whether the caller is the very first.
-    """
-    shared = _lines.get()
+    def __init__(self, name: Hashable, lease: Lease) -> None:
+        self._name, self._lease, self._shared = name, lease, _lines.get()
 
-    def is_first() -> bool:
-        with shared.mutex:
-            return next(iter(line)) is lease
+    def join(self) -> bool:
+        """Stand in the line, and report whether this place is among the first, which may send."""
+        with self._shared.mutex:
+            line = self._shared.lines.setdefault(self._name, {})
+            return line.setdefault(self._lease, len(line) < MAX_WAITERS)
 
-    with shared.mutex:
-        line = shared.lines.setdefault(name, {})
-        line[lease] = len(line) < MAX_WAITERS
-    try:
-        lease.wait(lambda: line[lease] or lease.over(), timeout)
-        yield is_first
-    finally:
-        with shared.mutex:
-            del line[lease]
+    def is_first(self) -> bool:
+        with self._shared.mutex:
+            return next(iter(self._shared.lines[self._name])) is self._lease
+
+    def leave(self) -> None:
+        with self._shared.mutex:
+            line = self._shared.lines.get(self._name, {})
+            line.pop(self._lease, None)
+            if not line:
+                self._shared.lines.pop(self._name, None)
+                return
             admitted = [waiter for waiter in itertools.islice(line, MAX_WAITERS) if not line[waiter]]
             line.update(dict.fromkeys(admitted, True))
-            if not line:
-                del shared.lines[name]
         for waiter in admitted:
             waiter.notify()

@@ -1,5 +1,6 @@
 """Keys, durations and clocks."""
 
+import functools
 import hashlib
 import math
 import os
@@ -16,16 +17,24 @@ Duration = float | timedelta
 DAY = 86400
 MAX_KEY = 128
 DIGEST_LENGTH = 32
+MAX_REMEMBERED = 128  # results of each function that most holds call with the same arguments
+
+_PLAIN_KEY = re.compile(f"[!-~]{{1,{MAX_KEY}}}")
 
 
-def now() -> float:
-    """Read a monotonic clock that counts while the machine sleeps. time.monotonic does so only on Windows."""
-    if sys.platform == "linux":
+if sys.platform == "linux":
+
+    def now() -> float:
+        """Read a monotonic clock that counts while the machine sleeps. time.monotonic does so only on Windows."""
         return time.clock_gettime(time.CLOCK_BOOTTIME)
-    elif sys.platform == "darwin":
+
+elif sys.platform == "darwin":
+
+    def now() -> float:
         return time.clock_gettime(time.CLOCK_MONOTONIC)
-    else:
-        return time.monotonic()
+
+else:
+    now = time.monotonic
 
 
 def key_for(name: str | bytes) -> str:
@@ -43,14 +52,14 @@ def key_for(name: str | bytes) -> str:
 def checked_key(key: object) -> str:
     if not isinstance(key, str):
         raise TypeError(f"the key must be a str, not {type(key).__name__}")
-    if key_for(key) != key:
+    if not _PLAIN_KEY.fullmatch(key) and key_for(key) != key:
         raise ValueError(f"invalid key {key[:200]!r}: use 1 to 128 bytes without spaces and line ends, or key_for()")
     return key
 
 
 def checked_keys(keys: str | Sequence[str]) -> tuple[str, ...]:
     """Return one key or several, without repeats."""
-    if not isinstance(keys, Collection) or isinstance(keys, str | bytes):
+    if isinstance(keys, (str, bytes)) or not isinstance(keys, Collection):
         return (checked_key(keys),)
     if not keys:
         raise ValueError("the list of keys is empty")
@@ -67,6 +76,7 @@ def seconds(name: str, value: Duration, low: float, high: float) -> float:
     return value
 
 
+@functools.lru_cache(MAX_REMEMBERED)
 def millis(duration: float) -> str:
     return f"{math.ceil(round(duration * 1000, 3))}ms"
 

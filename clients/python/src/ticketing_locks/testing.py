@@ -234,5 +234,8 @@ class _FakeTransport(Transport):
 class _FakeRequest(Request):
     _transport: _FakeTransport
 
+    def post(self, body: dict[str, Any], *, hold: float = 0, limit: float = 0) -> None:
+        """Post nothing, because this server has no connections."""
+
     def _attempt(self, body: dict[str, Any], hold: float, timeout: float, limit: float) -> Answer:
         return self._transport.server._answer(self._op, body)

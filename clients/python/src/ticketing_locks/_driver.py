@@ -1,0 +1,207 @@
+"""Who drives a claim: its caller for as long as nothing needs a wait, and from then on a thread."""
+
+import asyncio
+import logging
+import math
+import threading
+import types
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Generator
+from functools import partial
+
+from ._http import Connection, wait_ready
+from ._keeper import TICK, current_keeper
+from ._lease import Lease
+from ._threads import Thread
+from ._transport import Answer, Request
+from ._values import now
+
+log = logging.getLogger("ticketing_locks")
+
+# A claim gets its thread well before its first renewal, because a start needs the GIL several times.
+MAX_UNATTENDED = 1  # seconds
+UNATTENDED_PART = 1 / 10  # of the lease
+
+
+class Driver(ABC):
+    """The caller posts a request on an idle connection, and takes its answer if that is the usual one.
+
+    Each such step is optional. The thread's `_run` continues from any state, also from one in which a signal has
+    interrupted a step. The keeper starts it when the caller asks for that, or when the claim is `due`. So neither a
+    cancellation nor a blocked event loop can drop an answer or delay a renewal.
+    """
+
+    def __init__(self, key: str, lease: Lease) -> None:
+        self.key, self._lease = key, lease
+        self._latest_start = self.due = now() + min(MAX_UNATTENDED, lease.length * UNATTENDED_PART)
+        self._keeper = current_keeper()
+        self._mutex = threading.RLock()  # of the caller's steps; only in plain with blocks
+        self._awaited: Request | None = None  # the posted request whose answer the caller reads
+        self._has_begun = self._has_ended = False
+        self._is_handed_over = False  # the caller takes no more steps
+        self._has_thread = self._lacks_thread = False
+
+    @abstractmethod
+    def _run(self) -> None:
+        """Do all that is left, and call `_end`."""
+
+    @abstractmethod
+    def _take(self, answer: Answer) -> bool:
+        """Use the answer to a posted request, or report that it needs the thread."""
+
+    @property
+    def running(self) -> bool:
+        return self._has_begun and not self._has_ended
+
+    def _end(self) -> None:
+        self._has_ended = True
+        self._keeper.remove(self)
+
+    # The caller.
+
+    def _begin(self, is_task: bool) -> None:
+        self._keeper.add(self, is_task)
+        self._has_begun = True
+
+    def _step(self, step: Callable[[], bool]) -> None:
+        """Take a step unless the thread has taken over. A step that returns False needs the thread."""
+        if self._lease.inherited():
+            self._awaited = None
+            return
+        with self._mutex:
+            is_enough = self._is_handed_over or self._has_ended or step()
+        if not is_enough:
+            self.hand_over()
+
+    def _expect(self, request: Request) -> bool:
+        """Report whether a request was posted, and let the caller read its answer."""
+        attempt = request.awaited()
+        if attempt:
+            self._awaited = request
+            if attempt.deadline < self.due:
+                self._set_due(attempt.deadline)
+        return attempt is not None
+
+    def _read(self) -> bool:
+        request = self._awaited
+        if not request:
+            return True
+        answer = request.peek()
+        if not answer:
+            return request.awaited() is not None
+        self._awaited, self.due = None, self._latest_start
+        return self._take(answer)
+
+    def _watch(self) -> Connection | None:
+        """Return the connection for which the caller waits, if any. The caller must `unwatch` it."""
+        if self._lease.inherited():
+            return None
+        with self._mutex:
+            request = None if self._is_handed_over else self._awaited
+            attempt = request.awaited() if request else None
+            if not attempt:
+                return None
+            attempt.connection.is_watched = True
+            return attempt.connection
+
+    def collect(self, deadline: float) -> None:
+        """Wait for the answer to a posted request, at the longest until the thread is due."""
+        while self._awaited:
+            left = min(deadline, self.due) - now()
+            connection = self._watch() if left > 0 else None
+            if not connection:
+                return
+            try:
+                wait_ready([connection.socket], left)
+            finally:
+                connection.unwatch()
+            self._step(self._read)
+
+    async def collect_async(self) -> None:
+        """Wait for the answer to a posted request. It needs no timer, because `take_over` ends the wait."""
+        if self._awaited:  # in a busy loop, the answer arrives during one turn, and the selector is not needed
+            await _next_turn()
+            self._step(self._read)
+        while self._awaited:
+            has_waited = await self._wait_readable(asyncio.get_running_loop())
+            if not has_waited:
+                return
+            self._step(self._read)
+
+    async def _wait_readable(self, loop: asyncio.AbstractEventLoop) -> bool:
+        ready, connection = loop.create_future(), None
+        wake = partial(loop.call_soon_threadsafe, _resolve, ready)
+        self._lease.listeners.append(wake)
+        try:
+            connection = self._watch()
+            if connection:
+                await _readable(loop, connection.socket.fileno(), ready)
+            return connection is not None
+        except NotImplementedError:  # the default loop on Windows
+            self.hand_over()
+            return False
+        finally:
+            self._lease.listeners.remove(wake)
+            if connection:
+                connection.unwatch()
+
+    def hand_over(self) -> None:
+        """Ask for the thread. This never blocks, so a finalizer can call it."""
+        if self._has_ended or self._has_thread:
+            return
+        self._is_handed_over = True
+        self._set_due(0)
+
+    def _set_due(self, due: float) -> None:
+        self.due = due
+        self._keeper.expect(due)
+
+    # The keeper.
+
+    def take_over(self) -> None:
+        is_between_steps = self._mutex.acquire(blocking=False)
+        if not is_between_steps:
+            return
+        self._is_handed_over, self._awaited = True, None
+        self._mutex.release()
+
+        self.due = math.inf
+        if self._has_ended:  # a signal has interrupted _end
+            self._keeper.remove(self)
+        elif not self._has_thread:
+            self._start_thread()
+        self._lease.notify()
+
+    def _start_thread(self) -> None:
+        def run() -> None:
+            self._keeper.remove(self)
+            self._run()
+
+        try:
+            self._thread = Thread(self.key, run)
+            self._thread.start()
+            self._has_thread = True
+        except RuntimeError as error:  # the interpreter exits, or has too many threads
+            self.due, self._lease.obstacle = now() + TICK, f"no thread for its requests: {error}"
+            if not self._lacks_thread:
+                log.warning("lock %r: still trying: %s", self.key, self._lease.obstacle)
+            self._lacks_thread = True
+
+
+@types.coroutine
+def _next_turn() -> Generator[None, None, None]:
+    """Like asyncio.sleep(0), but cheaper."""
+    yield
+
+
+async def _readable(loop: asyncio.AbstractEventLoop, descriptor: int, ready: "asyncio.Future[None]") -> None:
+    loop.add_reader(descriptor, _resolve, ready)
+    try:
+        await ready
+    finally:
+        loop.remove_reader(descriptor)
+
+
+def _resolve(future: "asyncio.Future[None]") -> None:
+    if not future.done():
+        future.set_result(None)

@@ -1,0 +1,89 @@
+"""What a client knows about each node, and its idle connections."""
+
+import math
+import os
+import weakref
+from contextlib import suppress
+from urllib.parse import SplitResult
+
+from ._http import Connection
+from ._threads import PerProcess
+from ._values import now
+
+# In seconds.
+MAX_IDLE_TIME = 30  # below the timeouts of the server and of common load balancers
+JUST_USED = 0.005  # a connection that has answered this recently counts as open
+
+# Idle connections to each node.
+MAX_IDLE = 1024  # while a keeper stays, which closes them later
+MAX_UNATTENDED = 8  # otherwise
+
+
+class Node:
+    """It has no mutex, which a fork could leave locked. Threads share its list only through atomic calls."""
+
+    def __init__(self, url: SplitResult) -> None:
+        self.url, self.address = url, url.geturl()
+        self.failed = -math.inf
+        self.failures = 0  # a host name can have several addresses, and each failure moves on to the next
+        self.not_leader = -math.inf  # when it last forwarded a request or failed
+        self._listed_in = 0  # the process whose Pools have this node
+        self._idle: list[tuple[Connection, float, int]] = []  # with time and process ID; the oldest first
+
+    def take_idle(self, clock: float) -> Connection | None:
+        """Return the connection that was used last, so that the surplus of a burst expires."""
+        while True:
+            try:
+                connection, since, pid = self._idle.pop()
+            except IndexError:
+                return None
+            age = clock - since
+            is_usable = pid == os.getpid() and age < MAX_IDLE_TIME
+            if is_usable and (age < JUST_USED or connection.is_open()):
+                return connection
+            connection.close()
+
+    def keep(self, connection: Connection, since: float) -> None:
+        count, pid = len(self._idle), os.getpid()
+        if count >= MAX_UNATTENDED and count >= pools.get().limit:
+            connection.close()
+            return
+        if self._listed_in != pid:
+            pools.get().nodes.add(weakref.ref(self))
+            self._listed_in = pid
+        self._idle.append((connection, since, pid))
+
+    def fail(self, since: float) -> None:
+        """Note a failure. Connections that have answered since it began stay, so overload adds few handshakes."""
+        self.failed = self.not_leader = now()
+        self.failures += 1
+        self.close_idle(MAX_IDLE, since)  # a load balancer may lead a new connection to a better node
+
+    def close_idle(self, keep: int, used_before: float) -> None:
+        """Close the connections whose last use was before a time, and the oldest beyond a number."""
+        with suppress(IndexError):
+            while len(self._idle) > keep or self._idle[0][1] <= used_before:
+                self._idle.pop(0)[0].close()
+
+
+class Pools:
+    """The nodes of all clients in a process that have had idle connections."""
+
+    def __init__(self) -> None:
+        self.nodes: set[weakref.ref[Node]] = set()  # a WeakSet can't be copied while other threads add to it
+        self.keepers: set[object] = set()  # those that stay
+
+    @property
+    def limit(self) -> int:
+        return MAX_IDLE if self.keepers else MAX_UNATTENDED
+
+    def close_expired(self) -> None:
+        for reference in self.nodes.copy():
+            node = reference()
+            if node:
+                node.close_idle(self.limit, now() - MAX_IDLE_TIME)
+            else:
+                self.nodes.discard(reference)
+
+
+pools = PerProcess(Pools)
