@@ -20,14 +20,7 @@ import (
 func TestPythonIntegration(t *testing.T) {
 	t.Parallel()
 	library := filepath.Join(testenv.Root(t), "clients/python")
-	requirements, err := os.ReadFile(filepath.Join(library, "integration/requirements.txt"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := exec.Command("pkg-config", "--exists", "libmariadb").Run(); err != nil {
-		need.Missing(t, "pkg-config and libmariadb-dev, to build mysqlclient: %v", err)
-	}
-	bin := testenv.Venv(t, strings.Fields(string(requirements))...)
+	bin := integrationVenv(t)
 
 	// The applications keep the machine busy, which must not cause elections.
 	cluster := testcluster.Start(t, testcluster.Options{TLS: true, Flags: testcluster.SlowTimers})
@@ -49,4 +42,16 @@ func TestPythonIntegration(t *testing.T) {
 			}
 		})
 	}
+}
+
+// integrationVenv returns the directory with the programs of the frameworks and database drivers.
+func integrationVenv(t *testing.T) string {
+	requirements, err := os.ReadFile(filepath.Join(testenv.Root(t), "clients/python/integration/requirements.txt"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := exec.Command("pkg-config", "--exists", "libmariadb").Run(); err != nil {
+		need.Missing(t, "pkg-config and libmariadb-dev, to build mysqlclient: %v", err)
+	}
+	return testenv.Venv(t, strings.Fields(string(requirements))...)
 }
