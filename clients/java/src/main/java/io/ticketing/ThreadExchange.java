@@ -1,0 +1,39 @@
+package io.ticketing;
+
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** An exchange whose code blocks until its answer or an interrupt. */
+final class ThreadExchange implements Exchange {
+    private final Callable<Answer> code;
+    private Future<Answer> result;
+
+    ThreadExchange(Callable<Answer> code) {
+        this.code = code;
+    }
+
+    @Override
+    public Optional<Answer> await(Deadline end) throws InterruptedException {
+        if (result == null) {
+            result = Transport.THREADS.submit(code);
+        }
+        try {
+            return Optional.of(result.get(end.left().toNanos(), TimeUnit.NANOSECONDS));
+        } catch (TimeoutException e) {
+            return Optional.empty();
+        } catch (ExecutionException e) {
+            return Optional.of(Answer.unknown(e.getCause()));
+        }
+    }
+
+    @Override
+    public void close() {
+        if (result != null) {
+            result.cancel(true);
+        }
+    }
+}
