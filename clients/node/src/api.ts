@@ -1,5 +1,6 @@
 // The HTTP API (docs/http-api.md), as the rest of the library sees it.
 
+import type { Signal } from './abort';
 import { now } from './time';
 
 export type Operation = 'acquire' | 'renew' | 'release' | 'cancel' | 'holders';
@@ -65,14 +66,14 @@ export interface Attempt {
   fields: Fields;
   headers?: Headers;
   /** Closes the connection. */
-  signal?: AbortSignal;
+  signal?: Signal;
   /** How long the server may wait before it answers. */
   poll?: number;
   /** How late the answer may be. */
   timeout: number;
   /** Earlier attempts have failed. */
   isRepeat?: boolean;
-  /** Keeps the connection open after the timeout, and gets the answer whenever it arrives. */
+  /** Keeps the connection open after the timeout, and gets an answer that arrives then. */
   onAnswer?: (answer: Answer) => void;
 }
 

@@ -1,6 +1,7 @@
 // The requests for one key of a hold: the acquire, and then renewals and the release, or a cancel.
 
 import { randomUUID } from 'node:crypto';
+import { onAbort } from './abort';
 import { type Answer, type Body, type Fields, type Headers, failure, isTemporary } from './api';
 import type { Client } from './client';
 import { AlreadyDoneError, HeldError, LockError, NestedError, PausedError, PeriodOverError } from './errors';
@@ -9,12 +10,15 @@ import type { Lease } from './lease';
 import { Request } from './request';
 import { variable } from './settings';
 import { type Terms, duration } from './terms';
-import { DAY, HOUR, MINUTE, SECOND, TICK, now, sleep, within } from './time';
+import { DAY, HOUR, MINUTE, SECOND, TICK, after, now, sleep, within } from './time';
 
 const FIRST_POLL = 250; // the first answer shows that the node works, and brings the stamp that keeps the place
 const POLL_GROWTH = 3; // a poll is at most this multiple of the wait so far, because a node can freeze during it
 const MAX_WAIT = 365 * DAY; // of one request
 const TRY_TIMEOUT = 30 * SECOND; // for finding a server with a wait of 0
+const GRACE = 3 * SECOND; // a call with a limited wait returns at most this long after it
+const GRACE_MARGIN = 250; // it gives up this much earlier, because timers can be late
+const GRACE_PAUSE = 100; // the longest pause between two attempts after the wait
 const PERIOD_MARGIN = SECOND; // a wait ends this long before its period, so that the scheduler's next call can start
 const MIN_PERIOD_WAIT = 2 * SECOND; // for finding a server at the very end of a period
 const FIRST_OUTAGE_WARNING = 2 * SECOND;
@@ -22,6 +26,9 @@ const FIRST_WAIT_WARNING = 10 * SECOND;
 const RENEW_PAUSE = 250;
 const DELIVERY = 5 * MINUTE; // for a release or cancel, because leases don't expire while no node serves
 const MAX_HOLDING = 16;
+
+/** The failures of a cluster that is alive, and may soon have a new leader. */
+const FAILOVER = ['no_leader', 'unknown'];
 
 /** What the claims of one hold have in common. */
 export interface Call {
@@ -39,12 +46,19 @@ export function timeWaited({ client, began, startedAt }: Call): number {
   return client.servers.isFake ? Math.max(waited, Date.now() - startedAt) : waited;
 }
 
+/** Returns how long a call may still take unless its work starts. Only an explicit, positive wait limits that. */
+export function timeLeft(call: Call): number {
+  const { wait } = call.terms;
+  return wait > 0 ? wait + GRACE - GRACE_MARGIN - timeWaited(call) : Infinity;
+}
+
 export class Claim {
   #id = randomUUID();
   #stamp?: string;
   #token?: string;
   #mayHold = false; // an attempt may have been granted
   #isUnanswered = false; // an attempt may still arrive at the leader
+  #lastFailure?: Answer; // of the latest attempt
   #periodEnd = Infinity; // by the wall clock
   #ancestors = tokensOfAncestors();
   #waitWarning = FIRST_WAIT_WARNING; // after this much of the wait
@@ -64,14 +78,16 @@ export class Claim {
     const { client, trace } = this.call;
     const place = client.join(this.key);
     const request = new Request(client.servers, 'acquire', this.lease.signal, trace);
+    const cancelTimer = after(timeLeft(this.call), () => this.lease.cancel(this.#unavailable()));
     try {
-      await within(this.#waitLeft(), place.turn, this.lease.signal);
+      if (place.turn) await within(this.#waitLeft(), place.turn, this.lease.signal);
       const grant = await this.#awaitGrant(request, [...this.#ancestors, ...holding], place.isFirst);
       this.#token = grant.body.token;
       this.#count(grant);
-      this.#renew().catch((error) => this.lease.lose(this.key, messageOf(error)));
+      this.#renewLater();
       return grant.body;
     } finally {
+      cancelTimer();
       request.close();
       place.leave();
     }
@@ -79,12 +95,19 @@ export class Claim {
 
   /** Frees the key of a claim whose work never starts. Unlike a release, it voids a minimum and records no run. */
   async cancel(): Promise<void> {
-    if (this.#mayHold) await this.#deliver('cancel', { claim: this.#id });
+    if (!this.#mayHold) return;
+    const fields = { claim: this.#id };
+    const deadline = now() + DELIVERY;
+    const place = this.call.client.joinCancels();
+    if (!place) return; // the claim's place or lease expires by itself
+    await place.turn;
+    if (now() < deadline) await this.#deliver('cancel', fields, deadline);
+    place.leave();
   }
 
   /** Returns "ok", "not_current" for a loss, "gone" if the lock ended after the work, or a failure. */
   release(fields: Fields): Promise<Answer> {
-    return this.#deliver('release', { token: this.#token, ...fields });
+    return this.#deliver('release', { token: this.#token, ...fields }, now() + DELIVERY);
   }
 
   #waited(): number {
@@ -112,6 +135,7 @@ export class Claim {
       const answer = await this.#attempt(request, holding);
       this.lease.signal.throwIfAborted();
       if (answer.code === 'ok') return answer;
+      this.#lastFailure = isTemporary(answer) ? answer : undefined;
       if (answer.code === 'waiting' || answer.code === 'held') await this.#checkAncestors();
       if (answer.code === 'waiting') {
         await this.#explainWait(answer, isFirst());
@@ -121,21 +145,28 @@ export class Claim {
       request.throwIfHopeless(this.key, answer);
 
       // After the caller's wait, each node gets one more attempt: a silent one may have used up the time.
+      // A failover gets the whole grace.
       if (this.#waited() >= giveUpAfter) lateFailures++;
+      if (this.call.terms.wait > 0 && FAILOVER.includes(answer.code)) lateFailures = 0;
       const isPeriodOver = this.#periodLeft() <= 0 && this.#waited() >= MIN_PERIOD_WAIT;
       if (isPeriodOver) {
         throw new PeriodOverError(this.key, 'period_over', `no server decided within the period: ${answer.message}`);
       }
-      if (lateFailures > request.round) {
-        throw new UnavailableError(this.key, answer.code, answer.message, answer.cause && { cause: answer.cause });
-      }
+      if (lateFailures > request.round || timeLeft(this.call) <= 0) throw this.#unavailable();
       if (now() >= this.#outageWarning && isFirst()) {
         this.#warn(`still trying: ${answer.message}`);
         this.#outageWarning = now() + MINUTE;
       }
       const periodLeft = Math.max(this.#periodLeft(), MIN_PERIOD_WAIT - this.#waited());
-      await request.pause(Math.min(giveUpAfter - this.#waited(), periodLeft));
+      await request.pause(Math.min(Math.max(giveUpAfter - this.#waited(), GRACE_PAUSE), periodLeft));
     }
+  }
+
+  /** Returns the error for a wait that no server has decided. */
+  #unavailable(): UnavailableError {
+    const silence = 'no server answered in time: check the servers and the network';
+    const { code, message, cause } = this.#lastFailure ?? failure('unknown', silence);
+    return new UnavailableError(this.key, code, message, cause && { cause });
   }
 
   /** Sends one attempt, and notes what its answer says about the claim. */
@@ -144,7 +175,7 @@ export class Claim {
     const [waited, wait] = [this.#waited(), Math.min(this.#waitLeft(), MAX_WAIT)];
     const useful = this.#stamp && !request.failures ? Math.min(POLL_GROWTH * waited, this.#waitWarning - waited) : 0;
     const poll = Math.min(Math.max(useful, FIRST_POLL), client.poll);
-    const fields: Fields = { ...terms.fields, key: this.key, name: client.name, claim: this.#id, stamp: this.#stamp };
+    const fields: Fields = { key: this.key, name: client.name, claim: this.#id, stamp: this.#stamp, ...terms.fields };
     fields.wait = duration(wait);
     fields.poll = duration(poll);
     fields.waited = duration(Math.min(waited, MAX_WAIT));
@@ -236,6 +267,17 @@ export class Claim {
     this.lease.askToStop(new StoppedError(this.key, 'stopped', message));
   }
 
+  /** Most holds end before their first renewal, so they need only a timer. */
+  #renewLater(): void {
+    const start = () => void this.#renew().catch((error) => this.lease.lose(this.key, messageOf(error)));
+    const cancelTimer = after(Math.min(this.#untilRenewal(), TICK), start);
+    onAbort(this.lease.ended, cancelTimer);
+  }
+
+  #untilRenewal(): number {
+    return this.lease.left(this.key) - (this.lease.length * 2) / 3;
+  }
+
   /** Renews until the work ends, also after a stop or the loss of another key. */
   async #renew(): Promise<void> {
     const { lease, key } = this;
@@ -243,7 +285,7 @@ export class Claim {
     const fields = { key, name, token: this.#token, lease: duration(lease.length) };
     const isHeld = () => !lease.ended.aborted && lease.left(key) > 0;
     while (isHeld()) {
-      const untilDue = lease.left(key) - (lease.length * 2) / 3;
+      const untilDue = this.#untilRenewal();
       if (untilDue > 0) {
         await sleep(Math.min(untilDue, TICK), lease.ended);
         continue;
@@ -270,10 +312,9 @@ export class Claim {
   }
 
   /** Repeats a release or cancel until a server decides. Its pauses don't keep the process alive. */
-  async #deliver(operation: 'release' | 'cancel', own: Fields): Promise<Answer> {
+  async #deliver(operation: 'release' | 'cancel', own: Fields, deadline: number): Promise<Answer> {
     const { client, trace } = this.call;
     const fields = { key: this.key, name: client.name, ...own };
-    const deadline = now() + DELIVERY;
     const request = new Request(client.servers, operation, undefined, trace);
     let firstSent: number | undefined; // of the first attempt that may have arrived
     let answer: Answer;
@@ -292,7 +333,7 @@ export class Claim {
     const mayRejectOutput = own.output !== undefined && code !== 'ok' && code !== 'not_current' && !isTemporary(answer);
     if (!mayRejectOutput) return answer;
     this.#warn(`releasing without the output: ${answer.message}`);
-    return this.#deliver(operation, { ...own, output: undefined });
+    return this.#deliver(operation, { ...own, output: undefined }, deadline);
   }
 
   /** Tells a loss from a lock that is "gone": it ended after the work, by a copy of this release or by expiry. */

@@ -2,7 +2,17 @@ import type { Headers, Servers } from './api';
 import type { Lease } from './lease';
 
 const MAX_WAITERS = 64; // for one key; each needs a connection, so the others wait in this process
+const MAX_CANCELS = 10_000; // that are not delivered yet
+const CANCELS = 'all cancels'; // the name of their line; no key has a space
 const MAX_TRACE_STATE = 512;
+
+/** A place in a line. */
+interface Place {
+  /** Resolves when its owner may ask the servers. It is missing if the owner may do so at once. */
+  turn?: Promise<void>;
+  isFirst(): boolean;
+  leave(): void;
+}
 
 /** What the calls of one Locks object share. */
 export class Client {
@@ -17,14 +27,13 @@ export class Client {
     readonly warn: (message: string) => void,
   ) {}
 
-  /** Joins the waiters for a key. `turn` resolves when this one may ask the servers. */
-  join(key: string) {
+  /** Joins the waiters for a key. */
+  join(key: string): Place {
     const line = this.#lines.get(key) ?? new Set();
     this.#lines.set(key, line);
     let admit = () => {};
-    const turn = new Promise<void>((resolve) => (admit = resolve));
+    const turn = line.size < MAX_WAITERS ? undefined : new Promise<void>((resolve) => (admit = resolve));
     line.add(admit);
-    if (line.size <= MAX_WAITERS) admit();
 
     const isFirst = () => line.values().next().value === admit;
     const leave = () => {
@@ -37,6 +46,12 @@ export class Client {
       }
     };
     return { turn, isFirst, leave };
+  }
+
+  /** Joins the cancels, unless too many wait. They outlast their callers, so an outage would pile them up. */
+  joinCancels(): Place | undefined {
+    const waiting = this.#lines.get(CANCELS)?.size ?? 0;
+    return waiting < MAX_CANCELS ? this.join(CANCELS) : undefined;
   }
 }
 
@@ -52,6 +67,7 @@ export function traceHeaders(): Headers {
   const span = context?.getValue(Symbol.for('OpenTelemetry Context Key SPAN'))?.spanContext();
   if (!span || /^0*$/.test(span.traceId)) return {};
   const traceparent = `00-${span.traceId}-${span.spanId}-${span.traceFlags.toString(16).padStart(2, '0')}`;
+  if (!/^[0-9a-f-]+$/i.test(traceparent)) return {};
   const tracestate = span.traceState?.serialize() ?? '';
   const fits = /^[ -~]+$/.test(tracestate) && tracestate.length <= MAX_TRACE_STATE;
   return fits ? { traceparent, tracestate } : { traceparent };

@@ -1,6 +1,8 @@
 // The real servers: which node gets an attempt, and whether its answer counts.
 
-import { type Answer, type Attempt, type Headers, NODE_FAILURES, type Servers, failure, isExclusive } from './api';
+import type { Signal } from './abort';
+import type { Answer, Attempt, Fields, Headers, Operation, Servers } from './api';
+import { NODE_FAILURES, failure, isExclusive } from './api';
 import type { Endpoint, Reply } from './endpoint';
 import { Choice, type Identity, NONE, type Route, type Sighting, originOf } from './identity';
 import { CLUSTER_REQUIRED, Roster } from './roster';
@@ -11,6 +13,7 @@ const ANSWER_TIMEOUT = 10 * SECOND; // a working server answers within this time
 const PROBE_TIMEOUT = 2 * SECOND; // a node that is silent for this long doesn't serve
 const MIN_STRAGGLE = 50; // how long a round goes on after its first serving answer
 const MAX_STRAGGLE = 250;
+const MAX_SLOW_GAP = 500; // a node is slow, and not frozen, if its last decision is this recent
 const AVOID_FAILED = MINUTE; // for how long other nodes are preferred
 const REFRESH = MINUTE; // between searches for a leader that didn't serve during the last round
 
@@ -45,54 +48,66 @@ export class Cluster implements Servers {
   }
 
   async send(attempt: Attempt): Promise<Answer> {
-    const { operation, timeout, onAnswer } = attempt;
-    await this.#roster.update(attempt.isRepeat ?? false);
-    const route = await this.#route(attempt);
+    const { operation, timeout, signal, onAnswer } = attempt;
+    if (attempt.isRepeat) await this.#roster.updateUrgently(signal);
+    else this.#roster.update();
+    let route = this.#route(operation);
+    const isRoundDue = this.#needsRound && isExclusive(operation) && this.urls.length > 1;
+    if (isRoundDue || route.refusal || route.isDetour) {
+      await within(Infinity, this.#round(timeout), signal);
+      route = this.#route(operation);
+    }
     const endpoint = this.#best(route.urls);
     if (!endpoint) return failure(route.refusal?.code ?? 'unreachable', route.refusal?.message ?? 'no URL is in use');
 
-    const headers: Headers = { ...attempt.headers, ...(this.urls.length > 1 && CLUSTER_REQUIRED) };
-    if (isExclusive(operation) && this.followed !== NONE) headers['Ticketing-Identity'] = this.followed;
-    const { token } = this.#roster;
-    const answered = endpoint
-      .send({ ...attempt, headers, timeout: onAnswer ? ANSWER_TIMEOUT : timeout })
-      .then((reply) => this.#checkIdentity(attempt, endpoint, route, reply))
-      .then((reply) => (reply.code === 'unauthorized' ? this.#checkToken(reply, token) : reply))
-      .then((reply) => this.#note(attempt, endpoint, reply));
-    if (!onAnswer) return answered;
-
-    void answered.then(onAnswer);
+    const answered = this.#ask(endpoint, route, attempt);
+    if (!onAnswer) return await answered;
     const answer = await within(timeout, answered);
-    return answer ?? this.#note(attempt, endpoint, failure('unknown', `no answer within ${Math.round(timeout)} ms`));
+    if (answer) return answer;
+    void answered.then(onAnswer);
+    const overdue = { ...failure('unknown', `no answer within ${Math.round(timeout)} ms`), isOverdue: true };
+    return this.#note(attempt, endpoint, overdue);
   }
 
-  async #route({ operation, timeout }: Attempt): Promise<Route> {
-    const current = () => {
-      this.#takeUrls();
-      return isExclusive(operation) ? this.#choice.forAcquire(this.urls, now()) : this.#choice.forHolder(this.urls);
-    };
-    const route = current();
-    const isDue = this.#needsRound && isExclusive(operation) && this.urls.length > 1;
-    if (!isDue && !route.refusal && !route.isDetour) return route;
-    await this.#round(timeout);
-    return current();
+  async #ask(endpoint: Endpoint, route: Route, attempt: Attempt): Promise<Answer> {
+    const { operation, fields, signal, poll } = attempt;
+    const headers: Headers = Object.assign({}, attempt.headers, this.urls.length > 1 && CLUSTER_REQUIRED);
+    if (isExclusive(operation) && this.followed !== NONE) headers['Ticketing-Identity'] = this.followed;
+    const timeout = attempt.onAnswer ? ANSWER_TIMEOUT : attempt.timeout;
+    const { token } = this.#roster;
+
+    const received = await endpoint.send({ operation, fields, headers, signal, poll, timeout });
+    let reply = this.#checkIdentity(attempt, endpoint, route, received);
+    if (reply.isTakenBack) await within(Infinity, takeBack(endpoint, fields), signal);
+    if (reply.code === 'unauthorized') reply = await this.#checkToken(reply, token, signal);
+    return this.#note(attempt, endpoint, reply);
+  }
+
+  #route(operation: Operation): Route {
+    this.#takeUrls();
+    return isExclusive(operation) ? this.#choice.forAcquire(this.urls, now()) : this.#choice.forHolder(this.urls);
   }
 
   /** Takes over what a replaced client file has added or dropped. */
   #takeUrls(): void {
     const { urls } = this;
-    if (urls.join() === this.#urls.join()) return;
+    if (urls === this.#urls) return;
     for (const url of this.#urls) if (!urls.includes(url)) this.#choice.forget(url);
+    this.#needsRound ||= urls.join() !== this.#urls.join();
     this.#urls = urls;
-    this.#needsRound = true;
   }
 
   /** Prefers nodes that haven't failed, and among those the leader. */
   #best(urls: string[]): Endpoint | undefined {
     const recent = now() - AVOID_FAILED;
     const failed = (endpoint: Endpoint) => Math.max(endpoint.failed, recent);
-    const endpoints = this.#roster.endpoints.filter((endpoint) => urls.includes(endpoint.url));
-    return endpoints.sort((a, b) => failed(a) - failed(b) || a.notLeader - b.notLeader || 0)[0];
+    const isBetter = (a: Endpoint, b: Endpoint) => (failed(a) - failed(b) || a.notLeader - b.notLeader) < 0;
+    let best: Endpoint | undefined;
+    for (const endpoint of this.#roster.endpoints) {
+      if (!urls.includes(endpoint.url)) continue;
+      if (!best || isBetter(endpoint, best)) best = endpoint;
+    }
+    return best;
   }
 
   /** Asks all URLs for their identities, and waits for those that are about as fast as the first one that serves. */
@@ -130,8 +145,7 @@ export class Cluster implements Servers {
   }
 
   /** Returns the reply if it counts, and otherwise "other_cluster". */
-  async #checkIdentity(attempt: Attempt, endpoint: Endpoint, route: Route, reply: Reply): Promise<Reply> {
-    const { operation, fields } = attempt;
+  #checkIdentity(attempt: Attempt, endpoint: Endpoint, route: Route, reply: Reply): Reply {
     const { code, identity = NONE } = reply;
     if (!DECISIONS.includes(code)) return reply;
     if (identity !== this.followed) this.#needsRound = true;
@@ -144,10 +158,8 @@ export class Cluster implements Servers {
       return isDataLost ? { ...reply, message: LOST_DATA, body: { lost: true } } : reply;
     }
 
-    // An older server ignores the followed identity. If this cancel fails, the lease ends the grant.
-    const isTakenBack = operation === 'acquire' && (code === 'ok' || code === 'waiting');
-    const cancel = { key: fields.key, name: fields.name, claim: fields.claim };
-    if (isTakenBack) await endpoint.send({ operation: 'cancel', fields: cancel, timeout: SECOND });
+    // An older server ignores the followed identity.
+    const isTakenBack = attempt.operation === 'acquire' && (code === 'ok' || code === 'waiting');
     const problem = `the server has the identity ${identity}, but this client follows ${this.followed}`;
     return { ...failure('other_cluster', problem), isTakenBack };
   }
@@ -162,17 +174,23 @@ export class Cluster implements Servers {
   }
 
   /** A token that was replaced while its request was under way is no reason to give up. */
-  async #checkToken(reply: Reply, token: string): Promise<Reply> {
-    await this.#roster.update(true);
+  async #checkToken(reply: Reply, token: string, signal?: Signal): Promise<Reply> {
+    await this.#roster.updateUrgently(signal);
     if (token !== this.#roster.token) return failure('no_leader', 'the client token was replaced during the request');
     return { ...reply, message: this.#roster.explainRejection() };
   }
 
   /** Notes what a reply says about its node, and names the node in the message. */
-  #note({ operation, signal }: Attempt, endpoint: Endpoint, reply: Reply): Answer {
+  #note({ operation, signal, timeout }: Attempt, endpoint: Endpoint, reply: Reply): Answer {
+    const recently = Math.min(timeout / 2, MAX_SLOW_GAP);
+    const isOnlySlow = reply.isOverdue && now() - endpoint.succeeded < recently;
     if (!NODE_FAILURES.includes(reply.code)) {
+      endpoint.succeeded = now();
       endpoint.failed = -Infinity;
       endpoint.notLeader = reply.isForwarded ? now() : -Infinity;
+    } else if (isOnlySlow) {
+      // The node decides other requests. Leaving it would cost an overloaded process a handshake for each of them.
+      if (!signal?.aborted) endpoint.closeIdle(recently);
     } else if (!signal?.aborted) {
       endpoint.failed = endpoint.notLeader = now();
       endpoint.closeIdle();
@@ -180,6 +198,12 @@ export class Cluster implements Servers {
       this.#needsRound = true;
     }
     if (reply.isForwarded && now() >= this.#lastRound + REFRESH) this.#needsRound = true;
-    return { ...reply, message: `${operation} at ${endpoint.url}: ${reply.message}` };
+    reply.message = `${operation} at ${endpoint.url}: ${reply.message}`;
+    return reply;
   }
+}
+
+/** Cancels a claim at a server that the client doesn't follow. If that fails, the lease ends the grant. */
+function takeBack(endpoint: Endpoint, { key, name, claim }: Fields): Promise<Reply> {
+  return endpoint.send({ operation: 'cancel', fields: { key, name, claim }, timeout: SECOND });
 }

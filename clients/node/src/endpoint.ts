@@ -1,14 +1,11 @@
-import * as http from 'node:http';
-import * as https from 'node:https';
-import type { TLSSocket } from 'node:tls';
-import { type Answer, type Attempt, type Body, NODE_FAILURES, failure } from './api';
+import { onAbort } from './abort';
+import { type Answer, type Attempt, type Body, NODE_FAILURES, failure, isExclusive } from './api';
+import { type Connection, UntrustedError } from './connection';
 import { NONE, type Sighting } from './identity';
+import { Pool, type Taker } from './pool';
+import { NotHttpError, type Response } from './response';
 import type { Version } from './settings';
-import { SECOND, after, now, onAbort } from './time';
-
-const MAX_IDLE = 8; // connections
-const MAX_IDLE_TIME = 30 * SECOND; // below the timeouts of the server and of common load balancers
-const MAX_ANSWER = 1 << 20; // characters
+import { after, now } from './time';
 
 /** The field that proves a success. A proxy's page can have status 200 too. */
 const PROOF = {
@@ -24,30 +21,36 @@ type Exchange = Omit<Attempt, 'operation'> & { operation: keyof typeof PROOF };
 
 export interface Reply extends Answer, Partial<Sighting> {
   isForwarded?: boolean;
+  /** The request was given up, because no answer came in time. */
+  isOverdue?: boolean;
 }
 
-/** One URL, with the credentials of one version of the settings. It uses node:https, because fetch takes no CA. */
+/** One URL, with the credentials of one version of the settings. */
 export class Endpoint {
   readonly url: string;
   /** When a request last failed here. */
   failed = -Infinity;
+  /** When a request last got a decision here. */
+  succeeded = -Infinity;
   /** When this node last showed that it is not the leader. */
   notLeader = -Infinity;
-  readonly #version: Version;
-  readonly #module: typeof http | typeof https;
-  readonly #agent: http.Agent;
+  readonly #pool: Pool;
+  readonly #path: string;
+  readonly #hostHeader: string;
+  readonly #postHeaders: string;
 
-  constructor(url: string, version: Version) {
+  constructor(url: string, { tls, token }: Version) {
+    const parsed = new URL(url);
     this.url = url;
-    this.#version = version;
-    this.#module = url.startsWith('https:') ? https : http;
-    const pool = { keepAlive: true, maxFreeSockets: MAX_IDLE, timeout: MAX_IDLE_TIME };
-    this.#agent = new this.#module.Agent({ ...pool, maxCachedSessions: 0, ...version.tls });
+    this.#pool = new Pool(parsed, tls);
+    this.#path = `${parsed.pathname.replace(/\/$/, '')}/v1/`;
+    this.#hostHeader = `Host: ${parsed.host}\r\n`;
+    this.#postHeaders = `Content-Type: application/json\r\n${token && `Authorization: Bearer ${token}\r\n`}`;
   }
 
   /** Makes the next request use a new connection, which a load balancer may lead to another node. */
-  closeIdle(): void {
-    for (const socket of Object.values(this.#agent.freeSockets).flat()) socket?.destroy();
+  closeIdle(idleFor = 0): void {
+    this.#pool.closeIdle(idleFor);
   }
 
   /** Returns what the node announces, or undefined if it doesn't serve. It sends no client token. */
@@ -60,72 +63,81 @@ export class Endpoint {
   /** Sends one request. It never rejects. */
   send(exchange: Exchange): Promise<Reply> {
     if (exchange.signal?.aborted) return Promise.resolve(failure('unreachable', 'the request was cancelled'));
-    return new Promise<Reply>((resolve) => this.#send(exchange, resolve)).catch((error) => explain(error, false));
+    return new Promise((resolve) => {
+      const idle = this.#pool.takeIdle();
+      if (idle) return this.#exchange(idle, exchange, resolve);
+      this.#awaitConnection(exchange, (result) => {
+        if (result instanceof Error) resolve(explain(result, false));
+        else this.#exchange(result, exchange, resolve);
+      });
+    });
   }
 
-  #send({ operation, fields, headers, signal, poll = 0, timeout }: Exchange, resolve: (reply: Reply) => void): void {
-    const sent = now();
-    const request = this.#module.request(`${this.url}/v1/${operation}`, {
-      agent: this.#agent,
-      ...(operation !== 'ready' && { method: 'POST', headers: { ...this.#headers(), ...headers } }),
-    });
-    let isConnected = false;
-
-    const finish = (reply: Reply) => {
+  /** The poll doesn't count here, because a frozen node doesn't answer the handshake. */
+  #awaitConnection({ operation, signal, timeout }: Exchange, onResult: Taker): void {
+    const began = now();
+    const taker: Taker = (result) => {
       cancelTimer();
       ignoreSignal();
-      resolve(reply);
+      onResult(result);
     };
-    const fail = (error: Error) => {
-      const isUntrusted = Boolean((request.socket as TLSSocket | null)?.authorizationError);
-      finish(isUntrusted ? explainCertificate(error) : explain(error, isConnected));
-      request.destroy();
+    const giveUp = () => {
+      this.#pool.leave(taker);
+      taker(new SilenceError(began));
     };
-    const giveUp = () => fail(new Error(`no answer within ${Math.round(now() - sent)} ms`));
-    let cancelTimer = after(timeout, giveUp);
-    const ignoreSignal = onAbort(signal, giveUp);
 
-    // The poll counts only on a connection, because a frozen node doesn't answer the handshake.
-    const connected = () => {
-      isConnected = true;
-      cancelTimer();
-      cancelTimer = after(poll + timeout, giveUp);
+    // While the line moves, the node works, and this process only has many handshakes to make.
+    const checkLine = () => {
+      const left = this.#pool.lastServed + timeout - now();
+      const isMoving = this.#pool.lastServed > began && left > 0;
+      if (isMoving) cancelTimer = after(left, checkLine);
+      else giveUp();
     };
-    request.on('socket', (socket) => {
-      socket.unref();
-      if (socket.connecting) socket.once(this.#module === https ? 'secureConnect' : 'connect', connected);
-      else connected();
-    });
-    request.on('error', fail);
-    request.on('response', (response) => {
-      let text = '';
-      response.setEncoding('utf8');
-      response.on('error', fail);
-      response.on('data', (chunk: string) => {
-        text += chunk;
-        if (text.length > MAX_ANSWER) fail(new Error('the answer is too large: check the URL and any proxy'));
-      });
-      response.on('end', () => finish({ ...parse(operation, response, text), sent }));
-    });
-    request.end(operation === 'ready' ? undefined : Buffer.from(JSON.stringify(fields)));
+    let cancelTimer = after(timeout, checkLine);
+    const ignoreSignal = onAbort(signal, giveUp);
+    this.#pool.join(taker, operation === 'ready' || !isExclusive(operation));
   }
 
-  #headers(): http.OutgoingHttpHeaders {
-    const token = Buffer.from(this.#version.token).toString('latin1'); // Node writes headers in Latin-1
-    return { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
+  #exchange(connection: Connection, exchange: Exchange, resolve: (reply: Reply) => void): void {
+    const { operation, signal, poll = 0, timeout } = exchange;
+    const sent = now();
+    const giveUp = () => connection.close(new SilenceError(sent));
+    const cancelTimer = after(poll + timeout, giveUp);
+    const ignoreSignal = onAbort(signal, giveUp);
+    connection.send(this.#format(exchange), (result) => {
+      cancelTimer();
+      ignoreSignal();
+      resolve(result instanceof Error ? explain(result, true) : parse(operation, result, sent));
+    });
+  }
+
+  /** No header has a line break: the token, the identity and the trace context are checked where they are read. */
+  #format({ operation, fields, headers = {} }: Exchange): string {
+    const start = `${this.#path}${operation} HTTP/1.1\r\n${this.#hostHeader}`;
+    if (operation === 'ready') return `GET ${start}\r\n`;
+    let head = `POST ${start}${this.#postHeaders}`;
+    for (const name of Object.keys(headers)) head += `${name}: ${headers[name]}\r\n`;
+    const body = JSON.stringify(fields);
+    return `${head}Content-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
   }
 }
 
-function parse(operation: keyof typeof PROOF, response: http.IncomingMessage, text: string): Reply {
-  const { statusCode: status = 0, headers } = response;
-  const header = String(headers['ticketing-identity']);
+class SilenceError extends Error {
+  constructor(since: number) {
+    super(`no answer within ${Math.round(now() - since)} ms`);
+  }
+}
+
+function parse(operation: keyof typeof PROOF, { status, headers, text }: Response, sent: number): Reply {
+  const header = headers.get('ticketing-identity') ?? '';
   const identity = /^[0-9a-f]{16}-[0-9a-f]{16}-\d{1,20}$/.test(header) ? header : NONE;
-  const ageHeader = String(headers['ticketing-age-ms']);
+  const ageHeader = headers.get('ticketing-age-ms') ?? '';
   const age = /^\d{1,12}$/.test(ageHeader) ? Number(ageHeader) : 0;
   const body = parseBody(text);
-  const reply = { body, identity, age, isForwarded: headers['ticketing-forwarded'] === 'true', sent: 0 };
+  const isForwarded = headers.get('ticketing-forwarded') === 'true';
+  const reply = { code: 'ok', message: 'ok', body, sent, identity, age, isForwarded };
 
-  if (status === 200 && body[PROOF[operation]] !== undefined) return { ...reply, code: 'ok', message: 'ok' };
+  if (status === 200 && body[PROOF[operation]] !== undefined) return reply;
   const { code, message } = body;
   const hasCode = status >= 400 && typeof code === 'string' && code !== 'ok';
   if (hasCode && (status < 500 || NODE_FAILURES.includes(code))) return { ...reply, code, message: String(message) };
@@ -150,7 +162,8 @@ function explainCertificate(error: NodeJS.ErrnoException): Answer {
   return failure('certificate', `the server's certificate is not trusted: ${error.message}: ${advice}`, error);
 }
 
-function explain(error: NodeJS.ErrnoException, isConnected: boolean): Answer {
+function explain(error: NodeJS.ErrnoException, isConnected: boolean): Reply {
+  if (error instanceof UntrustedError) return explainCertificate(error.cause);
   const text = `${error.code} ${error.message}`;
   if (/alert.(bad.|unknown.|unsupported.)?(certificate|ca\b|handshake|access)/i.test(text)) {
     return failure('certificate', `the server requires a valid client certificate (${error.code})`, error);
@@ -158,10 +171,11 @@ function explain(error: NodeJS.ErrnoException, isConnected: boolean): Answer {
   if (/wrong.version.number|packet.length.too.long|unsupported.protocol|protocol.version/i.test(text)) {
     return failure('protocol', "the server doesn't speak this TLS: check the port, or use http://", error);
   }
-  if (text.startsWith('HPE_')) {
+  if (error instanceof NotHttpError) {
     return failure('protocol', 'the answer is not HTTP: use the address of http.listen, not the lock port', error);
   }
-  if (isConnected) return failure('unknown', error.message, error);
+  const isOverdue = error instanceof SilenceError;
+  if (isConnected) return { ...failure('unknown', error.message, error), isOverdue };
   const advice = 'check that the server runs and has http.listen set';
-  return failure('unreachable', `${error.message || error.code}: ${advice}`, error);
+  return { ...failure('unreachable', `${error.message || error.code}: ${advice}`, error), isOverdue };
 }

@@ -1,15 +1,16 @@
 // One hold: it acquires all keys, runs the work, releases the keys, and judges the result.
 
 import { inspect } from 'node:util';
+import { onAbort } from './abort';
 import { type Answer, type Body, type Fields, failure } from './api';
-import { type Call, Claim, timeWaited } from './claim';
+import { type Call, Claim, timeLeft, timeWaited } from './claim';
 import { type Client, traceHeaders } from './client';
 import { LockLostError, PeriodOverError, StoppedError, UnavailableError, UnconfirmedError } from './errors';
 import { Lease } from './lease';
 import { Lock, type Outcome, type Tenure } from './lock';
 import { Nesting, enclose, tokensOf } from './nesting';
 import { type Terms, duration } from './terms';
-import { SECOND, now, onAbort, within } from './time';
+import { SECOND, now, within } from './time';
 
 // How long the caller waits for a release or cancel. Afterwards, that goes on in the background.
 const RELEASE_WAIT = 5 * SECOND;
@@ -45,7 +46,7 @@ export async function hold<T>(client: Client, terms: Terms, work: Work<T>): Prom
       leave();
       const cancels = Promise.all(claims.map((claim) => claim.cancel()));
       const isUrgent = error instanceof UnavailableError || error instanceof PeriodOverError;
-      await within(isUrgent ? URGENT_WAIT : CLEANUP_WAIT, cancels);
+      await within(Math.min(isUrgent ? URGENT_WAIT : CLEANUP_WAIT, timeLeft(call)), cancels);
       if (error !== lease.loss()) throw error;
       if (timeWaited(call) >= terms.wait) throw lostTooEarly(lease.loss());
       client.warn(`lock ${JSON.stringify(terms.keys[0])}: the work has not begun, so the wait starts again`);

@@ -12,7 +12,10 @@ const SWITCH_AFTER = 250 * SECOND; // the longest lease, so no holder of the fol
 
 export const originOf = (identity: Identity) => identity.split('-')[0];
 const generationOf = (identity: Identity) => BigInt(identity.split('-')[2] ?? -1);
-const succeeds = (a: Identity, b: Identity) => originOf(a) === originOf(b) && generationOf(a) > generationOf(b);
+
+function succeeds(a: Identity, b: Identity): boolean {
+  return a !== b && originOf(a) === originOf(b) && generationOf(a) > generationOf(b);
+}
 
 function areRivals(a: Identity, b: Identity): boolean {
   return a !== b && a !== NONE && b !== NONE && !succeeds(a, b) && !succeeds(b, a);
@@ -66,9 +69,8 @@ export class Choice {
   settle(urls: string[], now: number): void {
     const identities = new Set(this.#serving.values());
     if (identities.size === 0) return;
-    const [, newest] = this.#newest();
     if (this.followed === NONE) {
-      if (!this.#rivals()) this.followed = newest;
+      if (!this.#rivals()) this.followed = this.#newest()[1];
       this.#followedSeen = now;
       return;
     }
@@ -77,6 +79,7 @@ export class Choice {
       return;
     }
 
+    const [, newest] = this.#newest();
     this.#candidate ??= { identity: newest, since: now };
     if (this.#waited(urls, now) >= SWITCH_AFTER) {
       this.#follow(newest, `nothing else has served for ${SWITCH_AFTER / SECOND} s`, now);
@@ -99,13 +102,15 @@ export class Choice {
       return { urls: [], refusal: { code: 'not_cluster', message: `${problem}: list only the nodes of one cluster` } };
     }
     if (this.#serving.size === 0) return { urls }; // the request itself shows what is wrong
-    if (this.own().length > 0) return { urls: this.own() };
+    const own = this.own();
+    if (own.length > 0) return { urls: own };
     return { urls: [], refusal: { code: 'other_cluster', message: this.#whyNot(urls, now) }, isDetour: true };
   }
 
   /** Returns the route of a renewal, release or cancel. */
   forHolder(urls: string[]): Route {
-    if (this.own().length > 0) return { urls: this.own() };
+    const own = this.own();
+    if (own.length > 0) return { urls: own };
     const strangers = this.#urlsOf((identity) => originOf(identity) !== originOf(this.followed));
     if (strangers.length > 0) return { urls: strangers, isDetour: true };
     const silent = urls.filter((url) => !this.#serving.has(url));
@@ -115,7 +120,11 @@ export class Choice {
   }
 
   #urlsOf(matches: (identity: Identity) => boolean): string[] {
-    return [...this.#serving].filter(([, identity]) => matches(identity)).map(([url]) => url);
+    const urls: string[] = [];
+    this.#serving.forEach((identity, url) => {
+      if (matches(identity)) urls.push(url);
+    });
+    return urls;
   }
 
   #follow(identity: Identity, reason: string, now: number): void {
@@ -149,6 +158,7 @@ export class Choice {
 
   /** Names two URLs of different clusters, if there are any. */
   #rivals(): string | undefined {
+    if (this.own().length === this.#serving.size) return undefined;
     for (const [url, identity] of this.#serving) {
       const rival = [...this.#serving].find(([, other]) => areRivals(identity, other));
       if (rival) return `${url} (identity ${identity}) and ${rival[0]} (identity ${rival[1]})`;

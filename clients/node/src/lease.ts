@@ -1,3 +1,4 @@
+import { Aborter } from './abort';
 import { LockLostError, type StoppedError } from './errors';
 import { TICK, after, now } from './time';
 
@@ -10,11 +11,12 @@ const MARGIN = 1 / 20; // the part of the lease that the work gets for stopping
 export class Lease {
   /** An operator's request to stop. It ends neither the lock nor its renewals. */
   stop?: StoppedError;
+  /** Aborts when the work has ended, or will never start. */
+  readonly ended = new Aborter();
   /** Why the last request failed, or "". */
   obstacle = '';
   readonly #ends = new Map<string, number>();
-  readonly #work = new AbortController();
-  readonly #renewals = new AbortController();
+  readonly #work = new Aborter();
   #loss?: LockLostError;
   #cancelTimer = () => {};
 
@@ -24,14 +26,9 @@ export class Lease {
   ) {}
 
   /** Aborts when the wait or the work must end. */
-  get signal(): AbortSignal {
+  get signal(): Aborter {
     this.loss();
-    return this.#work.signal;
-  }
-
-  /** Aborts when the work has ended, or will never start. */
-  get ended(): AbortSignal {
-    return this.#renewals.signal;
+    return this.#work;
   }
 
   has(key: string): boolean {
@@ -67,27 +64,28 @@ export class Lease {
     if (this.#loss || this.ended.aborted) return;
     this.#loss = new LockLostError(key, 'lost', `lost: ${reason}`);
     this.warn(this.#loss.message);
-    this.#work.abort(this.#loss);
+    this.#work.abort(() => this.#loss);
   }
 
   askToStop(stop: StoppedError): void {
     if (this.stop || this.ended.aborted) return;
     this.stop = stop;
     this.warn(stop.message);
-    this.#work.abort(stop);
+    this.#work.abort(() => stop);
   }
 
-  /** Passes on the abort of the caller's own signal. */
+  /** Ends the wait or the work, for example because the caller's own signal has aborted. */
   cancel(reason: unknown): void {
-    this.#work.abort(reason);
+    this.#work.abort(() => reason);
   }
 
   /** Ends the renewals, and tells whatever the work has left running. */
   end(key: string): void {
     this.loss();
     this.#cancelTimer();
-    this.#renewals.abort(null);
-    this.#work.abort(new LockLostError(key, 'released', 'released: await all work inside the function of hold'));
+    this.ended.abort();
+    const message = 'released: await all work inside the function of hold';
+    this.#work.abort(() => new LockLostError(key, 'released', message));
   }
 
   #watch(): void {

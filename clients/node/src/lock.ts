@@ -47,7 +47,7 @@ export class Lock {
 
   /** Aborts after a loss, an operator's stop, the abort of the caller's signal, or the end of the work. */
   get signal(): AbortSignal {
-    return this.#tenure.lease.signal;
+    return this.#tenure.lease.signal.toAbortSignal();
   }
 
   /** The milliseconds for which the lock lasts without a renewal: 0 after its loss or release, but not after a stop. */
@@ -59,7 +59,7 @@ export class Lock {
   /** Throws if the work must end. It reads the clock, so it also works right after a blocked event loop. */
   check(): void {
     const { lease } = this.#tenure;
-    if (lease.signal.aborted) throw lease.loss() ?? this.signal.reason;
+    if (lease.signal.aborted) throw lease.loss() ?? lease.signal.reason;
   }
 
   /** Returns the same hold with the `key` and `token` of another of its keys. */

@@ -1,7 +1,8 @@
+import { Aborter, type Signal, onAbort } from './abort';
 import { type Answer, type Fields, type Headers, type Operation, REFUSALS, type Servers } from './api';
 import { isExclusive, isTemporary } from './api';
 import { RejectedError } from './errors';
-import { SECOND, now, onAbort, sleep } from './time';
+import { SECOND, now, sleep } from './time';
 
 const FIRST_TIMEOUT = SECOND; // an answer that is this late gets another attempt
 const MAX_TIMEOUT = 10 * SECOND;
@@ -18,7 +19,7 @@ const CROWDED_PAUSE = 2 * SECOND; // after the server had no room for a waiter
 export class Request {
   /** The temporary answers since the last other one. */
   failures = 0;
-  readonly #closer = new AbortController();
+  readonly #closer = new Aborter();
   readonly #ignoreSignal: () => void;
   #latest: Answer[] = []; // the last failures, one for each URL
   #timeouts = 0;
@@ -28,7 +29,7 @@ export class Request {
   constructor(
     private readonly servers: Servers,
     private readonly operation: Operation,
-    signal?: AbortSignal,
+    signal?: Signal,
     private readonly headers?: Headers,
   ) {
     this.#ignoreSignal = onAbort(signal, () => this.close());
@@ -46,11 +47,12 @@ export class Request {
     const { operation, headers } = this;
     const began = now();
     const timeout = Math.min(FIRST_TIMEOUT * 2 ** Math.floor(this.#timeouts / MIN_ROUND), limit);
-    const attempt = { operation, fields, headers, poll, timeout, signal: this.#closer.signal };
     const onAnswer = isExclusive(operation) ? undefined : (late: Answer) => this.#offer(late);
+    const isRepeat = this.failures > 0;
+    const attempt = { operation, fields, headers, poll, timeout, signal: this.#closer, onAnswer, isRepeat };
     const answer = await new Promise<Answer>((resolve, reject) => {
       this.#onFinal = resolve;
-      this.servers.send({ ...attempt, onAnswer, isRepeat: this.failures > 0 }).then(resolve, reject);
+      this.servers.send(attempt).then(resolve, reject);
     });
 
     const hasFailed = isTemporary(answer);
@@ -65,7 +67,7 @@ export class Request {
     const rounds = this.failures / this.servers.urls.length;
     const usual = Number.isInteger(rounds) ? Math.min(PAUSE_STEP * rounds, SECOND) : 0;
     const pause = this.#latest.at(-1)?.body.reason === 'crowded' ? CROWDED_PAUSE : usual;
-    await sleep(Math.min(pause * (0.5 + Math.random() / 2), longest), this.#closer.signal);
+    await sleep(Math.min(pause * (0.5 + Math.random() / 2), longest), this.#closer);
   }
 
   /** Throws if no repeat can help: the failure is final, or each node that can be reached refuses this client. */
@@ -79,7 +81,7 @@ export class Request {
 
   close(): void {
     this.#ignoreSignal();
-    this.#closer.abort(null);
+    this.#closer.abort();
   }
 
   #offer(answer: Answer): void {

@@ -1,10 +1,12 @@
 // Which version of the settings counts, and which of its URLs (docs/CLIENT.md, "A replaced file").
 
+import type { Signal } from './abort';
 import { Endpoint } from './endpoint';
 import { type Identity, NONE, objection, originOf } from './identity';
 import type { Settings, Version } from './settings';
 import { SECOND, now, within } from './time';
 
+const RELOAD_INTERVAL = 10; // between two looks at the files while requests succeed
 const CHECK_TIMEOUT = 3 * SECOND;
 const CHECK_INTERVAL = 10 * SECOND; // before a URL that didn't answer is checked again
 const URGENT_INTERVAL = 250; // the same while requests fail; they also wait this long for a check
@@ -33,8 +35,11 @@ class Checks {
 /** A new URL gets requests only after its check. So another cluster neither gets a call nor blocks one. */
 export class Roster {
   endpoints: Endpoint[];
+  /** Those of the endpoints. The array is replaced whenever they are. */
+  urls: string[];
   #inUse: Version;
   #checks: Checks;
+  #reloaded = -Infinity;
 
   constructor(
     private readonly settings: Settings,
@@ -44,18 +49,17 @@ export class Roster {
     this.#inUse = settings.newest;
     this.#checks = new Checks(settings.newest);
     this.endpoints = this.#inUse.urls.map((url) => new Endpoint(url, this.#inUse));
-  }
-
-  get urls(): string[] {
-    return this.endpoints.map((endpoint) => endpoint.url);
+    this.urls = this.#inUse.urls;
   }
 
   get token(): string {
     return this.#inUse.token;
   }
 
-  /** Follows the settings, and starts the checks that are due. An urgent caller waits a moment for them. */
-  async update(isUrgent: boolean): Promise<void> {
+  /** Follows the settings, and starts the checks that are due. */
+  update(isUrgent = false): void {
+    if (!isUrgent && now() < this.#reloaded + RELOAD_INTERVAL) return;
+    this.#reloaded = now();
     this.settings.reload();
     const version = this.settings.newest;
     if (version !== this.#checks.version) {
@@ -71,7 +75,13 @@ export class Roster {
     if (due.length > 0 && now() >= checks.ended + (isUrgent ? URGENT_INTERVAL : CHECK_INTERVAL)) {
       checks.running ??= this.#checkAll(checks, due);
     }
-    if (isUrgent && checks.running) await within(URGENT_INTERVAL, checks.running);
+  }
+
+  /** Updates after a failure, and waits a moment for the checks. */
+  async updateUrgently(signal?: Signal): Promise<void> {
+    this.update(true);
+    const { running } = this.#checks;
+    if (running) await within(URGENT_INTERVAL, running, signal);
   }
 
   /** Says why a server may have rejected the client token. */
@@ -88,6 +98,7 @@ export class Roster {
     const kept = version === this.#inUse ? this.endpoints : [];
     const urls = version.urls.filter((url) => checked.includes(url));
     this.endpoints = urls.map((url) => kept.find((endpoint) => endpoint.url === url) ?? new Endpoint(url, version));
+    this.urls = urls;
     this.#inUse = version;
   }
 

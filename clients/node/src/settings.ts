@@ -163,6 +163,8 @@ function versionOf(content: Content): Version {
 
   const tls: ConnectionOptions = { rejectUnauthorized: true }; // whatever NODE_TLS_REJECT_UNAUTHORIZED says
   if (ca || cert) tls.secureContext = createSecureContext({ ca: ca || undefined, ...(cert && { cert, key }) });
+  if (ca) tls.ca = ca; // Bun ignores secureContext
+  if (cert) Object.assign(tls, { cert, key });
   if (name) tls.checkServerIdentity = (_, certificate) => checkServerIdentity(name, certificate);
   if (name && !isIP(name)) tls.servername = name;
   return { urls, ca, token, tls };

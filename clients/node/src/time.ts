@@ -5,6 +5,7 @@
 import { uptime } from 'node:os';
 import { performance } from 'node:perf_hooks';
 import * as timers from 'node:timers';
+import { type Signal, onAbort } from './abort';
 
 // When fake timers fire several timeouts at once, the real setImmediate lets each take effect before the next.
 const { setImmediate, clearImmediate, setInterval, clearInterval } = timers;
@@ -26,12 +27,13 @@ let bootOffset = 0;
  * is slow, so that happens only after the wall clock has jumped, as it does when the machine wakes up.
  */
 export function now(): number {
-  const offset = Date.now() - performance.now();
+  const elapsed = performance.now();
+  const offset = Date.now() - elapsed;
   if (process.platform === 'linux' && Math.abs(offset - wallOffset) > UPTIME_STEP) {
     wallOffset = offset;
     bootOffset = Math.max(bootOffset, uptime() * SECOND - performance.now());
   }
-  return performance.now() + bootOffset;
+  return elapsed + bootOffset;
 }
 
 /** Keeps the process alive until a promise has settled. */
@@ -52,37 +54,25 @@ export function after(time: number, callback: () => void): () => void {
 }
 
 /** Returns the result of a promise, or undefined once the time is up or the signal aborts. */
-export function within<T>(time: number, promise: Promise<T>, signal?: AbortSignal): Promise<T | undefined> {
+export function within<T>(time: number, promise: Promise<T>, signal?: Signal): Promise<T | undefined> {
   if (signal?.aborted) return Promise.resolve(undefined);
-  let giveUp = () => {};
-  const nothing = new Promise<undefined>((resolve) => (giveUp = () => resolve(undefined)));
-  const cancel = after(time, giveUp);
-  const ignore = onAbort(signal, giveUp);
-  return Promise.race([promise, nothing]).finally(() => {
-    cancel();
-    ignore();
+  if (time === Infinity && !signal) return promise;
+  return new Promise((resolve, reject) => {
+    const end = (result?: T) => {
+      cancelTimer();
+      ignoreSignal();
+      resolve(result);
+    };
+    const cancelTimer = after(time, end);
+    const ignoreSignal = onAbort(signal, end);
+    promise.then(end, (error: unknown) => {
+      reject(error);
+      end();
+    });
   });
 }
 
 /** Waits until the time is up or the signal aborts. It never rejects. */
-export function sleep(time: number, signal?: AbortSignal): Promise<unknown> {
+export function sleep(time: number, signal?: Signal): Promise<unknown> {
   return within(time, new Promise(() => {}), signal);
-}
-
-// Each signal gets one listener, because Node warns of a leak if many calls listen to the same signal.
-const listeners = new WeakMap<AbortSignal, Set<() => void>>();
-
-/** Calls back when a signal aborts later, and returns a function that cancels that. */
-export function onAbort(signal: AbortSignal | undefined, callback: () => void): () => void {
-  if (!signal) return () => {};
-  const callbacks = listeners.get(signal) ?? listen(signal);
-  callbacks.add(callback);
-  return () => callbacks.delete(callback);
-}
-
-function listen(signal: AbortSignal): Set<() => void> {
-  const callbacks = new Set<() => void>();
-  listeners.set(signal, callbacks);
-  signal.addEventListener('abort', () => callbacks.forEach((callback) => callback()), { once: true });
-  return callbacks;
 }

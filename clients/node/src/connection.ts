@@ -1,0 +1,115 @@
+import * as net from 'node:net';
+import * as tls from 'node:tls';
+import { type Response, parseResponse } from './response';
+
+/** The codes of a failed check of a certificate. Deno doesn't set authorizationError for them. */
+const UNTRUSTED = /^(CERT_|UNABLE_TO_)|SELF_SIGNED/;
+
+/** The server's certificate has failed its check. */
+export class UntrustedError extends Error {
+  constructor(override readonly cause: Error) {
+    super(cause.message);
+  }
+}
+
+/** What a connection tells its pool. */
+export interface Owner {
+  /** It can carry a request: for the first time, or again. */
+  onFree(connection: Connection): void;
+  /** It has ended, for whatever reason. This is its last call. */
+  onClose(connection: Connection, error: Error): void;
+}
+
+/**
+ * One socket, which carries one request at a time, and doesn't keep the process alive.
+ *
+ * It doesn't use node:http, which needs more processor time than the rest of a hold, and ends a handshake together with
+ * its request. A response belongs to the last request, because anything but one whole response closes the connection.
+ */
+export class Connection {
+  readonly #socket: net.Socket;
+  readonly #owner: Owner;
+  #received = '';
+  #onResult?: (result: Response | Error) => void;
+  #isClosed = false;
+
+  constructor(url: URL, options: tls.ConnectionOptions, owner: Owner) {
+    const isSecure = url.protocol === 'https:';
+    const host = url.hostname.replace(/^\[|\]$/g, '');
+    const port = Number(url.port) || (isSecure ? 443 : 80);
+    const socket = isSecure ? connectTls(host, port, options) : net.connect({ host, port });
+    this.#socket = socket;
+    this.#owner = owner;
+
+    socket.unref();
+    socket.once(isSecure ? 'secureConnect' : 'connect', () => {
+      if (this.#isClosed) return;
+      const mismatch = isSecure && checkName(socket as tls.TLSSocket, host, options);
+      if (mismatch) return this.close(new UntrustedError(mismatch));
+      socket.setNoDelay(true);
+      owner.onFree(this);
+    });
+    socket.on('data', (chunk: Buffer) => this.#read(chunk.toString('latin1'), false));
+    socket.on('end', () => this.#read('', true));
+    socket.on('close', () => this.close());
+    socket.on('error', (error: NodeJS.ErrnoException) => {
+      const isUntrusted = (socket as tls.TLSSocket).authorizationError || UNTRUSTED.test(error.code ?? '');
+      this.close(isUntrusted ? new UntrustedError(error) : error);
+    });
+  }
+
+  /** The host has not accepted the connection yet. Until it does, Node keeps the process alive. */
+  get isDialing(): boolean {
+    return this.#socket.connecting;
+  }
+
+  /** Sends a request on a free connection, and calls back once. */
+  send(request: string, onResult: (result: Response | Error) => void): void {
+    this.#onResult = onResult;
+    this.#socket.write(request);
+  }
+
+  /** Ends the connection, and its request with the error. */
+  close(error?: Error): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#socket.destroy();
+    const reason = error ?? new Error('the connection was closed');
+    this.#owner.onClose(this, reason);
+    this.#finish(reason);
+  }
+
+  #read(bytes: string, isEnd: boolean): void {
+    if (!this.#onResult) return this.close();
+    this.#received += bytes;
+    let response: Response | undefined;
+    try {
+      response = parseResponse(this.#received, isEnd);
+    } catch (error) {
+      return this.close(error as Error);
+    }
+
+    if (response) this.#finish(response);
+    if (response?.isReusable) this.#owner.onFree(this);
+    else if (response || isEnd) this.close();
+  }
+
+  #finish(result: Response | Error): void {
+    const onResult = this.#onResult;
+    this.#onResult = undefined;
+    this.#received = '';
+    onResult?.(result);
+  }
+}
+
+/** It leaves the certificate's name to checkName, because Bun 1.3 checks no name beside a secureContext. */
+function connectTls(host: string, port: number, options: tls.ConnectionOptions): tls.TLSSocket {
+  const servername = net.isIP(host) ? undefined : host;
+  return tls.connect({ host, port, servername, ...options, checkServerIdentity: () => undefined });
+}
+
+/** Returns an error if the server's certificate is for another name. */
+function checkName(socket: tls.TLSSocket, host: string, options: tls.ConnectionOptions): Error | undefined {
+  const check = options.checkServerIdentity ?? tls.checkServerIdentity;
+  return check(host, socket.getPeerCertificate());
+}

@@ -1,0 +1,156 @@
+import type { ConnectionOptions } from 'node:tls';
+import { Connection, type Owner } from './connection';
+import { SECOND, after, now } from './time';
+
+const MAX_IDLE = 256; // connections
+const MAX_IDLE_TIME = 30 * SECOND; // below the timeouts of the server and of common load balancers
+const MAX_HANDSHAKES = 256; // at once
+const MAX_HANDSHAKE_TIME = 10 * SECOND;
+
+// Slow handshakes mean that this process or the server is overloaded. More of them would only delay all requests.
+const SLOW_HANDSHAKE = 500;
+const MAX_SLOW_HANDSHAKES = 8; // at once
+
+interface Handshake {
+  connection: Connection;
+  began: number;
+  cancelTimer(): void;
+}
+
+/** A request that needs a connection. It gets one, or the reason why a new one has failed. */
+export type Taker = (result: Connection | Error) => void;
+
+/**
+ * The connections to one URL. A request that finds none idle starts a handshake, and takes the first connection that
+ * gets free. So a handshake belongs to no request, and also finishes if its request was served or has given up.
+ */
+export class Pool implements Owner {
+  /** When a request in the line last got its connection. */
+  lastServed = -Infinity;
+  readonly #idle: { connection: Connection; since: number }[] = []; // the oldest first
+  readonly #urgent = new Set<Taker>();
+  readonly #usual = new Set<Taker>();
+  /** The handshakes on which the line relies, the oldest first. */
+  readonly #awaited = new Map<Connection, Handshake>();
+  /** Those that have outlasted a request. No later one relies on them, because they may lead to a frozen node. */
+  readonly #late = new Map<Connection, Handshake>();
+  #isSweepDue = false;
+
+  constructor(
+    private readonly url: URL,
+    private readonly tls: ConnectionOptions,
+  ) {}
+
+  /** Returns the connection that was used last, so that those which are not needed expire. */
+  takeIdle(): Connection | undefined {
+    this.closeIdle(MAX_IDLE_TIME); // the timer is late after the process was suspended
+    return this.#idle.pop()?.connection;
+  }
+
+  /** Joins the line for a connection. Urgent requests are served first. */
+  join(taker: Taker, isUrgent: boolean): void {
+    const line = isUrgent ? this.#urgent : this.#usual;
+    line.add(taker);
+    this.#open();
+  }
+
+  /** Leaves the line without a connection. */
+  leave(taker: Taker): void {
+    this.#urgent.delete(taker);
+    this.#usual.delete(taker);
+    const [oldest] = this.#awaited.values();
+    const isSpare = this.#shortage() < 0;
+    if (!oldest || !(isSpare || this.#isSlow())) return;
+
+    const { connection } = oldest;
+    this.#awaited.delete(connection);
+    this.#late.set(connection, oldest);
+    if (connection.isDialing) connection.close();
+    this.#open();
+  }
+
+  /** Closes the connections that have been idle for at least this long. */
+  closeIdle(time: number): void {
+    const limit = now() - time;
+    while ((this.#idle[0]?.since ?? Infinity) <= limit) this.#idle.shift()?.connection.close();
+  }
+
+  onFree(connection: Connection): void {
+    this.#endHandshake(connection);
+    const taker = this.#next();
+    if (taker) {
+      this.lastServed = now();
+      taker(connection);
+    } else if (this.#idle.length < MAX_IDLE) {
+      this.#idle.push({ connection, since: now() });
+      this.#sweepLater();
+    } else {
+      connection.close();
+    }
+    this.#open();
+  }
+
+  onClose(connection: Connection, error: Error): void {
+    const position = this.#idle.findIndex((idle) => idle.connection === connection);
+    if (position >= 0) this.#idle.splice(position, 1);
+
+    const wasAwaited = this.#awaited.has(connection);
+    this.#endHandshake(connection);
+    if (!wasAwaited) return;
+    if (this.#shortage() > 0) this.#next()?.(error);
+    this.#open();
+  }
+
+  /** Returns how many requests in the line have no handshake to rely on. */
+  #shortage(): number {
+    return this.#urgent.size + this.#usual.size - this.#awaited.size;
+  }
+
+  #isSlow(): boolean {
+    const [oldest] = this.#awaited.values();
+    return oldest !== undefined && now() - oldest.began > SLOW_HANDSHAKE;
+  }
+
+  /** Removes the first request from the line, and returns it. */
+  #next(): Taker | undefined {
+    const line = this.#urgent.size > 0 ? this.#urgent : this.#usual;
+    const [taker] = line;
+    if (taker) line.delete(taker);
+    return taker;
+  }
+
+  /** Starts the handshakes that the line needs. At the limit, each replaces the oldest late one. */
+  #open(): void {
+    while (this.#shortage() > 0) {
+      const limit = this.#isSlow() ? MAX_SLOW_HANDSHAKES : MAX_HANDSHAKES;
+      if (this.#awaited.size >= limit) return;
+      const [oldestLate] = this.#late.keys();
+      if (this.#awaited.size + this.#late.size >= MAX_HANDSHAKES) oldestLate?.close();
+      try {
+        const connection = new Connection(this.url, this.tls, this);
+        const giveUp = () => connection.close(new Error(`no connection within ${MAX_HANDSHAKE_TIME} ms`));
+        this.#awaited.set(connection, { connection, began: now(), cancelTimer: after(MAX_HANDSHAKE_TIME, giveUp) });
+      } catch (error) {
+        this.#next()?.(error as Error);
+      }
+    }
+  }
+
+  #endHandshake(connection: Connection): void {
+    const handshake = this.#awaited.get(connection) ?? this.#late.get(connection);
+    handshake?.cancelTimer();
+    this.#awaited.delete(connection);
+    this.#late.delete(connection);
+  }
+
+  #sweepLater(): void {
+    const [oldest] = this.#idle;
+    if (this.#isSweepDue || !oldest) return;
+    this.#isSweepDue = true;
+    after(oldest.since + MAX_IDLE_TIME - now(), () => {
+      this.#isSweepDue = false;
+      this.closeIdle(MAX_IDLE_TIME);
+      this.#sweepLater();
+    });
+  }
+}

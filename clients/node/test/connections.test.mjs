@@ -1,0 +1,159 @@
+// What a hold costs in connections and requests, and how it ends while the servers are silent.
+
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import * as http from 'node:http';
+import * as net from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Locks, UnavailableError } from 'ticketing-locks';
+import { Endpoint } from '../dist/endpoint.js';
+import { Settings } from '../dist/settings.js';
+
+const logger = { warn() {} };
+const GRANT = { token: '1', valid_ms: 60_000 };
+const GRACE = 3000;
+const STALL = 3000; // of a busy machine
+
+/** Starts a server, and returns its port and the connections that it has accepted. */
+async function listen(t, server) {
+  const sockets = [];
+  server.on('connection', (socket) => sockets.push(socket.on('error', () => {})));
+  await once(server.listen({ port: 0, host: '127.0.0.1', backlog: 2048 }), 'listening');
+  t.after(() => {
+    server.close();
+    for (const socket of sockets) socket.destroy();
+  });
+  return { port: server.address().port, sockets };
+}
+
+/** Starts an HTTP server that answers with the result of a function, or not at all. */
+async function scripted(t, answer) {
+  const requests = [];
+  const server = http.createServer(async (request, response) => {
+    const chunks = await request.toArray().catch(() => []);
+    const fields = { operation: request.url.slice('/v1/'.length), ...JSON.parse(chunks.join('') || '{}') };
+    requests.push(fields);
+    const body = await answer(fields);
+    if (body) response.writeHead(body.code ? 503 : 200).end(JSON.stringify(body));
+  });
+  server.keepAliveTimeout = 0;
+  const { port, sockets } = await listen(t, server);
+  const urls = `http://127.0.0.1:${port}`;
+  return { requests, sockets, urls, locks: new Locks({ urls, logger }) };
+}
+
+async function until(isDone) {
+  const deadline = Date.now() + 60_000;
+  while (!isDone()) {
+    assert.ok(Date.now() < deadline, `timeout: ${isDone}`);
+    await sleep(10);
+  }
+}
+
+const times = (count, call) => Promise.all(Array.from({ length: count }, (_, i) => call(i)));
+const succeed = ({ operation }) => (operation === 'acquire' ? GRANT : { released: true, ready: true });
+const ready = (timeout) => ({ operation: 'ready', fields: {}, timeout });
+
+function endpointOf(options) {
+  const { newest } = new Settings(options);
+  return new Endpoint(newest.urls[0], newest);
+}
+
+test('a short hold makes two requests', async (t) => {
+  const { locks, requests, sockets } = await scripted(t, succeed);
+  await locks.hold('k', () => {});
+  const operations = requests.map(({ operation }) => operation);
+  assert.deepEqual([operations, sockets.length], [['acquire', 'release'], 1]);
+});
+
+test('200 simultaneous requests of a warm client open no connection', async (t) => {
+  const answers = [];
+  const { urls, sockets } = await scripted(t, () => new Promise((resolve) => answers.push(resolve)));
+  const endpoint = endpointOf({ urls });
+  for (let round = 0; round < 3; round++) {
+    const replies = times(200, () => endpoint.send(ready(60_000)));
+    await until(() => answers.length === 200);
+    for (const answer of answers.splice(0)) answer({ ready: true });
+    assert.ok((await replies).every(({ code }) => code === 'ok'));
+  }
+  assert.equal(sockets.length, 200);
+});
+
+test('a handshake that outlasts its request serves a later one', async (t) => {
+  const file = JSON.parse(readFileSync(process.env.TEST_CLIENT_FILE, 'utf8'));
+  const { hostname, port: serverPort } = new URL(file.urls[0]);
+  const { port, sockets } = await listen(t, net.createServer());
+  const dir = mkdtempSync(join(tmpdir(), 'ticketing-'));
+  t.after(() => rmSync(dir, { recursive: true }));
+  const clientFile = join(dir, 'client.json');
+  writeFileSync(clientFile, JSON.stringify({ ...file, urls: [`https://${hostname}:${port}`] }), { mode: 0o600 });
+  const endpoint = endpointOf({ clientFile });
+
+  const caller = new AbortController();
+  const first = endpoint.send({ ...ready(60_000), signal: caller.signal });
+  await until(() => sockets[0]?.readableLength > 0);
+  caller.abort();
+  assert.equal((await first).code, 'unreachable');
+
+  // Only the first connection ever reaches the server.
+  const upstream = net.connect(serverPort, hostname).on('error', () => {});
+  t.after(() => upstream.destroy());
+  sockets[0].pipe(upstream).pipe(sockets[0]);
+  assert.equal((await endpoint.send(ready(60_000))).code, 'ok');
+});
+
+test('a connection that was idle for 30 s is closed', async (t) => {
+  const { urls, sockets } = await scripted(t, succeed);
+  const timers = t.mock.method(globalThis, 'setTimeout');
+  await endpointOf({ urls }).send(ready(60_000));
+  const sweep = timers.mock.calls.find(({ arguments: [, time] }) => time > 20_000 && time <= 30_000);
+  assert.equal(sweep.result.hasRef(), false);
+
+  const later = performance.now() + 30_000;
+  const laterDate = Date.now() + 30_000;
+  t.mock.method(performance, 'now', () => later);
+  t.mock.method(Date, 'now', () => laterDate);
+  sweep.arguments[0]();
+  await once(sockets[0], 'close');
+});
+
+test('a second response to one request never answers the next', async (t) => {
+  const respond = (body) => `HTTP/1.1 200 OK\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
+  const server = net.createServer((socket) => {
+    socket.once('data', () => socket.write(respond('{"ready":true}') + respond('{"ready":false}')));
+  });
+  const { port, sockets } = await listen(t, server);
+  const endpoint = endpointOf({ urls: `http://127.0.0.1:${port}` });
+  await endpoint.send(ready(60_000));
+  const { body } = await endpoint.send(ready(60_000));
+  assert.deepEqual([body, sockets.length], [{ ready: true }, 2]);
+});
+
+test('a short wait outlasts an election', async (t) => {
+  let refusals = 8; // more than one for each node
+  const answer = (fields) => (refusals-- > 0 ? { code: 'no_leader' } : succeed(fields));
+  const { locks } = await scripted(t, answer);
+  assert.equal(await locks.hold('k', { wait: 1 }, () => 'held'), 'held');
+});
+
+test('100 calls end on time while the server is silent, and their cancels share 64 connections', async (t) => {
+  let wake;
+  const awake = new Promise((resolve) => (wake = resolve));
+  const { locks, requests } = await scripted(t, (fields) => awake.then(() => succeed(fields)));
+  const claimsOf = (wanted) => new Set(requests.filter((r) => r.operation === wanted).map(({ claim }) => claim));
+
+  const began = performance.now();
+  await times(100, (i) => assert.rejects(locks.hold(`k${i}`, { wait: 100 }, assert.fail), UnavailableError));
+  assert.ok(performance.now() - began < 100 + GRACE + STALL);
+  await until(() => claimsOf('cancel').size >= 64);
+  await sleep(100);
+  assert.equal(claimsOf('cancel').size, 64);
+
+  wake();
+  const isCancelled = (cancels) => [...claimsOf('acquire')].every((claim) => cancels.has(claim));
+  await until(() => isCancelled(claimsOf('cancel')));
+});
