@@ -44,8 +44,8 @@
 // # The table
 //
 // [Fence.Migrate] creates the table ticketing_fences. To create it in your own migration, copy
-// [PostgreSQLTable], [MySQLTable] or [SQLiteTable]. The table has one small row per key. You
-// can delete a row when no holder of its key can still be running. Tokens of different lock
+// [PostgreSQLTable], [MySQLTable] or [SQLiteTable]. The table has one small row per key. Delete
+// a row only when no former holder of its key can still write. Tokens of different lock
 // services cannot be compared, so empty the table when you switch to another one.
 //
 // # Isolation levels

@@ -48,14 +48,12 @@ class Database:
         self.engine = sqlalchemy.create_engine(
             parts.set(drivername=f"{kind}+{DIALECTS.get(driver, SYNC[kind])}", query=query), pool_reset_on_return=None
         )
-        connect = self.engine.raw_connection
-        if driver == "asyncpg":
-            connect = functools.partial(asyncpg.connect, url)
-        if driver == "psycopg-async":
-            connect = functools.partial(psycopg.AsyncConnection.connect, url)
-        self.connect = connect
-        others = {"mysql": fence.MySQL, "sqlite": fence.SQLite}
-        self.fence = others[kind]() if kind in others else fence.PostgreSQL(connect, frozen_after=1)
+        fences = {
+            "postgresql": functools.partial(fence.PostgreSQL, frozen_after=1),
+            "mysql": fence.MySQL,
+            "sqlite": fence.SQLite,
+        }
+        self.fence = fences[kind]()
         connection = self.engine.raw_connection()
         self.fence.migrate(connection)
         connection.close()
@@ -161,7 +159,7 @@ class AsyncPsycopg(Plain):
     is_async = True
 
     def open(self):
-        return self.db.wait(self.db.connect(autocommit=True))
+        return self.db.wait(psycopg.AsyncConnection.connect(self.db.url, autocommit=True))
 
     def close(self):
         self.db.wait(self.target.close())
@@ -270,6 +268,7 @@ def run(actor, words, loop, lock_of):
     actions = {
         "fence": lambda hold, once="": owner.check(lock_of(hold), bool(once)),
         "read": lambda: owner.execute("SELECT name FROM case_rows"),
+        "execute": lambda *words: owner.execute(" ".join(words)),
         "write": owner.write,
         "savepoint": owner.begin,
         "commit": lambda: owner.end(None),

@@ -82,7 +82,7 @@ class Database:
     def __init__(self, kind, directory):
         self.kind = kind
         if kind == "postgresql":
-            self.address, self.fence = postgresql(), fence.PostgreSQL(self.connect)
+            self.address, self.fence = postgresql(), fence.PostgreSQL()
         elif kind == "mysql":
             self.address, self.fence = mariadb(), fence.MySQL()
         else:

@@ -106,7 +106,7 @@ def test_a_repeat_resolves_an_unanswered_commit(db):
 def test_a_successor_ends_a_frozen_holder(db):
     with pytest.raises(fence.Indeterminate), db.fence.once(db.connection, grant(1)) as cursor:
         cursor.execute("INSERT INTO payments VALUES (2)")
-        pay(fence.PostgreSQL(db.connect, frozen_after=0.05).once(db.connect(), grant(2)))
+        pay(fence.PostgreSQL(frozen_after=0.05).once(db.connect(), grant(2)))
     assert db.query("SELECT n FROM payments") == [1]
 
 

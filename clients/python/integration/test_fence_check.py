@@ -187,10 +187,11 @@ def test_a_check_in_a_savepoint_of_sql_is_logged(owner, db, caplog):
 
 
 @only("postgresql session")
-def test_an_engine_can_supply_the_connection_that_ends_a_frozen_holder(owner, db):
+def test_a_connect_function_is_not_called_to_end_a_frozen_holder(owner, db, caplog):
     with closing(db.connect()) as frozen, orm.Session(owner.engine) as session:
         db.fence.check(frozen, grant(1))
-        fence.PostgreSQL(owner.engine.raw_connection, frozen_after=0.05).check(session, grant(2))
+        fence.PostgreSQL(pytest.fail, frozen_after=0.05).check(session, grant(2))
+        assert "of a frozen earlier holder" in caplog.text
         session.commit()
         pytest.raises(psycopg.OperationalError, frozen.commit)
     assert db.tokens() == [2]

@@ -10,6 +10,7 @@ from types import SimpleNamespace
 
 import asyncpg
 import peewee
+import psycopg
 import pytest
 import sqlalchemy
 from conftest import TIMEOUT, eventually
@@ -18,7 +19,6 @@ from rq.timeouts import JobTimeoutException
 from sqlalchemy import orm
 
 from ticketing_locks import Locks, fence
-from ticketing_locks.fence import _sql
 from ticketing_locks.testing import FakeServer
 
 
@@ -70,28 +70,24 @@ def test_a_rejection_leaves_nested_blocks_of_asyncpg_as_itself(db):
 
 
 @pytest.mark.parametrize("db", ["postgresql"], indirect=True)
-def test_each_half_of_a_token_works_with_a_driver_that_pastes_it_in(db):
-    with closing(db.connect(importlib.import_module("psycopg2"))) as connection:
-        cursor = connection.cursor()
-        for half in (-(2**31), -1, 0, 2**31 - 1):
-            cursor.execute(_sql.POSTGRESQL_MARK_HOLDER, ("k", half, half))
-            pid, is_marked = cursor.fetchone()
-            assert is_marked
-            cursor.execute(_sql.POSTGRESQL_CANCEL_WAIT, (pid, half))
-            assert cursor.fetchall() == []  # nothing blocks this session
+def test_connect_none_ends_no_frozen_holder(db):
+    with closing(db.connect()) as frozen, closing(db.connect()) as successor:
+        db.fence.check(frozen, grant(3))
+        successor.execute("SET lock_timeout = 700")
+        with pytest.raises(psycopg.errors.LockNotAvailable):
+            fence.PostgreSQL(None, frozen_after=0.05).check(successor, grant(4))
+        frozen.commit()
+    assert db.tokens() == [3]
 
 
 @pytest.mark.parametrize("db", ["postgresql"], indirect=True)
 @pytest.mark.parametrize("driver", ["psycopg", "asyncpg"])
 def test_a_lock_that_is_lost_during_its_wait_gives_up(db, driver):
-    def connect_async():
-        return asyncpg.connect(host=db.address, user="test", database="postgres")
-
     async def check_in_task(lock):
-        connection = await connect_async()
+        connection = await asyncpg.connect(host=db.address, user="test", database="postgres")
         async with connection.transaction():
             with pytest.raises(fence.Lost):
-                await fence.PostgreSQL(connect_async, frozen_after=3600).check_async(connection, lock)
+                await fence.PostgreSQL(frozen_after=3600).check_async(connection, lock)
             assert await connection.fetchval("SHOW transaction_read_only") == "on"
         await connection.close()
 
@@ -99,7 +95,7 @@ def test_a_lock_that_is_lost_during_its_wait_gives_up(db, driver):
         if driver == "asyncpg":
             return asyncio.run(check_in_task(lock))
         with closing(db.connect()) as connection:
-            pytest.raises(fence.Lost, fence.PostgreSQL(db.connect, frozen_after=3600).check, connection, lock)
+            pytest.raises(fence.Lost, fence.PostgreSQL(None).check, connection, lock)
             assert connection.execute("SHOW transaction_read_only").fetchone() == ("on",)
 
     with ThreadPoolExecutor(1) as pool, FakeServer(), closing(db.connect()) as earlier:

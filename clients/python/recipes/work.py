@@ -11,7 +11,7 @@ from ticketing_locks import fence
 KEYS = os.environ["JOBS"].split(",")
 URL = os.environ["DATABASE_URL"]
 
-guard = fence.PostgreSQL(lambda: psycopg.connect(URL))
+guard = fence.PostgreSQL()
 
 
 def say(line: str) -> None:

@@ -25,8 +25,6 @@
 //! Read all data that the writes depend on inside the transaction: an earlier holder may have committed
 //! since a read before it. Commit or roll back before you release the lock.
 
-#[cfg(feature = "postgres")]
-mod frozen;
 mod late;
 #[cfg(feature = "mysql")]
 mod mysql;
@@ -181,8 +179,8 @@ impl<DB: Dialect> Fence<DB> {
     }
 
     /// Bounds the wait for a frozen holder in PostgreSQL. If a transaction with a smaller token of the same
-    /// key blocks this one and has been idle for this long, the fence ends its session. That needs a second
-    /// connection from the pool, and the same database role. The default is 10 s. `None` turns it off.
+    /// key blocks this one and has been idle for this long, the fence ends its session. That needs the same
+    /// database role. The default is 10 s. `None` turns it off.
     #[must_use]
     pub fn frozen_after(mut self, idle: Option<Duration>) -> Self {
         self.frozen_after = idle;
@@ -320,7 +318,7 @@ impl<DB: Dialect> Fence<DB> {
             Verdict::Rejected(DB::stored(tx, lock).await?)
         } else {
             match DB::store(self, tx, lock, again).await {
-                Err(_) if is_lost(lock) => return Err(FenceError::Stale), // a loss cancels the statement
+                Err(_) if is_lost(lock) => return Err(FenceError::Stale), // a retry would be useless
                 verdict => verdict?,
             }
         };

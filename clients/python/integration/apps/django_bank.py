@@ -5,7 +5,7 @@ import os
 import provider
 from django.conf import settings
 from django.core.wsgi import get_wsgi_application
-from django.db import connection, connections, models, transaction
+from django.db import connection, models, transaction
 from django.http import JsonResponse
 from django.urls import path
 
@@ -29,7 +29,7 @@ class Account(models.Model):
 
 
 locks = Locks()
-guard = fence.PostgreSQL(lambda: connections.create_connection("default"))
+guard = fence.PostgreSQL()
 
 
 @transaction.non_atomic_requests

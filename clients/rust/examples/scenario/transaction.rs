@@ -63,6 +63,7 @@ where
             ["commit"] => return tx.commit().await,
             ["rollback"] => return tx.rollback().await,
             ["read"] => word(tx.execute("SELECT name FROM case_rows").await),
+            ["execute", ref words @ ..] => word(tx.execute(AssertSqlSafe(words.join(" "))).await),
             ["write", name] => {
                 word(tx.execute(AssertSqlSafe(format!("INSERT INTO case_rows VALUES ('{name}')"))).await)
             }

@@ -1,11 +1,13 @@
-use sqlx::{Executor, PgConnection, Postgres, Result, query, query_scalar};
+use std::time::Duration;
+
+use sqlx::{Error, Executor, PgConnection, Postgres, Result, query, query_as, query_scalar};
 
 use super::{
-    Dialect, Fence, failed_with,
+    Dialect, Fence, failed_with, is_lost,
     private::{Progress, Statements, Verdict},
     sql, with_savepoints,
 };
-use crate::Lock;
+use crate::{Lock, log};
 
 const NO_ACTIVE_TRANSACTION: &str = "25P01";
 
@@ -30,18 +32,26 @@ impl Statements for Postgres {
         Ok(if matches!(used_tables, Ok(0)) { Progress::Fresh } else { Progress::Used })
     }
 
+    /// Waits for the key's row in slices, and asks the lock between them. The statements end a frozen predecessor.
     async fn store(fence: &Fence<Self>, db: &mut PgConnection, lock: &Lock, again: bool) -> Result<Verdict> {
-        let pid = fence.mark_holder(db, lock).await?;
-        let statement = if again { sql::POSTGRESQL_MANY } else { sql::POSTGRESQL_ONCE };
-        let store = query(statement).bind(lock.key()).bind(lock.token().to_string());
-        let result = tokio::select! {
-            result = store.execute(&mut *db) => result?,
-            never = fence.end_frozen_blockers(pid, lock) => match never {},
-        };
-        if result.rows_affected() == 1 {
-            return Ok(Verdict::Accepted);
+        prepare_store(fence, db, lock, again).await?;
+        let mut logged = String::new();
+        loop {
+            query(sql::POSTGRESQL_TRY_STORE).execute(&mut *db).await?;
+            let (outcome, warning): (String, String) =
+                query_as(sql::POSTGRESQL_STORE_OUTCOME).fetch_one(&mut *db).await?;
+            if warning != logged {
+                log::always("the fence's check was blocked", lock.key(), &warning);
+                logged = warning;
+            }
+
+            match outcome.as_str() {
+                "accepted" => return Ok(Verdict::Accepted),
+                "waiting" if !is_lost(lock) => db.execute(sql::POSTGRESQL_PREPARE_RETRY).await.map(drop)?,
+                "waiting" | "rejected" => return Self::stored(db, lock).await.map(Verdict::Rejected),
+                _ => return Err(Error::Protocol(format!("unexpected outcome {outcome:?} of the fence's check"))),
+            }
         }
-        Self::stored(db, lock).await.map(Verdict::Rejected)
     }
 
     async fn stored(db: &mut PgConnection, lock: &Lock) -> Result<Option<String>> {
@@ -51,4 +61,20 @@ impl Statements for Postgres {
     async fn seal(db: &mut PgConnection, savepoints: usize) -> Result<()> {
         db.execute(with_savepoints(&["ROLLBACK", sql::POSTGRESQL_SEAL], savepoints)).await.map(drop)
     }
+}
+
+/// Applies `idle_timeout`, and passes the arguments of the slices.
+async fn prepare_store(fence: &Fence<Postgres>, db: &mut PgConnection, lock: &Lock, again: bool) -> Result<()> {
+    if let Some(idle) = fence.idle_timeout {
+        query(sql::POSTGRESQL_LIMIT_IDLE).bind(milliseconds(idle)).execute(&mut *db).await?;
+    }
+    let once = !again;
+    let frozen_after = fence.frozen_after.map_or_else(|| "0".into(), milliseconds);
+    let prepare = query(sql::POSTGRESQL_PREPARE_STORE).bind(lock.key()).bind(lock.token().to_string());
+    prepare.bind(once.to_string()).bind(frozen_after).execute(db).await.map(drop)
+}
+
+/// Returns a duration as text, in the range of PostgreSQL's timeouts.
+fn milliseconds(time: Duration) -> String {
+    time.as_millis().clamp(1, i32::MAX as u128).to_string()
 }

@@ -5,14 +5,7 @@ Its steps are coroutines, so that one text serves all drivers. With a synchronou
 
 import logging
 from collections.abc import Coroutine, Iterator, Sequence
-from contextlib import (
-    AbstractAsyncContextManager,
-    AbstractContextManager,
-    closing,
-    contextmanager,
-    nullcontext,
-    suppress,
-)
+from contextlib import AbstractContextManager, closing, contextmanager, suppress
 from typing import Any, Protocol, TypeVar, cast
 
 from .._errors import Error, LockLost
@@ -70,8 +63,6 @@ class Fence:
     TABLE: str
     """The statement that creates the table, for your own migrations."""
     _DATABASE: str
-    _ONCE: str
-    _MANY: str
     _STORED: str  # reads the stored token, without waiting for its row
 
     def __init__(self, *, allow_in_memory: bool = False) -> None:
@@ -220,8 +211,7 @@ class Fence:
         if first_ended(locks):
             obstacles = [await self._read_obstacle(transaction, lock, once) for lock in locks]
         else:
-            async with self._watch(transaction, locks):
-                obstacles = [await self._store(transaction, lock, self._ONCE if once else self._MANY) for lock in locks]
+            obstacles = [await self._store(transaction, lock, once, locks) for lock in locks]
         await self._require_table(transaction)
 
         rejected = [(lock, stored) for lock, stored in zip(locks, obstacles, strict=True) if stored is not None]
@@ -243,14 +233,9 @@ class Fence:
 
     # What differs between the databases:
 
-    async def _store(self, transaction: Transaction, lock: Grant, statement: str) -> int | None:
-        """Compare and store the token. Return None if it is accepted, otherwise the stored one."""
-        result = await transaction.execute(statement, lock.key, str(lock.token))
-        if result.changed == 1:
-            return None
-        if result.changed != 0:
-            raise ValueError("the driver did not report whether the database accepted the token")
-        return await transaction.number(self._STORED, lock.key)
+    async def _store(self, transaction: Transaction, lock: Grant, once: bool, locks: Sequence[Grant]) -> int | None:
+        """Compare and store the token of one of the locks. Return None if it is accepted, otherwise the stored one."""
+        raise NotImplementedError
 
     async def _is_open(self, transaction: Plain) -> bool:
         """Report whether the application has begun a transaction."""
@@ -277,10 +262,6 @@ class Fence:
     async def _was_committed(self, transaction: Transaction, lock: Grant) -> bool:
         """Report whether the stored token is from an earlier transaction. It is if this one had used no table."""
         return True
-
-    def _watch(self, transaction: Transaction, locks: Sequence[Grant]) -> AbstractAsyncContextManager[None]:
-        """Deal with frozen holders while the check waits for them."""
-        return nullcontext()
 
 
 def require_held(locks: Sequence[Grant]) -> None:

@@ -1,5 +1,6 @@
 """The fence for MySQL and MariaDB."""
 
+from collections.abc import Sequence
 from typing import Any
 
 from . import _sql
@@ -13,10 +14,10 @@ class MySQL(Fence):
 
     TABLE = _sql.MYSQL_TABLE
     _DATABASE = "mysql"
-    _ONCE, _MANY, _STORED = _sql.MYSQL_ONCE, _sql.MYSQL_MANY, _sql.MYSQL_STORED
+    _STORED = _sql.MYSQL_STORED
 
-    async def _store(self, transaction: Transaction, lock: Grant, statement: str) -> int | None:
-        await transaction.execute(statement, lock.key, str(lock.token))
+    async def _store(self, transaction: Transaction, lock: Grant, once: bool, locks: Sequence[Grant]) -> int | None:
+        await transaction.execute(_sql.MYSQL_ONCE if once else _sql.MYSQL_MANY, lock.key, str(lock.token))
         result = await transaction.execute(_sql.MYSQL_RESULT, lock.key)
         stored, accepted = result.row
         return None if int(accepted) else int(stored)

@@ -1,60 +1,47 @@
 """The fence for PostgreSQL."""
 
-import asyncio
-import inspect
-import logging
 import math
-import struct
-import threading
-from collections.abc import AsyncIterator, Callable, Coroutine, Sequence
-from contextlib import asynccontextmanager, closing
+from collections.abc import Callable, Coroutine, Sequence
+from types import EllipsisType
 from typing import Any
 
-from .._threads import Thread
 from .._values import DAY, Duration, seconds
 from . import _sql
-from ._guard import Connection, Fence, require_held
-from ._locks import Grant, first_ended
-from ._transactions import Plain, Transaction, async_transaction_of
-
-log = logging.getLogger("ticketing_locks")
-
-# In seconds.
-FROZEN_INTERVAL = 1
-FROZEN_TIMEOUT = 10  # for one attempt with an asynchronous connection
+from ._guard import Connection, Fence, log, require_held
+from ._locks import Grant
+from ._transactions import Plain, Transaction
 
 _OPEN_STATES = (1, 2, 3)  # libpq's PQTRANS_ACTIVE, PQTRANS_INTRANS and PQTRANS_INERROR
 
 Connect = Callable[[], Connection | Coroutine[Any, Any, object]]
-Action = tuple[str, tuple[float, ...]]  # a statement and its parameters
 
 
 class PostgreSQL(Fence):
     """The fence for PostgreSQL.
 
-    `connect` opens a second connection, which ends the session of an older holder that blocks this one and has been
-    idle for `frozen_after`. It also ends the wait of a lock that is lost meanwhile.
-    It is called in another thread, and may return a coroutine. None turns that off.
+    A check ends the session of an older holder that blocks it and has been idle for `frozen_after`.
+    `connect=None` turns that off. A function is still accepted, but never called: a check needs no second connection.
     `idle_timeout` sets idle_in_transaction_session_timeout.
     """
 
     TABLE = _sql.POSTGRESQL_TABLE
     _DATABASE = "postgresql"
-    _ONCE, _MANY, _STORED = _sql.POSTGRESQL_ONCE, _sql.POSTGRESQL_MANY, _sql.POSTGRESQL_RESULT
+    _STORED = _sql.POSTGRESQL_RESULT
 
     def __init__(
         self,
-        connect: Connect | None,
+        connect: Connect | EllipsisType | None = ...,
         *,
         frozen_after: Duration = 10,
         idle_timeout: Duration = 0,
         allow_in_memory: bool = False,
     ) -> None:
         super().__init__(allow_in_memory=allow_in_memory)
-        if connect is not None and not callable(connect):
-            raise TypeError("connect must be a function that opens a new connection, or None")
-        self._connect = connect
-        self._frozen_after = seconds("frozen_after", frozen_after, 0.001, DAY)
+        is_valid = connect is None or connect is ... or callable(connect)
+        if not is_valid:
+            raise TypeError("connect must be a function or None: leave it out, and pass the connection to each check")
+        frozen_ms = math.ceil(seconds("frozen_after", frozen_after, 0.001, DAY) * 1000)
+        self._frozen_ms = 0 if connect is None else frozen_ms
         self._idle_ms = math.ceil(seconds("idle_timeout", idle_timeout, 0, DAY) * 1000)
 
     async def _is_open(self, transaction: Plain) -> bool:
@@ -73,64 +60,32 @@ class PostgreSQL(Fence):
     async def _has_used_tables(self, transaction: Transaction) -> bool:
         return await transaction.number(_sql.POSTGRESQL_USED_TABLES) > 0
 
-    @asynccontextmanager
-    async def _watch(self, transaction: Transaction, locks: Sequence[Grant]) -> AsyncIterator[None]:
+    async def _store(self, transaction: Transaction, lock: Grant, once: bool, locks: Sequence[Grant]) -> int | None:
+        """Wait for the key's row in slices, and ask the locks between them. The statements end a frozen predecessor."""
         if self._idle_ms:
             await transaction.execute(_sql.POSTGRESQL_LIMIT_IDLE, str(self._idle_ms))
-        connect = self._connect
-        if not connect:
-            yield
-            return
+        arguments = (lock.key, str(lock.token), "true" if once else "false", str(self._frozen_ms))
+        await transaction.execute(_sql.POSTGRESQL_PREPARE_STORE, *arguments)
 
-        halves = struct.unpack(">ii", locks[0].token.to_bytes(8, "big"))
-        pid = await transaction.number(_sql.POSTGRESQL_MARK_HOLDER, locks[0].key, *halves)
-        passed, gave_up = threading.Event(), threading.Event()
+        logged = ""
+        while True:
+            await transaction.execute(_sql.POSTGRESQL_TRY_STORE)
+            result = await transaction.execute(_sql.POSTGRESQL_STORE_OUTCOME)
+            outcome, warning = map(_text, result.row)
+            if warning != logged:
+                logged = warning
+                log.warning("lock %r: fence: %s", lock.key, warning)
 
-        def action() -> Action:
-            """Choose after connecting, which can take long. A lock that has ended has no right to go first."""
-            if not first_ended(locks):
-                return _sql.POSTGRESQL_END_FROZEN, (pid, self._frozen_after)
-            gave_up.set()
-            return _sql.POSTGRESQL_CANCEL_WAIT, (pid, halves[1])
-
-        def watch() -> None:
-            while not passed.wait(min(FROZEN_INTERVAL, self._frozen_after)):
-                try:
-                    _act(connect(), action)
-                except Exception as error:
-                    log.warning("fence: cannot end a frozen holder: %s", str(error) or type(error).__name__)
-
-        thread = Thread("fence", watch)
-        try:
-            thread.start()
-            yield
-        except Exception:
-            if gave_up.is_set():
-                require_held(locks)
-            raise
-        finally:
-            passed.set()
-            thread.expect_end()
+            if outcome == "accepted":
+                return None
+            if outcome == "rejected":
+                return await transaction.number(self._STORED, lock.key)
+            if outcome != "waiting":
+                raise ValueError(f"the database did not report whether it accepted the token: {outcome!r}")
+            require_held(locks)
+            await transaction.execute(_sql.POSTGRESQL_PREPARE_RETRY)
 
 
-def _act(opened: Any, action: Callable[[], Action]) -> None:
-    """Run a statement on the result of `connect`, and close that."""
-    if inspect.iscoroutine(opened):
-        asyncio.run(asyncio.wait_for(_act_async(opened, action), FROZEN_TIMEOUT))
-        return
-    if not hasattr(opened, "cursor"):
-        raise TypeError(f"connect returned a {type(opened).__name__}: it must open a new connection")
-    with closing(opened) as connection:
-        try:
-            connection.cursor().execute(*action())
-        finally:
-            connection.rollback()  # a pool may hand the connection out again as it is
-
-
-async def _act_async(opening: Coroutine[Any, Any, Any], action: Callable[[], Action]) -> None:
-    connection = await opening
-    try:
-        statement, parameters = action()
-        await async_transaction_of(connection).execute(statement, *parameters)
-    finally:
-        await connection.close()
+def _text(value: str | bytes) -> str:
+    """psycopg returns bytes from a database with the encoding SQL_ASCII."""
+    return value.decode(errors="replace") if isinstance(value, bytes) else value

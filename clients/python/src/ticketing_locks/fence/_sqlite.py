@@ -1,6 +1,7 @@
 """The fence for SQLite."""
 
 import os
+from collections.abc import Sequence
 from contextlib import closing
 from typing import Any
 
@@ -15,7 +16,15 @@ class SQLite(Fence):
 
     TABLE = _sql.SQLITE_TABLE
     _DATABASE = "sqlite"
-    _ONCE, _MANY, _STORED = _sql.SQLITE_ONCE, _sql.SQLITE_MANY, _sql.SQLITE_RESULT
+    _STORED = _sql.SQLITE_RESULT
+
+    async def _store(self, transaction: Transaction, lock: Grant, once: bool, locks: Sequence[Grant]) -> int | None:
+        result = await transaction.execute(_sql.SQLITE_ONCE if once else _sql.SQLITE_MANY, lock.key, str(lock.token))
+        if result.changed == 1:
+            return None
+        if result.changed != 0:
+            raise ValueError("the driver did not report whether the database accepted the token")
+        return await transaction.number(self._STORED, lock.key)
 
     async def _is_open(self, transaction: Plain) -> bool:
         return self._needs_begin(transaction.connection) and bool(transaction.connection.in_transaction)

@@ -143,7 +143,7 @@ class Asyncpg(Transaction):
     async def execute(self, statement: str, *parameters: object) -> Result:
         numbers = itertools.count(1)
         numbered = re.sub("%s", lambda _: f"${next(numbers)}", statement)
-        if statement.startswith(("SELECT", "WITH")):
+        if statement.startswith("SELECT"):
             row = await self.connection.fetchrow(numbered, *parameters)
             return Result(tuple(row or ()), -1)
         status = await self.connection.execute(numbered, *parameters)  # such as "INSERT 0 1"

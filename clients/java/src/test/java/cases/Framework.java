@@ -24,6 +24,8 @@ abstract class Framework {
 
         void read() throws SQLException;
 
+        void execute(String sql) throws SQLException;
+
         void write(String name) throws SQLException;
 
         void nested(Consumer<Session> body) throws SQLException;

@@ -48,6 +48,11 @@ final class Hibernate extends Framework {
         }
 
         @Override
+        public void execute(String sql) {
+            entities.unwrap(org.hibernate.Session.class).doWork(connection -> Jdbc.execute(connection, sql));
+        }
+
+        @Override
         public void write(String name) {
             entities.persist(new Row(name));
         }

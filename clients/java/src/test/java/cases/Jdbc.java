@@ -36,6 +36,12 @@ final class Jdbc extends Framework {
         }
     }
 
+    static void execute(Connection connection, String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
+    }
+
     static void inSavepoint(Connection connection, Runnable body) throws SQLException {
         Savepoint savepoint = connection.setSavepoint();
         try {
@@ -64,6 +70,11 @@ final class Jdbc extends Framework {
             try (Statement statement = connection.createStatement()) {
                 statement.executeQuery(READ).next();
             }
+        }
+
+        @Override
+        public void execute(String sql) throws SQLException {
+            Jdbc.execute(connection, sql);
         }
 
         @Override

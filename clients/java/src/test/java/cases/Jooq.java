@@ -48,6 +48,11 @@ final class Jooq extends Framework {
         }
 
         @Override
+        public void execute(String sql) {
+            context.execute(sql);
+        }
+
+        @Override
         public void write(String name) {
             context.execute(WRITE, name);
         }

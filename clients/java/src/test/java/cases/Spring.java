@@ -78,6 +78,11 @@ final class Spring extends Framework {
         }
 
         @Override
+        public void execute(String sql) {
+            jdbc.execute(sql);
+        }
+
+        @Override
         public void write(String name) {
             jdbc.update(WRITE, name);
         }

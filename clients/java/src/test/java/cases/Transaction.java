@@ -50,6 +50,7 @@ final class Transaction {
                 case "rollback" -> throw new Rollback();
                 case "fence" -> answer(() -> fence(session, command));
                 case "read" -> answer(session::read);
+                case "execute" -> answer(() -> session.execute(String.join(" ", command.subList(1, command.size()))));
                 case "write" -> answer(() -> session.write(command.get(1)));
                 case "savepoint" -> answer(() -> session.nested(this::serve));
                 default -> driver.say("unsupported");

@@ -5,6 +5,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -18,18 +19,17 @@ final class Check {
     private final List<Ticket> tickets;
     private final boolean once;
     private final int timeoutSeconds;
-    /** Null if frozen holders are left alone. */
-    private final FrozenHolders frozen;
+    private final Duration frozenAfter;
     private boolean hasLiftedSeal;
 
-    Check(Connection connection, List<Ticket> tickets, boolean once, int timeoutSeconds, FrozenHolders frozen)
+    Check(Connection connection, List<Ticket> tickets, boolean once, int timeoutSeconds, Duration frozenAfter)
             throws SQLException {
         this.connection = connection;
         this.tickets = tickets;
         this.once = once;
         this.timeoutSeconds = timeoutSeconds;
+        this.frozenAfter = frozenAfter;
         dialect = Dialect.of(connection);
-        this.frozen = dialect == Dialect.POSTGRESQL ? frozen : null;
     }
 
     /** Asks the locks before the statements, and again after them, because they may have waited. */
@@ -96,7 +96,8 @@ final class Check {
 
     /** The row is read also after a success, so that a table with other columns or keys can't accept every token. */
     private void raise(Ticket ticket) throws SQLException {
-        int changedRows = upsert(ticket);
+        Upsert upsert = new Upsert(connection, ticket, once, timeoutSeconds, frozenAfter, () -> ended().isPresent());
+        int changedRows = dialect.store(upsert);
         long stored;
         boolean accepted;
         try (PreparedStatement statement = connection.prepareStatement(dialect.result)) {
@@ -119,24 +120,6 @@ final class Check {
             throw FenceException.refused(ticket + ": this transaction has already checked the token: check only once");
         }
         judge(ticket, stored, !accepted);
-    }
-
-    /** A session can carry the mark of only one key. That is the first one, at which successors wait. */
-    private int upsert(Ticket ticket) throws SQLException {
-        boolean endsFrozen = frozen != null && ticket == tickets.get(0);
-        int session = endsFrozen ? FrozenHolders.mark(connection, ticket) : 0;
-        try (PreparedStatement statement = connection.prepareStatement(dialect.upsert(once))) {
-            statement.setQueryTimeout(timeoutSeconds);
-            statement.setString(1, ticket.key());
-            statement.setString(2, ticket.digits());
-            Watch watch = new Watch(statement, () -> ended().isPresent());
-            try {
-                watch.start(endsFrozen ? () -> frozen.endBlockers(session, ticket) : () -> { });
-                return statement.executeUpdate();
-            } finally {
-                watch.stop();
-            }
-        }
     }
 
     private static void judge(Ticket ticket, long stored, boolean wasApplied) {

@@ -9,8 +9,7 @@ import java.util.List;
 
 /** What differs between the databases. The tables and comparisons are those of the other libraries. */
 enum Dialect {
-    POSTGRESQL(Sql.POSTGRESQL_TABLE, Sql.POSTGRESQL_ONCE, Sql.POSTGRESQL_MANY, Sql.POSTGRESQL_RESULT,
-            Sql.POSTGRESQL_RESULT) {
+    POSTGRESQL(Sql.POSTGRESQL_TABLE, Sql.POSTGRESQL_RESULT, Sql.POSTGRESQL_RESULT) {
         private static final String STATE =
                 "SELECT (" + Sql.POSTGRESQL_USED_TABLES + "), (" + Sql.POSTGRESQL_READ_ONLY + ")";
         private static final String NO_ACTIVE_TRANSACTION = "25P01";
@@ -47,6 +46,11 @@ enum Dialect {
             return true;
         }
 
+        @Override
+        int store(Upsert upsert) throws SQLException {
+            return new Slices(upsert).store();
+        }
+
         /** Without autocommit, the driver would first begin a transaction of its own, and perhaps a savepoint. */
         @Override
         void beginReadOnly(Statement statement) throws SQLException {
@@ -63,7 +67,7 @@ enum Dialect {
         }
     },
 
-    MYSQL(Sql.MYSQL_TABLE, Sql.MYSQL_ONCE, Sql.MYSQL_MANY, Sql.MYSQL_RESULT, Sql.MYSQL_STORED) {
+    MYSQL(Sql.MYSQL_TABLE, Sql.MYSQL_RESULT, Sql.MYSQL_STORED) {
         private static final String TRANSACTION_IN_PROGRESS = "25001";
 
         @Override
@@ -105,6 +109,11 @@ enum Dialect {
         }
 
         @Override
+        int store(Upsert upsert) throws SQLException {
+            return Watch.store(upsert, upsert.once() ? Sql.MYSQL_ONCE : Sql.MYSQL_MANY);
+        }
+
+        @Override
         boolean accepted(int changedRows, ResultSet row) throws SQLException {
             return row.getBoolean("accepted");
         }
@@ -119,7 +128,7 @@ enum Dialect {
         }
     },
 
-    SQLITE(Sql.SQLITE_TABLE, Sql.SQLITE_ONCE, Sql.SQLITE_MANY, Sql.SQLITE_RESULT, Sql.SQLITE_RESULT) {
+    SQLITE(Sql.SQLITE_TABLE, Sql.SQLITE_RESULT, Sql.SQLITE_RESULT) {
         /**
          * Earlier reads do no harm here: SQLite rejects a write if another one was committed since. So a seal is lifted
          * without a rollback, which would make SQLite forget the reads in it. The triggers of a seal are still there,
@@ -152,6 +161,11 @@ enum Dialect {
             throw noTransaction(); // the rollback that follows ends the transaction that has just begun
         }
 
+        @Override
+        int store(Upsert upsert) throws SQLException {
+            return Watch.store(upsert, upsert.once() ? Sql.SQLITE_ONCE : Sql.SQLITE_MANY);
+        }
+
         /** The query of the tables gets a transaction of its own, because its lock would block other writers. */
         @Override
         void beginReadOnly(Statement statement) throws SQLException {
@@ -173,17 +187,13 @@ enum Dialect {
     private static final String READ_ONLY = "the transaction is read-only, but the fence must store the token";
 
     final String table;
-    /** Reads a key's row after {@link #upsert}. */
+    /** Reads a key's row after {@link #store}. */
     final String result;
     /** Reads a key's token, and doesn't wait for its row. */
     final String stored;
-    private final String once;
-    private final String many;
 
-    Dialect(String table, String once, String many, String result, String stored) {
+    Dialect(String table, String result, String stored) {
         this.table = table;
-        this.once = once;
-        this.many = many;
         this.result = result;
         this.stored = stored;
     }
@@ -206,6 +216,12 @@ enum Dialect {
      */
     abstract boolean requireNewTransaction(Statement statement) throws SQLException;
 
+    /**
+     * Compares and stores a token, locks its row until the transaction ends, and returns the number of changed rows.
+     * It fails if a lock ends during its wait.
+     */
+    abstract int store(Upsert upsert) throws SQLException;
+
     /** After a rollback, begins a transaction in which writes fail. The one after it is normal again. */
     abstract void beginReadOnly(Statement statement) throws SQLException;
 
@@ -220,11 +236,6 @@ enum Dialect {
 
     boolean accepted(int changedRows, ResultSet row) throws SQLException {
         return changedRows == 1;
-    }
-
-    /** Returns the statement that compares and stores a token, and locks its row until the transaction ends. */
-    String upsert(boolean rejectsEqual) {
-        return rejectsEqual ? once : many;
     }
 
     private static List<String> column(Statement statement, String query, int column) throws SQLException {

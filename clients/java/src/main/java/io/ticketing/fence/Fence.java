@@ -42,7 +42,7 @@ public final class Fence {
 
     private final DataSource dataSource;
     private final boolean singleProcess;
-    /** Null if frozen holders are left alone. */
+    /** Zero if frozen holders are left alone. */
     private final Duration frozenAfter;
     private final int timeoutSeconds;
     private final AtomicBoolean hasWarnedOfSavepoint = new AtomicBoolean();
@@ -70,7 +70,7 @@ public final class Fence {
 
     /**
      * Returns a fence that ends the PostgreSQL session of an earlier holder, if it blocks the check and has been idle
-     * for this long. The default is 10 s. That needs a second connection, and the same database role.
+     * for this long. The default is 10 s. That needs the same database role.
      */
     public Fence withFrozenAfter(Duration time) {
         return new Fence(dataSource, singleProcess, checkTime("frozen after", time), timeoutSeconds);
@@ -78,7 +78,7 @@ public final class Fence {
 
     /** Returns a fence that never ends the session of an earlier holder. */
     public Fence withoutEndingFrozen() {
-        return new Fence(dataSource, singleProcess, null, timeoutSeconds);
+        return new Fence(dataSource, singleProcess, Duration.ZERO, timeoutSeconds);
     }
 
     /** Returns a fence whose check waits this long for the transaction of another holder. The default is 60 s. */
@@ -184,8 +184,7 @@ public final class Fence {
 
     void raise(Connection connection, List<Ticket> tickets, boolean once) {
         try {
-            FrozenHolders frozen = frozenAfter == null ? null : new FrozenHolders(dataSource, frozenAfter);
-            Check check = new Check(connection, tickets, once, timeoutSeconds, frozen);
+            Check check = new Check(connection, tickets, once, timeoutSeconds, frozenAfter);
             if (connection.getAutoCommit()) {
                 throw Dialect.noTransaction();
             }

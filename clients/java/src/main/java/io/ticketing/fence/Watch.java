@@ -1,6 +1,7 @@
 package io.ticketing.fence;
 
 import java.lang.System.Logger.Level;
+import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.concurrent.CountDownLatch;
@@ -9,7 +10,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/** Attends a statement that waits for the transaction of another holder, and cancels it if its lock ends. */
+/**
+ * Stores a token in MySQL or SQLite, and cancels the statement if a lock ends. They have no timeout that ends with the
+ * transaction, so {@link Slices} would change the caller's.
+ */
 final class Watch {
     private static final long INTERVAL_MILLIS = 1000;
     private static final Executor THREADS = Executors.newCachedThreadPool(task -> {
@@ -22,29 +26,39 @@ final class Watch {
     private final BooleanSupplier lockHasEnded;
     private final CountDownLatch stopped = new CountDownLatch(1);
 
-    Watch(Statement statement, BooleanSupplier lockHasEnded) {
+    private Watch(Statement statement, BooleanSupplier lockHasEnded) {
         this.statement = statement;
         this.lockHasEnded = lockHasEnded;
     }
 
-    /** Runs an action once a second while the lock is held, until {@link #stop}. */
-    void start(Runnable action) {
-        THREADS.execute(() -> attend(action));
+    /** Returns the number of changed rows. */
+    static int store(Upsert upsert, String sql) throws SQLException {
+        try (PreparedStatement statement = upsert.connection().prepareStatement(sql)) {
+            statement.setQueryTimeout(upsert.timeoutSeconds());
+            statement.setString(1, upsert.ticket().key());
+            statement.setString(2, upsert.ticket().digits());
+            Watch watch = new Watch(statement, upsert.lockHasEnded());
+            try {
+                THREADS.execute(watch::attend);
+                return statement.executeUpdate();
+            } finally {
+                watch.stop();
+            }
+        }
     }
 
     /** Waits for a cancel in progress, which could otherwise hit the connection's next statement. */
-    synchronized void stop() {
+    private synchronized void stop() {
         stopped.countDown();
     }
 
-    private void attend(Runnable action) {
+    private void attend() {
         try {
             while (!stopped.await(INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
                 if (lockHasEnded.getAsBoolean()) {
                     cancel();
                     return;
                 }
-                action.run();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

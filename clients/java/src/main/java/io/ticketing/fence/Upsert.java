@@ -1,0 +1,16 @@
+package io.ticketing.fence;
+
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.function.BooleanSupplier;
+
+/**
+ * A token to compare and store, and the limits of the wait for its row.
+ *
+ * @param once whether an equal token is rejected
+ * @param frozenAfter zero if frozen holders are left alone
+ * @param lockHasEnded asks all locks of the check
+ */
+record Upsert(Connection connection, Ticket ticket, boolean once, int timeoutSeconds, Duration frozenAfter,
+        BooleanSupplier lockHasEnded) {
+}
