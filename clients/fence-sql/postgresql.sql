@@ -5,14 +5,10 @@ CREATE TABLE IF NOT EXISTS ticketing_fences (
 );
 
 -- once: Stores a token that is greater than the stored one, and then changes one row. It always locks the key's row.
+-- The guide shows it to programs without a library.
 INSERT INTO ticketing_fences (lock_key, token) VALUES ({key}, {token}::text::numeric)
 ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
 WHERE ticketing_fences.token < excluded.token;
-
--- many: Like once, but also accepts an equal token.
-INSERT INTO ticketing_fences (lock_key, token) VALUES ({key}, {token}::text::numeric)
-ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
-WHERE ticketing_fences.token <= excluded.token;
 
 -- prepare_store: Passes the arguments of try_store, all as text, in settings that end with the transaction.
 -- once is true or false. frozen_ms is the idle time after which a predecessor counts as frozen, or 0 for never.
@@ -25,9 +21,11 @@ SELECT set_config('ticketing.key', lock_key, true) AS lock_key,
   set_config('ticketing.since', extract(epoch FROM clock_timestamp())::text, true) AS since,
   set_config('ticketing.lock_timeout', current_setting('lock_timeout'), true) AS lock_timeout,
   set_config('ticketing.slice_ms', least(
-    500, nullif(frozen_ms::bigint, 0), nullif(1000 * extract(epoch FROM current_setting('lock_timeout')::interval), 0)
+    500, nullif(frozen_ms::bigint, 0),
+    nullif(1000 * extract(epoch FROM current_setting('lock_timeout')::interval), 0)
   )::integer::text, true) AS slice_ms,
   set_config('ticketing.outcome', 'new', true) AS outcome,
+  set_config('ticketing.obstacle', '', true) AS obstacle,
   set_config('ticketing.warning', '', true) AS warning,
   CASE WHEN frozen_ms <> '0' AND current_setting('ticketing.marked', true) IS DISTINCT FROM 'true' THEN
     set_config('ticketing.marked', (
@@ -45,9 +43,11 @@ DECLARE
   ignored text;
 BEGIN
   ignored := set_config('lock_timeout', current_setting('ticketing.slice_ms'), true);
-  INSERT INTO ticketing_fences (lock_key, token) VALUES (current_setting('ticketing.key'), current_setting('ticketing.token')::numeric)
+  INSERT INTO ticketing_fences (lock_key, token)
+  VALUES (current_setting('ticketing.key'), current_setting('ticketing.token')::numeric)
   ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
-  WHERE ticketing_fences.token < excluded.token OR ticketing_fences.token = excluded.token AND current_setting('ticketing.once') = 'false';
+  WHERE ticketing_fences.token < excluded.token
+    OR ticketing_fences.token = excluded.token AND current_setting('ticketing.once') = 'false';
   ignored := set_config('ticketing.outcome', CASE WHEN FOUND THEN 'accepted' ELSE 'rejected' END, true);
   ignored := set_config('lock_timeout', current_setting('ticketing.lock_timeout'), true);
 EXCEPTION WHEN lock_not_available THEN
@@ -61,7 +61,8 @@ $$;
 DO $$
 DECLARE
   frozen_ms numeric := nullif(current_setting('ticketing.frozen_ms'), '0');
-  waited_ms numeric := 1000 * (extract(epoch FROM clock_timestamp()) - current_setting('ticketing.since')::numeric);
+  waited_ms numeric :=
+    1000 * (extract(epoch FROM clock_timestamp()) - current_setting('ticketing.since')::numeric);
   lock_ms numeric := nullif(1000 * extract(epoch FROM current_setting('lock_timeout')::interval), 0);
   statement_ms numeric := nullif(1000 * extract(epoch FROM current_setting('statement_timeout')::interval), 0);
   left_ms numeric := least(lock_ms, statement_ms) - waited_ms;
@@ -79,14 +80,18 @@ BEGIN
     RAISE lock_not_available USING MESSAGE = 'canceling statement due to lock timeout';
   END IF;
   BEGIN
-    -- PostgreSQL finds a deadlock only in a wait that outlasts deadlock_timeout. None exists unless a session waits for this one.
+    -- PostgreSQL finds a deadlock only in a wait that outlasts deadlock_timeout.
+    -- None exists unless a session waits for this one.
     IF NOT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid))) THEN
       slice_ms := short_slice_ms;
     END IF;
-    -- A predecessor has this key's mark with a smaller token, and has written to this table, not to one of another schema.
+    -- A predecessor has this key's mark with a smaller token, and has written to this table,
+    -- not to one of another schema.
     SELECT pid INTO predecessor FROM (
-      SELECT pid, array_agg(objid::bigint ORDER BY classid) FILTER (WHERE locktype = 'advisory') AS mark FROM pg_locks
-      WHERE granted AND pid <> pg_backend_pid() AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
+      SELECT pid, array_agg(objid::bigint ORDER BY classid) FILTER (WHERE locktype = 'advisory') AS mark
+      FROM pg_locks
+      WHERE granted AND pid <> pg_backend_pid()
+        AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
         AND (locktype = 'advisory' AND objsubid = 2 AND classid BETWEEN 1953195520 AND 1953195522
           OR relation = 'ticketing_fences'::regclass AND mode = 'RowExclusiveLock')
       GROUP BY pid HAVING bool_or(locktype = 'relation')
@@ -95,22 +100,28 @@ BEGIN
       AND mark[2] * 4294967296.0 + mark[3] < current_setting('ticketing.token')::numeric;
     -- A transaction otherwise keeps its first view of pg_stat_activity.
     PERFORM pg_stat_clear_snapshot();
-    SELECT 1000 * extract(epoch FROM clock_timestamp() - state_change), wait_event_type = 'Client' INTO idle_ms, is_silent
-    FROM pg_stat_activity WHERE pid = predecessor;
+    SELECT 1000 * extract(epoch FROM clock_timestamp() - state_change), wait_event_type = 'Client'
+    INTO idle_ms, is_silent FROM pg_stat_activity WHERE pid = predecessor;
     IF is_silent AND idle_ms >= frozen_ms THEN
       PERFORM pg_terminate_backend(predecessor);
-      PERFORM set_config('ticketing.warning', 'ended session ' || predecessor || ' of a frozen earlier holder', true);
+      PERFORM set_config('ticketing.warning',
+        'ended session ' || predecessor || ' of a frozen earlier holder', true);
     ELSIF predecessor IS NULL THEN
-      obstacle := 'the blocking transaction has no mark of an earlier holder of this key: look for it in pg_stat_activity';
+      obstacle := 'the blocking transaction has no mark of an earlier holder of this key'
+        || ': look for it in pg_stat_activity';
     ELSIF FOUND AND idle_ms IS NULL THEN
-      obstacle := 'this role cannot see the activity of session ' || predecessor || ': grant it pg_read_all_stats and pg_signal_backend';
+      obstacle := 'this role cannot see the activity of session ' || predecessor
+        || ': grant it pg_read_all_stats and pg_signal_backend';
     END IF;
   EXCEPTION WHEN insufficient_privilege THEN
     obstacle := SQLERRM;
   END;
-  IF obstacle IS NOT NULL AND waited_ms >= frozen_ms THEN
-    PERFORM set_config('ticketing.warning', 'the check waits, and cannot end a frozen holder: ' || obstacle, true);
+  -- An obstacle must outlast a slice. Otherwise a blocker that has just ended would be reported as one without a mark.
+  IF obstacle = current_setting('ticketing.obstacle') AND waited_ms >= frozen_ms THEN
+    PERFORM set_config('ticketing.warning',
+      'the check waits, and cannot end a frozen holder: ' || obstacle, true);
   END IF;
+  PERFORM set_config('ticketing.obstacle', coalesce(obstacle, ''), true);
   PERFORM set_config('ticketing.slice_ms', ceil(least(slice_ms, left_ms))::text, true);
 END
 $$;
@@ -141,36 +152,6 @@ WHERE pid = pg_backend_pid() AND locktype = 'relation' AND relation >= 16384;
 -- in_savepoint: After try_store, returns more than 0 if that ran inside a savepoint, which then has a transaction
 -- ID of its own. A read of the row's xmin would make transactions of other keys fail at SERIALIZABLE.
 SELECT count(*) - 1 FROM pg_locks WHERE pid = pg_backend_pid() AND locktype = 'transactionid';
-
--- mark_holder: Shows other sessions the key's hash and the halves of the token, which an uncommitted row hides.
--- The halves are signed 32-bit integers. Shared advisory locks don't wait for each other. Returns the session's ID.
-SELECT pg_backend_pid(),
-  pg_try_advisory_xact_lock_shared(1953195520, hashtext({key})) AND
-  pg_try_advisory_xact_lock_shared(1953195521, {high}) AND
-  pg_try_advisory_xact_lock_shared(1953195522, {low});
-
--- end_frozen: Ends the sessions that block a session, have a smaller token of its key, and have waited so many
--- seconds for their client. Returns a row for each.
-WITH RECURSIVE waiter (pid) AS (
-  SELECT {session}::integer
-), blockers (pid) AS (
-  SELECT pid FROM waiter UNION SELECT unnest(pg_blocking_pids(pid)) FROM blockers
-), marks AS (
-  SELECT pid, array_agg(objid::bigint ORDER BY classid) AS mark FROM pg_locks
-  WHERE locktype = 'advisory' AND objsubid = 2 AND classid BETWEEN 1953195520 AND 1953195522
-  GROUP BY pid HAVING count(*) = 3
-)
-SELECT pg_terminate_backend(theirs.pid)
-FROM blockers JOIN marks theirs USING (pid) JOIN pg_stat_activity USING (pid), waiter JOIN marks mine USING (pid)
-WHERE theirs.mark[1] = mine.mark[1] AND theirs.mark < mine.mark
-  AND wait_event_type = 'Client' AND extract(epoch FROM clock_timestamp() - state_change) >= {seconds}::float8;
-
--- cancel_wait: Cancels the statement of a blocked session, for drivers that can't. The mark shows that the session is
--- still in the transaction that has this half of a token. It uses CAST because some drivers paste the number in,
--- and -1::integer::oid would negate last.
-SELECT pg_cancel_backend(pid) FROM pg_locks
-WHERE pid = {session}::integer AND locktype = 'advisory' AND objsubid = 2 AND classid = 1953195522
-  AND objid = CAST({low} AS integer)::oid AND cardinality(pg_blocking_pids(pid)) > 0;
 
 -- limit_idle: Limits the idle time of this transaction. The milliseconds are text.
 SELECT set_config('idle_in_transaction_session_timeout', {milliseconds}, true);

@@ -55,7 +55,6 @@ func TestPostgreSQL(t *testing.T) {
 			t.Run("frozen", func(t *testing.T) { testFrozen(t, open(t, driver, dsn)) })
 		})
 	}
-	t.Run("waits", func(t *testing.T) { testWaits(t, dsn) })
 	t.Run("pgx's own transaction", func(t *testing.T) { testPgxMistakes(t, open(t, "pgx", dsn), dsn) })
 	t.Run("GORM", func(t *testing.T) { testGORMWithoutTransaction(t, open(t, "pgx", dsn)) })
 	testRust(t, "postgresql", "TEST_POSTGRES="+dsn)

@@ -1,4 +1,4 @@
-//go:build unix
+//go:build unix && e2e
 
 package fencetest
 
@@ -15,6 +15,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/ticketing-io/ticketing/client/fence"
+	"github.com/ticketing-io/ticketing/internal/test/testdb"
 )
 
 // These tests are for the statements in clients/fence-sql with which all libraries wait in PostgreSQL.
@@ -47,8 +48,10 @@ WHERE theirs.mark[1] = mine.mark[1] AND theirs.mark < mine.mark
 // bigToken has the sign bit in both halves.
 const bigToken uint64 = 0xF000_0000_F000_0000
 
-func testWaits(t *testing.T, dsn string) {
+func TestWaitsInPostgreSQL(t *testing.T) {
+	dsn := postgresDSN(testdb.PostgreSQL(t))
 	db := open(t, "pgx", dsn)
+	execute(t, db, fence.PostgreSQLTable)
 	t.Run("warnings", func(t *testing.T) { testObstacles(t, db, dsn) }) // alone, because it reads the standard logger
 	for name, test := range map[string]func(*testing.T, *sql.DB, string){
 		"pool of one":        testPoolOfOne,
