@@ -16,7 +16,7 @@ program=${BENCH_PROGRAM:+$(realpath -e "$BENCH_PROGRAM")}
 built=${BENCH_BUILT:+$(realpath -m "$BENCH_BUILT")}
 cd "$(dirname "$0")/../.."
 
-known=(go python node java)
+known=(go rust python node java)
 languages=("$@")
 (($# > 0)) || languages=("${known[@]}")
 for language in "${languages[@]}"; do
@@ -45,6 +45,14 @@ mkdir -p "$built"
 build_go() { go -C cmd/peers build -o "$1/driver" ./godriver; }
 
 use_go() { driver=("$1/driver") peer=redsync; }
+
+build_rust() {
+  local target=${CARGO_TARGET_DIR:-clients/rust/target}
+  cargo build --quiet --release --locked --manifest-path clients/rust/bench/Cargo.toml --target-dir "$target"
+  cp "$target/release/ticketing-bench" "$1/driver"
+}
+
+use_rust() { driver=("$1/driver") peer=rslock; }
 
 build_python() { python3 -m pip install --quiet --target "$1" "$(grep '^redis==' clients/python/requirements-test.txt)"; }
 

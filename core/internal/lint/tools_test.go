@@ -122,6 +122,8 @@ func TestRustToolsFindNothing(t *testing.T) {
 		"cargo fmt --check",
 		"cargo clippy --quiet --locked --all-targets --all-features -- -D warnings",
 		"cargo clippy --quiet --locked -- -D warnings", // no test builds the crate without its features
+		"cargo fmt --check --manifest-path bench/Cargo.toml",
+		"cargo clippy --quiet --locked --manifest-path bench/Cargo.toml --target-dir target -- -D warnings",
 		"RUSTDOCFLAGS=-Dwarnings cargo doc --quiet --locked --all-features --no-deps",
 	} {
 		report(t, run(t, filepath.Join(root, "clients/rust"), "env", strings.Fields(command)...))
