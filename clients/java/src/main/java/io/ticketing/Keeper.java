@@ -11,7 +11,7 @@ final class Keeper {
     private final AtomicBoolean isDecided = new AtomicBoolean();
     private final Future<?> alarm;
 
-    /** Starts the work after a tick of the timer. If the system has no thread for it, the second action runs instead. */
+    /** Starts the work after a tick. If the system has no thread for it, the second action runs instead. */
     Keeper(Runnable work, Runnable withoutThread) {
         this.work = work;
         this.withoutThread = withoutThread;
