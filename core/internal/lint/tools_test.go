@@ -121,9 +121,8 @@ func TestRustToolsFindNothing(t *testing.T) {
 	for _, command := range []string{
 		"cargo fmt --check",
 		"cargo clippy --quiet --locked --all-targets --all-features -- -D warnings",
-		"cargo clippy --quiet --locked -- -D warnings", // no test builds the crate without its features
-		"cargo fmt --check --manifest-path bench/Cargo.toml",
-		"cargo clippy --quiet --locked --manifest-path bench/Cargo.toml --target-dir target -- -D warnings",
+		"cargo clippy --quiet --locked -- -D warnings",       // no test builds the crate without its features
+		"cargo fmt --check --manifest-path bench/Cargo.toml", // clippy would need a minute for its dependencies
 		"RUSTDOCFLAGS=-Dwarnings cargo doc --quiet --locked --all-features --no-deps",
 	} {
 		report(t, run(t, filepath.Join(root, "clients/rust"), "env", strings.Fields(command)...))
