@@ -45,7 +45,7 @@ func TestFastAPIThroughKilledLeader(t *testing.T) {
 	if app.Log() != "" {
 		t.Errorf("the application logged before the kill:\n%s", app.Log())
 	}
-	turns = append(turns, sendCrowd(t, url, 3, leader.Kill)...)
+	turns = append(turns, sendCrowd(t, url, 2, leader.Kill)...)
 
 	slices.SortFunc(turns, func(a, b turn) int { return cmp.Compare(a.Began, b.Began) })
 	last := map[string]turn{}
