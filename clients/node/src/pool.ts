@@ -60,13 +60,15 @@ export class Pool implements Owner {
     this.#usual.delete(taker);
     const [oldest] = this.#awaited.values();
     const isSpare = this.#shortage() < 0;
-    if (!oldest || !(isSpare || this.#isSlow())) return;
+    if (!oldest || !(isSpare || hasSlow(this.#awaited))) return;
 
     const { connection } = oldest;
     this.#awaited.delete(connection);
     this.#late.set(connection, oldest);
     if (connection.isDialing) connection.close();
-    this.#open();
+
+    // One replacement is enough, because the rest of the line may be about to leave too.
+    if (this.#awaited.size === 0 && this.#shortage() > 0) this.#startHandshake();
   }
 
   /** Closes the connections that have been idle for at least this long. */
@@ -106,11 +108,6 @@ export class Pool implements Owner {
     return this.#urgent.size + this.#usual.size - this.#awaited.size;
   }
 
-  #isSlow(): boolean {
-    const [oldest] = this.#awaited.values();
-    return oldest !== undefined && now() - oldest.began > SLOW_HANDSHAKE;
-  }
-
   /** Removes the first request from the line, and returns it. */
   #next(): Taker | undefined {
     const line = this.#urgent.size > 0 ? this.#urgent : this.#usual;
@@ -119,20 +116,26 @@ export class Pool implements Owner {
     return taker;
   }
 
-  /** Starts the handshakes that the line needs. At the limit, each replaces the oldest late one. */
+  /** Starts the handshakes that the line needs. */
   #open(): void {
     while (this.#shortage() > 0) {
-      const limit = this.#isSlow() ? MAX_SLOW_HANDSHAKES : MAX_HANDSHAKES;
+      const isSlow = hasSlow(this.#awaited) || hasSlow(this.#late);
+      const limit = isSlow ? MAX_SLOW_HANDSHAKES : MAX_HANDSHAKES;
       if (this.#awaited.size >= limit) return;
-      const [oldestLate] = this.#late.keys();
-      if (this.#awaited.size + this.#late.size >= MAX_HANDSHAKES) oldestLate?.close();
-      try {
-        const connection = new Connection(this.url, this.tls, this);
-        const giveUp = () => connection.close(new Error(`no connection within ${MAX_HANDSHAKE_TIME} ms`));
-        this.#awaited.set(connection, { connection, began: now(), cancelTimer: after(MAX_HANDSHAKE_TIME, giveUp) });
-      } catch (error) {
-        this.#next()?.(error as Error);
-      }
+      this.#startHandshake();
+    }
+  }
+
+  /** At the limit, the new handshake replaces the oldest late one. */
+  #startHandshake(): void {
+    const [oldestLate] = this.#late.keys();
+    if (this.#awaited.size + this.#late.size >= MAX_HANDSHAKES) oldestLate?.close();
+    try {
+      const connection = new Connection(this.url, this.tls, this);
+      const giveUp = () => connection.close(new Error(`no connection within ${MAX_HANDSHAKE_TIME} ms`));
+      this.#awaited.set(connection, { connection, began: now(), cancelTimer: after(MAX_HANDSHAKE_TIME, giveUp) });
+    } catch (error) {
+      this.#next()?.(error as Error);
     }
   }
 
@@ -153,4 +156,10 @@ export class Pool implements Owner {
       this.#sweepLater();
     });
   }
+}
+
+/** Reports whether the oldest of some handshakes is slow. */
+function hasSlow(handshakes: Map<Connection, Handshake>): boolean {
+  const [oldest] = handshakes.values();
+  return oldest !== undefined && now() - oldest.began > SLOW_HANDSHAKE;
 }

@@ -5,6 +5,7 @@ import express from 'express';
 import { Locks } from 'ticketing-locks';
 
 const WORK = 5; // ms
+const OPTIONS = { wait: 50_000, lease: 120_000 }; // a busy machine can stall this process for seconds
 
 const locks = new Locks();
 const busy = new Set();
@@ -21,7 +22,7 @@ async function work({ key, token }) {
 
 const app = express();
 app.post('/orders/:id', async (request, response) => {
-  await locks.hold(`order-${request.params.id}`, { wait: 50_000 }, work);
+  await locks.hold(`order-${request.params.id}`, OPTIONS, work);
   response.end();
 });
 const server = app.listen(0, '127.0.0.1', () => console.log(`port ${server.address().port}.`));
