@@ -14,8 +14,12 @@ import (
 	"time"
 )
 
-// fastBuffer is the most bytes of a request on the fast path. It is below maxHeader and maxBody.
-const fastBuffer = 4096
+const (
+	// fastBuffer is the most bytes of a request on the fast path. It is below maxHeader and maxBody.
+	fastBuffer = 4096
+	// maxStrayBytes is how many CR and LF are ignored before a request, as in package http.
+	maxStrayBytes = 4
+)
 
 // fastConn is a connection on the fast path, which passes usual requests to the same handler as package http, with the
 // same deadlines. It reuses their memory and its two goroutines. At the first other request, package http takes over.
@@ -95,7 +99,7 @@ func (f *fastConn) read() (rest net.Conn) {
 
 // awaitRequest waits for the first byte of a request, and takes the turn. It returns false if the connection has ended.
 func (f *fastConn) awaitRequest() bool {
-	_, err := f.in.Peek(1)
+	err := f.skipLineEnds()
 	if err != nil {
 		return false
 	}
@@ -105,6 +109,22 @@ func (f *fastConn) awaitRequest() bool {
 		return false
 	}
 	return true
+}
+
+// skipLineEnds waits for a byte after the line end that some clients add to a body. Package http ignores that only
+// after a POST that it has read itself.
+func (f *fastConn) skipLineEnds() error {
+	for skipped := 0; ; skipped++ {
+		next, err := f.in.Peek(1)
+		if err != nil {
+			return err
+		}
+		isLineEnd := next[0] == '\r' || next[0] == '\n'
+		if !isLineEnd || skipped == maxStrayBytes {
+			return nil
+		}
+		f.in.Discard(1)
+	}
 }
 
 // readRequest consumes a usual request whose head has arrived in one piece, and that nothing follows yet. Otherwise,

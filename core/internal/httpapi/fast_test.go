@@ -3,6 +3,7 @@ package httpapi
 import (
 	"bufio"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -125,6 +126,8 @@ func TestRequestsInEveryFormAreAnswered(t *testing.T) {
 		"head in pieces":    {[]string{whole[:30], whole[30:]}, []int{200}},
 		"two at once":       {[]string{whole + rawPost("lock", body)}, []int{200, 404}},
 		"before the answer": {[]string{whole, rawPost("lock", body)}, []int{200, 404}},
+		"line end first":    {[]string{lineEnd + whole}, []int{200}},
+		"line end alone":    {[]string{lineEnd, whole}, []int{200}},
 		"long":              {[]string{rawPost("holders", body+strings.Repeat(" ", fastBuffer))}, []int{200}},
 		"chunked":           {[]string{rawHead("holders") + "Transfer-Encoding: chunked\r\n\r\nc\r\n" + body + "\r\n0\r\n\r\n"}, []int{200}},
 	} {
@@ -156,6 +159,15 @@ func TestFirstRequestMustArriveInTime(t *testing.T) {
 			l.wantClosedAfter(time.Second)
 		})
 	}
+}
+
+func TestHandshakeMustEndInTime(t *testing.T) {
+	at(t, "a", func(t *testing.T, n *testNode) {
+		n.api.TLS = new(tls.Config)
+		l := n.connect()
+		l.SetReadDeadline(time.Now().Add(idleTime))
+		l.wantClosedAfter(readTime)
+	})
 }
 
 func TestLaterRequestsHaveTheirDeadlines(t *testing.T) {
