@@ -321,4 +321,4 @@ components:
         at: {type: string, format: date-time, description: When it ended.}
         by: {type: string, description: Its holder.}
         for: {type: string, format: date-time, description: "Its tick, or its start."}
-        expected: {type: boolean, description: The same job has succeeded for the same period. Only such a skip may be silent.}
+        expected: {type: boolean, description: The same job has succeeded for the same period and this run is not early for the next one. Only such a skip may be silent.}
