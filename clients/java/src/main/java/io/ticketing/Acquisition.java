@@ -24,7 +24,7 @@ final class Acquisition {
     private static final Duration YIELD_OVERRUN = Duration.ofMillis(300);
     /** A working server may need longer than this for an answer. */
     private static final Duration SHORT_ATTEMPT = Duration.ofSeconds(1);
-    /** A call with a positive wait returns at most this long after it. All libraries have the same. */
+    /** A punctual call returns at most this long after its wait. All libraries have the same. */
     private static final Duration GRACE = Duration.ofSeconds(3);
     /** The part of the grace that is left for late timers and for the return. */
     private static final Duration GRACE_MARGIN = Duration.ofMillis(200);
@@ -45,18 +45,22 @@ final class Acquisition {
      * @param waitEnd the end of the wait for a locked key
      * @param retryEnd the end of the retries while no server decides
      * @param graceEnd the same after a silent attempt, which has used up time through no fault of the key
-     * @param end ends everything that a call with a positive wait does, but without the code of startBy
+     * @param end ends everything that a punctual call does, but without the code of startBy
      * @param startBy ends everything; null if there is none
      */
     record Limits(Duration waitTime, Deadline waitEnd, Deadline retryEnd, Deadline graceEnd, Deadline end,
             Instant startBy) {
-        static Limits of(Duration wait, Duration retryTime, Instant startBy) {
+        /** Returns the limits of a try, or of a call with a retry time. They outlast the longest silence. */
+        static Limits patient(Duration wait, Duration retryTime, Instant startBy) {
             Deadline now = Deadline.now();
-            if (wait.isZero()) {
-                Deadline graceEnd = now.plus(Deadline.max(retryTime, Attempts.LONGEST_SILENCE));
-                return new Limits(wait, now, now.plus(retryTime), graceEnd, now.plus(Deadline.FOREVER), startBy);
-            }
-            Deadline waitEnd = now.plus(wait);
+            Duration retry = wait.isZero() ? retryTime : wait;
+            Deadline graceEnd = now.plus(Deadline.max(retry, wait.plus(Attempts.LONGEST_SILENCE)));
+            return new Limits(wait, now.plus(wait), now.plus(retry), graceEnd, now.plus(Deadline.FOREVER), startBy);
+        }
+
+        /** Returns the limits of a call that ends within the grace after its wait. */
+        static Limits punctual(Duration wait, Instant startBy) {
+            Deadline waitEnd = Deadline.after(wait);
             Deadline end = waitEnd.plus(GRACE.minus(GRACE_MARGIN));
             return new Limits(wait, waitEnd, waitEnd, end, end, startBy);
         }
@@ -77,7 +81,8 @@ final class Acquisition {
         /** Returns the end of the retries. A node that falls silent often shows only as the election that follows. */
         Deadline endOfRetries(Answer last, boolean hadSilence) {
             boolean mayBeElecting = last.is("no_leader") || last.is(Answer.UNKNOWN);
-            boolean getsGrace = hadSilence || mayBeElecting && !waitTime.isZero();
+            boolean isPunctual = graceEnd.equals(end);
+            boolean getsGrace = hadSilence || mayBeElecting && isPunctual;
             return getsGrace ? graceEnd : retryEnd;
         }
 

@@ -35,6 +35,7 @@ public final class LockRequest {
     private Duration maximum = Deadline.FOREVER;
     private Duration cooldown = Duration.ZERO;
     private Duration overdue = Duration.ZERO;
+    /** Null unless the program has set one, here or for the client. */
     private Duration retryTime;
     private Instant startBy;
     private Consumer<Duration> onCooldown = left -> { };
@@ -76,7 +77,7 @@ public final class LockRequest {
         }
         this.locks = locks;
         this.keys = keys;
-        retryTime = locks.retryTimeOrDefault();
+        retryTime = locks.retryTime().orElse(null);
     }
 
     /** Sets how long the lock outlives a dead or cut-off holder: 1 to 250 s. The default is 15 s. */
@@ -410,11 +411,19 @@ public final class LockRequest {
 
     private Optional<Lock> acquire(Terms terms, Duration wait) throws InterruptedException {
         try {
-            return new Acquisition(locks, terms, Acquisition.Limits.of(wait, retryTime, startBy), onCooldown).acquire();
+            return new Acquisition(locks, terms, limits(wait), onCooldown).acquire();
         } catch (PausedException e) {
             onPause.accept(e.pause());
             throw e;
         }
+    }
+
+    private Acquisition.Limits limits(Duration wait) {
+        if (retryTime != null) {
+            return Acquisition.Limits.patient(wait, retryTime, startBy);
+        }
+        return wait.isZero() ? Acquisition.Limits.patient(wait, locks.retryTimeOrDefault(), startBy)
+                : Acquisition.Limits.punctual(wait, startBy);
     }
 
     /** Adds the zone and the start to the fields of a periodic job, and returns its period. Other requests get null. */

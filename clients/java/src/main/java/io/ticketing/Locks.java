@@ -241,7 +241,10 @@ public final class Locks {
             return this;
         }
 
-        /** Sets how long {@link LockRequest#tryHold()} retries while no server decides. The default is 30 s. */
+        /**
+         * Sets how long {@link LockRequest#tryHold()} retries while no server decides. The default is 30 s. If it is
+         * set, silent servers can prolong a limited wait by about 10 s instead of 3 s.
+         */
         public Builder retryTime(Duration time) {
             retryTime = Durations.checkNotNegative("retry time", time);
             return this;

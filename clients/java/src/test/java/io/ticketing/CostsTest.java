@@ -2,7 +2,6 @@ package io.ticketing;
 
 import static io.ticketing.Checks.fails;
 import static java.time.Duration.ofMillis;
-import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
@@ -69,7 +68,7 @@ class CostsTest {
 
         List<Callable<TicketingException>> calls = new ArrayList<>();
         for (int i = 0; i < callers; i++) {
-            LockRequest request = locks.request(key + i).retryTime(ofSeconds(600));
+            LockRequest request = locks.request(key + i);
             calls.add(() -> fails("unknown", () -> request.tryHold(ofMillis(500))));
         }
         ExecutorService threads = Executors.newFixedThreadPool(callers);

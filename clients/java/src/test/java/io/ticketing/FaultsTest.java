@@ -17,6 +17,7 @@ import java.time.Instant;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Future;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.LockException;
@@ -84,6 +85,21 @@ class FaultsTest {
         locks.request(key).tryHold().orElseThrow().close();
         assertThat(proxy.sent("acquire")).hasSizeGreaterThan(1);
         assertThat(proxy.sent("cancel")).isEmpty();
+    }
+
+    @Test
+    void waitWithARetryTimeOutlastsASilenceBeyondTheGrace() throws Exception {
+        Deadline thaw = Deadline.after(ofSeconds(3));
+        proxy.always.put("acquire", (exchange, status, body) -> {
+            Proxy.Fault fault = thaw.passed() ? Proxy::pass : Proxy::stall;
+            fault.answer(exchange, status, body);
+        });
+        Duration wait = Duration.ofMillis(100);
+        LockRequest ofClient = Locks.builder().urls(proxy.url()).retryTime(ofHours(1)).build().request(key + "-other");
+        Future<Boolean> second = Transport.THREADS.submit(() -> ofClient.tryRun(wait, Lock::check));
+
+        assertThat(locks.request(key).retryTime(ofHours(1)).tryRun(wait, Lock::check)).isTrue();
+        assertThat(second.get()).isTrue();
     }
 
     @Test
