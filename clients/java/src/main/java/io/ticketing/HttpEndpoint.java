@@ -28,16 +28,25 @@ final class HttpEndpoint implements Endpoint {
 
     private final Address address;
     private final Supplier<Access> source;
+    private final boolean sourceMayBlock;
     private final BooleanSupplier needsCluster;
     private final Dialer dialer;
     private final Pool pool = new Pool(Pool.IDLE_TIME);
     /** A server has answered here. A later refusal then comes from a proxy whose routes are changing. */
     private volatile boolean hasWorked;
 
-    /** The suppliers are asked for each request. */
     HttpEndpoint(Address address, Supplier<Access> source, BooleanSupplier needsCluster) {
+        this(address, source, false, needsCluster);
+    }
+
+    /**
+     * The suppliers are asked for each request. If the source may block, as a file can, each request gets a thread.
+     * Otherwise, it could stop a keeper, and the holder would get no signal of the loss.
+     */
+    HttpEndpoint(Address address, Supplier<Access> source, boolean sourceMayBlock, BooleanSupplier needsCluster) {
         this.address = address;
         this.source = source;
+        this.sourceMayBlock = sourceMayBlock;
         this.needsCluster = needsCluster;
         dialer = new Dialer(address);
     }
@@ -51,8 +60,8 @@ final class HttpEndpoint implements Endpoint {
     public Exchange exchange(String operation, String json, TraceContext trace, Identity required) {
         byte[] body = operation.equals(READY) ? new byte[0] : json.getBytes(UTF_8);
         Exchange direct = new Request(operation, body, trace, required);
-        return body.length <= MAX_DIRECT_BYTES ? direct
-                : Exchange.inThread(() -> Exchanges.once(direct, Deadline.FOREVER));
+        boolean mayBlock = sourceMayBlock || body.length > MAX_DIRECT_BYTES;
+        return mayBlock ? Exchange.inThread(() -> Exchanges.once(direct, Deadline.FOREVER)) : direct;
     }
 
     @Override

@@ -133,6 +133,7 @@ public final class Locks {
         private Path clientFile;
         private List<String> urls;
         private Supplier<String> token;
+        private boolean isTokenInFile;
         private SSLContext sslContext;
         private Path ca;
         private Path certificate;
@@ -200,6 +201,7 @@ public final class Locks {
         public Builder token(String secret) {
             separateCalls.add("token");
             token = () -> Credentials.checkToken(secret);
+            isTokenInFile = false;
             return this;
         }
 
@@ -207,6 +209,7 @@ public final class Locks {
         public Builder tokenFile(Path file) {
             separateCalls.add("tokenFile");
             token = () -> Credentials.readToken(file);
+            isTokenInFile = true;
             return this;
         }
 
@@ -308,7 +311,8 @@ public final class Locks {
             List<Endpoint> endpoints = new ArrayList<>();
             for (Address address : addresses) {
                 SSLContext context = address.tls() ? tls.contextFor(address) : null;
-                endpoints.add(new HttpEndpoint(address, sourceOf(context, secret), () -> addresses.size() > 1));
+                Supplier<Access> source = sourceOf(context, secret);
+                endpoints.add(new HttpEndpoint(address, source, isTokenInFile, () -> addresses.size() > 1));
             }
             return endpoints;
         }

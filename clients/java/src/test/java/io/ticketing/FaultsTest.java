@@ -1,5 +1,6 @@
 package io.ticketing;
 
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.time.Duration.ZERO;
 import static java.time.Duration.ofHours;
 import static java.time.Duration.ofSeconds;
@@ -8,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.ticketing.shedlock.TicketingLockProvider;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
@@ -164,6 +166,27 @@ class FaultsTest {
         assertFails("unauthorized", () -> rotating.hold(key));
         Files.writeString(file, System.getenv("TICKETING_TOKEN"));
         rotating.hold(key).close();
+    }
+
+    @Test
+    void workIsInterruptedWhileTheTokenFileHangs(@TempDir Path dir) throws Exception {
+        Path good = Files.writeString(dir.resolve("good"), System.getenv("TICKETING_TOKEN"));
+        Path file = Files.copy(good, dir.resolve("token"));
+        Path pipe = dir.resolve("pipe");
+        assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
+        LockRequest request = Locks.builder().urls(Server.url()).tokenFile(file).build().request(key);
+
+        // A read of the pipe blocks until its writer closes.
+        var writer = new RandomAccessFile(pipe.toFile(), "rw");
+        assertFails("lost", () -> request.lease(ofSeconds(2)).run(lock -> {
+            Files.move(pipe, file, ATOMIC_MOVE);
+            try {
+                assertThrows(InterruptedException.class, () -> Thread.sleep(Server.TIMEOUT.toMillis()));
+            } finally {
+                Files.move(good, file, ATOMIC_MOVE);
+                writer.close();
+            }
+        }));
     }
 
     @Test
