@@ -9,13 +9,17 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The life of connections. The test plays the server. */
 @Timeout(120)
@@ -107,6 +111,27 @@ class ConnectionsTest {
         useNewConnection().getOutputStream().write("HTTP/1.1 408 Timeout\r\n\r\n".getBytes(ISO_8859_1));
         Thread.sleep(50);
         useNewConnection();
+    }
+
+    @Test
+    void connectionWithOtherTlsSettingsGetsNoRequest() throws Exception {
+        Socket peer = useNewConnection();
+        assertThat(pool.take(SSLContext.getDefault())).isNull();
+        assertThat(peer.getInputStream().read()).isEqualTo(-1);
+    }
+
+    /** Java by itself names only hosts with a dot. */
+    @ParameterizedTest
+    @CsvSource({"lockserver,lockserver,true", "locks.test.,locks.test,true", "127.0.0.1,127.0.0.1,false"})
+    void handshakeNamesAHostButNoIpAddress(String host, String name, boolean isNamed) throws Exception {
+        Dialer secure = new Dialer(Address.parse(host + ":" + listener.getLocalPort(), true));
+        Deadline end = Deadline.after(Server.TIMEOUT);
+        try (Connection connection = secure.open(listener.getInetAddress(), SSLContext.getDefault(), end)) {
+            assertThrows(SocketTimeoutException.class, () -> connection.establish(Deadline.now()));
+        }
+        String hello = new String(accept().getInputStream().readAllBytes(), ISO_8859_1);
+        assertThat(hello).isNotEmpty();
+        assertThat(hello.contains((char) name.length() + name)).isEqualTo(isNamed);
     }
 
     @Test
