@@ -81,6 +81,17 @@ class FaultsTest {
     }
 
     @Test
+    void leaseThatEndsBeforeTheFirstTickIsRenewed() throws Exception {
+        // A stalled machine can spoil a round.
+        for (int round = 0; round < 20 && proxy.sent("renew").isEmpty(); round++) {
+            Lock lock = locks.request(key + round).lease(Timer.TICK).hold();
+            Server.await(() -> !proxy.sent("renew").isEmpty() || !lock.isHeld());
+            lock.hold.abandon();
+        }
+        assertThat(proxy.sent("renew")).isNotEmpty();
+    }
+
+    @Test
     void swallowedRepliesAreNeitherHeldNorLost() throws Exception {
         proxy.once.put("acquire", Proxy::swallow);
         proxy.once.put("release", Proxy::swallow);
