@@ -8,6 +8,7 @@ import (
 	"errors"
 	"log"
 	"os"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -57,6 +58,8 @@ func TestWaitsInPostgreSQL(t *testing.T) {
 		"pool of one":        testPoolOfOne,
 		"late predecessor":   testLatePredecessor,
 		"released successor": testReleasedSuccessor,
+		"two predecessors":   testTwoPredecessors,
+		"overlapping checks": testOverlappingChecks,
 		"busy predecessor":   testBusyPredecessor,
 		"second key":         testFrozenAtSecondKey,
 		"other schema":       testOtherSchema,
@@ -160,6 +163,59 @@ func testReleasedSuccessor(t *testing.T, db *sql.DB, _ string) {
 		_, err = db.Exec(releasedEndFrozen, session, soon.Seconds())
 	}
 	wantTakeover(t, errors.Join(err, <-stored), thaw())
+}
+
+// A check of a released library waits behind the frozen holder, and its own process is frozen too.
+// Both orders of the sessions are tried, because a search for only one predecessor could be lucky.
+func testTwoPredecessors(t *testing.T, db *sql.DB, dsn string) {
+	for first := range 2 {
+		key := t.Name() + strconv.Itoa(first)
+		pool := open(t, "pgx", dsn)
+		sessions := []*sql.Tx{begin(t, pool), begin(t, pool)}
+		frozen, blocked := sessions[first], sessions[1-first]
+		executeIn(t, frozen, plainUpsert, key)
+		markAsReleased(t, blocked, ticket{key, 2})
+		executeIn(t, blocked, "LOCK ticketing_fences IN ROW EXCLUSIVE MODE") // its upsert may start late
+		stored := inBackground(t, func(ctx context.Context) error {
+			_, err := blocked.ExecContext(ctx, plainUpsert, key)
+			return err
+		})
+		markAsReleased(t, frozen, ticket{key, 1})
+
+		successorErr := <-startOnce(t, impatient(db), ticket{key, 3})
+		wantTakeover(t, successorErr, frozen.Commit())
+		<-stored
+	}
+}
+
+// intruder is a ticket that runs another check of the same transaction while its own one waits.
+type intruder struct {
+	ticket
+	intrude func()
+}
+
+func (i intruder) Lost() bool {
+	i.intrude()
+	return false
+}
+
+// A check must not take the outcome of another one, which shares its transaction, for its own.
+func testOverlappingChecks(t *testing.T, db *sql.DB, _ string) {
+	f := impatient(db)
+	executeIn(t, begin(t, db), plainUpsert, t.Name())
+	tx := begin(t, db)
+	intrude := func() {
+		var outcome sql.NullString
+		err := tx.QueryRow("SELECT current_setting('ticketing.outcome', true)").Scan(&outcome)
+		if err == nil && outcome.String == "waiting" {
+			t.Log("the other check:", f.Check(t.Context(), tx, ticket{t.Name() + "/free", 1}))
+		}
+	}
+
+	err := f.Check(t.Context(), tx, intruder{ticket{t.Name(), 2}, intrude})
+	if err == nil || tx.Commit() == nil {
+		t.Errorf("the transaction has passed without the row of its key: check returned %v", err)
+	}
 }
 
 // The successor sees the predecessor's current activity, although PostgreSQL caches that in a transaction.

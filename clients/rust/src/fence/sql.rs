@@ -21,6 +21,8 @@ WHERE ticketing_fences.token < excluded.token";
 // once is true or false. frozen_ms is the idle time after which a predecessor counts as frozen, or 0 for never.
 // Unless it is 0, the transaction's first key marks the session, because an uncommitted row hides its token.
 // The mark is three shared advisory locks: the key's hash, and the halves of the token. Releases rely on that form.
+// It fails until store_outcome has reported the end of the previous store. Two checks that overlap in one transaction
+// would otherwise share these settings, and one would take the other's outcome for its own.
 // Parameters: {key}, {token}, {once}, {frozen_ms}.
 pub(super) const POSTGRESQL_PREPARE_STORE: &str = "\
 SELECT set_config('ticketing.key', lock_key, true) AS lock_key,
@@ -33,6 +35,7 @@ SELECT set_config('ticketing.key', lock_key, true) AS lock_key,
     500, nullif(frozen_ms::bigint, 0),
     nullif(1000 * extract(epoch FROM current_setting('lock_timeout')::interval), 0)
   )::integer::text, true) AS slice_ms,
+  set_config('ticketing.storing', 'true', true) AS storing,
   set_config('ticketing.outcome', 'new', true) AS outcome,
   set_config('ticketing.obstacle', '', true) AS obstacle,
   set_config('ticketing.warning', '', true) AS warning,
@@ -43,7 +46,10 @@ SELECT set_config('ticketing.key', lock_key, true) AS lock_key,
       pg_try_advisory_xact_lock_shared(1953195522, mod(token::numeric, 4294967296)::bigint::bit(32)::integer)
     )::text, true)
   END AS marked
-FROM (SELECT $1::text, $2::text, $3::text, $4::text) AS given (lock_key, token, once, frozen_ms)";
+FROM (SELECT $1::text, $2::text, $3::text, $4::text) AS given (lock_key, token, once, frozen_ms)
+WHERE CASE WHEN current_setting('ticketing.storing', true) = 'true' THEN
+  CAST((SELECT text 'another check of this transaction has not ended: pass all locks to one check') AS boolean)
+ELSE true END";
 
 // Compares and stores the token like once, but waits for the key's row only for one slice of time.
 // The server compiles it for each check, so keep it short. An assignment is cheaper than PERFORM.
@@ -65,7 +71,7 @@ EXCEPTION WHEN lock_not_available THEN
 END
 '";
 
-// After the outcome waiting, applies the caller's timeouts, ends a frozen predecessor, and chooses the
+// After the outcome waiting, applies the caller's timeouts, ends frozen predecessors, and chooses the
 // next slice. Run it only while the lock is held.
 pub(super) const POSTGRESQL_PREPARE_RETRY: &str = "\
 DO '
@@ -78,6 +84,7 @@ DECLARE
   left_ms numeric := least(lock_ms, statement_ms) - waited_ms;
   short_slice_ms numeric := least(500, frozen_ms);
   slice_ms numeric := short_slice_ms + 1000 * extract(epoch FROM current_setting(''deadlock_timeout'')::interval);
+  predecessors integer[];
   predecessor integer;
   idle_ms numeric;
   is_silent boolean;
@@ -92,7 +99,7 @@ BEGIN
     IF NOT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid))) THEN
       slice_ms := short_slice_ms;
     END IF;
-    SELECT pid INTO predecessor FROM (
+    SELECT array_agg(pid) INTO predecessors FROM (
       SELECT pid, array_agg(objid::bigint ORDER BY classid) FILTER (WHERE locktype = ''advisory'') AS mark
       FROM pg_locks
       WHERE granted AND pid <> pg_backend_pid()
@@ -103,20 +110,28 @@ BEGIN
     ) AS writers
     WHERE cardinality(mark) = 3 AND mark[1] = hashtext(current_setting(''ticketing.key''))::oid::bigint
       AND mark[2] * 4294967296.0 + mark[3] < current_setting(''ticketing.token'')::numeric;
-    PERFORM pg_stat_clear_snapshot();
-    SELECT 1000 * extract(epoch FROM clock_timestamp() - state_change), wait_event_type = ''Client''
-    INTO idle_ms, is_silent FROM pg_stat_activity WHERE pid = predecessor;
-    IF is_silent AND idle_ms >= frozen_ms THEN
-      PERFORM pg_terminate_backend(predecessor);
-      PERFORM set_config(''ticketing.warning'',
-        ''ended session '' || predecessor || '' of a frozen earlier holder'', true);
-    ELSIF predecessor IS NULL THEN
+    IF predecessors IS NULL THEN
       obstacle := ''the blocking transaction has no mark of an earlier holder of this key''
         || '': look for it in pg_stat_activity'';
-    ELSIF FOUND AND idle_ms IS NULL THEN
-      obstacle := ''this role cannot see the activity of session '' || predecessor
-        || '': grant it pg_read_all_stats and pg_signal_backend'';
     END IF;
+    PERFORM pg_stat_clear_snapshot();
+    FOR predecessor, idle_ms, is_silent IN
+      SELECT pid, 1000 * extract(epoch FROM clock_timestamp() - state_change), wait_event_type = ''Client''
+      FROM pg_stat_activity WHERE pid = ANY (predecessors) ORDER BY pid
+    LOOP
+      BEGIN
+        IF is_silent AND idle_ms >= frozen_ms THEN
+          PERFORM pg_terminate_backend(predecessor);
+          PERFORM set_config(''ticketing.warning'',
+            ''ended session '' || predecessor || '' of a frozen earlier holder'', true);
+        ELSIF idle_ms IS NULL THEN
+          obstacle := ''this role cannot see the activity of session '' || predecessor
+            || '': grant it pg_read_all_stats and pg_signal_backend'';
+        END IF;
+      EXCEPTION WHEN insufficient_privilege THEN
+        obstacle := SQLERRM;
+      END;
+    END LOOP;
   EXCEPTION WHEN insufficient_privilege THEN
     obstacle := SQLERRM;
   END;
@@ -130,8 +145,10 @@ END
 '";
 
 // After try_store, returns accepted, rejected or waiting, and the latest warning or an empty text.
+// Unless the outcome is waiting, it allows the next prepare_store.
 pub(super) const POSTGRESQL_STORE_OUTCOME: &str = "\
-SELECT current_setting('ticketing.outcome') AS outcome, current_setting('ticketing.warning') AS warning";
+SELECT current_setting('ticketing.outcome') AS outcome, current_setting('ticketing.warning') AS warning
+FROM set_config('ticketing.storing', (current_setting('ticketing.outcome') = 'waiting')::text, true)";
 
 // Reads the stored token as text.
 // Parameters: {key}.
