@@ -70,6 +70,21 @@ def test_a_rejection_leaves_nested_blocks_of_asyncpg_as_itself(db):
 
 
 @pytest.mark.parametrize("db", ["postgresql"], indirect=True)
+def test_the_command_timeout_of_asyncpg_limits_the_whole_wait(db):
+    async def run():
+        pool = asyncpg.create_pool(host=db.address, user="test", database="postgres", min_size=1, command_timeout=2)
+        async with pool, pool.acquire() as connection, connection.transaction():
+            checking = fence.PostgreSQL(None).check_async(connection, grant(4))
+            with pytest.raises(asyncio.TimeoutError, match="command_timeout"):
+                await asyncio.wait_for(checking, TIMEOUT)
+            assert await connection.fetchval("SHOW transaction_read_only") == "on"
+
+    with closing(db.connect()) as frozen:
+        db.fence.check(frozen, grant(3))
+        asyncio.run(run())
+
+
+@pytest.mark.parametrize("db", ["postgresql"], indirect=True)
 def test_connect_none_ends_no_frozen_holder(db):
     with closing(db.connect()) as frozen, closing(db.connect()) as successor:
         db.fence.check(frozen, grant(3))

@@ -23,6 +23,7 @@ export interface Rules {
 export class Check {
   constructor(
     private readonly transaction: Query,
+    private readonly clientTimeout: number,
     private readonly rules: Rules,
     private readonly locks: [Lock, ...Lock[]],
   ) {}
@@ -110,6 +111,7 @@ export class Check {
   async #store({ key, token, tenure }: Lock): Promise<boolean> {
     const { once, frozenAfter } = this.rules;
     const frozenMs = frozenAfter === Infinity ? 0n : BigInt(Math.ceil(frozenAfter));
+    const deadline = now() + this.clientTimeout; // the driver itself sees only one slice
     let logged = '';
     try {
       await this.transaction(sql.POSTGRESQL_PREPARE_STORE, key, String(token), String(once), String(frozenMs));
@@ -121,6 +123,7 @@ export class Check {
 
         // A lost lock must end no other session.
         if (outcome !== 'waiting' || this.#loss()) return outcome === 'accepted';
+        if (now() >= deadline) throw new Error(`Query read timeout: another transaction blocks the fence of "${key}"`);
         await this.transaction(sql.POSTGRESQL_PREPARE_RETRY);
       }
     } catch (cause) {

@@ -120,6 +120,15 @@ function surviveTermination(client: Pg): void {
   client.on('error', ignore);
 }
 
+/** Returns the query_timeout of a client of pg, or of the one in a Knex transaction. Without one, it is Infinity. */
+export function clientTimeoutOf(transaction: Database): number {
+  type Settings = { query_timeout?: unknown };
+  type Owner = { connectionParameters?: Settings; client?: { connectionSettings?: Settings } };
+  const { connectionParameters, client } = transaction as Owner;
+  const settings = isKnex(transaction) ? client?.connectionSettings : connectionParameters;
+  return Number(settings?.query_timeout) || Infinity;
+}
+
 /** Reports whether pg has given up at its query_timeout. The server may still run the statement, or never get it. */
 export function isClientTimeout(error: unknown): boolean {
   const cause = (error as Error | undefined)?.cause; // Drizzle wraps the driver's errors

@@ -3,7 +3,7 @@
 import { Lock } from '../lock';
 import { SECOND } from '../time';
 import { Check, type Rules, seal } from './check';
-import { type Database, type Query, poolQuery, transactionQuery } from './drivers';
+import { type Database, type Query, clientTimeoutOf, poolQuery, transactionQuery } from './drivers';
 import { POSTGRESQL_TABLE } from './sql';
 import { WatchedPromise } from './watched';
 
@@ -73,7 +73,7 @@ export class Fence {
       throw error;
     }
 
-    await new Check(query, rules, [first, ...more]).run();
+    await new Check(query, clientTimeoutOf(transaction), rules, [first, ...more]).run();
   }
 }
 

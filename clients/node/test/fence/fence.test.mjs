@@ -84,6 +84,31 @@ test("pg's query_timeout leaves no transaction that can write", async (t) => {
   await assertSealed(client);
 });
 
+test('a query_timeout that is longer than a slice limits the whole wait, in pg and Knex', async (t) => {
+  const frozen = await freeze(t, 'slices');
+  const options = { query_timeout: 1200 };
+  const client = await begin(t, options);
+  const database = knex({ client: 'pg', connection: { connectionString, ...options } });
+  t.after(() => database.destroy());
+
+  await locks.hold('slices', (lock) => {
+    const checks = [fence.check(client, lock), database.transaction((trx) => fence.check(trx, lock))];
+    return Promise.all(checks.map((checking) => assert.rejects(checking, /Query read timeout/)));
+  });
+  await frozen.query('COMMIT');
+  await assertSealed(client);
+});
+
+test('a check passes if it is awaited late, or beside other work', async (t) => {
+  const late = (checking) => setTimeout(50).then(() => checking);
+  const beside = (checking) => Promise.all([checking, setTimeout(1)]);
+  for (const wait of [late, beside]) {
+    const client = await begin(t);
+    await locks.hold('patient', (lock) => wait(fence.check(client, lock)));
+    assert.equal((await client.query('COMMIT')).command, 'COMMIT');
+  }
+});
+
 test('a check that cannot end a frozen holder says so', async (t) => {
   const frozen = await begin(t);
   await frozen.query("INSERT INTO ticketing_fences VALUES ('warning', 1)"); // without a mark

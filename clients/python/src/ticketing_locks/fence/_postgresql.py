@@ -1,6 +1,8 @@
 """The fence for PostgreSQL."""
 
+import asyncio
 import math
+import time
 from collections.abc import Callable, Coroutine, Sequence
 from types import EllipsisType
 from typing import Any
@@ -67,6 +69,7 @@ class PostgreSQL(Fence):
         arguments = (lock.key, str(lock.token), "true" if once else "false", str(self._frozen_ms))
         await transaction.execute(_sql.POSTGRESQL_PREPARE_STORE, *arguments)
 
+        deadline = time.monotonic() + transaction.command_timeout()  # the driver itself sees only one slice
         logged = ""
         while True:
             await transaction.execute(_sql.POSTGRESQL_TRY_STORE)
@@ -83,6 +86,10 @@ class PostgreSQL(Fence):
             if outcome != "waiting":
                 raise ValueError(f"the database did not report whether it accepted the token: {outcome!r}")
             require_held(locks)
+            if time.monotonic() >= deadline:
+                raise asyncio.TimeoutError(
+                    f"another transaction has blocked the fence of {lock.key!r} for longer than command_timeout"
+                )
             await transaction.execute(_sql.POSTGRESQL_PREPARE_RETRY)
 
 

@@ -6,6 +6,7 @@ No driver or framework is imported: an object of its classes can exist only if t
 
 import gc
 import itertools
+import math
 import re
 import sys
 import weakref
@@ -68,6 +69,11 @@ class Transaction:
 
     def driver_connection(self) -> Any:
         return self.connection
+
+    def command_timeout(self) -> float:
+        """Return the seconds after which asyncpg gives up on a statement, or infinity. It has no public way to tell."""
+        config = getattr(self.driver_connection(), "_config", None)
+        return getattr(config, "command_timeout", None) or math.inf
 
     def trace(self, callback_for: Callable[[Any], Callable[[str], None]]) -> None:
         """In SQLite, set the trace callback that a function returns for the connection of sqlite3."""
