@@ -10,11 +10,13 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/client/fence"
 	"github.com/ticketing-io/ticketing/internal/test/testdb"
 )
@@ -62,6 +64,7 @@ func TestWaitsInPostgreSQL(t *testing.T) {
 		"overlapping checks": testOverlappingChecks,
 		"busy predecessor":   testBusyPredecessor,
 		"second key":         testFrozenAtSecondKey,
+		"loss of other key":  testLossOfOtherKey,
 		"other schema":       testOtherSchema,
 		"timeouts":           testTimeouts,
 		"deadlock":           testDeadlock,
@@ -245,6 +248,24 @@ func testFrozenAtSecondKey(t *testing.T, db *sql.DB, _ string) {
 		return impatient(db).Protect(ctx, fence.SQL(tx), ticket{first, 2}, ticket{second, 2})
 	})
 	wantTakeover(t, <-successor, thaw())
+}
+
+// The loss of any lock of a check ends its wait, also the loss of one whose key is still to come.
+func testLossOfOtherKey(t *testing.T, db *sql.DB, _ string) {
+	first := ticket{t.Name() + "/a", 2}
+	second := losingTicket{ticket{t.Name() + "/b", 2}, new(atomic.Bool)}
+	executeIn(t, begin(t, db), plainUpsert, first.Key())
+	tx := begin(t, db)
+	checked := inBackground(t, func(ctx context.Context) error {
+		return impatient(db).Protect(ctx, fence.SQL(tx), first, second)
+	})
+	time.Sleep(someTries)
+
+	second.lost.Store(true)
+	err := <-checked
+	if !errors.Is(err, client.ErrLost) {
+		t.Errorf("got %v, want ErrLost", err)
+	}
 }
 
 // The table of another schema may belong to another lock service, whose tokens say nothing about ours.
