@@ -1,11 +1,13 @@
 """A short hold is cheap, and as safe as a long one. A limited wait ends on time, and leaves little behind."""
 
 import asyncio
+import re
 import socket
 import sys
 import threading
 import types
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from urllib.parse import urlsplit
 
 import pytest
@@ -190,6 +192,56 @@ def test_a_hold_says_why_it_has_no_thread_and_gets_one_later(proxy, key, caplog,
     monkeypatch.setattr(_threads.Thread, "start", start_after_warning)
     use(proxy.locks, key)
     assert "no thread for its requests: can't start new thread" in caplog.text
+
+
+@pytest.mark.filterwarnings("ignore::pytest.PytestUnhandledThreadExceptionWarning")
+@pytest.mark.parametrize("has_started", [False, True])
+def test_a_keeper_that_fails_has_a_successor_and_the_claim_one_thread(busy, proxy, key, monkeypatch, has_started):
+    start, run, starts, runs = _threads.Thread.start, _claim.Claim._run, [], []
+
+    def fail_once(thread):
+        if key in thread.name:
+            starts.append(thread)
+        is_interrupted = starts == [thread]
+        if has_started or not is_interrupted:
+            start(thread)
+        if is_interrupted:
+            raise SystemExit  # from a signal handler, which gevent runs in any greenlet
+
+    def remove_late(keeper, claim, remove=_keeper.Keeper.remove):
+        eventually(lambda: len(starts) > 1)
+        remove(keeper, claim)
+
+    monkeypatch.setattr(_threads.Thread, "start", fail_once)
+    monkeypatch.setattr(_keeper.Keeper, "remove", remove_late)
+    monkeypatch.setattr(_claim.Claim, "_run", lambda claim: (runs.append(claim), run(claim)))
+    proxy.locks.hold(key, wait=TIMEOUT)(list)()
+    eventually(has_no_threads)
+    assert len(runs) == 1
+
+
+def test_a_wait_that_can_get_no_thread_does_not_block_the_exit(server, key, other):
+    code = """if True:
+        import atexit, sys, ticketing_locks as tl
+        tl._keeper.BUSY_AFTER = 1
+        tl.Locks().hold(sys.argv[1] + "/first")(list)()
+
+        def refuse(thread):  # as Python 3.12.0 to 3.12.2 do
+            raise RuntimeError("can't create new thread at interpreter shutdown")
+
+        @atexit.register
+        def clean_up():
+            tl._threads.Thread.start, tl._tenure.CLEANUP_WAIT = refuse, 0
+            try:
+                tl.Locks().hold(sys.argv[1])(list)()
+            except RuntimeError as error:
+                print(error)"""
+    assert "interpreter shutdown" in run_python(server, code, key)
+
+
+def test_no_module_uses_cached_property_whose_mutex_a_fork_can_leave_locked():
+    sources = Path(tl.__file__).parent.rglob("*.py")
+    assert not [path.name for path in sources if re.search(r"@(functools\.)?cached_property", path.read_text())]
 
 
 def test_a_busy_process_forks_without_a_thread(server, key):

@@ -73,7 +73,6 @@ class Claim(Driver):
     def __init__(self, caller: Caller, lease: Lease, key: str, holding: list[int]) -> None:
         super().__init__(key, lease)
         self.grant: Grant | None = None
-        self.error: Exception | None = None
         self.accepted = False  # the work starts, so the claim must never be cancelled
         self.release: Answer | None = None
         self._breaker = Breaker()  # of the acquire and the renewals

@@ -2,7 +2,6 @@
 
 import asyncio
 import logging
-import math
 import threading
 import types
 from abc import ABC, abstractmethod
@@ -33,6 +32,7 @@ class Driver(ABC):
 
     def __init__(self, key: str, lease: Lease) -> None:
         self.key, self._lease = key, lease
+        self.error: Exception | None = None  # why it has no grant
         self._latest_start = self.due = now() + min(MAX_UNATTENDED, lease.length * UNATTENDED_PART)
         self._keeper = current_keeper()
         self._mutex = threading.RLock()  # of the caller's steps; only in plain with blocks
@@ -40,6 +40,7 @@ class Driver(ABC):
         self._has_begun = self._has_ended = False
         self._is_handed_over = False  # the caller takes no more steps
         self._has_thread = self._lacks_thread = False
+        self._is_driven = False  # a thread has entered _run
 
     @abstractmethod
     def _run(self) -> None:
@@ -165,7 +166,7 @@ class Driver(ABC):
         self._is_handed_over, self._awaited = True, None
         self._mutex.release()
 
-        self.due = math.inf
+        self.due = now() + TICK  # for the next attempt, unless the claim has left the keeper by then
         if self._has_ended:  # a signal has interrupted _end
             self._keeper.remove(self)
         elif not self._has_thread:
@@ -174,15 +175,21 @@ class Driver(ABC):
 
     def _start_thread(self) -> None:
         def run() -> None:
+            with self._mutex:
+                if self._is_driven:  # a keeper and its successor have each started a thread
+                    return
+                self._is_driven, self._thread = True, thread
             self._keeper.remove(self)
             self._run()
 
         try:
-            self._thread = Thread(self.key, run)
-            self._thread.start()
+            thread = Thread(self.key, run)
+            thread.start()
             self._has_thread = True
         except RuntimeError as error:  # the interpreter exits, or has too many threads
-            self.due, self._lease.obstacle = now() + TICK, f"no thread for its requests: {error}"
+            self._lease.obstacle = f"no thread for its requests: {error}"
+            if not threading.main_thread().is_alive():  # a wait without a limit would block the exit for ever
+                self.error = error
             if not self._lacks_thread:
                 log.warning("lock %r: still trying: %s", self.key, self._lease.obstacle)
             self._lacks_thread = True

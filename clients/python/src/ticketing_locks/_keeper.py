@@ -109,6 +109,21 @@ class Keeper:
         self._alarm, self._thread = alarm, thread
 
     def _run(self, thread: Thread, alarm: "queue.SimpleQueue[None]") -> None:
+        try:
+            self._stand_by(thread, alarm)
+        except BaseException:  # under gevent, a signal handler can raise in any greenlet
+            self._replace(thread)
+            raise
+
+    def _replace(self, thread: Thread) -> None:
+        """Start a successor for a thread that fails. Without one, no claim would ever get a thread again."""
+        with self._mutex:
+            self.retire()
+            if self._thread is thread and thread.is_running():
+                self._thread = None  # if the start fails, the next claim repeats it
+                self._start()
+
+    def _stand_by(self, thread: Thread, alarm: "queue.SimpleQueue[None]") -> None:
         while thread.is_running():  # under gevent, it survives a fork
             with self._mutex:
                 if self._thread is not thread:

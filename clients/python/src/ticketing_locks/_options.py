@@ -4,7 +4,7 @@ import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timezone
-from functools import cached_property, lru_cache
+from functools import lru_cache
 from typing import Any
 
 from ._input import trim, variable
@@ -16,7 +16,7 @@ MAX_SLOTS = 2**32 - 1
 PERIODS = {"minute": 60, "hour": 3600, "day": DAY, "week": 7 * DAY}
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False)
 class Options:
     lease: float
     wait: float
@@ -27,25 +27,14 @@ class Options:
     stop_breaks_off: bool  # a stop may end the block at a point that the program has not chosen
     for_scheduler: bool = False  # the wait ends before the scheduler's next call
 
-    @cached_property
-    def for_task(self) -> "Options":
-        """The options for an async block, which a stop cancels.
-
-        A cancelled `await` returns while its thread or process still works, and the release would follow. So the
-        block can be asked to stop only if the program allows that.
-        """
-        if self.stop_breaks_off:
-            return self
-        return replace(self, fields={name: value for name, value in self.fields.items() if name != "stoppable"})
-
     def due_at(self, scheduled_at: datetime) -> "Options":
         return replace(self, fields=self.fields | due_fields(scheduled_at))
 
-    @cached_property
+    @property
     def is_job(self) -> bool:
         return "job" in self.fields
 
-    @cached_property
+    @property
     def periodic(self) -> bool:
         return "zone" in self.fields
 
@@ -93,6 +82,18 @@ def checked_options(
 
     wait = math.inf if wait is None else seconds("wait", wait, 0, math.inf)
     return Options(seconds("lease", lease, 1, 250), wait, cooldown, period, fields, keep_output, bool(stoppable))
+
+
+@lru_cache(MAX_REMEMBERED)  # before Python 3.12, cached_property has a mutex, which a fork could leave locked
+def for_task(options: Options) -> Options:
+    """Return the options for an async block, which a stop cancels.
+
+    A cancelled `await` returns while its thread or process still works, and the release would follow. So the
+    block can be asked to stop only if the program allows that.
+    """
+    if options.stop_breaks_off:
+        return options
+    return replace(options, fields={name: value for name, value in options.fields.items() if name != "stoppable"})
 
 
 def period_length(once_per: str | Duration | None) -> float:

@@ -13,7 +13,7 @@ from ._keeper import current_keeper
 from ._lease import Lease, stop_error
 from ._lock import Grant, Lock, Work
 from ._next_tick import WaitLimit
-from ._options import Options
+from ._options import Options, for_task
 from ._outcome import INTERRUPTED, STOPPED, Ending, ending_of, is_clean_exit, output_of
 from ._pools import spare_thread
 from ._threads import must_settle, settle, settle_async
@@ -74,7 +74,7 @@ class Tenure:
         return self.lock
 
     async def acquire_async(self, holding: Sequence[int], ancestors: Sequence[int]) -> Lock:
-        self.options = self.options.for_task
+        self.options = for_task(self.options)
         for condition in self._steps(holding, ancestors, is_task=True):
             await self._claims[-1].collect_async()
             if condition():
