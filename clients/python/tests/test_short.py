@@ -121,6 +121,31 @@ def test_a_blocked_event_loop_loses_no_lock(proxy, warm, key, suspend, monkeypat
     assert len(proxy.sent("acquire")) == len(proxy.sent("release")) == 1
 
 
+def test_a_connection_that_a_blocked_loop_watches_serves_no_other_request(busy, proxy, warm, key, monkeypatch):
+    is_blocked = threading.Event()
+    proxy.once["acquire"] = lambda send: (is_blocked.wait(TIMEOUT), send())[1]
+    claims, connections = record(monkeypatch, _claim.Claim), record(monkeypatch, _http.Connection)
+
+    async def main():
+        task = asyncio.create_task(warm.hold(key, lease=240)(asyncio.sleep)(0))
+        for _ in range(3):  # until the loop watches the socket
+            await asyncio.sleep(0)
+        claims[0].hand_over()
+        is_blocked.set()
+        eventually(lambda: claims[0].grant)
+        warm.holders(key)
+        assert len(connections) == 1
+        await task
+
+    asyncio.run(main())
+
+
+def test_a_caller_does_not_use_a_grant_with_little_of_its_lease_left(busy, proxy, warm, key, suspend):
+    proxy.once["acquire"] = lambda send: (send(), suspend(45))[0]
+    with warm.hold(key, lease=60):
+        assert len(proxy.sent("acquire")) == 2
+
+
 @pytest.mark.parametrize("is_lost", [False, True])
 def test_a_release_completes_while_the_event_loop_is_blocked(proxy, warm, locks, key, suspend, caplog, is_lost):
     if is_lost:
@@ -161,6 +186,15 @@ def test_a_cancellation_of_a_caller_that_waits_for_its_answer_strands_nothing(pr
         assert task.cancelled()
 
     asyncio.run(main())
+    eventually(lambda: not locks.holders(key))
+
+
+def test_a_signal_at_the_end_of_an_async_block_releases_the_lock(locks, key, monkeypatch):
+    def interrupt(*arguments):
+        raise TimeoutError
+
+    monkeypatch.setattr(_tenure.Tenure, "ending", interrupt)
+    pytest.raises(TimeoutError, asyncio.run, use_async(locks, key))
     eventually(lambda: not locks.holders(key))
 
 
@@ -226,7 +260,7 @@ def test_a_wait_that_can_get_no_thread_does_not_block_the_exit(server, key, othe
         tl._keeper.BUSY_AFTER = 1
         tl.Locks().hold(sys.argv[1] + "/first")(list)()
 
-        def refuse(thread):  # as Python 3.12.0 to 3.12.2 do
+        def refuse(thread):  # as Python 3.12.1 does
             raise RuntimeError("can't create new thread at interpreter shutdown")
 
         @atexit.register

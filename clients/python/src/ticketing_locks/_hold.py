@@ -116,8 +116,12 @@ class Hold:
             raise
 
     async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
-        _nesting.leave(self._tenure, self._entry, error)
-        self._tenure.end_work(self._tenure.ending(error, self._stopper.told_to_stop()))
+        try:
+            _nesting.leave(self._tenure, self._entry, error)
+            self._tenure.end_work(self._tenure.ending(error, self._stopper.told_to_stop()))
+        except BaseException:  # from a signal handler; the lock would be renewed for ever
+            self._tenure.end()
+            raise
         error = self._stopper.close(error)
         if isinstance(error, GeneratorExit):
             self._tenure.end()
