@@ -30,6 +30,22 @@ func (h *holder) dropGrace() {
 	h.graceStart = never
 }
 
+// endGraceBy makes no attempt in the grace after t. It never shortens the wait itself.
+func (h *holder) endGraceBy(t time.Duration) {
+	h.deadline = min(h.deadline, max(h.graceStart, t))
+}
+
+// fitGraceInto ends the grace before the deadline of ctx, so that the caller gets the error of the wait, not ErrCancelled.
+func (h *holder) fitGraceInto(ctx context.Context) {
+	end, limited := ctx.Deadline()
+	if !limited {
+		return
+	}
+	const afterAttempts = waitGrace - graceForAttempts
+	left := max(time.Until(end), afterAttempts) - afterAttempts
+	h.endGraceBy(after(h.b.clock.mono(), left))
+}
+
 // endOfWait returns until when an acquire may stay in the server's queue.
 func (h *holder) endOfWait() time.Duration { return min(h.deadline, h.graceStart) }
 

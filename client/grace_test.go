@@ -114,3 +114,47 @@ func TestRunHasNoGrace(t *testing.T) {
 		run.wantTook(shortWait + serverTimeoutGrace + cancelTimeout)
 	})
 }
+
+// Programs tell a timeout from a cancellation, and often give the context a little more time than the wait.
+func TestTheGraceEndsBeforeTheDeadlineOfTheContext(t *testing.T) {
+	inCluster(t, func(l *lab, c *cluster, b *Broker) {
+		l.sleep(time.Second)
+		c.leader.mute.Store(true)
+		for _, extra := range []time.Duration{400 * time.Millisecond, time.Second, 2 * time.Second} {
+			ctx, cancel := context.WithTimeout(l.Context(), shortWait+extra)
+			err := b.Hold(ctx, []string{"k"}, HoldOptions{Wait: shortWait}, nil)
+			if !errors.Is(err, ErrTimeout) || ctx.Err() != nil {
+				l.Errorf("with %s more than the wait: got %v, and the context has %v", extra, err, ctx.Err())
+			}
+			cancel()
+		}
+	})
+}
+
+func TestTheGraceEndsBeforeTheNextCallOfAJob(t *testing.T) {
+	for name, o := range map[string]HoldOptions{"schedule": {Schedule: "* * * * *"}, "period": {OncePer: time.Minute}} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, func(l *lab, c *cluster, b *Broker) {
+				l.sleep(time.Second)
+				c.leader.mute.Store(true)
+				nextCall := time.Now().Truncate(time.Minute).Add(time.Minute)
+				o.Wait, o.Location = time.Until(nextCall)-2*time.Second, time.UTC
+				job, err := b.Job(l.Context(), "k", o, nil)
+				if err != nil {
+					l.Fatal(err)
+				}
+				job()
+				wantBetween(l, "the time to the next call", time.Until(nextCall), jobMargin/2, jobMargin)
+			})
+		})
+	}
+}
+
+func TestASilentSingleServerGetsNoGrace(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, _, _ := l.openExtended(wire.ClaimLevel)
+		h := l.holdKeys(b, HoldOptions{Wait: shortWait}, "k")
+		h.wantError("timeout", "indeterminate")
+		h.wantTook(shortWait + serverTimeoutGrace + cancelTimeout)
+	})
+}

@@ -23,6 +23,7 @@ type HoldOptions struct {
 	Lease time.Duration
 	// Wait is the maximum time to wait for the locks. 0 means until ctx ends. It is not rounded.
 	// If a cluster has not answered by then, Hold tries for up to 3 s more, which gets it past a silent node.
+	// Those attempts end before the deadline of ctx.
 	Wait time.Duration
 	// Try makes Hold return ErrHeld at once if a lock is held. If no server is
 	// available, Hold retries for up to 30 s. Wait is ignored.
@@ -176,6 +177,7 @@ func (b *Broker) Hold(ctx context.Context, keys []string, options HoldOptions, w
 func (h *holder) hold(ctx context.Context, keys []string, work func(context.Context, []*Ticket) error) (err error) {
 	b := h.b
 	h.linkToCommand(ctx)
+	h.fitGraceInto(ctx)
 	if h.holding, err = b.enclosing(ctx, keys); err != nil {
 		return err
 	}
