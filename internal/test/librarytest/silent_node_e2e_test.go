@@ -5,7 +5,6 @@ package librarytest
 import (
 	"fmt"
 	"os"
-	"strings"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/clientfile"
@@ -46,7 +45,8 @@ func TestOneSilentNodeFailsNoCall(t *testing.T) {
 	}
 }
 
-// callPastSilentNode makes the calls while a node is frozen, and returns those that got no lock.
+// callPastSilentNode makes the calls while a node is frozen, and returns those that found no server in time.
+// A busy machine explains no other failure, so those are not repeated.
 func callPastSilentNode(t *testing.T, c *testcluster.Cluster, silent *testcluster.Node, round string, calls []silentCall) (failed []silentCall) {
 	key := func(i int) string { return fmt.Sprint(round, "/", i) }
 	var files []string
@@ -67,9 +67,13 @@ func callPastSilentNode(t *testing.T, c *testcluster.Cluster, silent *testcluste
 	}
 	for i, a := range actors {
 		result := a.read()
-		if !strings.HasPrefix(result, "held ") {
+		switch {
+		case matches(result, "held"):
+		case matches(result, "end unavailable"):
 			t.Logf("%s: %s, warm=%t: %s", round, a.driver.name, calls[i].warm, result)
 			failed = append(failed, calls[i])
+		default:
+			t.Errorf("%s: %s, warm=%t: got %q for a free key", round, a.driver.name, calls[i].warm, result)
 		}
 		a.send("return")
 	}
