@@ -158,3 +158,17 @@ func TestASilentSingleServerGetsNoGrace(t *testing.T) {
 		h.wantTook(shortWait + serverTimeoutGrace + cancelTimeout)
 	})
 }
+
+// The host of the leader is down, so a new client gets no connection to it at all.
+func TestAnUnreachableLeaderFailsNoShortWait(t *testing.T) {
+	inLab(t, func(l *lab) {
+		c := l.realCluster()
+		addrs := c.expose("")
+		l.nodes[c.leader.addr].set(func(n *fakeNode) { n.hang = true })
+		h := l.holdKeys(l.broker(addrs), HoldOptions{Wait: shortWait}, "k")
+		l.sleep(shortWait + 2*time.Second)
+		c.elect(0)
+		l.sleep(300 * time.Millisecond)
+		h.succeed()
+	})
+}
