@@ -105,7 +105,10 @@ func (h *holder) endWaitBeforeNextCall() {
 	case o.Schedule != "":
 		next := h.calledAt.Add(earlyCall).Truncate(time.Minute).Add(period.ShortestGap(o.Schedule))
 		h.assumedEnd = now + next.Sub(h.calledAt) - jobMargin
-		h.endGraceBy(h.assumedEnd)
+		waitEndsBeforeNextCall := h.graceStart < h.assumedEnd+jobMargin
+		if waitEndsBeforeNextCall {
+			h.endGraceBy(h.assumedEnd)
+		}
 		if h.deadline == never {
 			h.deadline, h.assumesDeadline = h.assumedEnd, true
 		}

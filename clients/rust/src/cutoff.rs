@@ -22,13 +22,14 @@ const MINUTE: u64 = 60_000;
 const LAST_MINUTE: u8 = 59;
 
 /// Returns shortly before the next period begins, or never if that doesn't end the wait.
-/// With `assumes`, it takes the earliest possible tick until a server has named the next one.
-pub(crate) async fn reached(terms: &Terms, assumes: bool) {
+/// It takes the earliest possible tick until a server has named the next one, but that never shortens an explicit wait.
+pub(crate) async fn reached(terms: &Terms, explicit_wait: Option<Duration>) {
     let Some(period) = terms.period.as_ref().filter(|period| terms.for_scheduler && !period.timing.again) else {
         return pending().await;
     };
     let called = Moment::now();
-    let assumed = assumed_end(period).filter(|_| assumes);
+    let end_of_wait = explicit_wait.map(|wait| period.called_at.saturating_add(millis(wait)));
+    let assumed = assumed_end(period).and_then(|end| sparing_wait(end, end_of_wait));
     loop {
         let named = Some(terms.answer().period_end).filter(|end| *end != 0);
         let end = period.end.or(named).or(assumed);
@@ -39,6 +40,15 @@ pub(crate) async fn reached(terms: &Terms, assumes: bool) {
             return;
         }
         sleep(left.unwrap_or(CHECK_TIME).min(CHECK_TIME)).await;
+    }
+}
+
+/// Adapts an assumed tick so that it ends only the grace of an explicit wait. A longer wait cancels the assumption.
+pub(crate) fn sparing_wait(tick: u64, end_of_wait: Option<u64>) -> Option<u64> {
+    match end_of_wait {
+        None => Some(tick),
+        Some(end) if end < tick => Some(tick.max(end + millis(MARGIN))),
+        Some(_) => None,
     }
 }
 

@@ -88,6 +88,7 @@ impl Hold {
 
     /// Sets the longest wait for the locks. The default is to wait without limit. If a cluster has not answered by
     /// then, `run` tries for up to 3 s more, which gets it past a silent node.
+    /// A timeout around `run` must allow for that.
     pub fn wait(mut self, wait: Duration) -> Self {
         self.wait = Some(wait);
         self
@@ -306,7 +307,7 @@ impl Hold {
         };
         tokio::select! {
             result = acquire => result,
-            () = cutoff::reached(&self.terms, self.wait.is_none()) => Err(waiting.cut_off()),
+            () = cutoff::reached(&self.terms, self.wait) => Err(waiting.cut_off()),
             never = waiting.report(&*self.waiting) => match never {},
         }
     }

@@ -5,7 +5,11 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::time::Instant;
 
 use super::lab::{HERE, Net, open_at, secs};
-use crate::{Hold, cutoff::shortest_gap, wire::extension::Frame};
+use crate::{
+    Hold,
+    cutoff::{shortest_gap, sparing_wait},
+    wire::extension::Frame,
+};
 
 fn now() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_millis() as u64
@@ -35,6 +39,13 @@ async fn without_a_server_the_minutes_of_the_schedule_or_the_caller_limit_the_wa
         assert!((gap - 55..=gap + 5).contains(&waited), "{schedule}: {waited} s");
     }
     assert_eq!(wait_of(broker.hold(["k"]).wait(secs(400)), "* * * * *").await.as_secs(), 400);
+}
+
+#[test]
+fn an_assumed_tick_ends_the_grace_but_not_the_wait() {
+    assert_eq!(sparing_wait(60_000, Some(58_000)), Some(60_000));
+    assert_eq!(sparing_wait(60_000, Some(59_500)), Some(60_500));
+    assert_eq!(sparing_wait(60_000, Some(400_000)), None);
 }
 
 #[tokio::test(start_paused = true)]
