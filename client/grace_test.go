@@ -172,3 +172,24 @@ func TestAnUnreachableLeaderFailsNoShortWait(t *testing.T) {
 		h.succeed()
 	})
 }
+
+func TestWorkDoesNotStartInTheGraceAfterItsPeriod(t *testing.T) {
+	for name, o := range map[string]HoldOptions{"schedule": {Schedule: "* * * * *"}, "period": {OncePer: time.Minute}} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, func(l *lab, c *cluster, b *Broker) {
+				end := time.Now().Truncate(time.Minute).Add(time.Minute)
+				l.sleep(time.Until(end) - 8*time.Second) // a later call would be early for the next tick
+				c.leader.mute.Store(true)
+				o.Wait, o.Location = 7*time.Second, time.UTC
+				h := l.holdKeys(b, o, "k")
+				l.sleep(o.Wait + 1500*time.Millisecond)
+				c.elect(0)
+				l.sleep(waitGrace)
+				h.wantWorking(false)
+				if !errors.Is(h.join().err, ErrPeriodOver) {
+					l.Fatalf("got %v", h.err)
+				}
+			})
+		})
+	}
+}
