@@ -42,6 +42,7 @@ export class Connection {
     this.#owner = owner;
 
     socket.unref();
+    socket.once('connect', () => socket.unref()); // Node forgets that when it tries the host's next address
     socket.once(isSecure ? 'secureConnect' : 'connect', () => {
       if (this.#isClosed) return;
       const mismatch = isSecure && checkName(socket as tls.TLSSocket, host, options);

@@ -1,6 +1,7 @@
 // What a hold costs in connections and requests, and how it ends while the servers are silent.
 
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import * as http from 'node:http';
@@ -9,6 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import { Locks, UnavailableError } from 'ticketing-locks';
 import { Endpoint } from '../dist/endpoint.js';
 import { Settings } from '../dist/settings.js';
@@ -119,6 +121,18 @@ test('a connection that was idle for 30 s is closed', async (t) => {
   t.mock.method(Date, 'now', () => laterDate);
   sweep.arguments[0]();
   await once(sockets[0], 'close');
+});
+
+test("an idle connection to a host's second address doesn't keep the process alive", async (t) => {
+  const { urls } = await scripted(t, succeed);
+  const source = `
+    const addresses = [{ address: '127.0.0.2', family: 4 }, { address: '127.0.0.1', family: 4 }];
+    require('node:dns').lookup = (host, options, callback) => process.nextTick(callback, null, addresses);
+    const { Locks } = require('ticketing-locks');
+    const locks = new Locks({ urls: '${urls.replace('127.0.0.1', 'localhost')}' });
+    locks.hold('k', () => {}).then(() => console.log(process.getActiveResourcesInfo()));`;
+  const { stdout } = await promisify(execFile)(process.execPath, ['-e', source], { timeout: 60_000 });
+  assert.doesNotMatch(stdout, /TCP/);
 });
 
 test('a second response to one request never answers the next', async (t) => {
