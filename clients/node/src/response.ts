@@ -3,6 +3,7 @@
 const MAX_RESPONSE = 1 << 20; // bytes
 const VERSION = 'HTTP/1.';
 const STATUS_LINE = /^HTTP\/1\.[01] [1-5]\d\d( |$)/;
+const WITHOUT_BODY = [204, 304];
 const LINE_END = '\r\n';
 const BLANK_LINE = '\r\n\r\n';
 
@@ -38,7 +39,8 @@ export function parseResponse(data: string, isClosed: boolean): Response | undef
     if (status < 200) continue; // the real response follows
 
     const headers = parseHeaders(lines);
-    const content = readContent(data, start, headers, isClosed);
+    const hasBody = !WITHOUT_BODY.includes(status);
+    const content = hasBody ? readContent(data, start, headers, isClosed) : { bytes: '', end: start };
     if (!content) return undefined;
 
     // Bytes after the response would be taken for the answer to the next request.

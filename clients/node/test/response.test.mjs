@@ -42,6 +42,12 @@ test('a connection is not used again after further bytes, or if the server close
   assert.deepEqual([text, isReusable], ['{}', false]);
 });
 
+test('status 204 and 304 end with the headers', () => {
+  for (const head of ['HTTP/1.1 204 No Content\n\n', 'HTTP/1.1 304 Not Modified\nContent-Length: 4\n\n']) {
+    assert.equal(parseResponse(crlf(head), false).text, '');
+  }
+});
+
 test('a response with an unclear end, or of another protocol, is rejected', () => {
   const invalid = [
     'C\x00',
