@@ -21,7 +21,8 @@ interface Hold {
 
 /** The holds inside whose work the current code runs, or was started. */
 const context = new AsyncLocalStorage<Hold[]>();
-const warned = new WeakSet<Client>();
+/** The enclosing holds that have caused a warning. Each causes only one, however many calls it starts. */
+const warned = new WeakSet<Hold>();
 
 const isRunning = ({ tenure }: Hold) => !tenure.lease.ended.aborted;
 const runningHolds = () => (context.getStore() ?? []).filter(isRunning);
@@ -53,28 +54,33 @@ export class Nesting {
     return this.#holds.filter(hasOtherKeys).flatMap(({ tenure }) => tokensOf(tenure));
   }
 
-  /** Passes on the result of an acquire. It ends the acquire if an enclosing hold keeps the key for NESTED_WAIT. */
+  /**
+   * Passes on the result of an acquire. It ends the acquire if an enclosing hold keeps a needed key for NESTED_WAIT.
+   * That can be a later key of the call, because the holder of this one may wait for it too.
+   */
   watch(key: string, lease: Lease, acquire: Promise<Body>): Promise<Body> {
-    if (!this.#hasKey(key)) return acquire;
+    if (this.#holds.length === 0) return acquire;
 
     const cancelTimer = after(NESTED_WAIT, () => {
+      const own = this.keys.find((needed) => !lease.has(needed) && this.#holderOf(needed));
       const problem = `the work that has started this call still holds it after ${NESTED_WAIT / SECOND} s`;
-      if (this.#hasKey(key)) lease.cancel(new NestedError(key, 'nested', `${problem}: ${ADVICE}`));
+      if (own) lease.cancel(new NestedError(own, 'nested', `${problem}: ${ADVICE}`));
     });
     return acquire.finally(cancelTimer).catch((error: unknown) => {
-      if (error instanceof HeldError && this.#hasKey(key)) this.#warnOnce(key);
+      if (error instanceof HeldError) this.#warnIfEnclosed(key);
       throw error;
     });
   }
 
-  #hasKey(key: string): boolean {
-    return this.#holds.some((hold) => isRunning(hold) && hold.tenure.grants.has(key));
+  #holderOf(key: string): Hold | undefined {
+    return this.#holds.find((hold) => isRunning(hold) && hold.tenure.grants.has(key));
   }
 
   /** A shorter wait ends as held. Callers skip their work then, which would hide a call that is really nested. */
-  #warnOnce(key: string): void {
-    if (warned.has(this.client)) return;
-    warned.add(this.client);
+  #warnIfEnclosed(key: string): void {
+    const holder = this.#holderOf(key);
+    if (!holder || warned.has(holder)) return;
+    warned.add(holder);
     this.client.warn(`lock ${JSON.stringify(key)}: held, perhaps by the work that has started this call: ${ADVICE}`);
   }
 }

@@ -71,6 +71,30 @@ test('a call is nested if the enclosing hold still runs after 4 s, and frees its
   });
 });
 
+test('each run of a job that skips a nested try logs that', async (t) => {
+  const warn = t.mock.fn();
+  const fake = new FakeLocks({ logger: { warn } });
+  for (const key of ['a', 'a', 'b']) await fake.hold(key, fake.scheduled(key, { wait: 0 }, assert.fail));
+  assert.equal(warn.mock.callCount(), 3);
+});
+
+test("a call is nested also while it waits for another key, whose holder needs the caller's key", async (t) => {
+  useFakeTimers(t);
+  const fake = new FakeLocks({ logger });
+  const outer = await startHold(fake, 'k');
+  const rival = fake.hold(['a', 'k'], () => 'ran');
+  await settle();
+  const inner = outer.inherit(() => fake.hold(['a', 'k'], { wait: 60_000 }, assert.fail));
+  const isNested = assert.rejects(inner, { name: 'NestedError', key: 'k' });
+  for (const time of [4000, 60_000]) {
+    await settle();
+    t.mock.timers.tick(time);
+  }
+  await isNested;
+  await outer.end();
+  assert.equal(await rival, 'ran');
+});
+
 test('a call goes on waiting for others after the enclosing hold has ended', async (t) => {
   useFakeTimers(t);
   const fake = new FakeLocks({ logger });
