@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import dns from 'node:dns';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import * as http from 'node:http';
@@ -14,6 +15,7 @@ import { promisify } from 'node:util';
 import { Locks, UnavailableError } from 'ticketing-locks';
 import { Endpoint } from '../dist/endpoint.js';
 import { Settings } from '../dist/settings.js';
+import { keepAlive } from '../dist/time.js';
 
 const logger = { warn() {} };
 const GRANT = { token: '1', valid_ms: 60_000 };
@@ -65,6 +67,34 @@ function endpointOf(options) {
   return new Endpoint(newest.urls[0], newest);
 }
 
+const readClientFile = () => JSON.parse(readFileSync(process.env.TEST_CLIENT_FILE, 'utf8'));
+
+/** Returns an endpoint for a changed copy of the real server's client file. */
+function secureEndpoint(t, changes) {
+  const dir = mkdtempSync(join(tmpdir(), 'ticketing-'));
+  t.after(() => rmSync(dir, { recursive: true }));
+  const clientFile = join(dir, 'client.json');
+  writeFileSync(clientFile, JSON.stringify({ ...readClientFile(), ...changes }), { mode: 0o600 });
+  return endpointOf({ clientFile });
+}
+
+test("the certificate must have the URL's host, or the server_name in its place", async (t) => {
+  const { hostname, port } = new URL(readClientFile().urls[0]);
+  const { lookup } = dns;
+  t.mock.method(dns, 'lookup', (_, options, callback) => lookup(hostname, options, callback));
+  const cases = [
+    ['other.invalid', '', 'certificate'],
+    ['other.invalid', hostname, 'ok'],
+    [hostname, 'other.invalid', 'certificate'],
+    [hostname, '192.0.2.1', 'certificate'],
+  ];
+  for (const [host, name, want] of cases) {
+    const endpoint = secureEndpoint(t, { urls: [`https://${host}:${port}`], server_name: name });
+    const { code } = await keepAlive(endpoint.send(ready(60_000)));
+    assert.equal(code, want, `${host} as ${name}`);
+  }
+});
+
 test('a short hold makes two requests', async (t) => {
   const { locks, requests, sockets } = await scripted(t, succeed);
   await locks.hold('k', () => {});
@@ -86,14 +116,9 @@ test('200 simultaneous requests of a warm client open no connection', async (t) 
 });
 
 test('a handshake that outlasts its request serves a later one', async (t) => {
-  const file = JSON.parse(readFileSync(process.env.TEST_CLIENT_FILE, 'utf8'));
-  const { hostname, port: serverPort } = new URL(file.urls[0]);
+  const { hostname, port: serverPort } = new URL(readClientFile().urls[0]);
   const { port, sockets } = await listen(t, net.createServer());
-  const dir = mkdtempSync(join(tmpdir(), 'ticketing-'));
-  t.after(() => rmSync(dir, { recursive: true }));
-  const clientFile = join(dir, 'client.json');
-  writeFileSync(clientFile, JSON.stringify({ ...file, urls: [`https://${hostname}:${port}`] }), { mode: 0o600 });
-  const endpoint = endpointOf({ clientFile });
+  const endpoint = secureEndpoint(t, { urls: [`https://${hostname}:${port}`] });
 
   const caller = new AbortController();
   const first = endpoint.send({ ...ready(60_000), signal: caller.signal });
@@ -145,6 +170,13 @@ test('a second response to one request never answers the next', async (t) => {
   await endpoint.send(ready(60_000));
   const { body } = await endpoint.send(ready(60_000));
   assert.deepEqual([body, sockets.length], [{ ready: true }, 2]);
+});
+
+test('a connection is closed if a response arrives while it is idle', { timeout: 20_000 }, async (t) => {
+  const { urls, sockets } = await scripted(t, succeed);
+  await endpointOf({ urls }).send(ready(60_000));
+  sockets[0].write('HTTP/1.1 200 OK\r\nContent-Length: 15\r\n\r\n');
+  await once(sockets[0], 'close');
 });
 
 test('a short wait outlasts an election', async (t) => {
