@@ -40,7 +40,8 @@ func TestTableRejectsAnIncompleteRecord(t *testing.T) {
 
 func TestThousands(t *testing.T) {
 	for value, want := range map[float64]string{0: "0", 999.4: "999", 1000: "1,000", 43718.6: "43,719", 1234567: "1,234,567"} {
-		if got := stats.Thousands(value); got != want {
+		got := stats.Thousands(value)
+		if got != want {
 			t.Errorf("%v: got %s, want %s", value, got, want)
 		}
 	}

@@ -22,7 +22,8 @@ ticketing_forced_releases_total 9
 
 func TestRatiosAreThoseOfOneRoundAndCountsThoseOfAll(t *testing.T) {
 	turn := func(locks, connections float64) measurement {
-		return measurement{locks, time.Second, totals{program: time.Duration(locks) * time.Millisecond, requests: 2 * locks, connections: connections}}
+		spent := totals{program: time.Duration(locks) * time.Millisecond, requests: 2 * locks, connections: connections}
+		return measurement{locks, time.Second, spent}
 	}
 	p := plan{language: "go", systems: []string{ticketing}}
 	var out strings.Builder

@@ -50,7 +50,8 @@ func integrationVenv(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := exec.Command("pkg-config", "--exists", "libmariadb").Run(); err != nil {
+	err := exec.Command("pkg-config", "--exists", "libmariadb").Run()
+	if err != nil {
 		need.Missing(t, "pkg-config and libmariadb-dev, to build mysqlclient: %v", err)
 	}
 	return testenv.Venv(t, strings.Fields(string(requirements))...)
