@@ -159,3 +159,8 @@ test('a minified bundle in ESM format holds a lock, and its errors keep their na
   assert.ok(names.includes('HeldError') && names.includes('StaleError'));
   for (const name of names) assert.equal(new bundle[name]('k', 'code', 'message').name, name);
 });
+
+test("a program's subclass of an error has its own name", () => {
+  class OrderBusyError extends HeldError {}
+  assert.equal(new OrderBusyError('k', 'held', 'message').name, 'OrderBusyError');
+});

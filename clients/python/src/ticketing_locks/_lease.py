@@ -8,6 +8,7 @@ import threading
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
+from functools import partial
 
 from ._errors import Stopped
 from ._outcome import INTERRUPTED, Ending
@@ -145,7 +146,8 @@ class Lease:
             return True
         deadline = now() + timeout
         changes: queue.SimpleQueue[None] = queue.SimpleQueue()
-        self.listeners.append(listener := lambda: changes.put(None))
+        listener = partial(changes.put, None)
+        self.listeners.append(listener)
         try:
             while not condition() and now() < deadline:
                 with suppress(queue.Empty):
@@ -157,7 +159,8 @@ class Lease:
     async def wait_async(self, condition: Callable[[], bool], limit: float = math.inf) -> None:
         deadline = now() + limit
         loop, changed = asyncio.get_running_loop(), asyncio.Event()
-        self.listeners.append(listener := lambda: loop.call_soon_threadsafe(changed.set))
+        listener = partial(loop.call_soon_threadsafe, changed.set)
+        self.listeners.append(listener)
         try:
             while not condition() and now() < deadline:
                 timer = loop.call_later(self.pause(deadline), changed.set)
