@@ -70,7 +70,9 @@ class Driver(ABC):
             self._awaited = None
             return
         with self._mutex:
-            is_enough = self._is_handed_over or self._has_ended or step()
+            if self._is_handed_over or self._has_ended:
+                return
+            is_enough = step()
         if not is_enough:
             self.hand_over()
 
