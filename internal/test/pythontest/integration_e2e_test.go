@@ -50,7 +50,7 @@ func integrationVenv(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err := exec.Command("pkg-config", "--exists", "libmariadb").Run()
+	err = exec.Command("pkg-config", "--exists", "libmariadb").Run()
 	if err != nil {
 		need.Missing(t, "pkg-config and libmariadb-dev, to build mysqlclient: %v", err)
 	}
