@@ -21,8 +21,8 @@ WHERE ticketing_fences.token < excluded.token";
 // once is true or false. frozen_ms is the idle time after which a predecessor counts as frozen, or 0 for never.
 // Unless it is 0, the transaction's first key marks the session, because an uncommitted row hides its token.
 // The mark is three shared advisory locks: the key's hash, and the halves of the token. Releases rely on that form.
-// It fails until store_outcome has reported the end of the previous store. Two checks that overlap in one transaction
-// would otherwise share these settings, and one would take the other's outcome for its own.
+// It fails until store_outcome has reported the end of the previous store. Two checks that overlap in one
+// transaction would otherwise share these settings, and one would take the other's outcome for its own.
 // Parameters: {key}, {token}, {once}, {frozen_ms}.
 pub(super) const POSTGRESQL_PREPARE_STORE: &str = "\
 SELECT set_config('ticketing.key', lock_key, true) AS lock_key,
