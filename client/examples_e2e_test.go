@@ -53,8 +53,8 @@ func (anyDB) Exec([]driver.Value) (driver.Result, error) { return driver.RowsAff
 func (anyDB) Commit() error { return nil }
 func (anyDB) Rollback() error { return nil }
 func (anyDB) NumInput() int { return -1 }
-func (anyDB) Columns() []string { return []string{"pid", "marked"} }
-func (anyDB) Next(row []driver.Value) error { row[0], row[1] = int64(1), true; return nil }
+func (anyDB) Columns() []string { return []string{"outcome", "warning"} }
+func (anyDB) Next(row []driver.Value) error { row[0], row[1] = "accepted", ""; return nil }
 `
 
 func TestGoExamplesNeverSkipWorkInSilence(t *testing.T) {
