@@ -37,6 +37,8 @@ func (f *File) Secret() bool { return f.Mode&0o077 == 0 }
 type Bundle struct {
 	Files []File // sorted by Path
 	Notes []Note // notes about the Spec
+	// Warnings name the edited files that keep a change from the nodes. Their texts have several lines.
+	Warnings []Note
 
 	before []byte // manifest of the bundle in Options.Keep
 

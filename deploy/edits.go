@@ -46,6 +46,13 @@ func (m *maker) editOf(name string) *File {
 	return nil
 }
 
+// warn reports that an edit of a file keeps a change from the nodes. The problem continues a sentence that starts
+// with the file's name. Each further text is a line. DIR stands for the bundle's directory.
+func (m *maker) warn(file, problem string, lines ...string) {
+	text := strings.Join(slices.Insert(lines, 0, problem), "\n")
+	m.out.Warnings = append(m.out.Warnings, Note{file, text})
+}
+
 // putEdit adds the operator's version of a generated file.
 func (m *maker) putEdit(name string, mode fs.FileMode, generated, edit []byte) {
 	m.out.put(name, mode, edit)

@@ -30,8 +30,10 @@ type Report struct {
 	Checked []string
 	// Faults are errors that make the cluster fail or insecure. Their field is the file.
 	Faults Faults
-	// Notes are warnings for the operator.
+	// Notes are remarks for the operator.
 	Notes []Note
+	// Warnings are those that a render of the bundle would have. See Bundle.Warnings.
+	Warnings []Note
 	// Advice has the steps that cure the faults, in order.
 	Advice []string
 }
@@ -69,6 +71,7 @@ func Verify(dir string, o VerifyOptions) (Report, error) {
 		v.secrets()
 		v.certificates()
 		v.handshakes()
+		v.edits()
 	}
 	v.advise()
 	return v.Report, nil
@@ -135,6 +138,21 @@ func (v *verifier) readSpec() bool {
 	v.spec = s
 	v.checked("%s", SpecFile)
 	return err == nil
+}
+
+// edits finds the edits that keep a change from the nodes. It renders the bundle in memory, so that Render and
+// Verify agree. If cluster.toml has a change that needs more, such as a CA's key, the last rendered Spec counts.
+func (v *verifier) edits() {
+	current := v.spec
+	fill(&current.Image, v.listed.Cluster.Image)
+
+	for _, s := range []Spec{current, v.listed.Cluster} {
+		b, err := Render(s, Options{Keep: v.b, Now: v.Now})
+		if err == nil {
+			v.Warnings = b.Warnings
+			return
+		}
+	}
 }
 
 // modes checks that only the owner can read secret files.

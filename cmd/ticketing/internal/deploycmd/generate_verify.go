@@ -19,6 +19,8 @@ type verifiedJSON struct {
 	Notes   []deploy.Fault `json:"notes"`
 	Checked []string       `json:"checked"`
 	Advice  []string       `json:"advice,omitempty"`
+
+	Warnings []deploy.Fault `json:"warnings,omitempty"`
 }
 
 func newGenerateVerify(p *cli.Program) *cobra.Command {
@@ -33,7 +35,9 @@ func newGenerateVerify(p *cli.Program) *cobra.Command {
 				return bundles.Fault(args[0], err)
 			}
 			if asJSON {
-				if err := cli.PrintWithOldFields(p.Stdout, "generate verify", verifiedJSON{r.Faults == nil, nonNil(r.Faults), nonNil(r.Notes), nonNil(r.Checked), r.Advice}); err != nil {
+				result := verifiedJSON{r.Faults == nil, nonNil(r.Faults), nonNil(r.Notes), nonNil(r.Checked), r.Advice, r.Warnings}
+				err = cli.PrintWithOldFields(p.Stdout, "generate verify", result)
+				if err != nil {
 					return err
 				}
 				if r.Faults != nil {
@@ -63,10 +67,15 @@ func printReport(p *cli.Program, dir string, r deploy.Report) error {
 	for _, n := range r.Notes {
 		fmt.Fprintln(p.Stdout, "note    ", cli.Printable(n.String()))
 	}
-	if r.Faults == nil {
-		return cli.PrintText(p.Stdout, "\n%s is valid.", dir)
+	printWarnings(p.Stdout, dir, r.Warnings)
+
+	switch {
+	case r.Faults != nil:
+		return generateVerifyFault(dir, r.Faults, r.Advice)
+	case r.Warnings != nil:
+		return cli.PrintText(p.Stdout, "\n%s has no errors, but %s: a change doesn't reach the nodes.", dir, cli.Plural(len(r.Warnings), "warning"))
 	}
-	return generateVerifyFault(dir, r.Faults, r.Advice)
+	return cli.PrintText(p.Stdout, "\n%s is valid.", dir)
 }
 
 func generateVerifyFault(dir string, faults deploy.Faults, steps []string) error {

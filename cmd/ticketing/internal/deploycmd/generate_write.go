@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -115,6 +116,7 @@ func (f *ChangeFlags) write(ctx context.Context, p *cli.Program, dir string, bef
 		return err
 	}
 
+	defer printWarnings(p.Stderr, dir, c.Bundle.Warnings) // last, where people look
 	printNotes(p, newNotes(before, c.Bundle))
 	printChanges(p, dir, list)
 	if f.caKeys != "" && before.HasCAKeys() {
@@ -199,21 +201,36 @@ func printChangedDirectories(p *cli.Program, dir string, list []deploy.Differenc
 // inSteps matches what the steps of a change leave to the command: the bundle's directory and the program's name.
 var inSteps = lazy.MustCompile(`\bDIR\b|\bticketing (generate|apply|serve) `)
 
+// fillStep puts the bundle's directory and the program's name into a step.
+func fillStep(step, dir string) string {
+	return inSteps.ReplaceAllStringFunc(step, func(match string) string {
+		if match == "DIR" {
+			return filepath.Clean(dir)
+		}
+		return programName() + strings.TrimPrefix(match, "ticketing")
+	})
+}
+
+// printWarnings prints each warning about the bundle in dir as a paragraph.
+func printWarnings(w io.Writer, dir string, warnings []deploy.Note) {
+	for _, warning := range warnings {
+		lines := strings.Split(fillStep(warning.Text, dir), "\n")
+		fmt.Fprintf(w, "\nWARNING: %s %s\n", cli.Printable(filepath.Join(dir, warning.Field)), cli.Printable(lines[0]))
+		for _, line := range lines[1:] {
+			fmt.Fprintf(w, "  %s\n", cli.Printable(line))
+		}
+	}
+}
+
 // printSteps prints the steps that remain. With rotates, the last one needs the keys of the CAs.
 func (f *ChangeFlags) printSteps(p *cli.Program, dir string, steps []string, rotates bool) {
 	if len(steps) == 0 {
 		return
 	}
-	fill := func(match string) string {
-		if match == "DIR" {
-			return filepath.Clean(dir)
-		}
-		return programName() + strings.TrimPrefix(match, "ticketing")
-	}
 
 	fmt.Fprint(p.Stdout, "\nNext steps, in this order:\n\n")
 	for i, step := range steps {
-		step = inSteps.ReplaceAllStringFunc(step, fill)
+		step = fillStep(step, dir)
 		needsKeys := rotates && i == len(steps)-1
 		if needsKeys && f.caKeys != "" {
 			step += " --ca-keys " + f.caKeys
