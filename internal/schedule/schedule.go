@@ -1,5 +1,5 @@
 // Package schedule finds the ticks of a crontab schedule in a time zone, as Debian's cron does. It reads no clock.
-// Parse also takes the forms of Kubernetes, and ParseCrontab doesn't. DESIGN.md has the rules.
+// Parse also takes the forms of Kubernetes, and ParseCrontab doesn't. DESIGN.md has the reasons.
 package schedule
 
 import (

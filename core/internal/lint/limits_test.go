@@ -12,7 +12,7 @@ import (
 // limitPages are the documents that list limits: the user's page, and those with the limits that few users meet.
 var limitPages = []string{
 	"docs/limits.md", "docs/library-behavior.md", "admin/DESIGN.md", "core/replica/DESIGN.md", "core/service/DESIGN.md",
-	"cmd/ticketing/internal/crontabcmd/crontab/DESIGN.md", "cmd/ticketing/internal/server/nodeconfig/DESIGN.md",
+	"cmd/ticketing/internal/server/nodeconfig/DESIGN.md",
 	"deploy/DESIGN.md", "internal/bounded/DESIGN.md",
 }
 
@@ -139,13 +139,9 @@ var limitRows = map[string]string{
 
 	"the time in which apply lists the clients that a change shuts out; those that it prints for each cause": "deploycmd.clientsTimeout, deploycmd.maxShownClients",
 
-	"a call of the program crontab":                        "installed.programTime",
-	"a crontab":                                            "crontab.MaxSize, crontab.MaxLines",
-	"a command in a crontab":                               "crontab.MaxCommand",
-	"what is read of a crontab's variable":                 "crontab.maxValue",
-	"directories of PATH that check searches":              "crontab.maxDirectories",
-	"nested groups and shells whose exit code is examined": "crontab.maxNesting",
-	"wrap --prefix":                                        "crontab.MaxPrefix",
+	"a crontab":              "crontab.MaxSize, crontab.MaxLines",
+	"a command in a crontab": "crontab.MaxCommand",
+	"crontab wrap --prefix":  "crontab.MaxPrefix",
 
 	"former admins whose certificates a bundle has withdrawn": "revision.MaxWithdrawn",
 

@@ -135,7 +135,7 @@ func stopService(_ *testing.T, main int) {
 const underFlock, underRun = "flock KEY", "ticketing run KEY --"
 
 // comparison is a line with its result under flock. If the result under run differs, why is the first
-// column of the row that explains it in job/DESIGN.md.
+// column of the row that explains it in docs/run-reference.md.
 type comparison struct {
 	name, line, flock, run, why string
 	act                         func(*testing.T, int)
@@ -230,10 +230,7 @@ func (o overlapping) wait() {
 func TestRunBehavesLikeFlock(t *testing.T) {
 	t.Parallel()
 	need.Tool(t, "flock")
-	doc, err := os.ReadFile("job/DESIGN.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	doc := clitest.Document(t, "docs/run-reference.md")
 	s := clitest.StartServer(t)
 	cases := make(overlapping, 4)
 	defer cases.wait()
@@ -245,8 +242,8 @@ func TestRunBehavesLikeFlock(t *testing.T) {
 					t.Errorf("%s\n got %q\nwant %q", lock, got, want)
 				}
 			}
-			if c.run != "" && !strings.Contains(string(doc), "\n| "+c.why+" |") {
-				t.Errorf("job/DESIGN.md doesn't explain the difference %q", c.why)
+			if c.run != "" && !strings.Contains(doc, "\n| "+c.why+" |") {
+				t.Errorf("docs/run-reference.md doesn't explain the difference %q", c.why)
 			}
 		})
 	}

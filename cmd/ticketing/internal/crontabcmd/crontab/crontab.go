@@ -1,5 +1,5 @@
 // Package crontab reads a crontab as Debian's cron does, puts its jobs under "ticketing run", and finds what keeps
-// them from running. It writes no file and contacts no server. DESIGN.md has the rules.
+// them from running. It writes no file and contacts no server. DESIGN.md has the reasons.
 package crontab
 
 import (
