@@ -20,7 +20,8 @@ var constantPackages = []string{
 	"internal/report", "core/node", "cmd/ticketing/internal/server/systemd", "internal/kept", "internal/backups", "internal/clientfile",
 	"cmd/ticketing/internal/server/webhook", "internal/openid", "internal/revision", "cmd/ticketing/internal/crontabcmd/crontab",
 	"core/server", "cmd/ticketing/internal/server/catchup", "cmd/ticketing/internal/server/instance", "internal/manual",
-	"internal/limits", "internal/jobs/incidents", "cmd/ticketing/internal/crontabcmd/installed",
+	"internal/limits", "internal/jobs/incidents", "cmd/ticketing/internal/crontabcmd/installed", "internal/contention",
+	"core/replica/internal/store",
 }
 
 var timeUnits = map[string]time.Duration{
