@@ -123,7 +123,7 @@ func TestEveryAlertHasRunbookSection(t *testing.T) {
 	}
 	severity := regexp.MustCompile(`\n {10}severity: (critical|warning|info)\n`)
 	for _, a := range alerts(t) {
-		link := "dashboards/RUNBOOK.md#" + strings.ToLower(a.name) + "\n"
+		link := "runbook: /manual/RUNBOOK#" + strings.ToLower(a.name) + " in the console, or monitoring/RUNBOOK.md in the bundle\n"
 		for what, ok := range map[string]bool{
 			"severity":             severity.MatchString(a.text),
 			"summary":              strings.Contains(a.text, "\n          summary: "),

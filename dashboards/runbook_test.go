@@ -67,8 +67,8 @@ func TestRunbookNamesExistingCommandsAndSettings(t *testing.T) {
 	}
 }
 
-// The runbook's links to sections and other documents work. They are absolute, because ticketing
-// generate copies the runbook into each bundle.
+// The runbook's links to sections and other documents work. They lead only to the manual, because
+// a bundle's copy of the runbook names the console's pages instead.
 func TestRunbookLinksWork(t *testing.T) {
 	for _, m := range regexp.MustCompile(`\[(\w+)\]\(#(\w+)\)`).FindAllStringSubmatch(read(t, "RUNBOOK.md"), -1) {
 		if m[2] != strings.ToLower(m[1]) || !strings.Contains(read(t, "RUNBOOK.md"), "\n## "+m[1]+"\n") {
@@ -76,13 +76,13 @@ func TestRunbookLinksWork(t *testing.T) {
 		}
 	}
 	for _, m := range regexp.MustCompile(`\]\(([^)#]+)(?:#([^)]*))?\)`).FindAllStringSubmatch(read(t, "RUNBOOK.md"), -1) {
-		file, ok := strings.CutPrefix(m[1], "https://github.com/ticketing-io/ticketing/blob/main/")
+		file, ok := strings.CutPrefix(m[1], "../docs/")
 		if !ok {
-			t.Errorf("relative link doesn't work in a bundle: %s", m[1])
+			t.Errorf("the link %s doesn't lead to the manual, so it is dead in a bundle", m[1])
 			continue
 		}
 		found := m[2] == ""
-		for line := range strings.Lines(read(t, "../"+file)) {
+		for line := range strings.Lines(read(t, "../docs/"+file)) {
 			if heading, ok := strings.CutPrefix(strings.TrimLeft(line, "#"), " "); ok && line[0] == '#' {
 				name := strings.ToLower(strings.ReplaceAll(strings.TrimSpace(heading), " ", "-"))
 				found = found || name == m[2]

@@ -20,6 +20,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/loopback"
 	"github.com/ticketing-io/ticketing/dashboards"
 	"github.com/ticketing-io/ticketing/internal/certs"
+	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 //go:embed templates
@@ -204,6 +205,9 @@ func (m *maker) monitoring() error {
 	return nil
 }
 
+// manualLink matches a link of the runbook to the manual, which a bundle lacks. Its groups are the text, the page and the anchor.
+var manualLink = lazy.MustCompile(`\[([^\]]+)\]\(\.\./docs/([\w-]+)\.md(#[\w-]+)?\)`)
+
 // dashboards adds the alerting rules, dashboards and runbook.
 func (m *maker) dashboards() error {
 	err := fs.WalkDir(dashboards.Files, ".", func(name string, entry fs.DirEntry, err error) error {
@@ -218,6 +222,9 @@ func (m *maker) dashboards() error {
 			return nil
 		}
 		data, err := fs.ReadFile(dashboards.Files, name)
+		if name == "RUNBOOK.md" {
+			data = manualLink.ReplaceAll(data, []byte("$1 (`/manual/$2$3` in the console)"))
+		}
 		m.putText("monitoring/"+to, modeOpen, data)
 		return err
 	})

@@ -117,8 +117,7 @@ func TestEveryCommandHasItsHelp(t *testing.T) {
 			}
 		})
 		for line := range strings.Lines(short + full) {
-			canWrap := !strings.Contains(line, manualURL)
-			if canWrap && utf8.RuneCountInString(line) > help.Width+len("\n") {
+			if utf8.RuneCountInString(line) > help.Width+len("\n") {
 				t.Errorf("the help of %s has a line that is too long: %s", name, line)
 			}
 			if strings.Contains(line, "{{") || strings.Contains(line, "`") {
@@ -171,9 +170,8 @@ func hasFlagLike(cmd *cobra.Command, pattern string) (found bool) {
 	return found
 }
 
-const manualURL = "https://github.com/ticketing-io/ticketing/blob/main/docs/"
-
 var (
+	manualPage  = regexp.MustCompile(`(\S+\.md)(?:#(\S+))?`)
 	headingLine = regexp.MustCompile(`\n#+ (.*)`)
 	punctuation = regexp.MustCompile(`[^\w -]`)
 )
@@ -181,13 +179,13 @@ var (
 // checkLinks checks that a help text links to the manual, and that the pages and their headings exist.
 func checkLinks(t *testing.T, name, text string) {
 	t.Helper()
-	links := strings.Split(text, manualURL)[1:]
+	_, pages, _ := strings.Cut(text, "\nManual")
+	links := manualPage.FindAllStringSubmatch(pages, -1)
 	if len(links) == 0 {
 		t.Errorf("the help of %s doesn't link to the manual", name)
 	}
-	for _, rest := range links {
-		target := strings.Fields(rest)[0]
-		page, anchor, _ := strings.Cut(target, "#")
+	for _, link := range links {
+		target, page, anchor := link[0], link[1], link[2]
 		headings := headingLine.FindAllStringSubmatch(clitest.Document(t, "docs/"+page), -1)
 		exists := slices.ContainsFunc(headings, func(heading []string) bool {
 			words := punctuation.ReplaceAllString(strings.ToLower(heading[1]), "")

@@ -21,4 +21,4 @@ tests:
             exp_annotations:
               summary: "ticketing has no recent backup"
               description: "No snapshot of ticketing has been saved for 36 hours. If all nodes lose their data, all locks and fencing tokens since the last backup are lost."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingbackupmissing
+              runbook: /manual/RUNBOOK#ticketingbackupmissing in the console, or monitoring/RUNBOOK.md in the bundle

@@ -22,7 +22,7 @@ tests:
             exp_annotations:
               summary: "Jobs on ticketing are late or overdue"
               description: "Jobs on ticketing that no machine started at their tick, or without a success within their limit: 2. To see which, run: ticketing jobs"
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjoboverdue
+              runbook: /manual/RUNBOOK#ticketingjoboverdue in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: a late job has the alert of an overdue one
     interval: 15s
@@ -41,7 +41,7 @@ tests:
             exp_annotations:
               summary: "Jobs on ticketing are late or overdue"
               description: "Jobs on ticketing that no machine started at their tick, or without a success within their limit: 1. To see which, run: ticketing jobs"
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjoboverdue
+              runbook: /manual/RUNBOOK#ticketingjoboverdue in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: a conflict during a rollout, and then a lasting one
     interval: 1m
@@ -58,7 +58,7 @@ tests:
             exp_annotations:
               summary: "Jobs on ticketing have schedules in conflict"
               description: "Jobs on ticketing that have two schedules or time zones, or that cron starts more often than their schedule says: 1. To see which, run: ticketing jobs"
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobconflict
+              runbook: /manual/RUNBOOK#ticketingjobconflict in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: a record from the future, until it is reset
     interval: 15s
@@ -74,7 +74,7 @@ tests:
             exp_annotations:
               summary: "Records of jobs on ticketing have times in the future"
               description: "Jobs on ticketing whose record a wrong clock has damaged: 1. Their runs can be rejected. To see which, run: ticketing jobs"
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobrecordimpossible
+              runbook: /manual/RUNBOOK#ticketingjobrecordimpossible in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: a failure that another machine makes up for, and then lasting ones
     interval: 15s
@@ -95,7 +95,7 @@ tests:
             exp_annotations:
               summary: "Jobs on ticketing are failing"
               description: "Jobs on ticketing whose last run failed, or that missed a period: 2. To see which, run: ticketing jobs"
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
+              runbook: /manual/RUNBOOK#ticketingjobfailing in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: a job that keeps failing hides no other, and those beyond the cap are counted
     interval: 1m
@@ -118,7 +118,7 @@ tests:
             exp_annotations:
               summary: "Job data/etl on ticketing is failing"
               description: "Its run failed and no other has succeeded, it keeps crashing, or it missed a period. The command ticketing jobs, with its key, says why."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
+              runbook: /manual/RUNBOOK#ticketingjobfailing in the console, or monitoring/RUNBOOK.md in the bundle
       - eval_time: 16m
         alertname: TicketingJobFailing
         exp_alerts:
@@ -126,17 +126,17 @@ tests:
             exp_annotations:
               summary: "Job data/etl on ticketing is failing"
               description: "Its run failed and no other has succeeded, it keeps crashing, or it missed a period. The command ticketing jobs, with its key, says why."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
+              runbook: /manual/RUNBOOK#ticketingjobfailing in the console, or monitoring/RUNBOOK.md in the bundle
           - exp_labels: {job: ticketing, severity: warning, prefix: "billing/*", key: billing/payroll}
             exp_annotations:
               summary: "Job billing/payroll on ticketing is failing"
               description: "Its run failed and no other has succeeded, it keeps crashing, or it missed a period. The command ticketing jobs, with its key, says why."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
+              runbook: /manual/RUNBOOK#ticketingjobfailing in the console, or monitoring/RUNBOOK.md in the bundle
           - exp_labels: {job: ticketing, severity: warning, prefix: "billing/*"}
             exp_annotations:
               summary: "Jobs in billing/* on ticketing are failing"
               description: "Jobs on ticketing whose last run failed, or that missed a period: 3. To see which, run: ticketing jobs"
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
+              runbook: /manual/RUNBOOK#ticketingjobfailing in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: an alert lasts through 30 minutes without a leader, and ends when the next leader says so
     interval: 1m
@@ -161,7 +161,7 @@ tests:
             exp_annotations:
               summary: "Job data/etl on ticketing is failing"
               description: "Its run failed and no other has succeeded, it keeps crashing, or it missed a period. The command ticketing jobs, with its key, says why."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
+              runbook: /manual/RUNBOOK#ticketingjobfailing in the console, or monitoring/RUNBOOK.md in the bundle
       - eval_time: 41m
         alertname: TicketingJobFailing
         exp_alerts:
@@ -169,7 +169,7 @@ tests:
             exp_annotations:
               summary: "Job data/etl on ticketing is failing"
               description: "Its run failed and no other has succeeded, it keeps crashing, or it missed a period. The command ticketing jobs, with its key, says why."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobfailing
+              runbook: /manual/RUNBOOK#ticketingjobfailing in the console, or monitoring/RUNBOOK.md in the bundle
       - {eval_time: 45m, alertname: TicketingJobFailing, exp_alerts: []}
 
   - name: a slow run, until it ends
@@ -188,7 +188,7 @@ tests:
             exp_annotations:
               summary: "Job data/backup on ticketing runs too long"
               description: "Its run has lasted longer than its --warn-after, and may hang. Nothing stops it. The command ticketing jobs, with its key, shows the host."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingjobslow
+              runbook: /manual/RUNBOOK#ticketingjobslow in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: a dropped message
     interval: 15s
@@ -206,7 +206,7 @@ tests:
             exp_annotations:
               summary: "ticketing can't post to its webhook"
               description: "A message of ticketing about jobs or health was dropped in the last hour, or a receiver has accepted none for 20 minutes. Locks are not affected."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingwebhookfailing
+              runbook: /manual/RUNBOOK#ticketingwebhookfailing in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: a receiver that puts off every message, and one that does so once
     interval: 1m
@@ -232,4 +232,4 @@ tests:
             exp_annotations:
               summary: "Clients of ticketing are deadlocked"
               description: "Cycles of clients that wait for each other on ticketing: 2. To see each with the release that ends it, run: ticketing status"
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingdeadlock
+              runbook: /manual/RUNBOOK#ticketingdeadlock in the console, or monitoring/RUNBOOK.md in the bundle

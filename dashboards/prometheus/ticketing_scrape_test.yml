@@ -21,7 +21,7 @@ tests:
             exp_annotations:
               summary: "A node of ticketing is not monitored"
               description: "For 5 minutes, Prometheus has had no target for 1 of the voters of ticketing."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingtargetmissing
+              runbook: /manual/RUNBOOK#ticketingtargetmissing in the console, or monitoring/RUNBOOK.md in the bundle
       - eval_time: 23m
         alertname: TicketingAllTargetsMissing
         exp_alerts:
@@ -29,7 +29,7 @@ tests:
             exp_annotations:
               summary: "Prometheus has no target for ticketing"
               description: "All nodes are gone, or Prometheus doesn't discover them. Other alerts can't detect problems until a target is back."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingalltargetsmissing
+              runbook: /manual/RUNBOOK#ticketingalltargetsmissing in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: the job has a name that the alerts don't match
     interval: 1m
@@ -43,7 +43,7 @@ tests:
             exp_annotations:
               summary: "Prometheus has no target for Ticketing"
               description: "All nodes are gone, or Prometheus doesn't discover them. Other alerts can't detect problems until a target is back."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingalltargetsmissing
+              runbook: /manual/RUNBOOK#ticketingalltargetsmissing in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: native histograms replace the classic buckets
     interval: 1m
@@ -59,4 +59,4 @@ tests:
             exp_annotations:
               summary: "Prometheus drops the histogram buckets of ticketing"
               description: "Without classic buckets, the alerts for long waits, late expiries, lagging followers and slow disks can't fire."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketinghistogrambucketsmissing
+              runbook: /manual/RUNBOOK#ticketinghistogrambucketsmissing in the console, or monitoring/RUNBOOK.md in the bundle

@@ -22,7 +22,7 @@ tests:
             exp_annotations:
               summary: "Prometheus can't scrape b"
               description: "Prometheus has not reached b (ticketing) for 2 minutes. The node or its admin address is down."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingscrapedown
+              runbook: /manual/RUNBOOK#ticketingscrapedown in the console, or monitoring/RUNBOOK.md in the bundle
       - {eval_time: 6m, alertname: TicketingAllDown, exp_alerts: []} # a is there
       - {eval_time: 10m30s, alertname: TicketingAllDown, exp_alerts: []} # not for a minute
       - eval_time: 12m
@@ -32,7 +32,7 @@ tests:
             exp_annotations:
               summary: "No node of ticketing can be scraped"
               description: "All nodes of ticketing are down or unreachable from Prometheus. Other alerts can't detect problems in this cluster until a node is back."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingalldown
+              runbook: /manual/RUNBOOK#ticketingalldown in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: leadership that is handed over, and that is lost
     interval: 15s
@@ -52,7 +52,7 @@ tests:
             exp_annotations:
               summary: "ticketing has no leader"
               description: "ticketing has had no leader for 30 seconds. No locks are granted or released. An election normally takes about a second."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingnoleader
+              runbook: /manual/RUNBOOK#ticketingnoleader in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: a leader that Prometheus does not reach, and one that leads and does not serve
     interval: 15s
@@ -73,7 +73,7 @@ tests:
             exp_annotations:
               summary: "ticketing has no leader"
               description: "ticketing has had no leader for 30 seconds. No locks are granted or released. An election normally takes about a second."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingnoleader
+              runbook: /manual/RUNBOOK#ticketingnoleader in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: a node that starts, one that does not get ready, and a cluster without a leader
     interval: 1m
@@ -95,7 +95,7 @@ tests:
             exp_annotations:
               summary: "c is not ready"
               description: "c (ticketing) is running but has not been ready for clients for 5 minutes. It can't take over if another node fails."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingnotready
+              runbook: /manual/RUNBOOK#ticketingnotready in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: four elections in a quarter of an hour, which is not more than four
     interval: 15s
@@ -129,7 +129,7 @@ tests:
             exp_annotations:
               summary: "ticketing elects leaders too often"
               description: "ticketing had about 15 elections in 15 minutes. Each one interrupts clients for about a second, and requests in progress may end with an unknown result."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingflappingleader
+              runbook: /manual/RUNBOOK#ticketingflappingleader in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: elections while a voter and another node are missing don't delay the alerts
     interval: 15s
@@ -178,7 +178,7 @@ tests:
             exp_annotations:
               summary: "One more failure stops ticketing"
               description: "ticketing has had only 2 healthy voters for 5 minutes, no more than its quorum."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingquorumatrisk
+              runbook: /manual/RUNBOOK#ticketingquorumatrisk in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: a limit reached for a moment, and one reached for longer
     interval: 15s
@@ -195,7 +195,7 @@ tests:
             exp_annotations:
               summary: "ticketing rejects acquires: limit for waiters reached"
               description: "a (ticketing) reached its limit for waiters at least a minute ago. The leader rejects new acquires until use drops below 75% of the limit."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingadmissionlimitreached
+              runbook: /manual/RUNBOOK#ticketingadmissionlimitreached in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: rejections by a draining node, few, and many; and an idle cluster
     interval: 1m
@@ -219,7 +219,7 @@ tests:
             exp_annotations:
               summary: "ticketing rejects acquires"
               description: "10% of the acquires on ticketing have been rejected as busy for 5 minutes."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingacquiresrejected
+              runbook: /manual/RUNBOOK#ticketingacquiresrejected in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: connections over the limit
     interval: 1m
@@ -239,7 +239,7 @@ tests:
             exp_annotations:
               summary: "a rejects new connections"
               description: "a (ticketing) has been closing new connections for 5 minutes, about 40 in the last 2 minutes. The connection limit is reached, or no file descriptor is free."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingconnectionlimitreached
+              runbook: /manual/RUNBOOK#ticketingconnectionlimitreached in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: one refusal by a limit
     interval: 1m
@@ -255,7 +255,7 @@ tests:
             exp_annotations:
               summary: "ticketing refuses work: limit for watched_jobs reached"
               description: "The limit has refused connections or requests in the last 5 minutes. \"ticketing status\" says what to do."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketinglimitrefuseswork
+              runbook: /manual/RUNBOOK#ticketinglimitrefuseswork in the console, or monitoring/RUNBOOK.md in the bundle
       - {eval_time: 13m, alertname: TicketingLimitRefusesWork, exp_alerts: []}
 
   - name: handshakes that are refused in a burst, and for minutes
@@ -272,7 +272,7 @@ tests:
             exp_annotations:
               summary: "ticketing refuses work: limit for handshakes reached"
               description: "The limit has refused connections or requests in the last 5 minutes. \"ticketing status\" says what to do."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketinglimitrefuseswork
+              runbook: /manual/RUNBOOK#ticketinglimitrefuseswork in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: waits of seconds, and of minutes; timeouts are for the clients to judge
     interval: 1m
@@ -296,7 +296,7 @@ tests:
             exp_annotations:
               summary: "Acquires on ticketing wait too long"
               description: "For 10 minutes, 1% of the granted acquires on ticketing have waited longer than 1m 59s."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketinglongwaits
+              runbook: /manual/RUNBOOK#ticketinglongwaits in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: one job that gave up, and jobs that give up behind a holder that hangs
     interval: 1m
@@ -312,7 +312,7 @@ tests:
             exp_annotations:
               summary: "Jobs on ticketing don't get their locks"
               description: "About 4 acquires on ticketing gave up in the last 30 minutes, each after waiting for at least a minute. Their jobs did not run."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketinglongwaitsabandoned
+              runbook: /manual/RUNBOOK#ticketinglongwaitsabandoned in the console, or monitoring/RUNBOOK.md in the bundle
       - {eval_time: 80m, alertname: TicketingLongWaitsAbandoned, exp_alerts: []} # half an hour after the last one
 
   - name: a standby that waits for months, and a wait that does not end
@@ -330,7 +330,7 @@ tests:
             exp_annotations:
               summary: "ticketing does not answer a waiting acquire"
               description: "An acquire on ticketing has no answer 10m 0s after the end of its wait. This is a bug in the server."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingwaiteroverdue
+              runbook: /manual/RUNBOOK#ticketingwaiteroverdue in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: leases that end in time, and late
     interval: 1m
@@ -349,7 +349,7 @@ tests:
             exp_annotations:
               summary: "Leases on ticketing expire late"
               description: "For 10 minutes, 1% of the expired leases on ticketing have ended more than 2.485s late. The next waiter waits that much longer."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingexpirylag
+              runbook: /manual/RUNBOOK#ticketingexpirylag in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: a member that catches up, and one that does not
     interval: 1m
@@ -368,7 +368,7 @@ tests:
             exp_annotations:
               summary: "n3 of ticketing is behind the leader"
               description: "n3 of ticketing has been more than 1,000 entries behind the leader for 5 minutes, not counting the last 3 seconds. It is now 2000 entries behind."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingfollowerlagging
+              runbook: /manual/RUNBOOK#ticketingfollowerlagging in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: a disk of milliseconds, and one of a quarter second
     interval: 1m
@@ -387,7 +387,7 @@ tests:
             exp_annotations:
               summary: "The disk of a is slow"
               description: "For 10 minutes, 1% of the log writes on a (ticketing) have taken longer than 248.5ms."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingslowfsync
+              runbook: /manual/RUNBOOK#ticketingslowfsync in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: snapshots that the disk does not take, and one that it took when it was tried again
     interval: 15s
@@ -403,7 +403,7 @@ tests:
             exp_annotations:
               summary: "a can't write snapshots"
               description: "a (ticketing) has failed to write snapshots for a minute. Its log grows until the disk is full."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingsnapshotfailing
+              runbook: /manual/RUNBOOK#ticketingsnapshotfailing in the console, or monitoring/RUNBOOK.md in the bundle
       - {eval_time: 20m, alertname: TicketingSnapshotFailing, exp_alerts: *failing}
       - {eval_time: 32m, alertname: TicketingSnapshotFailing, exp_alerts: []}
 
@@ -428,7 +428,7 @@ tests:
             exp_annotations:
               summary: "A certificate of a is due for renewal"
               description: "The admin certificate of a (ticketing) expires in 29d 23h 40m 0s."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingcertificaterenewaldue
+              runbook: /manual/RUNBOOK#ticketingcertificaterenewaldue in the console, or monitoring/RUNBOOK.md in the bundle
       - {eval_time: 5m, alertname: TicketingCertificateExpiring, exp_alerts: []}
       - eval_time: 20m
         alertname: TicketingCertificateExpiring
@@ -437,12 +437,12 @@ tests:
             exp_annotations:
               summary: "A certificate of a must be renewed"
               description: "The cluster certificate of a (ticketing) expires in 9d 23h 40m 0s. Connections that verify an expired certificate fail."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingcertificateexpiring
+              runbook: /manual/RUNBOOK#ticketingcertificateexpiring in the console, or monitoring/RUNBOOK.md in the bundle
           - exp_labels: {job: ticketing, instance: b, use: cluster, severity: warning}
             exp_annotations:
               summary: "A certificate of b must be renewed"
               description: "The cluster certificate of b (ticketing) has expired. Connections that verify an expired certificate fail."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingcertificateexpiring
+              runbook: /manual/RUNBOOK#ticketingcertificateexpiring in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: credentials that differ during an installation, and for good
     interval: 1m
@@ -458,7 +458,7 @@ tests:
             exp_annotations:
               summary: "The nodes of ticketing have different credentials"
               description: "After a fail-over, ticketing may accept revoked tokens and reject current ones."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingcredentialsdiffer
+              runbook: /manual/RUNBOOK#ticketingcredentialsdiffer in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: a collector that is gone for a moment, and for good
     interval: 1m
@@ -477,7 +477,7 @@ tests:
             exp_annotations:
               summary: "a is losing traces"
               description: "a (ticketing) has been dropping traces, or failing to export them, for 15 minutes. Locks are not affected."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingtelemetrydropped
+              runbook: /manual/RUNBOOK#ticketingtelemetrydropped in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: a grant that an admin ended
     interval: 1m
@@ -492,7 +492,7 @@ tests:
             exp_annotations:
               summary: "An admin released a lock on ticketing"
               description: "Locks on ticketing released by admins in the last 10 minutes: about 1. The previous holders may still be running."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingforcedrelease
+              runbook: /manual/RUNBOOK#ticketingforcedrelease in the console, or monitoring/RUNBOOK.md in the bundle
       - {eval_time: 40m, alertname: TicketingForcedRelease, exp_alerts: []}
 
   # Normal operation: no alert may fire.
@@ -621,7 +621,7 @@ tests:
             exp_annotations:
               summary: "ticketing has lost its records"
               description: "ticketing has started on an empty data directory. Jobs can run again or despite a pause, and missed runs are not reported."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingrecordslost
+              runbook: /manual/RUNBOOK#ticketingrecordslost in the console, or monitoring/RUNBOOK.md in the bundle
       - {eval_time: 4m, alertname: TicketingRecordsLost, exp_alerts: []}
 
   - name: a node whose state differs
@@ -637,7 +637,7 @@ tests:
             exp_annotations:
               summary: "The nodes of ticketing have different states"
               description: "A node of ticketing has another state than its peers after the same log entry. A node that differs from the majority stops serving and must be replaced."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingstatediverged
+              runbook: /manual/RUNBOOK#ticketingstatediverged in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: a nightly job causes one of a namespace's rejections
     interval: 1m
@@ -653,7 +653,7 @@ tests:
             exp_annotations:
               summary: "Namespace a/* of ticketing has reached a quota"
               description: "Its quota has rejected acquires in the last 10 minutes, so their work did not run."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingnamespaceoverquota
+              runbook: /manual/RUNBOOK#ticketingnamespaceoverquota in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: a nightly job causes one of a namespace's denials
     interval: 1m
@@ -669,4 +669,4 @@ tests:
             exp_annotations:
               summary: "Namespace a/* of ticketing denies requests"
               description: "In the last 10 minutes, a client has used its keys with a token that it doesn't allow."
-              runbook_url: https://github.com/ticketing-io/ticketing/blob/main/dashboards/RUNBOOK.md#ticketingnamespacedenials
+              runbook: /manual/RUNBOOK#ticketingnamespacedenials in the console, or monitoring/RUNBOOK.md in the bundle

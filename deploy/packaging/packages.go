@@ -55,8 +55,8 @@ func (r *release) packagedFiles() error {
 	if err != nil {
 		return err
 	}
-	changes := fmt.Sprintf("ticketing (%s) stable; urgency=medium\n\n  * See %s/blob/main/CHANGELOG.md\n\n -- %s  %s\n",
-		r.version, homepage, maintainer, r.date.Format("Mon, 02 Jan 2006 15:04:05 -0700"))
+	changes := fmt.Sprintf("ticketing (%s) stable; urgency=medium\n\n  * See CHANGELOG.md in the source code.\n\n -- %s  %s\n",
+		r.version, maintainer, r.date.Format("Mon, 02 Jan 2006 15:04:05 -0700"))
 	license := fmt.Sprintf("Format: https://www.debian.org/doc/packaging-manuals/copyright-format/1.0/\nSource: %s\n"+
 		"Comment: The program contains works of others. Their copyrights and licenses are in\n %s.\n\n"+
 		"Files: *\nCopyright: 2026 The Ticketing authors\nLicense: Apache-2.0\n On Debian systems, the license is in /usr/share/common-licenses/Apache-2.0.\n", homepage, notices.Path)

@@ -1,6 +1,6 @@
 # A job that only one pod at a time runs, a cron job, and a deployment whose pods migrate their database one after the other.
 #
-# 1. Add the program to your own images. In their Dockerfile:
+# 1. Build Ticketing's image, and "docker load" it as in install.md. Then add the program in your own Dockerfile:
 #
 #      COPY --from=ghcr.io/ticketing-io/ticketing:VERSION /usr/bin/ticketing /usr/bin/
 #

@@ -10,9 +10,6 @@ import (
 	"github.com/yuin/goldmark/v2/text"
 )
 
-// published is the project's address on the web. The runbook uses it for its links, because bundles have a copy of it.
-const published = "https://github.com/ticketing-io/ticketing/blob/main/"
-
 // link is a link to a page.
 type link struct {
 	text    string
@@ -22,10 +19,7 @@ type link struct {
 // target returns the path in the project to which a destination leads. It is "" for another website.
 func (d *draft) target(destination string) (file, anchor string) {
 	name, anchor, _ := strings.Cut(destination, "#")
-	own, isPublished := strings.CutPrefix(name, published)
 	switch {
-	case isPublished:
-		return own, anchor
 	case strings.Contains(name, ":") || strings.HasPrefix(name, "//"):
 		return "", ""
 	case name == "":

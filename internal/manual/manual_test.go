@@ -92,7 +92,7 @@ func TestEachPageCanBeReachedAndHasNoDeadLink(t *testing.T) {
 		}
 		for _, m := range linkPattern.FindAllStringSubmatch(body, -1) {
 			link := html.UnescapeString(m[2])
-			isElsewhere := m[1] == "href" && strings.HasPrefix(link, "https://") && !strings.HasPrefix(link, published)
+			isElsewhere := m[1] == "href" && strings.HasPrefix(link, "https://")
 			isOfConsole := strings.HasPrefix(link, "../") // the tests with a browser follow those
 			if isElsewhere || isOfConsole || followed[link] {
 				continue
@@ -167,7 +167,7 @@ func TestMarkdownBecomesSafeHTML(t *testing.T) {
 		"<script>alert(1)</script>", "Text <img src=x onerror=alert(2)> [script](javascript:alert(3))",
 		"![a cat](https://example.com/cat.png) [other](https://example.com/)",
 		"[the *vectors*](../core/wire/vectors.json#L1), [example](examples/a.yaml)",
-		"[self](" + published + "docs/a.md#again)",
+		"[self](../docs/a.md#again)",
 		"| key | count |\n| --- | ---: |\n| `a\\|b` | 1 |",
 	}, "\n\n")})).text("a")
 

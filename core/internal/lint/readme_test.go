@@ -10,10 +10,6 @@ import (
 	"testing"
 )
 
-// published is the project's address on the web. Documents that are copied elsewhere, like the
-// runbook, use it for their links.
-const published = "https://github.com/ticketing-io/ticketing/blob/main/"
-
 // anchors returns the anchors that GitHub gives to the headings of a Markdown text.
 func anchors(text string) map[string]bool {
 	found := map[string]bool{}
@@ -40,9 +36,7 @@ func deadLinks(text, dir string) []string {
 	for _, m := range regexp.MustCompile(`\]\(([^)#\s]*)(?:#([^)\s]*))?\)`).FindAllStringSubmatch(text, -1) {
 		name, anchor := m[1], m[2]
 		target := filepath.Join(dir, name)
-		if own, ok := strings.CutPrefix(name, published); ok {
-			target = filepath.Join(root, own)
-		} else if strings.Contains(name, "://") {
+		if strings.Contains(name, "://") {
 			continue
 		}
 		linked := []byte(text)
@@ -68,8 +62,8 @@ func deadLinks(text, dir string) []string {
 func TestDocumentsHaveNoDeadLinks(t *testing.T) {
 	sample := "# When `run` ends: exit code 1\n```\n# no heading\n```\n" +
 		"[a](doc.go) [b](nowhere.md) [c](https://example.com#x) [d](#when-run-ends-exit-code-1) [e](#no-heading) " +
-		"[f](" + published + "README.md#nowhere) [g](" + published + "README.md)"
-	want := []string{"nowhere.md", "#no-heading", published + "README.md#nowhere"}
+		"[f](../../../README.md#nowhere) [g](../../../README.md)"
+	want := []string{"nowhere.md", "#no-heading", "../../../README.md#nowhere"}
 	if got := deadLinks(sample, "."); !slices.Equal(got, want) {
 		t.Errorf("dead links of the sample: got %q, want %q", got, want)
 	}

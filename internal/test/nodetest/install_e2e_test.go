@@ -16,7 +16,7 @@ import (
 )
 
 var (
-	cloneCommands = regexp.MustCompile(`(?m)^    git clone (\S+)\n(?:    .+\n)+`)
+	cloneCommands = regexp.MustCompile(`(?m)^    npm pack (\S+)/clients/node\n(?:    .+\n)+`)
 	firstExample  = regexp.MustCompile("(?s)```js\n((?:import [^\n]+\n)+)(.*?)```")
 	importLine    = regexp.MustCompile(`import (.+) from (.+);`)
 	printedToken  = regexp.MustCompile(`fencing token \d+\n$`)
@@ -34,12 +34,12 @@ func TestInstallation(t *testing.T) {
 		testenv.Run(t, project, testenv.NpmEnv, "npm", "install", "--offline", testenv.NodePackage(t))
 		runExample(t, project, addr)
 	})
-	t.Run("git clone", func(t *testing.T) {
+	t.Run("clone", func(t *testing.T) {
 		t.Parallel()
 		project, found := newProject(t), findInGuide(t, cloneCommands)
 		commands := strings.Replace(found[0], found[1], `"$0"`, 1)
 		withScripts := slices.Concat(testenv.NpmEnv, []string{"npm_config_ignore_scripts=false"}) // as users have it
-		testenv.Run(t, project, withScripts, "sh", "-e", "-c", commands, newRepository(t))
+		testenv.Run(t, project, withScripts, "sh", "-e", "-c", commands, newClone(t))
 		runExample(t, project, addr)
 	})
 }
@@ -63,19 +63,14 @@ func newProject(t *testing.T) string {
 	return project
 }
 
-// newRepository returns a git repository with the library's files, including their uncommitted changes.
-func newRepository(t *testing.T) string {
+// newClone returns a directory with the library's files, including their uncommitted changes.
+func newClone(t *testing.T) string {
 	need.Tool(t, "git")
-	repository := filepath.Join(t.TempDir(), "ticketing")
+	clone := filepath.Join(t.TempDir(), "ticketing")
 	const script = `mkdir "$0"
-		git ls-files -z --cached --others --exclude-standard clients/node | xargs -0 cp --parents -t "$0"
-		cd "$0"
-		export GIT_CONFIG_GLOBAL=/dev/null
-		git init
-		git add .
-		git -c user.name=test -c user.email=test@localhost commit -m test`
-	testenv.Run(t, testenv.Root(t), nil, "sh", "-e", "-c", script, repository)
-	return repository
+		git ls-files -z --cached --others --exclude-standard clients/node | xargs -0 cp --parents -t "$0"`
+	testenv.Run(t, testenv.Root(t), nil, "sh", "-e", "-c", script, clone)
+	return clone
 }
 
 // runExample runs the guide's first example from JavaScript and TypeScript, each as an ES module and as CommonJS.

@@ -22,7 +22,7 @@ func TestPythonLibrary(t *testing.T) {
 	bin := testenv.Venv(t, strings.Fields(string(requirements))...)
 	program := testenv.Program(t)
 
-	// pytest installs the library from a wheel or URL, and runs tests with it, outside the checkout.
+	// pytest installs the library from a wheel or a directory, and runs tests with it, outside the checkout.
 	pytest := func(t *testing.T, from, tests string) {
 		site := t.TempDir()
 		testenv.Run(t, site, nil, bin+"/pip", "install", "--no-index", "--no-build-isolation", "--target", site, from)
@@ -51,15 +51,12 @@ func TestPythonLibrary(t *testing.T) {
 		}
 		pytest(t, wheels[0], "tests")
 	})
-	t.Run("git URL", func(t *testing.T) {
-		git, repository := need.Tool(t, "git"), t.TempDir() // a copy, so that uncommitted changes count
-		if err := os.CopyFS(repository+"/clients/python", os.DirFS(source)); err != nil {
+	t.Run("clone", func(t *testing.T) {
+		library := filepath.Join(t.TempDir(), "python") // a copy, because pip builds in place
+		err := os.CopyFS(library, os.DirFS(source))
+		if err != nil {
 			t.Fatal(err)
 		}
-		for _, args := range []string{"init", "add .", "-c user.name=test -c user.email=test@localhost commit -m test"} {
-			testenv.Run(t, repository, []string{"GIT_CONFIG_GLOBAL=" + os.DevNull}, append([]string{git}, strings.Fields(args)...)...)
-		}
-		pytest(t, "ticketing-locks @ git+file://localhost"+repository+"#subdirectory=clients/python",
-			"tests/test_input.py::test_the_examples_print_what_they_say")
+		pytest(t, library, "tests/test_input.py::test_the_examples_print_what_they_say")
 	})
 }

@@ -15,8 +15,8 @@ import (
 const (
 	// sourceToDocs begins each link of the texts. It leads from their directory to the manual.
 	sourceToDocs = "../../../docs/"
-	// manualURL is the address of the published manual.
-	manualURL = "https://github.com/ticketing-io/ticketing/blob/main/docs/"
+	// manualPlaces says where the pages are. Both places work without the internet, unlike an address on the web.
+	manualPlaces = "(below /manual/ in the console, or docs/ in a clone)"
 )
 
 // Chapter has the texts about a group of commands. The chapter without a title has the program and the topics.
@@ -126,25 +126,25 @@ func (b *Book) documented(cmd *cobra.Command) []*cobra.Command {
 // link matches a Markdown link. Its groups are the text and the target.
 var link = lazy.MustCompile(`\[([^\]]+)\]\(([^)\s]+)\)`)
 
-// linksIn returns the addresses of the pages that a text links to.
-func linksIn(text string) (urls []string) {
+// linksIn returns the pages that a text links to, each as a file name with an optional anchor.
+func linksIn(text string) (pages []string) {
 	for _, match := range link.FindAllStringSubmatch(text, -1) {
-		url := manualURL + match[2]
-		if !slices.Contains(urls, url) {
-			urls = append(urls, url)
+		page := match[2]
+		if !slices.Contains(pages, page) {
+			pages = append(pages, page)
 		}
 	}
-	return urls
+	return pages
 }
 
-// pageOf returns the address of a command's page in the manual. That is the first link of its introduction, or else
+// pageOf returns a command's page in the manual. That is the first link of its introduction, or else
 // its section of COMMANDS.md.
 func (b *Book) pageOf(cmd *cobra.Command) string {
 	e := b.entryOf(cmd)
 	if e.chapter == nil {
 		return b.pageOf(cmd.Parent())
 	}
-	return append(linksIn(e.intro), manualURL+"COMMANDS.md#"+anchorOf(cmd))[0]
+	return append(linksIn(e.intro), "COMMANDS.md#"+anchorOf(cmd))[0]
 }
 
 // paragraphs joins the texts that are not empty.

@@ -51,7 +51,7 @@ func (b *Book) pointers(cmd *cobra.Command) (lines []string) {
 	case b.entryOf(cmd).chapter != nil:
 		lines = append(lines, "Exit codes: "+helpCommand+"exit-codes", "All rules: "+helpCommand+nameOf(cmd))
 	}
-	return append(lines, "Manual: "+b.pageOf(cmd))
+	return append(lines, strings.TrimSuffix(wrap("Manual: ", b.pageOf(cmd)+" "+manualPlaces), "\n"))
 }
 
 // Full returns the answer to "help COMMAND". It has all that the man page has.
@@ -67,7 +67,7 @@ func (b *Book) Full(cmd *cobra.Command) string {
 		forTerminal(paragraphs(section("Usage", usage(cmd, "[flags]")), b.description(cmd))),
 		forTerminal(section("Connection flags", flagList(connection, allLines))),
 		forTerminal(rules),
-		"Manual:\n"+indent+strings.Join(b.pagesOf(cmd), "\n"+indent),
+		"Manual "+manualPlaces+":\n"+indent+strings.Join(b.pagesOf(cmd), "\n"+indent),
 	) + "\n"
 }
 
@@ -83,11 +83,11 @@ func (b *Book) description(cmd *cobra.Command) string {
 	)
 }
 
-// pagesOf returns the addresses of all pages that a command's entry links to, its own page first.
+// pagesOf returns all pages that a command's entry links to, its own page first.
 func (b *Book) pagesOf(cmd *cobra.Command) []string {
 	e := b.entryOf(cmd)
 	own := b.pageOf(cmd)
-	others := slices.DeleteFunc(linksIn(e.intro+e.rules+e.details), func(url string) bool { return url == own })
+	others := slices.DeleteFunc(linksIn(e.intro+e.rules+e.details), func(page string) bool { return page == own })
 	return append([]string{own}, others...)
 }
 
@@ -99,14 +99,14 @@ func (b *Book) ManPages() (pages []ManPage) {
 	for _, cmd := range b.documented(b.root) {
 		e := b.entryOf(cmd)
 		connection, _ := b.connectionFlags(cmd)
-		urls := codeIndent + strings.Join(b.pagesOf(cmd), "\n"+codeIndent) // as code, so that none is broken
+		manual := codeIndent + strings.Join(b.pagesOf(cmd), "\n"+codeIndent) // as code, so that none is broken
 		text := paragraphs(
 			section("Name", manName(cmd)+" - "+cmd.Short),
 			section("Synopsis", usage(cmd, "[flags]")),
 			section("Description", b.description(cmd)),
 			section("Connection flags", flagList(connection, allLines)),
 			section("Rules", paragraphs(e.rules, e.details)),
-			section("See also", paragraphs(b.relatedManPages(cmd), urls)),
+			section("See also", paragraphs(b.relatedManPages(cmd), "The manual "+manualPlaces+":", manual)),
 		)
 		pages = append(pages, ManPage{manName(cmd), forMan(text)})
 	}
