@@ -21,8 +21,7 @@ import (
 // to return, it releases the lock and returns ErrInsufficientLease.
 //
 // When ctx ends, Acquire cancels its request on the server and returns within 250 ms. The
-// package documentation says what each error means for the lock. DESIGN.md
-// has all details.
+// package documentation says what each error means for the lock.
 func (b *Broker) Acquire(ctx context.Context, key string, wait, lease, minWork time.Duration) (*Ticket, error) {
 	r := request{key: key, wait: wait, lease: lease, minWork: minWork, invalid: checkAcquire(key, wait, lease, minWork)}
 	if r.invalid == nil {

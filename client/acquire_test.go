@@ -10,7 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// These tests follow the table "what happens" in DESIGN.md.
+// These tests cover each way in which an acquire can end.
 
 func TestAcquireReturnsTicketForGrant(t *testing.T) {
 	inLab(t, func(l *lab) {

@@ -7,7 +7,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// Timeouts and limits of requests (docs/library-behavior.md).
+// Timeouts and limits of requests.
 const (
 	// maxPlainWait is the longest wait of an acquire without a claim.
 	maxPlainWait = wire.MaxWait * time.Second

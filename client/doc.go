@@ -82,6 +82,6 @@
 //
 // # More
 //
-// docs/library-behavior.md specifies the behavior of the library, and docs/PROTOCOL.md the protocol.
+// docs/libraries.md has the rules of the library, and docs/PROTOCOL.md the protocol.
 // DESIGN.md in this directory explains the design.
 package client

@@ -127,7 +127,7 @@ type HoldOptions struct {
 //
 // Until the wait is over, Hold retries after a busy server, a lost connection, a leader change or
 // an unknown result. It keeps its place in the key's queue, and recovers a grant whose answer was
-// lost. Both need feature level 3 (DESIGN.md). It acquires several keys in byte
+// lost. Both need feature level 3. It acquires several keys in byte
 // order, so two callers cannot deadlock. work receives the locks in the order of keys.
 //
 // Hold renews the locks until work returns, however long that takes. The context of work is

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Limits and timeouts of nodes and their sessions (docs/library-behavior.md).
+// Limits and timeouts of nodes and their sessions.
 const (
 	// maxNodes is the maximum number of nodes, including those learned from hints.
 	maxNodes = 32

@@ -16,7 +16,7 @@ import (
 // delay callers, fewer would lock too often.
 const replyBatch = 64
 
-// Timeouts of a session (docs/library-behavior.md).
+// Timeouts of a session.
 const (
 	// retireTimeout is how long a session may still answer requests after another node
 	// became the leader.

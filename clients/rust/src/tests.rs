@@ -1,4 +1,4 @@
-//! What client/DESIGN.md promises, against a scripted server in fake time.
+//! What docs/CLIENT.md and client/DESIGN.md promise, against a scripted server in fake time.
 
 mod acquire;
 mod claims;

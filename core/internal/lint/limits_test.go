@@ -10,7 +10,7 @@ import (
 )
 
 // limitPages are the documents that list limits.
-var limitPages = []string{"docs/limits.md", "docs/library-behavior.md"}
+var limitPages = []string{"docs/limits.md"}
 
 // limitSections are the sections of limitPages in which each figure of a table is a constant.
 var limitSections = []string{
@@ -135,19 +135,17 @@ var limitSentences = map[string]string{
 	"Admins' actions, forced":         "history.operatorMinuteMax",
 	"With less than":                  "kept.spaceReserve",
 
-	"A lease lasts":                 "client.DefaultLease == httpapi.defaultLease, client.DefaultHoldLease",
-	"By default, acquire":           "lockcli.DefaultWait",
-	"A quarter of the client":       "server.maxLobbyWait",
-	"When a limit refuses work":     "limits.Window",
-	"Waits over HTTP get":           "httpapi.waitPercent",
-	"A key can have any number":     "wire.MaxListed",
-	"The server ends a transfer":    "node.SnapshotTime, forward.silence, systemd.startSilence",
-	"- A client has up to":          "client.maxNodes, client.DefaultMaxPending",
-	"- Each key keeps its last":     "history.holdersMax, history.skipsMax",
-	"- Other grants are only":       "history.dayMinutes/60*time.Hour",
-	"The history keeps at most":     "history.minuteMax, history.keyMinuteMax",
-	"| pending acquires of a Go":    "client.DefaultMaxPending, client.MaxPendingLimit",
-	"| new addresses in a replaced": "client.fileInterval, client.checkTimeout, client.checkInterval",
+	"A lease lasts":              "client.DefaultLease == httpapi.defaultLease, client.DefaultHoldLease",
+	"By default, acquire":        "lockcli.DefaultWait",
+	"A quarter of the client":    "server.maxLobbyWait",
+	"When a limit refuses work":  "limits.Window",
+	"Waits over HTTP get":        "httpapi.waitPercent",
+	"A key can have any number":  "wire.MaxListed",
+	"The server ends a transfer": "node.SnapshotTime, forward.silence, systemd.startSilence",
+	"- A client has up to":       "client.maxNodes, client.DefaultMaxPending, client.MaxPendingLimit",
+	"- Each key keeps its last":  "history.holdersMax, history.skipsMax",
+	"- Other grants are only":    "history.dayMinutes/60*time.Hour",
+	"The history keeps at most":  "history.minuteMax, history.keyMinuteMax",
 }
 
 var (
