@@ -13,15 +13,13 @@ import (
 
 // constantPackages are the directories whose constants readConstants finds. Their package names differ.
 var constantPackages = []string{
-	"admin", "admin/access", "admin/api", "admin/audit", "admin/feed", "admin/forward", "admin/history", "admin/table",
-	"cmd/ticketing/internal/cli/lockcli", "cmd/ticketing/internal/deploycmd", "cmd/ticketing/internal/inspectcmd",
-	"client", "cmd/ticketing/internal/cli/adminclient", "deploy", "internal/bounded", "internal/input", "internal/volume",
-	"core/config", "core/control", "core/internal/httpapi", "core/link", "core/lock", "core/replica", "core/service", "core/wire",
-	"internal/report", "core/node", "cmd/ticketing/internal/server/systemd", "internal/kept", "internal/backups", "internal/clientfile",
-	"cmd/ticketing/internal/server/webhook", "internal/openid", "internal/revision", "cmd/ticketing/internal/crontabcmd/crontab",
-	"core/server", "cmd/ticketing/internal/server/catchup", "cmd/ticketing/internal/server/instance", "internal/manual",
-	"internal/limits", "internal/jobs/incidents", "cmd/ticketing/internal/crontabcmd/installed", "internal/contention",
-	"core/replica/internal/store",
+	"admin", "admin/access", "admin/api", "admin/feed", "admin/forward", "admin/history", "admin/table", "client", "deploy",
+	"cmd/ticketing/internal/cli/lockcli", "cmd/ticketing/internal/crontabcmd/crontab",
+	"cmd/ticketing/internal/server/systemd", "cmd/ticketing/internal/server/webhook",
+	"core/config", "core/internal/httpapi", "core/link", "core/lock", "core/node", "core/replica", "core/replica/internal/store",
+	"core/server", "core/service", "core/wire",
+	"internal/backups", "internal/bounded", "internal/clientfile", "internal/contention", "internal/jobs/incidents", "internal/kept",
+	"internal/limits", "internal/report", "internal/revision", "internal/volume",
 }
 
 var timeUnits = map[string]time.Duration{

@@ -75,3 +75,45 @@ func TestManualIsMostlySentences(t *testing.T) {
 		t.Errorf("want under 1/%d of the guides' words in tables: write sentences instead", tableShare)
 	}
 }
+
+var linkTarget = regexp.MustCompile(`\]\(([^)#\s]+)`)
+
+// linkedPages returns the project's Markdown files to which a document links, by their paths.
+func linkedPages(name, text string) (pages []string) {
+	for _, link := range linkTarget.FindAllStringSubmatch(text, -1) {
+		target := link[1]
+		isOwnPage := strings.HasSuffix(target, ".md") && !strings.Contains(target, "://")
+		if isOwnPage {
+			pages = append(pages, path.Join(path.Dir(name), target))
+		}
+	}
+	return pages
+}
+
+// isServed reports whether the console serves a Markdown file.
+func isServed(name string) bool {
+	return path.Dir(name) == "docs" || name == "dashboards/README.md" || name == "dashboards/RUNBOOK.md"
+}
+
+// The reader of the console or the help has no source code, so a link out of the manual would hide a rule.
+func TestManualLinksOnlyToPagesThatItServes(t *testing.T) {
+	t.Parallel()
+	sample := "[a](b.md#c) [d](#e) [f](../x/DESIGN.md) [g](g.json) [h](https://example.com/h.md) [i](../README.md)"
+	want := []string{"docs/b.md", "x/DESIGN.md", "README.md"}
+	got := linkedPages("docs/a.md", sample)
+	if !slices.Equal(got, want) {
+		t.Fatalf("pages of the sample: got %q, want %q", got, want)
+	}
+
+	for name, text := range documents(t) {
+		isForUsers := isServed(name) || path.Dir(name) == "cmd/ticketing/help"
+		if !isForUsers {
+			continue
+		}
+		for _, page := range linkedPages(name, text) {
+			if !isServed(page) {
+				t.Errorf("%s links to %s, which the console doesn't serve: put the rule into the manual", name, page)
+			}
+		}
+	}
+}
