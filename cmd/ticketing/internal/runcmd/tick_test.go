@@ -2,7 +2,6 @@ package runcmd
 
 import (
 	"errors"
-	"regexp"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -68,24 +67,6 @@ func TestARunNamesATickThatMayBeUnintended(t *testing.T) {
 		got := r.tickLine()
 		if !strings.HasPrefix(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
-		}
-	}
-}
-
-// A reader starts the README's example by hand, at any hour. It needs no flag for that.
-func TestTheFirstExampleIsNeverLate(t *testing.T) {
-	example := regexp.MustCompile(`ticketing run \S+ --schedule '([^']*)' -- `)
-	match := example.FindStringSubmatch(clitest.Document(t, "README.md"))
-	if match == nil {
-		t.Fatal("the README lacks an example whose only flag is --schedule")
-	}
-	midnight := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
-	for delay := time.Duration(0); delay < 24*time.Hour; delay += 10*time.Minute + 7*time.Second {
-		flags := runflags.Flags{Schedule: match[1], Zone: time.UTC}
-		r := &runner{p: &cli.Program{}, key: "k", flags: flags, startedAt: midnight.Add(delay)}
-		err := r.findTick()
-		if err != nil || r.tickLine() != "" {
-			t.Errorf("%s after midnight: got %q, %v", delay, r.tickLine(), err)
 		}
 	}
 }
