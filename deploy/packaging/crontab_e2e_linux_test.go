@@ -34,7 +34,8 @@ func TestFourCommandsLeadFromACrontabToTheJobsPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	commands := strings.Split(strings.TrimSpace(firstCommands.FindString(string(manual))), "\n")
+	_, section, _ := strings.Cut(string(manual), "## Watch your crontab\n")
+	commands := strings.Split(strings.TrimSpace(firstCommands.FindString(section)), "\n")
 	if len(commands) != 4 {
 		t.Fatalf("want four commands, got %q", commands)
 	}

@@ -130,10 +130,16 @@ func TestGettingStartedOnOneMachineAndUninstall(t *testing.T) {
 	m.follow(startGuide, "Watch your crontab")
 	m.follow(startGuide, "See why a job failed")
 	m.follow(startGuide, "Try it on this machine")
+	for _, heading := range []string{"Get a message when a job fails", "Find out when the server is dead"} {
+		commands := printed(t, startGuide, heading)
+		m.enter(commands[:len(commands)-1]...) // without the test message, for which this machine has no receiver
+	}
+	m.await("ticketing status | grep 'default (slack).*heartbeat'")
 	m.enter("ticketing run report --once-per 24h -- true")
 	first := m.acquire("held")
 
 	t.Log("the node takes over")
+	m.enter("sed -i '/^webhook[.]/d' /etc/ticketing/ticketing.toml")
 	t.Log(m.follow(startGuide, "Run a cron job on two machines"))
 	m.wantHeld()
 	m.shows("ticketing jobs", "report")

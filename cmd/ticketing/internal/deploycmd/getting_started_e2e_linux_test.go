@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/internal/schedule"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -111,6 +112,52 @@ func TestGettingStartedLeadsToAWatchedCronJob(t *testing.T) {
 	h.await(watch, "succeeded")
 }
 
+// The first half of the guide leads from the package's server to messages that have arrived. That server can still become the node.
+func TestGettingStartedLeadsToATestMessage(t *testing.T) {
+	t.Parallel()
+	const onServer = "ssh root@" + guideServer + " "
+	guide := clitest.Document(t, "docs/getting-started.md")
+	h := newHosts(t, guideServer, guideChat)
+	messages := serveChat(h)
+	h.installProgram()
+	startPackagedServer(h)
+	follow := func(heading string) (lastOutput string) {
+		for _, line := range printedCommands(t, clitest.SectionOf(guide, heading)) {
+			lastOutput = h.run(onServer + "bash -o pipefail <<'END'\n" + line + "\nEND")
+		}
+		return lastOutput
+	}
+
+	const answer, text = "default (slack): accepted", "This is a test of the receiver default. Nothing is wrong."
+	out := follow("## Get a message when a job fails\n")
+	isAsPromised := strings.HasPrefix(out, answer) && strings.Contains(guide, answer) && strings.Contains(guide, text)
+	if !isAsPromised {
+		t.Fatalf("want %q in the output, and both it and %q in the guide; got:\n%s", answer, text, out)
+	}
+	awaitMessage(t, messages, text)
+	follow("## Find out when the server is dead\n")
+	awaitMessage(t, messages, "GET /ping")
+	h.await(onServer+"ticketing status", "default (slack); the heartbeat is on")
+
+	h.run(onServer + "sed -i /^webhook/d /etc/ticketing/ticketing.toml")
+	toBundle := printedCommands(t, clitest.SectionOf(guide, guideHeading))
+	h.run(strings.Replace(toBundle[0], "/locks |", "/other |", 1))
+	h.exits(0, toBundle[1], "takes over", "Node a is running")
+	h.exits(0, onServer+"cat /etc/ticketing/webhook-url", "/other")
+}
+
+// startPackagedServer does on guideServer what the package and "systemctl enable --now" do. /usr/bin is read-only there.
+func startPackagedServer(h *hosts) {
+	h.t.Helper()
+	service, sysusers, err := deploy.PackagedService()
+	clitest.NoErrors(h.t, err)
+	h.write(guideServer, "/etc/systemd/system/ticketing.service", strings.ReplaceAll(string(service), "/usr/bin/", "/usr/local/bin/"))
+	h.write(guideServer, "/etc/sysusers.d/ticketing.conf", string(sysusers))
+	h.write(guideServer, "/etc/ticketing/ticketing.toml", clitest.Document(h.t, "deploy/packaging/ticketing.toml"))
+	h.run("scp /usr/local/bin/ticketing root@" + guideServer + ":/usr/local/bin/ticketing")
+	h.run("ssh root@" + guideServer + " 'systemd-sysusers /etc/sysusers.d/ticketing.conf && systemctl enable --now ticketing'")
+}
+
 // printedCommands returns the commands in the indented blocks of a text. A pipe, a here-document and a continued line
 // are one command. Lists and loops fail the test, because they would hide commands from the count.
 func printedCommands(t *testing.T, text string) (commands []string) {
@@ -189,10 +236,14 @@ func awaitRoomInPeriod(t *testing.T, s *schedule.Schedule) {
 }
 
 // serveChat receives the webhook's posts over HTTPS, with a certificate that the server's system trusts. It returns
-// the text of each message.
+// the text of each message, and "GET PATH" for a heartbeat.
 func serveChat(h *hosts) <-chan string {
 	messages := make(chan string, 100)
 	chat := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodGet {
+			messages <- "GET " + r.URL.Path
+			return
+		}
 		var message struct{ Text string }
 		if err := json.NewDecoder(r.Body).Decode(&message); err != nil {
 			http.Error(w, err.Error(), http.StatusBadRequest)
