@@ -93,7 +93,7 @@ func (b *Bundle) text(name string) []byte {
 	return text
 }
 
-// below returns the names of the files and directories in a directory.
+// below returns the names of the directories in a directory.
 func (b *Bundle) below(folder string) (names []string) {
 	if b == nil {
 		return nil
@@ -103,8 +103,9 @@ func (b *Bundle) below(folder string) (names []string) {
 		if !ok {
 			continue
 		}
-		name, _, _ := strings.Cut(rest, "/")
-		if len(names) == 0 || names[len(names)-1] != name {
+		name, _, isDirectory := strings.Cut(rest, "/")
+		isNext := len(names) == 0 || names[len(names)-1] != name
+		if isDirectory && isNext {
 			names = append(names, name)
 		}
 	}

@@ -109,7 +109,10 @@ func (s *Spec) installStep(keys bool) string {
 		}
 		return "Reload the files in the containers: for id in " + strings.Join(ids, " ") + `; do docker compose -f DIR/compose.yaml exec "$id" ticketing reload; done`
 	case TargetKubernetes:
-		return "Restart the nodes in Kubernetes, one after the other: kubectl apply -k DIR/ && DIR/restart.sh"
+		if keys {
+			return restartPodsStep
+		}
+		return restartPodsStep + nextLine + reloadedInPods
 	}
 	return "Run ticketing reload for each node, and restart one at a time if it says so. If it runs on another machine, copy its directory there first."
 }

@@ -190,7 +190,11 @@ func withNodes(b *Bundle, s Spec, o Options, n nodeSteps) (Change, error) {
 
 	steps := slices.Concat(check, n.before, early, []string{s.applyStep()}, n.after, late)
 	if !out.canApply(&s) {
-		members := "When it suits you, give the other nodes the new list of members. " + s.installStep(false)
+		install := s.installStep(false)
+		if s.has(TargetKubernetes) {
+			install = restartPodsStep
+		}
+		members := "When it suits you, give the other nodes the new list of members. " + install
 		steps = slices.Concat(check, n.byHand, early, n.join, []string{members}, late)
 	}
 	if s.metrics() && !s.has(TargetKubernetes) {

@@ -72,9 +72,7 @@ func (m *maker) putText(name string, mode fs.FileMode, data []byte) {
 // putEditable adds a file that operators are expected to edit. If they have, their version is kept.
 func (m *maker) putEditable(name string, data []byte) {
 	f := m.editOf(name)
-	// The Kubernetes files of format 1 can take two nodes down, and don't work with restart.sh.
-	unsafe := m.before.Format < 2 && slices.Contains(targetFiles[TargetKubernetes], name)
-	if f == nil || unsafe {
+	if f == nil {
 		m.out.put(name, modeOpen, data)
 		return
 	}
@@ -193,11 +191,12 @@ func (m *maker) saveEdits() {
 		if !m.losesEdit(f.Path) {
 			continue
 		}
-		name := f.Path + savedSuffix
-		for n := 2; m.keep.lookup(name) != nil; n++ {
-			name = fmt.Sprintf("%s%s-%d", f.Path, savedSuffix, n)
-		}
+		name := m.keep.unusedName(f.Path+savedSuffix, "")
 		m.out.put(name, modeSecret, f.Data)
+		isReported := m.reportManifestEdit(f.Path, name)
+		if isReported {
+			continue
+		}
 		what, todo := "had to change", "copy what you still need"
 		if _, merged := m.edited[f.Path]; merged {
 			what, todo = "was rewritten with your settings, except those that this change sets", "copy any comments"
@@ -207,6 +206,15 @@ func (m *maker) saveEdits() {
 		}
 		m.out.Notes = append(m.out.Notes, Note{f.Path, fmt.Sprintf("was edited, and %s. Your version is saved as %s: %s, then delete it", what, name, todo)})
 	}
+}
+
+// unusedName returns a name that no file has, with a number before the extension if it needs one.
+func (b *Bundle) unusedName(stem, extension string) string {
+	name := stem + extension
+	for n := 2; b.lookup(name) != nil; n++ {
+		name = fmt.Sprintf("%s-%d%s", stem, n, extension)
+	}
+	return name
 }
 
 // losesEdit reports whether writing the new bundle would destroy the operator's work on a file.

@@ -50,7 +50,7 @@ func TestNoEditIsLost(t *testing.T) {
 				e.write(name, slices.Concat(e.b.File(name), []byte(mark)))
 			}
 			e.apply(change(e.load()))
-			notes += fmt.Sprint(e.b.Notes)
+			notes += fmt.Sprint(e.b.Notes, e.b.Warnings)
 		}
 		files := e.load().Files
 		for mark, name := range edits {
@@ -98,34 +98,6 @@ func TestEditedConfigurationFollowsTheSpec(t *testing.T) {
 	}
 	if r := verify(t, e.dir, testTime); r.Faults != nil {
 		t.Error(r.Faults)
-	}
-}
-
-func TestEditedKubernetesFilesOfFormat1AreReplaced(t *testing.T) {
-	e := editBundle(t, specOf("abc", TargetKubernetes))
-	e.replace(manifestFile, `"format": 4`, `"format": 1`)
-	e.replace("kubernetes.yaml", "OnDelete", "RollingUpdate")
-	e.apply(Renew(e.load(), Options{Now: testTime}))
-	if !bytes.Contains(e.b.File("kubernetes.yaml"), []byte("OnDelete")) || e.b.File("kubernetes.yaml"+savedSuffix) == nil {
-		t.Errorf("want the new file and a copy of the old one; notes: %v", e.b.Notes)
-	}
-}
-
-// A tool that prunes would otherwise delete it, with all data.
-func TestUpgradedBundleKeepsItsNamespaceUntilTheOperatorRemovesIt(t *testing.T) {
-	e := editBundle(t, specOf("abc", TargetKubernetes))
-	listed := func() bool {
-		e.apply(Renew(e.load(), Options{Now: testTime}))
-		return bytes.Contains(e.b.File("kustomization.yaml"), []byte("setup.yaml"))
-	}
-	if e.replace(manifestFile, `"format": 4`, `"format": 1`); !listed() {
-		t.Fatal("the upgrade has removed the namespace")
-	}
-	if e.remove("kustomization.yaml"); !listed() {
-		t.Fatal("generating the file again has removed the namespace")
-	}
-	if e.replace("kustomization.yaml", "setup.yaml, ", ""); listed() || len(e.b.Notes) > 0 {
-		t.Errorf("after the operator has removed it: notes %v", e.b.Notes)
 	}
 }
 

@@ -113,14 +113,19 @@ func hunks(before, after string, context int) string {
 	return text
 }
 
+// secretNameText matches the name of the pods' immutable Secret.
+var secretNameText = regexp.MustCompile(`orders-[2-9bcdfghkmt]{10}\b`)
+
 var hashText = regexp.MustCompile(`"(sha256|pin)": "[^"]*"`)
 
 // goldenText returns a file as in the golden files: without secrets and hashes, and with
 // certificates in readable form. It omits files that don't depend on the Spec.
 func goldenText(f *File) string {
 	switch {
-	case strings.HasPrefix(f.Path, "monitoring/grafana/"), strings.HasPrefix(f.Path, "monitoring/provisioning/"), f.Path == "monitoring/RUNBOOK.md", f.Path == "monitoring/ticketing.rules.yml", f.Path == "monitoring/prometheus-rule.yaml":
+	case strings.HasPrefix(f.Path, "monitoring/grafana/"), strings.HasPrefix(f.Path, "monitoring/provisioning/"), f.Path == "monitoring/RUNBOOK.md", f.Path == "monitoring/ticketing.rules.yml", f.Path == "kubernetes/monitoring/prometheus-rule.yaml":
 		return "(as in dashboards)\n"
+	case f.Path == "kubernetes/base/cluster.yaml":
+		return secretNameText.ReplaceAllString(string(f.Data), "orders-…")
 	case f.Path == manifestFile:
 		return hashText.ReplaceAllString(string(f.Data), `"$1": "…"`)
 	case strings.HasSuffix(f.Path, ".pem") && !f.Secret():

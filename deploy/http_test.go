@@ -12,7 +12,7 @@ func TestHTTPCanBeTurnedOnInAnExistingBundle(t *testing.T) {
 	for target, want := range map[string]struct{ file, text string }{
 		TargetSystemd:    {guideFile, "5225, 5227 for clients"},
 		TargetCompose:    {"compose.yaml", `"5227:5227"`},
-		TargetKubernetes: {"kubernetes.yaml", "[{port: 5225}, {port: 5227}]"},
+		TargetKubernetes: {"kubernetes/base/cluster.yaml", "[{port: 5225}, {port: 5227}]"},
 	} {
 		s := specOf("a", target)
 		before := render(t, s, Options{})

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/internal/lazy"
-	"github.com/ticketing-io/ticketing/internal/revision"
 )
 
 // podName returns the name of a node's pod. In Kubernetes, nodes reach each other at their pods behind
@@ -31,30 +30,6 @@ func (s *Spec) addresses(i int) (raft, client, admin string) {
 		return fmt.Sprintf("%s:%d", s.podHost(i), n.RaftPort), fmt.Sprintf("%s:%d", s.serviceHost(n), n.ClientPort), fmt.Sprintf("%s:%d", s.serviceHost(n), n.AdminPort)
 	}
 	return n.raftAddr(), n.clientAddr(), n.adminAddr()
-}
-
-// podFile is a node's file in the cluster's Secret.
-type podFile struct{ Key, Source, Path string }
-
-// podFiles returns the files of a node's pod. They are mounted below a directory with the pod's
-// name.
-func (m *maker) podFiles(i int) (files []podFile) {
-	if !m.s.has(TargetKubernetes) {
-		return nil
-	}
-	id := m.s.Nodes[i].ID
-	names := []string{"admin-credentials", "ticketing.toml", "tokens", clusterCAs, nodeCert, nodeKey, serverCert, serverKey, adminCert, adminKey, clientCAs, revision.MadeFile}
-	if len(m.withdrawn) > 0 { // a pod needs nothing else of its revision
-		names = append(names, revision.File)
-	}
-	for _, name := range append(names, m.copiedFiles()...) {
-		isProvided := m.s.ownCertificates() && (name == serverCert || name == serverKey)
-		comesLater := isProvided || name == revision.File || name == revision.MadeFile
-		if m.out.File(nodeDir(id)+"/"+name) != nil || comesLater {
-			files = append(files, podFile{id + "_" + strings.ReplaceAll(name, "/", "_"), nodeDir(id) + "/" + name, m.s.podName(i) + "/" + name})
-		}
-	}
-	return files
 }
 
 // podJob returns the label job of the pods' metrics. Clusters in different namespaces may have the same name.
@@ -90,6 +65,11 @@ func (s *Spec) prometheusRule(rules []byte) []byte {
 	}
 	return text
 }
+
+const (
+	restartPodsStep = "Restart the nodes in Kubernetes, one after the other: kubectl apply -k DIR/ && DIR/restart.sh"
+	reloadedInPods  = "Tokens, users, namespaces and provided certificates arrive without the script, unless the image is older than 0.5.0."
+)
 
 // podSteps returns the steps that take node i out of Kubernetes, after it has left the cluster.
 func (s *Spec) podSteps(i int) []string {

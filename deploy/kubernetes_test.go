@@ -20,7 +20,9 @@ const fakeKubectl = `kubectl() {
     *"members list"*) echo '[{"role":"leader"},{"role":"voter"},{"role":"'"$ROLE"'"}]' ;;
     *drain*) $TURN && echo "<drain $2>" ;;
     "delete pod"*) DOWN=; echo "<delete $3>" ;;
-    "get secret"*) echo unused used ;;
+    *'@.name=="config"'*) echo used ;;
+    "get secret/"*) $APPLIED && echo used ;;
+    "get secret"*) echo unused used "$NEWEST" ;;
     *secretName*) echo used used ;;
     "delete secret"*) echo "<delete $3>" ;;
   esac
@@ -28,7 +30,9 @@ const fakeKubectl = `kubectl() {
 . ./restart.sh`
 
 func TestRestartScriptNeverTakesASecondNodeDown(t *testing.T) {
-	dir := writeBundle(t, render(t, specOf("abc", TargetKubernetes), Options{}))
+	b := render(t, specOf("abc", TargetKubernetes), Options{})
+	dir := writeBundle(t, b)
+	newest := "NEWEST=" + secretNameText.FindString(string(b.File("kubernetes/base/cluster.yaml")))
 	for _, c := range []struct{ env, args, actions, message string }{
 		{"DOWN=", "", "<drain 0><delete 0><drain 1><delete 1><drain 2><delete 2><delete unused>", "up to date"},
 		{"DOWN=orders-1", "", "<delete 1><drain 0><delete 0><drain 2><delete 2><delete unused>", "up to date"},
@@ -36,10 +40,11 @@ func TestRestartScriptNeverTakesASecondNodeDown(t *testing.T) {
 		{"DOWN=orders-0", "orders-2", "", "orders-0 is not ready"},
 		{"DOWN=orders-0 orders-1", "", "", "is not ready"},
 		{"ROLE=nonvoter", "", "", "each of its 2 voters"},
+		{"APPLIED=false", "", "", "no new pod could start"},
 		{"TURN=false", "", "", "orders-0 was not restarted"},
 		{"DOWN=", "orders-0 database-0", "", "database-0 is not a pod"},
 	} {
-		out, err := run(t, dir, []string{"DOWN=", "ROLE=voter", "TURN=true", c.env}, "sh", append([]string{"-c", fakeKubectl, "sh"}, strings.Fields(c.args)...)...)
+		out, err := run(t, dir, []string{"DOWN=", "ROLE=voter", "TURN=true", "APPLIED=true", newest, c.env}, "sh", append([]string{"-c", fakeKubectl, "sh"}, strings.Fields(c.args)...)...)
 		actions := strings.Join(regexp.MustCompile(`<.*>`).FindAllString(out, -1), "")
 		if strings.ReplaceAll(actions, "orders-", "") != c.actions || !strings.Contains(out, c.message) || (err != nil) != (c.actions == "") {
 			t.Errorf("%+v: got error %v and\n%s", c, err, out)
@@ -63,10 +68,10 @@ func TestNodesKeepTheirPods(t *testing.T) {
 func TestPrometheusRuleWatchesOnlyItsOwnJob(t *testing.T) {
 	promtool := need.Tool(t, "promtool")
 	e := editBundle(t, specOf("abc", TargetKubernetes))
-	if !strings.Contains(string(e.b.File("kubernetes.yaml")), `targetLabel: job, replacement: "ticketing-orders"`) {
+	if !strings.Contains(string(e.b.File("kubernetes/monitoring/service-monitor.yaml")), `targetLabel: job, replacement: "ticketing-orders"`) {
 		t.Error("the ServiceMonitor doesn't set the job")
 	}
-	_, rules, _ := strings.Cut(string(e.b.File("monitoring/prometheus-rule.yaml")), "\nspec:\n")
+	_, rules, _ := strings.Cut(string(e.b.File("kubernetes/monitoring/prometheus-rule.yaml")), "\nspec:\n")
 	e.write("rules.yml", []byte(rules))
 	e.write("test.yml", []byte(`
 rule_files: [rules.yml]

@@ -1,10 +1,12 @@
 package deploy
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/deploy/internal/overlay"
 	"github.com/ticketing-io/ticketing/internal/bounded"
 	"github.com/ticketing-io/ticketing/internal/legacy"
 )
@@ -156,23 +158,30 @@ func (m *maker) otherTargets() error {
 	for _, s := range m.s.otherTargets() {
 		other := *m
 		other.s = s
-		v := other.view()
-		for i, n := range v.Nodes {
-			j := slices.IndexFunc(n.Files, func(f podFile) bool { return strings.HasSuffix(f.Source, ".toml") })
-			if j < 0 {
-				continue
-			}
-			n.Files[j].Source = "pods/" + n.ID + ".toml"
-			if err := other.putConfig(n.Files[j].Source, i); err != nil {
-				return err
-			}
-		}
-		if err := other.containerFiles(v); err != nil {
+		if err := errors.Join(other.composeFile(), other.podSettings()); err != nil {
 			return err
 		}
 	}
 	return nil
 }
+
+// podSettings adds the configuration files of pods, if Kubernetes is the target.
+func (m *maker) podSettings() error {
+	if !m.s.has(TargetKubernetes) {
+		return nil
+	}
+	for i, n := range m.s.Nodes {
+		name := "pods/" + n.ID + ".toml"
+		if err := m.putConfig(name, i); err != nil {
+			return err
+		}
+		m.out.put("nodes/"+podSettingsCopy(n.ID), modeOpen, m.out.File(name))
+	}
+	return nil
+}
+
+// podSettingsCopy returns the name of such a file in the directory nodes, from which kustomize makes the Secrets.
+func podSettingsCopy(id string) string { return id + ".pod.toml" }
 
 // UnmarshalJSON reads both layouts of format 1. The field "cluster" proves which one it is: a name in
 // the old layout, and an object in today's.
@@ -245,14 +254,15 @@ func (m *maker) continueOldRotations(tokens map[string]string) {
 // appliesSetup reports whether kustomization.yaml includes the Namespace, as in format 1. Only the
 // operator may end that, because a tool that prunes would delete it with all data.
 func (m *maker) appliesSetup() bool {
-	old := string(m.keep.File("kustomization.yaml"))
-	return m.s.inPods() && (m.before.Format == 1 || m.before.AppliesSetup && (old == "" || strings.Contains(old, "setup.yaml")))
+	old := m.keep.text(kustomizationFile)
+	isStillListed := old == nil || overlay.Lists(old, "setup.yaml")
+	return m.s.inPods() && (m.before.Format == 1 || m.before.AppliesSetup && isStillListed)
 }
 
 // noteOldForms adds the notes that apply only to this change, and so are not part of README.md.
 func (m *maker) noteOldForms() {
 	if m.appliesSetup() {
-		m.out.Notes = append(m.out.Notes, Note{"kustomization.yaml", "still lists setup.yaml, so \"kubectl delete -k\" deletes the namespace with all data. See docs/kubernetes.md before you remove it"})
+		m.out.Notes = append(m.out.Notes, Note{"kustomization.yaml", "still lists setup.yaml, so \"kubectl delete -k\" deletes the namespace with all data. Read \"A Kubernetes bundle of 0.1.0\" in the manual before you remove it"})
 	}
 	if m.s.oldNames != nil {
 		m.out.Notes = append(m.out.Notes, Note{SpecFile, legacy.Warning(m.s.oldNames)})

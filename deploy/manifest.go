@@ -83,14 +83,14 @@ func sum(data []byte) string {
 
 // manifest adds MANIFEST.json. If no file has changed, it keeps the earlier creation time.
 func (m *maker) manifest(version string) error {
-	doc := manifest{Format: manifestFormat, Cluster: m.s, Made: m.now, By: "ticketing " + version, Certificates: []manifestCert{}, Removed: m.before.Removed}
+	doc := manifest{Format: manifestFormat, Cluster: m.s, Made: m.now, By: "ticketing " + version, Certificates: []manifestCert{}, Removed: m.removedNodes()}
 	doc.AppliesSetup, doc.Revision, doc.Copy = m.appliesSetup(), m.revision, m.nextCopy()
 	doc.Newcomers = m.newcomers
-	if id := m.change.remove; id != "" && !slices.Contains(doc.Removed, id) {
-		doc.Removed = append(doc.Removed, id)
-	}
 	for i := range m.out.Files {
 		f := &m.out.Files[i]
+		if f.Path == m.conversion.ownObjects {
+			continue
+		}
 		item := itemOf(f)
 		if hash := m.edited[f.Path]; hash != "" {
 			item.SHA256, item.Edited = hash, item.SHA256
@@ -115,6 +115,15 @@ func (m *maker) manifest(version string) error {
 		m.out.put(manifestFile, modeOpen, append(data, '\n'))
 	}
 	return err
+}
+
+// removedNodes returns the IDs of the former nodes, after this change.
+func (m *maker) removedNodes() []string {
+	id := m.change.remove
+	if id == "" || slices.Contains(m.before.Removed, id) {
+		return m.before.Removed
+	}
+	return append(slices.Clone(m.before.Removed), id)
 }
 
 func sameItems(a, b []manifestItem) bool {

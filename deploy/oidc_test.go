@@ -59,7 +59,7 @@ func TestTheProvidersFilesReachTheNodesAndTheSecretStaysHidden(t *testing.T) {
 		{TargetDeb, "nodes/b/install.sh", oidcCAFile},
 		{TargetAppliance, "nodes/b/" + volumeFile, clientSecret},
 		{TargetCompose, "nodes/b/" + oidcSecretFile, clientSecret},
-		{TargetKubernetes, "kubernetes.yaml", "orders-1/" + oidcSecretFile},
+		{TargetKubernetes, "kubernetes/base/cluster.yaml", "orders-1/" + oidcSecretFile},
 	} {
 		s := specWithProvider(t, c.target, oidcSettings)
 		b := withProviderFiles(t, s, render(t, s, Options{}))

@@ -126,6 +126,7 @@ type maker struct {
 	revision   revision.Revision // that of the earlier bundle, until revise
 	withdrawn  revision.Withdrawals
 	newcomers  []string
+	conversion conversion
 
 	cluster, service *trust
 	clientTokens     []clientToken

@@ -39,7 +39,7 @@ func (b *Bundle) Revision() (revision.Revision, error) {
 // the installation. Neither do the files that contain the revision itself, or its date.
 func inRevision(name string) bool {
 	isOfNode := strings.HasPrefix(name, "nodes/") || strings.HasPrefix(name, "pods/")
-	hasRevision := slices.Contains([]string{revision.File, revision.MadeFile, cloudInitFile, volumeFile}, path.Base(name))
+	hasRevision := slices.Contains([]string{revision.File, revision.MadeFile, cloudInitFile, volumeFile, kustomizationFile}, path.Base(name))
 	return isOfNode && !hasRevision && !strings.HasSuffix(name, "-key.pem")
 }
 

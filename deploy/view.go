@@ -28,7 +28,7 @@ var templateFiles embed.FS
 
 // templates don't quote the values of a Spec. Check rejects every value that would need it.
 var templates = sync.OnceValue(func() *template.Template {
-	funcs := template.FuncMap{"join": strings.Join, "sh": shellQuoted, "base64": base64.StdEncoding.EncodeToString}
+	funcs := template.FuncMap{"join": strings.Join, "sh": shellQuoted, "base64": base64.StdEncoding.EncodeToString, "indent": indent}
 	return template.Must(template.New("").Funcs(funcs).ParseFS(templateFiles, "templates/*"))
 })
 
@@ -39,6 +39,15 @@ func shellQuoted(word string) string {
 		return "'" + word + "'"
 	}
 	return word
+}
+
+// indent moves lines of YAML one level to the right.
+func indent(text string) string {
+	var b strings.Builder
+	for line := range strings.Lines(text) {
+		b.WriteString("  " + line)
+	}
+	return b.String()
 }
 
 func expand(name string, data any) ([]byte, error) {
@@ -79,8 +88,8 @@ type nodeView struct {
 	Host, ScpHost       string // ScpHost has brackets around an IPv6 address
 	Raft, Client, Admin string // addresses
 	Aliases             []string
-	Pod, Service        string // names in Kubernetes
-	Files               []podFile
+	Pod, Service        string    // names in Kubernetes
+	Files               []podFile // only in a podsView
 }
 
 // view returns the data for the templates. It must be called after all other files have been
@@ -96,7 +105,7 @@ func (m *maker) view() *view {
 	v.ExampleKey = exampleKey(namespaces, s.Clients[0].Name)
 	var client, raft, admin []int
 	for i := range s.Nodes {
-		n := nodeView{Node: s.Nodes[i], Host: s.Nodes[i].host(), ScpHost: s.Nodes[i].host(), Pod: s.podName(i), Service: s.serviceName(&s.Nodes[i]), Files: m.podFiles(i)}
+		n := nodeView{Node: s.Nodes[i], Host: s.Nodes[i].host(), ScpHost: s.Nodes[i].host(), Pod: s.podName(i), Service: s.serviceName(&s.Nodes[i])}
 		n.Raft, n.Client, n.Admin = s.addresses(i)
 		if strings.Contains(n.Host, ":") {
 			n.ScpHost = "[" + n.Host + "]"
@@ -154,31 +163,19 @@ func (m *maker) firstEnd() (first time.Time) {
 	return first
 }
 
-// targetFiles are the files that run the nodes in containers, by target.
-var targetFiles = map[string][]string{
-	TargetCompose:    {"compose.yaml"},
-	TargetKubernetes: {"kubernetes.yaml", "kustomization.yaml", "setup.yaml", "backup-reader.yaml", "restart.sh"},
-}
-
-// containerFiles adds the files of targetFiles.
-func (m *maker) containerFiles(v *view) error {
-	for _, name := range targetFiles[m.s.Target] {
-		text, err := expand(name, v)
-		if err != nil {
-			return err
-		}
-		if path.Ext(name) == ".sh" {
-			m.putText(name, modeScript, text)
-		} else {
-			m.putEditable(name, text)
-		}
+// composeFile adds compose.yaml, if that is the target.
+func (m *maker) composeFile() error {
+	if !m.s.has(TargetCompose) {
+		return nil
 	}
-	return nil
+	text, err := expand("compose.yaml", m.view())
+	m.putEditable("compose.yaml", text)
+	return err
 }
 
 // documents adds the files of the cluster as a whole, which are created from templates.
 func (m *maker) documents() error {
-	if err := errors.Join(m.monitoring(), m.containerFiles(m.view())); err != nil {
+	if err := errors.Join(m.monitoring(), m.composeFile(), m.kubernetesFiles()); err != nil {
 		return err
 	}
 	text, err := expand("guide.md", m.view()) // last, because it contains notes about the others
@@ -199,9 +196,6 @@ func (m *maker) monitoring() error {
 		return err
 	}
 	m.putEditable("monitoring/prometheus.yml", text)
-	if m.s.inPods() {
-		m.putText("monitoring/prometheus-rule.yaml", modeOpen, m.s.prometheusRule(m.out.File("monitoring/ticketing.rules.yml")))
-	}
 	return nil
 }
 

@@ -38,7 +38,7 @@ func TestTheWebhookFileReachesTheNodesAndStaysSecret(t *testing.T) {
 		{TargetSystemd, "nodes/b/cloud-init.yaml", secretURL},
 		{TargetAppliance, "nodes/b/" + volumeFile, secretURL},
 		{TargetCompose, "nodes/b/" + webhookFile, secretURL},
-		{TargetKubernetes, "kubernetes.yaml", "orders-1/" + webhookFile},
+		{TargetKubernetes, "kubernetes/base/cluster.yaml", "orders-1/" + webhookFile},
 	} {
 		s := specOf("abc", c.target)
 		b := render(t, s, Options{})
@@ -120,7 +120,7 @@ func TestReceiversAndTheirSecretsReachTheNodes(t *testing.T) {
 	for target, carrier := range map[string][2]string{
 		TargetSystemd:    {"nodes/b/install.sh", `place 640 webhook-a "$etc/webhook-a"`},
 		TargetAppliance:  {"nodes/b/" + volumeFile, key},
-		TargetKubernetes: {"kubernetes.yaml", "orders-1/webhook-beat"},
+		TargetKubernetes: {"kubernetes/base/cluster.yaml", "orders-1/webhook-beat"},
 	} {
 		b := render(t, specOf("abc", target), Options{})
 		s := withReceivers(t, specOf("abc", target), twoReceivers)

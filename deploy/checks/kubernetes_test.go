@@ -114,11 +114,12 @@ func TestKubernetesManifestsAreValid(t *testing.T) {
 	for _, nodes := range []int{1, 3, 5} {
 		s := specOf(nodes, deploy.TargetKubernetes)
 		b, dir := rendered(t, s)
+		useExamples(t, dir, "kubernetes/monitoring")
 		objects := build(t, dir)
 		setup := objectsIn(t, b.File("setup.yaml"))
 		decode[core.Namespace](t, setup, "Namespace")
 		secrets := decode[core.Secret](t, objects, "Secret")
-		secret, scraped := secrets[0], secrets[1]
+		secret, scraped := secrets[0], secrets[2]
 		services := decode[core.Service](t, objects, "Service")
 		set := decode[apps.StatefulSet](t, objects, "StatefulSet")[0]
 		budget := decode[policy.PodDisruptionBudget](t, objects, "PodDisruptionBudget")[0]

@@ -421,9 +421,10 @@ func TestTargetsStay(t *testing.T) {
 		contains(t, "several/nodes/a/ticketing.service", "ExecStart", true)
 		contains(t, "several/nodes/a/ticketing.toml", "a.example.com:5226", true)
 		contains(t, "several/compose.yaml", "ticketing:latest", true)
-		contains(t, "several/kustomization.yaml", "a_ticketing.toml=pods/a.toml", true)
+		contains(t, "several/nodes/kustomization.yaml", "a_ticketing.toml=a.pod.toml", true)
 		contains(t, "several/pods/a.toml", "several-0.several-nodes.several.svc:5226", true)
-		contains(t, "pods/kubernetes.yaml", `"ticketing:latest"`, true)
+		contains(t, "several/nodes/a.pod.toml", "several-0.several-nodes.several.svc:5226", true)
+		contains(t, "pods/kubernetes/base/cluster.yaml", `"ticketing:latest"`, true)
 		contains(t, "provided/nodes/a/cloud-init.yaml", "install.sh", true)
 	})
 }
