@@ -269,7 +269,8 @@ func TestConversionWarnsOfWhatItCannotCarryUntilThatIsMoved(t *testing.T) {
 			}
 		}
 	}
-	if !strings.Contains(read(t, filepath.Join(dir, kustomization+".edited")), "hunter2") || podsOf(t, build(t, dir))[0].Containers[0].Image != "mine:1" {
+	saved, image := read(t, filepath.Join(dir, kustomization+".edited")), podsOf(t, build(t, dir))[0].Containers[0].Image
+	if !strings.Contains(saved, "hunter2") || image != "mine:1" {
 		t.Error("an edit is lost")
 	}
 }

@@ -29,7 +29,7 @@ var layers = map[string][]string{
 	"cmd":               {"cmd", "client", "core", "telemetry", "admin", "web", "deploy"},
 	"admin":             {"admin", "core", "web"},
 	"telemetry":         {"core", "telemetry"},
-	"deploy":            {"core/config", "core/display", "core/link", "core/loopback", "core/service", "core/wire", "dashboards"},
+	"deploy":            {"core/config", "core/display", "core/link", "core/loopback", "core/service", "core/wire", "dashboards", "deploy/internal"},
 	"deploy/packaging":  {"deploy", "core/lock"},
 	"deploy/appliance":  {"deploy", "core/lock"},
 	"web":               {},

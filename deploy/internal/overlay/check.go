@@ -88,7 +88,8 @@ func (c *checker) parts(kustomization any) {
 
 	namespace := asText(at(kustomization, "namespace"))
 	if namespace != c.Namespace {
-		c.report("Give both files the same namespace", "has the namespace %q, but cluster.toml makes the nodes look for each other in %q", namespace, c.Namespace)
+		c.report("Give both files the same namespace",
+			"has the namespace %q, but cluster.toml makes the nodes look for each other in %q", namespace, c.Namespace)
 	}
 }
 
