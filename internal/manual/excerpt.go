@@ -15,17 +15,17 @@ type piece struct {
 }
 
 // excerpt returns the part of a text around its exact match, or else the part with the most of the query's words.
-func excerpt(text, exact string, shares map[string]float64) []piece {
+func (x *index) excerpt(text, exact string, shares map[string]float64) []piece {
 	var starts, ends []int
 	var stems []string
 	for at, word := range words(text) {
-		starts, ends, stems = append(starts, at), append(ends, at+len(word)), append(stems, stem(word))
+		starts, ends, stems = append(starts, at), append(ends, at+len(word)), append(stems, x.stemmer.stem(word))
 	}
 	if len(stems) == 0 {
 		return nil
 	}
 
-	first := max(0, bestPlace(stems, phrase(exact), shares)-leadingWords)
+	first := max(0, bestPlace(stems, phraseOf(exact), shares)-leadingWords)
 	last := min(len(stems), first+excerptWords) - 1
 	var pieces []piece
 	from := 0
@@ -46,9 +46,9 @@ func excerpt(text, exact string, shares map[string]float64) []piece {
 }
 
 // bestPlace returns the number of the word with which the match begins.
-func bestPlace(stems []string, exact string, shares map[string]float64) (place int) {
-	before, _, found := strings.Cut(" "+strings.Join(stems, " ")+" ", exact)
-	if found && exact != " " {
+func bestPlace(stems []string, exact phrase, shares map[string]float64) (place int) {
+	before, _, found := strings.Cut(string(join(stems)), string(exact))
+	if found && exact != "" {
 		return strings.Count(before, " ")
 	}
 

@@ -14,6 +14,7 @@ import (
 type link struct {
 	text    string
 	address string
+	href    string // with the anchor
 }
 
 // target returns the path in the project to which a destination leads. It is "" for another website.
@@ -38,8 +39,9 @@ func (d *draft) link(n *ast.Link, s *section) {
 	case !isServed:
 		d.nameSourceFile(n, file)
 	default:
-		n.Destination = literal(strings.TrimSuffix("./"+address+"#"+anchor, "#"))
-		s.links = append(s.links, link{text: d.plain(n), address: address})
+		href := strings.TrimSuffix("./"+address+"#"+anchor, "#")
+		n.Destination = literal(href)
+		s.links = append(s.links, link{text: d.plain(n), address: address, href: href})
 	}
 
 	// The first page shows "- [Name](page.md): what it has" as a card, with the name on a line of its own.

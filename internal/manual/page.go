@@ -50,9 +50,10 @@ type section struct {
 	Level   int
 	Heading string
 	Anchor  string
-	text    string // without markup, on one line
-	quotes  []quote
-	links   []link // to other pages
+	// passages are its paragraphs, items of lists, rows of tables and blocks of code, each without markup and on one line.
+	passages []string
+	quotes   []quote
+	links    []link // to the manual
 }
 
 // quote is inline code, such as a flag or an error message.
@@ -120,7 +121,7 @@ func (d *draft) add(block ast.Node) {
 		d.sections = append(d.sections, s)
 	} else if len(d.sections) > 0 {
 		s := d.sections[len(d.sections)-1]
-		s.text = strings.TrimSpace(s.text + " " + d.plain(block))
+		s.passages = append(s.passages, d.passagesOf(block)...)
 	} else {
 		return
 	}
@@ -145,6 +146,18 @@ func (d *draft) add(block ast.Node) {
 			}
 		}
 	}
+}
+
+// passagesOf returns the texts of a list's items, of a table's rows, or of any other block as a whole.
+func (d *draft) passagesOf(block ast.Node) (passages []string) {
+	switch block.Kind() {
+	case ast.KindList, tables.KindTable, tables.KindTableBody:
+		for child := range block.Children() {
+			passages = append(passages, d.passagesOf(child)...)
+		}
+		return passages
+	}
+	return []string{d.plain(block)}
 }
 
 // quote notes inline code for the search.

@@ -1,6 +1,7 @@
 package manual
 
 import (
+	"math"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 )
 
@@ -20,6 +22,15 @@ func (b *browser) find(query string) (found []string, body string) {
 		found = append(found, m[1])
 	}
 	return found, body
+}
+
+// ownIndex returns the index of the program's manual.
+func ownIndex(t *testing.T) *index {
+	s, err := own().(*handler).load()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s.index
 }
 
 func searchSample(t *testing.T) *browser {
@@ -39,21 +50,24 @@ func searchSample(t *testing.T) *browser {
 
 func TestSearchRanksHeadingsAndMessagesFirst(t *testing.T) {
 	b := searchSample(t)
-	for query, want := range map[string]string{
+	for query, first := range map[string]string{
 		"backup":                     "guide#backups wire#backups guide#chatter",
-		"how to back up":             "guide#backups wire#backups guide#chatter",
+		"how to back up":             "guide#backups",
 		"BACKU":                      "guide#backups wire#backups guide#chatter",
 		"how do I save my snapshots": "guide#backups",
 		"connection refused":         "troubleshooting#not-connected guide#chatter",
 		"--late-after":               "guide#flags guide#advice guide#tardy",
 		"ticketing flags":            "guide#flags",
+		"dump":                       "guide#backups",
 		"zebra":                      "",
 
 		"10.0.0.7:5225: connection refused, nothing is good": "troubleshooting#not-connected guide#chatter",
 		"nightly-report started 12m after its tick":          "troubleshooting#skipped",
 	} {
-		if got, _ := b.find(query); !slices.Equal(got, strings.Fields(want)) {
-			t.Errorf("%s: got %v, want %s", query, got, want)
+		got, _ := b.find(query)
+		want := strings.Fields(first)
+		if !slices.Equal(got[:min(len(got), max(1, len(want)))], want) {
+			t.Errorf("%s: got %v, want first %s", query, got, want)
 		}
 	}
 }
@@ -145,8 +159,56 @@ func TestAContractionIsTheSamePhraseAsItsLongForm(t *testing.T) {
 		"A lock isn't enough":   "a lock is not enough",
 		"My job wasn't started": "my job was not started",
 	} {
-		if phrase(short) != phrase(long) {
-			t.Errorf("%q gives %q, but %q gives %q", short, phrase(short), long, phrase(long))
+		if phraseOf(short) != phraseOf(long) {
+			t.Errorf("%q gives %q, but %q gives %q", short, phraseOf(short), long, phraseOf(long))
 		}
 	}
+}
+
+func TestAMessageThatTheManualLacksLeadsToItsCommand(t *testing.T) {
+	manual := sample(map[string]string{
+		"COMMANDS.md":        "# Commands\n## run\nRuns.\n## jobs pause\nPauses.",
+		"guide.md":           "# Guide\n## Files\nA file may be too large.",
+		"troubleshooting.md": "# Cures\n## Not connected\n**`connection refused`**: Start it.",
+	})
+	s, err := manual.(*handler).load()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.index.printed = nil
+	s.index.readPrinted("# COMMANDS#run\nthe file … is far too large\nthe disk is full\n")
+
+	for query, want := range map[string]string{
+		"ticketing jobs pause: zebra":                       "COMMANDS#jobs-pause",
+		"Dec 29 web1 sh[7]: ticketing jobs pause: zebra":    "COMMANDS#jobs-pause",
+		"the file /etc/a.json is far too large":             "COMMANDS#run",
+		"read: The disk is full: try again":                 "COMMANDS#run",
+		"far too large":                                     "COMMANDS#run",
+		"ticketing jobs pause: the disk is full":            "COMMANDS#jobs-pause",
+		"ticketing run: 192.0.2.7:5225: connection refused": "troubleshooting#not-connected COMMANDS#run",
+		"which file to delete when the disk is full":        "guide#files",
+	} {
+		got, body := browse(t, manual).find(query)
+		if !strings.HasPrefix(strings.Join(got, " "), want) {
+			t.Errorf("%s: got %v, want first %s in:\n%s", query, got, want, body)
+		}
+	}
+}
+
+func FuzzSearch(f *testing.F) {
+	f.Add("ticketing run: how do I back up İ…")
+	b, err := load(sources{"docs": fstest.MapFS{
+		"README.md":   {Data: []byte("# Contents")},
+		"COMMANDS.md": {Data: []byte("# Commands\n## run\nSave a backup, **`if … fails`**.")},
+	}})
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Fuzz(func(t *testing.T, query string) {
+		for _, r := range b.index.search(query).Results {
+			if math.IsNaN(r.score) || r.score <= 0 {
+				t.Errorf("%s has the score %v", r.Href(), r.score)
+			}
+		}
+	})
 }

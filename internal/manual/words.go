@@ -1,10 +1,14 @@
 package manual
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
+
+	"github.com/kljensen/snowball/english"
 )
 
 func isWordRune(r rune) bool { return r == '_' || unicode.IsLetter(r) || unicode.IsNumber(r) }
@@ -30,67 +34,69 @@ func words(text string) iter.Seq2[int, string] {
 
 // stem returns what the forms of an English word have in common: "fence", "fences" and "fencing" give "fenc".
 func stem(word string) string {
-	const shortest = 3
 	word = strings.ToLower(word)
-	cut := func(suffix string) bool {
-		rest, found := strings.CutSuffix(word, suffix)
-		if !found || len(rest) < shortest {
-			return false
-		}
-		word = rest
-		return true
+	long, isShort := contractions[word]
+	if isShort {
+		word = long
 	}
-
-	if !strings.HasSuffix(word, "ss") {
-		cut("s")
-	}
-	for _, suffix := range []string{"ing", "ed", "e"} {
-		if cut(suffix) {
-			break
-		}
-	}
-	last := len(word) - 1
-	switch {
-	case last >= shortest && word[last] == word[last-1] && word[last] >= 'a' && word[last] <= 'z': // "running"
-		return word[:last]
-	case last >= shortest && word[last] == 'y': // "retry", like "retries"
-		return word[:last] + "i"
-	}
-	return word
+	return english.Stem(word, true)
 }
 
-// phrase returns the stems of a text, each between spaces. One phrase contains another if its text has those words
-// in a row.
-func phrase(text string) string {
-	var b strings.Builder
-	b.WriteString(" ")
+// contractions have the long forms of the two words into which an apostrophe splits "didn't" and its like.
+var contractions = map[string]string{
+	"t": "not", "didn": "did", "doesn": "does", "don": "do", "isn": "is", "aren": "are", "wasn": "was", "won": "will",
+	"hasn": "has", "haven": "have", "couldn": "could", "shouldn": "should",
+}
+
+// A phrase has the stems of a text, each between spaces. One phrase contains another if its text has those words in a row.
+type phrase string
+
+// stemmer remembers the stems of words. The manual repeats most of its words.
+type stemmer map[string]string
+
+// phrase returns the phrase of a text.
+func (known stemmer) phrase(text string) phrase {
+	var stems []string
 	for _, word := range words(text) {
-		b.WriteString(stem(word))
-		b.WriteString(" ")
+		stems = append(stems, known.stem(word))
 	}
-	stems := b.String()
-	for _, s := range synonyms {
-		stems = strings.ReplaceAll(stems, s.typed, s.meant)
-	}
-	return stems
+	return join(stems)
 }
 
-// synonyms are phrases that people use for the same thing.
-var synonyms = [...]struct{ typed, meant string }{
-	{" back up ", " backup "}, {" log in ", " sign in "}, {" login ", " sign in "}, {" sso ", " singl sign on "},
-	{" postgresql ", " postgr "}, {" k8s ", " kubernet "}, {" timezon ", " tim zon "}, {" failover ", " fail over "},
-	{" didn t ", " did not "}, {" doesn t ", " doe not "}, {" don t ", " do not "}, {" isn t ", " is not "}, {" wasn t ", " was not "},
+func (known stemmer) stem(word string) string {
+	if known[word] == "" {
+		known[word] = stem(word)
+	}
+	return known[word]
 }
 
-// fillers are the stems that make a question or a heading a sentence, and don't say what it is about.
-const fillers = " a an and are can do doe for how i in is it my of on or s the to what when where which why with "
+func phraseOf(text string) phrase { return stemmer{}.phrase(text) }
+
+func join(stems []string) phrase {
+	if len(stems) == 0 {
+		return ""
+	}
+	return phrase(" " + strings.Join(stems, " ") + " ")
+}
+
+func (p phrase) stems() []string { return strings.Fields(string(p)) }
+
+func (p phrase) count(part phrase) float64 { return float64(strings.Count(string(p), string(part))) }
+
+func (p phrase) has(part phrase) bool { return strings.Contains(string(p), string(part)) }
+
+// fillers make a question or a heading a sentence, and don't say what it is about.
+var fillers = sync.OnceValue(func() phrase {
+	return phraseOf(`a about actually also am an and any anything are as at be been being but by can could d did do does doing else
+		equivalent for from get give got had happen has have how i if in into is it its just know let like ll m make me
+		much my need of on or our please possible re really s say should so some someone something still tell than that the their them
+		then there these they this those to too us use ve via vs want was way we were what when where whether which while who why
+		will with would you your`)
+})
+
+func isFiller(stem string) bool { return fillers().has(phrase(" " + stem + " ")) }
 
 // subject returns a phrase without its fillers, unless it has nothing else.
-func subject(phrase string) string {
-	isFiller := func(word string) bool { return strings.Contains(fillers, " "+word+" ") }
-	rest := slices.DeleteFunc(strings.Fields(phrase), isFiller)
-	if len(rest) == 0 {
-		return phrase
-	}
-	return " " + strings.Join(rest, " ") + " "
+func (p phrase) subject() phrase {
+	return cmp.Or(join(slices.DeleteFunc(p.stems(), isFiller)), p)
 }

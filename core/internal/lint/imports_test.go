@@ -92,6 +92,7 @@ var onlyIn = map[string][]string{
 	"go.opentelemetry.io/otel/exporters":  {"telemetry"},
 	"github.com/prometheus/client_golang": {"telemetry"},
 	"github.com/yuin/goldmark":            {"internal/manual"},
+	"github.com/kljensen/snowball":        {"internal/manual"},
 	"github.com/coreos/go-oidc":           {"internal/openid"},
 	"golang.org/x/oauth2":                 {"internal/openid"},
 	"github.com/gorilla/websocket":        {"admin", "cmd/peers"}, // cmd/peers acts as a browser
