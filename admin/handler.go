@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/pprof"
@@ -82,9 +83,14 @@ func limitUnauthenticated(next http.Handler) http.Handler {
 func live(w http.ResponseWriter, _ *http.Request) { say(w, http.StatusOK, "ok") }
 
 // ready answers whether the node can serve clients. Only local and authenticated clients see the
-// reason if it can't.
+// reason if it can't. With the query "voter", it also needs a vote, so that a disruption budget counts only voters.
 func (s *Server) ready(w http.ResponseWriter, r *http.Request) {
 	err := s.config.Ready()
+	needsVote := r.URL.Query().Has("voter") && s.config.Votes != nil
+	if err == nil && needsVote && !s.config.Votes() {
+		err = errors.New("the node has no vote yet: run ticketing members promote")
+	}
+
 	switch {
 	case err == nil:
 		say(w, http.StatusOK, s.readyText())

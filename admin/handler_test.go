@@ -92,6 +92,27 @@ func TestRoutes(t *testing.T) {
 	}
 }
 
+func TestOnlyTheQueryMakesReadinessNeedAVote(t *testing.T) {
+	for _, test := range []struct {
+		path   string
+		ready  error
+		votes  bool
+		status int
+	}{
+		{"/readyz", nil, false, 200},
+		{"/readyz?voter", nil, false, 503},
+		{"/readyz?voter", nil, true, 200},
+		{"/readyz?voter", errors.New("no leader"), true, 503},
+	} {
+		s := serverOf(Config{Local: true, Ready: func() error { return test.ready }, Votes: func() bool { return test.votes }})
+		answer := httptest.NewRecorder()
+		s.handler().ServeHTTP(answer, httptest.NewRequest("GET", "http://localhost"+test.path, nil))
+		if answer.Code != test.status {
+			t.Errorf("%+v: got %d %q", test, answer.Code, answer.Body)
+		}
+	}
+}
+
 // This prevents DNS rebinding: another site's name that resolves to this server is rejected.
 func TestForeignHostNamesAreRejected(t *testing.T) {
 	for _, test := range []struct {

@@ -34,6 +34,8 @@ type Config struct {
 	Metrics http.Handler
 	// Ready returns why the node can't serve clients, or nil if it can. It must not block.
 	Ready func() error
+	// Votes reports whether the node has a vote, for /readyz?voter. It must not block. It may be nil outside a cluster.
+	Votes func() bool
 	// Caveat returns a problem that /readyz mentions although the node is ready, or "". It may be nil.
 	Caveat func() string
 	// Access authenticates the requests.

@@ -41,6 +41,9 @@ func (a *API) addBundleProblems(h *Health) {
 				Hint:    "If ticketing apply was interrupted, run it again. Otherwise restart one node after the other.",
 			})
 		}
+		if n.Refused != "" {
+			h.addNotice(StateDegraded, refusedSecret(n))
+		}
 		if n.Unconfirmed != "" {
 			h.addNotice(StateDegraded, Notice{
 				Kind:    KindUnconfirmed,
@@ -49,6 +52,19 @@ func (a *API) addBundleProblems(h *Health) {
 				Hint:    "Run ticketing apply with the newest bundle, even if it has not changed.",
 			})
 		}
+	}
+}
+
+// refusedSecret returns the problem of a pod that doesn't use a mounted Secret. Its kind doesn't stop restarts.
+func refusedSecret(n nodeFacts) Notice {
+	what := "node " + n.id + " keeps its previous credentials or certificates, and refuses "
+	return Notice{
+		Kind:    KindUnconfirmed,
+		Topic:   explain.Credentials,
+		Message: what + "the Secret at " + n.Refused,
+		Hint:    "Revocations in that Secret are not in effect. Correct the newest copy of the bundle, render it, and run kubectl apply -k.",
+		// An error in the settings can name the prefix of a namespace.
+		WithoutKeys: &Notice{Kind: KindUnconfirmed, Message: what + "a Secret", Hint: "Read its log."},
 	}
 }
 

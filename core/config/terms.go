@@ -20,23 +20,21 @@ func (c *Config) CertificateTerms() (terms []certs.Term) {
 		{certs.UseCluster, c.Cluster.Cert, c.Cluster.CA},
 		{certs.UseAdmin, c.Admin.Cert, ""},
 	} {
-		series, err := certs.Parse(optionalPEM(one.cert))
+		series, err := certs.Parse(c.optionalPEM(one.cert))
 		if err != nil {
 			continue
 		}
 		terms = append(terms, certs.Term{Use: one.use, NotBefore: series.Start(), NotAfter: series.End()})
-		addCA(one.use+certs.CASuffix, series.Issuer(certs.Authorities(optionalPEM(one.ca))...))
+		addCA(one.use+certs.CASuffix, series.Issuer(certs.Authorities(c.optionalPEM(one.ca))...))
 	}
 	// A node can't know which CAs of this file are in use. When the last one has ended, no client connects.
-	addCA(certs.UseClientCA, certs.Latest(certs.Authorities(optionalPEM(c.TLS.ClientCA))))
+	addCA(certs.UseClientCA, certs.Latest(certs.Authorities(c.optionalPEM(c.TLS.ClientCA))))
 	return terms
 }
 
 // optionalPEM returns the content of a PEM file, or nothing if it is not set or can't be read.
-func optionalPEM(file string) []byte {
-	text, err := input.ReadPEM(file)
-	if err != nil {
-		return nil
-	}
-	return text
+func (c *Config) optionalPEM(file string) []byte {
+	k := checker{Config: c}
+	text, _ := k.readFile("", file)
+	return input.CleanPEM(text)
 }

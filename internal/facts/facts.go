@@ -32,6 +32,10 @@ type Facts struct {
 	Returned string `json:"returned,omitempty"`
 	// Unconfirmed says why the node may accept credentials that were revoked.
 	Unconfirmed string `json:"unconfirmed,omitempty"`
+	// InPod means that the node takes its credentials from a mounted Secret. Revision is then that of the credentials.
+	InPod bool `json:"in_pod,omitempty"`
+	// Refused says why such a node doesn't use a mounted Secret.
+	Refused string `json:"refused,omitempty"`
 	// NeedRestart are the settings that the node has reloaded, and that take effect only after a restart.
 	NeedRestart []string `json:"need_restart,omitempty"`
 	// ClusterIDs means that the node can close incidents that have a cluster's ID, which 0.3.0 can't.
@@ -56,5 +60,8 @@ func Disagree(f, other *Facts) bool {
 		return f.Tokens != "" && other.Tokens != "" && f.Tokens != other.Tokens
 	}
 	sameContent := f.Credentials != "" && f.Credentials == other.Credentials
+	if f.InPod && other.InPod { // an edit of one node's file keeps the revision
+		return !sameContent
+	}
 	return !sameContent && f.CredentialRevision().ID != other.CredentialRevision().ID
 }

@@ -23,7 +23,8 @@ func newNodeState(m *Metrics, c Config) *nodeState {
 	s := &nodeState{metrics: m, version: c.Version, revision: c.Revision}
 	s.build = s.gauge("ticketing_build_info", "Always 1, labeled with the program's version, its revision and the Go version that built it.", "version", "revision", "goversion")
 	s.config = s.gauge("ticketing_config_info", "Always 1, labeled with a hash of the active configuration.", "hash")
-	s.disagreeing = s.gauge("ticketing_credentials_differing_members", "Number of reachable members whose credentials differ from this node's.")
+	s.disagreeing = s.gauge("ticketing_credentials_differing_members",
+		"Number of reachable members whose credentials differ from this node's, plus 1 while it refuses a mounted Secret.")
 	s.refusals = s.counter("ticketing_limit_refusals_total", "Total number of connections and requests that a limit of the node has refused.", "limit")
 	s.ready = s.gauge("ticketing_ready", "Whether the node is ready to serve clients (1).")
 	s.notAfter = s.gauge("ticketing_certificate_expiration_timestamp_seconds", "Expiration time of a configured certificate as a Unix timestamp in seconds.", "use")

@@ -15,7 +15,7 @@ import (
 var constantPackages = []string{
 	"admin", "admin/access", "admin/api", "admin/feed", "admin/forward", "admin/history", "admin/table", "client", "deploy",
 	"cmd/ticketing/internal/cli/lockcli", "cmd/ticketing/internal/crontabcmd/crontab",
-	"cmd/ticketing/internal/server/systemd", "cmd/ticketing/internal/server/webhook",
+	"cmd/ticketing/internal/server/nodeconfig", "cmd/ticketing/internal/server/systemd", "cmd/ticketing/internal/server/webhook",
 	"core/config", "core/internal/httpapi", "core/link", "core/lock", "core/node", "core/replica", "core/replica/internal/store",
 	"core/server", "core/service", "core/wire",
 	"internal/backups", "internal/bounded", "internal/clientfile", "internal/contention", "internal/jobs/incidents", "internal/kept",

@@ -111,7 +111,9 @@ var limitRows = map[string]string{
 	"a command in a crontab": "crontab.MaxCommand",
 	"crontab wrap --prefix":  "crontab.MaxPrefix",
 
-	"former admins with withdrawn certificates": "revision.MaxWithdrawn",
+	"former admins with withdrawn certificates":         "revision.MaxWithdrawn",
+	"revoked credentials that a pod remembers":          "nodeconfig.maxRevoked",
+	"a pod's Secret that is older than its credentials": "nodeconfig.maxSecretDelay",
 
 	"the request line and headers, for locks and in the admin API": "httpapi.maxHeader+4096 == admin.headerMax+4096",
 

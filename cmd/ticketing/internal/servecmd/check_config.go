@@ -73,7 +73,7 @@ func (c *configCheck) printText(p *cli.Program) error {
 
 // origins returns the values with their sources, unless all come from the named file and nobody has asked.
 func (c *configCheck) origins(l *nodeconfig.Loaded) []api.Setting {
-	if !c.withOrigins && !l.Received() && !hasTaken(l) && l.Returned() == "" {
+	if !c.withOrigins && !l.Received() && !l.HasTaken() && !l.InPod() && l.Returned() == "" {
 		return nil
 	}
 	var list []api.Setting
@@ -83,9 +83,6 @@ func (c *configCheck) origins(l *nodeconfig.Loaded) []api.Setting {
 	return list
 }
 
-// hasTaken reports whether the node uses credentials from another node.
-func hasTaken(l *nodeconfig.Loaded) bool { return l.CredentialRevision().ID != l.Revision.ID }
-
 func printOrigins(w io.Writer, l *nodeconfig.Loaded, origins []api.Setting) error {
 	if origins == nil {
 		return nil
@@ -94,7 +91,10 @@ func printOrigins(w io.Writer, l *nodeconfig.Loaded, origins []api.Setting) erro
 	if l.Received() {
 		fmt.Fprintf(t, "\nRevision %s from ticketing apply is in effect.\n", l.Revision)
 	}
-	if hasTaken(l) {
+	if l.InPod() {
+		fmt.Fprintf(t, "\nThe credentials of revision %s are in effect.\n", l.Revision)
+	}
+	if l.HasTaken() {
 		fmt.Fprintf(t, "\nThe credentials of revision %s from another node are in effect.\n", l.CredentialRevision())
 	}
 	for _, edit := range l.Kept {

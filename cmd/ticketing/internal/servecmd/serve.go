@@ -174,6 +174,8 @@ func (s *serving) run(ctx context.Context) (restart bool, err error) {
 			}
 			s.log.Info("received signal", "signal", sig.String())
 			return false, drain(s.log, s.server, s.received, sig)
+		case <-s.files.NextSecretCheck():
+			s.files.CheckSecrets(ctx)
 		case <-ctx.Done():
 			return false, drain(s.log, s.server, s.received, nil)
 		case answered := <-s.files.Restarts():

@@ -64,3 +64,13 @@ func (i *Instance) disagreement() (members []string, lasted time.Duration) {
 	}
 	return i.catchUp.Disagreement()
 }
+
+// countDisagreeing returns the number of members with other credentials. A pod also counts itself while it refuses a
+// Secret, because all pods may agree on credentials that the Secret has revoked.
+func (i *Instance) countDisagreeing() int {
+	members, _ := i.disagreement()
+	if i.node.State().Facts.Refused != "" {
+		return len(members) + 1
+	}
+	return len(members)
+}

@@ -105,7 +105,7 @@ func startConsole(ctx context.Context, i *Instance) (c *console, link string, er
 	c.admin = admin.New(admin.Config{
 		Metrics: i.telemetry.Metrics(), Ready: i.node.Ready, Caveat: i.expiredCaveat, Access: c.access, API: c.forward.Handler(c.handler()),
 		Support: support.Handler(i.config.Load), Files: web.Files(), Local: local, TLS: c.reloadable(tlsConfig), Logger: i.Logger,
-		Delay: i.delayUser, Manual: manual.Handler(),
+		Delay: i.delayUser, Manual: manual.Handler(), Votes: i.votes,
 	})
 	c.running.Go(func() {
 		if err := c.admin.Serve(ln); err != nil {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,6 +20,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/support"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/facts"
 	"github.com/ticketing-io/ticketing/internal/jobs/board"
 	"github.com/ticketing-io/ticketing/internal/jobs/incidents"
@@ -143,10 +145,7 @@ func (i *Instance) watch(ctx context.Context) error {
 		ConfigHash:   func() string { return i.config.Load().Hash() },
 		Certificates: i.certificateMetrics,
 		Refusals:     n.Refusals,
-	}
-	sources.Disagreeing = func() int {
-		members, _ := i.disagreement()
-		return len(members)
+		Disagreeing:  i.countDisagreeing,
 	}
 	if i.Node.Clustered() || i.Node.Durable() {
 		sources.Replica = n.ReplicaStats
@@ -171,6 +170,11 @@ func (i *Instance) fullVersion() string {
 		return i.Version
 	}
 	return i.Version + "+" + i.Revision[:short]
+}
+
+// votes reports whether the node is a voter, or a single server.
+func (i *Instance) votes() bool {
+	return slices.Contains([]replica.Role{node.Single, replica.Leader, replica.Follower, replica.Candidate}, i.node.State().Role)
 }
 
 // Opened reports whether the server's data is open.

@@ -49,6 +49,9 @@ func (m *Manager) Apply(ctx context.Context, request api.BundleRequest, operator
 
 func (m *Manager) checkAllowed() error {
 	l := m.running.Load()
+	if l.InPod() {
+		return errors.New("this node gets its files from Secrets: use kubectl apply -k")
+	}
 	if !l.Config.Cluster.AllowApply {
 		return FixedError{"this node, because its configuration lacks " + allowKey + " = true"}
 	}

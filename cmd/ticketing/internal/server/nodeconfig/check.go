@@ -14,7 +14,6 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/internal/certs"
-	"github.com/ticketing-io/ticketing/internal/input"
 	"github.com/ticketing-io/ticketing/internal/revision"
 )
 
@@ -109,13 +108,24 @@ func checkCertificates(old, next *Loaded, now time.Time) error {
 	cfg := &next.Config
 	for _, file := range []string{cfg.Cluster.Cert, cfg.Admin.Cert, cfg.TLS.Cert} {
 		s, err := certs.Parse(next.pem(file))
-		if err == nil && (now.Before(s.Start()) || now.After(s.End())) {
-			return fmt.Errorf("%s is valid from %s to %s, but the node's time is %s: renew it, or correct the clock",
-				next.nameOf(file), s.Start().Format(time.RFC3339), s.End().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
+		if err != nil {
+			continue
+		}
+		err = checkTerm(next.nameOf(file), s, now)
+		if err != nil {
+			return fmt.Errorf("%w, but the node's time is %s: renew it, or correct the clock", err, now.UTC().Format(time.RFC3339))
 		}
 	}
 	if !old.trusts(next) || !next.trusts(old) {
 		return errors.New("the node would lose contact with its cluster: the files are from another bundle, or skip a step of rotate-ca")
+	}
+	return nil
+}
+
+// checkTerm returns an error unless the certificate in a file is valid at a time.
+func checkTerm(name string, s *certs.Series, now time.Time) error {
+	if now.Before(s.Start()) || now.After(s.End()) {
+		return fmt.Errorf("%s is valid from %s to %s", name, s.Start().Format(time.RFC3339), s.End().Format(time.RFC3339))
 	}
 	return nil
 }
@@ -137,10 +147,7 @@ func (l *Loaded) hasSigned(chain []*x509.Certificate) bool {
 }
 
 // pem returns what a file of certificates contained when the configuration was loaded.
-func (l *Loaded) pem(path string) []byte {
-	text, _ := input.Decode(l.contents[l.nameOf(path)]) // config.Load has reported the error
-	return input.CleanPEM(text)
-}
+func (l *Loaded) pem(path string) []byte { return cleanPEM(l.contents[l.nameOf(path)]) }
 
 // checkOperator returns an error if the operator with a certificate chain would lose access.
 func checkOperator(old, next *Loaded, chain []*x509.Certificate) error {

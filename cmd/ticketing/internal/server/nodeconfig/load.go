@@ -17,7 +17,8 @@ type Loaded struct {
 	Config      config.Config
 	Warnings    config.Warnings
 	Credentials []access.Credential
-	// Revision is that of the received files, or else that of the installed ones. It may be zero.
+	// Revision is that of the received files, or else that of the installed ones. In a pod, it is that of the credentials.
+	// It may be zero.
 	Revision revision.Revision
 	// Kept describes the edits on the machine that override received files.
 	Kept []string
@@ -30,6 +31,10 @@ type Loaded struct {
 	overlay      *overlay          // nil if only the installed files count
 	contents     map[string][]byte // of the files in use, by their names; see remember
 	hasCopies    bool              // contents has the merged files as install.sh copied them
+
+	// Only a pod has these.
+	refusals        []string // why it doesn't use a mounted Secret
+	waitingSettings []string // the keys that have other values in the mounted Secret
 }
 
 // Load returns the configuration in effect. It is config.Load for the installed files, the received files and
@@ -43,6 +48,9 @@ func Load(sources config.Sources) (*Loaded, error) {
 	if why := l.Unconfirmed(); why != "" {
 		l.warn("the node may accept credentials that were revoked, because %s; run ticketing apply with the newest bundle", why)
 	}
+	for _, why := range l.refusals {
+		l.warn("the node refuses the Secret at %s", why)
+	}
 	return l, err
 }
 
@@ -53,6 +61,9 @@ func load(sources config.Sources) (*Loaded, error) {
 		return l, installedErr
 	}
 	found, unreadable := l.store.readRecord()
+	if l.isPod(found) { // the Secrets and the other nodes make up for a damaged record
+		return l.withSecrets(found)
+	}
 	if found == nil && !l.Config.Cluster.AllowApply {
 		if len(l.installation.previous()) > 0 { // the node needs a record only to return to these
 			l.record = l.installation.newRecord()
@@ -115,7 +126,7 @@ func LoadInstalled(sources config.Sources) (*Loaded, error) {
 func (l *Loaded) with(r *record) (*Loaded, error) {
 	next := &Loaded{
 		Config: l.Config, Revision: l.installation.revision,
-		sources: l.sources, installation: l.installation, store: l.store, record: r,
+		sources: l.sources, installation: l.installation, store: l.store, record: r, refusals: l.refusals,
 	}
 	err := next.loadMerged()
 	if _, ok := errors.AsType[config.Faults](err); err != nil && !ok {
@@ -140,6 +151,9 @@ func (l *Loaded) loadMerged() (err error) {
 	l.overlay = newOverlay(l)
 	sources.Merged = l.overlay
 	sources.Data, err = l.mergeSettings()
+	if err == nil && l.InPod() {
+		err = l.overlayPod()
+	}
 	if err != nil {
 		return err
 	}

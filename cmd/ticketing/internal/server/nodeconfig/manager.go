@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -55,6 +56,9 @@ type Manager struct {
 	server     Server // nil until it has started
 	log        *slog.Logger
 	restarting bool
+	// secretVersions are those that CheckSecrets has last read, and secretsRead is when.
+	secretVersions string
+	secretsRead    time.Time
 }
 
 // NewManager returns a Manager. appliance is nil on other machines. Call Start first.
@@ -102,6 +106,12 @@ func (m *Manager) Reload(ctx context.Context) (needRestart []string, err error) 
 
 // loadAgain is load for a running server, which must not lose what it has received.
 func (m *Manager) loadAgain() (*Loaded, error) {
+	running := m.running.Load()
+	if running.InPod() {
+		installed, _ := LoadInstalled(m.sources) // withSecrets reports the errors that remain
+		return installed.withSecrets(running.record)
+	}
+
 	l, err := load(m.sources)
 	if err != nil {
 		return l, err
@@ -109,7 +119,7 @@ func (m *Manager) loadAgain() (*Loaded, error) {
 	if m.hasLostFiles(l) {
 		return l, errors.New("the files from ticketing apply are missing or damaged: apply the bundle again")
 	}
-	return l.keeping(m.running.Load().record)
+	return l.keeping(running.record)
 }
 
 // hasLostFiles reports whether a configuration lacks the received files without a new installation. The running
@@ -173,6 +183,9 @@ func (m *Manager) settle(l *Loaded) {
 	if why := l.Unconfirmed(); why != "" {
 		m.log.Error("this node may accept credentials that were revoked; run ticketing apply with the newest bundle", "reason", why)
 	}
+	for _, why := range l.refusals {
+		m.log.Error("refused a mounted Secret; the previous credentials or certificates stay in effect", "error", why)
+	}
 	if err := save(l); err != nil {
 		m.log.Warn("cannot record the configuration in the data directory", "error", err)
 	}
@@ -195,7 +208,8 @@ func save(l *Loaded) error {
 }
 
 func (m *Manager) needRestart(l *Loaded) []string {
-	return append([]string{}, config.NeedRestart(m.started.Load().Config, l.Config)...)
+	keys := append([]string{}, config.NeedRestart(m.started.Load().Config, l.Config)...)
+	return append(keys, l.waitingSettings...)
 }
 
 func sourceOf(l *Loaded) string {
@@ -210,14 +224,14 @@ func sourceOf(l *Loaded) string {
 func (m *Manager) Status() api.Bundle {
 	l := m.running.Load()
 	status := api.Bundle{
-		Node: l.Config.Cluster.NodeID, Allowed: l.Config.Cluster.AllowApply, Source: sourceOf(l),
+		Node: l.Config.Cluster.NodeID, Allowed: l.Config.Cluster.AllowApply && !l.InPod(), Source: sourceOf(l),
 		Returned: l.Returned(), Unconfirmed: l.Unconfirmed(),
 	}
 	if !l.Revision.IsZero() {
 		status.Revision = &l.Revision
 	}
-	if c := l.taken(); c != nil {
-		status.TakenRevision = c.Revision.Number
+	if l.HasTaken() {
+		status.TakenRevision = l.CredentialRevision().Number
 	}
 
 	next, err := load(m.sources)
@@ -233,12 +247,13 @@ func (m *Manager) Describe(f *facts.Facts) {
 	l := m.running.Load()
 	f.Returned, f.Unconfirmed = l.Returned(), l.Unconfirmed()
 	f.Credentials, f.Tokens = l.credentialDigest(), l.tokenDigest()
-	f.NeedRestart = config.NeedRestart(m.started.Load().Config, l.Config)
+	f.NeedRestart = m.needRestart(l)
+	f.InPod, f.Refused = l.InPod(), strings.Join(l.refusals, "; ")
 	if !l.Revision.IsZero() {
 		f.Revision = revision.Short(l.Revision)
 	}
-	if c := l.taken(); c != nil {
-		f.Taken = &facts.Label{Number: c.Revision.Number, ID: c.Revision.ID}
+	if l.HasTaken() {
+		f.Taken = &facts.Label{Number: l.CredentialRevision().Number, ID: l.CredentialRevision().ID}
 	}
 }
 

@@ -20,7 +20,7 @@ type overlay struct {
 	file    string
 	origins map[string]string // by key
 	paths   map[string]string // of the received files that replace an installed one, by their names
-	lists   map[string][]byte // the merged lists, by the path of the installed file
+	lists   map[string][]byte // the merged lists and a pod's certificate, by the path of the installed file
 }
 
 func newOverlay(l *Loaded) *overlay {
@@ -66,7 +66,7 @@ func (o *overlay) Origin(key string) string {
 	return cmp.Or(o.origins[key], o.file)
 }
 
-// Content returns a merged list.
+// Content returns a merged list, or a file from a pod's Secret.
 func (o *overlay) Content(file string) ([]byte, bool) {
 	text, ok := o.lists[absolute(file)]
 	return text, ok

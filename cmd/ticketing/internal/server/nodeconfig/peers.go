@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 
 	"github.com/ticketing-io/ticketing/internal/revision"
 )
@@ -16,7 +17,8 @@ func (m *Manager) Wants() (has revision.Revision, ok bool) {
 }
 
 func (l *Loaded) takesCredentials() bool {
-	return l.Config.Cluster.AllowApply && l.Config.Cluster.Cert != "" && l.record != nil && !l.Revision.IsZero()
+	isAllowed := l.Config.Cluster.AllowApply || l.InPod()
+	return isAllowed && l.Config.Cluster.Cert != "" && l.record != nil && !l.Revision.IsZero()
 }
 
 // Offer returns the credentials in effect as the bundle delivered them, if their revision follows another. Otherwise
@@ -55,6 +57,7 @@ func (m *Manager) Take(ctx context.Context, from string, c *revision.Credentials
 	if revision.Follows(c.Revision, next.CredentialRevision()) { // the files on disk can be newer than those in effect
 		next, err = next.taking(c)
 	}
+	m.secretVersions = "" // a pod must compare its Secrets with these credentials
 	if err != nil {
 		return err
 	}
@@ -62,10 +65,20 @@ func (m *Manager) Take(ctx context.Context, from string, c *revision.Credentials
 		return err
 	}
 
-	if next.taken() == c {
-		plan := planOf(before, next)
-		m.log.Warn("took newer credentials from another node; run ticketing apply for the other files", "member", from,
-			"revision", c.Revision.String(), "added", fmt.Sprint(plan.Added), "revoked", fmt.Sprint(plan.Revoked))
+	if next.taken() != c {
+		return nil
 	}
+	level, text := slog.LevelWarn, "took newer credentials from another node; run ticketing apply for the other files"
+	if next.InPod() { // one kubelet is always the first
+		level, text = slog.LevelInfo, "took newer credentials from another node"
+	}
+	m.logChange(level, text, before, next, "member", from)
 	return nil
+}
+
+// logChange logs the credentials that differ between two configurations.
+func (m *Manager) logChange(level slog.Level, text string, before, next *Loaded, args ...any) {
+	plan := planOf(before, next)
+	args = append(args, "revision", next.CredentialRevision().String(), "added", fmt.Sprint(plan.Added), "revoked", fmt.Sprint(plan.Revoked))
+	m.log.Log(context.Background(), level, text, args...)
 }

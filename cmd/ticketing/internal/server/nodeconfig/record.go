@@ -31,6 +31,8 @@ const (
 	recordFormat = 1
 	// takenFormat is that of a record with Taken or Sent. Other records keep the format of 0.3.0, for a rollback.
 	takenFormat = 2
+	// podFormat is that of a record with Pod. Earlier releases can't read it, and so use only a pod's immutable Secret.
+	podFormat = 3
 	// maxRecord has room for eight files of maxFile in base64.
 	maxRecord = 12 * maxFile
 )
@@ -54,9 +56,12 @@ type record struct {
 	// Lists has the tokens and the admin credentials, by the name of their file.
 	Lists map[string]storedList `json:"lists,omitempty"`
 	// Taken are credentials from another node, of a revision that follows that of the files. Lists includes them.
+	// A pod has its credentials here whatever their source, and has no Lists.
 	Taken *revision.Credentials `json:"taken,omitempty"`
 	// Sent is the credentialDigest of an apply that found its files installed already.
 	Sent string `json:"sent,omitempty"`
+	// Pod is nil outside a pod.
+	Pod *podRecord `json:"pod,omitempty"`
 
 	// Previous has the values with which the node last started, for the settings that an apply or an installation
 	// has changed since and that need a restart.
@@ -103,7 +108,7 @@ func parseRecord(data []byte) (record, error) {
 	if err := bounded.Settings.JSON(data, &r); err != nil {
 		return record{}, err
 	}
-	if r.Format != recordFormat && r.Format != takenFormat {
+	if r.Format < recordFormat || r.Format > podFormat {
 		return record{}, fmt.Errorf("unsupported format %d", r.Format)
 	}
 	if len(r.Files) > maxFiles {

@@ -22,7 +22,8 @@ func isGrant(e entry) bool  { return e.setting.key() == grantKey }
 func isIssuer(e entry) bool { return e.id == issuerKey }
 func isRule(e entry) bool   { return isGrant(e) || e.setting.key() == namespaceKey }
 
-// taken returns the credentials from another node, or nil. Their revision always follows l.Revision.
+// taken returns the credentials from another node, or nil. Their revision follows l.Revision.
+// In a pod, it returns the credentials in effect.
 func (l *Loaded) taken() *revision.Credentials {
 	if l.record == nil {
 		return nil
@@ -38,6 +39,9 @@ func (l *Loaded) CredentialRevision() revision.Revision {
 	}
 	return l.Revision
 }
+
+// HasTaken reports whether the node uses credentials from another node, of a revision whose files it lacks.
+func (l *Loaded) HasTaken() bool { return l.CredentialRevision().ID != l.Revision.ID }
 
 // takenList returns tokensFile or credentialsFile from another node.
 func (l *Loaded) takenList(name string) (data []byte, ok bool) {
@@ -58,12 +62,17 @@ func (l *Loaded) taking(c *revision.Credentials) (*Loaded, error) {
 	if err := checkCredentials(c); err != nil {
 		return nil, err
 	}
+
+	r := *l.record
+	if l.InPod() {
+		r.Taken, r.Pod = c, r.Pod.after(r.Taken, c)
+		return l.with(&r)
+	}
+
 	lists, err := l.stageLists(listsOf(c))
 	if err != nil {
 		return nil, err
 	}
-
-	r := *l.record
 	r.Format, r.Taken, r.Lists = takenFormat, c, lists
 	return l.with(&r)
 }
@@ -105,7 +114,11 @@ func (l *Loaded) withTakenRules(settings []entry) ([]entry, error) {
 	if c == nil {
 		return settings, nil
 	}
-	rules, err := parseSettings("revision "+c.Revision.String()+" from another node", c.Rules)
+	origin := "revision " + c.Revision.String()
+	if !l.InPod() {
+		origin += " from another node"
+	}
+	rules, err := parseSettings(origin, c.Rules)
 	if err != nil {
 		return nil, err
 	}
@@ -126,14 +139,19 @@ func (l *Loaded) bundleCredentials() (*revision.Credentials, error) {
 	if l.Revision.IsZero() {
 		return nil, errors.New("no bundle has installed the files")
 	}
-	settings, err := parseSettings(SettingsFile, l.contents[SettingsFile])
+	return credentialsOf(l.Revision, l.contents)
+}
+
+// credentialsOf returns the credentials in a node's files.
+func credentialsOf(r revision.Revision, files map[string][]byte) (*revision.Credentials, error) {
+	settings, err := parseSettings(SettingsFile, files[SettingsFile])
 	if err != nil {
 		return nil, err
 	}
 
 	settings = slices.DeleteFunc(settings, func(e entry) bool { return !isRule(e) && !isIssuer(e) })
 	rules, _, err := formatSettings(settings, func(name string) string { return name })
-	return &revision.Credentials{Revision: l.Revision, Tokens: l.contents[tokensFile], Users: l.contents[credentialsFile], Rules: rules}, err
+	return &revision.Credentials{Revision: r, Tokens: files[tokensFile], Users: files[credentialsFile], Rules: rules}, err
 }
 
 // knowsDelivered reports whether bundleCredentials has no edit. Files that were only copied or mounted may have any,
