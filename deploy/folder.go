@@ -168,7 +168,7 @@ func IsBundle(dir string) bool {
 }
 
 // Load reads a bundle from a directory, after it has completed an interrupted Write. It includes
-// files that were added manually, but not large ones or the data directories of nodes. An empty directory
+// files that were added manually, but not large ones, .git or the data directories of nodes. An empty directory
 // is an empty bundle. Load returns ErrNotABundle if there are files but no manifest, and fs.ErrNotExist
 // if the directory doesn't exist. It waits while another command loads or writes the bundle.
 func Load(dir string) (*Bundle, error) {
@@ -237,7 +237,7 @@ func loadLocked(dir string) (*Bundle, error) {
 		switch {
 		case err != nil:
 			return err
-		case entry.IsDir() && (isDataDir(rel) || rel == unfinishedDir):
+		case entry.IsDir() && (isDataDir(rel) || rel == unfinishedDir || entry.Name() == ".git"):
 			return fs.SkipDir
 		case entry.Type()&fs.ModeSymlink != 0:
 			links = append(links, rel)

@@ -18,6 +18,15 @@ import (
 // kustomizationFile is the name by which kustomize finds the description of a directory. At the top of a bundle, it is the user's overlay.
 const kustomizationFile = "kustomization.yaml"
 
+// baseManifests has all objects of the base.
+const baseManifests = overlay.Base + "/cluster.yaml"
+
+// podFileNames are the generated files that a node may have in the immutable Secret.
+var podFileNames = []string{
+	"admin-credentials", "ticketing.toml", "tokens", clusterCAs, nodeCert, nodeKey, serverCert, serverKey, adminCert, adminKey, clientCAs,
+	revision.MadeFile, revision.File,
+}
+
 // podsView is the data for the templates of Kubernetes.
 type podsView struct {
 	*view
@@ -55,7 +64,7 @@ func (m *maker) kubernetesFiles() error {
 
 	parts := map[string]string{
 		overlay.Base + "/" + kustomizationFile:       "part-base",
-		overlay.Base + "/cluster.yaml":               "kubernetes.yaml",
+		baseManifests:                                "kubernetes.yaml",
 		overlay.Monitoring + "/" + kustomizationFile: "part-monitoring",
 		overlay.Secrets + "/" + kustomizationFile:    "part-secrets",
 		"nodes/" + kustomizationFile:                 "node-secrets",
@@ -96,9 +105,10 @@ func (m *maker) putLoneManifest(name string, v podsView) error {
 	}
 	m.putEdit(name, modeOpen, generated, text)
 
+	words := strings.FieldsFunc(string(m.out.text(name)), func(r rune) bool { return strings.ContainsRune(" \t\r\n\"',{}", r) })
 	for _, value := range []string{m.s.Namespace, m.s.Image} {
 		isNeeded := bytes.Contains(generated, strconv.AppendQuote(nil, value))
-		if isNeeded && !strings.Contains(string(m.out.text(name)), value) {
+		if isNeeded && !slices.Contains(words, value) {
 			m.warn(name, "was edited, and lacks "+value+" from "+SpecFile+".", "Write that into it, or delete it and render the bundle.")
 		}
 	}
@@ -136,11 +146,7 @@ func (m *maker) podsView() podsView {
 
 // podFiles returns the files of node i in the immutable Secret. It also has those that are reloaded, for images before 0.5.0.
 func (m *maker) podFiles(i int) (files []podFile) {
-	names := []string{
-		"admin-credentials", "ticketing.toml", "tokens", clusterCAs, nodeCert, nodeKey, serverCert, serverKey, adminCert, adminKey, clientCAs,
-		revision.MadeFile, revision.File,
-	}
-	for _, name := range append(names, m.copiedFiles()...) {
+	for _, name := range slices.Concat(podFileNames, m.copiedFiles()) {
 		f := m.podFile(i, name)
 		mayComeLater := m.s.ownCertificates() && (name == serverCert || name == serverKey)
 		if m.out.File("nodes/"+f.Source) != nil || mayComeLater {

@@ -2,9 +2,12 @@ package deploy
 
 import (
 	"fmt"
+	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/deploy/internal/overlay"
 )
 
@@ -82,6 +85,13 @@ func (m *maker) convertedOverlay(v podsView, fresh overlay.Overlay) ([]byte, err
 	}
 
 	m.conversion.isDone = true
+	for _, name := range carried.NewServices {
+		isGenerated := strings.Contains(string(m.out.File(baseManifests)), strconv.Quote(name))
+		if isGenerated {
+			const text = "lacked the Service %s, which the bundle now has. If you don't want it, delete it with a patch"
+			m.out.Notes = append(m.out.Notes, Note{oldManifests, fmt.Sprintf(text, name)})
+		}
+	}
 	if carried.Objects != "" {
 		m.conversion.ownObjects = m.keep.unusedName("own-objects", ".yaml")
 		m.out.put(m.conversion.ownObjects, modeSecret, []byte(carried.Objects)) // it may have a Secret
@@ -124,7 +134,8 @@ func (m *maker) earlierManifests(v podsView) (overlay.Earlier, error) {
 		if m.appliesSetup() {
 			resources = append(resources, "setup.yaml")
 		}
-		e.Kustomization = fmt.Appendf(nil, "{resources: [%s], secretGenerator: [{name: %q}]}", strings.Join(resources, ", "), m.s.Name)
+		const text = "{resources: [%s], secretGenerator: [{name: %q, options: {immutable: true}}]}"
+		e.Kustomization = fmt.Appendf(nil, text, strings.Join(resources, ", "), m.s.Name)
 	}
 	return e, nil
 }
@@ -138,10 +149,25 @@ func (m *maker) isOwnSecretFile(v podsView, entry string) bool {
 			return false
 		}
 	}
-	top, _, _ := strings.Cut(source, "/")
-	isAmongGenerated := slices.Contains([]string{"nodes", "pods", "monitoring"}, top)
 	wasAdded := m.keep.lookup(source) != nil && m.before.hash(source) == ""
-	return !isAmongGenerated || wasAdded
+	return wasAdded || !mayBeGenerated(source)
+}
+
+// mayBeGenerated reports whether a release may have listed a file of the bundle in a Secret.
+func mayBeGenerated(source string) bool {
+	top, rest, _ := strings.Cut(source, "/")
+	_, name, _ := strings.Cut(rest, "/")
+	switch top {
+	case "nodes":
+		return slices.Contains(podFileNames, name) || isCopiedName(name)
+	case "monitoring":
+		return rest == "metrics-token" || rest == "ca.pem"
+	}
+	return top == "pods"
+}
+
+func isCopiedName(name string) bool {
+	return webhookSecretName.MatchString(name) || name == oidcSecretFile || name == oidcCAFile
 }
 
 func (s *Spec) servicesOf(ids []string) (names []string) {
@@ -156,12 +182,25 @@ func (m *maker) checkOverlay() {
 	s, first := &m.s, &m.s.Nodes[0]
 	cluster := overlay.Cluster{
 		Name: s.Name, Namespace: s.Namespace, Image: s.Image, Replicas: len(s.Nodes), OTLPEndpoint: s.OTLPEndpoint,
-		Ports: []int{first.ClientPort, first.RaftPort, first.AdminPort}, FormerServices: s.servicesOf(m.removedNodes()), File: m.keep.text,
+		Ports:    map[string]int{"client": first.ClientPort, "raft": first.RaftPort, "admin": first.AdminPort},
+		Services: []string{s.Name + "-nodes"}, FormerServices: s.servicesOf(m.removedNodes()), File: m.keep.text,
 	}
 	if s.HTTP {
-		cluster.Ports = append(cluster.Ports, s.httpPort(first))
+		cluster.Ports["https"], cluster.Services = s.httpPort(first), append(cluster.Services, s.Name+"-http")
 	}
-	for _, finding := range overlay.Check(m.out.text(kustomizationFile), cluster) {
+	chosen := map[string]any{}
+	for i := range s.Nodes {
+		cluster.Services = append(cluster.Services, s.serviceName(&s.Nodes[i]))
+		maps.Copy(chosen, s.chosen(&s.Nodes[i]))
+	}
+	cluster.Settings = slices.DeleteFunc(slices.Clone(config.Keys()), func(k config.Key) bool { return chosen[k.Name] == nil })
+
+	text := m.out.text(kustomizationFile)
+	if overlay.Lists(text, overlay.Base) && !overlay.Lists(text, overlay.Secrets) {
+		const note = "doesn't list %s, so a change first needs: kubectl apply -k %[1]s (in the bundle's directory)"
+		m.out.Notes = append(m.out.Notes, Note{kustomizationFile, fmt.Sprintf(note, overlay.Secrets)})
+	}
+	for _, finding := range overlay.Check(text, cluster) {
 		m.warn(kustomizationFile, finding.Problem+".", finding.Advice+".")
 	}
 }

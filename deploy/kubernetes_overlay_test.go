@@ -3,6 +3,9 @@ package deploy
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -136,5 +139,42 @@ func TestRenderOfAnUnchangedKubernetesBundleChangesNothing(t *testing.T) {
 		if !bytes.Equal(f.Data, second.File(f.Path)) {
 			t.Errorf("%s has changed", f.Path)
 		}
+	}
+}
+
+func TestEditedSetupInAnotherNamespaceGetsAWarning(t *testing.T) {
+	s := specOf("abc", TargetKubernetes)
+	s.Namespace = s.Name
+	e := editBundle(t, s)
+	e.write("setup.yaml", []byte("metadata: {name: "+s.Name+"-backup, namespace: other}\n"))
+	e.renew()
+	if !strings.Contains(warningsOf(e.b.Warnings), "lacks "+s.Name) {
+		t.Errorf("got the warnings %v", e.b.Warnings)
+	}
+}
+
+func TestOverlayThatOutranksASettingGetsAWarning(t *testing.T) {
+	const patch = "  - {target: {kind: StatefulSet}, patch: '[{op: add, path: /spec/template/spec/containers/0/args, value: [--log-level]}]'}\n"
+	s := specOf("abc", TargetKubernetes)
+	e := editBundle(t, s)
+	e.write(kustomizationFile, append(e.b.File(kustomizationFile), patch...))
+	e.renew()
+	if e.b.Warnings != nil {
+		t.Errorf("without the setting: %v", e.b.Warnings)
+	}
+
+	s.Nodes[1].Settings = map[string]any{"log_level": "warn"}
+	e.apply(Update(e.load(), s, Options{Now: testTime}))
+	if !strings.Contains(warningsOf(e.b.Warnings), "outranks log_level") {
+		t.Errorf("with the setting: %v", e.b.Warnings)
+	}
+}
+
+// Its objects would count against the limit of files.
+func TestLoadIgnoresAGitDirectory(t *testing.T) {
+	e := editBundle(t, specOf("abc", TargetKubernetes))
+	err := errors.Join(os.Mkdir(filepath.Join(e.dir, ".git"), modeDir), os.WriteFile(filepath.Join(e.dir, ".git/HEAD"), nil, modeOpen))
+	if err != nil || e.load().lookup(".git/HEAD") != nil {
+		t.Errorf("got the error %v, or the file", err)
 	}
 }

@@ -111,6 +111,16 @@ var carriedEdits = map[string][]fileEdit{
 		{manifests, `containerPort: 5225`, "$0, hostPort: 5225"},
 		{manifests, `( +)- podSelector: \{\}\n`, "$0$1- ipBlock: {cidr: 192.0.2.0/24}\n"},
 	},
+	"ports with a protocol": {
+		{manifests, `(name: "locks-b"\nspec:\n)((?s:.*?)port: 5225)`, "$1  type: NodePort\n$2, protocol: TCP, nodePort: 30225"},
+		{manifests, `(name: "locks-c"\n(?s:.*?))port: 5280`, "${1}port: 443, protocol: TCP, targetPort: admin"},
+		{manifests, `name: client, containerPort: 5225`, "name: tcp-client, containerPort: 5225, protocol: TCP"},
+	},
+	"another operator": {{manifests, `monitoring.coreos.com/v1`, "az$0"}},
+	"anchors": {
+		{kustomization, `namespace: `, "$0&namespace "},
+		{kustomization, atTheEnd, "commonAnnotations: {home: *namespace}\n"},
+	},
 	"objects": {
 		{manifests, `apiVersion: networking.k8s.io/v1\n(?s:.*?)\n---\n`, ""},
 		{manifests, `15 3 \* \* \*`, "0 1 * * *"},
@@ -261,9 +271,14 @@ func TestConversionWarnsOfWhatItCannotCarryUntilThatIsMoved(t *testing.T) {
 	write(t, filepath.Join(dir, "nodes/a/extra"), "mine")
 	edit(t, dir, kustomization, `    files:\n`, "    literals: [password=hunter2]\n$0      - a_extra=nodes/a/extra\n")
 	edit(t, dir, manifests, `image: .*`, "image: mine:1")
+	write(t, filepath.Join(dir, "nodes/a/certs/own.pem"), "mine") // Load takes it for a data directory
+	edit(t, dir, kustomization, `    files:\n`, "$0      - a_own=nodes/a/certs/own.pem\n")
+	edit(t, dir, kustomization, `immutable: true`, "disableNameSuffixHash: true")
+	edit(t, dir, kustomization, atTheEnd, "patchesStrategicMerge: ['{apiVersion: v1, kind: Service, metadata: {name: locks-a}}']\n")
+	wanted := []string{"a_extra=nodes/a/extra", "own.pem", "your literals", "the image mine:1", "a fixed name", "undo your patchesStrategic"}
 	for range 2 {
 		warnings := deploy.Faults(change(t, dir, render).Warnings).Error()
-		for _, want := range []string{"a_extra=nodes/a/extra", "your literals", "the image mine:1"} {
+		for _, want := range wanted {
 			if !strings.Contains(warnings, want) || strings.Contains(warnings, "hunter2") {
 				t.Errorf("want %q and no secret in\n%s", want, warnings)
 			}
@@ -272,6 +287,15 @@ func TestConversionWarnsOfWhatItCannotCarryUntilThatIsMoved(t *testing.T) {
 	saved, image := read(t, filepath.Join(dir, kustomization+".edited")), podsOf(t, build(t, dir))[0].Containers[0].Image
 	if !strings.Contains(saved, "hunter2") || image != "mine:1" {
 		t.Error("an edit is lost")
+	}
+}
+
+func TestConversionNamesADeletedServiceThatReturns(t *testing.T) {
+	dir := bundleOf040(t)
+	edit(t, dir, manifests, `# For clients of node c(?s:.*?)\n---\n`, "")
+	notes := deploy.Faults(change(t, dir, render).Notes).Error()
+	if strings.Count(notes, "lacked the Service") != 1 || !strings.Contains(notes, "Service locks-c") {
+		t.Errorf("got the notes %s", notes)
 	}
 }
 

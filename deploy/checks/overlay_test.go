@@ -170,6 +170,10 @@ func TestManifestsInGitFindTheSecretsThatAreAppliedSeparately(t *testing.T) {
 		t.Errorf("got %d Secrets from git, and the warnings %v", len(objects["Secret"]), b.Warnings)
 	}
 
+	if !strings.Contains(deploy.Faults(b.Notes).Error(), "kubectl apply -k kubernetes/secrets") {
+		t.Errorf("no note has the step for the Secrets: %v", b.Notes)
+	}
+
 	secrets := decode[core.Secret](t, build(t, filepath.Join(dir, "kubernetes/secrets")), "Secret")
 	mounted := mountedSecrets(t, podsOf(t, objects), secrets)
 	if mounted["config"].Annotations["kustomize.toolkit.fluxcd.io/prune"] != "disabled" {
@@ -222,5 +226,14 @@ func TestPodsSpreadOverZonesAndOnlyVotersCountForADrain(t *testing.T) {
 	path := pod.Containers[0].ReadinessProbe.HTTPGet.Path
 	if path != "/readyz?voter" {
 		t.Errorf("the readiness probe asks %s", path)
+	}
+}
+
+// kustomize puts the containers of a patch first, and restart.sh and the README name none.
+func TestKubectlExecFindsTheServerBehindASidecar(t *testing.T) {
+	_, dir := rendered(t, specOf(3, deploy.TargetKubernetes))
+	pod := nodesOf(t, build(t, dir)).Spec.Template
+	if pod.Annotations["kubectl.kubernetes.io/default-container"] != pod.Spec.Containers[0].Name {
+		t.Errorf("got the annotations %v", pod.Annotations)
 	}
 }

@@ -17,6 +17,9 @@ const (
 	oldRules     = "monitoring/prometheus-rule.yaml"
 )
 
+// operatorGroup is the API group of the Prometheus operator.
+const operatorGroup = "monitoring.coreos.com"
+
 // Earlier is a bundle up to 0.4.0, whose user may have edited both of its files.
 type Earlier struct {
 	Name          string // of the cluster
@@ -43,6 +46,8 @@ type Overlay struct {
 	Objects string
 	// Left describes the edits that weren't carried over, and what to do.
 	Left []string
+	// NewServices are those that the edited manifests lack. The user has deleted them, or they are newer than the edit.
+	NewServices []string
 }
 
 // patch is an entry of "patches". With a target, kustomize skips it instead of failing if a later render removes the object.
@@ -79,8 +84,10 @@ func Carry(e Earlier) (Overlay, error) {
 
 	c := &carrier{Earlier: e}
 	c.out.Namespace = asText(at(kustomization.value, "namespace"))
+	err = c.objects(unedited, edited)
+	c.leaveOrder(kustomization.value)
 	err = errors.Join(
-		c.objects(unedited, edited),
+		err,
 		c.resources(kustomization.value, edited),
 		c.secrets(kustomization.value),
 		c.otherKeys(kustomization),
@@ -114,12 +121,27 @@ func (c *carrier) objects(unedited, edited []document) error {
 
 	for _, object := range unedited {
 		id := idOf(object.value)
-		mayBeNewer := id.Kind == "Service" || id.Kind == "ServiceMonitor" // than the edit
-		if !mayBeNewer && objectIn(edited, id) == nil {
+		switch {
+		case objectIn(edited, id) != nil:
+		case id.Kind == "ServiceMonitor": // see resources
+		case id.Kind == "Service":
+			c.out.NewServices = append(c.out.NewServices, id.Name)
+		default:
 			errs = append(errs, c.addPatch(asMapping(object.value), mapping{"$patch": "delete"}))
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// leaveOrder reports the keys that kustomize applied after the edits of the manifests, but applies before their patches.
+func (c *carrier) leaveOrder(kustomization any) {
+	for _, key := range []string{"components", "patchesStrategicMerge"} {
+		isOvertaken := c.patches != nil && asList(at(kustomization, key)) != nil
+		if isOvertaken {
+			const text = "Your edits of %s are now patches, and can undo your %s. Correct them if kubectl diff -k shows that"
+			c.out.Left = append(c.out.Left, fmt.Sprintf(text, oldManifests, key))
+		}
+	}
 }
 
 func objectIn(list []document, id objectID) mapping {
@@ -164,14 +186,14 @@ func (c *carrier) resources(kustomization any, edited []document) error {
 		}
 	}
 
-	hasMonitor := objectIn(edited, objectID{"ServiceMonitor", c.Name}) != nil
+	hasMonitor := objectIn(edited, objectID{operatorGroup, "ServiceMonitor", c.Name}) != nil
 	hasRemovedBoth := c.HadMetrics && !hasRules && !hasMonitor
 	if hasRemovedBoth || !slices.Contains(c.out.Resources, Base) {
 		return nil
 	}
 	c.out.Resources = append(c.out.Resources, Monitoring)
 
-	const operator = "monitoring.coreos.com/v1"
+	const operator = operatorGroup + "/v1"
 	switch {
 	case hasRules && !hasMonitor:
 		return c.addPatch(header(operator, "ServiceMonitor", c.Name), mapping{"$patch": "delete"})
@@ -195,6 +217,7 @@ func (c *carrier) secrets(kustomization any) error {
 		}
 		c.out.Components = []string{Secrets}
 		c.leaveOwnData(generator)
+		c.leaveOptions(generator, at(kustomization, "generatorOptions"))
 		errs = append(errs, c.carryMetadata(generator, at(kustomization, "generatorOptions")))
 	}
 	if c.out.Components == nil {
@@ -224,6 +247,18 @@ func (c *carrier) leaveOwnData(generator any) {
 	for _, what := range own {
 		const text = "The Secret %s no longer has %s. Use a Secret of your own, mount it with a patch, and correct the settings that name it"
 		c.out.Left = append(c.out.Left, fmt.Sprintf(text, at(generator, "name"), what))
+	}
+}
+
+// leaveOptions reports that the user has changed how the pods' Secret is named or stored.
+func (c *carrier) leaveOptions(generator, commonOptions any) {
+	isOn := func(option string) bool {
+		return at(generator, "options", option) == true || at(commonOptions, option) == true
+	}
+	isChanged := isOn("disableNameSuffixHash") || !isOn("immutable")
+	if isChanged && at(generator, "name") == c.Name {
+		const text = "The Secret %s is immutable and has a hash in its name, despite your options. Correct what relies on a fixed name"
+		c.out.Left = append(c.out.Left, fmt.Sprintf(text, c.Name))
 	}
 }
 

@@ -4,19 +4,23 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/core/config"
 )
 
 const plain = "namespace: locks\nresources: [./kubernetes/base]\n"
 
 var testCluster = Cluster{
-	Name: "orders", Namespace: "locks", Image: "example.com/ticketing:11", Replicas: 3, Ports: []int{5225, 5227},
-	OTLPEndpoint: "http://collector:4318", FormerServices: []string{"orders-b"},
-	File: func(name string) []byte {
-		if name != "scale.yaml" {
-			return nil
-		}
-		return []byte("{kind: StatefulSet, metadata: {name: orders}, spec: {replicas: 5}}")
-	},
+	Name: "orders", Namespace: "locks", Image: "example.com/ticketing:11", Replicas: 3, Ports: map[string]int{"client": 5225, "raft": 5227},
+	OTLPEndpoint: "http://collector:4318", Services: []string{"orders-a"}, FormerServices: []string{"orders-b"},
+	Settings: []config.Key{{Name: "log_level", Env: "TICKETING_LOG_LEVEL", Flag: "log-level"}},
+	File:     func(name string) []byte { return testFiles[name] },
+}
+
+var testFiles = map[string][]byte{
+	"scale.yaml":              []byte("{kind: StatefulSet, metadata: {name: orders}, spec: {replicas: 5}}"),
+	"mine/kustomization.yaml": []byte("patches: [{path: scale.yaml}]"),
+	"mine/scale.yaml":         []byte("{kind: StatefulSet, metadata: {name: orders}, spec: {replicas: 7}}"),
 }
 
 func patched(kind, name, patch string) string {
@@ -27,8 +31,24 @@ func withPod(spec string) string {
 	return patched("StatefulSet", "orders", "{spec: {template: {spec: "+spec+"}}}")
 }
 
+func withServer(fields string) string {
+	return withPod("{containers: [{name: ticketing, " + fields + "}]}")
+}
+
+func withPorts(ports string) string {
+	return patched("Service", "orders-a", "{spec: {ports: ["+ports+"]}}")
+}
+
+func withTarget(target string) string {
+	return plain + "patches: [{target: " + target + ", patch: '[{op: add, path: /spec/template/spec/containers/0/image, value: old}]'}]"
+}
+
 func withOperation(pointer, value string) string {
 	return patched("StatefulSet", "orders", "[{op: add, path: /spec/template/spec"+pointer+", value: "+value+"}]")
+}
+
+func inBackups(pointer, value string) string {
+	return patched("CronJob", "orders-backup", "[{op: replace, path: /spec/jobTemplate/spec/template/spec"+pointer+", value: "+value+"}]")
 }
 
 // checkCases has overlays with a part of their only finding, or with "" if they have none.
@@ -49,16 +69,48 @@ var checkCases = map[string]string{
 	plain + "images: [{name: example.com/ticketing, newName: mirror/t}]": "",
 	plain + "images: [{name: example.com/tick, newTag: '1'}]":            "",
 
-	withPod("{containers: [{name: ticketing, image: old}]}"):                                     "the image old",
-	withPod("{containers: [{name: sidecar, image: other}]}"):                                     "",
-	withPod("{containers: [{name: ticketing, ports: [{containerPort: 5227, $patch: delete}]}]}"): "deletes the port 5227",
-	withPod("{containers: [{env: [{name: OTEL_EXPORTER_OTLP_ENDPOINT, value: old}]}]}"):          "otlp_endpoint",
-	withPod("{containers: [{env: [{name: OTEL_EXPORTER_OTLP_ENDPOINT}]}]}"):                      "",
-	withPod("{volumes: [{name: config, secret: {items: []}}]}"):                                  "patches items",
-	withPod("{volumes: [{name: config, secret: {defaultMode: 256}}]}"):                           "",
-	withOperation("/containers/0/image", "old"):                                                  "the image old",
-	withOperation("/volumes/0/secret/secretName", "mine"):                                        "patches secretName",
-	withOperation("/tolerations", "[{operator: Exists}]"):                                        "",
+	withPod("{containers: [{name: ticketing, image: old}]}"):                                           "the image old",
+	withPod("{containers: [{name: sidecar, image: other}]}"):                                           "",
+	withPod("{containers: [{name: ticketing, $patch: delete}]}"):                                       "deletes the container",
+	withPod("{containers: [{name: sidecar, env: [{name: OTEL_EXPORTER_OTLP_ENDPOINT, value: own}]}]}"): "",
+	withPod("{volumes: [{name: config, secret: null, projected: {}}]}"):                                "replaces the volume config",
+	withPod("{volumes: [{name: config, secret: {items: []}}]}"):                                        "patches items",
+	withPod("{volumes: [{name: config, secret: {defaultMode: 256}}]}"):                                 "",
+	withOperation("/containers/0/image", "old"):                                                        "the image old",
+	withOperation("/volumes/0/secret/secretName", "mine"):                                              "patches secretName",
+	withOperation("/tolerations", "[{operator: Exists}]"):                                              "",
+
+	withOperation("/containers/0/env", "[{name: POD_NAME}]"):            "otlp_endpoint",
+	withOperation("/containers/0/env/-", "{name: TICKETING_LOG_LEVEL}"): "outranks log_level",
+	withOperation("/containers/0/volumeMounts", "[{mountPath: /own}]"):  "a revoked token works",
+	withOperation("/containers/0/volumeMounts/-", "{mountPath: /own}"):  "",
+	withOperation("/containers/0", "{name: sidecar, image: other}"):     "",
+
+	withServer("env: [{name: OTEL_EXPORTER_OTLP_ENDPOINT, value: old}]"): "otlp_endpoint",
+	withServer("env: [{name: OTEL_EXPORTER_OTLP_ENDPOINT}]"):             "",
+	withServer("args: [serve, --log-level=debug]"):                       "outranks log_level",
+	withServer("args: [serve, --log-level-of-raft]"):                     "",
+	withServer("ports: [{name: raft, containerPort: 1}]"):                "leads the port raft to 1",
+
+	withPorts("{name: tcp-client, port: 1}"):                                         "leads the port tcp-client to 1",
+	withPorts("{name: client, port: 443, targetPort: 5225}"):                         "",
+	withPorts("{name: client, port: 443, targetPort: client}, {name: own, port: 1}"): "",
+
+	withTarget("{name: ord.*, kind: Stateful.*}"):                   "the image old",
+	withTarget("{labelSelector: app.kubernetes.io/name=ticketing}"): "the image old",
+	withTarget("{kind: Deployment}"):                                "",
+	withTarget("{kind: StatefulSet, labelSelector: app=mine}"):      "",
+
+	inBackups("/containers/0/image", "old"):                         "the image old",
+	inBackups("/volumes/1/secret/secretName", "mine"):               "patches secretName",
+	inBackups("/volumes/0/persistentVolumeClaim/claimName", "mine"): "",
+
+	plain + "components: [mine]": "sets 7 replicas",
+	plain + "namePrefix: prod-":  "has a namePrefix",
+
+	patched("NetworkPolicy", "orders", "{spec: {ingress: [{ports: [{port: 5200, endPort: 5300}]}]}}"):        "",
+	patched("NetworkPolicy", "orders", "[{op: add, path: /spec/ingress/-, value: {ports: [{port: 1}]}}]"):    "",
+	patched("NetworkPolicy", "orders", "[{op: add, path: /spec/ingress, value: [{ports: [{port: 5225}]}]}]"): "the port 5227",
 
 	patched("StatefulSet", "orders", "{$patch: delete}"):                               "deletes the generated StatefulSet",
 	patched("StatefulSet", "app", "{spec: {replicas: 1}}"):                             "",

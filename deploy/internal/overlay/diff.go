@@ -5,15 +5,12 @@ import (
 	"slices"
 )
 
-// mergeKeys has the lists of the generated objects that a strategic merge patch merges, with the keys that can identify an element.
-// A patch replaces any other list.
-var mergeKeys = map[string][]string{
-	"containers":   {"name"},
-	"env":          {"name"},
-	"ports":        {"containerPort", "port"},
-	"volumeMounts": {"mountPath"},
-	"volumes":      {"name"},
-}
+// mergeKeys has the lists of the generated objects that a strategic merge patch merges, with the key that identifies an element.
+// A patch replaces any other list, except ports.
+var mergeKeys = map[string]string{"containers": "name", "env": "name", "volumeMounts": "mountPath", "volumes": "name"}
+
+// replaceList is the element that makes a patch replace a list that it would merge.
+var replaceList = mapping{"$patch": "replace"}
 
 // orderedLists are those whose order matters: kubectl exec uses the first container, and a variable can refer to earlier ones.
 // kustomize puts the elements of a patch first, so the patch must also name the unchanged ones.
@@ -50,12 +47,14 @@ func (d differ) mappings(from, to mapping) mapping {
 
 func (d differ) values(field string, from, to any) (patch any, differs bool) {
 	areMappings := asMapping(from) != nil && asMapping(to) != nil
-	areMerged := mergeKeys[field] != nil && asList(from) != nil && asList(to) != nil
+	areLists := asList(from) != nil && asList(to) != nil
 	switch {
 	case areMappings:
 		fields := d.mappings(asMapping(from), asMapping(to))
 		return fields, len(fields) > 0
-	case areMerged:
+	case areLists && field == "ports": // kustomize drops parts of a merge in silence if only some ports have a protocol
+		return append([]any{replaceList}, asList(to)...), !reflect.DeepEqual(from, to)
+	case areLists && mergeKeys[field] != "":
 		return d.lists(field, asList(from), asList(to))
 	}
 	return to, !reflect.DeepEqual(from, to)
@@ -63,9 +62,9 @@ func (d differ) values(field string, from, to any) (patch any, differs bool) {
 
 // lists returns the patch for a list whose elements are merged.
 func (d differ) lists(field string, from, to []any) (patch []any, differs bool) {
+	key := mergeKeys[field]
 	for _, element := range to {
-		id := identity(field, element)
-		original := find(field, from, id)
+		original := find(from, key, at(element, key))
 		if original == nil {
 			patch, differs = append(patch, element), true
 			continue
@@ -75,38 +74,22 @@ func (d differ) lists(field string, from, to []any) (patch []any, differs bool) 
 		isChanged := len(fields) > 0
 		differs = differs || isChanged
 		if isChanged || slices.Contains(orderedLists, field) {
-			fields[id.key] = id.value
+			fields[key] = at(element, key)
 			patch = append(patch, fields)
 		}
 	}
 	for _, element := range from {
-		id := identity(field, element)
-		if find(field, to, id) == nil {
-			patch, differs = append(patch, mapping{id.key: id.value, "$patch": "delete"}), true
+		if find(to, key, at(element, key)) == nil {
+			patch, differs = append(patch, mapping{key: at(element, key), "$patch": "delete"}), true
 		}
 	}
 	return patch, differs
 }
 
-// elementID identifies an element of a merged list.
-type elementID struct {
-	key   string
-	value any
-}
-
-func identity(field string, element any) elementID {
-	for _, key := range mergeKeys[field] {
-		if at(element, key) != nil {
-			return elementID{key, at(element, key)}
-		}
-	}
-	return elementID{}
-}
-
-// find returns an element of a merged list, or nil.
-func find(field string, list []any, id elementID) mapping {
+// find returns the first element of a list whose key has a value, or nil.
+func find(list []any, key string, value any) mapping {
 	for _, element := range list {
-		if reflect.DeepEqual(identity(field, element), id) {
+		if reflect.DeepEqual(at(element, key), value) {
 			return asMapping(element)
 		}
 	}

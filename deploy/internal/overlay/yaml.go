@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"path"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -35,8 +36,21 @@ func documents(text []byte) ([]document, error) {
 			return nil, err
 		}
 		if d.value != nil {
+			expandAliases(d.node) // Decode has rejected cycles and excessive ones
 			list = append(list, d)
 		}
+	}
+}
+
+// expandAliases replaces each alias by what it names, so that a part of a document can be written without the rest.
+func expandAliases(node *yaml.Node) {
+	node.Anchor = ""
+	for i, child := range node.Content {
+		if child.Kind == yaml.AliasNode {
+			node.Content[i] = child.Alias // it comes earlier, and so is already expanded
+			continue
+		}
+		expandAliases(child)
 	}
 }
 
@@ -86,12 +100,14 @@ func asText(value any) string {
 	return text
 }
 
-// objectID identifies an object of Kubernetes in a namespace.
+// objectID identifies an object of Kubernetes in a namespace. It is also the target of a patch.
 type objectID struct {
-	Kind string `yaml:"kind"`
-	Name string `yaml:"name"`
+	Group string `yaml:"group,omitempty"`
+	Kind  string `yaml:"kind"`
+	Name  string `yaml:"name"`
 }
 
 func idOf(object any) objectID {
-	return objectID{asText(at(object, "kind")), asText(at(object, "metadata", "name"))}
+	group, _ := path.Split(asText(at(object, "apiVersion")))
+	return objectID{strings.TrimSuffix(group, "/"), asText(at(object, "kind")), asText(at(object, "metadata", "name"))}
 }
