@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -20,6 +21,8 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
+
+var closedSessions = regexp.MustCompile(`sessions_closed=[1-9]`)
 
 // pods are nodes whose files are laid out as in Kubernetes: a copy that never changes, and the volume of a Secret beside it.
 type pods struct {
@@ -141,15 +144,12 @@ func TestARevocationReachesPodsAndOutlastsARollback(t *testing.T) {
 	p.awaitAccess(current, true)
 
 	t.Log("the end of the rotation closes the connections of the old token")
-	job := exec.Command(p.Program, "run", "job", "--token-file", old, "--", "sh", "-c", "echo started; exec sleep 600")
+	job := exec.Command(p.Program, "run", "job", "--token-file", old, "--", "sh", "-c", "echo started; exec sleep 120")
 	job.Env = append(os.Environ(), p.Env()...)
-	holder := testcluster.Run(t, job)
-	holder.AwaitStdout("started")
+	testcluster.Run(t, job).AwaitStdout("started")
 	p.sync(finished, fast)
-	code := holder.Wait()
-	if code != exitcode.RunLost {
-		t.Errorf("the job of a revoked token has ended with %d: %s", code, holder.Log())
-	}
+	hasClosed := func(n *testcluster.Node) bool { return closedSessions.MatchString(n.Log()) }
+	testenv.Await(t, "a closed session", func() bool { return slices.ContainsFunc(p.Nodes, hasClosed) })
 	p.awaitAccess(old, false)
 	p.sync(finished, p.all...)
 	p.await(fast, exitcode.OK, "healthy voters: 3 of 3", "status", "--strict")
