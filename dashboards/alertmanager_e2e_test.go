@@ -89,16 +89,6 @@ webhook.receiver = [{name = "alerts", format = "alertmanager", url_file = %q}]
 metrics.max_job_keys = 100
 `, save(t, dir, "url", "http://"+alertmanager)))
 	startPrometheus(t, c.nodes, alertmanager)
-	job := func(key string, exit int) {
-		t.Helper()
-		await(t, func() string {
-			cmd := c.command("run", key, "--overdue", "1h", "--", "sh", "-c", fmt.Sprint("exit ", exit))
-			if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != exit {
-				return fmt.Sprintf("%s: %s\n%s", key, cmd.ProcessState, out)
-			}
-			return ""
-		})
-	}
 	want := map[string]string{"operations TicketingTest ": "firing"}
 	expect := func(key, status string) {
 		team, _, _ := strings.Cut(key, "/")
@@ -108,12 +98,12 @@ metrics.max_job_keys = 100
 	}
 
 	testenv.Await(t, "a test of the webhook", func() bool { return c.nodes[0].Command("webhook", "test").Code == 0 })
-	job("data/etl", 3)
+	c.runJob("data/etl", 3)
 	expect("data/etl", "firing")
 	received.await(t, want)
 
-	job("billing/payroll", 3)
-	job("data/etl", 0)
+	c.runJob("billing/payroll", 3)
+	c.runJob("data/etl", 0)
 	expect("billing/payroll", "firing")
 	expect("data/etl", "resolved")
 	received.await(t, want)

@@ -3,127 +3,326 @@
 package dashboards_test
 
 import (
-	"context"
-	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"slices"
-	"strings"
-	"sync"
+	"errors"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"github.com/ticketing-io/ticketing/client"
-	"github.com/ticketing-io/ticketing/internal/test/testcluster"
-	"github.com/ticketing-io/ticketing/internal/test/testenv"
+	"go.opentelemetry.io/otel/trace"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/core/server"
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/telemetry/metrics"
 )
 
-// cluster is what Prometheus scrapes and the load uses: three nodes, or a single server.
-type cluster struct {
-	t         *testing.T
-	nodes     []*testcluster.Node
-	tokenFile string // empty if the nodes need no token
+// The known load runs on a cluster of a, b and c. The same Prometheus scrapes a single server in memory, without the rules.
+const (
+	clusterJob = "ticketing"
+	singleJob  = "ticketing-single"
+)
+
+// The timeline of the cluster.
+const (
+	clientsStart   = 10 * time.Minute // until then it is idle; data/etl acquires its lock
+	waiterArrives  = longHoldEnds - 69*time.Second
+	jobsFail       = 30 * time.Minute
+	snapshotsDue   = 40 * time.Minute
+	longHoldEnds   = clientsStart + 65*time.Minute
+	leaderDies     = 78 * time.Minute // the pod of a stays Pending, and b is elected
+	podReturns     = 81 * time.Minute // a starts with a new version
+	firstHTTPError = 83 * time.Minute
+	leaderHides    = 85 * time.Minute // b still leads, but can't be scraped
+	quorumIsLost   = 88 * time.Minute // b and c die
+	allDie         = 91 * time.Minute
+	targetsVanish  = 94 * time.Minute
+	loadEnds       = 97 * time.Minute
+)
+
+// What each process uses.
+const (
+	cpuCores      = 0.25
+	residentBytes = 64 << 20
+	openFiles     = 256
+	maxFiles      = 1024
+)
+
+var (
+	billing = &service.Namespace{Prefix: "billing/", MaxLocks: 10}
+	data    = &service.Namespace{Prefix: "data/", MaxWaiters: 20}
+)
+
+// knownLoad plays the timeline.
+type knownLoad struct {
+	*recording
+	start           time.Time
+	a, b, c, single *fakeNode
+	leader          *fakeNode // nil without a quorum
+	term            uint64
 }
 
-// limits are the nodes' environment variables. The waiter limit is low enough to be reached.
-var limits = []string{"MAX_TOTAL_WAITERS=40", "TICKETING_TRACE_SAMPLE_RATIO=1", "OTEL_TRACES_EXPORTER=none", "TICKETING_METRICS_MAX_JOB_KEYS=10"}
-
-// startCluster starts three nodes that make snapshots often.
-func startCluster(t *testing.T) *cluster {
-	t.Helper()
-	snapshots := []string{"TICKETING_CLUSTER_SNAPSHOT_THRESHOLD=64", "TICKETING_CLUSTER_SNAPSHOT_INTERVAL=1s"}
-	c := testcluster.Start(t, testcluster.Options{Variables: slices.Concat(limits, snapshots)})
-	return &cluster{t, c.Nodes, c.TokenFile}
-}
-
-// startSingle starts a server that has its locks in memory, and needs a token.
-func startSingle(t *testing.T) *cluster {
-	t.Helper()
-	tokenFile := save(t, t.TempDir(), "token", "the-token-of-the-clients\n")
-	n := testcluster.NewServer(t, testenv.Program(t), "--client-tokens-file", tokenFile)
-	n.Variables = limits
-	n.Start()
-	n.AwaitReady()
-	return &cluster{t, []*testcluster.Node{n}, tokenFile}
-}
-
-// startConfigured starts a single server with this text as its ticketing.toml.
-func startConfigured(t *testing.T, config string) *cluster {
-	t.Helper()
-	n := testcluster.NewServer(t, testenv.Program(t))
-	n.Config = save(t, n.Dir, "ticketing.toml", config)
-	n.Set("admin.audit_file", "audit")
-	n.Start()
-	n.AwaitReady()
-	return &cluster{t: t, nodes: []*testcluster.Node{n}}
-}
-
-func save(t *testing.T, dir, name, text string) (path string) {
-	t.Helper()
-	path = filepath.Join(dir, name)
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
-
-// addrs returns the addresses for clients.
-func (c *cluster) addrs() (list []string) {
-	for _, n := range c.nodes {
-		list = append(list, n.Addr)
-	}
-	return list
-}
-
-// command returns a command of the program with a client's environment.
-func (c *cluster) command(args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(c.t.Context(), c.nodes[0].Program, args...)
-	cmd.Env = append(os.Environ(), "TICKETING_ADDR="+strings.Join(c.addrs(), ","), "TICKETING_TOKEN_FILE="+c.tokenFile)
-	return cmd
-}
-
-// load runs clients until the test ends. Their acquires wait, time out or are rejected, leases
-// expire, releases come too late, and handshakes fail.
-func (c *cluster) load() {
-	await(c.t, func() string {
-		if out, err := c.command("run", "report", "--overdue", "1h", "--", "true").CombinedOutput(); err != nil {
-			return fmt.Sprintf("a job doesn't run: %v\n%s", err, out)
-		}
-		return ""
-	})
-	testcluster.Run(c.t, c.command("bench", "--workers", "64", "--keys", "4", "--connections", "8", "--hold", "2ms", "--wait", "1s", "--duration", "10m"))
-	unknownToken := save(c.t, c.t.TempDir(), "token", "nobody-knows-this-token\n")
-	var clients sync.WaitGroup
-	clients.Go(func() {
-		for n := 0; c.t.Context().Err() == nil; n++ {
-			key := fmt.Sprint("forgotten-", n)
-			token, err := c.command("acquire", key, "--lease", "1s").Output()
-			if err != nil {
-				continue // rejected, which is part of the load
+// playKnownLoad returns the scrapes of the whole timeline, which takes fake time.
+func playKnownLoad(t *testing.T) *knownLoad {
+	l := &knownLoad{recording: newRecording(t), term: 7}
+	synctest.Test(t, func(*testing.T) {
+		l.start = time.Now()
+		l.a, l.b, l.c = newMember("a", "0.5.0"), newMember("b", "0.5.0"), newMember("c", "0.5.0")
+		l.single = newFakeNode(singleJob, "a", metrics.Config{Version: "0.5.0", Revision: "abc"})
+		l.leader = l.a
+		for ; l.now() <= loadEnds; time.Sleep(time.Second) {
+			l.playEvents()
+			l.playSingle()
+			if l.now() >= clientsStart && l.leader != nil {
+				l.playLocks(l.leader)
+				l.playConnections(l.leader)
+				l.playRaft(l.leader)
 			}
-			c.command("acquire", key, "--wait", "0s").Run()
-			time.Sleep(1200 * time.Millisecond)
-			c.command("release", key, strings.TrimSpace(string(token))).Run()
-			rejected := c.command("acquire", key, "--wait", "0s")
-			rejected.Env = append(rejected.Env, "TICKETING_TOKEN_FILE="+unknownToken)
-			rejected.Run()
+			if l.now()%scrapeInterval == 0 {
+				l.scrapeAll()
+			}
 		}
 	})
-	clients.Go(c.elect)
-	c.t.Cleanup(clients.Wait)
+	return l
 }
 
-// elect holds and renews a lock until the test ends.
-func (c *cluster) elect() {
-	b, err := client.New(client.Config{Addrs: c.addrs(), TokenFile: c.tokenFile})
-	if err != nil {
-		c.t.Error(err)
+func newMember(name, version string) *fakeNode {
+	return newFakeNode(clusterJob, name, metrics.Config{Clustered: true, Version: version, Revision: "abc"})
+}
+
+func (l *knownLoad) now() time.Duration { return time.Since(l.start) }
+
+// unix returns a time of the timeline as a job's record has it.
+func (l *knownLoad) unix(at time.Duration) time.Duration {
+	return time.Duration(l.start.Add(at).UnixNano())
+}
+
+func (l *knownLoad) members() []*fakeNode { return []*fakeNode{l.a, l.b, l.c} }
+
+// playEvents plays what happens only once.
+func (l *knownLoad) playEvents() {
+	switch l.now() {
+	case jobsFail:
+		endRuns(l.a, 3, billing, lock.Failed)
+		endRuns(l.a, 1, nil, lock.TimedOut)
+		endRuns(l.a, 5, billing, lock.Succeeded)
+		endRuns(l.a, 1, data, lock.CutShort)
+		endRuns(l.a, 1, data, lock.Finished)
+	case snapshotsDue:
+		l.a.SnapshotStored(time.Second, nil)
+		l.a.SnapshotStored(2*time.Second, nil)
+		l.b.SnapshotStored(4*time.Second, nil)
+		l.c.SnapshotStored(time.Second, errors.New("disk full"))
+	case longHoldEnds:
+		release(l.a, 1, data, service.End{Held: longHoldEnds - clientsStart})
+		acquire(l.a, 1, service.AcquireEvent{Result: service.AcquireGranted, Token: 1, Waited: longHoldEnds - waiterArrives, Namespace: data})
+	case leaderDies:
+		l.a.noTarget, l.leader = true, l.b
+		l.term++
+	case leaderDies + time.Minute:
+		endRuns(l.b, 1, billing, lock.Failed)
+	case podReturns:
+		l.a = newMember("a", "0.5.1")
+	case firstHTTPError:
+		for range 6 {
+			l.c.HTTPAnswered("acquire", "unauthorized", false)
+		}
+	case leaderHides:
+		l.b.unreachable = true
+	case quorumIsLost:
+		l.c.unreachable, l.leader = true, nil
+	case allDie:
+		l.a.unreachable = true
+	case targetsVanish:
+		l.a.noTarget, l.b.noTarget, l.c.noTarget = true, true, true
+	}
+}
+
+func acquire(n *fakeNode, times int, e service.AcquireEvent) {
+	for range times {
+		n.Acquire(&e, trace.TraceID{})
+	}
+}
+
+func release(n *fakeNode, times int, in *service.Namespace, end service.End) {
+	for range times {
+		n.Release(&service.ReleaseEvent{Current: true, End: end, Namespace: in})
+	}
+}
+
+func endRuns(n *fakeNode, times int, in *service.Namespace, ending lock.Ending) {
+	for range times {
+		n.RunEnded(&service.RunEvent{Run: lock.Run{Report: lock.Report{Ending: ending}}, Namespace: in})
+	}
+}
+
+// playSingle plays one second of the single server.
+func (l *knownLoad) playSingle() {
+	acquire(l.single, 1, service.AcquireEvent{Result: service.AcquireGranted, Token: 1})
+	release(l.single, 1, nil, service.End{Held: time.Second})
+}
+
+// playLocks plays one second of requests. Each grant is in billing/, waits 20 ms, and is held for 2 s.
+func (l *knownLoad) playLocks(leader *fakeNode) {
+	const held = 2 * time.Second
+	acquire(leader, 10, service.AcquireEvent{Result: service.AcquireGranted, Token: 1, Waited: 20 * time.Millisecond, Namespace: billing})
+	acquire(leader, 2, service.AcquireEvent{Result: service.AcquireTimedOut, Waited: 3 * time.Second, Namespace: billing})
+	acquire(leader, 3, service.AcquireEvent{Result: service.AcquireBusy, Refused: service.RefusedKeyWaiters, Namespace: data})
+	acquire(leader, 1, service.AcquireEvent{Result: service.AcquireRejected, Refused: service.RefusedLockQuota, Namespace: billing})
+	acquire(l.c, 4, service.AcquireEvent{Result: service.AcquireRedirected}) // four of these asked a follower first
+	leader.Denied(&service.Denial{Namespace: data, Op: "observe"})
+
+	release(leader, 7, billing, service.End{Held: held})
+	release(leader, 1, billing, service.End{Held: held, Forced: true})
+	for range 2 {
+		leader.LeaseEnded(&service.LeaseEvent{End: service.End{Held: held, Expired: true}, Namespace: billing})
+		leader.Release(&service.ReleaseEvent{}) // its holder comes too late
+	}
+}
+
+// playConnections plays one second of connections, HTTP requests and traces.
+func (l *knownLoad) playConnections(leader *fakeNode) {
+	for _, reason := range []server.CloseReason{server.ClosedByClient, server.ClosedByClient, server.ClosedAuth} {
+		leader.ConnectionOpened()
+		leader.ConnectionClosed(reason, time.Second)
+	}
+	leader.AcceptFailed(errors.New("too many open files"))
+
+	leader.HTTPAnswered("acquire", "ok", false)
+	leader.HTTPAnswered("acquire", "held", false)
+	l.c.HTTPAnswered("release", "ok", true)
+
+	leader.tracing.DroppedSpans += 5
+	leader.tracing.DroppedTraces += 2
+	leader.tracing.ExportFailures++
+}
+
+// playRaft plays one second of 20 entries. An fsync takes 2 ms, except that one of them takes 202 ms on c.
+func (l *knownLoad) playRaft(leader *fakeNode) {
+	for entry := range 20 {
+		leader.Committed(1, 4*time.Millisecond)
+		for _, n := range l.members() {
+			took := 2 * time.Millisecond
+			if n == l.c && entry == 0 {
+				took = 202 * time.Millisecond
+			}
+			n.Stored(1, took)
+		}
+	}
+}
+
+func (l *knownLoad) scrapeAll() {
+	for _, n := range l.members() {
+		l.setFollower(n)
+		if n == l.leader {
+			l.setLeader(n)
+		}
+		l.scrape(n)
+	}
+	l.recordRules()
+
+	l.single.jobs = metrics.Jobs{Known: true, Evaluated: l.jobs()}
+	l.single.server = server.Stats{Connections: 1, Limit: 100}
+	l.scrape(l.single)
+}
+
+// setFollower sets the state of a member that doesn't serve. It knows no waiters and no jobs.
+func (l *knownLoad) setFollower(n *fakeNode) {
+	n.notReady = l.leader == nil
+	n.raft = replica.Stats{State: replica.Follower, HasLeader: true, Term: l.term, Members: 3, Voters: 3, Quorum: 2}
+	n.raft.LastContact = 30 * time.Millisecond
+	if l.leader == nil {
+		n.raft.State, n.raft.HasLeader, n.raft.LastContact = replica.Candidate, false, l.now()-quorumIsLost
+	}
+
+	n.service, n.jobs = service.Stats{}, metrics.Jobs{}
+	for _, gate := range []service.Gate{service.GateAcquires, service.GateKeys, service.GateWaiters} {
+		n.service.Gates[gate].Limit = 100
+	}
+	n.namespaces = []service.NamespaceUse{{Namespace: billing}, {Namespace: data}}
+
+	n.server = server.Stats{Connections: 10, Limit: 1000}
+	n.HTTPConnections(0, 0)
+	n.certificates = []metrics.Certificate{{Use: "cluster", NotAfter: l.start.AddDate(0, 0, 70)}}
+	if n == l.c {
+		n.HTTPConnections(30, 200)
+		n.certificates = append(n.certificates, metrics.Certificate{Use: "admin", NotAfter: l.start.AddDate(0, 0, 5)})
+	}
+}
+
+// setLeader adds what only the leader knows.
+func (l *knownLoad) setLeader(n *fakeNode) {
+	n.raft.State, n.raft.Serving, n.raft.LastContact = replica.Leader, true, 0
+	n.raft.HealthyVoters = 3
+	if l.a.noTarget {
+		n.raft.HealthyVoters = 2
+	}
+	n.raft.Peers = []replica.PeerLag{{ID: "c", Lag: 40}}
+	if n == l.a {
+		n.raft.Peers = append(n.raft.Peers, replica.PeerLag{ID: "b"})
+	}
+
+	n.jobs = metrics.Jobs{Known: true, MaxKeys: 3, Prefixes: []string{billing.Prefix, data.Prefix}, Evaluated: []*jobs.Status{}}
+	if l.now() < clientsStart {
 		return
 	}
-	defer b.Close()
-	b.Hold(c.t.Context(), []string{"scheduler"}, client.HoldOptions{Lease: 3 * time.Second}, func(ctx context.Context, _ []*client.Ticket) error {
-		<-ctx.Done()
-		return nil
-	})
+	n.jobs.Evaluated, n.jobs.Deadlocks = l.jobs(), 1
+	n.server.Connections = 800
+
+	n.service.Held, n.service.Cooling, n.service.Waiters, n.service.LongestQueue = 21, 2, 6, 4
+	n.service.OldestWait, n.service.Overdue = 3*time.Second, 500*time.Millisecond
+	n.service.Gates[service.GateAcquires].Use = 1
+	n.service.Gates[service.GateKeys].Use = 23
+	n.service.Gates[service.GateWaiters].Use = 6
+	n.namespaces[0].Locks, n.namespaces[1].Waiters = 10, 4
+
+	n.longestHeld = []service.Key{{HeldFor: 2 * time.Second}}
+	if l.now() < longHoldEnds {
+		n.longestHeld = []service.Key{{HeldFor: l.now() - clientsStart, Waiters: 4}, {HeldFor: 2 * time.Second}}
+		n.service.OldestWait = max(n.service.OldestWait, l.now()-waiterArrives)
+	}
+}
+
+// jobs returns six jobs, oldest first. Five have an incident after jobsFail.
+func (l *knownLoad) jobs() []*jobs.Status {
+	success := lock.Run{Token: 1, Start: l.unix(-10*time.Minute - 42*time.Second), End: l.unix(-10 * time.Minute)}
+	etl := &jobs.Status{Job: &lock.Job{Key: "data/etl", Running: lock.Run{Token: 2, Start: l.unix(clientsStart)}}, State: jobs.Running}
+	if l.now() >= longHoldEnds {
+		etl.LastSuccess = lock.Run{Token: 2, Start: l.unix(clientsStart), End: l.unix(longHoldEnds)}
+		etl.Running, etl.State = lock.Run{}, jobs.Succeeded
+	}
+	all := []*jobs.Status{etl}
+	for _, j := range []struct {
+		key   string
+		cause jobs.State
+	}{
+		{"billing/invoices", jobs.Failing}, {"billing/payroll", jobs.Failing}, {"backup", jobs.Overdue},
+		{"data/export", jobs.Late}, {"data/import", jobs.Late},
+	} {
+		status := &jobs.Status{Job: &lock.Job{Key: j.key, LastSuccess: success}, State: jobs.Succeeded}
+		if l.now() >= jobsFail {
+			status.State, status.Incident = j.cause, &jobs.Incident{Cause: j.cause}
+		}
+		all = append(all, status)
+	}
+	return all
+}
+
+// recordRules records some results of the rules, which Prometheus doesn't evaluate for the past.
+// TestPanelsShowARealCluster has real ones.
+func (l *knownLoad) recordRules() {
+	alert := func(state, name, severity, labels string) {
+		l.add("ALERTS", `job="`+clusterJob+`",alertstate="`+state+`",alertname="`+name+`",severity="`+severity+`",`+labels, 1)
+	}
+	l.add("job:ticketing_acquires:rate2m", `job="`+clusterJob+`"`, 0)
+	alert("pending", "TicketingQuorumAtRisk", "critical", "")
+	if l.now() >= jobsFail && l.now() < allDie {
+		alert("firing", "TicketingJobFailing", "warning", `prefix="billing/*",key="billing/invoices"`)
+		alert("firing", "TicketingJobFailing", "warning", `prefix="billing/*",key="billing/payroll"`)
+		alert("firing", "TicketingCertificateExpiring", "warning", `instance="c",use="admin"`)
+	}
+	if l.now() >= allDie && l.now() < targetsVanish {
+		alert("firing", "TicketingAllDown", "critical", "")
+	}
 }

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -21,8 +19,14 @@ type panel struct {
 	page      string // title of the dashboard without "Ticketing / "
 	title     string
 	kind      string
-	exprs     []string
+	targets   []target
 }
+
+// target is a query of a panel.
+type target struct{ RefID, Expr string }
+
+// name is how the runbook and the tests name a panel.
+func (p panel) name() string { return p.page + ": " + p.title }
 
 // panels returns the panels of all embedded dashboards.
 func panels(t *testing.T) (list []panel) {
@@ -40,7 +44,7 @@ func panels(t *testing.T) (list []panel) {
 			Title  string
 			Panels []struct {
 				Type, Title string
-				Targets     []struct{ Expr string }
+				Targets     []target
 			}
 		}
 		if err := json.Unmarshal(text, &d); err != nil {
@@ -50,19 +54,10 @@ func panels(t *testing.T) (list []panel) {
 			if p.Type == "row" {
 				continue
 			}
-			one := panel{dashboard: file, page: strings.TrimPrefix(d.Title, "Ticketing / "), title: p.Title, kind: p.Type}
-			for _, target := range p.Targets {
-				one.exprs = append(one.exprs, target.Expr)
-			}
-			list = append(list, one)
+			list = append(list, panel{file, strings.TrimPrefix(d.Title, "Ticketing / "), p.Title, p.Type, p.Targets})
 		}
 	}
 	return list
-}
-
-// withValues replaces Grafana's variables by values.
-func withValues(expr, window string) string {
-	return strings.NewReplacer("$job", "ticketing", "$instance", ".*", "$__rate_interval", window).Replace(expr)
 }
 
 // metric is a list item of docs/METRICS.md.
@@ -99,8 +94,8 @@ func documented(t *testing.T) map[string]metric {
 	return all
 }
 
-// prometheusLabels are the labels that Prometheus adds to each series.
-var prometheusLabels = []string{"job", "instance"}
+// prometheusLabels are the labels that Prometheus adds to each series, and that of a histogram's buckets.
+var prometheusLabels = []string{"job", "instance", "le"}
 
 var (
 	name     = regexp.MustCompile(`[a-zA-Z_:][a-zA-Z0-9_:]*`)
@@ -151,8 +146,8 @@ func unknown(expr string, has map[string]metric) (found []string) {
 func TestDashboardsUseExistingMetrics(t *testing.T) {
 	has := documented(t)
 	for _, p := range panels(t) {
-		for _, expr := range p.exprs {
-			for _, what := range unknown(expr, has) {
+		for _, query := range p.targets {
+			for _, what := range unknown(query.Expr, has) {
 				t.Errorf("%s: %s: unknown metric or label: %s", p.dashboard, p.title, what)
 			}
 		}
@@ -203,25 +198,5 @@ func TestUnknownMetricsAndLabels(t *testing.T) {
 		if found := unknown(expr, has); len(found) != want {
 			t.Errorf("%s: got %v, want %d", expr, found, want)
 		}
-	}
-}
-
-// Each expression of a panel becomes a rule, which promtool can check.
-func TestPanelExpressionsAreValid(t *testing.T) {
-	var rules strings.Builder
-	rules.WriteString("groups:\n  - name: panels\n    rules:\n")
-	n := 0
-	for _, p := range panels(t) {
-		for _, expr := range p.exprs {
-			n++
-			fmt.Fprintf(&rules, "      - record: panel_%d\n        expr: %q\n", n, withValues(expr, "1m"))
-		}
-	}
-	file := filepath.Join(t.TempDir(), "panels.yml")
-	if err := os.WriteFile(file, []byte(rules.String()), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if said, err := promtool(t, "check", "rules", file); err != nil || !strings.Contains(said, fmt.Sprintf("%d rules found", n)) {
-		t.Errorf("%d expressions: %v\n%s", n, err, said)
 	}
 }

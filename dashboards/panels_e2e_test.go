@@ -3,92 +3,91 @@
 package dashboards_test
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/ticketing-io/ticketing/internal/test/need"
-	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 )
 
-// Prometheus scrapes three nodes under load with the provisioned configuration. Every panel has
-// data, every rule evaluates, waits have exemplars, and only the expected alerts fire.
-func TestClusterHasDataForAllPanels(t *testing.T) {
-	need.Tool(t, "prometheus")
-	c := startCluster(t)
-	p := startPrometheus(t, c.nodes)
-	c.load()
-	p.awaitData(slices.DeleteFunc(panels(t), byNamespace))
-	await(t, func() string { return p.unhealthyRules(len(alerts(t))) })
-	await(t, func() string {
-		if nodes := p.labels("instance", `ticketing_build_info{job="ticketing"}`); len(nodes) != len(c.nodes) {
-			return fmt.Sprintf("unexpected values of the variable instance: %v", nodes)
-		}
-		return ""
-	})
-	await(t, func() string {
-		if !p.hasExemplars(`ticketing_acquire_wait_seconds_bucket{outcome="granted"}`) {
-			return "no exemplar with a trace ID"
-		}
-		return ""
-	})
-	p.awaitAlerts("TicketingAcquiresRejected")
-}
-
-func TestSingleServerHasDataForAllButClusterPanels(t *testing.T) {
+// Each panel shows what the known load has done, in the text and color that Grafana gives it.
+func TestPanelsShowTheKnownLoad(t *testing.T) {
 	need.Tool(t, "prometheus")
 	needGrafanaData(t)
-	c := startSingle(t)
-	p := startPrometheus(t, c.nodes)
-	p.awaitTiles(healthySingle)
-	c.load()
-	ofNodes := slices.DeleteFunc(panels(t), func(one panel) bool { return one.page == "Cluster" || byNamespace(one) })
-	p.awaitData(ofNodes)
-	await(t, func() string { return p.unhealthyRules(len(alerts(t))) })
-	p.awaitAlerts("TicketingAcquiresRejected")
-}
+	load := playKnownLoad(t)
+	p := backfill(t, load.recording)
 
-// After the leader was killed, the dashboards show one failed node and a new leader. After all
-// nodes were killed, no tile is green.
-func TestDashboardsAfterTheLeaderWasKilled(t *testing.T) {
-	need.Tool(t, "prometheus")
-	needGrafanaData(t)
-	c := startCluster(t)
-	p := startPrometheus(t, c.nodes)
-	figures := func(want map[string]string) {
-		t.Helper()
-		await(t, func() string {
-			for panel, figure := range want {
-				page, title, _ := strings.Cut(panel, ": ")
-				if got := p.value(panelNamed(t, page, title)); got != figure {
-					return fmt.Sprintf("%s: got %s, want %s", panel, got, figure)
-				}
+	type comparison struct{ moment, panel, want string }
+	var comparisons []comparison
+	var answers []answer
+	checked := make(map[string]bool) // the queries for which a value other than 0 was compared
+	for _, m := range moments {
+		// One second after a scrape, no sample is on the edge of a range, where Prometheus 2 and 3 differ.
+		v := view{job: m.job, at: load.start.Add(m.at + time.Second), rateWindow: (4 * scrapeInterval).String()}
+		for _, one := range panels(t) {
+			want := m.expected(one)
+			if want == "" {
+				continue
 			}
-			return ""
-		})
-	}
-	figures(map[string]string{"Overview: Nodes not ready": "0", "Overview: Leader": "1", "Cluster: Tolerated failures": "1"})
-	p.awaitTiles(healthyCluster)
-	leader := p.labelOf("instance", "ticketing_raft_serving == 1")
-	isLeader := func(n *testcluster.Node) bool { return n.Admin == leader }
-	c.nodes[slices.IndexFunc(c.nodes, isLeader)].Kill()
-	figures(map[string]string{"Overview: Nodes not ready": "1", "Overview: Leader": "1", "Cluster: Tolerated failures": "0", "Overview: Worst alert": "2"})
-	p.awaitAlerts("TicketingQuorumAtRisk", "TicketingScrapeDown")
-	for _, n := range c.nodes {
-		n.Kill()
-	}
-	p.awaitTiles(deadCluster)
-}
-
-// panelNamed returns the first query of a panel.
-func panelNamed(t *testing.T, page, title string) (expr string) {
-	t.Helper()
-	for _, p := range panels(t) {
-		if p.page == page && p.title == title {
-			return withValues(p.exprs[0], rateWindow)
+			a := p.answer(one, v)
+			comparisons, answers = append(comparisons, comparison{m.name, one.name(), want}), append(answers, a)
+			for id, samples := range a.Results {
+				checked[one.name()+id] = checked[one.name()+id] || slices.ContainsFunc(samples, isNotZero)
+			}
 		}
 	}
-	t.Fatalf("no panel %s in dashboard %s", title, page)
-	return ""
+
+	for i, got := range display(t, answers) {
+		c := comparisons[i]
+		if got != c.want {
+			t.Errorf("%s: %s\n got: %s\nwant: %s", c.moment, c.panel, got, c.want)
+		}
+	}
+	for _, one := range panels(t) {
+		for _, query := range one.targets {
+			if !checked[one.name()+query.RefID] {
+				t.Errorf("%s: query %s has no expected value other than 0: add to the load and to its moments", one.name(), query.RefID)
+			}
+		}
+	}
 }
+
+func isNotZero(s sample) bool { return s.Value[1] != "0" }
+
+// expected returns what a panel must show, or "" if it isn't compared.
+func (m moment) expected(p panel) string {
+	want, listed := m.shows[p.title]
+	isBlank := !listed && slices.Contains(m.blank, p.page)
+	switch {
+	case !isBlank:
+		return want
+	case p.kind == "stat":
+		return "no data: grey"
+	}
+	return "no data"
+}
+
+// A panel that nobody has compared can't be added, and a renamed one doesn't lose its comparisons.
+func TestMomentsNameExactlyTheExistingPanels(t *testing.T) {
+	var titles []string
+	for _, p := range panels(t) {
+		if slices.Contains(titles, p.title) {
+			t.Errorf("two dashboards have a panel %q", p.title)
+		}
+		titles = append(titles, p.title)
+		if busy.shows[p.title] == "" {
+			t.Errorf("%s has no expected value at the moment %q", p.name(), busy.name)
+		}
+	}
+	for _, m := range moments {
+		for title := range m.shows {
+			if !slices.Contains(titles, title) {
+				t.Errorf("%s: no such panel: %s", m.name, title)
+			}
+		}
+	}
+}
+
+// lines joins the lines of a panel as display does.
+func lines(each ...string) string { return strings.Join(each, "; ") }

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"net/http"
 	"net/url"
 	"os/exec"
@@ -26,8 +25,6 @@ const (
 	// tick replaces the scrape and evaluation intervals, and the time that alerts wait, to make
 	// the test faster.
 	tick = "1s"
-	// rateWindow is the value for Grafana's $__rate_interval.
-	rateWindow = "8s"
 	// timeout bounds each wait for an expected condition. Many need several scrapes and evaluations.
 	timeout = 90 * time.Second
 )
@@ -68,9 +65,16 @@ func startPrometheus(t *testing.T, nodes []*testcluster.Node, alertmanagers ...s
 	}
 	rules := regexp.MustCompile(`(interval|for): \d+[sm]`).ReplaceAllString(read(t, rulesFile), "$1: "+tick)
 	save(t, dir, "ticketing.rules.yml", strings.ReplaceAll(rules, "offset 30s", "offset 2s"))
+	return runPrometheus(t, dir, config, "--enable-feature=exemplar-storage,native-histograms")
+}
+
+// runPrometheus starts Prometheus on the subdirectory data, and waits until it answers queries.
+func runPrometheus(t *testing.T, dir, config string, flags ...string) *prometheus {
+	t.Helper()
 	p := &prometheus{t, testenv.FreeAddr(t)}
-	testcluster.Run(t, exec.Command("prometheus", "--config.file="+save(t, dir, "prometheus.yml", config), "--storage.tsdb.path="+filepath.Join(dir, "data"),
-		"--web.listen-address="+p.addr, "--enable-feature=exemplar-storage,native-histograms", "--log.level=warn"))
+	flags = append(flags, "--config.file="+save(t, dir, "prometheus.yml", config), "--storage.tsdb.path="+filepath.Join(dir, "data"),
+		"--web.listen-address="+p.addr, "--log.level=warn")
+	testcluster.Run(t, exec.Command("prometheus", flags...))
 	testenv.AwaitNoError(t, timeout, func() error { return p.get("/api/v1/status/runtimeinfo", nil, nil) })
 	return p
 }
@@ -95,75 +99,29 @@ func (p *prometheus) get(path string, query url.Values, data any) error {
 
 // sample is a series in the result of a query.
 type sample struct {
-	Metric map[string]string
-	Value  [2]any
+	Metric map[string]string `json:"metric"`
+	Value  [2]any            `json:"value"`
 }
 
-// query returns the current result of an expression. An invalid expression fails the test.
-func (p *prometheus) query(expr string) []sample {
+// query returns the result of an expression at a time. An invalid expression fails the test.
+func (p *prometheus) query(expr string, at time.Time) []sample {
 	p.t.Helper()
 	var data struct{ Result []sample }
-	if err := p.get("/api/v1/query", url.Values{"query": {expr}}, &data); err != nil {
+	err := p.get("/api/v1/query", url.Values{"query": {expr}, "time": {at.Format(time.RFC3339Nano)}}, &data)
+	if err != nil {
 		p.t.Fatalf("%s: %v", expr, err)
 	}
 	return data.Result
 }
 
-// hasData reports whether an expression returns a number.
-func (p *prometheus) hasData(expr string) bool {
-	p.t.Helper()
-	return slices.ContainsFunc(p.query(expr), func(s sample) bool { return s.Value[1] != "NaN" })
-}
-
-// value returns the first value of an expression, or "nothing".
-func (p *prometheus) value(expr string) string {
-	p.t.Helper()
-	for _, s := range p.query(expr) {
-		return fmt.Sprint(s.Value[1])
-	}
-	return "nothing"
-}
-
-// labelOf returns a label of the first series of an expression.
-func (p *prometheus) labelOf(name, expr string) string {
-	p.t.Helper()
-	for _, s := range p.query(expr) {
-		return s.Metric[name]
-	}
-	p.t.Fatalf("no result: %s", expr)
-	return ""
-}
-
 // firing returns the names of the firing alerts, except for those with the severity info.
 func (p *prometheus) firing() (names []string) {
 	p.t.Helper()
-	for _, s := range p.query(`ALERTS{alertstate="firing",severity!="info"}`) {
+	for _, s := range p.query(`ALERTS{alertstate="firing",severity!="info"}`, time.Now()) {
 		names = append(names, s.Metric["alertname"])
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
-}
-
-// awaitData waits until every query of the panels has data.
-func (p *prometheus) awaitData(of []panel) {
-	p.t.Helper()
-	missing := make(map[string]string) // expressions without data, by panel and query
-	for _, one := range of {
-		if len(one.exprs) == 0 {
-			p.t.Errorf("%s: %s has no query", one.dashboard, one.title)
-		}
-		for _, expr := range one.exprs {
-			missing[one.dashboard+": "+one.title+"\n"+expr] = withValues(expr, rateWindow)
-		}
-	}
-	await(p.t, func() string {
-		for place, expr := range missing {
-			if p.hasData(expr) {
-				delete(missing, place)
-			}
-		}
-		return strings.Join(slices.Sorted(maps.Keys(missing)), "\n")
-	})
 }
 
 // awaitAlerts waits until the expected alerts fire, and no other alert about nodes or the cluster.
@@ -208,15 +166,6 @@ func (p *prometheus) unhealthyRules(alerts int) string {
 		faults = append(faults, fmt.Sprintf("number of alerts differs by %d", alerts))
 	}
 	return strings.Join(faults, "\n")
-}
-
-// labels returns the values of a label in a series.
-func (p *prometheus) labels(name, series string) (values []string) {
-	p.t.Helper()
-	if err := p.get("/api/v1/label/"+name+"/values", url.Values{"match[]": {series}}, &values); err != nil {
-		p.t.Fatal(err)
-	}
-	return values
 }
 
 // hasExemplars reports whether a series has an exemplar with a trace ID.

@@ -23,12 +23,12 @@ func TestRunbookNamesExistingPanels(t *testing.T) {
 	exists := make(map[string]bool)
 	for _, p := range panels(t) {
 		exists[p.page] = true
-		exists[p.page+": "+p.title] = true
+		exists[p.name()] = true
 	}
 	text := strings.Join(strings.Fields(read(t, "RUNBOOK.md")), " ")
 	found := emphasis.FindAllStringSubmatch(strings.ReplaceAll(text, "*, *", "*  *"), -1)
-	if len(found) < 30 {
-		t.Errorf("got %d panels in the runbook, want at least 30", len(found))
+	if len(found) < 25 {
+		t.Errorf("got %d panels in the runbook, want at least 25", len(found))
 	}
 	for _, m := range found {
 		if m[1] != "Italics" && !exists[m[1]] {

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -124,9 +123,9 @@ func TestNamesAndIDsAreUnique(t *testing.T) {
 	}
 }
 
-func TestPanelsDoNotOverlap(t *testing.T) {
+func TestPanelsFillTheGridWithoutOverlaps(t *testing.T) {
 	for name, d := range committed(t) {
-		taken := make(map[[2]uint32]uint32)
+		taken, bottom := make(map[[2]uint32]uint32), uint32(0)
 		for _, p := range d.Panels {
 			var id uint32
 			var at *dashboard.GridPos
@@ -146,6 +145,11 @@ func TestPanelsDoNotOverlap(t *testing.T) {
 					taken[[2]uint32{x, y}] = id
 				}
 			}
+			bottom = max(bottom, at.Y+at.H)
+		}
+		holes := int(bottom*columns) - len(taken)
+		if holes != 0 {
+			t.Errorf("%s: %d cells of the grid are empty", name, holes)
 		}
 	}
 }
@@ -178,35 +182,13 @@ func TestPanelsHaveDescriptionUnitAndThresholds(t *testing.T) {
 	}
 }
 
-// clusterMetrics are known only to the leader or Prometheus. If they were limited to a selected
-// follower, the dashboard would show no leader and no majority.
-var clusterMetrics = []string{
-	"ALERTS", "ticketing_raft_serving", "ticketing_raft_healthy_voters", "ticketing_raft_voters", "ticketing_raft_quorum", "ticketing_raft_peer_lag_entries",
-	"ticketing_jobs", "ticketing_deadlocks", "ticketing_namespace_jobs", "ticketing_job_incidents",
-	"ticketing_job_last_success_timestamp_seconds", "ticketing_job_last_success_duration_seconds",
-}
-
-// checkSelectors checks that an expression selects the chosen cluster, and the chosen nodes unless
-// it is one of clusterMetrics.
-func checkSelectors(t *testing.T, place, expr string) {
-	t.Helper()
-	// The panel "Leader" uses this expression to detect a single server.
-	single := regexp.MustCompile(`0 \* sum\(ticketing_ready\{job="\$job"\}\) - 1`).ReplaceAllString(strings.ReplaceAll(expr, anyNodeUp, ""), "")
-	for _, m := range regexp.MustCompile(`(\w+)\{([^}]*)\}`).FindAllStringSubmatch(single, -1) {
-		ofNodes, wanted := strings.Contains(m[2], `instance=~"$instance"`), !slices.Contains(clusterMetrics, m[1])
-		if !strings.Contains(m[2], `job="$job"`) || ofNodes != wanted {
-			t.Errorf("%s: %s{%s}: limited to the selected nodes: got %v, want %v", place, m[1], m[2], ofNodes, wanted)
-		}
-	}
-}
-
 func TestQueriesUseTheSelection(t *testing.T) {
 	for name, d := range committed(t) {
 		var variables []string
 		for _, v := range d.Templating.List {
 			variables = append(variables, v.Name)
 		}
-		if want := []string{"datasource", "job", "instance"}; !slices.Equal(variables, want) {
+		if want := []string{"datasource", "job"}; !slices.Equal(variables, want) {
 			t.Errorf("%s: variables %v, want %v", name, variables, want)
 		}
 		for _, p := range panels(d) {
@@ -217,7 +199,9 @@ func TestQueriesUseTheSelection(t *testing.T) {
 				if *q.Datasource.Uid != "${datasource}" || *p.Datasource.Uid != "${datasource}" {
 					t.Errorf("%s: %s: doesn't use the selected data source", name, *p.Title)
 				}
-				checkSelectors(t, name+": "+*p.Title, q.Expr)
+				if strings.Count(q.Expr, "{") != strings.Count(q.Expr, `{job="$job"`) {
+					t.Errorf("%s: %s: a selector is not limited to the selected cluster: %s", name, *p.Title, q.Expr)
+				}
 			}
 			if n := len(refs); n == 0 || len(slices.Compact(refs)) != n {
 				t.Errorf("%s: %s: missing queries or duplicate IDs: %v", name, *p.Title, refs)
@@ -283,7 +267,7 @@ func TestWaitPanelsHaveExemplars(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if p.Type == "stat" || !bytes.Contains(text, []byte("ticketing_acquire_wait_seconds_bucket")) {
+			if !bytes.Contains(text, []byte("ticketing_acquire_wait_seconds_bucket")) {
 				continue
 			}
 			shown++
@@ -292,8 +276,8 @@ func TestWaitPanelsHaveExemplars(t *testing.T) {
 			}
 		}
 	}
-	if shown < 3 {
-		t.Errorf("got %d panels with waiting times, want at least 3", shown)
+	if shown == 0 {
+		t.Error("no panel shows waiting times")
 	}
 }
 

@@ -22,31 +22,35 @@ func graph(p panel, styles ...style) *dashboard.Panel {
 	custom.DrawStyle = new(common.GraphDrawStyleLine)
 	custom.LineWidth = new(2.0)
 	custom.FillOpacity = new(8.0)
-	custom.ShowPoints = new(common.VisibilityModeNever)
+	custom.ShowPoints = new(common.VisibilityModeAuto) // shows a value between two gaps
 	lines := common.GraphThresholdsStyleModeOff
-	if len(p.limits.Steps) > 1 {
+	if p.limits != nil {
 		lines = common.GraphThresholdsStyleModeDashed
 	}
 	custom.ThresholdsStyle = &common.GraphThresholdsStyleConfig{Mode: lines}
 	built := p.build("timeseries", options, custom)
 	built.FieldConfig.Defaults.Color.Mode = dashboard.FieldColorModeIdPaletteClassic
 	built.FieldConfig.Defaults.Min = new(0.0)
+	if p.unit == whole {
+		built.FieldConfig.Defaults.Decimals = new(0.0)
+	}
 	for _, apply := range styles {
 		apply(built, custom)
 	}
 	return built
 }
 
-// stacked stacks the series of a graph.
-func stacked(_ *dashboard.Panel, c *common.GraphFieldConfig) {
+// bars shows stacked bars, for series that are parts of a whole. Unlike a line, a bar needs no neighbor to be visible.
+func bars(_ *dashboard.Panel, c *common.GraphFieldConfig) {
 	c.Stacking = &common.StackingConfig{Mode: new(common.StackingModeNormal), Group: new("A")}
-	c.FillOpacity, c.LineWidth = new(40.0), new(1.0)
+	c.DrawStyle, c.FillOpacity, c.LineWidth = new(common.GraphDrawStyleBars), new(80.0), new(1.0)
+	c.ShowPoints = new(common.VisibilityModeNever)
 }
 
-// bars shows events as stacked bars.
-func bars(b *dashboard.Panel, c *common.GraphFieldConfig) {
-	stacked(b, c)
-	c.DrawStyle, c.FillOpacity = new(common.GraphDrawStyleBars), new(80.0)
+// steps is for a number that rises by one at a time. Its scale doesn't begin at 0, which would hide the steps.
+func steps(b *dashboard.Panel, c *common.GraphFieldConfig) {
+	c.LineInterpolation, c.FillOpacity = new(common.LineInterpolationStepAfter), new(0.0)
+	b.FieldConfig.Defaults.Min = nil
 }
 
 // logarithmic uses a logarithmic scale, for values from microseconds to minutes.
@@ -65,20 +69,6 @@ func colored(colors map[string]string) style {
 			override(b, name, dashboard.DynamicConfigValue{
 				Id: "color", Value: dashboard.FieldColor{Mode: dashboard.FieldColorModeIdFixed, FixedColor: new(colors[name])},
 			})
-		}
-	}
-}
-
-// dashed draws series as thin dashed lines, for limits.
-func dashed(names ...string) style {
-	dash := common.LineStyle{Fill: new(common.LineStyleFillDash), Dash: []float64{10, 10}}
-	return func(b *dashboard.Panel, _ *common.GraphFieldConfig) {
-		for _, name := range names {
-			override(b, name,
-				dashboard.DynamicConfigValue{Id: "custom.lineStyle", Value: dash},
-				dashboard.DynamicConfigValue{Id: "custom.fillOpacity", Value: 0},
-				dashboard.DynamicConfigValue{Id: "custom.lineWidth", Value: 1},
-			)
 		}
 	}
 }

@@ -2,56 +2,63 @@ package main
 
 import "github.com/grafana/grafana-foundation-sdk/go/dashboard"
 
-// jobs is the row about the clients' work. Only the leader reports it.
+// openIncidents counts the jobs with an open incident. Jobs beyond metrics.max_job_keys have no key.
+func openIncidents() string { return ofLeader("ticketing_job_incidents", "prefix, key, state") }
+
+// stateColors has the color of each state of a job.
+var stateColors = map[string]string{
+	"impossible": "dark-purple", "overdue": "dark-red", "late": "light-red", "failing": bad, "missed": warning, "conflict": "dark-orange",
+	"slow": "light-orange", "cut_short": "yellow",
+	"paused": "light-purple", "running": quiet, "idle": grey, "succeeded": good, "finished": "purple",
+}
+
+// jobs is the section about the clients' work.
 func jobs() []*dashboard.Panel {
-	byState := func(matcher string) []query {
-		return []query{{expr: aggregate("max", "state", clusterSeries("ticketing_jobs", matcher)), legend: "{{state}}"}}
-	}
-	ofEachJob := func(title, about, expr string) *dashboard.Panel {
-		return graph(panel{
-			title: title, unit: seconds, width: 8, height: 7, limits: limits(good), empty: "none",
-			about:   about + " Shows the ten highest. Needs the setting metrics.max_job_keys.",
-			queries: []query{{expr: "topk(10, " + aggregate("max", "key", expr) + ")", legend: "{{key}}"}},
-		}, logarithmic)
-	}
-	badJobs := clusterSeries("ticketing_namespace_jobs", `state=~"impossible|overdue|late|failing|missed|conflict|slow"`)
-	incidents := clusterSeries("ticketing_job_incidents")
+	failed := withLeader(events("ticketing_job_runs_total", "prefix, outcome", `outcome!~"succeeded|cut_short|finished"`))
 	return []*dashboard.Panel{
+		withColoredText(table(panel{
+			title: "Open incidents", width: 12, height: 7,
+			about: "The jobs with an open incident, and the state with which it began. The command ticketing status names the causes. " +
+				"Jobs beyond the setting metrics.max_job_keys have no name, and share a row.",
+		}, []string{"key", "prefix", "state"},
+			column{"jobs", whole, nonZero(openIncidents(), "key")},
+		), "state", stateColors),
 		graph(panel{
-			title: "Jobs that need attention", unit: count, width: 8, height: 7, limits: limits(good),
-			about:   "late: no machine asked for a tick. overdue: no success within its limit. failing: the last run failed. missed: a machine asked, but no run started in time. conflict: machines have different schedules, or cron starts it more often than its schedule says. slow: a run lasts too long. impossible: the record has a time in the future. cut_short: child processes had to be stopped. The command ticketing jobs names them. A job raises an alert only when somebody must act, so not during a takeover.",
-			queries: byState(`state=~"impossible|overdue|late|failing|missed|conflict|slow|cut_short"`),
-		}, stacked, colored(map[string]string{"impossible": "dark-purple", "overdue": "dark-red", "late": "light-red", "conflict": "dark-orange", "failing": bad, "missed": warning, "slow": "light-orange", "cut_short": "yellow"})),
+			title: "Incidents over time", unit: whole, width: 12, height: 7,
+			about:   "When each job had an open incident. Jobs without a name are counted by namespace.",
+			queries: []query{{expr: nonZero(aggregate("sum", "prefix, key", openIncidents()), "key"), legend: "{{prefix}} {{key}}"}},
+		}, bars),
+		eachJob(),
+		table(panel{
+			title: "Failed runs", width: 6, height: 9,
+			about: "Runs that failed in the selected time range, locked or watched. The command ticketing history lists them.",
+		}, []string{"prefix", "outcome"}, column{"runs", whole, nonZero(failed, "outcome")}),
 		graph(panel{
-			title: "Other jobs", unit: count, width: 8, height: 7, limits: limits(good),
-			about: "paused: an admin or a manager has paused it. " +
-				"idle: no machine asked to run it in its last period. " +
-				"finished: the result is unknown, because its client reports no outcome.",
-			queries: byState(`state=~"paused|running|idle|succeeded|finished"`),
-		}, stacked, colored(map[string]string{"succeeded": good, "running": quiet, "paused": "light-purple", "idle": grey, "finished": "purple"})),
-		graph(panel{
-			title: "Deadlocks", unit: count, width: 8, height: 7, limits: limits(good),
-			about:   "Cycles of clients that wait for each other. The command ticketing status shows each with the release that ends it.",
-			queries: []query{{expr: aggregate("max", "", clusterSeries("ticketing_deadlocks")), legend: "deadlocks"}},
-		}, colored(map[string]string{"deadlocks": bad})),
-		graph(panel{
-			title: "Jobs with problems in each namespace", unit: count, width: 8, height: 7, limits: limits(good),
-			about:   "Jobs that need attention, by the prefix of their namespace. * has the jobs outside of all namespaces.",
-			queries: []query{{expr: aggregate("max", "prefix", aggregate("sum", "prefix, instance", badJobs)), legend: "{{prefix}}"}},
-		}, stacked),
-		ofEachJob("Time since a job's last success", "It falls to 0 with each success.",
-			"time() - "+clusterSeries("ticketing_job_last_success_timestamp_seconds")),
-		ofEachJob("Duration of a job's last success", "A line that keeps rising is a job that will outgrow its period.",
-			clusterSeries("ticketing_job_last_success_duration_seconds")),
-		graph(panel{
-			title: "Jobs with an open incident", unit: count, width: 12, height: 7, limits: limits(good),
-			about:   "The jobs that a pager has, by the prefix of their namespace. The command ticketing status names the causes.",
-			queries: []query{{expr: aggregate("max", "prefix", aggregate("sum", "prefix, instance", incidents)), legend: "{{prefix}}"}},
-		}, stacked),
-		graph(panel{
-			title: "Runs that failed", unit: count, width: 12, height: 7, limits: limits(good),
-			about:   "Runs of locked and watched jobs, by outcome. The command ticketing history lists them.",
-			queries: []query{{expr: increase("ticketing_job_runs_total", "outcome", `outcome!~"succeeded|cut_short|finished"`), legend: "{{outcome}}"}},
-		}, stacked),
+			title: "Jobs by state", unit: whole, width: 6, height: 9,
+			about: "late: no machine asked for a tick. overdue: no success within its limit. failing: the last run failed. " +
+				"missed: a machine asked, but no run started in time. conflict: machines disagree about the schedule. " +
+				"slow: a run lasts too long. impossible: the record has a time in the future. cut_short: child processes had to be stopped. " +
+				"idle: no machine asked in its last period. finished: its client reports no outcome. " +
+				"A job has an incident only when somebody must act, so not during a takeover.",
+			queries: []query{{expr: nonZero(ofLeader("ticketing_jobs", "state"), "state"), legend: "{{state}}"}},
+		}, bars, colored(stateColors)),
 	}
+}
+
+// eachJob lists the jobs that have series of their own. One more row says if others are missing.
+func eachJob() *dashboard.Panel {
+	others := ofLeader("ticketing_jobs_without_series", "")
+	hint := named(others+" > 0", "key", "(raise metrics.max_job_keys to list all jobs)")
+	states := ofLeader("ticketing_job_state", "key, state") + " or " + hint + " or on () " + named(others, "key", "none")
+	built := table(panel{
+		title: "Last success of each job", width: 12, height: 9,
+		about: "Each job with its state, the age and the duration of its last success, and the age of its current run. " +
+			"Lists only as many jobs as the setting metrics.max_job_keys allows.",
+	}, []string{"key", "state"},
+		column{expr: states},
+		column{"succeeded ago", seconds, "time() - " + ofLeader("ticketing_job_last_success_timestamp_seconds", "key")},
+		column{"took", seconds, ofLeader("ticketing_job_last_success_duration_seconds", "key")},
+		column{"running for", seconds, ofLeader("ticketing_job_running_seconds", "key") + " > 0"},
+	)
+	return withColoredText(built, "state", stateColors)
 }

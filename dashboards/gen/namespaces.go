@@ -7,22 +7,25 @@ func namespaces() []*dashboard.Panel {
 	const metric = "ticketing_namespace_"
 	of := func(title, unit, about, expr, legend string) panel {
 		return panel{
-			title: title, unit: unit, width: 8, height: 8, limits: limits(good), empty: "none",
-			about: about + " Shows the ten highest.", queries: []query{{expr: "topk(10, " + expr + " > 0)", legend: legend}},
+			title: title, unit: unit, width: 8, height: 8,
+			about:   about + " Shows the ten highest at each time. No data without namespaces.",
+			queries: []query{{expr: "topk(10, " + expr + ")", legend: legend}},
 		}
 	}
+	perNamespace := func(counter, by string) string { return nonZero(withLeader(rate(metric+counter, by)), "prefix") }
+	quotas := aggregate("max", "prefix, resource", onLeader(share(metric+"in_use", metric+"quota")))
 	return []*dashboard.Panel{
+		graph(of("Grants by namespace", perSecond, "Granted acquires per second.",
+			perNamespace("grants_total", "prefix"), "{{prefix}}")),
+		graph(of("Mean wait by namespace", seconds, "Mean wait of the acquires that were granted. One standby that takes over can add months.",
+			withLeader(mean(metric+"wait_seconds", "prefix")), "{{prefix}}"), logarithmic),
+		graph(of("Mean hold by namespace", seconds, "Mean hold time of the locks that were released or expired.",
+			withLeader(mean(metric+"hold_seconds", "prefix")), "{{prefix}}"), logarithmic),
 		graph(of("Quota use by namespace", ratio, "Locks and waiters as a share of the namespace's quota. At 100%, its acquires are rejected.",
-			part(metric+"in_use", metric+"quota", "prefix, resource"), "{{prefix}} {{resource}}"), upToOne),
+			quotas, "{{prefix}} {{resource}}"), upToOne),
 		graph(of("Rejections by namespace", perSecond, "Acquires rejected by the namespace's own quota, or as busy because of the whole server.",
-			rate(metric+"rejections_total", "prefix, reason"), "{{prefix}} {{reason}}")),
-		graph(of("Denials by namespace", perSecond, "Requests with a client token that the namespace doesn't allow. The leader's log names the clients.",
-			rate(metric+"denials_total", "prefix, operation"), "{{prefix}} {{operation}}")),
-		graph(of("Grants by namespace", perSecond, "Granted acquires per second in each namespace.",
-			rate(metric+"grants_total", "prefix"), "{{prefix}}")),
-		graph(of("Wait time by namespace", seconds, "The p99 wait of granted acquires, from coarse buckets.",
-			quantile(0.99, metric+"wait_seconds", "prefix"), "{{prefix}}"), logarithmic),
-		graph(of("Hold time by namespace", seconds, "The p99 hold time of released and expired locks, from coarse buckets.",
-			quantile(0.99, metric+"hold_seconds", "prefix"), "{{prefix}}"), logarithmic),
+			perNamespace("rejections_total", "prefix, reason"), "{{prefix}} {{reason}}")),
+		graph(of("Denials by namespace", perSecond, "Requests with a client token that the namespace doesn't allow. The leader logs the clients.",
+			perNamespace("denials_total", "prefix, operation"), "{{prefix}} {{operation}}")),
 	}
 }

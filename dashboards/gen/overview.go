@@ -2,146 +2,136 @@ package main
 
 import "github.com/grafana/grafana-foundation-sdk/go/dashboard"
 
-// overview is the dashboard for a wall screen: health, admission and waiting times.
+// overview is the dashboard for a wall screen: jobs, alerts, nodes and acquires.
 func overview() board {
 	return page(overviewUID, "Ticketing / Overview",
-		"Is the lock server healthy, does it accept acquires, and how long do they wait? Red needs action now, orange today.",
+		"Do the jobs succeed, is the server healthy, and do clients get their locks? Red needs action now, orange today.",
 		section{"", now()},
-		section{"Which node, which alert?", nodes()},
-		section{"Do jobs succeed, and is anything deadlocked?", jobs()},
+		section{"Which jobs need attention?", jobs()},
+		section{"Which alerts fire, and which nodes are ready?", []*dashboard.Panel{firingAlerts(), readiness()}},
 		section{"Do clients get their locks, and how do grants end?", []*dashboard.Panel{acquires(), waits(), ends()}},
-		section{"How many locks are held, and how close are the limits?", locks()},
 	)
 }
 
 // now is the row of large values at the top.
 func now() []*dashboard.Panel {
-	small := func(p panel) panel { p.width, p.height = 3, 4; return p }
 	return []*dashboard.Panel{
-		withStates(tile(small(panel{
-			title: "Nodes not ready", unit: count, more: clusterUID, limits: limits(good, from(1, bad)),
-			about:   "Nodes that Prometheus can't scrape, or that are not ready for clients.",
-			queries: []query{{expr: "count(" + series("up") + ") - (" + total("ticketing_ready") + " or vector(0))"}},
-		})), state{0, "none", good}),
-		leader(small(panel{more: clusterUID})),
-		withStates(number(small(panel{
-			title: "Admission", unit: count, more: contentionUID, limits: limits(good, from(1, bad)),
-			about:   "Whether any admission limit is reached. The node then rejects new acquires until use drops below 75% of the limit.",
-			queries: []query{{expr: highest("ticketing_admission_rejecting", "")}},
-		})), state{0, "accepting", good}, state{1, "rejecting", bad}),
-		number(small(panel{
-			title: "Rejected", unit: ratio, more: contentionUID, limits: limits(good, from(0.001, warning), from(0.05, bad)),
-			about: "Share of all acquires that were rejected as busy. Rejections by a node that is stopping are left out.",
-			queries: []query{{expr: rate("ticketing_admission_rejections_total", "", `reason!="draining"`) +
-				" / clamp_min(" + rate("ticketing_acquires_total", "") + ", 1e-9)"}},
-		})),
-		number(small(panel{
-			title: "Grants", unit: perSecond, more: contentionUID, limits: limits(quiet),
-			about:   "Locks granted per second.",
-			queries: []query{{expr: rate("ticketing_tokens_granted_total", "")}},
-		})),
-		number(small(panel{
-			title: "Wait, p99", unit: seconds, more: contentionUID, limits: limits(good, from(10, warning), from(60, bad)),
-			about:   "99% of the granted acquires waited no longer than this. How long is too long depends on your jobs.",
-			empty:   "no grants",
-			queries: []query{{expr: quantile(0.99, "ticketing_acquire_wait_seconds", "", `outcome="granted"`) + " >= 0"}}, // removes NaN
-		})),
-		number(small(panel{
-			title: "Waiters", unit: count, more: contentionUID, limits: limits(quiet),
-			about:   "Acquires that are waiting now.",
-			queries: []query{{expr: total("ticketing_waiters")}},
-		})),
-		withStates(tile(small(panel{
-			title: "Worst alert", unit: count, limits: limits(good, from(1, warning), from(2, bad)),
-			about:   "Highest severity of the alerts that are firing for this cluster, without info. The list is below.",
-			queries: []query{{expr: "2 * " + severest("critical") + " or " + severest("warning") + " or 0 * " + anyNodeUp}},
-		})), state{0, "none", good}, state{1, "warning", warning}, state{2, "critical", bad}),
+		withStates(tile(panel{
+			title: "Jobs with an incident", unit: whole, width: 4, height: 4, limits: limits(good, from(1, warning)),
+			about:   "Jobs for which somebody must act. The table below names them.",
+			queries: []query{{expr: aggregate("sum", "", openIncidents())}},
+		}), state{0, "none", good}),
+		tile(panel{
+			title: "Jobs", unit: whole, width: 4, height: 4, limits: limits(quiet),
+			about:   "All jobs that the server has a record of, locked or watched.",
+			queries: []query{{expr: aggregate("sum", "", ofLeader("ticketing_jobs", "state"))}},
+		}),
+		withStates(tile(panel{
+			title: "Deadlocks", unit: whole, width: 4, height: 4, limits: limits(good, from(1, bad)),
+			about:   "Cycles of clients that wait for each other. The command ticketing status shows each with the release that ends it.",
+			queries: []query{{expr: ofLeader("ticketing_deadlocks", "")}},
+		}), state{0, "none", good}),
+		withStates(tile(panel{
+			title: "Worst alert", unit: whole, width: 4, height: 4, limits: limits(good, from(1, warning), from(2, bad)),
+			about:   "Highest severity of the firing alerts, without info. No data if Prometheus has not loaded the rules.",
+			queries: []query{{expr: "2 * " + firing("critical") + " or " + firing("warning") + " or " + noAlert()}},
+		}), state{0, "none", good}, state{1, "warning", warning}, state{2, "critical", bad}),
+		nodesNotReady(),
+		leader(),
 	}
 }
 
-// severest returns 1 while an alert of a severity fires, and nothing otherwise.
-func severest(severity string) string {
-	return aggregate("max", "", clusterSeries("ALERTS", `alertstate="firing"`, `severity="`+severity+`"`))
+// firing returns 1 while an alert of a severity fires, and nothing otherwise.
+func firing(severity string) string {
+	return highest("ALERTS", "", `alertstate="firing"`, `severity="`+severity+`"`)
 }
 
-// leader shows whether the cluster has a leader, whichever nodes are selected.
-func leader(p panel) *dashboard.Panel {
-	p.title, p.unit, p.limits = "Leader", count, limits(bad, from(1, good), from(2, bad))
-	p.about = "Number of nodes that are leader and serve clients. Must be one, except for about a second during an election."
-	serving, single := aggregate("sum", "", clusterSeries("ticketing_raft_serving")), "0 * "+aggregate("sum", "", clusterSeries("ticketing_ready"))+" - 1"
-	p.queries = []query{{expr: serving + " or " + single}}
-	return withStates(number(p), state{-1, "single server", quiet}, state{0, "none", bad}, state{1, "one", good})
+// noAlert returns 0 if alerts could fire: a node is scraped, and a recorded series shows that the rules are loaded.
+func noAlert() string {
+	return "0 * " + highest("job:ticketing_acquires:rate2m", "") + " * " + highest("ticketing_ready", "")
+}
+
+// nodesNotReady counts members, because a pod that doesn't start is no scrape target. A removed node
+// can have an old list, so the leader's comes first. Only without any list, the targets count.
+func nodesNotReady() *dashboard.Panel {
+	const members = "ticketing_raft_members"
+	expected := ofLeader(members, "") + " or " + highest(members, "") + " > 0 or count(" + series("up") + ")"
+	ready := "sum(" + series("ticketing_ready") + ") or vector(0)"
+	return withStates(tile(panel{
+		title: "Nodes not ready", unit: whole, width: 4, height: 4, more: clusterUID, limits: limits(good, from(1, bad)),
+		about:   "Members of the cluster that are not ready for clients, or that Prometheus doesn't scrape.",
+		queries: []query{{expr: "clamp_min((" + expected + ") - (" + ready + "), 0)"}},
+	}), state{0, "none", good})
+}
+
+// leader tells a missing leader from one that only Prometheus can't reach, as the alert TicketingNoLeader does.
+func leader() *dashboard.Panel {
+	serving := highest("ticketing_raft_serving", "")
+	unseen := highest("ticketing_raft_has_leader", "") + " > " + highest("ticketing_raft_state", "", `state="leader"`)
+	inMemory := "-group(" + series("ticketing_ready") + ")"
+	return withStates(tile(panel{
+		title: "Leader", unit: whole, width: 4, height: 4, more: clusterUID, limits: limits(bad, from(1, good)),
+		about: "Whether a leader serves clients. An election takes about a second. " +
+			"not scraped: the nodes follow a leader that Prometheus can't reach, so the panels about jobs and locks have no data.",
+		queries: []query{{expr: "2 * (" + unseen + ") or " + serving + " or " + inMemory}},
+	}), state{-1, "single server", quiet}, state{0, "none", bad}, state{1, "serving", good}, state{2, "not scraped", warning})
+}
+
+// firingAlerts shows all labels, so that two alerts never have the same row.
+func firingAlerts() *dashboard.Panel {
+	all := "max without (job, alertstate) (" + series("ALERTS", `alertstate="firing"`) + ")"
+	built := table(panel{
+		title: "Firing alerts", width: 16, height: 7,
+		about: "All firing alerts of this cluster. The runbook says what to do about each. No data if Prometheus has not loaded the rules.",
+	}, []string{"alertname", "severity", "key", "prefix", "instance"},
+		column{expr: all + " or on () " + named(noAlert(), "alertname", "none")})
+	return withColoredText(built, "severity", map[string]string{"critical": bad, "warning": warning})
+}
+
+func readiness() *dashboard.Panel {
+	unreachable := "(" + highest("up", "instance") + " == 0) - 1"
+	return timeline(panel{
+		title: "Ready", unit: whole, width: 8, height: 7, more: clusterUID, limits: limits(bad, from(1, good)),
+		about:   "When each node was ready for clients. A gap means that Prometheus had no target for it, as for a pod that doesn't start.",
+		queries: []query{{expr: highest("ticketing_ready", "instance") + " or " + unreachable, legend: "{{instance}}"}},
+	}, state{-1, "unreachable", bad}, state{0, "not ready", warning}, state{1, "ready", good})
 }
 
 func acquires() *dashboard.Panel {
+	// The leader counts a redirected acquire again.
+	byOutcome := withLeader(rate("ticketing_acquires_total", "outcome", `outcome!="redirected"`))
 	return graph(panel{
-		title: "Acquires by outcome", unit: perSecond, width: 8, height: 8, more: contentionUID, limits: limits(good),
-		about:   "Finished acquires. busy: a limit is reached. unknown: the leader changed, and the lock may be held until its lease ends. timeout: normal if clients choose a short wait. interrupted and reclaimed: normal after a change of leader.",
-		queries: []query{{expr: rate("ticketing_acquires_total", "outcome"), legend: "{{outcome}}"}},
-	}, stacked, colored(map[string]string{
-		"granted": good, "timeout": "yellow", "busy": bad, "cancelled": "light-blue", "unknown": "dark-red", "exhausted": "dark-orange", "redirected": quiet, "disconnected": grey,
-		"interrupted": "purple", "reclaimed": "light-green",
+		title: "Acquires by outcome", unit: perSecond, width: 8, height: 8, more: contentionUID,
+		about: "Finished acquires per second. busy: a limit is reached. rejected: by the rules of a namespace or a job. " +
+			"unknown: the leader changed, and the lock may be held until its lease ends. timeout: normal if clients choose a short wait. " +
+			"interrupted and reclaimed: normal after a change of leader.",
+		queries: []query{{expr: nonZero(byOutcome, "outcome"), legend: "{{outcome}}"}},
+	}, bars, colored(map[string]string{
+		"granted": good, "reclaimed": "light-green", "timeout": "yellow", "skipped": quiet, "cancelled": "light-blue", "disconnected": grey,
+		"busy": bad, "unknown": "dark-red", "rejected": warning, "exhausted": "dark-orange", "interrupted": "purple", "paused": "light-purple",
 	}))
 }
 
 func waits() *dashboard.Panel {
-	const wait, granted = "ticketing_acquire_wait_seconds", `outcome="granted"`
-	return graph(panel{
-		title: "Wait time of granted acquires", unit: seconds, width: 8, height: 8, more: contentionUID, limits: limits(good, from(10, warning), from(60, bad)),
-		about: "Time from reading an acquire to its grant. Each dot is a traced acquire and links to its trace, which shows what it waited for.",
-		queries: []query{
-			{expr: quantile(0.5, wait, "", granted), legend: "p50"},
-			{expr: quantile(0.99, wait, "", granted), legend: "p99", exemplars: true},
-		},
-	}, logarithmic, colored(map[string]string{"p50": quiet, "p99": "purple"}))
+	buckets := withLeader(rate("ticketing_acquire_wait_seconds_bucket", "le", `outcome="granted"`))
+	return heat(panel{
+		title: "Wait time of granted acquires", unit: seconds, width: 8, height: 8, more: contentionUID,
+		about: "Each row is a range of wait times, and its color shows the grants per second. " +
+			"Each dot is a traced acquire and links to its trace, which shows what it waited for.",
+		queries: []query{{expr: buckets, legend: "{{le}}", exemplars: true}},
+	})
 }
 
 func ends() *dashboard.Panel {
+	// A forced release also counts as a release.
+	released, forced := rate("ticketing_releases_total", "", `outcome="released"`), rate("ticketing_forced_releases_total", "")
 	return graph(panel{
-		title: "How grants end", unit: perSecond, width: 8, height: 8, more: contentionUID, limits: limits(good),
-		about: "Released: normal. Expired: the holder crashed or did not renew in time. Released too late: a repeat, or the lock was already lost.",
+		title: "How grants end", unit: perSecond, width: 8, height: 8, more: contentionUID,
+		about: "Ended grants per second. expired: the holder crashed or did not renew in time. forced: an admin released the lock.",
 		queries: []query{
-			{expr: rate("ticketing_releases_total", "", `outcome="released"`), legend: "released"},
-			{expr: rate("ticketing_expiries_total", ""), legend: "expired"},
-			{expr: rate("ticketing_releases_total", "", `outcome="not_current"`), legend: "released too late"},
+			{expr: withLeader("clamp_min(" + released + " - " + forced + ", 0)"), legend: "released"},
+			{expr: withLeader(rate("ticketing_expiries_total", "")), legend: "expired"},
+			{expr: withLeader(forced), legend: "forced"},
 		},
-	}, colored(map[string]string{"released": good, "expired": warning, "released too late": bad}))
-}
-
-func locks() []*dashboard.Panel {
-	return []*dashboard.Panel{
-		graph(panel{
-			title: "Waiters over time", unit: count, width: 8, height: 7, more: contentionUID, limits: limits(good),
-			about: "Waiting acquires, and how many of them wait for the same key. If both are close, one key is contended.",
-			queries: []query{
-				{expr: total("ticketing_waiters"), legend: "all"},
-				{expr: highest("ticketing_longest_queue", ""), legend: "longest queue"},
-			},
-		}),
-		graph(panel{
-			title: "Keys held", unit: count, width: 8, height: 7, more: contentionUID, limits: limits(good),
-			about:   "Number of locked keys. If it only rises, clients don't release their locks.",
-			queries: []query{{expr: highest("ticketing_keys_held", ""), legend: "held"}, {expr: highest("ticketing_keys_cooling", ""), legend: "cooling down"}},
-		}),
-		graph(panel{
-			title: "Use of admission limits", unit: ratio, width: 8, height: 7, more: contentionUID, limits: limits(good, from(0.75, warning), from(0.9, bad)),
-			about:   "Use as a share of each admission limit. New acquires are rejected from 90% on, and accepted again below 75%.",
-			queries: []query{{expr: part("ticketing_admission_in_use", "ticketing_admission_limit", "resource"), legend: "{{resource}}"}},
-		}, upToOne),
-	}
-}
-
-func nodes() []*dashboard.Panel {
-	return []*dashboard.Panel{
-		timeline(panel{
-			title: "Ready", unit: count, width: 12, height: 6, more: clusterUID, limits: limits(bad, from(1, good)),
-			about:   "When each node was ready for clients. A gap means that it could not be scraped.",
-			queries: []query{{expr: highest("ticketing_ready", "instance"), legend: "{{instance}}"}},
-		}, state{0, "not ready", bad}, state{1, "ready", good}),
-		rows(panel{
-			title: "Firing alerts", unit: "none", width: 12, height: 6, limits: limits(good), empty: "none",
-			about:   "All alerts that are firing for this cluster, whichever nodes are selected. RUNBOOK.md explains what to do for each.",
-			queries: []query{{expr: clusterSeries("ALERTS", `alertstate="firing"`)}},
-		}, "severity", "alertname", "instance", "resource", "peer"),
-	}
+	}, bars, colored(map[string]string{"released": good, "expired": warning, "forced": "purple"}))
 }

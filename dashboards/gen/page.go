@@ -73,23 +73,10 @@ func place(sections []section) (placed []dashboard.PanelOrRowPanel) {
 	return placed
 }
 
-// variables returns the selectors at the top: data source, cluster and nodes. Each Prometheus job
-// is one cluster or single server.
+// variables returns the selectors at the top: data source and cluster. Each Prometheus job is one
+// cluster or single server. Nodes can't be selected, because only the leader knows locks and jobs.
 func variables() []dashboard.VariableModel {
-	selector := func(name, label, query string) dashboard.VariableModel {
-		return dashboard.VariableModel{
-			Type: dashboard.VariableTypeQuery, Name: name, Label: &label, Datasource: source(),
-			Query: &dashboard.StringOrMap{String: &query}, Definition: &query,
-			Refresh: new(dashboard.VariableRefreshOnTimeRangeChanged), Sort: new(dashboard.VariableSortAlphabeticalAsc),
-		}
-	}
-	instance := selector("instance", "Node", `label_values(ticketing_build_info{job="$job"}, instance)`)
-	instance.Multi, instance.IncludeAll, instance.AllValue = new(true), new(true), new(".*")
-	instance.Current = &dashboard.VariableOption{
-		Selected: new(true),
-		Text:     dashboard.StringOrArrayOfString{String: new("All")},
-		Value:    dashboard.StringOrArrayOfString{String: new("$__all")},
-	}
+	clusters := "label_values(ticketing_build_info, job)"
 	return []dashboard.VariableModel{
 		{
 			Type: dashboard.VariableTypeDatasource, Name: "datasource", Label: new("Data source"), Query: &dashboard.StringOrMap{String: new("prometheus")},
@@ -98,8 +85,11 @@ func variables() []dashboard.VariableModel {
 				Value: dashboard.StringOrArrayOfString{String: new("ticketing-metrics")},
 			},
 		},
-		selector("job", "Cluster (job)", "label_values(ticketing_build_info, job)"),
-		instance,
+		{
+			Type: dashboard.VariableTypeQuery, Name: "job", Label: new("Cluster"), Datasource: source(),
+			Query: &dashboard.StringOrMap{String: &clusters}, Definition: &clusters,
+			Refresh: new(dashboard.VariableRefreshOnTimeRangeChanged), Sort: new(dashboard.VariableSortAlphabeticalAsc),
+		},
 	}
 }
 
@@ -109,7 +99,7 @@ func alerts() dashboard.AnnotationQuery {
 	return dashboard.AnnotationQuery{
 		Name: "Alerts", Datasource: source(), Enable: true, IconColor: bad, Expr: &expr,
 		Target:      prometheus.Dataquery{Datasource: source(), RefId: new("Alerts"), Expr: expr, Range: new(true)},
-		TitleFormat: new("{{alertname}}"), TextFormat: new("{{severity}} {{instance}}"), TagKeys: new("severity"), Step: new("30s"),
+		TitleFormat: new("{{alertname}}"), TextFormat: new("{{severity}} {{key}} {{instance}}"), TagKeys: new("severity"), Step: new("30s"),
 	}
 }
 
@@ -123,7 +113,7 @@ func siblings() dashboard.DashboardLink {
 
 // detailsLink links a panel to a dashboard with more details.
 func detailsLink(uid string) dashboard.DashboardLink {
-	url := "/d/" + uid + "?${datasource:queryparam}&${job:queryparam}&${instance:queryparam}&${__url_time_range}"
+	url := "/d/" + uid + "?${datasource:queryparam}&${job:queryparam}&${__url_time_range}"
 	return dashboard.DashboardLink{
 		Title: "Details", Type: dashboard.DashboardLinkTypeLink, Icon: "dashboard", Tags: []string{},
 		Tooltip: "Open the dashboard with details", Url: &url,

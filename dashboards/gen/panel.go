@@ -11,7 +11,6 @@ import (
 	"github.com/grafana/grafana-foundation-sdk/go/prometheus"
 	"github.com/grafana/grafana-foundation-sdk/go/stat"
 	"github.com/grafana/grafana-foundation-sdk/go/statetimeline"
-	"github.com/grafana/grafana-foundation-sdk/go/table"
 )
 
 // Colors by meaning.
@@ -26,8 +25,9 @@ const (
 
 // Grafana's names of units.
 const (
-	count     = "short"
-	perSecond = "reqps"
+	count     = "short" // as in 1.2 K
+	whole     = "none"  // with all digits
+	perSecond = "suffix:/s"
 	seconds   = "s"
 	ratio     = "percentunit"
 	memory    = "bytes"
@@ -38,11 +38,10 @@ type panel struct {
 	title         string
 	about         string // the description
 	unit          string
-	limits        *dashboard.ThresholdsConfig
+	limits        *dashboard.ThresholdsConfig // may be nil
 	queries       []query
 	width, height uint32
 	more          string // ID of the dashboard with details, or ""
-	empty         string // shown without data; the default is "no data"
 }
 
 // limits returns thresholds: values from each step on have its color.
@@ -68,7 +67,7 @@ func (p panel) build(kind string, options, custom any) *dashboard.Panel {
 		GridPos: &dashboard.GridPos{W: p.width, H: p.height},
 		FieldConfig: &dashboard.FieldConfigSource{
 			Defaults: dashboard.FieldConfig{
-				Unit: &p.unit, Thresholds: p.limits, NoValue: new(cmp.Or(p.empty, "no data")), Custom: custom,
+				Unit: &p.unit, Thresholds: cmp.Or(p.limits, limits(good)), NoValue: new("no data"), Custom: custom,
 				Color: &dashboard.FieldColor{Mode: dashboard.FieldColorModeIdThresholds},
 			},
 			Overrides: []dashboard.DashboardFieldConfigSourceOverrides{},
@@ -88,13 +87,6 @@ func (q query) target(ref string) variants.Dataquery {
 		Datasource: source(), RefId: &ref, Expr: q.expr, LegendFormat: &q.legend,
 		EditorMode: new(prometheus.QueryEditorModeCode), Range: new(true), Exemplar: &q.exemplars,
 	}
-}
-
-// number is a tile for a value that the nodes report. It has no data while none of them can be
-// scraped: a value over a range, such as the last hour, would otherwise stay green.
-func number(p panel) *dashboard.Panel {
-	p.queries = []query{{expr: "(" + p.queries[0].expr + ") and on () " + anyNodeUp}}
-	return tile(p)
 }
 
 // tile shows a single large value. The background has its color if there are limits. It queries
@@ -166,58 +158,12 @@ func heat(p panel) *dashboard.Panel {
 	options.Color.Mode = new(heatmap.HeatmapColorModeScheme)
 	options.Color.Scheme = "Oranges"
 	options.Color.Exponent = 0.5
+	options.CellValues = &heatmap.CellValues{Unit: new(perSecond)}
+	options.Tooltip.Mode = common.TooltipDisplayModeSingle
 	options.Tooltip.YHistogram = new(true)
 	built := p.build("heatmap", options, heatmap.NewFieldConfig())
 	q := built.Targets[0].(prometheus.Dataquery)
 	q.Format = new(prometheus.PromQueryFormatHeatmap)
 	built.Targets[0] = q
-	return built
-}
-
-// rows is a table with one row for each series of its only query. The columns are labels.
-func rows(p panel, columns ...string) *dashboard.Panel {
-	options := table.NewOptions()
-	options.Footer = nil
-	built := p.build("table", options, table.NewFieldConfig())
-	q := instant(built.Targets[0])
-	q.Format = new(prometheus.PromQueryFormatTable)
-	built.Targets[0] = q
-	built.Transformations = only(columns, nil)
-	return built
-}
-
-// only selects and orders the columns of a table. It can rename them.
-func only(columns []string, names map[string]string) []dashboard.DataTransformerConfig {
-	order := make(map[string]int)
-	for i, name := range columns {
-		order[name] = i
-	}
-	organize := map[string]any{"indexByName": order}
-	if names != nil {
-		organize["renameByName"] = names
-	}
-	return []dashboard.DataTransformerConfig{
-		{Id: "filterFieldsByName", Options: map[string]any{"include": map[string]any{"names": columns}}},
-		{Id: "organize", Options: organize},
-	}
-}
-
-// joined is a table with one row for each value of a label and one column for each query. It is
-// sorted by the first query, highest first.
-func joined(p panel, label string) *dashboard.Panel {
-	options := table.NewOptions()
-	options.Footer = nil
-	options.SortBy = []common.TableSortByFieldState{{DisplayName: p.queries[0].legend, Desc: new(true)}}
-	built := p.build("table", options, table.NewFieldConfig())
-	columns, names := []string{label}, make(map[string]string)
-	for i, target := range built.Targets {
-		q := instant(target)
-		q.Format = new(prometheus.PromQueryFormatTable)
-		built.Targets[i] = q
-		value := "Value #" + *q.RefId // Grafana's name for the column
-		columns, names[value] = append(columns, value), p.queries[i].legend
-	}
-	join := dashboard.DataTransformerConfig{Id: "joinByField", Options: map[string]any{"byField": label, "mode": "inner"}}
-	built.Transformations = append([]dashboard.DataTransformerConfig{join}, only(columns, names)...)
 	return built
 }

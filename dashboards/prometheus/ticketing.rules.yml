@@ -3,6 +3,7 @@
 # Severities: page someone for critical, handle a warning within the day, info needs no action.
 # The rules use classic histogram buckets, which every Prometheus version supports. The "for" of an
 # alert is longer than the range of its expression, so that a short problem that is over pages nobody.
+# A p99 is exact only at the bounds of buckets. So the thresholds are such bounds, and no alert quotes a p99.
 groups:
   - name: ticketing.recording
     interval: 15s
@@ -244,7 +245,7 @@ groups:
           severity: warning
         annotations:
           summary: "Acquires on {{ $labels.job }} wait too long"
-          description: "For 10 minutes, 1% of the granted acquires on {{ $labels.job }} have waited longer than {{ $value | humanizeDuration }}."
+          description: "For 10 minutes, 1% of the granted acquires on {{ $labels.job }} have waited longer than a minute."
           runbook: /manual/RUNBOOK#ticketinglongwaits in the console, or monitoring/RUNBOOK.md in the bundle
 
       - alert: TicketingLongWaitsAbandoned
@@ -276,7 +277,7 @@ groups:
           severity: warning
         annotations:
           summary: "Leases on {{ $labels.job }} expire late"
-          description: "For 10 minutes, 1% of the expired leases on {{ $labels.job }} have ended more than {{ $value | humanizeDuration }} late. The next waiter waits that much longer."
+          description: "For 10 minutes, 1% of the expired leases on {{ $labels.job }} have ended more than a second late. The next waiter waits that much longer."
           runbook: /manual/RUNBOOK#ticketingexpirylag in the console, or monitoring/RUNBOOK.md in the bundle
 
       - alert: TicketingFollowerLagging
@@ -296,7 +297,7 @@ groups:
           severity: warning
         annotations:
           summary: "The disk of {{ $labels.instance }} is slow"
-          description: "For 10 minutes, 1% of the log writes on {{ $labels.instance }} ({{ $labels.job }}) have taken longer than {{ $value | humanizeDuration }}."
+          description: "For 10 minutes, 1% of the log writes on {{ $labels.instance }} ({{ $labels.job }}) have taken longer than 100 ms."
           runbook: /manual/RUNBOOK#ticketingslowfsync in the console, or monitoring/RUNBOOK.md in the bundle
 
       - alert: TicketingSnapshotFailing

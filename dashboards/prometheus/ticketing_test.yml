@@ -295,7 +295,7 @@ tests:
           - exp_labels: {job: ticketing, severity: warning}
             exp_annotations:
               summary: "Acquires on ticketing wait too long"
-              description: "For 10 minutes, 1% of the granted acquires on ticketing have waited longer than 1m 59s."
+              description: "For 10 minutes, 1% of the granted acquires on ticketing have waited longer than a minute."
               runbook: /manual/RUNBOOK#ticketinglongwaits in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: one job that gave up, and jobs that give up behind a holder that hangs
@@ -348,7 +348,7 @@ tests:
           - exp_labels: {job: ticketing, severity: warning}
             exp_annotations:
               summary: "Leases on ticketing expire late"
-              description: "For 10 minutes, 1% of the expired leases on ticketing have ended more than 2.485s late. The next waiter waits that much longer."
+              description: "For 10 minutes, 1% of the expired leases on ticketing have ended more than a second late. The next waiter waits that much longer."
               runbook: /manual/RUNBOOK#ticketingexpirylag in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: a member that catches up, and one that does not
@@ -386,7 +386,7 @@ tests:
           - exp_labels: {job: ticketing, instance: a, severity: warning}
             exp_annotations:
               summary: "The disk of a is slow"
-              description: "For 10 minutes, 1% of the log writes on a (ticketing) have taken longer than 248.5ms."
+              description: "For 10 minutes, 1% of the log writes on a (ticketing) have taken longer than 100 ms."
               runbook: /manual/RUNBOOK#ticketingslowfsync in the console, or monitoring/RUNBOOK.md in the bundle
 
   - name: snapshots that the disk does not take, and one that it took when it was tried again

@@ -1,0 +1,102 @@
+//go:build e2e
+
+package dashboards_test
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
+)
+
+// This shows what the known load assumes: the provisioned scrapes, the rules, exemplars, the
+// metrics of a process, and what real leaders and followers report.
+func TestPanelsShowARealCluster(t *testing.T) {
+	need.Tool(t, "prometheus")
+	needGrafanaData(t)
+	c := startCluster(t)
+	p := startPrometheus(t, c.nodes)
+	c.runJob("invoices", 3)
+	c.runJob("payroll", 3)
+	const onThreeNodes = `(\S+ = [\d.]+(%| MiB)(; |$)){3}`
+	const incidents = `.*; invoices \| \* \| failing \| 1; payroll \| \* \| failing \| 1`
+	p.awaitPanels(map[string]string{
+		"Open incidents":          incidents,
+		"Firing alerts":           `.*TicketingJobFailing \| warning \| invoices .*TicketingJobFailing \| warning \| payroll .*`,
+		"Nodes not ready":         "none: green",
+		"Leader":                  "serving: green",
+		"Tolerated failures":      "1: green",
+		"Certificates expire in":  ".*: green",
+		"Nodes":                   `node \| .* \| uptime(; [^;]* (s|mins?)){3}`,
+		"CPU":                     onThreeNodes,
+		"Memory":                  onThreeNodes,
+		"File descriptors in use": onThreeNodes,
+	})
+	await(t, func() string { return p.unhealthyRules(len(alerts(t))) })
+	testenv.Await(t, "an exemplar with a trace ID", func() bool {
+		return p.hasExemplars(`ticketing_acquire_wait_seconds_bucket{outcome="granted"}`)
+	})
+	p.awaitAlerts("TicketingJobFailing")
+
+	var leaders []sample
+	testenv.Await(t, "a leader", func() bool {
+		leaders = p.query("ticketing_raft_serving == 1", time.Now())
+		return len(leaders) == 1
+	})
+	isLeader := func(n *testcluster.Node) bool { return n.Admin == leaders[0].Metric["instance"] }
+	c.nodes[slices.IndexFunc(c.nodes, isLeader)].Kill()
+	p.awaitAlerts("TicketingQuorumAtRisk", "TicketingScrapeDown")
+	p.awaitPanels(map[string]string{
+		"Open incidents":     incidents,
+		"Worst alert":        "critical: red",
+		"Nodes not ready":    "1: red",
+		"Leader":             "serving: green",
+		"Tolerated failures": "none: orange",
+	})
+}
+
+// A server in memory counts as the leader, and raises no alert about a cluster.
+func TestPanelsShowARealSingleServer(t *testing.T) {
+	need.Tool(t, "prometheus")
+	needGrafanaData(t)
+	c := startConfigured(t, "")
+	p := startPrometheus(t, c.nodes)
+	c.runJob("invoices", 3)
+	p.awaitAlerts("TicketingJobFailing")
+	p.awaitPanels(map[string]string{
+		"Jobs with an incident": "1: orange",
+		"Worst alert":           "warning: orange",
+		"Nodes not ready":       "none: green",
+		"Leader":                "single server: blue",
+	})
+	await(t, func() string { return p.unhealthyRules(len(alerts(t))) })
+}
+
+// awaitPanels waits until the panels with these titles match their patterns.
+func (p *prometheus) awaitPanels(patterns map[string]string) {
+	p.t.Helper()
+	of := slices.DeleteFunc(panels(p.t), func(one panel) bool { return patterns[one.title] == "" })
+	if len(of) != len(patterns) {
+		p.t.Fatalf("only %d of these panels exist: %v", len(of), patterns)
+	}
+	await(p.t, func() string {
+		var answers []answer
+		for _, one := range of {
+			answers = append(answers, p.answer(one, view{job: "ticketing", at: time.Now(), rateWindow: "8s"}))
+		}
+		var wrong []string
+		for i, got := range display(p.t, answers) {
+			want := patterns[of[i].title]
+			if !regexp.MustCompile("^(" + want + ")$").MatchString(got) {
+				wrong = append(wrong, fmt.Sprintf("%s: got %q, want %q", of[i].name(), got, want))
+			}
+		}
+		return strings.Join(wrong, "\n")
+	})
+}
