@@ -29,6 +29,8 @@ type Contents struct {
 	Namespaces []config.Namespace
 	// ClientsHaveCA is set if the clients' files have a CA, with which they can verify a node that the file doesn't list.
 	ClientsHaveCA bool
+	// OnLoopback is set if Compose publishes the nodes' ports on the loopback address of its machine.
+	OnLoopback bool
 }
 
 // Operator is a user with the paths of a certificate and its key in the bundle.
@@ -46,7 +48,7 @@ func (b *Bundle) Contents() (*Contents, error) {
 	}
 
 	c := &Contents{
-		Name: s.Name, Target: s.Target, Removed: m.Removed,
+		Name: s.Name, Target: s.Target, Removed: m.Removed, OnLoopback: s.onLoopback(),
 		Files: map[string]map[string][]byte{}, ClusterCA: path.Join(nodeDir(s.Nodes[0].ID), clusterCAs),
 	}
 	tokens, _ := b.tokens() // without a file of tokens, the nodes reject the bundle

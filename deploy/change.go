@@ -32,20 +32,20 @@ const applyCommand = "Bring the change to the nodes: ticketing apply DIR"
 
 // applyStep returns the step that brings the new files to nodes that accept "ticketing apply".
 func (s *Spec) applyStep() string {
-	if !s.has(TargetCompose) {
+	if !s.has(TargetCompose) || s.onLoopback() {
 		return applyCommand
 	}
-	const inNetwork = `docker compose -f DIR/compose.yaml run --rm --no-deps -v "$(realpath DIR):/bundle:ro" %s apply /bundle`
-	return applyCommand + "\n     From outside the containers' network: " + fmt.Sprintf(inNetwork, s.Nodes[0].ID)
+	const inNetwork = `%s run --rm --no-deps -v "$(realpath DIR):/bundle:ro" %s apply /bundle`
+	return applyCommand + "\n     From outside the containers' network: " + fmt.Sprintf(inNetwork, composeCommand("DIR"), s.Nodes[0].ID)
 }
 
 // operatorCommand returns the line that runs a command such as "status" against the cluster of the bundle in dir.
-// Only a container reaches the cluster ports of containers.
+// Only a container reaches the cluster ports of containers, unless they are published.
 func (s *Spec) operatorCommand(dir, command string) string {
-	switch s.Target {
-	case TargetCompose:
-		return fmt.Sprintf("docker compose -f %s/compose.yaml run --rm --no-deps -T %s %s", dir, s.Nodes[0].ID, command)
-	case TargetKubernetes:
+	switch {
+	case s.has(TargetCompose) && !s.onLoopback():
+		return fmt.Sprintf("%s run --rm --no-deps -T %s %s", composeCommand(dir), s.Nodes[0].ID, command)
+	case s.has(TargetKubernetes):
 		return fmt.Sprintf("kubectl -n %s exec -i statefulset/%s -- ticketing %s", s.Namespace, s.Name, command)
 	}
 	return fmt.Sprintf("ticketing %s --bundle %s", command, dir)
@@ -107,7 +107,8 @@ func (s *Spec) installStep(keys bool) string {
 		for _, n := range s.Nodes {
 			ids = append(ids, n.ID)
 		}
-		return "Reload the files in the containers: for id in " + strings.Join(ids, " ") + `; do docker compose -f DIR/compose.yaml exec "$id" ticketing reload; done`
+		const step = `Reload the files in the containers: for id in %s; do %s exec "$id" ticketing reload; done`
+		return fmt.Sprintf(step, strings.Join(ids, " "), composeCommand("DIR"))
 	case TargetKubernetes:
 		if keys {
 			return restartPodsStep

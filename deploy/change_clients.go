@@ -111,6 +111,7 @@ func (s *Spec) withClientsInOrder(before, after *Bundle, more []string) (Change,
 	was := before.renderedSpec()
 	first, last := s.moveSteps(was, after.canApply(s))
 	first = append(first, s.newAddressesSteps(was, after.canApply(s))...)
+	first = append(first, s.republishSteps(was)...)
 	if s.shutsOutClient(was) && after.canApply(s) {
 		nodes += nextLine + "This ends the jobs that still use a token which is no longer allowed. To list them first, add --dry-run."
 	}

@@ -6,12 +6,13 @@ import (
 )
 
 // AddNode adds a node to a bundle. The steps add it to the running cluster. By default, its ports
-// and data directory are those of the first node.
+// and data directory are those of the first node. If Compose publishes the ports, it gets free ones.
 func AddNode(b *Bundle, n Node, o Options) (Change, error) {
 	s, err := b.Spec()
 	if err != nil {
 		return Change{}, err
 	}
+	n = s.withFreePorts(n)
 	if len(s.Nodes) > 0 {
 		n.inherit(&s.Nodes[0])
 	}
@@ -70,7 +71,7 @@ func RemoveNode(b *Bundle, id string, o Options) (Change, error) {
 	}
 	byHand := s.removeSteps(i)
 	s.Nodes = slices.Delete(s.Nodes, i, i+1)
-	return withNodes(b, s, o, nodeSteps{after: []string{stopStep(id)}, byHand: byHand})
+	return withNodes(b, s, o, nodeSteps{after: []string{s.stopStep(id)}, byHand: byHand})
 }
 
 // ReplaceNode puts a node with a new ID in the place of another one. The old node provides the defaults:
@@ -81,6 +82,9 @@ func ReplaceNode(b *Bundle, id string, n Node, o Options) (Change, error) {
 		return Change{}, err
 	}
 	old, byHand := s.Nodes[i], s.removeSteps(i)
+	if len(n.Hosts) > 0 {
+		n = s.withFreePorts(n) // it starts while the old one may still run
+	}
 	n.inherit(&old)
 	if n.Settings == nil {
 		n.Settings = old.Settings
@@ -92,9 +96,12 @@ func ReplaceNode(b *Bundle, id string, n Node, o Options) (Change, error) {
 	s.Nodes[i], o.change.remove, o.change.heir = n, id, n.ID
 	s = s.withDefaults()
 
-	before, after := []string{s.startStep(i)}, []string{stopStep(id)}
+	before, after := []string{s.startStep(i)}, []string{s.stopStep(id)}
 	if s.Nodes[i].raftAddr() == old.raftAddr() {
-		retire := stopStep(id) + " If its machine is used again, delete its configuration and data there."
+		retire := s.stopStep(id)
+		if !s.has(TargetCompose) {
+			retire += " If its machine is used again, delete its configuration and data there."
+		}
 		before, after = []string{retire, s.startStep(i)}, nil
 	}
 	if !s.has(TargetKubernetes) {
@@ -117,7 +124,7 @@ func (s *Spec) startStep(i int) string {
 	case TargetAppliance:
 		return fmt.Sprintf("Start a new appliance with DIR/%s/%s.", nodeDir(n.ID), volumeFile)
 	case TargetCompose:
-		return fmt.Sprintf("Start node %[1]s: mkdir -p DIR/data/%[1]s && docker compose -f DIR/compose.yaml up -d --no-deps %[1]s", n.ID)
+		return fmt.Sprintf("Start node %[1]s: mkdir -p DIR/data/%[1]s && %s up -d --no-deps %[1]s", n.ID, composeCommand("DIR"))
 	case TargetKubernetes:
 		return fmt.Sprintf("Start node %s. This restarts no other node: kubectl apply -k DIR/", n.ID)
 	}
@@ -136,7 +143,10 @@ func (s *Spec) joinSteps(i int) []string {
 	}
 }
 
-func stopStep(id string) string {
+func (s *Spec) stopStep(id string) string {
+	if s.has(TargetCompose) { // compose.yaml no longer has the service
+		return fmt.Sprintf("Stop node %s if it still runs, and never start it again: docker stop %s-%[1]s-1", id, s.Name)
+	}
 	return fmt.Sprintf("Stop node %s if it still runs, and never start it again.", id)
 }
 
@@ -159,7 +169,7 @@ func (s *Spec) removeSteps(i int) []string {
 	if s.has(TargetKubernetes) {
 		return append(steps, s.podSteps(i)...)
 	}
-	return append(steps, stopStep(id))
+	return append(steps, s.stopStep(id))
 }
 
 // nodeSteps are the steps of a change of nodes. They depend on whether "ticketing apply" can change the members.

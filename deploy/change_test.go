@@ -14,7 +14,7 @@ func TestRenewStepsMatchTheTarget(t *testing.T) {
 	for target, want := range map[string]string{
 		TargetSystemd: "installer DIR ID | ssh root@HOST sh -s -- --restart --replace-keys", TargetDeb: "--replace-keys",
 		TargetAppliance: "ticketing appliance configure",
-		TargetCompose:   `docker compose -f DIR/compose.yaml exec "$id" ticketing reload`, TargetKubernetes: "kubectl apply -k DIR/ && DIR/restart.sh",
+		TargetCompose:   `docker compose --project-directory DIR exec "$id" ticketing reload`, TargetKubernetes: "kubectl apply -k DIR/ && DIR/restart.sh",
 	} {
 		s := specOf("a", target)
 		c, err := Renew(render(t, s, Options{}), Options{Now: testTime})
@@ -173,9 +173,9 @@ func TestManualChangesAreKept(t *testing.T) {
 			t.Error("a client or user that was removed from cluster.toml still has access")
 		}
 		if !slices.ContainsFunc(c.Bundle.Notes, func(n Note) bool {
-			return n.Field == "nodes/c/ticketing.toml" && strings.Contains(n.Text, "+ max_waiters = 7")
+			return n.Field == "nodes/c/ticketing.toml" && strings.Contains(n.Text, "your changes stay")
 		}) {
-			t.Errorf("want a note with the edited setting, got %v", c.Bundle.Notes)
+			t.Errorf("want a note on the edited file, got %v", c.Bundle.Notes)
 		}
 		if r := verify(t, e.dir, testTime); r.Faults != nil {
 			t.Error(r.Faults)

@@ -29,9 +29,10 @@ func (c *checker) node(i int) {
 		c.host(at(fmt.Sprintf("sans[%d]", j)), strings.TrimPrefix(host, "*."))
 	}
 	if n.Listen != "" {
+		isPublished := c.s.has(TargetCompose) && n.Listen == publishedOn
 		if _, err := netip.ParseAddr(n.Listen); err != nil {
 			c.fault(at("listen"), "invalid address %q: use an IP address of the machine, such as 10.0.0.1 or fd00::1", n.Listen)
-		} else if loopback.Is(n.Listen) && !loopback.Is(n.host()) {
+		} else if loopback.Is(n.Listen) && !loopback.Is(n.host()) && !isPublished {
 			c.fault(at("listen"), "listens only on %s: other machines can't reach it at %s", n.Listen, n.host())
 		}
 	}
@@ -124,6 +125,7 @@ func (c *checker) clashes() {
 		}
 	}
 	c.sharedMachines()
+	c.loopbackPorts()
 	if machines := c.machines(); len(c.s.Nodes) > 1 && machines == 1 {
 		c.note("node", "all nodes are on one machine: if it fails, the cluster fails")
 	}

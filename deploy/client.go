@@ -71,4 +71,10 @@ func (m *maker) clientFile(dir string, sn snippet) {
 		return
 	}
 	m.putText(dir+clientfile.Name, modeSecret, f.Encode())
+
+	if m.s.onLoopback() { // in a container, localhost is the container itself
+		inside := m.s.inNetwork()
+		f.Addresses, f.URLs = inside.clientAddresses(), inside.httpURLs()
+		m.putText(dir+"container/"+clientfile.Name, modeSecret, f.Encode())
+	}
 }

@@ -76,14 +76,8 @@ func (m *maker) putEditable(name string, data []byte) {
 		m.out.put(name, modeOpen, data)
 		return
 	}
-	m.putNotedEdit(name, data, f.Data)
-}
-
-func (m *maker) putNotedEdit(name string, generated, edit []byte) {
-	m.putEdit(name, modeOpen, generated, edit)
-	if lines := lineDiff(string(generated), string(edit)); lines != nil {
-		m.out.Notes = append(m.out.Notes, Note{name, "was edited, and your changes stay. To generate it again, delete it first. It differs in: " + strings.Join(lines, "; ")})
-	}
+	m.putEdit(name, modeOpen, data, f.Data)
+	m.checkEdit(name, data)
 }
 
 // putConfig adds the configuration of node i. An edited one gets the current members and the settings
@@ -135,7 +129,10 @@ func (m *maker) putConfig(name string, i int) error {
 			return err
 		}
 	}
-	m.putNotedEdit(name, generated, text)
+	m.putEdit(name, modeOpen, generated, text)
+	if !bytes.Equal(text, generated) {
+		m.reportEdit(name, m.s.settingGaps(i, settings, merged), SpecFile)
+	}
 	return nil
 }
 

@@ -115,8 +115,8 @@ func TestEditedSettingsSurviveAReplacementWithOneNotePerFile(t *testing.T) {
 	e.replace("nodes/b/ticketing.toml", "max_waiters = 7", "max_waiters = 8")
 	e.replace("nodes/c/ticketing.toml", "max_waiters = 7", "max_waiters = 9")
 	e.apply(ReplaceNode(e.load(), "c", Node{ID: "d"}, o))
-	if len(e.b.Notes) != 3 || strings.Contains(fmt.Sprint(e.b.Notes), "had to change") {
-		t.Errorf("want one note each for b, c and d, got %v", e.b.Notes)
+	if len(e.b.Notes) != 2 || len(e.b.Warnings) != 2 || strings.Contains(fmt.Sprint(e.b.Notes), "had to change") {
+		t.Errorf("want notes for the saved b and c, and warnings for b and d, got %v and %v", e.b.Notes, e.b.Warnings)
 	}
 	e.apply(Renew(e.load(), o))
 	for id, want := range map[string]string{"a": "7", "b": "8", "d": "9"} {

@@ -40,7 +40,7 @@ func (s *Spec) httpURLs() (urls []string) {
 	}
 	for i := range s.Nodes {
 		n := &s.Nodes[i]
-		urls = append(urls, scheme+net.JoinHostPort(n.host(), strconv.Itoa(s.httpPort(n))))
+		urls = append(urls, scheme+joinPort(s.publicHost(n), s.httpPort(n)))
 	}
 	return urls
 }
@@ -54,7 +54,7 @@ func (c *checker) http(i int) {
 		if n.HTTPPort != 0 {
 			c.note(field, "has no effect without http = true")
 		}
-	case c.s.ClientTLS.Mode == TLSOff && (c.s.inPods() || !loopback.Is(n.listenOn(port))):
+	case c.s.ClientTLS.Mode == TLSOff && (c.s.inPods() || c.s.onLoopback() || !loopback.Is(n.listenOn(port))):
 		if !slices.ContainsFunc(c.faults, func(f Fault) bool { return f.Field == "http" }) {
 			c.fault("http", "each HTTP request contains its client token, so other machines need TLS: change client_tls.mode")
 		}

@@ -29,7 +29,7 @@ func (s *Spec) addresses(i int) (raft, client, admin string) {
 	if s.has(TargetKubernetes) {
 		return fmt.Sprintf("%s:%d", s.podHost(i), n.RaftPort), fmt.Sprintf("%s:%d", s.serviceHost(n), n.ClientPort), fmt.Sprintf("%s:%d", s.serviceHost(n), n.AdminPort)
 	}
-	return n.raftAddr(), n.clientAddr(), n.adminAddr()
+	return n.raftAddr(), joinPort(s.publicHost(n), n.ClientPort), joinPort(s.publicHost(n), n.AdminPort)
 }
 
 // podJob returns the label job of the pods' metrics. Clusters in different namespaces may have the same name.

@@ -25,7 +25,7 @@ const (
 	// manifestFormat is increased when older programs would misread a manifest, or harm its cluster. Format 2 adds
 	// Removed, and format 3 Revision, which they would drop.
 	manifestFormat = checksFormat
-	// checksFormat adds no field. It keeps out the programs whose installers replace newer programs and credentials.
+	// checksFormat adds Outdated. It keeps out the programs whose installers replace newer programs and credentials.
 	checksFormat = 4
 )
 
@@ -47,6 +47,9 @@ type manifest struct {
 	Files     []manifestItem `json:"files"`
 	// Certificates lists the certificates in Files.
 	Certificates []manifestCert `json:"certificates"`
+
+	// Outdated has the values of earlier Specs that edited files still contain, by file.
+	Outdated map[string][]fact `json:"outdated,omitempty"`
 
 	// AppliesSetup is the last result of maker.appliesSetup.
 	AppliesSetup bool `json:"applies_setup,omitempty"`
@@ -85,7 +88,7 @@ func sum(data []byte) string {
 func (m *maker) manifest(version string) error {
 	doc := manifest{Format: manifestFormat, Cluster: m.s, Made: m.now, By: "ticketing " + version, Certificates: []manifestCert{}, Removed: m.removedNodes()}
 	doc.AppliesSetup, doc.Revision, doc.Copy = m.appliesSetup(), m.revision, m.nextCopy()
-	doc.Newcomers = m.newcomers
+	doc.Newcomers, doc.Outdated = m.newcomers, m.outdated
 	for i := range m.out.Files {
 		f := &m.out.Files[i]
 		if f.Path == m.conversion.ownObjects {
@@ -159,6 +162,13 @@ func parseManifest(data []byte) (m manifest, err error) {
 func (m *manifest) checkCounts() error {
 	if len(m.Files) > maxFiles {
 		return &bounded.Error{Text: fmt.Sprintf("too many files: the limit is %d", maxFiles)}
+	}
+	outdated := 0
+	for _, list := range m.Outdated {
+		outdated += len(list)
+	}
+	if outdated > maxFiles { // each entry costs a search in a file
+		return &bounded.Error{Text: fmt.Sprintf("too many outdated values: the limit is %d", maxFiles)}
 	}
 	listed := map[string]bool{}
 	for _, item := range m.Files {

@@ -71,6 +71,7 @@ func Render(s Spec, o Options) (*Bundle, error) {
 	}
 	m := &maker{s: s, keep: o.Keep, out: &Bundle{Notes: notes, before: o.Keep.File(manifestFile)}, now: o.Now.UTC().Truncate(time.Second), change: o.change, known: map[string]bool{}, edited: map[string]string{}}
 	m.out.caKeysDir, m.webhookURL = o.CAKeys, o.WebhookURL
+	m.outdated = map[string][]fact{}
 	// A missing or damaged manifest is replaced, but not that of a newer program, or one past the limits.
 	m.before, err = parseManifest(o.Keep.File(manifestFile))
 	_, pastLimits := errors.AsType[*bounded.Error](err)
@@ -98,6 +99,7 @@ func Render(s Spec, o Options) (*Bundle, error) {
 		}
 	}
 	m.noteOldForms()
+	m.noteUnpublished()
 	m.noteRevivedOperators()
 	err = m.manifest(version)
 	m.saveEdits()
@@ -135,6 +137,8 @@ type maker struct {
 
 	before manifest          // manifest of the earlier bundle
 	edited map[string]string // files kept with manual changes, with their generated hashes
+
+	outdated map[string][]fact // see maker.gaps
 }
 
 // clientToken is an entry of the servers' tokens file.

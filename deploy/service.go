@@ -42,7 +42,7 @@ const installFile = "install.sh"
 func (m *maker) unitOf(n *Node) unit {
 	u := unit{
 		Cluster: m.s.Name, ID: n.ID, DataDir: n.DataDir, Program: "/usr/local/bin/ticketing",
-		FromPackage: m.s.has(TargetDeb, TargetAppliance), Low: slices.ContainsFunc(m.s.portsOf(n), func(p nodePort) bool { return p.port < 1024 }),
+		FromPackage: m.s.has(TargetDeb, TargetAppliance), Low: m.s.hasLowPort(n),
 		Own: m.s.ownCertificates(), Request: m.s.ClientTLS.Mode == tlsRequest, AddedFiles: m.copiedFiles(),
 	}
 	if u.FromPackage {
@@ -52,6 +52,11 @@ func (m *maker) unitOf(n *Node) unit {
 		u.StateDir = dir
 	}
 	return u
+}
+
+// hasLowPort reports whether a node needs a capability to listen.
+func (s *Spec) hasLowPort(n *Node) bool {
+	return slices.ContainsFunc(s.portsOf(n), func(p nodePort) bool { return p.port < 1024 })
 }
 
 // serviceFiles adds the files that install a node as a service.
@@ -67,6 +72,9 @@ func (m *maker) serviceFiles(n *Node) error {
 			return err
 		}
 		m.putText(nodeDir(n.ID)+"/"+name, mode, text)
+		if name == "ticketing.service" {
+			m.checkUnit(n.ID, nodeDir(n.ID)+"/"+name, text)
+		}
 	}
 	if m.s.has(TargetAppliance) {
 		return m.applianceFiles(n)

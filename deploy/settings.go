@@ -34,6 +34,9 @@ func (s *Spec) generated(i int) map[string]any {
 	if s.has(TargetKubernetes) {
 		n.Listen, n.Hosts = "", []string{s.podHost(i)} // the address of a pod is unknown in advance
 	}
+	if s.onLoopback() {
+		n.Listen = "" // it is an address of the machine, not of the container
+	}
 	set := map[string]any{
 		"listen": n.listenOn(n.ClientPort), "client_tokens_file": "tokens",
 		"admin.listen": n.listenOn(n.AdminPort), "admin.credentials_file": "admin-credentials",

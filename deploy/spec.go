@@ -112,7 +112,7 @@ type Node struct {
 	// console.
 	SANs []string `toml:"sans,omitempty" json:"sans,omitempty"`
 	// Listen is the IP address to listen on. The default is all addresses of the machine, or
-	// loopback if the first host is a loopback address.
+	// loopback if the first host is a loopback address. With Compose, 127.0.0.1 publishes the ports there.
 	Listen string `toml:"listen,omitempty" json:"listen,omitempty"`
 	// The default ports are 5225, 5226 and 5280.
 	ClientPort int `toml:"client_port,omitempty" json:"client_port,omitempty"`
@@ -317,16 +317,14 @@ func (n *Node) host() string {
 	return n.Hosts[0]
 }
 
-func (n *Node) clientAddr() string { return net.JoinHostPort(n.host(), strconv.Itoa(n.ClientPort)) }
-func (n *Node) raftAddr() string   { return net.JoinHostPort(n.host(), strconv.Itoa(n.RaftPort)) }
-func (n *Node) adminAddr() string  { return net.JoinHostPort(n.host(), strconv.Itoa(n.AdminPort)) }
+func (n *Node) raftAddr() string { return joinPort(n.host(), n.RaftPort) }
 
 // Console returns the URL of the first node's console.
 func (s Spec) Console() string {
 	if len(s.Nodes) == 0 {
 		return ""
 	}
-	return s.scheme() + "://" + s.Nodes[0].adminAddr()
+	return s.scheme() + "://" + joinPort(s.publicHost(&s.Nodes[0]), s.Nodes[0].AdminPort)
 }
 
 // scheme returns the URL scheme of the consoles.

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net/netip"
 	"path"
 	"slices"
 	"strconv"
@@ -17,7 +16,6 @@ import (
 	"text/template"
 	"time"
 
-	"github.com/ticketing-io/ticketing/core/loopback"
 	"github.com/ticketing-io/ticketing/dashboards"
 	"github.com/ticketing-io/ticketing/internal/certs"
 	"github.com/ticketing-io/ticketing/internal/lazy"
@@ -77,7 +75,8 @@ type view struct {
 	CA           bool     // clients and users need the file ca.pem
 	Scraped      bool     // Prometheus scrapes the nodes
 	AppliesSetup bool     // kustomization.yaml lists setup.yaml
-	Published    bool     // all ports can be published on one machine
+	Compose      string   // how each command of Docker Compose starts
+	OnLoopback   bool     // see Spec.onLoopback
 
 	ClientPorts, RaftPorts, AdminPorts string
 }
@@ -87,7 +86,7 @@ type nodeView struct {
 	Node
 	Host, ScpHost       string // ScpHost has brackets around an IPv6 address
 	Raft, Client, Admin string // addresses
-	Aliases             []string
+	Aliases, Ports      []string
 	Pod, Service        string    // names in Kubernetes
 	Files               []podFile // only in a podsView
 }
@@ -98,9 +97,10 @@ func (m *maker) view() *view {
 	s := &m.s
 	v := &view{
 		Spec: *s, Notes: m.out.Notes, Scheme: s.scheme(), PodJob: s.podJob(), Ends: m.firstEnd().Format(time.DateOnly),
-		Service: s.has(TargetSystemd, TargetDeb), Own: s.ownCertificates(), CA: m.serverCA() != nil, Scraped: s.metrics(), Published: true,
+		Service: s.has(TargetSystemd, TargetDeb), Own: s.ownCertificates(), CA: m.serverCA() != nil, Scraped: s.metrics(),
 		AppliesSetup: m.appliesSetup(), HTTPURLs: s.httpURLs(), Applies: s.takesApply(), RedirectURLs: s.redirectURLs(),
 	}
+	v.Compose, v.OnLoopback = composeCommand(s.Name), s.onLoopback()
 	namespaces := s.keyNamespaces()
 	v.ExampleKey = exampleKey(namespaces, s.Clients[0].Name)
 	var client, raft, admin []int
@@ -113,15 +113,9 @@ func (m *maker) view() *view {
 		if !path.IsAbs(n.DataDir) {
 			n.DataDir = path.Join(s.Name, nodeDir(n.ID), n.DataDir)
 		}
-		for _, host := range n.Hosts {
-			if _, err := netip.ParseAddr(host); err != nil && !loopback.Is(host) {
-				n.Aliases = append(n.Aliases, host)
-			}
-		}
-		v.Published = v.Published && !slices.Contains(client, n.ClientPort) && !slices.Contains(admin, n.AdminPort)
+		n.Aliases, n.Ports = n.aliases(), s.publishedPorts(&s.Nodes[i])
 		client, raft, admin = append(client, n.ClientPort), append(raft, n.RaftPort), append(admin, n.AdminPort)
 		if n.HTTPPort = s.httpPort(&n.Node); s.HTTP {
-			v.Published = v.Published && !slices.Contains(client, n.HTTPPort)
 			client = append(client, n.HTTPPort)
 		}
 		v.Nodes = append(v.Nodes, n)
@@ -163,16 +157,6 @@ func (m *maker) firstEnd() (first time.Time) {
 	return first
 }
 
-// composeFile adds compose.yaml, if that is the target.
-func (m *maker) composeFile() error {
-	if !m.s.has(TargetCompose) {
-		return nil
-	}
-	text, err := expand("compose.yaml", m.view())
-	m.putEditable("compose.yaml", text)
-	return err
-}
-
 // documents adds the files of the cluster as a whole, which are created from templates.
 func (m *maker) documents() error {
 	if err := errors.Join(m.monitoring(), m.composeFile(), m.kubernetesFiles()); err != nil {
@@ -182,6 +166,8 @@ func (m *maker) documents() error {
 	m.putText(guideFile, modeOpen, text)
 	return err
 }
+
+const prometheusFile = "monitoring/prometheus.yml"
 
 // monitoring adds the files for Prometheus and Grafana.
 func (m *maker) monitoring() error {
@@ -195,7 +181,7 @@ func (m *maker) monitoring() error {
 	if err := errors.Join(err, m.dashboards()); err != nil {
 		return err
 	}
-	m.putEditable("monitoring/prometheus.yml", text)
+	m.putEditable(prometheusFile, text)
 	return nil
 }
 

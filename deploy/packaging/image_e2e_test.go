@@ -1,11 +1,15 @@
 package main
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -127,6 +131,11 @@ func TestContainers(t *testing.T) {
 			Name: "orders", Target: deploy.TargetCompose, Nodes: []deploy.Node{{ID: "a", Hosts: []string{"a"}}, {ID: "b", Hosts: []string{"b"}}, {ID: "c", Hosts: []string{"c"}}},
 			Clients: []deploy.Client{{Name: "web"}}, Admins: []deploy.Admin{{Name: "alice", Role: "admin"}},
 		}
+		for i := range s.Nodes {
+			n := &s.Nodes[i]
+			n.Listen = "127.0.0.1"
+			n.ClientPort, n.RaftPort, n.AdminPort = testenv.FreePort(t), testenv.FreePort(t), testenv.FreePort(t)
+		}
 		bundle, err := deploy.Render(s, deploy.Options{Version: r.version})
 		if err != nil {
 			t.Fatal(err)
@@ -143,11 +152,48 @@ func TestContainers(t *testing.T) {
 		if !strings.Contains(string(bundle.File("compose.yaml")), image) {
 			t.Errorf("compose.yaml doesn't use %s", image)
 		}
-		p.run(t, container("--detach", "--name", "a", "--user", owner, "--volume", dir+"/nodes/a:/etc/ticketing:ro", "--volume", data+":"+dataDir, image)...)
+		args := []string{"--detach", "--name", "a", "--user", owner, "--volume", dir + "/nodes/a:/etc/ticketing:ro", "--volume", data + ":" + dataDir}
+		portsOfA := regexp.MustCompile(`ports: \["(.*)"\]`).FindStringSubmatch(string(bundle.File("compose.yaml")))
+		if portsOfA == nil {
+			t.Fatal("compose.yaml publishes no port")
+		}
+		for entry := range strings.SplitSeq(portsOfA[1], `", "`) {
+			args = append(args, "--publish", entry)
+		}
+		p.run(t, container(append(args, image)...)...)
 		p.awaitHealth(t, r, "a")
 		p.run(t, "exec", "a", "ticketing", "reload")
 		if out, err := p.try("exec", "a", "ticketing", "status"); err == nil || !strings.Contains(out, "UNAVAILABLE") {
 			t.Errorf("status of a node without the others: %v\n%s", err, out)
 		}
+		wantConsole(t, bundle)
 	})
+}
+
+// wantConsole checks that the console answers its user at the URL in the bundle's README.
+func wantConsole(t *testing.T, b *deploy.Bundle) {
+	t.Helper()
+	trusted := x509.NewCertPool()
+	trusted.AppendCertsFromPEM(b.File("admins/alice/ca.pem"))
+	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: trusted}}
+	defer transport.CloseIdleConnections()
+	browser := http.Client{Transport: transport, Timeout: testenv.Patience}
+
+	url := regexp.MustCompile(`Open (https://localhost:\d+/) and sign in`).FindSubmatch(b.File("README.md"))
+	if url == nil {
+		t.Fatal("the README names no console on localhost")
+	}
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, string(url[1])+"api/v1/session", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(b.File("admins/alice/admin-token"))))
+	answer, err := browser.Do(request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer answer.Body.Close()
+	if answer.StatusCode != http.StatusOK {
+		t.Errorf("the console answers with %s", answer.Status)
+	}
 }

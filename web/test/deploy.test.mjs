@@ -10,6 +10,7 @@ import {
   lean,
   nextId,
   withNodes,
+  withTarget,
   words,
 } from '../static/js/deploy/spec.js';
 
@@ -156,4 +157,13 @@ test('a link keeps the identity provider, but no password and nothing that the f
   for (const wrong of [null, 'text', { grant: 1 }, { grant: [null] }, { scopes: 'a' }, { grant: [{ manages: 'a' }] }]) {
     assert.equal(linked(wrong), undefined);
   }
+});
+
+test('the nodes of Compose get their own ports on loopback, and lose them with another target', () => {
+  const compose = withNodes(withTarget(initialSpec(), 'compose'), 5);
+  assert.deepEqual(
+    compose.node.map((n) => `${n.listen} ${n.client_port} ${n.raft_port} ${n.admin_port}`),
+    [0, 10, 20, 30, 40].map((step) => `127.0.0.1 ${5225 + step} ${5226 + step} ${5280 + step}`),
+  );
+  assert.deepEqual(lean(withTarget(withNodes(compose, 3), 'systemd')), initialSpec());
 });

@@ -101,7 +101,7 @@ func (f *applyFlags) apply(ctx context.Context, p *cli.Program, dir string) erro
 	switch {
 	case plan.Refusals != nil:
 		return out.finish(ctx, applyRefused, plan.Refusals)
-	case plan.Reachable() == 0 && contents.Target == deploy.TargetCompose:
+	case plan.Reachable() == 0 && contents.Target == deploy.TargetCompose && !contents.OnLoopback:
 		return out.finish(ctx, applyFailed, append(plan.Obstacles, outsideCompose(dir, bundle.Nodes[0].ID)))
 	case plan.Reachable() == 0:
 		return out.finish(ctx, applyFailed, plan.Obstacles)
@@ -167,7 +167,7 @@ func installAdvice(target, dir string, n config.Member, options string) string {
 	case deploy.TargetAppliance:
 		return fmt.Sprintf("attach %s/nodes/%s/appliance.iso to its machine, and start or restart that", dir, n.ID)
 	case deploy.TargetCompose:
-		return fmt.Sprintf("docker compose -f %s/compose.yaml up -d --no-deps --force-recreate %s", dir, n.ID)
+		return fmt.Sprintf("docker compose --project-directory %s up -d --no-deps --force-recreate %s", dir, n.ID)
 	}
 	return fmt.Sprintf("ticketing serve --config %s/nodes/%s/ticketing.toml", dir, n.ID)
 }
@@ -186,7 +186,7 @@ func outsideCompose(dir, id string) rollout.Problem {
 	return rollout.Problem{
 		Message: "Compose doesn't publish the cluster's port",
 		Hint: "If the nodes run, apply from inside their network:\n" +
-			fmt.Sprintf(`docker compose -f %[1]s/compose.yaml run --rm --no-deps -v "$(realpath %[1]s):/bundle:ro" %s apply /bundle`, dir, id),
+			fmt.Sprintf(`docker compose --project-directory %[1]s run --rm --no-deps -v "$(realpath %[1]s):/bundle:ro" %s apply /bundle`, dir, id),
 	}
 }
 

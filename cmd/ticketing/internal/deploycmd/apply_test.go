@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
+	"syscall"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/admin/api"
@@ -92,6 +94,31 @@ func TestApplySaysHowToReachTheNodesOfEachTarget(t *testing.T) {
 		if code != exitcode.Error || !strings.Contains(out.String(), want) {
 			t.Errorf("%s: got exit code %d and %q, want 1 and %q", target, code, &out, want)
 		}
+	}
+}
+
+// On the machine, the published port answers. In a container, only the node's name does.
+func TestApplyTriesThePublishedPortOfComposeAndThenTheName(t *testing.T) {
+	g := &generated{t, t.TempDir()}
+	g.mustRun("init @locks --nodes 1 --target compose")
+
+	var mu sync.Mutex
+	var dialed []string
+	var out strings.Builder
+	p := clitest.NewProgram()
+	p.Stdout, p.Stderr = &out, &out
+	p.Dial = func(_ context.Context, addr, _ string) (net.Conn, error) {
+		mu.Lock()
+		defer mu.Unlock()
+		dialed = append(dialed, addr)
+		return nil, syscall.ECONNREFUSED
+	}
+	clitest.Execute(t.Context(), p, Commands, "apply", g.path("locks"))
+
+	mu.Lock()
+	defer mu.Unlock()
+	if !strings.HasPrefix(strings.Join(dialed, " "), "localhost:5226 a:5226") || strings.Contains(out.String(), "apply /bundle") {
+		t.Errorf("dialed %v, and printed %q", dialed, &out)
 	}
 }
 

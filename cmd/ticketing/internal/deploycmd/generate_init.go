@@ -202,6 +202,13 @@ func (f *initFlags) spec() (deploy.Spec, error) {
 			s.Nodes = append(s.Nodes, f.localNode(i))
 		}
 	}
+	isForOtherMachines := len(f.hosts) == 1 // its ports collide with none, so Compose publishes them under that name
+	if f.target == deploy.TargetCompose && !isForOtherMachines {
+		for i := range s.Nodes {
+			s.Nodes[i].Listen = "127.0.0.1"
+			setOwnPorts(&s.Nodes[i], i)
+		}
+	}
 	for _, name := range f.clients {
 		s.Clients = append(s.Clients, deploy.Client{Name: name})
 	}
@@ -226,14 +233,19 @@ func (f *initFlags) spec() (deploy.Spec, error) {
 func (f *initFlags) localNode(i int) deploy.Node {
 	switch f.target {
 	case "":
-		return deploy.Node{
-			ID: nodeID(i), Hosts: []string{"127.0.0.1"}, DataDir: cmp.Or(f.dataDir, "data"),
-			ClientPort: wire.DefaultPort + i*portStep, RaftPort: config.DefaultClusterPort + i*portStep, AdminPort: config.DefaultAdminPort + i*portStep,
-		}
+		n := deploy.Node{ID: nodeID(i), Hosts: []string{"127.0.0.1"}, DataDir: cmp.Or(f.dataDir, "data")}
+		setOwnPorts(&n, i)
+		return n
 	case deploy.TargetCompose, deploy.TargetKubernetes:
 		return deploy.Node{ID: nodeID(i), Hosts: []string{nodeID(i)}, DataDir: f.dataDir}
 	}
 	return deploy.Node{ID: nodeID(i), Hosts: []string{"127.0.0.1"}, DataDir: f.dataDir}
+}
+
+// setOwnPorts gives the node with index i ports that no other node of its machine has.
+func setOwnPorts(n *deploy.Node, i int) {
+	step := i * portStep
+	n.ClientPort, n.RaftPort, n.AdminPort = wire.DefaultPort+step, config.DefaultClusterPort+step, config.DefaultAdminPort+step
 }
 
 func nodeID(i int) string { return string(rune('a' + i)) }

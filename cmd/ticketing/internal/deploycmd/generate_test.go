@@ -315,3 +315,45 @@ func TestGenerateAddsAPodWithoutAHost(t *testing.T) {
 	g.mustRun("init @locks --nodes 1 --target kubernetes")
 	g.golden("add-pod", g.run("add-node @locks --id b --apply"), g.mustRun("add-node @locks --id b"))
 }
+
+func TestNewComposeClusterIsPublishedOnLoopback(t *testing.T) {
+	for flags, want := range map[string]string{
+		"--nodes 3":                    `"127.0.0.1:5300:5300"`,
+		"--nodes 1":                    `"127.0.0.1:5280:5280"`,
+		"--host x --host y --host z":   `"127.0.0.1:5300:5300"`,
+		"--host locks.example.invalid": `"5280:5280"`,
+	} {
+		g := &generated{t, t.TempDir()}
+		g.mustRun("init @locks --target compose " + flags)
+		if !strings.Contains(g.read("locks/compose.yaml"), want) {
+			t.Errorf("%s: want %s in\n%s", flags, want, g.read("locks/compose.yaml"))
+		}
+	}
+}
+
+// Scripts rely on the exit code 0, which mustRun checks.
+func TestRenderAndVerifyWarnOfAnEditThatKeepsAChange(t *testing.T) {
+	g := &generated{t, t.TempDir()}
+	g.mustRun("init @locks --target compose")
+	edit := strings.Replace(g.read("locks/compose.yaml"), "unless-stopped", "always", 1)
+	err := os.WriteFile(g.path("locks/compose.yaml"), []byte(edit), 0o644)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	warning := "\nWARNING: " + g.path("locks/compose.yaml") + " was edited, so a part of cluster.toml doesn't take effect:\n  - it lacks node d\n"
+	for _, line := range []string{"add-node @locks --id d", "render @locks"} {
+		r := g.mustRun(line)
+		if !strings.Contains(r.Stderr, warning) || !strings.HasSuffix(r.Stderr, "generate render "+g.path("locks")+"\n") {
+			t.Errorf("%s: %v", line, r)
+		}
+	}
+	r := g.mustRun("verify @locks")
+	if !strings.Contains(r.Stdout, warning) || strings.Contains(r.Stdout, "is valid") {
+		t.Errorf("verify: %v", r)
+	}
+	r = g.mustRun("verify @locks --json")
+	if !strings.Contains(r.Stdout, `"warnings"`) {
+		t.Errorf("verify --json: %v", r)
+	}
+}

@@ -1,6 +1,6 @@
 // The form that describes a cluster. Each field shows its errors.
 import { html } from '../ui.js';
-import { faultsAt, nextId, targets, withNodes, words } from './spec.js';
+import { faultsAt, nextId, targets, withNodes, withOwnPorts, withTarget, words } from './spec.js';
 
 /** @typedef {import('./spec.js').Spec} Spec */
 /** @typedef {import('./spec.js').Rules} Rules */
@@ -108,8 +108,7 @@ export function ClusterCard({ spec, faults, set }) {
   );
   const tolerance =
     size === 1 ? 'no service while the node is down' : `can lose ${Math.floor((size - 1) / 2)} of ${size}`;
-  const setTarget = (/** @type {string} */ target) =>
-    set({ target, time_servers: undefined, syslog_server: undefined });
+  const setTarget = (/** @type {string} */ target) => set(withTarget(spec, target));
   return html`<section class="card">
     <header><h2>Cluster</h2></header>
     <div class="form">
@@ -130,7 +129,7 @@ export function ClusterCard({ spec, faults, set }) {
 
 /** @param {Props} props */
 export function NodesCard({ spec, faults, set }) {
-  const add = () => set({ node: [...spec.node, { id: nextId(spec.node), hosts: [] }] });
+  const add = () => set(withOwnPorts({ ...spec, node: [...spec.node, { id: nextId(spec.node), hosts: [] }] }));
   return html`<section class="card">
     <header><h2>Nodes</h2><button type="button" class="small more" onClick=${add}>Add node</button></header>
     <${Wrong} of="node" faults=${faults} />

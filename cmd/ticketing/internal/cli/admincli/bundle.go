@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -44,7 +46,8 @@ func (f *Flags) connectBundle(cmd *cobra.Command, p *cli.Program) (*Remote, erro
 	}
 	r.fromBundle = true
 	r.check = "Check that the nodes run, and that this machine may connect to these ports."
-	if contents.Target == deploy.TargetCompose || contents.Target == deploy.TargetKubernetes {
+	inContainers := contents.Target == deploy.TargetCompose || contents.Target == deploy.TargetKubernetes
+	if inContainers && !contents.OnLoopback {
 		r.check = "Only the containers' network reaches these ports. To run the command there, see \"Check the cluster\" in " +
 			filepath.Join(f.bundle, "README.md") + "."
 	}
@@ -64,12 +67,35 @@ func OverBundle(ctx context.Context, p *cli.Program, dir string, c *deploy.Conte
 	}
 	files.CA = cmp.Or(files.CA, filepath.Join(dir, c.ClusterCA))
 
-	var nodes []target
-	for _, m := range c.Members {
-		nodes = append(nodes, target{m.Raft, m.ID})
+	r, dial, err := openLink(ctx, p, link.Config{TLS: files})
+	if err != nil {
+		return nil, operator, err
 	}
-	r, err := overLink(ctx, p, link.Config{TLS: files}, nodes)
-	return r, operator, err
+	for _, m := range c.Members {
+		if c.OnLoopback {
+			_, port, _ := net.SplitHostPort(m.Raft) // the generator has joined it
+			r.addNodes([]target{{net.JoinHostPort("localhost", port), m.ID}}, orInNetwork(dial, m.Raft))
+		} else {
+			r.addNodes([]target{{m.Raft, m.ID}}, dial)
+		}
+	}
+	return r, operator, nil
+}
+
+// orInNetwork returns a dialer that also tries a node's address in the network of its container. A command that runs
+// in a container has no published ports. The first error counts, because most commands run on the machine.
+func orInNetwork(dial nodeDialer, inNetwork string) nodeDialer {
+	return func(ctx context.Context, published, id string) (net.Conn, error) {
+		conn, err := dial(ctx, published, id)
+		if !errors.Is(err, syscall.ECONNREFUSED) {
+			return conn, err
+		}
+		conn, errInNetwork := dial(ctx, inNetwork, id)
+		if errInNetwork != nil {
+			return nil, err
+		}
+		return conn, nil
+	}
 }
 
 // ChooseOperator returns the operator with the wanted name. Without one, it prefers the user's login name.

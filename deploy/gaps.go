@@ -1,0 +1,248 @@
+package deploy
+
+import (
+	"fmt"
+	"maps"
+	"net"
+	"path"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/ticketing-io/ticketing/internal/legacy"
+)
+
+// This file finds what an edited file keeps from the nodes. It compares values, not lines, because an edit may
+// arrange the file in any way.
+
+// fact is a value of the Spec that a generated file brings to the nodes.
+type fact struct {
+	What  string `json:"what"` // for the operator, such as "node d"
+	Value string `json:"value"`
+}
+
+// maxListedGaps is the number of gaps that a warning lists.
+const maxListedGaps = 6
+
+// wordsOf returns the words of a YAML file or a unit outside its comments, with a space before and after each.
+func wordsOf(text string) string {
+	isSeparator := func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(`"'[]{},:=`, r) }
+	var b strings.Builder
+	for line := range strings.Lines(text) {
+		for _, word := range strings.FieldsFunc(line, isSeparator) {
+			if word[0] == '#' {
+				break
+			}
+			b.WriteString(" " + word)
+		}
+	}
+	return b.String() + " "
+}
+
+// isIn reports whether the result of wordsOf has the value.
+func (n fact) isIn(words string) bool { return strings.Contains(words, wordsOf(n.Value)) }
+
+// gaps returns how an edited file differs from the Spec: the facts that it lacks, and the former ones that it still has.
+// The manifest remembers the latter, because no later Spec tells them from the operator's own additions.
+func (m *maker) gaps(name string, generated []byte, factsOf func(*Spec) []fact) (list []string) {
+	edit, wanted := wordsOf(string(m.keep.text(name))), wordsOf(string(generated))
+	for _, n := range factsOf(&m.s) {
+		if !n.isIn(edit) {
+			list = append(list, "it lacks "+n.What)
+		}
+	}
+
+	former := slices.Concat(m.before.Outdated[name], formerNodes(m.before.Removed))
+	if len(m.before.Cluster.Nodes) > 0 && !m.before.old {
+		before := m.before.Cluster.withDefaults()
+		former = append(former, factsOf(&before)...)
+	}
+	var outdated []fact
+	for _, n := range former {
+		isOutdated := n.isIn(edit) && !n.isIn(wanted)
+		if isOutdated && !slices.Contains(outdated, n) {
+			outdated = append(outdated, n)
+			list = append(list, "it still has "+n.What)
+		}
+	}
+	if outdated != nil {
+		m.outdated[name] = outdated
+	}
+	return slices.Compact(list)
+}
+
+// checkEdit reports on a file whose edit was kept.
+func (m *maker) checkEdit(name string, generated []byte) {
+	switch name {
+	case composeFile:
+		m.reportEdit(name, append(m.gaps(name, generated, (*Spec).composeFacts), m.otherImages(name)...), "DIR/"+composeOverride)
+	case prometheusFile:
+		m.reportEdit(name, m.gaps(name, generated, (*Spec).prometheusFacts), "Prometheus' own configuration")
+	}
+}
+
+// checkUnit reports on the unit of a node, if its edit was kept. A change of the generated unit replaces an edited one,
+// but the operator may have copied that back.
+func (m *maker) checkUnit(id, name string, generated []byte) {
+	if m.edited[name] != "" {
+		factsOf := func(s *Spec) []fact { return s.unitFacts(id) }
+		m.reportEdit(name, m.gaps(name, generated, factsOf), "a drop-in on the machine (systemctl edit ticketing)")
+	}
+}
+
+// reportEdit adds a note for an edit without gaps, and otherwise a warning. ownPlace is where the operator's changes
+// would do no harm.
+func (m *maker) reportEdit(name string, gaps []string, ownPlace string) {
+	if len(gaps) == 0 {
+		m.out.Notes = append(m.out.Notes, Note{name, "was edited, and your changes stay"})
+		return
+	}
+
+	var lines []string
+	for _, gap := range gaps[:min(len(gaps), maxListedGaps)] {
+		lines = append(lines, "- "+gap)
+	}
+	if len(gaps) > maxListedGaps {
+		lines = append(lines, fmt.Sprintf("- and %d more", len(gaps)-maxListedGaps))
+	}
+	lines = append(lines, "Correct the file. Or move your own changes to "+ownPlace+",", "delete the file, and run: ticketing generate render DIR")
+	m.warn(name, "was edited, so a part of "+SpecFile+" doesn't take effect:", lines...)
+}
+
+// settingGaps returns the settings of node i that an edited file doesn't follow. It shows no value, which may be secret.
+//
+// An edit may change what cluster.toml has no word for: the path of a file, or the address of one listener.
+func (s *Spec) settingGaps(i int, wanted, edit map[string]any) (list []string) {
+	chosen := s.chosen(&s.Nodes[i])
+	has := map[string]any{}
+	for name, value := range edit {
+		has[legacy.Current(legacy.Keys, name)] = value
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(wanted)) {
+		want, got := wanted[name], has[legacy.Current(legacy.Keys, name)]
+		isStated := chosen[name] != nil || name == "cluster.data_dir"
+		isListener := path.Ext("."+name) == ".listen"
+		switch {
+		case got == nil:
+			list = append(list, "it lacks the setting "+name)
+		case isStated && !sameValue(want, got):
+			list = append(list, "it has another value for "+name)
+		case isListener && portOf(want) != portOf(got):
+			list = append(list, "it has another port in "+name)
+		}
+	}
+	return list
+}
+
+// portOf returns the port of a setting with an address, or "" if it has none.
+func portOf(address any) string {
+	_, port, _ := net.SplitHostPort(fmt.Sprint(address))
+	return port
+}
+
+// otherImages returns a gap for each node whose service has an image of its own in a file of Compose. It follows the
+// indentation, so it misses a service that is written on one line.
+func (m *maker) otherImages(name string) (list []string) {
+	node, nodeIndent := "", 0
+	for line := range strings.Lines(string(m.keep.text(name))) {
+		words := wordsOf(line)
+		key, value, _ := strings.Cut(strings.TrimSpace(words), " ")
+		indent := len(line) - len(strings.TrimLeft(line, " "))
+		isInNode := node != "" && indent > nodeIndent
+		switch {
+		case key == "":
+		case !isInNode && m.s.index(key) >= 0:
+			node, nodeIndent = key, indent
+		case !isInNode:
+			node = ""
+		case key == "image" && wordsOf(value) != wordsOf(m.s.Image):
+			list = append(list, fmt.Sprintf("it gives node %s another image than %s", node, m.s.Image))
+		}
+	}
+	return list
+}
+
+// checkOverride warns if the operator's own file for Compose keeps the image from a node.
+func (m *maker) checkOverride() {
+	gaps := m.otherImages(composeOverride)
+	if gaps != nil {
+		problem := "overrides " + SpecFile + ", so an upgrade doesn't reach all nodes:"
+		m.warn(composeOverride, problem, "- "+strings.Join(gaps, "\n- "), "Remove \"image\" from this file, and set it in "+SpecFile+".")
+	}
+}
+
+// nodeFact is the mount of a node's directory.
+func nodeFact(id string) fact { return fact{"node " + id, "./" + nodeDir(id)} }
+
+// formerNodes returns the facts of removed nodes. Manifests before format 4 don't list them as outdated.
+func formerNodes(ids []string) (list []fact) {
+	for _, id := range ids {
+		list = append(list, nodeFact(id))
+	}
+	return list
+}
+
+// composeFacts returns what compose.yaml must have.
+func (s *Spec) composeFacts() (list []fact) {
+	if s.Image != "" {
+		list = append(list, fact{"the image " + s.Image, s.Image})
+	}
+	if s.OTLPEndpoint != "" {
+		list = append(list, fact{"the collector " + s.OTLPEndpoint, s.OTLPEndpoint})
+	}
+	for i := range s.Nodes {
+		n := &s.Nodes[i]
+		list = append(list, nodeFact(n.ID))
+		if n.DataDir != defaultDataDir {
+			list = append(list, fact{"the data directory " + n.DataDir, n.DataDir})
+		}
+		for _, alias := range n.aliases() {
+			if alias != n.ID { // Compose resolves the name of a service by itself
+				list = append(list, fact{"the name " + alias, alias})
+			}
+		}
+		for _, entry := range s.publishedPorts(n) {
+			list = append(list, fact{"the ports of node " + n.ID + s.publishedWhere(), entry})
+		}
+	}
+	return list
+}
+
+// publishedWhere completes a phrase about the published ports.
+func (s *Spec) publishedWhere() string {
+	if s.onLoopback() {
+		return " on " + publishedOn
+	}
+	return " on all addresses"
+}
+
+// prometheusFacts returns what prometheus.yml must have.
+func (s *Spec) prometheusFacts() (list []fact) {
+	if s.scheme() == "https" {
+		list = append(list, fact{"the scheme https", "scheme: https"})
+	}
+	usesSystemCAs := s.ownCertificates() && s.ClientTLS.CA == ""
+	if s.scheme() == "https" && !usesSystemCAs {
+		list = append(list, fact{"the CA in tls_config", "ca_file"})
+	}
+	for i, n := range s.Nodes {
+		_, _, console := s.addresses(i)
+		list = append(list, fact{fmt.Sprintf("the target %s of node %s", console, n.ID), console})
+	}
+	return list
+}
+
+// unitFacts returns what the unit of a node must have.
+func (s *Spec) unitFacts(id string) (list []fact) {
+	i := s.index(id)
+	if i < 0 {
+		return nil
+	}
+	n := &s.Nodes[i]
+	list = append(list, fact{"the data directory " + n.DataDir, "RequiresMountsFor=" + n.DataDir})
+	if s.hasLowPort(n) {
+		list = append(list, fact{"the capability for a port below 1024", "AmbientCapabilities=CAP_NET_BIND_SERVICE"})
+	}
+	return list
+}
