@@ -20,3 +20,13 @@ func TestTheRunbookOfABundleNamesThePagesOfTheConsole(t *testing.T) {
 		t.Errorf("the runbook links to files that a bundle lacks: %q", dead)
 	}
 }
+
+func TestAlertsOfABundleLinkToItsConsole(t *testing.T) {
+	for target, console := range map[string]string{TargetSystemd: "https://a.example.com:5280", TargetKubernetes: "https://localhost:5280"} {
+		rules := string(render(t, specOf("a", target), Options{}).File("monitoring/ticketing.rules.yml"))
+		links := strings.Count(rules, "runbook_url: "+console+"/manual/RUNBOOK#")
+		if links == 0 || links != strings.Count(rules, "- alert: ") {
+			t.Errorf("%s: only %d alerts link to %s", target, links, console)
+		}
+	}
+}

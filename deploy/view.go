@@ -188,6 +188,14 @@ func (m *maker) monitoring() error {
 // manualLink matches a link of the runbook to the manual, which a bundle lacks. Its groups are the text, the page and the anchor.
 var manualLink = lazy.MustCompile(`\[([^\]]+)\]\(\.\./docs/([\w-]+)\.md(#[\w-]+)?\)`)
 
+// browsedConsole returns the URL at which people open the first node's console. For a pod, they forward its port.
+func (s *Spec) browsedConsole() string {
+	if s.has(TargetKubernetes) {
+		return "https://" + joinPort("localhost", s.Nodes[0].AdminPort)
+	}
+	return s.Console()
+}
+
 // dashboards adds the alerting rules, dashboards and runbook.
 func (m *maker) dashboards() error {
 	err := fs.WalkDir(dashboards.Files, ".", func(name string, entry fs.DirEntry, err error) error {
@@ -202,8 +210,11 @@ func (m *maker) dashboards() error {
 			return nil
 		}
 		data, err := fs.ReadFile(dashboards.Files, name)
-		if name == "RUNBOOK.md" {
+		switch to {
+		case "RUNBOOK.md":
 			data = manualLink.ReplaceAll(data, []byte("$1 (`/manual/$2$3` in the console)"))
+		case "ticketing.rules.yml":
+			data = bytes.ReplaceAll(data, []byte("runbook_url: http://127.0.0.1:5280/"), []byte("runbook_url: "+m.s.browsedConsole()+"/"))
 		}
 		m.putText("monitoring/"+to, modeOpen, data)
 		return err

@@ -65,6 +65,7 @@ groups:
           summary: "Clients of {{ $labels.job }} are deadlocked"
           description: "Cycles of clients that wait for each other on {{ $labels.job }}: {{ $value }}. To see each with the release that ends it, run: ticketing status"
           runbook: /manual/RUNBOOK#ticketingdeadlock in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingdeadlock
 
   - name: ticketing.alerts
     interval: 15s
@@ -78,6 +79,7 @@ groups:
           summary: "Prometheus can't scrape {{ $labels.instance }}"
           description: "Prometheus has not reached {{ $labels.instance }} ({{ $labels.job }}) for 2 minutes. The node or its admin address is down."
           runbook: /manual/RUNBOOK#ticketingscrapedown in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingscrapedown
 
       - alert: TicketingAllDown
         expr: max by (job) (up{job=~"ticketing.*"}) == 0
@@ -88,6 +90,7 @@ groups:
           summary: "No node of {{ $labels.job }} can be scraped"
           description: "All nodes of {{ $labels.job }} are down or unreachable from Prometheus. Other alerts can't detect problems in this cluster until a node is back."
           runbook: /manual/RUNBOOK#ticketingalldown in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingalldown
 
       - alert: TicketingAllTargetsMissing
         # Service discovery removes the target of a deleted pod, so its "up" is not 0 but gone.
@@ -101,6 +104,7 @@ groups:
           summary: "Prometheus has no target for {{ or $labels.job `Ticketing` }}"
           description: "All nodes are gone, or Prometheus doesn't discover them. Other alerts can't detect problems until a target is back."
           runbook: /manual/RUNBOOK#ticketingalltargetsmissing in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingalltargetsmissing
 
       - alert: TicketingTargetMissing
         expr: max by (job) (ticketing_raft_voters) - count by (job) (up{job=~"ticketing.*"}) > 0
@@ -111,6 +115,7 @@ groups:
           summary: "A node of {{ $labels.job }} is not monitored"
           description: "For 5 minutes, Prometheus has had no target for {{ $value }} of the voters of {{ $labels.job }}."
           runbook: /manual/RUNBOOK#ticketingtargetmissing in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingtargetmissing
 
       - alert: TicketingHistogramBucketsMissing
         expr: count by (job) (ticketing_build_info unless on (job, instance) ticketing_acquire_wait_seconds_bucket)
@@ -121,6 +126,7 @@ groups:
           summary: "Prometheus drops the histogram buckets of {{ $labels.job }}"
           description: "Without classic buckets, the alerts for long waits, late expiries, lagging followers and slow disks can't fire."
           runbook: /manual/RUNBOOK#ticketinghistogrambucketsmissing in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketinghistogrambucketsmissing
 
       - alert: TicketingNotReady
         # Without a leader no node is ready. TicketingNoLeader covers that, but an alert that already fires stays.
@@ -135,6 +141,7 @@ groups:
           summary: "{{ $labels.instance }} is not ready"
           description: "{{ $labels.instance }} ({{ $labels.job }}) is running but has not been ready for clients for 5 minutes. It can't take over if another node fails."
           runbook: /manual/RUNBOOK#ticketingnotready in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingnotready
 
       - alert: TicketingNoLeader
         # Stays silent if the nodes follow a leader that Prometheus can't scrape.
@@ -148,6 +155,7 @@ groups:
           summary: "{{ $labels.job }} has no leader"
           description: "{{ $labels.job }} has had no leader for 30 seconds. No locks are granted or released. An election normally takes about a second."
           runbook: /manual/RUNBOOK#ticketingnoleader in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingnoleader
 
       - alert: TicketingFlappingLeader
         # increase() extrapolates to the ends of its range: 4 elections are shown as 4.07.
@@ -158,6 +166,7 @@ groups:
           summary: "{{ $labels.job }} elects leaders too often"
           description: "{{ $labels.job }} had about {{ $value | humanize }} elections in 15 minutes. Each one interrupts clients for about a second, and requests in progress may end with an unknown result."
           runbook: /manual/RUNBOOK#ticketingflappingleader in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingflappingleader
 
       - alert: TicketingQuorumAtRisk
         expr: job:ticketing_raft_last_healthy_voters:held
@@ -168,6 +177,7 @@ groups:
           summary: "One more failure stops {{ $labels.job }}"
           description: "{{ $labels.job }} has had only {{ $value }} healthy voters for 5 minutes, no more than its quorum."
           runbook: /manual/RUNBOOK#ticketingquorumatrisk in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingquorumatrisk
 
       - alert: TicketingAdmissionLimitReached
         expr: instance_resource:ticketing_admission_rejecting:held
@@ -178,6 +188,7 @@ groups:
           summary: "{{ $labels.job }} rejects acquires: limit for {{ $labels.resource }} reached"
           description: "{{ $labels.instance }} ({{ $labels.job }}) reached its limit for {{ $labels.resource }} at least a minute ago. The leader rejects new acquires until use drops below 75% of the limit."
           runbook: /manual/RUNBOOK#ticketingadmissionlimitreached in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingadmissionlimitreached
 
       - alert: TicketingAcquiresRejected
         expr: job:ticketing_admission_rejections:rate2m / job:ticketing_acquires:rate2m > 0.05
@@ -188,6 +199,7 @@ groups:
           summary: "{{ $labels.job }} rejects acquires"
           description: "{{ $value | humanizePercentage }} of the acquires on {{ $labels.job }} have been rejected as busy for 5 minutes."
           runbook: /manual/RUNBOOK#ticketingacquiresrejected in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingacquiresrejected
 
       - alert: TicketingNamespaceOverQuota
         expr: sum by (job, prefix, reason) (increase(ticketing_namespace_rejections_total{reason=~"lock_quota|waiter_quota"}[10m])) > 0
@@ -197,6 +209,7 @@ groups:
           summary: "Namespace {{ $labels.prefix }} of {{ $labels.job }} has reached a quota"
           description: "Its quota has rejected acquires in the last 10 minutes, so their work did not run."
           runbook: /manual/RUNBOOK#ticketingnamespaceoverquota in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingnamespaceoverquota
 
       - alert: TicketingNamespaceDenials
         expr: sum by (job, prefix, operation) (increase(ticketing_namespace_denials_total[10m])) > 0
@@ -206,6 +219,7 @@ groups:
           summary: "Namespace {{ $labels.prefix }} of {{ $labels.job }} denies requests"
           description: "In the last 10 minutes, a client has used its keys with a token that it doesn't allow."
           runbook: /manual/RUNBOOK#ticketingnamespacedenials in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingnamespacedenials
 
       - alert: TicketingConnectionLimitReached
         expr: |
@@ -218,6 +232,7 @@ groups:
           summary: "{{ $labels.instance }} rejects new connections"
           description: "{{ $labels.instance }} ({{ $labels.job }}) has been closing new connections for 5 minutes, about {{ $value | humanize }} in the last 2 minutes. The connection limit is reached, or no file descriptor is free."
           runbook: /manual/RUNBOOK#ticketingconnectionlimitreached in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingconnectionlimitreached
 
       - alert: TicketingLimitRefusesWork
         # Clients try again after the limits for handshakes and reports, so a burst at midnight must last to alert.
@@ -234,6 +249,7 @@ groups:
           summary: "{{ $labels.job }} refuses work: limit for {{ $labels.limit }} reached"
           description: "The limit has refused connections or requests in the last 5 minutes. \"ticketing status\" says what to do."
           runbook: /manual/RUNBOOK#ticketinglimitrefuseswork in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketinglimitrefuseswork
 
       - alert: TicketingLongWaits
         # p99 needs at least 100 grants. A standby that takes over has waited long, too.
@@ -247,6 +263,7 @@ groups:
           summary: "Acquires on {{ $labels.job }} wait too long"
           description: "For 10 minutes, 1% of the granted acquires on {{ $labels.job }} have waited longer than a minute."
           runbook: /manual/RUNBOOK#ticketinglongwaits in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketinglongwaits
 
       - alert: TicketingLongWaitsAbandoned
         # The metric excludes standbys, which wait without a limit. One abandoned wait is up to
@@ -258,6 +275,7 @@ groups:
           summary: "Jobs on {{ $labels.job }} don't get their locks"
           description: "About {{ $value | humanize }} acquires on {{ $labels.job }} gave up in the last 30 minutes, each after waiting for at least a minute. Their jobs did not run."
           runbook: /manual/RUNBOOK#ticketinglongwaitsabandoned in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketinglongwaitsabandoned
 
       - alert: TicketingWaiterOverdue
         # The age of a waiter says nothing: a standby waits for months. A change of leader ends the cause.
@@ -269,6 +287,7 @@ groups:
           summary: "{{ $labels.job }} does not answer a waiting acquire"
           description: "An acquire on {{ $labels.job }} has no answer {{ $value | humanizeDuration }} after the end of its wait. This is a bug in the server."
           runbook: /manual/RUNBOOK#ticketingwaiteroverdue in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingwaiteroverdue
 
       - alert: TicketingExpiryLag
         expr: job:ticketing_expiry_lag_seconds:p99_5m > 1
@@ -279,6 +298,7 @@ groups:
           summary: "Leases on {{ $labels.job }} expire late"
           description: "For 10 minutes, 1% of the expired leases on {{ $labels.job }} have ended more than a second late. The next waiter waits that much longer."
           runbook: /manual/RUNBOOK#ticketingexpirylag in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingexpirylag
 
       - alert: TicketingFollowerLagging
         expr: job_peer:ticketing_raft_long_lag_entries:held
@@ -289,6 +309,7 @@ groups:
           summary: "{{ $labels.peer }} of {{ $labels.job }} is behind the leader"
           description: "{{ $labels.peer }} of {{ $labels.job }} has been more than 1,000 entries behind the leader for 5 minutes, not counting the last 3 seconds. It is now {{ $value }} entries behind."
           runbook: /manual/RUNBOOK#ticketingfollowerlagging in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingfollowerlagging
 
       - alert: TicketingSlowFsync
         expr: instance:ticketing_raft_fsync_seconds:p99_5m > 0.1
@@ -299,6 +320,7 @@ groups:
           summary: "The disk of {{ $labels.instance }} is slow"
           description: "For 10 minutes, 1% of the log writes on {{ $labels.instance }} ({{ $labels.job }}) have taken longer than 100 ms."
           runbook: /manual/RUNBOOK#ticketingslowfsync in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingslowfsync
 
       - alert: TicketingSnapshotFailing
         # A failed snapshot is retried within seconds.
@@ -310,6 +332,7 @@ groups:
           summary: "{{ $labels.instance }} can't write snapshots"
           description: "{{ $labels.instance }} ({{ $labels.job }}) has failed to write snapshots for a minute. Its log grows until the disk is full."
           runbook: /manual/RUNBOOK#ticketingsnapshotfailing in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingsnapshotfailing
 
       - alert: TicketingBackupMissing
         # A node forgets its last backup when it restarts. Only a cluster that is older than that is checked.
@@ -322,6 +345,7 @@ groups:
           summary: "{{ $labels.job }} has no recent backup"
           description: "No snapshot of {{ $labels.job }} has been saved for 36 hours. If all nodes lose their data, all locks and fencing tokens since the last backup are lost."
           runbook: /manual/RUNBOOK#ticketingbackupmissing in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingbackupmissing
 
       - alert: TicketingCertificateRenewalDue
         # A short-lived certificate is due only in the last quarter of its life.
@@ -337,6 +361,7 @@ groups:
           summary: "A certificate of {{ $labels.instance }} is due for renewal"
           description: "The {{ $labels.use }} certificate of {{ $labels.instance }} ({{ $labels.job }}) expires in {{ $value | humanizeDuration }}."
           runbook: /manual/RUNBOOK#ticketingcertificaterenewaldue in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingcertificaterenewaldue
 
       - alert: TicketingCertificateExpiring
         expr: min by (job, instance, use) (ticketing_certificate_expiration_timestamp_seconds) - time() < 14 * 86400
@@ -347,6 +372,7 @@ groups:
           summary: "A certificate of {{ $labels.instance }} must be renewed"
           description: "The {{ $labels.use }} certificate of {{ $labels.instance }} ({{ $labels.job }}) {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}.{{ else }}has expired.{{ end }} Connections that verify an expired certificate fail."
           runbook: /manual/RUNBOOK#ticketingcertificateexpiring in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingcertificateexpiring
 
       - alert: TicketingCredentialsDiffer
         expr: max by (job) (ticketing_credentials_differing_members) > 0
@@ -357,6 +383,7 @@ groups:
           summary: "The nodes of {{ $labels.job }} have different credentials"
           description: "After a fail-over, {{ $labels.job }} may accept revoked tokens and reject current ones."
           runbook: /manual/RUNBOOK#ticketingcredentialsdiffer in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingcredentialsdiffer
 
       - alert: TicketingTelemetryDropped
         expr: |
@@ -369,6 +396,7 @@ groups:
           summary: "{{ $labels.instance }} is losing traces"
           description: "{{ $labels.instance }} ({{ $labels.job }}) has been dropping traces, or failing to export them, for 15 minutes. Locks are not affected."
           runbook: /manual/RUNBOOK#ticketingtelemetrydropped in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingtelemetrydropped
 
       - alert: TicketingForcedRelease
         expr: sum by (job) (increase(ticketing_forced_releases_total[10m])) > 0
@@ -378,6 +406,7 @@ groups:
           summary: "An admin released a lock on {{ $labels.job }}"
           description: "Locks on {{ $labels.job }} released by admins in the last 10 minutes: about {{ $value | humanize }}. The previous holders may still be running."
           runbook: /manual/RUNBOOK#ticketingforcedrelease in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingforcedrelease
 
       - alert: TicketingWebhookFailing
         # A receiver that keeps answering with Retry-After fails without a dropped message.
@@ -390,6 +419,7 @@ groups:
           summary: "{{ $labels.job }} can't post to its webhook"
           description: "A message of {{ $labels.job }} about jobs or health was dropped in the last hour, or a receiver has accepted none for 20 minutes. Locks are not affected."
           runbook: /manual/RUNBOOK#ticketingwebhookfailing in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingwebhookfailing
 
   - name: ticketing.jobs
     interval: 15s
@@ -446,6 +476,7 @@ groups:
           summary: "{{ if $labels.key }}Job {{ $labels.key }} on {{ $labels.job }} is late or overdue{{ else }}Jobs {{ with $labels.prefix }}in {{ . }} {{ end }}on {{ $labels.job }} are late or overdue{{ end }}"
           description: "{{ if $labels.key }}No machine started the job at its tick, or it has had no success within its limit. The command ticketing jobs, with its key, says why.{{ else }}Jobs on {{ $labels.job }} that no machine started at their tick, or without a success within their limit: {{ $value }}. To see which, run: ticketing jobs{{ end }}"
           runbook: /manual/RUNBOOK#ticketingjoboverdue in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingjoboverdue
 
       - alert: TicketingJobFailing
         expr: sum by (job, prefix, key, machine, line) (job_key:ticketing_jobs_actionable:held{state=~"failing|missed"})
@@ -455,6 +486,7 @@ groups:
           summary: "{{ if $labels.key }}Job {{ $labels.key }} on {{ $labels.job }} is failing{{ else }}Jobs {{ with $labels.prefix }}in {{ . }} {{ end }}on {{ $labels.job }} are failing{{ end }}"
           description: "{{ if $labels.key }}Its run failed and no other has succeeded, it keeps crashing, or it missed a period. The command ticketing jobs, with its key, says why.{{ else }}Jobs on {{ $labels.job }} whose last run failed, or that missed a period: {{ $value }}. To see which, run: ticketing jobs{{ end }}"
           runbook: /manual/RUNBOOK#ticketingjobfailing in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingjobfailing
 
       - alert: TicketingJobSlow
         expr: sum by (job, prefix, key, machine, line) (job_key:ticketing_jobs_actionable:held{state="slow"})
@@ -464,6 +496,7 @@ groups:
           summary: "{{ if $labels.key }}Job {{ $labels.key }} on {{ $labels.job }} runs too long{{ else }}Jobs {{ with $labels.prefix }}in {{ . }} {{ end }}on {{ $labels.job }} run too long{{ end }}"
           description: "{{ if $labels.key }}Its run has lasted longer than its --warn-after, and may hang. Nothing stops it. The command ticketing jobs, with its key, shows the host.{{ else }}Jobs on {{ $labels.job }} whose run has lasted longer than their --warn-after: {{ $value }}. To see which, run: ticketing jobs{{ end }}"
           runbook: /manual/RUNBOOK#ticketingjobslow in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingjobslow
 
       - alert: TicketingJobConflict
         expr: sum by (job, prefix, key, machine, line) (job_key:ticketing_jobs_actionable:held{state="conflict"})
@@ -473,6 +506,7 @@ groups:
           summary: "{{ if $labels.key }}Job {{ $labels.key }} on {{ $labels.job }} has a schedule in conflict{{ else }}Jobs {{ with $labels.prefix }}in {{ . }} {{ end }}on {{ $labels.job }} have schedules in conflict{{ end }}"
           description: "{{ if $labels.key }}It has two schedules or time zones, or cron starts it more often than its schedule says. The command ticketing jobs, with its key, names the cause.{{ else }}Jobs on {{ $labels.job }} that have two schedules or time zones, or that cron starts more often than their schedule says: {{ $value }}. To see which, run: ticketing jobs{{ end }}"
           runbook: /manual/RUNBOOK#ticketingjobconflict in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingjobconflict
 
       - alert: TicketingJobRecordImpossible
         expr: sum by (job, prefix, key, machine, line) (job_key:ticketing_jobs_actionable:held{state="impossible"})
@@ -482,6 +516,7 @@ groups:
           summary: "{{ if $labels.key }}Job {{ $labels.key }} on {{ $labels.job }} has a time in the future{{ else }}Records of jobs {{ with $labels.prefix }}in {{ . }} {{ end }}on {{ $labels.job }} have times in the future{{ end }}"
           description: "{{ if $labels.key }}A wrong clock has damaged its record. Its runs can be rejected.{{ else }}Jobs on {{ $labels.job }} whose record a wrong clock has damaged: {{ $value }}. Their runs can be rejected. To see which, run: ticketing jobs{{ end }}"
           runbook: /manual/RUNBOOK#ticketingjobrecordimpossible in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingjobrecordimpossible
 
   - name: ticketing.safety
     interval: 2s
@@ -494,6 +529,7 @@ groups:
           summary: "The nodes of {{ $labels.job }} have different states"
           description: "A node of {{ $labels.job }} has another state than its peers after the same log entry. A node that differs from the majority stops serving and must be replaced."
           runbook: /manual/RUNBOOK#ticketingstatediverged in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingstatediverged
 
       - alert: TicketingRecordsLost
         expr: max by (job) (ticketing_raft_records_lost) > 0
@@ -504,3 +540,4 @@ groups:
           summary: "{{ $labels.job }} has lost its records"
           description: "{{ $labels.job }} has started on an empty data directory. Jobs can run again or despite a pause, and missed runs are not reported."
           runbook: /manual/RUNBOOK#ticketingrecordslost in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingrecordslost

@@ -22,3 +22,4 @@ tests:
               summary: "ticketing has no recent backup"
               description: "No snapshot of ticketing has been saved for 36 hours. If all nodes lose their data, all locks and fencing tokens since the last backup are lost."
               runbook: /manual/RUNBOOK#ticketingbackupmissing in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingbackupmissing

@@ -23,6 +23,7 @@ tests:
               summary: "Jobs on ticketing are late or overdue"
               description: "Jobs on ticketing that no machine started at their tick, or without a success within their limit: 2. To see which, run: ticketing jobs"
               runbook: /manual/RUNBOOK#ticketingjoboverdue in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingjoboverdue
 
   - name: a late job has the alert of an overdue one
     interval: 15s
@@ -42,6 +43,7 @@ tests:
               summary: "Jobs on ticketing are late or overdue"
               description: "Jobs on ticketing that no machine started at their tick, or without a success within their limit: 1. To see which, run: ticketing jobs"
               runbook: /manual/RUNBOOK#ticketingjoboverdue in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingjoboverdue
 
   - name: a conflict during a rollout, and then a lasting one
     interval: 1m
@@ -59,6 +61,7 @@ tests:
               summary: "Jobs on ticketing have schedules in conflict"
               description: "Jobs on ticketing that have two schedules or time zones, or that cron starts more often than their schedule says: 1. To see which, run: ticketing jobs"
               runbook: /manual/RUNBOOK#ticketingjobconflict in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingjobconflict
 
   - name: a record from the future, until it is reset
     interval: 15s
@@ -75,6 +78,7 @@ tests:
               summary: "Records of jobs on ticketing have times in the future"
               description: "Jobs on ticketing whose record a wrong clock has damaged: 1. Their runs can be rejected. To see which, run: ticketing jobs"
               runbook: /manual/RUNBOOK#ticketingjobrecordimpossible in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingjobrecordimpossible
 
   - name: a failure that another machine makes up for, and then lasting ones
     interval: 15s
@@ -96,6 +100,7 @@ tests:
               summary: "Jobs on ticketing are failing"
               description: "Jobs on ticketing whose last run failed, or that missed a period: 2. To see which, run: ticketing jobs"
               runbook: /manual/RUNBOOK#ticketingjobfailing in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingjobfailing
 
   - name: a job that keeps failing hides no other, and those beyond the cap are counted
     interval: 1m
@@ -119,6 +124,7 @@ tests:
               summary: "Job data/etl on ticketing is failing"
               description: "Its run failed and no other has succeeded, it keeps crashing, or it missed a period. The command ticketing jobs, with its key, says why."
               runbook: /manual/RUNBOOK#ticketingjobfailing in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingjobfailing
       - eval_time: 16m
         alertname: TicketingJobFailing
         exp_alerts:
@@ -127,16 +133,19 @@ tests:
               summary: "Job data/etl on ticketing is failing"
               description: "Its run failed and no other has succeeded, it keeps crashing, or it missed a period. The command ticketing jobs, with its key, says why."
               runbook: /manual/RUNBOOK#ticketingjobfailing in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingjobfailing
           - exp_labels: {job: ticketing, severity: warning, prefix: "billing/*", key: billing/payroll}
             exp_annotations:
               summary: "Job billing/payroll on ticketing is failing"
               description: "Its run failed and no other has succeeded, it keeps crashing, or it missed a period. The command ticketing jobs, with its key, says why."
               runbook: /manual/RUNBOOK#ticketingjobfailing in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingjobfailing
           - exp_labels: {job: ticketing, severity: warning, prefix: "billing/*"}
             exp_annotations:
               summary: "Jobs in billing/* on ticketing are failing"
               description: "Jobs on ticketing whose last run failed, or that missed a period: 3. To see which, run: ticketing jobs"
               runbook: /manual/RUNBOOK#ticketingjobfailing in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingjobfailing
 
   - name: an alert lasts through 30 minutes without a leader, and ends when the next leader says so
     interval: 1m
@@ -162,6 +171,7 @@ tests:
               summary: "Job data/etl on ticketing is failing"
               description: "Its run failed and no other has succeeded, it keeps crashing, or it missed a period. The command ticketing jobs, with its key, says why."
               runbook: /manual/RUNBOOK#ticketingjobfailing in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingjobfailing
       - eval_time: 41m
         alertname: TicketingJobFailing
         exp_alerts:
@@ -170,6 +180,7 @@ tests:
               summary: "Job data/etl on ticketing is failing"
               description: "Its run failed and no other has succeeded, it keeps crashing, or it missed a period. The command ticketing jobs, with its key, says why."
               runbook: /manual/RUNBOOK#ticketingjobfailing in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingjobfailing
       - {eval_time: 45m, alertname: TicketingJobFailing, exp_alerts: []}
 
   - name: a slow run, until it ends
@@ -189,6 +200,7 @@ tests:
               summary: "Job data/backup on ticketing runs too long"
               description: "Its run has lasted longer than its --warn-after, and may hang. Nothing stops it. The command ticketing jobs, with its key, shows the host."
               runbook: /manual/RUNBOOK#ticketingjobslow in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingjobslow
 
   - name: a dropped message
     interval: 15s
@@ -207,6 +219,7 @@ tests:
               summary: "ticketing can't post to its webhook"
               description: "A message of ticketing about jobs or health was dropped in the last hour, or a receiver has accepted none for 20 minutes. Locks are not affected."
               runbook: /manual/RUNBOOK#ticketingwebhookfailing in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingwebhookfailing
 
   - name: a receiver that puts off every message, and one that does so once
     interval: 1m
@@ -233,3 +246,4 @@ tests:
               summary: "Clients of ticketing are deadlocked"
               description: "Cycles of clients that wait for each other on ticketing: 2. To see each with the release that ends it, run: ticketing status"
               runbook: /manual/RUNBOOK#ticketingdeadlock in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingdeadlock

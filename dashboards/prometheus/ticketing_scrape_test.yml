@@ -22,6 +22,7 @@ tests:
               summary: "A node of ticketing is not monitored"
               description: "For 5 minutes, Prometheus has had no target for 1 of the voters of ticketing."
               runbook: /manual/RUNBOOK#ticketingtargetmissing in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingtargetmissing
       - eval_time: 23m
         alertname: TicketingAllTargetsMissing
         exp_alerts:
@@ -30,6 +31,7 @@ tests:
               summary: "Prometheus has no target for ticketing"
               description: "All nodes are gone, or Prometheus doesn't discover them. Other alerts can't detect problems until a target is back."
               runbook: /manual/RUNBOOK#ticketingalltargetsmissing in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingalltargetsmissing
 
   - name: the job has a name that the alerts don't match
     interval: 1m
@@ -44,6 +46,7 @@ tests:
               summary: "Prometheus has no target for Ticketing"
               description: "All nodes are gone, or Prometheus doesn't discover them. Other alerts can't detect problems until a target is back."
               runbook: /manual/RUNBOOK#ticketingalltargetsmissing in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingalltargetsmissing
 
   - name: native histograms replace the classic buckets
     interval: 1m
@@ -60,3 +63,4 @@ tests:
               summary: "Prometheus drops the histogram buckets of ticketing"
               description: "Without classic buckets, the alerts for long waits, late expiries, lagging followers and slow disks can't fire."
               runbook: /manual/RUNBOOK#ticketinghistogrambucketsmissing in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketinghistogrambucketsmissing

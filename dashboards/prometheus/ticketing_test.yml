@@ -23,6 +23,7 @@ tests:
               summary: "Prometheus can't scrape b"
               description: "Prometheus has not reached b (ticketing) for 2 minutes. The node or its admin address is down."
               runbook: /manual/RUNBOOK#ticketingscrapedown in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingscrapedown
       - {eval_time: 6m, alertname: TicketingAllDown, exp_alerts: []} # a is there
       - {eval_time: 10m30s, alertname: TicketingAllDown, exp_alerts: []} # not for a minute
       - eval_time: 12m
@@ -33,6 +34,7 @@ tests:
               summary: "No node of ticketing can be scraped"
               description: "All nodes of ticketing are down or unreachable from Prometheus. Other alerts can't detect problems in this cluster until a node is back."
               runbook: /manual/RUNBOOK#ticketingalldown in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingalldown
 
   - name: leadership that is handed over, and that is lost
     interval: 15s
@@ -53,6 +55,7 @@ tests:
               summary: "ticketing has no leader"
               description: "ticketing has had no leader for 30 seconds. No locks are granted or released. An election normally takes about a second."
               runbook: /manual/RUNBOOK#ticketingnoleader in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingnoleader
 
   - name: a leader that Prometheus does not reach, and one that leads and does not serve
     interval: 15s
@@ -74,6 +77,7 @@ tests:
               summary: "ticketing has no leader"
               description: "ticketing has had no leader for 30 seconds. No locks are granted or released. An election normally takes about a second."
               runbook: /manual/RUNBOOK#ticketingnoleader in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingnoleader
 
   - name: a node that starts, one that does not get ready, and a cluster without a leader
     interval: 1m
@@ -96,6 +100,7 @@ tests:
               summary: "c is not ready"
               description: "c (ticketing) is running but has not been ready for clients for 5 minutes. It can't take over if another node fails."
               runbook: /manual/RUNBOOK#ticketingnotready in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingnotready
 
   - name: four elections in a quarter of an hour, which is not more than four
     interval: 15s
@@ -130,6 +135,7 @@ tests:
               summary: "ticketing elects leaders too often"
               description: "ticketing had about 15 elections in 15 minutes. Each one interrupts clients for about a second, and requests in progress may end with an unknown result."
               runbook: /manual/RUNBOOK#ticketingflappingleader in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingflappingleader
 
   - name: elections while a voter and another node are missing don't delay the alerts
     interval: 15s
@@ -179,6 +185,7 @@ tests:
               summary: "One more failure stops ticketing"
               description: "ticketing has had only 2 healthy voters for 5 minutes, no more than its quorum."
               runbook: /manual/RUNBOOK#ticketingquorumatrisk in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingquorumatrisk
 
   - name: a limit reached for a moment, and one reached for longer
     interval: 15s
@@ -196,6 +203,7 @@ tests:
               summary: "ticketing rejects acquires: limit for waiters reached"
               description: "a (ticketing) reached its limit for waiters at least a minute ago. The leader rejects new acquires until use drops below 75% of the limit."
               runbook: /manual/RUNBOOK#ticketingadmissionlimitreached in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingadmissionlimitreached
 
   - name: rejections by a draining node, few, and many; and an idle cluster
     interval: 1m
@@ -220,6 +228,7 @@ tests:
               summary: "ticketing rejects acquires"
               description: "10% of the acquires on ticketing have been rejected as busy for 5 minutes."
               runbook: /manual/RUNBOOK#ticketingacquiresrejected in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingacquiresrejected
 
   - name: connections over the limit
     interval: 1m
@@ -240,6 +249,7 @@ tests:
               summary: "a rejects new connections"
               description: "a (ticketing) has been closing new connections for 5 minutes, about 40 in the last 2 minutes. The connection limit is reached, or no file descriptor is free."
               runbook: /manual/RUNBOOK#ticketingconnectionlimitreached in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingconnectionlimitreached
 
   - name: one refusal by a limit
     interval: 1m
@@ -256,6 +266,7 @@ tests:
               summary: "ticketing refuses work: limit for watched_jobs reached"
               description: "The limit has refused connections or requests in the last 5 minutes. \"ticketing status\" says what to do."
               runbook: /manual/RUNBOOK#ticketinglimitrefuseswork in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketinglimitrefuseswork
       - {eval_time: 13m, alertname: TicketingLimitRefusesWork, exp_alerts: []}
 
   - name: handshakes that are refused in a burst, and for minutes
@@ -273,6 +284,7 @@ tests:
               summary: "ticketing refuses work: limit for handshakes reached"
               description: "The limit has refused connections or requests in the last 5 minutes. \"ticketing status\" says what to do."
               runbook: /manual/RUNBOOK#ticketinglimitrefuseswork in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketinglimitrefuseswork
 
   - name: waits of seconds, and of minutes; timeouts are for the clients to judge
     interval: 1m
@@ -297,6 +309,7 @@ tests:
               summary: "Acquires on ticketing wait too long"
               description: "For 10 minutes, 1% of the granted acquires on ticketing have waited longer than a minute."
               runbook: /manual/RUNBOOK#ticketinglongwaits in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketinglongwaits
 
   - name: one job that gave up, and jobs that give up behind a holder that hangs
     interval: 1m
@@ -313,6 +326,7 @@ tests:
               summary: "Jobs on ticketing don't get their locks"
               description: "About 4 acquires on ticketing gave up in the last 30 minutes, each after waiting for at least a minute. Their jobs did not run."
               runbook: /manual/RUNBOOK#ticketinglongwaitsabandoned in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketinglongwaitsabandoned
       - {eval_time: 80m, alertname: TicketingLongWaitsAbandoned, exp_alerts: []} # half an hour after the last one
 
   - name: a standby that waits for months, and a wait that does not end
@@ -331,6 +345,7 @@ tests:
               summary: "ticketing does not answer a waiting acquire"
               description: "An acquire on ticketing has no answer 10m 0s after the end of its wait. This is a bug in the server."
               runbook: /manual/RUNBOOK#ticketingwaiteroverdue in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingwaiteroverdue
 
   - name: leases that end in time, and late
     interval: 1m
@@ -350,6 +365,7 @@ tests:
               summary: "Leases on ticketing expire late"
               description: "For 10 minutes, 1% of the expired leases on ticketing have ended more than a second late. The next waiter waits that much longer."
               runbook: /manual/RUNBOOK#ticketingexpirylag in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingexpirylag
 
   - name: a member that catches up, and one that does not
     interval: 1m
@@ -369,6 +385,7 @@ tests:
               summary: "n3 of ticketing is behind the leader"
               description: "n3 of ticketing has been more than 1,000 entries behind the leader for 5 minutes, not counting the last 3 seconds. It is now 2000 entries behind."
               runbook: /manual/RUNBOOK#ticketingfollowerlagging in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingfollowerlagging
 
   - name: a disk of milliseconds, and one of a quarter second
     interval: 1m
@@ -388,6 +405,7 @@ tests:
               summary: "The disk of a is slow"
               description: "For 10 minutes, 1% of the log writes on a (ticketing) have taken longer than 100 ms."
               runbook: /manual/RUNBOOK#ticketingslowfsync in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingslowfsync
 
   - name: snapshots that the disk does not take, and one that it took when it was tried again
     interval: 15s
@@ -404,6 +422,7 @@ tests:
               summary: "a can't write snapshots"
               description: "a (ticketing) has failed to write snapshots for a minute. Its log grows until the disk is full."
               runbook: /manual/RUNBOOK#ticketingsnapshotfailing in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingsnapshotfailing
       - {eval_time: 20m, alertname: TicketingSnapshotFailing, exp_alerts: *failing}
       - {eval_time: 32m, alertname: TicketingSnapshotFailing, exp_alerts: []}
 
@@ -429,6 +448,7 @@ tests:
               summary: "A certificate of a is due for renewal"
               description: "The admin certificate of a (ticketing) expires in 29d 23h 40m 0s."
               runbook: /manual/RUNBOOK#ticketingcertificaterenewaldue in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingcertificaterenewaldue
       - {eval_time: 5m, alertname: TicketingCertificateExpiring, exp_alerts: []}
       - eval_time: 20m
         alertname: TicketingCertificateExpiring
@@ -438,11 +458,13 @@ tests:
               summary: "A certificate of a must be renewed"
               description: "The cluster certificate of a (ticketing) expires in 9d 23h 40m 0s. Connections that verify an expired certificate fail."
               runbook: /manual/RUNBOOK#ticketingcertificateexpiring in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingcertificateexpiring
           - exp_labels: {job: ticketing, instance: b, use: cluster, severity: warning}
             exp_annotations:
               summary: "A certificate of b must be renewed"
               description: "The cluster certificate of b (ticketing) has expired. Connections that verify an expired certificate fail."
               runbook: /manual/RUNBOOK#ticketingcertificateexpiring in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingcertificateexpiring
 
   - name: credentials that differ during an installation, and for good
     interval: 1m
@@ -459,6 +481,7 @@ tests:
               summary: "The nodes of ticketing have different credentials"
               description: "After a fail-over, ticketing may accept revoked tokens and reject current ones."
               runbook: /manual/RUNBOOK#ticketingcredentialsdiffer in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingcredentialsdiffer
 
   - name: a collector that is gone for a moment, and for good
     interval: 1m
@@ -478,6 +501,7 @@ tests:
               summary: "a is losing traces"
               description: "a (ticketing) has been dropping traces, or failing to export them, for 15 minutes. Locks are not affected."
               runbook: /manual/RUNBOOK#ticketingtelemetrydropped in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingtelemetrydropped
 
   - name: a grant that an admin ended
     interval: 1m
@@ -493,6 +517,7 @@ tests:
               summary: "An admin released a lock on ticketing"
               description: "Locks on ticketing released by admins in the last 10 minutes: about 1. The previous holders may still be running."
               runbook: /manual/RUNBOOK#ticketingforcedrelease in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingforcedrelease
       - {eval_time: 40m, alertname: TicketingForcedRelease, exp_alerts: []}
 
   # Normal operation: no alert may fire.
@@ -622,6 +647,7 @@ tests:
               summary: "ticketing has lost its records"
               description: "ticketing has started on an empty data directory. Jobs can run again or despite a pause, and missed runs are not reported."
               runbook: /manual/RUNBOOK#ticketingrecordslost in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingrecordslost
       - {eval_time: 4m, alertname: TicketingRecordsLost, exp_alerts: []}
 
   - name: a node whose state differs
@@ -638,6 +664,7 @@ tests:
               summary: "The nodes of ticketing have different states"
               description: "A node of ticketing has another state than its peers after the same log entry. A node that differs from the majority stops serving and must be replaced."
               runbook: /manual/RUNBOOK#ticketingstatediverged in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingstatediverged
 
   - name: a nightly job causes one of a namespace's rejections
     interval: 1m
@@ -654,6 +681,7 @@ tests:
               summary: "Namespace a/* of ticketing has reached a quota"
               description: "Its quota has rejected acquires in the last 10 minutes, so their work did not run."
               runbook: /manual/RUNBOOK#ticketingnamespaceoverquota in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingnamespaceoverquota
 
   - name: a nightly job causes one of a namespace's denials
     interval: 1m
@@ -670,3 +698,4 @@ tests:
               summary: "Namespace a/* of ticketing denies requests"
               description: "In the last 10 minutes, a client has used its keys with a token that it doesn't allow."
               runbook: /manual/RUNBOOK#ticketingnamespacedenials in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingnamespacedenials
