@@ -20,6 +20,8 @@ const (
 	contentsFile = "docs/README.md"
 	// internalsPart is the part that is not for users. It is listed apart, and the search ranks it lower.
 	internalsPart = "Internals"
+	// librariesPart has a page about all libraries, and then those about single languages and frameworks.
+	librariesPart = "Libraries"
 )
 
 // sources are the files of the manual, by their directory in the project.

@@ -16,6 +16,9 @@ const (
 )
 
 // index finds the sections for a query.
+//
+// It uses no search library, because the vocabulary decides what is found, and Bleve's initializers would slow each run.
+// A library in the browser would need the whole manual there, and a script.
 type index struct {
 	sections   []*indexed
 	byHref     map[string]*indexed
@@ -150,6 +153,7 @@ func (x *index) weigh(p phrase) (weights []float64, sections int) {
 
 // rarity returns the weight of a word that so many sections have.
 func (x *index) rarity(sections int) float64 {
-	const damping = 3 // a word that is in the manual once by chance must not outweigh the rest of a question
-	return math.Log(1 + float64(len(x.sections))/float64(sections+damping))
+	// An everyday word that the manual has once by chance must not outweigh the rest of a question.
+	const damping, flattening = 3, 0.6
+	return math.Pow(math.Log(1+float64(len(x.sections))/float64(sections+damping)), flattening)
 }

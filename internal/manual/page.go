@@ -139,12 +139,21 @@ func (d *draft) add(block ast.Node) {
 			d.labelCells(n)
 		}
 	}
-	if block.Kind() == ast.KindHeading { // it may name an error's code without backquotes
-		for _, word := range words(s.Heading) {
-			if strings.Contains(word, "_") {
-				s.quotes = append(s.quotes, quote{word, true})
-			}
+	if block.Kind() == ast.KindHeading {
+		d.quoteHeading(s)
+	}
+}
+
+// quoteHeading notes the errors that a heading names without backquotes, as in "No leader: no_leader".
+func (d *draft) quoteHeading(s *section) {
+	for _, word := range words(s.Heading) {
+		if strings.Contains(word, "_") {
+			s.quotes = append(s.quotes, quote{word, true})
 		}
+	}
+	if d.Address == curesPage && strings.Contains(s.Heading, ":") {
+		problem, _, _ := strings.Cut(s.Heading, ":")
+		s.quotes = append(s.quotes, quote{problem, true})
 	}
 }
 

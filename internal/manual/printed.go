@@ -1,7 +1,6 @@
 package manual
 
 import (
-	"cmp"
 	_ "embed" // for the printed texts
 	"slices"
 	"strings"
@@ -45,19 +44,23 @@ func (x *index) readPrinted(text string) {
 // commandPattern matches the start of an error, as in "ticketing jobs pause: ".
 var commandPattern = lazy.MustCompile(`\bticketing ([a-z][a-z -]*):`)
 
-// printer returns the section about the command that has printed a pasted text, or nil. If the program has the message,
-// it returns that too, without its variable parts.
+// printer returns the section about the command that has printed a pasted text, or nil.
+// If the text doesn't name the command, it also returns the message by which it has found it.
 func (x *index) printer(q *query) (s *indexed, message string) {
+	named := commandPattern.FindStringSubmatch(q.text)
+	if named != nil {
+		s = x.byHref["./"+commandsPage+"#"+strings.ReplaceAll(named[1], " ", "-")]
+	}
+	if s != nil {
+		return s, ""
+	}
+
 	longest := 0
 	for _, p := range x.printed {
 		length := p.within(q.text)
 		if length > longest {
 			s, message, longest = p.section, p.text, length
 		}
-	}
-	named := commandPattern.FindStringSubmatch(q.text)
-	if named != nil {
-		s = cmp.Or(x.byHref["./"+commandsPage+"#"+strings.ReplaceAll(named[1], " ", "-")], s)
 	}
 	if s == nil {
 		return x.printerOfPart(q)
@@ -69,7 +72,8 @@ func (x *index) printer(q *query) (s *indexed, message string) {
 func (x *index) printerOfPart(q *query) (s *indexed, message string) {
 	const fewestWords = 3
 	isLongEnough := len(q.phrase.stems()) >= fewestWords
-	if !isLongEnough || slices.ContainsFunc(x.sections, func(s *indexed) bool { return s.says(q.phrase) }) {
+	says := func(s *indexed) bool { return s.says(q.phrase) }
+	if !isLongEnough || slices.ContainsFunc(x.sections, says) {
 		return nil, ""
 	}
 	for _, p := range x.printed {

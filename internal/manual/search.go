@@ -19,7 +19,7 @@ const (
 	forPageName     = 3.0  // the query is the page's name in the table of contents
 	forPrinter      = 2.5  // instead of a lower score: the query is a message of the section's command
 	forWholeHeading = 2.0  // the query is the heading
-	forHeading      = 0.4  // times the share of the heading that the query has
+	forHeading      = 0.8  // times that score, and the share of the heading that the query has
 	forPassage      = 0.25 // times the share of the query that one passage has, with its headings
 	forPhrase       = 0.3  // the section has all words of the query in a row
 	// faint is a score from the terms up to which a section isn't read passage by passage. Most have only a common word.
@@ -27,6 +27,8 @@ const (
 
 	internalsFactor = 0.5
 	alertsFactor    = 0.8 // for the runbook and the metrics, which mention everything but explain only their own subject
+	languageFactor  = 0.8 // for the page of a language or framework that the query doesn't name
+	curesFactor     = 1.5 // for the page of cures, if the query is a message
 	repeatFactor    = 0.9 // for each better result from the same page
 )
 
@@ -55,7 +57,11 @@ func (x *index) search(text string) findings {
 	results := x.rank(q)
 	f := findings{Results: results[:min(len(results), maxResults)], Total: len(results), Unknown: q.unknown}
 	for i, r := range f.Results {
-		f.Results[i].Excerpt = x.excerpt(strings.Join(r.passages, " "), r.exact, q.marks)
+		text := strings.Join(r.passages, " ")
+		if x.byHref[r.Href()].subject == q.subject { // the whole section is the answer, so show its start
+			r.exact = text
+		}
+		f.Results[i].Excerpt = x.excerpt(text, r.exact, q.marks)
 	}
 	return f
 }
@@ -65,6 +71,9 @@ func (x *index) rank(q *query) (results []result) {
 	printer, message := x.printer(q)
 	for _, s := range x.sections {
 		r := x.match(s, q)
+		if printer != nil && s.Page.Address == curesPage {
+			r.score *= curesFactor
+		}
 		if s == printer {
 			r.score, r.Printed = max(r.score, forPrinter), message
 		}
@@ -109,7 +118,10 @@ func (x *index) match(s *indexed, q *query) result {
 	if r.score > faint {
 		r.score += forPassage * s.bestPassage(q)
 	}
-	r.score += forHeading * x.headingShare(s, q)
+	r.score *= 1 + forHeading*x.headingShare(s, q)
+	if s.isForOtherLanguage(q) {
+		r.score *= languageFactor
+	}
 
 	switch q.subject {
 	case s.name:
@@ -125,6 +137,24 @@ func (x *index) match(s *indexed, q *query) result {
 	common, score := s.quoting(q.text)
 	r.exact, r.score = cmp.Or(common, r.exact), r.score+score
 	return r
+}
+
+// isForOtherLanguage reports whether the section is about a language or framework that a query doesn't name.
+// Five pages say how to hold a lock, and would hide the one that holds for all.
+func (s *indexed) isForOtherLanguage(q *query) bool {
+	isSpecific := s.Page.Part != nil && s.Page.Part.Name == librariesPart && s.Page != s.Page.Part.Entries[0].Page
+	if !isSpecific {
+		return false
+	}
+	for _, t := range q.terms {
+		for _, f := range t.forms {
+			isNamed := f.phrase == s.heading || f.phrase != " lock " && s.title.has(f.phrase)
+			if isNamed {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // says reports whether a phrase has several words, and the section has them in a row.
@@ -148,7 +178,7 @@ func (s *indexed) bestPassage(q *query) (share float64) {
 
 // headingShare returns the share of a heading that a query asks for. Rare words count more.
 func (x *index) headingShare(s *indexed, q *query) float64 {
-	const damping = 3.0 // the rarity of a usual word. Without it, each heading of one common word would be a full match
+	const damping = 3.0 // without it, each heading of one common word would be a full match
 	asked, all := 0.0, damping
 	for word := range strings.FieldsSeq(string(s.subject)) {
 		all += x.rarity(len(x.having[word]))

@@ -85,13 +85,14 @@ func (p phrase) count(part phrase) float64 { return float64(strings.Count(string
 
 func (p phrase) has(part phrase) bool { return strings.Contains(string(p), string(part)) }
 
-// fillers make a question or a heading a sentence, and don't say what it is about.
+// fillers make a question or a heading a sentence, and don't say see what it is about.
 var fillers = sync.OnceValue(func() phrase {
-	return phraseOf(`a about actually also am an and any anything are as at be been being but by can could d did do does doing else
-		equivalent for from get give got had happen has have how i if in into is it its just know let like ll m make me
-		much my need of on or our please possible re really s say should so some someone something still tell than that the their them
-		then there these they this those to too us use ve via vs want was way we were what when where whether which while who why
-		will with would you your`)
+	return phraseOf(`a about actually also am an and any anything are as at be been being best but by can could d did do does doing
+		else equivalent ever exactly find for from get give going good got had happen has have how i if in into is it
+		its just know let like ll m make me mean much my need of ok okay on or our pick please possible properly re
+		really right s say see should so some someone something still tell than that the their them then there these they
+		thing this those to too us use ve via vs want was way we were what when where whether which while who why will
+		with would you your`)
 })
 
 func isFiller(stem string) bool { return fillers().has(phrase(" " + stem + " ")) }
