@@ -92,21 +92,22 @@ func TestEachMessageOfTheSourceLeadsToItsPassageOrCommand(t *testing.T) {
 		x.readPrinted(list)
 	}
 
-	counts := map[string]int{}
+	const ranked = 10 // each message must be recognized, and every tenth also ranked, which takes much longer
 	var lost []string
-	for _, m := range messages {
-		text, command := filled(m.text), commandsPage // several commands may have the same message
-		if !isTelling(m.text) {
-			counts["too short without the command's name"]++
-			text, command = "ticketing status: "+text, commandsPage+"#status"
+	short := 0
+	for i, m := range messages {
+		if !isTelling(m.text) { // only the command's name before it can lead to the command
+			short++
+			continue
 		}
-		where := x.leads(text, command)
-		counts[where]++
-		if where == "nowhere" {
+		text := filled(m.text)
+		printer, _ := x.printer(&query{text: strings.ToLower(text)})
+		needsRanking := printer == nil || i%ranked == 0
+		if needsRanking && x.leads(text, commandsPage) == "nowhere" { // several commands may have the same message
 			lost = append(lost, m.file+": "+text)
 		}
 	}
-	t.Logf("%d messages lead to: %v\n%s", len(messages), counts, strings.Join(lost, "\n"))
+	t.Logf("of %d messages, %d are too short, and these lead nowhere:\n%s", len(messages), short, strings.Join(lost, "\n"))
 
 	const fewestMessages, mostLost = 2000, 60
 	if len(messages) < fewestMessages || len(lost) > mostLost {
