@@ -105,7 +105,8 @@ func (m *maker) reportEdit(name string, gaps []string, ownPlace string) {
 	if len(gaps) > maxListedGaps {
 		lines = append(lines, fmt.Sprintf("- and %d more", len(gaps)-maxListedGaps))
 	}
-	lines = append(lines, "Correct the file. Or move your own changes to "+ownPlace+",", "delete the file, and run: ticketing generate render DIR")
+	lines = append(lines, "Correct the file. Or move your own changes to "+ownPlace+",")
+	lines = append(lines, "delete the file, and run: ticketing generate render DIR")
 	m.warn(name, "was edited, so a part of "+SpecFile+" doesn't take effect:", lines...)
 }
 

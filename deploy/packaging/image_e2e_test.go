@@ -152,7 +152,8 @@ func TestContainers(t *testing.T) {
 		if !strings.Contains(string(bundle.File("compose.yaml")), image) {
 			t.Errorf("compose.yaml doesn't use %s", image)
 		}
-		args := []string{"--detach", "--name", "a", "--user", owner, "--volume", dir + "/nodes/a:/etc/ticketing:ro", "--volume", data + ":" + dataDir}
+		args := []string{"--detach", "--name", "a", "--user", owner}
+		args = append(args, "--volume", dir+"/nodes/a:/etc/ticketing:ro", "--volume", data+":"+dataDir)
 		portsOfA := regexp.MustCompile(`ports: \["(.*)"\]`).FindStringSubmatch(string(bundle.File("compose.yaml")))
 		if portsOfA == nil {
 			t.Fatal("compose.yaml publishes no port")
