@@ -11,8 +11,11 @@ import (
 	"github.com/ticketing-io/ticketing/deploy/internal/overlay"
 )
 
-// oldManifests has all objects in a bundle up to 0.4.0.
-const oldManifests = "kubernetes.yaml"
+// The manifests of a bundle up to 0.4.0.
+const (
+	oldManifests = "kubernetes.yaml"
+	oldRules     = "monitoring/prometheus-rule.yaml"
+)
 
 // conversion is what this render has done with the edits of a bundle up to 0.4.0.
 type conversion struct {
@@ -130,7 +133,7 @@ func (m *maker) earlierManifests(v podsView) (overlay.Earlier, error) {
 		e.Manifests = nil
 	}
 	if e.Kustomization == nil {
-		resources := []string{oldManifests, "monitoring/prometheus-rule.yaml"}
+		resources := []string{oldManifests, oldRules}
 		if m.appliesSetup() {
 			resources = append(resources, "setup.yaml")
 		}
@@ -149,7 +152,8 @@ func (m *maker) isOwnSecretFile(v podsView, entry string) bool {
 			return false
 		}
 	}
-	wasAdded := m.keep.lookup(source) != nil && m.before.hash(source) == ""
+	hasManifest := m.before.Files != nil
+	wasAdded := hasManifest && m.keep.lookup(source) != nil && m.before.hash(source) == ""
 	return wasAdded || !mayBeGenerated(source)
 }
 
@@ -212,7 +216,7 @@ func (m *maker) reportManifestEdit(name, saved string) bool {
 	case isConverted:
 		const text = "your edits are now in the overlay %s, which each render keeps. Check them with kubectl diff -k, and then delete %s"
 		m.out.Notes = append(m.out.Notes, Note{name, fmt.Sprintf(text, kustomizationFile, saved)})
-	case isKubernetesPart(name):
+	case isKubernetesPart(name) || name == oldRules:
 		m.warn(name, "was edited, but each render replaces it.",
 			"It saves your version as "+saved+": make that change with a patch in DIR/"+kustomizationFile+", and delete the copy.")
 	case name == "backup-reader.yaml" && m.edited[name] != "":

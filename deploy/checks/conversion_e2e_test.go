@@ -290,6 +290,41 @@ func TestConversionWarnsOfWhatItCannotCarryUntilThatIsMoved(t *testing.T) {
 	}
 }
 
+// Prometheus selects rules by a label, so the alerts would end.
+func TestConversionWarnsOfEditedRules(t *testing.T) {
+	dir := bundleOf040(t)
+	edit(t, dir, "monitoring/prometheus-rule.yaml", `metadata:\n`, "$0  labels: {release: mine}\n")
+	warnings := deploy.Faults(change(t, dir, render).Warnings).Error()
+	if !strings.Contains(warnings, "prometheus-rule.yaml.edited") {
+		t.Errorf("got the warnings %q", warnings)
+	}
+}
+
+// In another namespace, the pods would get new volumes.
+func TestConversionKeepsAnEditedNamespaceButNotAnImageThatWasJustReplaced(t *testing.T) {
+	dir := bundleOf040(t)
+	edit(t, dir, kustomization, `namespace: .*`, "namespace: mine")
+	edit(t, dir, manifests, `image: .*`, "image: mine:1")
+	edit(t, dir, deploy.SpecFile, `(?m)^image = .*`, "image = 'mine:2'")
+	warnings := change(t, dir, render).Warnings
+
+	nodes := nodesOf(t, build(t, dir))
+	image := nodes.Spec.Template.Spec.Containers[0].Image
+	if nodes.Namespace != "mine" || image != "mine:2" || len(warnings) != 1 {
+		t.Errorf("got the namespace %s, the image %s and the warnings %v", nodes.Namespace, image, warnings)
+	}
+}
+
+func TestConversionWithADamagedManifestLeavesNothingToMove(t *testing.T) {
+	dir := bundleOf040(t)
+	write(t, filepath.Join(dir, "MANIFEST.json"), "{")
+	change(t, dir, render)
+	warnings := change(t, dir, render).Warnings
+	if warnings != nil {
+		t.Errorf("got the warnings %v", warnings)
+	}
+}
+
 func TestConversionNamesADeletedServiceThatReturns(t *testing.T) {
 	dir := bundleOf040(t)
 	edit(t, dir, manifests, `# For clients of node c(?s:.*?)\n---\n`, "")
