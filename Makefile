@@ -76,9 +76,9 @@ fuzz: ## run every fuzz target for FUZZTIME (10s)
 lint: ## check the house rules, run the linters of Go, Rust and shell, and compile for macOS and Windows
 	@go run ./internal/test/runtests lint
 
-bench: ## compare a single server with Redis, for 10 minutes
+bench: ## compare a single server with Redis, for 2 minutes
 	cmd/peers/bench.sh
 
-bench-cluster: ## compare a cluster of three nodes with etcd and the last release, for 15 minutes
+bench-cluster: ## compare a cluster of three nodes with etcd and the last release, for 10 minutes
 	cmd/peers/cluster.sh
 	cmd/peers/release.sh

@@ -1,60 +1,45 @@
 #!/usr/bin/env bash
-# Measures every figure of docs/performance.md in one run, and prints Markdown. The machine must be quiet.
-# It needs redis-server, cargo, npm, Chromium, the git history, and a python3 with the package redis. See README.md.
+# Measures every figure of docs/performance.md in one run, and prints Markdown under the headings of that page. The machine
+# must be quiet. If a part fails, the others still run. See README.md.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-# Without one of these, a part would leave out its rows, or fail after the others have run.
-for tool in redis-server cargo npm chromium; do
+# Without one of these, a part would fail after the others have run.
+for tool in redis-server flock cargo mvn npm python3; do
   if ! command -v "$tool" >/dev/null; then
     echo "bench: $tool is not installed" >&2
     exit 1
   fi
 done
-python3 -c 'import redis'
 
-# section TITLE: print a heading.
-section() { printf '\n## %s\n\n' "$1"; }
+failed=()
 
-# go_benchmark DIRECTORY NAME FLAGS: print the results of a Go benchmark as a code block.
-go_benchmark() {
-  go test -C "$1" -tags e2e -run '^$' -bench "^Benchmark$2\$" "${@:3}" | sed -n '/^\(goos\|goarch\|pkg\|cpu\):/d; s/^/    /p'
+# part SCRIPT TITLE: run a script under a heading.
+part() {
+  local began=$SECONDS
+  printf '\n## %s\n\n' "$2"
+  if ! "cmd/peers/$1"; then
+    failed+=("cmd/peers/$1")
+    printf '\n**%s has FAILED.** Its rows may be missing.\n' "$1"
+  fi
+  echo "bench: $1 took $((SECONDS - began)) s" >&2
 }
+
+trap 'exit 130' INT
 
 echo "# Benchmarks of $(git describe --always --dirty)"
 echo
 echo "$(date -u +%F), $(uname -sr), $(awk '/^MemTotal/ { printf "%.0f", $2 / 2^20 }' /proc/meminfo) GiB, $(findmnt -n -o FSTYPE -T "${BENCH_DIR:-.}")"
 
-section "Libraries"
-cmd/peers/libraries.sh
+part libraries.sh "One node, through the libraries"
+part cluster.sh "Cluster of three nodes; Failures and restarts; the idle rows of Memory and processor"
+part python.sh "A busy key: Python"
+part node.sh "A busy key: Node"
+part bench.sh "Capacity of one server; Start of a job"
+part size.sh "Memory and processor; Size of a node"
+part fleet.sh "A fleet of watched jobs"
 
-section "Single server"
-cmd/peers/bench.sh
-
-section "Cluster"
-cmd/peers/cluster.sh
-
-section "Goals"
-cmd/peers/goals.sh
-
-section "Fleet"
-cmd/peers/fleet.sh
-
-section "Python"
-cmd/peers/python.sh
-
-section "Node"
-cmd/peers/node.sh
-
-section "Namespaces"
-BENCH_RELEASE=HEAD BENCH_NAMESPACES=100 BENCH_SETUPS=single BENCH_ROUNDS=15 BENCH_SECONDS=1 cmd/peers/release.sh
-
-section "Go benchmarks"
-go_benchmark core/lock SharedRelease -count 5
-go_benchmark core/service Profile -count 5 -benchtime 0.5s
-go_benchmark admin/history Activity -count 3
-go_benchmark admin/api Listings -count 3 -benchtime 0.5s
-go_benchmark web/browser OpenJobs -benchtime 10x
-go_benchmark web/browser ContentionPage -benchtime 1x -count 3
-go_benchmark cmd/ticketing/internal/runcmd KeepOutput -benchtime 7x
-go_benchmark cmd/ticketing/internal/servecmd SizeOfANode -benchtime 1x
+if ((${#failed[@]} > 0)); then
+  echo "bench: these parts failed, and each can run again alone: ${failed[*]}" >&2
+  exit 1
+fi

@@ -8,7 +8,6 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
-	recipe "go.etcd.io/etcd/client/v3/experimental/recipes"
 )
 
 const etcdConnectTimeout = 5 * time.Second
@@ -17,7 +16,7 @@ const etcdConnectTimeout = 5 * time.Second
 type etcdLocker struct{ session *concurrency.Session }
 
 func openEtcd(_ context.Context, addrs []string) (locker, error) {
-	client, err := clientv3.New(clientv3.Config{Endpoints: addrs, DialTimeout: etcdConnectTimeout})
+	client, err := clientv3.New(clientv3.Config{Endpoints: addrs, DialTimeout: etcdConnectTimeout, TLS: clientTLS})
 	if err != nil {
 		return nil, err
 	}
@@ -33,38 +32,11 @@ func (e etcdLocker) lock(ctx context.Context, key string) (func() error, error) 
 	return func() error { return mutex.Unlock(ctx) }, nil
 }
 
-// etcdRWLocker is the RWMutex of etcd's recipes.
-type etcdRWLocker etcdLocker
-
-func openEtcdRW(ctx context.Context, addrs []string) (locker, error) {
-	l, err := openEtcd(ctx, addrs)
-	if err != nil {
-		return nil, err
-	}
-	e := etcdRWLocker(l.(etcdLocker))
-	context.AfterFunc(ctx, func() { e.session.Client().Close() }) // the recipe takes no context
-	return e, nil
-}
-
-func (e etcdRWLocker) lock(_ context.Context, key string) (func() error, error) {
-	mutex := recipe.NewRWMutex(e.session, "/bench-rw/"+key)
-	return mutex.Unlock, mutex.Lock()
-}
-
-func (e etcdRWLocker) read(_ context.Context, key string, work func()) error {
-	mutex := recipe.NewRWMutex(e.session, "/bench-rw/"+key)
-	if err := mutex.RLock(); err != nil {
-		return err
-	}
-	work()
-	return mutex.RUnlock()
-}
-
 // printEtcdLeader waits until all nodes know a leader, and prints its address.
 func printEtcdLeader(addrs []string, out io.Writer) error {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	client, err := clientv3.New(clientv3.Config{Endpoints: addrs, DialTimeout: etcdConnectTimeout})
+	client, err := clientv3.New(clientv3.Config{Endpoints: addrs, DialTimeout: etcdConnectTimeout, TLS: clientTLS})
 	if err != nil {
 		return err
 	}

@@ -3,42 +3,104 @@ package main
 import (
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/ticketing-io/ticketing/cmd/peers/internal/stats"
 )
 
-// namedFigure is a row in the table of figures other than rates, such as memory.
-type namedFigure struct {
-	name, title, unit, goal string
+// figureTable is a table of docs/performance.md whose figures are not rates. In a row, {NAME} stands for the median of
+// a figure, {NAME range} for its lowest and highest value, and {NAME count} for the number of its values.
+type figureTable struct {
+	heading string
+	rows    []string
 }
 
-var namedFigures = []namedFigure{
-	{"rest-cpu", "Ticketing at rest: the busiest node", "% of a core", "under 1"},
-	{"rest-memory", "Ticketing at rest: the largest node", "MiB", "under 80"},
-	{"rest-after-cpu", "Ticketing at rest after all of this: the busiest node", "% of a core", "under 1"},
-	{"rest-after-memory", "Ticketing at rest after all of this: the largest node", "MiB", "under 80"},
-	{"etcd3-rest-cpu", "etcd at rest: the busiest node", "% of a core", ""},
-	{"etcd3-rest-memory", "etcd at rest: the largest node", "MiB", ""},
-	{"etcd3-rest-after-cpu", "etcd at rest after all of this: the busiest node", "% of a core", ""},
-	{"etcd3-rest-after-memory", "etcd at rest after all of this: the largest node", "MiB", ""},
-	{"restart", "Ticketing: all three killed and started with 58,000 active keys: until a client has a lock", "s", "under 5"},
-	{"observed", "Ticketing: from an acquire until 1,000 observers know the new holder", "ms", "under 100"},
-	{"stall-ticketing", "Ticketing: stall of a key with six clients when the leader is killed", "s", "under 1, never above 2"},
-	{"stall-etcd", "etcd: the same", "s", ""},
+var figureTables = []figureTable{
+	{"| event | result |\n| --- | --- |", []string{
+		"| the leader is killed {stall-ticketing count} times, while six clients use one key | " +
+			"the key stalls for **{stall-ticketing} s** ({stall-ticketing range}); with etcd, for {stall-etcd} s ({stall-etcd range}) |",
+		"| all three nodes are killed with {restart-keys} keys held, and {restart-log} s of log to replay | " +
+			"they serve again {restart} s after their start |",
+	}},
+	{"| command | time | to `flock FILE true` |\n| --- | ---: | ---: |", []string{
+		"| `ticketing run KEY -- true` | {run} ms | {run-to-flock} ({run-to-flock range}) |",
+	}},
+	{"| | |\n| --- | ---: |", []string{
+		"| a held key; with a [claim](PROTOCOL.md#claims), as `run` has | {HeldKeys:B/key} bytes; {ClaimedKeys:B/key} bytes |",
+		"| a waiter | {Waiters:B/waiter} bytes |",
+		"| an idle connection | {IdleConnections:B/connection} bytes |",
+		"| 10,000 locks that are renewed every 5 s: a single server; a leader | " +
+			"{Renewals/single:%core} %; {Renewals/leader:%core} % of a core |",
+		"| a new, idle cluster: the busiest node; the largest | {ticketing-idle-cpu} % of a core; {ticketing-idle-memory} MiB |",
+		"| the same with etcd | {etcd-idle-cpu} % of a core; {etcd-idle-memory} MiB |",
+	}},
+	{"| server | memory under load | memory for the restart | disk |\n| --- | ---: | ---: | ---: |", []string{
+		sizeRow("empty"), sizeRow("full"),
+	}},
 }
 
-func writeFigures(out io.Writer, values map[string][]float64) {
-	if len(values) == 0 {
-		return
-	}
-	fmt.Fprint(out, "\n| figure | measured | lowest to highest | goal |\n| --- | ---: | ---: | --- |\n")
-	for _, f := range namedFigures {
-		v := values[f.name]
-		if len(v) == 0 {
-			continue
+func sizeRow(server string) string {
+	const row = "| X | {SizeOfANode/X:MiB-under-load} MiB | {SizeOfANode/X:MiB-to-restart} MiB | {SizeOfANode/X:MiB-of-disk} MiB |"
+	return strings.ReplaceAll(row, "X", server)
+}
+
+var placeholder = regexp.MustCompile(`\{[^}]+\}`)
+
+// figures are the values of each figure, by name.
+type figures map[string][]float64
+
+// addBenchmark adds the metrics in a line of go test -bench, each as the figure BENCHMARK:UNIT. It ignores other lines.
+//
+//	BenchmarkHeldKeys-2   1   2312345678 ns/op   221.6 B/key
+func (f figures) addBenchmark(line string) {
+	fields := strings.Fields(line)
+	for i := 2; i+1 < len(fields); i += 2 {
+		value, err := strconv.ParseFloat(fields[i], 64)
+		if err != nil {
+			return
 		}
-		fmt.Fprintf(out, "| %s | %s %s | %s to %s | %s |\n", f.title, metricValue(stats.Median(v)), f.unit,
-			metricValue(slices.Min(v)), metricValue(slices.Max(v)), f.goal)
+		benchmark, _, _ := strings.Cut(strings.TrimPrefix(fields[0], "Benchmark"), "-")
+		name := benchmark + ":" + fields[i+1]
+		f[name] = append(f[name], value)
 	}
+}
+
+// write writes the rows whose figures were all measured.
+func (f figures) write(out io.Writer) {
+	for _, table := range figureTables {
+		heading := "\n" + table.heading + "\n"
+		for _, row := range table.rows {
+			filled := placeholder.ReplaceAllStringFunc(row, f.fill)
+			if !placeholder.MatchString(filled) {
+				fmt.Fprintln(out, heading+filled)
+				heading = ""
+			}
+		}
+	}
+}
+
+// fill returns the text for a placeholder, or the placeholder itself if its figure wasn't measured.
+func (f figures) fill(placeholder string) string {
+	name, form, _ := strings.Cut(strings.Trim(placeholder, "{}"), " ")
+	values := f[name]
+	switch {
+	case len(values) == 0:
+		return placeholder
+	case form == "range":
+		return short(slices.Min(values)) + " to " + short(slices.Max(values))
+	case form == "count":
+		return strconv.Itoa(len(values))
+	}
+	return short(stats.Median(values))
+}
+
+// short formats a value with two significant digits, or from 10 as a whole number.
+func short(value float64) string {
+	if value >= 10 {
+		return stats.Thousands(value)
+	}
+	return strconv.FormatFloat(value, 'g', 2, 64)
 }

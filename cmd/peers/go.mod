@@ -4,8 +4,6 @@ go 1.26.0
 
 require (
 	github.com/go-redsync/redsync/v4 v4.18.1
-	github.com/go-zookeeper/zk v1.0.4
-	github.com/gorilla/websocket v1.5.3
 	github.com/redis/go-redis/v9 v9.24.1
 	github.com/ticketing-io/ticketing v0.0.0
 	go.etcd.io/etcd/client/v3 v3.7.3

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"strings"
 	"sync/atomic"
 )
@@ -29,7 +28,7 @@ func openHTTP(_ context.Context, addrs []string) (locker, error) {
 		scheme = "https://"
 	}
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: clientTLS}}
-	return httpLocker{client, scheme + addr + "/v1/", os.Getenv("TICKETING_TOKEN")}, nil
+	return httpLocker{client, scheme + addr + "/v1/", clientToken}, nil
 }
 
 func (h httpLocker) lock(ctx context.Context, key string) (func() error, error) {

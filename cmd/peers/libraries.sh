@@ -4,19 +4,14 @@
 #
 # The arguments select languages. Without any, it measures all.
 #
-#   BENCH_PROGRAM     the program ticketing to measure (built from this tree)
-#   BENCH_ROUNDS      number of measurements of each row (9); 0 only builds
+#   BENCH_ROUNDS      number of measurements of each row (7)
 #   BENCH_SECONDS     length of a measurement in seconds (1)
 #   BENCH_WARM_UP     seconds in which each driver runs before its first measurement (20 for Java, otherwise 2)
 #   BENCH_CALLERS     numbers of concurrent callers, separated by commas (1,32)
-#   BENCH_BUILT       a directory that keeps the programs and drivers; those that it has are not built again (none)
-#   BENCH_DIR         data directory of the servers; must be on a disk (build)
 set -euo pipefail
-program=${BENCH_PROGRAM:+$(realpath -e "$BENCH_PROGRAM")}
-built=${BENCH_BUILT:+$(realpath -m "$BENCH_BUILT")}
 cd "$(dirname "$0")/../.."
 
-known=(go rust python node java)
+known=(go rust java python node)
 languages=("$@")
 (($# > 0)) || languages=("${known[@]}")
 for language in "${languages[@]}"; do
@@ -29,18 +24,16 @@ if ! command -v redis-server >/dev/null; then
   echo "bench: redis-server is not installed" >&2
   exit 1
 fi
-rounds=${BENCH_ROUNDS:-9}
+rounds=${BENCH_ROUNDS:-7}
 seconds=${BENCH_SECONDS:-1}
-scratch=$(realpath -m "${BENCH_DIR:-build}")
-mkdir -p "$scratch"
 # shellcheck source=cmd/peers/measure.sh
 source cmd/peers/measure.sh
+# shellcheck source=cmd/peers/bundle.sh
+source cmd/peers/bundle.sh
 limit=$((limit * (rounds + 1)))
-built=${built:-$work/built}
-mkdir -p "$built"
 
 # Each language has two functions. build_LANGUAGE DIR installs its driver into a new directory. use_LANGUAGE DIR sets
-# $driver to the command, and $peer to the name of the Redis lock. It may also change $systems and $warm_up.
+# $driver to the command, and $peer to the name of the Redis lock. It may also change $warm_up.
 
 build_go() { go -C cmd/peers build -o "$1/driver" ./godriver; }
 
@@ -54,11 +47,11 @@ build_rust() {
 
 use_rust() { driver=("$1/driver") peer=rslock; }
 
-build_python() { python3 -m pip install --quiet --target "$1" "$(grep '^redis==' clients/python/requirements-test.txt)"; }
+build_python() { install_redis_py "$1"; }
 
 use_python() {
-  driver=(env "PYTHONPATH=clients/python/src:$1" "PYTHONPYCACHEPREFIX=$1/cache" python3 clients/python/bench_driver.py)
-  peer=redis-py systems+=,bare
+  use_redis_py "$1"
+  driver=("${python[@]}" clients/python/bench_driver.py) peer=redis-py
 }
 
 build_node() {
@@ -68,7 +61,7 @@ build_node() {
   npm install --prefix "$1" --loglevel error --prefer-offline --ignore-scripts --no-audit --no-fund "$package"
 }
 
-use_node() { driver=(node "$1/driver.mjs") peer=redlock systems+=,bare; }
+use_node() { driver=(node "$1/driver.mjs") peer=redlock; }
 
 build_java() {
   mvn --batch-mode --quiet -f clients/java "-Dticketing.target=$1" compile dependency:copy-dependencies
@@ -78,62 +71,25 @@ build_java() {
 
 use_java() { driver=(java -cp "$1/classes:$1/lib/*" Driver) peer=Redisson warm_up=20; }
 
-build_programs() {
-  go -C cmd/peers build -o "$1" . ./libraries
-  [[ -n $program ]] || CGO_ENABLED=0 go build -o "$1" ./cmd/ticketing
-}
-
-for part in programs "${languages[@]}"; do
-  [[ ! -d $built/$part ]] || continue
-  say "building: $part"
-  mkdir "$work/$part"
-  "build_$part" "$work/$part" >&2
-  mv "$work/$part" "$built/$part"
+build . ./libraries
+for language in "${languages[@]}"; do
+  say "building: $language"
+  mkdir "$work/$language"
+  "build_$language" "$work/$language" >&2
 done
-((rounds > 0)) || exit 0
-ticketing=${program:-$built/programs/ticketing}
+start_one_node
+export REDIS_CA=$ca REDIS_PORT=${redis_addr#*:}
 
-mapfile -t addrs < <("$built/programs/peers" ports 5)
-cat >"$work/cluster.toml" <<END
-name = 'bench'
-http = true
-[client_tls]
-mode = 'generated'
-[[client]]
-name = 'app'
-[[admin]]
-name = 'admin'
-role = 'admin'
-[[node]]
-id = 'a'
-hosts = ['127.0.0.1']
-data_dir = 'data'
-client_port = ${addrs[0]#*:}
-raft_port = ${addrs[1]#*:}
-http_port = ${addrs[2]#*:}
-admin_port = ${addrs[3]#*:}
-END
-bundle=$work/bundle
-bounded "$ticketing" generate render "$work/cluster.toml" --out "$bundle"
-serve ticketing "${addrs[2]}" "$ticketing" serve --config "$bundle/nodes/a/ticketing.toml"
-serve redis "${addrs[4]}" redis-server --bind 127.0.0.1 --port 0 --tls-port "${addrs[4]#*:}" --tls-auth-clients no \
-  --tls-cert-file "$bundle/nodes/a/tls/server.pem" --tls-key-file "$bundle/nodes/a/tls/server-key.pem" \
-  --save '' --appendonly yes --appendfsync always --dir "$work"
-
-unset "${!TICKETING_@}"
-export TICKETING_CLIENT_FILE=$bundle/clients/app/client.json REDIS_CA=$bundle/clients/app/ca.pem REDIS_PORT=${addrs[4]#*:}
-bounded "$ticketing" run ready -- true
-
-echo "$(machine), Redis $(redis_version); medians of $rounds rounds of $seconds s. Times and counts are for one lock."
+echo "$(machine), Redis $(redis_version); medians of $rounds rounds of $seconds s."
 echo
-"$built/programs/libraries" -heading
+"$work/libraries" -heading
 for language in "${languages[@]}"; do
   say "measuring: $language"
-  systems=ticketing,redis warm_up=2
-  "use_$language" "$built/$language"
-  bounded "$built/programs/libraries" -language "$language" -peer "$peer" -systems "$systems" \
-    -callers "${BENCH_CALLERS:-1,32}" -rounds "$rounds" -time "${seconds}s" -warm-up "${BENCH_WARM_UP:-$warm_up}s" \
-    -ticketing "${pids[ticketing]}" -redis "${pids[redis]}" -admin "${addrs[3]}" -monitoring "$bundle/monitoring" "${driver[@]}"
+  warm_up=2
+  "use_$language" "$work/$language"
+  bounded "$work/libraries" -callers "${BENCH_CALLERS:-1,32}" -rounds "$rounds" -time "${seconds}s" \
+    -warm-up "${BENCH_WARM_UP:-$warm_up}s" -servers "${pids[ticketing-1]}" -peer-servers "${pids[redis]}" \
+    "${language^}" "${driver[@]}" ticketing -- "$peer" "${driver[@]}" redis
   cat "$work/err" >&2
   cat "$work/out"
 done

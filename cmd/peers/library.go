@@ -24,7 +24,11 @@ func openHold(ctx context.Context, addrs []string) (locker, error) {
 }
 
 func connect(ctx context.Context, addrs []string) (acquireLocker, error) {
-	broker, err := client.New(client.Config{Addrs: addrs, Token: os.Getenv("TICKETING_TOKEN")})
+	config := client.Config{Addrs: addrs}
+	if os.Getenv(clientFileEnv) != "" {
+		config = client.Config{} // the library reads the file, which has the addresses
+	}
+	broker, err := client.New(config)
 	if err != nil {
 		return acquireLocker{}, err
 	}
@@ -48,11 +52,7 @@ func (l acquireLocker) lock(ctx context.Context, key string) (func() error, erro
 }
 
 func (l holdLocker) hold(ctx context.Context, key string, work func()) error {
-	return l.holdWith(ctx, key, client.HoldOptions{Lease: lease}, work)
-}
-
-func (l holdLocker) holdWith(ctx context.Context, key string, o client.HoldOptions, work func()) error {
-	return l.broker.Hold(ctx, []string{key}, o, func(context.Context, []*client.Ticket) error {
+	return l.broker.Hold(ctx, []string{key}, client.HoldOptions{Lease: lease}, func(context.Context, []*client.Ticket) error {
 		work()
 		return nil
 	})

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -17,12 +16,6 @@ type locker interface {
 	// lock acquires key and returns the function that releases it. Both fail when the context
 	// ends with which the locker was opened.
 	lock(ctx context.Context, key string) (unlock func() error, err error)
-}
-
-// reader is a locker that also has shared locks.
-type reader interface {
-	// read calls work while it shares key with other readers.
-	read(ctx context.Context, key string, work func()) error
 }
 
 // opener connects the client of one worker.
@@ -43,18 +36,6 @@ func pair(ctx context.Context, client locker, key string, work func()) error {
 	}
 	return nil
 }
-
-// readPair is pair with a shared lock.
-func readPair(ctx context.Context, client locker, key string, work func()) error {
-	r, ok := client.(reader)
-	if !ok {
-		return errors.New("this peer has no shared locks")
-	}
-	return r.read(ctx, key, work)
-}
-
-// writerWeight is what an exclusive holder adds to loop.held. A reader adds 1.
-const writerWeight = 1 << 16
 
 // measurement is the result of one run of the loop. Its JSON has the same names as the output of
 // ticketing bench --json.
@@ -83,7 +64,6 @@ type latency struct {
 type loop struct {
 	keys         []string
 	ownKey       bool // each worker has its own key
-	reads        int  // as in load
 	held         []atomic.Int32
 	doubleGrants atomic.Int64
 	allPairs     atomic.Int64 // of the workers that have ended, including the warm-up
@@ -96,16 +76,14 @@ type load struct {
 	workers int
 	keys    int           // 0 gives each worker its own
 	length  time.Duration // measured time, after a warm-up of a fifth of it
-	server  int           // PID of the server whose processor time and system calls are measured, or 0
+	server  int           // PID of the server whose processor time is measured, or 0
 	admin   string        // admin address of the server whose metrics are read, or ""
-	reads   int           // percentage of pairs with a shared lock
 }
 
 // measure runs the loop. If a worker fails, the measurement fails, because rates with errors can't be
 // compared.
 func measure(ctx context.Context, open opener, addrs []string, how load) (measurement, error) {
 	l := newLoop(how.workers, how.keys)
-	l.reads = how.reads
 	lockers := make([]locker, how.workers)
 	for w := range lockers {
 		var err error
@@ -114,11 +92,10 @@ func measure(ctx context.Context, open opener, addrs []string, how load) (measur
 		}
 	}
 
-	meter, err := startMeter(ctx, how.server, how.admin)
+	meter, err := startMeter(ctx, how.admin)
 	if err != nil {
 		return measurement{}, err
 	}
-	defer meter.close()
 
 	samples := make([][]time.Duration, how.workers)
 	failures := make(chan error, how.workers)
@@ -179,18 +156,14 @@ func (l *loop) work(ctx context.Context, client locker, worker int) ([]time.Dura
 		if !l.ownKey {
 			k = (worker + i) % len(l.keys)
 		}
-		do, weight := pair, int32(writerWeight)
-		if rand.IntN(100) < l.reads {
-			do, weight = readPair, 1
-		}
 		start := time.Now()
 		var took time.Duration
-		err := do(ctx, client, l.keys[k], func() {
+		err := pair(ctx, client, l.keys[k], func() {
 			took = time.Since(start)
-			if l.held[k].Add(weight) > writerWeight {
+			if l.held[k].Add(1) > 1 {
 				l.doubleGrants.Add(1)
 			}
-			l.held[k].Add(-weight)
+			l.held[k].Add(-1)
 		})
 		if err != nil {
 			return nil, err

@@ -87,24 +87,3 @@ func TestProcessorTimeIsDividedByPairs(t *testing.T) {
 		t.Errorf("got %+v, want 30 µs of its own and 10 µs of the kernel", got)
 	}
 }
-
-// slowReader grants shared locks after a millisecond.
-type slowReader struct{ slowLocker }
-
-func (slowReader) read(_ context.Context, _ string, work func()) error {
-	time.Sleep(time.Millisecond)
-	work()
-	return nil
-}
-
-func TestLoopMixesReadersAndWriters(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		open := func(context.Context, []string) (locker, error) {
-			return slowReader{slowLocker{delay: 2 * time.Millisecond}}, nil
-		}
-		m, err := measure(t.Context(), open, nil, load{workers: 1, length: time.Second, reads: 90})
-		if want := (latency{1000, 2000, 2000}); err != nil || m.Acquire != want || m.DoubleGrants != 0 {
-			t.Errorf("got %+v, %v; want the latency %+v", m, err, want)
-		}
-	})
-}

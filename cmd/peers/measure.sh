@@ -1,6 +1,11 @@
 # shellcheck shell=bash
 # Functions for the other scripts, which source this file. It starts servers, records measurements, and stops
-# everything at the end. The scripts can set $seconds and $scratch before.
+# everything at the end. The scripts can set $seconds before. These settings apply to all scripts:
+#
+#   BENCH_PROGRAM     the program ticketing to measure; size.sh and the libraries always use this tree (built from this tree)
+#   BENCH_DIR         data directory of the servers; must be on a disk, because memory has no fsync (build)
+#
+# Relative paths start at the root of the repository.
 
 seconds=${seconds:-2} # length of a measurement
 round=1               # current round
@@ -9,15 +14,16 @@ start_tenths=100      # timeout for a server to open its port, in tenths of a se
 stop_tenths=150       # timeout for all servers to stop, in tenths of a second
 
 # The caller's own settings must not affect the measurements.
-unset TICKETING_CLIENT_TOKENS TICKETING_CLIENT_TOKENS_FILE TICKETING_TOKEN TICKETING_TOKEN_FILE TICKETING_ADDR
-unset "${!OTEL_@}" "${!TRACE_@}"
+unset "${!TICKETING_@}" "${!OTEL_@}" "${!TRACE_@}" BENCH_KEY
 
-work=$(mktemp -d -p "${scratch:-${TMPDIR:-/tmp}}")
+mkdir -p "${BENCH_DIR:-build}"
+work=$(mktemp -d -p "$(realpath "${BENCH_DIR:-build}")")
 results=$work/results
 : >"$results"
 declare -A pids # of the running servers, by name
 running=        # PID of the current measurement
-ticketing=      # the program to measure
+peers=$work/peers
+ticketing=$work/ticketing
 
 end_all() {
   trap - EXIT
@@ -123,15 +129,26 @@ loop() {
   measure "$1" "$peers" run -peer "$2" -addr "$3" -workers "$4" -time "${seconds}s" "${@:5}"
 }
 
-# build: build the programs peers and ticketing, unless $ticketing names that one. Like a release, it has no cgo.
+# divide A B: print the quotient.
+divide() { awk -v a="$1" -v b="$2" 'BEGIN { print a / b }'; }
+
+# build PACKAGE...: build ticketing and some programs of cmd/peers into $work. Like a release, ticketing has no cgo.
 build() {
   say "building"
-  peers=$work/peers
-  (cd cmd/peers && go build -o "$peers" .)
-  [[ -z $ticketing ]] || return 0
-  ticketing=$work/ticketing
-  CGO_ENABLED=0 go build -o "$ticketing" ./cmd/ticketing
+  go -C cmd/peers build -o "$work" "$@"
+  if [[ -n ${BENCH_PROGRAM:-} ]]; then
+    cp "$BENCH_PROGRAM" "$ticketing"
+  else
+    CGO_ENABLED=0 go build -o "$ticketing" ./cmd/ticketing
+  fi
 }
+
+# install_redis_py DIRECTORY: install redis-py into a new directory.
+install_redis_py() { python3 -m pip install --quiet --target "$1" "$(grep '^redis==' clients/python/requirements-test.txt)" >&2; }
+
+# use_redis_py DIRECTORY: set $python to a command that finds redis-py and this tree's library.
+# shellcheck disable=SC2034
+use_redis_py() { python=(env "PYTHONPATH=clients/python/src:$1" "PYTHONPYCACHEPREFIX=$1/cache" python3); }
 
 redis_version() { redis-server --version | sed 's/.* v=\([^ ]*\).*/\1/'; }
 

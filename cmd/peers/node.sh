@@ -2,20 +2,19 @@
 # Compares the Node library with redlock on Redis, and prints a Markdown table.
 # It needs redis-server and npm, and installs redlock into a temporary directory. See README.md.
 #
-#   BENCH_ROUNDS      number of measurements of each system (3)
-#   BENCH_SECONDS     length of a measurement in seconds (10)
+#   BENCH_ROUNDS      number of measurements of each system (5)
+#   BENCH_SECONDS     length of a measurement in seconds (4)
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-rounds=${BENCH_ROUNDS:-3}
-seconds=${BENCH_SECONDS:-10}
+rounds=${BENCH_ROUNDS:-5}
+seconds=${BENCH_SECONDS:-4}
 
 # shellcheck source=cmd/peers/measure.sh
 source cmd/peers/measure.sh
 limit=$((limit * rounds))
-unset TICKETING_CA TICKETING_CLIENT_CERT TICKETING_CLIENT_KEY
 
-build
+build .
 cp -r clients/node/bench "$work/bench"
 package=$(node clients/node/pack.mjs "$work")
 npm install --prefix "$work/bench" --loglevel error --prefer-offline --ignore-scripts --no-audit --no-fund "$package" >&2

@@ -21,8 +21,8 @@ var releaseWorkloads = []struct{ name, title, rateGoal, ownGoal string }{
 
 // writeRelease writes what release.sh has recorded for both versions. If there is nothing, it writes nothing.
 func writeRelease(out io.Writer, run rounds) {
-	heading := "\n| workload | figure | older version | this version | ratio | lowest to highest | goal against 0.1.0 |\n" +
-		"| --- | --- | ---: | ---: | ---: | ---: | --- |\n"
+	heading := "\n| workload | figure | older version | this version | ratio | goal against 0.1.0 |\n" +
+		"| --- | --- | ---: | ---: | ---: | --- |\n"
 	for _, w := range releaseWorkloads {
 		rows := []struct {
 			title, goal string
@@ -42,7 +42,7 @@ func writeRelease(out io.Writer, run rounds) {
 				continue
 			}
 			fmt.Fprintf(out, "%s| %s | %s | %s | %s | %s | %s |\n", heading, w.title, row.title,
-				amount(stats.Median(run.all(older))), amount(stats.Median(run.all(newer))), ratioCells(values, 2), row.goal)
+				amount(stats.Median(run.all(older))), amount(stats.Median(run.all(newer))), stats.Spread(values), row.goal)
 			heading = ""
 		}
 	}

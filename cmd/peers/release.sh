@@ -8,19 +8,14 @@
 #   BENCH_SETUPS      "single cluster", or one of them
 #   BENCH_CLIENTS     "ticketing acquire hold", or some of them: 16 connections without the library, and
 #                     64 goroutines on one broker with Acquire or with Hold. "acquire256" has 256 goroutines
-#   BENCH_NAMESPACES  number of namespaces of this version's server; the keys are in one of them (0)
 #   BENCH_ROUNDS      number of measurements of each workload (5)
 #   BENCH_SECONDS     length of a measurement in seconds (2)
-#   BENCH_DIR         data directory of the nodes; must be on a disk (build)
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
 release=${BENCH_RELEASE:-35354a9}
 rounds=${BENCH_ROUNDS:-5}
 seconds=${BENCH_SECONDS:-2}
-scratch=${BENCH_DIR:-build}
-mkdir -p "$scratch"
-scratch=$(realpath "$scratch")
 # shellcheck source=cmd/peers/measure.sh
 source cmd/peers/measure.sh
 
@@ -30,22 +25,7 @@ build_release() {
   git archive "$release" | tar -x -C "$work/source" --exclude cmd/peers
   cp -r cmd/peers "$work/source/cmd"
   CGO_ENABLED=0 go build -C "$work/source" -buildvcs=false -o "$work/old" ./cmd/ticketing
-  go build -C "$work/source/cmd/peers" -buildvcs=false -mod=mod -tags released -o "$work/old" .
-}
-
-# configure COUNT: write the configuration of each version. With namespaces, both get a client token.
-configure() {
-  local n prefix
-  touch "$work/old.toml" "$work/new.toml"
-  (($1 > 0)) || return 0
-  export TICKETING_TOKEN=the-token-of-the-benchmark
-  (umask 077 && echo "bench $TICKETING_TOKEN" > "$work/tokens")
-  echo 'client_tokens_file = "tokens"' | tee "$work/old.toml" > "$work/new.toml"
-  for ((n = 0; n < $1; n++)); do
-    prefix=team-$n/
-    ((n > 0)) || prefix=bench-
-    printf '[[namespace]]\nprefix = "%s"\nclients = ["bench"]\nmax_locks = 400\nmax_waiters = 100\n' "$prefix"
-  done >> "$work/new.toml"
+  go build -C "$work/source/cmd/peers" -buildvcs=false -mod=mod -o "$work/old" .
 }
 
 declare -A programs=([old]=$work/old [new]=$work) addrs
@@ -56,7 +36,7 @@ start() {
   local n ports members='' program=${programs[$2]}/ticketing
   mapfile -t ports < <("$peers" ports 9)
   if [[ $1 == single ]]; then
-    launch "$2" "$program" serve --config "$work/$2.toml" --listen "${ports[0]}" --admin-listen "${ports[1]}"
+    launch "$2" "$program" serve --listen "${ports[0]}" --admin-listen "${ports[1]}"
     addrs[$2]=${ports[0]}
     pid_at[${ports[0]}]=${pids[$2]} admin_at[${ports[0]}]=${ports[1]}
   else
@@ -64,7 +44,7 @@ start() {
       members+=,n$n=${ports[n + 3]}=${ports[n]}
     done
     for n in 0 1 2; do
-      launch "$2-$n" "$program" serve --config "$work/$2.toml" --listen "${ports[n]}" --admin-listen "${ports[n + 6]}" --cluster-node-id "n$n" \
+      launch "$2-$n" "$program" serve --listen "${ports[n]}" --admin-listen "${ports[n + 6]}" --cluster-node-id "n$n" \
         --cluster-data-dir "$work/data-$2-$n" --cluster-listen "${ports[n + 3]}" --cluster-members "${members#,}"
       pid_at[${ports[n]}]=${pids[$2-$n]} admin_at[${ports[n]}]=${ports[n + 6]}
     done
@@ -86,9 +66,8 @@ run() {
     -server "${pid_at[$server]}" -admin "${admin_at[$server]}"
 }
 
-build
+build .
 build_release
-configure "${BENCH_NAMESPACES:-0}"
 for setup in ${BENCH_SETUPS:-single cluster}; do
   start "$setup" old
   start "$setup" new
@@ -103,5 +82,5 @@ for setup in ${BENCH_SETUPS:-single cluster}; do
   stop KILL "${!pids[@]}"
 done
 
-echo "$(machine); ${BENCH_NAMESPACES:+$BENCH_NAMESPACES namespaces, }compared with $release, medians of $rounds rounds of $seconds s."
+echo "$(machine); compared with $release, medians of $rounds rounds of $seconds s."
 "$peers" table "$results"

@@ -32,8 +32,8 @@ func TestTable(t *testing.T) {
 }
 
 func TestTableRejectsAnIncompleteRecord(t *testing.T) {
-	_, _, _, err := readRun(strings.NewReader(`{"workload":"echo-16","round":1,"result":`))
-	if err == nil || !strings.Contains(err.Error(), "echo-16") {
+	_, _, err := readRun(strings.NewReader(`{"workload":"bundle-16","round":1,"result":`))
+	if err == nil || !strings.Contains(err.Error(), "bundle-16") {
 		t.Errorf("got %v, want an error with the record", err)
 	}
 }

@@ -10,14 +10,13 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"strings"
 	"time"
 )
 
 // ticketing is a minimal client for docs/PROTOCOL.md with one connection. It doesn't use the client
 // library, so that only the server is measured. It doesn't use core/wire either, so that errors in that
-// codec are found. The client token is in TICKETING_TOKEN.
+// codec are found.
 type ticketing struct {
 	conn   net.Conn
 	addr   string
@@ -113,7 +112,7 @@ func (t *ticketing) handshake() (leader string, err error) {
 		return "", err
 	}
 	_, nonce, _ := strings.Cut(strings.TrimSuffix(challenge, "\n"), " ")
-	sum := sha256.Sum256([]byte(os.Getenv("TICKETING_TOKEN") + nonce))
+	sum := sha256.Sum256([]byte(clientToken + nonce))
 	if _, err := io.WriteString(t.conn, base64.RawURLEncoding.EncodeToString(sum[:])+"\n"); err != nil {
 		return "", err
 	}

@@ -91,8 +91,13 @@ func (b *benchmark) goal(reached bool, figure, goal, format string, args ...any)
 	fmt.Printf("| %s | %s | %s |\n", figure, fmt.Sprintf(format, args...), goal)
 }
 
-// fill fills the table in two steps, and compares the idle nodes after them.
+// fill fills the table. With an IdleTime, it does so in two steps, and compares the idle nodes after them.
 func (b *benchmark) fill(ctx context.Context) error {
+	if b.IdleTime == 0 {
+		log.Print("filling the table")
+		return errors.Join(fillWatched(ctx, b.cluster, 0, b.Machines), fillLocked(ctx, b.cluster, b.Locked))
+	}
+
 	const few = smallFleet / jobsPerMachine
 	log.Print("filling and measuring a small table")
 	err := fillWatched(ctx, b.cluster, 0, few)

@@ -42,7 +42,7 @@ func main() {
 	flag.StringVar(&p.Program, "program", "", "the ticketing `program`")
 	flag.IntVar(&p.Machines, "machines", 1000, "machines with 20 watched jobs each")
 	flag.IntVar(&p.Locked, "locked", 9900, "locked jobs")
-	flag.DurationVar(&p.IdleTime, "idle", 2*time.Minute, "length of each measurement without load; Go collects garbage that often")
+	flag.DurationVar(&p.IdleTime, "idle", 0, "length of each measurement without load; 0 skips them")
 	playsMachines := flag.Bool("play-machines", false, "be the process of the machines, which reads its plan from stdin")
 	flag.Parse()
 

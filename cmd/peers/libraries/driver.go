@@ -6,7 +6,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"slices"
 	"time"
 )
 
@@ -21,8 +20,8 @@ type driver struct {
 	output  *bufio.Reader
 }
 
-func startDriver(command []string, system string) (*driver, error) {
-	process := exec.Command(command[0], slices.Concat(command[1:], []string{system})...)
+func startDriver(system string, command []string) (*driver, error) {
+	process := exec.Command(command[0], command[1:]...)
 	process.Stderr = os.Stderr
 	input, err := process.StdinPipe()
 	if err != nil {

@@ -1,5 +1,7 @@
-// Command libraries measures the drivers of one language, and prints its rows of a Markdown table. libraries.sh runs it,
-// and ../README.md describes the drivers.
+// Command libraries measures the drivers of some libraries beside that of a peer, and prints rows of a Markdown table.
+// libraries.sh and cluster.sh run it, and ../README.md describes the drivers. The last driver is the peer's:
+//
+//	libraries FLAGS NAME COMMAND... -- NAME COMMAND...
 package main
 
 import (
@@ -10,16 +12,10 @@ import (
 	"log"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
-)
-
-// The systems are the arguments of a driver.
-const (
-	ticketing = "ticketing"
-	redis     = "redis"
-	bare      = "bare" // Ticketing's two requests, sent with the standard library
 )
 
 // settle is how long a driver runs before each measurement. It opens again the connections that it has given back meanwhile.
@@ -27,30 +23,23 @@ const settle = 200 * time.Millisecond
 
 // plan is what to measure.
 type plan struct {
-	language, peer string
-	command        []string
-	systems        []string
-	callers        []int
-	rounds         int
-	length, warmUp time.Duration
-	servers        servers
+	drivers              []*driver // the last one is the peer's
+	servers, peerServers numbers   // PIDs
+	callers              numbers
+	rounds               int
+	length, warmUp       time.Duration
 }
 
 func main() {
 	log.SetFlags(0)
 	log.SetPrefix("libraries: ")
 	var p plan
-	flag.StringVar(&p.language, "language", "", "name of the language")
-	flag.StringVar(&p.peer, "peer", "", "name of its Redis lock")
-	flag.IntVar(&p.rounds, "rounds", 9, "number of measurements of each row")
+	flag.IntVar(&p.rounds, "rounds", 7, "number of measurements of each row")
 	flag.DurationVar(&p.length, "time", time.Second, "length of a measurement")
 	flag.DurationVar(&p.warmUp, "warm-up", 2*time.Second, "how long each driver runs before its first measurement")
-	flag.IntVar(&p.servers.ticketing, "ticketing", 0, "PID of Ticketing's server")
-	flag.IntVar(&p.servers.redis, "redis", 0, "PID of Redis")
-	flag.Func("callers", "numbers of concurrent callers, separated by commas", p.setCallers)
-	systems := flag.String("systems", "ticketing,redis", "arguments of the driver, separated by commas")
-	admin := flag.String("admin", "", "admin address of Ticketing's server")
-	monitoring := flag.String("monitoring", "", "directory monitoring of its bundle")
+	flag.Func("servers", "PIDs of Ticketing's servers, separated by commas", p.servers.set)
+	flag.Func("peer-servers", "PIDs of the peer's servers", p.peerServers.set)
+	flag.Func("callers", "numbers of concurrent callers", p.callers.set)
 	onlyHeading := flag.Bool("heading", false, "print only the table's heading")
 	flag.Parse()
 	if *onlyHeading {
@@ -58,73 +47,89 @@ func main() {
 		return
 	}
 
-	p.command, p.systems = flag.Args(), strings.Split(*systems, ",")
-	var err error
-	p.servers.metrics, err = openMetrics(*admin, *monitoring)
+	err := p.startDrivers(flag.Args())
 	if err == nil {
 		err = p.run(os.Stdout)
+	}
+	for _, d := range p.drivers {
+		err = errors.Join(err, d.close())
 	}
 	if err != nil {
 		log.Fatal(err)
 	}
 }
 
-func (p *plan) setCallers(list string) error {
+type numbers []int
+
+func (n *numbers) set(list string) error {
 	for text := range strings.SplitSeq(list, ",") {
-		callers, err := strconv.Atoi(text)
-		if err != nil || callers < 1 {
+		number, err := strconv.Atoi(text)
+		if err != nil || number < 1 {
 			return fmt.Errorf("%q is not a positive number", text)
 		}
-		p.callers = append(p.callers, callers)
+		*n = append(*n, number)
 	}
 	return nil
 }
 
-func (p *plan) run(out io.Writer) (err error) {
-	if len(p.command) == 0 {
-		return errors.New("name the driver's command after the flags")
+// startDrivers starts the drivers of the command line. The caller must close p.drivers, also after an error.
+func (p *plan) startDrivers(args []string) error {
+	usage := errors.New("give at least two drivers after the flags: NAME COMMAND... -- NAME COMMAND")
+	if !slices.Contains(args, "--") {
+		return usage
 	}
-	var drivers []*driver
-	defer func() {
-		for _, d := range drivers {
-			err = errors.Join(err, d.close())
+	args = append(args, "--")
+	for len(args) > 0 {
+		end := slices.Index(args, "--")
+		if end < 2 {
+			return usage
 		}
-	}()
-	for _, system := range p.systems {
-		d, err := startDriver(p.command, system)
+		d, err := startDriver(args[0], args[1:end])
 		if err != nil {
 			return err
 		}
-		drivers = append(drivers, d)
+		p.drivers = append(p.drivers, d)
+		args = args[end+1:]
 	}
+	return nil
+}
 
+func (p *plan) peer() *driver { return p.drivers[len(p.drivers)-1] }
+
+func (p *plan) run(out io.Writer) error {
 	for _, callers := range p.callers {
-		measured, err := p.measureRounds(drivers, callers)
+		measured, err := p.measureRounds(callers)
 		if err != nil {
 			return err
 		}
-		p.writeRows(out, callers, measured)
+		workload := strconv.Itoa(callers)
+		if os.Getenv("BENCH_KEY") != "" { // the drivers inherit it
+			workload += " on one key"
+		}
+		for _, d := range p.drivers[:len(p.drivers)-1] {
+			fmt.Fprintf(out, "| %s | %s | %s | %s |\n", d.system, p.peer().system, workload, compare(measured[d], measured[p.peer()]))
+		}
 	}
 	return nil
 }
 
 // measureRounds lets the drivers take turns, in random order.
-func (p *plan) measureRounds(drivers []*driver, callers int) (rounds, error) {
-	for _, d := range drivers {
+func (p *plan) measureRounds(callers int) (map[*driver]rounds, error) {
+	for _, d := range p.drivers {
 		_, err := d.lock(callers, p.warmUp)
 		if err != nil {
 			return nil, err
 		}
 	}
-	measured := rounds{}
+	measured := map[*driver]rounds{}
 	for range p.rounds {
-		for _, i := range rand.Perm(len(drivers)) {
-			d := drivers[i]
+		for _, i := range rand.Perm(len(p.drivers)) {
+			d := p.drivers[i]
 			m, err := p.measure(d, callers)
 			if err != nil {
 				return nil, err
 			}
-			measured[d.system] = append(measured[d.system], m)
+			measured[d] = append(measured[d], m)
 		}
 	}
 	return measured, nil
@@ -135,7 +140,7 @@ func (p *plan) measure(d *driver, callers int) (measurement, error) {
 	if err != nil {
 		return measurement{}, err
 	}
-	before, err := p.servers.totals(d)
+	programBefore, serversBefore, err := p.processorTimes(d)
 	if err != nil {
 		return measurement{}, err
 	}
@@ -145,6 +150,17 @@ func (p *plan) measure(d *driver, callers int) (measurement, error) {
 	if err != nil {
 		return measurement{}, err
 	}
-	after, err := p.servers.totals(d)
-	return measurement{locks: float64(locks), took: took, spent: after.since(before)}, err
+	program, servers, err := p.processorTimes(d)
+	return measurement{float64(locks), took, program - programBefore, servers - serversBefore}, err
+}
+
+// processorTimes returns what a driver and its servers have used so far. No driver reports its own, so all languages are counted alike.
+func (p *plan) processorTimes(d *driver) (program, servers time.Duration, err error) {
+	pids := p.servers
+	if d == p.peer() {
+		pids = p.peerServers
+	}
+	program, programErr := processorTime(d.process.Process.Pid)
+	servers, serversErr := processorTime(pids...)
+	return program, servers, errors.Join(programErr, serversErr)
 }

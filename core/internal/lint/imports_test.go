@@ -95,7 +95,7 @@ var onlyIn = map[string][]string{
 	"github.com/kljensen/snowball":        {"internal/manual"},
 	"github.com/coreos/go-oidc":           {"internal/openid"},
 	"golang.org/x/oauth2":                 {"internal/openid"},
-	"github.com/gorilla/websocket":        {"admin", "cmd/peers"}, // cmd/peers acts as a browser
+	"github.com/gorilla/websocket":        {"admin"},
 	module + "/core/coretest":             {"core/coretest"},
 	module + "/internal/test":             {"internal/test", clitest},
 	module + "/" + clitest:                {},

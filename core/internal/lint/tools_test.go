@@ -26,7 +26,7 @@ const staticcheckAt = "honnef.co/go/tools/cmd/staticcheck@v0.8.2"
 const suiteTags = "e2e,dist,appliance"
 
 // variantTags replace files of the program with others, so they need a second run.
-const variantTags = suiteTags + ",documents,noobservers"
+const variantTags = suiteTags + ",documents"
 
 // toolTime limits one run of a tool.
 const toolTime = 15 * time.Minute

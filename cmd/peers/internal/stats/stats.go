@@ -29,3 +29,8 @@ func Thousands(value float64) string {
 	}
 	return grouped.String()
 }
+
+// Spread formats the median of some ratios, with the lowest and the highest in parentheses.
+func Spread(ratios []float64) string {
+	return fmt.Sprintf("%.2f (%.2f to %.2f)", Median(ratios), slices.Min(ratios), slices.Max(ratios))
+}

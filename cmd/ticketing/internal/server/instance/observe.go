@@ -1,5 +1,3 @@
-//go:build !noobservers
-
 package instance
 
 import (
