@@ -148,7 +148,7 @@ install_redis_py() { python3 -m pip install --quiet --target "$1" "$(grep '^redi
 
 # use_redis_py DIRECTORY: set $python to a command that finds redis-py and this tree's library.
 # shellcheck disable=SC2034
-use_redis_py() { python=(env "PYTHONPATH=clients/python/src:$1" "PYTHONPYCACHEPREFIX=$1/cache" python3); }
+use_redis_py() { python=(env "PYTHONPATH=clients/python/src:$1" PYTHONDONTWRITEBYTECODE=1 python3); }
 
 redis_version() { redis-server --version | sed 's/.* v=\([^ ]*\).*/\1/'; }
 
