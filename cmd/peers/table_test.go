@@ -18,16 +18,16 @@ func TestTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	if *update {
-		if err := os.WriteFile("testdata/table.md", got.Bytes(), 0o644); err != nil {
+		if err := os.WriteFile("testdata/table.txt", got.Bytes(), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
-	want, err := os.ReadFile("testdata/table.md")
+	want, err := os.ReadFile("testdata/table.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if got.String() != string(want) {
-		t.Errorf("table differs from testdata/table.md (run go test -update to update it):\n%s", got.String())
+		t.Errorf("table differs from testdata/table.txt (run go test -update to update it):\n%s", got.String())
 	}
 }
 
