@@ -21,10 +21,14 @@ type cluster struct {
 	tokenFile string // empty if the nodes need no token
 }
 
-// startCluster starts three nodes that name their jobs and trace each acquire.
+// startCluster starts three nodes that name their jobs and trace each acquire. Their long timeouts
+// let them keep a leader on a busy machine.
 func startCluster(t *testing.T) *cluster {
 	t.Helper()
-	variables := []string{"TICKETING_TRACE_SAMPLE_RATIO=1", "OTEL_TRACES_EXPORTER=none", "TICKETING_METRICS_MAX_JOB_KEYS=10"}
+	variables := []string{
+		"TICKETING_TRACE_SAMPLE_RATIO=1", "OTEL_TRACES_EXPORTER=none", "TICKETING_METRICS_MAX_JOB_KEYS=10",
+		"TICKETING_CLUSTER_HEARTBEAT_TIMEOUT=3s", "TICKETING_CLUSTER_ELECTION_TIMEOUT=3s", "TICKETING_CLUSTER_LEADER_LEASE_TIMEOUT=3s",
+	}
 	c := testcluster.Start(t, testcluster.Options{Variables: variables})
 	return &cluster{t, c.Nodes, c.TokenFile}
 }

@@ -3,8 +3,8 @@
 package dashboards_test
 
 import (
-	"bytes"
 	"encoding/json"
+	"errors"
 	"os"
 	"os/exec"
 	"strings"
@@ -58,23 +58,42 @@ func (p *prometheus) answer(of panel, v view) answer {
 	return a
 }
 
-// display returns the text that Grafana shows for each answer, with "; " between its lines.
-func display(t *testing.T, answers []answer) (shown []string) {
+// display is a running display.cjs. It serves a whole test, because Grafana's library is slow to load.
+type display struct {
+	t       *testing.T
+	answers *json.Encoder
+	texts   *json.Decoder
+}
+
+// startDisplay returns when the script has loaded the library.
+func startDisplay(t *testing.T) *display {
 	t.Helper()
-	input, err := json.Marshal(answers)
+	needGrafanaData(t)
+	cmd := exec.CommandContext(t.Context(), "node", "display/display.cjs")
+	cmd.Stderr = t.Output()
+	in, inErr := cmd.StdinPipe()
+	out, outErr := cmd.StdoutPipe()
+	err := errors.Join(inErr, outErr, cmd.Start())
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), "node", "display/display.cjs")
-	cmd.Stdin, cmd.Stderr = bytes.NewReader(input), t.Output()
-	out, err := cmd.Output()
+	t.Cleanup(func() { cmd.Wait() }) // the end of the test's context kills it
+	d := &display{t, json.NewEncoder(in), json.NewDecoder(out)}
+	d.show([]answer{})
+	return d
+}
+
+// show returns the text that Grafana shows for each answer, with "; " between its lines.
+func (d *display) show(answers []answer) (shown []string) {
+	d.t.Helper()
+	err := d.answers.Encode(answers)
 	if err != nil {
-		t.Fatal(err)
+		d.t.Fatal(err)
 	}
 	var texts [][]string
-	err = json.Unmarshal(out, &texts)
+	err = d.texts.Decode(&texts)
 	if err != nil || len(texts) != len(answers) {
-		t.Fatalf("%v\n%s", err, out)
+		d.t.Fatalf("got %d texts for %d panels: %v", len(texts), len(answers), err)
 	}
 	for _, lines := range texts {
 		shown = append(shown, strings.Join(lines, "; "))

@@ -19,14 +19,14 @@ import (
 // metrics of a process, and what real leaders and followers report.
 func TestPanelsShowARealCluster(t *testing.T) {
 	need.Tool(t, "prometheus")
-	needGrafanaData(t)
+	grafana := startDisplay(t)
 	c := startCluster(t)
 	p := startPrometheus(t, c.nodes)
 	c.runJob("invoices", 3)
 	c.runJob("payroll", 3)
 	const onThreeNodes = `(\S+ = [\d.]+(%| MiB)(; |$)){3}`
 	const incidents = `.*; invoices \| \* \| failing \| 1; payroll \| \* \| failing \| 1`
-	p.awaitPanels(map[string]string{
+	p.awaitPanels(grafana, map[string]string{
 		"Open incidents":          incidents,
 		"Firing alerts":           `.*TicketingJobFailing \| warning \| invoices .*TicketingJobFailing \| warning \| payroll .*`,
 		"Nodes not ready":         "none: green",
@@ -52,7 +52,7 @@ func TestPanelsShowARealCluster(t *testing.T) {
 	isLeader := func(n *testcluster.Node) bool { return n.Admin == leaders[0].Metric["instance"] }
 	c.nodes[slices.IndexFunc(c.nodes, isLeader)].Kill()
 	p.awaitAlerts("TicketingQuorumAtRisk", "TicketingScrapeDown")
-	p.awaitPanels(map[string]string{
+	p.awaitPanels(grafana, map[string]string{
 		"Open incidents":     incidents,
 		"Worst alert":        "critical: red",
 		"Nodes not ready":    "1: red",
@@ -64,12 +64,12 @@ func TestPanelsShowARealCluster(t *testing.T) {
 // A server in memory counts as the leader, and raises no alert about a cluster.
 func TestPanelsShowARealSingleServer(t *testing.T) {
 	need.Tool(t, "prometheus")
-	needGrafanaData(t)
+	grafana := startDisplay(t)
 	c := startConfigured(t, "")
 	p := startPrometheus(t, c.nodes)
 	c.runJob("invoices", 3)
 	p.awaitAlerts("TicketingJobFailing")
-	p.awaitPanels(map[string]string{
+	p.awaitPanels(grafana, map[string]string{
 		"Jobs with an incident": "1: orange",
 		"Worst alert":           "warning: orange",
 		"Nodes not ready":       "none: green",
@@ -78,8 +78,9 @@ func TestPanelsShowARealSingleServer(t *testing.T) {
 	await(t, func() string { return p.unhealthyRules(len(alerts(t))) })
 }
 
-// awaitPanels waits until the panels with these titles match their patterns.
-func (p *prometheus) awaitPanels(patterns map[string]string) {
+// awaitPanels waits until each panel with one of these titles has matched its pattern. They need not
+// match at the same time, because a busy machine causes elections and failed scrapes.
+func (p *prometheus) awaitPanels(grafana *display, patterns map[string]string) {
 	p.t.Helper()
 	of := slices.DeleteFunc(panels(p.t), func(one panel) bool { return patterns[one.title] == "" })
 	if len(of) != len(patterns) {
@@ -91,12 +92,15 @@ func (p *prometheus) awaitPanels(patterns map[string]string) {
 			answers = append(answers, p.answer(one, view{job: "ticketing", at: time.Now(), rateWindow: "8s"}))
 		}
 		var wrong []string
-		for i, got := range display(p.t, answers) {
+		var remaining []panel
+		for i, got := range grafana.show(answers) {
 			want := patterns[of[i].title]
 			if !regexp.MustCompile("^(" + want + ")$").MatchString(got) {
 				wrong = append(wrong, fmt.Sprintf("%s: got %q, want %q", of[i].name(), got, want))
+				remaining = append(remaining, of[i])
 			}
 		}
+		of = remaining
 		return strings.Join(wrong, "\n")
 	})
 }

@@ -14,7 +14,7 @@ import (
 // Each panel shows what the known load has done, in the text and color that Grafana gives it.
 func TestPanelsShowTheKnownLoad(t *testing.T) {
 	need.Tool(t, "prometheus")
-	needGrafanaData(t)
+	grafana := startDisplay(t)
 	load := playKnownLoad(t)
 	p := backfill(t, load.recording)
 
@@ -38,7 +38,7 @@ func TestPanelsShowTheKnownLoad(t *testing.T) {
 		}
 	}
 
-	for i, got := range display(t, answers) {
+	for i, got := range grafana.show(answers) {
 		c := comparisons[i]
 		if got != c.want {
 			t.Errorf("%s: %s\n got: %s\nwant: %s", c.moment, c.panel, got, c.want)

@@ -1,6 +1,7 @@
-// Reads the query results of panels from standard input, and prints the lines of text that Grafana shows for each.
+// Answers each line of standard input, which has the query results of panels, with the texts that Grafana shows for them.
 // Grafana's own library formats and colors the values, and transforms the tables.
 const { readFileSync } = require('node:fs');
+const { createInterface } = require('node:readline');
 const grafana = require('@grafana/data');
 
 if (!globalThis.navigator) Object.assign(globalThis, { navigator: { languages: ['en-US'] } }); // before Node.js 21
@@ -119,4 +120,7 @@ async function display({ file, title, results }) {
   return lines.length > 0 ? lines : [panel.fieldConfig.defaults.noValue];
 }
 
-Promise.all(JSON.parse(readFileSync(0, 'utf8')).map(display)).then((shown) => console.log(JSON.stringify(shown)));
+createInterface({ input: process.stdin }).on('line', async (line) => {
+  const shown = await Promise.all(JSON.parse(line).map(display));
+  console.log(JSON.stringify(shown));
+});
