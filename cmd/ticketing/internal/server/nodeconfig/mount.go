@@ -65,7 +65,7 @@ func readKeys(dir, node string, names []string) (map[string][]byte, error) {
 			return nil, err
 		}
 		if data == nil {
-			return nil, fmt.Errorf("the Secret is missing, or lacks the key %s", key)
+			return nil, fmt.Errorf("the Secret is missing, or lacks the key %s, as after the removal of this node", key)
 		}
 		files[name] = data
 	}

@@ -71,6 +71,8 @@ func (f files) unrendered(from files) files {
 	return next
 }
 
+func (f files) emptied(name string) files { return f.edit(name, string(f[name]), "") }
+
 func (f files) credentials() *revision.Credentials {
 	r, _ := revision.Parse(f[revision.File])
 	c, _ := credentialsOf(r, f)
@@ -162,6 +164,9 @@ func TestAPodRefusesABadSecretUntilItIsCorrected(t *testing.T) {
 		"revision.json":                     next.edit(revision.File, "{", "["),
 		"is invalid: tokens":                next.add(tokensFile, "short x y\n"),
 		"client_tokens":                     next.edit(tokensFile, string(next[tokensFile]), "# nobody\n"),
+		"no client tokens":                  next.emptied(tokensFile),
+		"has no user":                       next.emptied(credentialsFile),
+		"ticketing.toml is incomplete":      next.emptied(SettingsFile),
 		"is invalid: admin-credentials":     next.add(credentialsFile, "[[credential"),
 		"namespace":                         next.add(SettingsFile, "\n[[namespace]]\nprefix = 'a/'\nmax_locks = -5\n"),
 		"lacks the key a_admin-credentials": partial,
@@ -189,10 +194,13 @@ func TestAPodRefusesABadSecretUntilItIsCorrected(t *testing.T) {
 func TestAPodStartsWithItsCredentialsIfBothSecretsAreInvalid(t *testing.T) {
 	t.Parallel()
 	p := newPod(t)
-	bad := p.first.add(tokensFile, "short x y\n")
-	p.recreate(bad, bad)
-	p.wantClients("app old")
-	p.wantRefused("is invalid")
+	for _, bad := range []files{p.first.add(tokensFile, "short x y\n"), p.first.emptied(tokensFile), p.first.emptied(credentialsFile)} {
+		p.recreate(bad, bad)
+		p.wantClients("app old")
+		p.wantRefused("is invalid")
+		users, _ := Credentials(&p.config)
+		wantText(t, users, "eve")
+	}
 }
 
 func TestAnEditWithoutARenderCountsUnlessItRevives(t *testing.T) {
@@ -214,6 +222,19 @@ func TestAnEditWithoutARenderCountsUnlessItRevives(t *testing.T) {
 	p.sync(renamed)
 	p.wantClients("app older")
 	p.wantRefused()
+}
+
+func TestARemovedUserStaysOutAfterLaterEdits(t *testing.T) {
+	t.Parallel()
+	p := newPod(t)
+	removed := p.first.edit(credentialsFile, "eve", "eva")
+	p.sync(removed.unrendered(p.first))
+	p.sync(removed.add(tokensFile, billing).unrendered(p.first))
+	p.wantClients("app billing old")
+
+	p.recreate(p.first, p.first)
+	p.wantClients("app billing old")
+	p.wantRefused("brings back revoked credentials", "admin credential eve")
 }
 
 func TestAnotherCopyOfTheBundleNeedsARestartAndTheSameRevocations(t *testing.T) {

@@ -60,6 +60,9 @@ func (l *Loaded) withMountedCredentials() (*Loaded, error) {
 	if err != nil {
 		return nil, err
 	}
+	if !hasNodeID(files[SettingsFile]) { // an emptied file is valid, and would open all namespaces
+		return nil, fmt.Errorf("revision %s is invalid: %s is incomplete: it has no %s", mounted, SettingsFile, nodeIDKey)
+	}
 
 	err = l.checkMounted(c)
 	if err != nil {
@@ -75,6 +78,24 @@ func (l *Loaded) withMountedCredentials() (*Loaded, error) {
 		next.waitingSettings = otherSettings(l.installation.content(SettingsFile), files[SettingsFile])
 	}
 	return next, nil
+}
+
+// hasNodeID reports whether a valid SettingsFile names its node.
+func hasNodeID(data []byte) bool {
+	settings, _ := parseSettings(SettingsFile, data)
+	return hasID(settings, nodeIDKey)
+}
+
+// podTaking is taking for a pod. It refuses an empty list of users: a pod's admin server must answer the kubelet,
+// and doesn't listen beyond loopback without a user.
+func (l *Loaded) podTaking(c *revision.Credentials) (*Loaded, error) {
+	r := *l.record
+	r.Taken, r.Pod = c, r.Pod.after(r.Taken, c)
+	next, err := l.with(&r)
+	if err == nil && len(next.Credentials) == 0 {
+		return nil, fmt.Errorf("%s has no user, and the node can't start without one", credentialsFile)
+	}
+	return next, err
 }
 
 // checkMounted returns an error unless the credentials of the mounted Secret may replace those in effect.
@@ -93,7 +114,7 @@ func (l *Loaded) checkMounted(c *revision.Credentials) error {
 	case revision.Follows(mounted, own), mounted.ID == own.ID && isAhead:
 		return nil
 	case mounted.ID == own.ID:
-		return l.checkRevived(c, "if that is intended, render the bundle")
+		return l.checkRevived(c, "remove them with ticketing generate, or the next change of the bundle accepts them")
 	case own.Descends(mounted) && isLate:
 		return errLate
 	case own.Descends(mounted):

@@ -62,17 +62,15 @@ func (l *Loaded) taking(c *revision.Credentials) (*Loaded, error) {
 	if err := checkCredentials(c); err != nil {
 		return nil, err
 	}
-
-	r := *l.record
 	if l.InPod() {
-		r.Taken, r.Pod = c, r.Pod.after(r.Taken, c)
-		return l.with(&r)
+		return l.podTaking(c)
 	}
 
 	lists, err := l.stageLists(listsOf(c))
 	if err != nil {
 		return nil, err
 	}
+	r := *l.record
 	r.Format, r.Taken, r.Lists = takenFormat, c, lists
 	return l.with(&r)
 }
