@@ -15,9 +15,10 @@ const KindBehind = "behind"
 func behindWarnings(nodes []nodeFacts) (warnings []Notice) {
 	var newest revision.Revision
 	var newestNode string
+	var inPods bool // a pod of 0.4.0 doesn't say so itself
 	for _, n := range nodes {
 		if n.Revision != nil && n.Revision.Number > newest.Number {
-			newest, newestNode = *n.Revision, n.id
+			newest, newestNode, inPods = *n.Revision, n.id, n.InPod
 		}
 	}
 	if newest.IsZero() {
@@ -48,6 +49,9 @@ func behindWarnings(nodes []nodeFacts) (warnings []Notice) {
 				newestNode, n.id, newest, has)
 			w.Hint = "They may accept different tokens. Choose one copy, and install it on the nodes that lack it, because apply refuses them: " +
 				"ticketing generate installer BUNDLE ID | ssh root@HOST sh -s -- --replace"
+		}
+		if inPods {
+			w.Hint = "They may accept different tokens. If this lasts, run kubectl apply -k and restart.sh with the newest copy of the bundle."
 		}
 		warnings = append(warnings, w)
 	}

@@ -3,6 +3,7 @@ package api
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/facts"
@@ -35,5 +36,16 @@ func TestNodesThatAreBehind(t *testing.T) {
 		if !slices.Equal(got, test.want) {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)
 		}
+	}
+}
+
+// Pods refuse "ticketing apply". One with the image of 0.4.0 stays behind until its restart.
+func TestAPodThatIsBehindNeedsKubectl(t *testing.T) {
+	warnings := behindWarnings([]nodeFacts{
+		{"a", &facts.Facts{Revision: &revision.Revision{Number: 1, ID: "one"}}},
+		{"b", &facts.Facts{Revision: &revision.Revision{Number: 2, ID: "two"}, InPod: true}},
+	})
+	if len(warnings) != 1 || !strings.Contains(warnings[0].Hint, "kubectl apply -k and restart.sh") {
+		t.Errorf("got %+v", warnings)
 	}
 }
