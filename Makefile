@@ -10,10 +10,10 @@ FUZZTIME ?= 10s
 # The file that build writes.
 BIN ?= bin/ticketing
 
-.PHONY: help run cluster build dist dist-test crons-test appliance appliance-test test test-all race sim evidence fuzz lint bench bench-cluster
+.PHONY: help run cluster build dist dist-test crons-test appliance appliance-test kubernetes-test test test-all race sim evidence fuzz lint bench bench-cluster
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 run: build ## start a server that only this machine can reach, with its data in .data
 	TICKETING_DATA_DIR=$${TICKETING_DATA_DIR-.data} TICKETING_HTTP_LISTEN=$${TICKETING_HTTP_LISTEN:-127.0.0.1:5227} exec $(BIN) serve
@@ -45,6 +45,20 @@ appliance: ## build the appliance's disk image in build/appliance, as root on De
 appliance-test: build ## boot the appliance's disk image in qemu, as root, for up to an hour
 	APPLIANCE=$(abspath build/appliance) TICKETING=$(abspath $(BIN)) go test -tags appliance -count=1 -timeout 3h \
 		-exec "unshare --net sh -c 'ip link set lo up && exec \"\$$@\"' sh" ./deploy/appliance $(ARGS)
+
+kubernetes-test: build/kubernetes/guest/disk.raw build/kubernetes/0.4.0/SHA256SUMS ## run bundles on a kubelet in qemu, as root, for up to an hour
+	cd deploy/packaging && go run . ../../build/kubernetes/today image
+	TODAY=$(abspath build/kubernetes/today) RELEASED=$(abspath build/kubernetes/0.4.0) go test -C deploy/kubelet -tags kubernetes \
+		-count=1 -timeout 3h -v -exec "./cluster.sh $(abspath build/kubernetes/guest)" $(ARGS)
+
+build/kubernetes/guest/disk.raw: deploy/kubelet/build.sh $(shell find deploy/kubelet/files -type f)
+	deploy/kubelet/build.sh $(@D)
+
+# The release from which kubernetes-test upgrades. Its own sources build it, but only the program and the image for amd64.
+build/kubernetes/0.4.0/SHA256SUMS:
+	source=$$(mktemp -d) && trap 'rm -rf "$$source"' EXIT && git archive a8a341c8 | tar -x -C "$$source" && \
+		cd "$$source/deploy/packaging" && sed -i -E 's/, ("arm64"|r\.(documents|packages|nodeLibrary|materials))//g' main.go && \
+		SOURCE_DATE_EPOCH=0 go run . $(abspath $(@D))
 
 test: ## run the quick tests, and list the skipped ones
 	@go run ./internal/test/runtests quick

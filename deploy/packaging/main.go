@@ -38,18 +38,20 @@ func (r *release) program(arch string) string { return r.file("-linux-" + arch) 
 func (r *release) noticesFile() string { return r.file("-notices.txt") }
 
 func main() {
-	if len(os.Args) != 2 {
-		fmt.Fprintln(os.Stderr, "usage: packaging DIRECTORY")
+	onlyImage := len(os.Args) == 3 && os.Args[2] == "image"
+	if len(os.Args) != 2 && !onlyImage {
+		fmt.Fprintln(os.Stderr, "usage: packaging DIRECTORY [image]")
 		os.Exit(2)
 	}
-	if err := build(os.Args[1]); err != nil {
+	err := build(os.Args[1], onlyImage)
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "packaging:", err)
 		os.Exit(1)
 	}
 }
 
-// build writes a release to a directory, which it replaces.
-func build(out string) error {
+// build writes a release to a directory, which it replaces. With onlyImage, it writes the program and the image for amd64.
+func build(out string, onlyImage bool) error {
 	version, err := os.ReadFile(filepath.Join(source, "cmd/ticketing/VERSION"))
 	if err != nil {
 		return err
@@ -68,6 +70,10 @@ func build(out string) error {
 	}
 	r := &release{strings.TrimSpace(string(version)), date, out, work}
 	steps := []func() error{r.programs, r.notices, r.documents, r.packages, r.image, r.nodeLibrary, r.materials, r.checksums}
+	if onlyImage {
+		architectures = []string{"amd64"}
+		steps = []func() error{r.programs, r.notices, r.image}
+	}
 	for _, step := range steps {
 		if err := step(); err != nil {
 			return err

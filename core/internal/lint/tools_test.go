@@ -23,7 +23,7 @@ import (
 const staticcheckAt = "honnef.co/go/tools/cmd/staticcheck@v0.8.2"
 
 // suiteTags are the build tags of all test suites.
-const suiteTags = "e2e,dist,appliance"
+const suiteTags = "e2e,dist,appliance,kubernetes"
 
 // variantTags replace files of the program with others, so they need a second run.
 const variantTags = suiteTags + ",documents"
