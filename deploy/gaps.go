@@ -4,10 +4,13 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"net/url"
 	"path"
 	"slices"
 	"strings"
 	"unicode"
+
+	"go.yaml.in/yaml/v3"
 
 	"github.com/ticketing-io/ticketing/internal/legacy"
 )
@@ -19,6 +22,8 @@ import (
 type fact struct {
 	What  string `json:"what"` // for the operator, such as "node d"
 	Value string `json:"value"`
+
+	isOptional bool // an edit may leave it out, but must not keep a former value
 }
 
 // maxListedGaps is the number of gaps that a warning lists.
@@ -39,15 +44,17 @@ func wordsOf(text string) string {
 	return b.String() + " "
 }
 
-// isIn reports whether the result of wordsOf has the value.
-func (n fact) isIn(words string) bool { return strings.Contains(words, wordsOf(n.Value)) }
+// isIn reports whether the result of wordsOf has the value. A relative path also matches the end of an absolute one.
+func (n fact) isIn(words string) bool {
+	return strings.Contains(words, strings.TrimPrefix(wordsOf(n.Value), " ."))
+}
 
 // gaps returns how an edited file differs from the Spec: the facts that it lacks, and the former ones that it still has.
 // The manifest remembers the latter, because no later Spec tells them from the operator's own additions.
 func (m *maker) gaps(name string, generated []byte, factsOf func(*Spec) []fact) (list []string) {
 	edit, wanted := wordsOf(string(m.keep.text(name))), wordsOf(string(generated))
 	for _, n := range factsOf(&m.s) {
-		if !n.isIn(edit) {
+		if !n.isOptional && !n.isIn(edit) {
 			list = append(list, "it lacks "+n.What)
 		}
 	}
@@ -59,6 +66,7 @@ func (m *maker) gaps(name string, generated []byte, factsOf func(*Spec) []fact) 
 	}
 	var outdated []fact
 	for _, n := range former {
+		n.isOptional = false // as in the manifest, so that the same fact is equal
 		isOutdated := n.isIn(edit) && !n.isIn(wanted)
 		if isOutdated && !slices.Contains(outdated, n) {
 			outdated = append(outdated, n)
@@ -75,7 +83,8 @@ func (m *maker) gaps(name string, generated []byte, factsOf func(*Spec) []fact) 
 func (m *maker) checkEdit(name string, generated []byte) {
 	switch name {
 	case composeFile:
-		m.reportEdit(name, append(m.gaps(name, generated, (*Spec).composeFacts), m.otherImages(name)...), "DIR/"+composeOverride)
+		gaps := append(m.imageGaps(), m.gaps(name, generated, (*Spec).composeFacts)...)
+		m.reportEdit(name, gaps, "DIR/"+composeOverride+` (which "docker compose -f" ignores)`)
 	case prometheusFile:
 		m.reportEdit(name, m.gaps(name, generated, (*Spec).prometheusFacts), "Prometheus' own configuration")
 	}
@@ -142,26 +151,30 @@ func portOf(address any) string {
 	return port
 }
 
-// otherImages returns a gap for each node whose service has an image of its own in a file of Compose. It follows the
-// indentation, so it misses a service that is written on one line.
+// otherImages returns a gap for each node whose service has an image of its own in a file of Compose.
 func (m *maker) otherImages(name string) (list []string) {
-	node, nodeIndent := "", 0
-	for line := range strings.Lines(string(m.keep.text(name))) {
-		words := wordsOf(line)
-		key, value, _ := strings.Cut(strings.TrimSpace(words), " ")
-		indent := len(line) - len(strings.TrimLeft(line, " "))
-		isInNode := node != "" && indent > nodeIndent
-		switch {
-		case key == "":
-		case !isInNode && m.s.index(key) >= 0:
-			node, nodeIndent = key, indent
-		case !isInNode:
-			node = ""
-		case key == "image" && wordsOf(value) != wordsOf(m.s.Image):
-			list = append(list, fmt.Sprintf("it gives node %s another image than %s", node, m.s.Image))
+	var file struct {
+		Services map[string]struct{ Image string }
+	}
+	_ = yaml.Unmarshal(m.keep.text(name), &file) // Compose itself reports an invalid file
+
+	for _, n := range m.s.Nodes {
+		image := file.Services[n.ID].Image
+		if image != "" && image != m.s.Image {
+			list = append(list, fmt.Sprintf("it gives node %s another image than %s", n.ID, m.s.Image))
 		}
 	}
 	return list
+}
+
+// imageGaps returns how an edited compose.yaml keeps the image from the nodes, whose services may have other names.
+// A former image is not a gap, because a client's service may still use it.
+func (m *maker) imageGaps() []string {
+	image := fact{Value: m.s.Image}
+	if !image.isIn(wordsOf(string(m.keep.text(composeFile)))) {
+		return []string{"it lacks the image " + m.s.Image}
+	}
+	return m.otherImages(composeFile)
 }
 
 // checkOverride warns if the operator's own file for Compose keeps the image from a node.
@@ -174,7 +187,7 @@ func (m *maker) checkOverride() {
 }
 
 // nodeFact is the mount of a node's directory.
-func nodeFact(id string) fact { return fact{"node " + id, "./" + nodeDir(id)} }
+func nodeFact(id string) fact { return fact{What: "node " + id, Value: "./" + nodeDir(id)} }
 
 // formerNodes returns the facts of removed nodes. Manifests before format 4 don't list them as outdated.
 func formerNodes(ids []string) (list []fact) {
@@ -186,25 +199,24 @@ func formerNodes(ids []string) (list []fact) {
 
 // composeFacts returns what compose.yaml must have.
 func (s *Spec) composeFacts() (list []fact) {
-	if s.Image != "" {
-		list = append(list, fact{"the image " + s.Image, s.Image})
-	}
-	if s.OTLPEndpoint != "" {
-		list = append(list, fact{"the collector " + s.OTLPEndpoint, s.OTLPEndpoint})
+	collector, err := url.Parse(s.OTLPEndpoint)
+	if err == nil && collector.Host != "" { // the rest of the URL may have a key
+		list = append(list, fact{What: "the URL of the collector " + collector.Host, Value: s.OTLPEndpoint})
 	}
 	for i := range s.Nodes {
 		n := &s.Nodes[i]
 		list = append(list, nodeFact(n.ID))
 		if n.DataDir != defaultDataDir {
-			list = append(list, fact{"the data directory " + n.DataDir, n.DataDir})
+			list = append(list, fact{What: "the data directory " + n.DataDir, Value: n.DataDir})
 		}
 		for _, alias := range n.aliases() {
 			if alias != n.ID { // Compose resolves the name of a service by itself
-				list = append(list, fact{"the name " + alias, alias})
+				list = append(list, fact{What: "the name " + alias, Value: alias})
 			}
 		}
 		for _, entry := range s.publishedPorts(n) {
-			list = append(list, fact{"the ports of node " + n.ID + s.publishedWhere(), entry})
+			// Without loopback, cluster.toml doesn't ask for published ports, and a warning must not urge anybody to open them.
+			list = append(list, fact{What: "the ports of node " + n.ID + s.publishedWhere(), Value: entry, isOptional: !s.onLoopback()})
 		}
 	}
 	return list
@@ -221,15 +233,19 @@ func (s *Spec) publishedWhere() string {
 // prometheusFacts returns what prometheus.yml must have.
 func (s *Spec) prometheusFacts() (list []fact) {
 	if s.scheme() == "https" {
-		list = append(list, fact{"the scheme https", "scheme: https"})
+		list = append(list, fact{What: "the scheme https", Value: "scheme: https"})
 	}
 	usesSystemCAs := s.ownCertificates() && s.ClientTLS.CA == ""
 	if s.scheme() == "https" && !usesSystemCAs {
-		list = append(list, fact{"the CA in tls_config", "ca_file"})
+		list = append(list, fact{What: "the CA in tls_config", Value: "ca_file"})
 	}
 	for i, n := range s.Nodes {
 		_, _, console := s.addresses(i)
-		list = append(list, fact{fmt.Sprintf("the target %s of node %s", console, n.ID), console})
+		target := fact{What: fmt.Sprintf("the target %s of node %s", console, n.ID), Value: console}
+		if s.onLoopback() { // a Prometheus in a container knows the node by another host
+			target.Value = portOf(console)
+		}
+		list = append(list, target)
 	}
 	return list
 }
@@ -241,9 +257,9 @@ func (s *Spec) unitFacts(id string) (list []fact) {
 		return nil
 	}
 	n := &s.Nodes[i]
-	list = append(list, fact{"the data directory " + n.DataDir, "RequiresMountsFor=" + n.DataDir})
+	list = append(list, fact{What: "the data directory " + n.DataDir, Value: "RequiresMountsFor=" + n.DataDir})
 	if s.hasLowPort(n) {
-		list = append(list, fact{"the capability for a port below 1024", "AmbientCapabilities=CAP_NET_BIND_SERVICE"})
+		list = append(list, fact{What: "the capability for a port below 1024", Value: "AmbientCapabilities=CAP_NET_BIND_SERVICE"})
 	}
 	return list
 }

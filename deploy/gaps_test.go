@@ -24,7 +24,7 @@ func (e *editedBundle) warnings(s Spec) string {
 func TestEditThatKeepsAChangeWarnsUntilItIsResolved(t *testing.T) {
 	systemd := specOf("abc", TargetSystemd)
 	traced := ownPorts(publishedOn)
-	traced.OTLPEndpoint = "http://collector:4318"
+	traced.OTLPEndpoint = "http://collector:4318/secret?key=secret"
 
 	for _, c := range []struct {
 		file   string
@@ -34,7 +34,9 @@ func TestEditThatKeepsAChangeWarnsUntilItIsResolved(t *testing.T) {
 	}{
 		{composeFile, ownPorts(""), func(s *Spec) { s.Image = "mirror.example/ticketing:9" }, "lacks the image mirror.example/ticketing:9"},
 		{composeFile, ownPorts(""), func(s *Spec) { s.Nodes = ownPorts(publishedOn).Nodes }, "lacks the ports of node a on 127.0.0.1"},
-		{composeFile, traced, func(s *Spec) { s.OTLPEndpoint = "" }, "still has the collector http://collector:4318"},
+		{composeFile, traced, func(s *Spec) { s.OTLPEndpoint = "" }, "still has the URL of the collector collector:4318"},
+		{composeFile, ownPorts(""), func(s *Spec) { s.Nodes[1].AdminPort = 6000 }, "still has the ports of node b"},
+		{prometheusFile, ownPorts(publishedOn), func(s *Spec) { s.Nodes[1].AdminPort = 6000 }, "lacks the target localhost:6000"},
 		{prometheusFile, systemd, func(s *Spec) { s.Nodes[1].AdminPort = 6000 }, ":6000 of node b"},
 		{"nodes/a/ticketing.service", systemd, func(s *Spec) { s.Nodes[0].DataDir = "/srv/locks" }, "lacks the data directory /srv/locks"},
 		{"nodes/a/ticketing.toml", systemd, func(s *Spec) { s.Settings = map[string]any{"max_waiters": 7} }, "lacks the setting max_waiters"},
@@ -55,7 +57,7 @@ func TestEditThatKeepsAChangeWarnsUntilItIsResolved(t *testing.T) {
 			e.warnings(s)
 			e.write(c.file, edit) // a unit and settings get the change, unless the operator copies the old file back
 			got = e.warnings(s)
-			if !strings.Contains(got, c.file) || !strings.Contains(got, c.want) {
+			if !strings.Contains(got, c.file) || strings.Count(got, c.want) != 1 || strings.Contains(got, "secret") {
 				t.Errorf("got the warnings %q", got)
 			}
 
@@ -65,6 +67,42 @@ func TestEditThatKeepsAChangeWarnsUntilItIsResolved(t *testing.T) {
 				t.Errorf("after the file was generated again: %s", got)
 			}
 		})
+	}
+}
+
+func TestEditThatKeepsNoChangeGivesNoWarning(t *testing.T) {
+	for name, c := range map[string]struct{ listen, file, old, edit string }{
+		"a closed port":             {"", composeFile, `, "5280:5280"`, ""},
+		"another published port":    {"", composeFile, `"5280:5280"`, `"443:5280"`},
+		"an absolute path":          {"", composeFile, "./nodes/a", "/srv/locks/nodes/a"},
+		"Prometheus in a container": {publishedOn, prometheusFile, "localhost:5290", "b:5290"},
+	} {
+		s := ownPorts(c.listen)
+		e := editBundle(t, s)
+		e.replace(c.file, c.old, c.edit)
+		got := e.warnings(s)
+		if got != "" {
+			t.Errorf("%s: %s", name, got)
+		}
+	}
+}
+
+func TestFormerImageWarnsOnlyInANodesService(t *testing.T) {
+	s := ownPorts("")
+	s.Image = "ticketing:old"
+	e := editBundle(t, s)
+	edit := strings.NewReplacer("ticketing:old", "ticketing:new", "services:\n", "services:\n  backup: {image: 'ticketing:old'}\n")
+	e.write(composeFile, []byte(edit.Replace(string(e.b.File(composeFile)))))
+	s.Image = "ticketing:new"
+	got := e.warnings(s)
+	if got != "" {
+		t.Errorf("a client with the former image gives %s", got)
+	}
+
+	e.replace(composeFile, "<<: *node\n", "<<: *node\n    image: ticketing:old\n")
+	got = e.warnings(s)
+	if !strings.Contains(got, "gives node a another image") {
+		t.Errorf("got the warnings %q", got)
 	}
 }
 
@@ -87,16 +125,18 @@ func TestEditedComposeFileCanBeCorrectedByHand(t *testing.T) {
 func TestOverrideWarnsOnlyOfANodesImage(t *testing.T) {
 	s := ownPorts(publishedOn)
 	e := editBundle(t, s)
-	e.write(composeOverride, []byte("services:\n  b:\n    mem_limit: 1g\n\n  app:\n    image: app:1\n"))
-	got := e.warnings(s)
-	if got != "" {
-		t.Errorf("a harmless file gives %s", got)
-	}
-
-	e.write(composeOverride, []byte("services:\n  b:\n    image: ticketing:old\n"))
-	got = e.warnings(s)
-	if !strings.Contains(got, "gives node b another image") {
-		t.Errorf("got the warnings %q", got)
+	for text, wantsWarning := range map[string]bool{
+		"services:\n  b:\n    mem_limit: 1g\n\n  app:\n    image: app:1\n": false,
+		"services:\n  b:\n    labels:\n      image: mine\n":                false,
+		"services: [": false,
+		"services:\n  b:\n    ports: !reset []\n    image: ticketing:old\n": true,
+		"x-old: &old {image: 'ticketing:old'}\nservices: {b: {<<: *old}}\n": true,
+	} {
+		e.write(composeOverride, []byte(text))
+		got := e.warnings(s)
+		if (got != "") != wantsWarning || strings.Contains(got, "gives node b another image") != wantsWarning {
+			t.Errorf("%q gives the warnings %q", text, got)
+		}
 	}
 }
 
