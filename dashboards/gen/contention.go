@@ -71,7 +71,9 @@ func admission() []*dashboard.Panel {
 			title: "Rejected acquires", unit: perSecond, width: 12, height: 8,
 			about: "Acquires per second that were rejected as busy, or by the rules of a namespace or a job. " +
 				"at_limit: an admission limit is reached. key_limit: one key has max_waiters waiters. " +
-				"grace_period: no locks are granted for a while after a restore. draining: the node is stopping.",
+				"grace_period: no locks are granted for a while after a restore. draining: the node is stopping. " +
+				"crowded: over 90% of max_connections are in use. not_proposed: the cluster did not accept the entry. " +
+				"dropped: an admin removed the waiter.",
 			queries: []query{{expr: nonZero(withLeader("("+busy+" or "+byRule+")"), "reason"), legend: "{{reason}} {{resource}}"}},
 		}, bars),
 	}

@@ -26,7 +26,7 @@ func resources() []*dashboard.Panel {
 		}),
 		graph(panel{
 			title: "Memory", unit: memory, width: 8, height: 8,
-			about:   "Resident memory. A locked key needs about 230 bytes, a waiter 220, an idle connection 7,400.",
+			about:   "Resident memory. It grows with the locks, waiters and connections. The manual's page on performance has their sizes.",
 			queries: []query{{expr: highest("process_resident_memory_bytes", "instance"), legend: "{{instance}}"}},
 		}),
 		graph(panel{
