@@ -68,7 +68,7 @@ func (s *Spec) prometheusRule(rules []byte) []byte {
 
 const (
 	restartPodsStep = "Restart the nodes in Kubernetes, one after the other: kubectl apply -k DIR/ && DIR/restart.sh"
-	reloadedInPods  = "Tokens, users, namespaces and provided certificates arrive without the script, unless the image is older than 0.5.0."
+	reloadedInPods  = "With an image since 0.5.0, tokens, users, namespaces and provided certificates need only: kubectl apply -k DIR/"
 )
 
 // podSteps returns the steps that take node i out of Kubernetes, after it has left the cluster.
