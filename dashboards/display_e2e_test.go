@@ -18,17 +18,21 @@ import (
 func needGrafanaData(t *testing.T) {
 	t.Helper()
 	npm := need.Tool(t, "npm")
-	if _, err := os.Stat("display/node_modules/.package-lock.json"); err == nil {
+	_, err := os.Stat("display/node_modules/.package-lock.json")
+	if err == nil {
 		return
 	}
-	if out, err := exec.CommandContext(t.Context(), npm, "install", "--prefix", "display", "--no-audit", "--no-fund", "--no-package-lock").CombinedOutput(); err != nil {
+	install := exec.CommandContext(t.Context(), npm, "install", "--prefix", "display", "--no-audit", "--no-fund", "--no-package-lock")
+	out, err := install.CombinedOutput()
+	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 }
 
 func TestDisplayScriptTypes(t *testing.T) {
 	needGrafanaData(t)
-	if out, err := exec.CommandContext(t.Context(), "display/node_modules/.bin/tsc", "-p", "display").CombinedOutput(); err != nil {
+	out, err := exec.CommandContext(t.Context(), "display/node_modules/.bin/tsc", "-p", "display").CombinedOutput()
+	if err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

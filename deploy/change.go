@@ -88,6 +88,9 @@ func installStep(b *Bundle, keys bool) (string, error) {
 	for _, other := range s.otherTargets() {
 		step += "\n     Or: " + other.installStep(keys)
 	}
+	if b.appliesSecretsSeparately() {
+		step = separateSecretsStep
+	}
 	return step, nil
 }
 

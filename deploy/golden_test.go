@@ -122,7 +122,8 @@ var hashText = regexp.MustCompile(`"(sha256|pin)": "[^"]*"`)
 // certificates in readable form. It omits files that don't depend on the Spec.
 func goldenText(f *File) string {
 	switch {
-	case strings.HasPrefix(f.Path, "monitoring/grafana/"), strings.HasPrefix(f.Path, "monitoring/provisioning/"), f.Path == "monitoring/RUNBOOK.md", f.Path == "monitoring/ticketing.rules.yml", f.Path == "kubernetes/monitoring/prometheus-rule.yaml":
+	case strings.HasPrefix(f.Path, "monitoring/grafana/"), strings.HasPrefix(f.Path, "monitoring/provisioning/"),
+		f.Path == "monitoring/RUNBOOK.md", f.Path == "monitoring/ticketing.rules.yml", f.Path == "kubernetes/monitoring/prometheus-rule.yaml":
 		return "(as in dashboards)\n"
 	case f.Path == "kubernetes/base/cluster.yaml":
 		return secretNameText.ReplaceAllString(string(f.Data), "orders-…")

@@ -181,6 +181,12 @@ func (s *Spec) servicesOf(ids []string) (names []string) {
 	return names
 }
 
+// appliesSecretsSeparately reports whether the overlay lacks the Secrets, as it does for Argo CD or Flux.
+func (b *Bundle) appliesSecretsSeparately() bool {
+	text := b.text(kustomizationFile)
+	return overlay.Lists(text, overlay.Base) && !overlay.Lists(text, overlay.Secrets)
+}
+
 // checkOverlay warns of each thing in the overlay that keeps the Spec from the pods.
 func (m *maker) checkOverlay() {
 	s, first := &m.s, &m.s.Nodes[0]
@@ -200,7 +206,7 @@ func (m *maker) checkOverlay() {
 	cluster.Settings = slices.DeleteFunc(slices.Clone(config.Keys()), func(k config.Key) bool { return chosen[k.Name] == nil })
 
 	text := m.out.text(kustomizationFile)
-	if overlay.Lists(text, overlay.Base) && !overlay.Lists(text, overlay.Secrets) {
+	if m.out.appliesSecretsSeparately() {
 		const note = "doesn't list %s, so a change first needs: kubectl apply -k %[1]s (in the bundle's directory)"
 		m.out.Notes = append(m.out.Notes, Note{kustomizationFile, fmt.Sprintf(note, overlay.Secrets)})
 	}

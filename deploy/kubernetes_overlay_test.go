@@ -50,8 +50,11 @@ func TestUpgradedBundleKeepsItsNamespaceUntilTheOperatorRemovesIt(t *testing.T) 
 		return overlay.Lists(e.b.File(kustomizationFile), "setup.yaml")
 	}
 	e.asFormat1("")
-	if !listed() || !listed() {
+	if !listed() {
 		t.Fatal("the upgrade has removed the namespace")
+	}
+	if !listed() {
+		t.Fatal("the next render has removed the namespace")
 	}
 	e.remove(kustomizationFile)
 	if !listed() {

@@ -158,7 +158,8 @@ func (m *maker) otherTargets() error {
 	for _, s := range m.s.otherTargets() {
 		other := *m
 		other.s = s
-		if err := errors.Join(other.composeFile(), other.podSettings()); err != nil {
+		err := errors.Join(other.composeFile(), other.podSettings())
+		if err != nil {
 			return err
 		}
 	}
@@ -172,7 +173,8 @@ func (m *maker) podSettings() error {
 	}
 	for i, n := range m.s.Nodes {
 		name := "pods/" + n.ID + ".toml"
-		if err := m.putConfig(name, i); err != nil {
+		err := m.putConfig(name, i)
+		if err != nil {
 			return err
 		}
 		m.out.put("nodes/"+podSettingsCopy(n.ID), modeOpen, m.out.File(name))
@@ -262,7 +264,9 @@ func (m *maker) appliesSetup() bool {
 // noteOldForms adds the notes that apply only to this change, and so are not part of README.md.
 func (m *maker) noteOldForms() {
 	if m.appliesSetup() {
-		m.out.Notes = append(m.out.Notes, Note{"kustomization.yaml", "still lists setup.yaml, so \"kubectl delete -k\" deletes the namespace with all data. Read \"A Kubernetes bundle of 0.1.0\" in the manual before you remove it"})
+		m.out.Notes = append(m.out.Notes, Note{kustomizationFile,
+			"still lists setup.yaml, so \"kubectl delete -k\" deletes the namespace with all data. " +
+				"Read \"A Kubernetes bundle of 0.1.0\" in the manual before you remove it"})
 	}
 	if m.s.oldNames != nil {
 		m.out.Notes = append(m.out.Notes, Note{SpecFile, legacy.Warning(m.s.oldNames)})

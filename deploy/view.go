@@ -159,7 +159,8 @@ func (m *maker) firstEnd() (first time.Time) {
 
 // documents adds the files of the cluster as a whole, which are created from templates.
 func (m *maker) documents() error {
-	if err := errors.Join(m.monitoring(), m.composeFile(), m.kubernetesFiles()); err != nil {
+	err := errors.Join(m.monitoring(), m.composeFile(), m.kubernetesFiles())
+	if err != nil {
 		return err
 	}
 	text, err := expand("guide.md", m.view()) // last, because it contains notes about the others

@@ -72,7 +72,8 @@ func TestALaterAdminOfTheSameNameWorks(t *testing.T) {
 func TestPodsGetTheWithdrawals(t *testing.T) {
 	s := specOf("a", TargetKubernetes)
 	b := render(t, s, Options{Keep: render(t, withEve(s, "admin"), Options{})})
-	if text := string(b.File("nodes/kustomization.yaml")); !strings.Contains(text, "=a/"+revision.File) {
+	text := string(b.File("nodes/kustomization.yaml"))
+	if !strings.Contains(text, "=a/"+revision.File) {
 		t.Errorf("got\n%s", text)
 	}
 	if b.Unrendered() {

@@ -18,7 +18,8 @@ func TestTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	if *update {
-		if err := os.WriteFile("testdata/table.txt", got.Bytes(), 0o644); err != nil {
+		err := os.WriteFile("testdata/table.txt", got.Bytes(), 0o644)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

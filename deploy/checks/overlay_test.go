@@ -174,6 +174,11 @@ func TestManifestsInGitFindTheSecretsThatAreAppliedSeparately(t *testing.T) {
 		t.Errorf("no note has the step for the Secrets: %v", b.Notes)
 	}
 
+	revoked, err := deploy.RotateToken(b, "alice", deploy.Options{})
+	if err != nil || !strings.HasPrefix(revoked.Steps[0], "Apply the Secrets: kubectl apply -k DIR/kubernetes/secrets") {
+		t.Errorf("a revocation has the steps %q and the error %v", revoked.Steps, err)
+	}
+
 	secrets := decode[core.Secret](t, build(t, filepath.Join(dir, "kubernetes/secrets")), "Secret")
 	mounted := mountedSecrets(t, podsOf(t, objects), secrets)
 	if mounted["config"].Annotations["kustomize.toolkit.fluxcd.io/prune"] != "disabled" {

@@ -176,7 +176,8 @@ func header(apiVersion, kind, name string) mapping {
 func (c *carrier) resources(kustomization any, edited []document) error {
 	hasRules := false
 	for _, entry := range asList(at(kustomization, "resources")) {
-		switch name := asText(entry); path.Clean(name) {
+		name := asText(entry)
+		switch path.Clean(name) {
 		case oldManifests:
 			c.out.Resources = append(c.out.Resources, Base)
 		case oldRules:
