@@ -41,7 +41,7 @@ const (
 	loadEnds       = 97 * time.Minute
 )
 
-// What each process uses.
+// The resource usage of each process.
 const (
 	cpuCores      = 0.25
 	residentBytes = 64 << 20

@@ -137,7 +137,7 @@ var afterLongHold = moment{name: "after the long hold", job: clusterJob, at: lon
 	),
 }}
 
-// The old leader's pod is no scrape target. Its counts remain, and its gauges don't.
+// Prometheus no longer scrapes the old leader's pod. Its counts remain, and its gauges don't.
 var podPending = moment{name: "a pod is Pending", job: clusterJob, at: leaderDies + 2*time.Minute, shows: map[string]string{
 	"Jobs with an incident": "5: orange",
 	"Nodes not ready":       "1: red",

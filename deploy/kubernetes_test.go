@@ -44,7 +44,9 @@ func TestRestartScriptNeverTakesASecondNodeDown(t *testing.T) {
 		{"TURN=false", "", "", "orders-0 was not restarted"},
 		{"DOWN=", "orders-0 database-0", "", "database-0 is not a pod"},
 	} {
-		out, err := run(t, dir, []string{"DOWN=", "ROLE=voter", "TURN=true", "APPLIED=true", newest, c.env}, "sh", append([]string{"-c", fakeKubectl, "sh"}, strings.Fields(c.args)...)...)
+		env := []string{"DOWN=", "ROLE=voter", "TURN=true", "APPLIED=true", newest, c.env}
+		args := append([]string{"-c", fakeKubectl, "sh"}, strings.Fields(c.args)...)
+		out, err := run(t, dir, env, "sh", args...)
 		actions := strings.Join(regexp.MustCompile(`<.*>`).FindAllString(out, -1), "")
 		if strings.ReplaceAll(actions, "orders-", "") != c.actions || !strings.Contains(out, c.message) || (err != nil) != (c.actions == "") {
 			t.Errorf("%+v: got error %v and\n%s", c, err, out)

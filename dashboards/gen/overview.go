@@ -51,7 +51,7 @@ func noAlert() string {
 	return "0 * " + highest("job:ticketing_acquires:rate2m", "") + " * " + highest("ticketing_ready", "")
 }
 
-// nodesNotReady counts members, because a pod that doesn't start is no scrape target. A removed node
+// nodesNotReady counts members, because Prometheus doesn't scrape a pod that hasn't started. A removed node
 // can have an old list, so the leader's comes first. Only without any list, the targets count.
 func nodesNotReady() *dashboard.Panel {
 	const members = "ticketing_raft_members"

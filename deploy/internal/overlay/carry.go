@@ -63,7 +63,7 @@ type carrier struct {
 	patches []any
 }
 
-// Carry returns an overlay with which today's parts give what the earlier files gave. It fails only if one of those is no valid YAML.
+// Carry returns an overlay that reproduces the earlier files with today's parts. It fails only if one of them isn't valid YAML.
 func Carry(e Earlier) (Overlay, error) {
 	kustomization, err := onlyMapping(e.Kustomization)
 	if err != nil {

@@ -108,7 +108,8 @@ for to; do :; done; sed '1,/^$/d' >"$(dirname "$(readlink "$0")")/../out.mail.$t
 )
 
 // slowServerLine is what run prints if a busy machine doesn't let it report within its second.
-var slowServerLine = regexp.MustCompile(`(?m)^ticketing run: the result of .* ((is not|may not be) recorded, but|is not delivered yet).*\n`)
+var slowServerLine = regexp.MustCompile(`(?m)^ticketing run: the result of .* ` +
+	`((is not|may not be) recorded, but|is not delivered yet).*\n`)
 
 // laterTwinLine is what the second of two equal lines prints, if the first has ended before it starts.
 var laterTwinLine = regexp.MustCompile(`(?m)^ticketing run: .* succeeded for this .* It ran all the same, because it is only watched.*\n`)
