@@ -89,10 +89,20 @@ func (a *admin) makeImages(scripts map[string]string, names ...string) {
 	a.must("chmod -R 755 image && tar -c image | guest 'cd $(mktemp -d) && tar -x && make-image image %s'", strings.Join(names, " "))
 }
 
+// clientScripts are in the client's image, because containerd can drop the input of "kubectl exec" (its issue 12734).
+var clientScripts = map[string]string{
+	"hold": `export TICKETING_CLIENT_FILE=/clients/app/client.json
+echo "asking for $1"
+ticketing run "$1" -- sh -c "echo started; until [ -e /$1.end ]; do sleep 3; done"
+echo exit code $?`,
+	"post": `head -c $CONTENT_LENGTH >> /posts
+printf 'Content-Type: text/plain\r\n\r\nok'`,
+}
+
 // startClient starts the pod "client" in another namespace than the nodes. It has the file of each client of the bundle.
 func (a *admin) startClient() {
 	a.t.Helper()
-	a.makeImages(nil, clientImage)
+	a.makeImages(clientScripts, clientImage)
 	a.must("kubectl label namespace default ticketing-client=true --overwrite")
 	a.must("kubectl run client --image %s && kubectl wait pod/client --for condition=Ready --timeout %v", clientImage, changeTime)
 	a.copyClientFiles()
@@ -121,11 +131,7 @@ func (a *admin) acquire(client, key string) uint64 {
 // whileHolding calls disturb while a command runs under a lock. The command must keep its lock, and succeed.
 func (a *admin) whileHolding(key string, disturb func()) {
 	a.t.Helper()
-	a.must("kubectl exec -i client -- sh -c 'cat > /hold.sh' << 'END'\n"+
-		"export TICKETING_CLIENT_FILE=/clients/app/client.json\n"+
-		"ticketing run %s -- sh -c 'echo started; until [ -e /%[1]s.end ]; do sleep 3; done'\n"+
-		"echo exit code $?\nEND", key)
-	a.must("kubectl exec client -- sh -c 'sh /hold.sh &> /%s.log < /dev/null &'", key)
+	a.must("kubectl exec client -- sh -c '/opt/hold %s > /%[1]s.log 2>&1 < /dev/null &'", key)
 	log := "kubectl exec client -- cat /" + key + ".log"
 	a.await("started", log)
 

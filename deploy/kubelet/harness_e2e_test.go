@@ -205,6 +205,7 @@ func (a *admin) logCluster() {
 	for _, command := range []string{
 		"kubectl get pod,pvc,pdb,events --all-namespaces",
 		"for pod in $(kubectl get pod -o name); do kubectl logs $pod --all-containers --prefix --tail 20 || true; done",
+		"kubectl exec client -- ps",
 		"kubectl -n locks logs -l app.kubernetes.io/instance=locks --prefix --tail 60",
 	} {
 		out, err := a.run("%s", command)

@@ -67,8 +67,7 @@ func upgrade(a *admin, old, today release) {
 // startReceiver starts a web server that appends each post to a file.
 func (a *admin) startReceiver() {
 	a.t.Helper()
-	a.write("post", "#!/bin/sh\nhead -c $CONTENT_LENGTH >> /posts\nprintf 'Content-Type: text/plain\\r\\n\\r\\nok'\n")
-	a.must("kubectl exec -i client -- sh -c 'mkdir /cgi-bin && cat > /cgi-bin/post && chmod +x /cgi-bin/post && httpd -p 8080' < post")
+	a.must("kubectl exec client -- sh -c 'mkdir /cgi-bin && cp /opt/post /cgi-bin && httpd -p 8080'")
 	a.must("kubectl expose pod client --name receiver --port 8080")
 }
 
