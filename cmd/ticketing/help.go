@@ -18,12 +18,21 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/repaircmd"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/servecmd"
+	"github.com/ticketing-io/ticketing/internal/manual/embedded"
 )
 
 // helpTexts are the source of the help, the man pages and docs/COMMANDS.md. DESIGN.md describes their format.
 //
 //go:embed help/*.md
 var helpTexts embed.FS
+
+func init() { embedded.Commands = fullReference }
+
+// fullReference returns the manual's page about the commands. It gives them no environment, because the page needs no session.
+func fullReference() string {
+	root := newRoot(&cli.Program{Installed: settings.InstalledFile})
+	return newBook(root).FullReference()
+}
 
 // addHelp adds the topics, and makes all commands print their help from helpTexts. It builds no text: that waits
 // until somebody asks for help.

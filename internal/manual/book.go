@@ -18,6 +18,8 @@ import (
 const (
 	// contentsFile is the table of contents, and the first page.
 	contentsFile = "docs/README.md"
+	// commandsFile lacks the commands' details, which the program adds.
+	commandsFile = "docs/" + commandsPage + ".md"
 	// internalsPart is the part that is not for users. It is listed apart, and the search ranks it lower.
 	internalsPart = "Internals"
 	// librariesPart has a page about all libraries, and then those about single languages and frameworks.
@@ -32,6 +34,11 @@ func compiledIn() sources { return sources{"docs": embedded.Docs, "dashboards": 
 
 // read returns the file with this path in the project.
 func (s sources) read(file string) ([]byte, error) {
+	isGenerated := file == commandsFile && embedded.Commands != nil
+	if isGenerated {
+		return []byte(embedded.Commands()), nil
+	}
+
 	dir, name, _ := strings.Cut(file, "/")
 	return fs.ReadFile(s[dir], name)
 }

@@ -11,11 +11,21 @@ import (
 
 const referenceHead = `# Commands
 
-This page describes each command of the program, with its flags. For examples and the fine print, run
-` + "`ticketing help COMMAND`" + ` or read its man page. All of these are generated from the program.`
+This page describes each command of the program, with its flags. For the fine print, run ` + "`ticketing help COMMAND`" + `,
+or open this page in the console's manual. All of these are generated from the program.`
 
-// Reference returns docs/COMMANDS.md. It has each entry without its details. The topics come last.
-func (b *Book) Reference() string {
+const fullReferenceHead = `# Commands
+
+This page describes each command of the program, with its flags. For examples, run ` + "`ticketing help COMMAND`."
+
+// Reference returns docs/COMMANDS.md. It has each entry without its details.
+func (b *Book) Reference() string { return b.reference(referenceHead, b.referenceSection) }
+
+// FullReference returns the page that the console's manual shows for docs/COMMANDS.md. It has the details too.
+func (b *Book) FullReference() string { return b.reference(fullReferenceHead, b.fullSection) }
+
+// reference returns a page with a section for each entry. The topics come last.
+func (b *Book) reference(head string, sectionOf func(*cobra.Command) string) string {
 	var index, commands, topics []string
 	for i := range b.chapters {
 		chapter := &b.chapters[i]
@@ -24,7 +34,7 @@ func (b *Book) Reference() string {
 		for _, top := range b.inChapter(chapter) {
 			links = append(links, fmt.Sprintf("[%s](#%s)", headingOf(top), anchorOf(top)))
 			for _, cmd := range b.documented(top) {
-				sections = append(sections, b.referenceSection(cmd))
+				sections = append(sections, sectionOf(cmd))
 			}
 		}
 
@@ -36,7 +46,7 @@ func (b *Book) Reference() string {
 			index = append(index, "- **"+chapter.Title+":** "+strings.Join(links, ", "))
 		}
 	}
-	start := paragraphs(referenceHead, strings.Join(index, "\n"), b.entryOf(b.root).rules)
+	start := paragraphs(head, strings.Join(index, "\n"), b.entryOf(b.root).rules)
 	return paragraphs(start, paragraphs(commands...), paragraphs(topics...)) + "\n"
 }
 
@@ -74,6 +84,13 @@ func (b *Book) referenceSection(cmd *cobra.Command) string {
 	line, _, _ := strings.Cut(usage(cmd, b.flagWords(own, shared)), codeIndent+cmd.CommandPath()+" COMMAND")
 	line = strings.TrimSuffix(line, "\n")
 	return paragraphs(level+" "+headingOf(cmd), line, e.intro, paragraphs(lists...), e.rules)
+}
+
+// fullSection returns a command's section with its details. Their headings get the command's name, because several commands
+// have the same ones, and a link to a topic such as "Exit codes" must keep its target.
+func (b *Book) fullSection(cmd *cobra.Command) string {
+	details := strings.ReplaceAll("\n"+b.entryOf(cmd).details, "\n### ", "\n### "+headingOf(cmd)+": ")
+	return paragraphs(b.referenceSection(cmd), strings.TrimPrefix(details, "\n"))
 }
 
 // flagWords returns what stands for the flags in a usage line, such as "[flags] [--json] [ADMIN-FLAGS]".
