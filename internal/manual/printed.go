@@ -6,8 +6,6 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
-
-	"github.com/ticketing-io/ticketing/internal/lazy"
 )
 
 // Most messages say what to do, so the manual doesn't repeat them. The search leads from such a message to its command.
@@ -41,18 +39,16 @@ func (x *index) readPrinted(text string) {
 	}
 }
 
-// commandPattern matches the start of an error, as in "ticketing jobs pause: ".
-var commandPattern = lazy.MustCompile(`\bticketing ([a-z][a-z -]*):`)
-
 // printer returns the section about the command that has printed a pasted text, or nil.
 // If the text doesn't name the command, it also returns the message by which it has found it.
 func (x *index) printer(q *query) (s *indexed, message string) {
-	named := commandPattern.FindStringSubmatch(q.text)
-	if named != nil {
-		s = x.byHref["./"+commandsPage+"#"+strings.ReplaceAll(named[1], " ", "-")]
-	}
+	s = x.namedCommand(q.text)
 	if s != nil {
 		return s, ""
+	}
+	isInManual := slices.ContainsFunc(x.sections, func(s *indexed) bool { return s.says(q.phrase) })
+	if isInManual { // such as "start the server", which is also a message's advice
+		return nil, ""
 	}
 
 	longest := 0
@@ -68,12 +64,24 @@ func (x *index) printer(q *query) (s *indexed, message string) {
 	return s, message
 }
 
-// printerOfPart is printer for a few words that were cut out of a message, unless the manual has them too.
+// namedCommand returns the section about the first command that starts an error, as in "ticketing jobs pause: ", or nil.
+// A paste may have the command line before that.
+func (x *index) namedCommand(text string) *indexed {
+	for _, rest := range strings.Split(text, "ticketing ")[1:] {
+		name, _, startsError := strings.Cut(rest, ":")
+		s := x.byHref["./"+commandsPage+"#"+strings.ReplaceAll(name, " ", "-")]
+		if startsError && s != nil {
+			return s
+		}
+	}
+	return nil
+}
+
+// printerOfPart is printer for a few words that were cut out of a message.
 func (x *index) printerOfPart(q *query) (s *indexed, message string) {
-	const fewestWords = 3
-	isLongEnough := len(q.phrase.stems()) >= fewestWords
-	says := func(s *indexed) bool { return s.says(q.phrase) }
-	if !isLongEnough || slices.ContainsFunc(x.sections, says) {
+	const fewestWords = 3 // without fillers, because some message has "how to get" by chance
+	telling := slices.DeleteFunc(q.phrase.stems(), isFiller)
+	if len(telling) < fewestWords {
 		return nil, ""
 	}
 	for _, p := range x.printed {
@@ -85,16 +93,24 @@ func (x *index) printerOfPart(q *query) (s *indexed, message string) {
 }
 
 // within returns the length of the message's constant parts if a text contains them in order, and otherwise 0.
-// The message must not begin or end amid other words. That tells it from a question that has its words by chance.
+//
+// A short message must not begin or end amid other words. That tells it from a question that has its words by chance.
+// A long one may, because the search field joins the lines of a paste.
 func (p printed) within(text string) (length int) {
+	const longestByChance = 30 // bytes
+	isAmid := false
 	for i, part := range p.parts {
 		before, after, found := strings.Cut(text, part)
-		beginsAmid := i == 0 && part != "" && endsWithWord(before)
-		endsAmid := i == len(p.parts)-1 && part != "" && beginsWithWord(after) && !strings.HasSuffix(part, ".")
-		if !found || beginsAmid || endsAmid {
+		if !found {
 			return 0
 		}
+		beginsAmid := i == 0 && part != "" && endsWithWord(before)
+		endsAmid := i == len(p.parts)-1 && part != "" && beginsWithWord(after) && !strings.HasSuffix(part, ".")
+		isAmid = isAmid || beginsAmid || endsAmid
 		text, length = after, length+len(part)
+	}
+	if isAmid && length <= longestByChance {
+		return 0
 	}
 	return length
 }

@@ -61,7 +61,7 @@ func filled(message string) string {
 }
 
 // leads returns where the first three results for a pasted text lead: to a passage that quotes and explains it,
-// to the section of its command, or nowhere.
+// to the section of its command, to another one that has the same words in a row, or nowhere.
 func (x *index) leads(text, command string) string {
 	q := x.read(text)
 	results := x.rank(q)
@@ -72,6 +72,8 @@ func (x *index) leads(text, command string) string {
 			return "passage"
 		case strings.HasPrefix(r.Href(), "./"+command):
 			return "command"
+		case x.byHref[r.Href()].says(q.phrase):
+			return "words"
 		}
 	}
 	return "nowhere"
@@ -101,7 +103,7 @@ func TestEachMessageOfTheSourceLeadsToItsPassageOrCommand(t *testing.T) {
 			continue
 		}
 		text := filled(m.text)
-		printer, _ := x.printer(&query{text: strings.ToLower(text)})
+		printer, _ := x.printer(&query{text: strings.ToLower(text), phrase: phraseOf(text)})
 		needsRanking := printer == nil || i%ranked == 0
 		if needsRanking && x.leads(text, commandsPage) == "nowhere" { // several commands may have the same message
 			lost = append(lost, m.file+": "+text)

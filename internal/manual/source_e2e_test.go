@@ -55,8 +55,8 @@ var (
 
 	verb     = regexp.MustCompile(`%[-+# 0-9.*\[\]]*[a-zA-Z]`)
 	twoWords = regexp.MustCompile(`(^|[ …])[A-Za-z][a-z']+ [a-z]{2,}`)
-	// noMessage matches a comment of a generated file, a command to run, and the help of a flag.
-	noMessage     = regexp.MustCompile("^#|^(sudo )?ticketing [^:]*$|`[A-Z]+`")
+	// noMessage matches a comment of a generated file, a command to run, the help of a flag, and a link of the console.
+	noMessage     = regexp.MustCompile("^#|^(sudo )?ticketing [^:]*$|`[A-Z]+`|^Show ")
 	installerCall = regexp.MustCompile(`\b(?:fail|refuse) "((?:[^"\\]|\\.)*)"`)
 	shellVariable = regexp.MustCompile(`\$\(.*\)|\$\{[^}]*\}|\$\w+|\{\{.*?\}\}`)
 )
