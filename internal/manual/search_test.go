@@ -165,6 +165,16 @@ func TestAContractionIsTheSamePhraseAsItsLongForm(t *testing.T) {
 	}
 }
 
+func TestANegationNeedsNoApostrophe(t *testing.T) {
+	want := phraseOf("can't connect").subject()
+	for _, text := range []string{"cannot connect", "cant connect", "doesnt connect", "wont connect"} {
+		got := phraseOf(text).subject()
+		if got != want {
+			t.Errorf("%s: got %q, want %q", text, got, want)
+		}
+	}
+}
+
 func TestAMessageThatTheManualLacksLeadsToItsCommand(t *testing.T) {
 	manual := sample(map[string]string{
 		"COMMANDS.md":        "# Commands\n## run\nRuns.\n## jobs pause\nPauses.",

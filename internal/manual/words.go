@@ -43,9 +43,11 @@ func stem(word string) string {
 }
 
 // contractions have the long forms of the two words into which an apostrophe splits "didn't" and its like.
+// Without an apostrophe, such a word counts as "not": its other half is a filler.
 var contractions = map[string]string{
 	"t": "not", "didn": "did", "doesn": "does", "don": "do", "isn": "is", "aren": "are", "wasn": "was", "won": "will",
 	"hasn": "has", "haven": "have", "couldn": "could", "shouldn": "should",
+	"cannot": "not", "cant": "not", "didnt": "not", "doesnt": "not", "dont": "not", "isnt": "not", "wont": "not",
 }
 
 // A phrase has the stems of a text, each between spaces. One phrase contains another if its text has those words in a row.
@@ -85,7 +87,7 @@ func (p phrase) count(part phrase) float64 { return float64(strings.Count(string
 
 func (p phrase) has(part phrase) bool { return strings.Contains(string(p), string(part)) }
 
-// fillers make a question or a heading a sentence, and don't say see what it is about.
+// fillers make a question or a heading a sentence, and don't say what it is about.
 var fillers = sync.OnceValue(func() phrase {
 	return phraseOf(`a about actually also am an and any anything are as at be been being best but by can could d did do does doing
 		else equivalent ever exactly find for from get give going good got had happen has have how i if in into is it
