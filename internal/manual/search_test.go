@@ -1,6 +1,7 @@
 package manual
 
 import (
+	"fmt"
 	"math"
 	"net/http"
 	"net/http/httptest"
@@ -91,6 +92,30 @@ func TestQueryIsOnlyText(t *testing.T) {
 	found, body := b.find(`"><script>backup{{.}}</script>`)
 	if len(found) == 0 || strings.Contains(body, "<script>") {
 		t.Errorf("got %v in:\n%s", found, body)
+	}
+}
+
+func TestALongQueryIsCutToItsLimits(t *testing.T) {
+	var many strings.Builder
+	for i := range maxQuery {
+		fmt.Fprintf(&many, "w%d ", i)
+	}
+	s, err := sample(map[string]string{"guide.md": "# Guide\n" + many.String()}).(*handler).load()
+	if err != nil {
+		t.Fatal(err)
+	}
+	q := s.index.read(many.String())
+	if len(q.text) > maxQuery || len(q.terms) != maxTerms {
+		t.Errorf("got %d bytes and %d terms, want at most %d and exactly %d", len(q.text), len(q.terms), maxQuery, maxTerms)
+	}
+}
+
+func TestOnePageDoesNotFillTheFirstPlaces(t *testing.T) {
+	const sections = "\n## One\nA zebra.\n## Two\nA zebra."
+	got, _ := browse(t, sample(map[string]string{"a.md": "# First" + sections, "b.md": "# Second" + sections})).find("zebra")
+	want := []string{"a#one", "b#one", "a#two", "b#two"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
 
@@ -186,7 +211,7 @@ func TestAMessageThatTheManualLacksLeadsToItsCommand(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.index.printed = nil
-	s.index.readPrinted("# COMMANDS#run\nthe file … is far too large to read\nthe disk is full\n" +
+	s.index.readPrinted("# COMMANDS#run\nthe file … is far too large to read\nThe disk is full\n" +
 		"Start the server.\n…, so cron ignores each line of the crontab\n")
 
 	for query, want := range map[string]string{
