@@ -176,7 +176,8 @@ func upgradeAndRollBack(t *testing.T, all servers, old string, level uint32) {
 			return strings.Contains(all[0].Log(), "this node is now the leader")
 		})
 		if finalizes {
-			all.awaitAdmin(t, "upgrade that node first", "upgrade", "finalize")
+			all.awaitRefusedFinalize(t, all[1].ID, "Upgrade the remaining nodes")
+			all.awaitRefusedFinalize(t, all[0].ID, "upgrade that node first")
 		}
 	}
 	change(all[1:], current)
@@ -210,6 +211,17 @@ func upgradeAndRollBack(t *testing.T, all servers, old string, level uint32) {
 	for _, g := range append(held, all.acquire(t, current)) {
 		all.release(t, current, g)
 	}
+}
+
+// awaitRefusedFinalize makes a node the leader, until "upgrade finalize" fails with a text.
+func (all servers) awaitRefusedFinalize(t *testing.T, leader, want string) {
+	t.Helper()
+	current := testenv.Program(t)
+	testenv.Await(t, "the refusal: "+want, func() bool {
+		all.operate(t, current, "members", "transfer-leader", leader)
+		_, err := all.operate(t, current, "upgrade", "finalize")
+		return err != nil && strings.Contains(err.Error(), want)
+	})
 }
 
 // wantNoRollback starts the first server with an old program after finalizing, and ends it. The program exits when it
