@@ -158,6 +158,7 @@ func TestJobsAreOneClickAwayAfterARestartOfAllNodes(t *testing.T) {
 	w.await(`/no (machine asked|request arrived) for.*late/s.test(document.querySelector('[data-job="warehouse/export"]').innerText)`)
 	w.inspect("jobs", axe)
 	if *update {
+		w.await("document.querySelector('.job-alerts')?.textContent === '3 incidents open'") // they open a while after the restart
 		w.setTheme(theme{width: 1440, height: 780})
 		w.savePicture("jobs")
 	}
