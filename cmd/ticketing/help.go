@@ -28,7 +28,7 @@ var helpTexts embed.FS
 
 func init() { embedded.Commands = fullReference }
 
-// fullReference returns the manual's page about the commands. It gives them no environment, because the page needs no session.
+// fullReference returns the manual's page about the commands. They get no environment, because anybody can read that page.
 func fullReference() string {
 	root := newRoot(&cli.Program{Installed: settings.InstalledFile})
 	return newBook(root).FullReference()

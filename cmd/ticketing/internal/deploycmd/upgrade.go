@@ -34,8 +34,8 @@ func newUpgradeFinalize(p *cli.Program) *cobra.Command {
 	})
 }
 
-// checkLeaderIsUpgraded refuses under a leader that is older than another member. It knows no level above its own, so it would
-// report success and change nothing. A newer leader asks the members itself.
+// checkLeaderIsUpgraded refuses under a leader that is older than another member. Such a leader knows no level above its own,
+// so it would report success and change nothing. A newer leader asks the members itself.
 func checkLeaderIsUpgraded(ctx context.Context, c *admincli.Call, _ string) error {
 	var cluster api.Cluster
 	err := c.Get(ctx, "/cluster", nil, &cluster)
