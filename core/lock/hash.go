@@ -84,7 +84,10 @@ func (m *Machine) Hash() uint64 {
 			h.sum += h.ofRemoval(r)
 		}
 	}
-	rest := Snapshot{clock: m.clock, tokens: m.tokens, level: m.level, members: m.members, lineage: m.lineage, lostAt: m.lostAt, wallOffset: m.jobs.wallOffset}
+	rest := Snapshot{
+		clock: m.clock, tokens: m.tokens, level: m.level, members: m.members, lineage: m.lineage, lostAt: m.lostAt,
+		wallOffset: m.jobs.wallOffset, restored: m.restored,
+	}
 	h.buf = appendUint64(rest.appendMembers(rest.appendHead(h.buf[:0])), h.sum)
 	return xxhash.Sum64(h.buf)
 }

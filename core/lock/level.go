@@ -3,7 +3,7 @@ package lock
 // Level is the newest feature level that this version of the program supports. The replicated
 // level says which versions can still read the log. A leader proposes no command above it, except
 // to restore or recover.
-const Level = 10
+const Level = 11
 
 const (
 	// firstLevel is the level of an empty machine. Replicas of all versions must start with it.
@@ -29,19 +29,22 @@ const (
 	LossLevel = 10
 	// FleetLevel is the same level. It also adds KindReport, KindGiveUp, KindRemove and KindLeave, and a room for watched jobs.
 	FleetLevel = LossLevel
+	// correctionLevel adds no command. From it on, a restored state accepts another restore until it grants a lock.
+	correctionLevel = 11
 )
 
 // features says for operators what each level adds.
 var features = [Level + 1]string{
-	RecoveryLevel: "restore and recovery through the log",
-	ClaimLevel:    "waiters that keep their place, and exact cooldowns",
-	JobLevel:      "job records, and jobs that run once per period",
-	ShareLevel:    "semaphores, shared locks and notes",
-	ScheduleLevel: "jobs with a schedule, repeated and interrupted runs",
-	PauseLevel:    "stopping a holder, pausing a job, and the output of failed runs",
-	IdentityLevel: "an identity that keeps other clusters out, and tokens that rise after a return to an older copy",
-	WatchLevel:    "watched runs, declared crontabs, the machines of a job, and alerts for a schedule that drifts",
-	LossLevel:     "late results and more room for watched jobs, a report of lost records, and a restore that undoes the loss",
+	RecoveryLevel:   "restore and recovery through the log",
+	ClaimLevel:      "waiters that keep their place, and exact cooldowns",
+	JobLevel:        "job records, and jobs that run once per period",
+	ShareLevel:      "semaphores, shared locks and notes",
+	ScheduleLevel:   "jobs with a schedule, repeated and interrupted runs",
+	PauseLevel:      "stopping a holder, pausing a job, and the output of failed runs",
+	IdentityLevel:   "an identity that keeps other clusters out, and tokens that rise after a return to an older copy",
+	WatchLevel:      "watched runs, declared crontabs, the machines of a job, and alerts for a schedule that drifts",
+	LossLevel:       "late results and more room for watched jobs, a report of lost records, and a restore that undoes the loss",
+	correctionLevel: "correcting a wrong restore with another one, until the first lock is granted",
 }
 
 // Features describes what the levels above from add, up to and including to.

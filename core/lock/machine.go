@@ -26,6 +26,7 @@ type Machine struct {
 	members   members
 	lineage   Lineage
 	lostAt    time.Duration // see loss.go
+	restored  bool          // see JustRestored
 	issued    issued
 	grants    map[string]*grant // of several rows of a key, the one that sets the limit
 	groups    map[string]*group
@@ -260,6 +261,7 @@ func (m *Machine) grant(c *Command, out *Outcome) Result {
 		return Result{Status: Exhausted}
 	}
 	m.issued.add(token)
+	m.restored = false
 	g := &grant{key: c.Key, owner: c.Owner, holder: c.Holder, since: m.clock.now, lease: c.Lease, terms: m.termsOf(c)}
 	m.add(g, m.clock.now+c.Lease, token)
 	isRun := m.startRun(c, token)

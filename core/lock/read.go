@@ -49,6 +49,7 @@ func read(from io.Reader) (*Machine, error) {
 	m := New()
 	m.clock, m.tokens, m.level = head.clock, head.tokens, head.level
 	m.jobs.wallOffset, m.lineage, m.lostAt = head.wallOffset, head.lineage, head.lostAt
+	m.restored = head.restored
 	if m.tokens.granted {
 		m.issued.last = m.tokens.last
 	}
@@ -82,6 +83,7 @@ type head struct {
 	wallOffset               time.Duration
 	lineage                  Lineage
 	lostAt                   time.Duration
+	restored                 bool
 }
 
 func (h *head) valid() bool {
@@ -168,6 +170,9 @@ func (d *decoder) head(h *head) {
 	}
 	if h.level >= LossLevel {
 		h.lostAt = d.time(maxTime)
+	}
+	if h.level >= correctionLevel {
+		h.restored = d.bool()
 	}
 }
 

@@ -70,9 +70,11 @@ func (m *Machine) recover(r *Recovery) {
 }
 
 // allowForRestore returns the recovery of a machine that may have missed a restore, with all tokens that
-// the backup had skipped. Only one that has never granted a lock can.
+// the backup had skipped. Only a state that accepts a restore can have missed one.
 func (m *Machine) allowForRestore(r Recovery) *Recovery {
-	if r.Jump >= TokenJump && r.Skipped == 0 && !m.HasGranted() {
+	reportsLoss := m.lostAt != 0 && m.level >= correctionLevel // earlier versions apply lower levels without this
+	mayHaveMissedRestore := !m.HasGranted() || m.restored || reportsLoss
+	if r.Jump >= TokenJump && r.Skipped == 0 && mayHaveMissedRestore {
 		r.Skipped = UnknownSkipped
 	}
 	return &r
@@ -154,5 +156,22 @@ func (m *Machine) restore(r *Recovery) Status {
 	m.Adopt(backup)
 	m.recover(r)
 	m.doubt(r)
+	m.restored = m.level >= correctionLevel
 	return Done
+}
+
+// JustRestored reports whether no lock has been granted since the last restore, so that another restore may correct it.
+// It is always false below feature level 11.
+func (m *Machine) JustRestored() bool { return m.restored }
+
+// mayRestore reports whether a backup may replace the state. It may do so until the state grants its first lock. After that,
+// it may only undo a reported loss, and needs a grace period for the locks that it replaces.
+func (m *Machine) mayRestore(r *Recovery) bool {
+	hasGracePeriod := r.Grace > 0
+	if m.restored {
+		// The grace period of the first restore still protects the holders of the lost cluster.
+		return hasGracePeriod || m.clock.graceEnd == 0
+	}
+	undoesLoss := m.lostAt != 0 && hasGracePeriod
+	return !m.HasGranted() || undoesLoss
 }

@@ -51,6 +51,8 @@ import (
 //
 // From format 10 on, the Unix time of a reported loss (8) follows the lineage. Each job continues with was locked (1), and
 // the lease (8) of each watched run. The number of removals (2) follows the jobs, and then each of them: key, at (8).
+//
+// From format 11 on, just restored (1) follows the time of a reported loss.
 const snapshotMagic = "ticketing snapshot"
 
 const (
@@ -74,6 +76,7 @@ type Snapshot struct {
 
 	removals   []removal // the same
 	wallOffset time.Duration
+	restored   bool
 }
 
 // Snapshot returns a copy of the state. It is fast, because WriteTo does the sorting and
@@ -86,6 +89,7 @@ func (m *Machine) Snapshot() *Snapshot {
 
 		removals:   m.jobs.removals,
 		wallOffset: m.jobs.wallOffset,
+		restored:   m.restored,
 	}
 }
 
@@ -178,6 +182,9 @@ func (s *Snapshot) appendHead(b []byte) []byte {
 	}
 	if s.level >= LossLevel {
 		b = appendWall(b, s.lostAt)
+	}
+	if s.level >= correctionLevel {
+		b = appendBool(b, s.restored)
 	}
 	return b
 }

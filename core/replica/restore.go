@@ -22,7 +22,10 @@ const restoreStartTimeout = 2 * time.Minute
 // An empty node first starts its cluster: see founding.go. A cluster that reports lost records may have
 // granted locks. Its state is then saved in the data directory, and waive is refused.
 //
-// It returns ErrBadSnapshot if the snapshot is invalid, ErrNotFresh if any other cluster has ever
+// From feature level 11 on, another restore can correct a wrong one until the cluster grants a lock. It can't
+// waive a grace period that is running.
+//
+// It returns ErrBadSnapshot if the snapshot is invalid, ErrNotFresh if any other cluster has
 // granted a lock, and ErrNotLeader if this node does not serve.
 //
 // Once its parts are being committed, ctx no longer ends a restore. It fails if they make no progress.
@@ -159,8 +162,12 @@ var errRestoreInterrupted = fmt.Errorf("nothing was restored: %w", errLeadership
 func (r *Replica) checkRestorable(waive bool) (err error) {
 	pending := r.checkLossIsStored()
 	r.view(func(m *lock.Machine) {
+		_, isInGracePeriod := m.GraceUntil()
 		switch {
-		case !m.HasGranted():
+		case m.JustRestored() && waive && isInGracePeriod:
+			err = refuse("the grace period of the last restore is still running, and another restore cannot end it: " +
+				"restore without --without-grace-period")
+		case m.JustRestored(), !m.HasGranted():
 		case pending != nil:
 			err = pending
 		case m.LostAt() != 0 && waive:
