@@ -25,6 +25,7 @@ const (
 	Third  = "9031919"  // 0.2.0
 	Fourth = "6972cd6"  // 0.3.0
 	Fifth  = "a8a341c8" // 0.4.0
+	Sixth  = "3926be2b" // 0.5.0
 )
 
 // Recording names the files that a release wrote at a feature level.
