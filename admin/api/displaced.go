@@ -8,6 +8,9 @@ import (
 	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
+const hintDataIsBack = "If that is the missing data, mount it on all nodes, stop them all, and then start them. " +
+	"They continue with the earlier records after a grace period of 250 s. Runs since the empty start are forgotten, so those jobs can run again."
+
 // addDisplaced adds a problem for each node whose data directory is gone. They come first, because the advice
 // for other problems can be a restart.
 func (a *API) addDisplaced(h *Health) {
@@ -30,6 +33,12 @@ func (a *API) addDisplaced(h *Health) {
 		who := "the server"
 		if st.Clustered {
 			who = "node " + m.ID
+		}
+		lostDataIsBack := m.Displacement.Covered && !st.Records.LostAt.IsZero()
+		if lostDataIsBack {
+			h.add(StateDegraded, explain.LostRecords, hintDataIsBack,
+				"%s started without its data, and its data directory %s now has data again", who, m.Displacement.Dir)
+			continue
 		}
 		h.add(StateDegraded, explain.Displaced, displacedHint(m.ID, hasIntactVoter),
 			"the data directory %s of %s was deleted, emptied or replaced: a restart loses its locks and records", m.Displacement.Dir, who)

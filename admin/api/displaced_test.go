@@ -4,7 +4,11 @@ import (
 	"context"
 	"crypto/x509"
 	"net/http"
+	"strings"
 	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/replica"
 )
 
 func TestDisplacedServerIsDegradedAndIsNotRestarted(t *testing.T) {
@@ -19,5 +23,19 @@ func TestDisplacedServerIsDegradedAndIsNotRestarted(t *testing.T) {
 	}
 	if status, code := w.act("restart-node", `{"reason":"test"}`); status != http.StatusConflict || bundles.answered != nil {
 		t.Errorf("restart-node: got %d %s", status, code)
+	}
+}
+
+// Saving the empty state and moving the real data away would be the worst advice.
+func TestServerWithLostRecordsIsToldToRestartWhenItsMountIsBack(t *testing.T) {
+	w := newWorld(t)
+	w.node.state.Clustered, w.node.state.Records.LostAt = false, time.Now()
+	for covered, want := range map[bool]string{true: "stop them all, and then start them", false: "Don't stop it yet"} {
+		w.node.state.Displacement = replica.Displacement{Dir: "/var/lib/ticketing", Covered: covered}
+		h := Health{State: StateHealthy}
+		w.api.addDisplaced(&h)
+		if len(h.Problems) != 1 || !strings.Contains(h.Problems[0].Hint, want) {
+			t.Errorf("the path has data: %t: got %+v", covered, h)
+		}
 	}
 }

@@ -73,6 +73,7 @@ func (a *API) health(s *Stats, members []Member) Health {
 	h := healthOf(s, members, a.Node.State().GracePeriod)
 	a.addLostRecords(&h)
 	a.addDisplaced(&h)
+	a.addUndone(&h)
 	a.addStrangers(&h)
 	a.addCuts(&h, members)
 	a.addLimits(&h, s.Limits)

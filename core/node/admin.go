@@ -92,6 +92,8 @@ type Records struct {
 	LostData bool
 	LostAt   time.Time
 	Replaced string
+	// Undone is that of replica.Status.
+	Undone *replica.Undone
 }
 
 // State returns the current state. It doesn't contact other nodes.
@@ -115,6 +117,7 @@ func (n *Node) state() State {
 	reason := n.whyOutOfService(&st)
 	serving = serving && reason == ""
 	records := Records{Founding: st.Storage != replica.HasState || st.Delayed, LostData: st.LostData, LostAt: st.LostAt, Replaced: st.Replaced}
+	records.Undone = st.Undone
 	if n.cluster.single {
 		return State{Role: Single, Durable: true, Records: records, Serving: serving, Reason: reason, GracePeriod: st.GracePeriod, Level: st.Level, ReloadFailed: failed}
 	}
@@ -212,8 +215,8 @@ func (n *Node) SaveSnapshot(ctx context.Context, w io.Writer) error {
 	return n.oneSnapshot(func(r *replica.Replica) error { return r.SaveSnapshot(ctx, w) })
 }
 
-// RestoreSnapshot reads and checks a snapshot, and installs it if the cluster has never
-// granted a lock, or reports lost records. waive skips the grace period.
+// RestoreSnapshot reads and checks a snapshot, and installs it if the cluster has granted no lock
+// since its start or its last restore, or reports lost records. waive skips the grace period.
 func (n *Node) RestoreSnapshot(ctx context.Context, r io.Reader, waive bool) error {
 	return n.oneSnapshot(func(to *replica.Replica) error { return to.RestoreSnapshot(ctx, r, waive) })
 }

@@ -67,6 +67,7 @@ func newCluster(ctx context.Context, cfg config.Config, log *slog.Logger, fail f
 	c.peers = newPeers(c.link)
 	o := replicaOptions(cfg, c, log, fail)
 	o.Observer, o.EarlierLife, o.HasServed = given.Replica, given.Signs.EarlierLife, given.Signs.HasServed
+	o.Marker = given.Signs.Marker
 	c.poller = newPoller(log)
 	if c.poller != nil {
 		o.Poller = c.poller

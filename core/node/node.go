@@ -57,6 +57,8 @@ type Signs struct {
 	EarlierLife func() string
 	// HasServed is replica.Options.HasServed.
 	HasServed func() bool
+	// Marker is replica.Options.Marker.
+	Marker replica.Notes
 	// Serving is called before a node with a data directory opens its client port. It may be nil.
 	Serving func()
 }

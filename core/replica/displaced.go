@@ -17,7 +17,7 @@ import (
 // A data directory is displaced if it is deleted, emptied, moved, replaced or mounted over while its node runs.
 // The node then writes to open files that its next start won't find.
 //
-// Invariant: a displaced node keeps its state in memory until it is stopped. It serves until it needs a file that isn't open,
+// Invariant: a displaced node that has run keeps its state in memory until it is stopped. It serves until it needs a file that isn't open,
 // as for an election or the next segment. It neither exits nor opens what is at the path now, and adds no segment,
 // snapshot or note there.
 //
@@ -33,12 +33,18 @@ const (
 	signDisplaced = "it was deleted, emptied or replaced while the server ran"
 )
 
+// errReplacedBeforeStart ends the process of a node that is displaced before its raft has run. It has no state to lose, and
+// its missing data has probably just been mounted. Only a new process reads all of that data, such as the applied settings.
+var errReplacedBeforeStart = errors.New("the data directory was mounted or replaced while the server waited, so it must start again to use it")
+
 // Displacement says that a node's data directory was deleted, emptied or replaced while the node ran.
 // The zero value means that it is in place.
 type Displacement struct {
 	Dir string `json:"dir"`
 	// Stranded means that the node is out of service or has no leader, but SaveSnapshot can still save its last state.
 	Stranded bool `json:"stranded,omitempty"`
+	// Covered means that the path now has other data of a server, as when a missing mount has come back.
+	Covered bool `json:"covered,omitempty"`
 }
 
 // Displacement returns the result of the last check. It doesn't wait for the disk.
@@ -52,7 +58,7 @@ func (r *Replica) Displacement() Displacement {
 		_, leader := g.raft.LeaderWithID()
 		lacksLeader = leader == ""
 	}
-	return Displacement{Dir: r.opts.DataDir, Stranded: lacksLeader}
+	return Displacement{Dir: r.opts.DataDir, Stranded: lacksLeader, Covered: r.covered.Load()}
 }
 
 // watchPlace checks the data directory until ended is closed, and once more after that.
@@ -75,13 +81,18 @@ func (r *Replica) watchPlace(ended <-chan struct{}) {
 }
 
 func (r *Replica) checkPlace() {
-	if r.fsm.Load() == nil {
-		return // it has nothing to lose, and an admin may just have mounted its missing data
-	}
 	dir := r.opts.DataDir
 	isDisplaced, wasDisplaced := r.place.Check() != nil, r.displaced.Load()
+	if r.fsm.Load() == nil {
+		if isDisplaced {
+			r.fatal(errors.Join(errReplacedBeforeStart, r.carryGranted()))
+		}
+		return
+	}
 	var err error
 	if isDisplaced {
+		_, errNote := os.Stat(filepath.Join(dir, noteFile))
+		r.covered.Store(errNote == nil)
 		err = r.warnNextStart() // each time, because the deletion may not be over
 	}
 	r.displaced.Store(isDisplaced)
@@ -110,10 +121,17 @@ func (r *Replica) warnNextStart() error {
 			return err
 		}
 	}
+	return r.carryGranted()
+}
 
-	skipped := r.hints.granted.value.Load()
+// carryGranted raises grantedFile at the path of the data directory to the numbers that this node knows.
+func (r *Replica) carryGranted() error {
+	dir, skipped := r.opts.DataDir, r.hints.granted.value.Load()
 	if skipped == nil {
 		return nil
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
 	}
 	r.hints.granted.writing.Lock() // both use the same temporary file
 	defer r.hints.granted.writing.Unlock()

@@ -101,7 +101,10 @@ func TestDataThatArrivesDuringTheWaitOfAnEmptyServerStaysIntact(t *testing.T) {
 		time.Sleep(time.Minute)
 
 		s.must(os.RemoveAll(dir), os.Rename(unmounted, dir))
-		time.Sleep(GracePeriod)
+		time.Sleep(2 * placeCheck)
+		if err := s.nodes[0].fatal.Load(); err == nil || !errors.Is(*err, errReplacedBeforeStart) {
+			s.t.Fatalf("the server doesn't exit: %+v", s.nodes[0].Status())
+		}
 		s.halt(0)
 		s.boot(0)
 		if grace := s.safe(); grace {

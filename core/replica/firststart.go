@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"encoding/hex"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
@@ -68,7 +68,10 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 		has = false
 	}
 	if has {
-		return r.recordState()
+		if err := r.recordState(); err != nil {
+			return err
+		}
+		return r.doubtOlderData()
 	}
 	if r.hadState() && len(r.opts.Members) == 1 { // no node may be left that could remove it
 		return ErrEmptied
@@ -317,9 +320,14 @@ func (r *Replica) prepare() error {
 	if err := r.storeFounding(); err != nil {
 		return err
 	}
-	if err := r.updateNote(func(n *note) { n.Prepared, n.Directory = listDigest(r.opts.Members), cmp.Or(n.Directory, drawID()) }); err != nil {
+	rank := r.rankOfNewData()
+	err := r.updateNote(func(n *note) {
+		n.Prepared, n.Directory, n.Rank = listDigest(r.opts.Members), cmp.Or(n.Directory, drawID()), rank
+	})
+	if err != nil {
 		return err
 	}
+	r.markNewData()
 	r.setStorage(Prepared)
 	r.log.Info("all members are reachable; preparing to start the cluster")
 	return nil
@@ -332,7 +340,8 @@ func (r *Replica) unprepare() error {
 	r.mu.Lock()
 	r.founding = Founding{}
 	r.mu.Unlock()
-	return r.updateNote(func(n *note) { n.Prepared, n.Founding = "", Founding{} })
+	rank := r.rankOfNewData()
+	return r.updateNote(func(n *note) { n.Prepared, n.Founding, n.Rank = "", Founding{}, rank })
 }
 
 // storageWithoutState returns what a node reports whose stores are empty.
@@ -425,10 +434,13 @@ func sorted(members []Member) []Member {
 
 // listDigest returns a short digest of the members' IDs and raft addresses. Nodes compare
 // it to make sure that they start the cluster with the same members.
-func listDigest(members []Member) string {
+func listDigest(members []Member) string { return fmt.Sprintf("%016x", listID(members)) }
+
+// listID returns the listDigest as a number.
+func listID(members []Member) uint64 {
 	h := sha256.New()
 	for _, m := range sorted(members) {
 		fmt.Fprintf(h, "%q %q\n", m.ID, m.Raft)
 	}
-	return hex.EncodeToString(h.Sum(nil)[:8])
+	return binary.BigEndian.Uint64(h.Sum(nil))
 }

@@ -30,6 +30,7 @@ type Founding struct {
 	LostAt   time.Duration `json:"lost_at,omitempty"`   // the Unix time at which a founder that had served found itself empty
 	Waived   bool          `json:"waived,omitempty"`    // an admin has accepted the empty start
 	OwesWait bool          `json:"owes_wait,omitempty"` // a founder has stopped waiting for the sake of a restore
+	Skipped  uint64        `json:"skipped,omitempty"`   // the most tokens that a founder had skipped with its earlier data
 }
 
 func (f Founding) reportsLoss() bool { return f.LostAt != 0 && !f.Waived }
@@ -41,6 +42,7 @@ func (r *Replica) learnFounding(f Founding) {
 	r.founding.LostAt = max(r.founding.LostAt, f.LostAt)
 	r.founding.Waived = r.founding.Waived || f.Waived
 	r.founding.OwesWait = r.founding.OwesWait || f.OwesWait
+	r.founding.Skipped = max(r.founding.Skipped, f.Skipped)
 }
 
 func (r *Replica) currentFounding() Founding {

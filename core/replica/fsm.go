@@ -19,7 +19,7 @@ import (
 type fsm struct {
 	observer Observer
 	broken   func(error)              // called if this node can't apply an entry or a snapshot
-	changed  func()                   // called when a member's addresses, the identity or restoring may have changed
+	changed  func()                   // called when a member, the identity, the skipped tokens or restoring may have changed
 	learned  func(lock.Lineage) error // stores a new lineage; may be nil
 	batched  func(*lock.Machine)      // called after each batch, before its responses and without a lock; may be nil
 	hints    *hints
@@ -148,7 +148,7 @@ func (f *fsm) apply(l *raft.Log) any {
 	}
 	for i := range f.entry.Commands {
 		switch kind := f.entry.Commands[i].Kind; {
-		case kind == lock.KindMember:
+		case kind == lock.KindMember, kind == lock.KindRecover:
 			f.changed()
 		case kind == lock.KindRestore && out.Results[i].Status == lock.Done && f.observer != nil:
 			f.observer.Restored(f.machine)

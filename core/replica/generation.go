@@ -57,6 +57,8 @@ type generation struct {
 
 	reachedFailed time.Time // when recordReached last failed; zero after a success
 
+	awaitedReturn atomic.Pointer[string] // the last result of notReturned, for Status
+
 	enteredTerm     atomic.Uint64 // ahead of raft's term while that is being written
 	transferring    atomic.Bool   // a leadership transfer is in progress or has succeeded
 	progress        atomic.Bool   // see progressed

@@ -125,6 +125,7 @@ func (g *generation) lead() {
 			}
 			serving, term = change, g.raft.CurrentTerm()
 		}
+		g.updateMarker()
 	}
 }
 
@@ -150,11 +151,17 @@ func (g *generation) begin(change uint64) error {
 	case <-g.stop:
 		return errStopped
 	}
+	if err := g.yieldToLaterMember(); err != nil {
+		return err
+	}
 	if err := g.barrier(); err != nil {
 		return err
 	}
 	epoch, err := g.beginEpoch()
 	if err != nil {
+		return err
+	}
+	if epoch, err = g.regainSkipped(epoch); err != nil {
 		return err
 	}
 	if epoch, err = g.recoverTail(epoch); err != nil {
@@ -169,6 +176,7 @@ func (g *generation) begin(change uint64) error {
 	if err := g.confirmState(); err != nil {
 		return err
 	}
+	g.updateMarker()
 	self := g.r.opts.Self.Client
 	g.r.view(func(m *lock.Machine) {
 		if me, ok := memberOf(m, g.r.opts.NodeID); ok && me.Client != "" {
@@ -211,7 +219,7 @@ func (g *generation) barrier() error {
 // missing in the replicated state.
 func (g *generation) beginEpoch() (uint64, error) {
 	level := g.initialLevel()
-	e := g.epochEntry(slices.Concat(level, g.r.recoverDiscarded(level), g.r.deferredWait(), g.r.recoveredLife())...)
+	e := g.epochEntry(slices.Concat(level, g.r.recoverDiscarded(level), g.r.deferredWait(), g.r.recoveredLife(), g.movedLife())...)
 	g.r.view(func(m *lock.Machine) { e.Commands = append(e.Commands, g.missingMembers(m)...) })
 	out, err := g.apply(lock.AppendEntry(nil, &e), func() {})
 	if err != nil {

@@ -34,12 +34,15 @@ func firstLife(directories []uint64) *lock.Lineage {
 // nextLife returns the lineage after a restore or recovery. Two of them can start from the same state, and then only
 // the clock can order them.
 func (r *Replica) nextLife(after lock.Identity, continues []uint64) *lock.Lineage {
-	clock := uint64(max(0, r.wallClock().UnixMilli()))
+	generation := max(after.Generation+1, r.currentMarker().Generation+1, r.clockGeneration())
 	return &lock.Lineage{
-		Identity:  lock.Identity{Origin: cmp.Or(after.Origin, drawID()), Life: drawID(), Generation: max(after.Generation+1, clock)},
+		Identity:  lock.Identity{Origin: cmp.Or(after.Origin, drawID()), Life: drawID(), Generation: generation},
 		Continues: continues[max(0, len(continues)-lock.MaxContinued):],
 	}
 }
+
+// clockGeneration returns the generation that the clock gives to a life that begins now.
+func (r *Replica) clockGeneration() uint64 { return uint64(max(0, r.wallClock().UnixMilli())) }
 
 // restoredLife returns the lineage with which this cluster continues a backup. A member that misses the entry still has
 // this cluster's present life, or none.

@@ -31,15 +31,20 @@ func (r *Replica) hasLostData() bool { return r.storage != HasState && r.foundin
 
 // noticeLoss records the loss if this empty node has served.
 func (r *Replica) noticeLoss() {
-	if r.hasServed() {
-		r.learnFounding(Founding{LostAt: time.Duration(max(1, r.wallClock().UnixNano()))})
+	if !r.hasServed() {
+		return
 	}
+	f := Founding{LostAt: time.Duration(max(1, r.wallClock().UnixNano())), Skipped: r.currentMarker().Skipped}
+	if granted := r.hints.granted.value.Load(); granted != nil {
+		f.Skipped = max(f.Skipped, *granted)
+	}
+	r.learnFounding(f)
 }
 
 // pendingLoss returns the time of a loss that a state can't store at its level, or 0. A cluster stays below that level
 // if a founder is down or outdated at its first epoch. Each founder then reports the loss by itself.
 func (f Founding) pendingLoss(m *lock.Machine) time.Duration {
-	wasRestored := m.Skipped() >= lock.TokenJump
+	wasRestored := m.Skipped() >= f.Skipped+lock.TokenJump
 	if !f.reportsLoss() || m.Level() >= lock.LossLevel || wasRestored {
 		return 0
 	}

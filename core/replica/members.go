@@ -43,6 +43,7 @@ type MemberState struct {
 	Facts         *facts.Facts // from its last status; nil if it has sent none
 	LimitsReached string       // from its status, while it answers
 	LostGrants    *LostGrants  // from its last status; may be nil
+	Undone        *Undone      // from its last status; may be nil
 }
 
 // leading returns the current generation if this node serves, and otherwise ErrNotLeader.
@@ -98,6 +99,7 @@ func (r *Replica) memberState(m Member, self *Status) MemberState {
 	st.Health, st.For, st.Applied, st.Supports = s.health, time.Since(s.since), s.status.Applied, s.status.Supports
 	st.Namespaces, st.ReloadFailed = s.status.Namespaces, s.status.ReloadFailed
 	st.Facts, st.LostGrants = s.status.Facts, s.status.LostGrants
+	st.Undone = s.status.Undone
 	if s.err == nil {
 		st.LimitsReached = s.status.LimitsReached
 		st.Starting, st.Empty = s.status.Starting, s.status.Storage == Empty

@@ -89,6 +89,9 @@ func (g *generation) followMove() {
 	g.r.log.Warn("all voters agree to the new addresses in cluster.members: using them. If these nodes are copies, their originals must never run again")
 	state.agreed.Store(&agreed)
 	defer state.agreed.Store(nil)
+	if g.owesMovedLife() {
+		g.leadership.endEpoch() // it may lead already, with the votes of nodes that kept their addresses
+	}
 	for len(g.unstored(agreed)) > 0 {
 		err := g.storeMoves(agreed)
 		if err != nil && !errors.Is(err, ErrNotLeader) {
@@ -210,6 +213,9 @@ func (g *generation) storeMoves(agreed []move) error {
 		return err
 	}
 	defer done()
+	if g.owesMovedLife() {
+		return nil // without the old addresses in the log, the next start would not know that it is due
+	}
 
 	for _, m := range g.unstored(agreed) {
 		address := m.to

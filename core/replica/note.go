@@ -45,6 +45,10 @@ type note struct {
 	Directory uint64 `json:"directory,omitempty"`
 	// Lineage is that of this node's cluster, or nil before it has one. See life.go.
 	Lineage *lock.Lineage `json:"lineage,omitempty"`
+	// Rank is set if this data is later than its lineage shows. See undone.go.
+	Rank uint64 `json:"rank,omitempty"`
+	// Undone is set when this node has gone back to this data after it had served later data.
+	Undone *Undone `json:"undone,omitempty"`
 	// Successor is set when this node has found a later life of its cluster.
 	Successor *Successor `json:"successor,omitempty"`
 	// Recovered is set when this node has taken part in an operator's recovery.
@@ -62,6 +66,8 @@ type note struct {
 	Skipped *uint64 `json:"skipped,omitempty"`
 	// Salvaging is true while Salvage replaces the files.
 	Salvaging bool `json:"salvaging,omitempty"`
+
+	list uint64 // the listID of the configured members, for the introduction; it is not stored
 }
 
 // storedNote is a note with its checksum. Older versions write none.

@@ -82,6 +82,9 @@ type Options struct {
 	// HasServed reports whether that sign proves an earlier life. The new cluster then reports that its records
 	// are lost. It may be nil.
 	HasServed func() bool
+	// Marker is a place outside the data directory where the node records its identity and its skipped tokens, so
+	// that it notices older data and never lowers its tokens. It may be nil.
+	Marker Notes
 	// Poller reads the requests of clients. It may be nil.
 	Poller Poller
 	// Observer may be nil.

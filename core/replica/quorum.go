@@ -81,7 +81,9 @@ func (g *generation) seekQuorum(since time.Time) (time.Time, error) {
 			leaderKnown = leaderKnown || a.status.Leader.ID != ""
 		}
 	}
-	if leaderKnown {
+	awaited := g.notReturned(answers)
+	g.awaitedReturn.Store(&awaited)
+	if leaderKnown || awaited != "" {
 		return time.Time{}, nil
 	}
 	halfRemoved := g.halfRemoved(own, answers)
@@ -132,8 +134,9 @@ func (g *generation) waitForAbsent(c census) time.Duration {
 
 // joinRecovery makes this node recovering. It stays lossless only if the election is.
 func (g *generation) joinRecovery(lossless bool) error {
-	before := g.r.currentNote()
+	before, marker := g.r.currentNote(), g.r.currentMarker()
 	err := g.r.updateNote(func(n *note) {
+		n.noteUndone(marker)
 		n.Lossless = lossless && n.whole()
 		n.Tail = TailRecovering
 	})

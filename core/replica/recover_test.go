@@ -301,7 +301,7 @@ func TestInterruptedRestoreIsAllOrNothing(t *testing.T) {
 			if !restored && (st.Held > 0 || st.GracePeriod > 0) || restored != (first == nil) && !errors.Is(first, ErrUnknown) {
 				t.Fatalf("interrupted after %d entries with %v: %+v", entries, first, st)
 			}
-			if err := m.leader(t).RestoreSnapshot(t.Context(), backupOf(t, locks), false); errors.Is(err, ErrNotFresh) != restored {
+			if err := m.leader(t).RestoreSnapshot(t.Context(), backupOf(t, locks), false); err != nil {
 				t.Errorf("repeated after %d entries: %v", entries, err)
 			}
 			if st := wantEqualStates(t, m.nodes...); st.Held != locks || st.GracePeriod == 0 {

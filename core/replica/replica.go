@@ -35,10 +35,13 @@ type Replica struct {
 	leasesEnded atomic.Bool // no lease of an earlier life is live; see earlierlife.go
 	restoring   atomic.Bool // a valid backup waits for the first start; see founding.go
 
+	markerFailed atomic.Bool // the last write of the marker has failed
+
 	greeted atomic.Bool // another node has connected, as it does after its start; see reachMayHaveChanged
 
 	place     store.Place // see displaced.go
 	displaced atomic.Bool // at the last check
+	covered   atomic.Bool // at that check, the path had the data of a server
 
 	survivor atomic.Pointer[Survivor] // set while a recovery waits for other nodes
 
@@ -60,6 +63,7 @@ type Replica struct {
 	note       note
 	storage    Storage
 	founding   Founding
+	marker     marker
 	replaced   string               // see Status.Replaced
 	peers      map[string]peerState // by ID
 	strangers  map[string]meeting   // by ID
@@ -101,7 +105,9 @@ func New(o Options) (*Replica, error) {
 	if err != nil {
 		return nil, errors.Join(err, r.unlock())
 	}
+	n.list = listID(r.opts.Members)
 	r.note, r.storage, r.founding = n, HasState, n.Founding
+	r.loadMarker()
 	r.age.setOrigin(n.lineage().Origin)
 	if o.Single { // mark the directory: checkUnused rejects one that has files but no note
 		if err := r.updateNote(func(*note) {}); err != nil {

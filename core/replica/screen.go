@@ -33,6 +33,8 @@ type Introduction struct {
 	Directory uint64 `json:"directory,omitempty"`
 	// Replaces is the life for which it had stopped, before an operator recovered it.
 	Replaces uint64 `json:"replaces,omitempty"`
+	// Listed depends on its life and its configured members. After a move, it tells the moved nodes from their originals.
+	Listed uint64 `json:"listed,omitempty"`
 	// Blank means that it has never been in a cluster.
 	Blank bool `json:"blank,omitempty"`
 }
@@ -41,7 +43,10 @@ type Introduction struct {
 func (r *Replica) Introduction() Introduction { return r.currentNote().introduction() }
 
 func (n note) introduction() Introduction {
-	return Introduction{Lineage: n.lineage(), Directory: n.Directory, Replaces: n.lastRecovery().Replaces, Blank: !n.HadState && n.Lineage == nil}
+	return Introduction{
+		Lineage: n.lineage(), Directory: n.Directory, Replaces: n.lastRecovery().Replaces,
+		Listed: listedID(n.lineage().Life, n.list), Blank: !n.HadState && n.Lineage == nil,
+	}
 }
 
 // belongsWith reports whether two nodes share a log. Nodes without an identity can't tell, and trust each other.
@@ -51,7 +56,7 @@ func (i Introduction) belongsWith(other Introduction) bool {
 
 // continues reports whether the other node is a member that has only missed the beginning of this node's life.
 func (i Introduction) continues(other Introduction) bool {
-	named := slices.Contains(i.Continues, other.Life) || slices.Contains(i.Continues, other.Directory)
+	named := slices.ContainsFunc(i.Continues, func(id uint64) bool { return id == other.Life || id == other.Directory || id == other.Listed })
 	return named && i.Generation > other.Generation
 }
 

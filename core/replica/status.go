@@ -98,6 +98,11 @@ type Status struct {
 	LostAt    time.Time `json:"lost_at,omitzero"`    // when its cluster began without its records; zero unless that is reported
 	Replaced  string    `json:"replaced,omitempty"`  // the file with the state that its last restore has replaced, or ""
 
+	// For data that is older than the node's marker. Versions before 0.6.0 send none of them.
+	MarkerSkipped uint64  `json:"marker_skipped,omitempty"` // the skipped tokens in its marker
+	Undoes        uint64  `json:"undoes,omitempty"`         // the marker's generation, while the data is older
+	Undone        *Undone `json:"undone,omitempty"`         // set if it has recently gone back to older data
+
 	Facts      *facts.Facts `json:"facts,omitempty"`       // set by core/node
 	LostGrants *LostGrants  `json:"lost_grants,omitempty"` // set by core/node
 
@@ -117,6 +122,10 @@ func (r *Replica) Status() Status {
 	st.Founding, st.Restoring, st.Replaced = r.founding, r.restoring.Load(), r.replaced
 	st.LeasesEnded = r.leasesEnded.Load() // with Founding, because a waiver sets both
 	st.LostData = r.hasLostData()
+	st.MarkerSkipped, st.Undoes = r.marker.Skipped, r.undoes()
+	if r.note.Undone.Recent() {
+		st.Undone = r.note.Undone
+	}
 	if r.note.Removed {
 		st.Role = Removed
 	}
@@ -201,7 +210,8 @@ func (g *generation) describe(st *Status) {
 		st.Leader = g.r.member(string(id))
 		st.Leader.Raft = string(addr)
 	}
-	obstacle := g.r.moving.obstacle.Load()
+	obstacle, awaited := g.r.moving.obstacle.Load(), g.awaitedReturn.Load()
+	awaitsReturn := st.Undoes != 0 && awaited != nil && *awaited != ""
 	switch {
 	case st.Role == Leader:
 		if st.Ready = g.r.serving.Load(); !st.Ready {
@@ -209,6 +219,8 @@ func (g *generation) describe(st *Status) {
 		}
 	case id == "" && obstacle != nil:
 		st.Reason = "no leader; the new addresses in cluster.members are not in use (" + (*obstacle).Error() + ")"
+	case id == "" && awaitsReturn:
+		st.Reason = olderDataReason(*awaited)
 	case id == "" && st.Tail == TailTorn:
 		st.Reason = "no leader; this node withholds its vote, because the end of its log was torn"
 	case id == "":

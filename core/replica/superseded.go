@@ -69,12 +69,18 @@ func (g *generation) yieldToSuccessor(answers []answer) {
 		if !isLater {
 			continue
 		}
-		g.fail(s.err())
-		if err := g.r.updateNote(func(n *note) { n.Successor = s }); err != nil {
-			g.r.log.Warn("cannot record that a restore or recovery has replaced this node", "error", err)
-		}
+		_ = g.yieldTo(s) // the generation ends with it
 		return
 	}
+}
+
+// yieldTo takes this node out of service for good, and returns the reason.
+func (g *generation) yieldTo(s *Successor) error {
+	g.fail(s.err())
+	if err := g.r.updateNote(func(n *note) { n.Successor = s }); err != nil {
+		g.r.log.Warn("cannot record that a restore or recovery has replaced this node", "error", err)
+	}
+	return s.err()
 }
 
 // lookForSuccessor asks the voters and the omitted members once, at the start. A leader waits for that, because the cluster may have been

@@ -246,7 +246,12 @@ func (g *generation) mendTail(term uint64) error {
 		return nil
 	}
 	g.r.log.Info("this node has caught up and votes again")
-	return g.r.updateNote((*note).mend)
+	defer g.leadership.poke() // for updateMarker
+	marker := g.r.currentMarker()
+	return g.r.updateNote(func(n *note) {
+		n.mend()
+		n.outrank(marker)
+	})
 }
 
 // recoverTail makes a new leader commit a recovery if its tail is not intact. That starts another epoch, so
@@ -268,14 +273,23 @@ func (g *generation) recoverTail(epoch uint64) (uint64, error) {
 		}
 	}
 	recovery, lossless := g.tailRecovery(n, st)
-	e := g.epochEntry(lock.Command{Kind: lock.KindRecover, Recovery: &recovery})
+	marker := g.r.currentMarker()
+	if err := g.r.updateNote(func(n *note) { n.noteUndone(marker) }); err != nil {
+		return 0, g.failOn(err)
+	}
+	commands := append([]lock.Command{{Kind: lock.KindRecover, Recovery: &recovery}}, g.lifeAfterUndoing(st)...)
+	e := g.epochEntry(commands...)
 	out, err := g.apply(lock.AppendEntry(nil, &e), func() {})
 	if err != nil {
 		return 0, fmt.Errorf("recover from a torn log: %w", err)
 	}
-	if lossless {
+	switch {
+	case lossless:
 		g.r.log.Warn("a power cut interrupted a write that was never acknowledged; no lock is lost, and the fencing tokens were raised")
-	} else {
+	case st.Undoes != 0:
+		g.r.log.Warn("a restore, a recovery or a start on empty data directories was undone, because the older data is back; " +
+			"raised the fencing tokens and started the grace period")
+	default:
 		g.r.log.Warn("the last grants may be lost with the end of the log; raised the fencing tokens and started the grace period")
 	}
 	if st.Level < lock.RecoveryLevel {

@@ -43,6 +43,7 @@ const (
 	SignIn        = "sign-in"
 	Stranger      = "stranger"
 	TokensAhead   = "tokens-ahead"
+	Undone        = "undone"
 	Victims       = "victims"
 )
 
@@ -87,6 +88,7 @@ var Sections = [...]struct{ Topic, Section string }{
 	{SignIn, cures + "#the-console-asks-me-to-sign-in"},
 	{Stranger, cures + "#a-node-is-refused"},
 	{TokensAhead, cures + "#fencing-tokens-are-ahead-of-the-clock"},
+	{Undone, cures + "#a-restore-was-undone"},
 	{Victims, "docs/console.md#victims-of-an-outage"},
 }
 

@@ -137,7 +137,7 @@ func (s *serving) start(ctx context.Context) error {
 		s.stderr.ReportWith(newLogger)
 		s.log = newLogger(s.stderr)
 		nodeconfig.LogWarnings(s.log, slices.Concat(s.unknownEnv, l.Warnings))
-		c.Node, c.Logger, c.Serving = l.Config, s.log, recordServing(s.files, s.log)
+		c.Node, c.Logger, c.Marker = l.Config, s.log, l.Marker()
 		s.server, err = instance.Start(ctx, c)
 		if err != nil {
 			return nil, nil, startFault(l.Config, err)
@@ -149,15 +149,6 @@ func (s *serving) start(ctx context.Context) error {
 	}
 	cli.PrintWarnings(s.stderr, s.unknownEnv)
 	return settings.Fault(err, cli.Advice{Means: "The server was not started.", Todo: "Correct the errors listed above."})
-}
-
-// recordServing returns the function that notes that this server has served. A failure doesn't stop the server.
-func recordServing(files *nodeconfig.Manager, log *slog.Logger) func() {
-	return func() {
-		if err := files.RecordServing(); err != nil {
-			log.Warn("cannot record that this server has served, so it may not wait for earlier locks if it loses its data: let the service write this file", "error", err)
-		}
-	}
 }
 
 // run returns when the server has stopped, and reports whether it must start again.

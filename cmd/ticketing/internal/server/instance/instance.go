@@ -56,10 +56,10 @@ type Config struct {
 	Logger    *slog.Logger
 	Level     *slog.LevelVar
 
-	// EarlierLife, HasServed and Serving are those of node.Signs.
+	// EarlierLife, HasServed and Marker are those of node.Signs.
 	EarlierLife func() string
 	HasServed   func() bool
-	Serving     func()
+	Marker      replica.Notes
 }
 
 // Files is the part of nodeconfig.Manager that an Instance uses.
@@ -110,7 +110,7 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 	i := &Instance{Config: c, telemetry: t, history: past, events: events.New(past.Add), runs: runs.New(c.Node.Admin.OutputMemory << 20)}
 	i.incidents = incidents.New()
 	i.config.Store(&c.Node)
-	signs := &node.Signs{EarlierLife: c.EarlierLife, HasServed: c.HasServed, Serving: c.Serving}
+	signs := &node.Signs{EarlierLife: c.EarlierLife, HasServed: c.HasServed, Marker: c.Marker}
 	options := node.Options{Logger: c.Logger, Level: c.Level, Signs: signs}
 	i.node, err = node.Start(ctx, c.Node, i.observe(i.withCatchUp(options)))
 	if err != nil {

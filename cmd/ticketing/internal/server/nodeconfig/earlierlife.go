@@ -2,9 +2,7 @@ package nodeconfig
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"time"
 
@@ -71,32 +69,4 @@ func (in installation) signOfAge(now time.Time) string {
 		return "the clock is behind, so the age of this node's files is unknown (made at " + made.Format(time.RFC3339) + ")"
 	}
 	return ""
-}
-
-// RecordServing notes outside the data directory that this server has served. It does nothing unless the
-// installation has provided a file for that. Start must have been called.
-func (m *Manager) RecordServing() error {
-	in := m.started.Load().installation
-	if in.file == "" {
-		return nil
-	}
-	path := in.path(revision.ServedFile)
-	info, err := os.Stat(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	if !info.Mode().IsRegular() || info.Size() > 0 {
-		return nil
-	}
-
-	// The unit's sandbox has only this file writable, so it can't be replaced. Any part of the line is a sign.
-	file, err := os.OpenFile(path, os.O_WRONLY, 0)
-	if err != nil {
-		return err
-	}
-	_, err = file.WriteString("This server has served. On an empty data directory, it waits for its earlier locks to expire.\n")
-	return errors.Join(err, file.Sync(), file.Close())
 }

@@ -36,7 +36,7 @@ func TestHavingServedIsASignOnTheFirstDay(t *testing.T) {
 	m := running(t)
 	m.write(filepath.Join(m.etc, revision.ServedFile), nil)
 	m.wantSign("")
-	if err := m.RecordServing(); err != nil {
+	if err := m.started.Load().Marker().Write([]byte("served")); err != nil {
 		t.Fatal(err)
 	}
 
@@ -48,8 +48,22 @@ func TestHavingServedIsASignOnTheFirstDay(t *testing.T) {
 
 func TestServerCreatesNoFileBesideItsConfiguration(t *testing.T) {
 	m := running(t)
-	if err := m.RecordServing(); err != nil || exists(filepath.Join(m.etc, revision.ServedFile)) {
+	if err := m.started.Load().Marker().Write([]byte("served")); err != nil || exists(filepath.Join(m.etc, revision.ServedFile)) {
 		t.Errorf("got %v, or a new file", err)
+	}
+}
+
+func TestMarkerIsRewrittenInPlace(t *testing.T) {
+	m := running(t)
+	path, marker := filepath.Join(m.etc, revision.ServedFile), m.started.Load().Marker()
+	m.write(path, []byte("a long text from the installer\n"))
+	before, _ := os.Stat(path)
+	if err := marker.Write([]byte("short")); err != nil {
+		t.Fatal(err)
+	}
+	after, _ := os.Stat(path)
+	if data, err := marker.Read(); string(data) != "short" || !os.SameFile(before, after) {
+		t.Errorf("got %q, %v, or another file", data, err)
 	}
 }
 

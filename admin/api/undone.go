@@ -1,0 +1,34 @@
+package api
+
+import (
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/manual/explain"
+)
+
+// kindUndone is the Notice.Kind for a cluster that has gone back to older data than it had served.
+const kindUndone = "restore_undone"
+
+const hintUndone = "The job records, pauses and cooldowns since then are missing, so jobs can run again. " +
+	"If a mount has come back and you want this data, save a new backup. To return to the newer data, stop all nodes, " +
+	"unmount the older data on each, and start them. This warning ends after 24 hours."
+
+// addUndone adds a warning if any member has recently gone back to older data.
+func (a *API) addUndone(h *Health) {
+	undone := a.Node.State().Records.Undone
+	for _, m := range a.Node.Members() {
+		if !undone.Recent() {
+			undone = m.Undone
+		}
+	}
+	if !undone.Recent() {
+		return
+	}
+
+	at := undone.At.UTC().Format(time.RFC3339)
+	message := "a start on an empty data directory was undone at " + at + ": the data from before it is in use again"
+	if undone.Restore {
+		message = "a restore or recovery was undone at " + at + ": the data from before it is in use again"
+	}
+	h.Warnings = append(h.Warnings, Notice{Kind: kindUndone, Topic: explain.Undone, Message: message, Hint: hintUndone})
+}

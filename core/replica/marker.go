@@ -1,0 +1,162 @@
+package replica
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// When a mount is missing or comes back, the data directory changes as a whole, so nothing inside it can tell. A node
+// therefore keeps a marker outside that directory (Options.Marker), with the life that it served last and its skipped
+// tokens. undone.go has what a node does if its data is older than its marker.
+//
+// Invariant: a marker's Generation and Skipped only rise, and a leader writes its marker before it serves. A marker
+// that is missing, damaged or can't be written is ignored, because the data directory is complete without it.
+
+const (
+	// markerFormat is the format of the marker. Format 1 is any other text, and only says that the node has served.
+	markerFormat = 2
+	// markerHeading is the marker's first line, for an admin who finds the file. The second line is JSON.
+	markerHeading = "This server has served. It uses this file to notice when its data directory is lost or replaced by an older one.\n"
+)
+
+// marker is what a node remembers outside its data directory.
+type marker struct {
+	// Format is 0 if the node has no marker.
+	Format int `json:"format"`
+	// Identity is that of the life that the node served last, but its Generation is the note's rank.
+	lock.Identity
+	// Skipped is the highest number of skipped tokens that the node has seen in any life.
+	Skipped uint64 `json:"skipped"`
+	// Members has the IDs and raft addresses of the other members of that life.
+	Members []Member `json:"members,omitempty"`
+}
+
+// storedMarker is a marker with its checksum. The file is rewritten in place, so a crash can leave a mix of two markers.
+type storedMarker struct {
+	marker
+	Checksum string `json:"checksum"`
+}
+
+func (m marker) encode() []byte {
+	data, _ := json.Marshal(m) // it has only numbers and strings
+	sum, _ := noteSum(data)
+	data, _ = json.Marshal(storedMarker{m, sum})
+	return fmt.Appendf(nil, "%s%s\n", markerHeading, data)
+}
+
+// decodeMarker never fails. Any text that it can't verify counts as format 1.
+func decodeMarker(data []byte) marker {
+	if len(data) == 0 {
+		return marker{}
+	}
+	_, rest, _ := bytes.Cut(data, []byte("\n"))
+	line, _, _ := bytes.Cut(rest, []byte("\n"))
+	var stored storedMarker
+	sum, errSum := noteSum(line)
+	errFields := json.Unmarshal(line, &stored)
+	isIntact := errSum == nil && errFields == nil && stored.Checksum == sum
+	if !isIntact {
+		return marker{Format: 1}
+	}
+	return stored.marker
+}
+
+// loadMarker reads the marker when the process starts.
+func (r *Replica) loadMarker() {
+	if r.opts.Marker == nil {
+		return
+	}
+	data, err := r.opts.Marker.Read()
+	if err != nil {
+		r.log.Warn("cannot read the marker file, so this server won't notice if its data is from before a restore", "error", err)
+	}
+	r.marker = decodeMarker(data)
+}
+
+func (r *Replica) currentMarker() marker {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.marker
+}
+
+// updateMarker writes the marker if the node's life, members or skipped tokens have changed. Only the leading loop calls it.
+// After a failure, the next call tries again.
+func (g *generation) updateMarker() {
+	r := g.r
+	old, own := r.currentMarker(), r.currentNote()
+	var epoch, skipped uint64
+	r.view(func(m *lock.Machine) { epoch, skipped = m.Epoch(), m.Skipped() })
+	hasServed := epoch > 0
+	if r.opts.Marker == nil || !hasServed || own.predates(old) {
+		return
+	}
+
+	next := marker{Format: markerFormat, Identity: own.lineage().Identity, Skipped: max(old.Skipped, skipped), Members: g.otherMembers()}
+	next.Generation = max(old.Generation, own.rank())
+	isCurrent := old.Format == next.Format && old.Identity == next.Identity && old.Skipped == next.Skipped
+	if isCurrent && slices.Equal(old.Members, next.Members) {
+		return
+	}
+	r.writeMarker(next)
+}
+
+// markNewData records that this node is about to start a cluster on an empty data directory. Every founder does so before the
+// cluster can grant a lock. So all of them notice if their earlier data comes back, even one that never learned of a leader.
+func (r *Replica) markNewData() {
+	old := r.currentMarker()
+	hasServed := old.Format != 0
+	if hasServed {
+		r.writeMarker(marker{Format: markerFormat, Identity: lock.Identity{Generation: r.currentNote().rank()}, Skipped: old.Skipped})
+	}
+}
+
+// writeMarker logs the first of several failures in a row.
+func (r *Replica) writeMarker(next marker) {
+	err := r.opts.Marker.Write(next.encode())
+	hadFailed := r.markerFailed.Swap(err != nil)
+	if err == nil {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.marker = next
+		return
+	}
+	if !hadFailed {
+		r.log.Warn("cannot write the marker file, so this server may not notice if it loses its data: let the service write this file",
+			"error", err)
+	}
+}
+
+// knownSkipped returns the highest number of skipped tokens that a member's marker or a founder has reported.
+func (g *generation) knownSkipped() uint64 {
+	known := max(g.r.currentMarker().Skipped, g.r.currentFounding().Skipped)
+	for _, m := range g.otherMembers() {
+		p, _ := g.r.lastSeen(m.ID)
+		known = max(known, p.status.MarkerSkipped)
+	}
+	return known
+}
+
+// regainSkipped makes a new leader skip the tokens that its members have skipped with other data, so that the fencing
+// tokens don't fall. That starts another epoch, so it takes and returns the current one.
+func (g *generation) regainSkipped(epoch uint64) (uint64, error) {
+	known, st := g.knownSkipped(), g.r.Status()
+	var skipped uint64
+	g.r.view(func(m *lock.Machine) { skipped = m.Skipped() })
+	wouldEndRollback := st.Level < lock.RecoveryLevel
+	if skipped >= known || wouldEndRollback {
+		return epoch, nil
+	}
+
+	recovery := lock.Recovery{Skipped: known, Jump: lock.TailJump, Grace: st.GracePeriod} // a running grace period goes on
+	e := g.epochEntry(lock.Command{Kind: lock.KindRecover, Recovery: &recovery})
+	out, err := g.apply(lock.AppendEntry(nil, &e), func() {})
+	if err != nil {
+		return 0, fmt.Errorf("raise the fencing tokens: %w", err)
+	}
+	g.r.log.Warn("raised the fencing tokens above those that were granted with an earlier data directory")
+	return out.Epoch, nil
+}

@@ -1,0 +1,98 @@
+package replica
+
+import (
+	"bytes"
+	"errors"
+	"reflect"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+var sampleMarker = marker{
+	Format: markerFormat, Identity: lock.Identity{Origin: 1 << 63, Life: 7, Generation: 1798617600000},
+	Skipped: lock.TokenJump, Members: []Member{{ID: "b", Raft: "b:1"}},
+}
+
+func TestDamagedMarkerOnlySaysThatTheNodeHasServed(t *testing.T) {
+	intact := sampleMarker.encode()
+	if got := decodeMarker(append(bytes.Clone(intact), "the end of a longer marker"...)); !reflect.DeepEqual(got, sampleMarker) {
+		t.Fatalf("got %+v", got)
+	}
+	for i := range intact {
+		damaged := bytes.Clone(intact)
+		damaged[i] ^= 1
+		for _, data := range [][]byte{damaged, intact[:i+1]} {
+			got := decodeMarker(data)
+			if !reflect.DeepEqual(got, sampleMarker) && !reflect.DeepEqual(got, marker{Format: 1}) {
+				t.Errorf("%q: got %+v", data, got)
+			}
+		}
+	}
+}
+
+func FuzzMarker(f *testing.F) {
+	f.Add(sampleMarker.encode())
+	f.Add([]byte("This server has served.\n"))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		first := decodeMarker(data).encode()
+		if second := decodeMarker(first).encode(); !bytes.Equal(first, second) {
+			t.Errorf("%q became %q", first, second)
+		}
+	})
+}
+
+// readOnlyMarker is a marker file that the service may not write.
+type readOnlyMarker []byte
+
+func (m readOnlyMarker) Read() ([]byte, error) { return m, nil }
+func (readOnlyMarker) Write([]byte) error      { return errors.New("read-only file system") }
+
+// A single server has no other node that could tell it that the marker is wrong.
+func TestForeignMarkerThatCannotBeWrittenCostsOnlyOneGracePeriod(t *testing.T) {
+	onSite(t, 1, func(s *site) {
+		s.halt(0)
+		s.options[0].Marker = readOnlyMarker(sampleMarker.encode())
+		s.boot(0)
+		if !s.safe() {
+			s.t.Error("no grace period")
+		}
+		s.expire()
+		if s.safe() {
+			s.t.Error("another grace period")
+		}
+	}, oneSegment)
+}
+
+func TestMarkerOfAnOlderVersionStillRevealsAReturningMount(t *testing.T) {
+	onSite(t, 1, func(s *site) {
+		s.halt(0)
+		mounted := s.options[0].DataDir
+		s.options[0].DataDir, s.options[0].Marker = s.t.TempDir(), &memoryNotes{data: []byte("This server has served.\n")}
+		s.boot(0)
+		s.hold(3)
+
+		s.halt(0)
+		s.options[0].DataDir = mounted
+		s.boot(0)
+		if !s.safe() || s.nodes[0].Status().Undone == nil {
+			s.t.Errorf("got %+v", s.nodes[0].Status())
+		}
+		s.expire()
+		s.halt(0)
+		time.Sleep(undoneTime)
+		s.boot(0)
+		if got := s.nodes[0].Status().Undone; got != nil {
+			s.t.Errorf("a day later, it still reports %+v", got)
+		}
+	}, oneSegment)
+}
+
+// A version before 0.6.0 drops the rank when it rewrites the note.
+func TestRollbackAndUpgradeDoNotLookLikeOlderData(t *testing.T) {
+	n := note{HadState: true, Lineage: &lock.Lineage{Identity: lock.Identity{Origin: 1 << 63, Life: 7, Generation: 1}}}
+	if n.predates(sampleMarker) {
+		t.Error("the data predates the marker of its own life")
+	}
+}

@@ -1,0 +1,149 @@
+package replica
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// A node's data can be older than its marker (marker.go). For example, a mount was missing, an admin restored a backup
+// into the empty directory, and after a reboot the mount is back. That data lacks the grants of the restored cluster.
+//
+// Such a node counts as torn (torn.go), so it doesn't vote. It still follows a leader of its own life, and then it is intact
+// again. That is why a stale marker can't keep a node out of a healthy cluster.
+//
+// Invariant: the node helps to elect a leader only when all voters have the older data, because any other voter may still
+// be serving the later life. That leader starts a grace period, raises the tokens, and begins a life after the marker's.
+
+// undoneTime is how long a node reports that a restore was undone.
+const undoneTime = 24 * time.Hour
+
+// Undone says that a cluster has gone back to older data than its nodes had served.
+type Undone struct {
+	At time.Time `json:"at"`
+	// Restore is true if the newer data continued the older data, as after a restore or a recovery. Otherwise it was
+	// that of another cluster, as after a start on empty data directories.
+	Restore bool `json:"restore,omitempty"`
+}
+
+// Recent reports whether u is still to be reported. u may be nil.
+func (u *Undone) Recent() bool { return u != nil && time.Since(u.At) < undoneTime }
+
+// rank orders the data directories that one node has used. It is the generation of the life, unless that doesn't show
+// that the directory came later, as in a new cluster.
+func (n note) rank() uint64 { return max(n.lineage().Generation, n.Rank) }
+
+// predates reports whether the node has served later data than that of this note.
+func (n note) predates(m marker) bool {
+	isSameLife := m.Life != 0 && m.Life == n.lineage().Life
+	return n.HadState && !isSameLife && n.rank() < m.Generation
+}
+
+// outrank records that this data is later than that of the marker.
+func (n *note) outrank(m marker) {
+	if n.predates(m) {
+		n.Rank = m.Generation + 1
+	}
+}
+
+// noteUndone records that the node is about to serve data that predates its marker, if it does.
+func (n *note) noteUndone(m marker) {
+	if n.predates(m) && !n.Undone.Recent() {
+		n.Undone = &Undone{At: time.Now().UTC(), Restore: m.Origin == n.lineage().Origin}
+	}
+}
+
+// rankOfNewData returns the rank of a data directory that is empty now. It follows the clock, because a marker
+// of format 1 has no generation.
+func (r *Replica) rankOfNewData() uint64 {
+	m := r.currentMarker()
+	if m.Format == 0 {
+		return 0
+	}
+	return max(m.Generation+1, r.clockGeneration())
+}
+
+// undoes returns the generation that this node would undo by serving its data, or 0. The caller holds r.mu.
+func (r *Replica) undoes() uint64 {
+	if !r.note.predates(r.marker) {
+		return 0
+	}
+	return r.marker.Generation
+}
+
+// doubtOlderData records a torn tail if the node's data predates its marker.
+func (r *Replica) doubtOlderData() error {
+	m := r.currentMarker()
+	if !r.currentNote().predates(m) {
+		return nil
+	}
+	r.log.Warn("this node has served newer data than its data directory has now, for example after a restore: check its mount. "+
+		"The older data is served only if all voters have it, and after a grace period", "dir", r.opts.DataDir)
+	return r.updateNote(func(n *note) { n.Tail, n.LongTail, n.Lossless = TailTorn, true, false })
+}
+
+// laterMember returns a member that joined this node's cluster in the marker's life, or nil. It can't return to the
+// older data, because it never had it. The members of another origin don't count, because that marker may be stale.
+func (g *generation) laterMember() *Member {
+	m, own := g.r.currentMarker(), g.r.currentNote()
+	if !own.predates(m) || m.Origin != own.lineage().Origin {
+		return nil
+	}
+	servers := g.servers()
+	i := slices.IndexFunc(m.Members, func(later Member) bool { return !hasServer(servers, later.ID) })
+	if i < 0 {
+		return nil
+	}
+	return &m.Members[i]
+}
+
+// notReturned returns the ID of a node that may still serve the life in this node's marker, or "".
+// answers are those of all other members.
+func (g *generation) notReturned(answers []answer) string {
+	if !g.r.currentNote().predates(g.r.currentMarker()) {
+		return ""
+	}
+	if later := g.laterMember(); later != nil {
+		return later.ID
+	}
+	for _, a := range answers {
+		hasReturned := a.err == nil && len(a.status.Voters) > 0 // a node of another life is refused
+		if g.votes(a.member.ID) && !hasReturned {
+			return a.member.ID
+		}
+	}
+	return ""
+}
+
+// yieldToLaterMember stops a leader whose cluster has grown in the marker's life. Only a sole voter gets this far,
+// because it elects itself without asking notReturned.
+func (g *generation) yieldToLaterMember() error {
+	later := g.laterMember()
+	if later == nil {
+		return nil
+	}
+	return g.yieldTo(&Successor{*later, g.r.currentMarker().Identity})
+}
+
+// lifeAfterUndoing returns the command that begins a life after the one that the voters undo, if they undo one.
+// Clients that have used that life refuse every earlier one.
+func (g *generation) lifeAfterUndoing(own Status) []lock.Command {
+	undone := own.Undoes
+	for _, id := range own.Voters {
+		p, _ := g.r.lastSeen(id)
+		undone = max(undone, p.status.Undoes)
+	}
+	identity := g.r.Identity()
+	if identity == (lock.Identity{}) || undone <= identity.Generation {
+		return nil
+	}
+	return []lock.Command{{Kind: lock.KindLife, Lineage: g.r.restoredLife(lock.Identity{Generation: undone})}}
+}
+
+// olderDataReason returns the Status.Reason of a node with older data that waits for another node.
+func olderDataReason(awaited string) string {
+	return fmt.Sprintf("no leader; this node's data is older than what it served before, for example from before a restore, "+
+		"and node %s has not returned to that data. Check the mounts of all nodes", awaited)
+}
