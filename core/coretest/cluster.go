@@ -113,7 +113,8 @@ func (c *Cluster) newNode(name string, founders []replica.Member) *Node {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	d := NewDisk(c.config.Seed<<8 + uint64(len(c.nodes)))
-	n := &Node{Name: name, Disk: d, cluster: c, founders: &founders}
+	n := &Node{Name: name, Disk: d, cluster: c, wasAdded: len(founders) == 0}
+	n.listed.Store(&founders)
 	d.stored = func(l *raft.Log) { c.Ledger.stored.note(l); c.Network.rules.stored(l) }
 	d.saved = func(index uint64, content []byte) { c.Ledger.Saved(name, index, content) }
 	d.deleted = func(logs []raft.Log) { c.Ledger.deleted(name, logs) }

@@ -194,7 +194,7 @@ func lateTransfer(c *Cluster, n *Node, random *rand.Rand) (undo func()) {
 	c.Network.Late(next.raftAddr(), n.raftAddr(), time.Duration(random.IntN(300))*time.Millisecond)
 
 	// No leader can call a founder before its first start. It would conclude that it has lost its data.
-	isFounding := len(*next.founders) > 0 && next.isNew()
+	isFounding := len(*next.listed.Load()) > 0 && next.isNew()
 	if !isFounding {
 		c.Network.Elect(next.raftAddr())
 	}

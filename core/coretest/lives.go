@@ -181,7 +181,9 @@ func (t *transport) checkAdmitted(sender, before replica.Introduction) {
 	if hasChanged || own.Blank || sender.Blank || own.Life == sender.Life {
 		return
 	}
-	namesSender := slices.Contains(own.Continues, sender.Life) || slices.Contains(own.Continues, sender.Directory)
+	namesSender := slices.ContainsFunc(own.Continues, func(id uint64) bool {
+		return id == sender.Life || id == sender.Directory || id == sender.Listed
+	})
 	if !namesSender || own.Generation <= sender.Generation {
 		t.net.rules.report("%s: passes a request of the life %v to raft, but has recorded %v", t.name, sender.Identity, own.Identity)
 	}

@@ -21,10 +21,15 @@ var (
 	hastyRecovery  = procedure{"recover beside the majority", (*operator).recoverBesideMajority}
 	reverting      = procedure{"return to a copy of all disks", (*operator).revert}
 	emptyDirectory = procedure{"start on empty directories", (*operator).startEmpty}
+	missingMounts  = procedure{"lose all mounts, and get them back", (*operator).loseMounts}
+	moving         = procedure{"move to new addresses", (*operator).move}
 )
 
 // mistakes is a set of procedures for one run.
 var mistakes = []procedure{replacement, forgetting, hastyRecovery, reverting, emptyDirectory}
+
+// upheavals is a set of procedures after which the same machines have other data or other addresses.
+var upheavals = []procedure{replacement, missingMounts, missingMounts, moving}
 
 // maxClockWait is how long the operator waits for the clock to overtake the tokens.
 const maxClockWait = 20 * time.Second
@@ -38,7 +43,7 @@ func (o *operator) forgetNode() error {
 	forgotten, successors := pick(o.random, old), o.c.existing()
 	for _, n := range old {
 		if n != forgotten {
-			o.c.Network.redirect(n.raftAddr(), pick(o.random, successors).raftAddr())
+			o.c.Network.redirect(n.address(), pick(o.random, successors).raftAddr())
 		}
 	}
 	o.c.Network.events.count("forgotten nodes that were switched on")
@@ -150,17 +155,22 @@ func (n *Node) hasYieldedTo(recovered *Node) error {
 	return fmt.Errorf("%s still runs: %+v", n.Name, st)
 }
 
-// revert copies all disks, lets the cluster go on, and then returns to the copies.
-func (o *operator) revert() error {
-	nodes := o.c.existing()
-	var skipped uint64
-	err := o.repeat("find the leader", func() error {
+// skippedTokens returns how many tokens the leader knows to be skipped.
+func (o *operator) skippedTokens() (skipped uint64, err error) {
+	err = o.repeat("find the leader", func() error {
 		r, err := o.c.servingRun()
 		if err == nil {
 			skipped = r.skipped()
 		}
 		return err
 	})
+	return skipped, err
+}
+
+// revert copies all disks, lets the cluster go on, and then returns to the copies.
+func (o *operator) revert() error {
+	nodes := o.c.existing()
+	skipped, err := o.skippedTokens()
 	if err != nil {
 		return err
 	}
@@ -213,6 +223,11 @@ func (o *operator) startEmpty() error {
 	o.c.hasServed.Store(true)
 	defer o.c.hasServed.Store(false)
 	o.c.rebuild()
+	return o.settleLoss(backup)
+}
+
+// settleLoss waits until empty nodes have started their cluster. It restores the backup during their wait, afterwards, or not at all.
+func (o *operator) settleLoss(backup []byte) error {
 	o.c.Network.events.count("starts on empty directories")
 	restoresEarly := o.random.IntN(3) == 0
 	if restoresEarly {
@@ -223,13 +238,20 @@ func (o *operator) startEmpty() error {
 	}
 
 	// If a founder was down during the first election, the cluster has no identity yet, and its status asks for this.
-	err = o.command("finalize", func(ctx context.Context, r *replica.Replica) error { return r.Finalize(ctx) })
-	restoresLate := !restoresEarly && o.random.IntN(2) == 0
+	err := o.command("finalize", func(ctx context.Context, r *replica.Replica) error { return r.Finalize(ctx) })
+	restoresLate := !restoresEarly && o.random.IntN(4) > 0
 	if err != nil || !restoresLate {
 		return err
 	}
 	time.Sleep(upTo(o.random, 3*time.Second))
 	o.c.Network.events.count("restores over a cluster with lost records")
+	err = o.restoreOnLeader(backup)
+	restoresAgain := o.random.IntN(2) == 0
+	if err != nil || !restoresAgain {
+		return err
+	}
+	time.Sleep(upTo(o.random, 2*o.c.config.Timers.Grace))
+	o.c.Network.events.count("attempts to correct a restore")
 	return o.restoreOnLeader(backup)
 }
 

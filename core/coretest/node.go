@@ -24,8 +24,11 @@ type Node struct {
 	Disk *Disk
 
 	cluster   *Cluster
-	founders  *[]replica.Member // the members at the first start; none for a node that was added
-	stopped   atomic.Bool       // by the operator: Start does nothing
+	listed    atomic.Pointer[[]replica.Member] // its cluster.members; at first empty for a node that was added
+	wasAdded  bool                             // to a running cluster
+	movedTo   atomic.Pointer[string]           // see address
+	marker    atomic.Pointer[[]byte]           // see markerStore
+	stopped   atomic.Bool                      // by the operator: Start does nothing
 	destroyed atomic.Bool
 	level     uint32      // of its program; 0 for the newest. It changes only while the node is stopped
 	hidden    atomic.Bool // clients can't connect
@@ -53,8 +56,16 @@ type run struct {
 func (n *Node) raftAddr() string   { return n.Name + ":5226" }
 func (n *Node) clientAddr() string { return n.Name + ":5225" }
 
+// address returns where the other nodes dial this one. That is raftAddr until it moves. The network keeps calling it raftAddr.
+func (n *Node) address() string {
+	if moved := n.movedTo.Load(); moved != nil {
+		return *moved
+	}
+	return n.raftAddr()
+}
+
 func (n *Node) member() replica.Member {
-	return replica.Member{ID: n.Name, Raft: n.raftAddr(), Client: n.clientAddr()}
+	return replica.Member{ID: n.Name, Raft: n.address(), Client: n.clientAddr()}
 }
 
 // violation reports that the node has broken a rule.
@@ -93,6 +104,7 @@ func (n *Node) Start() {
 	o := n.options()
 	r.notes = o.Notes.(*watchedNotes)
 	o.Transport, o.Observer, o.WallClock, o.Ask = r.openTransport, observer{r}, r.readClock, r.ask
+	o.Marker = markerStore{r}
 	o.Fatal = func(err error) { n.cluster.wg.Go(func() { r.exit(err) }) }
 	made, err := replica.New(o)
 	if err != nil {
@@ -109,7 +121,7 @@ func (n *Node) Start() {
 func (n *Node) options() replica.Options {
 	notes := &watchedNotes{NoteStore: n.Disk.OpenNote(), node: n}
 	return replica.Options{
-		NodeID: n.Name, Members: *n.founders, Self: n.member(),
+		NodeID: n.Name, Members: *n.listed.Load(), Self: n.member(),
 		Timers:      n.cluster.config.Timers,
 		Logger:      n.cluster.config.Logger.With("node", n.Name),
 		Stores:      func() (*replica.Stores, error) { return n.openStores(notes.run) },
@@ -158,10 +170,10 @@ func (r *run) openTransport(g replica.Guard) (replica.Transport, error) {
 // claimedAddr returns the address that the node gives for itself. One that is not in its own list of members knows
 // only where it listens.
 func (n *Node) claimedAddr() string {
-	if n.cluster.config.wildcards || len(*n.founders) == 0 {
+	if n.cluster.config.wildcards || n.wasAdded {
 		return "[::]:5226"
 	}
-	return n.raftAddr()
+	return n.address()
 }
 
 // candidate is a transport that tells the ledger about elections for a recovery.

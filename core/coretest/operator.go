@@ -152,7 +152,7 @@ func (o *operator) recover() error {
 func writePeers(nodes []*Node) (string, error) {
 	var peers []map[string]string
 	for _, n := range nodes {
-		peers = append(peers, map[string]string{"id": n.Name, "address": n.raftAddr()})
+		peers = append(peers, map[string]string{"id": n.Name, "address": n.address()})
 	}
 	f, err := os.CreateTemp("", "peers-*.json")
 	if err != nil {
@@ -192,7 +192,7 @@ func (o *operator) restoreOnLeader(backup []byte) error {
 			defer time.AfterFunc(upTo(o.random, 6*latency), interrupt).Stop()
 		}
 		err := r.RestoreSnapshot(ctx, bytes.NewReader(backup), false)
-		if errors.Is(err, replica.ErrNotFresh) { // an earlier attempt has succeeded
+		if errors.Is(err, replica.ErrNotFresh) { // an earlier attempt has succeeded, and the cluster has granted locks since
 			return nil
 		}
 		return err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"strings"
 	"sync"
 
 	"github.com/hashicorp/raft"
@@ -148,10 +149,13 @@ func (r *rules) opened(node string, s raft.StableStore) {
 	candidate, _ := s.Get([]byte("LastVoteCand"))
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if c := string(candidate); voted == term && c != "" && c != node && !r.campaigns[campaign{term, c}] {
+	if c := string(candidate); voted == term && c != "" && nameIn(c) != nameIn(node) && !r.campaigns[campaign{term, c}] {
 		r.violation("%s has a vote for %s in term %d, in which that was no candidate", node, c, term)
 	}
 }
+
+// nameIn returns the name of the node that has or had an address.
+func nameIn(address string) string { return address[:max(0, strings.IndexAny(address, ".:"))] }
 
 // events counts what has happened in a cluster, to show what a campaign has covered.
 type events struct {

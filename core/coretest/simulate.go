@@ -155,7 +155,7 @@ func (c *Cluster) supervise(n *Node, err error) {
 }
 
 // disturb injects faults for s.Length, and then heals the cluster. Two schedules run at once, so that faults
-// overlap. In three of five runs, an operator works meanwhile.
+// overlap. In two of three runs, an operator works meanwhile.
 func (s Simulation) disturb(c *Cluster, random *rand.Rand) (faults []string, err error) {
 	var mu sync.Mutex
 	log := func(what string) {
@@ -176,7 +176,7 @@ func (s Simulation) disturb(c *Cluster, random *rand.Rand) (faults []string, err
 		steps := split()
 		schedules.Go(func() { c.stepClocks(ctx, steps) })
 	}
-	procedures := pick(random, [][]procedure{nil, nil, {replacement}, {replacement, recovery, recovery, restore, restore}, mistakes})
+	procedures := pick(random, [][]procedure{nil, nil, {replacement}, {replacement, recovery, recovery, restore, restore}, mistakes, upheavals})
 	o := &operator{c, split(), time.Now().Add(s.Length + healTimeout)}
 	operating.Go(func() {
 		for len(procedures) > 0 && err == nil {

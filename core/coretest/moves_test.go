@@ -1,0 +1,83 @@
+package coretest
+
+import (
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+func TestMoveOfMostVotersBeginsOneNewLifeWithoutAGracePeriod(t *testing.T) {
+	for moved, wantsNewLife := range map[int]bool{1: false, 2: true, 3: true} {
+		inScene(t, func(s scene) {
+			nodes, before := s.existing(), s.identity()
+			original := nodes[0].Replica().Introduction()
+			stopAll(nodes)
+			s.readdress(nodes[:moved]...)
+			restartAll(nodes)
+			if st := s.AwaitLeader(healTimeout).Replica().Status(); st.GracePeriod > 0 {
+				t.Errorf("%d moved: got %+v", moved, st)
+			}
+			s.settle()
+			s.must(checkAddresses(s.Leader().Replica(), nodes))
+			if s.identity().Supersedes(before) != wantsNewLife {
+				t.Errorf("%d moved: got %v after %v", moved, s.identity(), before)
+			}
+			isRefused := nodes[2].Replica().Admit(nodes[0].Name, original) != nil
+			if isRefused != wantsNewLife {
+				t.Errorf("%d moved: the original of a moved node is refused: %t", moved, isRefused)
+			}
+			s.wantRestartWithoutGracePeriod()
+		})
+	}
+}
+
+func TestMemberThatMissedTheLifeOfAMoveGetsIn(t *testing.T) {
+	inScene(t, func(s scene) {
+		nodes, before := s.existing(), s.identity()
+		stopAll(nodes)
+		late, unmoved := nodes[0], nodes[0].Disk.copy()
+		s.readdress(nodes...)
+		restartAll(nodes)
+		s.settle()
+		if s.Leader() == late {
+			s.must(late.TransferTo("", time.Minute))
+			s.settle()
+		}
+
+		late.stop()
+		unmoved()
+		late.marker.Store(nil)
+		late.restart()
+		s.must(s.Leader().TransferTo(s.followerBeside(late).Name, time.Minute)) // the next leader doesn't count on its lost entries
+		s.settle()
+		if got := late.Replica().Identity(); got != s.identity() || got == before {
+			t.Errorf("got %v in the cluster %v", got, s.identity())
+		}
+	})
+}
+
+// followerBeside returns the follower that is not the given node.
+func (s scene) followerBeside(than *Node) *Node {
+	for _, n := range s.existing() {
+		if n != than && n != s.Leader() {
+			return n
+		}
+	}
+	return nil
+}
+
+func TestMoveBeforeTheIdentityLevelKeepsTheRollbackOpen(t *testing.T) {
+	inSceneAt(t, lock.IdentityLevel-1, func(s scene) {
+		s.upgrade()
+		nodes := s.existing()
+		stopAll(nodes)
+		s.readdress(nodes...)
+		restartAll(nodes)
+		s.settle()
+		s.must(checkAddresses(s.Leader().Replica(), nodes))
+		if level := s.Leader().Replica().Status().Level; level != lock.IdentityLevel-1 {
+			t.Errorf("got level %d", level)
+		}
+	})
+}
