@@ -161,10 +161,12 @@ func TestOutputOfDeclaredAndWatchedJobs(t *testing.T) {
 	}
 	now := jobs.Time(tick + time.Hour)
 	list := jobs.List{Total: len(records), States: countAt(records, now)}
+	var table jobTable
 	for _, record := range records {
 		list.Rows = append(list.Rows, jobs.Describe(record, now))
+		table.add(&jobs.Entry{Job: jobs.Describe(record, now)})
 	}
-	texts := []string{jobListText(&list) + "\n", jobDetailsText(&list.Rows[0], "", time.UTC), jobDetailsText(&list.Rows[1], "", time.UTC)}
+	texts := []string{table.text(&list) + "\n", jobDetailsText(&list.Rows[0], "", time.UTC), jobDetailsText(&list.Rows[1], "", time.UTC)}
 	clitest.Golden(t, "console/jobs-watched", strings.Join(texts, "\n"))
 }
 

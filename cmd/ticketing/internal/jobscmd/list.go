@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -22,76 +21,87 @@ import (
 // jobPage is the number of jobs in a request. Each comes with its runs.
 const jobPage = "200"
 
+// visitor gets each job or line of a list once, in no particular order. It must keep only what it needs: with all their
+// runs, the jobs of a full server take several hundred MiB, and the command may share a container's memory with the server.
+type visitor func(e *jobs.Entry)
+
 // showList prints the jobs that match a query. Only the text has lines: scripts get each job. machine may be "".
 func showList(ctx context.Context, c *admincli.Call, query url.Values, machine string) error {
-	if machine != "" {
-		list, err := listMachine(ctx, c.Remote, query, machine)
+	if c.AsJSON {
+		var rows jsonRows
+		summary, err := readSingleJobs(ctx, c.Remote, query, machine, rows.add)
 		if err != nil {
 			return err
 		}
-		return c.Show(withRows(list), jobListText(&list))
+		return rows.print(c.Stdout, summary)
 	}
 
-	if !c.AsJSON {
-		list, err := listEntries(ctx, c.Remote, query)
-		switch {
-		case err == nil:
-			return c.Show(nil, jobListText(&list))
-		case !isUnknownParameter(err):
-			return err
-		}
+	var table jobTable
+	summary, err := readEntries(ctx, c.Remote, query, machine, table.add)
+	if isUnknownParameter(err) {
+		table = jobTable{isUngrouped: true}
+		summary, err = readPages(ctx, c.Remote, query, table.add)
 	}
-	list, err := listJobs(ctx, c.Remote, query)
 	if err != nil {
 		return err
 	}
-	return c.Show(list, jobListText(&list))
+	return c.Show(nil, table.text(&summary))
 }
 
-// listJobs reads all pages. It reads them by key, so that it misses no job whose state changes meanwhile.
-func listJobs(ctx context.Context, r *admincli.Remote, filter url.Values) (jobs.List, error) {
+// readPages visits the jobs of all pages, and returns the last page without its jobs. It reads them by key, so that it
+// misses no job whose state changes meanwhile.
+func readPages(ctx context.Context, r *admincli.Remote, filter url.Values, visit visitor) (summary jobs.List, err error) {
 	query := maps.Clone(filter)
 	query.Set("limit", jobPage)
 	query.Set("sort", "key")
-	rows := []jobs.Job{}
-	var entries []jobs.Entry
 	for {
 		var page jobs.List
 		err := r.Get(ctx, "/jobs", query, &page)
 		if err != nil {
-			return page, err
+			return jobs.List{}, err
 		}
-		rows, entries = append(rows, page.Rows...), append(entries, page.Entries...)
+		for i := range page.Entries {
+			visit(&page.Entries[i])
+		}
+		for _, j := range page.Rows {
+			visit(&jobs.Entry{Job: j})
+		}
+
 		isLastPage := page.Next == "" || len(page.Rows)+len(page.Entries) == 0
 		if isLastPage {
-			slices.SortFunc(rows, jobs.Compare)
-			slices.SortFunc(entries, jobs.CompareEntries)
-			page.Rows, page.Entries = rows, entries
+			page.Rows, page.Entries = nil, nil
 			return page, nil
 		}
 		query.Set("after", page.Next)
 	}
 }
 
-// listEntries is listJobs for a grouped list. Servers before 0.5.0 reject it.
-func listEntries(ctx context.Context, r *admincli.Remote, filter url.Values) (jobs.List, error) {
-	query := maps.Clone(filter)
-	query.Set("group", "line")
-	return listJobs(ctx, r, query)
+// readSingleJobs is readPages for a list without lines. machine may be "".
+func readSingleJobs(ctx context.Context, r *admincli.Remote, filter url.Values, machine string, visit visitor) (jobs.List, error) {
+	if machine == "" {
+		return readPages(ctx, r, filter, visit)
+	}
+	return readEntries(ctx, r, filter, machine, visit)
 }
 
-// listMachine returns an entry for each job of a machine that matches a filter. It fails if the server has not selected them.
-func listMachine(ctx context.Context, r *admincli.Remote, filter url.Values, machine string) (jobs.List, error) {
+// readEntries is readPages for a grouped list, which servers before 0.5.0 reject. With a machine, each of its jobs has an
+// entry of its own, and readEntries fails if the server has not selected them.
+func readEntries(ctx context.Context, r *admincli.Remote, filter url.Values, machine string, visit visitor) (jobs.List, error) {
 	query := maps.Clone(filter)
+	query.Set("group", "line")
+	if machine == "" {
+		return readPages(ctx, r, query, visit)
+	}
+
 	query.Set("machine", machine)
-	list, err := listEntries(ctx, r, query)
-	isIgnored := err == nil && list.Machine != machine
+	summary, err := readPages(ctx, r, query, visit)
+	isIgnored := err == nil && summary.Machine != machine
 	if isIgnored || isUnknownParameter(err) {
 		err = errors.New("the server or its leader is too old for --machine, which needs 0.5.0")
 		todo := "Upgrade all nodes first. Until then, this lists the machine's wrapped lines: " + matchCommand("@"+machine)
 		return jobs.List{}, cli.NewFault(exitcode.Error, err, "Nothing was changed.", todo)
 	}
-	return list, err
+	return summary, err
 }
 
 func isUnknownParameter(err error) bool {
@@ -99,23 +109,11 @@ func isUnknownParameter(err error) bool {
 	return ok && p.Code == answer.BadRequest && strings.HasPrefix(p.Message, "unknown parameter")
 }
 
-// withRows returns a list of single jobs in the form of "jobs --json".
-func withRows(list jobs.List) jobs.List {
-	for _, e := range list.Entries {
-		list.Rows = append(list.Rows, e.Job)
-	}
-	slices.SortFunc(list.Rows, jobs.Compare)
-	list.Entries = nil
-	return list
-}
-
-// entriesOf returns the entries of a list, or one for each of its rows.
-func entriesOf(list *jobs.List) []jobs.Entry {
-	entries := slices.Clone(list.Entries)
-	for _, j := range list.Rows {
-		entries = append(entries, jobs.Entry{Job: j})
-	}
-	return entries
+// outline returns an entry whose job has only the fields that determine its place in a list.
+func outline(e *jobs.Entry) jobs.Entry {
+	j, short := &e.Job, *e
+	short.Job = jobs.Job{Key: j.Key, State: j.State, Label: j.Label, Watched: j.Watched}
+	return short
 }
 
 // checkMachineFlag rejects an empty --machine: an unset shell variable must not select all jobs.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -14,9 +15,38 @@ import (
 	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
-// jobListText returns the output of jobs without KEY.
-func jobListText(list *jobs.List) string {
-	entries := entriesOf(list)
+// jobTable collects the output of jobs without KEY.
+type jobTable struct {
+	rows        []*tableRow
+	isUngrouped bool // the server is too old to group jobs, and its list has another order
+}
+
+// tableRow is a job or a line in a jobTable.
+type tableRow struct {
+	outline jobs.Entry
+	cells   string // separated by tabs
+}
+
+// add is a visitor.
+func (table *jobTable) add(e *jobs.Entry) {
+	var cells strings.Builder
+	if e.Line == nil {
+		printJobRow(&cells, e)
+	} else {
+		printLineRow(&cells, e)
+	}
+	table.rows = append(table.rows, &tableRow{outline(e), cells.String()})
+}
+
+func (table *jobTable) compare(a, b *tableRow) int {
+	if table.isUngrouped {
+		return jobs.Compare(a.outline.Job, b.outline.Job)
+	}
+	return jobs.CompareEntries(a.outline, b.outline)
+}
+
+// text returns the sorted table, with the totals of a list below it.
+func (table *jobTable) text(list *jobs.List) string {
 	counts := view.JobCountsText(list.States)
 	switch {
 	case list.Total == 0:
@@ -28,14 +58,13 @@ func jobListText(list *jobs.List) string {
 	var b strings.Builder
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "JOB\tSTATE\tLAST SUCCESS\tHOST\tDURATION\tRUNS\tDETAILS")
-	shown, firstLine := len(entries), ""
-	for _, e := range entries {
-		if e.Line == nil {
-			printJobRow(t, &e)
-			continue
+	shown, firstLine := len(table.rows), ""
+	slices.SortFunc(table.rows, table.compare)
+	for _, row := range table.rows {
+		io.WriteString(t, row.cells)
+		if line := row.outline.Line; line != nil {
+			shown, firstLine = list.Matched, cmp.Or(firstLine, line.Name)
 		}
-		printLineRow(t, &e)
-		shown, firstLine = list.Matched, cmp.Or(firstLine, e.Line.Name)
 	}
 	t.Flush()
 

@@ -62,13 +62,18 @@ func (s *selection) flags() (text string) {
 }
 
 // read returns the jobs for a change in the order of their keys, and how many others the machine asks for or declares.
-// It fails if none is selected.
+// Each job has only its outline, its pause and its machines. It fails if none is selected.
 func (s *selection) read(ctx context.Context, r *admincli.Remote, change *jobChange) (selected []jobs.Entry, others int, err error) {
-	list, err := s.list(ctx, r)
+	_, err = readSingleJobs(ctx, r, url.Values{"q": {s.Prefix}}, s.Machine, func(e *jobs.Entry) {
+		if strings.HasPrefix(e.Job.Key, s.Prefix) {
+			short := outline(e)
+			short.Job.Pause, short.Job.Machines = e.Job.Pause, e.Job.Machines
+			selected = append(selected, short)
+		}
+	})
 	if err != nil {
 		return nil, 0, err
 	}
-	selected = slices.DeleteFunc(entriesOf(&list), func(e jobs.Entry) bool { return !strings.HasPrefix(e.Job.Key, s.Prefix) })
 	found := len(selected)
 	if s.Machine != "" && !change.forgets {
 		selected = slices.DeleteFunc(selected, func(e jobs.Entry) bool { return e.Machine != s.Machine })
@@ -84,14 +89,6 @@ func (s *selection) read(ctx context.Context, r *admincli.Remote, change *jobCha
 	}
 	slices.SortFunc(selected, func(a, b jobs.Entry) int { return strings.Compare(a.Job.Key, b.Job.Key) })
 	return selected, others, nil
-}
-
-func (s *selection) list(ctx context.Context, r *admincli.Remote) (jobs.List, error) {
-	query := url.Values{"q": {s.Prefix}}
-	if s.Machine == "" {
-		return listJobs(ctx, r, query)
-	}
-	return listMachine(ctx, r, query, s.Machine)
 }
 
 func (s *selection) noJob(others int) error {

@@ -36,16 +36,25 @@ func (s *sizedServer) timedStart() time.Duration {
 
 var peakMemory = regexp.MustCompile(`VmHWM:\s+(\d+) kB`)
 
-// kill kills the server, and returns the most memory that it has used, in MiB.
-func (s *sizedServer) kill() float64 {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.PID()))
-	s.Kill()
+// peakMemoryOf returns the most memory that a process has used, in MiB, or 0 if it has ended.
+func peakMemoryOf(pid int) float64 {
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	peak := peakMemory.FindSubmatch(status)
 	if peak == nil {
-		s.b.Fatal("the server has ended: ", err)
+		return 0
 	}
 	kib, _ := strconv.ParseFloat(string(peak[1]), 64)
 	return kib / 1024
+}
+
+// kill kills the server, and returns the most memory that it has used, in MiB.
+func (s *sizedServer) kill() float64 {
+	peak := peakMemoryOf(s.PID())
+	s.Kill()
+	if peak == 0 {
+		s.b.Fatal("the server has ended")
+	}
+	return peak
 }
 
 // disk returns the size of the data directory in MiB.
