@@ -217,7 +217,7 @@ func (b *Broker) WaitReady(ctx context.Context) error {
 		b.mu.Lock()
 		b.reconnect()
 		changed := b.changed
-		ready, refusal, closing := b.ready(), b.refusal(), b.closing
+		ready, refusal, closing, inConflict := b.ready(), b.refusal(), b.closing, b.awaitsEndOfConflict()
 		b.unlock()
 		switch {
 		case closing:
@@ -232,6 +232,9 @@ func (b *Broker) WaitReady(ctx context.Context) error {
 		case <-changed:
 		case <-ctx.Done():
 			why, kind := b.whyNotServing()
+			if inConflict {
+				kind = errConflict
+			}
 			took := (b.clock.mono() - began).Round(time.Millisecond)
 			return fmt.Errorf("wait ready after %s: %w: %w: %s", took, ctx.Err(), kind, why)
 		}

@@ -54,8 +54,9 @@
 // locks, so two clients could hold the same lock, and the client cannot detect this. For a cluster,
 // list the address of each node, or that of a load balancer.
 //
-// While the addresses lead to two clusters, acquires fail with ErrConfig. A broker follows a restore of its
-// cluster at once, and any other cluster when only that one has served for 250 s.
+// While the addresses lead to two clusters, acquires fail with ErrConfig. Nodes can disagree briefly during a restore,
+// so a broker that already follows a cluster first waits up to 20 s for that to end. A broker follows a restore or a
+// move of its cluster at once, and any other cluster when only that one has served for 250 s.
 //
 // # Tracing
 //

@@ -241,7 +241,7 @@ func (h *holder) attempt(ctx context.Context, key string, k *claim) (*Ticket, er
 			e.took = now - start // the caller has waited for all attempts
 		}
 		held, unknown := errors.Is(err, ErrHeld), errors.Is(err, ErrIndeterminate)
-		decided = held || errors.Is(err, ErrBusy)
+		decided = held || errors.Is(err, ErrBusy) || errors.Is(err, errRecentConflict)
 		if k.sentOn == nil {
 			mayBeOwn = mayBeOwn || unknown
 		} else if unknown || errors.Is(err, ErrInsufficientLease) {
@@ -282,7 +282,8 @@ var maybeHeldByLostAttempt = fault{kind: ErrTimeout, detail: "the key is locked,
 // worthRetrying reports whether another attempt may succeed. This includes timeouts that also
 // match ErrAuthFailed, because then only some nodes reject the client token.
 func worthRetrying(err error) bool {
-	return errors.Is(err, ErrTimeout) || errors.Is(err, ErrBusy) || errors.Is(err, ErrIndeterminate) || errors.Is(err, ErrInsufficientLease)
+	return errors.Is(err, ErrTimeout) || errors.Is(err, ErrBusy) || errors.Is(err, ErrIndeterminate) ||
+		errors.Is(err, ErrInsufficientLease) || errors.Is(err, errRecentConflict)
 }
 
 // timeout returns the error for the end of the wait. last is the error of the last attempt,
@@ -291,7 +292,7 @@ func (h *holder) timeout(key string, last error) error {
 	switch {
 	case last == nil:
 		return &callError{op: "acquire", key: key, fault: fault{kind: ErrTimeout, detail: "no time was left for this key"}}
-	case errors.Is(last, ErrTimeout):
+	case errors.Is(last, ErrTimeout), errors.Is(last, errRecentConflict):
 		return last
 	}
 	return fmt.Errorf("acquire %q: %w; last error: %w", key, ErrTimeout, last)

@@ -101,12 +101,17 @@ func (b *Broker) review(now time.Duration) {
 // nextReview returns when the decision changes without news from a node, or never.
 func (b *Broker) nextReview() time.Duration {
 	switch {
-	case b.decision.Block == follow.Waiting:
+	case b.decision.Block == follow.Waiting, b.awaitsEndOfConflict():
 		return b.decision.Until
 	case b.decision.Block == follow.Asking && b.round.endsAt > 0:
 		return b.round.endsAt
 	}
 	return never
+}
+
+// awaitsEndOfConflict reports whether two clusters have served for so short a time that calls wait instead of failing.
+func (b *Broker) awaitsEndOfConflict() bool {
+	return b.decision.Block == follow.Conflict && !b.decision.Lasting
 }
 
 // takesAnyIdentity reports whether there is one address and nothing to compare. The first request then needn't wait.
@@ -215,6 +220,8 @@ func describeChange(node follow.Sighting, followed follow.Identity) string {
 	switch id := node.Identity; {
 	case id.IsNone():
 		what = "no longer has an identity, so it is another server or has lost its data"
+	case id.MovedFrom(followed):
+		what = "belongs to the same cluster, which has moved to new addresses"
 	case id.Origin == followed.Origin && id.Generation > followed.Generation:
 		what = "was restored or recovered"
 	case id.Origin == followed.Origin:
@@ -235,7 +242,12 @@ func (b *Broker) logDecision(before follow.Decision, followed follow.Identity, n
 	case follow.Restored:
 		seen := b.sightings()
 		node := seen[slices.IndexFunc(seen, func(o follow.Sighting) bool { return o.Identity == b.following.Followed() })]
-		report("following a restored cluster", node.Addr, describeChange(node, followed)+"; this client uses it from now on")
+		detail := describeChange(node, followed) + "; this client uses it from now on"
+		if node.Identity.MovedFrom(followed) {
+			report("following a moved cluster", node.Addr, detail)
+		} else {
+			report("following a restored cluster", node.Addr, detail)
+		}
 	case follow.Sighted:
 		report("waiting before following another cluster", d.Best.Addr, objection)
 	case follow.Switched:
@@ -244,8 +256,8 @@ func (b *Broker) logDecision(before follow.Decision, followed follow.Identity, n
 	}
 
 	// A client that follows nothing holds nothing, and its first call fails with this text.
-	conflictBegan := d.Block == follow.Conflict && before.Block != follow.Conflict
-	if conflictBegan && !followed.IsNone() {
+	becameLasting := d.Lasting && !before.Lasting
+	if becameLasting && !followed.IsNone() {
 		report("the addresses name two clusters", d.Best.Addr, objection)
 	}
 }

@@ -19,6 +19,7 @@ import (
 var (
 	production = follow.Identity{Origin: 1, Life: 11, Generation: 1}
 	restored   = follow.Identity{Origin: 1, Life: 12, Generation: 2}
+	moved      = follow.Identity{Origin: 1, Life: 7<<32 | 11, Generation: 2}
 	stranger   = follow.Identity{Origin: 2, Life: 21, Generation: 9}
 )
 
@@ -165,18 +166,106 @@ func TestAChangeOfLeaderWaitsForNoSilentAddress(t *testing.T) {
 
 func TestALateAnswerStopsAcquiresButNoHolder(t *testing.T) {
 	inLab(t, func(l *lab) {
-		var log warnings
-		b, first, second := l.list(log.attach)
+		b, first, second := l.list()
 		ours := first.join(production, "a:1")
 		ticket := l.holdFrom(b, ours)
 		theirs := second.join(stranger, "b:1")
 
 		l.acquire(b, "k", time.Second).wantError("not connected", "bad configuration")
-		log.wantOnce(l, "the addresses name two clusters")
 		renewal := l.renewHeld(ticket)
 		ours.send(answer(wire.OpRenew, ours.renewal("held", 7)))
 		renewal.wantError()
 		theirs.wantNoRequests()
+	})
+}
+
+// keepAnnouncing lets nodes answer the broker's questions for their identities for the time d.
+func (l *lab) keepAnnouncing(d time.Duration, peers ...*peer) {
+	l.Helper()
+	for range d / askInterval {
+		l.sleep(askInterval)
+		for _, p := range peers {
+			p.wantNoRequests()
+		}
+	}
+}
+
+func TestAClientWithAClusterWaitsThroughABriefConflict(t *testing.T) {
+	for name, options := range map[string]HoldOptions{"endless": {}, "limited": {Wait: time.Minute}, "try": {Try: true}} {
+		t.Run(name, func(t *testing.T) {
+			inLab(t, func(l *lab) {
+				b, first, second := l.list()
+				ours := first.join(production, "a:1")
+				l.holdFrom(b, ours)
+				theirs := second.join(stranger, "b:1")
+				h := l.holdKeys(b, options, "k")
+				l.keepAnnouncing(3*time.Second, ours, theirs)
+				l.keepAnnouncing(silenceTimeout, ours) // the other node has frozen
+
+				ours.send(extended(grant(ours.acquire("k"), 8), wire.Fields{}))
+				h.wantWorking(true)
+			})
+		})
+	}
+}
+
+func TestALastingConflictFailsEachCallByTheEndOfItsWait(t *testing.T) {
+	inLab(t, func(l *lab) {
+		var log warnings
+		b, first, second := l.list(log.attach)
+		ours := first.join(production, "a:1")
+		l.holdFrom(b, ours)
+		theirs := second.join(stranger, "b:1")
+		began := time.Now()
+
+		refusedAfter := func(want time.Duration, call func(context.Context) error) *attempt {
+			return l.begin(func(ctx context.Context, a *attempt) {
+				a.err = call(ctx)
+				if took := time.Since(began); took != want || !errors.Is(a.err, follow.ErrMixedList) {
+					l.Errorf("got %v after %v, want the conflict after %v", a.err, took, want)
+				}
+			})
+		}
+		hold := func(options HoldOptions) func(context.Context) error {
+			return func(ctx context.Context) error { return b.Hold(ctx, []string{"k"}, options, nil) }
+		}
+		observe := func(ctx context.Context) (last error) {
+			for _, last = range b.Observe(ctx, "k") {
+			}
+			return last
+		}
+		calls := []*attempt{
+			refusedAfter(2*time.Second, hold(HoldOptions{Wait: 2 * time.Second})),
+			refusedAfter(follow.ConflictTime, hold(HoldOptions{})),
+			refusedAfter(follow.ConflictTime, hold(HoldOptions{Try: true})),
+			refusedAfter(follow.ConflictTime, observe),
+			refusedAfter(follow.ConflictTime, b.WaitReady),
+		}
+		l.keepAnnouncing(follow.ConflictTime, ours, theirs)
+		for _, call := range append(calls, refusedAfter(follow.ConflictTime, hold(HoldOptions{}))) {
+			call.wantError("not connected", "bad configuration")
+		}
+		log.wantOnce(l, "the addresses name two clusters")
+	})
+}
+
+func TestAHolderKeepsItsLockAcrossAMove(t *testing.T) {
+	inLab(t, func(l *lab) {
+		var log warnings
+		b, first, second := l.list(log.attach)
+		ticket := l.holdFrom(b, first.join(production, "a:1"))
+		next := second.join(moved, "b:1")
+		old := first.join(production, "a:1") // the old machine runs again
+		log.wantOnce(l, "following a moved cluster")
+
+		renewal := l.renewHeld(ticket)
+		next.send(extended(answer(wire.OpRenew, next.renewal("held", 7)), wire.Fields{}))
+		renewal.wantError()
+		release := l.begin(func(ctx context.Context, a *attempt) { a.err = ticket.Release(ctx) })
+		next.send(extended(answer(wire.OpRelease, next.release("held", 7)), wire.Fields{}))
+		release.wantError()
+		l.holdFrom(b, next)
+		old.wantNoRequests()
 	})
 }
 
@@ -317,8 +406,8 @@ func TestTheSearchBehindOneAddressPassesAnotherCluster(t *testing.T) {
 			l.Fatalf("%d dials: the search did not slow down", n)
 		}
 		p := reach(production, "ours:1")
-		waiter.wantError("not connected", "bad configuration") // both serve behind the address
-		l.holdFrom(b, p)
+		p.send(grant(p.acquire("k"), 7))
+		waiter.wantTicket()
 	})
 }
 

@@ -15,8 +15,15 @@ import (
 // enough, because a load balancer may lead to a good node next.
 const maxMismatches = 3
 
-// errFitsNoServer is the error of calls while the configuration fits none of the servers.
-var errFitsNoServer = fmt.Errorf("%w: %w", ErrNotConnected, ErrConfig)
+var (
+	// errFitsNoServer is the error of calls while the configuration fits none of the servers.
+	errFitsNoServer = fmt.Errorf("%w: %w", ErrNotConnected, ErrConfig)
+	// errConflict is the error of calls while two clusters serve.
+	errConflict error = markedError{errFitsNoServer, follow.ErrMixedList}
+	// errRecentConflict is errConflict for a call whose time has run out before the conflict was lasting. Hold and
+	// Observe try again if they have time left.
+	errRecentConflict = fmt.Errorf("%w", errConflict)
+)
 
 // isMismatch reports whether a handshake has failed because the server doesn't fit the configuration. The
 // next handshake with that server would fail too.
@@ -45,11 +52,11 @@ func (sl *slot) countMismatch(err error, ready bool) {
 	}
 }
 
-// refusal returns ErrAuthFailed or errFitsNoServer if no retry can lead to any node, or if two clusters serve.
-// Otherwise it returns nil. Callers hold b.mu.
+// refusal returns ErrAuthFailed or errFitsNoServer if no retry can lead to any node, or errConflict if two clusters
+// keep serving. Otherwise it returns nil. Callers hold b.mu.
 func (b *Broker) refusal() error {
-	if b.decision.Block == follow.Conflict {
-		return markedError{errFitsNoServer, follow.ErrMixedList}
+	if b.decision.Lasting {
+		return errConflict
 	}
 	if b.serving != nil {
 		return nil

@@ -94,6 +94,9 @@ func (b *Broker) unsentFault(c *call) *fault {
 		return &fault{kind: ErrTimeout, cause: ErrNotConnected, detail: "the connection closed too late for a retry"}
 	}
 	why, kind := b.whyNotServingLocked()
+	if b.awaitsEndOfConflict() && c.needsFollowed() {
+		return &fault{kind: errRecentConflict, detail: why}
+	}
 	return &fault{kind: ErrTimeout, cause: kind, detail: why}
 }
 

@@ -13,6 +13,11 @@ import (
 // grant of the followed identity is left then.
 const Delay = 250 * time.Second
 
+// ConflictTime is how long a client that follows an identity waits for a conflict to end before its calls fail. A node
+// that freezes during a restore seems to serve the replaced identity until the client notices its silence, which takes
+// the Go library about 11 s.
+const ConflictTime = 20 * time.Second
+
 // The errors of the client library match these marks, so that the commands can choose their advice.
 var (
 	// ErrMixedList marks addresses that lead to servers with different locks.
@@ -38,6 +43,12 @@ func (id Identity) String() string {
 // supersedes reports whether id is a later life of other's origin.
 func (id Identity) supersedes(other Identity) bool {
 	return id.Origin == other.Origin && id.Generation > other.Generation
+}
+
+// MovedFrom reports whether id is a later life of other that only moves to new addresses have led to. A move keeps the
+// lower 32 bits of the life, while a restore or recovery draws all of them anew.
+func (id Identity) MovedFrom(other Identity) bool {
+	return id.supersedes(other) && uint32(id.Life) == uint32(other.Life)
 }
 
 // Sighting is a node by which an identity serves.
@@ -70,7 +81,7 @@ type News uint8
 const (
 	// NoNews means that nothing needs a log line.
 	NoNews News = iota
-	// Restored means that the client now follows a later life of its origin.
+	// Restored means that the client now follows a later life of its origin, after a restore, a recovery or a move.
 	Restored
 	// Sighted means that the wait for another identity has begun.
 	Sighted
@@ -85,7 +96,8 @@ type Decision struct {
 	Block     Block
 	Best      Sighting      // what serves by rule 3; zero if nothing does
 	Rival     Sighting      // Conflict: the other cluster
-	Until     time.Duration // Waiting: when the wait ends if nothing else serves
+	Lasting   bool          // Conflict: calls fail at once, instead of waiting for its end
+	Until     time.Duration // Waiting: when the wait ends if nothing else serves; Conflict: when it becomes Lasting
 	Mixed     bool          // the nodes announce different identities
 }
 
@@ -94,6 +106,9 @@ type State struct {
 	followed    Identity
 	absent      bool // it didn't serve at the last decision
 	absentSince time.Duration
+
+	inConflict    bool
+	conflictSince time.Duration
 
 	waiting   bool          // for candidate
 	candidate Identity      // may be none
@@ -118,6 +133,10 @@ func (s *State) Decide(seen []Sighting, addrs int, complete bool, now time.Durat
 	}
 	d.Mixed = slices.ContainsFunc(seen, func(o Sighting) bool { return o.Identity != d.Best.Identity })
 
+	if complete {
+		s.noteConflict(len(latest) > 1, now)
+	}
+
 	switch {
 	case !complete:
 		d.Block = Asking
@@ -125,7 +144,8 @@ func (s *State) Decide(seen []Sighting, addrs int, complete bool, now time.Durat
 		// Nothing serves, so there is nothing to object to.
 	case len(latest) > 1:
 		s.waiting = false
-		d.Block, d.Rival = Conflict, latest[1]
+		d.Block, d.Rival, d.Until = Conflict, latest[1], s.conflictSince+ConflictTime
+		d.Lasting = s.followed.IsNone() || now >= d.Until
 	case s.followed.IsNone() || s.followed == d.Best.Identity:
 		s.follow(d.Best.Identity)
 	default:
@@ -187,6 +207,14 @@ func (s *State) notePresence(seen []Sighting, now time.Duration) {
 		s.absentSince = now
 	}
 	s.absent = !has(seen, s.followed)
+}
+
+// noteConflict records since when two clusters have served without a break.
+func (s *State) noteConflict(inConflict bool, now time.Duration) {
+	if !s.inConflict {
+		s.conflictSince = now
+	}
+	s.inConflict = inConflict
 }
 
 // await counts the time for which only id has served, and follows id at the end of the wait.

@@ -22,7 +22,7 @@ func (u InUse) Objection(n Newcomer) string {
 		return u.objectionWithoutIdentity(n)
 	}
 
-	isSame := n.Identity == u.Identity
+	isSame := n.Identity == u.Identity || n.Identity.MovedFrom(u.Identity)
 	isAnotherSingle := n.IsSingle && !n.IsListed
 	switch {
 	case isSame && !isAnotherSingle:

@@ -22,7 +22,7 @@ func TestOnlyTheClusterInUseGivesNewAddresses(t *testing.T) {
 		t.Fatal(err)
 	}
 	parse := func(text string) (id Identity) {
-		fmt.Sscanf(text, "%d-%d-%d", &id.Origin, &id.Life, &id.Generation) // an empty text is none
+		fmt.Sscanf(text, "%x-%x-%d", &id.Origin, &id.Life, &id.Generation) // an empty text is none
 		return id
 	}
 	for _, c := range cases {

@@ -16,6 +16,7 @@ func TestTheCasesOfAllLibraries(t *testing.T) {
 			Serving          map[string]string
 			Ages             map[string]int
 			Follows, Acquire string
+			Conflict         bool
 		}
 	}
 	data, err := os.ReadFile("../../clients/testdata/identities.json")
@@ -41,7 +42,12 @@ func TestTheCasesOfAllLibraries(t *testing.T) {
 				seen = append(seen, Sighting{Identity: identity(id), Addr: addr, Listed: true, Age: age, AgeAt: now})
 			}
 			d, _ := state.Decide(seen, 3, true, now)
-			if d.Block != blocks[s.Acquire] || state.Followed().String() != table.Identities[s.Follows] {
+			want := blocks[s.Acquire]
+			if s.Conflict {
+				want = Conflict
+			}
+			isRight := d.Block == want && d.Lasting == (s.Acquire == "not_cluster")
+			if !isRight || state.Followed().String() != table.Identities[s.Follows] {
 				t.Errorf("%s: %+v: got %+v, and follows %s", name, s, d, state.Followed())
 			}
 		}

@@ -44,6 +44,8 @@ export interface Answer {
   cause?: Error;
   /** A server that the client doesn't follow has taken the acquire, and got a cancel of its claim. */
   isTakenBack?: boolean;
+  /** Two clusters have served only briefly. A call that can't wait any longer fails with "not_cluster". */
+  isConflict?: boolean;
 }
 
 export function failure(code: string, message: string, cause?: Error): Answer {

@@ -5,7 +5,7 @@ import { onAbort } from './abort';
 import { type Answer, type Body, type Fields, type Headers, failure, isTemporary } from './api';
 import type { Client } from './client';
 import { AlreadyDoneError, HeldError, LockError, NestedError, PausedError, PeriodOverError } from './errors';
-import { StoppedError, UnavailableError, messageOf } from './errors';
+import { RejectedError, StoppedError, UnavailableError, messageOf } from './errors';
 import type { Lease } from './lease';
 import { Request } from './request';
 import { variable } from './settings';
@@ -78,7 +78,7 @@ export class Claim {
     const { client, trace } = this.call;
     const place = client.join(this.key);
     const request = new Request(client.servers, 'acquire', this.lease.signal, trace);
-    const cancelTimer = after(timeLeft(this.call), () => this.lease.cancel(this.#unavailable()));
+    const cancelTimer = after(timeLeft(this.call), () => this.lease.cancel(this.#undecided()));
     try {
       if (place.turn) await within(this.#waitLeft(), place.turn, this.lease.signal);
       const grant = await this.#awaitGrant(request, [...this.#ancestors, ...holding], place.isFirst);
@@ -149,10 +149,12 @@ export class Claim {
       if (this.#waited() >= giveUpAfter) lateFailures++;
       if (this.call.terms.wait > 0 && FAILOVER.includes(answer.code)) lateFailures = 0;
       const isPeriodOver = this.#periodLeft() <= 0 && this.#waited() >= MIN_PERIOD_WAIT;
+      const endsInConflict = answer.isConflict && (isPeriodOver || lateFailures > 0);
+      if (endsInConflict) throw this.#undecided();
       if (isPeriodOver) {
         throw new PeriodOverError(this.key, 'period_over', `no server decided within the period: ${answer.message}`);
       }
-      if (lateFailures > request.round || timeLeft(this.call) <= 0) throw this.#unavailable();
+      if (lateFailures > request.round || timeLeft(this.call) <= 0) throw this.#undecided();
       if (now() >= this.#outageWarning && isFirst()) {
         this.#warn(`still trying: ${answer.message}`);
         this.#outageWarning = now() + MINUTE;
@@ -163,9 +165,10 @@ export class Claim {
   }
 
   /** Returns the error for a wait that no server has decided. */
-  #unavailable(): UnavailableError {
+  #undecided(): LockError {
     const silence = 'no server answered in time: check the servers and the network';
-    const { code, message, cause } = this.#lastFailure ?? failure('unknown', silence);
+    const { code, message, cause, isConflict } = this.#lastFailure ?? failure('unknown', silence);
+    if (isConflict) return new RejectedError(this.key, 'not_cluster', message);
     return new UnavailableError(this.key, code, message, cause && { cause });
   }
 

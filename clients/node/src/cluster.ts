@@ -58,7 +58,7 @@ export class Cluster implements Servers {
       route = this.#route(operation);
     }
     const endpoint = this.#best(route.urls);
-    if (!endpoint) return failure(route.refusal?.code ?? 'unreachable', route.refusal?.message ?? 'no URL is in use');
+    if (!endpoint) return { ...failure('unreachable', 'no URL is in use'), ...route.refusal };
 
     const answered = this.#ask(endpoint, route, attempt);
     if (!onAnswer) return await answered;

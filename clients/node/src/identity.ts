@@ -2,19 +2,26 @@
 
 import { SECOND } from './time';
 
-/** ORIGIN-LIFE-GENERATION, or NONE. A restore keeps the origin, and has a new life and a higher generation. */
+/** ORIGIN-LIFE-GENERATION, or NONE. A restore or move keeps the origin, and has a new life and generation. */
 export type Identity = string;
 
 /** The identity of a server in memory, or of one below feature level 8. */
 export const NONE = 'none';
 
 const SWITCH_AFTER = 250 * SECOND; // the longest lease, so no holder of the followed cluster still relies on its lock
+const CONFLICT_TIME = 20 * SECOND; // calls wait this long for a conflict to end: a frozen node causes one in a restore
 
 export const originOf = (identity: Identity) => identity.split('-')[0];
 const generationOf = (identity: Identity) => BigInt(identity.split('-')[2] ?? -1);
 
 function succeeds(a: Identity, b: Identity): boolean {
   return a !== b && originOf(a) === originOf(b) && generationOf(a) > generationOf(b);
+}
+
+/** Reports whether only moves to new addresses have led from b to a. A move keeps the lower 32 bits of the life. */
+function movedFrom(a: Identity, b: Identity): boolean {
+  const keptPart = (identity: Identity) => identity.split('-')[1]?.slice(-8);
+  return succeeds(a, b) && keptPart(a) === keptPart(b);
 }
 
 function areRivals(a: Identity, b: Identity): boolean {
@@ -31,7 +38,8 @@ export interface Sighting {
 /** The URLs that may get a request. If there are none, `refusal` says why. */
 export interface Route {
   urls: string[];
-  refusal?: { code: string; message: string };
+  /** With `isConflict`, two clusters have served only briefly, so a call waits while it has time. */
+  refusal?: { code: string; message: string; isConflict?: boolean };
   /** The followed identity serves nowhere, but another one does. */
   isDetour?: boolean;
 }
@@ -44,6 +52,7 @@ export class Choice {
   #candidate?: { identity: Identity; since: number }; // nothing else has served since then
   #announced?: Identity;
   #followedSeen = 0; // when the followed identity last served
+  #conflictSince = Infinity; // since when two clusters have served
 
   constructor(warn: (message: string) => void) {
     this.#warn = warn;
@@ -56,7 +65,9 @@ export class Choice {
     else this.#born.delete(url);
     if (identity === this.followed) this.#followedSeen = now;
     if (identity !== this.#candidate?.identity) this.#candidate = undefined;
-    if (succeeds(identity, this.followed)) this.#follow(identity, 'the cluster was restored or recovered', now);
+    if (!succeeds(identity, this.followed)) return;
+    const change = movedFrom(identity, this.followed) ? 'has moved to new addresses' : 'was restored or recovered';
+    this.#follow(identity, `the cluster ${change}`, now);
   }
 
   /** Notes that a URL doesn't serve. */
@@ -67,6 +78,7 @@ export class Choice {
 
   /** Follows another identity if the rules allow it. Call it only when all URLs have had time to answer. */
   settle(urls: string[], now: number): void {
+    this.#conflictSince = this.#rivals() ? Math.min(this.#conflictSince, now) : Infinity;
     const identities = new Set(this.#serving.values());
     if (identities.size === 0) return;
     if (this.followed === NONE) {
@@ -99,7 +111,10 @@ export class Choice {
     const rivals = this.#rivals();
     if (rivals) {
       const problem = `${rivals} are different clusters, and both would grant the same lock`;
-      return { urls: [], refusal: { code: 'not_cluster', message: `${problem}: list only the nodes of one cluster` } };
+      const message = `${problem}: list only the nodes of one cluster`;
+      const isLasting = this.followed === NONE || now - this.#conflictSince >= CONFLICT_TIME;
+      if (isLasting) return { urls: [], refusal: { code: 'not_cluster', message } };
+      return { urls: [], refusal: { code: 'other_cluster', message, isConflict: true } };
     }
     if (this.#serving.size === 0) return { urls }; // the request itself shows what is wrong
     const own = this.own();
@@ -132,6 +147,7 @@ export class Choice {
     this.followed = identity;
     this.#candidate = this.#announced = undefined;
     this.#followedSeen = now;
+    this.#conflictSince = Infinity;
   }
 
   /**
@@ -201,8 +217,9 @@ export function objection(newcomer: Newcomer): string {
   }
 
   const isAnotherSingle = isSingle && !isListed;
-  if (shown === followed && !isAnotherSingle) return '';
-  const isRelated = shown === followed || succeeds(shown, followed);
+  const isSame = shown === followed || movedFrom(shown, followed);
+  if (isSame && !isAnotherSingle) return '';
+  const isRelated = isSame || succeeds(shown, followed);
   if (!isRelated) return `it has the identity ${shown}, but this client follows ${followed}`;
   // A client can't tell an outage from a move, so the original may still grant the same locks.
   if (!isListed) return 'it has a copy of the data; restart this program if the copy has replaced the original';

@@ -38,7 +38,8 @@ async function scripted(t, answer) {
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.after(() => server.close().closeAllConnections());
-  return { requests, client: new Locks({ urls: `http://127.0.0.1:${server.address().port}`, logger }) };
+  const url = `http://127.0.0.1:${server.address().port}`;
+  return { requests, url, client: new Locks({ urls: url, logger }) };
 }
 
 const GRANT = { token: '18446744073709551615', valid_ms: 15_000 };
@@ -142,6 +143,26 @@ test('a wait that ends soon after a rebuild names it as the cause', async (t) =>
   });
   await client.hold('k', () => {});
   await assert.rejects(client.hold('k', { wait: 1000 }, assert.fail), { code: 'other_cluster', message: /uses it in/ });
+});
+
+test('a client with a cluster waits for the end of a conflict, but not beyond its own wait', async (t) => {
+  const identity = (digit) => ({ 'Ticketing-Identity': `${digit.repeat(16)}-${digit.repeat(16)}-1` });
+  const NO_LEADER = [503, { code: 'no_leader' }];
+  let rivalProbes = 0; // that the other cluster still answers
+  const rival = await scripted(t, () => (rivalProbes-- > 0 ? [200, { ready: true }, identity('b')] : NO_LEADER));
+  const own = await scripted(t, ({ operation }) => {
+    if (operation === 'acquire' && rivalProbes > 0) return NO_LEADER; // so the client asks all URLs again
+    return [200, { ...GRANT, ready: true, released: true }, identity('a')];
+  });
+  const client = new Locks({ urls: [own.url, rival.url], logger });
+  await client.hold('k', () => {});
+
+  rivalProbes = 5;
+  await client.hold('k', () => {});
+  rivalProbes = Infinity;
+  const refusal = { name: 'RejectedError', code: 'not_cluster', message: /different clusters/ };
+  await assert.rejects(client.hold('k', { wait: 1000 }, assert.fail), refusal);
+  assert.ok(rival.requests.every(({ operation }) => operation === 'ready'));
 });
 
 test("the acquire and the release carry OpenTelemetry's active span", async (t) => {

@@ -31,7 +31,7 @@ test('which identity a client follows', () => {
   for (const [name, steps] of Object.entries(cases)) {
     const warnings = [];
     const choice = new Choice((warning) => warnings.push(warning));
-    for (const { at, serving, ages = {}, follows, acquire, holder, message = '', warning } of steps) {
+    for (const { at, serving, ages = {}, follows, acquire, conflict, holder, message = '', warning } of steps) {
       urls.forEach((url) => choice.forget(url));
       for (const [url, identity] of Object.entries(serving)) {
         choice.see(url, { identity: identities[identity], age: (ages[url] ?? 0) * 1000 }, at * 1000);
@@ -41,6 +41,7 @@ test('which identity a client follows', () => {
       const got = [choice.followed, describe(route), describe(choice.forHolder(urls))];
       const step = `${name}, at ${at}`;
       assert.deepEqual(got, [identities[follows], acquire, holder], step);
+      assert.equal(route.refusal?.isConflict, conflict, step);
       assert.ok((route.refusal?.message ?? '').includes(message), step);
       const matches = warnings.splice(0).map((text) => text.includes(warning));
       assert.deepEqual(matches, warning ? [true] : [], step);

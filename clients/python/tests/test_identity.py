@@ -34,6 +34,7 @@ def test_the_choice_of_an_identity(case):
         acquire, holder, warnings = choice.for_acquire(step["at"]), choice.for_holder(), choice.take_warnings()
         assert str(choice.followed) == IDENTITIES[step["follows"]], step
         assert (" ".join(sorted(acquire.addresses)) or acquire.code) == step["acquire"], step
+        assert acquire.is_conflict == ("conflict" in step), step
         assert (" ".join(sorted(holder.addresses)) or holder.code) == step["holder"], step
         assert step.get("message", "") in acquire.message
         assert [step.get("warning", "") in warning for warning in warnings] == [True] * ("warning" in step), step
@@ -119,8 +120,42 @@ def test_a_holder_stays_with_its_cluster_when_a_second_one_appears(proxy, second
         forget_grant(second, "renew", lost=True)
         proxy.once["renew"] = refuse(503, "unknown")
         eventually(lambda: len(proxy.sent("renew")) > 1)
-        fails(tl.Rejected, both.hold(key + "2"), "different clusters")
+        assert fails(tl.Rejected, both.hold(key + "2", wait=0.1), "different clusters").code == "not_cluster"
     assert proxy.sent("release") and not second.sent("release")
+
+
+@pytest.mark.parametrize("is_lasting", [False, True])
+def test_a_client_with_a_cluster_waits_for_the_end_of_a_conflict(proxy, second, both, key, monkeypatch, is_lasting):
+    monkeypatch.setattr(_identity, "CONFLICT_TIME", 10 * TIMEOUT)
+    become(proxy, "A1")
+    become(second, None)
+    use(both, key)
+    become(second, "B1")
+    proxy.once["acquire"] = refuse(503, "no_leader")  # so the client asks all addresses again
+    asked = len(second.probes)
+    with ThreadPoolExecutor() as pool:
+        waiter = pool.submit(use, both, key)
+        eventually(lambda: len(second.probes) > asked + 3)
+        assert not waiter.done() and len(proxy.sent("acquire")) == 2
+        if is_lasting:
+            monkeypatch.setattr(_identity, "CONFLICT_TIME", 0)
+            assert waiter.exception().code == "not_cluster"
+        else:
+            become(second, None)
+            waiter.result()
+    assert not second.requests
+
+
+def test_a_holder_keeps_its_lock_across_a_move(proxy, second, both, key):
+    become(proxy, "A1")
+    become(second, None)
+    with both.hold(key, lease=6) as lock:
+        become(second, "A1-moved")
+        proxy.once["renew"] = refuse(503, "no_leader")  # then the old node serves again
+        eventually(lambda: second.sent("renew"))
+        lock.check()
+    use(both, key)
+    assert len(second.sent("release")) == 2 and not proxy.sent("release")
 
 
 def test_a_silent_address_is_not_awaited_but_its_late_answer_counts(proxy, second, key, monkeypatch):
@@ -135,7 +170,7 @@ def test_a_silent_address_is_not_awaited_but_its_late_answer_counts(proxy, secon
 
     thaw.release()
     eventually(lambda: not any(thread.name == "ticketing probe" for thread in threading.enumerate()))
-    fails(tl.Rejected, locks.hold(key), "different clusters")  # although it is late again
+    fails(tl.Rejected, locks.hold(key, wait=0.1), "different clusters")  # although it is late again
     thaw.release()
     assert not second.requests
 

@@ -141,6 +141,11 @@ impl Serving {
         self.objection.as_ref().filter(|objection| objection.is(ErrorKind::Config))
     }
 
+    /// That error, if acquires still wait for one of the clusters to disappear.
+    fn recent_conflict(&self) -> Option<&Error> {
+        self.rivalry().filter(|rivalry| rivalry.recent_conflict)
+    }
+
     /// Returns the session for renewals and releases.
     fn for_changes(&self) -> Option<&Arc<Session>> {
         self.session.as_ref().or(self.stand_in.as_ref())
@@ -162,6 +167,7 @@ impl Serving {
         let waits_for_round = self.asking && self.rounds_ended == rounds_before;
         match self.rivalry() {
             _ if waits_for_round => None,
+            Some(rivalry) if rivalry.recent_conflict => None,
             Some(rivalry) => Some(Err(rivalry.clone())),
             None => self.session.clone().filter(|_| !self.away && !self.asking).map(Ok),
         }
@@ -487,7 +493,7 @@ impl Cluster {
     }
 
     /// Waits for a session that serves. New acquires are `strict`: they fail at once after a
-    /// [`refusal`], while two clusters serve, or if the broker is closing.
+    /// [`refusal`], while two clusters keep serving, or if the broker is closing.
     pub async fn session(&self, deadline: Instant, strict: bool) -> Result<Arc<Session>, Error> {
         let (rounds_before, has_rivals, at_once) = {
             let serving = self.serving.borrow();
@@ -507,6 +513,9 @@ impl Cluster {
             Ok(Ok(serving)) => known(&serving).expect("it was there"),
             _ => {
                 let why = self.why_not();
+                if strict && why.recent_conflict {
+                    return Err(why);
+                }
                 Err(Error::new(ErrorKind::Timeout, why.why().to_owned()).because(why.kind()))
             }
         }

@@ -151,6 +151,8 @@ pub struct Error {
     pub(crate) crowded: bool,
     /// The server doesn't fit the settings, so another connection to it would fail too.
     pub(crate) mismatch: bool,
+    /// Two clusters have served only briefly, so a call that has time left waits for that to end.
+    pub(crate) recent_conflict: bool,
     details: Option<Box<Details>>,
 }
 
@@ -181,6 +183,7 @@ impl Error {
             queued: Duration::ZERO,
             crowded: false,
             mismatch: false,
+            recent_conflict: false,
             details: None,
         }
     }

@@ -363,7 +363,7 @@ impl Hold {
         loop {
             if left(limit, decided).is_zero() {
                 let err = match last {
-                    Some(err) if err.kind() == ErrorKind::Timeout => err,
+                    Some(err) if err.kind() == ErrorKind::Timeout || err.recent_conflict => err,
                     Some(err) => Error::new(ErrorKind::Timeout, err.why().to_owned()).because(err.kind()),
                     None => Error::new(ErrorKind::Timeout, "no time was left for this key"),
                 };
@@ -389,7 +389,7 @@ impl Hold {
             }
             self.end_wait_at_next_tick(limit);
             let (held, crowded, claimed) = (err.is(ErrorKind::Held), err.crowded, claim.attempts() > attempts);
-            decided = held || err.is(ErrorKind::Busy);
+            decided = held || err.is(ErrorKind::Busy) || err.recent_conflict;
             // Nobody renews the grant of a lost attempt, so it can't last longer than one lease.
             let outlasted = err.queued.as_secs() >= lease.into();
             may_be_own = err.is(ErrorKind::Indeterminate) && !claimed || may_be_own && !outlasted;
@@ -408,6 +408,7 @@ impl Hold {
                     *limit = limit.extended_to(pause + behind);
                 }
                 ErrorKind::Timeout | ErrorKind::Busy | ErrorKind::Indeterminate | ErrorKind::InsufficientLease => {}
+                _ if err.recent_conflict => {}
                 _ => return Err(err),
             }
             waiting.attempt_failed(&err);

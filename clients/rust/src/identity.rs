@@ -8,8 +8,10 @@ use crate::wire::{MAX_LEASE, extension::Frame};
 
 /// How long another identity must serve alone before it is followed. By then, each earlier lease has ended.
 const SWITCH_TIME: Duration = Duration::from_secs(MAX_LEASE);
+/// How long calls wait for the end of a conflict between two clusters, because a frozen node causes one in a restore.
+const CONFLICT_TIME: Duration = Duration::from_secs(20);
 
-/// Tells a cluster from all others. A restore keeps the origin, and starts a new life with a higher generation.
+/// Tells a cluster from all others. A restore or move keeps the origin, and starts a life of a higher generation.
 /// A server in memory has none, and neither has one below feature level 8.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Identity {
@@ -26,6 +28,11 @@ impl Identity {
 
     fn succeeds(self, other: Self) -> bool {
         self.origin == other.origin && self.generation > other.generation
+    }
+
+    /// Reports whether only moves to new addresses have led here. A move keeps the lower 32 bits of the life.
+    fn moved_from(self, other: Self) -> bool {
+        self.succeeds(other) && self.life as u32 == other.life as u32
     }
 }
 
@@ -75,8 +82,8 @@ impl fmt::Display for Sighting {
 /// Why no acquire may be sent, although something serves.
 #[derive(Debug, PartialEq)]
 pub(crate) enum Objection {
-    /// Two clusters serve.
-    Rivals(Sighting, Sighting),
+    /// Two clusters serve. Calls fail at once if that is lasting, and otherwise wait for it to end.
+    Rivals { one: Sighting, other: Sighting, is_lasting: bool },
     /// Only a cluster serves that the broker doesn't follow. It will, after the time that is left.
     Stranger { stranger: Sighting, left: Duration },
 }
@@ -86,6 +93,8 @@ pub(crate) enum Objection {
 pub(crate) enum News {
     /// The broker follows a later life of its origin.
     Restored(Sighting),
+    /// The broker follows its cluster, which has moved to new addresses.
+    Moved(Sighting),
     /// The wait for another identity has begun.
     Met(Sighting),
     /// The broker follows that identity.
@@ -104,6 +113,8 @@ pub(crate) struct Following {
     followed: Option<Identity>,
     stranger: Option<Stranger>,
     absent_since: Option<Instant>,
+    /// Since when two clusters have served.
+    conflict_since: Option<Instant>,
 }
 
 /// What serves instead of the followed identity.
@@ -150,8 +161,12 @@ impl Following {
         let restored = self.follow_restore(&seen);
         if let Some((one, other)) = rivals(&seen) {
             self.stranger = None;
-            return Decision { objection: Some(Objection::Rivals(one.clone(), other.clone())), news: restored };
+            let since = *self.conflict_since.get_or_insert(now);
+            let is_lasting = self.followed.is_none() || now - since >= CONFLICT_TIME;
+            let objection = Objection::Rivals { one: one.clone(), other: other.clone(), is_lasting };
+            return Decision { objection: Some(objection), news: restored };
         }
+        self.conflict_since = None;
 
         let Some(latest) = latest(&seen) else {
             return Decision::default();
@@ -198,8 +213,9 @@ impl Following {
             return None;
         }
         let latest = latest(&later)?;
-        self.followed = latest.identity;
-        Some(News::Restored(latest.clone()))
+        (self.followed, self.conflict_since) = (latest.identity, None);
+        let has_moved = latest.identity.is_some_and(|identity| identity.moved_from(followed));
+        Some(if has_moved { News::Moved(latest.clone()) } else { News::Restored(latest.clone()) })
     }
 
     fn wait_for(&mut self, stranger: Sighting, is_alone: bool, replaced_for: Duration, now: Instant) -> Decision {
@@ -249,10 +265,11 @@ impl InUse {
         };
 
         let is_another_single = shown.is_single && !shown.is_listed;
-        if identity == followed && !is_another_single {
+        let is_same = identity == followed || identity.moved_from(followed);
+        if is_same && !is_another_single {
             return None;
         }
-        if identity != followed && !identity.succeeds(followed) {
+        if !is_same && !identity.succeeds(followed) {
             return Some(format!("it has the identity {identity}, but this client follows {followed}"));
         }
         if !shown.is_listed {
@@ -311,7 +328,8 @@ mod tests {
         let name = text.trim_matches(['(', ')']);
         let identity = match name.as_bytes() {
             [origin, generation, life @ ..] => {
-                Some(Identity { origin: (*origin).into(), life: life.len() as u64, generation: (*generation).into() })
+                let life = u64::from(*generation) + 256 * life.len() as u64;
+                Some(Identity { origin: (*origin).into(), life, generation: (*generation).into() })
             }
             _ => None,
         };
@@ -321,11 +339,12 @@ mod tests {
     fn describe(Decision { objection, news }: Decision) -> String {
         let news = news.map(|news| match news {
             News::Restored(node) => format!("restored {}", node.addr),
+            News::Moved(node) => format!("moved {}", node.addr),
             News::Met(node) => format!("met {}", node.addr),
             News::Switched(node) => format!("switched {}", node.addr),
         });
         let objection = objection.map(|objection| match objection {
-            Objection::Rivals(one, other) => format!("rivals {} {}", one.addr, other.addr),
+            Objection::Rivals { one, other, .. } => format!("rivals {} {}", one.addr, other.addr),
             Objection::Stranger { left, .. } => format!("wait {}", left.as_secs()),
         });
         news.into_iter().chain(objection).collect::<Vec<_>>().join(", ")
@@ -428,8 +447,14 @@ mod tests {
                 let decision = following.decide(&seen, 3, now);
                 following.note_presence(&seen, now);
 
-                let waits = matches!(decision.objection, Some(Objection::Stranger { .. }));
-                assert_eq!(waits, step["acquire"] == "other_cluster", "{case}: {step}");
+                let (refusal, is_conflict) = match decision.objection {
+                    Some(Objection::Rivals { is_lasting: true, .. }) => (Some("not_cluster"), false),
+                    Some(Objection::Rivals { .. }) => (Some("other_cluster"), true),
+                    Some(Objection::Stranger { .. }) => (Some("other_cluster"), false),
+                    None => (None, false),
+                };
+                let want = step["acquire"].as_str().filter(|acquire| acquire.ends_with("_cluster"));
+                assert_eq!((refusal, is_conflict), (want, step["conflict"] == true), "{case}: {step}");
                 assert_eq!(following.followed(), identity(&step["follows"]), "{case}: {step}");
             }
         }

@@ -85,7 +85,7 @@ impl Observer {
         let result = self.changed(&key).await;
         self.version = result.as_ref().map_or(0, |holders| holders.version);
         result.map_err(|err| {
-            let temporary = matches!(err.kind(), ErrorKind::Timeout | ErrorKind::Busy);
+            let temporary = matches!(err.kind(), ErrorKind::Timeout | ErrorKind::Busy) || err.recent_conflict;
             let err = if temporary { err.into_kind(ErrorKind::CutOff) } else { err };
             err.during("observe", &key, None, Duration::ZERO)
         })

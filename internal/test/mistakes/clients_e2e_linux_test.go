@@ -204,6 +204,37 @@ func TestRunSaysThatTheServerHasLostItsData(t *testing.T) {
 	}
 }
 
+// A frozen follower keeps its connections, so it seems to serve the emptied cluster beside the restored one.
+func TestWaitingClientsOutlastARestoreBesideAFrozenFollower(t *testing.T) {
+	t.Parallel()
+	c := testcluster.Start(t, testcluster.Options{Flags: testcluster.SlowTimers})
+	backup := saveBackup(t, c)
+	broker := brokerFor(t, c)
+	ticketFrom(t, c, broker, "key")
+	waiter := startInBackground(t, c, "run", "key", "--", "echo", "the work has begun")
+	waiter.await(t, "still waiting")
+
+	c.Kill()
+	for _, n := range c.Nodes {
+		n.EmptyData()
+		n.Start()
+	}
+	held := make(chan error, 1)
+	go func() {
+		options := client.HoldOptions{Wait: testenv.Patience}
+		held <- broker.Hold(t.Context(), []string{"other"}, options, func(context.Context, []*client.Ticket) error { return nil })
+	}()
+	waiter.await(t, "this client waits until only the new one has served")
+
+	leader := c.Leader()
+	c.Running(leader)[0].Freeze()
+	operate(t, c, leader, "snapshot", "restore", backup, noGracePeriod)
+	if err := <-held; err != nil {
+		t.Fatal(err)
+	}
+	waiter.await(t, "the work has begun")
+}
+
 // The empty cluster has an origin of its own, and its nodes change to that of the backup one after the other.
 func TestWaitingClientOutlastsARestoreIntoThreeNodes(t *testing.T) {
 	t.Parallel()

@@ -245,8 +245,10 @@ class Claim(Driver):
             late_failures += self._waited() >= give_up_after
             # If the leader was silent, the others need time for an election, so the attempts fill the grace.
             uses_grace = request.silences > 0 and now() < self._caller.gives_up_at < math.inf
-            if late_failures > request.round and not uses_grace:
-                raise Unavailable(self.key, answer.message, answer.code)
+            has_tried_enough = late_failures > request.round and not uses_grace
+            ends_in_conflict = late_failures > 0 and answer.is_conflict
+            if has_tried_enough or ends_in_conflict:
+                raise answer.give_up(self.key)
             if now() >= self._warn_at and not lease.ended and self._place.is_first():
                 log.warning("lock %r: still trying: %s", self.key, answer.message)
                 self._warn_at = now() + NEXT_WARNING

@@ -11,10 +11,11 @@ from typing import NamedTuple
 from ._values import MAX_REMEMBERED
 
 SWITCH_AFTER = 250  # seconds; the longest lease, so no holder of the followed cluster still relies on its lock
+CONFLICT_TIME = 20  # seconds that calls wait for a conflict to end, because a frozen node causes one during a restore
 
 
 class Identity(NamedTuple):
-    """A restore or recovery keeps the origin, and has a new life and a higher generation."""
+    """A restore, recovery or move keeps the origin, and has a new life and a higher generation."""
 
     origin: str = ""
     life: str = ""
@@ -25,6 +26,10 @@ class Identity(NamedTuple):
 
     def succeeds(self, other: "Identity") -> bool:
         return self.origin == other.origin and self.generation > other.generation
+
+    def moved_from(self, other: "Identity") -> bool:
+        """Report whether only moves to new addresses lie between these. A move keeps the lower 32 bits of the life."""
+        return self.succeeds(other) and self.life[-8:] == other.life[-8:]
 
     def rivals(self, other: "Identity") -> bool:
         """Report whether these are two clusters, of which neither replaces the other."""
@@ -78,7 +83,7 @@ class InUse:
         if self.identity == NO_IDENTITY:
             return self._objection_without_identity(shown)
 
-        is_same = shown.identity == self.identity
+        is_same = shown.identity == self.identity or shown.identity.moved_from(self.identity)
         is_another_single = shown.is_single and not shown.is_listed
         if is_same and not is_another_single:
             return ""
@@ -110,6 +115,7 @@ class Route:
     code: str = ""
     message: str = ""
     is_detour: bool = False  # the followed identity serves nowhere, but another one does
+    is_conflict: bool = False  # two clusters have served only briefly, so a call waits while it has time
 
 
 class Choice:
@@ -125,6 +131,7 @@ class Choice:
         self._candidate: Identity | None = None  # the only identity that has served since _candidate_since
         self._candidate_since = 0.0
         self._announced: Identity | None = None  # the last candidate with a warning
+        self._conflict_since = math.inf  # since when two clusters have served
         self._warnings: list[str] = []
 
     def set_addresses(self, addresses: Sequence[str]) -> None:
@@ -150,7 +157,9 @@ class Choice:
             self._followed_seen = now
         if identity != self._candidate:
             self._candidate = None
-        if identity.succeeds(self.followed):
+        if identity.moved_from(self.followed):
+            self._follow(identity, "the cluster has moved to new addresses", now)
+        elif identity.succeeds(self.followed):
             self._follow(identity, "the cluster was restored or recovered", now)
 
     def forget(self, address: str) -> None:
@@ -160,6 +169,7 @@ class Choice:
 
     def settle(self, now: float) -> None:
         """Follow another identity if the rules allow it. Call it only when all addresses have had time to answer."""
+        self._conflict_since = min(self._conflict_since, now) if self._rivals() else math.inf
         identities = set(self._serving.values())
         if not identities:
             return
@@ -185,7 +195,11 @@ class Choice:
         if rivals := self._rivals():
             first, second = (f"{address} (identity {self._serving[address]})" for address in rivals)
             problem = f"{first} and {second} are different clusters, and both would grant the same lock"
-            return Route(code="not_cluster", message=f"{problem}: list only the nodes of one cluster")
+            is_lasting = self.followed == NO_IDENTITY or now - self._conflict_since >= CONFLICT_TIME
+            message = f"{problem}: list only the nodes of one cluster"
+            if is_lasting:
+                return Route(code="not_cluster", message=message)
+            return Route(code="other_cluster", message=message, is_conflict=True)
         if not self._serving:
             return Route(self._addresses)  # the request itself shows what is wrong
         if own := self.own():
@@ -218,7 +232,7 @@ class Choice:
     def _follow(self, identity: Identity, reason: str, now: float) -> None:
         self._warnings.append(f"following the identity {identity} instead of {self.followed}: {reason}")
         self.followed, self._candidate, self._announced = identity, None, None
-        self._followed_seen = now
+        self._followed_seen, self._conflict_since = now, math.inf
 
     def _waited(self, now: float) -> float:
         """Return how much of the wait for the candidate is over.

@@ -53,7 +53,7 @@ def look(transport: Transport, key: str) -> Observation:
                 return parse_observation(answer.body)
             _check_curable(key, request, answer)
             if now() >= deadline:
-                raise Unavailable(key, answer.message, answer.code)
+                raise answer.give_up(key)
             time.sleep(request.pause(1))
 
 

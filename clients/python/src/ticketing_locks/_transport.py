@@ -18,6 +18,7 @@ from urllib.parse import SplitResult, urlsplit
 
 from ._backlog import Backlog
 from ._config import Config, FromClientFile
+from ._errors import Error, Rejected, Unavailable
 from ._http import Connection, Head, NotHTTP, Response, header_lines, wait_readable
 from ._identity import NO_IDENTITY, Identity, Route, Sighting, parse_sighting
 from ._lease import Lease
@@ -65,6 +66,13 @@ class Answer:
     message: str
     body: dict[str, Any] = field(default_factory=dict)
     valid_until: float = 0
+    is_conflict: bool = False  # as in Route
+
+    def give_up(self, key: str) -> Error:
+        """Return the error of a call whose time has run out after this temporary answer."""
+        if self.is_conflict:
+            return Rejected(key, self.message, "not_cluster")
+        return Unavailable(key, self.message, self.code)
 
 
 # What counts for an attempt if a signal interrupts the caller that writes or reads it.
@@ -276,7 +284,8 @@ class Request:
             self._transport.reload(self.failures > 0, limit)
         route = self._transport.scout.route(self._op, limit, lambda: self._breaker.tripped)
         if not route.addresses:
-            return self._earlier_answer() or Answer(route.code, f"{self._op}: {route.message}")
+            refusal = Answer(route.code, f"{self._op}: {route.message}", is_conflict=route.is_conflict)
+            return self._earlier_answer() or refusal
         node = self._transport.best_node(route.addresses)
         credentials = self._config.source.credentials(node.url)
         self._url, self._token = node.url, credentials.token

@@ -134,8 +134,9 @@ impl Cluster {
 
         // While another identity is in the way, only asking shows that it has fallen silent, or has served long enough.
         let is_blocked = !survey.served && seen.iter().any(|sighting| sighting.identity != followed);
+        let awaits_end_of_conflict = self.serving.borrow().recent_conflict().is_some();
         if let Round::Over(next) = &mut survey.round {
-            *next = is_blocked.then(|| next.unwrap_or(now + ROUND_PAUSE));
+            *next = (is_blocked || awaits_end_of_conflict).then(|| next.unwrap_or(now + ROUND_PAUSE));
         }
         let misled = is_blocked && reports.iter().any(|(report, _)| self.names_unlisted_leader(report, followed));
 
@@ -209,6 +210,7 @@ impl Cluster {
         let objection = decision.objection.map(explain);
         match decision.news {
             Some(News::Restored(node)) => tracing::info!(%node, before, "following a restored or recovered cluster"),
+            Some(News::Moved(node)) => tracing::info!(%node, before, "following a moved cluster"),
             Some(News::Met(node)) => {
                 let reason = objection.as_ref().map(Error::why);
                 tracing::warn!(%node, followed = before, reason, "the cluster has changed");
@@ -260,12 +262,14 @@ impl Cluster {
 
 fn explain(objection: Objection) -> Error {
     match objection {
-        Objection::Rivals(one, other) => {
+        Objection::Rivals { one, other, is_lasting } => {
             let why = format!(
                 "{one} and {other} belong to different clusters, which don't share their locks; \
                  stop one of them, or use only the addresses of the other"
             );
-            Error::new(ErrorKind::NotConnected, why).because(ErrorKind::Config)
+            let mut err = Error::new(ErrorKind::NotConnected, why).because(ErrorKind::Config);
+            err.recent_conflict = !is_lasting;
+            err
         }
         Objection::Stranger { stranger, left } => {
             let why = format!(

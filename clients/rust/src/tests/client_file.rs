@@ -165,7 +165,8 @@ fn only_the_cluster_in_use_gives_new_addresses() {
     for case in cases {
         let has = |name: &str| case[name] == true;
         let identity = |name: &str| {
-            let parts: Vec<u64> = case[name].as_str()?.split('-').map(|part| part.parse().unwrap()).collect();
+            let hex = |part| u64::from_str_radix(part, 16).unwrap();
+            let parts: Vec<u64> = case[name].as_str()?.split('-').map(hex).collect();
             Some(Identity { origin: parts[0], life: parts[1], generation: parts[2] })
         };
         let in_use = InUse { identity: identity("followed"), is_cluster: has("cluster"), serves: has("serves") };

@@ -16,6 +16,7 @@ use crate::{
 
 const OURS: Option<Identity> = Some(Identity { origin: 1, life: 1, generation: 1 });
 const RESTORED: Option<Identity> = Some(Identity { origin: 1, life: 2, generation: 2 });
+const MOVED: Option<Identity> = Some(Identity { origin: 1, life: 7 << 32 | 1, generation: 2 });
 const THEIRS: Option<Identity> = Some(Identity { origin: 2, life: 3, generation: 3 });
 const SINGLE: &str = "\n\n";
 
@@ -134,7 +135,7 @@ async fn a_late_rival_stops_acquires_but_no_renewal_or_release() {
     let mut theirs = leader(&mut b, "Lb:1\n", THEIRS).await;
     settle().await;
     let calls = async {
-        assert_refused(&acquire(&broker, "other", 5).await.unwrap().unwrap_err(), ["a:1", "b:1"]);
+        assert_refused(&acquire(&broker, "other", 1).await.unwrap().unwrap_err(), ["a:1", "b:1"]);
         held.renew(secs(30)).await.unwrap();
         held.release().await.unwrap();
     };
@@ -143,6 +144,67 @@ async fn a_late_rival_stops_acquires_but_no_renewal_or_release() {
         ours.answer('R', "k", b'R').await;
     };
     tokio::join!(calls, server, theirs.quiet(secs(5)));
+}
+
+/// A broker that follows `a:1`, and has just seen another cluster at `b:1`.
+async fn in_conflict() -> (TicketBroker, Peer, Peer) {
+    let (broker, mut a, mut b) = two_addresses();
+    let mut ours = leader(&mut a, "La:1\n", OURS).await;
+    let _key_and_token = ticket(&broker, &mut ours).await.detach();
+    let theirs = follower(&mut b, "Lb:1\n", THEIRS).await;
+    settle().await;
+    (broker, ours, theirs)
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_broker_with_a_cluster_waits_through_a_brief_conflict() {
+    let (broker, mut ours, mut theirs) = in_conflict().await;
+    let hold = start(broker.hold(["k"]));
+    tokio::join!(ours.quiet(secs(15)), theirs.quiet(secs(15)));
+    assert!(!hold.is_finished());
+    ours.next('A', "k").await; // the other node has frozen
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_lasting_conflict_fails_each_call_by_the_end_of_its_wait() {
+    let (broker, ours, theirs) = in_conflict().await;
+    let (_ours, _theirs, began) = (idle(ours), idle(theirs), Instant::now());
+    let refused_after = async |hold: crate::Hold| {
+        assert_refused(&start(hold).await.unwrap().unwrap_err(), ["a:1", "b:1"]);
+        began.elapsed().as_secs()
+    };
+    let observed = async {
+        let mut observer = broker.observe("k");
+        loop {
+            let err = observer.next().await.unwrap_err();
+            if err.kind() != ErrorKind::CutOff {
+                assert_refused(&err, ["a:1", "b:1"]);
+                return began.elapsed().as_secs();
+            }
+        }
+    };
+    let (short, endless) = (broker.hold(["k"]).wait(secs(2)), broker.hold(["k"]));
+    assert_eq!(tokio::join!(refused_after(short), refused_after(endless), observed), (2, 20, 20));
+    assert_eq!(refused_after(broker.hold(["k"])).await, 20);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_holder_keeps_its_lock_across_a_move() {
+    let (broker, mut a, mut b) = two_addresses();
+    let mut old = leader(&mut a, "La:1\n", OURS).await;
+    let held = ticket(&broker, &mut old).await;
+    let mut moved = leader(&mut b, "Lb:1\n", MOVED).await;
+    settle().await;
+    let calls = async {
+        held.renew(secs(30)).await.unwrap();
+        held.release().await.unwrap();
+    };
+    let server = async {
+        moved.answer('K', "k", b'K').await;
+        moved.answer('R', "k", b'R').await;
+    };
+    tokio::join!(calls, server);
+    drop(ticket(&broker, &mut moved).await);
 }
 
 #[tokio::test(start_paused = true)]

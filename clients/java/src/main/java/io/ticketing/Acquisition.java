@@ -244,6 +244,7 @@ final class Acquisition {
                     return undecided(obstacle);
                 }
                 if (untilYield().isZero()) {
+                    checkNoConflict(claim.key, obstacle);
                     throw new TicketingException("acquire", claim.key, "period_over",
                             "the scheduler's next call may be due, and the work has not started: " + obstacle,
                             obstacle.cause());
@@ -254,7 +255,7 @@ final class Acquisition {
 
     /** Returns the result of a call whose time is over. It never claims that the key is held. */
     private static Answer undecided(Answer obstacle) {
-        return obstacle.is("waiting") ? Answer.unknown("no server decided by the end of the wait") : obstacle;
+        return obstacle.is("waiting") ? Answer.unknown("no server decided by the end of the wait") : obstacle.asFinal();
     }
 
     private Duration untilYield() {
@@ -279,6 +280,9 @@ final class Acquisition {
 
     /** Throws if it is too late for another attempt. The wait for another cluster becomes the cause. */
     private void checkInTime(String key, Answer obstacle) {
+        if (limits.untilStartBy().isZero()) {
+            checkNoConflict(key, obstacle);
+        }
         Throwable cause = obstacle.is(Answer.OTHER_CLUSTER) ? obstacle.exception("acquire", key) : obstacle.cause();
         checkInTime(key, obstacle.toString(), cause);
     }
@@ -291,6 +295,13 @@ final class Acquisition {
         }
         if (terms.period() != null) {
             terms.period().check(key, reason, cause);
+        }
+    }
+
+    /** Throws if a call that has no time left was waiting for the end of a conflict between two clusters. */
+    private static void checkNoConflict(String key, Answer obstacle) {
+        if (obstacle.isConflict()) {
+            throw obstacle.asFinal().exception("acquire", key);
         }
     }
 

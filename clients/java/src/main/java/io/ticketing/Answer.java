@@ -27,7 +27,11 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
     static final String UNKNOWN = "unknown";
     /** Only a cluster that this client doesn't follow was reached. */
     static final String OTHER_CLUSTER = "other_cluster";
+    /** The addresses lead to servers that don't share their locks. */
+    static final String NOT_CLUSTER = "not_cluster";
 
+    /** The flag of an answer that stands for a {@link Route#isConflict() conflict}. */
+    private static final String IN_CONFLICT = "in_conflict";
     private static final Set<String> TEMPORARY =
             Set.of(UNREACHABLE, UNKNOWN, OTHER_CLUSTER, "no_leader", "busy", "superseded");
     private static final Set<String> DECISIONS =
@@ -47,6 +51,12 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
 
     static Answer failure(Kind kind, String code, String message, Throwable cause) {
         return new Answer(kind, code, message, new JsonObject(), null, cause, Identity.NONE, Duration.ZERO);
+    }
+
+    /** Returns the result of a request that has no address to go to. */
+    static Answer refusal(Route route) {
+        Answer refusal = failure(Kind.FAILURE, route.code(), route.message(), null);
+        return route.isConflict() ? refusal.withFlag(IN_CONFLICT) : refusal;
     }
 
     static Answer unknown(String message) {
@@ -139,6 +149,16 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
     /** Reports whether the server doesn't know a grant because it lacks the data, not because the grant has ended. */
     boolean isLost() {
         return flag("lost");
+    }
+
+    /** Reports whether two clusters have served only briefly. */
+    boolean isConflict() {
+        return flag(IN_CONFLICT);
+    }
+
+    /** Returns this answer as the result of a call that can't wait any longer. A conflict is then a rejection. */
+    Answer asFinal() {
+        return isConflict() ? failure(kind, NOT_CLUSTER, message, cause) : this;
     }
 
     Answer withMessage(String text) {

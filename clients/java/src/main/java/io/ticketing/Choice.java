@@ -18,6 +18,8 @@ import java.util.function.Predicate;
 final class Choice {
     /** The longest lease, so no holder of the followed cluster still relies on its lock. */
     static final Duration SWITCH_AFTER = Duration.ofSeconds(250);
+    /** How long calls wait for a conflict to end, because a frozen node causes one during a restore. */
+    static final Duration CONFLICT_TIME = Duration.ofSeconds(20);
 
     private static final Comparator<Identity> ORDER =
             Comparator.comparing(Identity::origin).thenComparing(Identity::generation);
@@ -35,6 +37,8 @@ final class Choice {
     private long candidateSince;
     /** The last candidate with a warning, or null. */
     private Identity announced;
+    /** Since when two clusters have served, or null. */
+    private Long conflictSince;
 
     Choice(List<String> addresses) {
         this.addresses = addresses;
@@ -70,7 +74,9 @@ final class Choice {
         if (!identity.equals(candidate)) {
             candidate = null;
         }
-        if (identity.succeeds(followed)) {
+        if (identity.movedFrom(followed)) {
+            follow(identity, "the cluster has moved to new addresses", now);
+        } else if (identity.succeeds(followed)) {
             follow(identity, "the cluster was restored or recovered", now);
         }
     }
@@ -83,6 +89,11 @@ final class Choice {
 
     /** Follows another identity if the rules allow it. Call it only when all addresses have had time to answer. */
     void settle(long now) {
+        if (rivals().isEmpty()) {
+            conflictSince = null;
+        } else if (conflictSince == null) {
+            conflictSince = now;
+        }
         if (serving.isEmpty()) {
             return;
         }
@@ -113,8 +124,11 @@ final class Choice {
     Route forAcquire(long now) {
         Optional<String> rivals = rivals();
         if (rivals.isPresent()) {
-            return Route.refused("not_cluster", rivals.get() + " are different clusters, and both would grant the "
-                    + "same lock: list only the nodes of one cluster");
+            String message = rivals.get() + " are different clusters, and both would grant the same lock: "
+                    + "list only the nodes of one cluster";
+            long lasted = conflictSince == null ? 0 : now - conflictSince;
+            boolean isLasting = followed.isNone() || lasted >= CONFLICT_TIME.toNanos();
+            return isLasting ? Route.refused(Answer.NOT_CLUSTER, message) : Route.inConflict(message);
         }
         if (serving.isEmpty()) {
             return Route.to(addresses, false); // the request itself shows what is wrong
@@ -157,6 +171,7 @@ final class Choice {
         followedSeen = now;
         candidate = null;
         announced = null;
+        conflictSince = null;
     }
 
     /**

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Names a cluster. A restore or recovery keeps the origin, and has a new life and a higher generation. */
+/** Names a cluster. A restore, recovery or move keeps the origin, and has a new life and a higher generation. */
 record Identity(String origin, String life, BigInteger generation) {
     static final String HEADER = "Ticketing-Identity";
     static final String AGE_HEADER = "Ticketing-Age-Ms";
@@ -14,6 +14,8 @@ record Identity(String origin, String life, BigInteger generation) {
 
     private static final Pattern FORMAT = Pattern.compile("([0-9a-f]{16})-([0-9a-f]{16})-([0-9]{1,20})");
     private static final int MAX_AGE_DIGITS = 12;
+    /** A move to new addresses keeps this many hexadecimal digits at the end of the life. */
+    private static final int KEPT_DIGITS = 8;
 
     static Identity parse(String header) {
         Matcher parts = FORMAT.matcher(header);
@@ -31,6 +33,12 @@ record Identity(String origin, String life, BigInteger generation) {
 
     boolean succeeds(Identity other) {
         return origin.equals(other.origin) && generation.compareTo(other.generation) > 0;
+    }
+
+    /** Reports whether only moves to new addresses have led from the other identity to this one. */
+    boolean movedFrom(Identity other) {
+        int start = life.length() - KEPT_DIGITS;
+        return succeeds(other) && life.regionMatches(start, other.life, start, KEPT_DIGITS);
     }
 
     /** Reports whether these are two clusters, of which neither replaces the other. */

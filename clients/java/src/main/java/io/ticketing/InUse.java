@@ -22,7 +22,7 @@ record InUse(Identity identity, boolean isCluster, boolean serves) {
             return objectionWithoutIdentity(shown);
         }
 
-        boolean isSame = shown.identity().equals(identity);
+        boolean isSame = shown.identity().equals(identity) || shown.identity().movedFrom(identity);
         boolean isAnotherSingle = shown.isSingle() && !shown.isListed();
         if (isSame && !isAnotherSingle) {
             return "";

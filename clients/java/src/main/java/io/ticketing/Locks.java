@@ -93,7 +93,7 @@ public final class Locks {
     public Holders holders(String key) throws InterruptedException {
         Answer answer = observe(key).poll(retryTimeOrDefault(), Deadline.after(Deadline.FOREVER));
         if (!answer.is(Answer.OK)) {
-            throw answer.exception("observe", key);
+            throw answer.asFinal().exception("observe", key);
         }
         return Holders.of(answer);
     }

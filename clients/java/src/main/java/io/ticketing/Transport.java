@@ -102,7 +102,7 @@ final class Transport {
     Answer send(Exchanges copies, Route route, String operation, JsonObject body, TraceContext trace, Duration timeout)
             throws InterruptedException {
         if (route.isRefused()) {
-            return copies.success().orElse(Answer.failure(Answer.Kind.FAILURE, route.code(), route.message(), null));
+            return copies.success().orElse(Answer.refusal(route));
         }
         String address = nextOn(route);
         current.set(address);

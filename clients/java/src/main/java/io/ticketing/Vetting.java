@@ -114,7 +114,7 @@ final class Vetting {
         boolean isSingle = false;
         if (isRelated) {
             Answer kind = askKind(endpoint);
-            isSingle = kind.is("not_cluster");
+            isSingle = kind.is(Answer.NOT_CLUSTER);
             if (!isSingle && !kind.is("invalid")) {
                 return kind.code() + ": " + kind.message();
             }
@@ -137,7 +137,7 @@ final class Vetting {
         List<String> serving = scout.findFollowed();
         Identity followed = scout.followed();
         boolean mayBeSingle = !serving.isEmpty() && followed.isNone();
-        boolean isSingle = mayBeSingle && askKind(file.endpointToCheck(serving.get(0))).is("not_cluster");
+        boolean isSingle = mayBeSingle && askKind(file.endpointToCheck(serving.get(0))).is(Answer.NOT_CLUSTER);
         return new InUse(followed, !isSingle, !serving.isEmpty());
     }
 

@@ -59,6 +59,7 @@ class ChoiceTest {
             String where = name + ": " + step;
             assertThat(choice.followed()).as(where).isEqualTo(identity(text(step, "follows")));
             assertThat(show(choice.forAcquire(now))).as(where).isEqualTo(text(step, "acquire"));
+            assertThat(choice.forAcquire(now).isConflict()).as(where).isEqualTo(step.has("conflict"));
             assertThat(show(choice.forHolder())).as(where).isEqualTo(text(step, "holder"));
             assertThat(choice.forAcquire(now).message()).as(where).contains(text(step, "message"));
             assertThat(choice.takeWarnings()).as(where).hasSize(step.has("warning") ? 1 : 0)

@@ -85,8 +85,9 @@ class ClustersTest {
     void listOfTwoClustersIsRefused() throws Exception {
         String first = startClusterOfOne();
         String second = startClusterOfOne();
-        Locks locks = client(first, second).build();
-        IdentityTest.awaitRefusal(locks, KEY);
+        AtomicLong nanos = new AtomicLong();
+        Locks locks = client(first, second).clock(nanos::get).build();
+        IdentityTest.awaitRefusal(locks, nanos);
         assertThat(fails("not_cluster", () -> locks.hold(KEY))).hasMessageContainingAll(first, second);
 
         processes.get(0).destroyForcibly().waitFor();

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -81,17 +82,23 @@ class IdentityTest {
         });
     }
 
-    /** Waits until a client has both answers. On a busy machine, one can be too late for the first round. */
-    static void awaitRefusal(Locks locks, String key) {
+    /**
+     * Waits until a client has both answers, and advances its clock until the conflict is lasting. On a busy machine,
+     * one answer can be too late for the first round.
+     */
+    static void awaitRefusal(Locks locks, AtomicLong nanos) {
         Server.await(() -> {
-            try {
-                locks.holders(key);
-                return false;
-            } catch (TicketingException | InterruptedException e) {
-                assertThat(e).hasMessageContaining("different clusters");
-                return true;
-            }
+            nanos.addAndGet(Choice.CONFLICT_TIME.toNanos());
+            return routeOfAcquire(locks).code().equals("not_cluster");
         });
+    }
+
+    private static Route routeOfAcquire(Locks locks) {
+        try {
+            return locks.transport.scout.route("acquire", Server.TIMEOUT);
+        } catch (InterruptedException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     @Test
@@ -100,7 +107,7 @@ class IdentityTest {
         become(second, "B1");
         answerProbesSlowly(first);
         answerProbesSlowly(second);
-        awaitRefusal(both, key);
+        awaitRefusal(both, nanos);
         assertThat(fails("not_cluster", () -> both.hold(key))).hasMessageContainingAll(first.url(), second.url());
         fails("not_cluster", both.observe(key)::next);
         var job = new LockConfiguration(Instant.now(), key, ofHours(1), ZERO);
@@ -115,11 +122,45 @@ class IdentityTest {
     }
 
     private boolean isRefused() {
-        try {
-            return both.transport.scout.route("acquire", Server.TIMEOUT).isRefused();
-        } catch (InterruptedException e) {
-            throw new IllegalStateException(e);
+        return routeOfAcquire(both).isRefused();
+    }
+
+    @Test
+    void clientWithAClusterWaitsForTheEndOfAConflictButNotBeyondItsOwnWait() throws Exception {
+        become(first, "A1");
+        loseLeader(second);
+        both.hold(key).close();
+        become(second, "B1");
+        answerProbesSlowly(first);
+        both.transport.scout.lose(second.url());
+        Server.await(() -> routeOfAcquire(both).isConflict());
+        assertThat(fails("not_cluster", () -> both.request(key).tryHold(ofMillis(100))))
+                .hasMessageContaining("different clusters");
+
+        int asked = second.probes.size();
+        FutureTask<Boolean> waiter = new FutureTask<>(() -> both.request(key).tryRun(Server.TIMEOUT, Lock::check));
+        new Thread(waiter).start();
+        Server.await(() -> second.probes.size() > asked + 2);
+        assertThat(waiter).isNotDone();
+        loseLeader(second);
+        assertThat(waiter.get()).isTrue();
+        assertThat(second.sent("acquire")).isEmpty();
+    }
+
+    @Test
+    void holderKeepsItsLockAcrossAMove() throws Exception {
+        become(first, "A1");
+        loseLeader(second);
+        try (Lock lock = both.request(key).lease(ofSeconds(60)).hold()) {
+            become(second, "A1-moved");
+            first.once.put("renew", NO_LEADER); // then the old node serves again
+            lock.extend(ofHours(1)); // renews at once
+            Server.await(() -> !second.sent("renew").isEmpty());
+            lock.check();
         }
+        both.hold(key).close();
+        assertThat(second.sent("acquire")).isNotEmpty();
+        assertThat(first.sent("release")).isEmpty();
     }
 
     @Test
@@ -148,7 +189,7 @@ class IdentityTest {
         try (Lock lock = both.request(key).lease(ofSeconds(60)).hold()) {
             become(second, "B1");
             both.transport.scout.lose(second.url());
-            awaitRefusal(both, key);
+            awaitRefusal(both, nanos);
             lock.extend(ofHours(1)); // renews at once
             Server.await(() -> !first.sent("renew").isEmpty());
         }
@@ -168,7 +209,7 @@ class IdentityTest {
         });
         both.hold(key).close();
         thaw.release();
-        awaitRefusal(both, key);
+        awaitRefusal(both, nanos);
         fails("not_cluster", () -> both.hold(key)); // although it is late again
         thaw.release(100);
         assertThat(first.sent("acquire")).isEmpty();
