@@ -23,6 +23,9 @@ func TestMoveOfMostVotersBeginsOneNewLifeWithoutAGracePeriod(t *testing.T) {
 			if s.identity().Supersedes(before) != wantsNewLife {
 				t.Errorf("%d moved: got %v after %v", moved, s.identity(), before)
 			}
+			if uint32(s.identity().Life) != uint32(before.Life) {
+				t.Errorf("%d moved: clients would take %v for a restored copy of %v", moved, s.identity(), before)
+			}
 			isRefused := nodes[2].Replica().Admit(nodes[0].Name, original) != nil
 			if isRefused != wantsNewLife {
 				t.Errorf("%d moved: the original of a moved node is refused: %t", moved, isRefused)

@@ -16,6 +16,10 @@ import (
 // movedLifeLevel is the feature level of the first version that sends Introduction.Listed.
 const movedLifeLevel = 11
 
+// keptInMove masks the bits of a life that a move keeps. Clients tell a move from a restored copy by them, and take new
+// addresses from a replaced client file only after a move (docs/PROTOCOL.md, "Identity").
+const keptInMove = 1<<32 - 1
+
 // listedID returns the ID by which a new life knows the nodes that have this life and this list of members. It is 0 without a life.
 func listedID(life, list uint64) uint64 {
 	if life == 0 {
@@ -54,6 +58,7 @@ func (g *generation) movedLife() []lock.Command {
 		continues = append(continues, own.Life)
 	}
 	life := g.r.nextLife(own.Identity, continues)
+	life.Life = life.Life&^keptInMove | own.Life&keptInMove
 	life.Continues = append(life.Continues, listedID(life.Life, n.list)) // tells a later leader that this move has its life
 	return []lock.Command{{Kind: lock.KindLife, Lineage: life}}
 }
