@@ -26,7 +26,6 @@ type index struct {
 	length     float64               // of the average section's text
 	stemmer    stemmer
 	vocabulary vocabulary
-	printed    []printed
 	// searching lets one search run at a time, so that searches can't take more than one processor from the locks.
 	searching sync.Mutex
 }
@@ -58,7 +57,6 @@ func newIndex(pages map[string]*page) *index {
 	}
 	x.length /= float64(len(x.sections))
 	x.vocabulary = readVocabulary(vocabularyText)
-	x.readPrinted(printedText)
 	return x
 }
 

@@ -15,6 +15,22 @@ const (
 // curesPage is the page that explains error messages.
 const curesPage = "troubleshooting"
 
+// commandsPage has a section for each command.
+const commandsPage = "COMMANDS"
+
+// namedCommand returns the section about the first command that starts an error, as in "ticketing jobs pause: ", or nil.
+// A paste may have the command line before that.
+func (x *index) namedCommand(text string) *indexed {
+	for _, rest := range strings.Split(text, "ticketing ")[1:] {
+		name, _, startsError := strings.Cut(rest, ":")
+		s := x.byHref["./"+commandsPage+"#"+strings.ReplaceAll(name, " ", "-")]
+		if startsError && s != nil {
+			return s
+		}
+	}
+	return nil
+}
+
 // message is inline code.
 type message struct {
 	quote // in lower case; "…" stands for anything

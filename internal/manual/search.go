@@ -17,7 +17,7 @@ const (
 // The weights of a section's score, beside about 1 at most for the query's terms.
 const (
 	forPageName     = 3.0  // the query is the page's name in the table of contents
-	forPrinter      = 2.5  // instead of a lower score: the query is a message of the section's command
+	forCommand      = 2.5  // instead of a lower score: the query is an error that names the section's command
 	forWholeHeading = 2.0  // the query is the heading
 	forHeading      = 0.8  // times that score, and the share of the heading that the query has
 	forPassage      = 0.25 // times the share of the query that one passage has, with its headings
@@ -28,7 +28,7 @@ const (
 	internalsFactor = 0.5
 	alertsFactor    = 0.8 // for the runbook and the metrics, which mention everything but explain only their own subject
 	languageFactor  = 0.8 // for the page of a language or framework that the query doesn't name
-	curesFactor     = 1.5 // for the page of cures, if the query is a message
+	curesFactor     = 1.5 // for the page of cures, if the query is an error that names a command
 	repeatFactor    = 0.9 // for each better result from the same page
 )
 
@@ -36,7 +36,6 @@ const (
 type result struct {
 	*section
 	Excerpt []piece
-	Printed string // the message of the program that has led to it, or ""
 	score   float64
 	exact   string // the text that has matched as a whole, or ""
 }
@@ -68,14 +67,14 @@ func (x *index) search(text string) findings {
 
 // rank returns all sections that match a query, the best first.
 func (x *index) rank(q *query) (results []result) {
-	printer, message := x.printer(q)
+	command := x.namedCommand(q.text)
 	for _, s := range x.sections {
 		r := x.match(s, q)
-		if printer != nil && s.Page.Address == curesPage {
+		if command != nil && s.Page.Address == curesPage {
 			r.score *= curesFactor
 		}
-		if s == printer {
-			r.score, r.Printed = max(r.score, forPrinter), message
+		if s == command {
+			r.score = max(r.score, forCommand)
 		}
 		if r.score > 0 {
 			r.score *= s.Page.factor()

@@ -200,34 +200,19 @@ func TestANegationNeedsNoApostrophe(t *testing.T) {
 	}
 }
 
-func TestAMessageThatTheManualLacksLeadsToItsCommand(t *testing.T) {
+func TestAPastedErrorLeadsToTheCommandThatItNames(t *testing.T) {
 	manual := sample(map[string]string{
 		"COMMANDS.md":        "# Commands\n## run\nRuns.\n## jobs pause\nPauses.",
-		"guide.md":           "# Guide\n## Files\nA file may be too large.\n## First steps\nStart the server.",
+		"guide.md":           "# Guide\n## Files\nA file may be too large.",
 		"troubleshooting.md": "# Cures\n## Not connected\n**`connection refused`**: Start it.",
 	})
-	s, err := manual.(*handler).load()
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.index.printed = nil
-	s.index.readPrinted("# COMMANDS#run\nthe file … is far too large to read\nThe disk is full\n" +
-		"Start the server.\n…, so cron ignores each line of the crontab\n")
-
 	for query, want := range map[string]string{
-		"ticketing jobs pause: zebra":                       "COMMANDS#jobs-pause",
-		"Dec 29 web1 sh[7]: ticketing jobs pause: zebra":    "COMMANDS#jobs-pause",
-		"the file /etc/a.json is far too large to read":     "COMMANDS#run",
-		"read: The disk is full: try again":                 "COMMANDS#run",
-		"far too large to read":                             "COMMANDS#run",
-		"too large to":                                      "guide#files",
-		"Start the server.":                                 "guide#first-steps",
-		"ticketing jobs pause: the disk is full":            "COMMANDS#jobs-pause",
-		"ticketing run: 192.0.2.7:5225: connection refused": "troubleshooting#not-connected COMMANDS#run",
-		"which file to delete when the disk is full":        "guide#files",
-
-		"$ ticketing run file\nticketing run: the file is large":             "COMMANDS#run",
-		"line 7, so cron ignores each line of the crontab\nCorrect the file": "COMMANDS#run",
+		"ticketing jobs pause: zebra":                            "COMMANDS#jobs-pause",
+		"Dec 29 web1 sh[7]: ticketing jobs pause: zebra":         "COMMANDS#jobs-pause",
+		"ticketing jobs pause: the file is too large":            "COMMANDS#jobs-pause",
+		"$ ticketing run file\nticketing run: the file is large": "COMMANDS#run",
+		"ticketing run: 192.0.2.7:5225: connection refused":      "troubleshooting#not-connected COMMANDS#run",
+		"ticketing zebra: the file is too large":                 "guide#files",
 	} {
 		got, body := browse(t, manual).find(query)
 		if !strings.HasPrefix(strings.Join(got, " "), want) {
