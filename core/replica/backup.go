@@ -18,7 +18,7 @@ const (
 	MaxSnapshot = 64 << 20
 )
 
-// SaveSnapshot writes a snapshot that contains everything acknowledged before the call. It
+// SaveSnapshot writes a snapshot that contains everything acknowledged before the call, and the current time. It
 // returns ErrNotLeader if this node does not serve, unless it is stranded: see Displacement.
 func (r *Replica) SaveSnapshot(ctx context.Context, w io.Writer) error {
 	if err := r.awaitNewestState(ctx); err != nil {
@@ -29,6 +29,9 @@ func (r *Replica) SaveSnapshot(ctx context.Context, w io.Writer) error {
 	}
 	var s *lock.Snapshot
 	r.view(func(m *lock.Machine) { s = m.Snapshot() })
+	if !r.Displacement().Stranded { // a stranded node's state is only as new as its last entry
+		s.SetTaken(r.wallClock())
+	}
 	if _, err := s.WriteTo(w); err != nil {
 		return fmt.Errorf("save snapshot: %w", err)
 	}

@@ -26,7 +26,7 @@ type Stats struct {
 	LastContact   time.Duration // since the leader's last message, or since raft started; 0 on the leader and without raft
 	HeardLeader   time.Time     // when another leader last sent a message, or this node voted or stepped down; zero for never
 	LeaderChanges uint64        // how often this node has learned of a new leader since the process started
-	SavedAt       int64         // Unix time at which this node last sent a backup snapshot; 0 for never
+	SavedAt       int64         // Unix time at which this node last sent a snapshot, whether or not that was stored; 0 for never
 	Peers         []PeerLag     // other members that have responded at least once; nil if this node does not serve
 }
 
