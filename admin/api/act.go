@@ -193,7 +193,13 @@ func (a *API) writeAudit(line audit.Line) error {
 	if a.Audit == nil {
 		return errors.New("no file is configured")
 	}
-	return a.Audit.Write(line)
+	err := a.Audit.Write(line)
+	if err != nil {
+		a.auditFailure.Store(&err)
+		return err
+	}
+	a.auditFailure.Store(nil)
+	return nil
 }
 
 func parseToken(text string) (uint64, error) {

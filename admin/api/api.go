@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
@@ -133,6 +134,8 @@ type Config struct {
 	Receivers func() (list []config.Receiver, heartbeat bool)
 	// Notified returns what a receiver of the webhook knows, or nil unless its version is greater than after. It may be nil.
 	Notified func(receiver string, after int64) json.RawMessage
+	// BackupLog records when backups are stored. It is nil if the locks are only in memory.
+	BackupLog backupLog
 	// Appliance is nil on other machines.
 	Appliance Appliance
 	// Bundles applies bundles. If it is nil, they are rejected.
@@ -151,7 +154,8 @@ type API struct {
 	jobPages jobs.Pager
 	stop     chan struct{}
 
-	backupDir string // tests replace it
+	backupDir    string                // tests replace it
+	auditFailure atomic.Pointer[error] // nil if the last write to the audit log has succeeded
 }
 
 // New returns an API.
@@ -257,6 +261,7 @@ func (a *API) routes() []route {
 		act("remove-member", a.removeMember).with(needsLog),
 		act("finalize-upgrade", a.finalizeUpgrade).with(needsLog),
 		act("snapshot", a.snapshot).with(needsState),
+		post(backups.ConfirmPath, a.snapshotStored).with(needsState),
 		post("/actions/restore-snapshot", a.restoreSnapshot, "reason", "without_grace_period").with(needsLogOrNone),
 		post("/actions/install-update", a.installUpdate, "reason").with(needsNothing),
 		post("/actions/configure-appliance", a.configureAppliance, "reason").with(needsNothing),

@@ -84,6 +84,7 @@ func (a *API) health(s *Stats, members []Member) Health {
 	a.addDisagreement(&h)
 	a.addDeadlocks(&h)
 	a.addFailedReloads(&h)
+	a.addBackupWarnings(&h)
 	h.Warnings = append(h.Warnings, behindWarnings(a.knownFacts())...)
 	return h
 }

@@ -46,9 +46,9 @@ func (a *API) whereBackupIs(st *node.State) string {
 		return fmt.Sprintf("found no backup in %s on %s, so look %s", a.backupDir, machine, elsewhere)
 	}
 
-	text := fmt.Sprintf("the newest backup on %s is %s, from %s", machine, newest[0].File, newest[0].Saved.UTC().Format(time.RFC3339))
+	text := fmt.Sprintf("the newest backup on %s is %s (%s)", machine, newest[0].File, newest[0])
 	if a.Appliance != nil {
-		text += ` (see "ticketing appliance backups")`
+		text += `, see "ticketing appliance backups"`
 	}
 	return text
 }

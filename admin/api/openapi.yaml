@@ -744,15 +744,24 @@ paths:
   /actions/snapshot:
     post:
       summary: "Download a snapshot of all locks"
+      description: "The snapshot counts as a backup once it is sent. A client that sends the header Accept: application/octet-stream; confirm=stored makes it count only when it calls /snapshot/stored."
       x-role: admin
       x-node: leader
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {reason: {type: string, minLength: 1, maxLength: 500}}}}}}
       responses:
         "200": {description: "the snapshot file", content: {application/octet-stream: {schema: {type: string, format: binary}}}}
         default: {$ref: "#/components/responses/Problem"}
+  /snapshot/stored:
+    post:
+      summary: "Confirm that a downloaded snapshot is stored, so that it counts as the last backup"
+      x-role: admin
+      x-node: leader
+      responses:
+        "200": {description: "done", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        default: {$ref: "#/components/responses/Problem"}
   /actions/restore-snapshot:
     post:
-      summary: "Replace the state of a cluster that has granted no locks yet, or reports lost records, with a snapshot"
+      summary: "Replace the state of a cluster that has granted no locks yet or none since its last restore, or that reports lost records, with a snapshot"
       description: "After it, no locks are granted for 250 seconds, the longest lease, unless without_grace_period=1. An empty node first starts its cluster. If it then answers 503, another node has become the leader: repeat the request. It can take minutes. With the header Prefer: processing, the server sends 102 Processing every 20 seconds until it answers."
       x-role: admin
       x-node: leader
@@ -761,7 +770,7 @@ paths:
         - {name: without_grace_period, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: grant locks at once. Only safe if no client still uses an old lock"}
       requestBody: {required: true, content: {application/octet-stream: {schema: {type: string, format: binary}}}}
       responses:
-        "200": {description: "done", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        "200": {description: "done", content: {application/json: {schema: {$ref: "#/components/schemas/Restored"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /actions/install-update:
     post:
@@ -869,6 +878,17 @@ components:
       description: error
       content: {application/json: {schema: {$ref: "#/components/schemas/Problem"}}}
   schemas:
+    Restored:
+      type: object
+      required: [done]
+      properties:
+        done: {type: boolean}
+        rollback_ended: {type: boolean, description: "the restore has raised the feature level"}
+        revision: {type: integer, description: "the revision of the bundle whose credentials are in effect"}
+        replaced: {type: string, description: "the file in which the node has saved the state from before the restore"}
+        replaced_jobs: {type: integer, description: "the number of job records in that state"}
+        node: {type: string}
+        correctable: {type: boolean, description: "another restore is accepted until the first lock is granted"}
     Done:
       type: object
       additionalProperties: false
@@ -1054,7 +1074,16 @@ components:
       additionalProperties: false
       description: "A node that is out of service sends only the required fields, team and attention. Otherwise locks, limits, rates, wait_ms, contended, longest_waits and longest_held are present too"
       required: [node, health, members, connections]
-      properties: {node: {$ref: "#/components/schemas/Node"}, health: {$ref: "#/components/schemas/Health"}, namespaces: {type: array, description: "the ten that are closest to a quota", items: {$ref: "#/components/schemas/Namespace"}}, upgrade: {$ref: "#/components/schemas/Upgrade"}, jobs: {$ref: "#/components/schemas/JobCounts"}, team: {$ref: "#/components/schemas/Team"}, notifies: {type: string, description: "the receivers and the heartbeat, in one line for people"}, attention: {$ref: "#/components/schemas/Attention"}, members: {type: array, items: {$ref: "#/components/schemas/Member"}}, locks: {$ref: "#/components/schemas/Locks"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, connections: {$ref: "#/components/schemas/ConnectionsNow"}, rates: {$ref: "#/components/schemas/Rates"}, wait_ms: {$ref: "#/components/schemas/Waits"}, contended: {type: array, items: {$ref: "#/components/schemas/Row"}}, standbys: {type: array, description: "up to ten keys whose waiters only stand by. Such keys are not in contended and longest_waits", items: {$ref: "#/components/schemas/Row"}}, totals_since: {type: string, format: date-time, description: "from when the totals count. They continue after a fail-over, and restart when all nodes do"}, longest_waits: {type: array, items: {$ref: "#/components/schemas/LongWait"}}, longest_held: {type: array, items: {$ref: "#/components/schemas/Row"}}}
+      properties: {node: {$ref: "#/components/schemas/Node"}, health: {$ref: "#/components/schemas/Health"}, namespaces: {type: array, description: "the ten that are closest to a quota", items: {$ref: "#/components/schemas/Namespace"}}, upgrade: {$ref: "#/components/schemas/Upgrade"}, jobs: {$ref: "#/components/schemas/JobCounts"}, team: {$ref: "#/components/schemas/Team"}, notifies: {type: string, description: "the receivers and the heartbeat, in one line for people"}, backup: {$ref: "#/components/schemas/LastBackup"}, attention: {$ref: "#/components/schemas/Attention"}, members: {type: array, items: {$ref: "#/components/schemas/Member"}}, locks: {$ref: "#/components/schemas/Locks"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, connections: {$ref: "#/components/schemas/ConnectionsNow"}, rates: {$ref: "#/components/schemas/Rates"}, wait_ms: {$ref: "#/components/schemas/Waits"}, contended: {type: array, items: {$ref: "#/components/schemas/Row"}}, standbys: {type: array, description: "up to ten keys whose waiters only stand by. Such keys are not in contended and longest_waits", items: {$ref: "#/components/schemas/Row"}}, totals_since: {type: string, format: date-time, description: "from when the totals count. They continue after a fail-over, and restart when all nodes do"}, longest_waits: {type: array, items: {$ref: "#/components/schemas/LongWait"}}, longest_held: {type: array, items: {$ref: "#/components/schemas/Row"}}}
+    LastBackup:
+      type: object
+      description: "missing if the server keeps its locks in memory"
+      properties:
+        stored_at: {type: string, format: date-time, description: "when the last backup was stored; missing if none is known"}
+        age_ms: {type: integer}
+        records_lost: {type: boolean, description: "it is from after a loss of data, and lacks the earlier records"}
+        unconfirmed_at: {type: string, format: date-time, description: "the first attempt since then that was not confirmed as stored"}
+        stopped: {type: boolean, description: "backups were stored daily, but none for 36 hours"}
     Team:
       description: "Only for a user with manages. The jobs and keys are those of the managed namespaces"
       type: object
@@ -1678,7 +1707,7 @@ components:
       properties:
         message: {type: string}
         hint: {type: string}
-        kind: {type: string, description: "set for notices that programs tell from the others: lost_records, certificate_ending, certificate_expired, limit_reached, refused_work, restart_due, settings_returned, stranger, credentials_unconfirmed"}
+        kind: {type: string, description: "set for notices that programs tell from the others: lost_records, certificate_ending, certificate_expired, limit_reached, refused_work, restart_due, settings_returned, stranger, credentials_unconfirmed, backups_stopped, audit_failing"}
         topic: {type: string, description: "the console's address manual/topic/TOPIC leads to the section of the manual that explains it"}
         without_keys: {$ref: "#/components/schemas/NoticeWithoutKeys"}
     NoticeWithoutKeys:

@@ -11,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/backups"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/scope"
 )
@@ -130,18 +131,19 @@ type longWaitForm struct {
 // Overview is the answer to GET /overview.
 type Overview struct {
 	Stats
-	Health       Health         `json:"health"`
-	Members      []Member       `json:"members"`
-	Contended    []table.Form   `json:"contended"`
-	Standbys     []table.Form   `json:"standbys,omitempty"` // their keys are not in Contended and LongestWaits
-	LongestWaits []longWaitForm `json:"longest_waits"`
-	LongestHeld  []table.Form   `json:"longest_held"`
-	Namespaces   []Namespace    `json:"namespaces,omitempty"` // the fullest
-	Upgrade      *Upgrade       `json:"upgrade,omitempty"`
-	Jobs         jobs.Counts    `json:"jobs,omitempty"`
-	Team         *Team          `json:"team,omitempty"`
-	Attention    *attention     `json:"attention,omitempty"`
-	Notifies     string         `json:"notifies,omitempty"` // who learns of problems, in one line
+	Health       Health          `json:"health"`
+	Members      []Member        `json:"members"`
+	Contended    []table.Form    `json:"contended"`
+	Standbys     []table.Form    `json:"standbys,omitempty"` // their keys are not in Contended and LongestWaits
+	LongestWaits []longWaitForm  `json:"longest_waits"`
+	LongestHeld  []table.Form    `json:"longest_held"`
+	Namespaces   []Namespace     `json:"namespaces,omitempty"` // the fullest
+	Upgrade      *Upgrade        `json:"upgrade,omitempty"`
+	Jobs         jobs.Counts     `json:"jobs,omitempty"`
+	Team         *Team           `json:"team,omitempty"`
+	Attention    *attention      `json:"attention,omitempty"`
+	Notifies     string          `json:"notifies,omitempty"` // who learns of problems, in one line
+	Backup       *backups.Status `json:"backup,omitempty"`   // nil if the locks are only in memory
 }
 
 // MarshalJSON leaves out the figures and lists of a node that is out of service. They would be zero and empty.
@@ -179,6 +181,7 @@ func (a *API) overview(w http.ResponseWriter, r *http.Request) error {
 	f.Health, f.Upgrade = a.health(&f.Stats, members), upgradeOf(&st, members)
 	a.addFailedWebhook(&f.Health)
 	a.addReceivers(&f)
+	f.Backup = a.backupStatus()
 	a.addLostGrants(&f.Health)
 	a.addTokensAhead(&f.Health)
 	all := a.jobStatuses()

@@ -37,7 +37,8 @@ func problemOf(err error) *answer.Problem {
 		return rejected("Wait until it is finished, then try again.")
 	case errors.Is(err, replica.ErrNotFresh):
 		return rejected(`If you are repeating a restore, "ticketing jobs" shows whether it has taken effect. ` +
-			"Otherwise restore into a new cluster whose nodes have empty data directories, and keep the clients away until then.")
+			"Another restore can correct a wrong one only until the first lock is granted, and only from feature level 11 on. " +
+			"To restore now, save a backup, keep the clients away, and start all nodes with empty data directories.")
 	case errors.Is(err, replica.ErrBadSnapshot):
 		return rejected("Use another snapshot file.")
 	}

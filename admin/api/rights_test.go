@@ -108,6 +108,7 @@ var rights = map[string]right{
 	"POST actions/remove-member":       {role: access.Admin},
 	"POST actions/finalize-upgrade":    {role: access.Admin},
 	"POST actions/snapshot":            {role: access.Admin},
+	"POST snapshot/stored":             {role: access.Admin},
 	"POST actions/restore-snapshot":    {role: access.Admin},
 	"POST actions/install-update":      {role: access.Admin},
 	"POST actions/configure-appliance": {role: access.Admin},

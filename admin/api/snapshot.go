@@ -10,7 +10,11 @@ import (
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/internal/transfer"
 	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/internal/backups"
 )
+
+// correctionLevel is the feature level from which a cluster accepts another restore until it grants a lock.
+const correctionLevel = 11
 
 // allowTime extends the deadlines of a request that brings a file to an appliance.
 func allowTime(w http.ResponseWriter, upload time.Duration) error {
@@ -38,7 +42,7 @@ func (a *API) restoreSnapshot(w http.ResponseWriter, r *http.Request) error {
 	body := http.MaxBytesReader(t, r.Body, node.MaxBackup)
 	// The client reads the answer only after it has sent the whole file.
 	defer func() { _, _ = io.Copy(io.Discard, body) }()
-	before := a.Node.State()
+	before, jobsBefore := a.Node.State(), a.Locks.Stats()
 	err = a.perform(r, "restore-snapshot", restore, func(context.Context) error {
 		ctx := context.WithoutCancel(r.Context()) // the node ends a restore that makes no progress
 		return t.ReportWhile(func() error { return a.Node.RestoreSnapshot(ctx, body, waive) })
@@ -49,6 +53,10 @@ func (a *API) restoreSnapshot(w http.ResponseWriter, r *http.Request) error {
 	after := a.Node.State()
 	raisedLevel := after.Level > before.Level && !before.Records.Founding
 	result := Restored{Done: true, RollbackEnded: raisedLevel, Replaced: after.Records.Replaced, Node: after.ID}
+	result.Correctable = after.Level >= correctionLevel
+	if result.Replaced != "" {
+		result.ReplacedJobs = jobsBefore.Jobs + jobsBefore.WatchedJobs
+	}
 	if a.Bundles != nil {
 		a.Bundles.Restored()
 		if inEffect := a.Bundles.Status().Revision; inEffect != nil {
@@ -68,10 +76,14 @@ type Restored struct {
 	// Replaced is the file in which Node has saved the state from before the restore, or "" if that was empty.
 	Replaced string `json:"replaced,omitempty"`
 	Node     string `json:"node,omitempty"`
+	// ReplacedJobs is the number of job records in that state.
+	ReplacedJobs int `json:"replaced_jobs,omitempty"`
+	// Correctable means that the cluster accepts another restore until it grants a lock.
+	Correctable bool `json:"correctable,omitempty"`
 }
 
 // snapshot answers with a snapshot of the replicated state. It is an action, because the file
-// contains all locks and their holders.
+// contains all locks and their holders. It counts as a backup once it is sent, unless the client will confirm that it has stored it.
 func (a *API) snapshot(w http.ResponseWriter, r *http.Request) error {
 	body, err := readAction(w, r)
 	if err != nil {
@@ -80,6 +92,10 @@ func (a *API) snapshot(w http.ResponseWriter, r *http.Request) error {
 	t, r := transfer.Begin(w, r)
 	defer t.End()
 	out := &download{w: t}
+	willConfirm := r.Header.Get("Accept") == backups.WillConfirm
+	if willConfirm && a.BackupLog != nil {
+		a.BackupLog.Sent() // before the answer, which the confirmation follows
+	}
 	err = a.perform(r, "snapshot", body, func(context.Context) error {
 		// The context limits only the wait for the first byte.
 		ctx, cancel := context.WithTimeout(r.Context(), node.SnapshotTime)
@@ -88,6 +104,9 @@ func (a *API) snapshot(w http.ResponseWriter, r *http.Request) error {
 	})
 	if err != nil && out.begun {
 		panic(http.ErrAbortHandler) // the client must notice that the file is incomplete
+	}
+	if err == nil && !willConfirm {
+		a.noteStoredBackup()
 	}
 	return err
 }

@@ -335,7 +335,7 @@ groups:
           runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingsnapshotfailing
 
       - alert: TicketingBackupMissing
-        # A node forgets its last backup when it restarts. Only a cluster that is older than that is checked.
+        # A node before 0.6.0 forgets the last backup when it restarts. Only a cluster that is older than 36 hours is checked.
         expr: |
           max by (job) (max_over_time(ticketing_raft_backup_timestamp_seconds[36h])) < time() - 36 * 3600
           and on (job) max by (job) (ticketing_raft_voters offset 36h) > 0

@@ -1,19 +1,19 @@
-// Package backups names, stores and finds the files that "snapshot save" writes.
+// Package backups names, stores and finds the files that "snapshot save" writes. Its Log is what a server knows about them.
 //
-// Invariant: a backup replaces only one of the same origin, and none at all if it was saved while records were
-// reported lost. So a cluster that has started empty destroys no backup of its predecessor, even if it can't know
-// that it has one.
+// Invariant: a backup replaces only one of the same origin whose records it covers, and none at all if it was saved while
+// records were reported lost. So a cluster that has started empty, or has returned to an older state, destroys no backup that
+// could undo that, even if it can't know what has happened.
 package backups
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -37,42 +37,47 @@ var ErrRecordsLost = errors.New("the cluster has lost its earlier records")
 
 // Stored says what Store has done.
 type Stored struct {
-	File     string
-	SetAside string // the new name of the backup of another origin that had this name, or ""
+	File string
+	// SetAside is the new name of the backup that had this name and must not be replaced, or "".
+	SetAside string
+	// SameCluster means that the backup in SetAside is of the same origin, and has records that the cluster has lost since.
+	SameCluster bool
 }
 
-// Provenance says where the records of a backup come from.
-type Provenance struct {
-	Origin uint64 // 0 below lock.IdentityLevel
-	Lost   bool   // it was saved while a loss was reported
+// headOf returns the head of a verified backup, or zero if it is in a layout that this program can't read.
+func headOf(data []byte) lock.BackupHead {
+	head, _ := lock.ReadBackupHead(bytes.NewReader(data))
+	return head
 }
 
-// ProvenanceOf returns that of a verified backup, or zero if its format has none.
-func ProvenanceOf(data []byte) Provenance {
-	origin, lost, _ := lock.ReadProvenance(bytes.NewReader(data))
-	return Provenance{Origin: origin, Lost: lost}
+func readHead(name string) (lock.BackupHead, error) {
+	file, err := os.Open(name)
+	if err != nil {
+		return lock.BackupHead{}, err
+	}
+	defer file.Close()
+	return lock.ReadBackupHead(file)
 }
 
 // Store writes a verified backup to path, or if that is a directory, to the file in it for the time.
 func Store(path string, data []byte, saved time.Time) (Stored, error) {
-	own := ProvenanceOf(data)
-	name, err := nameFor(path, own, saved)
+	name, err := nameFor(path, headOf(data), saved)
 	if err != nil {
 		return Stored{}, err
 	}
 
-	stored := Stored{File: name}
+	var stored Stored
 	err = durable.Replace(name, func(file *os.File) (err error) {
 		if err := writeAndCompare(file, data); err != nil {
 			return err
 		}
-		stored.SetAside, err = makeRoom(name, own)
+		stored, err = makeRoom(name, data)
 		return err
 	})
 	return stored, err
 }
 
-func nameFor(path string, own Provenance, saved time.Time) (string, error) {
+func nameFor(path string, own lock.BackupHead, saved time.Time) (string, error) {
 	info, err := os.Stat(path)
 	isDir := err == nil && info.IsDir()
 	if !isDir {
@@ -100,84 +105,12 @@ func writeAndCompare(file *os.File, data []byte) error {
 	if err := file.Sync(); err != nil {
 		return err
 	}
-	written, err := os.ReadFile(file.Name())
-	if err == nil && !bytes.Equal(written, data) {
+	written := sha256.New()
+	if _, err := io.Copy(written, io.NewSectionReader(file, 0, int64(len(data))+1)); err != nil {
+		return err
+	}
+	if [sha256.Size]byte(written.Sum(nil)) != sha256.Sum256(data) {
 		return errors.New("the file differs from what was written")
 	}
-	return err
-}
-
-// makeRoom returns when a backup may take a name. If it has renamed the file with that name, it returns the new one.
-func makeRoom(name string, own Provenance) (string, error) {
-	info, err := os.Stat(name)
-	if errors.Is(err, fs.ErrNotExist) {
-		return "", nil
-	}
-	if err != nil || !info.Mode().IsRegular() {
-		return "", err
-	}
-
-	old, err := readProvenance(name)
-	switch {
-	case errors.Is(err, lock.ErrCorrupt): // not a backup, such as an empty temporary file
-		return "", nil
-	case own.Lost:
-		return "", fmt.Errorf("%w, and %s may have them", ErrRecordsLost, name)
-	case err == nil && old.Origin == own.Origin:
-		return "", nil
-	}
-
-	// With the origin in the name, two clusters that share a file need no more than one copy each.
-	label := fmt.Sprintf("%016x", old.Origin)
-	if old.Origin == 0 {
-		label = info.ModTime().UTC().Format(timeLayout)
-	}
-	aside := strings.TrimSuffix(name, suffix) + "-" + label + suffix
-	return aside, os.Rename(name, aside)
-}
-
-func readProvenance(name string) (Provenance, error) {
-	file, err := os.Open(name)
-	if err != nil {
-		return Provenance{}, err
-	}
-	defer file.Close()
-	origin, lost, err := lock.ReadProvenance(file)
-	return Provenance{Origin: origin, Lost: lost}, err
-}
-
-// Backup is a file in a directory.
-type Backup struct {
-	File  string
-	Saved time.Time
-}
-
-// Newest returns the last backup of each origin in a directory, the newest first. It skips those that lack lost
-// records, and fails if none is left.
-func Newest(dir string) ([]Backup, error) {
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return nil, err
-	}
-	whyNone := errors.New("the directory has no file that ends in " + suffix)
-	byOrigin := map[uint64]Backup{}
-	for _, entry := range entries {
-		path := filepath.Join(dir, entry.Name())
-		info, err := os.Stat(path)
-		isBackup := err == nil && info.Mode().IsRegular() && filepath.Ext(path) == suffix
-		if !isBackup {
-			continue
-		}
-		p, _ := readProvenance(path) // damage must not make an older backup pass for the newest
-		switch {
-		case p.Lost:
-			whyNone = errors.New("the directory has only backups from after a loss of records")
-		case info.ModTime().After(byOrigin[p.Origin].Saved):
-			byOrigin[p.Origin] = Backup{path, info.ModTime()}
-		}
-	}
-	if len(byOrigin) == 0 {
-		return nil, whyNone
-	}
-	return slices.SortedFunc(maps.Values(byOrigin), func(a, b Backup) int { return b.Saved.Compare(a.Saved) }), nil
+	return nil
 }

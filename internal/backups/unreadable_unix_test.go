@@ -27,15 +27,15 @@ func TestBackupThatCannotBeReadIsKept(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "locks")
 	saveDays(t, name, first, 0, 1)
 
-	var aside string
+	var stored Stored
 	var err error
-	withoutDescriptors(t, func() { _, err = makeRoom(name, lost) })
+	withoutDescriptors(t, func() { _, err = makeRoom(name, emptyBackup(lost, 1)) })
 	if !errors.Is(err, ErrRecordsLost) {
 		t.Errorf("after a loss: got %v", err)
 	}
 
-	withoutDescriptors(t, func() { aside, err = makeRoom(name, second) })
-	if p, _ := readProvenance(aside); err != nil || p != first {
+	withoutDescriptors(t, func() { stored, err = makeRoom(name, emptyBackup(second, 1)) })
+	if p, _ := readProvenance(stored.SetAside); err != nil || p != first {
 		t.Errorf("for another origin: got %v, and set aside %+v", err, p)
 	}
 }

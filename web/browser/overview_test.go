@@ -114,3 +114,16 @@ func TestOverviewNamesWhatIsWrong(t *testing.T) {
 	w.to("/run?key=billing/invoices&token=5")
 	w.await("document.querySelector('.unknown-run') && document.querySelector('.job-runs') && document.querySelector('.pause-note')")
 }
+
+func TestOverviewShowsTheAgeOfTheLastBackup(t *testing.T) {
+	t.Parallel()
+	s, tokens := startSingle(t, "--data-dir", t.TempDir())
+	w, axe := openTab(t), loadAxe(t)
+	w.signIn(s, tokens["viewer"])
+	w.awaitOnFirstScreen("No backup is known.")
+	if r := s.Command("snapshot", "save", t.TempDir()); r.Code != 0 {
+		t.Fatal(r.Output)
+	}
+	w.awaitOnFirstScreen("The last backup was stored")
+	w.inspect("overview-backup", axe)
+}

@@ -13,6 +13,7 @@ const Path = "manual/topic/"
 const (
 	Admission     = "admission"
 	Apply         = "apply"
+	Backups       = "backups"
 	Bundle        = "bundle"
 	Certificates  = "certificates"
 	Connections   = "connections"
@@ -58,6 +59,7 @@ const (
 var Sections = [...]struct{ Topic, Section string }{
 	{Admission, runbook + "#ticketingadmissionlimitreached"},
 	{Apply, cures + "#apply-refuses-or-stops"},
+	{Backups, runbook + "#ticketingbackupmissing"},
 	{Bundle, operate + "#when-a-node-misses-a-change"},
 	{Certificates, operate + "#renew-certificates"},
 	{Connections, cures + "#connection-limit-reached"},

@@ -21,6 +21,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
+	"github.com/ticketing-io/ticketing/internal/backups"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
@@ -207,6 +208,9 @@ func printNumbers(b *strings.Builder, o *api.Overview) {
 	if o.Notifies != "" {
 		fmt.Fprintf(t, "notifies\t%s\n", cli.Printable(o.Notifies))
 	}
+	if o.Backup != nil {
+		fmt.Fprintf(t, "last backup\t%s\n", backupText(o.Backup))
+	}
 	for _, l := range o.Limits {
 		state := "accepting"
 		if l.Rejecting {
@@ -227,6 +231,21 @@ func printNumbers(b *strings.Builder, o *api.Overview) {
 	if o.Waits.P50 != nil && o.Waits.P99 != nil {
 		fmt.Fprintf(t, "wait time\tp50 up to %s, p99 up to %s (last minute)\n", view.Measured(*o.Waits.P50), view.Measured(*o.Waits.P99))
 	}
+}
+
+// backupText returns the age of the last backup, and what is wrong with it.
+func backupText(b *backups.Status) string {
+	text := "none known"
+	if !b.StoredAt.IsZero() {
+		text = fmt.Sprintf("%s ago, at %s", view.Measured(b.Age), b.StoredAt.Format(time.RFC3339))
+	}
+	if b.RecordsLost {
+		text += "; it lacks the records from before the loss of data"
+	}
+	if !b.UnconfirmedAt.IsZero() {
+		text += "; an attempt at " + b.UnconfirmedAt.Format(time.RFC3339) + " was not stored, or is still running"
+	}
+	return text
 }
 
 // oldestWaitText returns the age of the oldest waiter. Standbys wait for months, so they don't count.

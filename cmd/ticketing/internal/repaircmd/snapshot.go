@@ -2,12 +2,8 @@ package repaircmd
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"net/url"
-	"os"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -19,7 +15,6 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/snapshotfile"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 )
 
@@ -34,7 +29,7 @@ func newSnapshotSave(p *cli.Program) *cobra.Command {
 		Short: "Save a snapshot to a file",
 		Args:  cli.ExactArgs("FILE"),
 	}, func(ctx context.Context, c *admincli.Call) error {
-		return snapshotfile.Fetch(ctx, p, c, "snapshot", admincli.Fields{"reason": "ticketing snapshot save"}, time.Now())
+		return snapshotfile.Save(ctx, p, c)
 	})
 }
 
@@ -119,21 +114,37 @@ func newSnapshotRestore(p *cli.Program) *cobra.Command {
 		if result.Revision > 0 {
 			fmt.Fprintf(p.Stderr, restoredCredentials, result.Revision)
 		}
-		text := fmt.Sprintf("restored %s: locks held: %d%s", cli.Printable(file.File), file.Held, view.CoolingText(file.Cooling))
-		return c.Show(restoredJSON{file, waive, result.Revision, result.Replaced}, text+"\n"+replacedText(result)+gracePeriodText(waive))
+		text := fmt.Sprintf("restored %s: %s, locks held: %d%s\n",
+			cli.Printable(file.File), file.RecordsText(), file.Held, view.CoolingText(file.Cooling))
+		output := restoredJSON{file, waive, result.Revision, result.Replaced, result.ReplacedJobs, result.Correctable}
+		return c.Show(output, text+correctionText(result)+gracePeriodText(waive))
 	})
 }
 
-// replacedText returns the line about the state that a restore has replaced, or "".
-func replacedText(r api.Restored) string {
+// correctionText returns the lines that say what a restore has replaced, and how to undo or correct it. It may return "".
+func correctionText(r api.Restored) string {
+	if r.Replaced == "" && r.Correctable {
+		return "If this is the wrong backup, restore the right one before the first lock is granted.\n"
+	}
 	if r.Replaced == "" {
 		return ""
 	}
-	machine := "the server"
+
+	machine, file := "the server", cli.Printable(r.Replaced)
 	if r.Node != "" {
-		machine = "node " + r.Node
+		machine = "node " + cli.Printable(r.Node)
 	}
-	return fmt.Sprintf("The state from before the restore is in %s on %s. Jobs that succeeded in it can run again.\n", cli.Printable(r.Replaced), cli.Printable(machine))
+	replaced := "the cluster's state"
+	if r.ReplacedJobs > 0 {
+		replaced = "the records of " + cli.Plural(r.ReplacedJobs, "job")
+	}
+	text := fmt.Sprintf("The restore has replaced %s, so jobs that had succeeded can run again.\n", replaced)
+	text += fmt.Sprintf("The state from before the restore is in %s on %s.\n", file, machine)
+	if r.Correctable {
+		return text + fmt.Sprintf("To undo the restore, run this there before the first lock is granted: ticketing snapshot restore %s\n", file)
+	}
+	return text + "To undo the restore, copy that file out of the data directory and restore it. " +
+		"If the cluster refuses it, stop all nodes and empty their data directories first.\n"
 }
 
 // restoredCredentials is a warning, because no node can notice that it was installed from an outdated bundle.
@@ -145,31 +156,9 @@ const restoredCredentials = `ticketing: a snapshot has no credentials: those of 
 // restoredJSON is the output of snapshot restore --json.
 type restoredJSON struct {
 	snapshotfile.Summary
-	Waived   bool   `json:"grace_period_waived"`
-	Revision int    `json:"revision,omitempty"`
-	Replaced string `json:"replaced,omitempty"`
-}
-
-// readSnapshot reads a snapshot file into memory. So the file can't change between the check and the
-// transfer.
-func readSnapshot(p *cli.Program, name string) ([]byte, error) {
-	if name == cli.StandardStream {
-		return io.ReadAll(io.LimitReader(p.Stdin, node.MaxBackup))
-	}
-	file, err := os.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	info, err := file.Stat()
-	if err != nil {
-		return nil, err
-	}
-	if !info.Mode().IsRegular() {
-		return nil, errors.New("not a regular file")
-	}
-	if info.Size() > node.MaxBackup {
-		return nil, fmt.Errorf("file too large: %d bytes, the limit is %d", info.Size(), node.MaxBackup)
-	}
-	return io.ReadAll(io.LimitReader(file, node.MaxBackup))
+	Waived       bool   `json:"grace_period_waived"`
+	Revision     int    `json:"revision,omitempty"`
+	Replaced     string `json:"replaced,omitempty"`
+	ReplacedJobs int    `json:"replaced_jobs,omitempty"`
+	Correctable  bool   `json:"correctable,omitempty"`
 }

@@ -3,7 +3,6 @@ package repaircmd
 import (
 	"fmt"
 	"os"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -19,7 +18,7 @@ func newSnapshotExport(p *cli.Program) *cobra.Command {
 		Short: "Verify a saved snapshot and write it to standard output",
 		Args:  cli.ExactArgs("FILE"),
 		RunE: func(_ *cobra.Command, args []string) error {
-			name, saved, err := newestSnapshot(p, args[0])
+			name, err := newestSnapshot(p, args[0])
 			var data []byte
 			if err == nil {
 				data, err = readSnapshot(p, name)
@@ -36,32 +35,32 @@ func newSnapshotExport(p *cli.Program) *cobra.Command {
 				return cli.Printed(err)
 			}
 			snapshotfile.WarnIfIncomplete(p, file)
-			summary := fmt.Sprintf("exported %s: %d bytes, saved at %s", cli.Printable(name), len(data), saved.UTC().Format(time.RFC3339))
-			if file.Content == nil {
-				summary += ", " + file.ContentText()
-			}
-			return cli.PrintText(p.Stderr, "%s", summary)
+			return cli.PrintText(p.Stderr, "exported %s: %d bytes, %s", cli.Printable(name), len(data), file.ContentText())
 		},
 	}
 }
 
-// newestSnapshot returns a file with its time, or for a directory, the snapshot in it that was saved last. It names
-// those of other origins, because a cluster may have lost its data without knowing it.
-func newestSnapshot(p *cli.Program, path string) (name string, saved time.Time, err error) {
+// newestSnapshot returns the path of a file unchanged, and for a directory, that of the snapshot in it that was taken last.
+func newestSnapshot(p *cli.Program, path string) (string, error) {
 	info, err := os.Stat(path)
-	if err != nil {
-		return path, saved, err
-	}
-	if !info.IsDir() {
-		return path, info.ModTime(), nil
+	if err != nil || !info.IsDir() {
+		return path, err
 	}
 	newest, err := backups.Newest(path)
 	if err != nil {
-		return path, saved, err
+		return path, err
 	}
-	for _, other := range newest[1:] {
-		fmt.Fprintf(p.Stderr, "ticketing: %s, saved at %s, is of an earlier cluster. To undo a loss of data since then, export that file instead.\n",
-			cli.Printable(other.File), other.Saved.UTC().Format(time.RFC3339))
+	if len(newest) > 1 {
+		listClusters(p, newest)
 	}
-	return newest[0].File, newest[0].Saved, nil
+	return newest[0].File, nil
+}
+
+// listClusters prints the last backup of each cluster, because the newest cluster may have lost its data without knowing it.
+func listClusters(p *cli.Program, newest []backups.Backup) {
+	fmt.Fprintln(p.Stderr, "ticketing: the directory has backups of more than one cluster. These are the newest of each:")
+	for _, b := range newest {
+		fmt.Fprintf(p.Stderr, "  %s: %s\n", cli.Printable(b.File), b)
+	}
+	fmt.Fprintln(p.Stderr, "The first one is exported. To undo a loss of data, export the file of the earlier cluster instead.")
 }

@@ -23,7 +23,7 @@ const listRows = 8;
 export function Overview() {
   useNoFeed();
   return html`<${Title} title="Overview" question="Problems, waiters and load" />
-    <${Attention} /><${Notifies} /><${Upgrade} /><${Present} /><${Charts} />`;
+    <${Attention} /><${Notifies} /><${LastBackup} /><${Upgrade} /><${Present} /><${Charts} />`;
 }
 
 /** Says who learns of a problem without looking at this page. */
@@ -31,6 +31,19 @@ function Notifies() {
   const text = (chosenTeam() ?? overview.value?.data)?.notifies;
   if (!text) return null;
   return html`<p class="notifies muted">Notifies ${text}. <${Explain} topic="notifications" /></p>`;
+}
+
+/** Shows the age of the last backup. A team sees only its own jobs and locks here. */
+function LastBackup() {
+  const backup = overview.value?.data.backup;
+  if (!backup || chosenTeam()) return null;
+  const { stored_at: stored, unconfirmed_at: attempt } = backup;
+  const last = stored
+    ? html`The last backup was stored ${duration(backup.age_ms ?? 0)} ago (<${Time} at=${stored} />).`
+    : 'No backup is known.';
+  const incomplete = backup.records_lost && ' It lacks the records from before the loss of data.';
+  const failed = attempt && html` An attempt (<${Time} at=${attempt} />) was not stored, or is still running.`;
+  return html`<p class="last-backup muted">${last}${incomplete}${failed} <${Explain} topic="backups" /></p>`;
 }
 
 /** All cards show the same response, so that they are consistent. */

@@ -76,6 +76,7 @@ type Request struct {
 	Query   url.Values
 	Body    []byte        // nil means GET, otherwise POST
 	Kind    string        // content type of the body; the default is JSON
+	Accept  string        // the header of that name, or ""
 	Change  bool          // the request changes something, so it must not be repeated if its result is unknown
 	Timeout time.Duration // 0 means none
 	// Transfer means that the request carries a snapshot. It fails if nothing moves for TransferTimeout.
@@ -218,6 +219,9 @@ func (c *Client) try(ctx context.Context, s Endpoint, q *Request, read func(io.R
 	maps.Copy(req.Header, c.Header)
 	if q.Body != nil {
 		req.Header.Set("Content-Type", cmp.Or(q.Kind, "application/json"))
+	}
+	if q.Accept != "" {
+		req.Header.Set("Accept", q.Accept)
 	}
 	// A server can refuse and disconnect after the header. A later write then fails, and that error hides the refusal.
 	bodyFollowsLater := q.Kind != "" || q.Transfer

@@ -2,7 +2,6 @@
 package snapshotfile
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,113 +9,114 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strconv"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
-	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/internal/backups"
 )
 
-// Fetch requests an action that answers with a snapshot, and writes it to the command's FILE.
-func Fetch(ctx context.Context, p *cli.Program, c *admincli.Call, action string, of admincli.Fields, saved time.Time) error {
-	name := c.Args[0]
-	if _, err := os.Stat(filepath.Dir(name)); err != nil {
-		return storeFault(err)
-	}
-	data, err := receiveSnapshot(ctx, c.Remote, action, of)
+// Save takes a new backup, and writes it to the command's FILE. The server counts the backup only after Save has confirmed that.
+func Save(ctx context.Context, p *cli.Program, c *admincli.Call) error {
+	request := &adminclient.Request{Path: "/actions/snapshot", Accept: backups.WillConfirm}
+	result, err := download(ctx, p, c, request, admincli.Fields{"reason": "ticketing snapshot save"}, time.Now())
 	if err != nil {
 		return err
 	}
+	if err := confirm(ctx, c.Remote); err != nil {
+		fmt.Fprintf(p.Stderr, "ticketing: the backup is stored, but the server could not be told, so it may report an older one: %s\n",
+			cli.Printable(err.Error()))
+	}
+	return show(c, result)
+}
+
+// Fetch requests an action that answers with an existing backup, and writes that to the command's FILE.
+func Fetch(ctx context.Context, p *cli.Program, c *admincli.Call, action string, of admincli.Fields, saved time.Time) error {
+	result, err := download(ctx, p, c, &adminclient.Request{Path: "/actions/" + action}, of, saved)
+	if err != nil {
+		return err
+	}
+	return show(c, result)
+}
+
+func show(c *admincli.Call, result Summary) error {
+	return c.Show(result, fmt.Sprintf("saved %s: %d bytes, %s", cli.Printable(result.File), result.Bytes, result.ContentText()))
+}
+
+// download receives a snapshot, verifies it, and stores it.
+func download(
+	ctx context.Context, p *cli.Program, c *admincli.Call, request *adminclient.Request, of admincli.Fields, saved time.Time,
+) (Summary, error) {
+	name := c.Args[0]
+	if _, err := os.Stat(filepath.Dir(name)); err != nil {
+		return Summary{}, storeFault(err)
+	}
+	data, err := receiveSnapshot(ctx, c.Remote, request, of)
+	if err != nil {
+		return Summary{}, err
+	}
 	result, err := Describe(name, data)
 	if err != nil {
-		return cli.NewFault(exitcode.Error, fmt.Errorf("received an invalid snapshot: %w", err),
+		return Summary{}, cli.NewFault(exitcode.Error, fmt.Errorf("received an invalid snapshot: %w", err),
 			"No snapshot was saved.", "Try again. If the error persists, check the disk of this machine.")
 	}
 
 	if name == cli.StandardStream {
-		if _, err := c.Stdout.Write(data); err != nil {
-			return cli.Printed(err)
+		if err := writeToStream(c.Stdout, data); err != nil {
+			return Summary{}, cli.Printed(err)
 		}
 		c.Stdout = p.Stderr // the summary must not follow the snapshot
 	} else {
 		stored, err := backups.Store(name, data, saved)
 		if err != nil {
-			return storeFault(err)
+			return Summary{}, storeFault(err)
 		}
 		result.File, result.SetAside = stored.File, stored.SetAside
-	}
-
-	if result.SetAside != "" {
-		fmt.Fprintf(p.Stderr, "ticketing: the previous file may be the backup of another cluster, or from before a loss of data: kept it as %s\n", cli.Printable(result.SetAside))
+		warnIfSetAside(p, stored)
 	}
 	WarnIfIncomplete(p, result)
-	return c.Show(result, fmt.Sprintf("saved %s: %d bytes, %s", cli.Printable(result.File), result.Bytes, result.ContentText()))
+	return result, nil
 }
 
-// WarnIfIncomplete prints a warning if a snapshot is from after a loss of data.
-func WarnIfIncomplete(p *cli.Program, file Summary) {
-	if file.RecordsLost {
-		fmt.Fprintln(p.Stderr, `ticketing: this snapshot is from after a loss of data, and lacks the earlier records. Keep the older backups, and see "ticketing status".`)
+// writeToStream also flushes the data if the stream is redirected to a file, because some file systems report a full disk only then.
+func writeToStream(stream io.Writer, data []byte) error {
+	if _, err := stream.Write(data); err != nil {
+		return err
 	}
-}
-
-// Summary is the output of snapshot save --json.
-type Summary struct {
-	File  string `json:"file"`
-	Bytes int    `json:"bytes"`
-	// Content is nil if the format is newer than this program.
-	*Content
-	Level       uint32 `json:"level"`
-	RecordsLost bool   `json:"records_lost,omitempty"`
-	SetAside    string `json:"set_aside,omitempty"`
-}
-
-// Content is what only a program that knows a snapshot's format can say about it.
-type Content struct {
-	Held    int    `json:"held"`
-	Next    string `json:"next_token"`
-	Cooling int    `json:"cooling,omitempty"`
-}
-
-// ContentText describes what the snapshot contains.
-func (s Summary) ContentText() string {
-	if s.Content == nil {
-		return fmt.Sprintf("checksum verified. Its format %d is newer than this program, which can't count its locks or restore it.", s.Level)
+	file, isFile := stream.(*os.File)
+	if !isFile {
+		return nil
 	}
-	return fmt.Sprintf("locks held: %d%s, next token: %s", s.Held, view.CoolingText(s.Cooling), s.Next)
+	info, err := file.Stat()
+	if err != nil || !info.Mode().IsRegular() {
+		return nil
+	}
+	return file.Sync()
 }
 
-// Describe decodes a snapshot completely and returns its properties. It fails if the snapshot is
-// damaged. Of a newer format, it verifies only the checksum, so that backups go on after an upgrade of the servers.
-func Describe(file string, data []byte) (Summary, error) {
-	s := Summary{File: file, Bytes: len(data), RecordsLost: backups.ProvenanceOf(data).Lost}
-	m, err := lock.ReadBackup(bytes.NewReader(data))
-	if errors.Is(err, lock.ErrTooNew) {
-		s.Level, err = lock.VerifyBackup(data)
-		return s, err
+func warnIfSetAside(p *cli.Program, stored backups.Stored) {
+	if stored.SetAside == "" {
+		return
 	}
-	if err != nil {
-		return Summary{}, err
+	why := "may be the backup of another cluster, or from before a loss of data"
+	if stored.SameCluster {
+		why = "has records that this backup lacks, as after the restore of an older backup or the rollback of a disk"
 	}
-	s.Level = m.Level()
-	s.Content = &Content{m.Held(), strconv.FormatUint(m.NextToken(), 10), m.Summary().Cooling}
-	return s, nil
+	fmt.Fprintf(p.Stderr, "ticketing: the previous file %s: kept it as %s\n", why, cli.Printable(stored.SetAside))
 }
 
 // receiveSnapshot requests an action that answers with a snapshot.
-func receiveSnapshot(ctx context.Context, r *admincli.Remote, action string, of admincli.Fields) ([]byte, error) {
+func receiveSnapshot(ctx context.Context, r *admincli.Remote, request *adminclient.Request, of admincli.Fields) ([]byte, error) {
 	body, err := json.Marshal(of)
 	if err != nil {
 		return nil, err
 	}
+	request.Body, request.Transfer = body, true
 	var data []byte
-	request := &adminclient.Request{Path: "/actions/" + action, Body: body, Transfer: true}
 	err = r.Ask(ctx, request, func(snapshot io.Reader) (err error) {
 		data, err = io.ReadAll(io.LimitReader(snapshot, node.MaxBackup))
 		if err != nil {
@@ -125,6 +125,17 @@ func receiveSnapshot(ctx context.Context, r *admincli.Remote, action string, of 
 		return nil
 	})
 	return data, err
+}
+
+// confirm tells the server that its snapshot is stored. A server before 0.6.0 lacks the route, and has counted the backup already.
+func confirm(ctx context.Context, r *admincli.Remote) error {
+	request := &adminclient.Request{Path: backups.ConfirmPath, Body: []byte("{}"), Timeout: adminclient.RequestTimeout}
+	err := r.Ask(ctx, request, adminclient.Decode(new(json.RawMessage)))
+	problem, isAnswer := errors.AsType[*answer.Problem](err)
+	if isAnswer && adminclient.IsUnknownRoute(problem) {
+		return nil
+	}
+	return err
 }
 
 func storeFault(err error) error {

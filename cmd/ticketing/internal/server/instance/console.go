@@ -150,6 +150,9 @@ func (c *console) build(i *Instance) {
 		WebhookError: i.notifier.LastError, Notified: i.notifier.Ledger, Receivers: i.receivers,
 		Bundles: i.Files, Operator: forward.Operator, RemovedMembers: n.RemovedMembers, Disagreement: i.disagreement,
 	}
+	if i.backups != nil {
+		config.BackupLog = i.backups
+	}
 	if ring := i.telemetry.Traces(); ring != nil {
 		config.Traces = traces{ring}
 	}

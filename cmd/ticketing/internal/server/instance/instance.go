@@ -21,6 +21,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/backups"
 	"github.com/ticketing-io/ticketing/internal/facts"
 	"github.com/ticketing-io/ticketing/internal/jobs/board"
 	"github.com/ticketing-io/ticketing/internal/jobs/incidents"
@@ -86,6 +87,7 @@ type Instance struct {
 	stopBoard func()
 	incidents *incidents.Store
 	runs      *runs.Store
+	backups   *backups.Log // nil without a data directory
 	profile   profiler
 	files     []*kept.File // of the history and the tables; none without a data directory
 	events    *events.Recorder
@@ -121,6 +123,7 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 	i.stopCatchUp = i.startCatchUp()
 	i.startProfile()
 	if dir := support.DataDir(&c.Node); dir != "" { // the node has checked and locked it
+		i.backups = backups.OpenLog(dir, c.Logger)
 		i.openFiles(ctx, dir)
 	}
 	if err := i.watch(ctx); err != nil {
@@ -147,8 +150,8 @@ func (i *Instance) watch(ctx context.Context) error {
 		Refusals:     n.Refusals,
 		Disagreeing:  i.countDisagreeing,
 	}
-	if i.Node.Clustered() || i.Node.Durable() {
-		sources.Replica = n.ReplicaStats
+	if i.backups != nil {
+		sources.Replica = i.replicaMetrics
 	}
 	i.telemetry.Watch(sources)
 	c, link, err := startConsole(ctx, i)

@@ -36,6 +36,9 @@ func (i *Instance) tablesByName() *share.ByName[kept.Table] {
 	for _, t := range i.tables() {
 		all[t.Name] = t.Table
 	}
+	if i.backups != nil {
+		all["backups"] = i.backups
+	}
 	return &all
 }
 

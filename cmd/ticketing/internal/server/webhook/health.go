@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/internal/backups"
 )
 
 // How long a change must last before it is reported.
@@ -70,12 +71,23 @@ func (f *finder) ofHealth(greets bool) {
 	if len(lines) == 1 {
 		p = closes
 	}
+	if f.haveBackupsResumed(s) {
+		lines = append(lines, "the backups have resumed: a new one was stored")
+	}
 	isOnlyGreeting := isFirst && p == closes && f.Open[s.String()] == nil
 	if greets || !isOnlyGreeting {
 		f.reportHealth(s, p, event{State: h.State, Text: strings.Join(lines, "\n"), greeting: isFirst})
 	}
 	f.Health, f.HealthState, f.changed = identity, h.State, true
 	delete(d, s)
+}
+
+// haveBackupsResumed reports whether a chat was last told that the backups had stopped, and that is no longer so.
+func (f *finder) haveBackupsResumed(s subject) bool {
+	open := f.Open[s.String()]
+	wereStopped := open != nil && strings.Contains(open.Last.Text, backups.StoppedText)
+	areStopped := slices.ContainsFunc(f.view.health.Warnings, func(n api.Notice) bool { return n.Kind == backups.KindStopped })
+	return wereStopped && !areStopped
 }
 
 // identityOf leaves out the messages, which can have figures that change all the time.

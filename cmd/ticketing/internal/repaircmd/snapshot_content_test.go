@@ -1,0 +1,120 @@
+package repaircmd
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/internal/backups"
+)
+
+// snapshotWithJobs returns a backup from a day of November 2026. With the origin 0, it has a format without a time.
+func snapshotWithJobs(t *testing.T, origin uint64, day, jobs int) []byte {
+	t.Helper()
+	taken := time.Date(2026, 11, day, 2, 0, 0, 0, time.UTC)
+	e := lock.Entry{First: 1}
+	if origin != 0 {
+		life := &lock.Lineage{Identity: lock.Identity{Origin: origin, Life: 1, Generation: 1}}
+		e.Commands = append(e.Commands, lock.Command{Kind: lock.KindLife, Lineage: life})
+	}
+	for i := range jobs {
+		e.Commands = append(e.Commands, lock.Command{
+			Kind: lock.KindStart, Key: fmt.Sprint("job-", i), Lease: time.Minute, Claim: lock.Claim{1}, Attempt: 1,
+			Wall: time.Duration(taken.Add(-time.Hour).UnixNano()), Options: &lock.Options{Job: true},
+		})
+	}
+	m := lock.New()
+	m.Apply(&e, &lock.Outcome{})
+	s := m.Snapshot()
+	s.SetTaken(taken)
+	var b bytes.Buffer
+	if _, err := s.WriteTo(&b); err != nil {
+		t.Fatal(err)
+	}
+	return b.Bytes()
+}
+
+func TestExportListsTheNewestBackupOfEachCluster(t *testing.T) {
+	dir, show := inFolder(t)
+	newest := snapshotWithJobs(t, 2, 25, 0)
+	// As after a copy, the files' own times have nothing to do with their content.
+	for i, data := range [][]byte{newest, snapshotWithJobs(t, 1, 24, 3), snapshotWithJobs(t, 1, 23, 2)} {
+		name := filepath.Join(dir, []string{"wednesday", "tuesday", "monday"}[i]+".snapshot")
+		if err := os.WriteFile(name, data, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.Chtimes(name, time.Time{}, time.Now().Add(time.Duration(i)*time.Minute)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	r := clitest.Run(t, nil, "snapshot", "export", dir)
+	if r.Stdout != string(newest) {
+		t.Error("another file was exported")
+	}
+	r.Stdout = ""
+	clitest.Golden(t, "cluster/snapshot-export-clusters", show(r))
+}
+
+func TestRestoreSaysWhatItHasReplaced(t *testing.T) {
+	const replaced = `{"done":true,"node":"b","replaced":"/var/lib/ticketing/replaced-01.snapshot","replaced_jobs":3`
+	for name, c := range map[string]struct {
+		origin uint64
+		answer string
+		flags  []string
+	}{
+		"replaced":           {1, replaced + `,"correctable":true}`, nil},
+		"replaced-json":      {1, replaced + `,"correctable":true}`, []string{"--json"}},
+		"replaced-low-level": {0, replaced + `}`, nil},
+	} {
+		clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
+			f.Node("a").Answers["restore-snapshot?reason=ticketing+snapshot+restore"] = []byte(c.answer)
+			f.Stdin = string(snapshotWithJobs(t, c.origin, 24, 2))
+			r := f.Run(append([]string{"snapshot", "restore", "-", "--node", "a.example:5226"}, c.flags...)...)
+			clitest.Golden(t, "cluster/snapshot-restore-"+name, r.String())
+		})
+	}
+}
+
+func TestSaveSucceedsIfTheServerTakesNoConfirmation(t *testing.T) {
+	for warning, problem := range map[string]*answer.Problem{
+		"":                  {Status: 404, Code: answer.NotFound, UnknownRoute: true, Message: "endpoint not found"},
+		"could not be told": {Status: 503, Code: answer.NoLeader, Message: "no leader"},
+	} {
+		clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
+			n := f.Node("a")
+			n.Answers["snapshot"], n.Problem = exampleSnapshot(t), problem
+			r := f.Run("snapshot", "save", t.TempDir(), "--node", "a.example:5226")
+			hasRightWarning := strings.Contains(r.Stderr, warning) && (warning == "") == (r.Stderr == "")
+			if r.Code != exitcode.OK || !hasRightWarning || !slices.Contains(n.Calls(), backups.ConfirmPath) {
+				t.Errorf("got %v after %q", r, n.Calls())
+			}
+		})
+	}
+}
+
+// endless is a stream without an end.
+type endless struct{}
+
+func (endless) Read(p []byte) (int, error) { return len(p), nil }
+
+func TestOversizedInputNamesTheLimit(t *testing.T) {
+	if _, err := readStream(endless{}); err == nil || !strings.Contains(err.Error(), fmt.Sprint(node.MaxBackup)) {
+		t.Errorf("got %v", err)
+	}
+	for _, size := range []int64{0, readChunk, readChunk + 1} {
+		if data, err := readStream(io.LimitReader(endless{}, size)); err != nil || int64(len(data)) != size {
+			t.Errorf("got %d of %d bytes, and %v", len(data), size, err)
+		}
+	}
+}

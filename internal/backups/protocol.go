@@ -1,0 +1,18 @@
+package backups
+
+// A command tells the server that it has stored a snapshot, because only then does the backup count.
+const (
+	// WillConfirm is the Accept header with which a command announces that. Servers before 0.6.0 reject unknown fields and
+	// parameters, but they ignore this header, and forward it to a newer leader.
+	WillConfirm = "application/octet-stream; confirm=stored"
+	// ConfirmPath is the route for the confirmation, below /api/v1.
+	ConfirmPath = "/snapshot/stored"
+)
+
+// The warning that daily backups have stopped.
+const (
+	// KindStopped is its kind.
+	KindStopped = "backups_stopped"
+	// StoppedText begins its message.
+	StoppedText = "the daily backups have stopped"
+)
