@@ -61,10 +61,11 @@ func (l *ledger) reportsOutage(v *view) bool {
 
 // ofMissingLeader reports that this node has no leader, and when it has one again. A single server is its own leader.
 // cluster is the leader's ledger, or the copy of it. Until a node has had a leader, it is starting, and gets restartTime,
-// unless it has lost its data.
+// unless it has lost its data, or may have.
 func (f *finder) ofMissingLeader(cluster *ledger, hadLeader bool) {
 	v, d := f.view, f.differences
-	isJoining := v.state.Role == replica.Waiting && !v.state.Records.LostData // an admin is setting it up
+	lacksRecords := v.state.Records.LostData || v.mayHaveLostData()
+	isJoining := v.state.Role == replica.Waiting && !lacksRecords // an admin is setting it up
 	lacksLeader := !v.leads && !v.follows() && !isJoining
 	open := f.Open[clusterOutage.String()]
 	if open == nil {
@@ -74,7 +75,7 @@ func (f *finder) ofMissingLeader(cluster *ledger, hadLeader bool) {
 	switch {
 	case open == nil:
 		wait := restartTime
-		if hadLeader || v.state.Records.LostData {
+		if hadLeader || lacksRecords {
 			wait = outageTime
 		}
 		isLong := d.lasted(clusterOutage, lacksLeader, v.now, wait)
@@ -85,7 +86,7 @@ func (f *finder) ofMissingLeader(cluster *ledger, hadLeader bool) {
 	case lacksLeader:
 		delete(d, clusterOutage)
 		if open.Stale {
-			f.reportHealth(open.Last.Subject, opens, missingLeaderEvent(v, open.Last.Since))
+			f.reportHealth(open.Last.Subject, opens, repeatedEvent(v, &open.Last))
 		}
 	default:
 		isRecorded := d.lasted(clusterOutage, !isJoining, v.now, recordTime)
@@ -93,6 +94,13 @@ func (f *finder) ofMissingLeader(cluster *ledger, hadLeader bool) {
 			f.endMissingLeader(&open.Last, d[clusterOutage], cluster)
 		}
 	}
+}
+
+// mayHaveLostData reports whether this node is empty, and waits before a first start with no other sign of an earlier life than
+// the age of its files. That is all that a container knows after the loss of its volume.
+func (v *view) mayHaveLostData() bool {
+	isEmpty := slices.ContainsFunc(v.members, func(m replica.MemberState) bool { return m.ID == v.state.ID && m.Empty })
+	return isEmpty && v.state.Wait != nil && !v.state.Records.LostData
 }
 
 // endMissingLeader closes this node's report, but not before the leader has ended its own. Otherwise, the leader's would be
@@ -106,21 +114,26 @@ func (f *finder) endMissingLeader(report *event, ended time.Time, cluster *ledge
 	delete(f.differences, clusterOutage)
 	isPosted := cluster.Outages.Posted >= report.Since.UnixMicro()
 	isDelivered := f.Outbox.size(false) == 0
-	if isPosted && isDelivered && !f.pages {
+	saysAll := isPosted && !isEmptyStart(report) // the leader's post doesn't mention the records
+	if saysAll && isDelivered && !f.pages {
 		delete(f.Open, report.Subject.String())
 		f.changed, f.health = true, nil
 		return
 	}
 
 	// A network that has caused the outage may have held the report back too. After the leader's post, it would be a new outage.
-	if isPosted {
+	if saysAll {
 		f.Outbox.withdrawOpening()
 	}
 	healthState := cluster.HealthState
 	if healthState == "" || v.leads {
 		healthState = v.health.State
 	}
-	f.reportHealth(report.Subject, closes, leaderEvent(v, report.Since, ended, healthState))
+	closing := leaderEvent(v, report.Since, ended, healthState)
+	if isEmptyStart(report) {
+		closing.Text = emptyStartEndText(v)
+	}
+	f.reportHealth(report.Subject, closes, closing)
 }
 
 // ofOutages posts each recorded outage that was long or has ended a job, once its victims are known.

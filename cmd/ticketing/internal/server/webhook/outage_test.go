@@ -15,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
@@ -384,5 +385,51 @@ func TestAFailureThatAnOutageHeldBackMayBeTheRunsOwn(t *testing.T) {
 		c.pass(aWhile)
 		c.wantChat("chat", "the run on db-1 had an error of its own, or lost its lock")
 		c.wantChat("team", "failed: it had an error of its own, or it could not renew its lease in the outage of 1m")
+	})
+}
+
+// startEmpty starts all nodes without their files and without an identity, as after the loss of their volumes.
+func (c *cluster) startEmpty() {
+	for id := range c.nodes {
+		c.kill(id)
+	}
+	c.dir, c.history, c.identity, c.leader, c.isEmpty = c.t.TempDir(), history.New(1<<20), lock.Identity{}, "", true
+	for id := range c.nodes {
+		c.start(id)
+	}
+}
+
+func TestNodesThatMayHaveLostTheirDataSayWhatToDoInEitherCase(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.startEmpty()
+		c.pass(time.Hour)
+		c.wantChat("chat") // an admin may still be installing the members
+
+		c.wait = &replica.Wait{Remaining: 4 * time.Minute}
+		c.pass(2 * outageTime)
+		for _, e := range c.wantChat("chat", emptyStartSummary, emptyStartSummary, emptyStartSummary) {
+			if !strings.Contains(e.Text, "restore the newest backup now") || !strings.Contains(e.Text, "first installation, do nothing") {
+				t.Errorf("got %q", e.Text)
+			}
+		}
+		c.pass(4 * time.Minute)
+
+		c.wait, c.isEmpty, c.identity = nil, false, lock.Identity{Origin: 2, Life: 0xdef}
+		c.pass(time.Second)
+		c.serve("b")
+		c.pass(time.Hour)
+		const end = "unless you have restored a backup, the cluster now runs without any earlier records"
+		c.wantChat("chat", "health: healthy", end, end, end)
+		c.wantChat("team")
+		c.wantIncidents(emptyStartSummary, emptyStartSummary, emptyStartSummary)
+	})
+}
+
+func TestANodeThatWaitsWithDataReportsNoLoss(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.startEmpty()
+		c.isEmpty, c.wait = false, &replica.Wait{Remaining: 4 * time.Minute} // as when it takes over a single server
+		c.pass(4 * time.Minute)
+		c.wantChat("chat")
 	})
 }

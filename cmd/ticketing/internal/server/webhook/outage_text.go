@@ -95,6 +95,10 @@ func victimsText(losses []loss) string {
 }
 
 func missingLeaderEvent(v *view, since time.Time) event {
+	if v.mayHaveLostData() {
+		return event{State: api.StateUnavailable, Text: emptyStartText(v), Since: since.UTC()}
+	}
+
 	what := "the server has granted no locks"
 	if v.state.Clustered {
 		what = "node " + v.state.ID + " has had no leader"
@@ -104,6 +108,40 @@ func missingLeaderEvent(v *view, since time.Time) event {
 		lines = append(lines, noticeText(n))
 	}
 	return event{State: api.StateUnavailable, Text: strings.Join(lines, "\n"), Since: since.UTC()}
+}
+
+// repeatedEvent is an open report of a missing leader, for a receiver that may lack it.
+func repeatedEvent(v *view, report *event) event {
+	if isEmptyStart(report) { // still true after the wait, and the closing event depends on it
+		return event{State: report.State, Text: report.Text, Since: report.Since}
+	}
+	return missingLeaderEvent(v, report.Since)
+}
+
+// emptyStartSummary is in the first line of emptyStartText. Ledgers store that text, and it tells this report from other outages.
+const emptyStartSummary = "has started without records, and the cluster may have lost its data"
+
+func isEmptyStart(report *event) bool { return strings.Contains(report.Text, emptyStartSummary) }
+
+// emptyStartText is for a node that can't tell a loss of data from a late first installation.
+func emptyStartText(v *view) string {
+	end := timeText(v.now.Add(v.state.Wait.Remaining))
+	return strings.Join([]string{
+		fmt.Sprintf("health: %s: node %s %s", api.StateUnavailable, v.state.ID, emptyStartSummary),
+		"If the cluster has run before, stop its clients and restore the newest backup now: ticketing snapshot restore FILE. " +
+			"Otherwise it starts empty at " + end + ", and jobs can then run again or despite a pause.",
+		"If this is the first installation, do nothing. The cluster starts by itself at that time.",
+	}, "\n")
+}
+
+// emptyStartEndText ends an emptyStartText. The node doesn't know whether a backup was restored in the meantime.
+func emptyStartEndText(v *view) string {
+	return strings.Join([]string{
+		"node " + v.state.ID + " has stopped waiting: unless you have restored a backup, the cluster now runs without any earlier records",
+		"If the cluster has run before, jobs can run again or despite a pause until you restore the newest backup. " +
+			"If it has already granted a lock, stop its clients and empty its data directories first.",
+		"If this is the first installation, there is nothing to do.",
+	}, "\n")
 }
 
 // leaderEvent ends a missingLeaderEvent. The cluster may have served without this node, so there may be no outage to link to.

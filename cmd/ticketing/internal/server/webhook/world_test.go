@@ -41,6 +41,8 @@ type world struct {
 	nodes    map[string]*member
 	leader   string // "" for none
 	grace    time.Duration
+	wait     *replica.Wait // of all nodes before their first start
+	isEmpty  bool          // of all nodes
 	health   api.Health
 	jobs     map[string]*lock.Job
 	fleet    *lock.Machine    // replaces jobs, unless it is nil
@@ -137,6 +139,9 @@ func (w *world) start(id string) {
 		State: locked(w, func() node.State {
 			st := node.State{Clustered: true, ID: id, Serving: w.leader == id, Leader: replica.Member{ID: w.leader}, GracePeriod: w.grace}
 			st.Identity = w.identity
+			if w.wait != nil || w.isEmpty {
+				st.Role, st.Wait = replica.Waiting, w.wait
+			}
 			if w.leader == "" {
 				st.Reason = "no leader"
 			}
@@ -144,7 +149,7 @@ func (w *world) start(id string) {
 		}),
 		Members: locked(w, func() (list []replica.MemberState) {
 			for id, n := range w.nodes {
-				m := replica.MemberState{Member: replica.Member{ID: id}, Facts: w.facts[id]}
+				m := replica.MemberState{Member: replica.Member{ID: id}, Facts: w.facts[id], Empty: w.isEmpty}
 				if n != nil {
 					m.Health = replica.Healthy
 				}
