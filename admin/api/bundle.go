@@ -64,6 +64,11 @@ type Bundle struct {
 	Start string `json:"start"`
 	// FirstStart is nil unless the node is empty, and waits for earlier locks to expire.
 	FirstStart *FirstStart `json:"first_start,omitempty"`
+	// Founders is nil unless the node is empty and not in a cluster yet. It then has the raft addresses of the members with
+	// which the node would start a cluster, by their IDs. Only a restart changes them.
+	Founders map[string]string `json:"founders,omitempty"`
+	// LostData means that the node is empty, although it or another founder has served before.
+	LostData bool `json:"lost_data,omitempty"`
 }
 
 // FirstStart is the wait of an empty node that may have served before.
@@ -118,8 +123,15 @@ func (a *API) bundle(w http.ResponseWriter, _ *http.Request) error {
 		status = a.Bundles.Status()
 	}
 	status.Start = a.run
-	if wait := a.Node.State().Wait; wait != nil {
-		status.FirstStart = &FirstStart{wait.Reason, wait.Remaining.Milliseconds()}
+	st := a.Node.State()
+	if st.Wait != nil {
+		status.FirstStart = &FirstStart{st.Wait.Reason, st.Wait.Remaining.Milliseconds()}
+	}
+	if st.Records.Founding {
+		status.Founders, status.LostData = map[string]string{}, st.Records.LostData
+		for _, m := range a.Node.Members() {
+			status.Founders[m.ID] = m.Raft
+		}
 	}
 	answer.JSON(w, status)
 	return nil

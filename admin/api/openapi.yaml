@@ -945,6 +945,11 @@ components:
           additionalProperties: false
           required: [reason, remaining_ms]
           properties: {reason: {type: string}, remaining_ms: {type: integer}}
+        founders:
+          type: object
+          description: "raft addresses of the members with which an empty node would start a cluster, by ID; missing once it is in one"
+          additionalProperties: {type: string}
+        lost_data: {type: boolean, description: "the node is empty, although it or another of those members has served before"}
     BundlePlan:
       type: object
       additionalProperties: false

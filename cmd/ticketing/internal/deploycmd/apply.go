@@ -143,6 +143,7 @@ func loadRendered(dir string) (*deploy.Contents, rollout.Bundle, error) {
 			return installAdvice(contents.Target, filepath.Clean(dir), n, " -s -- --restart")
 		},
 		Replace: func(n config.Member) string { return replaceAdvice(contents.Target, filepath.Clean(dir), n) },
+		Restart: func(n config.Member) string { return restartAdvice(contents.Target, filepath.Clean(dir), n) },
 		Tokens:  contents.Tokens, Namespaces: contents.Namespaces, Unverified: !contents.ClientsHaveCA,
 	}, nil
 }
@@ -179,6 +180,15 @@ func replaceAdvice(target, dir string, n config.Member) string {
 		advice += `. If it refuses the file, upload it with "ticketing appliance configure"`
 	}
 	return advice
+}
+
+// restartAdvice returns how a node of a target is restarted without apply.
+func restartAdvice(target, dir string, n config.Member) string {
+	if target != deploy.TargetSystemd && target != deploy.TargetDeb {
+		return installAdvice(target, dir, n, "") // the other targets read their files at each start
+	}
+	host, _, _ := net.SplitHostPort(n.Raft) // the generator has checked it
+	return fmt.Sprintf("ssh root@%s systemctl restart ticketing", host)
 }
 
 // outsideCompose is the likely reason why no node of a Compose project is reachable.

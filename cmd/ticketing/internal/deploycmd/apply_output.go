@@ -67,6 +67,8 @@ type applyOutput struct {
 	asJSON bool
 	report applyReport
 	done   int // steps
+
+	awaitsRestore bool
 }
 
 func newApplyOutput(p *cli.Program, f *applyFlags, b *rollout.Bundle, cluster, operator string) *applyOutput {
@@ -92,6 +94,7 @@ func (o *applyOutput) plan(plan *rollout.Plan) {
 	}
 	o.report.Affected, o.report.ShutOut, o.report.ShutOutIncomplete = plan.Affected, plan.ShutOut, plan.AffectedUnknown
 	o.addSteps(plan.Steps)
+	o.awaitsRestore = plan.AwaitsRestore()
 
 	o.print("cluster %s, revision %s, operator %s\n\n", o.report.Cluster, o.bundle.Revision, o.report.Operator)
 	o.print("%s\n", planText(plan))
@@ -127,6 +130,13 @@ func (o *applyOutput) waiting(reason string) {
 	fmt.Fprintf(o.p.Stderr, "waiting: %s\n", cli.Indented(cli.Printable(reason)))
 }
 
+const restoreAdvice = `ticketing: the nodes have lost their data. They start without it when their wait is over, so jobs could run again.
+  If only a mount is missing, stop the nodes and mount it. Otherwise, restore the newest backup now:
+    ticketing snapshot restore FILE --bundle %[1]s
+  To go on without the records instead:
+    ticketing waive-grace-period no-lease-is-live --bundle %[1]s
+`
+
 // finish prints the result, and returns the error with its exit code.
 func (o *applyOutput) finish(ctx context.Context, result string, problems []rollout.Problem) error {
 	exit := applyExits[result]
@@ -149,6 +159,9 @@ func (o *applyOutput) finish(ctx context.Context, result string, problems []roll
 		o.print("%s\n", o.verdict())
 	default:
 		fmt.Fprintln(o.p.Stderr, o.verdict()+problemsText(problems))
+	}
+	if result == applyDone && o.awaitsRestore {
+		fmt.Fprintf(o.p.Stderr, restoreAdvice, cli.Printable(o.bundle.Dir))
 	}
 	if exit == exitcode.OK {
 		return nil

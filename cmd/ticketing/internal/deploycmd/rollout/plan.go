@@ -61,6 +61,12 @@ func (p *Plan) Reachable() (count int) {
 // IsNew reports whether the leader doesn't know a node as a member.
 func (p *Plan) IsNew(id string) bool { return p.Members != nil && members(p.Members).find(id) == nil }
 
+// hasLostDisk reports whether the leader knows that a voter has stopped because its data directory is empty.
+func (p *Plan) hasLostDisk(id string) bool {
+	m := members(p.Members).find(id)
+	return m != nil && m.Empty && m.Votes() && !counts(m)
+}
+
 func (p *Plan) node(id string) *Node {
 	return &p.Nodes[slices.IndexFunc(p.Nodes, func(n Node) bool { return n.ID == id })]
 }
@@ -87,7 +93,12 @@ func (p *Plan) chooseSteps(b *Bundle) {
 			})
 		}
 	}
-	if wait, ok := errors.AsType[*firstStart](p.noLeader); ok {
+	wait, isStarting := errors.AsType[*firstStart](p.noLeader)
+	if errors.Is(p.noLeader, errOutdatedFounders) || isStarting && p.AwaitsRestore() {
+		p.restartFounders(b)
+		return
+	}
+	if isStarting {
 		p.Obstacles = append(p.Obstacles, Problem{
 			Node: wait.node, Message: wait.Error(), Hint: "Restarts and changes of members can be planned only then. The next apply waits for that.",
 		})
@@ -96,7 +107,7 @@ func (p *Plan) chooseSteps(b *Bundle) {
 	if p.Members == nil {
 		p.Obstacles = append(p.Obstacles, Problem{
 			Message: fmt.Sprintf("no leader answers, so no node is restarted and no member is changed: %v", p.noLeader),
-			Hint:    `Run "ticketing status" on a node, and follow its advice. Then apply again.`,
+			Hint:    p.noLeaderHint(),
 		})
 		return
 	}

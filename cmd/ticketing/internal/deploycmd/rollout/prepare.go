@@ -88,6 +88,11 @@ func (r *Rollout) Prepare(ctx context.Context) *Plan {
 	}
 
 	p.Members, p.noLeader = r.awaitLeader(ctx, p)
+	for i := range p.Nodes {
+		if n := &p.Nodes[i]; p.hasLostDisk(n.ID) { // it may answer for a moment before it exits
+			n.Err = fmt.Errorf("node %s has lost its data", n.ID)
+		}
+	}
 	p.Refusals = r.validate(ctx, p)
 	if p.Refusals != nil {
 		return p
@@ -125,7 +130,8 @@ func (r *Rollout) survey(ctx context.Context) []Node {
 	return nodes
 }
 
-// awaitLeader returns the members. It waits for an election unless most nodes are down. The error may be a *firstStart.
+// awaitLeader returns the members. It waits for an election unless most nodes are down. The error may be a *firstStart
+// or errOutdatedFounders.
 func (r *Rollout) awaitLeader(ctx context.Context, p *Plan) (list []api.Member, err error) {
 	limit := patience
 	if 2*p.Reachable() <= len(p.Nodes) {
@@ -136,7 +142,14 @@ func (r *Rollout) awaitLeader(ctx context.Context, p *Plan) (list []api.Member, 
 		if err == nil || p.Reachable() < len(p.Nodes) { // a first start needs all nodes
 			return err
 		}
-		if wait := firstStartOf(r.survey(ctx)...); wait != nil {
+		nodes := r.survey(ctx)
+		if areFounders(nodes) {
+			p.Nodes = nodes // in the first survey, some may still have been opening their data directories
+		}
+		if areFounders(nodes) && slices.ContainsFunc(nodes, r.Bundle.isOutdated) {
+			return final{errOutdatedFounders}
+		}
+		if wait := firstStartOf(nodes...); wait != nil {
 			return final{wait}
 		}
 		return err
@@ -238,6 +251,9 @@ func (b *Bundle) unreachable(p *Plan) (problems []Problem) {
 func (b *Bundle) reachAdvice(p *Plan, n *Node) string {
 	install := "\n" + b.Install(n.Member)
 	switch {
+	case p.hasLostDisk(n.ID):
+		return "It can't rejoin without its data. If only a mount is missing, mount it and restart the node. Otherwise, replace it:\n" +
+			b.replaceCommand(n.ID)
 	case errors.Is(n.Err, certs.ErrExpired):
 		return `Check the clocks. If they are right, run "ticketing generate renew", and install each node again:` + install
 	case n.Distrusts():
@@ -247,6 +263,9 @@ func (b *Bundle) reachAdvice(p *Plan, n *Node) string {
 	case p.Reachable() == 0:
 		return "Check that the node runs, and that this machine may connect to its port. To install it:" + install
 	}
-	return fmt.Sprintf("It hasn't received this change. Start it, and apply again. If it is lost, replace it:\n"+
-		"ticketing generate add-node %s --id NEW --replace %s%s", b.Dir, n.ID, b.AddNodeFlags)
+	return "It hasn't received this change. Start it, and apply again. If it is lost, replace it:\n" + b.replaceCommand(n.ID)
+}
+
+func (b *Bundle) replaceCommand(id string) string {
+	return fmt.Sprintf("ticketing generate add-node %s --id NEW --replace %s%s", b.Dir, id, b.AddNodeFlags)
 }

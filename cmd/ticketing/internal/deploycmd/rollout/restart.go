@@ -35,9 +35,9 @@ func (r *Rollout) restart(ctx context.Context, n *Node) error {
 	return r.awaitRestart(ctx, n)
 }
 
-// awaitRestart returns when a node runs in a new process with its new settings, and has caught up.
-func (r *Rollout) awaitRestart(ctx context.Context, n *Node) error {
-	err := r.retry(ctx, r.Timeout, func() error {
+// awaitNewProcess returns when a node runs in a new process with its new settings.
+func (r *Rollout) awaitNewProcess(ctx context.Context, n *Node) error {
+	return r.retry(ctx, r.Timeout, func() error {
 		state, err := r.Cluster.State(ctx, n.ID)
 		switch {
 		case err != nil:
@@ -49,7 +49,11 @@ func (r *Rollout) awaitRestart(ctx context.Context, n *Node) error {
 		}
 		return nil
 	})
-	if err != nil {
+}
+
+// awaitRestart is awaitNewProcess, but also waits until the node has caught up.
+func (r *Rollout) awaitRestart(ctx context.Context, n *Node) error {
+	if err := r.awaitNewProcess(ctx, n); err != nil {
 		return err
 	}
 

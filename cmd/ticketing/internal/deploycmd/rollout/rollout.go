@@ -29,6 +29,8 @@ type Bundle struct {
 	Install, Upgrade func(config.Member) string
 	// Replace is Install for a node that has the files of another bundle, or of another copy.
 	Replace func(config.Member) string
+	// Restart returns how to restart a node on its machine, for advice.
+	Restart func(config.Member) string
 	// AddNodeFlags are the further flags that "generate add-node" needs, each after a space, for advice.
 	AddNodeFlags string
 }

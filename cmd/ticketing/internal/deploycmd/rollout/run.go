@@ -19,12 +19,17 @@ const quietWait = 3 * time.Second
 // It returns nil if the cluster matches the bundle.
 //
 // During the first start of a cluster, the nodes get their files at once, so that they never serve a revoked token.
-// Run then waits for the leader, and plans the remaining steps.
+// Run then waits for the leader, and plans the remaining steps. But it doesn't wait with nodes that have lost their data or
+// had outdated members, because a backup should be restored before they grant locks.
 func (r *Rollout) Run(ctx context.Context, p *Plan) []Problem {
 	problems := r.performAll(ctx, p)
 	wait, isStarting := errors.AsType[*firstStart](p.noLeader)
-	if problems == nil && isStarting {
+	mustWait := isStarting && !p.AwaitsRestore()
+	if problems == nil && mustWait {
 		r.outwaitCluster(ctx, wait)
+	}
+	mustPlanAgain := mustWait || errors.Is(p.noLeader, errOutdatedFounders)
+	if problems == nil && mustPlanAgain {
 		p = r.Prepare(ctx)
 		r.Planned(p.Steps)
 		problems = r.performAll(ctx, p)
@@ -55,6 +60,9 @@ func (r *Rollout) perform(ctx context.Context, p *Plan, step Step) error {
 	case Update:
 		return r.update(ctx, step.Node)
 	case Restart:
+		if p.Members == nil {
+			return r.restartFounder(ctx, p.node(step.Node))
+		}
 		return r.restart(ctx, p.node(step.Node))
 	case Add, Move:
 		r.outwaitNode(ctx, p.node(step.Node).Member)

@@ -39,6 +39,8 @@ type world struct {
 	open       []Connection
 	uses       []Use
 	namespaces []config.Namespace
+	// grantsNothing means that no restart can cost the majority.
+	grantsNothing bool
 	// after is called after each request. Its error replaces the answer.
 	after func() error
 }
@@ -101,6 +103,7 @@ func (w *world) bundle(ids, removed string) *files {
 	f := &files{Bundle: Bundle{Dir: "locks", Revision: w.base.Next(), Removed: strings.Fields(removed)}}
 	f.Install = func(n config.Member) string { return "install " + n.ID }
 	f.Replace = func(n config.Member) string { return "install " + n.ID + " --replace" }
+	f.Restart = func(n config.Member) string { return "restart " + n.ID }
 	f.Upgrade = func(n config.Member) string { return "install " + n.ID + " --restart" }
 	for id := range strings.FieldsSeq(ids) {
 		f.Nodes = append(f.Nodes, config.Member{ID: id, Raft: id + ":5226", Client: id + ":5225"})
@@ -173,7 +176,7 @@ func (w *world) voters() string {
 func (w *world) changed(action Action, id string) {
 	w.changes = append(w.changes, fmt.Sprint(action, " ", id))
 	onlyNode := len(w.members) == 1
-	if action != Update && !onlyNode && !w.hasMajority() {
+	if action != Update && !onlyNode && !w.grantsNothing && !w.hasMajority() {
 		w.t.Errorf("no majority after %v", w.changes)
 	}
 }
