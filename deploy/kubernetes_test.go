@@ -74,6 +74,9 @@ func TestPrometheusRuleWatchesOnlyItsOwnJob(t *testing.T) {
 		t.Error("the ServiceMonitor doesn't set the job")
 	}
 	_, rules, _ := strings.Cut(string(e.b.File("kubernetes/monitoring/prometheus-rule.yaml")), "\nspec:\n")
+	if alerts, labels := strings.Count(rules, "- alert:"), strings.Count(rules, `namespace: "orders"`); alerts != labels {
+		t.Errorf("%d of %d alerts have the label namespace", labels, alerts)
+	}
 	e.write("rules.yml", []byte(rules))
 	e.write("test.yml", []byte(`
 rule_files: [rules.yml]
@@ -87,9 +90,9 @@ tests:
       - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
         eval_time: 2m
         exp_samples: [{labels: '{alertname="TicketingAllTargetsMissing", job="ticketing-orders"}', value: 1}]
-      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+      - expr: count by (alertname, job, namespace) (ALERTS{alertstate="firing"})
         eval_time: 4m
-        exp_samples: [{labels: '{alertname="TicketingAllDown", job="ticketing-orders"}', value: 1}]
+        exp_samples: [{labels: '{alertname="TicketingAllDown", job="ticketing-orders", namespace="orders"}', value: 1}]
 `))
 	if out, err := run(t, e.dir, nil, promtool, "test", "rules", "test.yml"); err != nil {
 		t.Errorf("%v\n%s", err, out)

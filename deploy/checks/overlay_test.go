@@ -242,3 +242,46 @@ func TestKubectlExecFindsTheServerBehindASidecar(t *testing.T) {
 		t.Errorf("got the annotations %v", pod.Annotations)
 	}
 }
+
+// Without a request, Kubernetes requests the limit. A fixed one would make a lower limit invalid.
+func TestTheMemoryRequestAndGoFollowTheLimitOfAnOverlay(t *testing.T) {
+	_, dir := rendered(t, specOf(3, deploy.TargetKubernetes))
+	edit(t, dir, "kustomization.yaml", `\npatches:\n`, `$0  - target: {kind: StatefulSet}
+    patch: '[{op: replace, path: /spec/template/spec/containers/0/resources/limits/memory, value: 512Mi}]'
+`)
+	pods := podsOf(t, build(t, dir))
+	node := pods[0].Containers[0].Resources
+	if node.Limits.Memory().String() != "512Mi" || !node.Requests.Memory().IsZero() {
+		t.Errorf("got %+v", node)
+	}
+	for _, pod := range pods {
+		env := pod.Containers[0].Env
+		source, limit := env[len(env)-2], env[len(env)-1] // Kubernetes expands only earlier variables
+		field := source.ValueFrom.ResourceFieldRef
+		isDerived := limit.Name == "GOMEMLIMIT" && limit.Value == "$("+source.Name+")000000"
+		if !isDerived || field.Resource != "limits.memory" || field.Divisor.String() != "1Mi" {
+			t.Errorf("got %+v", env)
+		}
+	}
+}
+
+func TestAnOverlayCanStillReplaceTheMemoryRequest(t *testing.T) {
+	_, dir := rendered(t, specOf(3, deploy.TargetKubernetes))
+	edit(t, dir, "kustomization.yaml", `\npatches:\n`, `$0  - target: {kind: StatefulSet}
+    patch: '[{op: replace, path: /spec/template/spec/containers/0/resources/requests/memory, value: 300Mi}]'
+`)
+	if got := podsOf(t, build(t, dir))[0].Containers[0].Resources; got.Requests.Memory().String() != "300Mi" {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestAStuckBackupEndsBeforeTheNextAndFitsAQuota(t *testing.T) {
+	_, dir := rendered(t, specOf(3, deploy.TargetKubernetes))
+	job := decode[batch.CronJob](t, build(t, dir), "CronJob")[0].Spec.JobTemplate.Spec
+	if job.ActiveDeadlineSeconds == nil || time.Duration(*job.ActiveDeadlineSeconds)*time.Second >= 24*time.Hour {
+		t.Errorf("got the deadline %v", job.ActiveDeadlineSeconds)
+	}
+	if got := job.Template.Spec.Containers[0].Resources; got.Requests.Cpu().IsZero() || got.Limits.Memory().IsZero() {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -38,7 +38,7 @@ await() {
 
 # boot starts the guest, whose disk forgets all changes.
 boot() {
-  start qemu-system-x86_64 -nodefaults -nic none -display none -no-reboot -accel tcg -cpu Westmere -smp 2 -m 4096 \
+  start qemu-system-x86_64 -nodefaults -nic none -display none -no-reboot -accel tcg -cpu Westmere -smp 2 -m 8192 \
     -kernel "$built/kernel" -initrd "$built/initrd" -serial stdio \
     -append 'root=/dev/vda rw init=/usr/local/bin/init console=ttyS0 quiet panic=1 tsc=reliable mitigations=off init_on_alloc=0 psi=0 preempt=none highres=off' \
     -drive "if=none,id=disk,format=raw,snapshot=on,file=$built/disk.raw" -device virtio-blk,drive=disk \
