@@ -158,6 +158,18 @@ func (r *Replica) emptied(reporter string) error {
 	return fmt.Errorf("%w: reported by %s; remove %q from the cluster, then add this node with a new ID", ErrEmptied, reporter, r.opts.NodeID)
 }
 
+// announceEmptied delays the exit of a node that has lost its data until the leader has asked for its status. Otherwise,
+// the leader would only see a node that is down, and would advise starting it.
+func (r *Replica) announceEmptied() {
+	if r.opts.Single {
+		return
+	}
+	select {
+	case <-time.After(2 * askPause):
+	case <-r.stop:
+	}
+}
+
 // setWaiting sets what the first start is waiting for, for Status.
 func (r *Replica) setWaiting(err error) {
 	r.mu.Lock()

@@ -25,6 +25,10 @@ const (
 	foundingPoll = 50 * time.Millisecond
 )
 
+// outdatedAdvice is for founders whose list of members is older than their cluster was.
+const outdatedAdvice = `If nodes were added, removed or moved since the installation, run "ticketing apply", and then restore again. ` +
+	"Without a bundle, correct cluster.members on each node and restart it"
+
 // Founding is what the founders of a cluster know about its first start. Its fields only rise.
 type Founding struct {
 	LostAt   time.Duration `json:"lost_at,omitempty"`   // the Unix time at which a founder that had served found itself empty
@@ -85,7 +89,7 @@ func (r *Replica) foundForRestore(ctx context.Context) error {
 		select {
 		case <-time.After(foundingPoll):
 		case <-timeout:
-			return refuse("a restore needs all nodes to run this version, with empty data directories: %s", r.Status().Reason)
+			return refuse("a restore needs all nodes to run this version, with empty data directories: %s. %s", r.Status().Reason, outdatedAdvice)
 		case <-ctx.Done():
 			return refuse("nothing was restored: %v", ctx.Err())
 		case <-r.stop:

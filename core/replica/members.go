@@ -34,7 +34,7 @@ type MemberState struct {
 
 	SaysRemoved bool   // it rejects this node as a removed one
 	Starting    bool   // it says that it is opening its data directory
-	Empty       bool   // it says that it has no data
+	Empty       bool   // it says that it has no data, or has exited for that reason
 	Needed      string // why the other voters would lack a connected majority without it, although enough of them run
 
 	Namespaces    string       // from its last status
@@ -86,7 +86,7 @@ func (r *Replica) memberState(m Member, self *Status) MemberState {
 	st := MemberState{Member: m, Leader: m.ID == self.Leader.ID, Health: HealthUnknown}
 	if m.ID == r.opts.NodeID {
 		st.Health, st.Why, st.Applied, st.Supports = healthOf(answer{status: *self}, 0), self.Reason, self.Applied, self.Supports
-		st.Starting, st.Empty = self.Starting, self.Storage == Empty
+		st.Starting, st.Empty = self.Starting, self.Storage == Empty || self.Emptied
 		st.Displacement = self.Displacement
 		return st
 	}
@@ -105,6 +105,7 @@ func (r *Replica) memberState(m Member, self *Status) MemberState {
 		st.Starting, st.Empty = s.status.Starting, s.status.Storage == Empty
 		st.Displacement = s.status.Displacement
 	}
+	st.Empty = st.Empty || s.status.Emptied // such a node exits, so its last answer must count
 	if st.Applied < self.Applied {
 		st.Lag = self.Applied - st.Applied
 	}

@@ -191,7 +191,11 @@ func (r *Replica) run() {
 			r.log.Error("node is out of service for good, and keeps its data: stop it, and use the restored or recovered cluster", "error", err)
 			r.callSuccessor()
 			return
-		case errors.Is(err, ErrDamaged), errors.Is(err, ErrRemoved), errors.Is(err, ErrEmptied), errors.Is(err, ErrLogGone), errors.Is(err, ErrTooNew), errors.Is(err, lock.ErrCorrupt), errors.Is(err, errHung), errors.Is(err, raftfix.ErrInconsistent):
+		case errors.Is(err, ErrEmptied):
+			r.announceEmptied()
+			r.fatal(err)
+			return
+		case errors.Is(err, ErrDamaged), errors.Is(err, ErrRemoved), errors.Is(err, ErrLogGone), errors.Is(err, ErrTooNew), errors.Is(err, lock.ErrCorrupt), errors.Is(err, errHung), errors.Is(err, raftfix.ErrInconsistent):
 			r.fatal(err)
 			return
 		}

@@ -103,6 +103,9 @@ type Status struct {
 	Undoes        uint64  `json:"undoes,omitempty"`         // the marker's generation, while the data is older
 	Undone        *Undone `json:"undone,omitempty"`         // set if it has recently gone back to older data
 
+	// Emptied means that it is about to exit with ErrEmptied. Versions before 0.6.0 don't send it.
+	Emptied bool `json:"emptied,omitempty"`
+
 	Facts      *facts.Facts `json:"facts,omitempty"`       // set by core/node
 	LostGrants *LostGrants  `json:"lost_grants,omitempty"` // set by core/node
 
@@ -131,6 +134,7 @@ func (r *Replica) Status() Status {
 	}
 	r.mu.Unlock()
 	st.State, st.Diverged, st.Survivor = new(Checkpoint), errors.Is(why, errDiverged), r.survivor.Load()
+	st.Emptied = errors.Is(why, ErrEmptied)
 	st.Skipped = r.hints.granted.value.Load()
 	st.Reached = r.hints.granted.reached.Load()
 	st.Strangers = r.ownStrangers()
