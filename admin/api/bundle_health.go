@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,7 +23,11 @@ const maxDisagreement = 3 * time.Minute
 // addBundleProblems adds a problem for each node that has returned to its previous settings, or that can't know
 // which credentials were revoked. A restart that is due is only a warning, because restarts wait for health.
 func (a *API) addBundleProblems(h *Health) {
+	members := a.members()
 	for _, n := range a.knownFacts() {
+		if slices.ContainsFunc(members, func(m Member) bool { return m.ID == n.id && m.hasLostData() }) {
+			continue // it must be replaced, and an apply wouldn't help it
+		}
 		if n.Returned != "" {
 			h.addNotice(StateDegraded, Notice{
 				Kind:    KindReturned,

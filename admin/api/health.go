@@ -169,6 +169,9 @@ func healthOf(s *Stats, members []Member, gracePeriod time.Duration) Health {
 		if slices.ContainsFunc(members, func(m Member) bool { return m.ID == s.Node.ID && m.Starting }) {
 			hint, topic = startingHint, explain.OutOfService
 		}
+		if slices.ContainsFunc(members, func(m Member) bool { return m.ID == s.Node.ID && m.hasLostData() }) {
+			hint, topic = emptyVoterHint(s.Node.ID, true), explain.NodeDown
+		}
 		h.add(StateUnavailable, topic, hint, "%s", message)
 		if s.Node.Role == string(replica.Waiting) {
 			return h // the message names the members that are missing
@@ -187,11 +190,9 @@ func healthOf(s *Stats, members []Member, gracePeriod time.Duration) Health {
 			if m.Starting {
 				hint = startingHint
 			}
-			isEmptyVoter := m.Empty && m.Votes() && s.Node.Ready
+			isEmptyVoter := m.hasLostData() || m.Empty && m.Votes() && s.Node.Ready
 			if isEmptyVoter {
-				hint = "It has no data. Unless the cluster is starting for the first time, it can never join under this ID. " +
-					"Replace it: ticketing generate add-node BUNDLE --id NEW --host HOST --replace " + m.ID +
-					". Without a bundle, remove it, then add a node with a new ID."
+				hint = emptyVoterHint(m.ID, s.Node.Ready)
 			}
 			n := Notice{Message: memberProblem(&m), Hint: hint, Topic: memberTopic(m.Health), Node: m.ID}
 			n.Away = mayBeRestarting(&m) && !isEmptyVoter
@@ -213,6 +214,21 @@ func healthOf(s *Stats, members []Member, gracePeriod time.Duration) Health {
 	return h
 }
 
+// hasLostData reports whether a member has stopped because it found its data directory empty.
+func (m *Member) hasLostData() bool {
+	return m.Empty && (m.Health == Unreachable || m.Health == OutOfService)
+}
+
+// emptyVoterHint returns the advice for a voter without data. Only a cluster with a leader can replace it.
+func emptyVoterHint(id string, hasLeader bool) string {
+	const cause = "Its data directory is empty, and a voter can't rejoin without its data. If only a mount is missing, mount it and restart the node. "
+	if !hasLeader {
+		return cause + "Otherwise, replace the node when the others have a leader again. If most nodes have lost their data, see: ticketing help recover"
+	}
+	return cause + "Otherwise, replace the node: ticketing generate add-node BUNDLE --id NEW --host HOST --replace " + id +
+		". Without a bundle, remove it, then add a node with a new ID."
+}
+
 // mayBeRestarting reports whether a member's health is one that it passes through in a restart.
 func mayBeRestarting(m *Member) bool {
 	return m.Starting || slices.Contains([]string{Draining, Unreachable, NotJoined, Behind}, m.Health)
@@ -225,7 +241,7 @@ func notReady(n *nodeForm, healthy, voters int) (message, hint string) {
 	case n.Draining:
 		return n.Why, "Restart this node to let it serve again."
 	case n.Role == string(replica.Waiting):
-		return n.Why, "A new or recovered cluster starts when all its members run and reach each other. To add this node to a running cluster: ticketing members add"
+		return n.Why, waitingHint
 	case n.Role == string(replica.Stopped):
 		return n.Why, hintsMember[OutOfService]
 	case !n.Clustered:
@@ -267,6 +283,10 @@ func memberTopic(health string) string {
 	return explain.NodeDown
 }
 
+const waitingHint = "A new or recovered cluster starts when all its members run and reach each other. " +
+	"If nodes were added, removed or moved since this one was installed, run ticketing apply to give it the current members. " +
+	"Without a bundle, correct cluster.members and restart the node. To add this node to a running cluster: ticketing members add"
+
 const startingHint = "Wait. It continues by itself when it has read its log."
 
 var hintsMember = map[string]string{
@@ -281,6 +301,9 @@ var hintsMember = map[string]string{
 func memberProblem(m *Member) string {
 	if m.Starting {
 		return "node " + m.ID + " is starting"
+	}
+	if m.hasLostData() {
+		return "node " + m.ID + " has lost its data"
 	}
 	text := "node " + m.ID + " is "
 	switch m.Health {

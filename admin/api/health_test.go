@@ -88,6 +88,24 @@ func TestAVoterWithoutDataIsToBeReplaced(t *testing.T) {
 	}
 }
 
+func TestAVoterThatHasExitedWithoutDataIsNotToBeStarted(t *testing.T) {
+	for name, test := range map[string]struct {
+		node         nodeForm
+		health, want string
+	}{
+		"before its exit":  {nodeForm{ID: "a", Ready: true}, OutOfService, "--replace c"},
+		"after its exit":   {nodeForm{ID: "a", Ready: true}, Unreachable, "--replace c"},
+		"its own status":   {nodeForm{ID: "c", Role: string(replica.Stopped)}, OutOfService, "--replace c"},
+		"without a leader": {nodeForm{ID: "a", Clustered: true}, Unreachable, "help recover"},
+	} {
+		got := healthOf(&Stats{Node: test.node}, []Member{{ID: "c", Role: RoleVoter, Health: test.health, Empty: true}}, 0).Problems
+		last := got[len(got)-1]
+		if !strings.Contains(last.Hint, test.want) || !strings.Contains(last.Hint, "mount") || last.Away {
+			t.Errorf("%s: got %+v, want %q", name, got, test.want)
+		}
+	}
+}
+
 // A node of 0.4.0 doesn't say that it starts, but it does say whether it is empty.
 func TestAStartingVoterIsNotToBeReplaced(t *testing.T) {
 	s := Stats{Node: nodeForm{ID: "a", Ready: true}}

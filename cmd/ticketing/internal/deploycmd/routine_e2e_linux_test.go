@@ -21,13 +21,13 @@ const (
 	allHealthy   = "healthy voters: 3 of 3"
 )
 
-var routineHosts = []string{"a.example.com", "b.example.com", "c.example.com", "web1.example.com"}
+var routineHosts = []string{"a.example.com", "b.example.com", "c.example.com", "d.example.com", "web1.example.com"}
 
 // newRoutineHosts returns hosts that have the program, and a bundle whose nodes are not installed yet.
 func newRoutineHosts(t *testing.T, nodes string) *hosts {
 	h := newHosts(t, routineHosts...)
 	h.installProgram()
-	h.run(`for host in a b c web1; do scp /usr/local/bin/ticketing root@$host.example.com:/usr/local/bin/ticketing; done
+	h.run(`for host in a b c d web1; do scp /usr/local/bin/ticketing root@$host.example.com:/usr/local/bin/ticketing; done
 		ticketing generate init locks ` + nodes + ` --target systemd --ca-keys ca-keys
 		ticketing generate installer locks --client app --no-program | ssh root@web1.example.com sh`)
 	return h
