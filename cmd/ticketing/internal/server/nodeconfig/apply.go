@@ -146,6 +146,9 @@ func (m *Manager) commit(ctx context.Context, next *Loaded, request map[string][
 		r.Format, r.Sent = takenFormat, next.credentialDigest()
 	}
 	r.Previous = valuesOf(&m.started.Load().Config, m.needRestart(next))
+	if err := keepSignOfService(m.running.Load(), next); err != nil {
+		return Unfinished(fmt.Errorf("note that the data directory was emptied: %w", err))
+	}
 	if err := next.store.writeRecord(r); err != nil {
 		return Unfinished(fmt.Errorf("store the configuration: %w", err))
 	}

@@ -43,7 +43,7 @@ func (l *Loaded) signOfService() string {
 	}
 	// This also covers installations whose unit doesn't let the server write ServedFile.
 	lostTwin := in.expectsTwin(l.store) && l.Unconfirmed() == dataDiscarded
-	if lostTwin {
+	if lostTwin || l.store.wasEmptied() {
 		return "it was emptied or replaced after the installation"
 	}
 	return ""

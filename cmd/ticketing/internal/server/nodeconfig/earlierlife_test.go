@@ -75,3 +75,16 @@ func TestLostStampIsASignAlsoAfterARestart(t *testing.T) {
 		m.wantSign("emptied or replaced")
 	}
 }
+
+func TestLostStampIsASignAlsoAfterAnApply(t *testing.T) {
+	m := running(t)
+	m.apply(m.first)
+	m.start()
+	m.wantSign("")
+
+	m.discardData()
+	m.start()
+	m.apply(m.first.revoke("old"))
+	m.start()
+	m.wantSign("emptied or replaced")
+}

@@ -1,6 +1,13 @@
 package nodeconfig
 
-import "path/filepath"
+import (
+	"path/filepath"
+
+	"github.com/ticketing-io/ticketing/internal/durable"
+)
+
+// emptiedFile is an empty file in the data directory. It says that the directory had lost its twin before an apply.
+const emptiedFile = ".emptied"
 
 // The reasons for which a node can't know whether a credential was revoked.
 const (
@@ -68,3 +75,15 @@ func (s store) wasDiscarded() bool {
 
 // hasData reports whether a server has run in the data directory.
 func (s store) hasData() bool { return exists(filepath.Join(string(s), "node.json")) }
+
+// keepSignOfService writes emptiedFile if a new configuration would end a node's only sign that it has served. An apply
+// confirms the credentials and may then restart the empty node, which must still wait for its earlier locks.
+func keepSignOfService(running, next *Loaded) error {
+	losesSign := running.signOfService() != "" && next.signOfService() == ""
+	if !losesSign {
+		return nil
+	}
+	return durable.WriteFile(filepath.Join(string(next.store), emptiedFile), nil)
+}
+
+func (s store) wasEmptied() bool { return s != "" && exists(filepath.Join(string(s), emptiedFile)) }
