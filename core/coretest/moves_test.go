@@ -84,3 +84,22 @@ func TestMoveBeforeTheIdentityLevelKeepsTheRollbackOpen(t *testing.T) {
 		}
 	})
 }
+
+func TestMemberWithoutAVoteGetsInAfterAMoveWithItsOldList(t *testing.T) {
+	inScene(t, func(s scene) {
+		voters, before := s.existing(), s.identity()
+		learner := s.Add(s.nextName())
+		s.must(s.Leader().Replica().AddMember(s.t.Context(), learner.member()))
+		s.settle()
+
+		stopAll(s.existing())
+		oldList := learner.listed.Load()
+		s.readdress(voters...)
+		learner.listed.Store(oldList)
+		restartAll(s.existing())
+		s.settle()
+		if got := learner.Replica().Identity(); got != s.identity() || got == before {
+			t.Errorf("got %v in the cluster %v", got, s.identity())
+		}
+	})
+}

@@ -96,3 +96,33 @@ func TestRollbackAndUpgradeDoNotLookLikeOlderData(t *testing.T) {
 		t.Error("the data predates the marker of its own life")
 	}
 }
+
+// slowMarker is a marker file whose writes take a while.
+type slowMarker struct {
+	memoryNotes
+	delay time.Duration
+}
+
+func (m *slowMarker) Write(data []byte) error {
+	time.Sleep(m.delay)
+	return m.memoryNotes.Write(data)
+}
+
+func TestLeaderWritesItsMarkerBeforeItServes(t *testing.T) {
+	onSite(t, 1, func(s *site) {
+		s.halt(0)
+		file := &slowMarker{delay: time.Second}
+		s.options[0].Marker = file
+		s.boot(0)
+		time.Sleep(file.delay / 2)
+		if s.nodes[0].Status().Ready {
+			s.t.Error("the node serves while its marker is being written")
+		}
+
+		time.Sleep(file.delay)
+		data, _ := file.Read()
+		if got := decodeMarker(data); !s.nodes[0].Status().Ready || got.Identity != s.nodes[0].Identity() {
+			s.t.Errorf("got the marker %+v, and the status %+v", got, s.nodes[0].Status())
+		}
+	}, oneSegment)
+}
