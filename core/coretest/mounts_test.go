@@ -141,11 +141,8 @@ func TestOlderDataIsNotServedWithoutAMemberThatJoinedLater(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inScene(t, func(s scene) {
 				o := &operator{c: s.Cluster, deadline: time.Now().Add(time.Hour)}
-				for len(s.existing()) > size {
-					removed := s.follower()
-					s.must(s.Leader().Replica().RemoveMember(s.t.Context(), removed.Name))
-					removed.destroy()
-					s.settle()
+				if size == 1 {
+					s.shrinkToOne()
 				}
 				old, backup := s.existing(), s.backup()
 				mount := s.startWithoutMounts()
@@ -189,20 +186,26 @@ func TestEmptyStartAfterARestoreKeepsTheTokensRising(t *testing.T) {
 }
 
 func TestStaleOrMissingMarkerStopsNoHealthyNode(t *testing.T) {
-	var foreign []byte
+	foreign := map[string][]byte{}
 	inScene(t, func(s scene) {
 		time.Sleep(time.Hour) // later than any life of the other cluster
 		s.restore(s.backup())
-		foreign = *s.Leader().marker.Load()
+		for _, n := range s.existing() {
+			foreign[n.Name] = *n.marker.Load()
+		}
 	})
 	inScene(t, func(s scene) {
-		earlier := *s.Leader().marker.Load()
+		earlier, cut, text := map[string][]byte{}, map[string][]byte{}, map[string][]byte{}
+		for _, n := range s.existing() {
+			data := *n.marker.Load()
+			earlier[n.Name], cut[n.Name], text[n.Name] = data, data[:len(data)-9], []byte("This server has served.\n")
+		}
 		s.restore(s.backup())
 		identity := s.identity()
-		for _, marker := range [][]byte{nil, []byte("This server has served.\n"), earlier, earlier[:len(earlier)-9], foreign} {
+		for _, markers := range []map[string][]byte{nil, text, earlier, cut, foreign} {
 			for _, n := range s.existing() { // as in a rolling upgrade
 				n.stop()
-				n.marker.Store(&marker)
+				n.marker.Store(new(markers[n.Name]))
 				n.restart()
 				s.settle()
 			}
@@ -210,7 +213,7 @@ func TestStaleOrMissingMarkerStopsNoHealthyNode(t *testing.T) {
 			restartAll(s.existing())
 			s.settle()
 			if st := s.Leader().Replica().Status(); s.identity() != identity || st.Undone != nil {
-				s.t.Errorf("with the marker %q: got %+v", marker, st)
+				s.t.Errorf("with the markers %q: got %+v", markers, st)
 			}
 		}
 	})

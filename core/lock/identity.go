@@ -29,7 +29,8 @@ func (i Identity) Supersedes(other Identity) bool {
 // Lineage is an identity, with what tells its members from strangers before they have learned it.
 type Lineage struct {
 	Identity
-	// Continues has the IDs of the earlier lives and of the data directories whose logs this life continues.
+	// Continues has the IDs by which this life knows members that have not learned it yet: those of earlier lives, of data
+	// directories, and of the member list of a move.
 	// It must not be changed.
 	Continues []uint64 `json:"continues,omitempty"`
 }

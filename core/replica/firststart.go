@@ -333,13 +333,13 @@ func (r *Replica) prepare() error {
 		return err
 	}
 	rank := r.rankOfNewData()
+	r.markNewData(rank)
 	err := r.updateNote(func(n *note) {
 		n.Prepared, n.Directory, n.Rank = listDigest(r.opts.Members), cmp.Or(n.Directory, drawID()), rank
 	})
 	if err != nil {
 		return err
 	}
-	r.markNewData()
 	r.setStorage(Prepared)
 	r.log.Info("all members are reachable; preparing to start the cluster")
 	return nil

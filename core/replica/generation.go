@@ -57,7 +57,7 @@ type generation struct {
 
 	reachedFailed time.Time // when recordReached last failed; zero after a success
 
-	awaitedReturn atomic.Pointer[string] // the last result of notReturned, for Status
+	awaitedReturn atomic.Pointer[string] // the last result of firstAbsentNode, for Status
 
 	enteredTerm     atomic.Uint64 // ahead of raft's term while that is being written
 	transferring    atomic.Bool   // a leadership transfer is in progress or has succeeded

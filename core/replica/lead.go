@@ -161,10 +161,10 @@ func (g *generation) begin(change uint64) error {
 	if err != nil {
 		return err
 	}
-	if epoch, err = g.regainSkipped(epoch); err != nil {
+	if epoch, err = g.recoverTail(epoch); err != nil {
 		return err
 	}
-	if epoch, err = g.recoverTail(epoch); err != nil {
+	if epoch, err = g.regainSkipped(epoch); err != nil {
 		return err
 	}
 	if err := g.regainReached(); err != nil {

@@ -34,7 +34,7 @@ func firstLife(directories []uint64) *lock.Lineage {
 // nextLife returns the lineage after a restore or recovery. Two of them can start from the same state, and then only
 // the clock can order them.
 func (r *Replica) nextLife(after lock.Identity, continues []uint64) *lock.Lineage {
-	generation := max(after.Generation+1, r.currentMarker().Generation+1, r.clockGeneration())
+	generation := max(after.Generation+1, r.currentMarker().Rank+1, r.clockGeneration())
 	return &lock.Lineage{
 		Identity:  lock.Identity{Origin: cmp.Or(after.Origin, drawID()), Life: drawID(), Generation: generation},
 		Continues: continues[max(0, len(continues)-lock.MaxContinued):],

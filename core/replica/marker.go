@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"slices"
+	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 )
@@ -13,12 +13,14 @@ import (
 // therefore keeps a marker outside that directory (Options.Marker), with the life that it served last and its skipped
 // tokens. undone.go has what a node does if its data is older than its marker.
 //
-// Invariant: a marker's Generation and Skipped only rise, and a leader writes its marker before it serves. A marker
+// Invariant: a marker's Rank and Skipped only rise, and a leader writes its marker before it serves. A marker
 // that is missing, damaged or can't be written is ignored, because the data directory is complete without it.
 
 const (
 	// markerFormat is the format of the marker. Format 1 is any other text, and only says that the node has served.
 	markerFormat = 2
+	// markerTimeout is how long a node waits for a write of its marker, which can be on another disk than its data.
+	markerTimeout = 2 * time.Second
 	// markerHeading is the marker's first line, for an admin who finds the file. The second line is JSON.
 	markerHeading = "This server has served. It uses this file to notice when its data directory is lost or replaced by an older one.\n"
 )
@@ -27,8 +29,12 @@ const (
 type marker struct {
 	// Format is 0 if the node has no marker.
 	Format int `json:"format"`
-	// Identity is that of the life that the node served last, but its Generation is the note's rank.
-	lock.Identity
+	// Node is the ID of the node that wrote it. A machine can be used again for another node.
+	Node string `json:"node_id"`
+	// Origin and Life are those of the cluster that the node served last, and Rank is the rank of that data: see undone.go.
+	Origin uint64 `json:"origin,omitempty"`
+	Life   uint64 `json:"life,omitempty"`
+	Rank   uint64 `json:"rank"`
 	// Skipped is the highest number of skipped tokens that the node has seen in any life.
 	Skipped uint64 `json:"skipped"`
 	// Members has the IDs and raft addresses of the other members of that life.
@@ -73,8 +79,13 @@ func (r *Replica) loadMarker() {
 	data, err := r.opts.Marker.Read()
 	if err != nil {
 		r.log.Warn("cannot read the marker file, so this server won't notice if its data is from before a restore", "error", err)
+		r.opts.Marker = nil // a write could lower its numbers
+		return
 	}
 	r.marker = decodeMarker(data)
+	if r.marker.Node != r.opts.NodeID {
+		r.marker = marker{Format: r.marker.Format, Skipped: r.marker.Skipped}
+	}
 }
 
 func (r *Replica) currentMarker() marker {
@@ -95,27 +106,45 @@ func (g *generation) updateMarker() {
 		return
 	}
 
-	next := marker{Format: markerFormat, Identity: own.lineage().Identity, Skipped: max(old.Skipped, skipped), Members: g.otherMembers()}
-	next.Generation = max(old.Generation, own.rank())
-	isCurrent := old.Format == next.Format && old.Identity == next.Identity && old.Skipped == next.Skipped
-	if isCurrent && slices.Equal(old.Members, next.Members) {
-		return
-	}
-	r.writeMarker(next)
+	r.writeMarker(marker{
+		Origin: own.lineage().Origin, Life: own.lineage().Life, Rank: max(old.Rank, own.rank()),
+		Skipped: max(old.Skipped, skipped), Members: g.otherMembers(),
+	})
 }
 
 // markNewData records that this node is about to start a cluster on an empty data directory. Every founder does so before the
 // cluster can grant a lock. So all of them notice if their earlier data comes back, even one that never learned of a leader.
-func (r *Replica) markNewData() {
+func (r *Replica) markNewData(rank uint64) {
 	old := r.currentMarker()
 	hasServed := old.Format != 0
 	if hasServed {
-		r.writeMarker(marker{Format: markerFormat, Identity: lock.Identity{Generation: r.currentNote().rank()}, Skipped: old.Skipped})
+		r.writeMarker(marker{Rank: rank, Skipped: old.Skipped})
 	}
 }
 
-// writeMarker logs the first of several failures in a row.
+// writeMarker stores a marker if it differs from the last one. It waits for at most markerTimeout, and starts no
+// second write while one hangs.
 func (r *Replica) writeMarker(next marker) {
+	next.Format, next.Node = markerFormat, r.opts.NodeID
+	if bytes.Equal(next.encode(), r.currentMarker().encode()) {
+		return
+	}
+	wasWriting := r.markerWriting.Swap(true)
+	if wasWriting {
+		return
+	}
+
+	written := make(chan struct{})
+	go func() {
+		defer close(written)
+		defer r.markerWriting.Store(false)
+		r.storeMarker(next)
+	}()
+	waitClosed(written, markerTimeout)
+}
+
+// storeMarker logs the first of several failures in a row.
+func (r *Replica) storeMarker(next marker) {
 	err := r.opts.Marker.Write(next.encode())
 	hadFailed := r.markerFailed.Swap(err != nil)
 	if err == nil {

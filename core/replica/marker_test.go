@@ -11,7 +11,7 @@ import (
 )
 
 var sampleMarker = marker{
-	Format: markerFormat, Identity: lock.Identity{Origin: 1 << 63, Life: 7, Generation: 1798617600000},
+	Format: markerFormat, Node: singleID, Origin: 1 << 63, Life: 7, Rank: 1798617600000,
 	Skipped: lock.TokenJump, Members: []Member{{ID: "b", Raft: "b:1"}},
 }
 
@@ -62,6 +62,38 @@ func TestForeignMarkerThatCannotBeWrittenCostsOnlyOneGracePeriod(t *testing.T) {
 		if s.safe() {
 			s.t.Error("another grace period")
 		}
+	}, oneSegment)
+}
+
+// For example, the machine was used for a restore drill before a cluster moved there.
+func TestMarkerOfAnotherNodeOnlyRaisesTheTokens(t *testing.T) {
+	onSite(t, 1, func(s *site) {
+		s.halt(0)
+		other := sampleMarker
+		other.Node = "drill"
+		s.options[0].Marker = &memoryNotes{data: other.encode()}
+		s.highest = uint64(time.Now().UnixMicro()) + other.Skipped
+		s.boot(0)
+		if s.safe() {
+			s.t.Error("a grace period")
+		}
+	}, oneSegment)
+}
+
+// hangingMarker is a marker file on a disk that hangs until the channel is closed.
+type hangingMarker chan struct{}
+
+func (hangingMarker) Read() ([]byte, error) { return nil, nil }
+func (m hangingMarker) Write([]byte) error  { <-m; return nil }
+
+func TestMarkerThatHangsDoesNotStopTheServer(t *testing.T) {
+	onSite(t, 1, func(s *site) {
+		s.halt(0)
+		disk := make(hangingMarker)
+		defer close(disk)
+		s.options[0].Marker = disk
+		s.boot(0)
+		s.hold(1)
 	}, oneSegment)
 }
 
@@ -121,7 +153,7 @@ func TestLeaderWritesItsMarkerBeforeItServes(t *testing.T) {
 
 		time.Sleep(file.delay)
 		data, _ := file.Read()
-		if got := decodeMarker(data); !s.nodes[0].Status().Ready || got.Identity != s.nodes[0].Identity() {
+		if got := decodeMarker(data); !s.nodes[0].Status().Ready || got.Life != s.nodes[0].Identity().Life {
 			s.t.Errorf("got the marker %+v, and the status %+v", got, s.nodes[0].Status())
 		}
 	}, oneSegment)

@@ -214,7 +214,7 @@ func (g *generation) storeMoves(agreed []move) error {
 	}
 	defer done()
 	if g.owesMovedLife() {
-		return nil // without the old addresses in the log, the next start would not know that it is due
+		return nil // the new life comes first, because after a crash only the old addresses in the log show that the cluster has moved
 	}
 
 	for _, m := range g.unstored(agreed) {

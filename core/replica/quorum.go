@@ -81,7 +81,7 @@ func (g *generation) seekQuorum(since time.Time) (time.Time, error) {
 			leaderKnown = leaderKnown || a.status.Leader.ID != ""
 		}
 	}
-	awaited := g.notReturned(answers)
+	awaited := g.firstAbsentNode(answers)
 	g.awaitedReturn.Store(&awaited)
 	if leaderKnown || awaited != "" {
 		return time.Time{}, nil

@@ -35,7 +35,8 @@ type Replica struct {
 	leasesEnded atomic.Bool // no lease of an earlier life is live; see earlierlife.go
 	restoring   atomic.Bool // a valid backup waits for the first start; see founding.go
 
-	markerFailed atomic.Bool // the last write of the marker has failed
+	markerWriting atomic.Bool // a write of the marker is in progress
+	markerFailed  atomic.Bool // the last write of the marker has failed
 
 	greeted atomic.Bool // another node has connected, as it does after its start; see reachMayHaveChanged
 

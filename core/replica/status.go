@@ -100,7 +100,7 @@ type Status struct {
 
 	// For data that is older than the node's marker. Versions before 0.6.0 send none of them.
 	MarkerSkipped uint64  `json:"marker_skipped,omitempty"` // the skipped tokens in its marker
-	Undoes        uint64  `json:"undoes,omitempty"`         // the marker's generation, while the data is older
+	Undoes        uint64  `json:"undoes,omitempty"`         // the marker's rank, while the data is older
 	Undone        *Undone `json:"undone,omitempty"`         // set if it has recently gone back to older data
 
 	// Emptied means that it is about to exit with ErrEmptied. Versions before 0.6.0 don't send it.
@@ -125,7 +125,7 @@ func (r *Replica) Status() Status {
 	st.Founding, st.Restoring, st.Replaced = r.founding, r.restoring.Load(), r.replaced
 	st.LeasesEnded = r.leasesEnded.Load() // with Founding, because a waiver sets both
 	st.LostData = r.hasLostData()
-	st.MarkerSkipped, st.Undoes = r.marker.Skipped, r.undoes()
+	st.MarkerSkipped, st.Undoes = r.marker.Skipped, r.undoneRank()
 	if r.note.Undone.Recent() {
 		st.Undone = r.note.Undone
 	}

@@ -91,7 +91,13 @@ func (g *generation) lookForSuccessor() {
 		return
 	}
 	voters := slices.DeleteFunc(g.otherMembers(), func(m Member) bool { return !g.votes(m.ID) })
-	g.yieldToSuccessor(g.r.askAll(slices.Concat(voters, g.omitted())))
+	answers := g.r.askAll(slices.Concat(voters, g.omitted()))
+	g.yieldToSuccessor(answers)
+	for _, a := range answers {
+		if a.err == nil && g.votes(a.member.ID) {
+			g.r.recordAnswer(a, 0) // for knownSkipped
+		}
+	}
 }
 
 // omitted returns the members that this node's last recovery has left out, unless a member has taken their address.

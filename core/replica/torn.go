@@ -248,6 +248,10 @@ func (g *generation) mendTail(term uint64) error {
 	g.r.log.Info("this node has caught up and votes again")
 	defer g.leadership.poke() // for updateMarker
 	marker := g.r.currentMarker()
+	if n := g.r.currentNote(); n.predates(marker) && !n.Undone.Recent() {
+		g.r.log.Warn("the other voters serve data that is older than this node's marker file: " +
+			"either that file was stale, or a mount has come back and has undone a restore")
+	}
 	return g.r.updateNote(func(n *note) {
 		n.mend()
 		n.outrank(marker)
@@ -303,9 +307,9 @@ func (g *generation) recoverTail(epoch uint64) (uint64, error) {
 // A leader that has lost nothing was elected only by such nodes, so it has all committed entries. It needs no
 // grace period. The tokens jump nevertheless, so that fences hold even if damage has looked like a power cut.
 func (g *generation) tailRecovery(n note, st Status) (recovery lock.Recovery, lossless bool) {
-	recovery.Jump = lock.TailJump
+	recovery.Jump, recovery.Skipped = lock.TailJump, g.knownSkipped()
 	if n.Skipped != nil {
-		recovery.Skipped = *n.Skipped
+		recovery.Skipped = max(recovery.Skipped, *n.Skipped)
 	}
 	var skipped uint64
 	g.r.view(func(m *lock.Machine) { skipped = m.Skipped() })

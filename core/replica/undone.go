@@ -31,20 +31,20 @@ type Undone struct {
 // Recent reports whether u is still to be reported. u may be nil.
 func (u *Undone) Recent() bool { return u != nil && time.Since(u.At) < undoneTime }
 
-// rank orders the data directories that one node has used. It is the generation of the life, unless that doesn't show
-// that the directory came later, as in a new cluster.
+// rank orders the data directories that one node has used. A restore raises the generation, so that is usually the rank.
+// But every new cluster starts at generation 1, so a new directory also gets a Rank from the clock.
 func (n note) rank() uint64 { return max(n.lineage().Generation, n.Rank) }
 
 // predates reports whether the node has served later data than that of this note.
 func (n note) predates(m marker) bool {
 	isSameLife := m.Life != 0 && m.Life == n.lineage().Life
-	return n.HadState && !isSameLife && n.rank() < m.Generation
+	return n.HadState && !isSameLife && n.rank() < m.Rank
 }
 
 // outrank records that this data is later than that of the marker.
 func (n *note) outrank(m marker) {
 	if n.predates(m) {
-		n.Rank = m.Generation + 1
+		n.Rank = m.Rank + 1
 	}
 }
 
@@ -55,22 +55,21 @@ func (n *note) noteUndone(m marker) {
 	}
 }
 
-// rankOfNewData returns the rank of a data directory that is empty now. It follows the clock, because a marker
-// of format 1 has no generation.
+// rankOfNewData returns the rank of a data directory that is empty now. It follows the clock, because the marker may
+// not know the rank of the earlier data, for example on a machine that was installed again.
 func (r *Replica) rankOfNewData() uint64 {
-	m := r.currentMarker()
-	if m.Format == 0 {
+	if r.opts.Marker == nil {
 		return 0
 	}
-	return max(m.Generation+1, r.clockGeneration())
+	return max(r.currentMarker().Rank+1, r.clockGeneration())
 }
 
-// undoes returns the generation that this node would undo by serving its data, or 0. The caller holds r.mu.
-func (r *Replica) undoes() uint64 {
+// undoneRank returns the rank of the data that this node would undo by serving its data, or 0. The caller holds r.mu.
+func (r *Replica) undoneRank() uint64 {
 	if !r.note.predates(r.marker) {
 		return 0
 	}
-	return r.marker.Generation
+	return r.marker.Rank
 }
 
 // doubtOlderData records a torn tail if the node's data predates its marker.
@@ -85,7 +84,10 @@ func (r *Replica) doubtOlderData() error {
 }
 
 // laterMember returns a member that joined this node's cluster in the marker's life, or nil. It can't return to the
-// older data, because it never had it. The members of another origin don't count, because that marker may be stale.
+// older data, because it never had it.
+//
+// A marker of another origin is not used for this. It could be left over from a cluster that was deliberately replaced
+// under an older version, and the node would then wait forever for members that no longer exist.
 func (g *generation) laterMember() *Member {
 	m, own := g.r.currentMarker(), g.r.currentNote()
 	if !own.predates(m) || m.Origin != own.lineage().Origin {
@@ -99,9 +101,9 @@ func (g *generation) laterMember() *Member {
 	return &m.Members[i]
 }
 
-// notReturned returns the ID of a node that may still serve the life in this node's marker, or "".
+// firstAbsentNode returns the ID of a node that may still serve the life in this node's marker, or "".
 // answers are those of all other members.
-func (g *generation) notReturned(answers []answer) string {
+func (g *generation) firstAbsentNode(answers []answer) string {
 	if !g.r.currentNote().predates(g.r.currentMarker()) {
 		return ""
 	}
@@ -118,13 +120,14 @@ func (g *generation) notReturned(answers []answer) string {
 }
 
 // yieldToLaterMember stops a leader whose cluster has grown in the marker's life. Only a sole voter gets this far,
-// because it elects itself without asking notReturned.
+// because it elects itself without asking firstAbsentNode.
 func (g *generation) yieldToLaterMember() error {
 	later := g.laterMember()
 	if later == nil {
 		return nil
 	}
-	return g.yieldTo(&Successor{*later, g.r.currentMarker().Identity})
+	m := g.r.currentMarker()
+	return g.yieldTo(&Successor{*later, lock.Identity{Origin: m.Origin, Life: m.Life, Generation: m.Rank}})
 }
 
 // lifeAfterUndoing returns the command that begins a life after the one that the voters undo, if they undo one.
