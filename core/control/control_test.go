@@ -55,9 +55,9 @@ func TestClientReceivesTheWholeStatus(t *testing.T) {
 			Starting: true, Process: 9, AgreesToMove: true, Wait: &replica.Wait{Reason: "why", Remaining: time.Minute}, Unreachable: []string{"c"},
 			Founding: replica.Founding{LostAt: time.Hour, Waived: true, OwesWait: true}, Restoring: true, LostData: true, LostAt: time.Unix(1e9, 0).UTC(),
 			Replaced: "replaced.snapshot", Reached: 1<<63 + 2, Displacement: replica.Displacement{Dir: "data", Stranded: true},
-			LimitsReached: "connections",
-			LostGrants:    &replica.LostGrants{Count: 2, First: time.Unix(1e9, 0).UTC(), Last: time.Unix(2e9, 0).UTC(), Key: "k", Client: "web"},
-			Facts:         &facts.Facts{Certificates: []certs.Term{{Use: certs.UseCluster, NotAfter: time.Unix(1e9, 0).UTC()}}},
+			LimitsReached: "connections", Emptied: true,
+			LostGrants: &replica.LostGrants{Count: 2, First: time.Unix(1e9, 0).UTC(), Last: time.Unix(2e9, 0).UTC(), Key: "k", Client: "web"},
+			Facts:      &facts.Facts{Certificates: []certs.Term{{Use: certs.UseCluster, NotAfter: time.Unix(1e9, 0).UTC()}}},
 		}
 		v := reflect.ValueOf(said)
 		for i := range v.NumField() {
