@@ -70,7 +70,7 @@ func flatten(all map[string]any, path string, value any) {
 			flatten(all, path+"/"+key, inner)
 		}
 	case []any:
-		isSet := slices.Contains([]string{"volumes", "volumeMounts", "ports"}, filepath.Base(path))
+		isSet := slices.Contains([]string{"volumes", "volumeMounts", "ports", "env"}, filepath.Base(path))
 		for i, inner := range value {
 			element, _ := inner.(map[string]any)
 			key := any(i)
@@ -78,11 +78,21 @@ func flatten(all map[string]any, path string, value any) {
 				key = element["name"]
 			}
 			flatten(all, fmt.Sprint(path, "/", key), inner)
+			if filepath.Base(path) == "env" {
+				all[fmt.Sprint(path, "/", key, "/expands")] = expands(element, value[:i])
+			}
 		}
 	case nil:
 	default:
 		all[path] = value
 	}
+}
+
+// expands reports whether a variable refers to an earlier one. Only for that does the order of variables matter.
+func expands(variable map[string]any, earlier []any) bool {
+	return slices.ContainsFunc(earlier, func(other any) bool {
+		return strings.Contains(fmt.Sprint(variable["value"]), fmt.Sprintf("$(%s)", other.(map[string]any)["name"]))
+	})
 }
 
 type fileEdit struct{ file, pattern, replacement string }

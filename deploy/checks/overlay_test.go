@@ -247,7 +247,8 @@ func TestKubectlExecFindsTheServerBehindASidecar(t *testing.T) {
 func TestTheMemoryRequestAndGoFollowTheLimitOfAnOverlay(t *testing.T) {
 	_, dir := rendered(t, specOf(3, deploy.TargetKubernetes))
 	edit(t, dir, "kustomization.yaml", `\npatches:\n`, `$0  - target: {kind: StatefulSet}
-    patch: '[{op: replace, path: /spec/template/spec/containers/0/resources/limits/memory, value: 512Mi}]'
+    patch: |
+      - {op: replace, path: /spec/template/spec/containers/0/resources/limits/memory, value: 512Mi}
 `)
 	pods := podsOf(t, build(t, dir))
 	node := pods[0].Containers[0].Resources
@@ -268,7 +269,8 @@ func TestTheMemoryRequestAndGoFollowTheLimitOfAnOverlay(t *testing.T) {
 func TestAnOverlayCanStillReplaceTheMemoryRequest(t *testing.T) {
 	_, dir := rendered(t, specOf(3, deploy.TargetKubernetes))
 	edit(t, dir, "kustomization.yaml", `\npatches:\n`, `$0  - target: {kind: StatefulSet}
-    patch: '[{op: replace, path: /spec/template/spec/containers/0/resources/requests/memory, value: 300Mi}]'
+    patch: |
+      - {op: replace, path: /spec/template/spec/containers/0/resources/requests/memory, value: 300Mi}
 `)
 	if got := podsOf(t, build(t, dir))[0].Containers[0].Resources; got.Requests.Memory().String() != "300Mi" {
 		t.Errorf("got %+v", got)
