@@ -54,7 +54,8 @@ kubernetes-test: build/kubernetes/guest/disk.raw build/kubernetes/0.4.0/SHA256SU
 build/kubernetes/guest/disk.raw: deploy/kubelet/build.sh $(shell find deploy/kubelet/files -type f)
 	deploy/kubelet/build.sh $(@D)
 
-# The release from which kubernetes-test upgrades. Its own sources build it, but only the program and the image for amd64.
+# kubernetes-test upgrades from 0.4.0, the last release whose bundles need a conversion.
+# Its own sources build it, but only the program and the image for amd64.
 build/kubernetes/0.4.0/SHA256SUMS:
 	source=$$(mktemp -d) && trap 'rm -rf "$$source"' EXIT && git archive a8a341c8 | tar -x -C "$$source" && \
 		cd "$$source/deploy/packaging" && sed -i -E 's/, ("arm64"|r\.(documents|packages|nodeLibrary|materials))//g' main.go && \

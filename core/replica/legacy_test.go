@@ -147,6 +147,35 @@ var recordedFeatures = [][]string{
 		"watching: only watched, 1 in progress, retired false",
 		"watching: period 0s , done false, overdue 0s, running false, ends []",
 	},
+	lock.FleetLevel: {
+		"abandoned: 1 failed periods",
+		"abandoned: only watched, 0 in progress, retired false",
+		fmt.Sprintf("abandoned: period 0s , done false, overdue 0s, running false, ends [{%d 0}]", lock.Lost),
+		"abandoned: run 0: watched true, yielded false",
+		"fleet@web-1: 1 failed periods",
+		`fleet@web-1: label "Send invoices", caveat ""`,
+		"fleet@web-1: only watched, 0 in progress, retired false",
+		fmt.Sprintf("fleet@web-1: period 0s , done false, overdue 0s, running false, ends [{%d 3}]", lock.Failed),
+		"fleet@web-1: run 0: watched true, yielded false",
+		"fleet@web-2: 1 failed periods",
+		`fleet@web-2: label "Send invoices", caveat ""`,
+		"fleet@web-2: only watched, 0 in progress, retired false",
+		fmt.Sprintf("fleet@web-2: period 0s , done false, overdue 0s, running false, ends [{%d 3}]", lock.Failed),
+		"fleet@web-2: run 0: watched true, yielded false",
+		"fleet@web-3: 1 failed periods",
+		`fleet@web-3: label "Send invoices", caveat ""`,
+		"fleet@web-3: only watched, 0 in progress, retired false",
+		fmt.Sprintf("fleet@web-3: period 0s , done false, overdue 0s, running false, ends [{%d 3}]", lock.Failed),
+		"fleet@web-3: run 0: watched true, yielded false",
+		"late: only watched, 0 in progress, retired false",
+		fmt.Sprintf("late: period 0s , done false, overdue 0s, running false, ends [{%d 0}]", lock.Succeeded),
+		"late: run 0: watched true, yielded false",
+		"unlocked: only watched, 0 in progress, retired false",
+		fmt.Sprintf("unlocked: period 0s , done false, overdue 0s, running false, ends [{%d 0} {%d 0}]", lock.Succeeded, lock.Succeeded),
+		"unlocked: run 1: watched true, yielded false",
+		"unlocked: was locked before",
+		"watching: a watched run has a lease of 4m10s",
+	},
 }
 
 func featuresAt(level uint32) []string {
@@ -184,7 +213,7 @@ func featuresOf(m *lock.Machine) (list []string) {
 		add("the cluster has an identity")
 	}
 	for _, j := range m.Jobs() {
-		for _, detail := range slices.Concat(detailsOf(j), watchDetailsOf(j)) {
+		for _, detail := range slices.Concat(detailsOf(j), watchDetailsOf(j), fleetDetailsOf(j)) {
 			add("%s: %s", j.Key, detail)
 		}
 		var ends []string
@@ -250,6 +279,23 @@ func watchDetailsOf(j *lock.Job) (list []string) {
 	return list
 }
 
+// fleetDetailsOf describes what FleetLevel adds.
+func fleetDetailsOf(j *lock.Job) (list []string) {
+	if j.Description != (lock.Description{}) {
+		list = append(list, fmt.Sprintf("label %q, caveat %q", j.Description.Label, j.Description.Caveat))
+	}
+	for _, run := range j.Watched {
+		if run.Lease != 0 {
+			list = append(list, fmt.Sprintf("a watched run has a lease of %v", run.Lease))
+		}
+	}
+	wasLocked := j.OnlyWatched && len(j.Askers) == 1 && !j.OnlyWatchedBy(j.Askers[0].Host)
+	if wasLocked {
+		list = append(list, "was locked before")
+	}
+	return list
+}
+
 func TestSingleServerOfAReleaseKeepsItsLocks(t *testing.T) {
 	for _, rec := range released.Recordings[1:] { // the first release stored only clusters
 		t.Run(rec.Name, func(t *testing.T) {
@@ -280,6 +326,32 @@ func TestBackupsOfReleasesRestore(t *testing.T) {
 			}
 		})
 	})
+}
+
+func TestLossThatAReleaseReportedIsStillReported(t *testing.T) {
+	dir := released.Files(t, released.Sixth+"-level10", "lost", "lost.backup")
+	t.Run("data directory", func(t *testing.T) {
+		inMesh(t, 1, singleIn(filepath.Join(dir, "lost", "data")), func(t *testing.T, m *mesh) { m.wantLoss(t, true) })
+	})
+	t.Run("backup", func(t *testing.T) {
+		inMesh(t, 3, nil, func(t *testing.T, m *mesh) {
+			noError(t, m.leader(t).RestoreSnapshot(t.Context(), bytes.NewReader(contentOf(t, dir, "lost.backup")), false))
+			m.wantLoss(t, true)
+		})
+	})
+}
+
+// Since 0.5.0, the file also has the time that the tokens have reached.
+func TestGrantedFilesOfReleasesOpenWhole(t *testing.T) {
+	for _, rec := range released.Since(released.Sixth) {
+		dir := filepath.Join(released.Files(t, rec.Name, "single/"+grantedFile), "single")
+		var h hints
+		noError(t, h.load(dir))
+		got := fmt.Sprintf("%d reached=%d\n", *h.granted.value.Load(), h.granted.reached.Load())
+		if want := string(contentOf(t, dir, grantedFile)); got != want {
+			t.Errorf("%s: got %q, want %q", rec.Name, got, want)
+		}
+	}
 }
 
 // A rollback needs this version to write the same bytes as a release at its level. For 98929e1, this shows

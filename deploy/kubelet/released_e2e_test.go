@@ -15,7 +15,7 @@ const probeTime = 30 * time.Second
 // claims prints the name, the storage class and the UID of each node's claim.
 const claims = "kubectl -n locks get pvc data-locks-{0,1,2} --no-headers -o custom-columns=:.metadata.name,:.spec.storageClassName,:.metadata.uid"
 
-func TestEditedBundleOfTheLastReleaseGetsEveryChange(t *testing.T) {
+func TestEditedBundleOf040GetsEveryChange(t *testing.T) {
 	old, today := releaseIn(t, "RELEASED"), releaseIn(t, "TODAY")
 	a := newAdmin(t, old)
 	a.step("install", installEditedBundle)

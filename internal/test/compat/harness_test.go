@@ -15,7 +15,7 @@ import (
 const root = "../../.."
 
 // releases are the released commits, the oldest first.
-var releases = []string{released.First, released.Second, released.Third, released.Fourth, released.Fifth}
+var releases = []string{released.First, released.Second, released.Third, released.Fourth, released.Fifth, released.Sixth}
 
 // frozen has the SHA-256 of each file that stands for a release. Add lines, but never change one.
 var frozen = map[string]string{
@@ -25,6 +25,9 @@ var frozen = map[string]string{
 	root + "/clients/rust/tests/api_9031919.rs":  "985cfede3373434d393ffe0515f751e23556b699cb9b3dca1d2c635dc02a9f38",
 	root + "/clients/rust/tests/api_a8a341c8.rs": "c999508a457034a5295ea0fafcfadee13ad091709a149fcec7bbd22a96f3c759",
 
+	"../released/testdata/3926be2b/Client.java": "55670c1d016ff5e468c9e8cd0c0cedf2c807288a455df797b62c5edd7f2a5a37",
+	"../released/testdata/3926be2b/client.cjs":  "decf2140473b4cbe3216dae21987a5f7b1848d2d278650f0ccb84be0eba8596c",
+	"../released/testdata/3926be2b/client.py":   "10758a1e76bf70208372e0e151aae81f3705bb3cca8f6239635872afe18c6816",
 	"../released/testdata/6972cd6/Client.java":  "8a69fe962cdcb2805eaa24f9ca69e4694575062e532f06f0cd25c12efb1c48fe",
 	"../released/testdata/6972cd6/client.py":    "fb661f09bf231b2a5d793c86ee557ec09ee49c42a8fe29326428930f1f9dbd4c",
 	"../released/testdata/9031919/Client.java":  "a91201a79aaad1fb426c408f9a8cf8a540500860382fe5d899b0c1e8fcfd13df",
@@ -35,6 +38,11 @@ var frozen = map[string]string{
 
 	"testdata/35354a9/names.txt":      "ec1b5c475eed71d991e83089997638d9938357c7ad8efa4624e1686a8604bd9c",
 	"testdata/35354a9/stored.tar.gz":  "e5530cc42bdc1bf4ca6a8673025e89f67f80f4bea4c132856287912cb33f7691",
+	"testdata/3926be2b/java.txt":      "20c92d574fabcdb630c73222bd6d27d5763148ae21ed102bffb829fce1ebae56",
+	"testdata/3926be2b/names.txt":     "11d7d6a5b958f2aa4ba0c588250b913fafe778749343daee14350d4578d39622",
+	"testdata/3926be2b/node.txt":      "bde004868be06241c93705eaa65694b55def8c2a3f2f80167e85ef4f9f304352",
+	"testdata/3926be2b/python.txt":    "4ef0f60fc000fc17620e8a63bdff085415725622f26730ddad51a78dab3e182e",
+	"testdata/3926be2b/stored.tar.gz": "38cc468542ec6a312d64e6835a0705016d437c34959be57c0ae8e2d117914659",
 	"testdata/6972cd6/java.txt":       "b977821199fc880fa0f356e48b8a0ee1661b259a9ff4c921418787ad23e168f7",
 	"testdata/6972cd6/names.txt":      "ac01217124f710c47a9b2e2cfe8a64cf42a803c62ce7c70d35a850d8a12fad5d",
 	"testdata/6972cd6/python.txt":     "0a40b4230f057a4e4f6218c0ccd274a34d1499e33ff2e7a588bc60933a095a23",

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/contention"
+	"github.com/ticketing-io/ticketing/internal/jobs/incidents"
 	"github.com/ticketing-io/ticketing/internal/kept"
 	"github.com/ticketing-io/ticketing/internal/runs"
 	"github.com/ticketing-io/ticketing/internal/scope"
@@ -71,17 +73,21 @@ type object = map[string]any
 
 // savedHistory is a part of a history.
 type savedHistory struct {
-	Events, Background []object
-	Keys, Clients      []struct {
-		Key                     string
-		Holders, Waits, Minutes []object
-	}
-	Minutes, Terms []object
+	Events, Background, Watched []object
+	Keys, Clients               []savedKey
+	WatchedKeys                 []savedKey `json:"watched_keys"`
+	Minutes, Terms              []object
+}
+
+// savedKey is the history of a key or a client.
+type savedKey struct {
+	Key                     string
+	Holders, Waits, Minutes []object
 }
 
 // facts returns the events, the causes of waits, and the holders whose grant has ended: these never change.
 func (h savedHistory) facts() []object {
-	list := slices.Concat(h.Events, h.Background)
+	list := slices.Concat(h.Events, h.Background, h.Watched)
 	for _, key := range h.Keys {
 		list = append(list, key.Waits...)
 		for _, holder := range key.Holders {
@@ -104,13 +110,18 @@ func (h savedHistory) addCounts(to map[string]object) {
 			to[fmt.Sprint("client ", client.Key, minute["minute"], minute["writer"])] = minute
 		}
 	}
+	for _, key := range h.WatchedKeys {
+		for _, minute := range key.Minutes {
+			to[fmt.Sprint("watched key ", key.Key, minute["minute"], minute["writer"])] = minute
+		}
+	}
 	for _, term := range h.Terms {
 		to[fmt.Sprint("term ", term["from"])] = term
 	}
 }
 
 func TestHistoriesOpenWhole(t *testing.T) {
-	withKeptFile(t, released.Third, "history", func(t *testing.T, _ released.Recording, dir string) {
+	withKeptFile(t, released.Third, "history", func(t *testing.T, rec released.Recording, dir string) {
 		parts, format := savedRecords[savedHistory](t, dir, "history")
 		store := history.New(64 << 20)
 		history.Open(store, dir, logTo(t)).Close(t.Context())
@@ -129,6 +140,12 @@ func TestHistoriesOpenWhole(t *testing.T) {
 
 		if format >= 3 {
 			wantAll(t, loaded.facts(), []object{{"key": "held-1", "kind": "timeout", "cause": object{"kind": "holder"}}})
+		}
+		if rec.Level >= lock.FleetLevel {
+			wantAll(t, loaded.Watched, []object{{"key": "fleet@web-1"}})
+			if len(loaded.WatchedKeys) == 0 {
+				t.Error("got no counts of watched runs")
+			}
 		}
 		if format < 2 {
 			return
@@ -159,6 +176,32 @@ func TestRunsOpenWhole(t *testing.T) {
 		if rec.Level >= lock.PauseLevel {
 			wantAll(t, got, []object{{"key": "alerting", "code": 2.0, "output": base64.StdEncoding.EncodeToString([]byte("disk full"))}})
 		}
+		if rec.Level >= lock.FleetLevel {
+			wantAll(t, got, []object{{"key": "fleet@web-1", "code": 3.0, "watched": true}})
+		}
+	})
+}
+
+// lastVersions returns the rows of a file of incidents that no later row has replaced.
+func lastVersions(rows []object) []object {
+	last := map[string]object{}
+	for _, row := range rows {
+		incident, _ := row["incident"].(object) // nil in a note and in the horizon
+		last[fmt.Sprint(row["key"], incident["key"], incident["start"])] = row
+	}
+	return slices.Collect(maps.Values(last))
+}
+
+func TestIncidentsOpenWhole(t *testing.T) {
+	withKeptFile(t, released.Sixth+"-level4", "incidents", func(t *testing.T, _ released.Recording, dir string) {
+		parts, _ := savedRecords[[]object](t, dir, "incidents")
+		store := incidents.New()
+		spec := kept.Spec{Name: "incidents", Format: incidents.Format, Limit: incidents.MaxFile}
+		kept.OpenTable(store, spec, dir, logTo(t)).Close(t.Context())
+		rows, _, _ := store.Changes(0)
+		got := reencoded[[]object](t, rows)
+		wantAll(t, got, lastVersions(slices.Concat(parts...)))
+		wantAll(t, got, []object{{"incident": object{"key": "failing"}}})
 	})
 }
 

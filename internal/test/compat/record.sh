@@ -33,6 +33,13 @@ bundle edited "$quiet" '' --host a.example.com --target systemd --admin eve
 echo '# by hand' >>edited/nodes/a/ticketing.service
 sed -i "s/'eve'/'olga'/" edited/cluster.toml
 "$program" generate render edited
+bundle stale "$quiet" '' --host a.example.com --target compose
+echo '# by hand' >>stale/compose.yaml
+sed -i 's/a\.example\.com/b.example.com/' stale/cluster.toml
+"$program" generate render stale --confirm-members
+bundle overlaid "$quiet" '' --nodes 1 --target kubernetes
+echo 'labels: [{pairs: {team: storage}}]' >>overlaid/kustomization.yaml
+"$program" generate render overlaid
 "$program" generate add-node shrunk --id b --host b.example.com
 "$program" generate remove-node shrunk b
 "$program" generate add-node changing --id b --host b.example.com

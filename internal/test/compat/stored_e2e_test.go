@@ -8,6 +8,7 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -43,6 +44,9 @@ func eachRelease(t *testing.T, test func(t *testing.T)) { eachOf(t, releases, te
 
 // beforeApply are the releases whose bundles have no revision, and don't remember a copy of cluster.toml.
 var beforeApply = releases[:3]
+
+// withClientRevision are the releases whose installers record the revision of a client's file.
+var withClientRevision = releases[4:]
 
 func eachOf(t *testing.T, some []string, test func(t *testing.T)) {
 	for _, release := range some {
@@ -352,9 +356,27 @@ func TestBundlesOfFormat3KeepWhatItAdds(t *testing.T) {
 	})
 }
 
+func TestBundlesOfFormat4KeepWhatItAdds(t *testing.T) {
+	withFiles(t, released.Sixth, func(t *testing.T) {
+		// Only the manifest knows that the name in the edited file was once that of a node.
+		contains(t, "stale/MANIFEST.json", `"format": 4`, true)
+		warnings := change(t, "stale", render).Bundle.Warnings
+		if got := fmt.Sprint(warnings); !strings.Contains(got, "it still has the name a.example.com") {
+			t.Errorf("got the warnings %s", got)
+		}
+
+		overlay := read(t, "overlaid/kustomization.yaml")
+		renewed := change(t, "overlaid", deploy.Renew).Bundle
+		if got := read(t, "overlaid/kustomization.yaml"); got != overlay || renewed.Warnings != nil {
+			t.Errorf("got the warnings %v, and the overlay:\n%s", renewed.Warnings, got)
+		}
+		contains(t, "overlaid/kustomization.yaml", "team: storage", true)
+	})
+}
+
 // The machine has the client's file from after a rotation of its token, and the bundle "outdated" is from before that.
 func TestClientsKeepTheirRecordedRevision(t *testing.T) {
-	withFiles(t, released.Fifth, func(t *testing.T) {
+	eachOf(t, withClientRevision, func(t *testing.T) {
 		installFrom := func(bundle string) (string, error) {
 			installer := exec.Command("env", "DESTDIR="+must(filepath.Abs("machine")), "sh")
 			installer.Stdin = bytes.NewReader(must(change(t, bundle, render).Bundle.ClientInstaller("web", "", nil)))

@@ -23,6 +23,8 @@ func TestLibrariesAndServersOfDifferentVersions(t *testing.T) {
 		"server of 0.3.0":    {released.Fourth, released.Program(t, released.Fourth), testenv.Root(t)},
 		"libraries of 0.4.0": {released.Fifth, current, released.Source(t, released.Fifth)},
 		"server of 0.4.0":    {released.Fifth, released.Program(t, released.Fifth), testenv.Root(t)},
+		"libraries of 0.5.0": {released.Sixth, current, released.Source(t, released.Sixth)},
+		"server of 0.5.0":    {released.Sixth, released.Program(t, released.Sixth), testenv.Root(t)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			programs := filepath.Join("testdata", c.release)

@@ -59,6 +59,16 @@ var Recordings = []Recording{
 	{Fifth + "-level7", 7},
 	{Fifth + "-level8", 8},
 	{Fifth + "-level9", 9},
+	{Sixth + "-level1", 1},
+	{Sixth + "-level2", 2},
+	{Sixth + "-level3", 3},
+	{Sixth + "-level4", 4},
+	{Sixth + "-level5", 5},
+	{Sixth + "-level6", 6},
+	{Sixth + "-level7", 7},
+	{Sixth + "-level8", 8},
+	{Sixth + "-level9", 9},
+	{Sixth + "-level10", 10},
 }
 
 // Since returns the recordings of a release and of all later ones. For the name of a recording, it leaves out the lower levels.
@@ -143,6 +153,17 @@ var sums = map[string]string{
 	Fifth + "-level7": "e93af7d89b21fbb6a6c08d521d0dd1dc62aa19b2238a7b47bea096884e9ec2ee",
 	Fifth + "-level8": "a6023b4961806c578f8622c38d53950739f6cc755671248904d47f61cd2c030d",
 	Fifth + "-level9": "73f8e7626b6ef30ed19c163b92d5ce90117ecbb299c98a54a4d413ea951a9041",
+
+	Sixth + "-level1":  "a327bb4b60838449817ee3913440a790f0ac298b6e1f14333dd6ee8122d0ca0d",
+	Sixth + "-level2":  "04ac47dd946ff84a5b2e826f9aeea0e2a9fc85dd7e021bfb27c83b91818cdb3b",
+	Sixth + "-level3":  "9241ee0d417c0bedacd315efcd6e5094060caeea4b9a68ade75cd482aed21c74",
+	Sixth + "-level4":  "102731cf2e24cfa4def7d2e6f7fc61df8690d2fa24d7512899a17b7c276158b8",
+	Sixth + "-level5":  "3d37fb0edf5366ee6e5241590b0b2c8dbbd1cba9a2d567c4721102bcead7dedc",
+	Sixth + "-level6":  "0acaf17c72b498e86f3809367792fe7d530f546d0993ed892f0e35dc32e472e5",
+	Sixth + "-level7":  "9ac0b45ea5bbb92c5a94882f42272fc42463d867201d21ef5f518db46bf0d7ba",
+	Sixth + "-level8":  "e83d3b1ccfdc179e3865fe0ad243b8adc990f3f28a5bcafe0681423075fe7410",
+	Sixth + "-level9":  "1e389c0b7ca661f0f9747a8c37ec0badff6d79abc8673e3f0e3e428019088aeb",
+	Sixth + "-level10": "5f7d3750c482145555e99d200d1b151f2188e34970983d58c6339693c57cde36",
 }
 
 // Files returns a new directory with files of a recording. testdata/record.sh lists their names.

@@ -23,7 +23,7 @@ import (
 
 const rollbackEnded = "rollback to an older version is no longer possible"
 
-// grantsLimit is the time for a hundred grants in a row, each with its writes to disk, beside the servers of seven other cases.
+// grantsLimit is the time for a hundred grants in a row, each with its writes to disk, beside the servers of nine other cases.
 const grantsLimit = 2 * testenv.Patience
 
 // startLoad lets workers compete for one key until stop is called, and counts their grants. It fails the
@@ -130,10 +130,30 @@ func (all servers) checkLevel(t *testing.T, want uint32) {
 	}
 }
 
+// checkBackupsBy checks that an earlier program saves a backup in today's format, and then replaces it as a daily job does.
+func (all servers) checkBackupsBy(t *testing.T, old string) {
+	t.Helper()
+	dir := t.TempDir()
+	for range 2 {
+		testenv.Await(t, "a backup by the earlier program", func() bool {
+			_, err := all.operate(t, old, "snapshot", "save", filepath.Join(dir, "backup"))
+			if err != nil {
+				t.Log(err) // a busy machine may cause an election at any time
+			}
+			return err == nil
+		})
+	}
+	files, err := os.ReadDir(dir)
+	if err != nil || len(files) != 1 {
+		t.Errorf("got the files %v and %v, want only the second backup", files, err)
+	}
+}
+
 func TestUpgradeRollBackAndFinalize(t *testing.T) {
 	t.Parallel()
 	var cases sync.WaitGroup // they mostly wait, so they don't take turns for the processors
-	for commit, level := range map[string]uint32{released.Second: 1, released.Third: 5, released.Fourth: 7, released.Fifth: 9} {
+	newestLevels := map[string]uint32{released.Second: 1, released.Third: 5, released.Fourth: 7, released.Fifth: 9, released.Sixth: 10}
+	for commit, level := range newestLevels {
 		for name, create := range map[string]func(*testing.T, string) servers{"cluster": newCluster, "single": newSingle} {
 			cases.Go(func() {
 				t.Run(commit+"/"+name, func(t *testing.T) {
@@ -197,6 +217,9 @@ func upgradeAndRollBack(t *testing.T, all servers, old string, level uint32) {
 	all.checkLevel(t, lock.Level)
 	if status := all.awaitAdmin(t, "healthy: locks are granted", "status"); strings.Contains(status, "finalize") {
 		t.Errorf("status after finalizing:\n%s", status)
+	}
+	if level >= lock.WatchLevel {
+		all.checkBackupsBy(t, old)
 	}
 	stopLoad()
 	finishOld()
@@ -314,9 +337,10 @@ func TestClientsAndServersOfDifferentVersions(t *testing.T) {
 	t.Parallel()
 	current := testenv.Program(t)
 	first, second, third := released.Program(t, released.First), released.Program(t, released.Second), released.Program(t, released.Third)
-	fourth, fifth := released.Program(t, released.Fourth), released.Program(t, released.Fifth)
+	fourth, fifth, sixth := released.Program(t, released.Fourth), released.Program(t, released.Fifth), released.Program(t, released.Sixth)
 	for server, clients := range map[string][]string{
-		current: {first, second, third, fourth, fifth}, second: {current}, third: {current}, fourth: {current}, fifth: {current},
+		current: {first, second, third, fourth, fifth, sixth},
+		second:  {current}, third: {current}, fourth: {current}, fifth: {current}, sixth: {current},
 	} {
 		all := newCluster(t, t.TempDir())
 		all.start(server)

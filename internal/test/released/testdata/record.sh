@@ -18,6 +18,9 @@
 #   sent     the same after an apply of the files that it had already; since a8a341c8, like the next two
 #   taken    the same for a node that has missed this apply, and has taken the credentials from the others
 #   machine  the root directory of a machine after two installers, of which the second has changed the client port
+#   pod      the files of a pod that has revoked a token, and whose Secret was then rolled back; since 3926be2b, like the rest
+#   lost     configuration and data directory of a single server that reports lost records, with lost.backup
+#   results  a user's ticketing-results, with the result of a failed run that no server has received
 #
 # The first two releases have only level 1, in COMMIT.tar.gz.
 set -euo pipefail
@@ -29,7 +32,7 @@ trap 'jobs -p | xargs -r kill -9 || true; rm -rf "$work"' EXIT
 go run seed.go "$level" > "$work/seed"
 mkdir "$work/files"
 cd "$work/files"
-export TICKETING_TOKEN=only-for-recording-these-test-files XDG_RUNTIME_DIR=$work
+export TICKETING_TOKEN=only-for-recording-these-test-files XDG_RUNTIME_DIR=$work XDG_STATE_HOME=$work
 (umask 077 && echo "billing $TICKETING_TOKEN" > ../tokens)
 (umask 077 && echo http://127.0.0.1:27343/no-receiver > ../webhook-url) # the single server, which rejects the posts
 TICKETING_ADMIN_CREDENTIAL=$("$program" admin credential add recorder --role admin --file ../credentials)
@@ -96,6 +99,7 @@ begin() {
       overlong=$(grant overlong '"lease": "250s", "schedule": "* * * * *", "zone": "UTC"')
     fi
     stop
+    ((level < 10)) || store_result late -- true # the next run delivers it
     sleep 70
     lead "$@"
   fi
@@ -119,6 +123,18 @@ finish() {
 # run KEY ARGUMENT... starts a job as cron does.
 run() {
   "$program" run "$@" < /dev/null 2>&1 | cat >&2
+}
+
+# run_on HOST KEY ARGUMENT... starts a job on another host.
+run_on() {
+  unshare --uts sh -c 'hostname "$0" && exec "$@"' "$1" "$program" run "${@:2}" < /dev/null 2>&1 | cat >&2
+}
+
+# store_result KEY ARGUMENT... watches a job while no server runs, and ends the sender of its result as a reboot would.
+store_result() {
+  run "$1" --watch-only "${@:2}" || (($? == 3))
+  sleep 5
+  kill -9 "$(tr -d ' ' < "$(echo "$work"/ticketing-results/*.lock)")"
 }
 
 # use_level stores what the levels add, and prints the exclusive locks among it.
@@ -184,6 +200,18 @@ use_level() {
   kill -9 $! # its run stays in progress
   declare_jobs declared watched
   declare_jobs declared
+
+  ((level >= 10)) || return 0
+  local host
+  "$program" run abandoned --watch-only --lease 3s -- sleep 8 >&2 &
+  sleep 4
+  kill -9 $! # the leader gives its run up
+  for host in web-1 web-2 web-3 web-4; do
+    run_on "$host" "fleet@$host" --watch-only --note 'Send invoices' -- sh -c 'exit 3' || (($? == 3))
+  done
+  "$program" jobs forget --machine web-4 >&2
+  finish unlocked '"job": true' '"outcome": "succeeded"'
+  run unlocked --watch-only -- true
 }
 
 # declare_jobs KEY... declares a crontab with these jobs.
@@ -286,10 +314,68 @@ END
   rm -r machine/usr # the program
 }
 
+# mount_secret DIRECTORY VERSION FILE... updates the volume of a Secret with files of node a, as the kubelet does.
+mount_secret() {
+  local file
+  mkdir -p "$1/$2"
+  for file in "${@:3}"; do cp "../pod/nodes/a/$file" "$1/$2/a_${file//\//_}"; done
+  ln -sfn "$2" "$1/..data"
+}
+
+# revoke_in_pod replaces the client web by batch and renews the certificate, both through the Secrets of a pod.
+revoke_in_pod() {
+  local credentials=(revision.json ticketing.toml tokens admin-credentials) state=pod/ticketing/data/.bundle/state.json
+  cat > ../pod.toml <<END
+name = "pod"
+client = [{name = "web"}]
+admin = [{name = "alice", role = "admin"}]
+node = [{id = "a", hosts = ["127.0.0.1"], data_dir = "data", client_port = 27318, raft_port = 27328, admin_port = 27338}]
+END
+  "$program" generate render ../pod.toml --out ../pod >&2
+  mkdir pod
+  cp -a ../pod/nodes/a pod/ticketing
+  sed -i /allow_apply/d pod/ticketing/ticketing.toml
+  mount_secret pod/ticketing-credentials ..1 "${credentials[@]}"
+  pids=()
+  serve_node pod/ticketing
+  curl -fsk --retry 60 --retry-delay 1 --retry-all-errors https://127.0.0.1:27338/readyz >&2
+  sed -i 's/"web"/"batch"/' ../pod.toml
+  "$program" generate render ../pod.toml --out ../pod >&2
+  "$program" generate renew ../pod >&2
+  mount_secret pod/ticketing-credentials ..2 "${credentials[@]}"
+  mount_secret pod/ticketing-certificates ..1 tls/server.pem tls/server-key.pem
+  timeout 60 sh -c "until grep -q revoked $state && grep -q '\"certificate\"' $state; do sleep 1; done"
+  stop
+  ln -sfn ..1 pod/ticketing-credentials/..data
+}
+
+# lose_records starts a server that has served on an empty directory. It needs more than four minutes.
+lose_records() {
+  export TICKETING_ADDR=127.0.0.1:27319 TICKETING_ADMIN=http://127.0.0.1:27339
+  mkdir lost
+  touch lost/has-served
+  cat > lost/ticketing.toml <<END
+listen = "$TICKETING_ADDR"
+data_dir = "data"
+admin.listen = "127.0.0.1:27339"
+END
+  unset TICKETING_TOKEN TICKETING_ADMIN_CREDENTIAL
+  for _ in before after; do
+    rm -rf lost/data
+    pids=()
+    serve_node lost
+    curl -fs --retry 300 --retry-delay 1 --retry-all-errors "$TICKETING_ADMIN/readyz" >&2
+    "$program" acquire held --lease 250s --wait 255s >&2
+    "$program" snapshot save - > lost.backup
+    stop
+  done
+}
+
 if [[ ! $old ]]; then
   apply_bundle
   miss_apply
   install_twice
+  revoke_in_pod
 fi
 
 pids=()
@@ -316,6 +402,12 @@ begin 3
 pile_up
 sleep 20 # until the history and the profile are saved
 kill -9 "${pids[3]}"
+
+if [[ ! $old ]]; then
+  store_result stored --keep-output -- sh -c 'echo disk full; exit 3'
+  mv "$work/ticketing-results" results
+  lose_records
+fi
 
 for dir in a b c single; do
   [[ $(cat "$dir/.level") == "$level" ]] || { echo "$dir is not at level $level" >&2; exit 1; }

@@ -1,6 +1,7 @@
 package nodeconfig
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,7 +16,8 @@ import (
 
 // withRecorded runs a test with the configuration in a directory of a recording, a day after it was written.
 func withRecorded(t *testing.T, recording, dir string, test func(t *testing.T, l *Loaded)) {
-	file := filepath.Join(released.Files(t, recording, dir), dir, SettingsFile)
+	top, _, _ := strings.Cut(dir, "/") // a pod has its Secrets beside the directory
+	file := filepath.Join(released.Files(t, recording, top), dir, SettingsFile)
 	installed, err := os.Stat(file)
 	if err != nil {
 		t.Fatal(err)
@@ -30,11 +32,21 @@ func withRecorded(t *testing.T, recording, dir string, test func(t *testing.T, l
 	})
 }
 
-const newestOf040 = released.Fifth + "-level9"
+const (
+	newestOf040 = released.Fifth + "-level9"
+	newestOf050 = released.Sixth + "-level10"
+)
+
+// since040 runs withRecorded for each release since 0.4.0.
+func since040(t *testing.T, dir string, test func(t *testing.T, l *Loaded)) {
+	for _, recording := range []string{newestOf040, newestOf050} {
+		t.Run(recording, func(t *testing.T) { withRecorded(t, recording, dir, test) })
+	}
+}
 
 // The recorded apply has added the client batch, replaced the admin eve by olga, and set max_waiters.
 func TestFilesThatAReleaseReceivedStayInEffect(t *testing.T) {
-	for _, recording := range []string{released.Fourth + "-level7", newestOf040} {
+	for _, recording := range []string{released.Fourth + "-level7", newestOf040, newestOf050} {
 		withRecorded(t, recording, "applied", func(t *testing.T, l *Loaded) {
 			if !l.Received() || l.Unconfirmed() != "" || l.Returned() != "" {
 				t.Errorf("the received files are not in effect: %v", l.Warnings)
@@ -58,7 +70,7 @@ func TestFilesThatAReleaseReceivedStayInEffect(t *testing.T) {
 
 // The node has missed an apply that replaced the client web by batch.
 func TestCredentialsThatAReleaseTookStayInEffect(t *testing.T) {
-	withRecorded(t, newestOf040, "taken", func(t *testing.T, l *Loaded) {
+	since040(t, "taken", func(t *testing.T, l *Loaded) {
 		if l.Revision.Number != 1 || l.CredentialRevision().Number != 2 {
 			t.Fatalf("got files of revision %v, and credentials of %v", l.Revision, l.CredentialRevision())
 		}
@@ -70,7 +82,7 @@ func TestCredentialsThatAReleaseTookStayInEffect(t *testing.T) {
 }
 
 func TestFilesThatAReleaseFoundInstalledStayConfirmed(t *testing.T) {
-	withRecorded(t, newestOf040, "sent", func(t *testing.T, l *Loaded) {
+	since040(t, "sent", func(t *testing.T, l *Loaded) {
 		if l.Received() || l.hasCopies || !l.knowsDelivered() || l.Unconfirmed() != "" {
 			t.Errorf("got the record %+v", l.record)
 		}
@@ -79,13 +91,46 @@ func TestFilesThatAReleaseFoundInstalledStayConfirmed(t *testing.T) {
 
 // The second installer has changed the client port from 5225.
 func TestRecordsOfAReleasedInstallerOpen(t *testing.T) {
-	withRecorded(t, newestOf040, "machine/etc/ticketing", func(t *testing.T, l *Loaded) {
+	since040(t, "machine/etc/ticketing", func(t *testing.T, l *Loaded) {
 		if previous := l.installation.previous(); !l.hasCopies || !strings.HasSuffix(previous["listen"], ":5225") {
 			t.Errorf("got the previous settings %q, and copies: %t", previous, l.hasCopies)
 		}
 		before, after := l.installation.signOfAge(time.Now().Add(-time.Hour)), l.installation.signOfAge(time.Now().Add(time.Hour))
 		if before != "" || !strings.Contains(after, "more than a day old") {
 			t.Errorf("got the sign %q after 23 hours, and %q after 25", before, after)
+		}
+	})
+}
+
+// The Secrets have replaced the client web by batch and renewed the certificate. Then the credentials were rolled back.
+func TestRevocationsOfAReleasedPodStayInEffect(t *testing.T) {
+	withRecorded(t, newestOf050, "pod/ticketing", func(t *testing.T, l *Loaded) {
+		if !l.InPod() || l.CredentialRevision().Number == 1 || len(l.record.Pod.Revoked) == 0 {
+			t.Fatalf("got the credentials of revision %v, and the record %+v", l.CredentialRevision(), l.record.Pod)
+		}
+		tokens := l.Config.ClientTokens
+		if len(tokens) != 1 || !strings.Contains(string(l.taken().Tokens), "batch "+string(tokens[0].Secret())) {
+			t.Errorf("got %d client tokens, want only that of batch", len(tokens))
+		}
+		if len(l.refusals) != 1 || !strings.Contains(l.refusals[0], credentialsSuffix) {
+			t.Errorf("got the refusals %q, want one for the credentials", l.refusals)
+		}
+
+		stored, err := l.store.readRecord()
+		if err != nil {
+			t.Fatal(err)
+		}
+		hasRenewedPair := bytes.Equal(stored.Pod.Certificate, l.record.Pod.Certificate) && bytes.Equal(stored.Pod.Key, l.record.Pod.Key)
+		if !hasRenewedPair || stored.Pod.Certificate == nil {
+			t.Error("the record lacks the renewed certificate")
+		}
+	})
+}
+
+func TestMarkerFileOfAReleaseShowsThatTheNodeHasServed(t *testing.T) {
+	withRecorded(t, newestOf050, "lost", func(t *testing.T, l *Loaded) {
+		if sign := l.signOfService(); !strings.Contains(sign, "has served before") {
+			t.Errorf("got the sign %q", sign)
 		}
 	})
 }

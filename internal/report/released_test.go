@@ -1,0 +1,45 @@
+//go:build linux || darwin
+
+package report
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/test/released"
+)
+
+// The recorded job has failed while its server was down. An hour later, today's program runs a job with the same settings.
+func TestAResultThatAReleaseStoredIsDelivered(t *testing.T) {
+	dir := filepath.Join(released.Files(t, released.Sixth+"-level10", "results"), "results")
+	files, _ := filepath.Glob(filepath.Join(dir, "*"+kindResult)) // the pattern is valid
+	if len(files) != 1 {
+		t.Fatalf("got the files %q, want one result", files)
+	}
+	data, err := os.ReadFile(files[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	stored, err := decodeResult(data)
+	if err != nil || stored.origin == 0 {
+		t.Fatalf("got %+v, %v", stored, err)
+	}
+
+	inWorld(t, func(t *testing.T, w *world) {
+		const addr = "127.0.0.1:27313"
+		w.Dirs, w.leader, w.origin = []string{dir}, addr, stored.origin
+		w.Client.Addrs, w.Client.Token = []string{addr}, "only-for-recording-these-test-files"
+		time.Sleep(time.Until(stored.ended.Wall.Add(time.Hour)))
+
+		w.job("next", "")
+		w.wantResults("stored", "next")
+		got := w.results()[0]
+		hasFailed := got.Outcome == wire.OutcomeFailed && got.Exit == 3 && got.Output == "disk full\n"
+		if !hasFailed || got.Ago != time.Hour {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
