@@ -14,8 +14,9 @@ import (
 const kindAuditFailing = "audit_failing"
 
 const (
-	hintBackupsStopped = `Find out why "ticketing snapshot save" fails or no longer runs: see "systemctl status ticketing-backup" on a node, ` +
-		"or the backup CronJob in Kubernetes. If you have ended the daily backups on purpose, save one last backup by hand to end this warning."
+	hintBackupsStopped = `Find out why "ticketing snapshot save" fails or no longer runs: ` +
+		`see "systemctl status ticketing-backup" on a node, or the backup CronJob in Kubernetes. ` +
+		"If you have ended the daily backups on purpose, save one last backup by hand to end this warning."
 	hintAuditFailing = "Check the file in admin.audit_file: its directory, its owner and the free disk space. " +
 		"If it is damaged, move it away, and don't let logrotate use copytruncate on it. Then save a backup, which also ends this warning."
 )

@@ -45,7 +45,8 @@ func (c *cluster) apply(command lock.Command) lock.Result {
 
 func (c *cluster) beginLife() {
 	generation := uint64(c.now.UnixMilli())
-	c.apply(lock.Command{Kind: lock.KindLife, Lineage: &lock.Lineage{Identity: lock.Identity{Origin: 1, Life: generation, Generation: generation}}})
+	identity := lock.Identity{Origin: 1, Life: generation, Generation: generation}
+	c.apply(lock.Command{Kind: lock.KindLife, Lineage: &lock.Lineage{Identity: identity}})
 }
 
 // run lets a time pass, and then runs a job.

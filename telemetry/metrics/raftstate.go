@@ -35,7 +35,8 @@ func newRaftState(m *Metrics) *raftState {
 	s.lag = s.gauge("ticketing_raft_peer_lag_entries", "Number of log entries that a member is behind the leader. Reported only by the leader.", "peer")
 	s.lastContact = s.gauge("ticketing_raft_last_contact_seconds", "Time since the last contact from the leader in seconds, or 0 on the leader.")
 	s.leadershipChange = s.counter("ticketing_raft_leader_changes_total", "Total number of elected leaders seen by the node, including reelections.")
-	s.saved = s.gauge("ticketing_raft_backup_timestamp_seconds", "Unix time at which the cluster's last backup was stored, or 0 if the node knows of none.")
+	s.saved = s.gauge("ticketing_raft_backup_timestamp_seconds",
+		"Unix time at which the cluster's last backup was stored, or 0 if the node knows of none.")
 	s.lost = s.gauge("ticketing_raft_records_lost", "Whether the earlier records are lost after a start on an empty data directory (1), until a restore or a waiver.")
 	return s
 }
