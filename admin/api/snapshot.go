@@ -9,12 +9,10 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/internal/transfer"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/internal/backups"
 )
-
-// correctionLevel is the feature level from which a cluster accepts another restore until it grants a lock.
-const correctionLevel = 11
 
 // allowTime extends the deadlines of a request that brings a file to an appliance.
 func allowTime(w http.ResponseWriter, upload time.Duration) error {
@@ -53,7 +51,7 @@ func (a *API) restoreSnapshot(w http.ResponseWriter, r *http.Request) error {
 	after := a.Node.State()
 	raisedLevel := after.Level > before.Level && !before.Records.Founding
 	result := Restored{Done: true, RollbackEnded: raisedLevel, Replaced: after.Records.Replaced, Node: after.ID}
-	result.Correctable = after.Level >= correctionLevel
+	result.Correctable = after.Level >= lock.CorrectionLevel
 	if result.Replaced != "" {
 		result.ReplacedJobs = jobsBefore.Jobs + jobsBefore.WatchedJobs
 	}

@@ -24,10 +24,10 @@ func TestAnotherRestoreIsAcceptedUntilTheFirstGrant(t *testing.T) {
 		grantsBetween           bool
 		want                    Status
 	}{
-		"during the grace period":       {correctionLevel, time.Minute, time.Second, false, Done},
-		"after a waived grace period":   {correctionLevel, 0, 0, false, Done},
-		"to end a running grace period": {correctionLevel, time.Minute, 0, false, Refused},
-		"after a grant":                 {correctionLevel, 0, time.Minute, true, Refused},
+		"during the grace period":       {CorrectionLevel, time.Minute, time.Second, false, Done},
+		"after a waived grace period":   {CorrectionLevel, 0, 0, false, Done},
+		"to end a running grace period": {CorrectionLevel, time.Minute, 0, false, Refused},
+		"after a grant":                 {CorrectionLevel, 0, time.Minute, true, Refused},
 		"before the upgrade is final":   {FleetLevel, time.Minute, time.Minute, false, Refused},
 	} {
 		m := atLevel(c.level)
@@ -55,7 +55,7 @@ func TestAnotherRestoreIsAcceptedUntilTheFirstGrant(t *testing.T) {
 
 func TestAnotherRestoreOfAnUnusedBackupDoesNotEndTheGracePeriod(t *testing.T) {
 	unused := encoded(t, startedAt(1))
-	m := atLevel(correctionLevel)
+	m := atLevel(CorrectionLevel)
 	restoreInto(m, unused, time.Minute)
 	if got := restoreInto(m, unused, 0); got != Refused {
 		t.Errorf("got %v", got)
@@ -63,7 +63,7 @@ func TestAnotherRestoreOfAnUnusedBackupDoesNotEndTheGracePeriod(t *testing.T) {
 }
 
 func TestHashShowsWhetherARestoreIsAccepted(t *testing.T) {
-	m := atLevel(correctionLevel)
+	m := atLevel(CorrectionLevel)
 	before := m.Hash()
 	m.restored = true
 	if m.Hash() == before {
@@ -73,9 +73,9 @@ func TestHashShowsWhetherARestoreIsAccepted(t *testing.T) {
 
 // The survivor of a recovery may have missed the last restore, whose backup had skipped many tokens.
 func TestRecoveryAllowsForEveryRestoreThatTheStateWouldAccept(t *testing.T) {
-	restored := atLevel(correctionLevel)
+	restored := atLevel(CorrectionLevel)
 	restoreInto(restored, encoded(t, startedAt(1, grantOfKey("saved"))), time.Minute)
-	newest := Command{Kind: KindLevel, Level: correctionLevel}
+	newest := Command{Kind: KindLevel, Level: CorrectionLevel}
 	for name, c := range map[string]struct {
 		m    *Machine
 		want uint64

@@ -171,7 +171,7 @@ func (d *decoder) head(h *head) {
 	if h.level >= LossLevel {
 		h.lostAt = d.time(maxTime)
 	}
-	if h.level >= correctionLevel {
+	if h.level >= CorrectionLevel {
 		h.restored = d.bool()
 	}
 }

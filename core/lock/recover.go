@@ -72,7 +72,7 @@ func (m *Machine) recover(r *Recovery) {
 // allowForRestore returns the recovery of a machine that may have missed a restore, with all tokens that
 // the backup had skipped. Only a state that accepts a restore can have missed one.
 func (m *Machine) allowForRestore(r Recovery) *Recovery {
-	reportsLoss := m.lostAt != 0 && m.level >= correctionLevel // at lower levels, the result must match that of 0.5.0
+	reportsLoss := m.lostAt != 0 && m.level >= CorrectionLevel // at lower levels, the result must match that of 0.5.0
 	mayHaveMissedRestore := !m.HasGranted() || m.restored || reportsLoss
 	if r.Jump >= TokenJump && r.Skipped == 0 && mayHaveMissedRestore {
 		r.Skipped = UnknownSkipped
@@ -156,7 +156,7 @@ func (m *Machine) restore(r *Recovery) Status {
 	m.Adopt(backup)
 	m.recover(r)
 	m.doubt(r)
-	m.restored = m.level >= correctionLevel
+	m.restored = m.level >= CorrectionLevel
 	return Done
 }
 

@@ -183,7 +183,7 @@ func (s *Snapshot) appendHead(b []byte) []byte {
 	if s.level >= LossLevel {
 		b = appendWall(b, s.lostAt)
 	}
-	if s.level >= correctionLevel {
+	if s.level >= CorrectionLevel {
 		b = appendBool(b, s.restored)
 	}
 	return b

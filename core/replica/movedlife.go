@@ -14,7 +14,7 @@ import (
 // continues the nodes that have the old life and the new list, and the originals are refused.
 
 // movedLifeLevel is the feature level of the first version that sends Introduction.Listed.
-const movedLifeLevel = 11
+const movedLifeLevel = lock.CorrectionLevel
 
 // keptInMove masks the bits of a life that a move keeps. Clients tell a move from a restored copy by them, and take new
 // addresses from a replaced client file only after a move (docs/PROTOCOL.md, "Identity").
