@@ -32,7 +32,7 @@ func TestAResultThatAReleaseStoredIsDelivered(t *testing.T) {
 		const addr = "127.0.0.1:27313"
 		w.Dirs, w.leader, w.origin = []string{dir}, addr, stored.origin
 		w.Client.Addrs, w.Client.Token = []string{addr}, "only-for-recording-these-test-files"
-		time.Sleep(time.Until(stored.ended.Wall.Add(time.Hour)))
+		w.pass(time.Until(stored.ended.Wall.Add(time.Hour)))
 
 		w.job("next", "")
 		w.wantResults("stored", "next")
