@@ -13,6 +13,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	_ "github.com/ticketing-io/ticketing/internal/test/neutral" // all suites inherit its settings
 )
 
 func main() {

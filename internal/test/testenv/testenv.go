@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/test/need"
+	_ "github.com/ticketing-io/ticketing/internal/test/neutral" // for all tests that start programs
 )
 
 const (

@@ -4,7 +4,6 @@ package runcmd
 
 import (
 	"fmt"
-	"os/signal"
 	"slices"
 	"strings"
 	"syscall"
@@ -85,9 +84,6 @@ func TestASignalThatDoesNotStopTheWorkLeavesASuccess(t *testing.T) {
 	c := clitest.StartCluster(t, 1, 0)
 	onTime := fmt.Sprintf(" --schedule @yearly --zone UTC --scheduled-at %d-01-01T00:00:00Z ", time.Now().UTC().Year())
 	for sig, flags := range map[syscall.Signal]string{syscall.SIGTERM: "--finishes-on-term", syscall.SIGHUP: ""} {
-		if signal.Ignored(sig) { // as under nohup, and the command would inherit that
-			continue
-		}
 		key := fmt.Sprint("k", int(sig))
 		r := startRun(t, c, append(strings.Fields(key+onTime+flags+" -- sh -c"), stopsCleanly)...)
 		r.announced("pid")
