@@ -39,7 +39,16 @@ func run(out io.Writer, args []string) error {
 		r.runAll([]suite{lintSuite}, 1)
 	}
 	if slices.Contains(args, "quick") {
-		r.runAll([]suite{quickSuite()}, 1)
+		quick := quickSuite()
+		// After lint or before the slow suites, it is cheaper to share their build cache, which has Go's default flags.
+		isAlone := len(args) == 1 && os.Getenv("CI") == ""
+		if isAlone {
+			quick.env, err = quickEnv()
+			if err != nil {
+				return err
+			}
+		}
+		r.runAll([]suite{quick}, 1)
 		skipped = slow
 	}
 	if slices.Contains(args, "slow") {
@@ -79,6 +88,7 @@ func (r *report) runAll(suites []suite, processors int) {
 func (r *report) runSuite(s suite) error {
 	cmd := exec.Command(s.command[0], s.command[1:]...)
 	cmd.Dir = s.dir
+	cmd.Env = append(cmd.Environ(), s.env...)
 	if cmd.Err != nil && os.Getenv("CI") == "" {
 		r.skip(s.name, "needs "+s.command[0], "all tests")
 		return nil

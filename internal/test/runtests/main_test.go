@@ -25,8 +25,10 @@ func project(t *testing.T, files fstest.MapFS) {
 		t.Fatal(err)
 	}
 	before := rustSuite
-	rustSuite = suite{"foreign", ".", []string{"no-such-tool"}}
-	t.Cleanup(func() { rustSuite = before })
+	rustSuite = suite{name: "foreign", dir: ".", command: []string{"no-such-tool"}}
+	// With other flags than those of this test, Go would compile its standard library again.
+	quickEnv = func() ([]string, error) { return []string{"SAMPLE_FLAGS=those of build"}, nil }
+	t.Cleanup(func() { rustSuite, quickEnv = before, buildEnv })
 }
 
 // check runs suites, and compares how often the output and the error contain each text.
@@ -57,6 +59,34 @@ func TestEachTestRunsOnceOrIsListed(t *testing.T) {
 	check(t, "slow", false, map[string]int{"apples": 0, "needs pears": 1, "needs plums": 1, "needs no-such-tool": 1, "Skipped slow": 0, "  other\n": 1})
 	t.Setenv("CI", "true")
 	check(t, "slow", true, map[string]int{`foreign: exec: "no-such-tool"`: 1})
+}
+
+// Go's build cache has separate entries for different flags, and compiling everything again would take minutes.
+func TestQuickTestsCompileLikeMakeBuild(t *testing.T) {
+	makefile, err := os.ReadFile("../../../Makefile")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(string(makefile), "\tCGO_ENABLED=0 go build -trimpath -o $(BIN) ./cmd/ticketing\n") {
+		t.Error(`the flags of "make build" have changed: give buildEnv the same ones`)
+	}
+
+	t.Setenv("GOFLAGS", "-mod=readonly")
+	env, err := buildEnv()
+	want := []string{"CGO_ENABLED=0", "GOFLAGS=-trimpath '-toolexec=/usr/bin/env GOGC=400' -mod=readonly"}
+	if err != nil || !slices.Equal(env, want) {
+		t.Errorf("got %q and %v, want %q", env, err, want)
+	}
+}
+
+func TestQuickTestsKeepTheDefaultFlagsInCI(t *testing.T) {
+	const source = `package p
+import ("os"; "testing")
+func TestFlags(t *testing.T) { t.Skip("flags:", os.Getenv("SAMPLE_FLAGS")) }`
+	project(t, fstest.MapFS{"a/a_test.go": {Data: []byte(source)}})
+	check(t, "quick", false, map[string]int{"flags: those of build": 1})
+	t.Setenv("CI", "true")
+	check(t, "quick", false, map[string]int{"flags:": 1, "those of build": 0})
 }
 
 func TestEveryKindOfFailureIsShown(t *testing.T) {

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 )
 
@@ -36,10 +37,11 @@ func raceSuites() (suites []suite, err error) {
 		}
 		flags := []string{"-race", fmt.Sprint("-parallel=", atOnce)}
 		if len(fakeTime) > 0 {
-			suites = append(suites, suite{module + "/... with synctest", module, append(goTest(append(flags, "-cpu=1")...), fakeTime...)})
+			command := slices.Concat(goTest(flags...), []string{"-cpu=1"}, fakeTime)
+			suites = append(suites, suite{name: module + "/... with synctest", dir: module, command: command})
 		}
 		if len(realTime) > 0 {
-			suites = append(suites, suite{module + "/...", module, append(goTest(flags...), realTime...)})
+			suites = append(suites, suite{name: module + "/...", dir: module, command: append(goTest(flags...), realTime...)})
 		}
 	}
 	return suites, nil

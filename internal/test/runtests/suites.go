@@ -17,6 +17,7 @@ import (
 type suite struct {
 	name, dir string
 	command   []string
+	env       []string // additional variables
 }
 
 // atOnce is how many tests or packages run together where many of them wait, even on fewer processors.
@@ -33,15 +34,30 @@ func quickSuite() suite {
 			command = append(command, dir)
 		}
 	}
-	return suite{"Go tests", ".", append(command, "./...")} // go test runs a package once, also if two patterns match
+	return suite{name: "Go tests", dir: ".", command: append(command, "./...")} // go test runs a package once, also if two patterns match
+}
+
+// quickEnv returns the variables for the quick tests when they run alone. Tests replace it.
+var quickEnv = buildEnv
+
+// buildEnv returns the variables with which Go compiles as "make build" does. With them, the tests and the programs that they
+// build reuse what "make run" has compiled, instead of compiling the product and all its libraries a second time.
+func buildEnv() ([]string, error) {
+	own, err := exec.Command("go", "env", "GOFLAGS").Output()
+	if err != nil {
+		return nil, fmt.Errorf("go env: %w", err)
+	}
+	const rareCollections = "'-toolexec=/usr/bin/env GOGC=400'" // speeds up the compiler, and isn't part of the cache's key
+	flags := strings.TrimSpace("-trimpath " + rareCollections + " " + string(own))
+	return []string{"CGO_ENABLED=0", "GOFLAGS=" + flags}, nil
 }
 
 // rustSuite is slow because of its first build. It starts last, when other suites have done that.
 // All of them use the same features, so that the crate and its dependencies are built once.
-var rustSuite = suite{"clients/rust", "clients/rust", []string{"cargo", "test", "--locked", "--all-features"}}
+var rustSuite = suite{name: "clients/rust", dir: "clients/rust", command: []string{"cargo", "test", "--locked", "--all-features"}}
 
 // lintSuite has the tag e2e, but is not one of the slow suites.
-var lintSuite = suite{"core/internal/lint", "core/internal/lint", goTest("-tags=e2e", ".")}
+var lintSuite = suite{name: "core/internal/lint", dir: "core/internal/lint", command: goTest("-tags=e2e", ".")}
 
 // recipeSuite waits for the ticks of real minutes, so it needs no share of the machine.
 // It starts when the suites of the libraries have built them.
@@ -127,11 +143,11 @@ func slowSuites() (suites []suite, err error) {
 		if strings.HasPrefix(dir, "cmd/ticketing") {
 			command = append(command, fmt.Sprint("-parallel=", atOnce))
 		}
-		suites = append(suites, suite{dir, dir, append(command, ".")})
+		suites = append(suites, suite{name: dir, dir: dir, command: append(command, ".")})
 	}
 	modules, err := testedModules()
 	for _, dir := range modules {
-		suites = append(suites, suite{dir, dir, goTest("-tags=e2e", "./...")})
+		suites = append(suites, suite{name: dir, dir: dir, command: goTest("-tags=e2e", "./...")})
 	}
 	slices.SortStableFunc(suites, func(a, b suite) int { return a.place() - b.place() })
 	return append(suites, rustSuite), err
