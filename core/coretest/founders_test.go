@@ -3,7 +3,6 @@ package coretest
 import (
 	"bytes"
 	"testing"
-	"time"
 
 	"github.com/ticketing-io/ticketing/core/replica"
 )
@@ -17,7 +16,7 @@ func TestFounderThatNeverHadALeaderNoticesItsOlderData(t *testing.T) {
 		s.hasServed.Store(true)
 		restartAll(nodes)
 		for nodes[0].Replica().Status().Storage != replica.Prepared && nodes[0].isNew() {
-			time.Sleep(latency)
+			s.Run(latency)
 		}
 		nodes[0].stop()
 		if bytes.Equal(before, *nodes[0].marker.Load()) {
@@ -27,7 +26,7 @@ func TestFounderThatNeverHadALeaderNoticesItsOlderData(t *testing.T) {
 		stopAll(nodes)
 		mount()
 		nodes[0].restart()
-		time.Sleep(settleTime)
+		s.Run(settleTime)
 		if st := nodes[0].Replica().Status(); st.Undoes == 0 || st.Tail != replica.TailTorn {
 			t.Errorf("got %+v", st)
 		}

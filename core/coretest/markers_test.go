@@ -126,10 +126,10 @@ func TestMountsThatReturnInARollingRebootNeedARecovery(t *testing.T) {
 
 		for i, n := range nodes {
 			n.stop()
-			time.Sleep(time.Second)
+			s.Run(time.Second)
 			mounts[i]()
 			n.restart()
-			time.Sleep(time.Minute)
+			s.Run(time.Minute)
 		}
 		s.wantNoService()
 

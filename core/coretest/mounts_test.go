@@ -31,7 +31,7 @@ func (s scene) restore(backup *bytes.Buffer) {
 func (s scene) wantNoService() {
 	s.t.Helper()
 	periods := s.periods.Load()
-	time.Sleep(2 * time.Minute)
+	s.Run(2 * time.Minute)
 	if s.periods.Load() != periods || s.Leader() != nil {
 		s.t.Fatal("a node has served")
 	}
@@ -128,7 +128,7 @@ func TestOneNodeWithDataFromBeforeARestoreStaysRefused(t *testing.T) {
 		nodes[0].stop()
 		mountOne()
 		nodes[0].restart()
-		time.Sleep(time.Minute)
+		s.Run(time.Minute)
 		if st := nodes[0].Replica().Status(); st.Successor == nil || s.identity() != restored {
 			s.t.Errorf("got %+v beside %v", st, s.identity())
 		}
@@ -188,7 +188,7 @@ func TestEmptyStartAfterARestoreKeepsTheTokensRising(t *testing.T) {
 func TestStaleOrMissingMarkerStopsNoHealthyNode(t *testing.T) {
 	foreign := map[string][]byte{}
 	inScene(t, func(s scene) {
-		time.Sleep(time.Hour) // later than any life of the other cluster
+		s.Run(time.Hour) // later than any life of the other cluster
 		s.restore(s.backup())
 		for _, n := range s.existing() {
 			foreign[n.Name] = *n.marker.Load()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"reflect"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -152,6 +153,7 @@ func TestLeaderWritesItsMarkerBeforeItServes(t *testing.T) {
 		}
 
 		time.Sleep(file.delay)
+		synctest.Wait()
 		data, _ := file.Read()
 		if got := decodeMarker(data); !s.nodes[0].Status().Ready || got.Life != s.nodes[0].Identity().Life {
 			s.t.Errorf("got the marker %+v, and the status %+v", got, s.nodes[0].Status())

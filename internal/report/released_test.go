@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -33,6 +34,7 @@ func TestAResultThatAReleaseStoredIsDelivered(t *testing.T) {
 		w.Dirs, w.leader, w.origin = []string{dir}, addr, stored.origin
 		w.Client.Addrs, w.Client.Token = []string{addr}, "only-for-recording-these-test-files"
 		w.pass(time.Until(stored.ended.Wall.Add(time.Hour)))
+		synctest.Wait()
 
 		w.job("next", "")
 		w.wantResults("stored", "next")
