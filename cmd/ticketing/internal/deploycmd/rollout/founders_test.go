@@ -118,3 +118,26 @@ func TestApplyPreparesEmptyNodesForARestore(t *testing.T) {
 		})
 	}
 }
+
+// The plan has no turns, so its restarts could cost the majority of a cluster that has started in the meantime.
+func TestApplyRestartsNoNodeThatHasJoinedAClusterSinceThePlan(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, "a")
+		w.grantsNothing = true
+		f := w.bundle("a", "")
+		f.setting = "new"
+		cluster := emptied{operator: operator{w, f}, installed: map[string]string{"a": "a"}, hasServed: true}
+		r := &Rollout{Bundle: f.Bundle, Cluster: cluster, Timeout: time.Minute}
+		r.Planned, r.Done, r.Waiting = func([]Step) {}, func(Step, bool) {}, func(string) {}
+		plan := r.Prepare(t.Context())
+		if !slices.Contains(plan.Steps, Step{Restart, "a"}) {
+			t.Fatalf("got the steps %v, want a restart", plan.Steps)
+		}
+
+		clear(cluster.installed)
+		r.Run(t.Context(), plan)
+		if slices.Contains(w.changes, "restart a") {
+			t.Errorf("got %q, want no restart", w.changes)
+		}
+	})
+}
