@@ -285,7 +285,8 @@ func memberTopic(health string) string {
 
 const waitingHint = "A new or recovered cluster starts when all its members run and reach each other. " +
 	"If nodes were added, removed or moved since this one was installed, run ticketing apply to give it the current members. " +
-	"Without a bundle, correct cluster.members and restart the node. To add this node to a running cluster: ticketing members add"
+	"Without a bundle, make sure that the former members are stopped for good, then correct cluster.members and restart the node. " +
+	"To add this node to a running cluster: ticketing members add"
 
 const startingHint = "Wait. It continues by itself when it has read its log."
 

@@ -27,7 +27,7 @@ const (
 
 // outdatedAdvice is for founders whose list of members is older than their cluster was.
 const outdatedAdvice = `If nodes were added, removed or moved since the installation, run "ticketing apply", and then restore again. ` +
-	"Without a bundle, correct cluster.members on each node and restart it"
+	"Without a bundle, make sure that the former members are stopped for good, then correct cluster.members on each node and restart it"
 
 // Founding is what the founders of a cluster know about its first start. Its fields only rise.
 type Founding struct {
