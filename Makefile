@@ -62,7 +62,7 @@ build/kubernetes/0.4.0/SHA256SUMS:
 		SOURCE_DATE_EPOCH=0 go run . $(abspath $(@D))
 
 test: ## run the quick tests, and list the skipped ones
-	@go run ./internal/test/runtests quick
+	@go run -trimpath ./internal/test/runtests quick
 
 # "make test test-all" runs no test twice.
 test-all: ## run the quick and the slow tests
