@@ -19,6 +19,8 @@ func (e *event) explanation() string {
 		return explain.Notifications
 	case e.Subject.Topic == topicDeadlock:
 		return explain.Deadlock
+	case e.Subject.Topic == topicOutage && isEmptyStart(e):
+		return explain.LostRecords
 	case e.Subject.Topic == topicOutage && e.Subject.Name == "":
 		return explain.NoLeader
 	case !e.Subject.isJob():
