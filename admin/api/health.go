@@ -221,9 +221,11 @@ func (m *Member) hasLostData() bool {
 
 // emptyVoterHint returns the advice for a voter without data. Only a cluster with a leader can replace it.
 func emptyVoterHint(id string, hasLeader bool) string {
-	const cause = "Its data directory is empty, and a voter can't rejoin without its data. If only a mount is missing, mount it and restart the node. "
+	const cause = "Its data directory is empty, and a voter can't rejoin without its data. " +
+		"If only a mount is missing, mount it and restart the node. "
 	if !hasLeader {
-		return cause + "Otherwise, replace the node when the others have a leader again. If most nodes have lost their data, see: ticketing help recover"
+		return cause + "Otherwise, replace the node when the others have a leader again. " +
+			"If most nodes have lost their data, see: ticketing help recover"
 	}
 	return cause + "Otherwise, replace the node: ticketing generate add-node BUNDLE --id NEW --host HOST --replace " + id +
 		". Without a bundle, remove it, then add a node with a new ID."

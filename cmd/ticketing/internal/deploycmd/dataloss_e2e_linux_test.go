@@ -62,7 +62,8 @@ func TestUndoALossOfDataAfterALostDiskWasReplaced(t *testing.T) {
 
 	h.loseData("a.example.com")
 	status := h.await(anyStatus, "node a has lost its data")
-	if !strings.Contains(status, "--replace a") || strings.Contains(status, "Start the node") || strings.Contains(status, "ticketing apply") {
+	misleads := strings.Contains(status, "Start the node") || strings.Contains(status, "ticketing apply")
+	if misleads || !strings.Contains(status, "--replace a") {
 		t.Errorf("want only the advice to replace the node:\n%s", status)
 	}
 	h.await("! ticketing apply locks", "Otherwise, replace it")

@@ -81,8 +81,12 @@ func TestApplyPreparesEmptyNodesForARestore(t *testing.T) {
 			wantRestarts: "d e", wantHint: "stopped for good, or two clusters could grant the same locks.\nThen restart the node",
 		},
 		"a former member could have been the only voter": {nodes: "b", installed: lists{"b": "a b"}, wantHint: "restart b"},
-		"one node has its data":                          {nodes: "a b d", installed: lists{"a": "a b c", "b": "a b c"}, wantHint: "from the others (d)"},
-		"a firewall":                                     {nodes: "a b", installed: lists{"a": "a b", "b": "a b"}, areCutOff: true, wantHint: "Check DNS"},
+		"one node has its data": {
+			nodes: "a b d", installed: lists{"a": "a b c", "b": "a b c"}, wantHint: "from the others (d)",
+		},
+		"a firewall": {
+			nodes: "a b", installed: lists{"a": "a b", "b": "a b"}, areCutOff: true, wantHint: "Check DNS",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
