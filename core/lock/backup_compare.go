@@ -12,8 +12,9 @@ const (
 	// keptRuns is how many later runs it takes before a record may have dropped a run. It is below MaxRuns, because missed periods
 	// and overlapping runs take up room too.
 	keptRuns = MaxRuns - 4
-	// crowdedJobs is the number of records from which a table may have dropped some to make room.
-	crowdedJobs = MaxJobs * 9 / 10
+	// crowdedJobs and crowdedWatchedJobs are the numbers of records from which each room may have dropped some for new ones.
+	crowdedJobs        = MaxJobs * 9 / 10
+	crowdedWatchedJobs = MaxWatchedJobs * 9 / 10
 )
 
 // BackupCovers reports whether a backup can take the place of an existing one of the same origin. It can't if the existing one has
@@ -82,6 +83,7 @@ type outline struct {
 	taken     time.Duration // Unix time
 	table     *Machine      // without its jobs
 	jobs      map[string]jobOutline
+	watched   int // how many of the jobs are in the room for watched ones
 	removedAt map[string]time.Duration
 }
 
@@ -93,7 +95,12 @@ type jobOutline struct {
 
 func (r *snapshotReader) outline(h *head) (o *outline, err error) {
 	o = &outline{taken: h.wall(), jobs: map[string]jobOutline{}, removedAt: map[string]time.Duration{}}
-	o.table, err = r.scan(h, func(j *Job) { o.jobs[j.Key] = outlineOf(j) })
+	o.table, err = r.scan(h, func(j *Job) {
+		o.jobs[j.Key] = outlineOf(j)
+		if h.level >= FleetLevel && j.neverLocked() {
+			o.watched++
+		}
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -119,12 +126,19 @@ func (o *outline) coversJob(old *Job) bool {
 	own, exists := o.jobs[old.Key]
 	isSameRecord := exists && own.created == old.Created
 	if !isSameRecord {
-		wasRemoved := o.removedAt[old.Key] >= old.Created
-		mayBeDisplaced := len(o.jobs) >= crowdedJobs || len(o.table.jobs.removals) == maxRemovals
-		return wasRemoved || mayBeDisplaced
+		return o.mayHaveDropped(old)
 	}
 	isAsRecent := own.used >= old.Used && own.paused >= old.Pause.Since
 	return isAsRecent && !slices.ContainsFunc(old.Runs, own.hasLost)
+}
+
+// mayHaveDropped reports whether normal operation can explain that a record is gone.
+func (o *outline) mayHaveDropped(old *Job) bool {
+	removals := o.table.jobs.removals
+	wasRemoved := o.removedAt[old.Key] >= old.Created
+	mayHaveForgottenRemoval := len(removals) == maxRemovals && removals[0].at >= old.Created
+	isCrowded := len(o.jobs)-o.watched >= crowdedJobs || o.watched >= crowdedWatchedJobs
+	return wasRemoved || mayHaveForgottenRemoval || isCrowded
 }
 
 // hasLost reports whether the record lacks a run that later ones can't have displaced.

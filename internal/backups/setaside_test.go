@@ -2,6 +2,7 @@ package backups
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -158,6 +159,84 @@ func TestBackupWithLostRecordsOutlastsNewRuns(t *testing.T) {
 	}
 }
 
+// watch reports a run of a job that takes no lock.
+func (c *cluster) watch(key string) {
+	c.t.Helper()
+	c.apply(lock.Command{
+		Kind: lock.KindReport, Key: key, Wall: c.wall(), Lease: time.Minute, Options: &lock.Options{Job: true},
+		Notice: &lock.Notice{Watch: 1}, Report: lock.Report{Ending: lock.Succeeded},
+	})
+	if c.m.Job(key) == nil {
+		c.t.Fatalf("no record of %s", key)
+	}
+}
+
+// removeMany creates and removes more jobs than a cluster remembers the removal of.
+func (c *cluster) removeMany() {
+	for range 5000 {
+		c.run("temporary", time.Second)
+		c.apply(lock.Command{Kind: lock.KindRemove, Key: "temporary", Wall: c.wall()})
+	}
+}
+
+func TestLargeClusterKeepsTheBackupOfALostJob(t *testing.T) {
+	for name, grow := range map[string]func(c *cluster){
+		"many removals": (*cluster).removeMany,
+		"many watched jobs": func(c *cluster) {
+			for i := range lock.MaxJobs {
+				c.watch(fmt.Sprint("watched-", i))
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t)
+			grow(c)
+			older := backupOf(c.m, c.now)
+			c.run("new", time.Minute)
+			good := c.save(c.dir)
+
+			c.rollBack(older)
+			c.run("other", 7*day)
+			c.save(c.dir)
+			c.wantKept("the backup with the job", good)
+		})
+	}
+}
+
+func TestJobsThatALargeClusterDropsSetNothingAside(t *testing.T) {
+	for name, drop := range map[string]func(c *cluster){
+		"a forgotten removal": func(c *cluster) {
+			c.apply(lock.Command{Kind: lock.KindRemove, Key: "locked", Wall: c.wall()})
+			c.removeMany()
+		},
+		"too many locked jobs": func(c *cluster) {
+			for i := range lock.MaxJobs {
+				c.run(fmt.Sprint("locked-", i), time.Second)
+			}
+		},
+		"too many watched jobs": func(c *cluster) {
+			c.now = c.now.Add(60 * day)
+			for i := range lock.MaxWatchedJobs {
+				c.watch(fmt.Sprint("watched-", i))
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t)
+			file := filepath.Join(c.dir, "locks.snapshot")
+			c.run("locked", 0)
+			c.watch("watched")
+			c.save(file)
+			drop(c)
+			c.save(file)
+			hasDroppedOne := c.m.Job("locked") == nil || c.m.Job("watched") == nil
+			if got := len(c.files()); got != 1 || !hasDroppedOne {
+				t.Errorf("got %d files, and a job was dropped: %t", got, hasDroppedOne)
+			}
+		})
+	}
+}
+
 func TestBackupOfLocksAloneIsKeptIfTheClusterIsBehindIt(t *testing.T) {
 	c := newCluster(t)
 	older := backupOf(c.m, c.now)
@@ -183,6 +262,24 @@ func TestFilesThatAreSetAsideKeepEachOthersRecords(t *testing.T) {
 	for _, backup := range all {
 		c.wantKept("a backup with a run of its own", backup)
 	}
+}
+
+func TestDamagedBackupReplacesNoneThatIsSetAside(t *testing.T) {
+	c := newCluster(t)
+	name := filepath.Join(c.dir, "locks.snapshot")
+	older := backupOf(c.m, c.now)
+	c.run("invoices", time.Hour)
+	good := c.save(name)
+	c.rollBack(older)
+	c.save(name)
+
+	damaged := slices.Clone(good)
+	damaged[len(damaged)-1]++
+	if err := os.WriteFile(name, damaged, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c.save(name)
+	c.wantKept("the intact backup", good)
 }
 
 func TestCopyOfAClusterThatSharesItsFileNeedsFewMore(t *testing.T) {
