@@ -88,6 +88,18 @@ func TestNewLeaderJoinsItsBackupToTheEarlierOnes(t *testing.T) {
 	})
 }
 
+func TestNewLeaderLearnsThatDailyBackupsHaveResumed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var old, next Log
+		play(&old, "sss..s")
+		play(&next, "s.")
+		copyLog(t, &old, &next)
+		if got := next.Status(); !got.Stopped {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
+
 func TestTimeFromAFastClockHidesNoStop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var l Log
