@@ -8,6 +8,8 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -39,12 +41,23 @@ func makeRoom(name string, data []byte) (Stored, error) {
 		return Stored{File: name}, nil
 	}
 
-	label := fmt.Sprintf("%016x", old.Origin)
+	label := originLabel(old.Origin)
 	if old.Origin == 0 {
 		label = info.ModTime().UTC().Format(timeLayout)
 	}
 	stored.SetAside, err = setAside(name, strings.TrimSuffix(name, suffix)+"-"+label)
 	return stored, err
+}
+
+func originLabel(origin uint64) string { return fmt.Sprintf("%016x", origin) }
+
+// SetAsideBefore returns the older backups of the same cluster that were set aside in the directory of a backup.
+func SetAsideBefore(newest Backup) []Backup {
+	all, _ := list(filepath.Dir(newest.File)) // Newest reports a directory that can't be read
+	return slices.DeleteFunc(all, func(b Backup) bool {
+		isSetAside := strings.Contains(filepath.Base(b.File), "-"+originLabel(newest.Origin))
+		return !isSetAside || b.Compare(newest.BackupHead) >= 0
+	})
 }
 
 // setAside renames a backup to the first of STEM.snapshot, STEM-2.snapshot and so on that is free, or that has nothing which this

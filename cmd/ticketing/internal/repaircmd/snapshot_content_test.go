@@ -2,6 +2,7 @@ package repaircmd
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -64,6 +65,63 @@ func TestExportListsTheNewestBackupOfEachCluster(t *testing.T) {
 	}
 	r.Stdout = ""
 	clitest.Golden(t, "cluster/snapshot-export-clusters", show(r))
+}
+
+func TestExportDoesNotTakeADamagedFileForAnotherCluster(t *testing.T) {
+	for age, want := range map[time.Duration]string{time.Hour: "skipped the older file", -time.Hour: "Nothing was exported"} {
+		dir := t.TempDir()
+		intact, damaged := filepath.Join(dir, "monday.snapshot"), filepath.Join(dir, "sunday.snapshot")
+		err := errors.Join(os.WriteFile(intact, snapshotWithJobs(t, 1, 23, 2), 0o600), os.WriteFile(damaged, nil, 0o600),
+			os.Chtimes(damaged, time.Time{}, time.Now().Add(-age)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := clitest.Run(t, nil, "snapshot", "export", dir)
+		if !strings.Contains(r.Stderr, want) || strings.Contains(r.Stderr, "more than one cluster") {
+			t.Errorf("with a damaged file that is older by %v: got %s", age, r.Stderr)
+		}
+	}
+}
+
+func TestExportToAFullVolumeDoesNotClaimSuccess(t *testing.T) {
+	reader, broken := io.Pipe()
+	reader.CloseWithError(errors.New("no space left on device"))
+	var stderr strings.Builder
+	p := clitest.NewProgram()
+	p.Stdout, p.Stderr = broken, &stderr
+	file := clitest.WriteFile(t, "monday.snapshot", string(snapshotWithJobs(t, 1, 23, 2)))
+	code := clitest.Execute(t.Context(), p, Commands, "snapshot", "export", file)
+	if code != exitcode.Error || !strings.Contains(stderr.String(), "The output is incomplete") {
+		t.Errorf("got the exit code %d and %s", code, &stderr)
+	}
+}
+
+func TestSaveConfirmsNoBackupThatItCouldNotStore(t *testing.T) {
+	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
+		n, dir := f.Node("a"), t.TempDir()
+		n.Answers["snapshot"] = exampleSnapshot(t)
+		tooLong := filepath.Join(dir, strings.Repeat("x", 300))
+		r := f.Run("snapshot", "save", tooLong, "--node", "a.example:5226")
+		if r.Code != exitcode.Error || len(n.Calls()) == 0 || slices.Contains(n.Calls(), backups.ConfirmPath) {
+			t.Errorf("got %v after %q", r, n.Calls())
+		}
+	})
+}
+
+func TestExportNamesBackupsOfItsClusterThatWereSetAside(t *testing.T) {
+	dir := t.TempDir()
+	name := filepath.Join(dir, "locks.snapshot")
+	right, wrong := snapshotWithJobs(t, 1, 23, 3), snapshotWithJobs(t, 1, 24, 1)
+	for _, data := range [][]byte{right, wrong} {
+		if _, err := backups.Store(name, data, time.Now()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	r := clitest.Run(t, nil, "snapshot", "export", dir)
+	const want = "locks-0000000000000001.snapshot (taken at 2026-11-23T02:00:00Z, jobs: 3) was set aside"
+	if r.Stdout != string(wrong) || !strings.Contains(r.Stderr, want) {
+		t.Errorf("got %s", r.Stderr)
+	}
 }
 
 func TestRestoreSaysWhatItHasReplaced(t *testing.T) {

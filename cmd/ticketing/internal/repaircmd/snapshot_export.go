@@ -32,7 +32,7 @@ func newSnapshotExport(p *cli.Program) *cobra.Command {
 					"Nothing was exported.", "Use a complete file from \"ticketing snapshot save\", such as that of another day.")
 			}
 			if _, err := p.Stdout.Write(data); err != nil {
-				return cli.Printed(err)
+				return snapshotfile.StreamFault(err)
 			}
 			snapshotfile.WarnIfIncomplete(p, file)
 			return cli.PrintText(p.Stderr, "exported %s: %d bytes, %s", cli.Printable(name), len(data), file.ContentText())
@@ -50,8 +50,23 @@ func newestSnapshot(p *cli.Program, path string) (string, error) {
 	if err != nil {
 		return path, err
 	}
-	if len(newest) > 1 {
-		listClusters(p, newest)
+	if newest[0].Unreadable { // the export fails, and says why
+		return newest[0].File, nil
+	}
+
+	var readable []backups.Backup
+	for _, b := range newest {
+		if b.Unreadable {
+			fmt.Fprintf(p.Stderr, "ticketing: skipped the older file %s, which is %s\n", cli.Printable(b.File), b)
+			continue
+		}
+		readable = append(readable, b)
+	}
+	if len(readable) > 1 {
+		listClusters(p, readable)
+	}
+	for _, b := range backups.SetAsideBefore(newest[0]) {
+		fmt.Fprintf(p.Stderr, "ticketing: %s (%s) was set aside, and may have records that the exported backup lacks\n", cli.Printable(b.File), b)
 	}
 	return newest[0].File, nil
 }

@@ -67,7 +67,7 @@ func download(
 
 	if name == cli.StandardStream {
 		if err := writeToStream(c.Stdout, data); err != nil {
-			return Summary{}, cli.Printed(err)
+			return Summary{}, StreamFault(err)
 		}
 		c.Stdout = p.Stderr // the summary must not follow the snapshot
 	} else {
@@ -96,6 +96,12 @@ func writeToStream(stream io.Writer, data []byte) error {
 		return nil
 	}
 	return file.Sync()
+}
+
+// StreamFault explains that a snapshot could not be written to stdout. Unlike for other output, the command has then failed.
+func StreamFault(err error) error {
+	return cli.NewFault(exitcode.Error, fmt.Errorf("write the snapshot: %w", err),
+		"The output is incomplete, so don't use it as a backup.", "Check where the output goes and its free space, and try again.")
 }
 
 func warnIfSetAside(p *cli.Program, stored backups.Stored) {
