@@ -10,14 +10,21 @@ import (
 	"testing"
 )
 
+var (
+	codeBlock     = regexp.MustCompile("(?ms)^```.*?^```")
+	headingLine   = regexp.MustCompile(`(?m)^#{1,6} +(.*?) *$`)
+	linkInHeading = regexp.MustCompile(`\[([^]]*)\]\([^)]*\)`)
+	notInAnchor   = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
+)
+
 // anchors returns the anchors that GitHub gives to the headings of a Markdown text.
 func anchors(text string) map[string]bool {
 	found := map[string]bool{}
 	seen := map[string]int{}
-	text = regexp.MustCompile("(?ms)^```.*?^```").ReplaceAllString(text, "")
-	for _, m := range regexp.MustCompile(`(?m)^#{1,6} +(.*?) *$`).FindAllStringSubmatch(text, -1) {
-		heading := regexp.MustCompile(`\[([^]]*)\]\([^)]*\)`).ReplaceAllString(m[1], "$1")
-		heading = regexp.MustCompile(`[^\p{L}\p{N}_ -]`).ReplaceAllString(strings.ToLower(heading), "")
+	text = codeBlock.ReplaceAllString(text, "")
+	for _, m := range headingLine.FindAllStringSubmatch(text, -1) {
+		heading := linkInHeading.ReplaceAllString(m[1], "$1")
+		heading = notInAnchor.ReplaceAllString(strings.ToLower(heading), "")
 		anchor := strings.ReplaceAll(heading, " ", "-")
 		if n := seen[anchor]; n > 0 {
 			found[fmt.Sprintf("%s-%d", anchor, n)] = true

@@ -109,12 +109,19 @@ var (
 	foreign = regexp.MustCompile(`(^|[^\w.~/-])/(ro` + `ot|wo` + `rk|ho` + `me/\w+|Us` + `ers/\w+)(/|\b)|/t` + `mp/\w|\b(pro` + `xy\.golang\.org|py` + `pi\.org|pythonho` + `sted\.org|registry\.np` + `mjs\.org)\b`)
 )
 
+// clues has a part of each text that left or foreign matches. Searching for these first is many times faster than matching each line.
+var clues = []string{"TO" + "DO", "FIX", "XX", "/ro" + "ot", "/wo" + "rk", "/home", "/Users", "/tmp", ".org"}
+
 // checkWords returns the lines that match left or foreign. It skips checksums, which can match by chance.
 func checkWords(f file) (found []finding) {
 	if f.base() == "go.sum" {
 		return nil
 	}
 	for i, line := range strings.Split(string(f.text), "\n") {
+		hasClue := slices.ContainsFunc(clues, func(clue string) bool { return strings.Contains(line, clue) })
+		if !hasClue {
+			continue
+		}
 		if word := left.FindString(line); word != "" {
 			found = append(found, finding(fmt.Sprintf("%s:%d: %s: do it, or file an issue", f.path, i+1, word)))
 		}
