@@ -10,6 +10,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
+	_ "github.com/ticketing-io/ticketing/internal/test/neutral" // periods and schedules use the local time zone
 )
 
 // A lab starts at midnight in UTC on Saturday, 1 January 2000.
