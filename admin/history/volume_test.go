@@ -1,4 +1,4 @@
-//go:build !race
+//go:build e2e && !race
 
 // These long tests have only one goroutine, so the race detector could find nothing.
 
