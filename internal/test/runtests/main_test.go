@@ -73,7 +73,7 @@ func TestQuickTestsCompileLikeMakeBuild(t *testing.T) {
 
 	t.Setenv("GOFLAGS", "-mod=readonly")
 	env, err := buildEnv()
-	want := []string{"CGO_ENABLED=0", "GOFLAGS=-trimpath '-toolexec=/usr/bin/env GOGC=400' -mod=readonly"}
+	want := []string{"CGO_ENABLED=0", "GOFLAGS=-trimpath -mod=readonly", "GOGC=400"}
 	if err != nil || !slices.Equal(env, want) {
 		t.Errorf("got %q and %v, want %q", env, err, want)
 	}

@@ -23,8 +23,8 @@ type suite struct {
 // atOnce is how many tests or packages run together where many of them wait, even on fewer processors.
 var atOnce = max(4, runtime.GOMAXPROCS(0))
 
-// longestQuick are the packages whose quick tests wait longest. They start first, so that none runs alone at the end.
-var longestQuick = []string{"./core/node", "./deploy", "./core/replica", "./core/server"}
+// longestQuick are the packages whose quick tests take longest. They start first, so that none runs alone at the end.
+var longestQuick = []string{"./deploy", "./core/replica", "./core/node", "./core/coretest", "./core/server", "./core/service"}
 
 func quickSuite() suite {
 	command := goTest(fmt.Sprint("-p=", atOnce), fmt.Sprint("-parallel=", atOnce))
@@ -47,9 +47,9 @@ func buildEnv() ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("go env: %w", err)
 	}
-	const rareCollections = "'-toolexec=/usr/bin/env GOGC=400'" // speeds up the compiler, and isn't part of the cache's key
-	flags := strings.TrimSpace("-trimpath " + rareCollections + " " + string(own))
-	return []string{"CGO_ENABLED=0", "GOFLAGS=" + flags}, nil
+	flags := strings.TrimSpace("-trimpath " + string(own))
+	const rareCollections = "GOGC=400" // the compiler and the simulations make much garbage, but keep little
+	return []string{"CGO_ENABLED=0", "GOFLAGS=" + flags, rareCollections}, nil
 }
 
 // rustSuite is slow because of its first build. It starts last, when other suites have done that.
