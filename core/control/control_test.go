@@ -56,6 +56,7 @@ func TestClientReceivesTheWholeStatus(t *testing.T) {
 			Founding: replica.Founding{LostAt: time.Hour, Waived: true, OwesWait: true}, Restoring: true, LostData: true, LostAt: time.Unix(1e9, 0).UTC(),
 			Replaced: "replaced.snapshot", Reached: 1<<63 + 2, Displacement: replica.Displacement{Dir: "data", Stranded: true},
 			LimitsReached: "connections", Emptied: true,
+			MarkerSkipped: 1 << 46, Undoes: 7, Undone: &replica.Undone{At: time.Unix(1e9, 0).UTC(), Restore: true},
 			LostGrants: &replica.LostGrants{Count: 2, First: time.Unix(1e9, 0).UTC(), Last: time.Unix(2e9, 0).UTC(), Key: "k", Client: "web"},
 			Facts:      &facts.Facts{Certificates: []certs.Term{{Use: certs.UseCluster, NotAfter: time.Unix(1e9, 0).UTC()}}},
 		}
