@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/loopback"
-	"github.com/ticketing-io/ticketing/internal/certs"
+	"github.com/ticketing-io/ticketing/internal/base/certs"
 )
 
 // BaseURL returns the URL at which a browser opens a console that listens on an address. conf is nil without TLS.

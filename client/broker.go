@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/clienthook"
-	"github.com/ticketing-io/ticketing/internal/follow"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
+	"github.com/ticketing-io/ticketing/internal/clientlib/follow"
 )
 
 // DefaultLease is a reasonable lease for [Broker.Acquire]. After a holder crashes, other

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/ticketing-io/ticketing/internal/clientfile"
-	"github.com/ticketing-io/ticketing/internal/clienthook"
-	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 // clientFile follows a client.json that may be replaced while the broker runs (docs/CLIENT.md, "The client file").

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/clientfile"
-	"github.com/ticketing-io/ticketing/internal/follow"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
+	"github.com/ticketing-io/ticketing/internal/clientlib/follow"
 )
 
 // These tests cover client.json without TLS. clientFileInEveryLibrary in internal/test/librarytest has a real cluster with TLS.

@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/bootclock"
+	"github.com/ticketing-io/ticketing/internal/base/bootclock"
 )
 
 // clock combines two clocks that never go backwards. Deadlines and timers use Go's monotonic

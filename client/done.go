@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/duration"
-	"github.com/ticketing-io/ticketing/internal/period"
+	"github.com/ticketing-io/ticketing/internal/base/duration"
+	"github.com/ticketing-io/ticketing/internal/calendar/period"
 )
 
 // DoneError comes with ErrDone. Use errors.As to get it. Its times are in the job's time zone.

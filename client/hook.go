@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/clienthook"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 // Broker, Config and Ticket embed their hooks under these names, so that the fields are unexported.

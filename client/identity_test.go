@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/follow"
+	"github.com/ticketing-io/ticketing/internal/clientlib/follow"
 )
 
 // These tests cover docs/CLIENT.md, "Which cluster a client follows". Package follow has the table of all decisions.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/follow"
+	"github.com/ticketing-io/ticketing/internal/clientlib/follow"
 )
 
 // naming is a node's word on who leads.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/clientfile"
-	"github.com/ticketing-io/ticketing/internal/clienthook"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 // linker implements clienthook.Linker. The reports of watched runs use it, because they need one connection for a moment.

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"net"
 
-	"github.com/ticketing-io/ticketing/internal/certs"
-	"github.com/ticketing-io/ticketing/internal/clienthook"
-	"github.com/ticketing-io/ticketing/internal/follow"
+	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
+	"github.com/ticketing-io/ticketing/internal/clientlib/follow"
 )
 
 // maxMismatches is the number of consecutive mismatches after which a retry is taken to be useless. One is not

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/clientfile"
-	"github.com/ticketing-io/ticketing/internal/follow"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
+	"github.com/ticketing-io/ticketing/internal/clientlib/follow"
 )
 
 // This file takes new addresses from a replaced client file (docs/CLIENT.md, "A replaced file").

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/period"
+	"github.com/ticketing-io/ticketing/internal/calendar/period"
 )
 
 // Periods for HoldOptions.OncePer, beside time.Minute and time.Hour.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/follow"
+	"github.com/ticketing-io/ticketing/internal/clientlib/follow"
 )
 
 // Behind a load balancer, the only way to the leader is to dial again (DESIGN.md).

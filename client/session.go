@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/direct"
-	"github.com/ticketing-io/ticketing/internal/follow"
+	"github.com/ticketing-io/ticketing/internal/base/rawsocket"
+	"github.com/ticketing-io/ticketing/internal/clientlib/follow"
 )
 
 // replyBatch is how many replies are handled while the broker's mu is held once. More would
@@ -126,7 +126,7 @@ type cancel struct {
 
 func newSession(b *Broker, sl *slot, raw net.Conn) *session {
 	s := &session{
-		b: b, slot: sl, node: sl.node, raw: raw, conn: direct.Conn(raw), silentSince: never,
+		b: b, slot: sl, node: sl.node, raw: raw, conn: rawsocket.Conn(raw), silentSince: never,
 		buf:   make([]byte, readBuffer),
 		batch: make([]wire.Reply, 0, replyBatch),
 		wake:  make(chan struct{}, 1),

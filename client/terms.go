@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/period"
+	"github.com/ticketing-io/ticketing/internal/calendar/period"
 )
 
 // periodic reports whether the job succeeds once in each period.

@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"net"
 
-	"github.com/ticketing-io/ticketing/internal/certs"
-	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/base/input"
 )
 
 // TLSMode selects how the server's certificate is verified.

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/follow"
+	"github.com/ticketing-io/ticketing/internal/clientlib/follow"
 )
 
 const (

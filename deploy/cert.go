@@ -16,7 +16,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/certs"
+	"github.com/ticketing-io/ticketing/internal/base/certs"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/display"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/clientfile"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 )
 
 // This file puts the steps for clients in an order that ends no job.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // checkCounts returns a fault for each list that is too long. It comes before all other checks, because
@@ -38,7 +38,7 @@ func (c *checker) settingsFit() bool {
 		if err != nil {
 			continue // checker.settings reports it
 		}
-		if limit, ok := errors.AsType[*bounded.Error](bounded.Settings.CheckTOML(text)); ok {
+		if limit, ok := errors.AsType[*safedecode.Error](safedecode.Settings.CheckTOML(text)); ok {
 			c.faults = append(c.faults, Fault{"settings", fmt.Sprintf("in the configuration of node[%d]: %s", i, limit.Text)})
 			return false
 		}

@@ -5,7 +5,7 @@ import (
 	"go/format"
 	"io/fs"
 
-	"github.com/ticketing-io/ticketing/internal/clientfile"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 )
 
 // snippet is the data for the templates of a client's examples.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
-	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // A bundle has one cluster.toml, but an operator may keep a copy outside and render that. This file
@@ -100,7 +100,7 @@ func (m *maker) checkCopy() (faults Faults) {
 func (s Spec) statements() map[string]any {
 	var table map[string]any
 	text, err := toml.Marshal(s.withDefaults().withoutDefaults())
-	if err != nil || bounded.Settings.TOML(text, &table) != nil {
+	if err != nil || safedecode.Settings.TOML(text, &table) != nil {
 		return map[string]any{}
 	}
 

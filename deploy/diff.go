@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/internal/revision"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 // Difference is a file that differs between two bundles.

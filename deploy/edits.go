@@ -12,9 +12,9 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
-	"github.com/ticketing-io/ticketing/internal/bounded"
-	"github.com/ticketing-io/ticketing/internal/lazy"
-	"github.com/ticketing-io/ticketing/internal/threeway"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/bundle/threeway"
 )
 
 // savedSuffix marks the copy of an edited file that Render replaced or removed. The manifest doesn't
@@ -96,9 +96,9 @@ func (m *maker) putConfig(name string, i int) error {
 	f := m.editOf(path.Join(nodeDir(from), path.Base(name)))
 	var table map[string]any
 	if f != nil {
-		err = bounded.Settings.TOML(f.Data, &table)
+		err = safedecode.Settings.TOML(f.Data, &table)
 	}
-	if _, ok := errors.AsType[*bounded.Error](err); ok {
+	if _, ok := errors.AsType[*safedecode.Error](err); ok {
 		return fmt.Errorf("%s: %w; correct the file, or delete it to generate it again", f.Path, err)
 	}
 	if f == nil || err != nil {
@@ -171,7 +171,7 @@ func meaningOf(value any) string {
 	var read struct{ Value any }
 	text, err := toml.Marshal(struct{ Value any }{value})
 	if err == nil {
-		err = bounded.Settings.TOML(text, &read)
+		err = safedecode.Settings.TOML(text, &read)
 	}
 	if err != nil {
 		return fmt.Sprintf("%#v", value)

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/base/input"
 )
 
 // Limits of Load.

@@ -12,7 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/ticketing-io/ticketing/internal/legacy"
+	"github.com/ticketing-io/ticketing/internal/base/legacy"
 )
 
 // This file finds what an edited file keeps from the nodes. It compares values, not lines, because an edit may

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/deploy/internal/overlay"
-	"github.com/ticketing-io/ticketing/internal/revision"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 // kustomizationFile is the name by which kustomize finds the description of a directory. At the top of a bundle, it is the user's overlay.

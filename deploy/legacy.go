@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/deploy/internal/overlay"
-	"github.com/ticketing-io/ticketing/internal/bounded"
-	"github.com/ticketing-io/ticketing/internal/legacy"
+	"github.com/ticketing-io/ticketing/internal/base/legacy"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // This file reads the cluster.toml and the bundles of commit 98929e1. The next change of such a bundle
@@ -193,12 +193,12 @@ func (m *manifest) UnmarshalJSON(data []byte) error {
 		Cluster string         `json:"cluster"`
 		Files   []manifestItem `json:"files"`
 	}
-	if bounded.Records.JSON(data, &old) == nil && old.Cluster != "" {
+	if safedecode.Records.JSON(data, &old) == nil && old.Cluster != "" {
 		*m = manifest{Format: old.Format, Cluster: Spec{Name: old.Cluster}, Files: old.Files, old: true}
 		return nil
 	}
 	type fields manifest // without this method
-	return bounded.Records.JSON(data, (*fields)(m))
+	return safedecode.Records.JSON(data, (*fields)(m))
 }
 
 // completeOldManifest finds the nodes, clients and users of an old manifest, which only lists files.
@@ -220,7 +220,7 @@ func (m *maker) completeOldManifest() {
 			s.Nodes = append(s.Nodes, Node{ID: parts[1]})
 			// A user whose token was handed out may have no directory.
 			var file credentialFile
-			if f := m.keep.lookup(item.Path); f != nil && itemOf(f).SHA256 == item.SHA256 && bounded.Settings.TOML(f.Data, &file) == nil {
+			if f := m.keep.lookup(item.Path); f != nil && itemOf(f).SHA256 == item.SHA256 && safedecode.Settings.TOML(f.Data, &file) == nil {
 				for _, c := range file.Credentials {
 					s.Admins = append(s.Admins, Admin{Name: c.Name, Role: c.Role})
 				}

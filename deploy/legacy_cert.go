@@ -19,7 +19,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // Choices for certificates that only commit 98929e1 documented.
@@ -108,7 +108,7 @@ func MakeRequest(dir string) (string, error) {
 	file, err := root.Open(requestFile)
 	if err == nil {
 		defer file.Close()
-		err = bounded.Settings.ReadJSON(file, MaxSpec, &r)
+		err = safedecode.Settings.ReadJSON(file, MaxSpec, &r)
 	}
 	if err != nil {
 		return "", fmt.Errorf("%s is not the directory of a node with the mode %s: %w", dir, tlsRequest, err)

@@ -10,26 +10,26 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/bounded/boundedtest"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode/safedecodetest"
 )
 
 func TestSpecPastTheLimitsIsRefused(t *testing.T) {
 	r := strings.Repeat
 	const node = "[[node]]\nid = 'a'\n"
-	for _, c := range append(boundedtest.TOML(MaxSpec), []boundedtest.Case{
-		{Name: "nested settings", Text: "[settings]\n" + r("a.", 30_000) + "a=1", Error: "line 2: " + boundedtest.Deep},
-		{Name: "unknown keys in many lines", Text: boundedtest.Numbered("k%d=1\n", 4000) + r("\n", 30_000), Error: `line 4000: unknown key "k3999"`},
-		{Name: "nodes", Text: r("[[node]]\n", 2000) + "[settings]\n" + boundedtest.Numbered("k%d=1\n", 200), Error: "too many nodes: 2000 (at most 7"},
+	for _, c := range append(safedecodetest.TOML(MaxSpec), []safedecodetest.Case{
+		{Name: "nested settings", Text: "[settings]\n" + r("a.", 30_000) + "a=1", Error: "line 2: " + safedecodetest.Deep},
+		{Name: "unknown keys in many lines", Text: safedecodetest.Numbered("k%d=1\n", 4000) + r("\n", 30_000), Error: `line 4000: unknown key "k3999"`},
+		{Name: "nodes", Text: r("[[node]]\n", 2000) + "[settings]\n" + safedecodetest.Numbered("k%d=1\n", 200), Error: "too many nodes: 2000 (at most 7"},
 		{Name: "clients", Text: r("[[client]]\nname='a.new'\n", 2000), Error: "too many clients: 2000 (at most 128)"},
 		{Name: "users", Text: r("[[admin]]\n", 4000), Error: "too many console users: 4000 (at most 64)"},
 		{Name: "hosts", Text: node + "hosts=[" + r("'a',", 7000) + "]\n" + node + "hosts=[" + r("'b',", 7000) + "]", Error: "node[1].hosts: too many names: 7000 (at most 16)"},
 		{Name: "further names", Text: node + "sans=[" + r("'',", 20_000) + "]", Error: "node[0].sans: too many names"},
-		{Name: "settings", Text: r(node, 7) + "[settings]\n" + boundedtest.Numbered("k%d=1\n", 4000), Error: "settings: too many settings: 4000 (at most 256)"},
-		{Name: "keys that headers repeat", Text: node + "[settings]\nz=[" + r("{"+r("a.", 25)+"a=1},", 120) + "]", Error: "settings: in the configuration of node[0]: " + boundedtest.ManyKeys},
-		{Name: "the same in namespaces", Text: node + "[settings]\nnamespace=[" + r("{"+r("a.", 25)+"a=1},", 120) + "]", Error: boundedtest.ManyKeys},
-		{Name: "settings of a node", Text: node + "[node.settings.a]\n" + boundedtest.Numbered("k%d=1\n", 4000), Error: "node[0].settings: too many settings"},
+		{Name: "settings", Text: r(node, 7) + "[settings]\n" + safedecodetest.Numbered("k%d=1\n", 4000), Error: "settings: too many settings: 4000 (at most 256)"},
+		{Name: "keys that headers repeat", Text: node + "[settings]\nz=[" + r("{"+r("a.", 25)+"a=1},", 120) + "]", Error: "settings: in the configuration of node[0]: " + safedecodetest.ManyKeys},
+		{Name: "the same in namespaces", Text: node + "[settings]\nnamespace=[" + r("{"+r("a.", 25)+"a=1},", 120) + "]", Error: safedecodetest.ManyKeys},
+		{Name: "settings of a node", Text: node + "[node.settings.a]\n" + safedecodetest.Numbered("k%d=1\n", 4000), Error: "node[0].settings: too many settings"},
 	}...) {
-		boundedtest.Refused(t, c, 16<<20, func(text []byte) error {
+		safedecodetest.Refused(t, c, 16<<20, func(text []byte) error {
 			s, err := ParseSpec(text)
 			if err == nil {
 				_, err = Render(s, Options{})
@@ -40,12 +40,12 @@ func TestSpecPastTheLimitsIsRefused(t *testing.T) {
 }
 
 func TestJSONSpecPastTheLimitsIsRefused(t *testing.T) {
-	for _, c := range append(boundedtest.JSON(MaxSpec),
-		boundedtest.Case{Name: "a long section", Text: `{"` + strings.Repeat("a", 30_000) + `":{` + boundedtest.Numbered(`"%d":1,`, 3000) + `"":1}}`, Error: boundedtest.LongKey},
-		boundedtest.Case{Name: "many tables", Text: "[" + strings.Repeat("{},", 20_000) + "{}]", Error: boundedtest.ManyKeys},
+	for _, c := range append(safedecodetest.JSON(MaxSpec),
+		safedecodetest.Case{Name: "a long section", Text: `{"` + strings.Repeat("a", 30_000) + `":{` + safedecodetest.Numbered(`"%d":1,`, 3000) + `"":1}}`, Error: safedecodetest.LongKey},
+		safedecodetest.Case{Name: "many tables", Text: "[" + strings.Repeat("{},", 20_000) + "{}]", Error: safedecodetest.ManyKeys},
 	) {
 		c.Text = `{"node":[{}],"settings":{"a":` + c.Text + "}}"
-		boundedtest.Refused(t, c, 1<<20, func(text []byte) error { return Faults(Generator{}.Preview(text).Faults) })
+		safedecodetest.Refused(t, c, 1<<20, func(text []byte) error { return Faults(Generator{}.Preview(text).Faults) })
 	}
 }
 
@@ -55,18 +55,18 @@ func TestBundleFilesPastTheLimitsAreRefused(t *testing.T) {
 	many := func(field, entry string, n int) string {
 		return fmt.Sprintf(field, strings.Repeat(entry+",", n)+entry)
 	}
-	for name, cases := range map[string][]boundedtest.Case{
-		"nodes/a/ticketing.toml":    boundedtest.TOML(MaxSpec),
-		"nodes/a/admin-credentials": boundedtest.TOML(MaxSpec),
-		manifestFile: append(boundedtest.JSON(MaxSpec), []boundedtest.Case{
-			{Name: "entries", Text: many(`{"format":2,"files":[%s]}`, "0", 1_000_000), Error: boundedtest.ManyEntries},
+	for name, cases := range map[string][]safedecodetest.Case{
+		"nodes/a/ticketing.toml":    safedecodetest.TOML(MaxSpec),
+		"nodes/a/admin-credentials": safedecodetest.TOML(MaxSpec),
+		manifestFile: append(safedecodetest.JSON(MaxSpec), []safedecodetest.Case{
+			{Name: "entries", Text: many(`{"format":2,"files":[%s]}`, "0", 1_000_000), Error: safedecodetest.ManyEntries},
 			{Name: "files", Text: many(`{"format":2,"files":[%s]}`, "{}", maxFiles), Error: "too many files: the limit is 4096"},
 			{Name: "nodes", Text: many(`{"format":2,"cluster":{"node":[%s]}}`, "{}", maxNodes), Error: "too many nodes"},
 		}...),
 	} {
 		for _, c := range cases {
 			c.Name = name + " with " + c.Name
-			boundedtest.Refused(t, c, 16<<20, func(text []byte) error {
+			safedecodetest.Refused(t, c, 16<<20, func(text []byte) error {
 				edited := &Bundle{Files: slices.Clone(b.Files)}
 				edited.put(name, modeOpen, text)
 				_, err := Render(s, Options{Now: testTime, Keep: edited})
@@ -94,8 +94,8 @@ func TestHugeDirectoryIsNotRead(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	c := boundedtest.Case{Name: "260 MiB", Error: "the limit is 268435456 bytes for all of them"}
-	boundedtest.Refused(t, c, 1<<20, func([]byte) error {
+	c := safedecodetest.Case{Name: "260 MiB", Error: "the limit is 268435456 bytes for all of them"}
+	safedecodetest.Refused(t, c, 1<<20, func([]byte) error {
 		_, err := Load(dir)
 		return err
 	})
@@ -105,11 +105,11 @@ func TestHugeDirectoryIsNotRead(t *testing.T) {
 func TestLargestSpecIsAccepted(t *testing.T) {
 	var text strings.Builder
 	text.WriteString("name='a'\n")
-	text.WriteString(boundedtest.Numbered("[[client]]\nname='c%d'\n", maxClients))
-	text.WriteString(boundedtest.Numbered("[[admin]]\nname='a%d'\nrole='admin'\n", maxAdmins))
-	text.WriteString(boundedtest.Numbered("[[settings.namespace]]\nprefix='%d/'\nclients=['c0']\nobservers=['c1']\nmax_locks=1\nmax_waiters=1\n", config.MaxNamespaces))
+	text.WriteString(safedecodetest.Numbered("[[client]]\nname='c%d'\n", maxClients))
+	text.WriteString(safedecodetest.Numbered("[[admin]]\nname='a%d'\nrole='admin'\n", maxAdmins))
+	text.WriteString(safedecodetest.Numbered("[[settings.namespace]]\nprefix='%d/'\nclients=['c0']\nobservers=['c1']\nmax_locks=1\nmax_waiters=1\n", config.MaxNamespaces))
 	for i := range maxNodes {
-		hosts := boundedtest.Numbered(fmt.Sprintf("'n%d-%%d',", i), maxHosts)
+		hosts := safedecodetest.Numbered(fmt.Sprintf("'n%d-%%d',", i), maxHosts)
 		fmt.Fprintf(&text, "[[node]]\nid='n%d'\nhosts=[%s]\nsans=[%[2]s]\n[node.settings]\n", i, hosts)
 	}
 	s, err := ParseSpec([]byte(text.String()))

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/bounded"
-	"github.com/ticketing-io/ticketing/internal/input"
-	"github.com/ticketing-io/ticketing/internal/revision"
+	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 // Files of every bundle.
@@ -143,7 +143,7 @@ func sameItems(a, b []manifestItem) bool {
 
 func parseManifest(data []byte) (m manifest, err error) {
 	if data, err = input.Decode(data); err == nil {
-		err = bounded.Records.JSON(data, &m)
+		err = safedecode.Records.JSON(data, &m)
 	}
 	if err != nil {
 		return m, fmt.Errorf("%s: %w", manifestFile, err)
@@ -161,14 +161,14 @@ func parseManifest(data []byte) (m manifest, err error) {
 // error if it lists a file twice.
 func (m *manifest) checkCounts() error {
 	if len(m.Files) > maxFiles {
-		return &bounded.Error{Text: fmt.Sprintf("too many files: the limit is %d", maxFiles)}
+		return &safedecode.Error{Text: fmt.Sprintf("too many files: the limit is %d", maxFiles)}
 	}
 	outdated := 0
 	for _, list := range m.Outdated {
 		outdated += len(list)
 	}
 	if outdated > maxFiles { // each entry costs a search in a file
-		return &bounded.Error{Text: fmt.Sprintf("too many outdated values: the limit is %d", maxFiles)}
+		return &safedecode.Error{Text: fmt.Sprintf("too many outdated values: the limit is %d", maxFiles)}
 	}
 	listed := map[string]bool{}
 	for _, item := range m.Files {
@@ -182,7 +182,7 @@ func (m *manifest) checkCounts() error {
 		faults = append(faults, m.Copy.checkCounts()...)
 	}
 	if faults != nil {
-		return &bounded.Error{Text: faults[0].String()}
+		return &safedecode.Error{Text: faults[0].String()}
 	}
 	return nil
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // Secrets that Masked hides. Generated tokens are replaced by a fingerprint, so that a changed token is

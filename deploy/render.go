@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/link"
-	"github.com/ticketing-io/ticketing/internal/bounded"
-	"github.com/ticketing-io/ticketing/internal/revision"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 // Options configures Render.
@@ -74,7 +74,7 @@ func Render(s Spec, o Options) (*Bundle, error) {
 	m.outdated = map[string][]fact{}
 	// A missing or damaged manifest is replaced, but not that of a newer program, or one past the limits.
 	m.before, err = parseManifest(o.Keep.File(manifestFile))
-	_, pastLimits := errors.AsType[*bounded.Error](err)
+	_, pastLimits := errors.AsType[*safedecode.Error](err)
 	if m.before.Format > manifestFormat || pastLimits {
 		return nil, err
 	}

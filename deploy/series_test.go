@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/certs"
+	"github.com/ticketing-io/ticketing/internal/base/certs"
 )
 
 // seriesOf returns the certificate files of nodes, clients and operators.

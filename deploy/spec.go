@@ -14,9 +14,9 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/loopback"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/bounded"
-	"github.com/ticketing-io/ticketing/internal/input"
-	"github.com/ticketing-io/ticketing/internal/legacy"
+	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/base/legacy"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // SpecFile is the name of the file that contains a Spec.
@@ -163,12 +163,12 @@ func ParseSpec(data []byte) (Spec, error) {
 		return Spec{}, Faults{{"", err.Error()}}
 	}
 	var top map[string]any
-	if bounded.Settings.TOML(data, &top) == nil {
+	if safedecode.Settings.TOML(data, &top) == nil {
 		if _, ok := top[namespaceSetting].([]any); ok {
 			return Spec{}, Faults{{namespaceSetting, "in this file, namespace is that of Kubernetes: write [[settings.namespace]] instead of [[namespace]]"}}
 		}
 	}
-	unknown, err := bounded.Settings.StrictTOML(data, &s)
+	unknown, err := safedecode.Settings.StrictTOML(data, &s)
 	if len(unknown) > 0 {
 		var faults Faults
 		for _, key := range unknown {
@@ -179,7 +179,7 @@ func ParseSpec(data []byte) (Spec, error) {
 		rest, _ := errors.AsType[Faults](err)
 		return Spec{}, append(faults, rest...)
 	}
-	if limit, ok := errors.AsType[*bounded.Error](err); ok {
+	if limit, ok := errors.AsType[*safedecode.Error](err); ok {
 		return Spec{}, Faults{{line(limit.Line), limit.Text}}
 	}
 	if decode, ok := errors.AsType[*toml.DecodeError](err); ok {
@@ -198,7 +198,7 @@ func line(row int) string { return "line " + strconv.Itoa(row) }
 // Faults.
 func ParseSpecJSON(data []byte) (Spec, error) {
 	var s anySpec
-	if err := bounded.Settings.StrictJSON(data, &s); err != nil {
+	if err := safedecode.Settings.StrictJSON(data, &s); err != nil {
 		return Spec{}, Faults{{"", "invalid JSON: " + strings.TrimPrefix(err.Error(), "json: ")}}
 	}
 	return s.current().withDefaults(), nil

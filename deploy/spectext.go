@@ -7,7 +7,7 @@ import (
 
 	"github.com/pelletier/go-toml/v2/unstable"
 
-	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // specText is a cluster.toml, split so that a change can leave the other lines and their comments alone.
@@ -47,7 +47,7 @@ func editSpecText(text []byte, s Spec) ([]byte, bool) {
 	// The two generated forms differ only in what has changed, however the operator has spelled the rest.
 	before, errBefore := was.Format()
 	after, errAfter := s.Format()
-	if errBefore != nil || errAfter != nil || bounded.Settings.CheckTOML(after) != nil {
+	if errBefore != nil || errAfter != nil || safedecode.Settings.CheckTOML(after) != nil {
 		return nil, false
 	}
 	file := splitSpecText(text)

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/certs"
+	"github.com/ticketing-io/ticketing/internal/base/certs"
 )
 
 // The two CAs of a cluster. Nodes accept every node and operator whose certificate the cluster CA has

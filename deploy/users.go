@@ -12,8 +12,8 @@ import (
 	"github.com/pelletier/go-toml/v2"
 
 	"github.com/ticketing-io/ticketing/core/link"
-	"github.com/ticketing-io/ticketing/internal/bounded"
-	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // credential is a console user in the format of package admin/access. It has the hash of a token
@@ -43,7 +43,7 @@ func (m *maker) credentials() error {
 	existing := map[string]credential{}
 	for _, id := range m.keep.below("nodes") {
 		var file credentialFile
-		if err := bounded.Settings.TOML(m.keep.text(nodeDir(id)+"/admin-credentials"), &file); err != nil {
+		if err := safedecode.Settings.TOML(m.keep.text(nodeDir(id)+"/admin-credentials"), &file); err != nil {
 			return fmt.Errorf("%s/admin-credentials: %w", nodeDir(id), err)
 		}
 		for _, c := range file.Credentials {

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/bounded"
-	"github.com/ticketing-io/ticketing/internal/clientfile"
-	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 )
 
 // VerifyOptions configures Verify.
@@ -271,7 +271,7 @@ func (v *verifier) secrets() {
 		}
 	}
 	var file credentialFile
-	if err := bounded.Settings.TOML(credentials, &file); err != nil {
+	if err := safedecode.Settings.TOML(credentials, &file); err != nil {
 		v.fault(nodeDir(first)+"/admin-credentials", "%v", err)
 	}
 	hashes := map[string]bool{}

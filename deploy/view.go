@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/dashboards"
-	"github.com/ticketing-io/ticketing/internal/certs"
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 //go:embed templates

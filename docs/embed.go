@@ -4,7 +4,7 @@ package docs
 import (
 	"embed"
 
-	"github.com/ticketing-io/ticketing/internal/manual/embedded"
+	"github.com/ticketing-io/ticketing/internal/base/embedded"
 )
 
 //go:embed *.md openapi.yaml examples images

@@ -15,8 +15,8 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
-	"github.com/ticketing-io/ticketing/internal/bounded"
-	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // Limits of a credentials file.
@@ -103,7 +103,7 @@ func Parse(data []byte) ([]Credential, error) {
 		return nil, err
 	}
 	var file fileForm
-	unknown, err := bounded.Settings.StrictTOML(data, &file)
+	unknown, err := safedecode.Settings.StrictTOML(data, &file)
 	if decode, ok := errors.AsType[*toml.DecodeError](err); ok {
 		row, _ := decode.Position()
 		return nil, fmt.Errorf("line %d: %w%s", row, err, input.TOMLHint(data, row))

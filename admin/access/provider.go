@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/internal/bounded"
-	"github.com/ticketing-io/ticketing/internal/input"
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 	"github.com/ticketing-io/ticketing/internal/openid"
 )
 
@@ -66,7 +66,7 @@ func (a *Access) readProviderRequest(w http.ResponseWriter, r *http.Request, int
 		answer.Refuse(w, problem)
 		return nil
 	}
-	if err := bounded.Settings.StrictJSON(data, into); err != nil {
+	if err := safedecode.Settings.StrictJSON(data, into); err != nil {
 		answer.Refuse(w, &answer.Problem{
 			Status: http.StatusBadRequest, Code: answer.BadRequest, Message: "invalid sign-in request", Hint: "Reload the page.",
 		})

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/internal/bounded"
-	"github.com/ticketing-io/ticketing/internal/jsonbody"
+	"github.com/ticketing-io/ticketing/internal/base/jsonbody"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // maxSignIn is the limit for the body of a sign-in request in bytes.
@@ -96,7 +96,7 @@ func (a *Access) signIn(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	data = jsonbody.Decode(data)
-	err := bounded.Settings.StrictJSON(data, &form)
+	err := safedecode.Settings.StrictJSON(data, &form)
 	if err != nil || len(form.Token) > maxToken {
 		message := "invalid sign-in request"
 		if mistake := jsonbody.Check(data); mistake != nil {

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/internal/legacy"
+	"github.com/ticketing-io/ticketing/internal/base/legacy"
 )
 
 // Code is the machine-readable reason of an error.

@@ -18,9 +18,9 @@ import (
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/audit"
 	"github.com/ticketing-io/ticketing/admin/events"
-	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/base/jsonbody"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 	"github.com/ticketing-io/ticketing/internal/jobs"
-	"github.com/ticketing-io/ticketing/internal/jsonbody"
 )
 
 // Limits of an action.
@@ -91,7 +91,7 @@ func readAction(w http.ResponseWriter, r *http.Request, fields ...string) (*acti
 	}
 	data = jsonbody.Decode(data)
 	var given map[string]json.RawMessage
-	if err := bounded.Settings.JSON(data, &given); err != nil {
+	if err := safedecode.Settings.JSON(data, &given); err != nil {
 		return nil, badBody(data, err, "request body must be a JSON object")
 	}
 	for name := range given {
@@ -100,7 +100,7 @@ func readAction(w http.ResponseWriter, r *http.Request, fields ...string) (*acti
 		}
 	}
 	var a action
-	if err := bounded.Settings.JSON(data, &a); err != nil {
+	if err := safedecode.Settings.JSON(data, &a); err != nil {
 		return nil, badRequest("all fields must be strings, and those that end in _ms numbers")
 	}
 	hasEmptyMachine := given["machine"] != nil && a.Machine == "" // an unset variable must not widen the action to the whole job
@@ -118,7 +118,7 @@ func readAction(w http.ResponseWriter, r *http.Request, fields ...string) (*acti
 // badBody returns the problem of a body that could not be decoded: the limit that it exceeds, or else
 // the given message, with the position of a mistake in the JSON.
 func badBody(data []byte, err error, message string) error {
-	if limit, ok := errors.AsType[*bounded.Error](err); ok {
+	if limit, ok := errors.AsType[*safedecode.Error](err); ok {
 		return badRequest("invalid request body: " + limit.Text)
 	}
 	if mistake := jsonbody.Check(data); mistake != nil {

@@ -30,7 +30,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/backups"
 	"github.com/ticketing-io/ticketing/internal/contention"
 	"github.com/ticketing-io/ticketing/internal/jobs"
-	"github.com/ticketing-io/ticketing/internal/runs"
+	"github.com/ticketing-io/ticketing/internal/jobs/runs"
 )
 
 // Locks is the part of service.Service that the API uses.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/internal/transfer"
-	"github.com/ticketing-io/ticketing/internal/volume"
+	"github.com/ticketing-io/ticketing/internal/bundle/volume"
 )
 
 // ConfigureTime is the longest time in which an appliance applies a configuration.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
-	"github.com/ticketing-io/ticketing/internal/volume"
+	"github.com/ticketing-io/ticketing/internal/bundle/volume"
 )
 
 type fakeAppliance struct{ configured int }

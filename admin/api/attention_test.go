@@ -13,7 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/scope"
+	"github.com/ticketing-io/ticketing/internal/base/scope"
 )
 
 // inCalmWorld runs a test in fake time, with a server that has no problem.

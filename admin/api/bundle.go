@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/internal/bounded"
-	"github.com/ticketing-io/ticketing/internal/revision"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 // MaxBundleRequest is the size of the largest BundleRequest in bytes. It has room for an appliance.iso.
@@ -197,7 +197,7 @@ func readBundleRequest(w http.ResponseWriter, r *http.Request) (request BundleRe
 	if err != nil {
 		return request, badRequest("cannot read the request body")
 	}
-	if err := bounded.Settings.StrictJSON(data, &request); err != nil {
+	if err := safedecode.Settings.StrictJSON(data, &request); err != nil {
 		return request, badBody(data, err, "request body must be a JSON object with files in base64, dry_run and reason")
 	}
 	return request, checkReason(request.Reason)

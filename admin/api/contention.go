@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/internal/base/input"
 	"github.com/ticketing-io/ticketing/internal/contention"
-	"github.com/ticketing-io/ticketing/internal/input"
 )
 
 // Contention is the answer to GET /contention. Its times of day are Unix milliseconds.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/core/loopback"
-	"github.com/ticketing-io/ticketing/internal/bounded"
-	"github.com/ticketing-io/ticketing/internal/jsonbody"
+	"github.com/ticketing-io/ticketing/internal/base/jsonbody"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // maxSpec is the limit for the body of a deploy request in bytes.
@@ -66,7 +66,7 @@ func readSpec(w http.ResponseWriter, r *http.Request) (body specRequest, err err
 		return body, badRequest("cannot read the request body")
 	}
 	data = jsonbody.Decode(data)
-	if err := bounded.Settings.JSON(data, &body); err != nil || body.Spec == nil {
+	if err := safedecode.Settings.JSON(data, &body); err != nil || body.Spec == nil {
 		return body, badBody(data, err, "request body must be a JSON object with the field spec")
 	}
 	return body, nil
@@ -102,7 +102,7 @@ func (d *Deploy) bundle(w http.ResponseWriter, r *http.Request) error {
 	var named struct {
 		Name string `json:"name"`
 	}
-	if bounded.Settings.JSON(body.Spec, &named) != nil || len(named.Name) > maxReason {
+	if safedecode.Settings.JSON(body.Spec, &named) != nil || len(named.Name) > maxReason {
 		return badRequest("spec.name is invalid")
 	}
 	err = d.Record(r, named.Name, body.Reason, func() (err error) {

@@ -1,6 +1,6 @@
 package api
 
-import "github.com/ticketing-io/ticketing/internal/facts"
+import "github.com/ticketing-io/ticketing/internal/bundle/facts"
 
 // nodeFacts are the facts of one node.
 type nodeFacts struct {

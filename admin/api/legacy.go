@@ -3,7 +3,7 @@ package api
 import (
 	"net/http"
 
-	"github.com/ticketing-io/ticketing/internal/legacy"
+	"github.com/ticketing-io/ticketing/internal/base/legacy"
 )
 
 // withOldFields returns a writer that adds the old fields of a route to its answer, if it has any.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/internal/limits"
+	"github.com/ticketing-io/ticketing/internal/base/limits"
 	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/runs"
+	"github.com/ticketing-io/ticketing/internal/jobs/runs"
 )
 
 // testTrace is the trace of each acquire and of the failed runs of web.

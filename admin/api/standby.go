@@ -7,7 +7,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/scope"
+	"github.com/ticketing-io/ticketing/internal/base/scope"
 )
 
 // maxExamined is how many keys, and waiters of a key, a search examines if the first ones are standbys.

@@ -14,8 +14,8 @@ import (
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/admin/share"
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/bounded"
-	"github.com/ticketing-io/ticketing/internal/scope"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/base/scope"
 )
 
 // TimelineEvent is a past event. It has the same kinds as live events.
@@ -297,7 +297,7 @@ func (a *API) history(w http.ResponseWriter, r *http.Request) error {
 func (a *API) memory(w http.ResponseWriter, r *http.Request) error {
 	var after share.Cursor
 	if text := r.URL.Query().Get("after"); text != "" {
-		if err := bounded.Settings.JSON([]byte(text), &after); err != nil {
+		if err := safedecode.Settings.JSON([]byte(text), &after); err != nil {
 			return badRequest("after must be the cursor of the previous part")
 		}
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
-	"github.com/ticketing-io/ticketing/internal/scope"
+	"github.com/ticketing-io/ticketing/internal/base/scope"
 )
 
 // maxVictims is how many victims the entry of an outage names.

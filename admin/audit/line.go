@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/display"
-	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // The outcomes of an action. The entry with Requested is written before the action starts, so no
@@ -61,7 +61,7 @@ func (l *Line) seal() ([]byte, error) {
 		return nil, err
 	}
 	var written Line
-	if err := bounded.Records.JSON(plain, &written); err != nil {
+	if err := safedecode.Records.JSON(plain, &written); err != nil {
 		return nil, err
 	}
 	*l = written
@@ -101,7 +101,7 @@ func marshal(v any) ([]byte, error) {
 // again, because the escaped characters depend on the versions of the program and of Unicode.
 func parse(data []byte) (Line, error) {
 	var l Line
-	if err := bounded.Records.StrictJSON(data, &l); err != nil {
+	if err := safedecode.Records.StrictJSON(data, &l); err != nil {
 		return Line{}, fmt.Errorf("invalid entry: %w", err)
 	}
 	start, ok := bytes.CutSuffix(bytes.TrimSuffix(data, []byte("\n")), []byte(`"hash":"`+l.Hash+`"}`))

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/legacy"
+	"github.com/ticketing-io/ticketing/internal/base/legacy"
 )
 
 // recentMax is how many lines are kept in memory for Last.

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/wakeup"
+	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 )
 
 // The two spans, and the distance and number of their points.

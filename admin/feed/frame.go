@@ -8,7 +8,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // Protocol is the WebSocket subprotocol.
@@ -109,7 +109,7 @@ const maxOffset = wire.MaxKeysSingle
 // parse decodes and checks a frame from a console.
 func parse(data []byte) (request, subscription, error) {
 	var r request
-	if err := bounded.Settings.JSON(data, &r); err != nil {
+	if err := safedecode.Settings.JSON(data, &r); err != nil {
 		return r, subscription{}, fmt.Errorf("invalid frame: %w", err)
 	}
 	if r.Type != "subscribe" && r.Type != "resume" {

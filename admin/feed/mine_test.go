@@ -10,7 +10,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/scope"
+	"github.com/ticketing-io/ticketing/internal/base/scope"
 )
 
 func TestAConsoleForItsOwnKeysFollowsAChangeOfTheNamespaces(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"net/url"
 
 	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // maxAnswer is the limit for the answer to Ask in bytes. The largest is a ledger of the webhook with a problem of each job.
@@ -53,7 +53,7 @@ func (f *Forwarder) Send(ctx context.Context, to replica.Member, method, path st
 		_, _ = io.CopyN(io.Discard, res.Body, maxBody)
 		return errors.New("status " + res.Status)
 	}
-	if err := bounded.Records.ReadJSON(res.Body, maxAnswer, into); err != nil {
+	if err := safedecode.Records.ReadJSON(res.Body, maxAnswer, into); err != nil {
 		return fmt.Errorf("invalid response: %w", err)
 	}
 	_, err = io.Copy(io.Discard, res.Body) // so that the stream can be reused

@@ -13,7 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/internal/wakeup"
+	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 )
 
 // Limits of forwarded requests.

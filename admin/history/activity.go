@@ -8,7 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/scope"
+	"github.com/ticketing-io/ticketing/internal/base/scope"
 )
 
 // Buckets is into how many parts an Activity divides its range.

@@ -6,8 +6,8 @@ import (
 	"log/slog"
 	"slices"
 
-	"github.com/ticketing-io/ticketing/internal/bounded"
-	"github.com/ticketing-io/ticketing/internal/kept"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/base/statefile"
 )
 
 const (
@@ -21,13 +21,13 @@ const (
 )
 
 // File keeps a Store in a data directory.
-type File struct{ *kept.File }
+type File struct{ *statefile.File }
 
 // Open starts to load the history in a directory into s, and then to save its changes. The caller must have
 // locked the directory, and must call Close.
 func Open(s *Store, dir string, log *slog.Logger) *File {
-	spec := kept.Spec{Name: "history", Format: fileFormat, Limit: s.limit}
-	return &File{kept.Open(&saver{store: s}, spec, dir, log)}
+	spec := statefile.Spec{Name: "history", Format: fileFormat, Limit: s.limit}
+	return &File{statefile.Open(&saver{store: s}, spec, dir, log)}
 }
 
 // saver is the kept.Content of a Store.
@@ -41,7 +41,7 @@ type saver struct {
 // Merge implements kept.Content.
 func (s *saver) Merge(part json.RawMessage) error {
 	var p Part
-	if err := bounded.Records.JSON(part, &p); err != nil {
+	if err := safedecode.Records.JSON(part, &p); err != nil {
 		return err
 	}
 	s.store.Merge(&p)

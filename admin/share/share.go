@@ -14,8 +14,8 @@ import (
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/internal/kept"
-	"github.com/ticketing-io/ticketing/internal/wakeup"
+	"github.com/ticketing-io/ticketing/internal/base/statefile"
+	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 )
 
 const (
@@ -40,7 +40,7 @@ const (
 type Memory struct {
 	History *history.Store
 	Charts  *charts.Charts
-	Tables  *ByName[kept.Table]
+	Tables  *ByName[statefile.Table]
 	Totals  Totals // may be nil
 }
 

@@ -20,8 +20,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/kept"
-	"github.com/ticketing-io/ticketing/internal/runs"
+	"github.com/ticketing-io/ticketing/internal/base/statefile"
+	"github.com/ticketing-io/ticketing/internal/jobs/runs"
 )
 
 // nodes is a cluster whose nodes copy from each other.
@@ -74,7 +74,7 @@ func (n *nodes) start(id string) {
 	ctx, cancel := context.WithCancel(context.Background())
 	store := history.New(8 << 20)
 	lines := charts.New(func() charts.Sample { return charts.Sample{Serving: n.leads(id), Held: 1} })
-	started := &one{Memory{History: store, Charts: lines, Tables: &ByName[kept.Table]{"runs": runs.New(8 << 20)}}, func() { cancel(); lines.Close() }}
+	started := &one{Memory{History: store, Charts: lines, Tables: &ByName[statefile.Table]{"runs": runs.New(8 << 20)}}, func() { cancel(); lines.Close() }}
 	n.mu.Lock()
 	n.up[id] = started
 	n.mu.Unlock()

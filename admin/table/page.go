@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // Page is one page of the keys that a query matches.
@@ -81,7 +81,7 @@ func parseCursor(text string, s Sort) (*Row, error) {
 		return nil, ErrCursor
 	}
 	var c cursor
-	if err := bounded.Records.JSON(data, &c); err != nil || c.Sort != s {
+	if err := safedecode.Records.JSON(data, &c); err != nil || c.Sort != s {
 		return nil, ErrCursor
 	}
 	return &Row{Key: c.Key, Held: c.Held, Token: c.Token, Waiters: c.Waiters, Granted: c.Granted, Deadline: c.Deadline}, nil

@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/scope"
+	"github.com/ticketing-io/ticketing/internal/base/scope"
 )
 
 // Match says how a query compares its text with keys. All ways are case-sensitive.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
-	"github.com/ticketing-io/ticketing/internal/clienthook"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 // lateness says why a check may not protect its transaction. It is empty if the check has come first.

@@ -18,7 +18,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/repaircmd"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/servecmd"
-	"github.com/ticketing-io/ticketing/internal/manual/embedded"
+	"github.com/ticketing-io/ticketing/internal/base/embedded"
 )
 
 // helpTexts are the source of the help, the man pages and docs/COMMANDS.md. DESIGN.md describes their format.

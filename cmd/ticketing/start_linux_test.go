@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/job"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/supervisor"
 )
 
 // These tests keep the start of run cheap. They count allocations, because times depend on the machine.
@@ -55,7 +55,7 @@ func TestGuardStartsBeforeMostInitializers(t *testing.T) {
 	t.Parallel()
 	const limit = 1500
 	all := 0
-	packages := initAllocations(t, job.GuardCommand, "copy") // the copier has the guard's entry, and ends with its input
+	packages := initAllocations(t, supervisor.GuardCommand, "copy") // the copier has the guard's entry, and ends with its input
 	for _, allocations := range packages {
 		all += allocations
 	}
@@ -67,7 +67,7 @@ func TestGuardStartsBeforeMostInitializers(t *testing.T) {
 func TestRunBuildsOnlyItsOwnCommand(t *testing.T) {
 	t.Parallel()
 	commands := rootFor(clitest.NewProgram(), []string{"run", "key", "--", "true"}).Commands()
-	if len(commands) != 3 || commands[0].Name() != job.GuardCommand || commands[1].Name() != "run" {
+	if len(commands) != 3 || commands[0].Name() != supervisor.GuardCommand || commands[1].Name() != "run" {
 		t.Errorf("got %d commands, want only run, its guard and its sender", len(commands))
 	}
 }

@@ -11,15 +11,15 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
-	"github.com/ticketing-io/ticketing/internal/bounded"
-	"github.com/ticketing-io/ticketing/internal/input"
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // loadFile sets configuration keys from a TOML document.
 func (c *checker) loadFile(file string, data []byte) {
 	var document map[string]any
-	if err := bounded.Settings.TOML(data, &document); err != nil {
+	if err := safedecode.Settings.TOML(data, &document); err != nil {
 		c.syntaxError(file, data, err)
 		return
 	}
@@ -93,7 +93,7 @@ func (c *checker) validKeys(prefix string) string {
 var quoted = lazy.MustCompile(` *"[^"]*"`)
 
 func (c *checker) syntaxError(file string, data []byte, err error) {
-	if e, ok := errors.AsType[*bounded.Error](err); ok {
+	if e, ok := errors.AsType[*safedecode.Error](err); ok {
 		c.sources[""] = source{file, e.Line}
 		c.fault("", "%s; no valid configuration needs more, so check that this is the right file", e.Text)
 		return
@@ -121,7 +121,7 @@ func keyLines(data []byte) map[string]int {
 	listed := map[string]int{} // the number of sections in each list
 	for line := range bytes.Lines(data) {
 		n++
-		if len(lines) > 2*bounded.Settings.Keys { // most of them are text in a string
+		if len(lines) > 2*safedecode.Settings.Keys { // most of them are text in a string
 			break
 		}
 		match := keyLine.FindSubmatch(line[:min(len(line), maxKeyLine)])

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/internal/legacy"
+	"github.com/ticketing-io/ticketing/internal/base/legacy"
 )
 
 // renameOldKeys gives the old keys of a document, and their lines, the current names.

@@ -8,7 +8,7 @@ import (
 	"unicode"
 
 	"github.com/ticketing-io/ticketing/core/loopback"
-	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/base/input"
 )
 
 const (

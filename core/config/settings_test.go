@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/legacy"
+	"github.com/ticketing-io/ticketing/internal/base/legacy"
 )
 
 // docs/SETTINGS.md is generated from Keys, except for the text before its section "General".

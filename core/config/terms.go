@@ -3,8 +3,8 @@ package config
 import (
 	"crypto/x509"
 
-	"github.com/ticketing-io/ticketing/internal/certs"
-	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/base/input"
 )
 
 // CertificateTerms returns when the configured certificates and their CAs are valid. It skips a file that can't be

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/link"
-	"github.com/ticketing-io/ticketing/internal/certs"
-	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/base/input"
 )
 
 // ListenerTLS reads the files of section [tls] and returns the TLS configuration for

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/legacy"
-	"github.com/ticketing-io/ticketing/internal/logurl"
+	"github.com/ticketing-io/ticketing/internal/base/legacy"
+	"github.com/ticketing-io/ticketing/internal/base/logurl"
 )
 
 // Ranges of settings. Those of waiters and connections are in package wire.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/base/input"
 )
 
 // parse sets a field of Config. The value is text from a flag or the environment, or any

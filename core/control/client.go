@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // Client requests the status of other nodes. It keeps one connection to each, and is safe
@@ -66,7 +66,7 @@ func (c *Client) Status(ctx context.Context, m replica.Member) (st replica.Statu
 	if res.StatusCode != http.StatusOK {
 		return st, fmt.Errorf("status request failed: %s", res.Status)
 	}
-	if err := bounded.Records.ReadJSON(res.Body, maxResponse, &st); err != nil {
+	if err := safedecode.Records.ReadJSON(res.Body, maxResponse, &st); err != nil {
 		// Only release 98929e1 sends this number as a string.
 		if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && e.Field == "next_token" && e.Value == "string" {
 			return replica.Status{}, replica.ErrTooOld

@@ -10,7 +10,7 @@ import (
 	"net/url"
 
 	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 const (
@@ -56,7 +56,7 @@ func (c *Client) Credentials(ctx context.Context, m replica.Member, query url.Va
 
 	switch res.StatusCode {
 	case http.StatusOK:
-		return bounded.Records.ReadJSON(res.Body, maxCredentials, into)
+		return safedecode.Records.ReadJSON(res.Body, maxCredentials, into)
 	case http.StatusNotFound:
 		_, _ = io.CopyN(io.Discard, res.Body, maxHeader) // so that the stream can be reused
 		return nil

@@ -10,7 +10,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // This file checks the invariants of life.go, screen.go and superseded.go in core/replica. Each check compares only what
@@ -42,7 +42,7 @@ func (n *Node) decodeNote(data []byte) *note {
 	if data == nil {
 		return decoded
 	}
-	if err := bounded.Records.JSON(data, decoded); err != nil {
+	if err := safedecode.Records.JSON(data, decoded); err != nil {
 		n.violation("invalid note: %v", err)
 	}
 	return decoded

@@ -3,7 +3,7 @@ package display
 import (
 	"strings"
 
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 var plainWord = lazy.MustCompile(`^[\w./-]+$`)

@@ -8,7 +8,7 @@ import (
 
 // Conn is a stream between two nodes, or between an operator and a node.
 type Conn struct {
-	// Conn is raw with the calls of package direct, and TLS around that if it is on. With the calls of package net,
+	// Conn is raw with the calls of package rawsocket, and TLS around that if it is on. With the calls of package net,
 	// each heartbeat would wake the Go runtime's monitor thread, which then polls until the node is idle again.
 	net.Conn
 	raw      net.Conn

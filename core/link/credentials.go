@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/certs"
-	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/base/input"
 )
 
 // Files names the PEM files for TLS: a certificate with its chain, its private key, and the CA of

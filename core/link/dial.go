@@ -10,7 +10,7 @@ import (
 	"net"
 	"os"
 
-	"github.com/ticketing-io/ticketing/internal/certs"
+	"github.com/ticketing-io/ticketing/internal/base/certs"
 )
 
 // Dial opens a stream to the node wantID at addr, "host:port". For an admin stream, wantID may be

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // Identity identifies one side of a stream. TLS proves it by a certificate. Without TLS, it is what

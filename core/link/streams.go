@@ -3,7 +3,7 @@ package link
 import (
 	"net"
 
-	"github.com/ticketing-io/ticketing/internal/direct"
+	"github.com/ticketing-io/ticketing/internal/base/rawsocket"
 )
 
 // addPending registers an incoming connection. If the limit of streams is reached, it closes the
@@ -20,7 +20,7 @@ func (l *Link) addPending(raw net.Conn) *Conn {
 	if l.closed || l.incoming >= MaxStreams {
 		return nil
 	}
-	c := &Conn{Conn: direct.Conn(raw), raw: raw, link: l, incoming: true}
+	c := &Conn{Conn: rawsocket.Conn(raw), raw: raw, link: l, incoming: true}
 	c.pending = l.pending.PushBack(c)
 	l.open[c] = struct{}{}
 	l.incoming++
@@ -94,7 +94,7 @@ func (l *Link) addDialed(raw net.Conn, kind Kind, wantID string) (*Conn, error) 
 	if err := l.dialError(kind); err != nil {
 		return nil, err
 	}
-	c := &Conn{Conn: direct.Conn(raw), raw: raw, link: l, kind: kind, peer: Identity{ID: wantID}}
+	c := &Conn{Conn: rawsocket.Conn(raw), raw: raw, link: l, kind: kind, peer: Identity{ID: wantID}}
 	l.open[c] = struct{}{}
 	return c, nil
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/direct"
-	"github.com/ticketing-io/ticketing/internal/facts"
+	"github.com/ticketing-io/ticketing/internal/base/rawsocket"
+	"github.com/ticketing-io/ticketing/internal/bundle/facts"
 )
 
 const (
@@ -37,7 +37,7 @@ type cluster struct {
 	single    bool
 	link      *link.Link
 	replica   *replica.Replica
-	poller    *direct.Poller // reads the connections of clients; may be nil
+	poller    *rawsocket.Poller // reads the connections of clients; may be nil
 	peers     *control.Client
 	control   *control.Server
 	ctx       context.Context // ends when the node stops
@@ -86,8 +86,8 @@ func newCluster(ctx context.Context, cfg config.Config, log *slog.Logger, fail f
 }
 
 // newPoller returns nil if the system has no poller. The server then uses Go's.
-func newPoller(log *slog.Logger) *direct.Poller {
-	poller, err := direct.NewPoller()
+func newPoller(log *slog.Logger) *rawsocket.Poller {
+	poller, err := rawsocket.NewPoller()
 	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
 		log.Warn("cannot start the poller for client connections; the server works, but is slower under load", "error", err)
 	}

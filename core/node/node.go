@@ -21,9 +21,9 @@ import (
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/certs"
-	"github.com/ticketing-io/ticketing/internal/facts"
-	"github.com/ticketing-io/ticketing/internal/limits"
+	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/base/limits"
+	"github.com/ticketing-io/ticketing/internal/bundle/facts"
 )
 
 // Without these, the service would run without claims, jobs and namespaces.

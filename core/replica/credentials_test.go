@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/facts"
-	"github.com/ticketing-io/ticketing/internal/revision"
+	"github.com/ticketing-io/ticketing/internal/bundle/facts"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 // handOver is HandOver with a deadline. Without one, it would wait forever if the node were elected again.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/replica/internal/store"
-	"github.com/ticketing-io/ticketing/internal/durable"
-	"github.com/ticketing-io/ticketing/internal/wakeup"
+	"github.com/ticketing-io/ticketing/internal/base/durable"
+	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 )
 
 // A data directory is displaced if it is deleted, emptied, moved, replaced or mounted over while its node runs.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/durable"
+	"github.com/ticketing-io/ticketing/internal/base/durable"
 )
 
 // A cluster whose founders had served reports that its records are lost. core/lock/loss.go has what follows from that.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // When a mount is missing or comes back, the data directory changes as a whole, so nothing inside it can tell. A node
@@ -64,7 +64,7 @@ func decodeMarker(data []byte) marker {
 	line, _, _ := bytes.Cut(rest, []byte("\n"))
 	var stored storedMarker
 	sum, errSum := noteSum(line)
-	errFields := bounded.Records.JSON(line, &stored)
+	errFields := safedecode.Records.JSON(line, &stored)
 	isIntact := errSum == nil && errFields == nil && stored.Checksum == sum
 	if !isIntact {
 		return marker{Format: 1}

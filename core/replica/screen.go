@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // Raft assumes that all nodes which reach each other share one log. This file makes that true.
@@ -210,7 +210,7 @@ func decodeIntroduction(data []byte) (i Introduction, err error) {
 	if len(data) == 0 {
 		return i, nil
 	}
-	if err := bounded.Records.JSON(data, &i); err != nil {
+	if err := safedecode.Records.JSON(data, &i); err != nil {
 		return i, fmt.Errorf("invalid introduction: %w", err)
 	}
 	if !i.Valid() {

@@ -13,7 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica/internal/raftfix"
 	"github.com/ticketing-io/ticketing/core/replica/internal/store"
-	"github.com/ticketing-io/ticketing/internal/wakeup"
+	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 )
 
 // Tail says in which elections a node takes part. DESIGN.md explains the rules.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/base/input"
 )
 
 // handshake authenticates the client (docs/PROTOCOL.md, section 1). It returns the input

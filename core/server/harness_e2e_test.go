@@ -11,7 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/local"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/direct"
+	"github.com/ticketing-io/ticketing/internal/base/rawsocket"
 )
 
 // tcpServer is a server on a real port.
@@ -61,9 +61,9 @@ func newTCPServerWith(t *testing.T, svc Service, cfg Config, accepted ...func(*n
 
 // newPoller returns a Poller that is closed after the servers that the test starts later. It skips the test if the
 // system has none.
-func newPoller(t *testing.T) *direct.Poller {
+func newPoller(t *testing.T) *rawsocket.Poller {
 	t.Helper()
-	p, err := direct.NewPoller()
+	p, err := rawsocket.NewPoller()
 	if errors.Is(err, errors.ErrUnsupported) {
 		t.Skip("this system has no poller")
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/direct"
+	"github.com/ticketing-io/ticketing/internal/base/rawsocket"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
@@ -60,7 +60,7 @@ func withPoller(t *testing.T, test func(t *testing.T, start func(Service, Config
 }
 
 // takeOver polls like the proposing loop until the end of the test, and counts the polls.
-func takeOver(t *testing.T, p *direct.Poller) *atomic.Int64 {
+func takeOver(t *testing.T, p *rawsocket.Poller) *atomic.Int64 {
 	var polls atomic.Int64
 	var stop atomic.Bool
 	var loop sync.WaitGroup
@@ -131,7 +131,7 @@ func (s *polledServer) expectOthersServed(other *client, answer string) {
 
 // fullSocket is like that of a client that doesn't read, but no timeout ends the wait for it.
 type fullSocket struct {
-	*direct.Polled
+	*rawsocket.Polled
 	blocked atomic.Bool
 	resume  context.CancelFunc
 	resumed <-chan struct{}

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/direct"
+	"github.com/ticketing-io/ticketing/internal/base/rawsocket"
 )
 
 // errSlow means that the client doesn't read its replies.
@@ -33,8 +33,8 @@ const (
 type socket struct {
 	net.Conn
 	of     *conn
-	direct directSocket   // nil if not available
-	polled *direct.Polled // the same as Conn, if a direct.Poller has adopted it; otherwise nil
+	direct directSocket      // nil if not available
+	polled *rawsocket.Polled // the same as Conn, if a direct.Poller has adopted it; otherwise nil
 
 	// Used only by the reader.
 	inHandshake  bool
@@ -56,11 +56,11 @@ func newSocket(of *conn, nc net.Conn) *socket {
 	if adopt := of.server.adopt; adopt != nil {
 		nc = adopt(nc)
 	}
-	if polled, ok := nc.(*direct.Polled); ok {
+	if polled, ok := nc.(*rawsocket.Polled); ok {
 		return &socket{Conn: polled, of: of, direct: polled, polled: polled}
 	}
 	s := &socket{Conn: nc, of: of}
-	if d := direct.New(nc); d != nil {
+	if d := rawsocket.New(nc); d != nil {
 		s.direct = d
 	}
 	return s

@@ -7,7 +7,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/limits"
+	"github.com/ticketing-io/ticketing/internal/base/limits"
 )
 
 // maxReplyFrame is the length of the longest reply with a key, including its newline.

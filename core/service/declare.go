@@ -8,7 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/schedule"
+	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
 )
 
 var inMemoryDeclarationFields = failure(wire.CodeInMemory, "this server keeps its locks in memory, so a restart would forget which jobs it expects: "+

@@ -3,7 +3,7 @@ package service
 import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/limits"
+	"github.com/ticketing-io/ticketing/internal/base/limits"
 )
 
 // maxJobRequests bounds the queued reports and declarations.

@@ -2,7 +2,7 @@ package service
 
 import (
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/limits"
+	"github.com/ticketing-io/ticketing/internal/base/limits"
 )
 
 // OverloadObserver learns what the limits of the server cost.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/bootclock"
+	"github.com/ticketing-io/ticketing/internal/base/bootclock"
 	"github.com/ticketing-io/ticketing/internal/contention"
 )
 

@@ -6,7 +6,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/internal/due"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/limits"
+	"github.com/ticketing-io/ticketing/internal/base/limits"
 )
 
 // watchGrain is the grid on which the waits of observers end, so that one entry confirms many.

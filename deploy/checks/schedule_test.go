@@ -10,7 +10,7 @@ import (
 
 	"github.com/robfig/cron/v3"
 
-	"github.com/ticketing-io/ticketing/internal/schedule"
+	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
 )
 
 // Kubernetes gives the schedule of a CronJob to cron.ParseStandard.

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
 	"github.com/ticketing-io/ticketing/internal/jobs"
-	"github.com/ticketing-io/ticketing/internal/schedule"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 

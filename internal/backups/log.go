@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/bounded"
-	"github.com/ticketing-io/ticketing/internal/durable"
+	"github.com/ticketing-io/ticketing/internal/base/durable"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 const (
@@ -69,7 +69,7 @@ func readLog(name string) (content logContent, err error) {
 		return content, err
 	}
 	defer file.Close()
-	err = bounded.Records.ReadJSON(file, maxLogFile, &content)
+	err = safedecode.Records.ReadJSON(file, maxLogFile, &content)
 	return content, err
 }
 
@@ -111,7 +111,7 @@ func (l *Log) Changes(after int64) (rows any, next int64, more bool) {
 // Merge implements kept.Table.
 func (l *Log) Merge(rows json.RawMessage) error {
 	var other series
-	if err := bounded.Records.JSON(rows, &other); err != nil {
+	if err := safedecode.Records.JSON(rows, &other); err != nil {
 		return err
 	}
 	l.change(func(s series, now time.Time) series { return s.merge(other.believed(now)) })

@@ -40,7 +40,7 @@ func oldest(step int64, now time.Time) int64 {
 
 func floor(t, step int64) int64 { return t - t%step }
 
-// Store has the buckets of all leaders. It is a table of package kept, which saves it and copies it between
+// Store has the buckets of all leaders. It is a table of package statefile, which saves it and copies it between
 // nodes. The zero Store is empty, and safe for concurrent use.
 //
 // Invariant: buckets is sorted by ID, and has the highest version of each that has arrived. bytes is the sum of their

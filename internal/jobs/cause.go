@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/duration"
+	"github.com/ticketing-io/ticketing/internal/base/duration"
 )
 
 // Causes is what the history knows about runs. It owns the times of outages and the causes of waits. All times are Unix

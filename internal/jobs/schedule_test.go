@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/schedule"
+	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
 )
 
 // table is a real lock table with one job. Its times are in January 2027, written as "DAY HH:MM" in UTC.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/duration"
+	"github.com/ticketing-io/ticketing/internal/base/duration"
 )
 
 // SlowHint ends a message about a slow run. Such a run raises no limit, so the next one of its length is slow again.

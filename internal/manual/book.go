@@ -12,7 +12,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/dashboards"
 	_ "github.com/ticketing-io/ticketing/docs" // sets embedded.Docs
-	"github.com/ticketing-io/ticketing/internal/manual/embedded"
+	"github.com/ticketing-io/ticketing/internal/base/embedded"
 )
 
 const (

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/base/statefile"
 	"github.com/ticketing-io/ticketing/internal/contention"
-	"github.com/ticketing-io/ticketing/internal/kept"
-	"github.com/ticketing-io/ticketing/internal/scope"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -35,8 +35,8 @@ func (*pastWaiting) AttendContention(time.Time) <-chan struct{} { return nil }
 func startWithProfile(t testing.TB, past *pastWaiting) (*testcluster.Node, credentials) {
 	dir, store := t.TempDir(), new(contention.Store)
 	contention.New(store, past, func(time.Time) time.Time { return time.Time{} }).Report(time.Now(), time.Now(), scope.Scope{})
-	spec := kept.Spec{Name: "profile", Format: contention.Format, Limit: 3 * contention.MaxMemory}
-	kept.OpenTable(store, spec, dir, slog.Default()).Close(t.Context())
+	spec := statefile.Spec{Name: "profile", Format: contention.Format, Limit: 3 * contention.MaxMemory}
+	statefile.OpenTable(store, spec, dir, slog.Default()).Close(t.Context())
 	return startSingle(t, "--data-dir", dir)
 }
 

@@ -16,7 +16,7 @@ test('the client file', (t) => {
   t.after(() => rmSync(dir, { recursive: true }));
   const path = join(dir, 'client.json');
   const empty = parseClientFile('{"format":1}');
-  for (const { name, text, hex, repeat = '', times, want, error } of load('internal/clientfile/testdata/cases.json')) {
+  for (const { name, text, hex, repeat = '', times, want, error } of load('internal/clientlib/clientfile/testdata/cases.json')) {
     writeFileSync(path, hex ? Buffer.from(hex, 'hex') : text + repeat.repeat(times));
     const read = () => parseClientFile(readText(path));
     if (want) assert.deepEqual(read(), { ...empty, ...want }, name);
@@ -58,7 +58,7 @@ test('which URLs of a replaced file it takes', () => {
 });
 
 test('the shortest gap of a schedule', () => {
-  for (const { schedule, minutes } of load('internal/schedule/testdata/shortest_gaps.json')) {
+  for (const { schedule, minutes } of load('internal/calendar/schedule/testdata/shortest_gaps.json')) {
     assert.equal(shortestGap(schedule), minutes, schedule);
   }
 });

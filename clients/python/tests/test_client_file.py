@@ -13,7 +13,7 @@ from ticketing_locks import Locks, Rejected
 from ticketing_locks._client_file import read_client_file
 from ticketing_locks._identity import NO_IDENTITY, Identity, InUse, Newcomer
 
-CASES = json.loads((ROOT / "internal/clientfile/testdata/cases.json").read_text())
+CASES = json.loads((ROOT / "internal/clientlib/clientfile/testdata/cases.json").read_text())
 NEWCOMERS = json.loads((ROOT / "clients/testdata/newcomers.json").read_text())
 URL = "http://127.0.0.1:1"
 

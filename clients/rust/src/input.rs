@@ -1,4 +1,4 @@
-//! Reads files as people save them, by the rules of the Go package internal/input.
+//! Reads files as people save them, by the rules of the Go package internal/base/input.
 
 use std::{
     fs::File,

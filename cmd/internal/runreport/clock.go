@@ -1,4 +1,4 @@
-package report
+package runreport
 
 import (
 	"os"
@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/bootclock"
+	"github.com/ticketing-io/ticketing/internal/base/bootclock"
 )
 
 // moment is a time that another process can compare with its own, also after a reboot.

@@ -1,4 +1,4 @@
-// Package report tells a server about watched runs. It sends their signs of life and their results, and stores a result that
+// Package runreport tells a server about watched runs. It sends their signs of life and their results, and stores a result that
 // no server takes in time. DESIGN.md explains the rules.
 //
 // It has no global state, so one process can play many machines:
@@ -7,7 +7,7 @@
 //	m.StartSender = func(o report.Order) error { go report.Send(ctx, o); return nil }
 //	r := m.Start(report.Run{Key: "backup@web-1", Job: client.HoldOptions{Schedule: "@daily", StartedAt: time.Now()}})
 //	line := r.Finish(client.ReleaseOptions{Outcome: client.Succeeded})
-package report
+package runreport
 
 import (
 	"github.com/ticketing-io/ticketing/client"

@@ -1,4 +1,4 @@
-package report
+package runreport
 
 import (
 	"encoding/json"
@@ -6,7 +6,7 @@ import (
 	"io"
 
 	"github.com/ticketing-io/ticketing/client"
-	"github.com/ticketing-io/ticketing/internal/clientfile"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 )
 
 // maxOrderSize is the size of an encoded order in bytes. It has room for the largest client file.

@@ -1,4 +1,4 @@
-package report
+package runreport
 
 import (
 	"cmp"
@@ -11,7 +11,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/clienthook"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 const (

@@ -1,6 +1,6 @@
 //go:build linux || darwin
 
-package report
+package runreport
 
 import (
 	"bytes"
@@ -12,7 +12,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/clientfile"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 )
 
 func TestStoredResultsArriveOldestFirstOverOneConnection(t *testing.T) {

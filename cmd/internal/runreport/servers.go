@@ -1,4 +1,4 @@
-package report
+package runreport
 
 import (
 	"crypto/sha256"
@@ -11,8 +11,8 @@ import (
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/clientfile"
-	"github.com/ticketing-io/ticketing/internal/clienthook"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 // servers are the addresses and credentials of a client, as last read. A value never changes.

@@ -12,7 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/clienthook"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 // This file gives the jobs their past. It takes a shorter way than machines do, because none of it is measured.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
-	"github.com/ticketing-io/ticketing/internal/report"
+	"github.com/ticketing-io/ticketing/cmd/internal/runreport"
 )
 
 // night is what the process of the machines must play.
@@ -80,14 +80,14 @@ func (m *machines) run(ctx context.Context, machine, job int, length time.Durati
 	tick := m.tickOf(job)
 	_ = sleepUntil(ctx, tick.Add(rand.N(time.Second))) // after an interrupt, the result doesn't matter
 	started, isStored := time.Now(), false
-	host := report.Machine{Dirs: []string{m.store(machine)}}
+	host := runreport.Machine{Dirs: []string{m.store(machine)}}
 	host.Client = client.Config{ClientFile: m.ClientFile, Name: hostName(machine) + " script.sh[4121]", Dial: dialerOf(machine).DialContext}
-	host.StartSender = func(o report.Order) error {
+	host.StartSender = func(o runreport.Order) error {
 		m.update(func(*nightResult) { isStored = true })
-		m.senders.Go(func() { _ = report.Send(ctx, o) }) // a result that it doesn't deliver is missing in the backup
+		m.senders.Go(func() { _ = runreport.Send(ctx, o) }) // a result that it doesn't deliver is missing in the backup
 		return nil
 	}
-	r := host.Start(report.Run{Key: watchedKey(machine, job), Job: client.HoldOptions{Schedule: daily(tick), Location: time.UTC, StartedAt: started}})
+	r := host.Start(runreport.Run{Key: watchedKey(machine, job), Job: client.HoldOptions{Schedule: daily(tick), Location: time.UTC, StartedAt: started}})
 	_ = sleepUntil(ctx, started.Add(length))
 
 	ended := time.Now()

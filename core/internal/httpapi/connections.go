@@ -16,8 +16,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/internal/sockopt"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/direct"
-	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/base/rawsocket"
 )
 
 const (
@@ -121,7 +121,7 @@ func (cs *connections) add(nc net.Conn) *conn {
 		cs.close(oldest.Value.(*conn))
 	}
 	cs.accepted++
-	c := &conn{Conn: direct.Conn(nc)}
+	c := &conn{Conn: rawsocket.Conn(nc)}
 	c.tcp, _ = nc.(*net.TCPConn)
 	c.view = server.Connection{ID: firstID + cs.accepted, Address: nc.RemoteAddr().String(), Since: time.Now()}
 	cs.open[c.view.ID], c.spare = c, cs.unused.PushBack(c)

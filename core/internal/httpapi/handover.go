@@ -7,7 +7,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/limits"
+	"github.com/ticketing-io/ticketing/internal/base/limits"
 )
 
 // handOver is the listener of package http. It returns the connections that leave the fast path, and the errors of

@@ -18,7 +18,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/local"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/limits"
+	"github.com/ticketing-io/ticketing/internal/base/limits"
 )
 
 // pipes is a listener without a network.

@@ -5,17 +5,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/bounded/boundedtest"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode/safedecodetest"
 )
 
-// The API needs no pass of package bounded: a body is small, and no field takes a nested value.
+// The API needs no pass of package safedecode: a body is small, and no field takes a nested value.
 func TestNestedValuesAreRefused(t *testing.T) {
-	long := boundedtest.Case{Name: "a long list", Text: "[" + strings.Repeat("1,", maxBody/2-32) + "1]"}
+	long := safedecodetest.Case{Name: "a long list", Text: "[" + strings.Repeat("1,", maxBody/2-32) + "1]"}
 	acquire := operations["acquire"]
-	for _, c := range append(boundedtest.JSON(maxBody), long) {
+	for _, c := range append(safedecodetest.JSON(maxBody), long) {
 		for _, field := range acquire.optional {
-			body := boundedtest.Case{Name: field + " with " + c.Name, Text: `{"key":"a","` + field + `":` + c.Text + "}", Error: "invalid " + field}
-			boundedtest.Refused(t, body, 2<<20, func(text []byte) error {
+			body := safedecodetest.Case{Name: field + " with " + c.Name, Text: `{"key":"a","` + field + `":` + c.Text + "}", Error: "invalid " + field}
+			safedecodetest.Refused(t, body, 2<<20, func(text []byte) error {
 				_, err := acquire.parse(text, time.Time{})
 				return err
 			})

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/jsonbody"
+	"github.com/ticketing-io/ticketing/internal/base/jsonbody"
 )
 
 const (

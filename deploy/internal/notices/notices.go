@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // Path is where packages and images have the result of Of.
@@ -81,7 +81,7 @@ func consoleLibraries(root string) ([]work, error) {
 		Package, Version string
 		License          string `json:"licence_file"`
 	}
-	if err := bounded.Settings.JSON(data, &files); err != nil {
+	if err := safedecode.Settings.JSON(data, &files); err != nil {
 		return nil, fmt.Errorf("read VENDOR.json: %w", err)
 	}
 

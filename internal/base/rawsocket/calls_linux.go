@@ -1,6 +1,6 @@
 //go:build !race
 
-package direct
+package rawsocket
 
 import (
 	"syscall"

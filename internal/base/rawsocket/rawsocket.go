@@ -1,6 +1,6 @@
-// Package direct reads and writes TCP sockets with less overhead than package net, and can write without waiting.
+// Package rawsocket reads and writes TCP sockets with less overhead than package net, and can write without waiting.
 // Its Poller reads many sockets without waking a goroutine for each.
-package direct
+package rawsocket
 
 import (
 	"errors"

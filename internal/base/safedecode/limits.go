@@ -1,9 +1,9 @@
-// Package bounded decodes JSON and TOML within limits of nesting and counts.
+// Package safedecode decodes JSON and TOML within limits of nesting and counts.
 //
 // A limit in bytes is not enough. The TOML library needs quadratic time for many keys, and two bytes
 // of a list can become a large struct. So each document is measured first, in one pass and in
 // constant memory. Only one within its Limits reaches a decoder.
-package bounded
+package safedecode
 
 import (
 	"bytes"

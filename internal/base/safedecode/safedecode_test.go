@@ -1,4 +1,4 @@
-package bounded
+package safedecode
 
 import (
 	"bytes"
@@ -14,24 +14,24 @@ import (
 	"github.com/pelletier/go-toml/v2"
 	"github.com/pelletier/go-toml/v2/unstable"
 
-	"github.com/ticketing-io/ticketing/internal/bounded/boundedtest"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode/safedecodetest"
 )
 
 func TestRefusalNeedsNoMemory(t *testing.T) {
 	const size, maxBytes = 1 << 20, 64 << 10
 	var v any
-	for _, c := range boundedtest.TOML(size) {
-		boundedtest.Refused(t, c, maxBytes, func(text []byte) error { return Settings.TOML(text, &v) })
+	for _, c := range safedecodetest.TOML(size) {
+		safedecodetest.Refused(t, c, maxBytes, func(text []byte) error { return Settings.TOML(text, &v) })
 	}
-	for _, c := range append(boundedtest.JSON(size),
-		boundedtest.Case{Name: "only braces", Text: strings.Repeat("{", size), Error: boundedtest.Deep},
-		boundedtest.Case{Name: "a long key", Text: `{"` + strings.Repeat("a", size) + `":1}`, Error: boundedtest.LongKey},
-		boundedtest.Case{Name: "many keys", Text: "{" + strings.Repeat(`"":1,`, size) + `"":1}`, Error: boundedtest.ManyKeys},
-		boundedtest.Case{Name: "a long list", Text: "[" + strings.Repeat("1,", size) + "1]", Error: boundedtest.ManyEntries},
+	for _, c := range append(safedecodetest.JSON(size),
+		safedecodetest.Case{Name: "only braces", Text: strings.Repeat("{", size), Error: safedecodetest.Deep},
+		safedecodetest.Case{Name: "a long key", Text: `{"` + strings.Repeat("a", size) + `":1}`, Error: safedecodetest.LongKey},
+		safedecodetest.Case{Name: "many keys", Text: "{" + strings.Repeat(`"":1,`, size) + `"":1}`, Error: safedecodetest.ManyKeys},
+		safedecodetest.Case{Name: "a long list", Text: "[" + strings.Repeat("1,", size) + "1]", Error: safedecodetest.ManyEntries},
 	) {
 		for _, l := range []Limits{Settings, Records} {
-			boundedtest.Refused(t, c, maxBytes, func(text []byte) error { return l.JSON(text, &v) })
-			boundedtest.Refused(t, c, maxBytes, func(text []byte) error { return l.StrictJSON(text, &v) })
+			safedecodetest.Refused(t, c, maxBytes, func(text []byte) error { return l.JSON(text, &v) })
+			safedecodetest.Refused(t, c, maxBytes, func(text []byte) error { return l.StrictJSON(text, &v) })
 		}
 	}
 	if v != nil {
@@ -42,7 +42,7 @@ func TestRefusalNeedsNoMemory(t *testing.T) {
 func TestErrorNamesTheLineAndNoContent(t *testing.T) {
 	text := "a = '''\n\n'''\n" + strings.Repeat("secret.", 40) + "a = 1"
 	err := Settings.TOML([]byte(text), new(any))
-	if err == nil || err.Error() != "line 4: "+boundedtest.Deep {
+	if err == nil || err.Error() != "line 4: "+safedecodetest.Deep {
 		t.Errorf("got %v", err)
 	}
 }

@@ -1,4 +1,4 @@
-package bounded
+package safedecode
 
 import "github.com/pelletier/go-toml/v2"
 

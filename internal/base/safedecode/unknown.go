@@ -1,4 +1,4 @@
-package bounded
+package safedecode
 
 import (
 	"bytes"

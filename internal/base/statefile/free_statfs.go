@@ -1,6 +1,6 @@
 //go:build linux || darwin || freebsd
 
-package kept
+package statefile
 
 import "golang.org/x/sys/unix"
 

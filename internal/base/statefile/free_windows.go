@@ -1,4 +1,4 @@
-package kept
+package statefile
 
 import "golang.org/x/sys/windows"
 

@@ -1,4 +1,4 @@
-package kept
+package statefile
 
 import (
 	"bytes"
@@ -7,13 +7,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/bounded/boundedtest"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode/safedecodetest"
 )
 
 // Each entry of two bytes would become an Event.
 func TestRecordsPastTheLimitsAreRefused(t *testing.T) {
-	long := boundedtest.Case{Name: "a long list", Text: "[" + strings.Repeat("0,", 500_000) + "0]", Error: boundedtest.ManyEntries}
-	for _, c := range append(boundedtest.JSON(recordMax), long) {
+	long := safedecodetest.Case{Name: "a long list", Text: "[" + strings.Repeat("0,", 500_000) + "0]", Error: safedecodetest.ManyEntries}
+	for _, c := range append(safedecodetest.JSON(recordMax), long) {
 		var packed bytes.Buffer
 		zip := gzip.NewWriter(&packed)
 		_, err := zip.Write([]byte(`{"format":1,"history":{"events":` + c.Text + "}}"))
@@ -21,7 +21,7 @@ func TestRecordsPastTheLimitsAreRefused(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.Text = packed.String()
-		boundedtest.Refused(t, c, 16<<20, func(data []byte) error {
+		safedecodetest.Refused(t, c, 16<<20, func(data []byte) error {
 			return readRecord(new(gzip.Reader), bytes.NewReader(data), new(record))
 		})
 	}

@@ -1,4 +1,4 @@
-package kept
+package statefile
 
 import (
 	"bytes"
@@ -8,7 +8,7 @@ import (
 	"io"
 	"strconv"
 
-	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // A file is a series of gzip members. Each has one record as a line of JSON, and its own checksum.
@@ -90,7 +90,7 @@ func readRecord(zip *gzip.Reader, from *bytes.Reader, r *record) error {
 	if len(line) == recordMax {
 		return bytes.ErrTooLarge
 	}
-	if err := bounded.Records.JSON(line, r); err != nil {
+	if err := safedecode.Records.JSON(line, r); err != nil {
 		return err
 	}
 	if r.format() < 1 {

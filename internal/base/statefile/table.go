@@ -1,6 +1,6 @@
-// Package kept saves what a server remembers of the past in files of its data directory. Start with File. A Table is
+// Package statefile saves what a server remembers of the past in files of its data directory. Start with File. A Table is
 // the simplest thing to save, and package admin/share copies it between nodes too.
-package kept
+package statefile
 
 import (
 	"encoding/json"

@@ -3,8 +3,8 @@
 package facts
 
 import (
-	"github.com/ticketing-io/ticketing/internal/certs"
-	"github.com/ticketing-io/ticketing/internal/revision"
+	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 // Label identifies a revision. It is an alias, because released names lead to it.

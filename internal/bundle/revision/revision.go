@@ -10,9 +10,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/ticketing-io/ticketing/internal/bounded"
-	"github.com/ticketing-io/ticketing/internal/input"
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 const (
@@ -127,7 +127,7 @@ func decode(data []byte) (Revision, error) {
 	}
 
 	var r Revision
-	err = bounded.Settings.JSON(text, &r)
+	err = safedecode.Settings.JSON(text, &r)
 	return r, err
 }
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // MaxWithdrawn is the number of former operators that a Revision can list. They fit into MaxBytes.

@@ -3,13 +3,13 @@ package volume
 import (
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/bounded/boundedtest"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode/safedecodetest"
 )
 
 func TestNestedServicesAreRefused(t *testing.T) {
-	for _, c := range boundedtest.JSON(MaxSize) {
+	for _, c := range safedecodetest.JSON(MaxSize) {
 		c.Text = `{"format":1,"x":` + c.Text + "}"
-		boundedtest.Refused(t, c, 1<<20, func(text []byte) error {
+		safedecodetest.Refused(t, c, 1<<20, func(text []byte) error {
 			_, _, err := ParseServices(text)
 			return err
 		})

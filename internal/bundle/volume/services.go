@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/internal/bounded"
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // ServicesFile has the Services of a node. It is missing if there are none.
@@ -32,7 +32,7 @@ func ParseServices(data []byte) (timeServers []string, syslog Syslog, err error)
 		return nil, syslog, nil
 	}
 	var s Services
-	if err := bounded.Settings.JSON(data, &s); err != nil {
+	if err := safedecode.Settings.JSON(data, &s); err != nil {
 		return nil, syslog, fmt.Errorf("%s: %w", ServicesFile, err)
 	}
 	if s.Format != ServicesFormat {

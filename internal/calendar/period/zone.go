@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // Local returns the machine's zone. It fails if Go has fallen back to UTC because it can't load TZ.

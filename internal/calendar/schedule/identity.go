@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/period"
+	"github.com/ticketing-io/ticketing/internal/calendar/period"
 )
 
 // ID returns a number that is the same for all spellings of a schedule, and for zones with the same rules.

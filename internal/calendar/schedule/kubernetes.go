@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // Kubernetes reads a schedule with ParseStandard of robfig/cron v3. This file spells its meaning for Debian's cron.

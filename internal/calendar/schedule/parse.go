@@ -10,7 +10,7 @@ import (
 
 	cron "github.com/netresearch/go-cron"
 
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // MaxLength is the longest text of a schedule, in bytes.

@@ -9,7 +9,7 @@ import (
 
 	cron "github.com/netresearch/go-cron"
 
-	"github.com/ticketing-io/ticketing/internal/period"
+	"github.com/ticketing-io/ticketing/internal/calendar/period"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"time"
 	_ "time/tzdata" // the appliance and the container image have no time zone database
 
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // MaxZoneLength is the longest name of a zone, in bytes.

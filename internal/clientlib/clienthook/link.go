@@ -4,7 +4,7 @@ import (
 	"context"
 	"net"
 
-	"github.com/ticketing-io/ticketing/internal/clientfile"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 )
 
 // Config is a *client.Config.

@@ -9,7 +9,7 @@ import (
 
 // The other libraries pass the same cases.
 func TestOnlyTheClusterInUseGivesNewAddresses(t *testing.T) {
-	text, err := os.ReadFile("../../clients/testdata/newcomers.json")
+	text, err := os.ReadFile("../../../clients/testdata/newcomers.json")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,7 +19,7 @@ func TestTheCasesOfAllLibraries(t *testing.T) {
 			Conflict         bool
 		}
 	}
-	data, err := os.ReadFile("../../clients/testdata/identities.json")
+	data, err := os.ReadFile("../../../clients/testdata/identities.json")
 	if err == nil {
 		err = json.Unmarshal(data, &table)
 	}

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/jobs/incidents"
-	"github.com/ticketing-io/ticketing/internal/scope"
 )
 
 const (

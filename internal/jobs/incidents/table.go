@@ -7,7 +7,7 @@ import (
 	"sort"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
@@ -75,7 +75,7 @@ var errInvalidRow = errors.New("a row of the incidents is incomplete")
 // Merge implements kept.Table.
 func (s *Store) Merge(rows json.RawMessage) error {
 	var part []*row
-	err := bounded.Records.JSON(rows, &part)
+	err := safedecode.Records.JSON(rows, &part)
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 const (
@@ -224,7 +224,7 @@ func (s *Store) Changes(after int64) (rows any, next int64, more bool) {
 // Merge implements kept.Table.
 func (s *Store) Merge(rows json.RawMessage) error {
 	var all []Run
-	if err := bounded.Records.JSON(rows, &all); err != nil {
+	if err := safedecode.Records.JSON(rows, &all); err != nil {
 		return err
 	}
 	for i := range all {

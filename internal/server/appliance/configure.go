@@ -15,11 +15,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/nodeconfig"
-	"github.com/ticketing-io/ticketing/internal/certs"
-	"github.com/ticketing-io/ticketing/internal/durable"
-	"github.com/ticketing-io/ticketing/internal/revision"
-	"github.com/ticketing-io/ticketing/internal/volume"
+	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/base/durable"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
+	"github.com/ticketing-io/ticketing/internal/bundle/volume"
+	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
 )
 
 // Paths on the appliance.

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/nodeconfig"
 	"github.com/ticketing-io/ticketing/deploy"
-	"github.com/ticketing-io/ticketing/internal/volume"
+	"github.com/ticketing-io/ticketing/internal/bundle/volume"
+	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
 )
 
 // newVolumes returns the volumes of the nodes a and b of a new bundle.

@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/nodeconfig"
 	"github.com/ticketing-io/ticketing/internal/backups"
-	"github.com/ticketing-io/ticketing/internal/bounded"
-	"github.com/ticketing-io/ticketing/internal/volume"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/bundle/volume"
+	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
 )
 
 // Paths on the appliance.
@@ -126,7 +126,7 @@ func send(conn *net.UnixConn, image []byte) (o outcome, err error) {
 	}
 	_, err = conn.Write(image)
 	if err = errors.Join(err, conn.CloseWrite()); err == nil {
-		err = bounded.Records.ReadJSON(conn, maxOutcome, &o)
+		err = safedecode.Records.ReadJSON(conn, maxOutcome, &o)
 	}
 	return o, err
 }

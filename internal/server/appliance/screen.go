@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/certs"
-	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/base/input"
 )
 
 // Status is what the screen shows. Empty fields are left out.

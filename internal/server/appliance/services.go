@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/api"
-	"github.com/ticketing-io/ticketing/internal/volume"
+	"github.com/ticketing-io/ticketing/internal/bundle/volume"
 )
 
 // These files are in memory, and are derived from configDir on each start.

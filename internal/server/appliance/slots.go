@@ -12,8 +12,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/internal/durable"
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/durable"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // attempts is how often the boot loader tries to start an update that was never confirmed.

@@ -20,8 +20,8 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/api"
-	"github.com/ticketing-io/ticketing/internal/durable"
-	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/base/durable"
+	"github.com/ticketing-io/ticketing/internal/base/input"
 )
 
 // An update is a tar archive of these files, in this order. The manifest has the version and the hashes of the

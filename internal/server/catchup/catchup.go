@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/internal/revision"
-	"github.com/ticketing-io/ticketing/internal/wakeup"
+	"github.com/ticketing-io/ticketing/internal/base/wakeup"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/internal/facts"
+	"github.com/ticketing-io/ticketing/internal/bundle/facts"
 )
 
 // Disagreement returns the reachable members whose credentials differ from this node's, and for how long any have.

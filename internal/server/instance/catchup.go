@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/catchup"
 	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/internal/server/catchup"
 )
 
 // maxOperatorDelay is how long a node that catches up delays a request with an operator's certificate. It may be part

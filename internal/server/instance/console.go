@@ -24,17 +24,17 @@ import (
 	"github.com/ticketing-io/ticketing/admin/forward"
 	"github.com/ticketing-io/ticketing/admin/share"
 	"github.com/ticketing-io/ticketing/admin/table"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/incidents"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/nodeconfig"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/support"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/loopback"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/certs"
+	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/internal/manual"
+	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
+	"github.com/ticketing-io/ticketing/internal/server/recorder"
+	"github.com/ticketing-io/ticketing/internal/server/support"
 	"github.com/ticketing-io/ticketing/web"
 )
 
@@ -208,7 +208,7 @@ func (i *Instance) isWithdrawn(ctx context.Context) bool {
 // state of the nodes, and deadlocks.
 func (c *console) copyHistory(ctx context.Context, n *node.Node, memory share.Memory) {
 	c.running.Go(func() {
-		incidents.Run(ctx, incidents.Config{
+		recorder.Run(ctx, recorder.Config{
 			State: n.State, Members: n.Members, Deadlocks: n.Service().Deadlocks,
 			Describe: func(cycle service.Deadlock) string { return api.DeadlockOf(cycle).Message },
 			History:  memory.History, Record: c.events.Add, Logger: c.log,

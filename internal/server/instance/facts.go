@@ -1,7 +1,7 @@
 package instance
 
 import (
-	"github.com/ticketing-io/ticketing/internal/facts"
+	"github.com/ticketing-io/ticketing/internal/bundle/facts"
 )
 
 // PublishFacts tells the health report of all nodes about the configuration in effect.

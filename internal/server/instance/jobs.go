@@ -8,9 +8,9 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/jobs/board"
-	"github.com/ticketing-io/ticketing/internal/wakeup"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/jobs/incidents"
-	"github.com/ticketing-io/ticketing/internal/runs"
+	"github.com/ticketing-io/ticketing/internal/jobs/runs"
 )
 
 // withFiles returns a server without a node, which has opened its files in a directory.

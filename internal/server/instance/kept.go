@@ -7,10 +7,10 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/admin/share"
+	"github.com/ticketing-io/ticketing/internal/base/statefile"
 	"github.com/ticketing-io/ticketing/internal/contention"
 	"github.com/ticketing-io/ticketing/internal/jobs/incidents"
-	"github.com/ticketing-io/ticketing/internal/kept"
-	"github.com/ticketing-io/ticketing/internal/runs"
+	"github.com/ticketing-io/ticketing/internal/jobs/runs"
 )
 
 // incidentsLoadTime is how long a start waits for the file of the incidents. The node serves its clients meanwhile.
@@ -18,21 +18,21 @@ const incidentsLoadTime = 5 * time.Second
 
 // keptTable is a table that the nodes copy from each other, and that each saves in a file.
 type keptTable struct {
-	kept.Spec
-	kept.Table
+	statefile.Spec
+	statefile.Table
 }
 
 // tables returns what the server keeps beside the history. A file may double before it is rewritten.
 func (i *Instance) tables() []keptTable {
 	return []keptTable{
-		{kept.Spec{Name: "runs", Format: runs.Format, Limit: 2 * i.Node.Admin.OutputMemory << 20}, i.runs},
-		{kept.Spec{Name: "profile", Format: contention.Format, Limit: 3 * contention.MaxMemory}, &i.profile.store},
-		{kept.Spec{Name: "incidents", Format: incidents.Format, Limit: incidents.MaxFile}, i.incidents},
+		{statefile.Spec{Name: "runs", Format: runs.Format, Limit: 2 * i.Node.Admin.OutputMemory << 20}, i.runs},
+		{statefile.Spec{Name: "profile", Format: contention.Format, Limit: 3 * contention.MaxMemory}, &i.profile.store},
+		{statefile.Spec{Name: "incidents", Format: incidents.Format, Limit: incidents.MaxFile}, i.incidents},
 	}
 }
 
-func (i *Instance) tablesByName() *share.ByName[kept.Table] {
-	all := share.ByName[kept.Table]{}
+func (i *Instance) tablesByName() *share.ByName[statefile.Table] {
+	all := share.ByName[statefile.Table]{}
 	for _, t := range i.tables() {
 		all[t.Name] = t.Table
 	}
@@ -52,7 +52,7 @@ func (i *Instance) openFiles(ctx context.Context, dir string) {
 	i.keepLinkedRuns()
 	i.files = append(i.files, history.Open(i.history, dir, i.Logger).File)
 	for _, t := range i.tables() {
-		file := kept.OpenTable(t.Table, t.Spec, dir, i.Logger)
+		file := statefile.OpenTable(t.Table, t.Spec, dir, i.Logger)
 		i.files = append(i.files, file)
 		if t.Table == i.incidents {
 			file.AwaitLoad(ctx)

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
-	"github.com/ticketing-io/ticketing/internal/wakeup"
+	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 )
 
 // socketCheck is how often a server looks for the file of its local socket.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
 )
 
@@ -52,7 +52,7 @@ func (c *clusterTotals) Export() json.RawMessage {
 // Inherit implements share.Totals. The totals restart if the leader has sent none, because its counts would be missing.
 func (c *clusterTotals) Inherit(data json.RawMessage) {
 	var leaders totals
-	err := bounded.Records.JSON(data, &leaders)
+	err := safedecode.Records.JSON(data, &leaders)
 	if err != nil || leaders.Since.IsZero() {
 		leaders = totals{Since: time.Now()}
 	}

@@ -5,14 +5,14 @@ import (
 	"path/filepath"
 	"sync"
 
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/support"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/webhook"
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/server/notify"
+	"github.com/ticketing-io/ticketing/internal/server/support"
 )
 
 // notifier runs the webhook.
 type notifier struct {
-	webhook.Notifier
+	notify.Notifier
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 }
@@ -29,7 +29,7 @@ func (i *Instance) startWebhook() error {
 	ctx, cancel := context.WithCancel(context.Background())
 	n.cancel = cancel
 	n.running.Go(func() {
-		n.Run(ctx, webhook.Config{
+		n.Run(ctx, notify.Config{
 			FilePrefix: i.ledgerPrefix(), State: i.node.State, Members: i.node.Members, Health: i.console.api.Health,
 			History: i.console.api.Memory.History, Key: i.node.Service().Key, Jobs: i.jobs.Look,
 			Ping: i.Ping, Ask: i.console.forward.Ask, Logger: i.Logger,
@@ -42,7 +42,7 @@ func (i *Instance) startWebhook() error {
 func (i *Instance) configureWebhook(cfg *config.Config, targets config.Targets) {
 	running := *cfg
 	running.Admin.Listen = i.console.addr // a reload doesn't move the console
-	i.notifier.Configure(webhook.Settings{Targets: targets, Origin: webhook.OriginOf(&running), Prefixes: prefixesOf(cfg)})
+	i.notifier.Configure(notify.Settings{Targets: targets, Origin: notify.OriginOf(&running), Prefixes: prefixesOf(cfg)})
 }
 
 // receivers is api.Config.Receivers.
@@ -57,7 +57,7 @@ func (i *Instance) receivers() (list []config.Receiver, heartbeat bool) {
 // keepLinkedRuns must precede the loading of the runs, which evicts older ones.
 func (i *Instance) keepLinkedRuns() {
 	targets, _ := i.Node.WebhookTargets() // startWebhook reports the error
-	i.runs.Keep(webhook.SavedLinks(i.ledgerPrefix(), targets.Receivers))
+	i.runs.Keep(notify.SavedLinks(i.ledgerPrefix(), targets.Receivers))
 }
 
 // ledgerPrefix returns where the webhook saves what it has posted. A server in memory saves it too, beside its audit

@@ -6,7 +6,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/revision"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 const (

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/input"
-	"github.com/ticketing-io/ticketing/internal/revision"
-	"github.com/ticketing-io/ticketing/internal/threeway"
+	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
+	"github.com/ticketing-io/ticketing/internal/bundle/threeway"
 )
 
 // replacedSuffix marks the copy of an installed file from which an installation couldn't keep everything.

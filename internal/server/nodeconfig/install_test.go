@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/facts"
+	"github.com/ticketing-io/ticketing/internal/bundle/facts"
 )
 
 // installMerged does what install.sh does with the result of PlanInstall.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/threeway"
+	"github.com/ticketing-io/ticketing/internal/bundle/threeway"
 )
 
 // Origins returns the settings that are set, the client tokens and the admin credentials, each with the file or

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/input"
-	"github.com/ticketing-io/ticketing/internal/threeway"
+	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/bundle/threeway"
 )
 
 const allowKey = "cluster.allow_apply"

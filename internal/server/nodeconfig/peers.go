@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 
-	"github.com/ticketing-io/ticketing/internal/revision"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 // Wants returns the revision of the credentials in effect, and whether the node takes later ones from other nodes.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/api"
-	"github.com/ticketing-io/ticketing/internal/certs"
+	"github.com/ticketing-io/ticketing/internal/base/certs"
 )
 
 // planOf returns what changes between two configurations, apart from what needs a restart or install.sh.

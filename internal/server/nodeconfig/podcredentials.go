@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/revision"
-	"github.com/ticketing-io/ticketing/internal/threeway"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
+	"github.com/ticketing-io/ticketing/internal/bundle/threeway"
 )
 
 const (

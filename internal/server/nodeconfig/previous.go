@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/bounded"
-	"github.com/ticketing-io/ticketing/internal/revision"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 // previousFile has the record's Previous for an installation. It lies beside the installed files, so that root doesn't
@@ -32,7 +32,7 @@ func encodePrevious(installed revision.Revision, values map[string]string) []byt
 // previous returns the values to which the node returns if it can't start with the installed ones.
 func (in installation) previous() map[string]string {
 	var form previousForm
-	err := bounded.Settings.JSON(in.content(previousFile), &form)
+	err := safedecode.Settings.JSON(in.content(previousFile), &form)
 	if err != nil || form.Format != previousFormat || form.Revision != in.revision.ID {
 		return nil // the node can start without the file
 	}

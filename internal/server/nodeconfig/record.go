@@ -11,10 +11,10 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/ticketing-io/ticketing/internal/bounded"
-	"github.com/ticketing-io/ticketing/internal/durable"
-	"github.com/ticketing-io/ticketing/internal/lazy"
-	"github.com/ticketing-io/ticketing/internal/revision"
+	"github.com/ticketing-io/ticketing/internal/base/durable"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 // Paths in the data directory. They are hidden, so that no version takes them for the files of another program.
@@ -105,7 +105,7 @@ func sumOf(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }
 // parseRecord reads the content of recordFile. Root's commands read it too, so it can't name a file elsewhere.
 func parseRecord(data []byte) (record, error) {
 	var r record
-	if err := bounded.Settings.JSON(data, &r); err != nil {
+	if err := safedecode.Settings.JSON(data, &r); err != nil {
 		return record{}, err
 	}
 	if r.Format < recordFormat || r.Format > podFormat {

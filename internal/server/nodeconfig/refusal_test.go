@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/revision"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 func TestOnlyAnApplianceRepeatsAnInstallationThatItsPeersHaveOutdated(t *testing.T) {

@@ -11,9 +11,9 @@ import (
 	"github.com/pelletier/go-toml/v2"
 
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/bounded"
-	"github.com/ticketing-io/ticketing/internal/input"
-	"github.com/ticketing-io/ticketing/internal/threeway"
+	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/bundle/threeway"
 )
 
 // membersKey is one value, and always that of the bundle.
@@ -38,7 +38,7 @@ func parseSettings(file string, data []byte) ([]entry, error) {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	var document map[string]any
-	if err := bounded.Settings.TOML(text, &document); err != nil {
+	if err := safedecode.Settings.TOML(text, &document); err != nil {
 		// The library's message can quote a secret. That of config.Load doesn't.
 		_, _, err = config.Load(config.Sources{File: file, Data: text})
 		return nil, err

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/ticketing-io/ticketing/internal/revision"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 // acceptedOf returns the files that a node takes from a request, and their revision.

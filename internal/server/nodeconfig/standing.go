@@ -3,7 +3,7 @@ package nodeconfig
 import (
 	"path/filepath"
 
-	"github.com/ticketing-io/ticketing/internal/durable"
+	"github.com/ticketing-io/ticketing/internal/base/durable"
 )
 
 // emptiedFile is an empty file in the data directory. It says that the directory had lost its twin before an apply.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/internal/revision"
-	"github.com/ticketing-io/ticketing/internal/threeway"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
+	"github.com/ticketing-io/ticketing/internal/bundle/threeway"
 )
 
 // The settings that belong to revision.Credentials.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/admin/access"
-	"github.com/ticketing-io/ticketing/internal/revision"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 var guestUser = "\n[[credential]]\nname = 'guest'\nrole = 'viewer'\nhash = 'sha256:" + strings.Repeat("0a", 32) + "'\n"

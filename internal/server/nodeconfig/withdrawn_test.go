@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/certs"
-	"github.com/ticketing-io/ticketing/internal/revision"
+	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 // withdraw returns the next revision, which withdraws an operator's certificate.

@@ -1,4 +1,4 @@
-package webhook
+package notify
 
 import (
 	"maps"
@@ -11,7 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/facts"
+	"github.com/ticketing-io/ticketing/internal/bundle/facts"
 )
 
 // The members of a cluster of Alertmanagers are separate receivers.

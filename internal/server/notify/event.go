@@ -1,4 +1,4 @@
-package webhook
+package notify
 
 import (
 	"cmp"
@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/base/input"
 )
 
 // The kinds of events.

@@ -1,4 +1,4 @@
-package webhook
+package notify
 
 import (
 	"encoding/json"
@@ -8,10 +8,10 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/bounded"
-	"github.com/ticketing-io/ticketing/internal/durable"
-	"github.com/ticketing-io/ticketing/internal/input"
-	"github.com/ticketing-io/ticketing/internal/runs"
+	"github.com/ticketing-io/ticketing/internal/base/durable"
+	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/jobs/runs"
 )
 
 const (
@@ -59,13 +59,13 @@ func readLedgers(name string) (own, cluster ledger, err error) {
 		return ledger{}, ledger{}, err
 	}
 	var file snapshot
-	if err := bounded.Records.JSON(data, &file); err != nil {
+	if err := safedecode.Records.JSON(data, &file); err != nil {
 		return ledger{}, ledger{}, err
 	}
 	if file.Format > fileFormat {
 		return ledger{}, ledger{}, errNewerFormat
 	}
-	err = errors.Join(bounded.Records.JSON(file.Own, &own), bounded.Records.JSON(file.Cluster, &cluster))
+	err = errors.Join(safedecode.Records.JSON(file.Own, &own), safedecode.Records.JSON(file.Cluster, &cluster))
 	if err == nil && (!own.isWhole() || !cluster.isWhole()) {
 		err = errors.New("an entry is incomplete")
 	}

@@ -1,11 +1,11 @@
-package webhook
+package notify
 
 import (
 	"context"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/wakeup"
+	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 )
 
 const (

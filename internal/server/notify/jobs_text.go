@@ -1,4 +1,4 @@
-package webhook
+package notify
 
 import (
 	"cmp"
@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/duration"
+	"github.com/ticketing-io/ticketing/internal/base/duration"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 

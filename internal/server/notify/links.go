@@ -1,4 +1,4 @@
-package webhook
+package notify
 
 import (
 	"cmp"
@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/runs"
+	"github.com/ticketing-io/ticketing/internal/jobs/runs"
 )
 
 // maxLinkedRuns is how many runs are kept for one problem: the first, which PagerDuty shows on the incident, and the newest.

@@ -1,4 +1,4 @@
-package webhook
+package notify
 
 import (
 	"fmt"
@@ -9,7 +9,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/runs"
+	"github.com/ticketing-io/ticketing/internal/jobs/runs"
 )
 
 func TestEachNodeKeepsTheRunOfAnOpenIncident(t *testing.T) {

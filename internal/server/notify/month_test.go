@@ -1,6 +1,6 @@
 //go:build e2e && !race
 
-package webhook
+package notify
 
 import (
 	"os"

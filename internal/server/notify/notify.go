@@ -1,4 +1,4 @@
-// Package webhook posts the problems of jobs, changes of health and outages to receivers, and calls the heartbeat
+// Package notify posts the problems of jobs, changes of health and outages to receivers, and calls the heartbeat
 // URL. Start at Notifier.Run.
 //
 // One goroutine reads the server's state each second, so no lock waits for a receiver. Each receiver has a sender,
@@ -8,7 +8,7 @@
 // The ledger is not in the Raft log, because an outage must be reported without a majority. Each node saves it in a
 // file, and followers copy the leader's. An event is in the ledger a second before it is posted. So after a crash,
 // a message can be repeated, but a problem that was posted is still known, and gets its closing event.
-package webhook
+package notify
 
 import (
 	"context"
@@ -26,9 +26,9 @@ import (
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 	"github.com/ticketing-io/ticketing/internal/jobs"
-	"github.com/ticketing-io/ticketing/internal/runs"
-	"github.com/ticketing-io/ticketing/internal/wakeup"
+	"github.com/ticketing-io/ticketing/internal/jobs/runs"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
 )
 

@@ -1,6 +1,6 @@
 //go:build e2e
 
-package webhook
+package notify
 
 import (
 	"encoding/json"

@@ -1,4 +1,4 @@
-package webhook
+package notify
 
 import (
 	"slices"
@@ -9,8 +9,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/jobs"
-	"github.com/ticketing-io/ticketing/internal/scope"
 )
 
 // view is the server at one moment. All senders share it, and none changes it.

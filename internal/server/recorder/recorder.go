@@ -1,6 +1,6 @@
-// Package incidents records in the history what no request reports: when this node serves, which nodes are down, and
+// Package recorder records in the history what no request reports: when this node serves, which nodes are down, and
 // deadlocks. Start with Run.
-package incidents
+package recorder
 
 import (
 	"context"
@@ -13,8 +13,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 	"github.com/ticketing-io/ticketing/internal/contention"
-	"github.com/ticketing-io/ticketing/internal/wakeup"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // Filter removes secrets and, on request, the names of keys. No file should contain secrets in the first

@@ -10,7 +10,7 @@ import (
 	"os/exec"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/appliance"
+	"github.com/ticketing-io/ticketing/internal/server/appliance"
 )
 
 // unit is the name of the systemd unit in packages and bundles.

@@ -17,15 +17,15 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/base/statefile"
 	"github.com/ticketing-io/ticketing/internal/contention"
 	"github.com/ticketing-io/ticketing/internal/jobs/incidents"
-	"github.com/ticketing-io/ticketing/internal/kept"
-	"github.com/ticketing-io/ticketing/internal/runs"
-	"github.com/ticketing-io/ticketing/internal/scope"
+	"github.com/ticketing-io/ticketing/internal/jobs/runs"
 	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
-// savedRecords returns the content of each record in a file of package kept, and their format.
+// savedRecords returns the content of each record in a file of package statefile, and their format.
 func savedRecords[T any](t *testing.T, dir, name string) (list []T, format int) {
 	records := json.NewDecoder(must(gzip.NewReader(strings.NewReader(read(t, dir, "."+name)))))
 	for records.More() {
@@ -166,7 +166,7 @@ func TestRunsOpenWhole(t *testing.T) {
 	withKeptFile(t, released.Fourth+"-level4", "runs", func(t *testing.T, rec released.Recording, dir string) {
 		parts, _ := savedRecords[[]object](t, dir, "runs")
 		store := runs.New(64 << 20)
-		kept.OpenTable(store, kept.Spec{Name: "runs", Format: runs.Format, Limit: 1 << 20}, dir, logTo(t)).Close(t.Context())
+		statefile.OpenTable(store, statefile.Spec{Name: "runs", Format: runs.Format, Limit: 1 << 20}, dir, logTo(t)).Close(t.Context())
 		rows, _, _ := store.Changes(0)
 		got := reencoded[[]object](t, rows)
 		if len(got) == 0 {
@@ -196,8 +196,8 @@ func TestIncidentsOpenWhole(t *testing.T) {
 	withKeptFile(t, released.Sixth+"-level4", "incidents", func(t *testing.T, _ released.Recording, dir string) {
 		parts, _ := savedRecords[[]object](t, dir, "incidents")
 		store := incidents.New()
-		spec := kept.Spec{Name: "incidents", Format: incidents.Format, Limit: incidents.MaxFile}
-		kept.OpenTable(store, spec, dir, logTo(t)).Close(t.Context())
+		spec := statefile.Spec{Name: "incidents", Format: incidents.Format, Limit: incidents.MaxFile}
+		statefile.OpenTable(store, spec, dir, logTo(t)).Close(t.Context())
 		rows, _, _ := store.Changes(0)
 		got := reencoded[[]object](t, rows)
 		wantAll(t, got, lastVersions(slices.Concat(parts...)))
@@ -221,7 +221,7 @@ func TestProfilesOpen(t *testing.T) {
 			check(t, new(contention.Store).Merge(part))
 		}
 		var store contention.Store
-		kept.OpenTable(&store, kept.Spec{Name: "profile", Format: contention.Format, Limit: 1 << 20}, dir, logTo(t)).Close(t.Context())
+		statefile.OpenTable(&store, statefile.Spec{Name: "profile", Format: contention.Format, Limit: 1 << 20}, dir, logTo(t)).Close(t.Context())
 
 		profile := contention.New(&store, idleServer{}, func(time.Time) time.Time { return time.Time{} })
 		rows := profile.Report(time.Now().Add(-time.Hour), time.Now(), scope.Scope{}).Rows

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/revision"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 	"github.com/ticketing-io/ticketing/internal/test/need"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
@@ -42,7 +42,7 @@ func shorten(t *testing.T, file, before, dir string) string {
 
 func shortenedProgram(t *testing.T) string {
 	root, dir := testenv.Root(t), t.TempDir()
-	server, client := root+"/core/replica/backup.go", root+"/internal/follow/follow.go"
+	server, client := root+"/core/replica/backup.go", root+"/internal/clientlib/follow/follow.go"
 	overlay, err := json.Marshal(map[string]map[string]string{"Replace": {
 		server: shorten(t, server, "GracePeriod = ", dir),
 		client: shorten(t, client, "Delay = ", dir),

@@ -7,7 +7,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/clientfile"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 )
 

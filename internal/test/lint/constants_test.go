@@ -15,11 +15,11 @@ import (
 var constantPackages = []string{
 	"admin", "admin/access", "admin/api", "admin/feed", "admin/forward", "admin/history", "admin/table", "client", "deploy",
 	"cmd/ticketing/internal/cli/lockcli", "cmd/ticketing/internal/crontabcmd/crontab",
-	"cmd/ticketing/internal/server/nodeconfig", "cmd/ticketing/internal/server/systemd", "cmd/ticketing/internal/server/webhook",
+	"internal/server/nodeconfig", "internal/server/systemd", "internal/server/notify",
 	"core/config", "core/internal/httpapi", "core/link", "core/lock", "core/node", "core/replica", "core/replica/internal/store",
 	"core/server", "core/service", "core/wire",
-	"internal/backups", "internal/bounded", "internal/clientfile", "internal/contention", "internal/jobs/incidents", "internal/kept",
-	"internal/limits", "internal/report", "internal/revision", "internal/volume",
+	"internal/backups", "internal/base/safedecode", "internal/clientlib/clientfile", "internal/contention", "internal/jobs/incidents", "internal/base/statefile",
+	"internal/base/limits", "cmd/internal/runreport", "internal/bundle/revision", "internal/bundle/volume",
 }
 
 var timeUnits = map[string]time.Duration{

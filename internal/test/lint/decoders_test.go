@@ -11,17 +11,17 @@ var decoders = []string{"json.Unmarshal", "json.NewDecoder", "toml.Unmarshal", "
 
 // ownLimits lists the files and directories that may call decoders, with the reason.
 var ownLimits = map[string]string{
-	"internal/bounded":                                 "it has the limits",
-	"internal/clientfile":                              "the client library must not link the TOML library; a file has 1 MiB and flat fields",
-	"internal/jsonbody":                                "it only looks for a syntax error, and builds no value",
-	"internal/legacy/fields.go":                        "it reads what this process has just encoded",
-	"internal/report":                                  "it reads its user's own files of 8 KiB, and a pipe from its parent",
-	"cmd/ticketing/internal/runcmd/job/guard_linux.go": "it reads a pipe from its own parent",
-	"cmd/ticketing/internal/server/support/filter.go":  "it decodes one string",
-	"core/internal/httpapi/value.go":                   "a body has 32 KiB at most and flat fields, and each pass costs throughput",
-	"core/replica/note.go":                             "a note has 64 KiB and a checksum",
-	"core/replica/recover.go":                          "a peers file has 64 KiB and flat fields",
-	"core/replica/internal/store":                      "it reads its own metadata, and reports anything else as damage",
+	"internal/base/safedecode":                                "it has the limits",
+	"internal/clientlib/clientfile":                           "the client library must not link the TOML library; a file has 1 MiB and flat fields",
+	"internal/base/jsonbody":                                  "it only looks for a syntax error, and builds no value",
+	"internal/base/legacy/fields.go":                          "it reads what this process has just encoded",
+	"cmd/internal/runreport":                                  "it reads its user's own files of 8 KiB, and a pipe from its parent",
+	"cmd/ticketing/internal/runcmd/supervisor/guard_linux.go": "it reads a pipe from its own parent",
+	"internal/server/support/filter.go":                       "it decodes one string",
+	"core/internal/httpapi/value.go":                          "a body has 32 KiB at most and flat fields, and each pass costs throughput",
+	"core/replica/note.go":                                    "a note has 64 KiB and a checksum",
+	"core/replica/recover.go":                                 "a peers file has 64 KiB and flat fields",
+	"core/replica/internal/store":                             "it reads its own metadata, and reports anything else as damage",
 
 	"cmd/peers":                      "not part of the product",
 	"cmd/ticketing/internal/clitest": "not part of the product",
@@ -36,7 +36,7 @@ func checkDecoders(p parsed) (found []finding) {
 	}
 	ast.Inspect(p.File, func(n ast.Node) bool {
 		if name := qualifiedName(n); slices.Contains(decoders, name) {
-			found = append(found, p.at(n, name+" has no limits of nesting and counts; use internal/bounded"))
+			found = append(found, p.at(n, name+" has no limits of nesting and counts; use internal/base/safedecode"))
 		}
 		return true
 	})

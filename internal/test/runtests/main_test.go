@@ -124,7 +124,7 @@ func TestListsNameSlowSuites(t *testing.T) {
 }
 
 func TestLintRunsOnlyOnRequest(t *testing.T) {
-	project(t, fstest.MapFS{"core/internal/lint/a_test.go": testFile("//go:build e2e", "TestTool", `t.Skip("needs apples")`)})
+	project(t, fstest.MapFS{"internal/test/lint/a_test.go": testFile("//go:build e2e", "TestTool", `t.Skip("needs apples")`)})
 	check(t, "slow", false, map[string]int{"apples": 0})
 	check(t, "lint", false, map[string]int{"needs apples": 1, "Skipped slow": 0})
 }

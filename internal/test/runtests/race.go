@@ -12,7 +12,7 @@ var withoutRace = map[string]string{
 	"core/internal/due":  "pure: lint forbids goroutines",
 	"core/lock":          "pure: lint forbids goroutines",
 	"core/wire":          "pure: lint forbids goroutines",
-	"core/internal/lint": "only reads source files",
+	"internal/test/lint": "only reads source files",
 	"dashboards":         "only checks files, with other programs",
 	"dashboards/gen":     "renders files in one goroutine",
 	"deploy/checks":      "only checks rendered files",

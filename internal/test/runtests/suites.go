@@ -57,7 +57,7 @@ func buildEnv() ([]string, error) {
 var rustSuite = suite{name: "clients/rust", dir: "clients/rust", command: []string{"cargo", "test", "--locked", "--all-features"}}
 
 // lintSuite has the tag e2e, but is not one of the slow suites.
-var lintSuite = suite{name: "core/internal/lint", dir: "core/internal/lint", command: goTest("-tags=e2e", ".")}
+var lintSuite = suite{name: "internal/test/lint", dir: "internal/test/lint", command: goTest("-tags=e2e", ".")}
 
 // recipeSuite waits for the ticks of real minutes, so it needs no share of the machine.
 // It starts when the suites of the libraries have built them.
@@ -75,7 +75,7 @@ var longest = []string{
 // waiting are the slow suites that mostly wait for leases and elections, so two can share a processor.
 // They start next, the longest first.
 var waiting = []string{
-	"internal/test/mistakes", commands + "crontabcmd", commands + "server/webhook", "internal/schedule", "core/internal/httpapi",
+	"internal/test/mistakes", commands + "crontabcmd", commands + "server/webhook", "internal/calendar/schedule", "core/internal/httpapi",
 	"internal/test/causes", commands + "inspectcmd", commands + "repaircmd", "cmd/ticketing", "deploy/appliance", "cmd/devcluster", "core/replica",
 }
 

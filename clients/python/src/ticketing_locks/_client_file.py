@@ -1,4 +1,4 @@
-"""The parser of client.json. It passes the cases in internal/clientfile/testdata/cases.json."""
+"""The parser of client.json. It passes the cases in internal/clientlib/clientfile/testdata/cases.json."""
 
 import json
 import re

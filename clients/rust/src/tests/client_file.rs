@@ -35,7 +35,7 @@ fn file_for(addresses: &[&str], token: &str) -> String {
 }
 
 fn shared_cases() -> Vec<Value> {
-    serde_json::from_str(include_str!("../../../../internal/clientfile/testdata/cases.json")).unwrap()
+    serde_json::from_str(include_str!("../../../../internal/clientlib/clientfile/testdata/cases.json")).unwrap()
 }
 
 fn text(value: &Value) -> &str {

@@ -14,7 +14,7 @@ fn read(reader: fn(&Path) -> io::Result<String>, content: &[u8]) -> io::Result<S
 #[test]
 fn token_files_mean_the_same_as_in_go() {
     let cases: Vec<serde_json::Value> =
-        serde_json::from_str(include_str!("../../../../internal/input/testdata/tokens.json")).unwrap();
+        serde_json::from_str(include_str!("../../../../internal/base/input/testdata/tokens.json")).unwrap();
     for case in cases {
         let [hex, token, hint, error] = ["hex", "token", "hint", "error"].map(|name| case[name].as_str().unwrap());
         let content: Vec<_> =

@@ -1,6 +1,6 @@
 package cli
 
-import "github.com/ticketing-io/ticketing/internal/clientfile"
+import "github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 
 // CredentialsFileEnv is the variable of the setting admin.credentials_file.
 const CredentialsFileEnv = "TICKETING_ADMIN_CREDENTIALS_FILE"

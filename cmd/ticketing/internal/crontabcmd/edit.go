@@ -19,7 +19,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/crontabcmd/crontab"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/crontabcmd/installed"
 	"github.com/ticketing-io/ticketing/core/display"
-	"github.com/ticketing-io/ticketing/internal/input"
+	"github.com/ticketing-io/ticketing/internal/base/input"
 )
 
 // This file has what wrap --install and unwrap share. They never read stdin, which may be the rest of a script.

@@ -20,8 +20,8 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/crontabcmd/crontab"
-	"github.com/ticketing-io/ticketing/internal/input"
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // The manual of 0.4.0 taught people to pipe the output of wrap into "crontab -", which installs whatever it gets, also nothing.

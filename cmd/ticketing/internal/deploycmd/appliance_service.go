@@ -20,7 +20,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/settings"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/appliance"
+	"github.com/ticketing-io/ticketing/internal/server/appliance"
 )
 
 // newApplianceService returns the commands that the appliance's services run.

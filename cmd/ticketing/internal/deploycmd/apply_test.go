@@ -19,7 +19,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/deploycmd/rollout"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/deploy"
-	"github.com/ticketing-io/ticketing/internal/revision"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 func TestApplyChecksTheBundleBeforeItConnects(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/deploy"
-	"github.com/ticketing-io/ticketing/internal/schedule"
+	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 

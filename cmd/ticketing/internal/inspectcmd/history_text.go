@@ -13,7 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
-	"github.com/ticketing-io/ticketing/internal/duration"
+	"github.com/ticketing-io/ticketing/internal/base/duration"
 )
 
 // datedSpan is the range above which times have their dates.

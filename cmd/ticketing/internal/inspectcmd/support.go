@@ -16,7 +16,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/support"
+	"github.com/ticketing-io/ticketing/internal/server/support"
 )
 
 func newSupport(p *cli.Program) *cobra.Command {

@@ -21,10 +21,10 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/nodeconfig"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/support"
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
+	"github.com/ticketing-io/ticketing/internal/server/support"
 )
 
 const (
@@ -275,7 +275,7 @@ func (s *supportSource) hideKeys(v any) error {
 	if err != nil {
 		return err
 	}
-	return bounded.Records.JSON(s.filter.Apply(data), v)
+	return safedecode.Records.JSON(s.filter.Apply(data), v)
 }
 
 // traces writes the slowest traces with all their spans.

@@ -20,7 +20,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
-	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // The pause before watch reconnects doubles after each failure, within these limits.
@@ -131,7 +131,7 @@ func printEvents(w io.Writer, stream io.Reader, asJSON bool) error {
 	lines.Buffer(nil, maxEventLine)
 	for lines.Scan() {
 		var e eventJSON
-		if err := bounded.Records.JSON(lines.Bytes(), &e); err != nil {
+		if err := safedecode.Records.JSON(lines.Bytes(), &e); err != nil {
 			return fmt.Errorf("invalid event: %w", err)
 		}
 		if e.Kind == "heartbeat" {

@@ -1,4 +1,4 @@
-// Package runcmd has the command run: it runs a command under a lock, or only watches it. The package job
+// Package runcmd has the command run: it runs a command under a lock, or only watches it. The package supervisor
 // below it supervises that command's processes.
 package runcmd
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/job"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/supervisor"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -75,7 +75,7 @@ func TestGuardHasADifferentCommandLine(t *testing.T) {
 	var line []byte
 	testenv.Await(t, "the guard's command line", func() bool { // before its exec, it has that of run
 		line, _ = os.ReadFile(file)
-		return strings.Contains(string(line), job.GuardTitle)
+		return strings.Contains(string(line), supervisor.GuardTitle)
 	})
 	for _, part := range []string{"ticketing", "run", "order-42", "sleep"} {
 		if strings.Contains(string(line), part) {
@@ -137,7 +137,7 @@ func guardAlone(t *testing.T, order []byte) (int, string) {
 	if _, err := w.Write(append(order, '\n')); err != nil {
 		t.Fatal(err)
 	}
-	cmd := clitest.Command(nil, job.GuardCommand, "3")
+	cmd := clitest.Command(nil, supervisor.GuardCommand, "3")
 	cmd.ExtraFiles = []*os.File{r}
 	var out strings.Builder
 	cmd.Stdout = &out

@@ -8,14 +8,14 @@ import (
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/help"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/runflags"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/job"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/supervisor"
 )
 
 // StopTimes lists for some leases when run signals its command if no server answers.
 func StopTimes() string {
 	var lines []string
 	for _, lease := range []time.Duration{time.Second, 5 * time.Second, client.DefaultHoldLease, time.Minute, runflags.MaxLease} {
-		plan := job.PlanFor(lease, runflags.DefaultKillAfter)
+		plan := supervisor.PlanFor(lease, runflags.DefaultKillAfter)
 		text := fmt.Sprintf("TERM %s before, KILL %s before", plan.Term, plan.Kill)
 		lines = append(lines, help.Definition(fmt.Sprintf("--lease %.0fs", lease.Seconds()), text))
 	}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/job"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/supervisor"
 )
 
 // keptOutput returns what the release of a failed run sends: nothing without --keep-output, and otherwise the
@@ -22,14 +22,14 @@ func (r *runner) keptOutput(output []byte, err error) string {
 }
 
 // lostOutput returns an error if run could not pass on all output of the command.
-func lostOutput(end job.End) error {
+func lostOutput(end supervisor.End) error {
 	if end.OutputErr == nil {
 		return nil
 	}
 	return fmt.Errorf("cannot pass on the output of the command: %w", end.OutputErr)
 }
 
-func (r *runner) reportLostOutput(end job.End) {
+func (r *runner) reportLostOutput(end supervisor.End) {
 	if err := lostOutput(end); err != nil {
 		r.warn(err, cli.Advice{Means: "The output is incomplete, so the run is not a success.", Todo: "Check where the output goes."})
 	}

@@ -5,18 +5,18 @@ import (
 	"io"
 
 	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/cmd/internal/runreport"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/report"
 )
 
 // machine returns the settings for the reports of watched runs. It uses no file.
-func (r *runner) machine() (report.Machine, error) {
+func (r *runner) machine() (runreport.Machine, error) {
 	quiet := *r.p
 	quiet.Stderr = io.Discard // its warnings are about the safety of locks, or would be a second line
 	config, err := r.flags.Client.Config(&quiet)
 	config.Name = r.processName()
-	m := report.Machine{Client: config, Dirs: report.StoreDirs(r.p.Getenv), StartSender: r.startSender, SenderRisk: r.senderRisk()}
+	m := runreport.Machine{Client: config, Dirs: runreport.StoreDirs(r.p.Getenv), StartSender: r.startSender, SenderRisk: r.senderRisk()}
 	return m, err
 }
 
@@ -25,11 +25,11 @@ func (r *runner) machine() (report.Machine, error) {
 func (r *runner) startReports() (stop <-chan struct{}, finish func(client.ReleaseOptions) string) {
 	m, err := r.machine()
 	if err != nil {
-		return nil, func(client.ReleaseOptions) string { return report.NotRecorded(r.key, err) }
+		return nil, func(client.ReleaseOptions) string { return runreport.NotRecorded(r.key, err) }
 	}
 
 	requested := make(chan struct{})
-	run := report.Run{Key: r.key, Job: r.jobOptions(), Warning: r.watchWarning}
+	run := runreport.Run{Key: r.key, Job: r.jobOptions(), Warning: r.watchWarning}
 	run.Fields.Unattended, run.Fields.Label = r.isUnattended(), r.label()
 	r.span.addTo(&run.Fields)
 	if r.flags.LeaseGiven {

@@ -16,12 +16,12 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/runflags"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/job"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/supervisor"
 )
 
 // finish releases the lock after the job, and returns run's result. A non-nil err means that the
 // command was not started.
-func (r *runner) finish(lock *client.Ticket, end job.End, plan job.Plan, err error) error {
+func (r *runner) finish(lock *client.Ticket, end supervisor.End, plan supervisor.Plan, err error) error {
 	if err != nil {
 		_ = lock.ReleaseWith(context.Background(), client.ReleaseOptions{Outcome: client.Failed, Output: r.keptOutput(nil, err)}) // Close tries again
 		return cli.NewFault(exitcode.RunError, err, "The command was not started.", "Try again.")
@@ -39,14 +39,14 @@ func (r *runner) finish(lock *client.Ticket, end job.End, plan job.Plan, err err
 		return r.recordSuccess(lock, report, end.Exit)
 	}
 	held := lock.Remaining() > 0
-	stoppedForLease := end.Cause == job.NotRenewed || end.Cause == job.Forgotten || end.Cause == job.Suspended
+	stoppedForLease := end.Cause == supervisor.NotRenewed || end.Cause == supervisor.Forgotten || end.Cause == supervisor.Suspended
 	renewedSince := lock.Remaining() > plan.Term
 	var release error
 	if !stoppedForLease || renewedSince { // otherwise the lease is almost over
 		release = lock.ReleaseWith(context.Background(), report) // takes at most 5 s
 	}
 	lock.Detach() // the broker must not try the release again
-	if end.Cause != job.Exited {
+	if end.Cause != supervisor.Exited {
 		return r.endedByRun(end, context.Cause(lock.Context()))
 	}
 	if end.Interrupt != 0 && r.flags.IsJob() {
@@ -56,7 +56,7 @@ func (r *runner) finish(lock *client.Ticket, end job.End, plan job.Plan, err err
 }
 
 // reportInterrupt says that the run of a job doesn't count, which its exit code may not show.
-func (r *runner) reportInterrupt(end job.End) {
+func (r *runner) reportInterrupt(end supervisor.End) {
 	a := cli.Advice{Means: "The run is not a success. A waiting machine takes over; otherwise, start the job again."}
 	if end.Interrupt == syscall.SIGTERM && end.GoodExit {
 		a.Todo = "If the command completes its work after TERM, add --finishes-on-term."
@@ -65,11 +65,11 @@ func (r *runner) reportInterrupt(end job.End) {
 }
 
 // reportOf returns the outcome of a command.
-func reportOf(end job.End) client.ReleaseOptions {
+func reportOf(end supervisor.End) client.ReleaseOptions {
 	switch {
-	case end.Cause == job.TimedOut:
+	case end.Cause == supervisor.TimedOut:
 		return client.ReleaseOptions{Outcome: client.TimedOut}
-	case end.Interrupt != 0 || end.Cause != job.Exited:
+	case end.Interrupt != 0 || end.Cause != supervisor.Exited:
 		return client.ReleaseOptions{Outcome: client.Interrupted, Code: uint32(end.Interrupt)}
 	case end.Signal != 0:
 		return client.ReleaseOptions{Outcome: client.Signalled, Code: uint32(end.Signal)}
@@ -160,29 +160,29 @@ func (r *runner) lostWhileRunning(err error) *cli.Fault {
 }
 
 // endedByRun returns the fault for a command that run stopped or did not start. cause is why its ticket has ended.
-func (r *runner) endedByRun(end job.End, cause error) *cli.Fault {
+func (r *runner) endedByRun(end supervisor.End, cause error) *cli.Fault {
 	f := &cli.Fault{Exit: exitcode.RunLost, Advice: cli.Advice{Means: "The command was stopped. Its work may be incomplete."}}
 	switch end.Cause {
-	case job.TimedOut:
+	case supervisor.TimedOut:
 		f.Exit = exitcode.RunTooLong
 		f.Err = fmt.Errorf("command timed out after %s", r.flags.Timeout)
 		f.Todo = "Find out why it took so long, or use a longer --timeout."
-	case job.Stopped:
+	case supervisor.Stopped:
 		f.Exit = exitcode.RunTooLong
 		f.Err = fmt.Errorf("%q was stopped by an admin", r.key)
 		f.Means = "The command has ended, and the run is not a success. Its work may be incomplete."
-	case job.Forgotten:
+	case supervisor.Forgotten:
 		f.Err = fmt.Errorf("lock %q was lost: the server no longer has it", r.key)
 		if errors.Is(cause, client.ErrDataLost) && r.domain == client.DomainCluster {
 			f.Err = fmt.Errorf("lock %q was lost: %w", r.key, client.ErrDataLost)
 		}
 		f.Means = "The command was stopped. Another client may have held the lock at the same time. Check the work."
 		f.Todo = r.forgottenAdvice(cause)
-	case job.GuardKilled:
+	case supervisor.GuardKilled:
 		f.Exit = end.Exit
 		f.Err = errors.New("the guard process of run was killed")
 		f.Todo = "Check whether the machine ran out of memory, and run it again."
-	case job.Suspended:
+	case supervisor.Suspended:
 		f.Err = fmt.Errorf("lock %q was lost: run or the machine was suspended or overloaded", r.key)
 		f.Todo = "Run it again."
 	default:
@@ -200,7 +200,7 @@ func (r *runner) endedByRun(end job.End, cause error) *cli.Fault {
 	switch {
 	case !end.Started:
 		f.Means = "The command was not started."
-	case end.Late && end.Cause != job.Forgotten:
+	case end.Late && end.Cause != supervisor.Forgotten:
 		f.Means = "The command was stopped, but some of its processes continued for a moment after the lock was lost. Check the work."
 	}
 	return f
@@ -253,22 +253,22 @@ func (r *runner) warn(err error, a cli.Advice) {
 }
 
 // reportChildren names the processes that outlived the command and did not finish.
-func (r *runner) reportChildren(end job.End) {
+func (r *runner) reportChildren(end supervisor.End) {
 	const todo = `To let them finish, end the script with "wait", or use --wait-children or a longer --kill-after.`
 	if end.CutShort {
 		means := "Their work may be incomplete."
 		if r.flags.Periodic() && reportOf(end).Outcome == client.CutShort {
 			means += " The run counts as a success that was cut short, and is not repeated."
 		}
-		r.warn(fmt.Errorf("stopped processes that the command left running: %s", job.List(end.Stopped)),
+		r.warn(fmt.Errorf("stopped processes that the command left running: %s", supervisor.List(end.Stopped)),
 			cli.Advice{Means: means, Todo: todo + " Start a daemon with setsid."})
 	}
 	if len(end.Killed) > 0 {
-		r.warn(fmt.Errorf("killed processes that did not stop within %s: %s", r.flags.KillAfter, job.List(end.Killed)),
+		r.warn(fmt.Errorf("killed processes that did not stop within %s: %s", r.flags.KillAfter, supervisor.List(end.Killed)),
 			cli.Advice{Means: "Their clean-up may be incomplete.", Todo: "Use a longer --kill-after."})
 	}
-	if len(end.Spared) > 0 && end.Cause == job.Exited {
-		r.warn(fmt.Errorf("processes continue without the lock: %s", job.List(end.Spared)),
+	if len(end.Spared) > 0 && end.Cause == supervisor.Exited {
+		r.warn(fmt.Errorf("processes continue without the lock: %s", supervisor.List(end.Spared)),
 			cli.Advice{Means: "They have their own session, so they may be daemons.", Todo: todo + " Redirect the output of a daemon."})
 	}
 }
@@ -276,8 +276,8 @@ func (r *runner) reportChildren(end job.End) {
 // unkillableFault returns the fault for processes that can't be killed.
 func unkillableFault(pids []int, a cli.Advice) *cli.Fault {
 	which := fmt.Sprintf("cannot kill processes of the command: %v", pids)
-	if more := len(pids) - job.MaxListed; more > 0 {
-		which = fmt.Sprintf("cannot kill processes of the command: %v and %d more", pids[:job.MaxListed], more)
+	if more := len(pids) - supervisor.MaxListed; more > 0 {
+		which = fmt.Sprintf("cannot kill processes of the command: %v and %d more", pids[:supervisor.MaxListed], more)
 	}
 	if len(pids) == 0 {
 		which = "some processes of the command may still be running"

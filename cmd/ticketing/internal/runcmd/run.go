@@ -22,10 +22,10 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/runflags"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/job"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/supervisor"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/clienthook"
-	"github.com/ticketing-io/ticketing/internal/schedule"
+	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 // deadlineFormat is RFC 3339 with milliseconds.
@@ -59,7 +59,7 @@ func newRun(p *cli.Program) *cobra.Command {
 				return err
 			}
 			// Check this first, so that other clients don't wait for a misspelled command.
-			if _, err := job.LookPath(args[1]); err != nil {
+			if _, err := supervisor.LookPath(args[1]); err != nil {
 				r.recordNotStarted(cmd.Context(), err)
 				return notStarted(err)
 			}
@@ -96,12 +96,12 @@ type runner struct {
 	holding     []string              // tokens of the enclosing runs
 	nested      bool                  // an enclosing run holds the same key
 	domain      client.Domain         // of the lock
-	end         job.End
+	end         supervisor.End
 }
 
 // run acquires the lock and runs the command. Its error has run's exit code.
 func (r *runner) run(ctx context.Context) error {
-	enclosing, sameKey := job.Enclosing(r.key)
+	enclosing, sameKey := supervisor.Enclosing(r.key)
 	r.holding = cli.SplitList(r.p.Getenv(cli.HoldingEnv))
 	for _, token := range slices.Backward(enclosing) {
 		if text := strconv.FormatUint(token, 10); !slices.Contains(r.holding, text) {
@@ -119,13 +119,13 @@ func (r *runner) run(ctx context.Context) error {
 	r.broker = broker
 
 	r.signals = make(chan os.Signal, signals.Queue)
-	signals.Catch(r.signals, job.PassedOn)
+	signals.Catch(r.signals, supervisor.PassedOn)
 	// A signal cancels the acquire. Once the lock is acquired, signals go to the command.
 	ctx, stop := signals.CancelOn(ctx, r.signals)
 	defer signals.Restore(ctx, r.signals)
 	stop = sync.OnceFunc(stop)
 	defer stop()
-	stopReaping := job.ReapOrphans()
+	stopReaping := supervisor.ReapOrphans()
 	defer stopReaping()
 	if r.nested, err = r.isNested(ctx, sameKey); err != nil {
 		return err
@@ -182,7 +182,7 @@ func (r *runner) holdOptions() client.HoldOptions {
 // runUnder runs the command while the lock is held. When it returns, the command has ended, and the
 // lock is released or no longer renewed. work is the context that Hold gives to its function.
 func (r *runner) runUnder(work context.Context, lock *client.Ticket) error {
-	plan := job.PlanFor(lockcli.WholeSeconds(r.flags.Lease), r.flags.KillAfter)
+	plan := supervisor.PlanFor(lockcli.WholeSeconds(r.flags.Lease), r.flags.KillAfter)
 	if lock.Remaining() < 2*plan.Term {
 		// After a wait, a short lease may be almost over. If the renewal fails, job.Run sees the
 		// short remaining time.
@@ -203,7 +203,7 @@ func (r *runner) runUnder(work context.Context, lock *client.Ticket) error {
 	}
 	end, err := j.Run()
 	r.end = end
-	stopReaping := job.ReapOrphans()
+	stopReaping := supervisor.ReapOrphans()
 	defer stopReaping()
 	defer r.reportChildren(end)
 	defer r.reportLostOutput(end)
@@ -211,8 +211,8 @@ func (r *runner) runUnder(work context.Context, lock *client.Ticket) error {
 }
 
 // newJob returns the command with the settings that don't depend on a lock.
-func (r *runner) newJob(env []string) *job.Job {
-	j := &job.Job{
+func (r *runner) newJob(env []string) *supervisor.Job {
+	j := &supervisor.Job{
 		Key:            r.key,
 		Argv:           r.argv,
 		Env:            env,
@@ -267,16 +267,16 @@ func notStarted(err error) *cli.Fault {
 	return cli.NewFault(exitcode.RunNotStarted, err, "The command was not started.", "Check its name, its path and its permissions.")
 }
 
-// newGuard returns the hidden command that run starts as its guard process. The package job runs the guard before
+// newGuard returns the hidden command that run starts as its guard process. The package supervisor runs the guard before
 // main, so the command only reports its failure.
 func newGuard(p *cli.Program) *cobra.Command {
 	return &cobra.Command{
-		Use:                job.GuardCommand,
+		Use:                supervisor.GuardCommand,
 		Hidden:             true,
 		DisableFlagParsing: true,
 		PersistentPreRun:   func(*cobra.Command, []string) {}, // run has already warned of unknown variables
 		RunE: func(*cobra.Command, []string) error {
-			f := guardFault(job.GuardError())
+			f := guardFault(supervisor.GuardError())
 			f.Print(p.Stderr, "ticketing run") // users know no guard
 			return &cli.ExitCodeError{Code: f.Exit}
 		},
@@ -285,7 +285,7 @@ func newGuard(p *cli.Program) *cobra.Command {
 
 // guardFault returns the fault for the error of a guard. Without an error, a user has typed the command.
 func guardFault(err error) *cli.Fault {
-	if errors.Is(err, job.ErrNotStarted) {
+	if errors.Is(err, supervisor.ErrNotStarted) {
 		return notStarted(err)
 	}
 	if err == nil {

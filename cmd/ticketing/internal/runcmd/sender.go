@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ticketing-io/ticketing/cmd/internal/runreport"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
-	"github.com/ticketing-io/ticketing/internal/report"
 )
 
 const (
@@ -48,17 +48,17 @@ func sendResults(ctx context.Context, socket *os.File) error {
 	untilTerm, stop := signal.NotifyContext(ctx, syscall.SIGTERM)
 	defer stop()
 	nameSender()
-	order, err := report.DecodeOrder(socket)
+	order, err := runreport.DecodeOrder(socket)
 	if err != nil {
 		return err
 	}
 	_, _ = socket.Write([]byte{1}) // run may exit now, or has done so already
 
-	err = report.Send(untilTerm, order)
+	err = runreport.Send(untilTerm, order)
 	if !errors.Is(err, context.Canceled) {
 		return err
 	}
 	last, cancel := context.WithTimeout(ctx, lastAttemptTime)
 	defer cancel()
-	return report.SendOnce(last, order)
+	return runreport.SendOnce(last, order)
 }

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/ticketing-io/ticketing/internal/report"
+	"github.com/ticketing-io/ticketing/cmd/internal/runreport"
 )
 
 // senderStartTime limits the wait until a sender can handle TERM.
@@ -23,7 +23,7 @@ var senderVariables = []string{"SSL_CERT_FILE", "SSL_CERT_DIR", "GODEBUG", "GORA
 
 // startSender starts a sender that has nothing of the job: no descriptor, directory, terminal or process group. Call it only after
 // the command has ended.
-func (r *runner) startSender(order report.Order) error {
+func (r *runner) startSender(order runreport.Order) error {
 	err := closeInheritedOnExec()
 	if err != nil {
 		return err

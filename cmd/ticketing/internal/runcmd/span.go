@@ -9,8 +9,8 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/input"
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // A wire.Trace has the trace's ID, then the span's, and then the flags.

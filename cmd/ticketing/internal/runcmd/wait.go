@@ -10,7 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
-	"github.com/ticketing-io/ticketing/internal/clienthook"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 // outageLimit is how long a job with a period and without --wait tries while no server takes its acquire.

@@ -15,7 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/runflags"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/job"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/supervisor"
 )
 
 // watch runs the command without the lock, and reports it. It returns the exit code.
@@ -60,15 +60,15 @@ func (r *runner) watchedEnviron() []string {
 }
 
 // runAlone returns when the command has exited.
-func (r *runner) runAlone(j *job.Job) (job.End, error) {
+func (r *runner) runAlone(j *supervisor.Job) (supervisor.End, error) {
 	caught := make(chan os.Signal, signals.Queue)
-	signals.Catch(caught, job.PassedOn) // until the exit, so that no signal replaces the command's result
+	signals.Catch(caught, supervisor.PassedOn) // until the exit, so that no signal replaces the command's result
 	j.Signals = caught
 	return j.Watch()
 }
 
 // watchedReport returns the outcome of a watched command. A non-nil err means that it was not started.
-func (r *runner) watchedReport(end job.End, err error) client.ReleaseOptions {
+func (r *runner) watchedReport(end supervisor.End, err error) client.ReleaseOptions {
 	if err != nil {
 		return client.ReleaseOptions{Outcome: client.Failed, Code: exitcode.RunNotStarted, Output: r.keptOutput(nil, err)}
 	}
@@ -80,13 +80,13 @@ func (r *runner) watchedReport(end job.End, err error) client.ReleaseOptions {
 }
 
 // exitAsAlone ends run in the way that the command has ended, unless run has ended it.
-func (r *runner) exitAsAlone(end job.End, err error) *cli.ExitCodeError {
+func (r *runner) exitAsAlone(end supervisor.End, err error) *cli.ExitCodeError {
 	if err != nil {
 		printLine(r.p, err.Error())
-		return &cli.ExitCodeError{Code: job.ShellCode(err)}
+		return &cli.ExitCodeError{Code: supervisor.ShellCode(err)}
 	}
 	r.reportLostOutput(end)
-	if end.Cause != job.Exited {
+	if end.Cause != supervisor.Exited {
 		f := r.endedByRun(end, nil)
 		return &cli.ExitCodeError{Code: f.Exit, Warning: f}
 	}

@@ -13,9 +13,9 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/settings"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/instance"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/nodeconfig"
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/server/instance"
+	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
 )
 
 func newCheckConfig(p *cli.Program) *cobra.Command {

@@ -23,13 +23,13 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/settings"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/appliance"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/instance"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/logqueue"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/nodeconfig"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/systemd"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/server/appliance"
+	"github.com/ticketing-io/ticketing/internal/server/instance"
+	"github.com/ticketing-io/ticketing/internal/server/logqueue"
+	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
+	"github.com/ticketing-io/ticketing/internal/server/systemd"
 	"github.com/ticketing-io/ticketing/telemetry/logs"
 )
 

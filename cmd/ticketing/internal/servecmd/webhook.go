@@ -14,9 +14,9 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/settings"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/nodeconfig"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/server/webhook"
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
+	"github.com/ticketing-io/ticketing/internal/server/notify"
 )
 
 func newWebhook(p *cli.Program) *cobra.Command {
@@ -40,7 +40,7 @@ func newWebhookTest(p *cli.Program) *cobra.Command {
 			if err != nil {
 				return settings.Fault(err, cli.Advice{Means: "Nothing was posted.", Todo: "Correct the errors listed above."})
 			}
-			trials, err := chooseTrials(targets, webhook.OriginOf(&cfg), args)
+			trials, err := chooseTrials(targets, notify.OriginOf(&cfg), args)
 			if err != nil {
 				return err
 			}
@@ -54,22 +54,22 @@ func newWebhookTest(p *cli.Program) *cobra.Command {
 // trial is the test of one URL.
 type trial struct {
 	name, format string
-	try          func(context.Context) (webhook.Answer, error)
+	try          func(context.Context) (notify.Answer, error)
 }
 
 // chooseTrials returns the trial with the name in args, or else those of all receivers.
-func chooseTrials(targets config.Targets, origin webhook.Origin, args []string) ([]trial, error) {
+func chooseTrials(targets config.Targets, origin notify.Origin, args []string) ([]trial, error) {
 	var all []trial
 	for _, t := range targets.Receivers {
-		try := func(ctx context.Context) (webhook.Answer, error) { return webhook.Try(ctx, t, origin) }
+		try := func(ctx context.Context) (notify.Answer, error) { return notify.Try(ctx, t, origin) }
 		all = append(all, trial{t.Name, t.Format, try})
 	}
 	if len(args) == 0 && len(all) > 0 {
 		return all, nil
 	}
 	if targets.HeartbeatURL != "" {
-		try := func(ctx context.Context) (webhook.Answer, error) {
-			return webhook.TryHeartbeat(ctx, targets.HeartbeatURL)
+		try := func(ctx context.Context) (notify.Answer, error) {
+			return notify.TryHeartbeat(ctx, targets.HeartbeatURL)
 		}
 		all = append(all, trial{config.HeartbeatName, http.MethodGet, try})
 	}

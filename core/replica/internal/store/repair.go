@@ -14,7 +14,7 @@ import (
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
 
-	"github.com/ticketing-io/ticketing/internal/durable"
+	"github.com/ticketing-io/ticketing/internal/base/durable"
 )
 
 // tailReservePart: 1/32 of the last segment must be free to open the log on a disk that has no space

@@ -1,6 +1,6 @@
-// Package boundedtest has documents that exceed the limits of package bounded, for the tests of each
+// Package safedecodetest has documents that exceed the limits of package safedecode, for the tests of each
 // reader.
-package boundedtest
+package safedecodetest
 
 import (
 	"fmt"

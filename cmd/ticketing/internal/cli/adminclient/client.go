@@ -21,7 +21,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/core/node"
-	"github.com/ticketing-io/ticketing/internal/bounded"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 const (
@@ -130,7 +130,7 @@ func LocalViews[T any](ctx context.Context, c *Client, path string) []T {
 // Decode returns a function that decodes a JSON response into v.
 func Decode(v any) func(io.Reader) error {
 	return func(body io.Reader) error {
-		if err := bounded.Records.ReadJSON(body, maxResponse, v); err != nil {
+		if err := safedecode.Records.ReadJSON(body, maxResponse, v); err != nil {
 			return fmt.Errorf("invalid response: %w", err)
 		}
 		return nil
@@ -273,7 +273,7 @@ func (e *RequestError) Unwrap() error { return e.err }
 // decodeProblem returns the error in a response.
 func decodeProblem(resp *http.Response, change bool) error {
 	var body struct{ Error answer.Problem }
-	if err := bounded.Records.ReadJSON(resp.Body, maxResponse, &body); err != nil || body.Error.Message == "" {
+	if err := safedecode.Records.ReadJSON(resp.Body, maxResponse, &body); err != nil || body.Error.Message == "" {
 		body.Error.Message = "the server returned status " + resp.Status
 		if change && resp.StatusCode >= http.StatusInternalServerError {
 			body.Error.Code = answer.Unknown

@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/internal/legacy"
+	"github.com/ticketing-io/ticketing/internal/base/legacy"
 )
 
 // HintParts returns the sentence of a hint that says that nothing was done, if it has one, and the rest.

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // SharedFlags are flags that COMMANDS.md doesn't describe again for each command that has them.

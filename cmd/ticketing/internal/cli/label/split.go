@@ -3,7 +3,7 @@ package label
 import (
 	"strings"
 
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // This file finds the commands of a shell's script. Unlike the reader of crontabs, it expands nothing, so no variable's

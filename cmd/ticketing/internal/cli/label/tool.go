@@ -4,7 +4,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // maxSubcommands is how many words of a tool's vocabulary a label has, as in "wp cron event run".

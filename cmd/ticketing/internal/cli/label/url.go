@@ -3,7 +3,7 @@ package label
 import (
 	"strings"
 
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 const (

@@ -15,9 +15,9 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/input"
-	"github.com/ticketing-io/ticketing/internal/period"
-	"github.com/ticketing-io/ticketing/internal/schedule"
+	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/calendar/period"
+	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
 )
 
 const (

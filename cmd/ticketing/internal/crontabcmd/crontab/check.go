@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/clientfile"
-	"github.com/ticketing-io/ticketing/internal/schedule"
+	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 )
 
 // Finding is something that keeps a job from running or makes it skip.

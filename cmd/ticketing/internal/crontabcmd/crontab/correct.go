@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // maxNesting limits the groups and shells inside each other that a corrector looks into.

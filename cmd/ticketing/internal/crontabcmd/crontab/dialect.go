@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // Cron is a program that reads crontabs.

@@ -1,6 +1,6 @@
 package crontab
 
-import "github.com/ticketing-io/ticketing/internal/lazy"
+import "github.com/ticketing-io/ticketing/internal/base/lazy"
 
 // dispatcher matches the commands that start whichever tasks of an application are due: those of Laravel, Symfony,
 // Magento, WordPress, Drupal, Django, Moodle and Nextcloud.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // variable is a variable of a crontab or of a command.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // A key is PREFIX PROGRAM-HASH@MACHINE. Keys end up in crontabs on many machines, and those of one command must

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/schedule"
+	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
 )
 
 const localtimeFile = "/etc/localtime"

@@ -10,7 +10,7 @@ import (
 	"syscall"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/crontabcmd/crontab"
-	"github.com/ticketing-io/ticketing/internal/durable"
+	"github.com/ticketing-io/ticketing/internal/base/durable"
 )
 
 // File is the path of a crontab, such as one in /etc/cron.d. It may be a symbolic link.

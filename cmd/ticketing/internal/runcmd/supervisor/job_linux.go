@@ -1,4 +1,4 @@
-package job
+package supervisor
 
 import (
 	"encoding/json"
@@ -16,7 +16,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
-	"github.com/ticketing-io/ticketing/internal/bootclock"
+	"github.com/ticketing-io/ticketing/internal/base/bootclock"
 )
 
 // PassedOn are the signals that run passes on to its command.

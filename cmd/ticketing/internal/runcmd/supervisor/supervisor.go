@@ -1,6 +1,6 @@
-// Package job runs a command while a lock is held, and ends all its processes before another client
+// Package supervisor runs a command while a lock is held, and ends all its processes before another client
 // can get the lock. Start reading at Job.Run. Job.Watch runs a command without a lock. DESIGN.md gives the reasons.
-package job
+package supervisor
 
 import (
 	"errors"

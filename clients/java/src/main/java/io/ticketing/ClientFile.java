@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 
 /**
  * The content of client.json. A missing field is empty. The parser passes the cases in
- * internal/clientfile/testdata/cases.json. No error repeats a value, because each may be a secret.
+ * internal/clientlib/clientfile/testdata/cases.json. No error repeats a value, because each may be a secret.
  */
 record ClientFile(String name, List<String> addresses, List<String> urls, boolean tls, String serverName, String ca,
         String token, String cert, String key) {

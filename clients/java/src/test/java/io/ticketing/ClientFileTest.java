@@ -88,7 +88,7 @@ class ClientFileTest {
 
     @Test
     void filesMeanTheSameAsInGo() throws IOException {
-        String cases = Files.readString(Path.of("../../internal/clientfile/testdata/cases.json"));
+        String cases = Files.readString(Path.of("../../internal/clientlib/clientfile/testdata/cases.json"));
         for (Case each : GSON.fromJson(cases, Case[].class)) {
             Files.write(file, each.hex == null ? each.text.getBytes(UTF_8) : HexFormat.of().parseHex(each.hex));
             Files.writeString(file, String.valueOf(each.repeat).repeat(each.times), StandardOpenOption.APPEND);
