@@ -37,6 +37,9 @@ func breaks(t *testing.T, apidiff, before, after string) (found []string) {
 		if m := removal.FindStringSubmatch(line); m != nil && !slices.Contains(packages, m[1]) {
 			continue
 		}
+		if isOnlyMoved(line) {
+			continue
+		}
 		m := valueChange.FindStringSubmatch(line)
 		if m == nil || !slices.Contains(versions, m[1]) || must(strconv.Atoi(m[3])) < must(strconv.Atoi(m[2])) {
 			found = append(found, line)

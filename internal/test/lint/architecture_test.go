@@ -5,16 +5,9 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 )
-
-// maxTreeLines keeps the tree of docs/architecture.md on one screen.
-const maxTreeLines = 40
-
-// unordered are the directories of the tree whose packages belong to different layers.
-var unordered = []string{"core/internal", "internal"}
 
 // drawnTree has the line of each directory in the tree of docs/architecture.md.
 type drawnTree map[string]int
@@ -70,16 +63,17 @@ func (d drawnTree) check(p pkg) (found []finding) {
 	}
 	for _, imported := range p.Imports {
 		to := d.place(inProject(imported))
-		hasOrder := within(imported, module) && to != "" && !slices.Contains(unordered, from) && !slices.Contains(unordered, to)
-		if hasOrder && to != from && d[to] <= d[from] {
+		isAllowed := !within(imported, module) || to == from || d[to] > d[from]
+		if !isAllowed {
 			found = append(found, finding(fmt.Sprintf("%s: imports %s, which is not below it in docs/architecture.md", p.ImportPath, imported)))
 		}
 	}
 	return found
 }
 
-func TestArchitectureShowsTheRealTree(t *testing.T) {
-	t.Parallel()
+// architecture returns the tree of docs/architecture.md, which is the only definition of the layers.
+func architecture(t *testing.T) drawnTree {
+	t.Helper()
 	page, err := os.ReadFile(filepath.Join(root, "docs/architecture.md"))
 	if err != nil {
 		t.Fatal(err)
@@ -87,24 +81,21 @@ func TestArchitectureShowsTheRealTree(t *testing.T) {
 	_, section, _ := strings.Cut(string(page), "\n## Layers\n")
 	_, text, _ := strings.Cut(section, "```text\n")
 	text, _, _ = strings.Cut(text, "```")
-	if lines := strings.Count(text, "\n"); lines > maxTreeLines {
-		t.Errorf("the tree has %d lines, want at most %d", lines, maxTreeLines)
-	}
+	return parseTree(text)
+}
 
-	drawn := parseTree(text)
-	for dir := range drawn {
+func TestArchitectureShowsOnlyRealDirectories(t *testing.T) {
+	t.Parallel()
+	for dir := range architecture(t) {
 		if _, err := os.Stat(filepath.Join(root, dir)); err != nil {
 			t.Errorf("docs/architecture.md shows %s: %v", dir, err)
 		}
-	}
-	for _, p := range packages(t, "linux", []string{root}) {
-		report(t, drawn.check(p))
 	}
 }
 
 func TestTreeRulesFindBadSamples(t *testing.T) {
 	t.Parallel()
-	drawn := parseTree("top  first, and second\n  a, b  neighbours\n  c\nlow\ninternal  shared\n")
+	drawn := parseTree("top  first, and second\n  a, b  neighbours\n  c\nlow\ninternal/base  shared\n")
 	for _, test := range []struct {
 		importer, imported string
 		found              int
@@ -113,13 +104,15 @@ func TestTreeRulesFindBadSamples(t *testing.T) {
 		{"top/a", "top/c/part", 0},
 		{"top/a/part", "top/a", 0},
 		{"top/b", "low", 0},
-		{"internal/feature", "low", 0},
+		{"low", "internal/base/helper", 0},
 
 		{"top/a", "top/b", 1},
 		{"top/c", "top/a/part", 1},
 		{"low", "top", 1},
 		{"top/new", "low", 1},
 		{"new", "low", 1},
+		{"top", "new", 1},
+		{"internal/base/helper", "low", 1},
 	} {
 		p := pkg{ImportPath: module + "/" + test.importer, Imports: []string{"fmt", module + "/" + test.imported}}
 		if found := drawn.check(p); len(found) != test.found {

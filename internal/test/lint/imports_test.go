@@ -22,62 +22,33 @@ const (
 	clitest = commands + "/clitest"
 )
 
-// layers lists what the production code of each package, and of all packages below it, may import from
-// this project. The longest matching name applies. Every package needs an entry. The order is: cmd,
-// then admin, telemetry, deploy and core/node, then the other packages of the core, then wire and lock.
-var layers = map[string][]string{
-	"cmd":               {"cmd", "client", "core", "telemetry", "admin", "web", "deploy"},
-	"admin":             {"admin", "core", "web"},
-	"telemetry":         {"core", "telemetry"},
-	"deploy":            {"core/config", "core/display", "core/link", "core/loopback", "core/service", "core/wire", "dashboards", "deploy/internal"},
-	"deploy/packaging":  {"deploy", "core/lock"},
-	"deploy/appliance":  {"deploy", "core/lock"},
-	"web":               {},
-	"dashboards":        {},
-	"docs":              {},
-	"client":            {"client", "core/wire"},
+// goLibrary is what the Go library may link of this project, because it becomes a part of its users' programs.
+var goLibrary = []string{"client", "core/wire", "internal/clientlib", "internal/calendar", "internal/base"}
+
+// narrowed lists the packages that may import less than their place in the tree of docs/architecture.md would allow, with all
+// that they may import from this project. An entry also covers the packages below it, unless they have their own.
+var narrowed = map[string][]string{
+	"cmd/ticketing": {commands, "internal/base"},
+	commands:        {"cmd", "internal", "admin", "telemetry", "deploy", "web", "client", "core"},
+
+	// The server never generates a bundle or acts as a client itself, and nothing that only watches it can start it.
+	"internal/server": {"internal", "admin", "telemetry", "web", "core"},
+	"admin":           {"admin", "internal", "web", "core"},
+	"telemetry":       {"telemetry", "internal", "core"},
+
+	// The generator checks settings, but runs no node.
+	"deploy": {
+		"deploy", "dashboards", "internal",
+		"core/config", "core/display", "core/link", "core/lock", "core/loopback", "core/service", "core/wire",
+	},
+	"core/config": {"core/link", "core/loopback", "core/wire", "internal/base"},
+
+	"client":            goLibrary,
 	"client/clienttest": {"client", "core/server", "core/service", "core/local"},
-	"clients/fence-sql": {},
-	"core/node":         {"core/server", "core/service", "core/local", "core/replica", "core/control", "core/link", "core/config", "core/wire", "core/lock", "core/internal/httpapi"},
-	"core/server":       {"core/service", "core/wire", "core/lock", "core/internal"},
-	"core/service":      {"core/wire", "core/lock", "core/internal"},
-	"core/local":        {"core/service", "core/lock", "core/internal"},
-	"core/replica":      {"core/replica/internal", "core/service", "core/link", "core/loopback", "core/wire", "core/lock", "core/internal"},
-	"core/control":      {"core/replica", "core/internal"},
-	"core/link":         {"core/internal"},
-	"core/config":       {"core/link", "core/loopback", "core/wire"},
-	"core/loopback":     {},
-	"core/wire":         {},
-	"core/display":      {},
-	"core/lock":         {"core/internal"},
-	"core/internal":     {},
-	"core/coretest":     {"core"},
-	"internal":          {},
 
-	"core/internal/httpapi":         {"core/internal/sockopt", "core/server", "core/service", "core/loopback", "core/wire", "core/lock"},
-	"internal/jobs/runs":            {"core/lock", "core/service"},
-	"internal/backups":              {"core/lock"},
-	"internal/contention":           {"core/lock"},
-	"internal/openid":               {"core/loopback"},
-	"internal/jobs":                 {"core/lock", "core/display"},
-	"internal/manual":               {"docs", "dashboards"},
-	"internal/clientlib/clienthook": {"core/wire"},
-	"cmd/internal/runreport":        {"client", "core/wire"},
-
-	"cmd/ticketing":   {commands},
-	commands:          {commands, "client", "core", "telemetry", "admin", "web", "deploy"},
-	"internal/server": {"internal/server", "core", "telemetry", "admin", "web"},
-
-	"internal/test/testcluster": {"core/wire", "deploy"},
-}
-
-// allowed returns what a package may import under an entry of layers. The root internal/ reads clocks
-// and files, so it is open to all but the pure packages.
-func allowed(p pkg, entry string) []string {
-	if withinAny(p.name(), pure) {
-		return layers[entry]
-	}
-	return append([]string{"internal"}, layers[entry]...)
+	// These are pure, and the helpers in internal/base read clocks and files.
+	"core/lock": {"core/internal/due"},
+	"core/wire": {},
 }
 
 // onlyIn lists packages that only some parts of the project may import. That keeps libraries
@@ -126,20 +97,20 @@ func withinAny(path string, parent []string) bool {
 	return slices.ContainsFunc(parent, func(a string) bool { return within(path, a) })
 }
 
-// checkLayers returns the imports that layers doesn't allow.
-func checkLayers(p pkg) (found []finding) {
+// checkNarrowed returns the imports that narrowed doesn't allow.
+func checkNarrowed(p pkg) (found []finding) {
 	entry := ""
-	for name := range maps.Keys(layers) {
+	for name := range maps.Keys(narrowed) {
 		if within(p.name(), name) && len(name) > len(entry) {
 			entry = name
 		}
 	}
 	if entry == "" {
-		return []finding{finding(fmt.Sprintf("%s: no entry in layers; add what it may import", p.ImportPath))}
+		return nil
 	}
 	for _, path := range p.Imports {
-		if within(path, module) && !withinAny(inProject(path), allowed(p, entry)) {
-			found = append(found, finding(fmt.Sprintf("%s: imports %s; %s may only import %v from this project", p.ImportPath, path, entry, allowed(p, entry))))
+		if within(path, module) && !withinAny(inProject(path), narrowed[entry]) {
+			found = append(found, finding(fmt.Sprintf("%s: imports %s; %s may only import %v", p.ImportPath, path, entry, narrowed[entry])))
 		}
 	}
 	return found
@@ -183,14 +154,13 @@ func checkGroups(p pkg) (found []finding) {
 }
 
 // checkAlone checks the dependencies of the packages that other projects import. core/wire may only
-// use the standard library without net. The client may use nothing of this project but core/wire
-// and internal.
+// use the standard library without net. The client may use nothing of this project but goLibrary.
 func checkAlone(p pkg) (found []finding) {
 	for _, path := range p.Deps {
 		standard := !strings.Contains(strings.Split(path, "/")[0], ".")
 		switch {
 		case within(p.name(), "core/wire") && (!standard && !within(inProject(path), "core/wire") || path == "net"):
-		case within(p.name(), "client") && p.name() != "client/clienttest" && within(path, module) && !withinAny(inProject(path), allowed(p, "client")):
+		case within(p.name(), "client") && p.name() != "client/clienttest" && within(path, module) && !withinAny(inProject(path), goLibrary):
 		default:
 			continue
 		}
@@ -229,80 +199,90 @@ func TestImportsFollowTheLayers(t *testing.T) {
 	checkImports(t, root)
 }
 
+func checkAllRules(drawn drawnTree, p pkg) []finding {
+	return slices.Concat(drawn.check(p), checkNarrowed(p), checkOnlyIn(p), checkGroups(p), checkAlone(p))
+}
+
 func checkImports(t *testing.T, folders ...string) {
 	t.Helper()
+	drawn := architecture(t)
 	for _, system := range []string{"linux", "darwin", "windows"} {
 		for _, p := range packages(t, system, folders) {
-			report(t, checkLayers(p))
-			report(t, checkOnlyIn(p))
-			report(t, checkGroups(p))
-			report(t, checkAlone(p))
+			report(t, checkAllRules(drawn, p))
 		}
 	}
 }
 
 func TestImportRulesFindBadSamples(t *testing.T) {
 	t.Parallel()
+	drawn := architecture(t)
 	for _, test := range []struct {
 		importer, imported string
-		found              int
+		isAllowed          bool
 	}{
-		{commands + "/servecmd", module + "/core/node", 0},
-		{commands + "/runcmd", module + "/client", 0},
-		{commands + "/runcmd", module + "/" + commands + "/runcmd/job", 0},
-		{commands + "/runcmd", module + "/" + commands + "/cli", 0},
-		{"cmd/ticketing", module + "/" + commands + "/runcmd", 0},
-		{"client/fence", module + "/client", 0},
-		{"core/node", module + "/core/service", 0},
-		{"core/replica/store", "github.com/hashicorp/raft", 0},
-		{"core/wire", "time", 0},
-		{"client", module + "/internal/base/bootclock", 0},
-		{"core/replica", module + "/core/replica/internal/shiny", 0},
+		{commands + "/servecmd", module + "/core/node", true},
+		{commands + "/runcmd", module + "/client", true},
+		{commands + "/runcmd", module + "/" + commands + "/runcmd/supervisor", true},
+		{commands + "/runcmd", module + "/" + commands + "/cli", true},
+		{"cmd/ticketing", module + "/" + commands + "/runcmd", true},
+		{"client/fence", module + "/client", true},
+		{"core/node", module + "/core/service", true},
+		{"core/replica/store", "github.com/hashicorp/raft", true},
+		{"core/wire", "time", true},
+		{"client", module + "/internal/base/bootclock", true},
+		{"core/replica", module + "/core/replica/internal/shiny", true},
 
-		{"shiny", "fmt", 1},
-		{"cmd/ticketing", module + "/client", 1},
-		{commands + "/crontabcmd", module + "/" + commands + "/runcmd", 1},
-		{commands + "/crontabcmd", module + "/" + commands + "/runcmd/job", 1},
-		{commands + "/cli/help", module + "/" + commands + "/runcmd", 1},
-		{commands + "/runcmd", module + "/" + clitest, 1},
-		{commands + "/server/instance", module + "/" + commands + "/cli", 1},
-		{"core/lock", module + "/internal/base/bootclock", 1},
-		{"internal/base/bootclock", module + "/core/wire", 1},
-		{"core/shiny", "fmt", 1},
-		{"cmd/ticketing", module + "/shiny", 1},
-		{"client", module + "/core/service", 2},
-		{"client", module + "/core/wirework", 2},
-		{"core/wire", module + "/core/lock", 2},
-		{"core/wire", "golang.org/x/sys/unix", 1},
-		{"core/wire", "net", 1},
-		{"core/lock", module + "/core/wire", 1},
-		{"core/service", module + "/core/node", 1},
-		{"core/node", module + "/telemetry", 1},
-		{"core/node", module + "/client", 1},
-		{"core/node", module + "/admin", 1},
-		{"core/config", module + "/deploy", 1},
-		{"core/config", module + "/cmd/ticketing", 1},
-		{"telemetry", module + "/cmd/ticketing", 1},
-		{"core/service", "github.com/hashicorp/raft", 1},
-		{"core/node", "github.com/hashicorp/raft-wal/metadb", 1},
-		{"client", "go.opentelemetry.io/otel/trace", 0},
-		{"client", "go.opentelemetry.io/otel/sdk/trace", 1},
-		{"core/service", "go.opentelemetry.io/otel/trace", 1},
-		{"admin", "go.opentelemetry.io/otel/sdk/trace", 2}, // neither the SDK nor the API
-		{"core/node", "go.opentelemetry.io/otel/exporters/otlp/otlptrace", 2},
-		{"admin", "github.com/prometheus/client_golang/prometheus", 1},
-		{"cmd/ticketing", "github.com/gorilla/websocket", 1},
-		{commands + "/cli", module + "/core/coretest", 1},
-		{"cmd/ticketing", module + "/internal/test/testenv", 1},
-		{"internal/base/safedecode", module + "/internal/test/need", 1},
-		{"internal/test/testenv", module + "/internal/test/need", 0},
-		{"core/coretest", "github.com/hashicorp/raft", 0},
-		{"core/coretest", "github.com/hashicorp/raft-wal", 1},
+		{"shiny", "fmt", false},
+		{"core/shiny", "fmt", false},
+		{"internal/shiny", "fmt", false},
+		{"cmd/ticketing", module + "/client", false},
+		{commands + "/crontabcmd", module + "/" + commands + "/runcmd/supervisor", false},
+		{commands + "/runcmd", module + "/" + commands + "/crontabcmd", false},
+		{commands + "/cli/help", module + "/" + commands + "/runcmd", false},
+		{commands + "/runcmd", module + "/" + clitest, false},
+		{"internal/server/instance", module + "/" + commands + "/cli", false},
+		{"internal/server/instance", module + "/deploy", false},
+		{"internal/server/nodeconfig", module + "/internal/server/instance", false},
+		{"admin/api", module + "/internal/server/notify", false},
+		{"core/service", module + "/internal/jobs", false},
+		{"internal/contention", module + "/core/service", false},
+		{"core/lock", module + "/internal/base/bootclock", false},
+		{"internal/base/bootclock", module + "/core/wire", false},
+		{"internal/base/input", module + "/internal/calendar/period", false},
+		{"client", module + "/core/service", false},
+		{"client", module + "/core/wirework", false},
+		{"core/wire", module + "/core/lock", false},
+		{"core/wire", "golang.org/x/sys/unix", false},
+		{"core/wire", "net", false},
+		{"core/lock", module + "/core/wire", false},
+		{"core/service", module + "/core/node", false},
+		{"core/node", module + "/telemetry", false},
+		{"core/node", module + "/client", false},
+		{"core/node", module + "/admin", false},
+		{"core/config", module + "/deploy", false},
+		{"core/config", module + "/core/replica", false},
+		{"deploy", module + "/core/node", false},
+		{"telemetry", module + "/cmd/ticketing", false},
+		{"core/service", "github.com/hashicorp/raft", false},
+		{"core/node", "github.com/hashicorp/raft-wal/metadb", false},
+		{"client", "go.opentelemetry.io/otel/trace", true},
+		{"client", "go.opentelemetry.io/otel/sdk/trace", false},
+		{"core/service", "go.opentelemetry.io/otel/trace", false},
+		{"admin", "go.opentelemetry.io/otel/sdk/trace", false},
+		{"core/node", "go.opentelemetry.io/otel/exporters/otlp/otlptrace", false},
+		{"admin", "github.com/prometheus/client_golang/prometheus", false},
+		{"cmd/ticketing", "github.com/gorilla/websocket", false},
+		{commands + "/cli", module + "/core/coretest", false},
+		{"cmd/ticketing", module + "/internal/test/testenv", false},
+		{"internal/base/safedecode", module + "/internal/test/need", false},
+		{"internal/test/testenv", module + "/internal/test/need", true},
+		{"core/coretest", "github.com/hashicorp/raft", true},
+		{"core/coretest", "github.com/hashicorp/raft-wal", false},
 	} {
 		p := pkg{ImportPath: module + "/" + test.importer, Imports: []string{test.imported}, Deps: []string{test.imported}}
-		found := slices.Concat(checkLayers(p), checkOnlyIn(p), checkGroups(p), checkAlone(p))
-		if len(found) != test.found {
-			t.Errorf("%s imports %s: found %q, want %d", test.importer, test.imported, found, test.found)
+		found := checkAllRules(drawn, p)
+		if isAllowed := len(found) == 0; isAllowed != test.isAllowed {
+			t.Errorf("%s imports %s: found %q, want it allowed: %t", test.importer, test.imported, found, test.isAllowed)
 		}
 	}
 }

@@ -75,7 +75,7 @@ var longest = []string{
 // waiting are the slow suites that mostly wait for leases and elections, so two can share a processor.
 // They start next, the longest first.
 var waiting = []string{
-	"internal/test/mistakes", commands + "crontabcmd", commands + "server/webhook", "internal/calendar/schedule", "core/internal/httpapi",
+	"internal/test/mistakes", commands + "crontabcmd", "internal/server/notify", "internal/calendar/schedule", "core/internal/httpapi",
 	"internal/test/causes", commands + "inspectcmd", commands + "repaircmd", "cmd/ticketing", "deploy/appliance", "cmd/devcluster", "core/replica",
 }
 
