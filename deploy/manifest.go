@@ -157,7 +157,7 @@ func parseManifest(data []byte) (m manifest, err error) {
 	return m, nil
 }
 
-// checkCounts returns a *bounded.Error if the manifest lists more than a bundle can have, and another
+// checkCounts returns a *safedecode.Error if the manifest lists more than a bundle can have, and another
 // error if it lists a file twice.
 func (m *manifest) checkCounts() error {
 	if len(m.Files) > maxFiles {

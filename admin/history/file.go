@@ -30,7 +30,7 @@ func Open(s *Store, dir string, log *slog.Logger) *File {
 	return &File{statefile.Open(&saver{store: s}, spec, dir, log)}
 }
 
-// saver is the kept.Content of a Store.
+// saver is the statefile.Content of a Store.
 type saver struct {
 	store   *Store
 	saved   Cursor
@@ -38,7 +38,7 @@ type saver struct {
 	terms   []Term  // as saved last
 }
 
-// Merge implements kept.Content.
+// Merge implements statefile.Content.
 func (s *saver) Merge(part json.RawMessage) error {
 	var p Part
 	if err := safedecode.Records.JSON(part, &p); err != nil {
@@ -48,10 +48,10 @@ func (s *saver) Merge(part json.RawMessage) error {
 	return nil
 }
 
-// Damaged implements kept.Content. Timelines then say that events may be missing.
+// Damaged implements statefile.Content. Timelines then say that events may be missing.
 func (s *saver) Damaged() { s.store.Add(nil, 1) }
 
-// Unsaved implements kept.Content.
+// Unsaved implements statefile.Content.
 func (s *saver) Unsaved() (part any, more bool) {
 	p, all := s.store.Part(s.saved), s.store.totals()
 	p.Minutes = slices.DeleteFunc(slices.Clone(all), func(m Minute) bool {
@@ -73,7 +73,7 @@ func (s *saver) isDue(t Term) bool {
 	return at < 0 || t.Ended != s.terms[at].Ended || t.Until-s.terms[at].Until >= heartbeat
 }
 
-// Snapshot implements kept.Content.
+// Snapshot implements statefile.Content.
 func (s *saver) Snapshot() (parts iter.Seq[any], markSaved func()) {
 	parts, at := s.store.snapshot()
 	return parts, func() { s.saved = at }

@@ -24,7 +24,7 @@ const (
 	minPolled = 4
 )
 
-// Poller lets the proposing loop read requests between two commits. *direct.Poller implements and documents it.
+// Poller lets the proposing loop read requests between two commits. *rawsocket.Poller implements and documents it.
 type Poller interface {
 	TakeOver()
 	Poll()

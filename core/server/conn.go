@@ -19,7 +19,7 @@ import (
 // for the rest, so that a burst delays neither other connections nor the next commit.
 const maxPolledRequests = 32
 
-// conn is a connection. Its reader runs run, as a goroutine or as a coroutine of a direct.Poller. The fields after mu
+// conn is a connection. Its reader runs run, as a goroutine or as a coroutine of a rawsocket.Poller. The fields after mu
 // are guarded by it.
 type conn struct {
 	server       *Server
@@ -81,7 +81,7 @@ var (
 // WillBlock implements service.BlockingSink.
 func (c *conn) WillBlock() { c.socket.detach() }
 
-// Polled reports whether a direct.Poller reads the connection. It implements replica.Polled.
+// Polled reports whether a rawsocket.Poller reads the connection. It implements replica.Polled.
 func (c *conn) Polled() bool { return c.socket.polled != nil }
 
 // TokenSum implements service.TokenSink.

@@ -34,7 +34,7 @@ type socket struct {
 	net.Conn
 	of     *conn
 	direct directSocket      // nil if not available
-	polled *rawsocket.Polled // the same as Conn, if a direct.Poller has adopted it; otherwise nil
+	polled *rawsocket.Polled // the same as Conn, if a rawsocket.Poller has adopted it; otherwise nil
 
 	// Used only by the reader.
 	inHandshake  bool
@@ -45,7 +45,7 @@ type socket struct {
 	unsent [][]byte // oldest first; each stays here until drain has written it
 }
 
-// directSocket is a *direct.Socket or a *direct.Polled.
+// directSocket is a *rawsocket.Socket or a *rawsocket.Polled.
 type directSocket interface {
 	Read([]byte) (int, error)
 	TryWrite([]byte) (int, error)

@@ -23,10 +23,10 @@ const (
 	maxLogFile = 4 << 10
 )
 
-// Log is what a node knows about the backups of its cluster. It keeps that in the data directory, and is a kept.Table so that the
+// Log is what a node knows about the backups of its cluster. It keeps that in the data directory, and is a statefile.Table so that the
 // nodes copy it from each other. It needs no feature level, because it is not part of the replicated state.
 //
-// It doesn't use a kept.File, because that is deleted when the disk is nearly full, which is just when backups fail.
+// It doesn't use a statefile.File, because that is deleted when the disk is nearly full, which is just when backups fail.
 //
 // Its methods are safe for concurrent use. The zero value has no file.
 type Log struct {
@@ -91,14 +91,14 @@ func (l *Log) Status() Status {
 	return l.series.believed(now).status(now)
 }
 
-// Stamp implements kept.Table.
+// Stamp implements statefile.Table.
 func (l *Log) Stamp() int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.stamp
 }
 
-// Changes implements kept.Table.
+// Changes implements statefile.Table.
 func (l *Log) Changes(after int64) (rows any, next int64, more bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -108,7 +108,7 @@ func (l *Log) Changes(after int64) (rows any, next int64, more bool) {
 	return l.series, l.stamp, false
 }
 
-// Merge implements kept.Table.
+// Merge implements statefile.Table.
 func (l *Log) Merge(rows json.RawMessage) error {
 	var other series
 	if err := safedecode.Records.JSON(rows, &other); err != nil {

@@ -176,14 +176,14 @@ func (s *Store) first() int64 {
 	return first
 }
 
-// Stamp implements kept.Table.
+// Stamp implements statefile.Table.
 func (s *Store) Stamp() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.stamp
 }
 
-// Changes implements kept.Table. Its rows are bytes, which JSON turns into a string in base64.
+// Changes implements statefile.Table. Its rows are bytes, which JSON turns into a string in base64.
 func (s *Store) Changes(after int64) (rows any, next int64, more bool) {
 	changed := s.matching(func(b *bucket) bool { return b.stamp > after })
 	if len(changed) == 0 {
@@ -197,7 +197,7 @@ func (s *Store) Changes(after int64) (rows any, next int64, more bool) {
 	return packBuckets(changed[:n]), changed[n-1].stamp, n < len(changed)
 }
 
-// Merge implements kept.Table. It adds nothing if a bucket is damaged.
+// Merge implements statefile.Table. It adds nothing if a bucket is damaged.
 func (s *Store) Merge(rows json.RawMessage) error {
 	data, err := base64.StdEncoding.AppendDecode(nil, bytes.Trim(rows, `"`))
 	if err != nil {

@@ -3,9 +3,9 @@
 //
 // It has no global state, so one process can play many machines:
 //
-//	m := report.Machine{Client: client.Config{ClientFile: file, Name: "web-1 job[1]"}, Dirs: []string{dir}}
-//	m.StartSender = func(o report.Order) error { go report.Send(ctx, o); return nil }
-//	r := m.Start(report.Run{Key: "backup@web-1", Job: client.HoldOptions{Schedule: "@daily", StartedAt: time.Now()}})
+//	m := runreport.Machine{Client: client.Config{ClientFile: file, Name: "web-1 job[1]"}, Dirs: []string{dir}}
+//	m.StartSender = func(o runreport.Order) error { go runreport.Send(ctx, o); return nil }
+//	r := m.Start(runreport.Run{Key: "backup@web-1", Job: client.HoldOptions{Schedule: "@daily", StartedAt: time.Now()}})
 //	line := r.Finish(client.ReleaseOptions{Outcome: client.Succeeded})
 package runreport
 

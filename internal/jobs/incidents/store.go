@@ -1,4 +1,4 @@
-// Package incidents keeps the incidents of jobs. Its Store is a kept.Table, so nodes save it and copy it from each other.
+// Package incidents keeps the incidents of jobs. Its Store is a statefile.Table, so nodes save it and copy it from each other.
 // Only the leader's board decides what it has.
 package incidents
 

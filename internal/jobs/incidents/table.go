@@ -40,14 +40,14 @@ func (l *changeLog) remove(r *row) {
 	l.removed++
 }
 
-// Stamp implements kept.Table.
+// Stamp implements statefile.Table.
 func (s *Store) Stamp() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.changes.stamp
 }
 
-// Changes implements kept.Table.
+// Changes implements statefile.Table.
 func (s *Store) Changes(after int64) (rows any, next int64, more bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -72,7 +72,7 @@ func (s *Store) Changes(after int64) (rows any, next int64, more bool) {
 
 var errInvalidRow = errors.New("a row of the incidents is incomplete")
 
-// Merge implements kept.Table.
+// Merge implements statefile.Table.
 func (s *Store) Merge(rows json.RawMessage) error {
 	var part []*row
 	err := safedecode.Records.JSON(rows, &part)

@@ -62,7 +62,7 @@ func (r *Run) size() int {
 	return runSize + len(r.Key) + len(r.Client) + len(r.Address) + len(r.Trace) + cap(r.Output)
 }
 
-// Store has the recent runs of a server, and is a kept.Table. Its methods are safe for concurrent use. They hold its
+// Store has the recent runs of a server, and is a statefile.Table. Its methods are safe for concurrent use. They hold its
 // lock only briefly, because the service calls some of them under its own.
 type Store struct {
 	mu      sync.Mutex
@@ -193,14 +193,14 @@ func (s *Store) remove(e *entry) {
 	}
 }
 
-// Stamp implements kept.Table.
+// Stamp implements statefile.Table.
 func (s *Store) Stamp() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.stamp
 }
 
-// Changes implements kept.Table.
+// Changes implements statefile.Table.
 func (s *Store) Changes(after int64) (rows any, next int64, more bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -221,7 +221,7 @@ func (s *Store) Changes(after int64) (rows any, next int64, more bool) {
 	return changed, next, at != nil
 }
 
-// Merge implements kept.Table.
+// Merge implements statefile.Table.
 func (s *Store) Merge(rows json.RawMessage) error {
 	var all []Run
 	if err := safedecode.Records.JSON(rows, &all); err != nil {

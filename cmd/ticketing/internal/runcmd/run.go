@@ -184,7 +184,7 @@ func (r *runner) holdOptions() client.HoldOptions {
 func (r *runner) runUnder(work context.Context, lock *client.Ticket) error {
 	plan := supervisor.PlanFor(lockcli.WholeSeconds(r.flags.Lease), r.flags.KillAfter)
 	if lock.Remaining() < 2*plan.Term {
-		// After a wait, a short lease may be almost over. If the renewal fails, job.Run sees the
+		// After a wait, a short lease may be almost over. If the renewal fails, Job.Run sees the
 		// short remaining time.
 		_ = lock.Renew(context.Background(), r.flags.Lease)
 	}

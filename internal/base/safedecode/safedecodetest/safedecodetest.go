@@ -29,7 +29,7 @@ func Numbered(format string, n int) string {
 	return b.String()
 }
 
-// TOML returns documents of every shape that exceeds bounded.Settings within size bytes. The size must be
+// TOML returns documents of every shape that exceeds safedecode.Settings within size bytes. The size must be
 // at least 60 KiB.
 func TOML(size int) []Case {
 	r := strings.Repeat
