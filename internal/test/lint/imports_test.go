@@ -25,6 +25,11 @@ const (
 // goLibrary is what the Go library may link of this project, because it becomes a part of its users' programs.
 var goLibrary = []string{"client", "core/wire", "internal/clientlib", "internal/calendar", "internal/base"}
 
+// belowTheLog is what the packages that handle requests may import besides each other. None of it links Raft or connects nodes.
+var belowTheLog = []string{
+	"core/lock", "core/wire", "core/loopback", "core/internal", "internal/contention", "internal/calendar", "internal/base",
+}
+
 // narrowed lists the packages that may import less than their place in the tree of docs/architecture.md would allow, with all
 // that they may import from this project. An entry also covers the packages below it, unless they have their own.
 var narrowed = map[string][]string{
@@ -43,12 +48,23 @@ var narrowed = map[string][]string{
 	},
 	"core/config": {"core/link", "core/loopback", "core/wire", "internal/base"},
 
+	// What the server knows about jobs and backups comes from the lock table, not from a client or a node.
+	"internal/jobs":    {"internal/jobs", "core/service", "core/lock", "core/display", "internal/calendar", "internal/base"},
+	"internal/backups": {"core/lock", "internal/base"},
+
+	// These reach the log only through service.Proposer, so they work without Raft, as in client/clienttest.
+	"core/internal/httpapi": slices.Concat(belowTheLog, []string{"core/server", "core/service"}),
+	"core/server":           slices.Concat(belowTheLog, []string{"core/service"}),
+	"core/service":          belowTheLog,
+	"core/local":            belowTheLog,
+
 	"client":            goLibrary,
 	"client/clienttest": {"client", "core/server", "core/service", "core/local"},
 
 	// These are pure, and the helpers in internal/base read clocks and files.
-	"core/lock": {"core/internal/due"},
-	"core/wire": {},
+	"core/lock":         {"core/internal/due"},
+	"core/wire":         {},
+	"core/internal/due": {},
 }
 
 // onlyIn lists packages that only some parts of the project may import. That keeps libraries
@@ -245,6 +261,10 @@ func TestImportRulesFindBadSamples(t *testing.T) {
 		{"internal/server/nodeconfig", module + "/internal/server/instance", false},
 		{"admin/api", module + "/internal/server/notify", false},
 		{"core/service", module + "/internal/jobs", false},
+		{"core/service", module + "/core/replica", false},
+		{"core/server", module + "/core/link", false},
+		{"internal/jobs", module + "/client", false},
+		{"core/internal/due", module + "/internal/base/bootclock", false},
 		{"internal/contention", module + "/core/service", false},
 		{"core/lock", module + "/internal/base/bootclock", false},
 		{"internal/base/bootclock", module + "/core/wire", false},
