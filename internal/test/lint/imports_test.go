@@ -52,6 +52,10 @@ var narrowed = map[string][]string{
 	"internal/jobs":    {"internal/jobs", "core/service", "core/lock", "core/display", "internal/calendar", "internal/base"},
 	"internal/backups": {"core/lock", "internal/base"},
 
+	// The manual and the sign-in know nothing about locks.
+	"internal/manual": {"internal/manual", "docs", "dashboards", "internal/base"},
+	"internal/openid": {"core/loopback", "internal/base"},
+
 	// These reach the log only through service.Proposer, so they work without Raft, as in client/clienttest.
 	"core/internal/httpapi": slices.Concat(belowTheLog, []string{"core/server", "core/service"}),
 	"core/server":           slices.Concat(belowTheLog, []string{"core/service"}),
