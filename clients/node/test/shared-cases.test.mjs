@@ -16,7 +16,8 @@ test('the client file', (t) => {
   t.after(() => rmSync(dir, { recursive: true }));
   const path = join(dir, 'client.json');
   const empty = parseClientFile('{"format":1}');
-  for (const { name, text, hex, repeat = '', times, want, error } of load('internal/clientlib/clientfile/testdata/cases.json')) {
+  const cases = load('internal/clientlib/clientfile/testdata/cases.json');
+  for (const { name, text, hex, repeat = '', times, want, error } of cases) {
     writeFileSync(path, hex ? Buffer.from(hex, 'hex') : text + repeat.repeat(times));
     const read = () => parseClientFile(readText(path));
     if (want) assert.deepEqual(read(), { ...empty, ...want }, name);

@@ -127,6 +127,7 @@ run() {
 
 # run_on HOST KEY ARGUMENT... starts a job on another host.
 run_on() {
+  # shellcheck disable=SC2016 # the inner shell expands them
   unshare --uts sh -c 'hostname "$0" && exec "$@"' "$1" "$program" run "${@:2}" < /dev/null 2>&1 | cat >&2
 }
 
