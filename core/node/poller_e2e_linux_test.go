@@ -18,6 +18,6 @@ func TestADurableServerReadsWithItsPoller(t *testing.T) {
 		if err := pprof.Lookup("goroutine").WriteTo(&stacks, 1); err != nil {
 			t.Fatal(err)
 		}
-		return bytes.Contains(stacks.Bytes(), []byte("direct.(*Polled).ReadInPoller"))
+		return bytes.Contains(stacks.Bytes(), []byte("rawsocket.(*Polled).ReadInPoller"))
 	})
 }
