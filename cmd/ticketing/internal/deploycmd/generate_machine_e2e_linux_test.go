@@ -37,11 +37,13 @@ func TestMovingADataDirectoryOverwritesNoRecords(t *testing.T) {
 	h.refuses(onlyHost, installOnly, "would forget its locks", "disable --now")
 
 	t.Log("a reboot after a move has created an empty node in the old place")
+	h.run(onOnlyHost + "'cp /etc/ticketing/has-served marker'")
 	h.run(onOnlyHost + "'systemctl stop ticketing; mv /var/lib/ticketing /var/lib/locks; systemctl start ticketing'")
 	h.refuses(onlyHost, installOnly, "Overwrite neither", "disable --now")
 	h.await(onOnlyHost+"'ticketing waive-grace-period "+api.Waiver+"; ls /var/lib/ticketing'", "node.json")
 	h.run(onOnlyHost + "systemctl stop ticketing")
 	h.refuses(onlyHost, installOnly, "Overwrite neither")
+	h.run(onOnlyHost + "'cat marker > /etc/ticketing/has-served'") // only to save the grace period after the empty node's service
 	h.run(onOnlyHost + "'rm -r /var/lib/ticketing; mv /var/lib/locks /var/lib/ticketing; systemctl start ticketing'")
 
 	t.Log("the first step of the manual is repeated")
