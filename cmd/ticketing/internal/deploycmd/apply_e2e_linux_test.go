@@ -237,7 +237,7 @@ func TestApplyRestartsGrowsAndRefuses(t *testing.T) {
 
 	t.Log("its first files start no second cluster on an empty machine")
 	h.run("ssh root@a systemctl stop ticketing")
-	h.exits(exitcode.Error, "ssh root@a ticketing serve --config /etc/first-files/ticketing.toml --cluster-data-dir /var/lib/empty-disk",
+	h.exits(exitcode.Error, "ssh root@a "+ownSocket+" ticketing serve --config /etc/first-files/ticketing.toml --cluster-data-dir /var/lib/empty-disk",
 		"its data is missing: reported by")
 	h.run("ssh root@a systemctl start ticketing")
 	h.await("ssh root@a ticketing status --can-restart", "")
@@ -271,7 +271,7 @@ func TestApplyRestartsGrowsAndRefuses(t *testing.T) {
 
 	t.Log("the first files wait, when the others no longer trust them")
 	h.run("ssh root@a systemctl stop ticketing")
-	out, _ := h.try("ssh root@a timeout 6 ticketing serve --config /etc/first-files/ticketing.toml --cluster-data-dir /var/lib/new-disk")
+	out, _ := h.try("ssh root@a " + ownSocket + " timeout 6 ticketing serve --config /etc/first-files/ticketing.toml --cluster-data-dir /var/lib/new-disk")
 	if !strings.Contains(out, "keeps calling this address") || strings.Contains(out, "bootstrapped") {
 		t.Errorf("the node doesn't wait:\n%s", out)
 	}

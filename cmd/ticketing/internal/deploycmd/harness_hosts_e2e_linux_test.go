@@ -207,3 +207,7 @@ func (h *hosts) listen(name string, port int) net.Listener {
 	}
 	return listener
 }
+
+// ownSocket is the variable for a server that root starts by hand on a host. Without it, the server's socket would be in the
+// temporary directory, which all hosts share, and the commands of other tests would find it.
+const ownSocket = "XDG_RUNTIME_DIR=/run/user/0"

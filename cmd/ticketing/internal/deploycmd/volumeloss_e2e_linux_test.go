@@ -76,7 +76,7 @@ func (c *containers) startEmpty(age time.Duration) {
 	for _, name := range c.names {
 		c.write(name, "/etc/ticketing/"+revision.MadeFile, time.Now().Add(-age).UTC().Format(time.RFC3339)+"\n")
 		c.run("ssh root@" + name + ` 'rm -rf /var/lib/ticketing; mkdir -m 700 /var/lib/ticketing
-			setsid ticketing serve --config /etc/ticketing/ticketing.toml < /dev/null >> /var/log/ticketing.log 2>&1 &
+			` + ownSocket + ` setsid ticketing serve --config /etc/ticketing/ticketing.toml < /dev/null >> /var/log/ticketing.log 2>&1 &
 			echo $! > /run/node.pid'`)
 	}
 }

@@ -29,7 +29,7 @@ fi
 if [ $$ = 1 ]; then
   mount -t proc none /proc
 fi
-mkdir -p /usr/local/bin /usr/local/sbin /etc/cron.d /etc/pam.d /var/spool/cron /run/user
+mkdir -p /usr/local/bin /usr/local/sbin /etc/cron.d /etc/pam.d /var/spool/cron /run/user/0
 mkdir -m 1730 /var/spool/cron/crontabs
 printf '%s required pam_permit.so\n' auth account session >/etc/pam.d/cron
 cp "$state/tools"/* /usr/local/sbin/
