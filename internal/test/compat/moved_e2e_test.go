@@ -10,25 +10,12 @@ import (
 // moved has today's path of each internal package that a release had elsewhere, and whose types an exported name uses.
 // No other module can import such a package, so a program that uses those types never names their path.
 var moved = map[string]string{
-	"internal/facts":      "internal/bundle/facts",
-	"internal/revision":   "internal/bundle/revision",
-	"internal/runs":       "internal/jobs/runs",
-	"internal/kept":       "internal/base/statefile",
-	"internal/certs":      "internal/base/certs",
-	"internal/limits":     "internal/base/limits",
-	"internal/scope":      "internal/base/scope",
-	"internal/direct":     "internal/base/rawsocket",
-	"internal/clienthook": "internal/clientlib/clienthook",
-	"internal/clientfile": "internal/clientlib/clientfile",
-	"internal/follow":     "internal/clientlib/follow",
-	"internal/schedule":   "internal/calendar/schedule",
-	"internal/period":     "internal/calendar/period",
-	"internal/volume":     "internal/bundle/volume",
-	"internal/legacy":     "internal/base/legacy",
-	"internal/bounded":    "internal/base/safedecode",
-	"internal/input":      "internal/base/input",
-	"internal/threeway":   "internal/bundle/threeway",
-	"internal/logurl":     "internal/base/logurl",
+	"internal/facts":    "internal/bundle/facts",
+	"internal/revision": "internal/bundle/revision",
+	"internal/runs":     "internal/jobs/runs",
+	"internal/kept":     "internal/base/statefile",
+	"internal/certs":    "internal/base/certs",
+	"internal/scope":    "internal/base/scope",
 }
 
 var (
