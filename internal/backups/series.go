@@ -28,7 +28,7 @@ type Status = struct {
 	Stopped bool `json:"stopped,omitempty"`
 }
 
-// series describes the latest backups between which there was no gap above MaxAge. Its times are Unix times in milliseconds,
+// series describes the latest run of backups that were each at most MaxAge apart. Its times are Unix times in milliseconds,
 // or 0 for never.
 type series struct {
 	First       int64 `json:"first,omitempty"`

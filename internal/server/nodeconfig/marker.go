@@ -24,7 +24,7 @@ func (l *Loaded) Marker() Marker {
 	return Marker{l.installation.path(revision.ServedFile)}
 }
 
-// open returns nil if there is no regular file.
+// open returns a nil file if the marker is missing or is not a regular file.
 func (m Marker) open(flag int) (*os.File, error) {
 	info, err := os.Stat(m.path)
 	if errors.Is(err, fs.ErrNotExist) {

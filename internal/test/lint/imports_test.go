@@ -48,7 +48,7 @@ var narrowed = map[string][]string{
 	},
 	"core/config": {"core/link", "core/loopback", "core/wire", "internal/base"},
 
-	// What the server knows about jobs and backups comes from the lock table, not from a client or a node.
+	// These packages read the lock table, and must not depend on the client library or on a running node.
 	"internal/jobs":    {"internal/jobs", "core/service", "core/lock", "core/display", "internal/calendar", "internal/base"},
 	"internal/backups": {"core/lock", "internal/base"},
 

@@ -35,7 +35,7 @@ func TestClientOfMovedNodesAndTheirOriginalsUsesOnlyTheMovedOnes(t *testing.T) {
 			}
 			moved.Start()
 			wantOnMoved("held", held.Token())
-			ticketFrom(t, moved, running, "free") // so there is no grace period
+			ticketFrom(t, moved, running, "free") // a grace period would block this grant
 
 			originals.Start()
 			for i := range 5 {
