@@ -26,7 +26,7 @@ func newJobs(p *cli.Program) *cobra.Command {
 	}
 	cli.TextVar(cmd.Flags(), &match, "match", "TEXT", "list only jobs whose key, label or crontab file name contains TEXT")
 	cli.TextVar(cmd.Flags(), &state, "state", "STATE", "list only jobs in this state, such as failing")
-	cli.TextVar(cmd.Flags(), &machine, "machine", "NAME", "list only this host's jobs")
+	cli.TextVar(cmd.Flags(), &machine, "machine", "NAME", "list only the jobs of the host NAME")
 	cmd.AddCommand(newJobsPause(p), newJobsResume(p), newJobsReset(p), newJobsForget(p))
 	return admincli.Command(p, cmd, func(ctx context.Context, c *admincli.Call) error {
 		if len(c.Args) == 0 || c.Args[0] == "list" && cmd.ArgsLenAtDash() != 0 { // as in "locks list"

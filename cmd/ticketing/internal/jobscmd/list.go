@@ -3,7 +3,6 @@ package jobscmd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"net/url"
 	"strings"
@@ -119,7 +118,7 @@ func outline(e *jobs.Entry) jobs.Entry {
 // checkMachineFlag rejects an empty --machine: an unset shell variable must not select all jobs.
 func checkMachineFlag(cmd *cobra.Command, machine string) error {
 	if machine == "" && cmd.Flags().Changed("machine") {
-		return cli.UsageFault(cmd, errors.New("empty --machine: give the name that hostname prints there"))
+		return cli.UsageFault(cmd, errors.New("empty --machine: pass the name that the command hostname prints on that host"))
 	}
 	return nil
 }
@@ -131,5 +130,5 @@ func matchCommand(text string) string {
 // machineNameHint says how to find the name of a machine. A name without its domain could mean several.
 func machineNameHint(machine string) string {
 	short, _, _ := strings.Cut(machine, ".")
-	return fmt.Sprintf("The name must be exactly what hostname prints there. To look for it: %s", matchCommand("@"+short))
+	return "The name must be exactly what the command hostname prints on that host. To look for it: " + matchCommand("@"+short)
 }

@@ -52,7 +52,7 @@ func (table *jobTable) text(list *jobs.List, hints cli.Hints) string {
 	case list.Total == 0:
 		return "no jobs\n" + jobs.HowToAdd
 	case list.Machine != "" && counts == "":
-		return fmt.Sprintf("machine %q has no jobs\n%s", list.Machine, hints.Complete(machineNameHint(list.Machine)))
+		return fmt.Sprintf("host %q has no jobs\n%s", list.Machine, hints.Complete(machineNameHint(list.Machine)))
 	}
 
 	var b strings.Builder
@@ -112,12 +112,12 @@ func printLineRow(t io.Writer, e *jobs.Entry) {
 		}
 		parts = append(parts, cli.Printable(text))
 	}
-	machines := fmt.Sprintf("%d machines", line.Machines)
+	hosts := fmt.Sprintf("%d hosts", line.Machines)
 	if line.Machines == 1 {
-		machines = "1 machine"
+		hosts = "1 host"
 	}
 	details := labeled(&e.Job, cmp.Or(strings.Join(parts, "; "), "only watched"))
-	fmt.Fprintf(t, "%s\t%s\t%s\t%s\t-\t-\t%s\n", cli.Printable(line.Name), entryStateText(e), success, machines, details)
+	fmt.Fprintf(t, "%s\t%s\t%s\t%s\t-\t-\t%s\n", cli.Printable(line.Name), entryStateText(e), success, hosts, details)
 }
 
 // labeled puts the label of a job, if it has one, before its details.

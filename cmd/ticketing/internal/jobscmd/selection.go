@@ -24,12 +24,15 @@ type selection struct {
 }
 
 func (s *selection) addFlags(cmd *cobra.Command, needsMachine bool) {
-	prefix, machine := "instead of one KEY, select all jobs whose keys start with TEXT", "instead of one KEY, select the jobs that this host runs with --watch-only"
+	prefix := "instead of one KEY, select all jobs whose keys start with TEXT"
+	machine := "instead of one KEY, select the jobs that only the host NAME runs, and that don't use a lock"
 	if needsMachine {
-		prefix, machine = "limit --machine to the jobs whose keys start with TEXT", machine+", and the jobs that its crontabs registered"
+		prefix = "forget only those of the host's jobs whose keys start with TEXT; requires --machine"
+		machine = "instead of one KEY, forget the jobs of the host NAME; a job that uses a lock or also runs on other hosts is kept, " +
+			"and the server only stops expecting this host to run it"
 	}
-	cli.TextVar(cmd.Flags(), &s.Prefix, "prefix", "TEXT", prefix)
 	cli.TextVar(cmd.Flags(), &s.Machine, "machine", "NAME", machine)
+	cli.TextVar(cmd.Flags(), &s.Prefix, "prefix", "TEXT", prefix)
 }
 
 // check requires either KEY or a selection.
@@ -96,9 +99,10 @@ func (s *selection) noJob(others int) error {
 	case s.Machine == "":
 		return s.refusal(fmt.Errorf("no job has a key that starts with %q", s.Prefix))
 	case others > 0:
-		return s.refusal(fmt.Errorf("machine %q has no watched job%s: all its jobs use a lock or also run on other hosts", s.Machine, s.prefixWords()))
+		return s.refusal(fmt.Errorf("host %q has no --watch-only job of its own%s: all its jobs use a lock or also run on other hosts",
+			s.Machine, s.prefixWords()))
 	}
-	f := s.refusal(fmt.Errorf("machine %q has no job%s", s.Machine, s.prefixWords()))
+	f := s.refusal(fmt.Errorf("host %q has no job%s", s.Machine, s.prefixWords()))
 	if s.Prefix == "" {
 		f.Todo = machineNameHint(s.Machine)
 	}
@@ -109,7 +113,7 @@ func (s *selection) noPausedJob() error {
 	if s.Machine == "" {
 		return s.refusal(fmt.Errorf("no job whose key starts with %q is paused", s.Prefix))
 	}
-	return s.refusal(fmt.Errorf("machine %q has no paused watched job%s", s.Machine, s.prefixWords()))
+	return s.refusal(fmt.Errorf("host %q has no paused --watch-only job%s", s.Machine, s.prefixWords()))
 }
 
 func (s *selection) prefixWords() string {

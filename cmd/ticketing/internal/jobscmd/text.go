@@ -96,7 +96,7 @@ func printMachines(t io.Writer, j *jobs.Job, zone *time.Location) {
 	if len(j.Machines) == 0 {
 		return
 	}
-	fmt.Fprintln(t, "\nMACHINE\tLAST ASKED\tDECLARED IN")
+	fmt.Fprintln(t, "\nHOST\tLAST STARTED\tCRONTAB")
 	omitted := 0
 	for i, m := range j.Machines {
 		matters := m.Silent || len(m.DeclaredIn) > 0
@@ -153,7 +153,7 @@ func printJobLimits(t io.Writer, j *jobs.Job, zone *time.Location, hints cli.Hin
 		if j.State.Bad() && !j.Alerting {
 			note = ": no alert yet"
 		}
-		fmt.Fprintf(t, "alert after\t%d periods in a row without a success%s\n", j.AlertAfter, note)
+		fmt.Fprintf(t, "alert after\t%d scheduled runs in a row without a success%s\n", j.AlertAfter, note)
 	}
 	if j.Stop != nil {
 		fmt.Fprintf(t, "asked to stop\t%s\n", view.StopText(j.Stop, zone))
@@ -212,14 +212,14 @@ func jobDetailsText(j *jobs.Job, output string, zone *time.Location, hints cli.H
 	fmt.Fprintf(t, "last success\t%s\nlast failure\t%s\n", ended(j.LastSuccess), ended(j.LastFailure))
 	printOpenIncident(t, j, at)
 	if j.Watched {
-		fmt.Fprintln(t, "only watched\tit holds no lock and always runs; to run it once among machines, see \"ticketing crontab wrap --help\"")
+		fmt.Fprintln(t, "only watched\tit runs without a lock; to run it on only one of your hosts, see \"ticketing crontab wrap --help\"")
 	}
 	if overlap := overlapText(j); overlap != "" {
 		fmt.Fprintf(t, "in progress\t%s\n", overlap)
 	}
 	if s := j.Schedule; s != nil {
 		fmt.Fprintf(t, "schedule\t%s\n", scheduleText(s))
-		fmt.Fprintf(t, "next tick\t%s, late after %s\n", withZone(s.NextTick), duration.Flag(view.Millis(s.LateAfter)))
+		fmt.Fprintf(t, "next run\t%s, late if not started within %s\n", withZone(s.NextTick), duration.Flag(view.Millis(s.LateAfter)))
 	}
 	if s := j.Conflict; s != nil {
 		fmt.Fprintf(t, "last used by\t%s\n", cli.Printable(j.Schedule.Client))
@@ -255,7 +255,7 @@ func jobDetailsText(j *jobs.Job, output string, zone *time.Location, hints cli.H
 	t.Flush()
 	printIncidents(t, j, at)
 	t.Flush()
-	fmt.Fprintf(&b, "\nTimes without a zone are in this machine's time zone, now %s.\n", j.Now.In(zone).Format("MST"))
+	fmt.Fprintf(&b, "\nTimes without a zone are in your local time zone, currently %s.\n", j.Now.In(zone).Format("MST"))
 	return b.String()
 }
 
@@ -266,7 +266,7 @@ func printRuns(t io.Writer, j *jobs.Job, at func(time.Time) string) {
 	}
 	periodTitle := "PERIOD ENDS"
 	if j.Schedule != nil {
-		periodTitle = "TICK"
+		periodTitle = "SCHEDULED FOR"
 	}
 	fmt.Fprintf(t, "\nSTARTED\t%s\tCLIENT\tDURATION\tOUTCOME\n", periodTitle)
 	for _, r := range slices.Backward(j.Runs) {

@@ -26,7 +26,7 @@ func TestEachNeedlessStartPrintsALineAndTwoPeriodsAreAConflict(t *testing.T) {
 		m.runs("k", job, tick)
 		m.runs("retry", retry, tick)
 		time.Sleep(lock.NeedlessAfter)
-		m.skips("k", job, tick.Add(time.Minute), "this machine has started it again", "crontab check")
+		m.skips("k", job, tick.Add(time.Minute), "this host has started it again", "crontab check")
 		m.skips("retry", retry, tick.Add(10*time.Minute))
 	}
 	awaitJob(c, "k", "a conflict", func(j jobs.Job) bool { return j.State == jobs.Conflict && strings.Contains(j.Text, "more often") })

@@ -76,7 +76,7 @@ func TestALateStartDoesNotUseUpTheNextDay(t *testing.T) {
 	t.Parallel()
 	m, midnight := newCronMachine(clitest.StartCluster(t, 1, 0)), daysAgo(3, 0)
 	const job = "--schedule=57 23 * * *"
-	m.runs("k", job, midnight.Add(time.Minute), "counts for the tick of "+midnight.Add(-3*time.Minute).Format(time.RFC3339))
+	m.runs("k", job, midnight.Add(time.Minute), "counts for the scheduled time "+midnight.Add(-3*time.Minute).Format(time.RFC3339))
 	m.skips("k", job, midnight.Add(90*time.Second))
 	m.runs("k", job, midnight.Add(23*time.Hour+57*time.Minute))
 }
@@ -141,7 +141,7 @@ func TestTheZoneOfASchedule(t *testing.T) {
 			t.Fatal(err)
 		}
 		job := "--schedule=0 2 * * *" + zone.flag
-		m.runs(key, job, tick.Add(-time.Second), "the tick of "+tick.AddDate(0, 0, -1).Format(time.RFC3339))
+		m.runs(key, job, tick.Add(-time.Second), "the scheduled time "+tick.AddDate(0, 0, -1).Format(time.RFC3339))
 		m.runs(key, job, tick)
 	}
 	tokyo := newCronMachine(c, "CRON_TZ=Asia/Tokyo")
@@ -222,7 +222,7 @@ func TestARunFarFromItsTickNamesIt(t *testing.T) {
 	m := newCronMachine(clitest.StartCluster(t, 1, 0))
 	schedule, tick := farFromNow()
 	r := clitest.Run(t, m.env, "run", "k", "--schedule", schedule, "--", "printenv", "TICKETING_TICK")
-	m.want(r, tick+"\n", []string{"counts for the tick of " + tick + ", but", "--zone"})
+	m.want(r, tick+"\n", []string{"counts for the scheduled time " + tick + ", but", "--zone"})
 	if strings.Count(r.Stderr, "\n") != 1 {
 		t.Errorf("not one line: %v", r)
 	}
@@ -233,8 +233,8 @@ func TestAStartByHandIsNotBlamedForItsTime(t *testing.T) {
 	schedule, tick := farFromNow()
 	line := "ticketing run k --zone UTC --schedule '" + schedule + "' -- true; "
 	screen := onTerminal(t, clitest.StartCluster(t, 1, 0), "sh", "-c", line+line+`echo "exit $?."`)
-	screen.await("counts for the tick of " + tick + ".\r\n")
-	screen.await(`]". This run counts for the tick of ` + tick + ". To run it anyway, add --again.\r\nexit 0.")
+	screen.await("counts for the scheduled time " + tick + ".\r\n")
+	screen.await(`]". This run counts for the scheduled time ` + tick + ". To run it anyway, add --again.\r\nexit 0.")
 }
 
 func TestOverdueCanBeImpossibleOrRemoved(t *testing.T) {

@@ -104,7 +104,7 @@ func (r *runner) tickLine() string {
 	if f.Schedule == "" {
 		return ""
 	}
-	line := fmt.Sprintf("this run of %q counts for the tick of %s", r.key, r.tick())
+	line := fmt.Sprintf("this run of %q counts for the scheduled time %s", r.key, r.tick())
 	chosen := !f.ScheduledAt.IsZero()
 	inTime := r.startedAt.Sub(r.period.Tick) <= cmp.Or(f.LateAfter, wire.DefaultLateAfter)
 	switch {

@@ -21,11 +21,11 @@ func TestWithoutAServerTheWaitEndsAtTheNextTick(t *testing.T) {
 		took  time.Duration
 		text  string
 	}{
-		"default":      {runflags.Flags{Wait: runflags.WaitForever}, 4 * time.Minute, "tick of 2000-01-01T00:00:00Z is over"},
-		"forever":      {runflags.Flags{Wait: runflags.WaitForever, WaitGiven: true}, 4 * time.Minute, "is over"},
+		"default":      {runflags.Flags{Wait: runflags.WaitForever}, 4 * time.Minute, "too late to start the run scheduled for 2000-01-01T00:00:00Z"},
+		"forever":      {runflags.Flags{Wait: runflags.WaitForever, WaitGiven: true}, 4 * time.Minute, "too late to start"},
 		"shorter wait": {runflags.Flags{Wait: time.Minute, WaitGiven: true}, time.Minute, "refused"},
 		"again":        {runflags.Flags{Wait: time.Hour, WaitGiven: true, Again: true}, time.Hour, "refused"},
-		"past period":  {runflags.Flags{Wait: runflags.WaitForever, ScheduledAt: start.Add(-time.Hour)}, tryLimit, "is over"},
+		"past period":  {runflags.Flags{Wait: runflags.WaitForever, ScheduledAt: start.Add(-time.Hour)}, tryLimit, "too late to start"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			time.Sleep(time.Until(start))
@@ -45,7 +45,7 @@ func TestWithoutAServerTheWaitEndsAtTheNextTick(t *testing.T) {
 
 func TestARunNamesATickThatMayBeUnintended(t *testing.T) {
 	tick := time.Date(2026, 3, 1, 2, 0, 0, 0, time.UTC)
-	const counts = `this run of "k" counts for the tick of `
+	const counts = `this run of "k" counts for the scheduled time `
 	for name, c := range map[string]struct {
 		flags runflags.Flags
 		delay time.Duration

@@ -73,7 +73,7 @@ func (r *runner) hold(ctx context.Context, work func(context.Context, *client.Ti
 	case outage != nil:
 		return outage
 	case f.Exit == exitcode.RunUnavailable && periodOver:
-		f.Err = fmt.Errorf("the period of the tick of %s is over: %w", r.tick(), f.Err)
+		f.Err = fmt.Errorf("it is too late to start the run scheduled for %s: %w", r.tick(), f.Err)
 	}
 	return f
 }

@@ -74,11 +74,12 @@ func (r *runner) skipLine(done client.DoneError) string {
 		line = fmt.Sprintf("skipped: %q has a success that counts until %s", r.key, done.Until.Format(time.RFC3339))
 	}
 	if r.start.Answer.Needless {
-		return fmt.Sprintf("%s, and this machine has started it again for the tick of %s. %s To run it anyway, add --again.", line, r.tick(), needlessCure)
+		return fmt.Sprintf("%s, and this host has started it again for the scheduled time %s. %s To run it anyway, add --again.",
+			line, r.tick(), needlessCure)
 	}
 	startedByHand := done.Doubt.Kind == client.WarnOffSchedule && r.p.OnTerminal()
 	if startedByHand {
-		line += ". This run counts for the tick of " + r.tick()
+		line += ". This run counts for the scheduled time " + r.tick()
 		done.Doubt = client.Warning{}
 	}
 	if done.Doubt.Kind != 0 {
