@@ -55,7 +55,8 @@ func (f *crontabFlags) parse(p *cli.Program, cmd *cobra.Command, in *crontabInpu
 	}
 	file, err := crontab.Parse(string(in.text), crontab.Source{Path: in.path, System: f.system, User: input.Trim(f.user)}, machine)
 	if errors.Is(err, crontab.ErrFormat) {
-		return nil, cli.NewFault(exitcode.Usage, err, "", "If the entries have a user field, as in /etc/crontab, add --system. For a user's crontab, add --user NAME.")
+		return nil, cli.NewFault(exitcode.Usage, err, "",
+			"If the entries have a user field, as in /etc/crontab, add --system. For a user's crontab, add --user NAME.")
 	}
 	if err != nil {
 		return nil, cli.NewFault(exitcode.Error, err, "", "")

@@ -18,7 +18,8 @@ func newGenerateAddNode(p *cli.Program) *cobra.Command {
 	fs := cmd.Flags()
 	cli.TextVar(fs, &n.ID, "id", "ID", "ID of the new node; you can't reuse the ID of a removed node")
 	cli.TextVar(fs, &replace, "replace", "ID", "remove this node, and put the new one in its place")
-	fs.Var(cli.ListFlag{To: &n.Hosts, Kind: "HOST"}, "host", "the node's host name or IP address; if you repeat the flag, clients and other nodes connect to the first one")
+	fs.Var(cli.ListFlag{To: &n.Hosts, Kind: "HOST"}, "host",
+		"the node's host name or IP address; if you repeat the flag, clients and other nodes connect to the first one")
 	cli.TextVar(fs, &n.Listen, "listen", "ADDRESS", "IP address to listen on (default: all addresses)")
 	cli.TextVar(fs, &n.DataDir, "data-dir", "DIR", "the node's data directory")
 	fs.IntVar(&n.ClientPort, "client-port", 0, "listen on `PORT` for clients")

@@ -48,10 +48,12 @@ func newGenerateInit(p *cli.Program) *cobra.Command {
 	cli.TextVar(fs, &f.out, "out", "FILE", "file to write if you don't pass DIR")
 	cli.TextVar(fs, &f.name, "name", "NAME", "name of the cluster (default: the name of DIR, or else \"locks\")")
 	cli.TextVar(fs, &f.nodes, "nodes", "N", "without --host: number of nodes to run on this machine: 1, 3 or 5 (default 3)")
-	fs.Var(cli.ListFlag{To: &f.hosts, Kind: "HOST,..."}, "host", "one node's host names and IP addresses, starting with the one to connect to; repeat the flag for each node")
+	fs.Var(cli.ListFlag{To: &f.hosts, Kind: "HOST,..."}, "host",
+		"one node's host names and IP addresses, starting with the one to connect to; repeat the flag for each node")
 	cli.TextVar(fs, &f.target, "target", "TARGET", "how you want to run the nodes: "+strings.Join(deploy.Targets(), ", ")+" (default: you start them yourself)")
 	fs.Var(cli.ListFlag{To: &f.clients, Kind: "NAME"}, "client", "name of an application or team that will use locks; can be repeated (default app)")
-	fs.Var(cli.ListFlag{To: &f.admins, Kind: "NAME[=ROLE]"}, "admin", "console user to create, with the role viewer, operator or admin; can be repeated (default admin=admin)")
+	fs.Var(cli.ListFlag{To: &f.admins, Kind: "NAME[=ROLE]"}, "admin",
+		"console user to create, with the role viewer, operator or admin; can be repeated (default admin=admin)")
 	cli.TextVar(fs, &f.tls, "tls", "MODE", "TLS certificates for client connections: generated, provided (you supply your own) or off (default generated)")
 	cli.TextVar(fs, &f.dataDir, "data-dir", "DIR", "where each node stores its data; a relative path starts at the node's configuration directory")
 	fs.BoolVar(&f.certificates, "client-certificates", false,

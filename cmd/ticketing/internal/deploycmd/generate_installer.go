@@ -49,7 +49,8 @@ func newGenerateInstaller(p *cli.Program) *cobra.Command {
 	}
 	fs := cmd.Flags()
 	cli.TextVar(fs, &f.client, "client", "NAME", "install this client instead of a node")
-	cli.TextVar(fs, &f.user, "user", "NAME", "with --client: account that runs the jobs, and will own the file with the client's secret (default: the account that runs the script)")
+	cli.TextVar(fs, &f.user, "user", "NAME", "with --client: account that runs the jobs, and will own the file with the client's secret "+
+		"(default: the account that runs the script)")
 	cli.TextVar(fs, &f.program, "program", "FILE", "Linux binary, or .deb or .rpm package, to install (default: this program)")
 	fs.BoolVar(&f.noProgram, "no-program", false, "don't include the program, because it is already installed")
 	cli.TextVar(fs, &f.out, "out", "FILE", "write the script to a new file instead of stdout; the file deletes itself after the installation")

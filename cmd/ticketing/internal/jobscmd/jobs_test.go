@@ -167,7 +167,8 @@ func TestOutputOfDeclaredAndWatchedJobs(t *testing.T) {
 		list.Rows = append(list.Rows, jobs.Describe(record, now))
 		table.add(&jobs.Entry{Job: jobs.Describe(record, now)})
 	}
-	texts := []string{table.text(&list, cli.Hints{}) + "\n", jobDetailsText(&list.Rows[0], "", time.UTC, cli.Hints{}), jobDetailsText(&list.Rows[1], "", time.UTC, cli.Hints{})}
+	texts := []string{table.text(&list, cli.Hints{}) + "\n",
+		jobDetailsText(&list.Rows[0], "", time.UTC, cli.Hints{}), jobDetailsText(&list.Rows[1], "", time.UTC, cli.Hints{})}
 	clitest.Golden(t, "console/jobs-watched", strings.Join(texts, "\n"))
 }
 

@@ -53,7 +53,8 @@ func TestOnlyAReleaseProvesThatTheWorkHasEnded(t *testing.T) {
 		}
 		s := stopResult{Key: "report", Token: "7"}
 		s.update(&k)
-		if s.workHasEnded() != want || strings.Contains(s.text(cli.Hints{}), "lock is released") != want || !strings.Contains(s.text(cli.Hints{}), "db-2 has taken over") {
+		if s.workHasEnded() != want || strings.Contains(s.text(cli.Hints{}), "lock is released") != want ||
+			!strings.Contains(s.text(cli.Hints{}), "db-2 has taken over") {
 			t.Errorf("%q: got %q", end, s.text(cli.Hints{}))
 		}
 	}

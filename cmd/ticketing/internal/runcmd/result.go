@@ -113,7 +113,8 @@ func (r *runner) recordSuccess(lock *client.Ticket, with client.ReleaseOptions, 
 			Advice: lockcli.OutcomeOf(client.ErrNotRecorded).Acquire}}
 	}
 	return &cli.ExitCodeError{Code: exit, Warning: cli.NewFault(exit, fmt.Errorf("cooldown: %w", err),
-		"The command succeeded, but the lock may become free before the cooldown is over.", fmt.Sprintf("A host that starts this job more than %s later may run it again.", r.flags.Lease))}
+		"The command succeeded, but the lock may become free before the cooldown is over.",
+		fmt.Sprintf("A host that starts this job more than %s later may run it again.", r.flags.Lease))}
 }
 
 // ended returns the result for a command that ended by itself. held reports whether the lease had not
@@ -140,12 +141,14 @@ func (r *runner) forgottenAdvice(cause error) string {
 		return lockcli.DataLostTodo
 	}
 	if errors.Is(cause, client.ErrDataLost) {
-		return `The server has restarted, and has lost its data. A server without a data directory forgets its locks when it restarts, so use "ticketing serve --data-dir DIR".`
+		return `The server has restarted, and has lost its data. ` +
+			`A server without a data directory forgets its locks when it restarts, so use "ticketing serve --data-dir DIR".`
 	}
 	if r.domain == client.DomainCluster {
 		return r.withKey("An admin has probably released it. To see who and why: ticketing history KEY")
 	}
-	return `An admin has released it, or the server has restarted. A server without a data directory forgets its locks when it restarts, so use "ticketing serve --data-dir DIR".`
+	return `An admin has released it, or the server has restarted. ` +
+		`A server without a data directory forgets its locks when it restarts, so use "ticketing serve --data-dir DIR".`
 }
 
 // lostWhileRunning returns the fault for a lock that turned out to be lost only after the command had

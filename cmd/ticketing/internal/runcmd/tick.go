@@ -112,7 +112,8 @@ func (r *runner) tickLine() string {
 		return ""
 	case chosen:
 		given := f.ScheduledAt.In(r.period.Tick.Location()).Format(time.RFC3339)
-		return fmt.Sprintf("%s, because --scheduled-at %s is not one of the scheduled times. If you meant a different run, check the UTC offset and --zone.", line, given)
+		return fmt.Sprintf("%s, because --scheduled-at %s is not one of the scheduled times. "+
+			"If you meant a different run, check the UTC offset and --zone.", line, given)
 	case inTime:
 		return ""
 	case f.Again || r.p.OnTerminal(): // started by hand

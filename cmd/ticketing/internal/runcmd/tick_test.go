@@ -57,7 +57,8 @@ func TestARunNamesATickThatMayBeUnintended(t *testing.T) {
 		"chosen tick":  {runflags.Flags{ScheduledAt: tick.In(time.FixedZone("", 3600))}, 99 * time.Hour, ""},
 		"wrong zone":   {runflags.Flags{}, 9 * time.Hour, counts + "2026-03-01T02:00:00Z, but started at 2026-03-01T11:00:00Z. If cron"},
 		"early repeat": {runflags.Flags{Again: true}, -time.Second, counts + "2026-02-28T02:00:00Z."},
-		"wrong offset": {runflags.Flags{ScheduledAt: tick.Add(-time.Hour), Again: true}, 0, counts + "2026-02-28T02:00:00Z, because --scheduled-at 2026-03-01T01:00:00Z is not one of the scheduled times."},
+		"wrong offset": {runflags.Flags{ScheduledAt: tick.Add(-time.Hour), Again: true}, 0, counts +
+			"2026-02-28T02:00:00Z, because --scheduled-at 2026-03-01T01:00:00Z is not one of the scheduled times."},
 	} {
 		c.flags.Schedule, c.flags.Zone = "0 2 * * *", time.UTC
 		r := &runner{p: &cli.Program{}, key: "k", flags: c.flags, startedAt: tick.Add(c.delay)}

@@ -21,7 +21,8 @@ var cures = map[client.WarningKind]string{
 	client.WarnConflict: "For now, the job runs on both schedules. Use the same --schedule and --zone on all hosts, or give each job its own key.\n" +
 		"The conflict ends once a time in the other schedule passes and no host starts the job. " +
 		"To end it now, which also forgets the last success: ticketing jobs reset KEY",
-	client.WarnCronTZ:        "If your cron honors CRON_TZ, use --schedule, or pass the same time zone to --zone. Debian's cron ignores CRON_TZ, so remove it there.",
+	client.WarnCronTZ: "If your cron honors CRON_TZ, use --schedule, or pass the same time zone to --zone. " +
+		"Debian's cron ignores CRON_TZ, so remove it there.",
 	client.WarnShortOverdue:  "Use an --overdue that is longer than the time between two runs. With --schedule, a missing run is reported even without --overdue.",
 	client.WarnOverdueKept:   `Upgrade all nodes, then run "ticketing upgrade finalize".`,
 	client.WarnIgnoredOption: `The command runs anyway. Upgrade all nodes, then run "ticketing upgrade finalize".`,

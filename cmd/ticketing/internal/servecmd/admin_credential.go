@@ -213,7 +213,8 @@ func newCredentialRemove(p *cli.Program) *cobra.Command {
 			}
 			user, found := file.find(args[0])
 			if !found {
-				return cli.NewFault(exitcode.Error, fmt.Errorf("admin token for %q not found in %s", args[0], name), "Nothing was changed.", `See "ticketing admin credential list".`)
+				return cli.NewFault(exitcode.Error, fmt.Errorf("admin token for %q not found in %s", args[0], name), "Nothing was changed.",
+					`See "ticketing admin credential list".`)
 			}
 			rest := file.without(args[0])
 			if file.isMerged {

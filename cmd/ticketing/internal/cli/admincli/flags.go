@@ -46,8 +46,10 @@ func (f *Flags) Add(cmd *cobra.Command) {
 		cli.TextVar(fs, &f.admin, "admin", "URL", "URL of a remote server's console (or TICKETING_ADMIN)")
 		cli.KeepInHints(fs, cli.AdminFlags, "admin")
 	}
-	cli.TextVar(fs, &f.credential, "credential-file", "FILE", "with --admin: file that contains the admin token (or TICKETING_ADMIN_CREDENTIAL_FILE, TICKETING_ADMIN_CREDENTIAL)")
-	fs.Var(cli.ListFlag{To: &f.nodes, Kind: "HOST:PORT"}, "node", "a remote node's cluster address (its cluster.listen setting); repeat it for each node. With --bundle, pass a node's ID instead")
+	cli.TextVar(fs, &f.credential, "credential-file", "FILE",
+		"with --admin: file that contains the admin token (or TICKETING_ADMIN_CREDENTIAL_FILE, TICKETING_ADMIN_CREDENTIAL)")
+	fs.Var(cli.ListFlag{To: &f.nodes, Kind: "HOST:PORT"}, "node",
+		"a remote node's cluster address (its cluster.listen setting); repeat it for each node. With --bundle, pass a node's ID instead")
 	cli.TextVar(fs, &f.cert, "cert", "FILE", "with --node or --bundle: operator certificate in PEM format")
 	cli.TextVar(fs, &f.key, "key", "FILE", "with --node or --bundle: the certificate's private key in PEM format")
 	cli.TextVar(fs, &f.ca, "ca", "FILE", "PEM file with the CA certificates to trust; with --node or --bundle, this is the cluster's own CA")
@@ -210,7 +212,8 @@ func (f *Flags) authorize(p *cli.Program, r *Remote) error {
 		}
 	}
 	if strings.ContainsFunc(credential, unicode.IsControl) { // HTTP can't send it
-		return cli.NewFault(exitcode.Error, fmt.Errorf("invalid admin token: %s", input.TokenHint(credential)), "No request was sent.", "Use only the admin token, on one line.")
+		return cli.NewFault(exitcode.Error, fmt.Errorf("invalid admin token: %s", input.TokenHint(credential)), "No request was sent.",
+			"Use only the admin token, on one line.")
 	}
 	if credential != "" {
 		r.Header = http.Header{"Authorization": {"Bearer " + credential}}

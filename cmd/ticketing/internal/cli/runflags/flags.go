@@ -103,7 +103,8 @@ func (f *Flags) Add(cmd *cobra.Command) {
 	fs.BoolVar(&f.KeepOutput, "keep-output", false, "send the end of a failed run's output to the server\n"+
 		"that is the last 4 KiB of stdout and stderr")
 	fs.IntVar(&f.Slots, "slots", 1, "allow up to `N` holders at once\nwith several holders, fencing tokens can't protect your data from late writes")
-	fs.BoolVar(&f.Shared, "shared", false, "share the lock with other --shared holders\nthis works like the read side of a read-write lock, so fencing tokens can't protect your data from late writes")
+	fs.BoolVar(&f.Shared, "shared", false, "share the lock with other --shared holders\n"+
+		"this works like the read side of a read-write lock, so fencing tokens can't protect your data from late writes")
 	cli.TextVar(fs, &f.Note, "note", "TEXT", "label to show in the job list and \"ticketing holder\"\nup to 256 bytes")
 	cli.NotBoth(cmd, "slots", "shared")
 	cli.NotBoth(cmd, "schedule", "once-per")

@@ -217,7 +217,8 @@ func (l *line) timesProblem(o CheckOptions) *Finding {
 	case j.call.err != nil || j.call.isUnknown():
 		return nil
 	case j.call.Schedule != "" && j.times == "@reboot":
-		return l.note("cron starts the line at boot, but the job is skipped if it has already succeeded for the latest time in --schedule", "To run it at each boot, remove --schedule.")
+		return l.note("cron starts the line at boot, but the job is skipped if it has already succeeded for the latest time in --schedule",
+			"To run it at each boot, remove --schedule.")
 	case j.call.Schedule != "" && j.noTicks != nil:
 		return l.finding("the line's times differ from its --schedule: "+j.noTicks.Error(), "Correct the times, or remove --schedule.")
 	case j.call.Schedule == "" && j.noTicks == nil && o.Declared:

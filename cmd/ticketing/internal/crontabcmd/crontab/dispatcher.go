@@ -14,6 +14,7 @@ func (l *line) dispatcherNote() *Finding {
 	if j == nil || j.call == nil || j.call.err != nil || j.call.Watched || !j.isDispatcher() {
 		return nil
 	}
-	return l.note("the entry locks a dispatcher that starts other tasks: while one task runs, the dispatcher's next runs are skipped, along with the tasks that are due then",
+	return l.note("the entry locks a dispatcher that starts other tasks: "+
+		"while one task runs, the dispatcher's next runs are skipped, along with the tasks that are due then",
 		"Keep --watch-only in this entry, and lock each task in the application, such as with onOneServer() in Laravel.")
 }

@@ -182,7 +182,8 @@ func (b *Bundle) prefixOf(key string) string {
 
 // needsFile returns an exclusion for all clients that lack something in their file.
 func needsFile(cause, change, lack string) Exclusion {
-	return Exclusion{Cause: cause, Message: change + ". The nodes can't see the clients' files. These clients fail at their next connection if their file " + lack + ":"}
+	return Exclusion{Cause: cause,
+		Message: change + ". The nodes can't see the clients' files. These clients fail at their next connection if their file " + lack + ":"}
 }
 
 // byCertificate returns the exclusions that the changes of TLS on a node cause, without their Uses.
