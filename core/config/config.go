@@ -87,7 +87,7 @@ type Admin struct {
 	CredentialsFile string   `toml:"credentials_file" value:"FILE" reload:"true" help:"file that lists who may sign in, with each user's name and role, and the hash and expiry time of their admin token"`
 	AllowedHosts    []string `toml:"allowed_hosts" value:"HOST,..." help:"additional host names under which the console and the admin API may be reached; requests for unknown names are rejected"`
 	PublicURL       string   `toml:"public_url" value:"URL" reload:"true" help:"URL at which people open the console, used for links in notifications and dashboards; defaults to the server's own address"`
-	AuditFile       string   `toml:"audit_file" value:"FILE" help:"file in which admin actions are logged; defaults to audit.jsonl in the data directory, or without one, to a file in a directory such as ~/.local/state/ticketing"`
+	AuditFile       string   `toml:"audit_file" value:"FILE" help:"file in which admin actions are logged; defaults to audit.jsonl in the data directory; a server without a data directory uses a directory such as ~/.local/state/ticketing"`
 	HistoryMemory   int      `toml:"history_memory" value:"MIB" help:"memory in MiB for the history of past locks that the console shows, 8 to 1024"`
 	OutputMemory    int      `toml:"output_memory" value:"MIB" help:"memory in MiB for past job runs and the output that they saved with --keep-output, 4 to 256"`
 	LogURL          string   `toml:"log_url" value:"URL" reload:"true" help:"URL template that the console uses to link from a job run to your own log system; the server fills in {key}, {token}, {client}, {host}, {trace_id}, {start}, {end}, {start_ms} and {end_ms}"`
@@ -102,7 +102,7 @@ type Cluster struct {
 	NodeID            string        `toml:"node_id" value:"ID" help:"unique ID of this node; never reuse the ID of another node"`
 	DataDir           string        `toml:"data_dir" value:"DIR" help:"directory for the node's Raft log and snapshots"`
 	Listen            string        `toml:"listen" value:"HOST:PORT" help:"address to listen on for other cluster nodes"`
-	Members           []Member      `toml:"members" value:"ID=RAFT=CLIENT[=ADMIN],..." help:"IDs and addresses of the nodes that form the cluster at its first start; editing the list later doesn't add or remove nodes, and changed addresses take effect only if all voting nodes are restarted with them"`
+	Members           []Member      `toml:"members" value:"ID=RAFT=CLIENT[=ADMIN],..." help:"IDs and addresses of the nodes that form the cluster at its first start; editing the list later doesn't add or remove nodes; to change addresses here, restart all voting nodes with the new list"`
 	Cert              string        `toml:"cert" value:"FILE" reload:"true" help:"PEM file with this node's certificate for connections between nodes"`
 	Key               string        `toml:"key" value:"FILE" reload:"true" help:"PEM file with the private key for cluster.cert"`
 	CA                string        `toml:"ca" value:"FILE" reload:"true" help:"PEM file with the CA certificate that signed the certificates of all nodes"`
@@ -110,7 +110,7 @@ type Cluster struct {
 	Election          time.Duration `toml:"election_timeout" value:"DURATION" help:"minimum time that a candidate waits for votes before it starts another election, from cluster.heartbeat_timeout to 5s; a node with a slow disk automatically waits longer; use the same value on all nodes"`
 	LeaderLease       time.Duration `toml:"leader_lease_timeout" value:"DURATION" help:"how long the leader waits without hearing from a majority of the nodes before it steps down, from 25ms to cluster.heartbeat_timeout"`
 	SnapshotInterval  time.Duration `toml:"snapshot_interval" value:"DURATION" help:"how often a node checks whether it should compact its Raft log into a snapshot, 1s to 10m"`
-	SnapshotThreshold int           `toml:"snapshot_threshold" value:"N" help:"number of new log entries after which a node takes a snapshot, 64 to 100000, or sooner if the entries are large; a lower number leaves fewer entries to replay after a restart"`
+	SnapshotThreshold int           `toml:"snapshot_threshold" value:"N" help:"number of new log entries after which a node takes a snapshot, 64 to 100000; large entries trigger a snapshot sooner; a lower number leaves fewer entries to replay after a restart"`
 	AllowApply        bool          `toml:"allow_apply" reload:"true" help:"let admins update this node's tokens, certificates and settings remotely with the command 'ticketing apply'"`
 }
 

@@ -83,7 +83,7 @@ func referenceItem(k Key) string {
 	help := strings.ToUpper(k.Help[:1]) + k.Help[1:] + "."
 	if k.Secret {
 		names = "`" + k.Env + "`"
-		help += " There is no flag for this setting, because other users of the machine can see command lines."
+		help += " This setting has no flag, because other users of the machine can see command lines."
 	}
 	if k.Default != "" {
 		help += " Default: `" + k.Default + "`."

@@ -25,7 +25,7 @@ const (
 type Webhook struct {
 	URLFile          string `toml:"url_file" value:"FILE" reload:"true" help:"file that contains the URL to notify about job problems, deadlocks and changes in the server's health"`
 	HeartbeatURLFile string `toml:"heartbeat_url_file" value:"FILE" reload:"true" help:"file that contains a URL to call once a minute while the server can grant locks, so that an outside service can alert you when the calls stop"`
-	ClusterName      string `toml:"cluster_name" value:"NAME" reload:"true" help:"name of this server or cluster in PagerDuty, Alertmanager and traces; defaults to the host name, or in a cluster, to the first member's address"`
+	ClusterName      string `toml:"cluster_name" value:"NAME" reload:"true" help:"name of this server or cluster in PagerDuty, Alertmanager and traces; a single server defaults to its host name, and a cluster to its first member's address"`
 }
 
 // Target is a receiver with the secrets from its files.

@@ -36,7 +36,7 @@ func newNodeState(m *Metrics, c Config) *nodeState {
 	s.recorded = s.counter("ticketing_traces_recorded_total",
 		"Total number of traces recorded, by the reason for recording them.", "reason")
 	s.limited = s.counter("ticketing_traces_rate_limited_total",
-		"Total number of traces of failed runs or client-sampled requests that were skipped because of the rate limit for traces.")
+		"Total number of traces skipped because of the rate limit, which applies to failed runs and to requests that clients sampled.")
 	s.dropped = s.counter("ticketing_telemetry_dropped_total",
 		"Total number of spans that did not reach the collector, and of traces dropped before they were recorded.", "signal")
 	s.failures = s.counter("ticketing_telemetry_export_failures_total",

@@ -37,7 +37,8 @@ func newGenerateAddNode(p *cli.Program) *cobra.Command {
 }
 
 func confirmMembersFlag(cmd *cobra.Command) *bool {
-	return cmd.Flags().Bool("confirm-members", false, "confirm that the new or moved nodes have the cluster's data, or that the old cluster is no longer running")
+	return cmd.Flags().Bool("confirm-members", false, "skip the check that prevents a second cluster; "+
+		"use this only if the new or moved nodes have the cluster's data, or the old cluster is no longer running")
 }
 
 func newGenerateRemoveNode(p *cli.Program) *cobra.Command {
@@ -71,7 +72,7 @@ func newGenerateRotateToken(p *cli.Program) *cobra.Command {
 		Short: "Replace a client token or an admin token",
 		Args:  cli.ExactArgs("DIR", "NAME"),
 	}
-	cmd.Flags().BoolVar(&finish, "finish", false, "give the client its new client token, and invalidate the old one")
+	cmd.Flags().BoolVar(&finish, "finish", false, "put the new token into the client's files, and remove the old one from the bundle")
 	return bundleCommand(p, cmd, func(b *deploy.Bundle, args []string, o deploy.Options) (deploy.Change, error) {
 		if finish {
 			return deploy.FinishToken(b, args[0], o)
@@ -87,7 +88,7 @@ func newGenerateRotateCA(p *cli.Program) *cobra.Command {
 		Short: "Replace a CA, in three steps",
 		Args:  cli.ExactArgs("DIR", "CA"),
 	}
-	cli.TextVar(cmd.Flags(), &step, "step", "STEP", "which step to take: begin, switch or finish")
+	cli.TextVar(cmd.Flags(), &step, "step", "STEP", "begin adds a new CA, switch reissues all certificates, and finish removes the old CA")
 	return bundleCommand(p, cmd, func(b *deploy.Bundle, args []string, o deploy.Options) (deploy.Change, error) {
 		return deploy.RotateCA(b, args[0], deploy.CAStep(step), o)
 	})

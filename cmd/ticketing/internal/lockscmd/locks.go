@@ -43,7 +43,7 @@ func newLocksList(p *cli.Program) *cobra.Command {
 	fs.BoolVar(&held, "held", false, "list only keys that are held")
 	fs.BoolVar(&cooling, "cooling", false, "list only keys that are in a cooldown")
 	fs.BoolVar(&contended, "contended", false, "list only keys that have waiters")
-	fs.BoolVar(&past, "past", false, "instead, list the keys that were used in the past or belong to jobs")
+	fs.BoolVar(&past, "past", false, "list the keys that were used in the past or belong to jobs, instead of those in use")
 	return admincli.Command(p, cmd, func(ctx context.Context, c *admincli.Call) error {
 		query := url.Values{"limit": {keyPage}, "q": {match}}
 		if strings.ContainsAny(match, "*?") {

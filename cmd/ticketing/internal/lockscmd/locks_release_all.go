@@ -31,8 +31,10 @@ func newLocksReleaseAll(p *cli.Program) *cobra.Command {
 	fs := cmd.Flags()
 	cli.TextVar(fs, &prefix, "prefix", "TEXT", "release only locks whose keys start with TEXT")
 	cli.TextVar(fs, &client, "client", "NAME", "release only this client's locks")
-	cli.TextVar(fs, &token, "up-to-token", "N", "really release the locks; N is the number from the preview, and protects locks that were granted since")
-	fs.BoolVar(&cooldowns, "cooldowns", false, "also end the cooldowns under the prefix, so that jobs that ran recently can run again at once")
+	cli.TextVar(fs, &token, "up-to-token", "N",
+		"really release the locks; pass the number from the preview, so that locks granted after the preview are kept")
+	fs.BoolVar(&cooldowns, "cooldowns", false,
+		"also end the cooldowns (waiting times after a run) of these keys, so that their jobs can run again at once")
 	cli.NotBoth(cmd, "client", "cooldowns")
 	reason := admincli.ReasonFlag(cmd)
 	return admincli.Command(p, cmd, func(ctx context.Context, c *admincli.Call) error {

@@ -64,7 +64,8 @@ func (r *runner) watchWarning(x *wire.Fields) string {
 	case x.PausedUntil != 0:
 		return fmt.Sprintf("%q paused %q until %s: %q. %s", x.By, r.key, r.wireTime(x.PausedUntil), x.Reason, anyway)
 	case x.Needless:
-		return fmt.Sprintf("%q already succeeded for this scheduled time, at %s on this host. %s %s", r.key, r.wireTime(x.SucceededAt), anyway, needlessCure)
+		return fmt.Sprintf("%q already succeeded for this scheduled time, at %s on this host. %s %s",
+			r.key, r.wireTime(x.SucceededAt), anyway, needlessCure)
 	case x.SucceededAt != 0:
 		return fmt.Sprintf("%q succeeded for this period at %s on %q. %s", r.key, r.wireTime(x.SucceededAt), x.SucceededBy, anyway)
 	case x.Conflict:

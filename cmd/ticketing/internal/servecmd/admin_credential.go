@@ -26,7 +26,8 @@ import (
 type credentialFlags struct{ file string }
 
 func (f *credentialFlags) add(cmd *cobra.Command) {
-	cli.TextVar(cmd.Flags(), &f.file, "file", "FILE", "the file in the server's setting admin.credentials_file (or "+cli.CredentialsFileEnv+")")
+	cli.TextVar(cmd.Flags(), &f.file, "file", "FILE",
+		"the server's credentials file, as set in admin.credentials_file (or "+cli.CredentialsFileEnv+")")
 }
 
 // name returns the name of the credentials file from the flag or the environment.
