@@ -111,7 +111,7 @@ type Cluster struct {
 	LeaderLease       time.Duration `toml:"leader_lease_timeout" value:"DURATION" help:"how long the leader waits without hearing from a majority of the nodes before it steps down, from 25ms to cluster.heartbeat_timeout"`
 	SnapshotInterval  time.Duration `toml:"snapshot_interval" value:"DURATION" help:"how often a node checks whether it should compact its Raft log into a snapshot, 1s to 10m"`
 	SnapshotThreshold int           `toml:"snapshot_threshold" value:"N" help:"number of new log entries after which a node takes a snapshot, 64 to 100000; large entries trigger a snapshot sooner; a lower number leaves fewer entries to replay after a restart"`
-	AllowApply        bool          `toml:"allow_apply" reload:"true" help:"let admins update this node's tokens, certificates and settings remotely with the command 'ticketing apply'"`
+	AllowApply        bool          `toml:"allow_apply" reload:"true" help:"let admins who have an operator certificate update this node's tokens, certificates and settings with 'ticketing apply'"`
 }
 
 // Trace configures the tracing of acquires.

@@ -72,12 +72,12 @@ func newJobState(m *Metrics) *jobState {
 		"Number of jobs that are in a problem state, such as failing or late. Absent if there are none.",
 		"prefix", "key", "state")
 	s.actionable = s.gauge("ticketing_jobs_actionable",
-		"Number of jobs that need a person's attention, by the state in which the problem began. Absent if there are none.",
+		"Number of jobs that need a person's attention, labeled with the job's state when its problem began. Absent if there are none.",
 		"prefix", "key", "state")
 	s.undecided = s.gauge("ticketing_jobs_undecided",
 		"Number of jobs whose result is still pending, for example during a retry. Only the leader reports it.", "prefix", "key")
 	s.incidents = s.gauge("ticketing_job_incidents",
-		"Number of jobs with an open incident, by the state in which the incident began. Only the leader reports it.",
+		"Number of jobs with an open incident, labeled with the job's state when its problem began. Only the leader reports it.",
 		"prefix", "key", "state", "machine", "line")
 
 	s.state = s.gauge("ticketing_job_state", "Always 1, labeled with a job's current state.", "prefix", "key", "state")

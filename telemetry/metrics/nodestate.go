@@ -26,7 +26,8 @@ func newNodeState(m *Metrics, c Config) *nodeState {
 	s.config = s.gauge("ticketing_config_info", "Always 1, labeled with a hash of the active configuration.", "hash")
 	s.console = s.gauge("ticketing_console_info", "Always 1, labeled with the address at which people open the node's console.", "url")
 	s.disagreeing = s.gauge("ticketing_credentials_differing_members",
-		"Number of reachable members that accept different tokens than this node, plus 1 if this node rejects its Kubernetes Secret.")
+		"Number of reachable members whose tokens, users or access rules differ from this node's. "+
+			"In Kubernetes, it is 1 higher while this node rejects an update to the Secret that holds them.")
 	s.refusals = s.counter("ticketing_limit_refusals_total",
 		"Total number of connections and requests that the node refused because it had reached a limit, by limit.", "limit")
 	s.ready = s.gauge("ticketing_ready", "1 if the node is ready to serve clients, otherwise 0.")
@@ -38,7 +39,7 @@ func newNodeState(m *Metrics, c Config) *nodeState {
 	s.limited = s.counter("ticketing_traces_rate_limited_total",
 		"Total number of traces skipped because of the rate limit, which applies to failed runs and to requests that clients sampled.")
 	s.dropped = s.counter("ticketing_telemetry_dropped_total",
-		"Total number of spans that did not reach the collector, and of traces dropped before they were recorded.", "signal")
+		"Total number of spans that did not reach the collector, and of whole traces that the server dropped because it couldn't keep up.", "signal")
 	s.failures = s.counter("ticketing_telemetry_export_failures_total",
 		"Total number of span batches that could not be exported to the collector.")
 	return s

@@ -109,7 +109,7 @@ func newCrontabWrap(p *cli.Program) *cobra.Command {
 	}
 	cmd.Flags().BoolVar(&flags.install, "install", false, "back up the old crontab, install the new one, and register its jobs with the server")
 	cmd.Flags().Var(cli.ListFlag{To: &flags.lock, Kind: "LINE"}, "lock",
-		"give this entry a lock, so that only one of your hosts runs it\nname it by line number, program or key; can be repeated")
+		"give this entry a lock, so that only one of your hosts runs it\nLINE is the entry's line number, program or key; can be repeated")
 	cli.TextVar(cmd.Flags(), &flags.prefix, "prefix", "TEXT", "prefix for the names (keys) of the new jobs, such as billing/")
 	addPassedFlags(cmd)
 	flags.add(cmd)

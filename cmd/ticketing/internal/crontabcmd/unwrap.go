@@ -32,7 +32,7 @@ func newCrontabUnwrap(p *cli.Program) *cobra.Command {
 		},
 	}
 	cmd.Flags().Var(cli.ListFlag{To: &flags.lines, Kind: "LINE"}, "line",
-		"restore only this entry, even if it uses a lock\nname it by line number, program or key; can be repeated")
+		"restore only this entry, even if it uses a lock\nLINE is the entry's line number, program or key; can be repeated")
 	flags.addSource(cmd)
 	return cmd
 }

@@ -37,8 +37,8 @@ func newGenerateAddNode(p *cli.Program) *cobra.Command {
 }
 
 func confirmMembersFlag(cmd *cobra.Command) *bool {
-	return cmd.Flags().Bool("confirm-members", false, "skip the check that prevents a second cluster; "+
-		"use this only if the new or moved nodes have the cluster's data, or the old cluster is no longer running")
+	return cmd.Flags().Bool("confirm-members", false, "allow a change that replaces or moves all of the cluster's original nodes; "+
+		"use this only if the resulting nodes have the cluster's data, or if the original cluster isn't running")
 }
 
 func newGenerateRemoveNode(p *cli.Program) *cobra.Command {

@@ -59,7 +59,8 @@ func newGenerateInit(p *cli.Program) *cobra.Command {
 	fs.BoolVar(&f.certificates, "client-certificates", false,
 		"require a certificate from clients, in addition to their client token")
 	fs.BoolVar(&f.plaintext, "allow-plaintext", false, "with --tls off: let clients on other machines connect without TLS")
-	fs.BoolVar(&f.http, "http", false, "turn on the HTTP API, which clients in Python, Java and other languages use (on by default if you pass DIR)")
+	fs.BoolVar(&f.http, "http", false,
+		"turn on the HTTP API, which clients in Python, Java and other languages use (on by default if you pass DIR and use TLS)")
 	cli.TextVar(fs, &f.webhookFile, "webhook-url-file", "FILE", "file that contains the URL to send notifications to; use - for stdin")
 	f.registerCAKeys(cmd)
 	return cmd

@@ -32,9 +32,9 @@ func newLocksReleaseAll(p *cli.Program) *cobra.Command {
 	cli.TextVar(fs, &prefix, "prefix", "TEXT", "release only locks whose keys start with TEXT")
 	cli.TextVar(fs, &client, "client", "NAME", "release only this client's locks")
 	cli.TextVar(fs, &token, "up-to-token", "N",
-		"really release the locks; pass the number from the preview, so that locks granted after the preview are kept")
+		"really release the locks; N comes from the preview, and because each new lock gets a higher number, locks granted since then are kept")
 	fs.BoolVar(&cooldowns, "cooldowns", false,
-		"also end the cooldowns (waiting times after a run) of these keys, so that their jobs can run again at once")
+		"also end the cooldowns (waiting times after a run) of the keys under --prefix, so that their jobs can run again at once; not with --client")
 	cli.NotBoth(cmd, "client", "cooldowns")
 	reason := admincli.ReasonFlag(cmd)
 	return admincli.Command(p, cmd, func(ctx context.Context, c *admincli.Call) error {

@@ -69,7 +69,7 @@ func newLocksStop(p *cli.Program) *cobra.Command {
 	}
 	fs := cmd.Flags()
 	cli.TextVar(fs, &f.token, "token", "N",
-		"which holder to stop if there are several: its fencing token, or the number of a --watch-only run")
+		`which holder to stop if there are several; N is its token in "ticketing locks show", or its run number if the job runs without a lock`)
 	cli.TextVar(fs, &f.client, "client", "TEXT", "stop the holder whose name or address contains TEXT; only one may match")
 	cli.DurationVar(fs, &f.pause, "pause", 0, "also pause the job for this long")
 	cli.DurationVar(fs, &f.wait, "wait", stopWait, "how long to wait for the work to end; with 0s, send the request and return at once")

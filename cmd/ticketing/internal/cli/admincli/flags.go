@@ -49,7 +49,7 @@ func (f *Flags) Add(cmd *cobra.Command) {
 	cli.TextVar(fs, &f.credential, "credential-file", "FILE",
 		"with --admin: file that contains the admin token (or TICKETING_ADMIN_CREDENTIAL_FILE, TICKETING_ADMIN_CREDENTIAL)")
 	fs.Var(cli.ListFlag{To: &f.nodes, Kind: "HOST:PORT"}, "node",
-		"a remote node's cluster address (its cluster.listen setting); repeat it for each node. With --bundle, pass a node's ID instead")
+		"address of a remote node, as the other nodes reach it; repeat it for each node. With --bundle, pass a node's ID instead")
 	cli.TextVar(fs, &f.cert, "cert", "FILE", "with --node or --bundle: operator certificate in PEM format")
 	cli.TextVar(fs, &f.key, "key", "FILE", "with --node or --bundle: the certificate's private key in PEM format")
 	cli.TextVar(fs, &f.ca, "ca", "FILE", "PEM file with the CA certificates to trust; with --node or --bundle, this is the cluster's own CA")

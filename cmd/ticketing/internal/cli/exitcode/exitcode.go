@@ -39,7 +39,8 @@ var OfOthers = []Meaning{
 	{"1", "error, or a failed check; no lock was acquired, renewed or released"},
 	{"2", "usage error: the command line is invalid; nothing was done"},
 	{"3", "timeout: another client held the lock for the entire wait; the lock was not acquired"},
-	{"4", "busy: the server has reached a limit, is shutting down, or was just restored; the lock was not acquired"},
+	{"4", "busy: the server has reached a limit, is shutting down, or is waiting for old locks to expire after a restore or data loss; " +
+		"the lock was not acquired"},
 	{"5", "indeterminate: the result is unknown; the request may have succeeded"},
 	{"6", "not current: the lock was already released, or its lease has expired"},
 	{"128+n", "interrupted by signal n; nothing was acquired"},
@@ -60,11 +61,12 @@ var OfRun = []Meaning{
 // OfAdmin are the exit codes of the commands that manage a server or a cluster.
 var OfAdmin = []Meaning{
 	{"0", "success"},
-	{"1", "error, such as an unreachable server or no leader; nothing was changed. For status, it means that no locks can be granted"},
+	{"1", `error, such as an unreachable server or no leader; nothing was changed. For "ticketing status", it means that no locks can be granted`},
 	{"2", "usage error: the command line is invalid; nothing was done"},
 	{"5", "indeterminate: the result is unknown; the change may have been made, or may still be made"},
 	{"7", "rejected: the server does not allow the change, for the reason printed; nothing was changed"},
-	{"8", "needs attention: status found a problem, locks stop couldn't confirm that the work ended, or jobs changed only some jobs"},
+	{"8", `needs attention: "ticketing status" found a problem although locks are being granted, ` +
+		`"ticketing locks stop" couldn't confirm that the work ended, or "ticketing jobs" changed only some of the selected jobs`},
 	{"128+n", "interrupted by signal n; nothing was changed"},
 }
 

@@ -70,31 +70,32 @@ func (f *Flags) Add(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	// "run --help" has one line for each flag, so it shows a usage only up to its line break.
 	fs.BoolVar(&f.WatchOnly, WatchOnlyFlag, false, "run without a lock, and only report the result")
-	cli.DurationVar(fs, &f.Lease, "lease", client.DefaultHoldLease, "free the lock this soon if the host dies\n1s to 250s")
+	cli.DurationVar(fs, &f.Lease, "lease", client.DefaultHoldLease, "how long a dead host keeps the lock\n1s to 250s")
 	fs.Var(waitFlag{&f.Wait}, "wait", "how long to wait for the lock")
 	fs.BoolVar(&f.try, "try", false, "give up at once if the lock is held")
 	cli.DurationVar(fs, &f.Cooldown, "cooldown", 0, "after a success, skip further runs for this long\n"+
-		"up to 7d; unless you use --schedule or --once-per, it requires --try or a short --wait")
+		"up to 7d; without --schedule or --once-per, you must add either --try or a --wait of at most half this time")
 	cli.DurationVar(fs, &f.Minimum, "minimum", 0, "block other runs for this long after this one starts\n"+
 		"this applies even if the command fails or crashes; up to 7d")
 	cli.DurationVar(fs, &f.Timeout, "timeout", 0, "stop the command after this time (default no limit)")
 	cli.DurationVar(fs, &f.KillAfter, "kill-after", DefaultKillAfter, "time between SIGTERM and SIGKILL\n"+
 		"child processes also get this long to finish after the command exits")
-	fs.BoolVar(&f.WaitChildren, "wait-children", false, "keep the lock until all child processes have exited")
+	fs.BoolVar(&f.WaitChildren, "wait-children", false, "wait for child processes without a time limit\n"+
+		"the lock stays held until they have all exited")
 	fs.BoolVar(&f.FinishesOnTerm, "finishes-on-term", false, "count exit code 0 as a success even after SIGTERM\n"+
 		"use this if your command always finishes its work")
 	fs.Func("success-codes", "exit `CODES` besides 0 that mean success, such as 1,24", f.addSuccessCodes)
 	fs.Func("schedule", "run the job once at each time in this cron `SCHEDULE`\n"+
-		"use five fields or a name such as @daily; can be repeated", f.addSchedule)
+		"a failed run can be retried; use five fields or a name such as @daily; can be repeated", f.addSchedule)
 	cli.DurationVar(fs, &f.LateAfter, "late-after", 0, "alert if not started within this time (default 5m)\n"+
 		"counted from the scheduled time, so it needs --schedule; up to 365d")
 	fs.Func("zone", "`NAME` of the job's time zone, such as Europe/Berlin\n"+
 		"the default comes from CRON_TZ (only with --schedule), then TZ, then the host's time zone", f.setZone)
 	fs.BoolVar(&f.Again, "again", false, "run even if the job has already succeeded this time")
 	fs.Func("once-per", "run once per `PERIOD`: minute, hour, day or week\n"+
-		"you can also pass a duration that divides a day evenly, such as 6h", f.setOncePer)
+		"a failed run can be retried; you can also pass a duration that divides a day evenly, such as 6h", f.setOncePer)
 	fs.Func("scheduled-at", "make up for the run that was due at this `TIME`\n"+
-		"use RFC 3339 format or @UNIX-SECONDS", f.setScheduledAt)
+		"use RFC 3339 format or @UNIX-SECONDS; the default is now", f.setScheduledAt)
 	cli.DurationVar(fs, &f.Overdue, "overdue", 0, "alert if the job hasn't succeeded for this long\n"+
 		"up to 400d; 0s removes the limit")
 	cli.DurationVar(fs, &f.WarnAfter, "warn-after", 0, "report a run as slow after this long, but let it run\n"+
@@ -102,9 +103,10 @@ func (f *Flags) Add(cmd *cobra.Command) {
 	fs.IntVar(&f.AlertAfter, "alert-after", 0, "alert only after `N` failures in a row (default 1)\nretries of one scheduled run count once; up to 1000")
 	fs.BoolVar(&f.KeepOutput, "keep-output", false, "send the end of a failed run's output to the server\n"+
 		"that is the last 4 KiB of stdout and stderr")
-	fs.IntVar(&f.Slots, "slots", 1, "allow up to `N` holders at once\nwith several holders, fencing tokens can't protect your data from late writes")
+	fs.IntVar(&f.Slots, "slots", 1, "allow up to `N` holders at once\n"+
+		"with several holders, you can't use fencing, in which your storage rejects writes from a former holder")
 	fs.BoolVar(&f.Shared, "shared", false, "share the lock with other --shared holders\n"+
-		"this works like the read side of a read-write lock, so fencing tokens can't protect your data from late writes")
+		"this works like the read side of a read-write lock; as with --slots, you can't use fencing")
 	cli.TextVar(fs, &f.Note, "note", "TEXT", "label to show in the job list and \"ticketing holder\"\nup to 256 bytes")
 	cli.NotBoth(cmd, "slots", "shared")
 	cli.NotBoth(cmd, "schedule", "once-per")
