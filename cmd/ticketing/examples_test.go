@@ -2,6 +2,8 @@ package main
 
 import (
 	"fmt"
+	"go/scanner"
+	"go/token"
 	"io/fs"
 	"os"
 	"regexp"
@@ -66,6 +68,12 @@ func faultOf(all map[string]*cobra.Command, call string) string {
 	if cmd == nil {
 		return "unknown command"
 	}
+	rest := words[len(strings.Fields(name)):]
+	isGroup := cmd.HasSubCommands() && cmd.Args == nil
+	hasSubcommand := len(rest) > 0 && word.MatchString(rest[0]) && !strings.HasPrefix(rest[0], "-")
+	if isGroup && hasSubcommand {
+		return "unknown subcommand " + rest[0]
+	}
 	for _, flag := range longFlag.FindAllString(call, -1) {
 		if flag != "--help" && cmd.Flag(flag[2:]) == nil {
 			return "unknown flag " + flag
@@ -75,13 +83,13 @@ func faultOf(all map[string]*cobra.Command, call string) string {
 }
 
 func TestCommandsAndFlagsInDocumentsExist(t *testing.T) {
-	sample := "`ticketing run k --try -- ls --no-flag`, `ticketing lock`\n\n    T=$(./ticketing acquire k --tri); x\n    ticketing: no call\n"
+	sample := "`ticketing run k --try -- ls --no-flag`, `ticketing lock`, `ticketing crontab add`\n\n    T=$(./ticketing acquire k --tri); x\n    ticketing: no call\n"
 	all := commands()
 	var faults []string
 	for _, call := range examples(sample) {
 		faults = append(faults, faultOf(all, call))
 	}
-	if want := []string{"", "unknown command", "unknown flag --tri"}; !slices.Equal(faults, want) {
+	if want := []string{"", "unknown command", "unknown subcommand add", "unknown flag --tri"}; !slices.Equal(faults, want) {
 		t.Fatalf("faults of the sample: %q, want %q", faults, want)
 	}
 	checked := 0
@@ -98,11 +106,58 @@ func TestCommandsAndFlagsInDocumentsExist(t *testing.T) {
 	}
 }
 
+// advice matches a command line that a message recommends: in quotes, or after a colon or a pipe.
+var advice = regexp.MustCompile(`(?:.\\?"|: |\| )ticketing ([a-z][^;|&#>)'"\\.,` + "`" + `]*)`)
+
+func TestCommandsAndFlagsInMessagesExist(t *testing.T) {
+	all := commands()
+	checked := 0
+	for file, literals := range stringLiterals(t) {
+		for _, literal := range literals {
+			for _, m := range advice.FindAllStringSubmatch(literal, -1) {
+				checked++
+				call, _, _ := strings.Cut(m[1]+" ", " -- ") // the command of run follows
+				if fault := faultOf(all, call); fault != "" {
+					t.Errorf("%s: %s: ticketing %s", file, fault, call)
+				}
+			}
+		}
+	}
+	if checked < 100 {
+		t.Errorf("found only %d commands, want at least 100", checked)
+	}
+}
+
+// stringLiterals returns the string literals of the program's Go files, with their quotes.
+func stringLiterals(t *testing.T) map[string][]string {
+	literals := map[string][]string{}
+	repository := os.DirFS(clitest.Path("."))
+	collect := func(file string, _ fs.DirEntry, err error) error {
+		isSource := strings.HasSuffix(file, ".go") && !strings.HasSuffix(file, "_test.go") && !strings.Contains(file, "test/")
+		if err != nil || !isSource {
+			return err
+		}
+		source := []byte(clitest.Document(t, file))
+		var s scanner.Scanner
+		s.Init(token.NewFileSet().AddFile(file, -1, len(source)), source, nil, 0)
+		for _, kind, text := s.Scan(); kind != token.EOF; _, kind, text = s.Scan() {
+			if kind == token.STRING {
+				literals[file] = append(literals[file], text)
+			}
+		}
+		return nil
+	}
+	for _, dir := range []string{"admin", "client", "cmd", "core", "deploy", "internal", "telemetry"} {
+		clitest.NoErrors(t, fs.WalkDir(repository, dir, collect))
+	}
+	return literals
+}
+
 // shellCalls returns the arguments of each call of ticketing in a line for the shell. It expands nothing.
 func shellCalls(line string) (calls [][]string) {
-	token := regexp.MustCompile(`'[^']*'|"[^"]*"|\$\(|[|&;>#)]|[^\s|&;>#)(=]+=\$\(|[^\s|&;>#)]+`)
+	shellWord := regexp.MustCompile(`'[^']*'|"[^"]*"|\$\(|[|&;>#)]|[^\s|&;>#)(=]+=\$\(|[^\s|&;>#)]+`)
 	inCall := false
-	for _, word := range token.FindAllString(line, -1) {
+	for _, word := range shellWord.FindAllString(line, -1) {
 		switch {
 		case strings.Contains("|&;>#)", word):
 			inCall = false

@@ -119,7 +119,7 @@ func lateAdvice(j *lock.Job, now time.Time) []Step {
 		d := &j.Declarations[0]
 		const text = `Its crontab entry is in %s on %s. Run "ticketing crontab check" there to find mistakes in it.`
 		steps = append(steps, Step{Text: fmt.Sprintf(text, d.File, d.Host)})
-		retire = Step{Text: "If the entry was changed or removed, send the new crontab to the server with \"ticketing crontab declare\"."}
+		retire = Step{Text: `If the entry was changed or removed, pass the new crontab to "ticketing crontab check --declare" on that host.`}
 	}
 	return append(steps, howToRun(purpose, j, due, now), retire)
 }

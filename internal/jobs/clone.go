@@ -94,4 +94,4 @@ func cloneReason(j *lock.Job, clones []string) string {
 
 // cloneFix says how to give a clone its own keys.
 const cloneFix = `On the clone, run "crontab -l | ticketing crontab check". It prints the key that each entry should have. ` +
-	`Change the keys, and then run "ticketing crontab declare".`
+	`Change the keys, and then run "crontab -l | ticketing crontab check --declare".`

@@ -132,7 +132,7 @@ func (t *IncidentGroup) Hint(isSilent bool) string {
 	case t.Kind == FailingLine:
 		return "Look for a common cause, such as a recent change or a service that these hosts depend on."
 	case t.Kind == LateLine:
-		return "If the crontab entry was changed or removed, send the new crontab to the server with \"ticketing crontab declare\". " +
+		return `If the crontab entry was changed or removed, pass the new crontab to "ticketing crontab check --declare" on each host. ` +
 			"Otherwise, check cron on one of these hosts."
 	case !isSilent:
 		return "Reports are arriving again. The incident ends when each late job has succeeded, or is paused or forgotten."
