@@ -119,8 +119,17 @@ func lifecycle(m *machine, install func(file string) string, remove string) {
 	t := m.t
 	const config = "/etc/ticketing/ticketing.toml"
 	pid := func() string { return m.run("systemctl show --property MainPID --value ticketing") }
+	// systemd counts the service as started once its data is open, which is a moment before it grants locks.
+	awaitHealthy := func() {
+		t.Helper()
+		testenv.AwaitWithin(t, timeout, "a healthy server", func() bool {
+			out, err := m.command("ticketing status").Output()
+			return err == nil && strings.HasPrefix(string(out), "healthy")
+		})
+	}
 	held := func(when string) {
 		t.Helper()
+		awaitHealthy()
 		if out := m.run("ticketing locks show long-job"); !strings.Contains(out, "held") || strings.Contains(out, "not held") {
 			t.Errorf("the lock is lost %s:\n%s", when, out)
 		}
@@ -134,10 +143,8 @@ func lifecycle(m *machine, install func(file string) string, remove string) {
 		t.Errorf("systemd-analyze verify: %s", out)
 	}
 	m.run("systemd-analyze security --threshold=20 ticketing.service")
-	m.run("systemctl enable --now ticketing") // returns when the server is ready
-	if out := m.run("ticketing status"); !strings.HasPrefix(out, "healthy") {
-		t.Errorf("status: %s", out)
-	}
+	m.run("systemctl enable --now ticketing")
+	awaitHealthy()
 	m.run("ticketing acquire long-job --lease 250s")
 
 	// An upgrade restarts the server, and asks no questions about an edited configuration.
