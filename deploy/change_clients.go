@@ -118,7 +118,8 @@ func (s *Spec) withClientsInOrder(before, after *Bundle, more []string) (Change,
 
 	files := before.compareClientFiles(after)
 	if files.oldFails && files.newFails {
-		nodes += nextLine + "Do this right after the step before: in between, no new run can connect. No order avoids that, so choose a time without ticks."
+		nodes += nextLine + "Do this right after the previous step, because new runs can't connect between the two steps. " +
+			"Choose a time when no jobs are scheduled."
 	}
 	clients := s.clientsSteps(files)
 	if files.oldFails {

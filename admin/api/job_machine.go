@@ -33,8 +33,8 @@ func (a *API) checkMachine(body *action) error {
 }
 
 func notOwnJob(body *action) error {
-	message := "the job doesn't belong to machine " + quoted(body.Machine) + " alone: it has held the lock, or another machine starts it"
-	return jobRejection(message, "To change it for all machines, name its key and no machine.")
+	message := "the job doesn't belong to host " + quoted(body.Machine) + " alone: it has held the lock, or another host starts it"
+	return jobRejection(message, "To change the job for all hosts, pass only its key.")
 }
 
 // forgetMachine removes a machine's own job, or takes the machine out of any other.

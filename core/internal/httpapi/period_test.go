@@ -84,7 +84,7 @@ func TestAScheduleRunsOncePerTick(t *testing.T) {
 		n.run(hourly+`, "scheduled_at": "2000-01-01T00:59:59Z"`, 409, "code=done")
 		n.run(hourly+`, "started_at": "2000-01-01T00:59:59Z"`, 200, "tick=2000-01-01T01:00:00Z")
 		n.run(`"schedule": "@daily"`, 409, "warning=<nil>")
-		if warning := fmt.Sprint(n.run(hourly, 409)["warning"]); !strings.Contains(warning, `web-1 asks with the schedule "@daily"`) {
+		if warning := fmt.Sprint(n.run(hourly, 409)["warning"]); !strings.Contains(warning, `web-1 uses the schedule "@daily"`) {
 			t.Errorf("got %s", warning)
 		}
 		n.run(`"schedule": "@reboot"`, 422, "code=schedule")

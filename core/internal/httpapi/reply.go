@@ -119,7 +119,9 @@ func jobInfoOf(r *request, x *wire.Fields) (info jobInfo) {
 	}
 	switch {
 	case x.Conflict:
-		info.Warning = fmt.Sprintf("%s asks with the schedule %q in %s, so the ticks of both run: give all machines the same schedule and zone, or each job its own key", x.OtherHolder, x.OtherSchedule, x.OtherZone)
+		const format = "%s uses the schedule %q in %s, so the job runs at the times of both schedules: " +
+			"give all hosts the same schedule and zone, or give each job its own key"
+		info.Warning = fmt.Sprintf(format, x.OtherHolder, x.OtherSchedule, x.OtherZone)
 	case r.Period != 0 && x.OtherSchedule != "":
 		info.Warning = fmt.Sprintf("the job has the schedule %q in %s: send that instead of once_per", x.OtherSchedule, x.OtherZone)
 	case x.OtherPeriod != 0:

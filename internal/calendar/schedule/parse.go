@@ -329,7 +329,7 @@ func checkEmpty(columns, translated []string, eitherDay bool) error {
 func checkGaps(calendar *cron.SpecSchedule) error {
 	start := time.Date(2001, time.January, 1, 0, 0, 0, 0, time.UTC)
 	end := start.AddDate(30, 0, 0)
-	tooRare := errors.New("more than a year can pass between two ticks: choose a date that every year has")
+	tooRare := errors.New("more than a year can pass between two runs: choose a date that every year has")
 
 	tick := calendar.Next(start)
 	if tick.IsZero() {

@@ -65,7 +65,7 @@ func (s *Schedule) PeriodAt(t time.Time) (Period, error) {
 	p := Period{Tick: s.Latest(t), Next: s.Next(t)}
 	found := !p.Tick.IsZero() && !p.Next.IsZero()
 	if !found || p.Next.Sub(p.Tick) > MaxGap {
-		const format = "schedule %q has no tick for more than a year around %s in %s: check the date, and choose a time that daylight saving doesn't skip"
+		const format = "schedule %q has no run for more than a year around %s in %s: check the date, and choose a time that daylight saving doesn't skip"
 		return Period{}, fmt.Errorf(format, s.text, t.In(s.zone).Format(time.DateOnly), s.zone)
 	}
 	return p, nil
