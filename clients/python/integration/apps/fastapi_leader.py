@@ -37,7 +37,7 @@ async def lifespan(app):
     stopping = asyncio.Event()
     task = asyncio.create_task(run_while_active(stopping))
     yield
-    stopping.set()  # ends the loop even if an error replaces the cancellation
+    stopping.set()  # keeps the loop from starting the work again
     task.cancel()
     await asyncio.wait([task])
 
