@@ -15,6 +15,7 @@ from contextlib import closing, suppress
 from typing import Any, ClassVar, NamedTuple
 
 from . import _sql
+from ._pending_rollback import block_writes_on_error, is_blocked
 
 _UNKNOWN_SAVEPOINT = 1305  # MySQL's error
 
@@ -247,17 +248,20 @@ class SQLAlchemy(Transaction):
         self.connection.invalidate()
 
     def start_over(self) -> None:
-        if not self.in_savepoint and self.connection.get_transaction() in self._replacements:
+        is_rejected = self.connection.get_transaction() in self._replacements or is_blocked(self.connection)
+        if is_rejected and not self.in_savepoint:
             self._restart()
 
     def _restart(self) -> None:
         if self._session is None:
-            self.connection.rollback()
-            self.connection.begin()
+            with block_writes_on_error(self.connection):
+                self.connection.rollback()
+                self.connection.begin()  # reconnects if the connection was lost
             return
         bind = self.connection if self._session.bind is self.connection else self.connection.engine
-        self._session.rollback()
-        self.connection = self._session.connection(bind_arguments={"bind": bind})
+        with block_writes_on_error(self._session):
+            self._session.rollback()  # returns the connection to the pool, where another user can take it
+            self.connection = self._session.connection(bind_arguments={"bind": bind})
 
     def forget_reads(self) -> None:
         if self._session is None:
@@ -349,7 +353,10 @@ def _of_session(session: Any) -> SQLAlchemy:
             "the session has several databases, and a check protects one: "
             "pass session.connection(bind_arguments={'mapper': Model})"
         )
-    return SQLAlchemy(session.connection(), session)
+    with block_writes_on_error(session):
+        if is_blocked(session):
+            session.rollback()  # a program can check again without a rollback
+        return SQLAlchemy(session.connection(), session)
 
 
 def _django_owner(connection: object) -> Any:
