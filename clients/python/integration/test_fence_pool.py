@@ -93,6 +93,28 @@ def test_a_session_without_autobegin_can_begin_after_a_rejection(db, engine):
     assert db.tokens() == [3]
 
 
+def test_a_session_works_again_after_a_rejection_in_the_block_of_its_connection(db, engine):
+    with engine.connect() as connection, orm.Session(connection) as session:
+        with connection.begin():
+            pytest.raises(fence.Stale, db.fence.check, session, grant(1))
+            pytest.raises(exc.InvalidRequestError, session.execute, DEPOSIT)
+        with connection.begin():
+            session.execute(DEPOSIT)
+    assert db.balance() == 1
+
+
+def test_a_check_does_not_hide_a_failed_flush(db, engine):
+    class Missing(orm.declarative_base()):
+        __tablename__ = "missing"
+        id = sqlalchemy.Column(sqlalchemy.Integer, primary_key=True)
+
+    with orm.Session(engine) as session:
+        session.add(Missing())
+        pytest.raises(exc.DBAPIError, session.flush)
+        for _ in range(2):  # the first check must not let the second one roll back
+            pytest.raises(exc.PendingRollbackError, db.fence.check, session, grant(3))
+
+
 @pytest.mark.parametrize("owner", ["session", "connection"])
 @pytest.mark.parametrize("ending", ["rollback", "check"])
 def test_a_failed_reconnect_lets_no_write_commit(db, engine, owner, ending):

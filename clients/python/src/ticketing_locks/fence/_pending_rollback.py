@@ -32,6 +32,9 @@ def is_blocked(owner: Any) -> bool:
 
 
 def _fail_session(session: Any) -> None:
+    block = getattr(session.bind, "_trans_context_manager", None)  # only a session bound to a connection has one
+    if block and not block.is_active:
+        return  # the connection's `with begin()` refuses all further work, and its end wouldn't unblock the session
     transaction = session.get_nested_transaction() or session.get_transaction()
     if transaction is None:
         if not getattr(session, "autobegin", True):
