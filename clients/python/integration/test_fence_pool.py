@@ -76,11 +76,13 @@ def test_a_later_check_that_fails_keeps_writes_blocked(db, engine):
         pytest.raises(exc.DBAPIError, session.execute, DEPOSIT).match("read-?only")
 
 
-def test_a_pool_timeout_before_the_check_lets_no_write_commit(db, engine):
-    with orm.Session(engine) as session:
+def test_a_check_that_could_not_start_can_be_repeated_in_the_same_block(db, engine):
+    with orm.Session(engine) as session, session.begin():
         with engine.connect():
-            pytest.raises(exc.TimeoutError, db.fence.check, session, grant(1))
-        assert_refuses_writes(session)
+            pytest.raises(exc.TimeoutError, db.fence.check, session, grant(3))
+        db.fence.check(session, grant(3))
+        session.execute(DEPOSIT)
+    assert db.balance() == 1
 
 
 def test_a_session_without_autobegin_can_begin_after_a_rejection(db, engine):

@@ -353,10 +353,11 @@ def _of_session(session: Any) -> SQLAlchemy:
             "the session has several databases, and a check protects one: "
             "pass session.connection(bind_arguments={'mapper': Model})"
         )
-    with block_writes_on_error(session):
-        if is_blocked(session):
-            session.rollback()  # a program can check again without a rollback
-        return SQLAlchemy(session.connection(), session)
+    if is_blocked(session):  # a program can check again without a rollback
+        with block_writes_on_error(session):
+            session.rollback()
+            session.connection()
+    return SQLAlchemy(session.connection(), session)
 
 
 def _django_owner(connection: object) -> Any:
