@@ -83,7 +83,8 @@ func faultOf(all map[string]*cobra.Command, call string) string {
 }
 
 func TestCommandsAndFlagsInDocumentsExist(t *testing.T) {
-	sample := "`ticketing run k --try -- ls --no-flag`, `ticketing lock`, `ticketing crontab add`\n\n    T=$(./ticketing acquire k --tri); x\n    ticketing: no call\n"
+	sample := "`ticketing run k --try -- ls --no-flag`, `ticketing lock`, `ticketing crontab add`\n\n" +
+		"    T=$(./ticketing acquire k --tri); x\n    ticketing: no call\n"
 	all := commands()
 	var faults []string
 	for _, call := range examples(sample) {
