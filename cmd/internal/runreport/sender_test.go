@@ -126,8 +126,8 @@ func TestRunsAreSilentUntilTheOldestResultIs15MinutesOld(t *testing.T) {
 
 func TestWhatOnlyTheSenderLearnsCostsTheNextRunALine(t *testing.T) {
 	for line, change := range map[string]func(*world){
-		"rejected it (outdated)":        func(w *world) { w.failure, w.down = wire.CodeOutdated, false },
-		"no server took it within 7 da": func(w *world) { w.slept = MaxAge },
+		"rejected it (outdated)":            func(w *world) { w.failure, w.down = wire.CodeOutdated, false },
+		"no server accepted it within 7 da": func(w *world) { w.slept = MaxAge },
 	} {
 		t.Run(line, func(t *testing.T) {
 			inWorld(t, func(t *testing.T, w *world) {

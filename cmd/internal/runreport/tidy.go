@@ -20,7 +20,7 @@ func (s *store) loadFresh(e entry, now moment) (*result, error) {
 	case isGone(err):
 		return nil, nil
 	case err == nil && now.since(r.ended) > MaxAge:
-		return nil, s.drop(e, notRecorded(r, fmt.Sprintf("no server took it within %d days", MaxAge/(24*time.Hour))))
+		return nil, s.drop(e, notRecorded(r, fmt.Sprintf("no server accepted it within %d days", MaxAge/(24*time.Hour))))
 	case errors.Is(err, errDamaged), err != nil && s.fileAge(e, now) > MaxAge:
 		return nil, s.drop(e, fmt.Sprintf("a result in %s is not recorded: %v", s.dir(), err))
 	}

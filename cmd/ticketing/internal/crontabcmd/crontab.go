@@ -62,7 +62,7 @@ func (f *crontabFlags) parse(p *cli.Program, cmd *cobra.Command, in *crontabInpu
 		return nil, cli.NewFault(exitcode.Error, err, "", "")
 	}
 	if file.Guessed && file.Source.System {
-		fmt.Fprintf(p.Stderr, "%s: the lines name their users, as in /etc/crontab. If they don't, add --user NAME.\n", cmd.CommandPath())
+		fmt.Fprintf(p.Stderr, "%s: the entries seem to have a user field, as in /etc/crontab. If they don't, add --user NAME.\n", cmd.CommandPath())
 	}
 	return file, nil
 }
@@ -159,7 +159,7 @@ func (f *wrapFlags) wrapFile(p *cli.Program, cmd *cobra.Command, file *crontab.F
 	options.LeaveManaged = f.install
 	options.Prefix, options.Lock = input.Trim(f.prefix), cli.SplitList(strings.Join(f.lock, ","))
 	if len(f.lock) > 0 && len(options.Lock) == 0 {
-		return nil, nil, cli.UsageFault(cmd, errors.New("--lock is empty: give the number of a line, its program or its key"))
+		return nil, nil, cli.UsageFault(cmd, errors.New("--lock is empty: give an entry's line number, program or key"))
 	}
 	passed, err := passedFlags(cmd)
 	if err != nil {

@@ -164,7 +164,7 @@ func TestWrapLeavesWhatItCannotWrapWithANote(t *testing.T) {
 		twins += fmt.Sprintf("%d * * * * a\n", minute)
 	}
 	got, notes, _ := wrappedText(t, crontabMachine(), twins, crontab.Options{})
-	if got != twins || !strings.Contains(notes, "line 30: left as it is: so many lines share this key") {
+	if got != twins || !strings.Contains(notes, "line 30: left as it is: so many entries share this key") {
 		t.Errorf("30 lines with one command: got %s%s", got, notes)
 	}
 
@@ -184,9 +184,9 @@ func TestCheckNamesTheLineAndTheCure(t *testing.T) {
 	broken := clitest.WriteFile(t, "client.json", "{")
 	const run = "@daily RUN k --schedule @daily "
 	for text, want := range map[string][2]string{
-		"* * * * * RUN k --schedule '*/5 * * * *' -- true":                     {"line 1: cron starts the line at '* * * * *'", "--schedule '* * * * *'"},
+		"* * * * * RUN k --schedule '*/5 * * * *' -- true":                     {"line 1: cron starts the entry at '* * * * *'", "--schedule '* * * * *'"},
 		"0 1 * * * RUN k --schedule '0 2 * * *' --late-after 1h -- true":       {"line 1: cron starts", "--schedule '0 1 * * *'"},
-		run + "-- true\n0 5 * * * RUN k --schedule '0 5 * * *' -- true":        {"line 2: another line", "@daily --schedule '0 5 * * *', or use --declare"},
+		run + "-- true\n0 5 * * * RUN k --schedule '0 5 * * *' -- true":        {"line 2: another entry", "@daily --schedule '0 5 * * *', or use --declare"},
 		run + "-- true\n@daily sleep 30; RUN k --schedule @daily -- true":      {"line 2: line 1 has the same key", "a key of its own"},
 		"@daily cd /$(date +%F) && RUN k --schedule @daily -- true":            {"line 1: cron ends the command", `\%`},
 		"@daily RUN a-0123abcd@web2 --schedule @daily -- true":                 {"line 1: the entry uses a lock", "--lock 1"},
@@ -320,7 +320,7 @@ func TestTheFormatOfACrontabIsNeverGuessedInSilence(t *testing.T) {
 	for _, c := range []struct{ text, path, flag, stdout, stderr string }{
 		{text: "@daily /bin/ls a\n", stdout: asUser},
 		{text: "@daily unknown-word a\n@daily ls -l\n", stdout: asUser},
-		{text: "@daily root ls\n", stdout: asSystem, stderr: "the lines name their users"},
+		{text: "@daily root ls\n", stdout: asSystem, stderr: "the entries seem to have a user field"},
 		{text: "@daily root ls\n", flag: "--system", stdout: asSystem},
 		{text: "@daily root ls\n", flag: "--user=root", stdout: asUser + "root-"},
 		{text: "@daily root ls\n", path: "etc/crontab", stdout: asSystem},

@@ -80,7 +80,7 @@ func (e *edit) read(args []string) (err error) {
 	case err != nil:
 		return cli.NewFault(exitcode.Error, err, "", "For another user's crontab, use sudo and --user NAME. For a file in /etc/cron.d, name it.")
 	case e.in.isFailedPipe():
-		return cli.NewFault(exitcode.Error, fmt.Errorf("the crontab of %s is empty", e.flags.user), "", "For another user's, add --user NAME.")
+		return cli.NewFault(exitcode.Error, fmt.Errorf("the crontab of %s is empty", e.flags.user), "", "For another user's crontab, add --user NAME.")
 	}
 	e.before, err = e.flags.parse(e.p, e.cmd, e.in)
 	if err != nil {
@@ -92,7 +92,7 @@ func (e *edit) read(args []string) (err error) {
 func (e *edit) findFile(name string) (err error) {
 	if name == "-" || name == "" {
 		return cli.UsageFault(e.cmd,
-			errors.New("this command changes a crontab in place, and reads no stdin: name a file, or none for your own crontab"))
+			errors.New("this command changes a crontab in place and doesn't read stdin: name a file, or omit it to change your own crontab"))
 	}
 	e.in.path, err = filepath.Abs(input.Path(name))
 	if err != nil {

@@ -105,7 +105,7 @@ func TestInstallLeadsWrappedLinesToTheServerOfItsFlags(t *testing.T) {
 	h, s := newCronHome(t), clitest.StartServer(t, "--data-dir", t.TempDir())
 	h.says(`printf '@daily root ls\n@daily root cat\n' | ticketing crontab wrap --system --lock cat >target; ln -s "$PWD/target" cron.d/a`)
 	h.says("ticketing crontab wrap --install /etc/cron.d/a --addr "+s.Addr, "/etc/cron.d/a: declared 2 jobs",
-		"line 2: note: the locked line now uses")
+		"line 2: note: the locked entry now uses")
 	h.says("test -L cron.d/a; grep -c -e '--addr "+s.Addr+" ' target", "2\n")
 }
 
@@ -151,7 +151,7 @@ func TestAFailedInstallChangesNothing(t *testing.T) {
 	h.says("fails "+install, "no crontab for root", notChanged)
 	h.says("crontab plain")
 	for args, want := range map[string]string{
-		"--lock 9": "has no job", "--lok 1": "unknown flag", "--alert-after x": "alert-after", "-": "reads no stdin", "--system": "needs a file",
+		"--lock 9": "has no job", "--lok 1": "unknown flag", "--alert-after x": "alert-after", "-": "doesn't read stdin", "--system": "needs a file",
 		"/var/spool/cron/crontabs/root": "--user root", "missing": "no such file", "bin": "not a regular file", "--user no-such-user": "unknown",
 	} {
 		h.says("fails "+install+" "+args, want, notChanged)

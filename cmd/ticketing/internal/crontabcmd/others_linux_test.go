@@ -29,7 +29,7 @@ func TestAManagedLineGetsATemplateForItsTool(t *testing.T) {
 			own: `\'b\' %', job_template: nil`,
 	} {
 		got, notes, _ := wrappedText(t, crontabMachine(), text, crontab.Options{})
-		if strings.Count(got, "RUN ") != 2 || strings.Count(notes, "manages the line") != 1 {
+		if strings.Count(got, "RUN ") != 2 || strings.Count(notes, "manages the entry") != 1 {
 			t.Errorf("got\n%s%s", got, notes)
 		}
 

@@ -132,7 +132,7 @@ func wrapOptions(f *lockcli.Flags, p *cli.Program) (o crontab.Options, err error
 
 	o.ServerIsDefault = !isSet(f)
 	if cfg.Token != "" {
-		o.NoServer = errors.New("the lines need the client token, which every user could see in them: " +
+		o.NoServer = errors.New("the entries need the client token, which every user could see in them: " +
 			"put it into a file, and use --token-file or --client-file")
 		return o, nil
 	}
@@ -160,7 +160,7 @@ func (f *crontabFlags) declareFile(ctx context.Context, p *cli.Program, in *cron
 	case in.isFailedPipe():
 		return in.emptyFault()
 	case label == "":
-		return cli.NewFault(exitcode.Usage, errors.New("--declare needs the path of a crontab whose lines name their users"),
+		return cli.NewFault(exitcode.Usage, errors.New("--declare needs the path of a crontab whose entries have a user field"),
 			unchanged, "Install the file, and then run: ticketing crontab check FILE --declare")
 	case err != nil:
 		return cli.NewFault(exitcode.Error, fmt.Errorf("declare: %w", err), unchanged, "Correct the input.")

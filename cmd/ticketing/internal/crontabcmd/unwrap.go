@@ -41,7 +41,7 @@ func newCrontabUnwrap(p *cli.Program) *cobra.Command {
 func (f *unwrapFlags) unwrap(ctx context.Context, e *edit) error {
 	names := cli.SplitList(strings.Join(f.lines, ","))
 	if e.cmd.Flags().Changed("line") && len(names) == 0 {
-		return cli.UsageFault(e.cmd, errors.New("--line is empty: give the number of a line, its program or its key"))
+		return cli.UsageFault(e.cmd, errors.New("--line is empty: give an entry's line number, program or key"))
 	}
 	unwrapped, notes, err := e.before.Unwrap(names)
 	if err != nil {

@@ -121,7 +121,7 @@ func TestUnwrapLeavesWhatRunChangesUnlessItIsNamed(t *testing.T) {
 		{"RUN a-0123abcd@$(uname -n) --watch-only -- a", "by hand", "@daily a\n"},
 		{watchedRun + "$FLAGS -- a", "unusual form", "cannot unwrap line 1"},
 		{watchedRun + "2>log -- a", "unusual form", "cannot unwrap line 1"},
-		{"sh -c 'ticketing run k -- a'", "unusual form", "no line under run"},
+		{"sh -c 'ticketing run k -- a'", "unusual form", "no wrapped entry"},
 	} {
 		file := parsedCrontab(t, crontabMachine(), "@daily "+c.command+"\n")
 		got, notes, err := file.Unwrap(nil)
@@ -139,7 +139,7 @@ func TestUnwrapWithNamesChangesOnlyTheirJobs(t *testing.T) {
 	file := parsedCrontab(t, crontabMachine(),
 		"@daily RUN k -- php a\n@hourly RUN k -- php a\n@daily RUN l -- php b\n@daily "+watchedRun+"-- c\n")
 	for names, want := range map[string]string{
-		"1": "2 left", "k": "2 left", "c": "3 left", "k,3": "1 left", "php": "one of the keys k, l", "9": "no line under run",
+		"1": "2 left", "k": "2 left", "c": "3 left", "k,3": "1 left", "php": "one of the keys k, l", "9": "no wrapped entry",
 	} {
 		got, _, err := file.Unwrap(cli.SplitList(names))
 		result := fmt.Sprint(err)

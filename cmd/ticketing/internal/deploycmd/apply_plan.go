@@ -155,7 +155,7 @@ func printExclusion(b *strings.Builder, e *rollout.Exclusion) {
 func useText(u *rollout.Use) string {
 	text := view.Shortened(u.Client, view.MaxClient) + " from " + u.Address
 	if u.Kind == rollout.Job {
-		text = "on " + cmp.Or(view.Shortened(strings.Join(u.Hosts, ", "), maxShownValue), "unknown machines")
+		text = "on " + cmp.Or(view.Shortened(strings.Join(u.Hosts, ", "), maxShownValue), "unknown hosts")
 	}
 
 	switch {

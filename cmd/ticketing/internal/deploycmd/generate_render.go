@@ -183,7 +183,7 @@ func printInstallers(w io.Writer, s deploy.Spec, dir string) {
 		fmt.Fprintf(w, "  %s generate installer %s %s | %s\n", programName(), dir, n.ID, shell)
 	}
 	fmt.Fprintf(w, "  %s apply %s\n", programName(), dir)
-	fmt.Fprintf(w, "\nConnect a machine that runs jobs:\n\n  %s generate installer %s --client %s | ssh root@HOST sh\n",
+	fmt.Fprintf(w, "\nConnect a host that runs jobs:\n\n  %s generate installer %s --client %s | ssh root@HOST sh\n",
 		programName(), dir, s.Clients[0].Name)
 }
 

@@ -135,7 +135,7 @@ func printProfile(b *strings.Builder, c *api.Contention, standbys bool) {
 // topSentence says who caused the most waiting. top may be nil.
 func topSentence(top *api.TopCause) string {
 	if top == nil {
-		return "Nobody had to wait for a lock."
+		return "No client had to wait for a lock."
 	}
 	share, keys := percent(top.Share), cli.Printable(cmp.Or(top.Pattern, "many different keys"))
 	if top.Cause != "holder" {

@@ -45,7 +45,7 @@ func printJobProblems(w io.Writer, o *api.Overview, zone *time.Location, hints c
 	if !hasCauses(o) {
 		return
 	}
-	heading := "\nNo incident, so nobody is paged yet:\n"
+	heading := "\nProblems that have not opened an incident yet:\n"
 	for _, item := range o.Attention.Items {
 		if !slices.Contains(kindsOfJobs, item.Kind) || len(item.Lines) == 0 {
 			continue

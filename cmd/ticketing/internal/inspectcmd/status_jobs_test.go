@@ -36,7 +36,7 @@ INCIDENT: host db\x1b is silent, since 2027-01-04 02:00:00 UTC
    Check it.
    Details: ticketing jobs
 
-No incident, so nobody is paged yet:
+Problems that have not opened an incident yet:
    job "report" is missed: the job was paused
    "sync" is failing on 2 machines: on a, b
 `

@@ -278,11 +278,11 @@ func (s *stopResult) text(hints cli.Hints) string {
 		lines = append(lines, "the work has not ended yet: the lock is still held, and the request stays",
 			"A program that uses a library sees the request when it next renews the lock. To check again: "+hints.Complete(s.checkCommand()))
 	case s.End == "":
-		lines = append(lines, "it no longer holds the lock; the history doesn't say whether it has released it: check on its machine")
+		lines = append(lines, "it no longer holds the lock; the history doesn't say whether it has released it: check on its host")
 	case s.workHasEnded():
 		lines = append(lines, "the work has ended, and the lock is released")
 	default:
-		lines = append(lines, "the lock has ended without a release ("+cli.Printable(s.End)+"): check on its machine that the work has ended")
+		lines = append(lines, "the lock has ended without a release ("+cli.Printable(s.End)+"): check on its host that the work has ended")
 	}
 	if s.Pause != nil {
 		lines = append(lines, "the job is paused "+view.PauseText(s.Pause, time.Local))

@@ -63,7 +63,7 @@ func TestOnlyAReleaseProvesThatTheWorkHasEnded(t *testing.T) {
 func TestOnlyItsReportProvesThatAWatchedRunHasEnded(t *testing.T) {
 	for outcome, want := range map[string]string{
 		"interrupted": "the work has ended;", "succeeded": "the work has ended;", "running": "has not ended yet",
-		"lost": "check on its machine", "finished": "check on its machine",
+		"lost": "check on its host", "finished": "check on its host",
 	} {
 		s := stopResult{Key: "report", Token: "7", Watched: true}
 		s.updateWatched(&jobs.Job{Runs: []jobs.Run{{Token: "7", Outcome: outcome, Watched: true}, {Token: "8", Outcome: "succeeded", Watched: true}}})

@@ -60,5 +60,5 @@ func (s *stopResult) watchedEndText() string {
 	case s.reportedItsEnd():
 		return "the work has ended; it ran with --watch-only, so it held no lock"
 	}
-	return "the run has not reported its end, and may not have received the request: check on its machine that the work has ended"
+	return "the run has not reported its end, and may not have received the request: check on its host that the work has ended"
 }

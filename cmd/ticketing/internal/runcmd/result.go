@@ -184,9 +184,9 @@ func (r *runner) endedByRun(end supervisor.End, cause error) *cli.Fault {
 	case supervisor.GuardKilled:
 		f.Exit = end.Exit
 		f.Err = errors.New("the guard process of run was killed")
-		f.Todo = "Check whether the machine ran out of memory, and run it again."
+		f.Todo = "Check whether the host ran out of memory, and run it again."
 	case supervisor.Suspended:
-		f.Err = fmt.Errorf("lock %q was lost: run or the machine was suspended or overloaded", r.key)
+		f.Err = fmt.Errorf("lock %q was lost: ticketing run or its host was suspended or overloaded", r.key)
 		f.Todo = "Run it again."
 	default:
 		f.Err = fmt.Errorf("lock %q was lost: no server renewed it within its lease of %s", r.key, r.flags.Lease)

@@ -36,7 +36,7 @@ func (r *runner) hold(ctx context.Context, work func(context.Context, *client.Ti
 		case outageBegan.IsZero(): // perhaps only a change of leader
 			outageBegan = time.Now()
 		case time.Since(outageBegan) >= outageLimit && !r.flags.WaitGiven:
-			outage = cli.NewFault(exitcode.RunUnavailable, fmt.Errorf("no server took the request for %q for %s: %s", r.key, outageLimit, status.Reason),
+			outage = cli.NewFault(exitcode.RunUnavailable, fmt.Errorf("no server accepted the request for %q for %s: %s", r.key, outageLimit, status.Reason),
 				"The command was not started, and it may not be running on any other host either.",
 				"Check the servers and --addr. To keep trying until the job's next run is due, use --wait forever.")
 			giveUp()

@@ -47,8 +47,8 @@ func adviseOnSource(p *cli.Program, cmd *cobra.Command, f *cli.Fault) {
 		f.Todo = "Run this as the owner of the client file. To give the file to another account, install it again:\n" +
 			"ticketing generate installer BUNDLE --client NAME --user ACCOUNT"
 	case hasFile && unreachable:
-		f.Todo = "Check that this machine can reach the addresses in the client file. " + serverStatusTodo
+		f.Todo = "Check that this host can reach the addresses in the client file. " + serverStatusTodo
 	case !hasAddress && unreachable:
-		f.Todo = "No address is set, so only this machine was tried.\n" + NoServerTodo(p)
+		f.Todo = "No address is set, so only this host was tried.\n" + NoServerTodo(p)
 	}
 }

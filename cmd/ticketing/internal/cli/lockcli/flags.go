@@ -65,7 +65,7 @@ func (f *Flags) Add(cmd *cobra.Command) {
 // token is on the command line, where other users can see it.
 func (f *Flags) Connect(p *cli.Program, change ...func(*client.Config)) (*client.Broker, error) {
 	if f.token != "" {
-		fmt.Fprintln(p.Stderr, "warning: --token is visible to every user of this machine; use --token-file or TICKETING_TOKEN")
+		fmt.Fprintln(p.Stderr, "warning: --token is visible to every user of this host; use --token-file or TICKETING_TOKEN")
 	}
 	cfg, err := f.Config(p)
 	if err != nil {

@@ -238,7 +238,8 @@ func (f *Flags) Check(given func(flag string) bool) error {
 		return errors.New("--schedule, --once-per, --overdue, --cooldown and --minimum require an exclusive lock: remove --slots or --shared")
 	case f.SkipsIfHeld() && f.Wait > f.Cooldown/2:
 		// A late machine could wait until the cooldown ends, and then get the lock.
-		return fmt.Errorf("--cooldown %s requires --try or a --wait of at most %s: otherwise a machine with a late clock could run the job again", f.Cooldown, f.Cooldown/2)
+		return fmt.Errorf("--cooldown %s requires --try or a --wait of at most %s: otherwise a host whose clock is behind could run the job again",
+			f.Cooldown, f.Cooldown/2)
 	}
 	return lockcli.CheckCooldown("minimum", f.Minimum)
 }

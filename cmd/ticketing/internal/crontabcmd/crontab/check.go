@@ -50,7 +50,7 @@ const (
 	hiddenRun      = "ticketing run is inside quotes or a variable, so its flags can't be read"
 	hiddenRunCure  = "Start the command with ticketing run, and put the rest after its --."
 
-	tooManyTimes     = "so many lines share this key that their times don't fit into one job"
+	tooManyTimes     = "so many entries share this key that their times don't fit into one job"
 	tooManyTimesCure = "Join them with lists, such as 0,30 in the minute, or give them different commands or keys."
 )
 
@@ -116,7 +116,8 @@ func (l *line) callProblem() *Finding {
 	c := l.job.call
 	switch {
 	case c.isUnknown():
-		return l.note("the key or a flag of run is only known when the line runs, so it can't be checked", "Write its value into the line.")
+		return l.note("the key or a flag of ticketing run is only known when the job starts, so it can't be checked",
+			"Write its value into the entry.")
 	case c.err != nil:
 		return l.finding("invalid arguments of run: "+c.err.Error(), `See "ticketing run --help".`)
 	case !wire.ValidKey(c.Key):
@@ -189,7 +190,7 @@ func (l *line) machineNote() *Finding {
 	if made == nil || made[2] == "" || made[2] == m.nameInKeys() || made[2] == m.Name {
 		return nil
 	}
-	return l.note(fmt.Sprintf("the key %s names another machine, whose successes hide this one's failures", c.Key),
+	return l.note(fmt.Sprintf("the key %s names another host, whose successes hide this one's failures", c.Key),
 		fmt.Sprintf("Write the key %s@%s, and declare the crontab again. If this host is a clone and %s still exists, that is all you need to do.\n",
 			made[1], m.nameInKeys(), made[2])+
 			"  If this host was renamed, its old jobs trigger alerts until you run:"+example("ticketing jobs forget --machine "+made[2]))
@@ -217,10 +218,10 @@ func (l *line) timesProblem(o CheckOptions) *Finding {
 	case j.call.err != nil || j.call.isUnknown():
 		return nil
 	case j.call.Schedule != "" && j.times == "@reboot":
-		return l.note("cron starts the line at boot, but the job is skipped if it has already succeeded for the latest time in --schedule",
+		return l.note("cron starts the entry at boot, but the job is skipped if it has already succeeded for the latest time in --schedule",
 			"To run it at each boot, remove --schedule.")
 	case j.call.Schedule != "" && j.noTicks != nil:
-		return l.finding("the line's times differ from its --schedule: "+j.noTicks.Error(), "Correct the times, or remove --schedule.")
+		return l.finding("the entry's times differ from its --schedule: "+j.noTicks.Error(), "Correct the times, or remove --schedule.")
 	case j.call.Schedule == "" && j.noTicks == nil && o.Declared:
 		return l.note("the entry has no --schedule, so the server can't tell when to expect it", fmt.Sprintf("Add --schedule %s.", written(j.times)))
 	}
@@ -284,7 +285,7 @@ func (l *line) copyProblem(first *line) *Finding {
 		return nil
 	}
 	return l.note(fmt.Sprintf("line %d has the same key for another command, so the two count as one job", first.number),
-		"Write the line without run, and wrap the crontab again.")
+		"Write the entry without ticketing run, and wrap the crontab again.")
 }
 
 // scheduleProblem compares the line's --schedule with its own times, and with those of all lines of its key.
@@ -305,11 +306,12 @@ func (l *line) scheduleProblem(allTimes string, o CheckOptions) *Finding {
 	case j.isRetry(), given.Same(all, m.Now), sameTicks(given, all, m.Now):
 		return nil
 	case !given.Includes(j.ticks, m.Now):
-		return l.finding(fmt.Sprintf("cron starts the line at '%s', but its --schedule is '%s'", j.times, given), cure+".")
+		return l.finding(fmt.Sprintf("cron starts the entry at '%s', but its --schedule is '%s'", j.times, given), cure+".")
 	case !all.Includes(given, m.Now):
-		return l.finding(fmt.Sprintf("its --schedule is '%s', but this file starts the key only at '%s'", given, all), cure+".")
+		return l.finding(fmt.Sprintf("its --schedule is '%s', but this file starts the job only at '%s'", given, all), cure+".")
 	case !given.Includes(all, m.Now) && !o.Declared:
-		return l.finding("another line starts the same key at other times, which this line's --schedule lacks", cure+", or use --declare.")
+		return l.finding("another entry starts the same key at other times, which are missing from this entry's --schedule",
+			cure+", or use --declare.")
 	}
 	return nil
 }

@@ -162,7 +162,7 @@ func (p place) follow(s script, c *call) (problem, cure string) {
 		}
 		name := cmd.name()
 		if p.env.hasDash() && onlyInBash[name] != "" {
-			return "the shell is dash, which doesn't know " + name, "Write " + onlyInBash[name] + ", or set SHELL=/bin/bash above the line."
+			return "the shell is dash, which doesn't know " + name, "Write " + onlyInBash[name] + ", or set SHELL=/bin/bash above the entry."
 		}
 		if len(cmd.words) > 0 && slices.Contains(undecided, cmd.words[0].raw) {
 			return "", ""
@@ -182,7 +182,7 @@ func (p place) follow(s script, c *call) (problem, cure string) {
 			}
 			problem = here.program(w.text)
 			if problem != "" {
-				return "the program can't start: " + problem, "Install it, or correct its path or its permissions. Cron's PATH is not that of your shell."
+				return "the program can't start: " + problem, "Install it, or correct its path or its permissions. Cron's PATH differs from your shell's."
 			}
 		}
 		problem = here.file(cmd.interpreted(), mayRead)

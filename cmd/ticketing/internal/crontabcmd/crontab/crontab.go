@@ -188,9 +188,9 @@ func (f *File) parseJob(l *line, content string) {
 		j.ticks, j.noTicks = nil, timesErr
 		l.reject(timesErr.Error(), timesCure(j.times))
 	case !f.Source.System && strings.HasPrefix(j.command, "*"):
-		l.reject("the line has more than five time fields", "Leave out the seconds or the year.")
+		l.reject("the entry has more than five time fields", "Leave out the seconds or the year.")
 	case f.Source.System && (j.command == "" || !userExists && f.machine.isProgram(j.user, j.env.get("PATH"))):
-		l.reject("the line lacks its user or its command", "In this file, write the user between the times and the command, such as root.")
+		l.reject("the entry lacks its user or its command", "In this file, write the user between the times and the command, such as root.")
 	case j.padding+len(j.command) > MaxCommand:
 		l.reject(fmt.Sprintf("the command has more than %d bytes", MaxCommand), "Move it into a script.")
 	}

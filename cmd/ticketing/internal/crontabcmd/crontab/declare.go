@@ -91,7 +91,7 @@ func (f *File) declared(group []*line) (Declared, error) {
 }
 
 // ErrServer means that the lines don't show which server to use.
-var ErrServer = errors.New("cannot tell the server from the lines")
+var ErrServer = errors.New("cannot tell which server the entries use")
 
 // Server returns the flags of run that lead to the server of the declared lines. They are empty for the default.
 //

@@ -46,9 +46,9 @@ func (f *File) lock(plans []*plan, names []string, left map[*line]Finding) error
 		case !p.isNew && p.job.call.err != nil:
 			return lockError(*p.finding(p.job.call.err.Error(), ""))
 		case !p.isNew && !p.job.call.hasKey():
-			return lockError(*p.finding("its key is only known when it runs", "Write a key that is the same on all machines."))
+			return lockError(*p.finding("its key is only known when it runs", "Write a key that is the same on all hosts."))
 		case shared == "" || !Writable(shared):
-			return lockError(*p.finding("no valid key is left without the machine's name", "Write a key that is the same on all machines."))
+			return lockError(*p.finding("no valid key is left without the host name", "Write a key that is the same on all hosts."))
 		}
 		p.key, p.locks = shared, true
 		locked = append(locked, p)
@@ -78,7 +78,7 @@ func (f *File) plansNamed(name string, plans []*plan, left map[*line]Finding) ([
 		isNamed := l.number == number || !isNumber && l.job != nil && l.job.program() == name
 		if isLeft && isNamed {
 			if !isNumber {
-				finding.Cure = strings.TrimSpace(finding.Cure + " If you mean another line, give its number.")
+				finding.Cure = strings.TrimSpace(finding.Cure + " If you mean another entry, give its line number.")
 			}
 			return nil, lockError(finding)
 		}

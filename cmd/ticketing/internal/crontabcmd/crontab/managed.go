@@ -92,7 +92,7 @@ func (p *plan) managedFinding(command string) *Finding {
 	if p.manager.tool == "" || command == j.command {
 		return nil
 	}
-	problem := p.manager.tool + " manages the line, and its next run would undo the change"
+	problem := p.manager.tool + " manages the entry, and its next run would undo the change"
 	if p.locks {
 		problem += ", so that the job runs without its lock"
 	}
@@ -101,7 +101,7 @@ func (p *plan) managedFinding(command string) *Finding {
 
 // advice returns a sentence, and below it the command in the language of the tool.
 func (m manager) advice(command string) string {
-	const format = "Put this into %s, apply it, and run \"ticketing crontab check --declare\" on each machine:%s"
+	const format = "Put this into %s, apply it, and run \"ticketing crontab check --declare\" on each host:%s"
 	switch m.tool {
 	case "Ansible":
 		tag := ""
@@ -119,7 +119,7 @@ func (m manager) advice(command string) string {
 	}
 	name := example("- name: " + saltString(command))
 	if m.id == "" {
-		return fmt.Sprintf(format, "the cron.present state, remove the old line with cron.absent", name)
+		return fmt.Sprintf(format, "the cron.present state, remove the old entry with cron.absent", name)
 	}
 	// Without the old identifier, Salt would add a second line.
 	return fmt.Sprintf(format, "the cron.present state", name+example("- identifier: "+saltString(m.id)))

@@ -48,8 +48,8 @@ func (f *File) PassServer(o Options) (*File, []Finding, error) {
 	}
 	for i, l := range moved.lines {
 		if l.movesLock(f.lines[i]) {
-			const cure = "Give each machine that has this line the same server, or each of them runs the job."
-			notes = append(notes, *l.note("the locked line now uses the server of this command", cure))
+			const cure = "Use the same server on every host that has this entry. Otherwise, each host runs the job."
+			notes = append(notes, *l.note("the locked entry now uses the server that you gave this command", cure))
 		}
 	}
 	return moved, notes, nil
@@ -100,7 +100,7 @@ func (f *File) addFlags(o Options, lacking func(*call) []string) (*File, []Findi
 
 // withFlags returns the line's command with more arguments of run, or what would keep that from working.
 func (l *line) withFlags(args []string) (string, *Finding) {
-	const cure = "Change the line by hand."
+	const cure = "Change the entry by hand."
 	c := l.job.call
 	switch {
 	case l.rejected != nil || l.job.wordsOfRun() == nil:

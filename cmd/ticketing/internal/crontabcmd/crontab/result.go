@@ -22,7 +22,7 @@ var (
 	fallbackCaveat   = caveat{jobs.CaveatFallback, "a failure counts as a success, because the command after || decides the exit code"}
 	backgroundCaveat = caveat{jobs.CaveatBackground, "a failure counts as a success, because & drops the exit code"}
 	dashCaveat       = caveat{jobs.CaveatBackground, "a failure counts as a success, because dash reads &> as & and drops the exit code"}
-	conditionCaveat  = caveat{jobs.CaveatCondition, "the line exits with 1 if its condition is false, which counts as a failure and triggers an alert"}
+	conditionCaveat  = caveat{jobs.CaveatCondition, "the entry exits with 1 if its condition is false, which counts as a failure and triggers an alert"}
 	ownLockCaveat    = caveat{jobs.CaveatOwnLock, "flock exits with 1 while an earlier run has its file, which counts as a failure and triggers an alert"}
 )
 

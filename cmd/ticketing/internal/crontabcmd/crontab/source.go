@@ -21,7 +21,7 @@ type Source struct {
 }
 
 // ErrFormat means that the lines don't show whether they name their users.
-var ErrFormat = errors.New("cannot tell whether the lines name their users")
+var ErrFormat = errors.New("cannot tell whether the entries have a user field")
 
 func (s Source) inCronD() bool { return path.Base(path.Dir(s.Path)) == "cron.d" }
 
@@ -53,7 +53,7 @@ func (s Source) Label() string {
 func (f *File) setSource(s Source, text string) (err error) {
 	switch {
 	case s.isSystemFile() && s.User != "":
-		return fmt.Errorf("each line of %s names its user: remove --user", s.Path)
+		return fmt.Errorf("each entry in %s has a user field: remove --user", s.Path)
 	case s.inSpool() && (s.System || s.User != "" && s.User != path.Base(s.Path)):
 		return fmt.Errorf("%s is the crontab of %s: remove --system or --user", s.Path, path.Base(s.Path))
 	case s.isSystemFile():

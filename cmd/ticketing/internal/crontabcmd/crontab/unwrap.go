@@ -69,7 +69,7 @@ func (f *File) jobsNamed(names []string) (map[identity]bool, error) {
 		keys = slices.Compact(keys)
 		switch {
 		case len(keys) == 0:
-			return nil, fmt.Errorf("--line %q: no line under run has that number, key or program: count all lines, as cat -n does", name)
+			return nil, fmt.Errorf("--line %q: no wrapped entry has that line number, key or program: count all lines, as cat -n does", name)
 		case len(keys) > 1:
 			return nil, fmt.Errorf("--line %q fits different jobs: give one of the keys %s", name, strings.Join(keys, ", "))
 		}

@@ -122,13 +122,13 @@ func (l *line) obstacle() *Finding {
 	case j.call != nil:
 		return nil
 	case len(j.script.commands) == 0:
-		return l.finding("the line has no command", "")
+		return l.finding("the entry has no command", "")
 	case strings.HasPrefix(j.command, "-"):
 		return l.finding("the command starts with an option, which only some crons know", "")
 	case !j.env.hasPOSIXShell():
-		return l.finding(fmt.Sprintf("SHELL is %s, which may read quotes differently than sh", j.env.get("SHELL")), "Wrap the line by hand.")
+		return l.finding(fmt.Sprintf("SHELL is %s, which may read quotes differently than sh", j.env.get("SHELL")), "Wrap the entry by hand.")
 	case j.script.searchesProcesses():
-		return l.finding("the command searches the command lines of all processes, and would find that of run", "Move it into a script.")
+		return l.finding("the command searches the command lines of all processes, and would find ticketing run itself", "Move it into a script.")
 	}
 	return l.dependsOnCron()
 }
@@ -262,7 +262,8 @@ func (o Options) checkServers(plans []*plan, left map[*line]Finding) error {
 		}
 		own := p.job.call.Server
 		isMeant := slices.Equal(own, o.Server) || o.ServerIsDefault && len(own) > 0
-		differs := p.finding("its client flags differ from those of this command, so it may ask another server", "Change them in the line, or here.")
+		differs := p.finding("its client flags differ from those of this command, so it may use another server",
+			"Change them in the entry or in this command.")
 		switch {
 		case isMeant:
 		case p.locks:
@@ -335,7 +336,7 @@ func (f *File) flawOf(p *plan, command string, schedules []*schedule.Schedule) *
 	j.readCommand()
 	l := &line{number: p.number, job: &j}
 	if j.call == nil || j.call.Key != p.key || p.locks && j.call.Watched {
-		return l.finding("the flags of run are in an unusual form", "Change the line by hand.")
+		return l.finding("the flags of run are in an unusual form", "Change the entry by hand.")
 	}
 	if p.isNew {
 		problem := j.place().program(f.machine.Program)
