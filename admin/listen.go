@@ -9,8 +9,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/loopback"
 )
 
-// ErrExposed means that other machines could reach an address without TLS and credentials.
-var ErrExposed = errors.New("without TLS and credentials, the admin server can only listen on a loopback address")
+// ErrExposed means that other machines could reach an address without TLS and admin tokens.
+var ErrExposed = errors.New("without TLS and admin tokens, the admin server can only listen on a loopback address")
 
 // Listen listens on a TCP address. If secured is false, there is no TLS or no credential: Listen
 // then fails with ErrExposed unless the address is a loopback address.

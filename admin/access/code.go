@@ -41,7 +41,7 @@ func (a *Access) showCode(w http.ResponseWriter, r *http.Request) {
 	if code == "" {
 		answer.Refuse(w, &answer.Problem{
 			Status: http.StatusConflict, Code: answer.Rejected,
-			Message: "codes are only for the screen of an appliance without a bundle", Hint: "Sign in with a credential.",
+			Message: "codes are only for the screen of an appliance without a bundle", Hint: "Sign in with an admin token.",
 		})
 		return
 	}

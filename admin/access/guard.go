@@ -161,7 +161,7 @@ func Require(role Role, next http.Handler) http.Handler {
 			w.Header().Set("WWW-Authenticate", "Bearer")
 			answer.Refuse(w, &answer.Problem{
 				Status: http.StatusUnauthorized, Code: answer.Unauthenticated,
-				Message: "not signed in", Hint: "Sign in, or send a credential as a bearer token.",
+				Message: "not signed in", Hint: "Sign in, or send an admin token as a bearer token.",
 			})
 		default:
 			answer.Refuse(w, &answer.Problem{

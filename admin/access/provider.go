@@ -38,7 +38,7 @@ const (
 	maxShownText   = 255
 )
 
-const providerHint = "Try again. If it fails again, show this message to an administrator, or sign in with a credential."
+const providerHint = "Try again. If it fails again, show this message to an administrator, or sign in with an admin token."
 
 // showProvider tells the sign-in page whether there is a provider. It doesn't contact it.
 func (a *Access) showProvider(w http.ResponseWriter, _ *http.Request) {
@@ -57,7 +57,7 @@ func (a *Access) readProviderRequest(w http.ResponseWriter, r *http.Request, int
 	if p == nil {
 		answer.Refuse(w, &answer.Problem{
 			Status: http.StatusConflict, Code: answer.Rejected,
-			Message: "this node has no identity provider", Hint: "Sign in with a credential, or set [admin.oidc] on all nodes.",
+			Message: "this node has no identity provider", Hint: "Sign in with an admin token, or set [admin.oidc] on all nodes.",
 		})
 		return nil
 	}

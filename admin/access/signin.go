@@ -78,7 +78,7 @@ func readSignIn(r *http.Request, limit int) ([]byte, *answer.Problem) {
 		return nil, &answer.Problem{
 			Status: http.StatusBadRequest, Code: answer.BadRequest,
 			Message: fmt.Sprintf("sign-in request is too large: the limit is %d bytes", limit),
-			Hint:    "Sign in again. For a credential, send only its token.",
+			Hint:    "Sign in again. If you use an admin token, send only the token itself.",
 		}
 	}
 	return data, nil
@@ -120,7 +120,7 @@ func (a *Access) signIn(w http.ResponseWriter, r *http.Request) {
 		a.log.Warn("console sign-in failed", "remote", address)
 		answer.Refuse(w, &answer.Problem{
 			Status: http.StatusUnauthorized, Code: answer.Unauthenticated,
-			Message: "invalid or expired credential", Hint: "Check the credential, or ask an administrator for a new one.",
+			Message: "invalid or expired admin token", Hint: "Check the token, or ask an administrator for a new one.",
 		})
 		return
 	}
@@ -168,7 +168,8 @@ func (a *Access) makeLink(w http.ResponseWriter, _ *http.Request) {
 	if link == "" {
 		answer.Refuse(w, &answer.Problem{
 			Status: http.StatusConflict, Code: answer.Rejected,
-			Message: "one-time links are disabled: the server has credentials, or accepts connections from other machines", Hint: "Sign in with a credential.",
+			Message: "one-time links are disabled: the server has admin tokens, or accepts connections from other machines",
+			Hint:    "Sign in with an admin token.",
 		})
 		return
 	}

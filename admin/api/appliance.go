@@ -115,7 +115,10 @@ func (a *API) listBackups() ([]Backup, error) {
 }
 
 func unreadable(err error) error {
-	return &answer.Problem{Status: http.StatusConflict, Code: answer.Rejected, Message: "cannot read the backups: " + err.Error(), Hint: "Use those of another node."}
+	return &answer.Problem{
+		Status: http.StatusConflict, Code: answer.Rejected,
+		Message: "cannot read the backups: " + err.Error(), Hint: "Use another node's backups.",
+	}
 }
 
 // downloadBackup answers with a daily backup. It needs no leader, because backups matter most without one.

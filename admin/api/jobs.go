@@ -242,7 +242,7 @@ func jobProblem(key string, err error) error {
 		p = p.WithHint(answer.NothingChanged, jobs.WithKey("Try again when the run has ended, or stop it: ticketing locks stop KEY", key))
 	}
 	if errors.Is(err, service.ErrJobPaused) {
-		const hint = "Without its record, the job would run at once. To end the pause: ticketing jobs resume KEY"
+		const hint = "Forgetting the job would also remove its pause, so it could run at once. To end the pause: ticketing jobs resume KEY"
 		p = p.WithHint(answer.NothingChanged, jobs.WithKey(hint, key))
 	}
 	return p

@@ -110,7 +110,7 @@ func jobRejection(message, hint string) error {
 func (a *API) interventionProblem(body *action, err error) error {
 	switch {
 	case errors.Is(err, service.ErrLevel):
-		return jobRejection(err.Error(), `"ticketing status" shows which nodes are left.`)
+		return jobRejection(err.Error(), `"ticketing status" shows which nodes still need the upgrade.`)
 	case errors.Is(err, service.ErrNotPaused):
 		return jobRejection(err.Error(), "Its pause may have ended by itself.")
 	case errors.Is(err, service.ErrNotStoppable):
@@ -146,9 +146,9 @@ func (a *API) manualStopHint(body *action) string {
 		who = cmp.Or(k.Holder.Name, k.Holder.Addr)
 	}
 	release := "ticketing locks release --token " + body.Token + " -- " + display.ShellWord(body.Key)
-	hint := "End the process of " + who + " on its machine. If its lock then stays: " + release
+	hint := "End the process of " + who + " on its host. If the lock is still held after that: " + release
 	if a.jobOf(body.Key) != nil {
-		hint = "To keep other machines from taking over, pause the job first. " + hint
+		hint = "To keep other hosts from taking over, pause the job first. " + hint
 	}
 	return hint
 }

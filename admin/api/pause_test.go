@@ -59,7 +59,7 @@ func TestARejectedStopOrPauseSaysWhatToDo(t *testing.T) {
 		status       int
 		text         string
 	}{
-		{"stop", w.stopBody("old", `,"pause_ms":"1000"`), 409, "pause the job first. End the process of web on its machine"},
+		{"stop", w.stopBody("old", `,"pause_ms":"1000"`), 409, "pause the job first. End the process of web on its host"},
 		{"resume-job", `{"key":"old","reason":"x"}`, 409, "not paused"},
 		{"stop", w.stopBody("plain", `,"pause_ms":1000`), 409, "Stop it without a pause"},
 		{"stop", `{"key":"plain","token":"1","reason":"x"}`, 409, "stale_token"},

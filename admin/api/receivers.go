@@ -35,7 +35,7 @@ func receiversText(receivers []config.Receiver, heartbeat bool) string {
 	case names == nil:
 		text = "nobody: no receiver is set"
 	case !slices.ContainsFunc(receivers, getsEverything):
-		text += "; nobody for other jobs and the server's health"
+		text += "; no receiver is set for other jobs or the server's health"
 	}
 	if heartbeat {
 		return text + "; the heartbeat is on"
@@ -61,7 +61,7 @@ func teamReceiversText(receivers []config.Receiver, manages []string) string {
 	case names == nil:
 		return "nobody: your namespaces have no receiver"
 	case len(uncovered) > 0:
-		return strings.Join(names, ", ") + "; nobody for " + strings.Join(uncovered, ", ")
+		return strings.Join(names, ", ") + "; no receiver is set for " + strings.Join(uncovered, ", ")
 	}
 	return strings.Join(names, ", ")
 }

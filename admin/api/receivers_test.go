@@ -22,7 +22,7 @@ func TestOverviewSaysWhoIsToldAndStaysHealthy(t *testing.T) {
 			{nil, false, "nobody: no receiver is set; no heartbeat"},
 			{[]config.Receiver{opsReceiver, dataReceiver}, true, "ops (slack), data (teams, some namespaces); the heartbeat is on"},
 			{[]config.Receiver{dataReceiver}, false,
-				"data (teams, some namespaces); nobody for other jobs and the server's health; no heartbeat"},
+				"data (teams, some namespaces); no receiver is set for other jobs or the server's health; no heartbeat"},
 		} {
 			w.api.Receivers = func() ([]config.Receiver, bool) { return c.receivers, c.heartbeat }
 			var o Overview
@@ -38,7 +38,7 @@ func TestOverviewSaysWhoIsToldAndStaysHealthy(t *testing.T) {
 func TestATeamSeesOnlyItsOwnReceivers(t *testing.T) {
 	for want, receivers := range map[string][]config.Receiver{
 		"nobody: your namespaces have no receiver":               {dataReceiver},
-		"billing (pagerduty); nobody for shop/":                  {billingReceiver, dataReceiver},
+		"billing (pagerduty); no receiver is set for shop/":      {billingReceiver, dataReceiver},
 		"billing (pagerduty), the receivers of the whole server": {opsReceiver, billingReceiver, dataReceiver},
 	} {
 		a := API{Config: Config{Receivers: func() ([]config.Receiver, bool) { return receivers, true }}}

@@ -61,7 +61,7 @@ func turnProblem(got service.Outcome) error {
 	case service.Granted:
 		return nil
 	case service.TimedOut:
-		p.Message = "the lock " + restartKey + " is held: another node restarts, or restarts are postponed"
+		p.Message = "the lock " + restartKey + " is held: another node is restarting, or restarts are postponed"
 	case service.Busy:
 		p.Message = "the server grants no locks now"
 	default:

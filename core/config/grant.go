@@ -77,9 +77,9 @@ func (g *Grant) setCondition(name string, value any) error {
 	case strings.Contains(g.Value, "*"):
 		return fmt.Errorf("invalid %s %.80q: use the exact value, not a pattern", name, g.Value)
 	case name == "email" && (!hasAt || strings.HasPrefix(g.Value, "@")):
-		return fmt.Errorf("invalid email address %.80q: use a whole one, such as alice@example.com", g.Value)
+		return fmt.Errorf("invalid email address %.80q: use a full address, such as alice@example.com", g.Value)
 	case name == "domain" && hasAt:
-		return fmt.Errorf("invalid domain %.80q: use that of a Google Workspace, such as example.com", g.Value)
+		return fmt.Errorf("invalid domain %.80q: use a Google Workspace domain, such as example.com", g.Value)
 	}
 	return nil
 }
@@ -117,20 +117,20 @@ func neverMatches(issuer, condition string) string {
 func (c *checker) grants() {
 	grants := c.Admin.OIDC.Grants
 	if len(grants) == 0 {
-		c.warn(oidcSection+".issuer", "nobody can sign in through the provider; add a [[%s]]", grantKey)
+		c.warn(oidcSection+".issuer", "users cannot sign in through the provider until a grant gives them a role; add a [[%s]]", grantKey)
 	}
 
 	var managed []string
 	for i, g := range grants {
 		at := grantAt(i)
 		if g.Condition == "" {
-			c.fault(at, "the grant applies to nobody; set one of %s", strings.Join(grantConditions, ", "))
+			c.fault(at, "the grant doesn't say which users it applies to; set one of %s", strings.Join(grantConditions, ", "))
 		}
 		if !slices.Contains(grantRoles, g.Role) {
 			c.fault(at+".role", "missing or unknown role: use one of %s", strings.Join(grantRoles, ", "))
 		}
 		if reason := neverMatches(c.Admin.OIDC.Issuer, g.Condition); reason != "" {
-			c.warn(at+"."+g.Condition, "this grant matches nobody: %s", reason)
+			c.warn(at+"."+g.Condition, "this grant can never match a user: %s", reason)
 		}
 		for _, prefix := range g.Manages {
 			isConfigured := slices.ContainsFunc(c.Namespaces, func(n Namespace) bool { return n.Prefix == prefix })

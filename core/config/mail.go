@@ -50,7 +50,7 @@ func (c *checker) mailReceiver(at string, r *Receiver) {
 	if r.Format != FormatEmail {
 		hasMailSettings := r.To != nil || r.From != "" || r.CAFile != ""
 		if hasMailSettings {
-			c.fault(at+".format", "only the format %s has to, from and ca_file; remove these lines, or set that format", FormatEmail)
+			c.fault(at+".format", "only the format %s has the settings to, from and ca_file; remove them, or set that format", FormatEmail)
 		}
 		return
 	}

@@ -31,7 +31,7 @@ func (c *checker) namespaces(planned []string, addToken string) {
 		report = c.fault
 	}
 	unknown := func(key, name string) {
-		report(key, "no client token has the name %.80q, so it applies to nobody; correct or remove the name, or %s", name, addToken)
+		report(key, "no client token has the name %.80q, so it doesn't match any client; correct or remove the name, or %s", name, addToken)
 	}
 	seen := map[string]bool{}
 	for i, n := range c.Namespaces {

@@ -192,7 +192,8 @@ func (c *checker) admin() {
 		}
 	}
 	if reachable(a.Listen) && (a.Cert == "" || a.Key == "" || a.CredentialsFile == "") {
-		c.fault("admin.listen", "other machines can reach %s, so TLS and credentials are required; set admin.cert, admin.key and admin.credentials_file, or listen on 127.0.0.1", a.Listen)
+		c.fault("admin.listen", "other machines can reach %s, so TLS and admin tokens are required; "+
+			"set admin.cert, admin.key and admin.credentials_file, or listen on 127.0.0.1", a.Listen)
 	}
 }
 

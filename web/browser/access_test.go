@@ -62,5 +62,5 @@ func TestSignInWithWrongToken(t *testing.T) {
 	w.open(s.AdminURL + "/")
 	w.fill(`input[name="token"]`, "tka_wrong")
 	w.click(`button[type="submit"]`)
-	w.awaitText("nvalid or expired credential")
+	w.awaitText("nvalid or expired admin token")
 }

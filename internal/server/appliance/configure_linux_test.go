@@ -70,7 +70,7 @@ func TestInvalidConfigurationChangesNothing(t *testing.T) {
 		"must be the relative path":       edited(a, nodeconfig.SettingsFile, "'tokens'", "'../ticketing/tokens'"),
 		"does not match":                  edited(a, "tls/admin-key.pem", "", string(b.Files["tls/admin-key.pem"])),
 		"invalid line":                    edited(a, "tokens", "", "a b c\n"),
-		"no credential has the role":      edited(a, "admin-credentials", "'admin'", "'viewer'"),
+		"no admin token has the role":     edited(a, "admin-credentials", "'admin'", "'viewer'"),
 		"unsupported format 2":            edited(a, volume.ServicesFile, "", `{"format":2}`),
 	} {
 		rejects(v, time.Now(), want)

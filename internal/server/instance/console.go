@@ -259,7 +259,7 @@ func (c *console) serveCommands(ctx context.Context, i *Instance, addr string) {
 			return
 		}
 	}
-	c.log.Warn("commands on this machine need a credential or a certificate", "error", err)
+	c.log.Warn("cannot open the local admin socket, so commands on this host need an admin token or a certificate", "error", err)
 }
 
 // reloadable returns a TLS configuration that reload can replace.

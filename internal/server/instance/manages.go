@@ -19,7 +19,7 @@ func CheckManages(cfg *config.Config, credentials []access.Credential) (warnings
 		if unknown.IsZero() {
 			continue
 		}
-		const text = "credential %q gets no rights from %s in manages: use the exact prefix of a [[namespace]], or add one"
+		const text = "admin token %q gets no rights from %s in manages: use the exact prefix of a [[namespace]], or add one"
 		warnings = append(warnings, config.Note{
 			Key: "admin.credentials_file", Source: cfg.Admin.CredentialsFile, Text: fmt.Sprintf(text, c.Name, unknown),
 		})

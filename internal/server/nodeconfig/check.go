@@ -41,7 +41,7 @@ func CheckUpload(old, next *Loaded, loadErr error, now time.Time) error {
 		return err
 	}
 	if !slices.ContainsFunc(next.Credentials, isAdmin) {
-		return errors.New("no credential has the role admin: add one to cluster.toml")
+		return errors.New("no admin token has the role admin: add a user with that role to cluster.toml")
 	}
 	return checkCertificates(old, next, now)
 }

@@ -271,7 +271,7 @@ func (s *sender) attempt(ctx context.Context, j *journal, o Origin) {
 	}
 
 	if answer.partial {
-		s.Logger.Warn("the mail server rejects a recipient; the others got the mail", "error", err)
+		s.Logger.Warn("the mail server rejects a recipient; the others got the email", "error", err)
 		s.deferMail(deferredMail{message: body, recipients: answer.deferred, attempts: 1})
 	}
 

@@ -41,7 +41,7 @@ const (
 	stepLogin     mailStep = "log in"
 	stepSender    mailStep = "name the sender"
 	stepRecipient mailStep = "name a recipient"
-	stepData      mailStep = "send the mail"
+	stepData      mailStep = "send the email"
 )
 
 // dialer opens the connection to a mail server.

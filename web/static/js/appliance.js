@@ -56,7 +56,7 @@ const configure = (id) => ({
     (r.changed.length ? 'Configuration applied.' : 'The node already has this configuration.') +
     (r.need_restart.length ? ` Restart the machine to apply ${r.need_restart.join(', ')}.` : ''),
   says: html`<p>
-      The node validates the file, and applies its tokens, certificates, credentials, time servers and syslog server
+      The node validates the file, and applies its client tokens, admin tokens, certificates, time servers and syslog server
       without a restart. Locks stay held.
     </p>
     <p><b>Client tokens and admin tokens that are not in the file stop working.</b> Repeat this in the console of each node.</p>`,

@@ -100,7 +100,7 @@ func TestACredentialManagesNamespacesAndAnUnknownOneIsReported(t *testing.T) {
 
 	config := clitest.WriteFile(t, "ticketing.toml", `namespace = [{prefix = "billing/"}, {prefix = "shop/"}]`)
 	r := clitest.Run(t, env, "check-config", config, "--env")
-	if r.Code != exitcode.OK || !strings.Contains(r.Stderr, `credential "bob" gets no rights from "shop" in manages`) {
+	if r.Code != exitcode.OK || !strings.Contains(r.Stderr, `admin token "bob" gets no rights from "shop" in manages`) {
 		t.Errorf("check-config: %v", r)
 	}
 }

@@ -87,7 +87,7 @@ func TestConsoleForOtherMachinesRequiresACredential(t *testing.T) {
 	cert, key := selfSigned(t)
 	r := clitest.Run(t, nil, "serve", "--listen", "127.0.0.1:0", "--admin-listen", "0.0.0.0:0", "--admin-cert", cert, "--admin-key", key,
 		"--admin-credentials-file", clitest.WriteFile(t, "credentials", ""))
-	if r.Code != exitcode.Error || !strings.Contains(r.Stderr, "without TLS and credentials") {
+	if r.Code != exitcode.Error || !strings.Contains(r.Stderr, "without TLS and admin tokens") {
 		t.Errorf("got %v", r)
 	}
 }

@@ -328,7 +328,7 @@ function RulesFields({ of, at, faults, change, remove }) {
       <${Field} label="Key prefix" ...${bind('prefix')} placeholder="all other keys" />
       <${Choice} label="Who may acquire" name="${at}.audience" value=${of.clients ? 'listed' : 'all'} options=${audiences}
         onChange=${(/** @type {string} */ audience) => change({ clients: audience === 'all' ? undefined : [] })} />
-      ${of.clients && html`<${ListField} label="Clients" ...${bind('clients')} placeholder="nobody" />`}
+      ${of.clients && html`<${ListField} label="Clients" ...${bind('clients')} placeholder="no clients" />`}
       <${ListField} label="Observers" ...${bind('observers')} hint="clients that can only see who holds a lock" />
       <${NumberField} label="Quota of locks" ...${bind('max_locks')} placeholder="no quota" />
       <${NumberField} label="Quota of waiters" ...${bind('max_waiters')} placeholder="no quota" />
