@@ -3,8 +3,8 @@ info:
   title: Ticketing HTTP API for locks
   version: "1"
   description: >-
-    Locks with leases, ordered waiters and fencing tokens. docs/http-api.md has the rules that a safe client must follow.
-    Lengths of strings are in bytes of UTF-8.
+    Locks with leases, ordered queues and fencing tokens. docs/http-api.md has the rules that a safe client must follow. String
+    lengths are measured in UTF-8 bytes.
 servers:
   - url: http://127.0.0.1:5227
 security: [{clientToken: []}, {}]
@@ -12,7 +12,7 @@ paths:
   /v1/acquire:
     post:
       operationId: acquire
-      summary: Acquire a lock. Only status 200 is a grant.
+      summary: "Acquire a lock. You have the lock only if the status is 200."
       parameters:
         - {$ref: "#/components/parameters/Cluster"}
         - {$ref: "#/components/parameters/Identity"}
@@ -33,7 +33,7 @@ paths:
             renew: {operationId: renew, requestBody: {key: "$response.body#/key", token: "$response.body#/token"}}
             release: {operationId: release, requestBody: {key: "$response.body#/key", token: "$response.body#/token"}}
         "409":
-          description: "Not granted: held, waiting, done or period_over."
+          description: "The lock wasn't granted. The error code is `held`, `waiting`, `done` or `period_over`."
           headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
           content: {application/json: {schema: {$ref: "#/components/schemas/Problem"}}}
         4XX: {$ref: "#/components/responses/Rejected"}
@@ -67,7 +67,7 @@ paths:
         content: {application/json: {schema: {$ref: "#/components/schemas/Release"}}}
       responses:
         "200":
-          description: The lock is released, by this request or by an earlier copy with a name.
+          description: "The lock was released, either by this request or by an earlier attempt with the same `name`."
           headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
           content: {application/json: {schema: {$ref: "#/components/schemas/Released"}}}
         "410": {$ref: "#/components/responses/NotCurrent"}
@@ -76,14 +76,14 @@ paths:
   /v1/cancel:
     post:
       operationId: cancel
-      summary: End the wait and the grant of a claim.
+      summary: "Cancel an acquire request, and release the lock if that request has already acquired it."
       parameters: [{$ref: "#/components/parameters/Cluster"}]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: "#/components/schemas/Cancel"}}}
       responses:
         "200":
-          description: The claim is cancelled. released says whether it had a grant.
+          description: "The acquire request with this `claim` is canceled. `released` is true if it had acquired the lock."
           headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
           content: {application/json: {schema: {$ref: "#/components/schemas/Released"}}}
         4XX: {$ref: "#/components/responses/Rejected"}
@@ -91,7 +91,7 @@ paths:
   /v1/holders:
     post:
       operationId: holders
-      summary: List the holders of a key when their version differs from yours, or after the wait.
+      summary: "List a lock's holders, or wait for them to change."
       parameters: [{$ref: "#/components/parameters/Cluster"}, {$ref: "#/components/parameters/Identity"}]
       requestBody:
         required: true
@@ -113,23 +113,27 @@ paths:
       security: []
       responses:
         "200":
-          description: The node knows a leader and doesn't drain.
+          description: "The node knows its cluster's leader and isn't being taken out of service."
           headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}, Ticketing-Age-Ms: {$ref: "#/components/headers/Age"}}
           content: {application/json: {schema: {type: object, required: [ready], properties: {ready: {type: boolean}}}}}
         "503": {$ref: "#/components/responses/Unavailable"}
 components:
   securitySchemes:
-    clientToken: {type: http, scheme: bearer, description: A client token. Leave it out if the server has none.}
+    clientToken: {type: http, scheme: bearer, description: "A client token. Leave it out if the server doesn't require one."}
   parameters:
     Cluster:
       name: Ticketing-Cluster
       in: header
-      description: Makes a single server reject the request. Send it if you use several addresses.
+      description: >-
+        Makes a standalone server reject the request. Send this header if your client has several addresses, so that it can't get
+        the same lock from two unrelated servers.
       schema: {type: string, enum: [required]}
     Identity:
       name: Ticketing-Identity
       in: header
-      description: The identity that you follow. Unless the leader has it or a later life of its origin, the answer is other_cluster.
+      description: >-
+        The identity of the cluster that you expect, from an earlier response. Any other cluster rejects the request with
+        `other_cluster`. A cluster that was restored from a backup still accepts its earlier identity.
       schema: {$ref: "#/components/schemas/Identity"}
     Trace:
       name: traceparent
@@ -139,45 +143,55 @@ components:
     TraceState:
       name: tracestate
       in: header
-      description: Belongs to traceparent. One that is invalid or longer than 512 bytes is ignored.
+      description: "The W3C trace state that accompanies `traceparent`. It is ignored if it is invalid or longer than 512 bytes."
       schema: {type: string}
   headers:
     Age:
-      description: For how many milliseconds the cluster has had its origin, at least. Of the errors, only other_cluster has it. It may be missing.
+      description: >-
+        A lower bound for the cluster's age in milliseconds, counted from when it got the first part of its identity. The header
+        may be absent, and `other_cluster` is the only error that includes it.
       schema: {type: integer, minimum: 1}
     Identity:
-      description: The identity of the cluster. It is missing without a leader, below feature level 8, and on a server in memory.
+      description: >-
+        The cluster's identity. The header is absent if there is no leader, if the cluster's feature level is below 8, or if the
+        server keeps its locks only in memory.
       schema: {$ref: "#/components/schemas/Identity"}
   responses:
     NotCurrent:
-      description: The token doesn't hold the lock.
+      description: "The lock isn't held with this fencing token, for example because it has expired or was released."
       headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
       content: {application/json: {schema: {$ref: "#/components/schemas/Problem"}}}
     Rejected:
-      description: This request had no effect. 400 is invalid, 401 unauthorized, 403 denied, 422 against a rule, and 429 busy.
+      description: >-
+        The request was rejected and had no effect. It was invalid (400), lacked a valid client token (401), was denied (403) or
+        broke one of the server's rules (422), or the server has reached a limit (429).
       headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
       content: {application/json: {schema: {$ref: "#/components/schemas/Problem"}}}
     Unavailable:
-      description: There is no leader, the outcome is unknown, or this is another cluster. Repeat the request, an acquire with the same claim.
+      description: >-
+        The cluster has no leader, the request's outcome is unknown, or you reached a different cluster. Retry the request. When
+        you retry an acquire, send the same `claim`.
       headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}, Ticketing-Age-Ms: {$ref: "#/components/headers/Age"}}
       content: {application/json: {schema: {$ref: "#/components/schemas/Problem"}}}
   schemas:
     Key: {type: string, minLength: 1, maxLength: 128, pattern: '^[^ \n\r]+$'}
-    Name: {type: string, minLength: 1, maxLength: 128, pattern: '^[^\n]+$', description: "Host, program and process, for operators."}
-    Token: {type: string, pattern: "^[0-9]+$", description: A fencing token. It can exceed 2^53.}
-    Identity: {type: string, pattern: "^[0-9a-f]{16}-[0-9a-f]{16}-[0-9]{1,20}$", description: "Origin, life and generation."}
-    Version: {type: string, pattern: "^[0-9]+$", description: Identifies the holders of a key. Versions have no order.}
-    Stamp: {type: string, pattern: "^[0-9a-fA-F]{32}$", description: A waiter's place. Send the last one that you received.}
+    Name: {type: string, minLength: 1, maxLength: 128, pattern: '^[^\n]+$', description: "A description of your process that admins will see, such as `web-3 report.py[4121]`."}
+    Token: {type: string, pattern: "^[0-9]+$", description: "A fencing token. It is sent as a string because it can exceed 2^53."}
+    Identity: {type: string, pattern: "^[0-9a-f]{16}-[0-9a-f]{16}-[0-9]{1,20}$", description: "A cluster's ID, in three parts. Restoring a backup keeps the first part, replaces the second, and raises the number at the end."}
+    Version: {type: string, pattern: "^[0-9]+$", description: "A value that changes when a lock's holders change. Compare versions only for equality, because they aren't ordered."}
+    Stamp: {type: string, pattern: "^[0-9a-fA-F]{32}$", description: "Keeps your place in the queue if the leader changes. When you repeat an acquire, send the latest stamp that you received."}
     Claim:
       type: string
       pattern: "^([0-9a-fA-F]{32}|[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12})$"
-      description: A new random UUID for each acquire, and the same in its repeats. Two callers with the same claim both get the lock.
-    Lease: {type: string, format: ticketing-duration, default: 30s, description: 1ms to 250s.}
+      description: >-
+        A random UUID by which the server recognizes retries. Generate a new one each time you want a lock, and reuse it only in
+        retries of that acquire, because two callers with the same claim can both get the lock.
+    Lease: {type: string, format: ticketing-duration, default: 30s, description: "How long the lock lasts unless you renew it, from 1 millisecond to 250 seconds."}
     Validity: {type: integer, format: int64, minimum: 1, description: The lock is yours until this many milliseconds after you sent this request.}
-    Tick: {type: string, format: date-time, description: "With schedule: the tick to which the run belongs."}
-    PeriodEnd: {type: string, format: date-time, description: "With schedule or once_per: when the run's period ends."}
-    Warning: {type: string, description: The job's record has another period or schedule. Show it to the job's author.}
-    Stop: {type: boolean, description: "An operator asks you to end the work. Renew until it has ended, and then release as interrupted."}
+    Tick: {type: string, format: date-time, description: "The scheduled time that this run counts for, if the request had a `schedule`."}
+    PeriodEnd: {type: string, format: date-time, description: "When the job's next run becomes due, if the request had `schedule` or `once_per`."}
+    Warning: {type: string, description: "A warning to show to the job's author, for example that the server has a different interval or schedule on record for the job."}
+    Stop: {type: boolean, description: "True if an admin has asked you to stop the work. Keep renewing the lock until the work has ended, and then release it with the outcome `interrupted`."}
     Acquire:
       type: object
       additionalProperties: false
@@ -185,31 +199,31 @@ components:
       properties:
         key: {$ref: "#/components/schemas/Key"}
         lease: {$ref: "#/components/schemas/Lease"}
-        wait: {type: string, format: ticketing-duration, default: 0s, description: "The time left to wait: up to 1h, or 365d with poll."}
+        wait: {type: string, format: ticketing-duration, default: 0s, description: "How much longer you are willing to wait for the lock. The maximum is 1 hour, or 365 days if you set `poll`."}
         claim: {$ref: "#/components/schemas/Claim"}
-        poll: {type: string, format: ticketing-duration, description: "Answer waiting after this time, up to 60s. Needs claim."}
+        poll: {type: string, format: ticketing-duration, description: "How long this one request may wait, up to 60 seconds. After that time, the server responds with the error `waiting`, and you repeat the request to stay in the queue. Requires `claim`."}
         stamp: {$ref: "#/components/schemas/Stamp"}
-        waited: {type: string, format: ticketing-duration, description: The time since the first request of this claim.}
+        waited: {type: string, format: ticketing-duration, description: "How long you have waited since your first request with this `claim`."}
         name: {$ref: "#/components/schemas/Name"}
-        slots: {type: integer, format: int64, minimum: 1, maximum: 4294967295, description: How many may hold the key at once.}
-        shared: {type: boolean, description: Any number may hold the key. Not with slots.}
-        note: {type: string, maxLength: 256, description: For observers.}
-        minimum: {type: string, format: ticketing-duration, description: "The key stays unavailable this long after the grant, up to 7d."}
-        job: {type: boolean, description: Show the key on the Jobs page.}
-        overdue: {type: string, format: ticketing-duration, description: "Report the job if it has no success for this long, up to 400d. 0s removes the limit."}
-        schedule: {type: string, maxLength: 256, description: "Five crontab fields, or a name such as @daily. Not with once_per."}
-        late_after: {type: string, format: ticketing-duration, description: "Report the job if nobody asks this soon after a tick; 5m if missing. Needs schedule."}
-        once_per: {type: string, description: "minute, hour, day, week, or a duration that divides a day."}
-        zone: {type: string, description: "The calendar of the periods, such as Europe/Berlin. Required with schedule and once_per."}
-        scheduled_at: {type: string, format: date-time, description: "When the run was due; it selects the period. Not with started_at."}
-        started_at: {type: string, format: date-time, description: "When the run started; it selects the period. With claim, this or scheduled_at is required."}
-        again: {type: boolean, description: Run although the period is done.}
-        clock: {type: string, format: date-time, description: Your time now. Needs schedule or once_per.}
-        warn_after: {type: string, format: ticketing-duration, description: "Report the run as slow after this time, up to 365d. The default depends on recent successes."}
-        alert_after: {type: integer, minimum: 1, maximum: 1000, description: Alert only after failures in this many periods in a row.}
-        stoppable: {type: boolean, description: You end your work when the answer to a renewal has stop.}
-        skip_paused: {type: boolean, description: Answer held at once while the job is paused.}
-        holding: {type: array, maxItems: 16, items: {$ref: "#/components/schemas/Token"}, description: The locks that you hold while you wait.}
+        slots: {type: integer, format: int64, minimum: 1, maximum: 4294967295, description: "How many clients may hold the lock at once, if you want a semaphore."}
+        shared: {type: boolean, description: "If true, any number of clients that set `shared` can hold the lock together. Can't be combined with `slots`."}
+        note: {type: string, maxLength: 256, description: "A text for clients that look up the lock's holders, such as your address."}
+        minimum: {type: string, format: ticketing-duration, description: "Keeps the lock unavailable to others for this long after you acquire it, even if you release it sooner. The maximum is 7 days."}
+        job: {type: boolean, description: "If true, the web console lists the lock on its Jobs page."}
+        overdue: {type: string, format: ticketing-duration, description: "The job counts as overdue if it hasn't succeeded for this long. The maximum is 400 days, and `0s` removes the limit."}
+        schedule: {type: string, maxLength: 256, description: "A cron schedule, as five fields or a name such as `@daily`. The job may succeed once per scheduled time. Can't be combined with `once_per`."}
+        late_after: {type: string, format: ticketing-duration, description: "The job counts as late if no host has started it this long after a scheduled time. The default is 5 minutes. Requires `schedule`."}
+        once_per: {type: string, description: "The job may succeed once per `minute`, `hour`, `day` or `week`. You can also give a duration that divides evenly into 24 hours."}
+        zone: {type: string, description: "The job's time zone, such as `Europe/Berlin`. Required if you set `schedule` or `once_per`."}
+        scheduled_at: {type: string, format: date-time, description: "When the run was due, which decides the scheduled time or interval that it counts for. Can't be combined with `started_at`."}
+        started_at: {type: string, format: date-time, description: "When the run started, which decides the scheduled time or interval that it counts for. If you use `claim` with `schedule` or `once_per`, you must send this field or `scheduled_at`."}
+        again: {type: boolean, description: "If true, the job runs even if it has already succeeded for this scheduled time or interval."}
+        clock: {type: string, format: date-time, description: "Your current time, so that the server can detect a wrong clock. Requires `schedule` or `once_per`."}
+        warn_after: {type: string, format: ticketing-duration, description: "The run counts as slow if it takes longer than this. The maximum is 365 days, and the default is based on recent successful runs."}
+        alert_after: {type: integer, minimum: 1, maximum: 1000, description: "Failures trigger an alert only when the job has failed for this many scheduled times or intervals in a row."}
+        stoppable: {type: boolean, description: "Lets admins ask you to stop. Set it only if your client ends its work when the response to a renewal contains `stop`."}
+        skip_paused: {type: boolean, description: "If true and the job is paused, the request fails at once with `held` instead of waiting."}
+        holding: {type: array, maxItems: 16, items: {$ref: "#/components/schemas/Token"}, description: "The fencing tokens of other locks that you hold while you wait. The server uses them to detect deadlocks."}
     Renew:
       type: object
       additionalProperties: false
@@ -226,10 +240,10 @@ components:
       properties:
         key: {$ref: "#/components/schemas/Key"}
         token: {$ref: "#/components/schemas/Token"}
-        cooldown: {type: string, format: ticketing-duration, description: "The key stays unavailable this long, up to 7d."}
-        outcome: {type: string, enum: [succeeded, failed, signalled, timed_out, cut_short, interrupted], description: Only succeeded and cut_short complete a period.}
-        exit: {type: integer, format: int64, minimum: 0, maximum: 4294967295, description: The exit code or signal. Needs outcome.}
-        output: {type: string, description: For the page of a job's run. The server keeps the last 4096 bytes.}
+        cooldown: {type: string, format: ticketing-duration, description: "Keeps the lock unavailable for this long after the release. The maximum is 7 days."}
+        outcome: {type: string, enum: [succeeded, failed, signalled, timed_out, cut_short, interrupted], description: "How the run ended. Only `succeeded` and `cut_short` mark a scheduled run as done."}
+        exit: {type: integer, format: int64, minimum: 0, maximum: 4294967295, description: "The job's exit code or signal number. Requires `outcome`."}
+        output: {type: string, description: "The job's output, which the web console shows on the run's page. The server keeps the last 4096 bytes."}
         name: {$ref: "#/components/schemas/Name"}
     Cancel:
       type: object
@@ -246,7 +260,7 @@ components:
       properties:
         key: {$ref: "#/components/schemas/Key"}
         version: {$ref: "#/components/schemas/Version"}
-        wait: {type: string, format: ticketing-duration, default: 0s, description: Up to 60s.}
+        wait: {type: string, format: ticketing-duration, default: 0s, description: "How long to wait for the holders to differ from the `version` that you sent, up to 60 seconds. When the time is up, the server returns the current holders."}
     Grant:
       type: object
       required: [key, token, valid_ms, exclusive, durable]
@@ -254,23 +268,23 @@ components:
         key: {$ref: "#/components/schemas/Key"}
         token: {$ref: "#/components/schemas/Token"}
         valid_ms: {$ref: "#/components/schemas/Validity"}
-        exclusive: {type: boolean, description: Only the token of an exclusive lock can fence.}
-        durable: {type: boolean, description: Tokens increase across restarts of the server.}
+        exclusive: {type: boolean, description: "True if nobody else can hold the lock with you. Only then is the fencing token safe to use for fencing."}
+        durable: {type: boolean, description: "True if fencing tokens keep increasing after a server restart."}
         tick: {$ref: "#/components/schemas/Tick"}
         period_end: {$ref: "#/components/schemas/PeriodEnd"}
         warning: {$ref: "#/components/schemas/Warning"}
-        ignored: {type: string, description: "Names the options that the feature level is too low for. Log it."}
+        ignored: {type: string, description: "The options that the server ignored because the cluster's feature level is too low. Log this text."}
         stop: {$ref: "#/components/schemas/Stop"}
-        by: {type: string, description: "With stop: the operator."}
-        reason: {type: string, description: "With stop: the operator's reason."}
+        by: {type: string, description: "The admin who asked you to stop, if `stop` is true."}
+        reason: {type: string, description: "The admin's reason, if `stop` is true."}
     Renewed:
       type: object
       required: [valid_ms]
       properties:
         valid_ms: {$ref: "#/components/schemas/Validity"}
         stop: {$ref: "#/components/schemas/Stop"}
-        by: {type: string, description: "With stop: the operator."}
-        reason: {type: string, description: "With stop: the operator's reason."}
+        by: {type: string, description: "The admin who asked you to stop, if `stop` is true."}
+        reason: {type: string, description: "The admin's reason, if `stop` is true."}
     Released:
       type: object
       required: [released]
@@ -282,13 +296,13 @@ components:
       properties:
         version: {$ref: "#/components/schemas/Version"}
         count: {type: integer, minimum: 0}
-        holders: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/Holder"}, description: The oldest holders.}
+        holders: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/Holder"}, description: "The lock's holders. If there are more than 64, only the oldest are listed."}
     Holder:
       type: object
       required: [token, slots, name, note]
       properties:
         token: {$ref: "#/components/schemas/Token"}
-        slots: {type: integer, format: int64, minimum: 1, description: 4294967295 for a shared lock.}
+        slots: {type: integer, format: int64, minimum: 1, description: "How many simultaneous holders this holder allows. It is 4294967295 for a shared lock."}
         name: {type: string}
         note: {type: string}
     Problem:
@@ -302,23 +316,23 @@ components:
             unauthorized, denied, browser, zone, clock, schedule, jobs_full, in_memory, level, unsupported, not_cluster, not_found,
             method, too_large or media_type. Later versions can add codes.
         message: {type: string}
-        reason: {type: string, description: "With busy: the limit. With paused_until: the operator's reason."}
-        paused_until: {type: string, format: date-time, description: "With held, waiting or period_over: the job is paused until then."}
-        by: {type: string, description: "With paused_until: the operator."}
+        reason: {type: string, description: "For the error `busy`, the limit that was reached. If `paused_until` is present, the admin's reason for the pause."}
+        paused_until: {type: string, format: date-time, description: "When the pause ends, if the job is paused. Sent with the errors `held`, `waiting` and `period_over`."}
+        by: {type: string, description: "The admin who paused the job, if `paused_until` is present."}
         stamp: {$ref: "#/components/schemas/Stamp"}
-        cooldown_ms: {type: integer, format: int64, description: "With held: how long the key still cools down."}
-        lost: {type: boolean, description: "With not_current: the server has lost its data, or the token is from another server."}
-        known_ms: {type: integer, format: int64, minimum: 0, description: "With not_current of a release that has a name: no copy sent within this time took effect."}
+        cooldown_ms: {type: integer, format: int64, description: "For the error `held`, how many more milliseconds the lock stays unavailable because of a cooldown."}
+        lost: {type: boolean, description: "For the error `not_current`, true if the server has lost its data or the fencing token came from another server."}
+        known_ms: {type: integer, format: int64, minimum: 0, description: "How many milliseconds back the server remembers all releases. Sent when a release that has a `name` fails with `not_current`. None of the attempts that you sent within this time released the lock."}
         period_end: {$ref: "#/components/schemas/PeriodEnd"}
         tick: {$ref: "#/components/schemas/Tick"}
         warning: {$ref: "#/components/schemas/Warning"}
         success: {$ref: "#/components/schemas/Success"}
     Success:
       type: object
-      description: "With done: the success that belongs to the latest tick or start."
+      description: "For the error `done`, the job's successful run with the latest scheduled time or start time."
       required: [at, by, for, expected]
       properties:
-        at: {type: string, format: date-time, description: When it ended.}
-        by: {type: string, description: Its holder.}
-        for: {type: string, format: date-time, description: "Its tick, or its start."}
-        expected: {type: boolean, description: The same job has succeeded for the same period and this run is not early for the next one. Only such a skip may be silent.}
+        at: {type: string, format: date-time, description: "When the successful run ended."}
+        by: {type: string, description: "The client that ran it."}
+        for: {type: string, format: date-time, description: "The run's scheduled time, or its start time if the job had no schedule."}
+        expected: {type: boolean, description: "True if skipping your run is routine, because the same job has succeeded for the same scheduled time or interval, and your run isn't an early start for the next one. If false, warn your user about the skip."}

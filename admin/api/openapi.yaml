@@ -6,19 +6,24 @@ info:
   description: |
     The API behind the web console, `ticketing status` and `ticketing watch`.
 
-    **Clusters.** Any node accepts any request. A follower forwards it if its `x-node` is `leader`, and answers
-    it itself if that is `local`.
-    With `local=1` the node answers from its own state instead. The
-    response header `Ticketing-Node` names the node that answered.
+    **Clusters.** You can send any request to any node. A follower forwards the request to the leader if the operation's `x-node`
+    is `leader`, and responds itself if `x-node` is `local`. Add `local=1` to read a node's own state instead of the leader's. The
+    response header `Ticketing-Node` names the node that responded.
 
-    **Outages.** A node that is out of service answers requests about locks, jobs, namespaces, members and snapshots
-    with status 503 and the reason. Its other answers have the reason in the header `Ticketing-Out-Of-Service`.
+    **Outages.** A node that is out of service responds to requests about locks, jobs, namespaces, members and snapshots with
+    status 503 and the reason. Its other responses give the reason in the header `Ticketing-Out-Of-Service`.
 
-    **Format.** Tokens, owners and ids are 64-bit numbers and therefore strings. Fields that end in `_ms` are
-    milliseconds. Errors have a `code` for programs, and a `message` and a `hint` for people.
+    **Format.** Fencing tokens, owners and IDs are sent as strings, because they are 64-bit numbers. Fields that end in `_ms` are
+    in milliseconds. Errors have a machine-readable `code`, and a human-readable `message` and `hint`.
 
-    **Roles.** `x-role` is the lowest role that may send the request: none, metrics, viewer, operator or admin.
-    With `x-teams`, a user who manages namespaces may send it too, for their keys.
+    **Roles.** `x-role` is the lowest role that may send the request: none, metrics, viewer, operator or admin. If an operation
+    has `x-teams`, users who manage a namespace may also call it for the keys in that namespace.
+
+    **Terms.** A *key* is the name of a lock or job. A *grant* is one client's hold on a lock, and is identified by its fencing
+    token. A *cooldown* keeps a key unavailable for a while after its release. A *watched* job reports its runs without holding a
+    lock. A job's *period* is the interval in which it should succeed once. A *standby* waits for a lock on purpose, to take over
+    if the holder fails. A *bundle* is the directory that `ticketing generate` writes. The *feature level* determines which
+    features a cluster has enabled, and rises when you finalize an upgrade.
 servers: [{url: /api/v1}]
 security: [{bearer: []}, {session: []}]
 paths:
@@ -28,7 +33,7 @@ paths:
       x-role: viewer
       x-node: local
       parameters:
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
           description: "OK"
@@ -40,7 +45,7 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
           description: "OK"
@@ -53,7 +58,7 @@ paths:
       x-node: leader
       parameters:
         - {name: span, in: query, required: false, schema: {type: string, enum: [15m, 24h]}, description: "time range; default 15m"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
           description: "OK"
@@ -67,16 +72,16 @@ paths:
       parameters:
         - {name: q, in: query, required: false, schema: {type: string, maxLength: 128}, description: "search text"}
         - {name: match, in: query, required: false, schema: {type: string, enum: [substring, prefix, glob], default: substring}, description: "how q is matched; in a glob, * is any text and ? is any character"}
-        - {name: held, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: only held keys"}
-        - {name: cooling, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: only keys that are cooling down"}
-        - {name: contended, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: only keys with waiters"}
+        - {name: held, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to list only held keys"}
+        - {name: cooling, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to list only keys in a cooldown, which stay unavailable for a while after their release"}
+        - {name: contended, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to list only keys that have waiters"}
         - {name: expiring_ms, in: query, required: false, schema: {type: integer, minimum: 0, maximum: 250000}, description: "only held keys whose lease expires within this time. A lock that was renewed before is included only if its renewal is late: more than half of the lease has passed since the last one"}
         - {name: sort, in: query, required: false, schema: {type: string, enum: [key, token, waiters, held_for, expires_in], default: key}, description: "sort field"}
         - {name: order, in: query, required: false, schema: {type: string, enum: [asc, desc], default: asc}, description: "sort direction"}
         - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 500, default: 100}, description: "page size"}
-        - {name: after, in: query, required: false, schema: {type: string}, description: "cursor: the next field of the previous page"}
-        - {name: mine, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: only keys in the namespaces that the user manages"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: after, in: query, required: false, schema: {type: string}, description: "to get the next page, pass the value of `next` from the previous response"}
+        - {name: mine, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to include only keys in the namespaces that you manage"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
           description: "OK"
@@ -88,10 +93,10 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the key"}
-        - {name: after_holder, in: query, required: false, schema: {type: string}, description: "cursor: the next_holder field of the previous page"}
+        - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the name of the lock or job"}
+        - {name: after_holder, in: query, required: false, schema: {type: string}, description: "to get the next page of holders, pass the value of `next_holder` from the previous response"}
         - {name: skip_holders, in: query, required: false, schema: {type: integer, minimum: 0, default: 0}, description: "how many of the oldest holders to omit"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
           description: "OK"
@@ -103,16 +108,16 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: q, in: query, required: false, schema: {type: string}, description: "only jobs whose key, label or declaring file contains this text"}
+        - {name: q, in: query, required: false, schema: {type: string}, description: "only jobs that have this text in their key, their label, or the path of a file that declares them (such as a crontab)"}
         - {name: state, in: query, required: false, schema: {$ref: "#/components/schemas/JobState"}, description: "only jobs in this state"}
-        - {name: machine, in: query, required: false, schema: {type: string}, description: "only the watched jobs of this machine, and the other jobs that it asks for or declares. Since 0.5.0"}
-        - {name: line, in: query, required: false, schema: {type: string}, description: "only the watched jobs with this key before the @ and their machine. Since 0.5.0"}
-        - {name: group, in: query, required: false, schema: {type: string, enum: [line]}, description: "answer with entries instead of rows. Three or more jobs of a line are one entry, except with machine, line or an @ in q. Since 0.5.0"}
-        - {name: sort, in: query, required: false, schema: {type: string, enum: [state, key], default: state}, description: "state: those that need attention come first. Use key to read all pages, because a state can change meanwhile"}
+        - {name: machine, in: query, required: false, schema: {type: string}, description: "only this host's jobs, which are its watched jobs and any other job that it has started or declared. Added in 0.5.0"}
+        - {name: line, in: query, required: false, schema: {type: string}, description: "only the watched jobs that come from one crontab entry. For keys of the form NAME@HOST, pass the NAME. Added in 0.5.0"}
+        - {name: group, in: query, required: false, schema: {type: string, enum: [line]}, description: "set to `line` to get `entries` instead of `rows` in the response. If three or more hosts watch the same crontab entry, their jobs are combined into one item. Jobs aren't combined if you filter by `machine` or `line`, or if `q` contains an @. Added in 0.5.0"}
+        - {name: sort, in: query, required: false, schema: {type: string, enum: [state, key], default: state}, description: "`state` lists the jobs that need attention first. Sort by `key` if you read all pages, because a job's state can change between your requests"}
         - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 500, default: 100}, description: "page size"}
-        - {name: after, in: query, required: false, schema: {type: string}, description: "cursor: the next field of the previous page. Rows are always current; the counts, and which jobs match, can be 30 s old"}
-        - {name: mine, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: only keys in the namespaces that the user manages"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: after, in: query, required: false, schema: {type: string}, description: "to get the next page, pass the value of `next` from the previous response. Each row is current, but the counts and the set of matching jobs can be up to 30 seconds old"}
+        - {name: mine, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to include only keys in the namespaces that you manage"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
           description: "OK"
@@ -124,8 +129,8 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the key"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the name of the lock or job"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
           description: "OK"
@@ -137,9 +142,9 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the key"}
-        - {name: token, in: query, required: true, schema: {type: string}, description: "the token of the run"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the name of the lock or job"}
+        - {name: token, in: query, required: true, schema: {type: string}, description: "the run's `token` field, as returned by GET /job"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
           description: "OK"
@@ -147,14 +152,14 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /run/output:
     get:
-      summary: "Get the output that a run sent with its release; 404 if none is kept"
+      summary: "Get the output that a run sent when it ended; 404 if the server has no output for the run"
       x-role: operator
       x-node: leader
       x-teams: true
       parameters:
-        - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the key"}
-        - {name: token, in: query, required: true, schema: {type: string}, description: "the token of the run"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the name of the lock or job"}
+        - {name: token, in: query, required: true, schema: {type: string}, description: "the run's `token` field, as returned by GET /job"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
           description: "OK"
@@ -162,14 +167,14 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /search:
     get:
-      summary: "Find keys in the history and the job records, programs that held locks, and traces by their IDs"
+      summary: "Search for previously used keys, jobs, programs that held locks, and trace IDs"
       x-role: viewer
       x-node: leader
       parameters:
         - {name: q, in: query, required: false, schema: {type: string, maxLength: 128}, description: "search text"}
         - {name: match, in: query, required: false, schema: {type: string, enum: [substring, prefix, glob], default: substring}, description: "how q is matched with keys"}
-        - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 500, default: 100}, description: "length of each list"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 500, default: 100}, description: "maximum number of results in each list"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
           description: "OK"
@@ -178,22 +183,23 @@ paths:
   /timeline:
     get:
       summary: "List what happened to a key, to a client, or on the whole server, newest first"
-      description: |
-        Events are everything unusual (waits of a second or more, timeouts, expired leases, forced releases, rejections,
-        failed work, leader changes) and, for a key or a client, the last 16 holders of each key. Other grants are only counted, per minute.
+      description: >-
+        The timeline lists unusual events: waits of a second or more, timeouts, expired leases, forced releases, rejections,
+        failed work and leader changes. If you filter by key or client, it also lists the last 16 holders of each key. Other
+        grants appear only in the per-minute counts.
       x-role: viewer
       x-node: leader
       parameters:
         - {name: key, in: query, required: false, schema: {type: string, minLength: 1, maxLength: 128}, description: "only this key"}
         - {name: client, in: query, required: false, schema: {type: string, minLength: 1, maxLength: 128}, description: "only this client: its name with or without [PID], the name of its client token, or its address without the port"}
         - {name: since, in: query, required: false, schema: {type: string, enum: [15m, 1h, 24h, 7d, 30d], default: 1h}, description: "time range"}
-        - {name: from, in: query, required: false, schema: {type: integer}, description: "start of the range in Unix ms; replaces since"}
-        - {name: to, in: query, required: false, schema: {type: integer}, description: "end of the range in Unix ms; needs from, and is now by default"}
-        - {name: group, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: list two or more waits with one cause as one entry of the kind pile_up, and give the beginning of a deadlock or of a node's absence its length, as /activity does"}
-        - {name: id, in: query, required: false, schema: {type: string, maxLength: 200}, description: "only this entry, wherever it is in time; none if it is unknown. If it has become a part of another entry, that one"}
-        - {name: in, in: query, required: false, schema: {type: string, maxLength: 200}, description: "only the listed waiters of this pile-up, wherever they are in time"}
-        - {name: before, in: query, required: false, schema: {type: string}, description: "only events before this Unix time in µs, such as the next field of the previous page"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: from, in: query, required: false, schema: {type: integer}, description: "start of the time range, in Unix milliseconds. Use it instead of `since`"}
+        - {name: to, in: query, required: false, schema: {type: integer}, description: "end of the time range, in Unix milliseconds. Requires `from`, and defaults to now"}
+        - {name: group, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to combine waits that have the same cause into one entry of the kind `pile_up`. As in /activity, the entry for the start of a deadlock or of a node's downtime then also says how long it lasted"}
+        - {name: id, in: query, required: false, schema: {type: string, maxLength: 200}, description: "return only the entry with this ID, even if it is outside the time range. If the entry has been merged into another one, you get the merged entry. An unknown ID gives an empty list"}
+        - {name: in, in: query, required: false, schema: {type: string, maxLength: 200}, description: "the ID of a `pile_up` entry (a group of waits with the same cause). Returns the waits that were recorded for that group, even if they are outside the time range"}
+        - {name: before, in: query, required: false, schema: {type: string}, description: "only events before this time, in Unix microseconds. To get the next page, pass the value of `next` from the previous response"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
           description: "OK"
@@ -202,27 +208,28 @@ paths:
   /activity:
     get:
       summary: "List what happened on the whole server in a time range, newest first"
-      description: |
-        Entries are outages, nodes, leaders, deadlocks, failed work, lost locks, waits of a second or more, rejections and operators'
-        actions. An entry that lasted is in each range that it overlaps.
+      description: >-
+        The list covers outages, node and leader changes, deadlocks, failed work, lost locks, waits of a second or more,
+        rejections and operators' actions. An entry with a duration, such as an outage, is listed if any part of it falls within
+        the time range.
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: kind, in: query, required: false, schema: {type: string}, description: "only these topics, separated by commas"}
-        - {name: trim, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: the buckets cover only the time from the first known moment until now"}
-        - {name: key, in: query, required: false, schema: {type: string, minLength: 1, maxLength: 128}, description: "only this key, and outages"}
-        - {name: prefix, in: query, required: false, schema: {type: string, maxLength: 128}, description: "only keys with this prefix, such as that of a namespace, and outages"}
+        - {name: kind, in: query, required: false, schema: {type: string}, description: "only entries with these topics, separated by commas. The Topic schema lists the values"}
+        - {name: trim, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to make the histogram in `buckets` leave out the future and the time before the recorded history begins"}
+        - {name: key, in: query, required: false, schema: {type: string, minLength: 1, maxLength: 128}, description: "only entries about this key. Outages are still listed"}
+        - {name: prefix, in: query, required: false, schema: {type: string, maxLength: 128}, description: "only entries about keys with this prefix, such as a namespace's prefix. Outages are still listed"}
         - {name: q, in: query, required: false, schema: {type: string, maxLength: 128}, description: "text in a key, client, address, reason, user, token or trace ID; case is ignored"}
-        - {name: since, in: query, required: false, schema: {type: string, enum: [15m, 1h, 24h, 7d, 30d], default: 1h}, description: "a range that ends now"}
-        - {name: from, in: query, required: false, schema: {type: integer}, description: "start of the range in Unix ms; replaces since"}
-        - {name: to, in: query, required: false, schema: {type: integer}, description: "end of the range in Unix ms; needs from, and is now by default"}
-        - {name: group, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: list two or more waits with one cause as one entry of the kind pile_up"}
-        - {name: id, in: query, required: false, schema: {type: string, maxLength: 200}, description: "only this entry, wherever it is in time; none if it is unknown. If it has become a part of another entry, that one"}
-        - {name: in, in: query, required: false, schema: {type: string, maxLength: 200}, description: "only the listed waiters of this pile-up, wherever they are in time"}
-        - {name: before, in: query, required: false, schema: {type: string}, description: "the next field of the previous page"}
-        - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 500, default: 100}, description: "entries of a page"}
-        - {name: mine, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: only keys in the namespaces that the user manages, and entries without a key"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: since, in: query, required: false, schema: {type: string, enum: [15m, 1h, 24h, 7d, 30d], default: 1h}, description: "length of the time range, which ends now"}
+        - {name: from, in: query, required: false, schema: {type: integer}, description: "start of the time range, in Unix milliseconds. Use it instead of `since`"}
+        - {name: to, in: query, required: false, schema: {type: integer}, description: "end of the time range, in Unix milliseconds. Requires `from`, and defaults to now"}
+        - {name: group, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to combine waits that have the same cause into one entry of the kind `pile_up`"}
+        - {name: id, in: query, required: false, schema: {type: string, maxLength: 200}, description: "return only the entry with this ID, even if it is outside the time range. If the entry has been merged into another one, you get the merged entry. An unknown ID gives an empty list"}
+        - {name: in, in: query, required: false, schema: {type: string, maxLength: 200}, description: "the ID of a `pile_up` entry (a group of waits with the same cause). Returns the waits that were recorded for that group, even if they are outside the time range"}
+        - {name: before, in: query, required: false, schema: {type: string}, description: "to get the next page, pass the value of `next` from the previous response"}
+        - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 500, default: 100}, description: "page size"}
+        - {name: mine, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to include only keys in the namespaces that you manage. Entries that aren't about a key are still listed"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
           description: "OK"
@@ -235,7 +242,7 @@ paths:
       x-node: leader
       parameters:
         - {name: name, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the client's name with or without [PID], the name of its client token, or its address without the port"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
           description: "OK"
@@ -243,21 +250,21 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /namespaces:
     get:
-      summary: "List the namespaces with their rules, their use, and the node's totals since its start"
+      summary: "List the namespaces with their rules, current usage and running totals"
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/NamespaceList"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /usage:
     get:
-      summary: "Get the ten clients and key prefixes with the most locks and waiters; the answer can be some seconds old"
+      summary: "Get the ten clients and key prefixes with the most locks and waiters; the figures can be a few seconds old"
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Usage"}}}}
         default: {$ref: "#/components/responses/Problem"}
@@ -267,47 +274,47 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: since, in: query, required: false, schema: {type: string, default: 1h}, description: "a duration such as 90m, up to 30d"}
-        - {name: trim, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: if the profile begins within the range, the range starts there"}
-        - {name: from, in: query, required: false, schema: {type: integer}, description: "Unix milliseconds; with to, instead of since"}
-        - {name: to, in: query, required: false, schema: {type: integer}, description: "Unix milliseconds"}
-        - {name: mine, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: only keys in the namespaces that the user manages"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: since, in: query, required: false, schema: {type: string, default: 1h}, description: "length of the time range, which ends now, such as 90m. The maximum is 30d"}
+        - {name: trim, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to leave out the part of the time range before the recorded data begins"}
+        - {name: from, in: query, required: false, schema: {type: integer}, description: "start of the time range, in Unix milliseconds. Use `from` and `to` together, instead of `since`"}
+        - {name: to, in: query, required: false, schema: {type: integer}, description: "end of the time range, in Unix milliseconds"}
+        - {name: mine, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to include only keys in the namespaces that you manage"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Contention"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /contention/key:
     get:
-      summary: "Get the utilization and the percentiles of a key in the last hour. The server measures a key from its first wait, or from this request"
+      summary: "Get a key's utilization and its wait and hold time percentiles for the last hour. The server starts measuring a key when a client first waits for it, or when you send this request"
       x-role: viewer
       x-node: leader
       parameters:
         - {name: key, in: query, required: true, schema: {type: string}}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/KeyUse"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /release-preview:
     get:
-      summary: "Show what release-all would release; prefix or client is required"
+      summary: "Preview which locks /actions/release-all would release; either prefix or client is required"
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: prefix, in: query, required: false, schema: {type: string}, description: "the start of the keys"}
-        - {name: client, in: query, required: false, schema: {type: string}, description: "the holder's name, with or without its process ID, its address without the port, or the client token of its open connection"}
-        - {name: cooldowns, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: also cooling keys, which match no client"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: prefix, in: query, required: false, schema: {type: string}, description: "only keys that start with this prefix"}
+        - {name: client, in: query, required: false, schema: {type: string}, description: "only locks held by this client. Give its name (with or without the process ID), its address without the port, or, if it is still connected, the name of its client token"}
+        - {name: cooldowns, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to include keys that are in a cooldown. These keys have no holder, so they never match `client`"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/ReleasePreview"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /memory:
     get:
-      summary: "Get a part of what the node remembers; the nodes of a cluster copy it from each other"
+      summary: "Get a part of this node's recorded history; used internally to copy the history between nodes"
       x-role: admin
       x-node: leader
       parameters:
-        - {name: after, in: query, required: false, schema: {type: string}, description: "JSON object: what is copied already. Its format can change between versions"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: after, in: query, required: false, schema: {type: string}, description: "a JSON object that describes what the caller has already copied. Its format can change between versions"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
           description: "OK"
@@ -315,16 +322,16 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /notified:
     get:
-      summary: "Get what the webhook has posted to a receiver; the nodes of a cluster copy it from each other"
+      summary: "Get the record of notifications sent to a receiver; used internally to copy the record between nodes"
       x-role: admin
       x-node: leader
       parameters:
         - {name: receiver, in: query, required: false, schema: {type: string}, description: "the name of the receiver"}
-        - {name: after, in: query, required: false, schema: {type: string}, description: "the version that is copied already"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: after, in: query, required: false, schema: {type: string}, description: "the version of the record that the caller already has"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
-          description: "null unless there is a newer version. The format can change between versions"
+          description: "the record, or null if the caller's copy is up to date. The format can change between Ticketing versions"
           content: {application/json: {}}
         default: {$ref: "#/components/responses/Problem"}
   /connections:
@@ -333,7 +340,7 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
           description: "OK"
@@ -345,7 +352,7 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
           description: "OK"
@@ -357,7 +364,7 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
           description: "OK"
@@ -370,11 +377,11 @@ paths:
       x-node: leader
       parameters:
         - {name: outcome, in: query, required: false, schema: {type: string}, description: "only acquires with this outcome"}
-        - {name: slowest, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: the slowest acquires since the server started; needs outcome"}
+        - {name: slowest, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to list the slowest acquires since the server started. Requires `outcome`"}
         - {name: key, in: query, required: false, schema: {type: string}, description: "only this key"}
         - {name: token, in: query, required: false, schema: {type: string}, description: "only the traces of the grant with this fencing token, among both the newest and the slowest ones"}
         - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 100, default: 50}, description: "maximum number of traces"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
           description: "OK"
@@ -387,8 +394,8 @@ paths:
       x-node: leader
       parameters:
         - {name: id, in: path, required: true, schema: {type: string}, description: "trace id"}
-        - {name: span, in: query, required: false, schema: {type: string}, description: "selects one request of a caller's trace by its first span; the default is the newest acquire"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: span, in: query, required: false, schema: {type: string}, description: "if the trace contains several requests, the ID of the first span of the request that you want. Defaults to the newest acquire"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
           description: "OK"
@@ -402,8 +409,8 @@ paths:
       x-node: leader
       parameters:
         - {name: key, in: query, required: false, schema: {type: string, minLength: 1, maxLength: 128}, description: "only this key"}
-        - {name: renewals, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: include renewals; needs key"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: renewals, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to include lease renewals. Requires `key`"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
           description: "OK"
@@ -411,14 +418,14 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /audit:
     get:
-      summary: "List the audit logs of all nodes as one, newest first; with local=1, only this node's"
+      summary: "List the merged audit logs of all nodes, newest first; with local=1, list only this node's log"
       x-role: operator
       x-node: local
       parameters:
         - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 200, default: 100}, description: "maximum number of entries"}
         - {name: from, in: query, required: false, schema: {type: integer, minimum: 0}, description: "only entries since this Unix time in ms"}
         - {name: to, in: query, required: false, schema: {type: integer, minimum: 0}, description: "only entries up to this Unix time in ms"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
           description: "OK"
@@ -430,7 +437,7 @@ paths:
       x-role: operator
       x-node: leader
       parameters:
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
           description: "OK"
@@ -442,7 +449,7 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "200":
           description: "OK"
@@ -454,7 +461,7 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: answer from this node's own state, don't forward to the leader"}
+        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
       responses:
         "101": {description: switched to WebSocket}
         default: {$ref: "#/components/responses/Problem"}
@@ -467,7 +474,7 @@ paths:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Session"}}}}
         default: {$ref: "#/components/responses/Problem"}
     post:
-      summary: "Sign in with a credential and set a session cookie"
+      summary: "Sign in with an admin token and set a session cookie"
       x-role: none
       x-node: local
       security: []
@@ -484,7 +491,7 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /session/provider:
     get:
-      summary: "Get the issuer of the identity provider, or an empty one"
+      summary: "Get the identity provider's issuer, which is empty if single sign-on isn't set up"
       x-role: none
       x-node: local
       security: []
@@ -493,7 +500,7 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /session/provider/start:
     post:
-      summary: "Start a sign-in through the identity provider and set its cookie; only for the console"
+      summary: "Start signing in through the identity provider, and set a cookie for the attempt; used only by the console"
       x-role: none
       x-node: local
       security: []
@@ -507,13 +514,13 @@ paths:
               required: [console]
               properties:
                 console: {type: string, description: "URL of the console, which ends in a slash"}
-                prompt: {type: string, enum: ["", silent, another], description: "silent: show no page; another: ask for an account"}
+                prompt: {type: string, enum: ["", silent, another], description: "`silent` asks the provider to sign the user in without showing a page. `another` asks it to let the user choose an account"}
       responses:
-        "200": {description: "where the browser must go", content: {application/json: {schema: {type: object, required: [url], properties: {url: {type: string}}}}}}
+        "200": {description: "the URL to send the browser to", content: {application/json: {schema: {type: object, required: [url], properties: {url: {type: string}}}}}}
         default: {$ref: "#/components/responses/Problem"}
   /session/provider/finish:
     post:
-      summary: "Finish a sign-in through the identity provider, and set a session cookie if a grant matches"
+      summary: "Finish signing in through the identity provider, and set a session cookie if the user has been granted access"
       x-role: none
       x-node: local
       security: []
@@ -525,22 +532,22 @@ paths:
               type: object
               additionalProperties: false
               required: [answer]
-              properties: {answer: {type: string, description: "query of the provider's redirect"}}
+              properties: {answer: {type: string, description: "the query string with which the provider redirected the browser back to the console"}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/SignInOutcome"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /session/shared:
     get:
-      summary: "Describe a session that began on this node; only for other nodes"
+      summary: "Get a session that began on this node; used internally by other nodes"
       x-role: admin
       x-node: local
       parameters:
         - {name: session, in: query, required: true, schema: {type: string}, description: "SHA-256 of the cookie, in hexadecimal"}
       responses:
-        "200": {description: "the form may change between releases", content: {application/json: {schema: {type: object}}}}
+        "200": {description: "the session, in a format that can change between versions", content: {application/json: {schema: {type: object}}}}
         default: {$ref: "#/components/responses/Problem"}
     delete:
-      summary: "End a session that began on this node; only for other nodes"
+      summary: "End a session that began on this node; used internally by other nodes"
       x-role: admin
       x-node: local
       parameters:
@@ -550,7 +557,7 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /session/link:
     post:
-      summary: "Create a new one-time sign-in link; only on a server without credentials"
+      summary: "Create a one-time sign-in link; available only if the server has no admin tokens and accepts only local connections"
       x-role: admin
       x-node: local
       responses:
@@ -558,7 +565,7 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /session/code:
     post:
-      summary: "Get the one-time sign-in code for an appliance's screen; only for commands on that machine"
+      summary: "Get the one-time sign-in code for an appliance's screen; available only to commands that run on the appliance"
       x-role: admin
       x-node: local
       responses:
@@ -567,7 +574,9 @@ paths:
   /actions/force-release:
     post:
       summary: "Release a key by force"
-      description: "The request names the fencing token of the grant to end. If the key has another token by now or is cooling down, nothing is released and the error is 409 stale_token."
+      description: >-
+        Set `token` to the holder's fencing token. If that holder no longer has the lock, or the key is in a cooldown, nothing is
+        released and the request fails with 409 `stale_token`.
       x-role: admin
       x-node: leader
       x-teams: true
@@ -577,8 +586,11 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /actions/release-all:
     post:
-      summary: "Release all locks of a client or a prefix"
-      description: "Send the parameters and the up_to_token of GET /release-preview. Later grants stay, so the request is safe to repeat. Below the role admin, it releases only keys in the user's namespaces."
+      summary: "Release all locks that match a client or a key prefix"
+      description: >-
+        Call GET /release-preview first, and then send the same filters here, with `up_to_token` from the preview. Locks granted
+        after the preview aren't released, so the request is safe to retry. If you don't have the admin role, only keys in the
+        namespaces that you manage are released.
       x-role: admin
       x-node: leader
       x-teams: true
@@ -588,8 +600,10 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /actions/end-cooldown:
     post:
-      summary: "End the cooldown of a key"
-      description: "It never releases a held lock. If the key is not cooling down, or token is given and is not its cooldown_token, the error is 409 stale_token."
+      summary: "End a key's cooldown"
+      description: >-
+        Makes a key in a cooldown available at once, but never releases a held lock. The request fails with 409 `stale_token` if
+        the key isn't in a cooldown, or if you send a `token` that differs from the key's `cooldown_token`.
       x-role: admin
       x-node: leader
       x-teams: true
@@ -599,8 +613,8 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /actions/reset-job:
     post:
-      summary: "Let a job run again in its period, or in another time zone"
-      description: "The error is 404 for an unknown job, and 409 while it runs."
+      summary: "Reset a job, so that it can run again in the current period or switch to another time zone"
+      description: "The request fails with 404 if the job doesn't exist, and with 409 if the job is running."
       x-role: admin
       x-node: leader
       x-teams: true
@@ -610,51 +624,58 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /actions/forget-job:
     post:
-      summary: "Remove the record of a job"
-      description: "The error is 404 for an unknown job, and 409 while it runs or is paused."
+      summary: "Delete a job's record"
+      description: "The request fails with 404 if the job doesn't exist, and with 409 if the job is running or paused."
       x-role: admin
       x-node: leader
       x-teams: true
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, machine: {type: string, minLength: 1, description: "remove the record only if this machine alone watches the job, then also during a run or a pause. Otherwise only withdraw its declarations and requests. Needs feature level 10"}}}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, machine: {type: string, minLength: 1, description: "limits the action to this host. If only this host watches the job, and the job's key has never been locked, the record is deleted, even while the job is running or paused. Otherwise, the server only forgets that this host has declared or started the job. Requires feature level 10"}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /actions/stop:
     post:
-      summary: "Ask the holder of a grant, or a watched run, to stop its work"
-      description: "A lock stays held until the work has ended. The holder sees the user and the reason. The error is 409 stale_token if the grant or the run has ended, and 409 rejected if its client can't be asked, or below feature level 7. Nothing is paused then."
+      summary: "Ask a lock's holder, or a running watched job, to stop its work"
+      description: >-
+        The client is told your user name and your reason, and keeps its lock until the work has ended. The request fails with 409
+        `stale_token` if the lock is no longer held with this `token`, or the run has already ended. It fails with 409 `rejected`
+        if the client doesn't accept stop requests, or if the cluster's feature level is below 7. In these cases, the pause in
+        `pause_ms` isn't applied either.
       x-role: admin
       x-node: leader
       x-teams: true
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key, token], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, token: {type: string}, pause_ms: {type: [integer, string], description: "also pause the job for at least this time, up to 30 days"}}}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key, token], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, token: {type: string}, pause_ms: {type: [integer, string], description: "also pause the job for at least this many milliseconds, up to 30 days"}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /actions/pause-job:
     post:
-      summary: "Skip the runs of a job for a time"
-      description: "It replaces a current pause, and ends no run. A job that is only watched still runs. Skipped clients see the user and the reason. The error is 404 for an unknown job, and 409 below feature level 7."
+      summary: "Pause a job, so that its runs are skipped for a while"
+      description: >-
+        A run that is already in progress continues. Clients whose runs are skipped are told your user name and your reason. If
+        the job is already paused, the new pause replaces the old one. A watched job still runs during a pause, because it doesn't
+        need a lock. The request fails with 404 if the job doesn't exist, and with 409 if the cluster's feature level is below 7.
       x-role: admin
       x-node: leader
       x-teams: true
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key, for_ms], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, machine: {type: string, minLength: 1, description: "reject the action with 409 unless this machine alone watches the job"}, for_ms: {type: [integer, string], description: "up to 30 days"}}}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key, for_ms], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, machine: {type: string, minLength: 1, description: "a host name. If you set it, the request fails with 409 unless only this host watches the job, and the job's key has never been locked"}, for_ms: {type: [integer, string], description: "the length of the pause in milliseconds, up to 30 days"}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /actions/resume-job:
     post:
-      summary: "End the pause of a job"
-      description: "The error is 404 for an unknown job, and 409 if it is not paused."
+      summary: "Resume a paused job"
+      description: "The request fails with 404 if the job doesn't exist, and with 409 if the job isn't paused."
       x-role: admin
       x-node: leader
       x-teams: true
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, machine: {type: string, minLength: 1, description: "reject the action with 409 unless this machine alone watches the job"}}}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, machine: {type: string, minLength: 1, description: "a host name. If you set it, the request fails with 409 unless only this host watches the job, and the job's key has never been locked"}}}}}}
       responses:
         "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /actions/drop-waiter:
     post:
-      summary: "Remove a waiter from a queue; its acquire ends as busy"
+      summary: "Remove a waiter from a queue, so that its acquire fails with the error busy"
       x-role: admin
       x-node: leader
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key, waiter], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, waiter: {type: string}}}}}}
@@ -681,8 +702,12 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /actions/waive-grace-period:
     post:
-      summary: "End the grace period of a first start on an empty data directory"
-      description: "An empty node answers it without a leader, for all members that start a cluster with it. confirm states that no client still uses an earlier lock. It also accepts the loss of the earlier records, during the wait or after it."
+      summary: "Skip the wait after a start with an empty data directory"
+      description: >-
+        A node that starts with an empty data directory may wait for earlier locks to expire before it grants new ones. This
+        request ends that wait, and `confirm` is your statement that no client still uses an earlier lock. An empty node handles
+        the request itself, without a leader, on behalf of all members that form a new cluster with it. The request also
+        acknowledges that the earlier records are lost, and you can still send it for that purpose after the wait has ended.
       x-role: admin
       x-node: leader
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, confirm], properties: {reason: {type: string, minLength: 1, maxLength: 500}, confirm: {type: string, enum: [no-lease-is-live]}}}}}}
@@ -691,8 +716,10 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /actions/take-restart-turn:
     post:
-      summary: "Acquire the lock ticketing-restart for a member, so that no other one restarts"
-      description: "The request waits up to 12 s for the lock. Nothing releases it. Its lease of 10 s covers the drain, which must follow at once."
+      summary: "Acquire the lock ticketing-restart for a member, so that only one member restarts at a time"
+      description: >-
+        The request waits up to 12 seconds for the lock. The lock is never released, but expires after 10 seconds, so drain the
+        member as soon as the request succeeds.
       x-role: admin
       x-node: leader
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, id], properties: {reason: {type: string, minLength: 1, maxLength: 500}, id: {type: string}}}}}}
@@ -701,7 +728,7 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /actions/transfer:
     post:
-      summary: "Transfer leadership to a voter; without to, to the most up-to-date one"
+      summary: "Transfer leadership to the voter named in `to`, or by default to the most up-to-date voter"
       x-role: admin
       x-node: leader
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {reason: {type: string, minLength: 1, maxLength: 500}, to: {type: string}}}}}}
@@ -728,7 +755,7 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /actions/finalize-upgrade:
     post:
-      summary: "Raise the feature level to that of the running version, which ends rollback"
+      summary: "Finalize an upgrade by raising the feature level to that of the running version; you can't roll back afterward"
       x-role: admin
       x-node: leader
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {reason: {type: string, minLength: 1, maxLength: 500}}}}}}
@@ -747,7 +774,10 @@ paths:
   /actions/snapshot:
     post:
       summary: "Download a snapshot of all locks"
-      description: "The snapshot counts as a backup once it is sent. A client that sends the header Accept: application/octet-stream; confirm=stored makes it count only when it calls /snapshot/stored."
+      description: >-
+        By default, the server records a successful backup as soon as it has sent the snapshot. To have the backup recorded only
+        after you have stored the file, send the header `Accept: application/octet-stream; confirm=stored`, and call
+        /snapshot/stored afterward.
       x-role: admin
       x-node: leader
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {reason: {type: string, minLength: 1, maxLength: 500}}}}}}
@@ -764,24 +794,33 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /actions/restore-snapshot:
     post:
-      summary: "Replace the state of a cluster that has granted no locks yet or none since its last restore, or that reports lost records, with a snapshot"
-      description: "After it, no locks are granted for 250 seconds, the longest lease, unless without_grace_period=1. An empty node first starts its cluster. If it then answers 503, another node has become the leader: repeat the request. It can take minutes. With the header Prefer: processing, the server sends 102 Processing every 20 seconds until it answers."
+      summary: "Restore a cluster from a snapshot"
+      description: |
+        The snapshot replaces the cluster's state. This is allowed only if the cluster hasn't granted a lock since it was created
+        or last restored, or if it reports lost records. After the restore, the cluster doesn't grant locks for a grace period of
+        250 seconds (the longest possible lease), unless you set `without_grace_period=1`.
+
+        A node with an empty data directory first forms its cluster. If that node then responds with 503, another node has become
+        the leader, and you should retry the request.
+
+        A restore can take minutes. If you send the header `Prefer: processing`, the server sends `102 Processing` every 20
+        seconds until the response is ready.
       x-role: admin
       x-node: leader
       parameters:
-        - {name: reason, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 500}, description: "why, for the audit log"}
-        - {name: without_grace_period, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "1: grant locks at once. Only safe if no client still uses an old lock"}
+        - {name: reason, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 500}, description: "your reason for the action, which is recorded in the audit log"}
+        - {name: without_grace_period, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to grant locks immediately after the restore. This is only safe if no client still uses an old lock"}
       requestBody: {required: true, content: {application/octet-stream: {schema: {type: string, format: binary}}}}
       responses:
         "200": {description: "done", content: {application/json: {schema: {$ref: "#/components/schemas/Restored"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /actions/install-update:
     post:
-      summary: "Update this appliance; it installs the file and restarts"
+      summary: "Upload an update file, which this appliance installs before it restarts"
       x-role: admin
       x-node: local
       parameters:
-        - {name: reason, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 500}, description: "why, for the audit log"}
+        - {name: reason, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 500}, description: "your reason for the action, which is recorded in the audit log"}
       requestBody: {required: true, content: {application/octet-stream: {schema: {type: string, format: binary}}}}
       responses:
         "200": {description: "the update is complete and signed; the appliance installs it now", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
@@ -792,14 +831,14 @@ paths:
       x-role: admin
       x-node: local
       parameters:
-        - {name: reason, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 500}, description: "why, for the audit log"}
+        - {name: reason, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 500}, description: "your reason for the action, which is recorded in the audit log"}
       requestBody: {required: true, content: {application/octet-stream: {schema: {type: string, format: binary}}}}
       responses:
         "200": {description: "stored and applied", content: {application/json: {schema: {$ref: "#/components/schemas/Configured"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /bundle:
     get:
-      summary: "The revision of the bundle that this node uses"
+      summary: "Get the bundle revision that this node uses"
       x-role: operator
       x-node: local
       responses:
@@ -808,7 +847,7 @@ paths:
   /actions/apply-bundle:
     post:
       summary: "Validate and apply this node's files from a bundle, without a restart"
-      description: "Needs an operator's certificate on the cluster's port, and cluster.allow_apply."
+      description: "You must connect to the cluster port with an operator certificate, and the setting `cluster.allow_apply` must be on."
       x-role: admin
       x-node: local
       requestBody:
@@ -820,8 +859,8 @@ paths:
               additionalProperties: false
               required: [files, reason]
               properties:
-                files: {type: object, additionalProperties: {type: string}, description: "the files of nodes/ID by their paths, in base64"}
-                dry_run: {type: boolean, description: "only validate"}
+                files: {type: object, additionalProperties: {type: string}, description: "the files in the bundle's directory nodes/ID, as a map from path to base64-encoded content"}
+                dry_run: {type: boolean, description: "validate the files without applying them"}
                 reason: {type: string, minLength: 1, maxLength: 500}
       responses:
         "200": {description: "what changes", content: {application/json: {schema: {$ref: "#/components/schemas/BundlePlan"}}}}
@@ -829,7 +868,9 @@ paths:
   /actions/restart-node:
     post:
       summary: "Drain this node and start it again with its current settings"
-      description: "Needs an operator's certificate on the cluster's port, and cluster.allow_apply. It is rejected if the cluster would lose its majority."
+      description: >-
+        You must connect to the cluster port with an operator certificate, and the setting `cluster.allow_apply` must be on. The
+        request is rejected if the restart would leave the cluster without a majority.
       x-role: admin
       x-node: local
       requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {reason: {type: string, minLength: 1, maxLength: 500}}}}}}
@@ -858,23 +899,23 @@ paths:
       summary: "Preview the bundle for a cluster.toml, without secrets"
       x-role: admin
       x-node: local
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [spec], properties: {spec: {type: object, description: "a cluster.toml as JSON"}, init: {type: boolean, description: "the rules of ticketing generate init decide what spec leaves open, such as http"}, webhook_url: {type: string, description: "becomes the secret file webhook-url of the bundle"}, reason: {type: string}}}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [spec], properties: {spec: {type: object, description: "a cluster.toml as JSON"}, init: {type: boolean, description: "fill in the settings that `spec` omits, such as `http`, as `ticketing generate init` would"}, webhook_url: {type: string, description: "a webhook URL to store in the bundle's secret file webhook-url"}, reason: {type: string}}}}}}
       responses:
         "200": {description: "errors, notes and files", content: {application/json: {schema: {$ref: "#/components/schemas/Preview"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /deploy/bundle:
     post:
-      summary: "Generate a bundle with new keys and tokens"
-      description: "The server does not keep the bundle. Needs HTTPS or a connection over localhost."
+      summary: "Generate a bundle with new private keys, client tokens and admin tokens"
+      description: "The server doesn't keep a copy of the bundle. You must connect over HTTPS or from localhost."
       x-role: admin
       x-node: local
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [spec, reason], properties: {spec: {type: object, description: "a cluster.toml as JSON"}, init: {type: boolean, description: "the rules of ticketing generate init decide what spec leaves open, such as http"}, webhook_url: {type: string, description: "becomes the secret file webhook-url of the bundle"}, reason: {type: string, minLength: 1, maxLength: 500}}}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [spec, reason], properties: {spec: {type: object, description: "a cluster.toml as JSON"}, init: {type: boolean, description: "fill in the settings that `spec` omits, such as `http`, as `ticketing generate init` would"}, webhook_url: {type: string, description: "a webhook URL to store in the bundle's secret file webhook-url"}, reason: {type: string, minLength: 1, maxLength: 500}}}}}}
       responses:
         "200": {description: "the bundle as .tar.gz", content: {application/gzip: {schema: {type: string, format: binary}}}}
         default: {$ref: "#/components/responses/Problem"}
 components:
   securitySchemes:
-    bearer: {type: http, scheme: bearer, description: "a credential from ticketing admin credential add"}
+    bearer: {type: http, scheme: bearer, description: "an admin token, which you can create with `ticketing admin credential add`"}
     session: {type: apiKey, in: cookie, name: __Host-ticketing, description: "session cookie of a browser; its name ends in the node id or port"}
   responses:
     Problem:
@@ -886,20 +927,20 @@ components:
       required: [done]
       properties:
         done: {type: boolean}
-        rollback_ended: {type: boolean, description: "the restore has raised the feature level"}
-        revision: {type: integer, description: "the revision of the bundle whose credentials are in effect"}
+        rollback_ended: {type: boolean, description: "true if the restore raised the feature level, so that you can no longer roll back the upgrade"}
+        revision: {type: integer, description: "the bundle revision whose access settings, such as client tokens and admin tokens, are in effect"}
         replaced: {type: string, description: "the file in which the node has saved the state from before the restore"}
-        replaced_jobs: {type: integer, description: "the number of job records in that state"}
+        replaced_jobs: {type: integer, description: "the number of job records that the cluster had before the restore"}
         node: {type: string}
-        correctable: {type: boolean, description: "another restore is accepted until the first lock is granted"}
+        correctable: {type: boolean, description: "true if you can restore another snapshot, until the cluster grants its first lock"}
     Done:
       type: object
       additionalProperties: false
       required: [done]
       properties:
         done: {type: boolean}
-        rollback_ended: {type: boolean, description: "a restore has raised the feature level"}
-        revision: {type: integer, description: "after a restore: the revision of the bundle whose credentials the leader uses"}
+        rollback_ended: {type: boolean, description: "true if a restore raised the feature level, so that you can no longer roll back the upgrade"}
+        revision: {type: integer, description: "after a restore, the bundle revision whose access settings, such as client tokens and admin tokens, the leader uses"}
         replaced: {type: string, description: "after a restore: the file in which the leader has saved the previous state, unless that was empty"}
         node: {type: string, description: "after a restore: the leader"}
     Configured:
@@ -908,7 +949,7 @@ components:
       required: [done, changed, need_restart]
       properties:
         done: {type: boolean}
-        changed: {type: array, items: {type: string}, description: "files of the node"}
+        changed: {type: array, items: {type: string}, description: "the node's files that changed"}
         need_restart: {type: array, items: {type: string}, description: "settings that are stored, but not in effect yet"}
     Bundle:
       type: object
@@ -916,7 +957,7 @@ components:
       required: [node, allowed, source, need_restart, start]
       properties:
         node: {type: string, description: "empty on a single server"}
-        allowed: {type: boolean, description: "cluster.allow_apply"}
+        allowed: {type: boolean, description: "the value of the setting `cluster.allow_apply`"}
         revision:
           type: object
           description: "missing if no bundle has installed the node's files"
@@ -930,29 +971,33 @@ components:
             ancestors: {type: array, items: {type: string}}
             withdrawn:
               type: array
-              description: "operators whose certificates the node rejects, unless they start after the time in through"
+              description: >-
+                operators whose certificates are revoked. The node still accepts a certificate whose validity starts after the
+                time in `through`
               items:
                 type: object
                 additionalProperties: false
                 required: [name, through]
                 properties: {name: {type: string}, through: {type: string, format: date-time}}
         source: {type: string, enum: [installed, received]}
-        taken_revision: {type: integer, description: "number of the later revision whose credentials the node has taken from another node"}
+        taken_revision: {type: integer, description: "if the node has copied newer access settings, such as client tokens and admin tokens, from another node, the number of their revision"}
         need_restart: {type: array, items: {type: string}, description: "settings that wait for a restart"}
-        returned: {type: string, description: "why the node has returned to its previous settings"}
-        unconfirmed: {type: string, description: "why the node may accept credentials that were revoked"}
-        start: {type: string, description: "different after each restart"}
+        returned: {type: string, description: "why the node rolled back to its previous settings"}
+        unconfirmed: {type: string, description: "why the node may still accept revoked secrets, such as client tokens or admin tokens"}
+        start: {type: string, description: "a value that changes each time the node restarts"}
         first_start:
           type: object
-          description: "missing unless the node is empty, and waits for earlier locks to expire"
+          description: "present only while a node with an empty data directory waits for earlier locks to expire"
           additionalProperties: false
           required: [reason, remaining_ms]
           properties: {reason: {type: string}, remaining_ms: {type: integer}}
         founders:
           type: object
-          description: "raft addresses of the members with which an empty node would start a cluster, by ID; missing once it is in one"
+          description: >-
+            the Raft addresses, by member ID, of the members with which this empty node would form a cluster. Absent once the node
+            belongs to a cluster
           additionalProperties: {type: string}
-        lost_data: {type: boolean, description: "the node is empty, although it or another of those members has served before"}
+        lost_data: {type: boolean, description: "true if the node's data directory is empty, although this node or another member in `founders` has served before"}
     BundlePlan:
       type: object
       additionalProperties: false
@@ -969,7 +1014,7 @@ components:
             properties: {key: {type: string}, from: {type: string}, to: {type: string}}
         added: {type: array, items: {$ref: "#/components/schemas/BundleCredential"}, description: "secrets that are new"}
         revoked: {type: array, items: {$ref: "#/components/schemas/BundleCredential"}, description: "secrets that stop working"}
-        changed: {type: array, items: {$ref: "#/components/schemas/BundleCredential"}, description: "secrets that get other rights"}
+        changed: {type: array, items: {$ref: "#/components/schemas/BundleCredential"}, description: "secrets whose permissions change"}
         kept: {type: array, items: {type: string}, description: "changes that were made on the machine, and stay in effect"}
         need_restart: {type: array, items: {type: string}, description: "settings that take effect only after a restart"}
         need_install: {type: array, items: {type: string}, description: "changed files that only install.sh can replace"}
@@ -1007,14 +1052,14 @@ components:
       patternProperties: {"^(todo)$": {deprecated: true}}
       additionalProperties: false
       required: [code, message, hint]
-      properties: {code: {type: string, enum: [bad_request, unauthenticated, forbidden, not_found, stale_token, in_progress, rejected, unavailable, no_leader, unknown, too_large, too_many, audit_failed], description: "unknown: the request may have been carried out"}, message: {type: string, description: "what went wrong"}, hint: {type: string, description: "what to do about it"}, effect: {type: string, description: "the first sentence of a hint that begins by saying that nothing was done"}, remedy: {type: string, description: "with effect: the rest of the hint"}, unknown_route: {type: boolean, description: "with not_found: the server lacks this route"}, removed_node: {type: string, description: "with unavailable: the node that answers, if the leader rejects it as removed"}, leader: {$ref: "#/components/schemas/Peer", description: "with unavailable: the leader, if it is known"}}
+      properties: {code: {type: string, enum: [bad_request, unauthenticated, forbidden, not_found, stale_token, in_progress, rejected, unavailable, no_leader, unknown, too_large, too_many, audit_failed], description: "a machine-readable error code. `unknown` means that the request may or may not have taken effect"}, message: {type: string, description: "what went wrong"}, hint: {type: string, description: "what to do about it"}, effect: {type: string, description: "if `hint` begins by saying that nothing was done, that first sentence"}, remedy: {type: string, description: "the rest of `hint`, if `effect` is present"}, unknown_route: {type: boolean, description: "true if the code is `not_found` because the server doesn't have this route"}, removed_node: {type: string, description: "the responding node, if the code is `unavailable` because that node was removed from the cluster"}, leader: {$ref: "#/components/schemas/Peer", description: "with unavailable: the leader, if it is known"}}
     SignInOutcome:
       type: object
       additionalProperties: false
       required: [outcome]
       properties:
         outcome: {type: string, enum: [signed_in, no_grant, needs_user], description: "needs_user: a silent sign-in is not possible"}
-        sent: {$ref: "#/components/schemas/Claims", description: "with no_grant"}
+        sent: {$ref: "#/components/schemas/Claims", description: "what the provider sent about the user, if the outcome is `no_grant`"}
     Claims:
       type: object
       description: "what the identity provider sent about a user"
@@ -1082,48 +1127,52 @@ components:
       additionalProperties: false
       description: "A node that is out of service sends only the required fields, team and attention. Otherwise locks, limits, rates, wait_ms, contended, longest_waits and longest_held are present too"
       required: [node, health, members, connections]
-      properties: {node: {$ref: "#/components/schemas/Node"}, health: {$ref: "#/components/schemas/Health"}, namespaces: {type: array, description: "the ten that are closest to a quota", items: {$ref: "#/components/schemas/Namespace"}}, upgrade: {$ref: "#/components/schemas/Upgrade"}, jobs: {$ref: "#/components/schemas/JobCounts"}, team: {$ref: "#/components/schemas/Team"}, notifies: {type: string, description: "the receivers and the heartbeat, in one line for people"}, backup: {$ref: "#/components/schemas/LastBackup"}, attention: {$ref: "#/components/schemas/Attention"}, members: {type: array, items: {$ref: "#/components/schemas/Member"}}, locks: {$ref: "#/components/schemas/Locks"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, connections: {$ref: "#/components/schemas/ConnectionsNow"}, rates: {$ref: "#/components/schemas/Rates"}, wait_ms: {$ref: "#/components/schemas/Waits"}, contended: {type: array, items: {$ref: "#/components/schemas/Row"}}, standbys: {type: array, description: "up to ten keys whose waiters only stand by. Such keys are not in contended and longest_waits", items: {$ref: "#/components/schemas/Row"}}, totals_since: {type: string, format: date-time, description: "from when the totals count. They continue after a fail-over, and restart when all nodes do"}, longest_waits: {type: array, items: {$ref: "#/components/schemas/LongWait"}}, longest_held: {type: array, items: {$ref: "#/components/schemas/Row"}}}
+      properties: {node: {$ref: "#/components/schemas/Node"}, health: {$ref: "#/components/schemas/Health"}, namespaces: {type: array, description: "the ten that are closest to a quota", items: {$ref: "#/components/schemas/Namespace"}}, upgrade: {$ref: "#/components/schemas/Upgrade"}, jobs: {$ref: "#/components/schemas/JobCounts"}, team: {$ref: "#/components/schemas/Team"}, notifies: {type: string, description: "a human-readable summary of the notification receivers and the heartbeat"}, backup: {$ref: "#/components/schemas/LastBackup"}, attention: {$ref: "#/components/schemas/Attention"}, members: {type: array, items: {$ref: "#/components/schemas/Member"}}, locks: {$ref: "#/components/schemas/Locks"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, connections: {$ref: "#/components/schemas/ConnectionsNow"}, rates: {$ref: "#/components/schemas/Rates"}, wait_ms: {$ref: "#/components/schemas/Waits"}, contended: {type: array, items: {$ref: "#/components/schemas/Row"}}, standbys: {type: array, description: "up to ten keys whose waiters are all standbys. These keys are left out of `contended` and `longest_waits`", items: {$ref: "#/components/schemas/Row"}}, totals_since: {type: string, format: date-time, description: "when the totals started counting. They survive a failover, but are reset when all nodes restart"}, longest_waits: {type: array, items: {$ref: "#/components/schemas/LongWait"}}, longest_held: {type: array, items: {$ref: "#/components/schemas/Row"}}}
     LastBackup:
       type: object
       description: "missing if the server keeps its locks in memory"
       properties:
         stored_at: {type: string, format: date-time, description: "when the last backup was stored; missing if none is known"}
         age_ms: {type: integer}
-        records_lost: {type: boolean, description: "it is from after a loss of data, and lacks the earlier records"}
-        unconfirmed_at: {type: string, format: date-time, description: "the first attempt since then that was not confirmed as stored"}
-        stopped: {type: boolean, description: "backups were stored daily, but none for 36 hours"}
+        records_lost: {type: boolean, description: "true if the backup was made after a data loss, and so lacks the earlier records"}
+        unconfirmed_at: {type: string, format: date-time, description: "the time of the first download since the last backup that wasn't confirmed as stored"}
+        stopped: {type: boolean, description: "true if backups used to be stored daily, but none has been stored for 36 hours"}
     Team:
-      description: "Only for a user with manages. The jobs and keys are those of the managed namespaces"
+      description: "the jobs and keys in the namespaces that you manage. Present only for users who manage namespaces"
       type: object
       additionalProperties: false
       required: [manages, others]
       properties:
         manages: {type: array, description: "the managed namespaces that exist", items: {type: string}}
         others: {type: array, description: "all other namespaces", items: {type: string}}
-        notifies: {type: string, description: "the receivers of the managed namespaces, in one line for people"}
+        notifies: {type: string, description: "a human-readable summary of the notification receivers for the managed namespaces"}
         jobs: {$ref: "#/components/schemas/JobCounts"}
         alerts: {$ref: "#/components/schemas/JobAlerts"}
         contended: {type: array, items: {$ref: "#/components/schemas/Row"}}
         standbys: {type: array, items: {$ref: "#/components/schemas/Row"}}
         attention: {$ref: "#/components/schemas/Attention"}
     Attention:
-      description: "What is wrong now, for people. Missing from a server of 0.3.0"
+      description: "a human-readable list of current problems. Version 0.3.0 doesn't send it"
       type: object
       additionalProperties: false
       required: [items]
       properties:
         items:
-          description: "one for each cause, the worst first. After 100 open incidents, or 5 deadlocks, other problems of jobs, queues or quotas, one item counts the rest of them"
+          description: >-
+            one item per cause, the most serious first. The list has up to 100 open incidents, and up to 5 each of deadlocks,
+            other job problems, queues and quotas. Beyond such a limit, one item counts the rest
           type: array
           items: {$ref: "#/components/schemas/Concern"}
         all_clear: {type: string, description: "present only if the node knows all locks and jobs, and items is empty"}
         causes:
-          description: "counts what is wrong with jobs, also beyond items. Missing if the node doesn't know the jobs, and from a server of 0.4.0"
+          description: >-
+            counts of all job problems, including those that don't fit into `items`. Absent if the node has no job data, or runs
+            version 0.4.0
           type: object
           additionalProperties: false
           required: [incidents, jobs, others]
           properties:
-            incidents: {type: integer, description: "open incidents, as a pager counts them"}
+            incidents: {type: integer, description: "the number of open incidents. An incident that covers several jobs counts once"}
             jobs: {type: integer, description: "the jobs in these incidents"}
             others: {type: integer, description: "jobs with a problem, but without an incident"}
     Concern:
@@ -1141,7 +1190,9 @@ components:
           type: array
           items: {type: object, additionalProperties: false, required: [text, page], properties: {text: {type: string}, page: {type: string}}}
         stop:
-          description: "the grant or watched run whose stop may end it. With job, the key is a job that is not paused"
+          description: >-
+            the lock holder or watched run that you could stop to resolve the problem. `job` is true if the key belongs to a job
+            that isn't paused
           type: object
           additionalProperties: false
           required: [key, token, client]
@@ -1158,12 +1209,12 @@ components:
           type: array
           items: {type: object, additionalProperties: false, required: [text, command], properties: {text: {type: string}, command: {type: string}}}
         incident:
-          description: "present if the item is an open incident of jobs"
+          description: "present if the item is an open job incident"
           type: object
           additionalProperties: false
           required: [id, since, jobs]
           properties:
-            id: {type: string, description: "it changes when the incident pages anew"}
+            id: {type: string, description: "changes when the incident triggers a new alert"}
             since: {type: string, format: date-time, description: "when its first job went wrong"}
             jobs: {type: integer}
     NamespaceList:
@@ -1172,14 +1223,14 @@ components:
       required: [namespaces]
       properties:
         namespaces: {type: array, items: {$ref: "#/components/schemas/Namespace"}}
-        totals_since: {type: string, format: date-time, description: "from when the totals count. They continue after a fail-over, and restart when all nodes do"}
+        totals_since: {type: string, format: date-time, description: "when the totals started counting. They survive a failover, but are reset when all nodes restart"}
     Namespace:
       type: object
       additionalProperties: false
       required: [prefix, clients, locks, waiters, granted, busy, denied]
       properties:
         prefix: {type: string}
-        clients: {type: [array, "null"], items: {type: string}, description: "null allows all but the observers"}
+        clients: {type: [array, "null"], items: {type: string}, description: "the client tokens that may use the namespace. If null, all may use it except those in `observers`"}
         observers: {type: array, items: {type: string}}
         locks: {$ref: "#/components/schemas/Quota"}
         waiters: {$ref: "#/components/schemas/Quota"}
@@ -1195,7 +1246,7 @@ components:
       required: [in_use, limit, rejected]
       properties:
         in_use: {type: integer}
-        limit: {type: integer, description: "0 for none"}
+        limit: {type: integer, description: "0 if there is no limit"}
         rejected: {type: integer}
     Times:
       type: object
@@ -1249,15 +1300,15 @@ components:
         cooling: {type: integer}
         renewed: {type: integer, description: "grants whose holders are probably still working"}
         up_to_token: {type: string, description: "the highest selected fencing token"}
-        excluded: {type: integer, description: "matching locks that stay, because the user doesn't manage their namespaces"}
+        excluded: {type: integer, description: "the number of matching locks that are left alone because you don't manage their namespaces"}
     ReleasedAll:
       type: object
       additionalProperties: false
       required: [released, remaining]
       properties:
         released: {type: integer}
-        remaining: {type: integer, description: "above 0 if the time was up: repeat the request"}
-        excluded: {type: integer, description: "matching locks that stay, because the user doesn't manage their namespaces"}
+        remaining: {type: integer, description: "the number of locks left when the request ran out of time. If it is above 0, repeat the request"}
+        excluded: {type: integer, description: "the number of matching locks that are left alone because you don't manage their namespaces"}
     Row:
       type: object
       patternProperties: {"^(under_way)$": {deprecated: true}}
@@ -1265,19 +1316,19 @@ components:
       required: [key, held, token, owner, client, address, held_for_ms, lease_ms, expires_in_ms, renewals, waiters, oldest_wait_ms, in_progress]
       properties: {key: {type: string}, held: {type: boolean}, cooldown_ms: {type: integer, description: "only while the key is cooling down: the time left. It is not held then"}, cooldown_token: {type: string, description: "with cooldown_ms: the token of the grant that has ended"}, token: {type: string}, owner: {type: string}, client: {type: string, description: "the holder's client name, or the name of its client token"}, address: {type: string}, held_for_ms: {type: integer, description: "time since the grant, including renewals"}, lease_ms: {type: integer, description: "lease requested by the acquire or the last renewal"}, expires_in_ms: {type: integer, description: "time until the lease expires, unless renewed"}, renewals: {type: integer}, waiters: {type: integer}, oldest_wait_ms: {type: integer}, in_progress: {type: boolean, description: "a grant is being committed"}, holders: {type: integer, description: "only if the key is not held exclusively: its number of grants. The row of a key then describes the grant that sets the limit"}, slots: {$ref: "#/components/schemas/Slots"}, note: {type: string}, stoppable: {type: boolean, description: "the holder can be asked to stop"}, stop: {$ref: "#/components/schemas/Stop"}, paused: {type: boolean, description: "the job of this key is paused"}}
     WaitCause:
-      description: "why an acquire waited: what explains more than half of its wait, by the rule of the contention profile"
+      description: "the cause that accounts for more than half of an acquire's wait, determined in the same way as in GET /contention"
       type: object
       additionalProperties: false
       required: [kind, explains_ms, text]
       properties:
-        kind: {type: string, enum: [holder, queue, cooldown, pause, no_leader, mixed], description: "holder is one grant, and queue is several with their hand-overs; with mixed, nothing explains half"}
-        explains_ms: {type: integer, description: "its part of the wait; 0 for mixed"}
-        text: {type: string, description: "for people: a clause that can follow \"because\""}
-        client: {type: string, description: "of the holder, or of the grant before the cooldown"}
+        kind: {type: string, enum: [holder, queue, cooldown, pause, no_leader, mixed], description: "`holder` means a single holder, and `queue` means several holders in turn, including the handovers between them. `mixed` means that no cause accounts for half of the wait"}
+        explains_ms: {type: integer, description: "how much of the wait this cause accounts for; 0 for `mixed`"}
+        text: {type: string, description: "a human-readable clause that can follow the word \"because\""}
+        client: {type: string, description: "the client that held the lock, or that held it last before the cooldown"}
         address: {type: string}
         token: {type: string}
         held_ms: {type: integer, description: "how long the holder had held the key when the wait ended"}
-    Standby: {type: boolean, description: "it waits on purpose, to take over if the holder fails"}
+    Standby: {type: boolean, description: "true if the client waits on purpose, to take over if the holder fails"}
     Waiter:
       type: object
       patternProperties: {"^(under_way|left_ms)$": {deprecated: true}}
@@ -1297,9 +1348,9 @@ components:
       required: [waiters, timeouts, longest_wait_ms, listed, from_ms]
       properties:
         waiters: {type: integer}
-        timeouts: {type: integer, description: "of the waiters"}
+        timeouts: {type: integer, description: "how many of the waiters timed out"}
         longest_wait_ms: {type: integer}
-        listed: {type: integer, description: "of the waiters: those that the parameter in returns. The others were only counted"}
+        listed: {type: integer, description: "how many of the waiters you can list with the query parameter `in`. The others were only counted"}
         from_ms: {type: integer, description: "Unix time at which the first wait began"}
     PastEvent:
       description: "an event of the past, with the same kinds as the live events"
@@ -1313,27 +1364,29 @@ components:
         released_by: {$ref: "#/components/schemas/Releaser"}
         slots: {$ref: "#/components/schemas/Slots"}
         note: {type: string}
-        trace_id: {type: string, description: "of an unusual event whose trace was recorded"}
-        outage: {$ref: "#/components/schemas/Outage", description: "with the kind outage: itself. With expired and released: the outage that kept the holder from renewing"}
+        trace_id: {type: string, description: "present for an unusual event whose trace was recorded"}
+        outage: {$ref: "#/components/schemas/Outage", description: "for the kind `outage`, the outage's details. For `expired` and `released`, the outage that kept the holder from renewing"}
         operator:
-          description: "who carried out an action, and on what beside the key. Only in /timeline, and only for the role operator"
+          description: >-
+            who performed an action, and what it targeted apart from the key. Present only in /timeline, and only for the operator
+            role or higher
           type: object
           additionalProperties: false
           required: [user]
           properties:
             user: {type: string}
             target: {type: string}
-            action: {type: string, description: "servers up to 0.3.0 omit this and the following"}
+            action: {type: string, description: "versions up to 0.3.0 send only `user` and `target`"}
             outcome: {type: string, enum: [done, rejected, unknown]}
             reason: {type: string}
             pause_ms: {type: integer, description: "the length of the pause that it asked for"}
             token: {type: string, description: "with pause_ms: the fencing token of the grant that it stopped"}
         id: {type: string, description: "unique and the same on all nodes; see the parameter id"}
         at_ms: {type: integer, description: "Unix time; for a wait or a pile-up, its end"}
-        cause: {$ref: "#/components/schemas/WaitCause", description: "of a wait or a pile-up. It is missing if it is unknown, as for waits that 0.3.0 recorded"}
+        cause: {$ref: "#/components/schemas/WaitCause", description: "the cause of a wait or a pile-up. Absent if the cause is unknown, as for waits that version 0.3.0 recorded"}
         standby: {$ref: "#/components/schemas/Standby"}
         pile_up: {$ref: "#/components/schemas/PileUp"}
-        pile_up_id: {type: string, description: "of a wait: the pile-up that it is in. With group=1, the end of its grant has it too"}
+        pile_up_id: {type: string, description: "the ID of the pile-up that this wait belongs to. With group=1, the event that ends the resulting grant also has this ID"}
         ongoing: {type: boolean, description: "an outage, a deadlock or a node's absence has not ended"}
         ago_ms: {type: integer}
         kind: {type: string, description: "granted, released, expired, forced, timeout, busy, skipped, paused, rejected, cancelled, disconnected, unknown, not_current, cooldown_ended, limit, leader, action, started, node_down, node_up, node_removed, deadlock, deadlock_ended, outage, pile_up or watched. That is the end of a watched run, at its true time: token is its number, and held_for_ms its duration"}
@@ -1347,9 +1400,12 @@ components:
         holder: {$ref: "#/components/schemas/Blocker"}
         cooldown_after: {$ref: "#/components/schemas/Blocker", description: "replaces holder if most of the wait was for the cooldown after this grant"}
         cooldown_ms: {type: integer, description: "at the end of a grant: how long the key was to cool down"}
-        text: {type: string, description: "what else there is to say, such as the reason of a rejection"}
+        text: {type: string, description: "further details, such as the reason for a rejection"}
     GrantOutcome:
-      description: "at the end of a grant: what its holder reported, or lost if its lease expired. cut_short is a success whose child processes had to be stopped. The end of a watched run has it too, and finished if its reports ended during an outage"
+      description: >-
+        how a grant or a watched run ended, as reported by its client. `lost` means that the lease expired. `cut_short` means that
+        the work succeeded, but its child processes had to be stopped. `finished` means that a watched run stopped reporting
+        during an outage
       type: string
       enum: [succeeded, failed, signalled, timed_out, cut_short, interrupted, lost, finished]
     Slots:
@@ -1367,7 +1423,7 @@ components:
       required: [keys, matched, programs]
       properties:
         keys:
-          description: "an exact match, then jobs, then other keys, each the last used first"
+          description: "the exact match comes first, then jobs, then other keys. Within each group, the most recently used key comes first"
           type: array
           items:
             type: object
@@ -1384,7 +1440,9 @@ components:
           type: array
           items: {type: object, additionalProperties: false, required: [name, grants], properties: {name: {type: string}, grants: {type: integer}}}
     Blocker:
-      description: "the holder that the cause names. A wait that 0.3.0 or earlier recorded has no cause, and this is only a holder at that time. null if none is known"
+      description: >-
+        the holder that caused the wait, or null if none is known. Versions up to 0.3.0 didn't record causes, so for their waits
+        this is just a client that held the lock at the time
       type: [object, "null"]
       additionalProperties: false
       required: [client, address, token]
@@ -1404,19 +1462,19 @@ components:
         key: {type: string}
         run: {$ref: "#/components/schemas/JobRun"}
         job: {type: boolean, description: "the key has a job record"}
-        address: {type: string, description: "of the holder"}
+        address: {type: string, description: "the holder's address"}
         waited_ms: {type: integer, description: "how long it waited for the lock; missing if that is not known"}
         trace_id: {type: string, description: "missing if no trace was recorded"}
         log_url: {type: string, description: "from admin.log_url; always http or https"}
         has_output: {type: boolean, description: "GET /run/output has its output"}
-        outage: {$ref: "#/components/schemas/Outage", description: "the outage of the run's lost_in"}
+        outage: {$ref: "#/components/schemas/Outage", description: "the details of the outage named in the run's `lost_in` field"}
     RunOutput:
       type: object
       additionalProperties: false
       required: [output, bytes]
       properties:
         output: {type: string, description: "the end of what the run printed, or its error. Invalid UTF-8 is replaced by U+FFFD. It can contain control characters"}
-        bytes: {type: integer, description: "its length as it was sent. At 4096, the beginning is probably missing"}
+        bytes: {type: integer, description: "the output's length as the client sent it. If it is 4096, the beginning was probably cut off"}
     Totals:
       description: "counts of a key, a client or the server. They cover the time from since_ms on, which can be shorter than the requested range"
       type: object
@@ -1429,14 +1487,16 @@ components:
         grants: {type: integer, description: "grants that have ended"}
         succeeded: {type: integer, description: "grants whose holders reported a success"}
         failed: {type: integer, description: "grants whose holders reported a failure, a signal, a time limit or an interruption"}
-        watched_succeeded: {type: integer, description: "watched runs that reported a success; they are no grants"}
+        watched_succeeded: {type: integer, description: "watched runs that reported a success. They aren't counted in `grants`"}
         watched_failed: {type: integer, description: "watched runs that reported another result; a lost run has none"}
         expired: {type: integer}
         timeout: {type: integer}
         rejected: {type: integer, description: "for load or by a rule"}
         max_wait_ms: {type: integer, description: "0 if it was less than 100 ms"}
     Contention:
-      description: "the waiting in a range of time. from, to, known_since and keys_from are Unix milliseconds"
+      description: >-
+        the time that clients spent waiting for locks within a time range. `from`, `to`, `known_since` and `keys_from` are in Unix
+        milliseconds
       type: object
       additionalProperties: false
       required: [from, to, known_since, waiting, standbys, rows, step_ms, series_ms, keys_from, keys]
@@ -1450,7 +1510,7 @@ components:
         rows: {type: array, items: {$ref: "#/components/schemas/ContentionRow"}, description: "at most 1,500. They add up to waiting and standbys"}
         step_ms: {type: integer}
         series_ms: {type: array, items: {type: number}, description: "the waiting in each step from the start of the range, without standbys"}
-        keys_from: {type: integer, description: "keys covers only the range from then on"}
+        keys_from: {type: integer, description: "the figures in `keys` cover only the part of the range after this time"}
         keys: {type: array, items: {$ref: "#/components/schemas/KeyUse"}, description: "the 50 measured keys with the most waiting, including that of standbys"}
     Waiting:
       description: "a sum of waits"
@@ -1458,25 +1518,25 @@ components:
       additionalProperties: false
       required: [wait_ms, waits, timeouts]
       properties:
-        wait_ms: {type: number, description: "the time of all waiters together"}
+        wait_ms: {type: number, description: "the total wait time of all waiters"}
         waits: {type: integer, description: "waits that ended"}
         timeouts: {type: integer, description: "waits that ended in a timeout"}
     ContentionRow:
-      description: "the waiting of one program for one cause"
+      description: "the time that one program spent waiting for one cause"
       type: object
       additionalProperties: false
       required: [namespace, pattern, cause, holder, waiter, standby, wait_ms, waits, timeouts, hold_ms, holds]
       properties:
-        namespace: {type: string, description: "its prefix; empty for none"}
-        pattern: {type: string, description: "the key, with * for numbers and IDs; empty for other keys"}
+        namespace: {type: string, description: "the namespace's prefix, or empty if the keys aren't in a namespace"}
+        pattern: {type: string, description: "the key, with numbers and IDs replaced by *. Empty if this item sums up the remaining keys"}
         cause: {type: string, enum: [holder, cooldown, pause, election, handover]}
-        holder: {type: string, description: "its program; empty for other holders, and for other causes"}
-        waiter: {type: string, description: "its program; empty for other waiters"}
+        holder: {type: string, description: "the holder's program. Empty if this item sums up the remaining holders, or if the cause isn't a holder"}
+        waiter: {type: string, description: "the waiting program. Empty if this row sums up the remaining waiters"}
         standby: {type: boolean, description: "it is the standby of an election or a job"}
-        wait_ms: {type: number, description: "the time of all waiters together"}
+        wait_ms: {type: number, description: "the total wait time of all waiters"}
         waits: {type: integer, description: "waits that ended"}
         timeouts: {type: integer, description: "waits that ended in a timeout"}
-        hold_ms: {type: number, description: "the time of the ended grants that somebody waited for; only in the row without a waiter"}
+        hold_ms: {type: number, description: "the total hold time of the ended grants that had waiters. Set only in the row whose `waiter` is empty"}
         holds: {type: integer, description: "the number of these grants"}
     TopCause:
       description: "the cause of the most waiting on one pattern, without standbys; absent if nobody waited"
@@ -1484,12 +1544,12 @@ components:
       additionalProperties: false
       required: [namespace, pattern, cause, holder, share]
       properties:
-        namespace: {type: string, description: "its prefix; empty for none"}
-        pattern: {type: string, description: "the key, with * for numbers and IDs; empty for other keys"}
+        namespace: {type: string, description: "the namespace's prefix, or empty if the keys aren't in a namespace"}
+        pattern: {type: string, description: "the key, with numbers and IDs replaced by *. Empty if this item sums up the remaining keys"}
         cause: {type: string, enum: [holder, cooldown, pause, election, handover]}
-        holder: {type: string, description: "its program; empty for other holders, and for other causes"}
-        share: {type: number, description: "of all waiting, from 0 to 1"}
-        mean_hold_ms: {type: number, description: "of its ended grants; absent if they are too short to explain the waiting"}
+        holder: {type: string, description: "the holder's program. Empty if this item sums up the remaining holders, or if the cause isn't a holder"}
+        share: {type: number, description: "this cause's share of the total wait time, from 0 to 1"}
+        mean_hold_ms: {type: number, description: "the mean duration of the holder's ended grants. Absent if they are too short to explain the waiting"}
     KeyUse:
       description: "the use of a key while the server measured it"
       type: object
@@ -1500,9 +1560,9 @@ components:
         namespace: {type: string}
         pattern: {type: string}
         measured_ms: {type: number, description: "the time that the other figures cover"}
-        utilization: {type: number, description: "the part of that time in which it had a holder, from 0 to 1"}
+        utilization: {type: number, description: "the fraction of `measured_ms` in which the key was held, from 0 to 1"}
         mean_holders: {type: number}
-        wait_ms: {type: number, description: "the time of all waiters together"}
+        wait_ms: {type: number, description: "the total wait time of all waiters"}
         grants: {type: integer}
         timeouts: {type: integer}
         waits: {$ref: "#/components/schemas/Percentiles"}
@@ -1526,15 +1586,15 @@ components:
         now_ms: {type: integer, description: "the Unix time that the other times count back from"}
         from_ms: {type: integer, description: "start of the time range, in ms before now"}
         to_ms: {type: integer, description: "end of the time range, in ms before now; missing if it ends now"}
-        failures_complete_since_ms: {type: integer, description: "like complete_since_ms, for all but waits, rejections and the topic other, which can't push these out"}
-        omitted: {type: integer, description: "unusual events in the range's minutes that were only counted: of the key, or else of the client's program, or else all. With group=1, without those that a pile-up counts"}
-        omitted_failures: {type: integer, description: "of omitted: all but waits, rejections and the topic other"}
-        complete_since_ms: {type: integer, description: "in ms before now: from then on, everything unusual is known"}
+        failures_complete_since_ms: {type: integer, description: "like `complete_since_ms`, but only for failures, meaning all topics except `wait`, `rejection` and `other`. Events with those three topics never evict failures from the history"}
+        omitted: {type: integer, description: "the number of unusual events in the range's minutes that were counted but not stored. It covers the requested key, or else the requested client's program, or else the whole server. With group=1, it excludes events that a pile-up counts"}
+        omitted_failures: {type: integer, description: "how many of the events in `omitted` have a topic other than `wait`, `rejection` and `other`"}
+        complete_since_ms: {type: integer, description: "the record of unusual events is complete from this time on, in milliseconds before now"}
         nothing_lost: {type: boolean, description: "complete_since_ms is when recording began: no unusual event was dropped since"}
         events: {type: array, items: {$ref: "#/components/schemas/PastEvent"}}
-        minutes: {type: array, description: "newest first, only on the first page, and not for a key together with a client. Those of a client are those of its program. A missing minute is unknown, not zero", items: {$ref: "#/components/schemas/Minute"}}
+        minutes: {type: array, description: "per-minute counts, newest first. Present only on the first page, and absent if you filter by both key and client. For a client, the counts cover all processes of its program. A missing minute is unknown, not zero", items: {$ref: "#/components/schemas/Minute"}}
         next: {type: string, description: "cursor of the next page; empty on the last one"}
-        totals: {$ref: "#/components/schemas/Totals", description: "present where minutes are"}
+        totals: {$ref: "#/components/schemas/Totals", description: "present whenever `minutes` is present"}
         outages: {type: array, description: "only on the first page, the oldest first", items: {$ref: "#/components/schemas/Outage"}}
     Outage:
       description: "a time of a second or more in which no node served"
@@ -1546,9 +1606,11 @@ components:
         to_ms: {type: integer, description: "Unix time; now if it is ongoing"}
         ongoing: {type: boolean, description: "as far as the node that answers knows"}
         text: {type: string, description: "how it began and ended, for people"}
-        id: {type: string, description: "of its entry in GET /activity. Servers up to 0.3.0 send none"}
+        id: {type: string, description: "the ID of the outage's entry in GET /activity. Versions up to 0.3.0 don't send it"}
         victims:
-          description: "only in its own entry: the first 100 grants that it ended, and watched runs whose result it lost. More can follow within a lease"
+          description: >-
+            the first 100 grants that the outage ended and watched runs whose results it lost. Present only in the outage's own
+            entry. The list can still grow for up to one lease after the outage
           type: array
           items:
             type: object
@@ -1558,37 +1620,37 @@ components:
               key: {type: string}
               token: {type: string}
               client: {type: string}
-              run: {type: boolean, description: "GET /run knows its key and token"}
-        victim_count: {type: integer, description: "with victims: how many there are"}
+              run: {type: boolean, description: "true if you can look up this key and token with GET /run"}
+        victim_count: {type: integer, description: "the total number of affected grants and runs, if `victims` is present"}
     Topic: {type: string, enum: [outage, node, leader, deadlock, failure, lost, wait, rejection, action, other], description: "a group of kinds of events"}
     Activity:
       type: object
       additionalProperties: false
       required: [from_ms, to_ms, complete_since_ms, failures_complete_since_ms, entries, next, counts, buckets, outages, omitted]
       properties:
-        from_ms: {type: integer, description: "the range, in Unix time like all times here"}
+        from_ms: {type: integer, description: "the start of the range. Like all times in this object, it is in Unix milliseconds"}
         to_ms: {type: integer}
         complete_since_ms: {type: integer, description: "earlier events of the requested topics may be missing"}
-        failures_complete_since_ms: {type: integer, description: "the same for all but the topics wait, rejection and other, which can't push these out"}
+        failures_complete_since_ms: {type: integer, description: "like `complete_since_ms`, but only for failures, meaning all topics except `wait`, `rejection` and `other`. Events with those three topics never evict failures from the history"}
         entries: {type: array, description: "the newest first", items: {$ref: "#/components/schemas/ActivityEntry"}}
         next: {type: string, description: "cursor of the next page; empty on the last one"}
-        counts: {type: object, additionalProperties: {type: integer}, description: "the entries of the whole range by topic, with all filters but kind"}
-        buckets_from_ms: {type: integer, description: "the time that the buckets cover; without trim, it is the range"}
+        counts: {type: object, additionalProperties: {type: integer}, description: "the number of entries per topic in the whole range. All filters apply except `kind`"}
+        buckets_from_ms: {type: integer, description: "the start of the time that `buckets` covers. Without `trim`, it is the start of the range"}
         buckets_to_ms: {type: integer}
-        buckets: {type: array, description: "the entries of all pages by topic, in 60 equal parts of that time", items: {type: object, additionalProperties: {type: integer}}}
-        outages: {type: array, description: "those in the range, whatever the filters", items: {$ref: "#/components/schemas/Outage"}}
-        omitted: {type: integer, description: "unusual events in the range's minutes that exceeded the limits per minute, and were only counted. It is that of the key, or else of all keys. With group=1, without those that a pile-up counts"}
-        omitted_failures: {type: integer, description: "of omitted: all but the topics wait, rejection and other"}
+        buckets: {type: array, description: "a histogram with 60 equal intervals, which counts the entries of all pages by topic", items: {type: object, additionalProperties: {type: integer}}}
+        outages: {type: array, description: "all outages in the range, regardless of the filters", items: {$ref: "#/components/schemas/Outage"}}
+        omitted: {type: integer, description: "the number of unusual events in the range's minutes that were counted but not stored, because they exceeded the per-minute limits. It covers the requested key, or else all keys. With group=1, it excludes events that a pile-up counts"}
+        omitted_failures: {type: integer, description: "how many of the events in `omitted` have a topic other than `wait`, `rejection` and `other`"}
     ActivityEntry:
       type: object
       additionalProperties: false
       required: [topic, at_ms, event]
       properties:
         topic: {$ref: "#/components/schemas/Topic"}
-        at_ms: {type: integer, description: "for an outage, a deadlock and a node that is down: the beginning"}
-        event: {$ref: "#/components/schemas/PastEvent", description: "for these three, held_for_ms is how long they lasted"}
-        ongoing: {type: boolean, description: "one of these three has not ended"}
-        run: {type: boolean, description: "GET /run knows the event's key and token"}
+        at_ms: {type: integer, description: "when the event happened. For an outage, a deadlock or a node's downtime, when it began"}
+        event: {$ref: "#/components/schemas/PastEvent", description: "for an outage, a deadlock or a node's downtime, `held_for_ms` is how long it lasted"}
+        ongoing: {type: boolean, description: "true if the outage, deadlock or node's downtime hasn't ended"}
+        run: {type: boolean, description: "true if you can look up the event's key and token with GET /run"}
         action:
           type: object
           additionalProperties: false
@@ -1673,7 +1735,7 @@ components:
       patternProperties: {"^(gates|lanes|refused)$": {deprecated: true}}
       additionalProperties: false
       required: [limits, in_flight, capacity, rejected]
-      properties: {totals_since: {type: string, format: date-time, description: "from when the totals count. They continue after a fail-over, and restart when all nodes do"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, in_flight: {type: object, description: "requests in flight by type: acquires, releases", additionalProperties: {$ref: "#/components/schemas/InFlight"}}, capacity: {type: object, description: "configured maximums: waiters_per_key, waiters, keys, connections (on the lock port), http_connections", additionalProperties: {type: integer}}, rejected: {type: object, description: "acquires rejected since the server started, by reason", additionalProperties: {type: integer}}}
+      properties: {totals_since: {type: string, format: date-time, description: "when the totals started counting. They survive a failover, but are reset when all nodes restart"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, in_flight: {type: object, description: "requests in flight by type: acquires, releases", additionalProperties: {$ref: "#/components/schemas/InFlight"}}, capacity: {type: object, description: "configured maximums: waiters_per_key, waiters, keys, connections (on the lock port), http_connections", additionalProperties: {type: integer}}, rejected: {type: object, description: "acquires rejected since `totals_since`, by reason", additionalProperties: {type: integer}}}
     Member:
       description: "a member of the cluster, as the node that answers sees it"
       type: object
@@ -1692,9 +1754,9 @@ components:
         applied_index: {type: integer}
         lag: {type: integer, description: "log entries behind the leader"}
         supports_level: {type: integer, description: "newest feature level that the member supports"}
-        says_removed: {type: boolean, description: "it rejects the node that answers as a removed one"}
-        starting: {type: boolean, description: "it says that it is opening its data directory"}
-        empty: {type: boolean, description: "it says that it has no data"}
+        says_removed: {type: boolean, description: "true if this member reports that the responding node was removed from the cluster"}
+        starting: {type: boolean, description: "true if the member reports that it is opening its data directory"}
+        empty: {type: boolean, description: "true if the member reports that it has no data"}
         needed: {type: string, description: "why the other voters would lack a connected majority without it, although enough of them run"}
     Upgrade:
       description: "an upgrade that is not finalized"
@@ -1706,7 +1768,7 @@ components:
         target: {type: integer, description: "newest feature level that a member supports"}
         can_roll_back: {type: boolean, description: "false after a restore or a recovery"}
         enables: {type: array, items: {type: string}}
-        waiting_for: {type: array, items: {type: string}, description: "members that are not upgraded; if none, finalizing is due"}
+        waiting_for: {type: array, items: {type: string}, description: "the members that haven't been upgraded yet. If the list is empty, you can finalize the upgrade"}
         message: {type: string}
         hint: {type: string}
     Notice:
@@ -1736,7 +1798,7 @@ components:
         state: {type: string, enum: [healthy, degraded, unavailable]}
         problems: {type: array, items: {$ref: "#/components/schemas/Notice"}}
         warnings:
-          description: "failed reloads, and a failed post to the webhook. They don't change the state"
+          description: "failed reloads and failed webhook deliveries. They don't affect `state`"
           type: array
           items: {$ref: "#/components/schemas/Notice"}
         advisories:
@@ -1745,27 +1807,29 @@ components:
           items: {$ref: "#/components/schemas/Notice"}
         jobs: {$ref: "#/components/schemas/JobAlerts"}
         deadlocks:
-          description: "at most 16 cycles of clients that wait for each other. Each is also in problems. Releasing key with token ends it"
+          description: >-
+            up to 16 cycles of clients that wait for each other, which also appear in `problems`. To break a deadlock, release the
+            lock identified by its `key` and `token`
           type: array
           items: {type: object, additionalProperties: false, required: [message, hint, key, token, client], properties: {name: {type: string}, topic: {type: string}, message: {type: string}, hint: {type: string}, without_keys: {$ref: "#/components/schemas/NoticeWithoutKeys"}, key: {type: string}, token: {type: string}, client: {type: string}}}
-    JobState: {type: string, enum: [impossible, paused, overdue, late, failing, missed, conflict, slow, cut_short, running, idle, succeeded, finished], description: "the first that applies. Those up to slow are bad, except paused. People see finished as result unknown"}
-    JobCounts: {type: object, additionalProperties: {type: integer}, description: "the number of all jobs by state; with the parameter machine or line, of all its jobs"}
+    JobState: {type: string, enum: [impossible, paused, overdue, late, failing, missed, conflict, slow, cut_short, running, idle, succeeded, finished], description: "a job has the first state in this list that applies. The states from `impossible` to `slow` are problems, except `paused`. `finished` is displayed as \"result unknown\""}
+    JobCounts: {type: object, additionalProperties: {type: integer}, description: "the number of jobs in each state. If you filter by `machine` or `line`, only the jobs of that host or crontab entry are counted"}
     JobAlerts:
-      description: "present while jobs raise alerts. They don't change state"
+      description: "present while any job is alerting. Job alerts don't affect the server's health state"
       type: object
       additionalProperties: false
       required: [alerting, states, message]
       properties:
         alerting: {type: integer}
         states: {type: object, additionalProperties: {type: integer}, description: "the number of these jobs by state"}
-        message: {type: string, description: "for people, such as: 3 jobs need attention (2 failing, 1 slow)"}
+        message: {type: string, description: "a human-readable summary, such as: 3 jobs need attention (2 failing, 1 slow)"}
     Jobs:
       type: object
       additionalProperties: false
       required: [rows, total, matched, states, next]
       properties: {rows: {type: array, items: {$ref: "#/components/schemas/Job"}}, total: {type: integer}, matched: {type: integer}, states: {$ref: "#/components/schemas/JobCounts"}, next: {type: string, description: "empty on the last page"}, entries: {type: array, items: {$ref: "#/components/schemas/JobEntry"}, description: "with group; missing if nothing matches"}, machine: {type: string, description: "repeats the parameter"}}
     JobEntry:
-      description: "a job, or a line that many machines watch"
+      description: "a single job, or a crontab entry that is watched on many hosts"
       type: object
       additionalProperties: false
       required: [job]
@@ -1773,23 +1837,25 @@ components:
         job: {$ref: "#/components/schemas/Job"}
         line: {$ref: "#/components/schemas/JobLine"}
         incident: {type: boolean, description: "the job has an open incident"}
-        machine: {type: string, description: "the machine of a watched job"}
-        own: {type: boolean, description: "that machine alone watches the job, and nobody has locked its key"}
+        machine: {type: string, description: "the host that runs a watched job"}
+        own: {type: boolean, description: "true if only that host watches the job, and its key has never been locked"}
     JobLine:
-      description: "the jobs of one crontab line. The job of its entry is one of them, in the state that describes the line best"
+      description: >-
+        the jobs that one crontab entry has on different hosts. The `job` field next to this object holds the job whose state best
+        represents the group
       type: object
       additionalProperties: false
       required: [name, machines, states, parts]
       properties:
-        name: {type: string, description: "for the parameter line"}
-        machines: {type: integer, description: "without those that have withdrawn the line"}
-        states: {type: object, additionalProperties: {type: integer}, description: "the number of these machines by the state of their job"}
-        last_success: {type: string, format: date-time, description: "on any machine"}
-        schedules_differ: {type: boolean, description: "some machines have another schedule than the entry's job"}
+        name: {type: string, description: "pass this name in the query parameter `line` to list the jobs"}
+        machines: {type: integer, description: "the number of hosts, not counting those that have removed the crontab entry"}
+        states: {type: object, additionalProperties: {type: integer}, description: "the number of hosts whose job is in each state"}
+        last_success: {type: string, format: date-time, description: "the most recent success on any host"}
+        schedules_differ: {type: boolean, description: "true if some hosts use a different schedule from the one in `job`"}
         parts:
-          description: "what is not in order, the most important first"
+          description: "the group's problems, the most important first"
           type: array
-          items: {type: object, additionalProperties: false, required: [text], properties: {text: {type: string, description: "for people, such as: fails on 3 of 500"}, machines: {type: array, items: {type: string}, description: "only if they are at most three"}}}
+          items: {type: object, additionalProperties: false, required: [text], properties: {text: {type: string, description: "a human-readable summary, such as: fails on 3 of 500"}, machines: {type: array, items: {type: string}, description: "the affected hosts, if there are no more than three"}}}
     Job:
       type: object
       additionalProperties: false
@@ -1797,9 +1863,9 @@ components:
       properties:
         key: {type: string}
         state: {$ref: "#/components/schemas/JobState"}
-        text: {type: string, description: "the reason for the state, for people"}
-        detail: {type: string, description: "text without the state, if that is its heading"}
-        advice: {type: string, description: "how a bad state ends, for people; one step per line"}
+        text: {type: string, description: "a human-readable reason for the state"}
+        detail: {type: string, description: "`text` without the name of the state, if `text` begins with that name"}
+        advice: {type: string, description: "human-readable advice on fixing the job's problem, with one step per line"}
         steps:
           description: "the lines of advice"
           type: array
@@ -1811,7 +1877,7 @@ components:
               text: {type: string}
               command: {type: string, description: "a command or flags to copy, which follow the text"}
         schedule: {$ref: "#/components/schemas/JobSchedule"}
-        conflict: {$ref: "#/components/schemas/JobSchedule", description: "another machine's schedule, while they disagree"}
+        conflict: {$ref: "#/components/schemas/JobSchedule", description: "the schedule of another host, while the hosts disagree about the schedule"}
         period_ms: {type: integer, description: "nominal length of its period; absent with a schedule"}
         zone: {type: string}
         done_until: {type: string, format: date-time, description: "runs that start earlier are skipped"}
@@ -1824,21 +1890,21 @@ components:
         last_failure: {$ref: "#/components/schemas/JobRun"}
         runs: {type: array, items: {$ref: "#/components/schemas/JobRun"}, description: "oldest first"}
         now: {type: string, format: date-time, description: "the server's time"}
-        alerting: {type: boolean, description: "its state is bad, and alert_after doesn't tolerate that"}
+        alerting: {type: boolean, description: "true if the job is in a problem state, and `alert_after` doesn't suppress the alert"}
         alert_after: {type: integer, description: "how many periods in a row without a success raise an alert; absent for 1"}
         warn_after_ms: {type: integer, description: "how long a run may last before the job is slow; absent if there is no limit yet"}
-        slow_at: {type: string, format: date-time, description: "when the current run is too long. The state may be a more urgent one than slow"}
-        pause: {$ref: "#/components/schemas/Pause", description: "while it lasts"}
-        stop: {$ref: "#/components/schemas/Stop", description: "the request to the current run"}
+        slow_at: {type: string, format: date-time, description: "when the current run starts to count as slow. Even after that time, `state` may show a more urgent problem"}
+        pause: {$ref: "#/components/schemas/Pause", description: "present while the job is paused"}
+        stop: {$ref: "#/components/schemas/Stop", description: "present if an operator has asked the current run to stop"}
         stoppable: {type: boolean, description: "only in GET /job: the current run can be asked to stop. Its token is in last_run"}
-        watched: {type: boolean, description: "its runs hold no lock, so a pause doesn't skip them"}
-        label: {type: string, description: "what people call the job, such as artisan schedule:run. A client has chosen it, so escape it"}
-        file: {type: string, description: "a file that declares it; machines has all"}
-        caveat: {type: string, description: "why the exit code of its crontab line isn't that of its work"}
-        incidents: {type: array, items: {$ref: "#/components/schemas/JobIncident"}, description: "only in GET /job: those of up to 90 days, the newest first. Only that can be open"}
-        incidents_since: {type: string, format: date-time, description: "only in GET /job: from when incidents is complete"}
+        watched: {type: boolean, description: "true if the job runs without holding a lock, so that a pause doesn't skip its runs"}
+        label: {type: string, description: "the job's display name, such as artisan schedule:run. It comes from a client, so escape it before you display it"}
+        file: {type: string, description: "one of the files that declare the job. `machines` lists all of them"}
+        caveat: {type: string, description: "why the crontab entry's exit code may not reflect whether the work succeeded"}
+        incidents: {type: array, items: {$ref: "#/components/schemas/JobIncident"}, description: "the job's incidents from up to 90 days back, newest first. Only the newest can still be open. Present only in GET /job"}
+        incidents_since: {type: string, format: date-time, description: "`incidents` is complete from this time on. Present only in GET /job"}
         machines:
-          description: "the machines that ask for it or have declared it; those that asked last come first"
+          description: "the hosts that have started or declared the job, beginning with the host that started it most recently"
           type: array
           items:
             type: object
@@ -1846,9 +1912,9 @@ components:
             required: [host]
             properties:
               host: {type: string}
-              last_asked: {type: string, format: date-time, description: "absent if it never has"}
+              last_asked: {type: string, format: date-time, description: "when this host last started the job. Absent if it has never started the job"}
               declared_in: {type: array, items: {type: string}, description: "its files that declare the job"}
-              silent: {type: boolean, description: "it should have asked for the latest tick that is due, and has not"}
+              silent: {type: boolean, description: "true if this host should have started the job for the latest scheduled time that is due, but hasn't"}
     Pause:
       description: "an operator's order to skip the runs of a job"
       type: object
@@ -1869,13 +1935,13 @@ components:
         reason: {type: string}
         at: {type: string, format: date-time}
     JobIncident:
-      description: "A time in which somebody had to act for a job"
+      description: "a span of time in which a job needed somebody's attention"
       type: object
       additionalProperties: false
       required: [since, opened, cause]
       properties:
         since: {type: string, format: date-time, description: "the start of the first run or period that went wrong"}
-        opened: {type: string, format: date-time, description: "when somebody had to act"}
+        opened: {type: string, format: date-time, description: "when the problem began to need attention"}
         end: {type: string, format: date-time, description: "absent while it is open"}
         ended_by: {type: string, description: "succeeded, paused, forgotten or cleared"}
         cause: {$ref: "#/components/schemas/JobState", description: "the state with which it began"}
@@ -1892,14 +1958,14 @@ components:
               host: {type: string}
               token: {type: string, description: "present while GET /run has the run"}
         group:
-          description: "the cause that it shares with other jobs. For a pager, they are one incident"
+          description: "the cause that this incident shares with other jobs. Their alerts are combined into one incident"
           type: object
           additionalProperties: false
           required: [id, kind, text]
           properties:
             id: {type: string}
             kind: {type: string, description: "failing_line, late_line, silent_machine, silent_machines or cloned_machine"}
-            text: {type: string, description: "for people"}
+            text: {type: string, description: "a human-readable description of the cause"}
             machine: {type: string}
             line: {type: string}
     JobSchedule:
@@ -1908,11 +1974,11 @@ components:
       required: [text, words, zone, late_after_ms, client, host]
       properties:
         text: {type: string, description: "as in a crontab"}
-        words: {type: string, description: "for people"}
+        words: {type: string, description: "the schedule in plain English"}
         zone: {type: string}
         next_tick: {type: string, format: date-time, description: "absent if this node doesn't know the zone"}
         late_after_ms: {type: integer}
-        client: {type: string, description: "the last one that asked with this schedule"}
+        client: {type: string, description: "the last client that started the job with this schedule"}
         host: {type: string, description: "the first word of client"}
     JobRun:
       description: "a run, or the reason why a period had none"
@@ -1920,31 +1986,33 @@ components:
       additionalProperties: false
       required: [outcome, text, start, duration_ms]
       properties:
-        outcome: {type: string, enum: [succeeded, cut_short, failed, signalled, timed_out, interrupted, lost, revoked, finished, running, waiting, missed, not_asked, paused, overlapped], description: "the first two are successes. With the last five, nothing ran"}
-        text: {type: string, description: "for people"}
-        detail: {type: string, description: "text without the outcome, if that is its heading"}
+        outcome: {type: string, enum: [succeeded, cut_short, failed, signalled, timed_out, interrupted, lost, revoked, finished, running, waiting, missed, not_asked, paused, overlapped], description: "`succeeded` and `cut_short` count as successes. `waiting`, `missed`, `not_asked` (no host started the job), `paused` and `overlapped` mean that the job didn't run"}
+        text: {type: string, description: "a human-readable description of the outcome"}
+        detail: {type: string, description: "`text` without the name of the outcome, if `text` begins with that name"}
         code: {type: integer, description: "the exit code or the signal"}
         token: {type: string}
         client: {type: string}
         host: {type: string, description: "the first word of client"}
-        behind: {type: string, description: "with waiting, missed and overlapped: the holder that caused the wait if the history knows its cause, and otherwise the one at the first request"}
+        behind: {type: string, description: "for `waiting`, `missed` and `overlapped`, the holder that blocked the run. If the history doesn't have the wait's cause, this is the client that held the lock when the job first requested it"}
         start: {type: string, format: date-time}
         end: {type: string, format: date-time}
         duration_ms: {type: integer}
-        tick: {type: string, format: date-time, description: "with a schedule; with not_asked, the first"}
+        tick: {type: string, format: date-time, description: "the scheduled time that the run counts for, if the job has a schedule. For `not_asked`, the first scheduled time without a run"}
         period_end: {type: string, format: date-time}
-        again: {type: boolean, description: "it was to run even if its period was done"}
-        periods: {type: integer, description: "with not_asked, and with paused if it stands for several: how many periods, or up to 100 ticks; period_end is that of the last"}
+        again: {type: boolean, description: "true if the run was forced to go ahead even if the job had already succeeded in this period"}
+        periods: {type: integer, description: "how many periods (or scheduled times, up to 100) this item covers. Present for `not_asked`, and for `paused` if the item covers several. `period_end` is then the end of the last one"}
         outage: {type: boolean, description: "with not_asked: the server was unavailable"}
         stopped: {$ref: "#/components/schemas/Stop"}
-        watched: {type: boolean, description: "it held no lock, and token is only its number"}
+        watched: {type: boolean, description: "true if the run didn't hold a lock. Its `token` is then only an ID, not a fencing token"}
         lost_in:
-          description: "the outage that ended the run, lost its reports, or hindered the requests of its ticks. text names it too"
+          description: >-
+            the outage that ended the run, lost its reports, or kept hosts from requesting the lock at the scheduled times. `text`
+            also mentions the outage
           type: object
           additionalProperties: false
           required: [id, from_ms, to_ms]
           properties:
-            id: {type: string, description: "of its entry in GET /activity"}
+            id: {type: string, description: "the ID of the outage's entry in GET /activity"}
             from_ms: {type: integer, description: "Unix time"}
             to_ms: {type: integer, description: "Unix time"}
     Cluster:
@@ -1957,7 +2025,7 @@ components:
       patternProperties: {"^(took_ms|kept_for)$": {deprecated: true}}
       additionalProperties: false
       required: [id, key, outcome, owner, ago_ms, duration_ms, sampling_reason]
-      properties: {id: {type: string}, key: {type: string}, outcome: {type: string}, owner: {type: string}, ago_ms: {type: integer}, duration_ms: {type: integer}, client: {type: string}, wait_cause_text: {type: string, description: "why the acquire waited, for people"}, span: {type: string, description: "id of the first span; the requests of one caller's trace have the same trace id"}, sampling_reason: {type: string, description: "why the trace was recorded: caller, sampled, slow, unknown outcome, linked from another trace, or a failed run"}}
+      properties: {id: {type: string}, key: {type: string}, outcome: {type: string}, owner: {type: string}, ago_ms: {type: integer}, duration_ms: {type: integer}, client: {type: string}, wait_cause_text: {type: string, description: "a human-readable reason why the acquire waited"}, span: {type: string, description: "id of the first span; the requests of one caller's trace have the same trace id"}, sampling_reason: {type: string, description: "why the trace was recorded: caller, sampled, slow, unknown outcome, linked from another trace, or a failed run"}}
     Traces:
       type: object
       additionalProperties: false
@@ -1994,7 +2062,7 @@ components:
       type: object
       additionalProperties: false
       required: [lines, file, nodes]
-      properties: {lines: {type: array, items: {$ref: "#/components/schemas/AuditLine"}}, file: {type: string, description: "audit log file of the node that answers; empty if it cannot be opened"}, complete_since_ms: {type: integer, description: "Unix time before which entries of the range may be missing, even if older ones are listed: the limit was reached, a node has older entries only in its file, or a log was lost or moved away. Missing if all is there"}, more: {type: boolean, description: "the limit has left out older entries: ask again, with the time of the oldest line as to"}, nodes: {type: array, description: "the nodes whose logs were requested, and removed nodes that may have had entries in the range", items: {type: object, additionalProperties: false, required: [id, error], properties: {id: {type: string}, error: {type: string, description: "why the entries of this node are missing; empty if they are not"}, removed: {type: boolean, description: "the node is no longer a member, so its entries are missing for good"}, began_ms: {type: integer, description: "Unix time of the first entry in the node's file; missing if it has none, or if the node runs 0.3.0"}}}}}
+      properties: {lines: {type: array, items: {$ref: "#/components/schemas/AuditLine"}}, file: {type: string, description: "audit log file of the node that answers; empty if it cannot be opened"}, complete_since_ms: {type: integer, description: "Unix time before which entries of the range may be missing, even if older ones are listed: the limit was reached, a node has older entries only in its file, or a log was lost or moved away. Missing if all is there"}, more: {type: boolean, description: "true if `limit` cut off older entries. To get them, repeat the request with `to` set to the time of the oldest entry"}, nodes: {type: array, description: "the nodes whose logs were requested, and removed nodes that may have had entries in the range", items: {type: object, additionalProperties: false, required: [id, error], properties: {id: {type: string}, error: {type: string, description: "why the entries of this node are missing; empty if they are not"}, removed: {type: boolean, description: "the node is no longer a member, so its entries are missing for good"}, began_ms: {type: integer, description: "Unix time of the first entry in the node's file; missing if it has none, or if the node runs 0.3.0"}}}}}
     Setting:
       type: object
       additionalProperties: false
