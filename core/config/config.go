@@ -102,7 +102,7 @@ type Cluster struct {
 	NodeID            string        `toml:"node_id" value:"ID" help:"unique ID of this node; never reuse the ID of another node"`
 	DataDir           string        `toml:"data_dir" value:"DIR" help:"directory for the node's Raft log and snapshots"`
 	Listen            string        `toml:"listen" value:"HOST:PORT" help:"address to listen on for other cluster nodes"`
-	Members           []Member      `toml:"members" value:"ID=RAFT=CLIENT[=ADMIN],..." help:"IDs and addresses of the nodes that form the cluster at its first start; editing the list later doesn't add or remove nodes; to change addresses here, restart all voting nodes with the new list"`
+	Members           []Member      `toml:"members" value:"ID=RAFT=CLIENT[=ADMIN],..." help:"IDs and addresses of the cluster's nodes. After the cluster's first start, editing this list can change the nodes' addresses, but can't add or remove nodes. New addresses take effect once you have restarted all voting nodes with the new list"`
 	Cert              string        `toml:"cert" value:"FILE" reload:"true" help:"PEM file with this node's certificate for connections between nodes"`
 	Key               string        `toml:"key" value:"FILE" reload:"true" help:"PEM file with the private key for cluster.cert"`
 	CA                string        `toml:"ca" value:"FILE" reload:"true" help:"PEM file with the CA certificate that signed the certificates of all nodes"`

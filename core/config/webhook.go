@@ -25,7 +25,7 @@ const (
 type Webhook struct {
 	URLFile          string `toml:"url_file" value:"FILE" reload:"true" help:"file that contains the URL to notify about job problems, deadlocks and changes in the server's health"`
 	HeartbeatURLFile string `toml:"heartbeat_url_file" value:"FILE" reload:"true" help:"file that contains a URL to call once a minute while the server can grant locks and deliver alerts, so that an outside service can alert you when the calls stop"`
-	ClusterName      string `toml:"cluster_name" value:"NAME" reload:"true" help:"name of this server or cluster in PagerDuty, Alertmanager and traces; a single server defaults to its host name, and a cluster to its first member's address; in traces, a generated cluster defaults to its bundle's name"`
+	ClusterName      string `toml:"cluster_name" value:"NAME" reload:"true" help:"name of this server or cluster in PagerDuty, Alertmanager and traces. The default is a single server's host name, or the address of a cluster's first node. If you named your cluster in 'ticketing generate', traces default to that name instead"`
 }
 
 // Target is a receiver with the secrets from its files.

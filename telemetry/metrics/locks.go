@@ -59,7 +59,7 @@ var gates = []service.Gate{service.GateAcquires, service.GateKeys, service.GateW
 func newLocks(f factory) *Locks {
 	l := &Locks{
 		depth: f.histogram("ticketing_acquire_queue_depth",
-			"Number of requests that were already waiting for the lock when a new request arrived. Excludes rejected requests.", depthBuckets),
+			"Number of requests that were already waiting for the lock when a new request arrived.", depthBuckets),
 		tokens: f.counter("ticketing_tokens_granted_total",
 			"Total number of fencing tokens issued. Each new holder of a lock gets one."),
 		forced:   f.counter("ticketing_forced_releases_total", "Total number of locks that an admin released by force."),

@@ -27,7 +27,7 @@ func newNodeState(m *Metrics, c Config) *nodeState {
 	s.console = s.gauge("ticketing_console_info", "Always 1, labeled with the address at which people open the node's console.", "url")
 	s.disagreeing = s.gauge("ticketing_credentials_differing_members",
 		"Number of reachable members whose tokens, users or access rules differ from this node's. "+
-			"In Kubernetes, it is 1 higher while this node rejects an update to the Secret that holds them.")
+			"In Kubernetes, a node also counts itself while it rejects an updated Secret as invalid or outdated.")
 	s.refusals = s.counter("ticketing_limit_refusals_total",
 		"Total number of connections and requests that the node refused because it had reached a limit, by limit.", "limit")
 	s.ready = s.gauge("ticketing_ready", "1 if the node is ready to serve clients, otherwise 0.")
@@ -37,7 +37,7 @@ func newNodeState(m *Metrics, c Config) *nodeState {
 	s.recorded = s.counter("ticketing_traces_recorded_total",
 		"Total number of traces recorded, by the reason for recording them.", "reason")
 	s.limited = s.counter("ticketing_traces_rate_limited_total",
-		"Total number of traces skipped because of the rate limit, which applies to failed runs and to requests that clients sampled.")
+		"Total number of traces skipped because the server had reached a limit on traces per second.")
 	s.dropped = s.counter("ticketing_telemetry_dropped_total",
 		"Total number of spans that did not reach the collector, and of whole traces that the server dropped because it couldn't keep up.", "signal")
 	s.failures = s.counter("ticketing_telemetry_export_failures_total",
