@@ -119,6 +119,9 @@ func (s *site) try(i int) (err error) {
 	s.mu.Unlock()
 	n.Start(n.service)
 	time.Sleep(10 * time.Millisecond)
+	if n.Status().Emptied {
+		time.Sleep(2 * askPause) // announceEmptied delays the exit
+	}
 	if err := n.fatal.Load(); err != nil {
 		n.end(s.t)
 		return *err
@@ -374,6 +377,21 @@ func TestANodeWithAGapAfterItsSnapshotStops(t *testing.T) {
 		s.must(os.Remove(s.path(one, noteFile)))
 		if _, err := Salvage(s.options[one], false); !errors.Is(err, ErrNotData) {
 			s.t.Errorf("Salvage: got %v", err)
+		}
+	})
+}
+
+func TestANodeWithoutItsLogStopsAndTheOthersKeepTheLocks(t *testing.T) {
+	onSite(t, 3, func(s *site) {
+		_, one, _ := s.roles()
+		s.hold(3)
+		s.halt(one)
+		s.must(os.RemoveAll(s.path(one, "log")))
+		if err := s.try(one); !errors.Is(err, ErrEmptied) {
+			s.t.Errorf("got %v, want ErrEmptied", err)
+		}
+		if s.safe() {
+			s.t.Error("the other nodes started a grace period")
 		}
 	})
 }
