@@ -242,3 +242,17 @@ func TestAnotherRestoreBeginsALaterLifeAndKeepsTheGracePeriod(t *testing.T) {
 		}
 	})
 }
+
+// An empty node exits when its cluster calls it, so a simulated request must not outlast the reboot of all nodes.
+func TestRequestInTransitDoesNotReachANodeThatLostItsMount(t *testing.T) {
+	inScene(t, func(s scene) {
+		before := s.identity()
+		s.Network.Slow(s.Leader().raftAddr(), s.follower().raftAddr(), 2*time.Second)
+		s.Run(time.Second / 2)
+		s.Network.Heal()
+		s.startWithoutMounts()
+		if s.identity() == before {
+			t.Errorf("the empty nodes have kept the identity %v", before)
+		}
+	})
+}

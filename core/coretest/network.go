@@ -208,6 +208,7 @@ func (n *Network) deliver(from *transport, to string) (*transport, error) {
 	}
 	n.mu.Lock()
 	w := n.links[link{from.name, to}]
+	era := n.era
 	delay := latency
 	lost := false
 	if w != nil {
@@ -229,6 +230,9 @@ func (n *Network) deliver(from *transport, to string) (*transport, error) {
 	defer n.mu.Unlock()
 	if w := n.links[link{from.name, to}]; w != nil && w.cut {
 		return nil, errTimedOut // cut while the message was in transit
+	}
+	if n.era != era {
+		return nil, errTimedOut // no connection survives the reboot of all nodes
 	}
 	end := n.ends[to]
 	if end == nil || end.isClosed() {
