@@ -43,6 +43,7 @@ type Cluster struct {
 	hidden      atomic.Bool  // clients can't connect
 	hasServed   atomic.Bool  // empty nodes find a sign of an earlier life
 	lives       sync.Map     // each lock.Identity that a committed entry or a recovery has begun
+	addresses   sync.Map     // each raft address that any node has written to its log, committed or not
 	proposals   *proposals
 	crashPoints atomic.Pointer[crashPoints]
 	exited      func(*Node, error) // called when a process has ended by itself; may be nil
@@ -115,7 +116,11 @@ func (c *Cluster) newNode(name string, founders []replica.Member) *Node {
 	d := NewDisk(c.config.Seed<<8 + uint64(len(c.nodes)))
 	n := &Node{Name: name, Disk: d, cluster: c, wasAdded: len(founders) == 0}
 	n.listed.Store(&founders)
-	d.stored = func(l *raft.Log) { c.Ledger.stored.note(l); c.Network.rules.stored(l) }
+	d.stored = func(l *raft.Log) {
+		c.Ledger.stored.note(l)
+		c.Network.rules.stored(l)
+		c.noteAddresses(l)
+	}
 	d.saved = func(index uint64, content []byte) { c.Ledger.Saved(name, index, content) }
 	d.deleted = func(logs []raft.Log) { c.Ledger.deleted(name, logs) }
 	d.crashes = func(kind writeKind, random *rand.Rand) bool {

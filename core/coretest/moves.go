@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica"
 )
@@ -41,7 +43,10 @@ func (o *operator) move() error {
 	}
 
 	var after lock.Identity
-	err = o.change("see the new addresses stored", func(_ context.Context, r *replica.Replica) error {
+	err = o.change("see the new addresses stored", func(ctx context.Context, r *replica.Replica) error {
+		if err := o.c.finishMove(ctx, r, nodes); err != nil {
+			return err
+		}
 		after = r.Identity()
 		return checkAddresses(r, nodes)
 	})
@@ -65,13 +70,47 @@ func (c *Cluster) readdress(moved ...*Node) {
 	listAll(c.existing())
 }
 
+// noteAddresses records the addresses in a configuration that a node has written to its log.
+func (c *Cluster) noteAddresses(l *raft.Log) {
+	if l.Type != raft.LogConfiguration {
+		return
+	}
+	for _, s := range raft.DecodeConfiguration(l.Data).Servers {
+		c.addresses.Store(string(s.Address), true)
+	}
+}
+
+// finishMove stores the last address of an interrupted move, as "ticketing apply" does in docs/move-a-cluster.md.
+//
+// It acts only if an earlier leader has already written that address without committing it. In all other cases, the nodes
+// must complete the move by themselves.
+func (c *Cluster) finishMove(ctx context.Context, leader *replica.Replica, nodes []*Node) error {
+	missing := unstoredNodes(leader, nodes)
+	if len(missing) != 1 {
+		return nil
+	}
+	last := missing[0]
+	_, wasWritten := c.addresses.Load(last.address())
+	if !wasWritten {
+		return nil
+	}
+	c.Network.events.count("attempts to finish an interrupted move")
+	return leader.AddMember(ctx, last.member())
+}
+
+// unstoredNodes returns the nodes whose present address a leader hasn't stored.
+func unstoredNodes(leader *replica.Replica, nodes []*Node) []*Node {
+	stored := leader.Status().VoterAddresses
+	return slices.DeleteFunc(slices.Clone(nodes), func(n *Node) bool {
+		return slices.Contains(stored, replica.Member{ID: n.Name, Raft: n.address()})
+	})
+}
+
 // checkAddresses returns an error unless a leader has stored the present addresses of the nodes.
 func checkAddresses(leader *replica.Replica, nodes []*Node) error {
-	stored := leader.Status().VoterAddresses
-	for _, n := range nodes {
-		if !slices.Contains(stored, replica.Member{ID: n.Name, Raft: n.address()}) {
-			return fmt.Errorf("%s is at %s, but the voters are %v", n.Name, n.address(), stored)
-		}
+	missing := unstoredNodes(leader, nodes)
+	if len(missing) > 0 {
+		return fmt.Errorf("%s is at %s, but the voters are %v", missing[0].Name, missing[0].address(), leader.Status().VoterAddresses)
 	}
 	return nil
 }

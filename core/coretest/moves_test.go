@@ -1,8 +1,13 @@
 package coretest
 
 import (
+	"bytes"
+	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/hashicorp/raft"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 )
@@ -102,4 +107,65 @@ func TestMemberWithoutAVoteGetsInAfterAMoveWithItsOldList(t *testing.T) {
 			t.Errorf("got %v in the cluster %v", got, s.identity())
 		}
 	})
+}
+
+// The leader fails after it has written the last new address. Unless it wins the next election too, that entry is overwritten.
+func TestInterruptedMoveGrantsLocksAndAnAdminCanFinishIt(t *testing.T) {
+	for _, moved := range []int{1, 2, 3} {
+		inScene(t, func(s scene) {
+			nodes, token := s.existing(), s.grant()
+			stopAll(nodes)
+			s.readdress(nodes[:moved]...)
+			writer := s.runUntilWritten(nodes[moved-1].address())
+
+			restartAll(slices.DeleteFunc(slices.Clone(nodes), func(n *Node) bool { return n == writer }))
+			s.AwaitLeader(healTimeout)
+			writer.restart()
+			s.Run(settleTime)
+			if next := s.grant(); next <= token {
+				t.Errorf("%d moved: got token %d after %d", moved, next, token)
+			}
+			leader, identity := s.Leader().Replica(), s.identity()
+			if missing := unstoredNodes(leader, nodes); len(missing) > 1 {
+				s.t.Fatalf("%d moved: %d addresses are missing, want at most the last one", moved, len(missing))
+			}
+
+			s.must(s.finishMove(s.t.Context(), leader, nodes))
+			s.settle()
+			s.must(checkAddresses(s.Leader().Replica(), nodes))
+			if s.identity() != identity {
+				t.Errorf("%d moved: the identity %v has become %v", moved, identity, s.identity())
+			}
+		})
+	}
+}
+
+// runUntilWritten starts the nodes, and stops them again when only one has an address in its log. It returns that node.
+func (s scene) runUntilWritten(address string) *Node {
+	s.t.Helper()
+	nodes := s.existing()
+	var writer atomic.Pointer[Node]
+	for _, n := range nodes {
+		n.Disk.mu.Lock()
+		stored := n.Disk.stored
+		n.Disk.stored = func(l *raft.Log) {
+			stored(l)
+			hasAddress := l.Type == raft.LogConfiguration && bytes.Contains(l.Data, []byte(address))
+			if hasAddress && writer.Load() == nil {
+				writer.Store(n)
+				for _, each := range nodes {
+					s.Isolate(each)
+				}
+			}
+		}
+		n.Disk.mu.Unlock()
+	}
+	restartAll(nodes)
+	s.Run(healTimeout)
+	stopAll(nodes)
+	s.Network.Heal()
+	if writer.Load() == nil {
+		s.t.Fatalf("no node has written %s", address)
+	}
+	return writer.Load()
 }
