@@ -133,7 +133,8 @@ components:
       in: header
       description: >-
         The identity of the cluster that you expect, from an earlier response. Any other cluster rejects the request with
-        `other_cluster`. A cluster that was restored from a backup still accepts its earlier identity.
+        `other_cluster`. A cluster that was restored from a backup, recovered or moved still accepts its earlier identity, but
+        a copy of the cluster from before that change rejects the new identity.
       schema: {$ref: "#/components/schemas/Identity"}
     Trace:
       name: traceparent
