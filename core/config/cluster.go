@@ -65,7 +65,7 @@ func (c *checker) members() {
 		}
 	}
 	if n := len(members); n > 0 && n%2 == 0 {
-		c.warn(key, "even number of members: a cluster of %d tolerates the loss of %d, the same as %d members; use an odd number", n, n/2-1, n-1)
+		c.warn(key, "even number of members: a cluster of %d tolerates the loss of %d, the same as a cluster of %d; use an odd number", n, n/2-1, n-1)
 	}
 }
 

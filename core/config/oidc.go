@@ -132,6 +132,6 @@ func (c *checker) issuer() {
 	case strings.Contains(u.Path, "/.well-known/"):
 		c.fault(key, "this is the address of the discovery document; use the value of its field issuer")
 	case isTenantAlias:
-		c.warn(key, "every sign-in will fail, because Microsoft Entra's issuer must contain the tenant's GUID; use it in place of %q", tenant)
+		c.warn(key, "sign-in through Microsoft Entra will fail, because the issuer must contain the tenant's GUID; use it in place of %q", tenant)
 	}
 }

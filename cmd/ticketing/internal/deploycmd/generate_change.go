@@ -17,7 +17,7 @@ func newGenerateAddNode(p *cli.Program) *cobra.Command {
 	}
 	fs := cmd.Flags()
 	cli.TextVar(fs, &n.ID, "id", "ID", "ID of the new node; you can't reuse the ID of a removed node")
-	cli.TextVar(fs, &replace, "replace", "ID", "remove this node, and put the new one in its place")
+	cli.TextVar(fs, &replace, "replace", "ID", "ID of an old node to remove; the new node takes its place")
 	fs.Var(cli.ListFlag{To: &n.Hosts, Kind: "HOST"}, "host",
 		"the node's host name or IP address; if you repeat the flag, clients and other nodes connect to the first one")
 	cli.TextVar(fs, &n.Listen, "listen", "ADDRESS", "IP address to listen on (default: all addresses)")
@@ -37,7 +37,7 @@ func newGenerateAddNode(p *cli.Program) *cobra.Command {
 }
 
 func confirmMembersFlag(cmd *cobra.Command) *bool {
-	return cmd.Flags().Bool("confirm-members", false, "allow a change that replaces or moves all of the cluster's original nodes; "+
+	return cmd.Flags().Bool("confirm-members", false, "continue even if none of the cluster's original nodes stays in place; "+
 		"use this only if the resulting nodes have the cluster's data, or if the original cluster isn't running")
 }
 

@@ -209,7 +209,7 @@ func printNumbers(b *strings.Builder, o *api.Overview, hints cli.Hints) {
 		fmt.Fprintf(t, "jobs\t%s; %s\n", view.JobCountsText(o.Jobs), hints.Complete(`see "ticketing jobs"`))
 	}
 	if o.Notifies != "" {
-		fmt.Fprintf(t, "alerts\t%s\n", cli.Printable(receiversText(o.Notifies)))
+		fmt.Fprintf(t, "notifies\t%s\n", cli.Printable(receiversText(o.Notifies)))
 	}
 	if o.Backup != nil {
 		fmt.Fprintf(t, "last backup\t%s\n", backupText(o.Backup))
@@ -236,12 +236,10 @@ func printNumbers(b *strings.Builder, o *api.Overview, hints cli.Hints) {
 	}
 }
 
-// receiversText rewords the overview's list of receivers. The API keeps its wording, because released consoles parse it.
+// receiversText rewords the overview's list of receivers for the row "notifies". Users' scripts may search for that label,
+// and for "nobody" after it.
 func receiversText(notifies string) string {
-	if rest, hasNone := strings.CutPrefix(notifies, "nobody: no receiver is set"); hasNone {
-		return "no notifications are set up" + rest
-	}
-	return "sent to " + strings.Replace(notifies, "; nobody for ", "; no receiver for ", 1)
+	return strings.Replace(notifies, "nobody: no receiver is set", "nobody: no notifications are set up", 1)
 }
 
 // backupText returns the age of the last backup, and what is wrong with it.

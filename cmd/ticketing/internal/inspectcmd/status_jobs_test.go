@@ -2,6 +2,7 @@ package inspectcmd
 
 import (
 	"encoding/json"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -62,7 +63,26 @@ func TestStatusWithHiddenKeysOnlyCountsIncidents(t *testing.T) {
 	o := pagedOverview(t)
 	support.HideKeysOfProblems(o)
 	text := statusText(o, cli.Hints{})
-	if !strings.Contains(text, "1 incident is open") || strings.Contains(text, "machine db") || strings.Contains(text, "sync") {
+	if !strings.Contains(text, "1 incident is open") || strings.Contains(text, "host db") || strings.Contains(text, "sync") {
 		t.Errorf("got %s", text)
+	}
+}
+
+// Users' scripts may search for the row's label.
+func TestStatusShowsReceiversInTheNotifiesRow(t *testing.T) {
+	row := regexp.MustCompile(`(?m)^notifies +(.*)$`)
+	for _, c := range []struct{ notifies, want string }{
+		{"nobody: no receiver is set; no heartbeat", "nobody: no notifications are set up; no heartbeat"},
+		{"ops (slack); the heartbeat is on", "ops (slack); the heartbeat is on"},
+		{"ops\x1b (slack); no heartbeat", `ops\x1b (slack); no heartbeat`},
+		{"", ""}, // an older server doesn't send the field, so the row is left out
+	} {
+		o := pagedOverview(t)
+		o.Notifies = c.notifies
+		text := statusText(o, cli.Hints{})
+		got := row.FindStringSubmatch(text)
+		if (got == nil) != (c.want == "") || got != nil && got[1] != c.want {
+			t.Errorf("%q: want %q in the row, got\n%s", c.notifies, c.want, text)
+		}
 	}
 }

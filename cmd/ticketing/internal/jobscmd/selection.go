@@ -25,10 +25,10 @@ type selection struct {
 
 func (s *selection) addFlags(cmd *cobra.Command, needsMachine bool) {
 	prefix := "instead of one KEY, select all jobs whose keys start with TEXT"
-	machine := "instead of one KEY, select the jobs that only the host NAME runs, and that don't use a lock"
+	machine := "instead of one KEY, select the --watch-only jobs that run only on the named host"
 	if needsMachine {
 		prefix = "forget only those of the host's jobs whose keys start with TEXT; requires --machine"
-		machine = "instead of one KEY, forget the jobs of the host NAME; a job that uses a lock or also runs on other hosts is kept, " +
+		machine = "instead of one KEY, forget the named host's --watch-only jobs; a job that uses a lock or also runs on other hosts is kept, " +
 			"and the server only stops expecting this host to run it"
 	}
 	cli.TextVar(cmd.Flags(), &s.Machine, "machine", "NAME", machine)

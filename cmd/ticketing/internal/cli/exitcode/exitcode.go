@@ -48,7 +48,7 @@ var OfOthers = []Meaning{
 
 // OfRun are the exit codes of run.
 var OfRun = []Meaning{
-	{"0-255", "the exit code of the command; 128+n if signal n killed it"},
+	{"0-255", "the exit code of your job's command, or 128+n if signal n killed that command"},
 	{"120", "held: the lock didn't become free in time, or the job is paused; the command was not started"},
 	{"121", "unavailable: no server could grant the lock in time; the command was not started"},
 	{"122", "stopped: the command ran longer than --timeout, or an admin asked it to stop"},

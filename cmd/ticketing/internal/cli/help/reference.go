@@ -12,7 +12,7 @@ import (
 const referenceHead = `# Commands
 
 This page describes each of Ticketing's commands and its flags. For examples and more detail, run ` + "`ticketing help COMMAND`" + `,
-which shows the same text as the command's man page. The page is generated from the program.`
+which shows the same text as the command's man page.`
 
 const fullReferenceHead = `# Commands
 

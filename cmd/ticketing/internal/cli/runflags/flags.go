@@ -91,7 +91,7 @@ func (f *Flags) Add(cmd *cobra.Command) {
 		"counted from the scheduled time, so it needs --schedule; up to 365d")
 	fs.Func("zone", "`NAME` of the job's time zone, such as Europe/Berlin\n"+
 		"the default comes from CRON_TZ (only with --schedule), then TZ, then the host's time zone", f.setZone)
-	fs.BoolVar(&f.Again, "again", false, "run even if the job has already succeeded this time")
+	fs.BoolVar(&f.Again, "again", false, "repeat a scheduled run that has already succeeded")
 	fs.Func("once-per", "run once per `PERIOD`: minute, hour, day or week\n"+
 		"a failed run can be retried; you can also pass a duration that divides a day evenly, such as 6h", f.setOncePer)
 	fs.Func("scheduled-at", "make up for the run that was due at this `TIME`\n"+
