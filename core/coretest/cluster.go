@@ -43,7 +43,7 @@ type Cluster struct {
 	hidden      atomic.Bool  // clients can't connect
 	hasServed   atomic.Bool  // empty nodes find a sign of an earlier life
 	lives       sync.Map     // each lock.Identity that a committed entry or a recovery has begun
-	addresses   sync.Map     // each raft address that any node has written to its log, committed or not
+	written     newestConfiguration
 	proposals   *proposals
 	crashPoints atomic.Pointer[crashPoints]
 	exited      func(*Node, error) // called when a process has ended by itself; may be nil
@@ -119,7 +119,7 @@ func (c *Cluster) newNode(name string, founders []replica.Member) *Node {
 	d.stored = func(l *raft.Log) {
 		c.Ledger.stored.note(l)
 		c.Network.rules.stored(l)
-		c.noteAddresses(l)
+		c.written.note(l)
 	}
 	d.saved = func(index uint64, content []byte) { c.Ledger.Saved(name, index, content) }
 	d.deleted = func(logs []raft.Log) { c.Ledger.deleted(name, logs) }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -62,6 +63,7 @@ func (o *operator) move() error {
 
 // readdress gives some nodes of a stopped cluster new addresses, and configures those on all nodes.
 func (c *Cluster) readdress(moved ...*Node) {
+	c.written.forget()
 	for _, n := range moved {
 		c.Network.redirect(n.address(), vacant)
 		n.movedTo.Store(new(fmt.Sprintf("%s.%d:5226", n.Name, time.Since(c.History.began))))
@@ -70,14 +72,37 @@ func (c *Cluster) readdress(moved ...*Node) {
 	listAll(c.existing())
 }
 
-// noteAddresses records the addresses in a configuration that a node has written to its log.
-func (c *Cluster) noteAddresses(l *raft.Log) {
-	if l.Type != raft.LogConfiguration {
-		return
+// newestConfiguration is the newest list of members that any node has written to its log, whether or not it was committed.
+type newestConfiguration struct {
+	mu          sync.Mutex
+	term, index uint64
+	servers     []raft.Server
+}
+
+// note records an entry if it is a newer configuration.
+func (c *newestConfiguration) note(l *raft.Log) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	isNewer := l.Term > c.term || l.Term == c.term && l.Index > c.index
+	if l.Type == raft.LogConfiguration && isNewer {
+		c.term, c.index = l.Term, l.Index
+		c.servers = raft.DecodeConfiguration(l.Data).Servers
 	}
-	for _, s := range raft.DecodeConfiguration(l.Data).Servers {
-		c.addresses.Store(string(s.Address), true)
-	}
+}
+
+// forget drops the configuration, whose term may be from before a restore.
+func (c *newestConfiguration) forget() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.term, c.index, c.servers = 0, 0, nil
+}
+
+// hadBefore reports whether the configuration has an address, and was written before a term.
+func (c *newestConfiguration) hadBefore(address string, term uint64) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	hasAddress := slices.ContainsFunc(c.servers, func(s raft.Server) bool { return string(s.Address) == address })
+	return hasAddress && c.term < term
 }
 
 // finishMove stores the last address of an interrupted move, as "ticketing apply" does in docs/move-a-cluster.md.
@@ -90,8 +115,7 @@ func (c *Cluster) finishMove(ctx context.Context, leader *replica.Replica, nodes
 		return nil
 	}
 	last := missing[0]
-	_, wasWritten := c.addresses.Load(last.address())
-	if !wasWritten {
+	if !c.written.hadBefore(last.address(), leader.Status().Term) {
 		return nil
 	}
 	c.Network.events.count("attempts to finish an interrupted move")

@@ -109,39 +109,61 @@ func TestMemberWithoutAVoteGetsInAfterAMoveWithItsOldList(t *testing.T) {
 	})
 }
 
-// The leader fails after it has written the last new address. Unless it wins the next election too, that entry is overwritten.
+func TestMoveResumesAfterAPartition(t *testing.T) {
+	inScene(t, func(s scene) {
+		nodes := s.existing()
+		stopAll(nodes)
+		s.readdress(nodes...)
+		s.partitionWhenWritten(nodes[0].address())
+		s.Network.Heal()
+		s.settle()
+		s.must(checkAddresses(s.Leader().Replica(), nodes))
+	})
+}
+
 func TestInterruptedMoveGrantsLocksAndAnAdminCanFinishIt(t *testing.T) {
+	const maxAttempts = 40 // Raft's random timers decide whether the address is lost
 	for _, moved := range []int{1, 2, 3} {
-		inScene(t, func(s scene) {
-			nodes, token := s.existing(), s.grant()
-			stopAll(nodes)
-			s.readdress(nodes[:moved]...)
-			writer := s.runUntilWritten(nodes[moved-1].address())
-
-			restartAll(slices.DeleteFunc(slices.Clone(nodes), func(n *Node) bool { return n == writer }))
-			s.AwaitLeader(healTimeout)
-			writer.restart()
-			s.Run(settleTime)
-			if next := s.grant(); next <= token {
-				t.Errorf("%d moved: got token %d after %d", moved, next, token)
-			}
-			leader, identity := s.Leader().Replica(), s.identity()
-			if missing := unstoredNodes(leader, nodes); len(missing) > 1 {
-				s.t.Fatalf("%d moved: %d addresses are missing, want at most the last one", moved, len(missing))
-			}
-
-			s.must(s.finishMove(s.t.Context(), leader, nodes))
-			s.settle()
-			s.must(checkAddresses(s.Leader().Replica(), nodes))
-			if s.identity() != identity {
-				t.Errorf("%d moved: the identity %v has become %v", moved, identity, s.identity())
-			}
-		})
+		wasLost := false
+		for attempt := 0; attempt < maxAttempts && !wasLost; attempt++ {
+			inScene(t, func(s scene) { wasLost = s.interruptAndFinishMove(moved) })
+		}
+		if !wasLost {
+			t.Errorf("%d moved: no attempt has lost the last address", moved)
+		}
 	}
 }
 
-// runUntilWritten starts the nodes, and stops them again when only one has an address in its log. It returns that node.
-func (s scene) runUntilWritten(address string) *Node {
+// interruptAndFinishMove stops the leader when it has written the last new address, and reports whether the next leader lacked it.
+func (s scene) interruptAndFinishMove(moved int) (wasLost bool) {
+	nodes, token := s.existing(), s.grant()
+	stopAll(nodes)
+	s.readdress(nodes[:moved]...)
+	writer := s.partitionWhenWritten(nodes[moved-1].address())
+	stopAll(nodes)
+	s.Network.Heal()
+
+	restartAll(slices.DeleteFunc(slices.Clone(nodes), func(n *Node) bool { return n == writer }))
+	s.Run(settleTime)
+	writer.restart()
+	s.Run(settleTime)
+	if next := s.grant(); next <= token {
+		s.t.Errorf("%d moved: got token %d after %d", moved, next, token)
+	}
+
+	leader, identity := s.Leader().Replica(), s.identity()
+	wasLost = checkAddresses(leader, nodes) != nil
+	s.must(s.finishMove(s.t.Context(), leader, nodes))
+	s.settle()
+	s.must(checkAddresses(s.Leader().Replica(), nodes))
+	if s.identity() != identity {
+		s.t.Errorf("%d moved: the identity %v has become %v", moved, identity, s.identity())
+	}
+	return wasLost
+}
+
+// partitionWhenWritten starts the nodes, and cuts all links as soon as one node has an address in its log. It returns that node.
+func (s scene) partitionWhenWritten(address string) *Node {
 	s.t.Helper()
 	nodes := s.existing()
 	var writer atomic.Pointer[Node]
@@ -162,8 +184,6 @@ func (s scene) runUntilWritten(address string) *Node {
 	}
 	restartAll(nodes)
 	s.Run(healTimeout)
-	stopAll(nodes)
-	s.Network.Heal()
 	if writer.Load() == nil {
 		s.t.Fatalf("no node has written %s", address)
 	}
