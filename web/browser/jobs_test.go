@@ -224,7 +224,11 @@ func TestADeadlockIsShownEverywhere(t *testing.T) {
 		t.Fatalf("%s: %v: %s", advice, err, out)
 	}
 	w.awaitText("healthy")
-	testenv.Await(t, "the webhook has the failed job", func() bool { return strings.Contains(posts.String(), "released by an admin") })
+	// The messages about the deadlock and about its end each delay the next message by 30 seconds.
+	const pacing = time.Minute
+	testenv.AwaitWithin(t, pacing+testenv.Patience, "the webhook has the failed job", func() bool {
+		return strings.Contains(posts.String(), "released by an admin")
+	})
 }
 
 // BenchmarkOpenJobs measures the time until the rows are painted, from another page and with loading the console.
