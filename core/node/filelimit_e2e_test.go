@@ -34,6 +34,7 @@ func serveUnder(t *testing.T, soft, hard int) string {
 	if os.Getuid() == 0 {
 		const nobody = 65534
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
+		cmd.Env = append(cmd.Env, "GORACE=") // "make race" names a file in the checkout, which this user may be unable to read
 	}
 	log := &logBuffer{}
 	cmd.Stderr = log
