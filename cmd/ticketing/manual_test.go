@@ -73,7 +73,7 @@ func TestTheDetailsTakeNoAnchorOfTheCommandsPage(t *testing.T) {
 func TestMostQuestionsFindARightPageAmongTheFirstThree(t *testing.T) {
 	t.Parallel()
 	const leastPercent = 80
-	for _, file := range []string{"questions-from-practice.txt", "questions-of-a-newcomer.txt", "questions.txt"} {
+	for _, file := range []string{"questions-from-practice.txt", "questions-of-a-newcomer.txt", "questions-on-details.txt", "questions.txt"} {
 		asked, answered := 0, 0
 		for line := range strings.Lines(clitest.Document(t, "internal/manual/testdata/"+file)) {
 			question, pages, isQuestion := strings.Cut(line, " | ")
