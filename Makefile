@@ -99,6 +99,6 @@ lint: ## check the house rules, run the linters of Go, Rust and shell, and compi
 bench: ## compare a single server with Redis, for 2 minutes
 	cmd/peers/bench.sh
 
-bench-cluster: ## compare a cluster of three nodes with etcd and the last release, for 10 minutes
+bench-cluster: ## compare a cluster of three nodes with etcd and an earlier release, for 10 minutes
 	cmd/peers/cluster.sh
 	cmd/peers/release.sh
