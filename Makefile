@@ -74,7 +74,8 @@ test-all: ## run the quick and the slow tests
 	@go run ./internal/test/runtests $(if $(filter test,$(MAKECMDGOALS)),,quick) slow
 
 # By default, each process sleeps for a second before it exits. races.txt explains the one race that is ignored.
-race: export GORACE ?= atexit_sleep_ms=50 suppressions='$(CURDIR)/core/replica/internal/raftfix/races.txt'
+# Options from your own GORACE come last, so they take precedence.
+race: export GORACE := atexit_sleep_ms=50 suppressions='$(CURDIR)/core/replica/internal/raftfix/races.txt' $(GORACE)
 race: ## run the quick tests with the race detector
 	@go run ./internal/test/runtests race
 
