@@ -83,10 +83,13 @@ func (ts *terminalSession) watch() {
 // await waits until text is on the screen.
 func (ts *terminalSession) await(text string) {
 	ts.t.Helper()
-	testenv.Await(ts.t, fmt.Sprintf("%q on the screen", text), func() bool {
+	testenv.AwaitNoError(ts.t, testenv.Patience, func() error {
 		ts.mu.Lock()
 		defer ts.mu.Unlock()
-		return strings.Contains(ts.seen, text)
+		if !strings.Contains(ts.seen, text) {
+			return fmt.Errorf("%q on the screen, which shows %q", text, ts.seen)
+		}
+		return nil
 	})
 }
 

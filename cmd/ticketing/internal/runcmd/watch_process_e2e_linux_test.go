@@ -4,7 +4,9 @@ package runcmd
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -91,16 +93,32 @@ func TestAWatchedCommandKeepsTheTerminal(t *testing.T) {
 	s := clitest.StartServer(t)
 	ts := onTerminal(t, s, "bash", "--norc", "-i")
 	// The command counts its INTs. A forwarded copy would arrive during the sleep.
-	ts.press(`ticketing run k --watch-only -- sh -c 'trap "n=\$((n+1))" INT; echo ready-$((1)); read x; echo got-$x; ` +
+	ts.press(`ticketing run k --watch-only -- sh -c 'trap "n=\$((n+1))" INT; echo pid=$$ ready-$((1)); read x; echo got-$x; ` +
 		`until [ $n ]; do sleep 0.05; done; sleep 1; echo count-$n; exit 3'` + "\n")
 	ts.await("ready-1")
-	ts.press("\x1a")
+	pid := ts.announcedPID()
+	ts.press(ctrlZ)
 	ts.await("Stopped")
+	// Bash only knows that the wrapper has stopped. Until the command stops too, it can read keys that are meant for bash.
+	testenv.Await(t, "the command has stopped", func() bool { return strings.HasPrefix(processField(pid, "State"), "T") })
 	ts.press("fg; echo code-$?\na\n")
 	ts.await("got-a")
 	ts.press(ctrlC)
 	ts.await("count-1")
 	ts.await("code-3")
+}
+
+// announcedPID returns the process ID that a command has printed as "pid=123".
+func (ts *terminalSession) announcedPID() int {
+	ts.t.Helper()
+	ts.mu.Lock()
+	defer ts.mu.Unlock()
+	announcement := regexp.MustCompile(`pid=\d+`).FindString(ts.seen)
+	pid, err := strconv.Atoi(strings.TrimPrefix(announcement, "pid="))
+	if err != nil {
+		ts.t.Fatalf("no process ID on the screen, which shows %q", ts.seen)
+	}
+	return pid
 }
 
 func TestATimeoutEndsOnlyTheDescendantsOfAWatchedCommand(t *testing.T) {
