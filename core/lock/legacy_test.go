@@ -13,7 +13,7 @@ import (
 )
 
 func legacyBackup(t testing.TB) []byte {
-	data, err := os.ReadFile(filepath.Join(released.Files(t, released.First, "backup"), "backup"))
+	data, err := os.ReadFile(filepath.Join(released.Files(t, released.Preview, "backup"), "backup"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -25,7 +25,7 @@ func withGranted(t *testing.T, id string, content []byte) string {
 }
 
 func TestClusterAfterDiscardedLocksStartsWithGraceAndHigherTokens(t *testing.T) {
-	backup := contentOf(t, released.Files(t, released.Second, "backup"), "backup")
+	backup := contentOf(t, released.Files(t, released.V0_1, "backup"), "backup")
 	single := t.TempDir()
 	inMesh(t, 1, singleIn(single), func(t *testing.T, m *mesh) {
 		if _, err := os.Stat(filepath.Join(single, grantedFile)); err == nil {

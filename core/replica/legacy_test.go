@@ -329,7 +329,7 @@ func TestBackupsOfReleasesRestore(t *testing.T) {
 }
 
 func TestLossThatAReleaseReportedIsStillReported(t *testing.T) {
-	dir := released.Files(t, released.Sixth+"-level10", "lost", "lost.backup")
+	dir := released.Files(t, released.V0_5+"-level10", "lost", "lost.backup")
 	t.Run("data directory", func(t *testing.T) {
 		inMesh(t, 1, singleIn(filepath.Join(dir, "lost", "data")), func(t *testing.T, m *mesh) { m.wantLoss(t, true) })
 	})
@@ -343,7 +343,7 @@ func TestLossThatAReleaseReportedIsStillReported(t *testing.T) {
 
 // Since 0.5.0, the file also has the time that the tokens have reached.
 func TestGrantedFilesOfReleasesOpenWhole(t *testing.T) {
-	for _, rec := range released.Since(released.Sixth) {
+	for _, rec := range released.Since(released.V0_5) {
 		dir := filepath.Join(released.Files(t, rec.Name, "single/"+grantedFile), "single")
 		var h hints
 		noError(t, h.load(dir))
@@ -366,7 +366,7 @@ func TestWritersReproduceTheFilesOfReleases(t *testing.T) {
 		stores, err := (&generation{r: r}).openStores()
 		noError(t, err)
 		defer stores.Close()
-		if rec.Name == released.First {
+		if rec.Name == released.Preview {
 			noError(t, stores.convertLegacy())
 		}
 		snapshots, err := stores.Snapshots.List()

@@ -29,7 +29,7 @@ const (
 
 func generateWith040(t *testing.T, args ...string) {
 	t.Helper()
-	out, err := exec.Command(released.Program(t, released.Fifth), append([]string{"generate"}, args...)...).CombinedOutput()
+	out, err := exec.Command(released.Program(t, released.V0_4), append([]string{"generate"}, args...)...).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

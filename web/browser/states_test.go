@@ -57,7 +57,7 @@ func TestEndCooldown(t *testing.T) {
 }
 
 func TestFinalizeUpgrade(t *testing.T) {
-	s, tokens := startSingle(t, "--data-dir", filepath.Join(released.Files(t, released.Second, "single"), "single"))
+	s, tokens := startSingle(t, "--data-dir", filepath.Join(released.Files(t, released.V0_1, "single"), "single"))
 	w := openTab(t)
 	w.signIn(s, tokens["admin"])
 	w.click(".upgrade a")

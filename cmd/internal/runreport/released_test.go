@@ -15,7 +15,7 @@ import (
 
 // The recorded job has failed while its server was down. An hour later, today's program runs a job with the same settings.
 func TestAResultThatAReleaseStoredIsDelivered(t *testing.T) {
-	dir := filepath.Join(released.Files(t, released.Sixth+"-level10", "results"), "results")
+	dir := filepath.Join(released.Files(t, released.V0_5+"-level10", "results"), "results")
 	files, _ := filepath.Glob(filepath.Join(dir, "*"+kindResult)) // the pattern is valid
 	if len(files) != 1 {
 		t.Fatalf("got the files %q, want one result", files)

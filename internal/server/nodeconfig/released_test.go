@@ -33,8 +33,8 @@ func withRecorded(t *testing.T, recording, dir string, test func(t *testing.T, l
 }
 
 const (
-	newestOf040 = released.Fifth + "-level9"
-	newestOf050 = released.Sixth + "-level10"
+	newestOf040 = released.V0_4 + "-level9"
+	newestOf050 = released.V0_5 + "-level10"
 )
 
 // since040 runs withRecorded for each release since 0.4.0.
@@ -46,7 +46,7 @@ func since040(t *testing.T, dir string, test func(t *testing.T, l *Loaded)) {
 
 // The recorded apply has added the client batch, replaced the admin eve by olga, and set max_waiters.
 func TestFilesThatAReleaseReceivedStayInEffect(t *testing.T) {
-	for _, recording := range []string{released.Fourth + "-level7", newestOf040, newestOf050} {
+	for _, recording := range []string{released.V0_3 + "-level7", newestOf040, newestOf050} {
 		withRecorded(t, recording, "applied", func(t *testing.T, l *Loaded) {
 			if !l.Received() || l.Unconfirmed() != "" || l.Returned() != "" {
 				t.Errorf("the received files are not in effect: %v", l.Warnings)

@@ -13,7 +13,7 @@ import (
 // The recorded receiver rejects all posts. From level 4 on there are jobs, so it has open problems and an outbox.
 func TestLedgersOfReleasesOpenWhole(t *testing.T) {
 	const name = "single/.notified-default"
-	for _, rec := range released.Since(released.Fourth + "-level4") {
+	for _, rec := range released.Since(released.V0_3 + "-level4") {
 		t.Run(rec.Name, func(t *testing.T) {
 			file := filepath.Join(released.Files(t, rec.Name, name), name)
 			own, cluster, err := readLedgers(file)

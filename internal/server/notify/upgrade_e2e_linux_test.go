@@ -61,7 +61,7 @@ func TestOpenIncidentsSurviveAnUpgradeFrom050AndARollback(t *testing.T) {
 	pager := &pagerDuty{open: map[string]string{}}
 	receiver := httptest.NewServer(pager)
 	t.Cleanup(receiver.Close)
-	c := testcluster.New(t, testcluster.Options{Single: true, Program: released.Program(t, released.Sixth)})
+	c := testcluster.New(t, testcluster.Options{Single: true, Program: released.Program(t, released.V0_5)})
 	n := c.Nodes[0]
 	for name, text := range map[string]string{"url": receiver.URL, "key": strings.Repeat("0", 32)} {
 		err := os.WriteFile(filepath.Join(n.Dir, name), []byte(text), 0o600)
@@ -103,7 +103,7 @@ func TestOpenIncidentsSurviveAnUpgradeFrom050AndARollback(t *testing.T) {
 	restartWith(c.Program)
 	run("true", failing[0])
 	pager.await(t, line, machine)
-	restartWith(released.Program(t, released.Sixth))
+	restartWith(released.Program(t, released.V0_5))
 	run("true", failing[1:]...)
 	pager.await(t, machine)
 	restartWith(c.Program)

@@ -15,7 +15,7 @@ import (
 const root = "../../.."
 
 // releases are the released commits, the oldest first.
-var releases = []string{released.First, released.Second, released.Third, released.Fourth, released.Fifth, released.Sixth}
+var releases = []string{released.Preview, released.V0_1, released.V0_2, released.V0_3, released.V0_4, released.V0_5}
 
 // frozen has the SHA-256 of each file that stands for a release. Add lines, but never change one.
 var frozen = map[string]string{

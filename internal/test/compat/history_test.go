@@ -121,7 +121,7 @@ func (h savedHistory) addCounts(to map[string]object) {
 }
 
 func TestHistoriesOpenWhole(t *testing.T) {
-	withKeptFile(t, released.Third, "history", func(t *testing.T, rec released.Recording, dir string) {
+	withKeptFile(t, released.V0_2, "history", func(t *testing.T, rec released.Recording, dir string) {
 		parts, format := savedRecords[savedHistory](t, dir, "history")
 		store := history.New(64 << 20)
 		history.Open(store, dir, logTo(t)).Close(t.Context())
@@ -163,7 +163,7 @@ func TestHistoriesOpenWhole(t *testing.T) {
 }
 
 func TestRunsOpenWhole(t *testing.T) {
-	withKeptFile(t, released.Fourth+"-level4", "runs", func(t *testing.T, rec released.Recording, dir string) {
+	withKeptFile(t, released.V0_3+"-level4", "runs", func(t *testing.T, rec released.Recording, dir string) {
 		parts, _ := savedRecords[[]object](t, dir, "runs")
 		store := runs.New(64 << 20)
 		statefile.OpenTable(store, statefile.Spec{Name: "runs", Format: runs.Format, Limit: 1 << 20}, dir, logTo(t)).Close(t.Context())
@@ -193,7 +193,7 @@ func lastVersions(rows []object) []object {
 }
 
 func TestIncidentsOpenWhole(t *testing.T) {
-	withKeptFile(t, released.Sixth+"-level4", "incidents", func(t *testing.T, _ released.Recording, dir string) {
+	withKeptFile(t, released.V0_5+"-level4", "incidents", func(t *testing.T, _ released.Recording, dir string) {
 		parts, _ := savedRecords[[]object](t, dir, "incidents")
 		store := incidents.New()
 		spec := statefile.Spec{Name: "incidents", Format: incidents.Format, Limit: incidents.MaxFile}
@@ -215,7 +215,7 @@ func (idleServer) AttendContention(time.Time) <-chan struct{} { return nil }
 
 // From level 4 on, a recording has an acquire of the key "running" that waits in vain for a second.
 func TestProfilesOpen(t *testing.T) {
-	withKeptFile(t, released.Fourth+"-level4", "profile", func(t *testing.T, _ released.Recording, dir string) {
+	withKeptFile(t, released.V0_3+"-level4", "profile", func(t *testing.T, _ released.Recording, dir string) {
 		parts, _ := savedRecords[json.RawMessage](t, dir, "profile")
 		for _, part := range parts {
 			check(t, new(contention.Store).Merge(part))

@@ -69,10 +69,10 @@ func TestChangesOfThePythonLibraryAreNoticed(t *testing.T) {
 		{"_client.py", "slots: int = 1", "slots: int = 1, added: int = 0", ""},
 	} {
 		dir := t.TempDir()
-		check(t, os.CopyFS(dir+"/clients/python", os.DirFS(released.Source(t, released.Third)+"/clients/python")))
+		check(t, os.CopyFS(dir+"/clients/python", os.DirFS(released.Source(t, released.V0_2)+"/clients/python")))
 		file := filepath.Join(dir, "clients/python/src/ticketing_locks", c.file)
 		check(t, os.WriteFile(file, []byte(strings.Replace(read(t, file), c.from, c.to, 1)), 0o644))
-		got := apiBreaks(recorded(t, released.Third, "python.txt"), pythonAPI(t, dir))
+		got := apiBreaks(recorded(t, released.V0_2, "python.txt"), pythonAPI(t, dir))
 		if (c.want == "") != (got == nil) || got != nil && !slices.Contains(got, c.want) {
 			t.Errorf("%q instead of %q: got %q, want %q", c.to, c.from, got, c.want)
 		}
@@ -126,7 +126,7 @@ func TestNodeLibraryStaysCompatible(t *testing.T) {
 func TestChangesOfTheNodeLibraryAreNoticed(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	execute(t, testenv.NodeLibraryOf(t, released.Source(t, released.Fifth)), "cp", "-r", "package.json", "dist", dir)
+	execute(t, testenv.NodeLibraryOf(t, released.Source(t, released.V0_4)), "cp", "-r", "package.json", "dist", dir)
 	replace := func(name, from, to string) {
 		file := filepath.Join(dir, "dist", name)
 		check(t, os.WriteFile(file, []byte(strings.Replace(read(t, file), from, to, 1)), 0o644))
@@ -134,7 +134,7 @@ func TestChangesOfTheNodeLibraryAreNoticed(t *testing.T) {
 	replace("lock.d.ts", "check()", "check(added: number, optional?: number)")
 	replace("terms.d.ts", "slots?:", "optional?: number; count:")
 
-	got := apiBreaks(recorded(t, released.Fifth, "node.txt"), declaredAPI(t, dir))
+	got := apiBreaks(recorded(t, released.V0_4, "node.txt"), declaredAPI(t, dir))
 	slices.Sort(got)
 	want := []string{
 		"missing: member ticketing-locks.HoldOptions.slots number",

@@ -45,7 +45,7 @@ func TestReleasedNamesStillWork(t *testing.T) {
 	o := observe(t, testenv.Program(t), root)
 	for _, release := range releases {
 		for _, name := range recorded(t, release, "names.txt") {
-			if !o.has(name) && (release != released.First || !contradicted.MatchString(name)) {
+			if !o.has(name) && (release != released.Preview || !contradicted.MatchString(name)) {
 				t.Errorf("release %s has this, but today's program doesn't: %s", release, name)
 			}
 		}
@@ -67,7 +67,7 @@ func TestReleasedNamesStillWork(t *testing.T) {
 	if strings.Contains(watch.Stdout(), `"key":"other"`) {
 		t.Error("watch --key shows other keys")
 	}
-	execute(t, ".", "go", "run", "./testdata/"+released.First+"/client.go", o.addr)
+	execute(t, ".", "go", "run", "./testdata/"+released.Preview+"/client.go", o.addr)
 }
 
 // recorded returns the lines of a list that record.sh has written.

@@ -227,7 +227,7 @@ func TestOneLastInstallationMovesABundleToApply(t *testing.T) {
 
 // The configuration was edited both in the bundle and on the machine.
 func TestEditedConfigurationsAllowApplyToo(t *testing.T) {
-	withFiles(t, released.Third, func(t *testing.T) {
+	withFiles(t, released.V0_2, func(t *testing.T) {
 		for _, file := range []string{"changing/nodes/a/ticketing.toml", "machine/etc/ticketing/ticketing.toml"} {
 			check(t, os.WriteFile(file, []byte("# "+file+"\nlog_level = 'debug'\n"+read(t, file)), 0o644))
 		}
@@ -304,7 +304,7 @@ func TestManifestOfANewerProgramIsNotOverwritten(t *testing.T) {
 }
 
 func TestBundlesOfFormat2KeepWhatItAdds(t *testing.T) {
-	withFiles(t, released.Third, func(t *testing.T) {
+	withFiles(t, released.V0_2, func(t *testing.T) {
 		contains(t, "shrunk/MANIFEST.json", `"format": 2`, true)
 		change(t, "shrunk", deploy.Renew)
 		var manifest struct {
@@ -325,7 +325,7 @@ func TestBundlesOfFormat2KeepWhatItAdds(t *testing.T) {
 }
 
 func TestBundlesOfFormat3KeepWhatItAdds(t *testing.T) {
-	withFiles(t, released.Fourth, func(t *testing.T) {
+	withFiles(t, released.V0_3, func(t *testing.T) {
 		contains(t, "edited/MANIFEST.json", `"format": 3`, true)
 		before := must(revision.Parse([]byte(read(t, "edited/nodes/a/"+revision.File))))
 		if before.Number != 2 || len(before.Ancestors) != 1 || before.Withdrawn.Through("eve").IsZero() {
@@ -357,7 +357,7 @@ func TestBundlesOfFormat3KeepWhatItAdds(t *testing.T) {
 }
 
 func TestBundlesOfFormat4KeepWhatItAdds(t *testing.T) {
-	withFiles(t, released.Sixth, func(t *testing.T) {
+	withFiles(t, released.V0_5, func(t *testing.T) {
 		// Only the manifest knows that the name in the edited file was once that of a node.
 		contains(t, "stale/MANIFEST.json", `"format": 4`, true)
 		warnings := change(t, "stale", render).Bundle.Warnings
@@ -398,7 +398,7 @@ func der(t *testing.T, file string) []byte {
 }
 
 func TestKeyTypeAndNameConstraintsStay(t *testing.T) {
-	withFiles(t, released.First, func(t *testing.T) {
+	withFiles(t, released.Preview, func(t *testing.T) {
 		for _, step := range []deploy.CAStep{deploy.CABegin, deploy.CASwitch, deploy.CAFinish} {
 			change(t, "strict", rotateCA(step))
 			for _, host := range []string{"b.example.com", "192.0.2.1"} {
@@ -415,7 +415,7 @@ func TestKeyTypeAndNameConstraintsStay(t *testing.T) {
 }
 
 func TestNodesStillRequestCertificates(t *testing.T) {
-	withFiles(t, released.First, func(t *testing.T) {
+	withFiles(t, released.Preview, func(t *testing.T) {
 		request := func() *x509.CertificateRequest {
 			file, err := deploy.MakeRequest("request/nodes/a")
 			check(t, err)
@@ -432,7 +432,7 @@ func TestNodesStillRequestCertificates(t *testing.T) {
 }
 
 func TestTargetsStay(t *testing.T) {
-	withFiles(t, released.First, func(t *testing.T) {
+	withFiles(t, released.Preview, func(t *testing.T) {
 		for dir, want := range map[string]string{"pods": `target = "kubernetes" and image = "ticketing:latest"`, "provided": `target = "deb"`} {
 			if notes := deploy.Faults(change(t, dir, deploy.Renew).Bundle.Notes).Error(); !strings.Contains(notes, "targets with "+want) {
 				t.Errorf("notes for %s: %s", dir, notes)

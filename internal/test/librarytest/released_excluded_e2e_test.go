@@ -28,7 +28,7 @@ var neverRun = []excludedTest{
 // excludedTests lists, for each release, the tests that today's libraries need not pass: those that use private names which have
 // changed, and those of a behavior that was changed on purpose. Any other failure is a break of compatibility.
 var excludedTests = map[string][]excludedTest{
-	released.Sixth: {
+	released.V0_5: {
 		{"client/identity_test.go", "TestALateAnswerStopsAcquiresButNoHolder", conflictIsAwaited},
 		{"client/identity_test.go", "TestTheSearchBehindOneAddressPassesAnotherCluster", conflictIsAwaited},
 		{"clients/java/src/test/java/io/ticketing/ChoiceTest.java", "", conflictHasAnotherCode},

@@ -35,7 +35,7 @@ func clientFileOf(t *testing.T, c *testcluster.Cluster, nodes ...*testcluster.No
 func TestReplacedClientFileInEveryLibrary(t *testing.T) {
 	t.Parallel()
 	t.Run("by origin", func(t *testing.T) { testReplacedFile(t, testenv.Program(t)) })
-	t.Run("by CA, without an identity", func(t *testing.T) { testReplacedFile(t, released.Program(t, released.Fourth)) })
+	t.Run("by CA, without an identity", func(t *testing.T) { testReplacedFile(t, released.Program(t, released.V0_3)) })
 }
 
 // The jobs first get the file of another cluster. Then their own cluster grows from one node to three, and loses the first.

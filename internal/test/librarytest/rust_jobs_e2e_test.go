@@ -116,7 +116,7 @@ func TestRustCooldownDoesNotDependOnTheLease(t *testing.T) {
 func TestRustJobsWithAReleasedServer(t *testing.T) {
 	t.Parallel()
 	program := testenv.RustExample(t, "job")
-	old := testcluster.NewServer(t, released.Program(t, released.Second))
+	old := testcluster.NewServer(t, released.Program(t, released.V0_1))
 	old.Start()
 	startRustJob(t, program, old.Addr, "k").finish(t, "running")
 

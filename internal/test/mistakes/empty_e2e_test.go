@@ -135,7 +135,7 @@ func growFromOne(t *testing.T) *testcluster.Cluster {
 // The cluster refuses a node of that version. The node must notice it nevertheless, and for good.
 func TestImageOfTheLastReleaseStartsNoSecondCluster(t *testing.T) {
 	t.Parallel()
-	old := released.Program(t, released.Fourth)
+	old := released.Program(t, released.V0_3)
 	c := growFromOne(t)
 	first := c.Nodes[0]
 	first.Kill()

@@ -46,7 +46,7 @@ func restoreInto(t *testing.T, c *testcluster.Cluster, backup string) {
 // new cluster, and finds that without a leader.
 func TestForgottenNodeDoesNotUndoARestore(t *testing.T) {
 	t.Parallel()
-	for name, program := range map[string]string{"today's": testenv.Program(t), "0.3.0": released.Program(t, released.Fourth)} {
+	for name, program := range map[string]string{"today's": testenv.Program(t), "0.3.0": released.Program(t, released.V0_3)} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			old := testcluster.Start(t, testcluster.Options{Spares: 1, Program: program})

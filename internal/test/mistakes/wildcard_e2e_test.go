@@ -20,7 +20,7 @@ const secondVote = 700 * time.Millisecond
 // Two nodes were added without a bundle, and have the same cluster.listen. The third must vote for only one of them.
 func TestNodesWithTheSameWildcardAddressGetOneVote(t *testing.T) {
 	t.Parallel()
-	current, old := testenv.Program(t), released.Program(t, released.Fourth)
+	current, old := testenv.Program(t), released.Program(t, released.V0_3)
 	for name, programs := range map[string]struct{ first, voter, candidates string }{
 		"today's nodes":  {current, current, current},
 		"old voter":      {old, old, current},

@@ -30,7 +30,7 @@ func TestLocksComeBeforeTheWatchedRunsOfTheLastRelease(t *testing.T) {
 		places, watchedRuns = 16, 24
 		lease               = 15 * time.Second // the default of run
 	)
-	old, today := released.Program(t, released.Fifth), testenv.Program(t)
+	old, today := released.Program(t, released.V0_4), testenv.Program(t)
 	for name, single := range map[string]bool{"cut connections": true, "a killed leader": false} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

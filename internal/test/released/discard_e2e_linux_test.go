@@ -44,7 +44,7 @@ func TestDiscardingLocksStartsTheGracePeriod(t *testing.T) {
 			test ! -e var/factory-reset`, newSingle},
 		{"purge", `sh "$deploy/packaging/scripts/postremove.sh" purge`, newSingle},
 	} {
-		for before, program := range map[string]string{"used": current, "unused": current, "old": released.Program(t, released.Second)} {
+		for before, program := range map[string]string{"used": current, "unused": current, "old": released.Program(t, released.V0_1)} {
 			t.Run(way.name+"/"+before, func(t *testing.T) {
 				root := t.TempDir()
 				data := filepath.Join(root, "var/lib/ticketing")

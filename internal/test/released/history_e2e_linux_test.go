@@ -44,7 +44,7 @@ func TestHistoryIsCopiedToAndFromANodeOf030(t *testing.T) {
 	t.Parallel()
 	all, current := newCluster(t, t.TempDir()), testenv.Program(t)
 	launch(all[0], current)
-	all[1:].start(released.Program(t, released.Fourth))
+	all[1:].start(released.Program(t, released.V0_3))
 	lead := func(i int) {
 		testenv.Await(t, all[i].ID+" to lead", func() bool {
 			all.operate(t, current, "members", "transfer-leader", all[i].ID)

@@ -17,14 +17,14 @@ func TestLibrariesAndServersOfDifferentVersions(t *testing.T) {
 	t.Parallel()
 	current := testenv.Program(t)
 	for name, c := range map[string]struct{ release, server, source string }{
-		"libraries of 0.2.0": {released.Third, current, released.Source(t, released.Third)},
-		"server of 0.2.0":    {released.Third, released.Program(t, released.Third), testenv.Root(t)},
-		"libraries of 0.3.0": {released.Fourth, current, released.Source(t, released.Fourth)},
-		"server of 0.3.0":    {released.Fourth, released.Program(t, released.Fourth), testenv.Root(t)},
-		"libraries of 0.4.0": {released.Fifth, current, released.Source(t, released.Fifth)},
-		"server of 0.4.0":    {released.Fifth, released.Program(t, released.Fifth), testenv.Root(t)},
-		"libraries of 0.5.0": {released.Sixth, current, released.Source(t, released.Sixth)},
-		"server of 0.5.0":    {released.Sixth, released.Program(t, released.Sixth), testenv.Root(t)},
+		"libraries of 0.2.0": {released.V0_2, current, released.Source(t, released.V0_2)},
+		"server of 0.2.0":    {released.V0_2, released.Program(t, released.V0_2), testenv.Root(t)},
+		"libraries of 0.3.0": {released.V0_3, current, released.Source(t, released.V0_3)},
+		"server of 0.3.0":    {released.V0_3, released.Program(t, released.V0_3), testenv.Root(t)},
+		"libraries of 0.4.0": {released.V0_4, current, released.Source(t, released.V0_4)},
+		"server of 0.4.0":    {released.V0_4, released.Program(t, released.V0_4), testenv.Root(t)},
+		"libraries of 0.5.0": {released.V0_5, current, released.Source(t, released.V0_5)},
+		"server of 0.5.0":    {released.V0_5, released.Program(t, released.V0_5), testenv.Root(t)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			programs := filepath.Join("testdata", c.release)

@@ -18,18 +18,19 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
-// The commits that count as released.
+// The commits that count as released. V0_1 is version 0.1.0, and Preview is the unnumbered version before it.
 const (
-	First  = "98929e1"
-	Second = "35354a9"  // 0.1.0
-	Third  = "9031919"  // 0.2.0
-	Fourth = "6972cd6"  // 0.3.0
-	Fifth  = "a8a341c8" // 0.4.0
-	Sixth  = "3926be2b" // 0.5.0
+	Preview = "98929e1"
+	V0_1    = "35354a9"
+	V0_2    = "9031919"
+	V0_3    = "6972cd6"
+	V0_4    = "a8a341c8"
+	V0_5    = "3926be2b"
+	V0_6    = "05853055"
 )
 
 // Latest is the release whose library tests run against today's libraries.
-const Latest = Sixth
+const Latest = V0_5
 
 // Recording names the files that a release wrote at a feature level.
 type Recording struct {
@@ -39,39 +40,39 @@ type Recording struct {
 
 // Recordings has each level of each release, the oldest first.
 var Recordings = []Recording{
-	{First, 1},
-	{Second, 1},
-	{Third + "-level1", 1},
-	{Third + "-level2", 2},
-	{Third + "-level3", 3},
-	{Third + "-level4", 4},
-	{Third + "-level5", 5},
-	{Fourth + "-level1", 1},
-	{Fourth + "-level2", 2},
-	{Fourth + "-level3", 3},
-	{Fourth + "-level4", 4},
-	{Fourth + "-level5", 5},
-	{Fourth + "-level6", 6},
-	{Fourth + "-level7", 7},
-	{Fifth + "-level1", 1},
-	{Fifth + "-level2", 2},
-	{Fifth + "-level3", 3},
-	{Fifth + "-level4", 4},
-	{Fifth + "-level5", 5},
-	{Fifth + "-level6", 6},
-	{Fifth + "-level7", 7},
-	{Fifth + "-level8", 8},
-	{Fifth + "-level9", 9},
-	{Sixth + "-level1", 1},
-	{Sixth + "-level2", 2},
-	{Sixth + "-level3", 3},
-	{Sixth + "-level4", 4},
-	{Sixth + "-level5", 5},
-	{Sixth + "-level6", 6},
-	{Sixth + "-level7", 7},
-	{Sixth + "-level8", 8},
-	{Sixth + "-level9", 9},
-	{Sixth + "-level10", 10},
+	{Preview, 1},
+	{V0_1, 1},
+	{V0_2 + "-level1", 1},
+	{V0_2 + "-level2", 2},
+	{V0_2 + "-level3", 3},
+	{V0_2 + "-level4", 4},
+	{V0_2 + "-level5", 5},
+	{V0_3 + "-level1", 1},
+	{V0_3 + "-level2", 2},
+	{V0_3 + "-level3", 3},
+	{V0_3 + "-level4", 4},
+	{V0_3 + "-level5", 5},
+	{V0_3 + "-level6", 6},
+	{V0_3 + "-level7", 7},
+	{V0_4 + "-level1", 1},
+	{V0_4 + "-level2", 2},
+	{V0_4 + "-level3", 3},
+	{V0_4 + "-level4", 4},
+	{V0_4 + "-level5", 5},
+	{V0_4 + "-level6", 6},
+	{V0_4 + "-level7", 7},
+	{V0_4 + "-level8", 8},
+	{V0_4 + "-level9", 9},
+	{V0_5 + "-level1", 1},
+	{V0_5 + "-level2", 2},
+	{V0_5 + "-level3", 3},
+	{V0_5 + "-level4", 4},
+	{V0_5 + "-level5", 5},
+	{V0_5 + "-level6", 6},
+	{V0_5 + "-level7", 7},
+	{V0_5 + "-level8", 8},
+	{V0_5 + "-level9", 9},
+	{V0_5 + "-level10", 10},
 }
 
 // Since returns the recordings of a release and of all later ones. For the name of a recording, it leaves out the lower levels.
@@ -130,43 +131,43 @@ var archives embed.FS
 
 // sums keeps the archives from being recorded again.
 var sums = map[string]string{
-	First:  "4c004d0d20e55b94ba5a104ab2ef06dcefe8bc1d7f439ce27b22520174249211",
-	Second: "4478be9f7a1c0eb47fa9095d7607ad4ecb75d44ef4247ee161f00f0bea63f985",
+	Preview: "4c004d0d20e55b94ba5a104ab2ef06dcefe8bc1d7f439ce27b22520174249211",
+	V0_1:    "4478be9f7a1c0eb47fa9095d7607ad4ecb75d44ef4247ee161f00f0bea63f985",
 
-	Third + "-level1": "f112525efeab99bb2130b22570e1cb9d1a1da65142b020f365df96b74f7f90b5",
-	Third + "-level2": "5dfc5cf592a578011efac326275839e051d97fcc43305f07df730d0eaf40800e",
-	Third + "-level3": "8c7ecd78d25ffc6bc819fcfccae0f14dd119f43e3de668065edf02638bcd536c",
-	Third + "-level4": "d45474658c2223fc4f6a1743a55e40c6549a824caa8d0cdc6de2653ce2dd71e2",
-	Third + "-level5": "719d67d37ed89e1ed4ec630c7b6c5ce426e983ffca1ef5a8a2eedf00bd77887e",
+	V0_2 + "-level1": "f112525efeab99bb2130b22570e1cb9d1a1da65142b020f365df96b74f7f90b5",
+	V0_2 + "-level2": "5dfc5cf592a578011efac326275839e051d97fcc43305f07df730d0eaf40800e",
+	V0_2 + "-level3": "8c7ecd78d25ffc6bc819fcfccae0f14dd119f43e3de668065edf02638bcd536c",
+	V0_2 + "-level4": "d45474658c2223fc4f6a1743a55e40c6549a824caa8d0cdc6de2653ce2dd71e2",
+	V0_2 + "-level5": "719d67d37ed89e1ed4ec630c7b6c5ce426e983ffca1ef5a8a2eedf00bd77887e",
 
-	Fourth + "-level1": "72a990bd435fbc13730b910424c31766a65accef6e7cc7ff135cd3bbf80e7bd4",
-	Fourth + "-level2": "966cc6e638ae599e104d9865c731c9d3acd48ddcf5b1ea155c13937bef1fff8e",
-	Fourth + "-level3": "35a462acf1390273a5c4fb7025064bef93acf0e762c27ef9dd598a3a7b278882",
-	Fourth + "-level4": "658b60aae6bb6502e26f734ba272f32723e7fd249fe7534050d8de47a325d4c1",
-	Fourth + "-level5": "f094a10a7323608ba6b6d68f09f642a88a4a292ee41d45b82832ed8e06a126c4",
-	Fourth + "-level6": "492340900ac480ccd06c2217eecf87f55e3fc43df0c05807e34b58ab4ac73991",
-	Fourth + "-level7": "e3fb429cce60adb58436af8b571de48900be9736f5ac0ccec4909ffcd1772d68",
+	V0_3 + "-level1": "72a990bd435fbc13730b910424c31766a65accef6e7cc7ff135cd3bbf80e7bd4",
+	V0_3 + "-level2": "966cc6e638ae599e104d9865c731c9d3acd48ddcf5b1ea155c13937bef1fff8e",
+	V0_3 + "-level3": "35a462acf1390273a5c4fb7025064bef93acf0e762c27ef9dd598a3a7b278882",
+	V0_3 + "-level4": "658b60aae6bb6502e26f734ba272f32723e7fd249fe7534050d8de47a325d4c1",
+	V0_3 + "-level5": "f094a10a7323608ba6b6d68f09f642a88a4a292ee41d45b82832ed8e06a126c4",
+	V0_3 + "-level6": "492340900ac480ccd06c2217eecf87f55e3fc43df0c05807e34b58ab4ac73991",
+	V0_3 + "-level7": "e3fb429cce60adb58436af8b571de48900be9736f5ac0ccec4909ffcd1772d68",
 
-	Fifth + "-level1": "992a77e1f37396c437c20ed5b305ae72dcb2a62f0c69644d8b9f4b6df1ef64fd",
-	Fifth + "-level2": "ea20332c9bde69f9dc2d8b2bc05687e16bf379c6352520ecbd44284dfde22422",
-	Fifth + "-level3": "c442ce751da0cb4a14401d3e535ce2e4e6f2ec486392d3a4f83aa23d59ada5dc",
-	Fifth + "-level4": "e687ed9be3efbce6bda433281a8bdcdf189b91bd2af304a954c584ac6badef2e",
-	Fifth + "-level5": "436e094bf274692094888bf33675584ec496a7ead1d5d5d29c001f3f2f0fc348",
-	Fifth + "-level6": "5469d1ecf0ebba1f44da0af7b54d33d3b9a437652efef73560b3e8d80a4a3cba",
-	Fifth + "-level7": "e93af7d89b21fbb6a6c08d521d0dd1dc62aa19b2238a7b47bea096884e9ec2ee",
-	Fifth + "-level8": "a6023b4961806c578f8622c38d53950739f6cc755671248904d47f61cd2c030d",
-	Fifth + "-level9": "73f8e7626b6ef30ed19c163b92d5ce90117ecbb299c98a54a4d413ea951a9041",
+	V0_4 + "-level1": "992a77e1f37396c437c20ed5b305ae72dcb2a62f0c69644d8b9f4b6df1ef64fd",
+	V0_4 + "-level2": "ea20332c9bde69f9dc2d8b2bc05687e16bf379c6352520ecbd44284dfde22422",
+	V0_4 + "-level3": "c442ce751da0cb4a14401d3e535ce2e4e6f2ec486392d3a4f83aa23d59ada5dc",
+	V0_4 + "-level4": "e687ed9be3efbce6bda433281a8bdcdf189b91bd2af304a954c584ac6badef2e",
+	V0_4 + "-level5": "436e094bf274692094888bf33675584ec496a7ead1d5d5d29c001f3f2f0fc348",
+	V0_4 + "-level6": "5469d1ecf0ebba1f44da0af7b54d33d3b9a437652efef73560b3e8d80a4a3cba",
+	V0_4 + "-level7": "e93af7d89b21fbb6a6c08d521d0dd1dc62aa19b2238a7b47bea096884e9ec2ee",
+	V0_4 + "-level8": "a6023b4961806c578f8622c38d53950739f6cc755671248904d47f61cd2c030d",
+	V0_4 + "-level9": "73f8e7626b6ef30ed19c163b92d5ce90117ecbb299c98a54a4d413ea951a9041",
 
-	Sixth + "-level1":  "a327bb4b60838449817ee3913440a790f0ac298b6e1f14333dd6ee8122d0ca0d",
-	Sixth + "-level2":  "04ac47dd946ff84a5b2e826f9aeea0e2a9fc85dd7e021bfb27c83b91818cdb3b",
-	Sixth + "-level3":  "9241ee0d417c0bedacd315efcd6e5094060caeea4b9a68ade75cd482aed21c74",
-	Sixth + "-level4":  "102731cf2e24cfa4def7d2e6f7fc61df8690d2fa24d7512899a17b7c276158b8",
-	Sixth + "-level5":  "3d37fb0edf5366ee6e5241590b0b2c8dbbd1cba9a2d567c4721102bcead7dedc",
-	Sixth + "-level6":  "0acaf17c72b498e86f3809367792fe7d530f546d0993ed892f0e35dc32e472e5",
-	Sixth + "-level7":  "9ac0b45ea5bbb92c5a94882f42272fc42463d867201d21ef5f518db46bf0d7ba",
-	Sixth + "-level8":  "e83d3b1ccfdc179e3865fe0ad243b8adc990f3f28a5bcafe0681423075fe7410",
-	Sixth + "-level9":  "1e389c0b7ca661f0f9747a8c37ec0badff6d79abc8673e3f0e3e428019088aeb",
-	Sixth + "-level10": "5f7d3750c482145555e99d200d1b151f2188e34970983d58c6339693c57cde36",
+	V0_5 + "-level1":  "a327bb4b60838449817ee3913440a790f0ac298b6e1f14333dd6ee8122d0ca0d",
+	V0_5 + "-level2":  "04ac47dd946ff84a5b2e826f9aeea0e2a9fc85dd7e021bfb27c83b91818cdb3b",
+	V0_5 + "-level3":  "9241ee0d417c0bedacd315efcd6e5094060caeea4b9a68ade75cd482aed21c74",
+	V0_5 + "-level4":  "102731cf2e24cfa4def7d2e6f7fc61df8690d2fa24d7512899a17b7c276158b8",
+	V0_5 + "-level5":  "3d37fb0edf5366ee6e5241590b0b2c8dbbd1cba9a2d567c4721102bcead7dedc",
+	V0_5 + "-level6":  "0acaf17c72b498e86f3809367792fe7d530f546d0993ed892f0e35dc32e472e5",
+	V0_5 + "-level7":  "9ac0b45ea5bbb92c5a94882f42272fc42463d867201d21ef5f518db46bf0d7ba",
+	V0_5 + "-level8":  "e83d3b1ccfdc179e3865fe0ad243b8adc990f3f28a5bcafe0681423075fe7410",
+	V0_5 + "-level9":  "1e389c0b7ca661f0f9747a8c37ec0badff6d79abc8673e3f0e3e428019088aeb",
+	V0_5 + "-level10": "5f7d3750c482145555e99d200d1b151f2188e34970983d58c6339693c57cde36",
 }
 
 // Files returns a new directory with files of a recording. testdata/record.sh lists their names.

@@ -26,7 +26,7 @@ func TestATeamHasNoRightsUnderALeaderOfTheLastRelease(t *testing.T) {
 	for i, n := range all {
 		n.Set("namespace", []map[string]string{{"prefix": "billing/"}})
 		if i == 0 {
-			n.Program = released.Program(t, released.Third)
+			n.Program = released.Program(t, released.V0_2)
 		} else {
 			n.Set("admin.credentials_file", credentials)
 		}

@@ -152,7 +152,7 @@ func (all servers) checkBackupsBy(t *testing.T, old string) {
 func TestUpgradeRollBackAndFinalize(t *testing.T) {
 	t.Parallel()
 	var cases sync.WaitGroup // they mostly wait, so they don't take turns for the processors
-	newestLevels := map[string]uint32{released.Second: 1, released.Third: 5, released.Fourth: 7, released.Fifth: 9, released.Sixth: 10}
+	newestLevels := map[string]uint32{released.V0_1: 1, released.V0_2: 5, released.V0_3: 7, released.V0_4: 9, released.V0_5: 10}
 	for commit, level := range newestLevels {
 		for name, create := range map[string]func(*testing.T, string) servers{"cluster": newCluster, "single": newSingle} {
 			cases.Go(func() {
@@ -274,7 +274,7 @@ func wantNoRollback(t *testing.T, all servers, old string) {
 func TestUpgradeFromTheFirstRelease(t *testing.T) {
 	t.Parallel()
 	current := testenv.Program(t)
-	old := released.Program(t, released.First)
+	old := released.Program(t, released.Preview)
 	all := newCluster(t, t.TempDir())
 	all.start(old)
 	held := []grant{all.acquire(t, old)}
@@ -317,10 +317,10 @@ func TestRestoreOfAnOldBackupEndsRollback(t *testing.T) {
 	t.Parallel()
 	current := testenv.Program(t)
 	all := newSingle(t, t.TempDir())
-	all.start(released.Program(t, released.Second))
+	all.start(released.Program(t, released.V0_1))
 	all[0].Stop()
 	all.start(current)
-	files := released.Files(t, released.First, "backup", "held")
+	files := released.Files(t, released.Preview, "backup", "held")
 	restore := all[0].Command("snapshot", "restore", files+"/backup")
 	if restore.Code != 0 || !strings.Contains(restore.Output, rollbackEnded) {
 		t.Errorf("the restore failed, or didn't say that rollback has ended: %+v", restore)
@@ -336,8 +336,8 @@ func TestRestoreOfAnOldBackupEndsRollback(t *testing.T) {
 func TestClientsAndServersOfDifferentVersions(t *testing.T) {
 	t.Parallel()
 	current := testenv.Program(t)
-	first, second, third := released.Program(t, released.First), released.Program(t, released.Second), released.Program(t, released.Third)
-	fourth, fifth, sixth := released.Program(t, released.Fourth), released.Program(t, released.Fifth), released.Program(t, released.Sixth)
+	first, second, third := released.Program(t, released.Preview), released.Program(t, released.V0_1), released.Program(t, released.V0_2)
+	fourth, fifth, sixth := released.Program(t, released.V0_3), released.Program(t, released.V0_4), released.Program(t, released.V0_5)
 	for server, clients := range map[string][]string{
 		current: {first, second, third, fourth, fifth, sixth},
 		second:  {current}, third: {current}, fourth: {current}, fifth: {current}, sixth: {current},

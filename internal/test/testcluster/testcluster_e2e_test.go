@@ -87,7 +87,7 @@ func TestBareClusterGrowsAndOutlivesItsLeader(t *testing.T) {
 
 func TestOldestReleaseRunsBare(t *testing.T) {
 	t.Parallel()
-	c := Start(t, Options{Bare: true, Program: released.Program(t, released.First)})
+	c := Start(t, Options{Bare: true, Program: released.Program(t, released.Preview)})
 	c.Leader().AwaitReady()
 }
 

@@ -173,7 +173,7 @@ var wrappedKey = regexp.MustCompile(`ticketing\S* run (\S+) --watch-only `)
 func TestKeysEqualThoseOf040AndItsLinesUnwrap(t *testing.T) {
 	t.Parallel()
 	h, s := newCronHome(t), clitest.StartServer(t, "--data-dir", t.TempDir())
-	h.sh(`cp "$0" bin/ticketing-0.4.0`, released.Program(t, released.Fifth))
+	h.sh(`cp "$0" bin/ticketing-0.4.0`, released.Program(t, released.V0_4))
 	var varied strings.Builder
 	for line := range strings.Lines(clitest.ReadFile(t, "testdata/varied.crontab")) {
 		if strings.HasPrefix(line, "root ") {

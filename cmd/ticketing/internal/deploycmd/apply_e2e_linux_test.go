@@ -314,7 +314,7 @@ func TestApplyRecognizesANodeOfAnEarlierRelease(t *testing.T) {
 	m.add("x")
 	m.run("x", "ticketing generate init locks --nodes 1 && cp -a locks/nodes/a old")
 	m.run("x", `sed -i '/allow_apply/d; /^\[metrics]/d; /max_job_keys/d' old/ticketing.toml`) // 0.2.0 rejects these settings
-	m.start("x", released.Program(t, released.Third)+" serve --config old/ticketing.toml")
+	m.start("x", released.Program(t, released.V0_2)+" serve --config old/ticketing.toml")
 	m.await("x", fmt.Sprintf("ticketing apply locks; [ $? = %d ]", exitcode.Refused), func(out string) bool {
 		return strings.Contains(out, "node a runs a release before 0.3.0")
 	})

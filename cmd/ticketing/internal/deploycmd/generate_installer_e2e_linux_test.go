@@ -34,7 +34,7 @@ func TestInstallersOnAServerOfTheLastRelease(t *testing.T) {
 		want(out, text, true)
 	}
 
-	h.run("cp " + released.Program(t, released.Third) + ` old
+	h.run("cp " + released.Program(t, released.V0_2) + ` old
 		./old generate init --host a.example.com --target systemd --client app --client gone
 		./old generate render cluster.toml
 		cp -r locks/nodes/a node && cp old node/ticketing
@@ -79,7 +79,7 @@ func TestARollbackWithItsCureRevivesNoOperator(t *testing.T) {
 			h.await(command, "")
 		}
 	}
-	h.run("cp " + released.Program(t, released.Third) + ` OLD
+	h.run("cp " + released.Program(t, released.V0_2) + ` OLD
 		./OLD generate init --host a.example.com --target systemd --admin admin --admin bob
 		./OLD generate render cluster.toml
 		cp -r locks/admins/bob bob && cp -r locks/nodes/a node && cp OLD node/ticketing
@@ -120,7 +120,7 @@ func TestInstallersUpgradeAndRollBackAnEditedNode(t *testing.T) {
 		h.exits(exitcode.Error, fmt.Sprintf(users, "remove guest"), "not found") // the file has only the entry that removes it
 	}
 
-	h.run("cp " + released.Program(t, released.Fourth) + ` v3
+	h.run("cp " + released.Program(t, released.V0_3) + ` v3
 		./v3 generate init locks --host a.example.com --target systemd --client app --client gone
 		./v3 generate installer locks a | ` + server + `sh
 		echo "sed -i '1i log_level = \"debug\"' /etc/ticketing/ticketing.toml" | ` + server + `sh

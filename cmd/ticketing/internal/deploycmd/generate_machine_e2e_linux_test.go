@@ -68,7 +68,7 @@ func TestOnlyAnotherVersionNeedsARestartAtOnce(t *testing.T) {
 	const install, warning = "< node.sh " + onOnlyHost + "sh", "still accept this bundle"
 	h := newHosts(t, onlyHost)
 	h.installProgram()
-	h.run("cp " + released.Program(t, released.Fifth) + ` OLD; scp OLD root@a.example.com:/usr/local/bin/ticketing
+	h.run("cp " + released.Program(t, released.V0_4) + ` OLD; scp OLD root@a.example.com:/usr/local/bin/ticketing
 		./OLD generate init locks --host a.example.com --target systemd`)
 	h.exits(0, installOnly, warning, "generate render locks")
 	h.run("ticketing generate render locks")

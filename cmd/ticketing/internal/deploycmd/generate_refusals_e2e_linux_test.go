@@ -154,7 +154,7 @@ func TestAnInstallerWithAnOlderProgramStopsNoNodeAndNoJob(t *testing.T) {
 	const watched = "ssh root@web ticketing run report --watch-only --client-file /etc/ticketing-client/app.json -- echo works"
 	h := newHosts(t, "a", "web")
 	h.installProgram()
-	h.run("cp " + released.Program(t, released.Fourth) + " v3; cp " + released.Program(t, released.Fifth) + ` v4
+	h.run("cp " + released.Program(t, released.V0_3) + " v3; cp " + released.Program(t, released.V0_4) + ` v4
 		for host in a web; do scp /usr/local/bin/ticketing root@$host:/usr/local/bin/ticketing; done
 		ticketing generate init locks --host a --target systemd
 		ticketing generate installer locks --client app --no-program | ssh root@web sh`)
@@ -218,7 +218,7 @@ func upgradeAndRollBack(t *testing.T, allowApply bool) {
 	if allowApply {
 		deliver = "./OLD apply locks"
 	}
-	h.run("cp " + released.Program(t, released.Fifth) + ` OLD; scp OLD root@a.example.com:/usr/local/bin/ticketing
+	h.run("cp " + released.Program(t, released.V0_4) + ` OLD; scp OLD root@a.example.com:/usr/local/bin/ticketing
 		./OLD generate init locks --host a.example.com --target systemd --client app --client gone`)
 	h.run(fmt.Sprintf(`printf '[settings.cluster]\nallow_apply = %v\n' >> locks/cluster.toml; ./OLD generate render locks`, allowApply))
 	h.run(withoutProgram("./OLD", "locks"))

@@ -163,7 +163,7 @@ func TestRunContinuesTheTraceOfItsCaller(t *testing.T) {
 }
 
 func startReleasedServer(t *testing.T) *clitest.Server {
-	n := testcluster.NewServer(t, released.Program(t, released.Second))
+	n := testcluster.NewServer(t, released.Program(t, released.V0_1))
 	n.Start()
 	n.AwaitReady()
 	return &clitest.Server{Node: n, T: t}

@@ -278,7 +278,7 @@ func TestTheFirstProcessOfAContainerSaysThatItsResultWaits(t *testing.T) {
 
 func TestWithServersOf040AResultIsNotStored(t *testing.T) {
 	t.Parallel()
-	node := testcluster.NewServer(t, released.Program(t, released.Fifth), "--data-dir", t.TempDir())
+	node := testcluster.NewServer(t, released.Program(t, released.V0_4), "--data-dir", t.TempDir())
 	node.Variables = clitest.ServerVariables()
 	s := &clitest.Server{Node: node, T: t}
 	s.StartAndWait()

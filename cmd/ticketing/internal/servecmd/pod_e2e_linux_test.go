@@ -178,7 +178,7 @@ func TestARevocationReachesPodsAndOutlastsARollback(t *testing.T) {
 	p.awaitAnswer(spare, "/readyz?voter", http.StatusOK, "ok")
 
 	t.Log("0.4.0 uses only the immutable Secret")
-	r := clitest.ResultOf(t, exec.Command(released.Program(t, released.Fifth), "check-config", fast.Config))
+	r := clitest.ResultOf(t, exec.Command(released.Program(t, released.V0_4), "check-config", fast.Config))
 	if r.Code != exitcode.OK || strings.Contains(r.Stdout+r.Stderr, "credentials") {
 		t.Errorf("check-config of 0.4.0: %s", r)
 	}
