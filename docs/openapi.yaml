@@ -7,7 +7,9 @@ info:
     lengths are measured in UTF-8 bytes.
 servers:
   - url: http://127.0.0.1:5227
-security: [{clientToken: []}, {}]
+security:
+  - clientToken: []
+  - {}
 paths:
   /v1/acquire:
     post:
@@ -23,34 +25,56 @@ paths:
         content:
           application/json:
             schema: {$ref: "#/components/schemas/Acquire"}
-            example: {key: order-42, lease: 30s}
+            example:
+              key: order-42
+              lease: 30s
       responses:
         "200":
           description: The lock is granted.
-          headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
-          content: {application/json: {schema: {$ref: "#/components/schemas/Grant"}}}
+          headers:
+            Ticketing-Identity: {$ref: "#/components/headers/Identity"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Grant"}
           links:
-            renew: {operationId: renew, requestBody: {key: "$response.body#/key", token: "$response.body#/token"}}
-            release: {operationId: release, requestBody: {key: "$response.body#/key", token: "$response.body#/token"}}
+            renew:
+              operationId: renew
+              requestBody:
+                key: "$response.body#/key"
+                token: "$response.body#/token"
+            release:
+              operationId: release
+              requestBody:
+                key: "$response.body#/key"
+                token: "$response.body#/token"
         "409":
           description: "The lock wasn't granted. The error code is `held`, `waiting`, `done` or `period_over`."
-          headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
-          content: {application/json: {schema: {$ref: "#/components/schemas/Problem"}}}
+          headers:
+            Ticketing-Identity: {$ref: "#/components/headers/Identity"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Problem"}
         4XX: {$ref: "#/components/responses/Rejected"}
         "503": {$ref: "#/components/responses/Unavailable"}
   /v1/renew:
     post:
       operationId: renew
       summary: Extend a lease.
-      parameters: [{$ref: "#/components/parameters/Cluster"}]
+      parameters:
+        - {$ref: "#/components/parameters/Cluster"}
       requestBody:
         required: true
-        content: {application/json: {schema: {$ref: "#/components/schemas/Renew"}}}
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/Renew"}
       responses:
         "200":
           description: The lease is renewed.
-          headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
-          content: {application/json: {schema: {$ref: "#/components/schemas/Renewed"}}}
+          headers:
+            Ticketing-Identity: {$ref: "#/components/headers/Identity"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Renewed"}
         "410": {$ref: "#/components/responses/NotCurrent"}
         4XX: {$ref: "#/components/responses/Rejected"}
         "503": {$ref: "#/components/responses/Unavailable"}
@@ -64,12 +88,17 @@ paths:
         - {$ref: "#/components/parameters/TraceState"}
       requestBody:
         required: true
-        content: {application/json: {schema: {$ref: "#/components/schemas/Release"}}}
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/Release"}
       responses:
         "200":
           description: "The lock was released, either by this request or by an earlier attempt with the same `name`."
-          headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
-          content: {application/json: {schema: {$ref: "#/components/schemas/Released"}}}
+          headers:
+            Ticketing-Identity: {$ref: "#/components/headers/Identity"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Released"}
         "410": {$ref: "#/components/responses/NotCurrent"}
         4XX: {$ref: "#/components/responses/Rejected"}
         "503": {$ref: "#/components/responses/Unavailable"}
@@ -77,22 +106,31 @@ paths:
     post:
       operationId: cancel
       summary: "Cancel an acquire request, and release the lock if that request has already acquired it."
-      parameters: [{$ref: "#/components/parameters/Cluster"}]
+      parameters:
+        - {$ref: "#/components/parameters/Cluster"}
       requestBody:
         required: true
-        content: {application/json: {schema: {$ref: "#/components/schemas/Cancel"}}}
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/Cancel"}
       responses:
         "200":
-          description: "The acquire request with this `claim` is canceled. `released` is true if it had acquired the lock."
-          headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
-          content: {application/json: {schema: {$ref: "#/components/schemas/Released"}}}
+          description: >-
+            The acquire request with this `claim` is canceled. `released` is true if it had acquired the lock.
+          headers:
+            Ticketing-Identity: {$ref: "#/components/headers/Identity"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Released"}
         4XX: {$ref: "#/components/responses/Rejected"}
         "503": {$ref: "#/components/responses/Unavailable"}
   /v1/holders:
     post:
       operationId: holders
       summary: "List a lock's holders, or wait for them to change."
-      parameters: [{$ref: "#/components/parameters/Cluster"}, {$ref: "#/components/parameters/Identity"}]
+      parameters:
+        - {$ref: "#/components/parameters/Cluster"}
+        - {$ref: "#/components/parameters/Identity"}
       requestBody:
         required: true
         content:
@@ -102,8 +140,11 @@ paths:
       responses:
         "200":
           description: The current holders.
-          headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
-          content: {application/json: {schema: {$ref: "#/components/schemas/Holders"}}}
+          headers:
+            Ticketing-Identity: {$ref: "#/components/headers/Identity"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Holders"}
         4XX: {$ref: "#/components/responses/Rejected"}
         "503": {$ref: "#/components/responses/Unavailable"}
   /v1/ready:
@@ -114,12 +155,23 @@ paths:
       responses:
         "200":
           description: "The node knows its cluster's leader and isn't being taken out of service."
-          headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}, Ticketing-Age-Ms: {$ref: "#/components/headers/Age"}}
-          content: {application/json: {schema: {type: object, required: [ready], properties: {ready: {type: boolean}}}}}
+          headers:
+            Ticketing-Identity: {$ref: "#/components/headers/Identity"}
+            Ticketing-Age-Ms: {$ref: "#/components/headers/Age"}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [ready]
+                properties:
+                  ready: {type: boolean}
         "503": {$ref: "#/components/responses/Unavailable"}
 components:
   securitySchemes:
-    clientToken: {type: http, scheme: bearer, description: "A client token. Leave it out if the server doesn't require one."}
+    clientToken:
+      type: http
+      scheme: bearer
+      description: "A client token. Leave it out if the server doesn't require one."
   parameters:
     Cluster:
       name: Ticketing-Cluster
@@ -127,7 +179,9 @@ components:
       description: >-
         Makes a standalone server reject the request. Send this header if your client has several addresses, so that it can't get
         the same lock from two unrelated servers.
-      schema: {type: string, enum: [required]}
+      schema:
+        type: string
+        enum: [required]
     Identity:
       name: Ticketing-Identity
       in: header
@@ -144,14 +198,17 @@ components:
     TraceState:
       name: tracestate
       in: header
-      description: "The W3C trace state that accompanies `traceparent`. It is ignored if it is invalid or longer than 512 bytes."
+      description: >-
+        The W3C trace state that accompanies `traceparent`. It is ignored if it is invalid or longer than 512 bytes.
       schema: {type: string}
   headers:
     Age:
       description: >-
         A lower bound for the cluster's age in milliseconds, counted from when it got the first part of its identity. The header
         may be absent, and `other_cluster` is the only error that includes it.
-      schema: {type: integer, minimum: 1}
+      schema:
+        type: integer
+        minimum: 1
     Identity:
       description: >-
         The cluster's identity. The header is absent if there is no leader, if the cluster's feature level is below 8, or if the
@@ -160,39 +217,98 @@ components:
   responses:
     NotCurrent:
       description: "The lock isn't held with this fencing token, for example because it has expired or was released."
-      headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
-      content: {application/json: {schema: {$ref: "#/components/schemas/Problem"}}}
+      headers:
+        Ticketing-Identity: {$ref: "#/components/headers/Identity"}
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/Problem"}
     Rejected:
       description: >-
         The request was rejected and had no effect. It was invalid (400), lacked a valid client token (401), was denied (403) or
         broke one of the server's rules (422), or the server has reached a limit (429).
-      headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}}
-      content: {application/json: {schema: {$ref: "#/components/schemas/Problem"}}}
+      headers:
+        Ticketing-Identity: {$ref: "#/components/headers/Identity"}
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/Problem"}
     Unavailable:
       description: >-
         The cluster has no leader, the request's outcome is unknown, or you reached a different cluster. Retry the request. When
         you retry an acquire, send the same `claim`.
-      headers: {Ticketing-Identity: {$ref: "#/components/headers/Identity"}, Ticketing-Age-Ms: {$ref: "#/components/headers/Age"}}
-      content: {application/json: {schema: {$ref: "#/components/schemas/Problem"}}}
+      headers:
+        Ticketing-Identity: {$ref: "#/components/headers/Identity"}
+        Ticketing-Age-Ms: {$ref: "#/components/headers/Age"}
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/Problem"}
   schemas:
-    Key: {type: string, minLength: 1, maxLength: 128, pattern: '^[^ \n\r]+$'}
-    Name: {type: string, minLength: 1, maxLength: 128, pattern: '^[^\n]+$', description: "A description of your process that admins will see, such as `web-3 report.py[4121]`."}
-    Token: {type: string, pattern: "^[0-9]+$", description: "A fencing token. It is sent as a string because it can exceed 2^53."}
-    Identity: {type: string, pattern: "^[0-9a-f]{16}-[0-9a-f]{16}-[0-9]{1,20}$", description: "A cluster's ID, in three parts. Restoring a backup keeps the first part, replaces the second, and raises the number at the end."}
-    Version: {type: string, pattern: "^[0-9]+$", description: "A value that changes when a lock's holders change. Compare versions only for equality, because they aren't ordered."}
-    Stamp: {type: string, pattern: "^[0-9a-fA-F]{32}$", description: "Keeps your place in the queue if the leader changes. When you repeat an acquire, send the latest stamp that you received."}
+    Key:
+      type: string
+      minLength: 1
+      maxLength: 128
+      pattern: '^[^ \n\r]+$'
+    Name:
+      type: string
+      minLength: 1
+      maxLength: 128
+      pattern: '^[^\n]+$'
+      description: "A description of your process that admins will see, such as `web-3 report.py[4121]`."
+    Token:
+      type: string
+      pattern: "^[0-9]+$"
+      description: "A fencing token. It is sent as a string because it can exceed 2^53."
+    Identity:
+      type: string
+      pattern: "^[0-9a-f]{16}-[0-9a-f]{16}-[0-9]{1,20}$"
+      description: >-
+        A cluster's ID, in three parts. Restoring a backup keeps the first part, replaces the second, and raises the
+        number at the end.
+    Version:
+      type: string
+      pattern: "^[0-9]+$"
+      description: >-
+        A value that changes when a lock's holders change. Compare versions only for equality, because they aren't
+        ordered.
+    Stamp:
+      type: string
+      pattern: "^[0-9a-fA-F]{32}$"
+      description: >-
+        Keeps your place in the queue if the leader changes. When you repeat an acquire, send the latest stamp that you
+        received.
     Claim:
       type: string
       pattern: "^([0-9a-fA-F]{32}|[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12})$"
       description: >-
         A random UUID by which the server recognizes retries. Generate a new one each time you want a lock, and reuse it only in
         retries of that acquire, because two callers with the same claim can both get the lock.
-    Lease: {type: string, format: ticketing-duration, default: 30s, description: "How long the lock lasts unless you renew it, from 1 millisecond to 250 seconds."}
-    Validity: {type: integer, format: int64, minimum: 1, description: The lock is yours until this many milliseconds after you sent this request.}
-    Tick: {type: string, format: date-time, description: "The scheduled time that this run counts for, if the request had a `schedule`."}
-    PeriodEnd: {type: string, format: date-time, description: "When the job's next run becomes due, if the request had `schedule` or `once_per`."}
-    Warning: {type: string, description: "A warning to show to the job's author, for example that the server has a different interval or schedule on record for the job."}
-    Stop: {type: boolean, description: "True if an admin has asked you to stop the work. Keep renewing the lock until the work has ended, and then release it with the outcome `interrupted`."}
+    Lease:
+      type: string
+      format: ticketing-duration
+      default: 30s
+      description: "How long the lock lasts unless you renew it, from 1 millisecond to 250 seconds."
+    Validity:
+      type: integer
+      format: int64
+      minimum: 1
+      description: The lock is yours until this many milliseconds after you sent this request.
+    Tick:
+      type: string
+      format: date-time
+      description: "The scheduled time that this run counts for, if the request had a `schedule`."
+    PeriodEnd:
+      type: string
+      format: date-time
+      description: "When the job's next run becomes due, if the request had `schedule` or `once_per`."
+    Warning:
+      type: string
+      description: >-
+        A warning to show to the job's author, for example that the server has a different interval or schedule on
+        record for the job.
+    Stop:
+      type: boolean
+      description: >-
+        True if an admin has asked you to stop the work. Keep renewing the lock until the work has ended, and then
+        release it with the outcome `interrupted`.
     Acquire:
       type: object
       additionalProperties: false
@@ -200,31 +316,120 @@ components:
       properties:
         key: {$ref: "#/components/schemas/Key"}
         lease: {$ref: "#/components/schemas/Lease"}
-        wait: {type: string, format: ticketing-duration, default: 0s, description: "How much longer you are willing to wait for the lock. The maximum is 1 hour, or 365 days if you set `poll`."}
+        wait:
+          type: string
+          format: ticketing-duration
+          default: 0s
+          description: >-
+            How much longer you are willing to wait for the lock. The maximum is 1 hour, or 365 days if you set `poll`.
         claim: {$ref: "#/components/schemas/Claim"}
-        poll: {type: string, format: ticketing-duration, description: "How long this one request may wait, up to 60 seconds. After that time, the server responds with the error `waiting`, and you repeat the request to stay in the queue. Requires `claim`."}
+        poll:
+          type: string
+          format: ticketing-duration
+          description: >-
+            How long this one request may wait, up to 60 seconds. After that time, the server responds with the error
+            `waiting`, and you repeat the request to stay in the queue. Requires `claim`.
         stamp: {$ref: "#/components/schemas/Stamp"}
-        waited: {type: string, format: ticketing-duration, description: "How long you have waited since your first request with this `claim`."}
+        waited:
+          type: string
+          format: ticketing-duration
+          description: "How long you have waited since your first request with this `claim`."
         name: {$ref: "#/components/schemas/Name"}
-        slots: {type: integer, format: int64, minimum: 1, maximum: 4294967295, description: "How many clients may hold the lock at once, if you want a semaphore."}
-        shared: {type: boolean, description: "If true, any number of clients that set `shared` can hold the lock together. Can't be combined with `slots`."}
-        note: {type: string, maxLength: 256, description: "A text for clients that look up the lock's holders, such as your address."}
-        minimum: {type: string, format: ticketing-duration, description: "Keeps the lock unavailable to others for this long after you acquire it, even if you release it sooner. The maximum is 7 days."}
-        job: {type: boolean, description: "If true, the web console lists the lock on its Jobs page."}
-        overdue: {type: string, format: ticketing-duration, description: "The job counts as overdue if it hasn't succeeded for this long. The maximum is 400 days, and `0s` removes the limit."}
-        schedule: {type: string, maxLength: 256, description: "A cron schedule, as five fields or a name such as `@daily`. The job may succeed once per scheduled time. Can't be combined with `once_per`."}
-        late_after: {type: string, format: ticketing-duration, description: "The job counts as late if no host has started it this long after a scheduled time. The default is 5 minutes. Requires `schedule`."}
-        once_per: {type: string, description: "The job may succeed once per `minute`, `hour`, `day` or `week`. You can also give a duration that divides evenly into 24 hours."}
-        zone: {type: string, description: "The job's time zone, such as `Europe/Berlin`. Required if you set `schedule` or `once_per`."}
-        scheduled_at: {type: string, format: date-time, description: "When the run was due, which decides the scheduled time or interval that it counts for. Can't be combined with `started_at`."}
-        started_at: {type: string, format: date-time, description: "When the run started, which decides the scheduled time or interval that it counts for. If you use `claim` with `schedule` or `once_per`, you must send this field or `scheduled_at`."}
-        again: {type: boolean, description: "If true, the job runs even if it has already succeeded for this scheduled time or interval."}
-        clock: {type: string, format: date-time, description: "Your current time, so that the server can detect a wrong clock. Requires `schedule` or `once_per`."}
-        warn_after: {type: string, format: ticketing-duration, description: "The run counts as slow if it takes longer than this. The maximum is 365 days, and the default is based on recent successful runs."}
-        alert_after: {type: integer, minimum: 1, maximum: 1000, description: "Failures trigger an alert only when the job has failed for this many scheduled times or intervals in a row."}
-        stoppable: {type: boolean, description: "Lets admins ask you to stop. Set it only if your client ends its work when the response to a renewal contains `stop`."}
-        skip_paused: {type: boolean, description: "If true and the job is paused, the request fails at once with `held` instead of waiting."}
-        holding: {type: array, maxItems: 16, items: {$ref: "#/components/schemas/Token"}, description: "The fencing tokens of other locks that you hold while you wait. The server uses them to detect deadlocks."}
+        slots:
+          type: integer
+          format: int64
+          minimum: 1
+          maximum: 4294967295
+          description: "How many clients may hold the lock at once, if you want a semaphore."
+        shared:
+          type: boolean
+          description: >-
+            If true, any number of clients that set `shared` can hold the lock together. Can't be combined with `slots`.
+        note:
+          type: string
+          maxLength: 256
+          description: "A text for clients that look up the lock's holders, such as your address."
+        minimum:
+          type: string
+          format: ticketing-duration
+          description: >-
+            Keeps the lock unavailable to others for this long after you acquire it, even if you release it sooner. The
+            maximum is 7 days.
+        job:
+          type: boolean
+          description: "If true, the web console lists the lock on its Jobs page."
+        overdue:
+          type: string
+          format: ticketing-duration
+          description: >-
+            The job counts as overdue if it hasn't succeeded for this long. The maximum is 400 days, and `0s` removes
+            the limit.
+        schedule:
+          type: string
+          maxLength: 256
+          description: >-
+            A cron schedule, as five fields or a name such as `@daily`. The job may succeed once per scheduled time.
+            Can't be combined with `once_per`.
+        late_after:
+          type: string
+          format: ticketing-duration
+          description: >-
+            The job counts as late if no host has started it this long after a scheduled time. The default is 5 minutes.
+            Requires `schedule`.
+        once_per:
+          type: string
+          description: >-
+            The job may succeed once per `minute`, `hour`, `day` or `week`. You can also give a duration that divides
+            evenly into 24 hours.
+        zone:
+          type: string
+          description: "The job's time zone, such as `Europe/Berlin`. Required if you set `schedule` or `once_per`."
+        scheduled_at:
+          type: string
+          format: date-time
+          description: >-
+            When the run was due, which decides the scheduled time or interval that it counts for. Can't be combined
+            with `started_at`.
+        started_at:
+          type: string
+          format: date-time
+          description: >-
+            When the run started, which decides the scheduled time or interval that it counts for. If you use `claim`
+            with `schedule` or `once_per`, you must send this field or `scheduled_at`.
+        again:
+          type: boolean
+          description: "If true, the job runs even if it has already succeeded for this scheduled time or interval."
+        clock:
+          type: string
+          format: date-time
+          description: >-
+            Your current time, so that the server can detect a wrong clock. Requires `schedule` or `once_per`.
+        warn_after:
+          type: string
+          format: ticketing-duration
+          description: >-
+            The run counts as slow if it takes longer than this. The maximum is 365 days, and the default is based on
+            recent successful runs.
+        alert_after:
+          type: integer
+          minimum: 1
+          maximum: 1000
+          description: >-
+            Failures trigger an alert only when the job has failed for this many scheduled times or intervals in a row.
+        stoppable:
+          type: boolean
+          description: >-
+            Lets admins ask you to stop. Set it only if your client ends its work when the response to a renewal
+            contains `stop`.
+        skip_paused:
+          type: boolean
+          description: "If true and the job is paused, the request fails at once with `held` instead of waiting."
+        holding:
+          type: array
+          maxItems: 16
+          items: {$ref: "#/components/schemas/Token"}
+          description: >-
+            The fencing tokens of other locks that you hold while you wait. The server uses them to detect deadlocks.
     Renew:
       type: object
       additionalProperties: false
@@ -241,10 +446,24 @@ components:
       properties:
         key: {$ref: "#/components/schemas/Key"}
         token: {$ref: "#/components/schemas/Token"}
-        cooldown: {type: string, format: ticketing-duration, description: "Keeps the lock unavailable for this long after the release. The maximum is 7 days."}
-        outcome: {type: string, enum: [succeeded, failed, signalled, timed_out, cut_short, interrupted], description: "How the run ended. Only `succeeded` and `cut_short` mark a scheduled run as done."}
-        exit: {type: integer, format: int64, minimum: 0, maximum: 4294967295, description: "The job's exit code or signal number. Requires `outcome`."}
-        output: {type: string, description: "The job's output, which the web console shows on the run's page. The server keeps the last 4096 bytes."}
+        cooldown:
+          type: string
+          format: ticketing-duration
+          description: "Keeps the lock unavailable for this long after the release. The maximum is 7 days."
+        outcome:
+          type: string
+          enum: [succeeded, failed, signalled, timed_out, cut_short, interrupted]
+          description: "How the run ended. Only `succeeded` and `cut_short` mark a scheduled run as done."
+        exit:
+          type: integer
+          format: int64
+          minimum: 0
+          maximum: 4294967295
+          description: "The job's exit code or signal number. Requires `outcome`."
+        output:
+          type: string
+          description: >-
+            The job's output, which the web console shows on the run's page. The server keeps the last 4096 bytes.
         name: {$ref: "#/components/schemas/Name"}
     Cancel:
       type: object
@@ -261,7 +480,13 @@ components:
       properties:
         key: {$ref: "#/components/schemas/Key"}
         version: {$ref: "#/components/schemas/Version"}
-        wait: {type: string, format: ticketing-duration, default: 0s, description: "How long to wait for the holders to differ from the `version` that you sent, up to 60 seconds. When the time is up, the server returns the current holders."}
+        wait:
+          type: string
+          format: ticketing-duration
+          default: 0s
+          description: >-
+            How long to wait for the holders to differ from the `version` that you sent, up to 60 seconds. When the time
+            is up, the server returns the current holders.
     Grant:
       type: object
       required: [key, token, valid_ms, exclusive, durable]
@@ -269,23 +494,39 @@ components:
         key: {$ref: "#/components/schemas/Key"}
         token: {$ref: "#/components/schemas/Token"}
         valid_ms: {$ref: "#/components/schemas/Validity"}
-        exclusive: {type: boolean, description: "True if nobody else can hold the lock with you. Only then is the fencing token safe to use for fencing."}
-        durable: {type: boolean, description: "True if fencing tokens keep increasing after a server restart."}
+        exclusive:
+          type: boolean
+          description: >-
+            True if nobody else can hold the lock with you. Only then is the fencing token safe to use for fencing.
+        durable:
+          type: boolean
+          description: "True if fencing tokens keep increasing after a server restart."
         tick: {$ref: "#/components/schemas/Tick"}
         period_end: {$ref: "#/components/schemas/PeriodEnd"}
         warning: {$ref: "#/components/schemas/Warning"}
-        ignored: {type: string, description: "The options that the server ignored because the cluster's feature level is too low. Log this text."}
+        ignored:
+          type: string
+          description: >-
+            The options that the server ignored because the cluster's feature level is too low. Log this text.
         stop: {$ref: "#/components/schemas/Stop"}
-        by: {type: string, description: "The admin who asked you to stop, if `stop` is true."}
-        reason: {type: string, description: "The admin's reason, if `stop` is true."}
+        by:
+          type: string
+          description: "The admin who asked you to stop, if `stop` is true."
+        reason:
+          type: string
+          description: "The admin's reason, if `stop` is true."
     Renewed:
       type: object
       required: [valid_ms]
       properties:
         valid_ms: {$ref: "#/components/schemas/Validity"}
         stop: {$ref: "#/components/schemas/Stop"}
-        by: {type: string, description: "The admin who asked you to stop, if `stop` is true."}
-        reason: {type: string, description: "The admin's reason, if `stop` is true."}
+        by:
+          type: string
+          description: "The admin who asked you to stop, if `stop` is true."
+        reason:
+          type: string
+          description: "The admin's reason, if `stop` is true."
     Released:
       type: object
       required: [released]
@@ -296,14 +537,24 @@ components:
       required: [version, count, holders]
       properties:
         version: {$ref: "#/components/schemas/Version"}
-        count: {type: integer, minimum: 0}
-        holders: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/Holder"}, description: "The lock's holders. If there are more than 64, only the oldest are listed."}
+        count:
+          type: integer
+          minimum: 0
+        holders:
+          type: array
+          maxItems: 64
+          items: {$ref: "#/components/schemas/Holder"}
+          description: "The lock's holders. If there are more than 64, only the oldest are listed."
     Holder:
       type: object
       required: [token, slots, name, note]
       properties:
         token: {$ref: "#/components/schemas/Token"}
-        slots: {type: integer, format: int64, minimum: 1, description: "How many simultaneous holders this holder allows. It is 4294967295 for a shared lock."}
+        slots:
+          type: integer
+          format: int64
+          minimum: 1
+          description: "How many simultaneous holders this holder allows. It is 4294967295 for a shared lock."
         name: {type: string}
         note: {type: string}
     Problem:
@@ -317,13 +568,37 @@ components:
             unauthorized, denied, browser, zone, clock, schedule, jobs_full, in_memory, level, unsupported, not_cluster, not_found,
             method, too_large or media_type. Later versions can add codes.
         message: {type: string}
-        reason: {type: string, description: "For the error `busy`, the limit that was reached. If `paused_until` is present, the admin's reason for the pause."}
-        paused_until: {type: string, format: date-time, description: "When the pause ends, if the job is paused. Sent with the errors `held`, `waiting` and `period_over`."}
-        by: {type: string, description: "The admin who paused the job, if `paused_until` is present."}
+        reason:
+          type: string
+          description: >-
+            For the error `busy`, the limit that was reached. If `paused_until` is present, the admin's reason for the
+            pause.
+        paused_until:
+          type: string
+          format: date-time
+          description: >-
+            When the pause ends, if the job is paused. Sent with the errors `held`, `waiting` and `period_over`.
+        by:
+          type: string
+          description: "The admin who paused the job, if `paused_until` is present."
         stamp: {$ref: "#/components/schemas/Stamp"}
-        cooldown_ms: {type: integer, format: int64, description: "For the error `held`, how many more milliseconds the lock stays unavailable because of a cooldown."}
-        lost: {type: boolean, description: "For the error `not_current`, true if the server has lost its data or the fencing token came from another server."}
-        known_ms: {type: integer, format: int64, minimum: 0, description: "How many milliseconds back the server remembers all releases. Sent when a release that has a `name` fails with `not_current`. None of the attempts that you sent within this time released the lock."}
+        cooldown_ms:
+          type: integer
+          format: int64
+          description: >-
+            For the error `held`, how many more milliseconds the lock stays unavailable because of a cooldown.
+        lost:
+          type: boolean
+          description: >-
+            For the error `not_current`, true if the server has lost its data or the fencing token came from another
+            server.
+        known_ms:
+          type: integer
+          format: int64
+          minimum: 0
+          description: >-
+            How many milliseconds back the server remembers all releases. Sent when a release that has a `name` fails
+            with `not_current`. None of the attempts that you sent within this time released the lock.
         period_end: {$ref: "#/components/schemas/PeriodEnd"}
         tick: {$ref: "#/components/schemas/Tick"}
         warning: {$ref: "#/components/schemas/Warning"}
@@ -333,7 +608,19 @@ components:
       description: "For the error `done`, the job's successful run with the latest scheduled time or start time."
       required: [at, by, for, expected]
       properties:
-        at: {type: string, format: date-time, description: "When the successful run ended."}
-        by: {type: string, description: "The client that ran it."}
-        for: {type: string, format: date-time, description: "The run's scheduled time, or its start time if the job had no schedule."}
-        expected: {type: boolean, description: "True if skipping your run is routine, because the same job has succeeded for the same scheduled time or interval, and your run isn't an early start for the next one. If false, warn your user about the skip."}
+        at:
+          type: string
+          format: date-time
+          description: "When the successful run ended."
+        by:
+          type: string
+          description: "The client that ran it."
+        for:
+          type: string
+          format: date-time
+          description: "The run's scheduled time, or its start time if the job had no schedule."
+        expected:
+          type: boolean
+          description: >-
+            True if skipping your run is routine, because the same job has succeeded for the same scheduled time or
+            interval, and your run isn't an early start for the next one. If false, warn your user about the skip.

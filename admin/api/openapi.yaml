@@ -2,7 +2,9 @@ openapi: 3.1.0
 info:
   title: Ticketing admin API
   version: "1"
-  license: {name: Apache-2.0, identifier: Apache-2.0}
+  license:
+    name: Apache-2.0
+    identifier: Apache-2.0
   description: |
     The API behind the web console, `ticketing status` and `ticketing watch`.
 
@@ -24,8 +26,11 @@ info:
     lock. A job's *period* is the interval in which it should succeed once. A *standby* waits for a lock on purpose, to take over
     if the holder fails. A *bundle* is the directory that `ticketing generate` writes. The *feature level* determines which
     features a cluster has enabled, and rises when you finalize an upgrade.
-servers: [{url: /api/v1}]
-security: [{bearer: []}, {session: []}]
+servers:
+  - url: /api/v1
+security:
+  - bearer: []
+  - session: []
 paths:
   /node:
     get:
@@ -33,11 +38,19 @@ paths:
       x-role: viewer
       x-node: local
       parameters:
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
           description: "OK"
-          content: {application/json: {schema: {$ref: "#/components/schemas/Node"}}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Node"}
         default: {$ref: "#/components/responses/Problem"}
   /overview:
     get:
@@ -45,11 +58,19 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
           description: "OK"
-          content: {application/json: {schema: {$ref: "#/components/schemas/Overview"}}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Overview"}
         default: {$ref: "#/components/responses/Problem"}
   /history:
     get:
@@ -57,12 +78,26 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: span, in: query, required: false, schema: {type: string, enum: [15m, 24h]}, description: "time range; default 15m"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: span
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: [15m, 24h]
+          description: "time range; default 15m"
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
           description: "OK"
-          content: {application/json: {schema: {$ref: "#/components/schemas/History"}}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/History"}
         default: {$ref: "#/components/responses/Problem"}
   /keys:
     get:
@@ -70,22 +105,103 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: q, in: query, required: false, schema: {type: string, maxLength: 128}, description: "search text"}
-        - {name: match, in: query, required: false, schema: {type: string, enum: [substring, prefix, glob], default: substring}, description: "how q is matched; in a glob, * is any text and ? is any character"}
-        - {name: held, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to list only held keys"}
-        - {name: cooling, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to list only keys in a cooldown, which stay unavailable for a while after their release"}
-        - {name: contended, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to list only keys that have waiters"}
-        - {name: expiring_ms, in: query, required: false, schema: {type: integer, minimum: 0, maximum: 250000}, description: "only held keys whose lease expires within this time. A lock that was renewed before is included only if its renewal is late: more than half of the lease has passed since the last one"}
-        - {name: sort, in: query, required: false, schema: {type: string, enum: [key, token, waiters, held_for, expires_in], default: key}, description: "sort field"}
-        - {name: order, in: query, required: false, schema: {type: string, enum: [asc, desc], default: asc}, description: "sort direction"}
-        - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 500, default: 100}, description: "page size"}
-        - {name: after, in: query, required: false, schema: {type: string}, description: "to get the next page, pass the value of `next` from the previous response"}
-        - {name: mine, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to include only keys in the namespaces that you manage"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: q
+          in: query
+          required: false
+          schema:
+            type: string
+            maxLength: 128
+          description: "search text"
+        - name: match
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: [substring, prefix, glob]
+            default: substring
+          description: "how q is matched; in a glob, * is any text and ? is any character"
+        - name: held
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to list only held keys"
+        - name: cooling
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: >-
+            set to 1 to list only keys in a cooldown, which stay unavailable for a while after their release
+        - name: contended
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to list only keys that have waiters"
+        - name: expiring_ms
+          in: query
+          required: false
+          schema:
+            type: integer
+            minimum: 0
+            maximum: 250000
+          description: >-
+            only held keys whose lease expires within this time. A lock that was renewed before is included only if its
+            renewal is late: more than half of the lease has passed since the last one
+        - name: sort
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: [key, token, waiters, held_for, expires_in]
+            default: key
+          description: "sort field"
+        - name: order
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: [asc, desc]
+            default: asc
+          description: "sort direction"
+        - name: limit
+          in: query
+          required: false
+          schema:
+            type: integer
+            minimum: 1
+            maximum: 500
+            default: 100
+          description: "page size"
+        - name: after
+          in: query
+          required: false
+          schema: {type: string}
+          description: "to get the next page, pass the value of `next` from the previous response"
+        - name: mine
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to include only keys in the namespaces that you manage"
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
           description: "OK"
-          content: {application/json: {schema: {$ref: "#/components/schemas/Keys"}}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Keys"}
         default: {$ref: "#/components/responses/Problem"}
   /key:
     get:
@@ -93,14 +209,40 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the name of the lock or job"}
-        - {name: after_holder, in: query, required: false, schema: {type: string}, description: "to get the next page of holders, pass the value of `next_holder` from the previous response"}
-        - {name: skip_holders, in: query, required: false, schema: {type: integer, minimum: 0, default: 0}, description: "how many of the oldest holders to omit"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: key
+          in: query
+          required: true
+          schema:
+            type: string
+            minLength: 1
+            maxLength: 128
+          description: "the name of the lock or job"
+        - name: after_holder
+          in: query
+          required: false
+          schema: {type: string}
+          description: "to get the next page of holders, pass the value of `next_holder` from the previous response"
+        - name: skip_holders
+          in: query
+          required: false
+          schema:
+            type: integer
+            minimum: 0
+            default: 0
+          description: "how many of the oldest holders to omit"
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
           description: "OK"
-          content: {application/json: {schema: {$ref: "#/components/schemas/Key"}}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Key"}
         default: {$ref: "#/components/responses/Problem"}
   /jobs:
     get:
@@ -108,20 +250,88 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: q, in: query, required: false, schema: {type: string}, description: "only jobs that have this text in their key, their label, or the path of a file that declares them (such as a crontab)"}
-        - {name: state, in: query, required: false, schema: {$ref: "#/components/schemas/JobState"}, description: "only jobs in this state"}
-        - {name: machine, in: query, required: false, schema: {type: string}, description: "only this host's jobs, which are its watched jobs and any other job that it has started or declared. Added in 0.5.0"}
-        - {name: line, in: query, required: false, schema: {type: string}, description: "only the watched jobs that come from one crontab entry. For keys of the form NAME@HOST, pass the NAME. Added in 0.5.0"}
-        - {name: group, in: query, required: false, schema: {type: string, enum: [line]}, description: "set to `line` to get `entries` instead of `rows` in the response. If three or more hosts watch the same crontab entry, their jobs are combined into one item. Jobs aren't combined if you filter by `machine` or `line`, or if `q` contains an @. Added in 0.5.0"}
-        - {name: sort, in: query, required: false, schema: {type: string, enum: [state, key], default: state}, description: "`state` lists the jobs that need attention first. Sort by `key` if you read all pages, because a job's state can change between your requests"}
-        - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 500, default: 100}, description: "page size"}
-        - {name: after, in: query, required: false, schema: {type: string}, description: "to get the next page, pass the value of `next` from the previous response. Each row is current, but the counts and the set of matching jobs can be up to 30 seconds old"}
-        - {name: mine, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to include only keys in the namespaces that you manage"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: q
+          in: query
+          required: false
+          schema: {type: string}
+          description: >-
+            only jobs that have this text in their key, their label, or the path of a file that declares them (such as a
+            crontab)
+        - name: state
+          in: query
+          required: false
+          schema: {$ref: "#/components/schemas/JobState"}
+          description: "only jobs in this state"
+        - name: machine
+          in: query
+          required: false
+          schema: {type: string}
+          description: >-
+            only this host's jobs, which are its watched jobs and any other job that it has started or declared. Added
+            in 0.5.0
+        - name: line
+          in: query
+          required: false
+          schema: {type: string}
+          description: >-
+            only the watched jobs that come from one crontab entry. For keys of the form NAME@HOST, pass the NAME. Added
+            in 0.5.0
+        - name: group
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: [line]
+          description: >-
+            set to `line` to get `entries` instead of `rows` in the response. If three or more hosts watch the same
+            crontab entry, their jobs are combined into one item. Jobs aren't combined if you filter by `machine` or
+            `line`, or if `q` contains an @. Added in 0.5.0
+        - name: sort
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: [state, key]
+            default: state
+          description: >-
+            `state` lists the jobs that need attention first. Sort by `key` if you read all pages, because a job's state
+            can change between your requests
+        - name: limit
+          in: query
+          required: false
+          schema:
+            type: integer
+            minimum: 1
+            maximum: 500
+            default: 100
+          description: "page size"
+        - name: after
+          in: query
+          required: false
+          schema: {type: string}
+          description: >-
+            to get the next page, pass the value of `next` from the previous response. Each row is current, but the
+            counts and the set of matching jobs can be up to 30 seconds old
+        - name: mine
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to include only keys in the namespaces that you manage"
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
           description: "OK"
-          content: {application/json: {schema: {$ref: "#/components/schemas/Jobs"}}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Jobs"}
         default: {$ref: "#/components/responses/Problem"}
   /job:
     get:
@@ -129,12 +339,27 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the name of the lock or job"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: key
+          in: query
+          required: true
+          schema:
+            type: string
+            minLength: 1
+            maxLength: 128
+          description: "the name of the lock or job"
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
           description: "OK"
-          content: {application/json: {schema: {$ref: "#/components/schemas/Job"}}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Job"}
         default: {$ref: "#/components/responses/Problem"}
   /run:
     get:
@@ -142,13 +367,32 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the name of the lock or job"}
-        - {name: token, in: query, required: true, schema: {type: string}, description: "the run's `token` field, as returned by GET /job"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: key
+          in: query
+          required: true
+          schema:
+            type: string
+            minLength: 1
+            maxLength: 128
+          description: "the name of the lock or job"
+        - name: token
+          in: query
+          required: true
+          schema: {type: string}
+          description: "the run's `token` field, as returned by GET /job"
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
           description: "OK"
-          content: {application/json: {schema: {$ref: "#/components/schemas/RunDetails"}}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/RunDetails"}
         default: {$ref: "#/components/responses/Problem"}
   /run/output:
     get:
@@ -157,13 +401,32 @@ paths:
       x-node: leader
       x-teams: true
       parameters:
-        - {name: key, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the name of the lock or job"}
-        - {name: token, in: query, required: true, schema: {type: string}, description: "the run's `token` field, as returned by GET /job"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: key
+          in: query
+          required: true
+          schema:
+            type: string
+            minLength: 1
+            maxLength: 128
+          description: "the name of the lock or job"
+        - name: token
+          in: query
+          required: true
+          schema: {type: string}
+          description: "the run's `token` field, as returned by GET /job"
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
           description: "OK"
-          content: {application/json: {schema: {$ref: "#/components/schemas/RunOutput"}}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/RunOutput"}
         default: {$ref: "#/components/responses/Problem"}
   /search:
     get:
@@ -171,14 +434,43 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: q, in: query, required: false, schema: {type: string, maxLength: 128}, description: "search text"}
-        - {name: match, in: query, required: false, schema: {type: string, enum: [substring, prefix, glob], default: substring}, description: "how q is matched with keys"}
-        - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 500, default: 100}, description: "maximum number of results in each list"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: q
+          in: query
+          required: false
+          schema:
+            type: string
+            maxLength: 128
+          description: "search text"
+        - name: match
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: [substring, prefix, glob]
+            default: substring
+          description: "how q is matched with keys"
+        - name: limit
+          in: query
+          required: false
+          schema:
+            type: integer
+            minimum: 1
+            maximum: 500
+            default: 100
+          description: "maximum number of results in each list"
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
           description: "OK"
-          content: {application/json: {schema: {$ref: "#/components/schemas/Search"}}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Search"}
         default: {$ref: "#/components/responses/Problem"}
   /timeline:
     get:
@@ -190,20 +482,89 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: key, in: query, required: false, schema: {type: string, minLength: 1, maxLength: 128}, description: "only this key"}
-        - {name: client, in: query, required: false, schema: {type: string, minLength: 1, maxLength: 128}, description: "only this client: its name with or without [PID], the name of its client token, or its address without the port"}
-        - {name: since, in: query, required: false, schema: {type: string, enum: [15m, 1h, 24h, 7d, 30d], default: 1h}, description: "time range"}
-        - {name: from, in: query, required: false, schema: {type: integer}, description: "start of the time range, in Unix milliseconds. Use it instead of `since`"}
-        - {name: to, in: query, required: false, schema: {type: integer}, description: "end of the time range, in Unix milliseconds. Requires `from`, and defaults to now"}
-        - {name: group, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to combine waits that have the same cause into one entry of the kind `pile_up`. As in /activity, the entry for the start of a deadlock or of a node's downtime then also says how long it lasted"}
-        - {name: id, in: query, required: false, schema: {type: string, maxLength: 200}, description: "return only the entry with this ID, even if it is outside the time range. If the entry has been merged into another one, you get the merged entry. An unknown ID gives an empty list"}
-        - {name: in, in: query, required: false, schema: {type: string, maxLength: 200}, description: "the ID of a `pile_up` entry (a group of waits with the same cause). Returns the waits that were recorded for that group, even if they are outside the time range"}
-        - {name: before, in: query, required: false, schema: {type: string}, description: "only events before this time, in Unix microseconds. To get the next page, pass the value of `next` from the previous response"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: key
+          in: query
+          required: false
+          schema:
+            type: string
+            minLength: 1
+            maxLength: 128
+          description: "only this key"
+        - name: client
+          in: query
+          required: false
+          schema:
+            type: string
+            minLength: 1
+            maxLength: 128
+          description: >-
+            only this client: its name with or without [PID], the name of its client token, or its address without the
+            port
+        - name: since
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: [15m, 1h, 24h, 7d, 30d]
+            default: 1h
+          description: "time range"
+        - name: from
+          in: query
+          required: false
+          schema: {type: integer}
+          description: "start of the time range, in Unix milliseconds. Use it instead of `since`"
+        - name: to
+          in: query
+          required: false
+          schema: {type: integer}
+          description: "end of the time range, in Unix milliseconds. Requires `from`, and defaults to now"
+        - name: group
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: >-
+            set to 1 to combine waits that have the same cause into one entry of the kind `pile_up`. As in /activity,
+            the entry for the start of a deadlock or of a node's downtime then also says how long it lasted
+        - name: id
+          in: query
+          required: false
+          schema:
+            type: string
+            maxLength: 200
+          description: >-
+            return only the entry with this ID, even if it is outside the time range. If the entry has been merged into
+            another one, you get the merged entry. An unknown ID gives an empty list
+        - name: in
+          in: query
+          required: false
+          schema:
+            type: string
+            maxLength: 200
+          description: >-
+            the ID of a `pile_up` entry (a group of waits with the same cause). Returns the waits that were recorded for
+            that group, even if they are outside the time range
+        - name: before
+          in: query
+          required: false
+          schema: {type: string}
+          description: >-
+            only events before this time, in Unix microseconds. To get the next page, pass the value of `next` from the
+            previous response
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
           description: "OK"
-          content: {application/json: {schema: {$ref: "#/components/schemas/Timeline"}}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Timeline"}
         default: {$ref: "#/components/responses/Problem"}
   /activity:
     get:
@@ -215,25 +576,122 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: kind, in: query, required: false, schema: {type: string}, description: "only entries with these topics, separated by commas. The Topic schema lists the values"}
-        - {name: trim, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to make the histogram in `buckets` leave out the future and the time before the recorded history begins"}
-        - {name: key, in: query, required: false, schema: {type: string, minLength: 1, maxLength: 128}, description: "only entries about this key. Outages are still listed"}
-        - {name: prefix, in: query, required: false, schema: {type: string, maxLength: 128}, description: "only entries about keys with this prefix, such as a namespace's prefix. Outages are still listed"}
-        - {name: q, in: query, required: false, schema: {type: string, maxLength: 128}, description: "text in a key, client, address, reason, user, token or trace ID; case is ignored"}
-        - {name: since, in: query, required: false, schema: {type: string, enum: [15m, 1h, 24h, 7d, 30d], default: 1h}, description: "length of the time range, which ends now"}
-        - {name: from, in: query, required: false, schema: {type: integer}, description: "start of the time range, in Unix milliseconds. Use it instead of `since`"}
-        - {name: to, in: query, required: false, schema: {type: integer}, description: "end of the time range, in Unix milliseconds. Requires `from`, and defaults to now"}
-        - {name: group, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to combine waits that have the same cause into one entry of the kind `pile_up`"}
-        - {name: id, in: query, required: false, schema: {type: string, maxLength: 200}, description: "return only the entry with this ID, even if it is outside the time range. If the entry has been merged into another one, you get the merged entry. An unknown ID gives an empty list"}
-        - {name: in, in: query, required: false, schema: {type: string, maxLength: 200}, description: "the ID of a `pile_up` entry (a group of waits with the same cause). Returns the waits that were recorded for that group, even if they are outside the time range"}
-        - {name: before, in: query, required: false, schema: {type: string}, description: "to get the next page, pass the value of `next` from the previous response"}
-        - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 500, default: 100}, description: "page size"}
-        - {name: mine, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to include only keys in the namespaces that you manage. Entries that aren't about a key are still listed"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: kind
+          in: query
+          required: false
+          schema: {type: string}
+          description: "only entries with these topics, separated by commas. The Topic schema lists the values"
+        - name: trim
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: >-
+            set to 1 to make the histogram in `buckets` leave out the future and the time before the recorded history
+            begins
+        - name: key
+          in: query
+          required: false
+          schema:
+            type: string
+            minLength: 1
+            maxLength: 128
+          description: "only entries about this key. Outages are still listed"
+        - name: prefix
+          in: query
+          required: false
+          schema:
+            type: string
+            maxLength: 128
+          description: >-
+            only entries about keys with this prefix, such as a namespace's prefix. Outages are still listed
+        - name: q
+          in: query
+          required: false
+          schema:
+            type: string
+            maxLength: 128
+          description: "text in a key, client, address, reason, user, token or trace ID; case is ignored"
+        - name: since
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: [15m, 1h, 24h, 7d, 30d]
+            default: 1h
+          description: "length of the time range, which ends now"
+        - name: from
+          in: query
+          required: false
+          schema: {type: integer}
+          description: "start of the time range, in Unix milliseconds. Use it instead of `since`"
+        - name: to
+          in: query
+          required: false
+          schema: {type: integer}
+          description: "end of the time range, in Unix milliseconds. Requires `from`, and defaults to now"
+        - name: group
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to combine waits that have the same cause into one entry of the kind `pile_up`"
+        - name: id
+          in: query
+          required: false
+          schema:
+            type: string
+            maxLength: 200
+          description: >-
+            return only the entry with this ID, even if it is outside the time range. If the entry has been merged into
+            another one, you get the merged entry. An unknown ID gives an empty list
+        - name: in
+          in: query
+          required: false
+          schema:
+            type: string
+            maxLength: 200
+          description: >-
+            the ID of a `pile_up` entry (a group of waits with the same cause). Returns the waits that were recorded for
+            that group, even if they are outside the time range
+        - name: before
+          in: query
+          required: false
+          schema: {type: string}
+          description: "to get the next page, pass the value of `next` from the previous response"
+        - name: limit
+          in: query
+          required: false
+          schema:
+            type: integer
+            minimum: 1
+            maximum: 500
+            default: 100
+          description: "page size"
+        - name: mine
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: >-
+            set to 1 to include only keys in the namespaces that you manage. Entries that aren't about a key are still
+            listed
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
           description: "OK"
-          content: {application/json: {schema: {$ref: "#/components/schemas/Activity"}}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Activity"}
         default: {$ref: "#/components/responses/Problem"}
   /client:
     get:
@@ -241,12 +699,28 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: name, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 128}, description: "the client's name with or without [PID], the name of its client token, or its address without the port"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: name
+          in: query
+          required: true
+          schema:
+            type: string
+            minLength: 1
+            maxLength: 128
+          description: >-
+            the client's name with or without [PID], the name of its client token, or its address without the port
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
           description: "OK"
-          content: {application/json: {schema: {$ref: "#/components/schemas/Client"}}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Client"}
         default: {$ref: "#/components/responses/Problem"}
   /namespaces:
     get:
@@ -254,19 +728,40 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/NamespaceList"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/NamespaceList"}
         default: {$ref: "#/components/responses/Problem"}
   /usage:
     get:
-      summary: "Get the ten clients and key prefixes with the most locks and waiters; the figures can be a few seconds old"
+      summary: >-
+        Get the ten clients and key prefixes with the most locks and waiters; the figures can be a few seconds old
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Usage"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Usage"}
         default: {$ref: "#/components/responses/Problem"}
   /contention:
     get:
@@ -274,25 +769,76 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: since, in: query, required: false, schema: {type: string, default: 1h}, description: "length of the time range, which ends now, such as 90m. The maximum is 30d"}
-        - {name: trim, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to leave out the part of the time range before the recorded data begins"}
-        - {name: from, in: query, required: false, schema: {type: integer}, description: "start of the time range, in Unix milliseconds. Use `from` and `to` together, instead of `since`"}
-        - {name: to, in: query, required: false, schema: {type: integer}, description: "end of the time range, in Unix milliseconds"}
-        - {name: mine, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to include only keys in the namespaces that you manage"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: since
+          in: query
+          required: false
+          schema:
+            type: string
+            default: 1h
+          description: "length of the time range, which ends now, such as 90m. The maximum is 30d"
+        - name: trim
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to leave out the part of the time range before the recorded data begins"
+        - name: from
+          in: query
+          required: false
+          schema: {type: integer}
+          description: "start of the time range, in Unix milliseconds. Use `from` and `to` together, instead of `since`"
+        - name: to
+          in: query
+          required: false
+          schema: {type: integer}
+          description: "end of the time range, in Unix milliseconds"
+        - name: mine
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to include only keys in the namespaces that you manage"
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Contention"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Contention"}
         default: {$ref: "#/components/responses/Problem"}
   /contention/key:
     get:
-      summary: "Get a key's utilization and its wait and hold time percentiles for the last hour. The server starts measuring a key when a client first waits for it, or when you send this request"
+      summary: >-
+        Get a key's utilization and its wait and hold time percentiles for the last hour. The server starts measuring a
+        key when a client first waits for it, or when you send this request
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: key, in: query, required: true, schema: {type: string}}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: key
+          in: query
+          required: true
+          schema: {type: string}
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/KeyUse"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/KeyUse"}
         default: {$ref: "#/components/responses/Problem"}
   /release-preview:
     get:
@@ -300,12 +846,39 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: prefix, in: query, required: false, schema: {type: string}, description: "only keys that start with this prefix"}
-        - {name: client, in: query, required: false, schema: {type: string}, description: "only locks held by this client. Give its name (with or without the process ID), its address without the port, or, if it is still connected, the name of its client token"}
-        - {name: cooldowns, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to include keys that are in a cooldown. These keys have no holder, so they never match `client`"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: prefix
+          in: query
+          required: false
+          schema: {type: string}
+          description: "only keys that start with this prefix"
+        - name: client
+          in: query
+          required: false
+          schema: {type: string}
+          description: >-
+            only locks held by this client. Give its name (with or without the process ID), its address without the
+            port, or, if it is still connected, the name of its client token
+        - name: cooldowns
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: >-
+            set to 1 to include keys that are in a cooldown. These keys have no holder, so they never match `client`
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/ReleasePreview"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ReleasePreview"}
         default: {$ref: "#/components/responses/Problem"}
   /memory:
     get:
@@ -313,12 +886,24 @@ paths:
       x-role: admin
       x-node: leader
       parameters:
-        - {name: after, in: query, required: false, schema: {type: string}, description: "a JSON object that describes what the caller has already copied. Its format can change between versions"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: after
+          in: query
+          required: false
+          schema: {type: string}
+          description: >-
+            a JSON object that describes what the caller has already copied. Its format can change between versions
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
           description: "OK"
-          content: {application/json: {}}
+          content:
+            application/json: {}
         default: {$ref: "#/components/responses/Problem"}
   /notified:
     get:
@@ -326,13 +911,29 @@ paths:
       x-role: admin
       x-node: leader
       parameters:
-        - {name: receiver, in: query, required: false, schema: {type: string}, description: "the name of the receiver"}
-        - {name: after, in: query, required: false, schema: {type: string}, description: "the version of the record that the caller already has"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: receiver
+          in: query
+          required: false
+          schema: {type: string}
+          description: "the name of the receiver"
+        - name: after
+          in: query
+          required: false
+          schema: {type: string}
+          description: "the version of the record that the caller already has"
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
-          description: "the record, or null if the caller's copy is up to date. The format can change between Ticketing versions"
-          content: {application/json: {}}
+          description: >-
+            the record, or null if the caller's copy is up to date. The format can change between Ticketing versions
+          content:
+            application/json: {}
         default: {$ref: "#/components/responses/Problem"}
   /connections:
     get:
@@ -340,11 +941,19 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
           description: "OK"
-          content: {application/json: {schema: {$ref: "#/components/schemas/Connections"}}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Connections"}
         default: {$ref: "#/components/responses/Problem"}
   /admission:
     get:
@@ -352,11 +961,19 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
           description: "OK"
-          content: {application/json: {schema: {$ref: "#/components/schemas/Admission"}}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Admission"}
         default: {$ref: "#/components/responses/Problem"}
   /cluster:
     get:
@@ -364,11 +981,19 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
           description: "OK"
-          content: {application/json: {schema: {$ref: "#/components/schemas/Cluster"}}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Cluster"}
         default: {$ref: "#/components/responses/Problem"}
   /traces:
     get:
@@ -376,16 +1001,51 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: outcome, in: query, required: false, schema: {type: string}, description: "only acquires with this outcome"}
-        - {name: slowest, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to list the slowest acquires since the server started. Requires `outcome`"}
-        - {name: key, in: query, required: false, schema: {type: string}, description: "only this key"}
-        - {name: token, in: query, required: false, schema: {type: string}, description: "only the traces of the grant with this fencing token, among both the newest and the slowest ones"}
-        - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 100, default: 50}, description: "maximum number of traces"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: outcome
+          in: query
+          required: false
+          schema: {type: string}
+          description: "only acquires with this outcome"
+        - name: slowest
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to list the slowest acquires since the server started. Requires `outcome`"
+        - name: key
+          in: query
+          required: false
+          schema: {type: string}
+          description: "only this key"
+        - name: token
+          in: query
+          required: false
+          schema: {type: string}
+          description: >-
+            only the traces of the grant with this fencing token, among both the newest and the slowest ones
+        - name: limit
+          in: query
+          required: false
+          schema:
+            type: integer
+            minimum: 1
+            maximum: 100
+            default: 50
+          description: "maximum number of traces"
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
           description: "OK"
-          content: {application/json: {schema: {$ref: "#/components/schemas/Traces"}}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Traces"}
         default: {$ref: "#/components/responses/Problem"}
   /traces/{id}:
     get:
@@ -393,28 +1053,69 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: id, in: path, required: true, schema: {type: string}, description: "trace id"}
-        - {name: span, in: query, required: false, schema: {type: string}, description: "if the trace contains several requests, the ID of the first span of the request that you want. Defaults to the newest acquire"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: id
+          in: path
+          required: true
+          schema: {type: string}
+          description: "trace id"
+        - name: span
+          in: query
+          required: false
+          schema: {type: string}
+          description: >-
+            if the trace contains several requests, the ID of the first span of the request that you want. Defaults to
+            the newest acquire
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
           description: "OK"
-          content: {application/json: {schema: {$ref: "#/components/schemas/Trace"}}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Trace"}
         default: {$ref: "#/components/responses/Problem"}
   /events:
     get:
       summary: "Stream events as they happen, one JSON object per line"
-      description: "The stream has a line of kind heartbeat every 15 seconds. A line of kind dropped says how many events were skipped because the client reads too slowly."
+      description: >-
+        The stream has a line of kind heartbeat every 15 seconds. A line of kind dropped says how many events were
+        skipped because the client reads too slowly.
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: key, in: query, required: false, schema: {type: string, minLength: 1, maxLength: 128}, description: "only this key"}
-        - {name: renewals, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to include lease renewals. Requires `key`"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: key
+          in: query
+          required: false
+          schema:
+            type: string
+            minLength: 1
+            maxLength: 128
+          description: "only this key"
+        - name: renewals
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to include lease renewals. Requires `key`"
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
           description: "OK"
-          content: {application/x-ndjson: {schema: {$ref: "#/components/schemas/Event"}}}
+          content:
+            application/x-ndjson:
+              schema: {$ref: "#/components/schemas/Event"}
         default: {$ref: "#/components/responses/Problem"}
   /audit:
     get:
@@ -422,14 +1123,42 @@ paths:
       x-role: operator
       x-node: local
       parameters:
-        - {name: limit, in: query, required: false, schema: {type: integer, minimum: 1, maximum: 200, default: 100}, description: "maximum number of entries"}
-        - {name: from, in: query, required: false, schema: {type: integer, minimum: 0}, description: "only entries since this Unix time in ms"}
-        - {name: to, in: query, required: false, schema: {type: integer, minimum: 0}, description: "only entries up to this Unix time in ms"}
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: limit
+          in: query
+          required: false
+          schema:
+            type: integer
+            minimum: 1
+            maximum: 200
+            default: 100
+          description: "maximum number of entries"
+        - name: from
+          in: query
+          required: false
+          schema:
+            type: integer
+            minimum: 0
+          description: "only entries since this Unix time in ms"
+        - name: to
+          in: query
+          required: false
+          schema:
+            type: integer
+            minimum: 0
+          description: "only entries up to this Unix time in ms"
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
           description: "OK"
-          content: {application/json: {schema: {$ref: "#/components/schemas/Audit"}}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Audit"}
         default: {$ref: "#/components/responses/Problem"}
   /config:
     get:
@@ -437,11 +1166,19 @@ paths:
       x-role: operator
       x-node: leader
       parameters:
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
           description: "OK"
-          content: {application/json: {schema: {$ref: "#/components/schemas/Config"}}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Config"}
         default: {$ref: "#/components/responses/Problem"}
   /openapi.yaml:
     get:
@@ -449,19 +1186,35 @@ paths:
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":
           description: "OK"
-          content: {application/yaml: {schema: {type: string}}}
+          content:
+            application/yaml:
+              schema: {type: string}
         default: {$ref: "#/components/responses/Problem"}
   /feed:
     get:
-      summary: "Open the console's live feed: a WebSocket with the subprotocol ticketing.console.v1, or v2, which sends events in arrays"
+      summary: >-
+        Open the console's live feed: a WebSocket with the subprotocol ticketing.console.v1, or v2, which sends events
+        in arrays
       x-role: viewer
       x-node: leader
       parameters:
-        - {name: local, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to read this node's own state instead of forwarding the request to the leader"}
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "101": {description: switched to WebSocket}
         default: {$ref: "#/components/responses/Problem"}
@@ -471,23 +1224,44 @@ paths:
       x-role: metrics
       x-node: local
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Session"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Session"}
         default: {$ref: "#/components/responses/Problem"}
     post:
       summary: "Sign in with an admin token and set a session cookie"
       x-role: none
       x-node: local
       security: []
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [token], properties: {token: {type: string}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [token]
+              properties:
+                token: {type: string}
       responses:
-        "200": {description: "signed in", content: {application/json: {schema: {$ref: "#/components/schemas/Session"}}}}
+        "200":
+          description: "signed in"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Session"}
         default: {$ref: "#/components/responses/Problem"}
     delete:
       summary: "Sign out"
       x-role: none
       x-node: local
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
         default: {$ref: "#/components/responses/Problem"}
   /session/provider:
     get:
@@ -496,11 +1270,20 @@ paths:
       x-node: local
       security: []
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {type: object, required: [issuer], properties: {issuer: {type: string}}}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [issuer]
+                properties:
+                  issuer: {type: string}
         default: {$ref: "#/components/responses/Problem"}
   /session/provider/start:
     post:
-      summary: "Start signing in through the identity provider, and set a cookie for the attempt; used only by the console"
+      summary: >-
+        Start signing in through the identity provider, and set a cookie for the attempt; used only by the console
       x-role: none
       x-node: local
       security: []
@@ -513,14 +1296,30 @@ paths:
               additionalProperties: false
               required: [console]
               properties:
-                console: {type: string, description: "URL of the console, which ends in a slash"}
-                prompt: {type: string, enum: ["", silent, another], description: "`silent` asks the provider to sign the user in without showing a page. `another` asks it to let the user choose an account"}
+                console:
+                  type: string
+                  description: "URL of the console, which ends in a slash"
+                prompt:
+                  type: string
+                  enum: ["", silent, another]
+                  description: >-
+                    `silent` asks the provider to sign the user in without showing a page. `another` asks it to let the
+                    user choose an account
       responses:
-        "200": {description: "the URL to send the browser to", content: {application/json: {schema: {type: object, required: [url], properties: {url: {type: string}}}}}}
+        "200":
+          description: "the URL to send the browser to"
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [url]
+                properties:
+                  url: {type: string}
         default: {$ref: "#/components/responses/Problem"}
   /session/provider/finish:
     post:
-      summary: "Finish signing in through the identity provider, and set a session cookie if the user has been granted access"
+      summary: >-
+        Finish signing in through the identity provider, and set a session cookie if the user has been granted access
       x-role: none
       x-node: local
       security: []
@@ -532,9 +1331,16 @@ paths:
               type: object
               additionalProperties: false
               required: [answer]
-              properties: {answer: {type: string, description: "the query string with which the provider redirected the browser back to the console"}}
+              properties:
+                answer:
+                  type: string
+                  description: "the query string with which the provider redirected the browser back to the console"
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/SignInOutcome"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/SignInOutcome"}
         default: {$ref: "#/components/responses/Problem"}
   /session/shared:
     get:
@@ -542,34 +1348,69 @@ paths:
       x-role: admin
       x-node: local
       parameters:
-        - {name: session, in: query, required: true, schema: {type: string}, description: "SHA-256 of the cookie, in hexadecimal"}
+        - name: session
+          in: query
+          required: true
+          schema: {type: string}
+          description: "SHA-256 of the cookie, in hexadecimal"
       responses:
-        "200": {description: "the session, in a format that can change between versions", content: {application/json: {schema: {type: object}}}}
+        "200":
+          description: "the session, in a format that can change between versions"
+          content:
+            application/json:
+              schema: {type: object}
         default: {$ref: "#/components/responses/Problem"}
     delete:
       summary: "End a session that began on this node; used internally by other nodes"
       x-role: admin
       x-node: local
       parameters:
-        - {name: session, in: query, required: true, schema: {type: string}, description: "SHA-256 of the cookie, in hexadecimal"}
+        - name: session
+          in: query
+          required: true
+          schema: {type: string}
+          description: "SHA-256 of the cookie, in hexadecimal"
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
         default: {$ref: "#/components/responses/Problem"}
   /session/link:
     post:
-      summary: "Create a one-time sign-in link; available only if the server has no admin tokens and accepts only local connections"
+      summary: >-
+        Create a one-time sign-in link; available only if the server has no admin tokens and accepts only local
+        connections
       x-role: admin
       x-node: local
       responses:
-        "200": {description: "the link; it works once", content: {application/json: {schema: {type: object, required: [link], properties: {link: {type: string}}}}}}
+        "200":
+          description: "the link; it works once"
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [link]
+                properties:
+                  link: {type: string}
         default: {$ref: "#/components/responses/Problem"}
   /session/code:
     post:
-      summary: "Get the one-time sign-in code for an appliance's screen; available only to commands that run on the appliance"
+      summary: >-
+        Get the one-time sign-in code for an appliance's screen; available only to commands that run on the appliance
       x-role: admin
       x-node: local
       responses:
-        "200": {description: "the code; it works once, for a few minutes", content: {application/json: {schema: {type: object, required: [code], properties: {code: {type: string}}}}}}
+        "200":
+          description: "the code; it works once, for a few minutes"
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [code]
+                properties:
+                  code: {type: string}
         default: {$ref: "#/components/responses/Problem"}
   /actions/force-release:
     post:
@@ -580,9 +1421,27 @@ paths:
       x-role: admin
       x-node: leader
       x-teams: true
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key, token], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, token: {type: string}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason, key, token]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
+                key: {type: string}
+                token: {type: string}
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/release-all:
     post:
@@ -594,9 +1453,31 @@ paths:
       x-role: admin
       x-node: leader
       x-teams: true
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, up_to_token], properties: {reason: {type: string, minLength: 1, maxLength: 500}, prefix: {type: string}, client: {type: string}, cooldowns: {type: string, enum: ["0", "1"]}, up_to_token: {type: string}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason, up_to_token]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
+                prefix: {type: string}
+                client: {type: string}
+                cooldowns:
+                  type: string
+                  enum: ["0", "1"]
+                up_to_token: {type: string}
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/ReleasedAll"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ReleasedAll"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/end-cooldown:
     post:
@@ -607,9 +1488,27 @@ paths:
       x-role: admin
       x-node: leader
       x-teams: true
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, token: {type: string}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason, key]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
+                key: {type: string}
+                token: {type: string}
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/reset-job:
     post:
@@ -618,9 +1517,26 @@ paths:
       x-role: admin
       x-node: leader
       x-teams: true
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason, key]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
+                key: {type: string}
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/forget-job:
     post:
@@ -629,9 +1545,33 @@ paths:
       x-role: admin
       x-node: leader
       x-teams: true
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, machine: {type: string, minLength: 1, description: "limits the action to this host. If only this host watches the job, and the job's key has never been locked, the record is deleted, even while the job is running or paused. Otherwise, the server only forgets that this host has declared or started the job. Requires feature level 10"}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason, key]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
+                key: {type: string}
+                machine:
+                  type: string
+                  minLength: 1
+                  description: >-
+                    limits the action to this host. If only this host watches the job, and the job's key has never been
+                    locked, the record is deleted, even while the job is running or paused. Otherwise, the server only
+                    forgets that this host has declared or started the job. Requires feature level 10
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/stop:
     post:
@@ -644,9 +1584,30 @@ paths:
       x-role: admin
       x-node: leader
       x-teams: true
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key, token], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, token: {type: string}, pause_ms: {type: [integer, string], description: "also pause the job for at least this many milliseconds, up to 30 days"}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason, key, token]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
+                key: {type: string}
+                token: {type: string}
+                pause_ms:
+                  type: [integer, string]
+                  description: "also pause the job for at least this many milliseconds, up to 30 days"
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/pause-job:
     post:
@@ -658,9 +1619,35 @@ paths:
       x-role: admin
       x-node: leader
       x-teams: true
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key, for_ms], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, machine: {type: string, minLength: 1, description: "a host name. If you set it, the request fails with 409 unless only this host watches the job, and the job's key has never been locked"}, for_ms: {type: [integer, string], description: "the length of the pause in milliseconds, up to 30 days"}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason, key, for_ms]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
+                key: {type: string}
+                machine:
+                  type: string
+                  minLength: 1
+                  description: >-
+                    a host name. If you set it, the request fails with 409 unless only this host watches the job, and
+                    the job's key has never been locked
+                for_ms:
+                  type: [integer, string]
+                  description: "the length of the pause in milliseconds, up to 30 days"
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/resume-job:
     post:
@@ -669,36 +1656,110 @@ paths:
       x-role: admin
       x-node: leader
       x-teams: true
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, machine: {type: string, minLength: 1, description: "a host name. If you set it, the request fails with 409 unless only this host watches the job, and the job's key has never been locked"}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason, key]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
+                key: {type: string}
+                machine:
+                  type: string
+                  minLength: 1
+                  description: >-
+                    a host name. If you set it, the request fails with 409 unless only this host watches the job, and
+                    the job's key has never been locked
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/drop-waiter:
     post:
       summary: "Remove a waiter from a queue, so that its acquire fails with the error busy"
       x-role: admin
       x-node: leader
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, key, waiter], properties: {reason: {type: string, minLength: 1, maxLength: 500}, key: {type: string}, waiter: {type: string}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason, key, waiter]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
+                key: {type: string}
+                waiter: {type: string}
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/close-connection:
     post:
       summary: "Close a client connection; its locks stay held until their leases expire"
       x-role: admin
       x-node: leader
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, connection], properties: {reason: {type: string, minLength: 1, maxLength: 500}, connection: {type: string}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason, connection]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
+                connection: {type: string}
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/drain:
     post:
       summary: "Drain this node: stop serving until it is restarted"
       x-role: admin
       x-node: local
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {reason: {type: string, minLength: 1, maxLength: 500}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/waive-grace-period:
     post:
@@ -710,9 +1771,28 @@ paths:
         acknowledges that the earlier records are lost, and you can still send it for that purpose after the wait has ended.
       x-role: admin
       x-node: leader
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, confirm], properties: {reason: {type: string, minLength: 1, maxLength: 500}, confirm: {type: string, enum: [no-lease-is-live]}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason, confirm]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
+                confirm:
+                  type: string
+                  enum: [no-lease-is-live]
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/take-restart-turn:
     post:
@@ -722,54 +1802,159 @@ paths:
         member as soon as the request succeeds.
       x-role: admin
       x-node: leader
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, id], properties: {reason: {type: string, minLength: 1, maxLength: 500}, id: {type: string}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason, id]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
+                id: {type: string}
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/transfer:
     post:
       summary: "Transfer leadership to the voter named in `to`, or by default to the most up-to-date voter"
       x-role: admin
       x-node: leader
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {reason: {type: string, minLength: 1, maxLength: 500}, to: {type: string}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
+                to: {type: string}
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/add-member:
     post:
       summary: "Add a member as a non-voter"
       x-role: admin
       x-node: leader
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, id, raft, client], properties: {reason: {type: string, minLength: 1, maxLength: 500}, id: {type: string}, raft: {type: string}, client: {type: string}, admin: {type: string}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason, id, raft, client]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
+                id: {type: string}
+                raft: {type: string}
+                client: {type: string}
+                admin: {type: string}
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/promote-member:
     post:
       summary: "Promote a member to voter"
       x-role: admin
       x-node: leader
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, id], properties: {reason: {type: string, minLength: 1, maxLength: 500}, id: {type: string}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason, id]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
+                id: {type: string}
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/finalize-upgrade:
     post:
-      summary: "Finalize an upgrade by raising the feature level to that of the running version; you can't roll back afterward"
+      summary: >-
+        Finalize an upgrade by raising the feature level to that of the running version; you can't roll back afterward
       x-role: admin
       x-node: leader
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {reason: {type: string, minLength: 1, maxLength: 500}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/remove-member:
     post:
       summary: "Remove a member; its id cannot be used again"
       x-role: admin
       x-node: leader
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason, id], properties: {reason: {type: string, minLength: 1, maxLength: 500}, id: {type: string}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason, id]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
+                id: {type: string}
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/snapshot:
     post:
@@ -780,9 +1965,27 @@ paths:
         /snapshot/stored afterward.
       x-role: admin
       x-node: leader
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {reason: {type: string, minLength: 1, maxLength: 500}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
       responses:
-        "200": {description: "the snapshot file", content: {application/octet-stream: {schema: {type: string, format: binary}}}}
+        "200":
+          description: "the snapshot file"
+          content:
+            application/octet-stream:
+              schema:
+                type: string
+                format: binary
         default: {$ref: "#/components/responses/Problem"}
   /snapshot/stored:
     post:
@@ -790,7 +1993,11 @@ paths:
       x-role: admin
       x-node: leader
       responses:
-        "200": {description: "done", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        "200":
+          description: "done"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/restore-snapshot:
     post:
@@ -808,11 +2015,35 @@ paths:
       x-role: admin
       x-node: leader
       parameters:
-        - {name: reason, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 500}, description: "your reason for the action, which is recorded in the audit log"}
-        - {name: without_grace_period, in: query, required: false, schema: {type: string, enum: ["0", "1"]}, description: "set to 1 to grant locks immediately after the restore. This is only safe if no client still uses an old lock"}
-      requestBody: {required: true, content: {application/octet-stream: {schema: {type: string, format: binary}}}}
+        - name: reason
+          in: query
+          required: true
+          schema:
+            type: string
+            minLength: 1
+            maxLength: 500
+          description: "your reason for the action, which is recorded in the audit log"
+        - name: without_grace_period
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: >-
+            set to 1 to grant locks immediately after the restore. This is only safe if no client still uses an old lock
+      requestBody:
+        required: true
+        content:
+          application/octet-stream:
+            schema:
+              type: string
+              format: binary
       responses:
-        "200": {description: "done", content: {application/json: {schema: {$ref: "#/components/schemas/Restored"}}}}
+        "200":
+          description: "done"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Restored"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/install-update:
     post:
@@ -820,10 +2051,27 @@ paths:
       x-role: admin
       x-node: local
       parameters:
-        - {name: reason, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 500}, description: "your reason for the action, which is recorded in the audit log"}
-      requestBody: {required: true, content: {application/octet-stream: {schema: {type: string, format: binary}}}}
+        - name: reason
+          in: query
+          required: true
+          schema:
+            type: string
+            minLength: 1
+            maxLength: 500
+          description: "your reason for the action, which is recorded in the audit log"
+      requestBody:
+        required: true
+        content:
+          application/octet-stream:
+            schema:
+              type: string
+              format: binary
       responses:
-        "200": {description: "the update is complete and signed; the appliance installs it now", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        "200":
+          description: "the update is complete and signed; the appliance installs it now"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/configure-appliance:
     post:
@@ -831,10 +2079,27 @@ paths:
       x-role: admin
       x-node: local
       parameters:
-        - {name: reason, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 500}, description: "your reason for the action, which is recorded in the audit log"}
-      requestBody: {required: true, content: {application/octet-stream: {schema: {type: string, format: binary}}}}
+        - name: reason
+          in: query
+          required: true
+          schema:
+            type: string
+            minLength: 1
+            maxLength: 500
+          description: "your reason for the action, which is recorded in the audit log"
+      requestBody:
+        required: true
+        content:
+          application/octet-stream:
+            schema:
+              type: string
+              format: binary
       responses:
-        "200": {description: "stored and applied", content: {application/json: {schema: {$ref: "#/components/schemas/Configured"}}}}
+        "200":
+          description: "stored and applied"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Configured"}
         default: {$ref: "#/components/responses/Problem"}
   /bundle:
     get:
@@ -842,12 +2107,18 @@ paths:
       x-role: operator
       x-node: local
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Bundle"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Bundle"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/apply-bundle:
     post:
       summary: "Validate and apply this node's files from a bundle, without a restart"
-      description: "You must connect to the cluster port with an operator certificate, and the setting `cluster.allow_apply` must be on."
+      description: >-
+        You must connect to the cluster port with an operator certificate, and the setting `cluster.allow_apply` must be
+        on.
       x-role: admin
       x-node: local
       requestBody:
@@ -859,11 +2130,24 @@ paths:
               additionalProperties: false
               required: [files, reason]
               properties:
-                files: {type: object, additionalProperties: {type: string}, description: "the files in the bundle's directory nodes/ID, as a map from path to base64-encoded content"}
-                dry_run: {type: boolean, description: "validate the files without applying them"}
-                reason: {type: string, minLength: 1, maxLength: 500}
+                files:
+                  type: object
+                  additionalProperties: {type: string}
+                  description: >-
+                    the files in the bundle's directory nodes/ID, as a map from path to base64-encoded content
+                dry_run:
+                  type: boolean
+                  description: "validate the files without applying them"
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
       responses:
-        "200": {description: "what changes", content: {application/json: {schema: {$ref: "#/components/schemas/BundlePlan"}}}}
+        "200":
+          description: "what changes"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/BundlePlan"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/restart-node:
     post:
@@ -873,9 +2157,25 @@ paths:
         request is rejected if the restart would leave the cluster without a majority.
       x-role: admin
       x-node: local
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {reason: {type: string, minLength: 1, maxLength: 500}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
       responses:
-        "200": {description: "the restart begins", content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}}
+        "200":
+          description: "the restart begins"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
         default: {$ref: "#/components/responses/Problem"}
   /backups:
     get:
@@ -883,25 +2183,71 @@ paths:
       x-role: admin
       x-node: local
       responses:
-        "200": {description: "OK", content: {application/json: {schema: {$ref: "#/components/schemas/Backups"}}}}
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Backups"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/download-backup:
     post:
       summary: "Download a daily backup of this appliance"
       x-role: admin
       x-node: local
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [id, reason], properties: {id: {type: string}, reason: {type: string, minLength: 1, maxLength: 500}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [id, reason]
+              properties:
+                id: {type: string}
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
       responses:
-        "200": {description: "the snapshot file", content: {application/octet-stream: {schema: {type: string, format: binary}}}}
+        "200":
+          description: "the snapshot file"
+          content:
+            application/octet-stream:
+              schema:
+                type: string
+                format: binary
         default: {$ref: "#/components/responses/Problem"}
   /deploy/check:
     post:
       summary: "Preview the bundle for a cluster.toml, without secrets"
       x-role: admin
       x-node: local
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [spec], properties: {spec: {type: object, description: "a cluster.toml as JSON"}, init: {type: boolean, description: "fill in the settings that `spec` omits, such as `http`, as `ticketing generate init` would"}, webhook_url: {type: string, description: "a webhook URL to store in the bundle's secret file webhook-url"}, reason: {type: string}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [spec]
+              properties:
+                spec:
+                  type: object
+                  description: "a cluster.toml as JSON"
+                init:
+                  type: boolean
+                  description: >-
+                    fill in the settings that `spec` omits, such as `http`, as `ticketing generate init` would
+                webhook_url:
+                  type: string
+                  description: "a webhook URL to store in the bundle's secret file webhook-url"
+                reason: {type: string}
       responses:
-        "200": {description: "errors, notes and files", content: {application/json: {schema: {$ref: "#/components/schemas/Preview"}}}}
+        "200":
+          description: "errors, notes and files"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Preview"}
         default: {$ref: "#/components/responses/Problem"}
   /deploy/bundle:
     post:
@@ -909,55 +2255,124 @@ paths:
       description: "The server doesn't keep a copy of the bundle. You must connect over HTTPS or from localhost."
       x-role: admin
       x-node: local
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [spec, reason], properties: {spec: {type: object, description: "a cluster.toml as JSON"}, init: {type: boolean, description: "fill in the settings that `spec` omits, such as `http`, as `ticketing generate init` would"}, webhook_url: {type: string, description: "a webhook URL to store in the bundle's secret file webhook-url"}, reason: {type: string, minLength: 1, maxLength: 500}}}}}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [spec, reason]
+              properties:
+                spec:
+                  type: object
+                  description: "a cluster.toml as JSON"
+                init:
+                  type: boolean
+                  description: >-
+                    fill in the settings that `spec` omits, such as `http`, as `ticketing generate init` would
+                webhook_url:
+                  type: string
+                  description: "a webhook URL to store in the bundle's secret file webhook-url"
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
       responses:
-        "200": {description: "the bundle as .tar.gz", content: {application/gzip: {schema: {type: string, format: binary}}}}
+        "200":
+          description: "the bundle as .tar.gz"
+          content:
+            application/gzip:
+              schema:
+                type: string
+                format: binary
         default: {$ref: "#/components/responses/Problem"}
 components:
   securitySchemes:
-    bearer: {type: http, scheme: bearer, description: "an admin token, which you can create with `ticketing admin credential add`"}
-    session: {type: apiKey, in: cookie, name: __Host-ticketing, description: "session cookie of a browser; its name ends in the node id or port"}
+    bearer:
+      type: http
+      scheme: bearer
+      description: "an admin token, which you can create with `ticketing admin credential add`"
+    session:
+      type: apiKey
+      in: cookie
+      name: __Host-ticketing
+      description: "session cookie of a browser; its name ends in the node id or port"
   responses:
     Problem:
       description: error
-      content: {application/json: {schema: {$ref: "#/components/schemas/Problem"}}}
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/Problem"}
   schemas:
     Restored:
       type: object
       required: [done]
       properties:
         done: {type: boolean}
-        rollback_ended: {type: boolean, description: "true if the restore raised the feature level, so that you can no longer roll back the upgrade"}
-        revision: {type: integer, description: "the bundle revision whose access settings, such as client tokens and admin tokens, are in effect"}
-        replaced: {type: string, description: "the file in which the node has saved the state from before the restore"}
-        replaced_jobs: {type: integer, description: "the number of job records that the cluster had before the restore"}
+        rollback_ended:
+          type: boolean
+          description: "true if the restore raised the feature level, so that you can no longer roll back the upgrade"
+        revision:
+          type: integer
+          description: >-
+            the bundle revision whose access settings, such as client tokens and admin tokens, are in effect
+        replaced:
+          type: string
+          description: "the file in which the node has saved the state from before the restore"
+        replaced_jobs:
+          type: integer
+          description: "the number of job records that the cluster had before the restore"
         node: {type: string}
-        correctable: {type: boolean, description: "true if you can restore another snapshot, until the cluster grants its first lock"}
+        correctable:
+          type: boolean
+          description: "true if you can restore another snapshot, until the cluster grants its first lock"
     Done:
       type: object
       additionalProperties: false
       required: [done]
       properties:
         done: {type: boolean}
-        rollback_ended: {type: boolean, description: "true if a restore raised the feature level, so that you can no longer roll back the upgrade"}
-        revision: {type: integer, description: "after a restore, the bundle revision whose access settings, such as client tokens and admin tokens, the leader uses"}
-        replaced: {type: string, description: "after a restore: the file in which the leader has saved the previous state, unless that was empty"}
-        node: {type: string, description: "after a restore: the leader"}
+        rollback_ended:
+          type: boolean
+          description: "true if a restore raised the feature level, so that you can no longer roll back the upgrade"
+        revision:
+          type: integer
+          description: >-
+            after a restore, the bundle revision whose access settings, such as client tokens and admin tokens, the
+            leader uses
+        replaced:
+          type: string
+          description: >-
+            after a restore: the file in which the leader has saved the previous state, unless that was empty
+        node:
+          type: string
+          description: "after a restore: the leader"
     Configured:
       type: object
       additionalProperties: false
       required: [done, changed, need_restart]
       properties:
         done: {type: boolean}
-        changed: {type: array, items: {type: string}, description: "the node's files that changed"}
-        need_restart: {type: array, items: {type: string}, description: "settings that are stored, but not in effect yet"}
+        changed:
+          type: array
+          items: {type: string}
+          description: "the node's files that changed"
+        need_restart:
+          type: array
+          items: {type: string}
+          description: "settings that are stored, but not in effect yet"
     Bundle:
       type: object
       additionalProperties: false
       required: [node, allowed, source, need_restart, start]
       properties:
-        node: {type: string, description: "empty on a single server"}
-        allowed: {type: boolean, description: "the value of the setting `cluster.allow_apply`"}
+        node:
+          type: string
+          description: "empty on a single server"
+        allowed:
+          type: boolean
+          description: "the value of the setting `cluster.allow_apply`"
         revision:
           type: object
           description: "missing if no bundle has installed the node's files"
@@ -968,7 +2383,9 @@ components:
             cluster: {type: string}
             number: {type: integer}
             id: {type: string}
-            ancestors: {type: array, items: {type: string}}
+            ancestors:
+              type: array
+              items: {type: string}
             withdrawn:
               type: array
               description: >-
@@ -978,52 +2395,105 @@ components:
                 type: object
                 additionalProperties: false
                 required: [name, through]
-                properties: {name: {type: string}, through: {type: string, format: date-time}}
-        source: {type: string, enum: [installed, received]}
-        taken_revision: {type: integer, description: "if the node has copied newer access settings, such as client tokens and admin tokens, from another node, the number of their revision"}
-        need_restart: {type: array, items: {type: string}, description: "settings that wait for a restart"}
-        returned: {type: string, description: "why the node rolled back to its previous settings"}
-        unconfirmed: {type: string, description: "why the node may still accept revoked secrets, such as client tokens or admin tokens"}
-        start: {type: string, description: "a value that changes each time the node restarts"}
+                properties:
+                  name: {type: string}
+                  through:
+                    type: string
+                    format: date-time
+        source:
+          type: string
+          enum: [installed, received]
+        taken_revision:
+          type: integer
+          description: >-
+            if the node has copied newer access settings, such as client tokens and admin tokens, from another node, the
+            number of their revision
+        need_restart:
+          type: array
+          items: {type: string}
+          description: "settings that wait for a restart"
+        returned:
+          type: string
+          description: "why the node rolled back to its previous settings"
+        unconfirmed:
+          type: string
+          description: "why the node may still accept revoked secrets, such as client tokens or admin tokens"
+        start:
+          type: string
+          description: "a value that changes each time the node restarts"
         first_start:
           type: object
           description: "present only while a node with an empty data directory waits for earlier locks to expire"
           additionalProperties: false
           required: [reason, remaining_ms]
-          properties: {reason: {type: string}, remaining_ms: {type: integer}}
+          properties:
+            reason: {type: string}
+            remaining_ms: {type: integer}
         founders:
           type: object
           description: >-
             the Raft addresses, by member ID, of the members with which this empty node would form a cluster. Absent once the node
             belongs to a cluster
           additionalProperties: {type: string}
-        lost_data: {type: boolean, description: "true if the node's data directory is empty, although this node or another member in `founders` has served before"}
+        lost_data:
+          type: boolean
+          description: >-
+            true if the node's data directory is empty, although this node or another member in `founders` has served
+            before
     BundlePlan:
       type: object
       additionalProperties: false
       required: [done, files, settings, added, revoked, changed, kept, need_restart, need_install]
       properties:
-        done: {type: boolean, description: "false after a dry run"}
-        files: {type: array, items: {type: string}, description: "files that change"}
+        done:
+          type: boolean
+          description: "false after a dry run"
+        files:
+          type: array
+          items: {type: string}
+          description: "files that change"
         settings:
           type: array
           items:
             type: object
             additionalProperties: false
             required: [key, from, to]
-            properties: {key: {type: string}, from: {type: string}, to: {type: string}}
-        added: {type: array, items: {$ref: "#/components/schemas/BundleCredential"}, description: "secrets that are new"}
-        revoked: {type: array, items: {$ref: "#/components/schemas/BundleCredential"}, description: "secrets that stop working"}
-        changed: {type: array, items: {$ref: "#/components/schemas/BundleCredential"}, description: "secrets whose permissions change"}
-        kept: {type: array, items: {type: string}, description: "changes that were made on the machine, and stay in effect"}
-        need_restart: {type: array, items: {type: string}, description: "settings that take effect only after a restart"}
-        need_install: {type: array, items: {type: string}, description: "changed files that only install.sh can replace"}
+            properties:
+              key: {type: string}
+              from: {type: string}
+              to: {type: string}
+        added:
+          type: array
+          items: {$ref: "#/components/schemas/BundleCredential"}
+          description: "secrets that are new"
+        revoked:
+          type: array
+          items: {$ref: "#/components/schemas/BundleCredential"}
+          description: "secrets that stop working"
+        changed:
+          type: array
+          items: {$ref: "#/components/schemas/BundleCredential"}
+          description: "secrets whose permissions change"
+        kept:
+          type: array
+          items: {type: string}
+          description: "changes that were made on the machine, and stay in effect"
+        need_restart:
+          type: array
+          items: {type: string}
+          description: "settings that take effect only after a restart"
+        need_install:
+          type: array
+          items: {type: string}
+          description: "changed files that only install.sh can replace"
     BundleCredential:
       type: object
       additionalProperties: false
       required: [kind, name]
       properties:
-        kind: {type: string, enum: [client token, admin credential, operator certificate, CA]}
+        kind:
+          type: string
+          enum: [client token, admin credential, operator certificate, CA]
         name: {type: string}
     Backups:
       type: object
@@ -1036,30 +2506,87 @@ components:
             type: object
             additionalProperties: false
             required: [id, saved, bytes]
-            properties: {id: {type: string, description: "the weekday"}, saved: {type: string, format: date-time}, bytes: {type: integer}}
+            properties:
+              id:
+                type: string
+                description: "the weekday"
+              saved:
+                type: string
+                format: date-time
+              bytes: {type: integer}
     Peer:
       type: object
       additionalProperties: false
       required: [id, client, admin]
-      properties: {id: {type: string}, client: {type: string}, admin: {type: string}}
+      properties:
+        id: {type: string}
+        client: {type: string}
+        admin: {type: string}
     Problem:
       type: object
       additionalProperties: false
       required: [error]
-      properties: {error: {$ref: "#/components/schemas/ProblemText"}}
+      properties:
+        error: {$ref: "#/components/schemas/ProblemText"}
     ProblemText:
       type: object
-      patternProperties: {"^(todo)$": {deprecated: true}}
+      patternProperties:
+        "^(todo)$": {deprecated: true}
       additionalProperties: false
       required: [code, message, hint]
-      properties: {code: {type: string, enum: [bad_request, unauthenticated, forbidden, not_found, stale_token, in_progress, rejected, unavailable, no_leader, unknown, too_large, too_many, audit_failed], description: "a machine-readable error code. `unknown` means that the request may or may not have taken effect"}, message: {type: string, description: "what went wrong"}, hint: {type: string, description: "what to do about it"}, effect: {type: string, description: "if `hint` begins by saying that nothing was done, that first sentence"}, remedy: {type: string, description: "the rest of `hint`, if `effect` is present"}, unknown_route: {type: boolean, description: "true if the code is `not_found` because the server doesn't have this route"}, removed_node: {type: string, description: "the responding node, if the code is `unavailable` because that node was removed from the cluster"}, leader: {$ref: "#/components/schemas/Peer", description: "with unavailable: the leader, if it is known"}}
+      properties:
+        code:
+          type: string
+          enum:
+            - bad_request
+            - unauthenticated
+            - forbidden
+            - not_found
+            - stale_token
+            - in_progress
+            - rejected
+            - unavailable
+            - no_leader
+            - unknown
+            - too_large
+            - too_many
+            - audit_failed
+          description: >-
+            a machine-readable error code. `unknown` means that the request may or may not have taken effect
+        message:
+          type: string
+          description: "what went wrong"
+        hint:
+          type: string
+          description: "what to do about it"
+        effect:
+          type: string
+          description: "if `hint` begins by saying that nothing was done, that first sentence"
+        remedy:
+          type: string
+          description: "the rest of `hint`, if `effect` is present"
+        unknown_route:
+          type: boolean
+          description: "true if the code is `not_found` because the server doesn't have this route"
+        removed_node:
+          type: string
+          description: >-
+            the responding node, if the code is `unavailable` because that node was removed from the cluster
+        leader:
+          $ref: "#/components/schemas/Peer"
+          description: "with unavailable: the leader, if it is known"
     SignInOutcome:
       type: object
       additionalProperties: false
       required: [outcome]
       properties:
-        outcome: {type: string, enum: [signed_in, no_grant, needs_user], description: "needs_user: a silent sign-in is not possible"}
-        sent: {$ref: "#/components/schemas/Claims", description: "what the provider sent about the user, if the outcome is `no_grant`"}
+        outcome:
+          type: string
+          enum: [signed_in, no_grant, needs_user]
+          description: "needs_user: a silent sign-in is not possible"
+        sent:
+          $ref: "#/components/schemas/Claims"
+          description: "what the provider sent about the user, if the outcome is `no_grant`"
     Claims:
       type: object
       description: "what the identity provider sent about a user"
@@ -1072,84 +2599,255 @@ components:
         email: {type: string}
         email_verified: {type: boolean}
         domain: {type: string}
-        groups: {type: array, items: {type: string}}
-        more_groups: {type: integer, description: "how many groups are not listed"}
-        too_many_groups: {type: boolean, description: "the provider left the groups out"}
-        incomplete: {type: string, description: "why the user's information could not be read, or empty"}
+        groups:
+          type: array
+          items: {type: string}
+        more_groups:
+          type: integer
+          description: "how many groups are not listed"
+        too_many_groups:
+          type: boolean
+          description: "the provider left the groups out"
+        incomplete:
+          type: string
+          description: "why the user's information could not be read, or empty"
     Session:
       type: object
       additionalProperties: false
       required: [user, role, via, expires_in_ms]
-      properties: {user: {type: string}, role: {type: string}, manages: {type: array, description: "the prefixes of the namespaces that the user manages", items: {type: string}}, identity: {type: string, description: "issuer and subject of a provider's user"}, via: {type: string}, expires_in_ms: {type: integer}}
+      properties:
+        user: {type: string}
+        role: {type: string}
+        manages:
+          type: array
+          description: "the prefixes of the namespaces that the user manages"
+          items: {type: string}
+        identity:
+          type: string
+          description: "issuer and subject of a provider's user"
+        via: {type: string}
+        expires_in_ms: {type: integer}
     Node:
       type: object
-      patternProperties: {"^(why)$": {deprecated: true}}
+      patternProperties:
+        "^(why)$": {deprecated: true}
       additionalProperties: false
-      required: [id, version, role, serving, ready, reason, draining, clustered, durable, leader, term, uptime_ms, appliance]
-      properties: {id: {type: string}, version: {type: string}, role: {type: string, enum: [single, leader, follower, candidate, nonvoter, removed, waiting, stopped]}, serving: {type: boolean}, ready: {type: boolean}, reason: {type: string, description: "why the node is not ready"}, outage: {type: string, description: "why the node can't show locks; absent if it can"}, draining: {type: boolean}, clustered: {type: boolean}, durable: {type: boolean, description: "locks survive a restart"}, leader: {$ref: "#/components/schemas/Peer"}, term: {type: integer}, uptime_ms: {type: integer}, appliance: {type: boolean, description: "the node accepts updates of the appliance"}}
+      required:
+        - id
+        - version
+        - role
+        - serving
+        - ready
+        - reason
+        - draining
+        - clustered
+        - durable
+        - leader
+        - term
+        - uptime_ms
+        - appliance
+      properties:
+        id: {type: string}
+        version: {type: string}
+        role:
+          type: string
+          enum: [single, leader, follower, candidate, nonvoter, removed, waiting, stopped]
+        serving: {type: boolean}
+        ready: {type: boolean}
+        reason:
+          type: string
+          description: "why the node is not ready"
+        outage:
+          type: string
+          description: "why the node can't show locks; absent if it can"
+        draining: {type: boolean}
+        clustered: {type: boolean}
+        durable:
+          type: boolean
+          description: "locks survive a restart"
+        leader: {$ref: "#/components/schemas/Peer"}
+        term: {type: integer}
+        uptime_ms: {type: integer}
+        appliance:
+          type: boolean
+          description: "the node accepts updates of the appliance"
     Limit:
-      description: "an admission limit. The server rejects new acquires when in_use reaches reject_at, and accepts them again when it falls below accept_below"
+      description: >-
+        an admission limit. The server rejects new acquires when in_use reaches reject_at, and accepts them again when
+        it falls below accept_below
       type: object
-      patternProperties: {"^(use|closed|close_at|open_below|refused)$": {deprecated: true}}
+      patternProperties:
+        "^(use|closed|close_at|open_below|refused)$": {deprecated: true}
       additionalProperties: false
       required: [name, limit, in_use, rejecting, reject_at, accept_below, rejected]
-      properties: {name: {type: string}, limit: {type: integer}, in_use: {type: integer}, rejecting: {type: boolean}, reject_at: {type: integer}, accept_below: {type: integer}, rejected: {type: integer, description: "acquires rejected since totals_since"}}
+      properties:
+        name: {type: string}
+        limit: {type: integer}
+        in_use: {type: integer}
+        rejecting: {type: boolean}
+        reject_at: {type: integer}
+        accept_below: {type: integer}
+        rejected:
+          type: integer
+          description: "acquires rejected since totals_since"
     Rates:
       description: "operations per second over the last 10 seconds"
       type: object
       additionalProperties: false
       required: [granted, released, renewed, expired, timeout, busy, unknown]
-      properties: {granted: {type: number}, released: {type: number}, renewed: {type: number}, expired: {type: number}, timeout: {type: number}, busy: {type: number}, unknown: {type: number}}
+      properties:
+        granted: {type: number}
+        released: {type: number}
+        renewed: {type: number}
+        expired: {type: number}
+        timeout: {type: number}
+        busy: {type: number}
+        unknown: {type: number}
     Locks:
       type: object
       additionalProperties: false
       required: [held, waiters, longest_queue, oldest_wait_ms]
-      properties: {job_records: {$ref: "#/components/schemas/InFlight"}, watched_job_records: {$ref: "#/components/schemas/InFlight"}, held: {type: integer}, cooling: {type: integer, description: "keys that are cooling down; they are not held"}, waiters: {type: integer}, longest_queue: {type: integer}, oldest_wait_ms: {type: integer}, longest_wait_ms: {type: integer, description: "like oldest_wait_ms, but without standbys"}}
+      properties:
+        job_records: {$ref: "#/components/schemas/InFlight"}
+        watched_job_records: {$ref: "#/components/schemas/InFlight"}
+        held: {type: integer}
+        cooling:
+          type: integer
+          description: "keys that are cooling down; they are not held"
+        waiters: {type: integer}
+        longest_queue: {type: integer}
+        oldest_wait_ms: {type: integer}
+        longest_wait_ms:
+          type: integer
+          description: "like oldest_wait_ms, but without standbys"
     ConnectionsNow:
       type: object
       additionalProperties: false
       required: [open, limit, pending]
-      properties: {open: {type: integer}, limit: {type: integer}, pending: {type: integer}}
+      properties:
+        open: {type: integer}
+        limit: {type: integer}
+        pending: {type: integer}
     Waits:
-      description: "upper limits for percentiles of the time until a grant in the last minute, in ms; null without grants"
+      description: >-
+        upper limits for percentiles of the time until a grant in the last minute, in ms; null without grants
       type: object
       additionalProperties: false
       required: [p50, p99]
-      properties: {p50: {type: [number, "null"]}, p99: {type: [number, "null"]}}
+      properties:
+        p50:
+          type: [number, "null"]
+        p99:
+          type: [number, "null"]
     Stats:
       type: object
       additionalProperties: false
       required: [node, locks, limits, connections, rates, wait_ms]
-      properties: {node: {$ref: "#/components/schemas/Node"}, locks: {$ref: "#/components/schemas/Locks"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, connections: {$ref: "#/components/schemas/ConnectionsNow"}, rates: {$ref: "#/components/schemas/Rates"}, wait_ms: {$ref: "#/components/schemas/Waits"}}
+      properties:
+        node: {$ref: "#/components/schemas/Node"}
+        locks: {$ref: "#/components/schemas/Locks"}
+        limits:
+          type: array
+          items: {$ref: "#/components/schemas/Limit"}
+        connections: {$ref: "#/components/schemas/ConnectionsNow"}
+        rates: {$ref: "#/components/schemas/Rates"}
+        wait_ms: {$ref: "#/components/schemas/Waits"}
     Overview:
       type: object
-      patternProperties: {"^(gates|longest)$": {deprecated: true}}
+      patternProperties:
+        "^(gates|longest)$": {deprecated: true}
       additionalProperties: false
-      description: "A node that is out of service sends only the required fields, team and attention. Otherwise locks, limits, rates, wait_ms, contended, longest_waits and longest_held are present too"
+      description: >-
+        A node that is out of service sends only the required fields, team and attention. Otherwise locks, limits,
+        rates, wait_ms, contended, longest_waits and longest_held are present too
       required: [node, health, members, connections]
-      properties: {node: {$ref: "#/components/schemas/Node"}, health: {$ref: "#/components/schemas/Health"}, namespaces: {type: array, description: "the ten that are closest to a quota", items: {$ref: "#/components/schemas/Namespace"}}, upgrade: {$ref: "#/components/schemas/Upgrade"}, jobs: {$ref: "#/components/schemas/JobCounts"}, team: {$ref: "#/components/schemas/Team"}, notifies: {type: string, description: "a human-readable summary of the notification receivers and the heartbeat"}, backup: {$ref: "#/components/schemas/LastBackup"}, attention: {$ref: "#/components/schemas/Attention"}, members: {type: array, items: {$ref: "#/components/schemas/Member"}}, locks: {$ref: "#/components/schemas/Locks"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, connections: {$ref: "#/components/schemas/ConnectionsNow"}, rates: {$ref: "#/components/schemas/Rates"}, wait_ms: {$ref: "#/components/schemas/Waits"}, contended: {type: array, items: {$ref: "#/components/schemas/Row"}}, standbys: {type: array, description: "up to ten keys whose waiters are all standbys. These keys are left out of `contended` and `longest_waits`", items: {$ref: "#/components/schemas/Row"}}, totals_since: {type: string, format: date-time, description: "when the totals started counting. They survive a failover, but are reset when all nodes restart"}, longest_waits: {type: array, items: {$ref: "#/components/schemas/LongWait"}}, longest_held: {type: array, items: {$ref: "#/components/schemas/Row"}}}
+      properties:
+        node: {$ref: "#/components/schemas/Node"}
+        health: {$ref: "#/components/schemas/Health"}
+        namespaces:
+          type: array
+          description: "the ten that are closest to a quota"
+          items: {$ref: "#/components/schemas/Namespace"}
+        upgrade: {$ref: "#/components/schemas/Upgrade"}
+        jobs: {$ref: "#/components/schemas/JobCounts"}
+        team: {$ref: "#/components/schemas/Team"}
+        notifies:
+          type: string
+          description: "a human-readable summary of the notification receivers and the heartbeat"
+        backup: {$ref: "#/components/schemas/LastBackup"}
+        attention: {$ref: "#/components/schemas/Attention"}
+        members:
+          type: array
+          items: {$ref: "#/components/schemas/Member"}
+        locks: {$ref: "#/components/schemas/Locks"}
+        limits:
+          type: array
+          items: {$ref: "#/components/schemas/Limit"}
+        connections: {$ref: "#/components/schemas/ConnectionsNow"}
+        rates: {$ref: "#/components/schemas/Rates"}
+        wait_ms: {$ref: "#/components/schemas/Waits"}
+        contended:
+          type: array
+          items: {$ref: "#/components/schemas/Row"}
+        standbys:
+          type: array
+          description: >-
+            up to ten keys whose waiters are all standbys. These keys are left out of `contended` and `longest_waits`
+          items: {$ref: "#/components/schemas/Row"}
+        totals_since:
+          type: string
+          format: date-time
+          description: "when the totals started counting. They survive a failover, but are reset when all nodes restart"
+        longest_waits:
+          type: array
+          items: {$ref: "#/components/schemas/LongWait"}
+        longest_held:
+          type: array
+          items: {$ref: "#/components/schemas/Row"}
     LastBackup:
       type: object
       description: "missing if the server keeps its locks in memory"
       properties:
-        stored_at: {type: string, format: date-time, description: "when the last backup was stored; missing if none is known"}
+        stored_at:
+          type: string
+          format: date-time
+          description: "when the last backup was stored; missing if none is known"
         age_ms: {type: integer}
-        records_lost: {type: boolean, description: "true if the backup was made after a data loss, and so lacks the earlier records"}
-        unconfirmed_at: {type: string, format: date-time, description: "the time of the first download since the last backup that wasn't confirmed as stored"}
-        stopped: {type: boolean, description: "true if backups used to be stored daily, but none has been stored for 36 hours"}
+        records_lost:
+          type: boolean
+          description: "true if the backup was made after a data loss, and so lacks the earlier records"
+        unconfirmed_at:
+          type: string
+          format: date-time
+          description: "the time of the first download since the last backup that wasn't confirmed as stored"
+        stopped:
+          type: boolean
+          description: "true if backups used to be stored daily, but none has been stored for 36 hours"
     Team:
       description: "the jobs and keys in the namespaces that you manage. Present only for users who manage namespaces"
       type: object
       additionalProperties: false
       required: [manages, others]
       properties:
-        manages: {type: array, description: "the managed namespaces that exist", items: {type: string}}
-        others: {type: array, description: "all other namespaces", items: {type: string}}
-        notifies: {type: string, description: "a human-readable summary of the notification receivers for the managed namespaces"}
+        manages:
+          type: array
+          description: "the managed namespaces that exist"
+          items: {type: string}
+        others:
+          type: array
+          description: "all other namespaces"
+          items: {type: string}
+        notifies:
+          type: string
+          description: "a human-readable summary of the notification receivers for the managed namespaces"
         jobs: {$ref: "#/components/schemas/JobCounts"}
         alerts: {$ref: "#/components/schemas/JobAlerts"}
-        contended: {type: array, items: {$ref: "#/components/schemas/Row"}}
-        standbys: {type: array, items: {$ref: "#/components/schemas/Row"}}
+        contended:
+          type: array
+          items: {$ref: "#/components/schemas/Row"}
+        standbys:
+          type: array
+          items: {$ref: "#/components/schemas/Row"}
         attention: {$ref: "#/components/schemas/Attention"}
     Attention:
       description: "a human-readable list of current problems. Version 0.3.0 doesn't send it"
@@ -1163,7 +2861,9 @@ components:
             other job problems, queues and quotas. Beyond such a limit, one item counts the rest
           type: array
           items: {$ref: "#/components/schemas/Concern"}
-        all_clear: {type: string, description: "present only if the node knows all locks and jobs, and items is empty"}
+        all_clear:
+          type: string
+          description: "present only if the node knows all locks and jobs, and items is empty"
         causes:
           description: >-
             counts of all job problems, including those that don't fit into `items`. Absent if the node has no job data, or runs
@@ -1172,23 +2872,46 @@ components:
           additionalProperties: false
           required: [incidents, jobs, others]
           properties:
-            incidents: {type: integer, description: "the number of open incidents. An incident that covers several jobs counts once"}
-            jobs: {type: integer, description: "the jobs in these incidents"}
-            others: {type: integer, description: "jobs with a problem, but without an incident"}
+            incidents:
+              type: integer
+              description: "the number of open incidents. An incident that covers several jobs counts once"
+            jobs:
+              type: integer
+              description: "the jobs in these incidents"
+            others:
+              type: integer
+              description: "jobs with a problem, but without an incident"
     Concern:
       type: object
       additionalProperties: false
       required: [kind, label, lines]
       properties:
-        kind: {type: string, description: "outage, nodes, problem, limit, deadlock, job, line, machine, machines, queue, quota or warning; up to 0.5.0 also victims"}
-        label: {type: string, description: "its state in a word or two"}
-        severe: {type: boolean, description: "work is not being done"}
+        kind:
+          type: string
+          description: >-
+            outage, nodes, problem, limit, deadlock, job, line, machine, machines, queue, quota or warning; up to 0.5.0
+            also victims
+        label:
+          type: string
+          description: "its state in a word or two"
+        severe:
+          type: boolean
+          description: "work is not being done"
         key: {type: string}
-        lines: {type: array, description: "the cause, and then its effects. A hint can be empty", items: {$ref: "#/components/schemas/Notice"}}
+        lines:
+          type: array
+          description: "the cause, and then its effects. A hint can be empty"
+          items: {$ref: "#/components/schemas/Notice"}
         links:
           description: "pages of the console, such as job?key=a. The first leads to the cause"
           type: array
-          items: {type: object, additionalProperties: false, required: [text, page], properties: {text: {type: string}, page: {type: string}}}
+          items:
+            type: object
+            additionalProperties: false
+            required: [text, page]
+            properties:
+              text: {type: string}
+              page: {type: string}
         stop:
           description: >-
             the lock holder or watched run that you could stop to resolve the problem. `job` is true if the key belongs to a job
@@ -1196,46 +2919,80 @@ components:
           type: object
           additionalProperties: false
           required: [key, token, client]
-          properties: {key: {type: string}, token: {type: string}, client: {type: string}, stoppable: {type: boolean}, job: {type: boolean}, watched: {type: boolean}}
+          properties:
+            key: {type: string}
+            token: {type: string}
+            client: {type: string}
+            stoppable: {type: boolean}
+            job: {type: boolean}
+            watched: {type: boolean}
         pause:
           description: "the job that an operator may want to pause"
           type: object
           additionalProperties: false
           required: [key]
-          properties: {key: {type: string}, watched: {type: boolean}}
-        headline: {type: string, description: "the cause in one line. For an incident of several jobs, receivers get the same text"}
+          properties:
+            key: {type: string}
+            watched: {type: boolean}
+        headline:
+          type: string
+          description: "the cause in one line. For an incident of several jobs, receivers get the same text"
         commands:
           description: "command lines for jobs, each with the case in which it helps. The first shows the details"
           type: array
-          items: {type: object, additionalProperties: false, required: [text, command], properties: {text: {type: string}, command: {type: string}}}
+          items:
+            type: object
+            additionalProperties: false
+            required: [text, command]
+            properties:
+              text: {type: string}
+              command: {type: string}
         incident:
           description: "present if the item is an open job incident"
           type: object
           additionalProperties: false
           required: [id, since, jobs]
           properties:
-            id: {type: string, description: "changes when the incident triggers a new alert"}
-            since: {type: string, format: date-time, description: "when its first job went wrong"}
+            id:
+              type: string
+              description: "changes when the incident triggers a new alert"
+            since:
+              type: string
+              format: date-time
+              description: "when its first job went wrong"
             jobs: {type: integer}
     NamespaceList:
       type: object
       additionalProperties: false
       required: [namespaces]
       properties:
-        namespaces: {type: array, items: {$ref: "#/components/schemas/Namespace"}}
-        totals_since: {type: string, format: date-time, description: "when the totals started counting. They survive a failover, but are reset when all nodes restart"}
+        namespaces:
+          type: array
+          items: {$ref: "#/components/schemas/Namespace"}
+        totals_since:
+          type: string
+          format: date-time
+          description: "when the totals started counting. They survive a failover, but are reset when all nodes restart"
     Namespace:
       type: object
       additionalProperties: false
       required: [prefix, clients, locks, waiters, granted, busy, denied]
       properties:
         prefix: {type: string}
-        clients: {type: [array, "null"], items: {type: string}, description: "the client tokens that may use the namespace. If null, all may use it except those in `observers`"}
-        observers: {type: array, items: {type: string}}
+        clients:
+          type: [array, "null"]
+          items: {type: string}
+          description: >-
+            the client tokens that may use the namespace. If null, all may use it except those in `observers`
+        observers:
+          type: array
+          items: {type: string}
         locks: {$ref: "#/components/schemas/Quota"}
         waiters: {$ref: "#/components/schemas/Quota"}
         granted: {type: integer}
-        busy: {type: integer, description: "acquires that the server's limits or state rejected"}
+        busy:
+          type: integer
+          description: "acquires that the server's limits or state rejected"
         denied: {type: integer}
         wait_ms: {$ref: "#/components/schemas/Times"}
         hold_ms: {$ref: "#/components/schemas/Times"}
@@ -1246,7 +3003,9 @@ components:
       required: [in_use, limit, rejected]
       properties:
         in_use: {type: integer}
-        limit: {type: integer, description: "0 if there is no limit"}
+        limit:
+          type: integer
+          description: "0 if there is no limit"
         rejected: {type: integer}
     Times:
       type: object
@@ -1261,7 +3020,9 @@ components:
       required: [ago_ms, operation, key, token_name, client, address]
       properties:
         ago_ms: {type: integer}
-        operation: {type: string, description: "acquire, renew, release or observe"}
+        operation:
+          type: string
+          description: "acquire, renew, release or observe"
         key: {type: string}
         token_name: {type: string}
         client: {type: string}
@@ -1272,7 +3033,9 @@ components:
       required: [locks, cooling, waiters]
       properties:
         locks: {$ref: "#/components/schemas/UsageSummary"}
-        cooling: {type: integer, description: "cooling keys among the locks"}
+        cooling:
+          type: integer
+          description: "cooling keys among the locks"
         waiters: {$ref: "#/components/schemas/UsageSummary"}
     UsageSummary:
       type: object
@@ -1280,8 +3043,12 @@ components:
       required: [total, clients, prefixes]
       properties:
         total: {type: integer}
-        clients: {type: array, items: {$ref: "#/components/schemas/UsagePart"}}
-        prefixes: {type: array, items: {$ref: "#/components/schemas/UsagePart"}}
+        clients:
+          type: array
+          items: {$ref: "#/components/schemas/UsagePart"}
+        prefixes:
+          type: array
+          items: {$ref: "#/components/schemas/UsagePart"}
     UsagePart:
       type: object
       additionalProperties: false
@@ -1295,63 +3062,201 @@ components:
       required: [total, clients, prefixes, cooling, renewed, up_to_token]
       properties:
         total: {type: integer}
-        clients: {type: array, items: {$ref: "#/components/schemas/UsagePart"}}
-        prefixes: {type: array, items: {$ref: "#/components/schemas/UsagePart"}}
+        clients:
+          type: array
+          items: {$ref: "#/components/schemas/UsagePart"}
+        prefixes:
+          type: array
+          items: {$ref: "#/components/schemas/UsagePart"}
         cooling: {type: integer}
-        renewed: {type: integer, description: "grants whose holders are probably still working"}
-        up_to_token: {type: string, description: "the highest selected fencing token"}
-        excluded: {type: integer, description: "the number of matching locks that are left alone because you don't manage their namespaces"}
+        renewed:
+          type: integer
+          description: "grants whose holders are probably still working"
+        up_to_token:
+          type: string
+          description: "the highest selected fencing token"
+        excluded:
+          type: integer
+          description: "the number of matching locks that are left alone because you don't manage their namespaces"
     ReleasedAll:
       type: object
       additionalProperties: false
       required: [released, remaining]
       properties:
         released: {type: integer}
-        remaining: {type: integer, description: "the number of locks left when the request ran out of time. If it is above 0, repeat the request"}
-        excluded: {type: integer, description: "the number of matching locks that are left alone because you don't manage their namespaces"}
+        remaining:
+          type: integer
+          description: "the number of locks left when the request ran out of time. If it is above 0, repeat the request"
+        excluded:
+          type: integer
+          description: "the number of matching locks that are left alone because you don't manage their namespaces"
     Row:
       type: object
-      patternProperties: {"^(under_way)$": {deprecated: true}}
+      patternProperties:
+        "^(under_way)$": {deprecated: true}
       additionalProperties: false
-      required: [key, held, token, owner, client, address, held_for_ms, lease_ms, expires_in_ms, renewals, waiters, oldest_wait_ms, in_progress]
-      properties: {key: {type: string}, held: {type: boolean}, cooldown_ms: {type: integer, description: "only while the key is cooling down: the time left. It is not held then"}, cooldown_token: {type: string, description: "with cooldown_ms: the token of the grant that has ended"}, token: {type: string}, owner: {type: string}, client: {type: string, description: "the holder's client name, or the name of its client token"}, address: {type: string}, held_for_ms: {type: integer, description: "time since the grant, including renewals"}, lease_ms: {type: integer, description: "lease requested by the acquire or the last renewal"}, expires_in_ms: {type: integer, description: "time until the lease expires, unless renewed"}, renewals: {type: integer}, waiters: {type: integer}, oldest_wait_ms: {type: integer}, in_progress: {type: boolean, description: "a grant is being committed"}, holders: {type: integer, description: "only if the key is not held exclusively: its number of grants. The row of a key then describes the grant that sets the limit"}, slots: {$ref: "#/components/schemas/Slots"}, note: {type: string}, stoppable: {type: boolean, description: "the holder can be asked to stop"}, stop: {$ref: "#/components/schemas/Stop"}, paused: {type: boolean, description: "the job of this key is paused"}}
+      required:
+        - key
+        - held
+        - token
+        - owner
+        - client
+        - address
+        - held_for_ms
+        - lease_ms
+        - expires_in_ms
+        - renewals
+        - waiters
+        - oldest_wait_ms
+        - in_progress
+      properties:
+        key: {type: string}
+        held: {type: boolean}
+        cooldown_ms:
+          type: integer
+          description: "only while the key is cooling down: the time left. It is not held then"
+        cooldown_token:
+          type: string
+          description: "with cooldown_ms: the token of the grant that has ended"
+        token: {type: string}
+        owner: {type: string}
+        client:
+          type: string
+          description: "the holder's client name, or the name of its client token"
+        address: {type: string}
+        held_for_ms:
+          type: integer
+          description: "time since the grant, including renewals"
+        lease_ms:
+          type: integer
+          description: "lease requested by the acquire or the last renewal"
+        expires_in_ms:
+          type: integer
+          description: "time until the lease expires, unless renewed"
+        renewals: {type: integer}
+        waiters: {type: integer}
+        oldest_wait_ms: {type: integer}
+        in_progress:
+          type: boolean
+          description: "a grant is being committed"
+        holders:
+          type: integer
+          description: >-
+            only if the key is not held exclusively: its number of grants. The row of a key then describes the grant
+            that sets the limit
+        slots: {$ref: "#/components/schemas/Slots"}
+        note: {type: string}
+        stoppable:
+          type: boolean
+          description: "the holder can be asked to stop"
+        stop: {$ref: "#/components/schemas/Stop"}
+        paused:
+          type: boolean
+          description: "the job of this key is paused"
     WaitCause:
-      description: "the cause that accounts for more than half of an acquire's wait, determined in the same way as in GET /contention"
+      description: >-
+        the cause that accounts for more than half of an acquire's wait, determined in the same way as in GET
+        /contention
       type: object
       additionalProperties: false
       required: [kind, explains_ms, text]
       properties:
-        kind: {type: string, enum: [holder, queue, cooldown, pause, no_leader, mixed], description: "`holder` means a single holder, and `queue` means several holders in turn, including the handovers between them. `mixed` means that no cause accounts for half of the wait"}
-        explains_ms: {type: integer, description: "how much of the wait this cause accounts for; 0 for `mixed`"}
-        text: {type: string, description: "a human-readable clause that can follow the word \"because\""}
-        client: {type: string, description: "the client that held the lock, or that held it last before the cooldown"}
+        kind:
+          type: string
+          enum: [holder, queue, cooldown, pause, no_leader, mixed]
+          description: >-
+            `holder` means a single holder, and `queue` means several holders in turn, including the handovers between
+            them. `mixed` means that no cause accounts for half of the wait
+        explains_ms:
+          type: integer
+          description: "how much of the wait this cause accounts for; 0 for `mixed`"
+        text:
+          type: string
+          description: "a human-readable clause that can follow the word \"because\""
+        client:
+          type: string
+          description: "the client that held the lock, or that held it last before the cooldown"
         address: {type: string}
         token: {type: string}
-        held_ms: {type: integer, description: "how long the holder had held the key when the wait ended"}
-    Standby: {type: boolean, description: "true if the client waits on purpose, to take over if the holder fails"}
+        held_ms:
+          type: integer
+          description: "how long the holder had held the key when the wait ended"
+    Standby:
+      type: boolean
+      description: "true if the client waits on purpose, to take over if the holder fails"
     Waiter:
       type: object
-      patternProperties: {"^(under_way|left_ms)$": {deprecated: true}}
+      patternProperties:
+        "^(under_way|left_ms)$": {deprecated: true}
       additionalProperties: false
       required: [id, position, owner, client, address, waited_ms, remaining_ms, lease_ms, in_progress]
-      properties: {id: {type: string}, position: {type: integer}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, remaining_ms: {type: integer, description: "until its wait times out"}, unlimited: {type: boolean, description: "it waits without a limit"}, lease_ms: {type: integer}, in_progress: {type: boolean, description: "its grant is being committed"}, slots: {$ref: "#/components/schemas/Slots"}, cause: {$ref: "#/components/schemas/WaitCause"}, standby: {$ref: "#/components/schemas/Standby"}}
+      properties:
+        id: {type: string}
+        position: {type: integer}
+        owner: {type: string}
+        client: {type: string}
+        address: {type: string}
+        waited_ms: {type: integer}
+        remaining_ms:
+          type: integer
+          description: "until its wait times out"
+        unlimited:
+          type: boolean
+          description: "it waits without a limit"
+        lease_ms: {type: integer}
+        in_progress:
+          type: boolean
+          description: "its grant is being committed"
+        slots: {$ref: "#/components/schemas/Slots"}
+        cause: {$ref: "#/components/schemas/WaitCause"}
+        standby: {$ref: "#/components/schemas/Standby"}
     LongWait:
       type: object
-      patternProperties: {"^(under_way|left_ms)$": {deprecated: true}}
+      patternProperties:
+        "^(under_way|left_ms)$": {deprecated: true}
       additionalProperties: false
       required: [key, id, position, owner, client, address, waited_ms, remaining_ms, lease_ms, in_progress]
-      properties: {key: {type: string}, id: {type: string}, position: {type: integer}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, remaining_ms: {type: integer, description: "until its wait times out"}, unlimited: {type: boolean, description: "it waits without a limit"}, lease_ms: {type: integer}, in_progress: {type: boolean, description: "its grant is being committed"}, slots: {$ref: "#/components/schemas/Slots"}, cause: {$ref: "#/components/schemas/WaitCause"}, standby: {$ref: "#/components/schemas/Standby"}}
+      properties:
+        key: {type: string}
+        id: {type: string}
+        position: {type: integer}
+        owner: {type: string}
+        client: {type: string}
+        address: {type: string}
+        waited_ms: {type: integer}
+        remaining_ms:
+          type: integer
+          description: "until its wait times out"
+        unlimited:
+          type: boolean
+          description: "it waits without a limit"
+        lease_ms: {type: integer}
+        in_progress:
+          type: boolean
+          description: "its grant is being committed"
+        slots: {$ref: "#/components/schemas/Slots"}
+        cause: {$ref: "#/components/schemas/WaitCause"}
+        standby: {$ref: "#/components/schemas/Standby"}
     PileUp:
-      description: "the waits for one key that had one cause. The entry's text is a whole sentence, and its waited_ms is the longest wait"
+      description: >-
+        the waits for one key that had one cause. The entry's text is a whole sentence, and its waited_ms is the longest
+        wait
       type: object
       additionalProperties: false
       required: [waiters, timeouts, longest_wait_ms, listed, from_ms]
       properties:
         waiters: {type: integer}
-        timeouts: {type: integer, description: "how many of the waiters timed out"}
+        timeouts:
+          type: integer
+          description: "how many of the waiters timed out"
         longest_wait_ms: {type: integer}
-        listed: {type: integer, description: "how many of the waiters you can list with the query parameter `in`. The others were only counted"}
-        from_ms: {type: integer, description: "Unix time at which the first wait began"}
+        listed:
+          type: integer
+          description: >-
+            how many of the waiters you can list with the query parameter `in`. The others were only counted
+        from_ms:
+          type: integer
+          description: "Unix time at which the first wait began"
     PastEvent:
       description: "an event of the past, with the same kinds as the live events"
       type: object
@@ -1364,8 +3269,14 @@ components:
         released_by: {$ref: "#/components/schemas/Releaser"}
         slots: {$ref: "#/components/schemas/Slots"}
         note: {type: string}
-        trace_id: {type: string, description: "present for an unusual event whose trace was recorded"}
-        outage: {$ref: "#/components/schemas/Outage", description: "for the kind `outage`, the outage's details. For `expired` and `released`, the outage that kept the holder from renewing"}
+        trace_id:
+          type: string
+          description: "present for an unusual event whose trace was recorded"
+        outage:
+          $ref: "#/components/schemas/Outage"
+          description: >-
+            for the kind `outage`, the outage's details. For `expired` and `released`, the outage that kept the holder
+            from renewing
         operator:
           description: >-
             who performed an action, and what it targeted apart from the key. Present only in /timeline, and only for the operator
@@ -1376,31 +3287,74 @@ components:
           properties:
             user: {type: string}
             target: {type: string}
-            action: {type: string, description: "versions up to 0.3.0 send only `user` and `target`"}
-            outcome: {type: string, enum: [done, rejected, unknown]}
+            action:
+              type: string
+              description: "versions up to 0.3.0 send only `user` and `target`"
+            outcome:
+              type: string
+              enum: [done, rejected, unknown]
             reason: {type: string}
-            pause_ms: {type: integer, description: "the length of the pause that it asked for"}
-            token: {type: string, description: "with pause_ms: the fencing token of the grant that it stopped"}
-        id: {type: string, description: "unique and the same on all nodes; see the parameter id"}
-        at_ms: {type: integer, description: "Unix time; for a wait or a pile-up, its end"}
-        cause: {$ref: "#/components/schemas/WaitCause", description: "the cause of a wait or a pile-up. Absent if the cause is unknown, as for waits that version 0.3.0 recorded"}
+            pause_ms:
+              type: integer
+              description: "the length of the pause that it asked for"
+            token:
+              type: string
+              description: "with pause_ms: the fencing token of the grant that it stopped"
+        id:
+          type: string
+          description: "unique and the same on all nodes; see the parameter id"
+        at_ms:
+          type: integer
+          description: "Unix time; for a wait or a pile-up, its end"
+        cause:
+          $ref: "#/components/schemas/WaitCause"
+          description: >-
+            the cause of a wait or a pile-up. Absent if the cause is unknown, as for waits that version 0.3.0 recorded
         standby: {$ref: "#/components/schemas/Standby"}
         pile_up: {$ref: "#/components/schemas/PileUp"}
-        pile_up_id: {type: string, description: "the ID of the pile-up that this wait belongs to. With group=1, the event that ends the resulting grant also has this ID"}
-        ongoing: {type: boolean, description: "an outage, a deadlock or a node's absence has not ended"}
+        pile_up_id:
+          type: string
+          description: >-
+            the ID of the pile-up that this wait belongs to. With group=1, the event that ends the resulting grant also
+            has this ID
+        ongoing:
+          type: boolean
+          description: "an outage, a deadlock or a node's absence has not ended"
         ago_ms: {type: integer}
-        kind: {type: string, description: "granted, released, expired, forced, timeout, busy, skipped, paused, rejected, cancelled, disconnected, unknown, not_current, cooldown_ended, limit, leader, action, started, node_down, node_up, node_removed, deadlock, deadlock_ended, outage, pile_up or watched. That is the end of a watched run, at its true time: token is its number, and held_for_ms its duration"}
+        kind:
+          type: string
+          description: >-
+            granted, released, expired, forced, timeout, busy, skipped, paused, rejected, cancelled, disconnected,
+            unknown, not_current, cooldown_ended, limit, leader, action, started, node_down, node_up, node_removed,
+            deadlock, deadlock_ended, outage, pile_up or watched. That is the end of a watched run, at its true time:
+            token is its number, and held_for_ms its duration
         key: {type: string}
-        client: {type: string, description: "who acquired, waited or held"}
+        client:
+          type: string
+          description: "who acquired, waited or held"
         address: {type: string}
-        token: {type: string, description: "fencing token of the grant; a grant and its end have the same"}
-        waited_ms: {type: integer, description: "how long the acquire waited; 0 if it was granted in less than 100 ms"}
-        held_for_ms: {type: integer, description: "at the end of a grant: how long it was held. With outage, node_up and deadlock_ended: how long that state lasted"}
+        token:
+          type: string
+          description: "fencing token of the grant; a grant and its end have the same"
+        waited_ms:
+          type: integer
+          description: "how long the acquire waited; 0 if it was granted in less than 100 ms"
+        held_for_ms:
+          type: integer
+          description: >-
+            at the end of a grant: how long it was held. With outage, node_up and deadlock_ended: how long that state
+            lasted
         renewals: {type: integer}
         holder: {$ref: "#/components/schemas/Blocker"}
-        cooldown_after: {$ref: "#/components/schemas/Blocker", description: "replaces holder if most of the wait was for the cooldown after this grant"}
-        cooldown_ms: {type: integer, description: "at the end of a grant: how long the key was to cool down"}
-        text: {type: string, description: "further details, such as the reason for a rejection"}
+        cooldown_after:
+          $ref: "#/components/schemas/Blocker"
+          description: "replaces holder if most of the wait was for the cooldown after this grant"
+        cooldown_ms:
+          type: integer
+          description: "at the end of a grant: how long the key was to cool down"
+        text:
+          type: string
+          description: "further details, such as the reason for a rejection"
     GrantOutcome:
       description: >-
         how a grant or a watched run ended, as reported by its client. `lost` means that the lease expired. `cut_short` means that
@@ -1416,29 +3370,63 @@ components:
       type: object
       additionalProperties: false
       required: [client, address]
-      properties: {client: {type: string}, address: {type: string}}
+      properties:
+        client: {type: string}
+        address: {type: string}
     Search:
       type: object
       additionalProperties: false
       required: [keys, matched, programs]
       properties:
         keys:
-          description: "the exact match comes first, then jobs, then other keys. Within each group, the most recently used key comes first"
+          description: >-
+            the exact match comes first, then jobs, then other keys. Within each group, the most recently used key comes
+            first
           type: array
           items:
             type: object
             additionalProperties: false
             required: [key, ago_ms, job]
-            properties: {key: {type: string}, ago_ms: {type: integer, description: "since its last use"}, job: {type: boolean}, label: {type: string, description: "of its job"}, last: {$ref: "#/components/schemas/Past"}}
-        matched: {type: integer, description: "all matching keys"}
+            properties:
+              key: {type: string}
+              ago_ms:
+                type: integer
+                description: "since its last use"
+              job: {type: boolean}
+              label:
+                type: string
+                description: "of its job"
+              last: {$ref: "#/components/schemas/Past"}
+        matched:
+          type: integer
+          description: "all matching keys"
         traces:
           description: "if q is a trace ID or a traceparent header: the runs and unusual events in that trace"
           type: array
-          items: {type: object, additionalProperties: false, required: [id, key, run, in_memory], properties: {id: {type: string}, key: {type: string}, token: {type: string}, run: {type: boolean, description: "GET /run knows the token"}, in_memory: {type: boolean, description: "GET /traces/{id} has the spans"}}}
+          items:
+            type: object
+            additionalProperties: false
+            required: [id, key, run, in_memory]
+            properties:
+              id: {type: string}
+              key: {type: string}
+              token: {type: string}
+              run:
+                type: boolean
+                description: "GET /run knows the token"
+              in_memory:
+                type: boolean
+                description: "GET /traces/{id} has the spans"
         programs:
           description: "client names without process IDs, and how many of their grants the history has"
           type: array
-          items: {type: object, additionalProperties: false, required: [name, grants], properties: {name: {type: string}, grants: {type: integer}}}
+          items:
+            type: object
+            additionalProperties: false
+            required: [name, grants]
+            properties:
+              name: {type: string}
+              grants: {type: integer}
     Blocker:
       description: >-
         the holder that caused the wait, or null if none is known. Versions up to 0.3.0 didn't record causes, so for their waits
@@ -1446,13 +3434,47 @@ components:
       type: [object, "null"]
       additionalProperties: false
       required: [client, address, token]
-      properties: {client: {type: string}, address: {type: string}, token: {type: string}}
+      properties:
+        client: {type: string}
+        address: {type: string}
+        token: {type: string}
     Minute:
       description: "counts of one minute"
       type: object
       additionalProperties: false
       required: [ago_ms, granted, released, expired, timeout, busy, max_wait_ms]
-      properties: {ago_ms: {type: integer, description: "since the minute began"}, granted: {type: integer, description: "grants of this minute that have ended"}, released: {type: integer, description: "including forced releases"}, expired: {type: integer}, timeout: {type: integer}, busy: {type: integer}, max_wait_ms: {type: integer, maximum: 4294967295, description: "longest wait that ended in this minute; 0 if it was less than 100 ms"}, rejected: {type: integer, description: "by a rule; busy counts rejections for load"}, succeeded: {type: integer, description: "releases that reported a success"}, failed: {type: integer, description: "releases that reported another outcome"}, watched_succeeded: {type: integer, description: "watched runs that ended in this minute with a success"}, watched_failed: {type: integer, description: "those with another result; a lost run has none"}}
+      properties:
+        ago_ms:
+          type: integer
+          description: "since the minute began"
+        granted:
+          type: integer
+          description: "grants of this minute that have ended"
+        released:
+          type: integer
+          description: "including forced releases"
+        expired: {type: integer}
+        timeout: {type: integer}
+        busy: {type: integer}
+        max_wait_ms:
+          type: integer
+          maximum: 4294967295
+          description: "longest wait that ended in this minute; 0 if it was less than 100 ms"
+        rejected:
+          type: integer
+          description: "by a rule; busy counts rejections for load"
+        succeeded:
+          type: integer
+          description: "releases that reported a success"
+        failed:
+          type: integer
+          description: "releases that reported another outcome"
+        watched_succeeded:
+          type: integer
+          description: "watched runs that ended in this minute with a success"
+        watched_failed:
+          type: integer
+          description: "those with another result; a lost run has none"
     RunDetails:
       description: "one run of a job, with what the server remembers beside the job's record"
       type: object
@@ -1461,38 +3483,80 @@ components:
       properties:
         key: {type: string}
         run: {$ref: "#/components/schemas/JobRun"}
-        job: {type: boolean, description: "the key has a job record"}
-        address: {type: string, description: "the holder's address"}
-        waited_ms: {type: integer, description: "how long it waited for the lock; missing if that is not known"}
-        trace_id: {type: string, description: "missing if no trace was recorded"}
-        log_url: {type: string, description: "from admin.log_url; always http or https"}
-        has_output: {type: boolean, description: "GET /run/output has its output"}
-        outage: {$ref: "#/components/schemas/Outage", description: "the details of the outage named in the run's `lost_in` field"}
+        job:
+          type: boolean
+          description: "the key has a job record"
+        address:
+          type: string
+          description: "the holder's address"
+        waited_ms:
+          type: integer
+          description: "how long it waited for the lock; missing if that is not known"
+        trace_id:
+          type: string
+          description: "missing if no trace was recorded"
+        log_url:
+          type: string
+          description: "from admin.log_url; always http or https"
+        has_output:
+          type: boolean
+          description: "GET /run/output has its output"
+        outage:
+          $ref: "#/components/schemas/Outage"
+          description: "the details of the outage named in the run's `lost_in` field"
     RunOutput:
       type: object
       additionalProperties: false
       required: [output, bytes]
       properties:
-        output: {type: string, description: "the end of what the run printed, or its error. Invalid UTF-8 is replaced by U+FFFD. It can contain control characters"}
-        bytes: {type: integer, description: "the output's length as the client sent it. If it is 4096, the beginning was probably cut off"}
+        output:
+          type: string
+          description: >-
+            the end of what the run printed, or its error. Invalid UTF-8 is replaced by U+FFFD. It can contain control
+            characters
+        bytes:
+          type: integer
+          description: "the output's length as the client sent it. If it is 4096, the beginning was probably cut off"
     Totals:
-      description: "counts of a key, a client or the server. They cover the time from since_ms on, which can be shorter than the requested range"
+      description: >-
+        counts of a key, a client or the server. They cover the time from since_ms on, which can be shorter than the
+        requested range
       type: object
       additionalProperties: false
       required: [since_ms, whole_range, grants, succeeded, failed, expired, timeout, rejected, max_wait_ms]
       properties:
-        since_ms: {type: integer, description: "in ms before now"}
-        whole_range: {type: boolean, description: "false if the counts begin later than the range"}
-        program: {type: string, description: "present if one process was requested: the counts are those of all processes of this program"}
-        grants: {type: integer, description: "grants that have ended"}
-        succeeded: {type: integer, description: "grants whose holders reported a success"}
-        failed: {type: integer, description: "grants whose holders reported a failure, a signal, a time limit or an interruption"}
-        watched_succeeded: {type: integer, description: "watched runs that reported a success. They aren't counted in `grants`"}
-        watched_failed: {type: integer, description: "watched runs that reported another result; a lost run has none"}
+        since_ms:
+          type: integer
+          description: "in ms before now"
+        whole_range:
+          type: boolean
+          description: "false if the counts begin later than the range"
+        program:
+          type: string
+          description: "present if one process was requested: the counts are those of all processes of this program"
+        grants:
+          type: integer
+          description: "grants that have ended"
+        succeeded:
+          type: integer
+          description: "grants whose holders reported a success"
+        failed:
+          type: integer
+          description: "grants whose holders reported a failure, a signal, a time limit or an interruption"
+        watched_succeeded:
+          type: integer
+          description: "watched runs that reported a success. They aren't counted in `grants`"
+        watched_failed:
+          type: integer
+          description: "watched runs that reported another result; a lost run has none"
         expired: {type: integer}
         timeout: {type: integer}
-        rejected: {type: integer, description: "for load or by a rule"}
-        max_wait_ms: {type: integer, description: "0 if it was less than 100 ms"}
+        rejected:
+          type: integer
+          description: "for load or by a rule"
+        max_wait_ms:
+          type: integer
+          description: "0 if it was less than 100 ms"
     Contention:
       description: >-
         the time that clients spent waiting for locks within a time range. `from`, `to`, `known_since` and `keys_from` are in Unix
@@ -1501,68 +3565,144 @@ components:
       additionalProperties: false
       required: [from, to, known_since, waiting, standbys, rows, step_ms, series_ms, keys_from, keys]
       properties:
-        from: {type: integer, description: "the range is widened to whole minutes, or to whole hours if it starts more than a day ago"}
+        from:
+          type: integer
+          description: "the range is widened to whole minutes, or to whole hours if it starts more than a day ago"
         to: {type: integer}
-        known_since: {type: integer, description: "nothing is known about earlier times"}
+        known_since:
+          type: integer
+          description: "nothing is known about earlier times"
         waiting: {$ref: "#/components/schemas/Waiting"}
         standbys: {$ref: "#/components/schemas/Waiting"}
         top: {$ref: "#/components/schemas/TopCause"}
-        rows: {type: array, items: {$ref: "#/components/schemas/ContentionRow"}, description: "at most 1,500. They add up to waiting and standbys"}
+        rows:
+          type: array
+          items: {$ref: "#/components/schemas/ContentionRow"}
+          description: "at most 1,500. They add up to waiting and standbys"
         step_ms: {type: integer}
-        series_ms: {type: array, items: {type: number}, description: "the waiting in each step from the start of the range, without standbys"}
-        keys_from: {type: integer, description: "the figures in `keys` cover only the part of the range after this time"}
-        keys: {type: array, items: {$ref: "#/components/schemas/KeyUse"}, description: "the 50 measured keys with the most waiting, including that of standbys"}
+        series_ms:
+          type: array
+          items: {type: number}
+          description: "the waiting in each step from the start of the range, without standbys"
+        keys_from:
+          type: integer
+          description: "the figures in `keys` cover only the part of the range after this time"
+        keys:
+          type: array
+          items: {$ref: "#/components/schemas/KeyUse"}
+          description: "the 50 measured keys with the most waiting, including that of standbys"
     Waiting:
       description: "a sum of waits"
       type: object
       additionalProperties: false
       required: [wait_ms, waits, timeouts]
       properties:
-        wait_ms: {type: number, description: "the total wait time of all waiters"}
-        waits: {type: integer, description: "waits that ended"}
-        timeouts: {type: integer, description: "waits that ended in a timeout"}
+        wait_ms:
+          type: number
+          description: "the total wait time of all waiters"
+        waits:
+          type: integer
+          description: "waits that ended"
+        timeouts:
+          type: integer
+          description: "waits that ended in a timeout"
     ContentionRow:
       description: "the time that one program spent waiting for one cause"
       type: object
       additionalProperties: false
       required: [namespace, pattern, cause, holder, waiter, standby, wait_ms, waits, timeouts, hold_ms, holds]
       properties:
-        namespace: {type: string, description: "the namespace's prefix, or empty if the keys aren't in a namespace"}
-        pattern: {type: string, description: "the key, with numbers and IDs replaced by *. Empty if this item sums up the remaining keys"}
-        cause: {type: string, enum: [holder, cooldown, pause, election, handover]}
-        holder: {type: string, description: "the holder's program. Empty if this item sums up the remaining holders, or if the cause isn't a holder"}
-        waiter: {type: string, description: "the waiting program. Empty if this row sums up the remaining waiters"}
-        standby: {type: boolean, description: "it is the standby of an election or a job"}
-        wait_ms: {type: number, description: "the total wait time of all waiters"}
-        waits: {type: integer, description: "waits that ended"}
-        timeouts: {type: integer, description: "waits that ended in a timeout"}
-        hold_ms: {type: number, description: "the total hold time of the ended grants that had waiters. Set only in the row whose `waiter` is empty"}
-        holds: {type: integer, description: "the number of these grants"}
+        namespace:
+          type: string
+          description: "the namespace's prefix, or empty if the keys aren't in a namespace"
+        pattern:
+          type: string
+          description: "the key, with numbers and IDs replaced by *. Empty if this item sums up the remaining keys"
+        cause:
+          type: string
+          enum: [holder, cooldown, pause, election, handover]
+        holder:
+          type: string
+          description: >-
+            the holder's program. Empty if this item sums up the remaining holders, or if the cause isn't a holder
+        waiter:
+          type: string
+          description: "the waiting program. Empty if this row sums up the remaining waiters"
+        standby:
+          type: boolean
+          description: "it is the standby of an election or a job"
+        wait_ms:
+          type: number
+          description: "the total wait time of all waiters"
+        waits:
+          type: integer
+          description: "waits that ended"
+        timeouts:
+          type: integer
+          description: "waits that ended in a timeout"
+        hold_ms:
+          type: number
+          description: >-
+            the total hold time of the ended grants that had waiters. Set only in the row whose `waiter` is empty
+        holds:
+          type: integer
+          description: "the number of these grants"
     TopCause:
       description: "the cause of the most waiting on one pattern, without standbys; absent if nobody waited"
       type: object
       additionalProperties: false
       required: [namespace, pattern, cause, holder, share]
       properties:
-        namespace: {type: string, description: "the namespace's prefix, or empty if the keys aren't in a namespace"}
-        pattern: {type: string, description: "the key, with numbers and IDs replaced by *. Empty if this item sums up the remaining keys"}
-        cause: {type: string, enum: [holder, cooldown, pause, election, handover]}
-        holder: {type: string, description: "the holder's program. Empty if this item sums up the remaining holders, or if the cause isn't a holder"}
-        share: {type: number, description: "this cause's share of the total wait time, from 0 to 1"}
-        mean_hold_ms: {type: number, description: "the mean duration of the holder's ended grants. Absent if they are too short to explain the waiting"}
+        namespace:
+          type: string
+          description: "the namespace's prefix, or empty if the keys aren't in a namespace"
+        pattern:
+          type: string
+          description: "the key, with numbers and IDs replaced by *. Empty if this item sums up the remaining keys"
+        cause:
+          type: string
+          enum: [holder, cooldown, pause, election, handover]
+        holder:
+          type: string
+          description: >-
+            the holder's program. Empty if this item sums up the remaining holders, or if the cause isn't a holder
+        share:
+          type: number
+          description: "this cause's share of the total wait time, from 0 to 1"
+        mean_hold_ms:
+          type: number
+          description: >-
+            the mean duration of the holder's ended grants. Absent if they are too short to explain the waiting
     KeyUse:
       description: "the use of a key while the server measured it"
       type: object
       additionalProperties: false
-      required: [key, namespace, pattern, measured_ms, utilization, mean_holders, wait_ms, grants, timeouts, waits, holds]
+      required:
+        - key
+        - namespace
+        - pattern
+        - measured_ms
+        - utilization
+        - mean_holders
+        - wait_ms
+        - grants
+        - timeouts
+        - waits
+        - holds
       properties:
         key: {type: string}
         namespace: {type: string}
         pattern: {type: string}
-        measured_ms: {type: number, description: "the time that the other figures cover"}
-        utilization: {type: number, description: "the fraction of `measured_ms` in which the key was held, from 0 to 1"}
+        measured_ms:
+          type: number
+          description: "the time that the other figures cover"
+        utilization:
+          type: number
+          description: "the fraction of `measured_ms` in which the key was held, from 0 to 1"
         mean_holders: {type: number}
-        wait_ms: {type: number, description: "the total wait time of all waiters"}
+        wait_ms:
+          type: number
+          description: "the total wait time of all waiters"
         grants: {type: integer}
         timeouts: {type: integer}
         waits: {$ref: "#/components/schemas/Percentiles"}
@@ -1583,30 +3723,75 @@ components:
       additionalProperties: false
       required: [now_ms, from_ms, complete_since_ms, failures_complete_since_ms, omitted, events, minutes, next]
       properties:
-        now_ms: {type: integer, description: "the Unix time that the other times count back from"}
-        from_ms: {type: integer, description: "start of the time range, in ms before now"}
-        to_ms: {type: integer, description: "end of the time range, in ms before now; missing if it ends now"}
-        failures_complete_since_ms: {type: integer, description: "like `complete_since_ms`, but only for failures, meaning all topics except `wait`, `rejection` and `other`. Events with those three topics never evict failures from the history"}
-        omitted: {type: integer, description: "the number of unusual events in the range's minutes that were counted but not stored. It covers the requested key, or else the requested client's program, or else the whole server. With group=1, it excludes events that a pile-up counts"}
-        omitted_failures: {type: integer, description: "how many of the events in `omitted` have a topic other than `wait`, `rejection` and `other`"}
-        complete_since_ms: {type: integer, description: "the record of unusual events is complete from this time on, in milliseconds before now"}
-        nothing_lost: {type: boolean, description: "complete_since_ms is when recording began: no unusual event was dropped since"}
-        events: {type: array, items: {$ref: "#/components/schemas/PastEvent"}}
-        minutes: {type: array, description: "per-minute counts, newest first. Present only on the first page, and absent if you filter by both key and client. For a client, the counts cover all processes of its program. A missing minute is unknown, not zero", items: {$ref: "#/components/schemas/Minute"}}
-        next: {type: string, description: "cursor of the next page; empty on the last one"}
-        totals: {$ref: "#/components/schemas/Totals", description: "present whenever `minutes` is present"}
-        outages: {type: array, description: "only on the first page, the oldest first", items: {$ref: "#/components/schemas/Outage"}}
+        now_ms:
+          type: integer
+          description: "the Unix time that the other times count back from"
+        from_ms:
+          type: integer
+          description: "start of the time range, in ms before now"
+        to_ms:
+          type: integer
+          description: "end of the time range, in ms before now; missing if it ends now"
+        failures_complete_since_ms:
+          type: integer
+          description: >-
+            like `complete_since_ms`, but only for failures, meaning all topics except `wait`, `rejection` and `other`.
+            Events with those three topics never evict failures from the history
+        omitted:
+          type: integer
+          description: >-
+            the number of unusual events in the range's minutes that were counted but not stored. It covers the
+            requested key, or else the requested client's program, or else the whole server. With group=1, it excludes
+            events that a pile-up counts
+        omitted_failures:
+          type: integer
+          description: "how many of the events in `omitted` have a topic other than `wait`, `rejection` and `other`"
+        complete_since_ms:
+          type: integer
+          description: "the record of unusual events is complete from this time on, in milliseconds before now"
+        nothing_lost:
+          type: boolean
+          description: "complete_since_ms is when recording began: no unusual event was dropped since"
+        events:
+          type: array
+          items: {$ref: "#/components/schemas/PastEvent"}
+        minutes:
+          type: array
+          description: >-
+            per-minute counts, newest first. Present only on the first page, and absent if you filter by both key and
+            client. For a client, the counts cover all processes of its program. A missing minute is unknown, not zero
+          items: {$ref: "#/components/schemas/Minute"}
+        next:
+          type: string
+          description: "cursor of the next page; empty on the last one"
+        totals:
+          $ref: "#/components/schemas/Totals"
+          description: "present whenever `minutes` is present"
+        outages:
+          type: array
+          description: "only on the first page, the oldest first"
+          items: {$ref: "#/components/schemas/Outage"}
     Outage:
       description: "a time of a second or more in which no node served"
       type: object
       additionalProperties: false
       required: [from_ms, to_ms, ongoing, text]
       properties:
-        from_ms: {type: integer, description: "Unix time"}
-        to_ms: {type: integer, description: "Unix time; now if it is ongoing"}
-        ongoing: {type: boolean, description: "as far as the node that answers knows"}
-        text: {type: string, description: "how it began and ended, for people"}
-        id: {type: string, description: "the ID of the outage's entry in GET /activity. Versions up to 0.3.0 don't send it"}
+        from_ms:
+          type: integer
+          description: "Unix time"
+        to_ms:
+          type: integer
+          description: "Unix time; now if it is ongoing"
+        ongoing:
+          type: boolean
+          description: "as far as the node that answers knows"
+        text:
+          type: string
+          description: "how it began and ended, for people"
+        id:
+          type: string
+          description: "the ID of the outage's entry in GET /activity. Versions up to 0.3.0 don't send it"
         victims:
           description: >-
             the first 100 grants that the outage ended and watched runs whose results it lost. Present only in the outage's own
@@ -1620,155 +3805,471 @@ components:
               key: {type: string}
               token: {type: string}
               client: {type: string}
-              run: {type: boolean, description: "true if you can look up this key and token with GET /run"}
-        victim_count: {type: integer, description: "the total number of affected grants and runs, if `victims` is present"}
-    Topic: {type: string, enum: [outage, node, leader, deadlock, failure, lost, wait, rejection, action, other], description: "a group of kinds of events"}
+              run:
+                type: boolean
+                description: "true if you can look up this key and token with GET /run"
+        victim_count:
+          type: integer
+          description: "the total number of affected grants and runs, if `victims` is present"
+    Topic:
+      type: string
+      enum: [outage, node, leader, deadlock, failure, lost, wait, rejection, action, other]
+      description: "a group of kinds of events"
     Activity:
       type: object
       additionalProperties: false
-      required: [from_ms, to_ms, complete_since_ms, failures_complete_since_ms, entries, next, counts, buckets, outages, omitted]
+      required:
+        - from_ms
+        - to_ms
+        - complete_since_ms
+        - failures_complete_since_ms
+        - entries
+        - next
+        - counts
+        - buckets
+        - outages
+        - omitted
       properties:
-        from_ms: {type: integer, description: "the start of the range. Like all times in this object, it is in Unix milliseconds"}
+        from_ms:
+          type: integer
+          description: "the start of the range. Like all times in this object, it is in Unix milliseconds"
         to_ms: {type: integer}
-        complete_since_ms: {type: integer, description: "earlier events of the requested topics may be missing"}
-        failures_complete_since_ms: {type: integer, description: "like `complete_since_ms`, but only for failures, meaning all topics except `wait`, `rejection` and `other`. Events with those three topics never evict failures from the history"}
-        entries: {type: array, description: "the newest first", items: {$ref: "#/components/schemas/ActivityEntry"}}
-        next: {type: string, description: "cursor of the next page; empty on the last one"}
-        counts: {type: object, additionalProperties: {type: integer}, description: "the number of entries per topic in the whole range. All filters apply except `kind`"}
-        buckets_from_ms: {type: integer, description: "the start of the time that `buckets` covers. Without `trim`, it is the start of the range"}
+        complete_since_ms:
+          type: integer
+          description: "earlier events of the requested topics may be missing"
+        failures_complete_since_ms:
+          type: integer
+          description: >-
+            like `complete_since_ms`, but only for failures, meaning all topics except `wait`, `rejection` and `other`.
+            Events with those three topics never evict failures from the history
+        entries:
+          type: array
+          description: "the newest first"
+          items: {$ref: "#/components/schemas/ActivityEntry"}
+        next:
+          type: string
+          description: "cursor of the next page; empty on the last one"
+        counts:
+          type: object
+          additionalProperties: {type: integer}
+          description: "the number of entries per topic in the whole range. All filters apply except `kind`"
+        buckets_from_ms:
+          type: integer
+          description: "the start of the time that `buckets` covers. Without `trim`, it is the start of the range"
         buckets_to_ms: {type: integer}
-        buckets: {type: array, description: "a histogram with 60 equal intervals, which counts the entries of all pages by topic", items: {type: object, additionalProperties: {type: integer}}}
-        outages: {type: array, description: "all outages in the range, regardless of the filters", items: {$ref: "#/components/schemas/Outage"}}
-        omitted: {type: integer, description: "the number of unusual events in the range's minutes that were counted but not stored, because they exceeded the per-minute limits. It covers the requested key, or else all keys. With group=1, it excludes events that a pile-up counts"}
-        omitted_failures: {type: integer, description: "how many of the events in `omitted` have a topic other than `wait`, `rejection` and `other`"}
+        buckets:
+          type: array
+          description: "a histogram with 60 equal intervals, which counts the entries of all pages by topic"
+          items:
+            type: object
+            additionalProperties: {type: integer}
+        outages:
+          type: array
+          description: "all outages in the range, regardless of the filters"
+          items: {$ref: "#/components/schemas/Outage"}
+        omitted:
+          type: integer
+          description: >-
+            the number of unusual events in the range's minutes that were counted but not stored, because they exceeded
+            the per-minute limits. It covers the requested key, or else all keys. With group=1, it excludes events that
+            a pile-up counts
+        omitted_failures:
+          type: integer
+          description: "how many of the events in `omitted` have a topic other than `wait`, `rejection` and `other`"
     ActivityEntry:
       type: object
       additionalProperties: false
       required: [topic, at_ms, event]
       properties:
         topic: {$ref: "#/components/schemas/Topic"}
-        at_ms: {type: integer, description: "when the event happened. For an outage, a deadlock or a node's downtime, when it began"}
-        event: {$ref: "#/components/schemas/PastEvent", description: "for an outage, a deadlock or a node's downtime, `held_for_ms` is how long it lasted"}
-        ongoing: {type: boolean, description: "true if the outage, deadlock or node's downtime hasn't ended"}
-        run: {type: boolean, description: "true if you can look up the event's key and token with GET /run"}
+        at_ms:
+          type: integer
+          description: "when the event happened. For an outage, a deadlock or a node's downtime, when it began"
+        event:
+          $ref: "#/components/schemas/PastEvent"
+          description: "for an outage, a deadlock or a node's downtime, `held_for_ms` is how long it lasted"
+        ongoing:
+          type: boolean
+          description: "true if the outage, deadlock or node's downtime hasn't ended"
+        run:
+          type: boolean
+          description: "true if you can look up the event's key and token with GET /run"
         action:
           type: object
           additionalProperties: false
           required: [name, outcome, reason]
           properties:
             name: {type: string}
-            outcome: {type: string, enum: [done, rejected, unknown]}
+            outcome:
+              type: string
+              enum: [done, rejected, unknown]
             reason: {type: string}
-            user: {type: string, description: "only for the role operator"}
-            target: {type: string, description: "what it changed beside the key; only for the role operator"}
-            pause_ms: {type: integer, description: "the length of the pause that it asked for; only for the role operator"}
-            token: {type: string, description: "with pause_ms: the fencing token of the grant that it stopped"}
+            user:
+              type: string
+              description: "only for the role operator"
+            target:
+              type: string
+              description: "what it changed beside the key; only for the role operator"
+            pause_ms:
+              type: integer
+              description: "the length of the pause that it asked for; only for the role operator"
+            token:
+              type: string
+              description: "with pause_ms: the fencing token of the grant that it stopped"
     Client:
       type: object
       additionalProperties: false
       required: [name, tokens, addresses, connections, held, waiting, refused, events]
       properties:
-        name: {type: string, description: "as requested"}
-        tokens: {type: array, description: "names of its client tokens", items: {type: string}}
-        addresses: {type: array, description: "without ports", items: {type: string}}
-        connections: {type: array, items: {$ref: "#/components/schemas/Connection"}}
-        held: {type: array, description: "a row for each of its grants, at most 500", items: {$ref: "#/components/schemas/Row"}}
-        waiting: {type: array, description: "at most 500, the oldest of each connection first", items: {$ref: "#/components/schemas/LongWait"}}
-        refused: {type: integer, description: "timeouts and rejections among the events"}
-        events: {type: array, description: "of the last 24 hours, newest first, at most 200; GET /timeline has the others", items: {$ref: "#/components/schemas/PastEvent"}}
+        name:
+          type: string
+          description: "as requested"
+        tokens:
+          type: array
+          description: "names of its client tokens"
+          items: {type: string}
+        addresses:
+          type: array
+          description: "without ports"
+          items: {type: string}
+        connections:
+          type: array
+          items: {$ref: "#/components/schemas/Connection"}
+        held:
+          type: array
+          description: "a row for each of its grants, at most 500"
+          items: {$ref: "#/components/schemas/Row"}
+        waiting:
+          type: array
+          description: "at most 500, the oldest of each connection first"
+          items: {$ref: "#/components/schemas/LongWait"}
+        refused:
+          type: integer
+          description: "timeouts and rejections among the events"
+        events:
+          type: array
+          description: "of the last 24 hours, newest first, at most 200; GET /timeline has the others"
+          items: {$ref: "#/components/schemas/PastEvent"}
     History:
       type: object
       additionalProperties: false
       required: [step_ms, age_ms, points, series, leaders]
-      properties: {step_ms: {type: integer}, age_ms: {type: integer}, points: {type: integer}, series: {$ref: "#/components/schemas/Series"}, leaders: {type: array, description: "leader changes in this time, oldest first; an empty id means that there was no leader", items: {type: object, additionalProperties: false, required: [ago_ms, id], properties: {ago_ms: {type: integer}, id: {type: string}}}}, outages: {type: array, description: "the oldest first", items: {$ref: "#/components/schemas/Outage"}}}
+      properties:
+        step_ms: {type: integer}
+        age_ms: {type: integer}
+        points: {type: integer}
+        series: {$ref: "#/components/schemas/Series"}
+        leaders:
+          type: array
+          description: "leader changes in this time, oldest first; an empty id means that there was no leader"
+          items:
+            type: object
+            additionalProperties: false
+            required: [ago_ms, id]
+            properties:
+              ago_ms: {type: integer}
+              id: {type: string}
+        outages:
+          type: array
+          description: "the oldest first"
+          items: {$ref: "#/components/schemas/Outage"}
     Series:
       type: object
       additionalProperties: false
       required: [granted, released, expired, timeout, busy, waiters, held, connections, wait_p50_ms, wait_p99_ms]
-      properties: {granted: {type: array, items: {type: [number, "null"]}}, released: {type: array, items: {type: [number, "null"]}}, expired: {type: array, items: {type: [number, "null"]}}, timeout: {type: array, items: {type: [number, "null"]}}, busy: {type: array, items: {type: [number, "null"]}}, waiters: {type: array, items: {type: [number, "null"]}}, held: {type: array, items: {type: [number, "null"]}}, connections: {type: array, items: {type: [number, "null"]}}, wait_p50_ms: {type: array, items: {type: [number, "null"]}}, wait_p99_ms: {type: array, items: {type: [number, "null"]}}}
+      properties:
+        granted:
+          type: array
+          items:
+            type: [number, "null"]
+        released:
+          type: array
+          items:
+            type: [number, "null"]
+        expired:
+          type: array
+          items:
+            type: [number, "null"]
+        timeout:
+          type: array
+          items:
+            type: [number, "null"]
+        busy:
+          type: array
+          items:
+            type: [number, "null"]
+        waiters:
+          type: array
+          items:
+            type: [number, "null"]
+        held:
+          type: array
+          items:
+            type: [number, "null"]
+        connections:
+          type: array
+          items:
+            type: [number, "null"]
+        wait_p50_ms:
+          type: array
+          items:
+            type: [number, "null"]
+        wait_p99_ms:
+          type: array
+          items:
+            type: [number, "null"]
     Keys:
       type: object
       additionalProperties: false
       required: [rows, total, matched, next]
-      properties: {rows: {type: array, items: {$ref: "#/components/schemas/Row"}}, total: {type: integer}, matched: {type: integer}, next: {type: string}}
+      properties:
+        rows:
+          type: array
+          items: {$ref: "#/components/schemas/Row"}
+        total: {type: integer}
+        matched: {type: integer}
+        next: {type: string}
     Key:
       type: object
       additionalProperties: false
       required: [row, holder, queue, queue_total, grants]
-      properties: {row: {$ref: "#/components/schemas/Row"}, holder: {$ref: "#/components/schemas/Holder"}, queue: {type: array, items: {$ref: "#/components/schemas/Waiter"}}, queue_total: {type: integer}, now_ms: {type: integer, description: "the Unix time that the other times count from. Servers up to 0.5.0 send none"}, grants: {type: array, items: {$ref: "#/components/schemas/Past"}}, holders: {type: array, description: "a row for each current grant, oldest first, at most 100", items: {$ref: "#/components/schemas/Row"}}, next_holder: {type: string, description: "absent on the last page of holders"}, job: {type: boolean, description: "the key has a job record"}, pause: {$ref: "#/components/schemas/Pause", description: "while its job is paused"}}
+      properties:
+        row: {$ref: "#/components/schemas/Row"}
+        holder: {$ref: "#/components/schemas/Holder"}
+        queue:
+          type: array
+          items: {$ref: "#/components/schemas/Waiter"}
+        queue_total: {type: integer}
+        now_ms:
+          type: integer
+          description: "the Unix time that the other times count from. Servers up to 0.5.0 send none"
+        grants:
+          type: array
+          items: {$ref: "#/components/schemas/Past"}
+        holders:
+          type: array
+          description: "a row for each current grant, oldest first, at most 100"
+          items: {$ref: "#/components/schemas/Row"}
+        next_holder:
+          type: string
+          description: "absent on the last page of holders"
+        job:
+          type: boolean
+          description: "the key has a job record"
+        pause:
+          $ref: "#/components/schemas/Pause"
+          description: "while its job is paused"
     Holder:
       type: object
       additionalProperties: false
       required: [client, address, subject, connection]
-      properties: {client: {type: string}, address: {type: string}, subject: {type: string}, connection: {type: string}}
+      properties:
+        client: {type: string}
+        address: {type: string}
+        subject: {type: string}
+        connection: {type: string}
     Past:
       description: "a grant that has ended"
       type: object
       additionalProperties: false
       required: [token, owner, client, address, end, held_for_ms, renewals, ago_ms, waited_ms]
-      properties: {token: {type: string}, owner: {type: string}, client: {type: string}, address: {type: string}, end: {type: string, enum: [released, expired, forced]}, cooldown_ms: {type: integer, description: "at the end of a grant: how long the key was to cool down"}, held_for_ms: {type: integer}, renewals: {type: integer}, ago_ms: {type: integer}, waited_ms: {type: integer, description: "0 if it was less than 100 ms"}, outcome: {$ref: "#/components/schemas/GrantOutcome"}, exit_code: {type: integer}, signal: {type: integer}, released_by: {$ref: "#/components/schemas/Releaser"}, slots: {$ref: "#/components/schemas/Slots"}, note: {type: string}, trace_id: {type: string}}
+      properties:
+        token: {type: string}
+        owner: {type: string}
+        client: {type: string}
+        address: {type: string}
+        end:
+          type: string
+          enum: [released, expired, forced]
+        cooldown_ms:
+          type: integer
+          description: "at the end of a grant: how long the key was to cool down"
+        held_for_ms: {type: integer}
+        renewals: {type: integer}
+        ago_ms: {type: integer}
+        waited_ms:
+          type: integer
+          description: "0 if it was less than 100 ms"
+        outcome: {$ref: "#/components/schemas/GrantOutcome"}
+        exit_code: {type: integer}
+        signal: {type: integer}
+        released_by: {$ref: "#/components/schemas/Releaser"}
+        slots: {$ref: "#/components/schemas/Slots"}
+        note: {type: string}
+        trace_id: {type: string}
     Connection:
       type: object
       additionalProperties: false
       required: [id, address, client, client_token, subject, tls, state, age_ms, received, sent, pending]
-      properties: {id: {type: string}, address: {type: string}, client: {type: string}, client_token: {type: string}, subject: {type: string}, tls: {type: boolean}, state: {type: string}, age_ms: {type: integer}, received: {type: integer}, sent: {type: integer}, pending: {type: integer}}
+      properties:
+        id: {type: string}
+        address: {type: string}
+        client: {type: string}
+        client_token: {type: string}
+        subject: {type: string}
+        tls: {type: boolean}
+        state: {type: string}
+        age_ms: {type: integer}
+        received: {type: integer}
+        sent: {type: integer}
+        pending: {type: integer}
     ClosedConnection:
       type: object
-      patternProperties: {"^(lasted_ms)$": {deprecated: true}}
+      patternProperties:
+        "^(lasted_ms)$": {deprecated: true}
       additionalProperties: false
-      required: [id, address, client, client_token, subject, tls, state, age_ms, received, sent, pending, reason, ago_ms, duration_ms]
-      properties: {id: {type: string}, address: {type: string}, client: {type: string}, client_token: {type: string}, subject: {type: string}, tls: {type: boolean}, state: {type: string}, age_ms: {type: integer}, received: {type: integer}, sent: {type: integer}, pending: {type: integer}, reason: {type: string}, ago_ms: {type: integer}, duration_ms: {type: integer}}
+      required:
+        - id
+        - address
+        - client
+        - client_token
+        - subject
+        - tls
+        - state
+        - age_ms
+        - received
+        - sent
+        - pending
+        - reason
+        - ago_ms
+        - duration_ms
+      properties:
+        id: {type: string}
+        address: {type: string}
+        client: {type: string}
+        client_token: {type: string}
+        subject: {type: string}
+        tls: {type: boolean}
+        state: {type: string}
+        age_ms: {type: integer}
+        received: {type: integer}
+        sent: {type: integer}
+        pending: {type: integer}
+        reason: {type: string}
+        ago_ms: {type: integer}
+        duration_ms: {type: integer}
     Connections:
       type: object
-      patternProperties: {"^(ended)$": {deprecated: true}}
+      patternProperties:
+        "^(ended)$": {deprecated: true}
       additionalProperties: false
       required: [open, open_total, limit, closed]
-      properties: {open: {type: array, items: {$ref: "#/components/schemas/Connection"}}, open_total: {type: integer}, limit: {type: integer}, closed: {type: array, items: {$ref: "#/components/schemas/ClosedConnection"}}}
+      properties:
+        open:
+          type: array
+          items: {$ref: "#/components/schemas/Connection"}
+        open_total: {type: integer}
+        limit: {type: integer}
+        closed:
+          type: array
+          items: {$ref: "#/components/schemas/ClosedConnection"}
     InFlight:
       type: object
-      patternProperties: {"^(use)$": {deprecated: true}}
+      patternProperties:
+        "^(use)$": {deprecated: true}
       additionalProperties: false
       required: [in_use, limit]
-      properties: {in_use: {type: integer}, limit: {type: integer}}
+      properties:
+        in_use: {type: integer}
+        limit: {type: integer}
     Admission:
       type: object
-      patternProperties: {"^(gates|lanes|refused)$": {deprecated: true}}
+      patternProperties:
+        "^(gates|lanes|refused)$": {deprecated: true}
       additionalProperties: false
       required: [limits, in_flight, capacity, rejected]
-      properties: {totals_since: {type: string, format: date-time, description: "when the totals started counting. They survive a failover, but are reset when all nodes restart"}, limits: {type: array, items: {$ref: "#/components/schemas/Limit"}}, in_flight: {type: object, description: "requests in flight by type: acquires, releases", additionalProperties: {$ref: "#/components/schemas/InFlight"}}, capacity: {type: object, description: "configured maximums: waiters_per_key, waiters, keys, connections (on the lock port), http_connections", additionalProperties: {type: integer}}, rejected: {type: object, description: "acquires rejected since `totals_since`, by reason", additionalProperties: {type: integer}}}
+      properties:
+        totals_since:
+          type: string
+          format: date-time
+          description: "when the totals started counting. They survive a failover, but are reset when all nodes restart"
+        limits:
+          type: array
+          items: {$ref: "#/components/schemas/Limit"}
+        in_flight:
+          type: object
+          description: "requests in flight by type: acquires, releases"
+          additionalProperties: {$ref: "#/components/schemas/InFlight"}
+        capacity:
+          type: object
+          description: >-
+            configured maximums: waiters_per_key, waiters, keys, connections (on the lock port), http_connections
+          additionalProperties: {type: integer}
+        rejected:
+          type: object
+          description: "acquires rejected since `totals_since`, by reason"
+          additionalProperties: {type: integer}
     Member:
       description: "a member of the cluster, as the node that answers sees it"
       type: object
-      patternProperties: {"^(why|applied|reachable|healthy_ms)$": {deprecated: true}}
+      patternProperties:
+        "^(why|applied|reachable|healthy_ms)$": {deprecated: true}
       additionalProperties: false
       required: [id, raft, client, admin, role, health, health_for_ms, reason, applied_index, lag, supports_level]
       properties:
         id: {type: string}
-        raft: {type: string, description: "address for the other nodes"}
-        client: {type: string, description: "address for clients"}
-        admin: {type: string, description: "address of the admin server"}
-        role: {type: string, enum: [leader, voter, nonvoter]}
-        health: {type: string, enum: [healthy, behind, draining, waiting, out_of_service, diverged, unreachable, unknown]}
-        health_for_ms: {type: integer, description: "how long the health has been the same; 0 if that is not known"}
-        reason: {type: string, description: "why the member is not healthy"}
+        raft:
+          type: string
+          description: "address for the other nodes"
+        client:
+          type: string
+          description: "address for clients"
+        admin:
+          type: string
+          description: "address of the admin server"
+        role:
+          type: string
+          enum: [leader, voter, nonvoter]
+        health:
+          type: string
+          enum: [healthy, behind, draining, waiting, out_of_service, diverged, unreachable, unknown]
+        health_for_ms:
+          type: integer
+          description: "how long the health has been the same; 0 if that is not known"
+        reason:
+          type: string
+          description: "why the member is not healthy"
         applied_index: {type: integer}
-        lag: {type: integer, description: "log entries behind the leader"}
-        supports_level: {type: integer, description: "newest feature level that the member supports"}
-        says_removed: {type: boolean, description: "true if this member reports that the responding node was removed from the cluster"}
-        starting: {type: boolean, description: "true if the member reports that it is opening its data directory"}
-        empty: {type: boolean, description: "true if the member reports that it has no data"}
-        needed: {type: string, description: "why the other voters would lack a connected majority without it, although enough of them run"}
+        lag:
+          type: integer
+          description: "log entries behind the leader"
+        supports_level:
+          type: integer
+          description: "newest feature level that the member supports"
+        says_removed:
+          type: boolean
+          description: "true if this member reports that the responding node was removed from the cluster"
+        starting:
+          type: boolean
+          description: "true if the member reports that it is opening its data directory"
+        empty:
+          type: boolean
+          description: "true if the member reports that it has no data"
+        needed:
+          type: string
+          description: "why the other voters would lack a connected majority without it, although enough of them run"
     Upgrade:
       description: "an upgrade that is not finalized"
       type: object
       additionalProperties: false
       required: [level, target, enables, waiting_for, can_roll_back, message, hint]
       properties:
-        level: {type: integer, description: "current feature level"}
-        target: {type: integer, description: "newest feature level that a member supports"}
-        can_roll_back: {type: boolean, description: "false after a restore or a recovery"}
-        enables: {type: array, items: {type: string}}
-        waiting_for: {type: array, items: {type: string}, description: "the members that haven't been upgraded yet. If the list is empty, you can finalize the upgrade"}
+        level:
+          type: integer
+          description: "current feature level"
+        target:
+          type: integer
+          description: "newest feature level that a member supports"
+        can_roll_back:
+          type: boolean
+          description: "false after a restore or a recovery"
+        enables:
+          type: array
+          items: {type: string}
+        waiting_for:
+          type: array
+          items: {type: string}
+          description: "the members that haven't been upgraded yet. If the list is empty, you can finalize the upgrade"
         message: {type: string}
         hint: {type: string}
     Notice:
@@ -1779,30 +4280,49 @@ components:
       properties:
         message: {type: string}
         hint: {type: string}
-        name: {type: string, description: "identifies the problem while its texts change, such as limit/keys or node/b; notices with the same name are one problem; since 0.6.0"}
-        kind: {type: string, description: "set for notices that programs tell from the others: lost_records, certificate_ending, certificate_expired, limit_reached, refused_work, restart_due, settings_returned, stranger, credentials_unconfirmed, backups_stopped, audit_failing"}
-        topic: {type: string, description: "the console's address manual/topic/TOPIC leads to the section of the manual that explains it"}
+        name:
+          type: string
+          description: >-
+            identifies the problem while its texts change, such as limit/keys or node/b; notices with the same name are
+            one problem; since 0.6.0
+        kind:
+          type: string
+          description: >-
+            set for notices that programs tell from the others: lost_records, certificate_ending, certificate_expired,
+            limit_reached, refused_work, restart_due, settings_returned, stranger, credentials_unconfirmed,
+            backups_stopped, audit_failing
+        topic:
+          type: string
+          description: "the console's address manual/topic/TOPIC leads to the section of the manual that explains it"
         without_keys: {$ref: "#/components/schemas/NoticeWithoutKeys"}
     NoticeWithoutKeys:
       description: "present if the notice can name keys or prefixes: the same texts without them"
       type: object
       additionalProperties: false
       required: [message, hint]
-      properties: {message: {type: string}, hint: {type: string}}
+      properties:
+        message: {type: string}
+        hint: {type: string}
     Health:
       description: "the verdict on a server or a cluster, with everything that needs attention"
       type: object
       additionalProperties: false
       required: [state, problems]
       properties:
-        state: {type: string, enum: [healthy, degraded, unavailable]}
-        problems: {type: array, items: {$ref: "#/components/schemas/Notice"}}
+        state:
+          type: string
+          enum: [healthy, degraded, unavailable]
+        problems:
+          type: array
+          items: {$ref: "#/components/schemas/Notice"}
         warnings:
           description: "failed reloads and failed webhook deliveries. They don't affect `state`"
           type: array
           items: {$ref: "#/components/schemas/Notice"}
         advisories:
-          description: "warnings that any client can cause, such as lost grants, or that only time ends, such as fencing tokens ahead of the clock. Show them, but don't alert on them"
+          description: >-
+            warnings that any client can cause, such as lost grants, or that only time ends, such as fencing tokens
+            ahead of the clock. Show them, but don't alert on them
           type: array
           items: {$ref: "#/components/schemas/Notice"}
         jobs: {$ref: "#/components/schemas/JobAlerts"}
@@ -1811,9 +4331,44 @@ components:
             up to 16 cycles of clients that wait for each other, which also appear in `problems`. To break a deadlock, release the
             lock identified by its `key` and `token`
           type: array
-          items: {type: object, additionalProperties: false, required: [message, hint, key, token, client], properties: {name: {type: string}, topic: {type: string}, message: {type: string}, hint: {type: string}, without_keys: {$ref: "#/components/schemas/NoticeWithoutKeys"}, key: {type: string}, token: {type: string}, client: {type: string}}}
-    JobState: {type: string, enum: [impossible, paused, overdue, late, failing, missed, conflict, slow, cut_short, running, idle, succeeded, finished], description: "a job has the first state in this list that applies. The states from `impossible` to `slow` are problems, except `paused`. `finished` is displayed as \"result unknown\""}
-    JobCounts: {type: object, additionalProperties: {type: integer}, description: "the number of jobs in each state. If you filter by `machine` or `line`, only the jobs of that host or crontab entry are counted"}
+          items:
+            type: object
+            additionalProperties: false
+            required: [message, hint, key, token, client]
+            properties:
+              name: {type: string}
+              topic: {type: string}
+              message: {type: string}
+              hint: {type: string}
+              without_keys: {$ref: "#/components/schemas/NoticeWithoutKeys"}
+              key: {type: string}
+              token: {type: string}
+              client: {type: string}
+    JobState:
+      type: string
+      enum:
+        - impossible
+        - paused
+        - overdue
+        - late
+        - failing
+        - missed
+        - conflict
+        - slow
+        - cut_short
+        - running
+        - idle
+        - succeeded
+        - finished
+      description: >-
+        a job has the first state in this list that applies. The states from `impossible` to `slow` are problems, except
+        `paused`. `finished` is displayed as "result unknown"
+    JobCounts:
+      type: object
+      additionalProperties: {type: integer}
+      description: >-
+        the number of jobs in each state. If you filter by `machine` or `line`, only the jobs of that host or crontab
+        entry are counted
     JobAlerts:
       description: "present while any job is alerting. Job alerts don't affect the server's health state"
       type: object
@@ -1821,13 +4376,34 @@ components:
       required: [alerting, states, message]
       properties:
         alerting: {type: integer}
-        states: {type: object, additionalProperties: {type: integer}, description: "the number of these jobs by state"}
-        message: {type: string, description: "a human-readable summary, such as: 3 jobs need attention (2 failing, 1 slow)"}
+        states:
+          type: object
+          additionalProperties: {type: integer}
+          description: "the number of these jobs by state"
+        message:
+          type: string
+          description: "a human-readable summary, such as: 3 jobs need attention (2 failing, 1 slow)"
     Jobs:
       type: object
       additionalProperties: false
       required: [rows, total, matched, states, next]
-      properties: {rows: {type: array, items: {$ref: "#/components/schemas/Job"}}, total: {type: integer}, matched: {type: integer}, states: {$ref: "#/components/schemas/JobCounts"}, next: {type: string, description: "empty on the last page"}, entries: {type: array, items: {$ref: "#/components/schemas/JobEntry"}, description: "with group; missing if nothing matches"}, machine: {type: string, description: "repeats the parameter"}}
+      properties:
+        rows:
+          type: array
+          items: {$ref: "#/components/schemas/Job"}
+        total: {type: integer}
+        matched: {type: integer}
+        states: {$ref: "#/components/schemas/JobCounts"}
+        next:
+          type: string
+          description: "empty on the last page"
+        entries:
+          type: array
+          items: {$ref: "#/components/schemas/JobEntry"}
+          description: "with group; missing if nothing matches"
+        machine:
+          type: string
+          description: "repeats the parameter"
     JobEntry:
       description: "a single job, or a crontab entry that is watched on many hosts"
       type: object
@@ -1836,9 +4412,15 @@ components:
       properties:
         job: {$ref: "#/components/schemas/Job"}
         line: {$ref: "#/components/schemas/JobLine"}
-        incident: {type: boolean, description: "the job has an open incident"}
-        machine: {type: string, description: "the host that runs a watched job"}
-        own: {type: boolean, description: "true if only that host watches the job, and its key has never been locked"}
+        incident:
+          type: boolean
+          description: "the job has an open incident"
+        machine:
+          type: string
+          description: "the host that runs a watched job"
+        own:
+          type: boolean
+          description: "true if only that host watches the job, and its key has never been locked"
     JobLine:
       description: >-
         the jobs that one crontab entry has on different hosts. The `job` field next to this object holds the job whose state best
@@ -1847,15 +4429,38 @@ components:
       additionalProperties: false
       required: [name, machines, states, parts]
       properties:
-        name: {type: string, description: "pass this name in the query parameter `line` to list the jobs"}
-        machines: {type: integer, description: "the number of hosts, not counting those that have removed the crontab entry"}
-        states: {type: object, additionalProperties: {type: integer}, description: "the number of hosts whose job is in each state"}
-        last_success: {type: string, format: date-time, description: "the most recent success on any host"}
-        schedules_differ: {type: boolean, description: "true if some hosts use a different schedule from the one in `job`"}
+        name:
+          type: string
+          description: "pass this name in the query parameter `line` to list the jobs"
+        machines:
+          type: integer
+          description: "the number of hosts, not counting those that have removed the crontab entry"
+        states:
+          type: object
+          additionalProperties: {type: integer}
+          description: "the number of hosts whose job is in each state"
+        last_success:
+          type: string
+          format: date-time
+          description: "the most recent success on any host"
+        schedules_differ:
+          type: boolean
+          description: "true if some hosts use a different schedule from the one in `job`"
         parts:
           description: "the group's problems, the most important first"
           type: array
-          items: {type: object, additionalProperties: false, required: [text], properties: {text: {type: string, description: "a human-readable summary, such as: fails on 3 of 500"}, machines: {type: array, items: {type: string}, description: "the affected hosts, if there are no more than three"}}}
+          items:
+            type: object
+            additionalProperties: false
+            required: [text]
+            properties:
+              text:
+                type: string
+                description: "a human-readable summary, such as: fails on 3 of 500"
+              machines:
+                type: array
+                items: {type: string}
+                description: "the affected hosts, if there are no more than three"
     Job:
       type: object
       additionalProperties: false
@@ -1863,9 +4468,15 @@ components:
       properties:
         key: {type: string}
         state: {$ref: "#/components/schemas/JobState"}
-        text: {type: string, description: "a human-readable reason for the state"}
-        detail: {type: string, description: "`text` without the name of the state, if `text` begins with that name"}
-        advice: {type: string, description: "human-readable advice on fixing the job's problem, with one step per line"}
+        text:
+          type: string
+          description: "a human-readable reason for the state"
+        detail:
+          type: string
+          description: "`text` without the name of the state, if `text` begins with that name"
+        advice:
+          type: string
+          description: "human-readable advice on fixing the job's problem, with one step per line"
         steps:
           description: "the lines of advice"
           type: array
@@ -1875,36 +4486,95 @@ components:
             required: [text]
             properties:
               text: {type: string}
-              command: {type: string, description: "a command or flags to copy, which follow the text"}
+              command:
+                type: string
+                description: "a command or flags to copy, which follow the text"
         schedule: {$ref: "#/components/schemas/JobSchedule"}
-        conflict: {$ref: "#/components/schemas/JobSchedule", description: "the schedule of another host, while the hosts disagree about the schedule"}
-        period_ms: {type: integer, description: "nominal length of its period; absent with a schedule"}
+        conflict:
+          $ref: "#/components/schemas/JobSchedule"
+          description: "the schedule of another host, while the hosts disagree about the schedule"
+        period_ms:
+          type: integer
+          description: "nominal length of its period; absent with a schedule"
         zone: {type: string}
-        done_until: {type: string, format: date-time, description: "runs that start earlier are skipped"}
+        done_until:
+          type: string
+          format: date-time
+          description: "runs that start earlier are skipped"
         overdue_ms: {type: integer}
-        cooldown_until: {type: string, format: date-time, description: "only in GET /job, while the key cools down"}
-        overdue_at: {type: string, format: date-time}
-        created: {type: string, format: date-time}
-        last_run: {$ref: "#/components/schemas/JobRun", description: "it may still be running"}
+        cooldown_until:
+          type: string
+          format: date-time
+          description: "only in GET /job, while the key cools down"
+        overdue_at:
+          type: string
+          format: date-time
+        created:
+          type: string
+          format: date-time
+        last_run:
+          $ref: "#/components/schemas/JobRun"
+          description: "it may still be running"
         last_success: {$ref: "#/components/schemas/JobRun"}
         last_failure: {$ref: "#/components/schemas/JobRun"}
-        runs: {type: array, items: {$ref: "#/components/schemas/JobRun"}, description: "oldest first"}
-        now: {type: string, format: date-time, description: "the server's time"}
-        alerting: {type: boolean, description: "true if the job is in a problem state, and `alert_after` doesn't suppress the alert"}
-        alert_after: {type: integer, description: "how many periods in a row without a success raise an alert; absent for 1"}
-        warn_after_ms: {type: integer, description: "how long a run may last before the job is slow; absent if there is no limit yet"}
-        slow_at: {type: string, format: date-time, description: "when the current run starts to count as slow. Even after that time, `state` may show a more urgent problem"}
-        pause: {$ref: "#/components/schemas/Pause", description: "present while the job is paused"}
-        stop: {$ref: "#/components/schemas/Stop", description: "present if an operator has asked the current run to stop"}
-        stoppable: {type: boolean, description: "only in GET /job: the current run can be asked to stop. Its token is in last_run"}
-        watched: {type: boolean, description: "true if the job runs without holding a lock, so that a pause doesn't skip its runs"}
-        label: {type: string, description: "the job's display name, such as artisan schedule:run. It comes from a client, so escape it before you display it"}
-        file: {type: string, description: "one of the files that declare the job. `machines` lists all of them"}
-        caveat: {type: string, description: "why the crontab entry's exit code may not reflect whether the work succeeded"}
-        incidents: {type: array, items: {$ref: "#/components/schemas/JobIncident"}, description: "the job's incidents from up to 90 days back, newest first. Only the newest can still be open. Present only in GET /job"}
-        incidents_since: {type: string, format: date-time, description: "`incidents` is complete from this time on. Present only in GET /job"}
+        runs:
+          type: array
+          items: {$ref: "#/components/schemas/JobRun"}
+          description: "oldest first"
+        now:
+          type: string
+          format: date-time
+          description: "the server's time"
+        alerting:
+          type: boolean
+          description: "true if the job is in a problem state, and `alert_after` doesn't suppress the alert"
+        alert_after:
+          type: integer
+          description: "how many periods in a row without a success raise an alert; absent for 1"
+        warn_after_ms:
+          type: integer
+          description: "how long a run may last before the job is slow; absent if there is no limit yet"
+        slow_at:
+          type: string
+          format: date-time
+          description: >-
+            when the current run starts to count as slow. Even after that time, `state` may show a more urgent problem
+        pause:
+          $ref: "#/components/schemas/Pause"
+          description: "present while the job is paused"
+        stop:
+          $ref: "#/components/schemas/Stop"
+          description: "present if an operator has asked the current run to stop"
+        stoppable:
+          type: boolean
+          description: "only in GET /job: the current run can be asked to stop. Its token is in last_run"
+        watched:
+          type: boolean
+          description: "true if the job runs without holding a lock, so that a pause doesn't skip its runs"
+        label:
+          type: string
+          description: >-
+            the job's display name, such as artisan schedule:run. It comes from a client, so escape it before you
+            display it
+        file:
+          type: string
+          description: "one of the files that declare the job. `machines` lists all of them"
+        caveat:
+          type: string
+          description: "why the crontab entry's exit code may not reflect whether the work succeeded"
+        incidents:
+          type: array
+          items: {$ref: "#/components/schemas/JobIncident"}
+          description: >-
+            the job's incidents from up to 90 days back, newest first. Only the newest can still be open. Present only
+            in GET /job
+        incidents_since:
+          type: string
+          format: date-time
+          description: "`incidents` is complete from this time on. Present only in GET /job"
         machines:
-          description: "the hosts that have started or declared the job, beginning with the host that started it most recently"
+          description: >-
+            the hosts that have started or declared the job, beginning with the host that started it most recently
           type: array
           items:
             type: object
@@ -1912,17 +4582,30 @@ components:
             required: [host]
             properties:
               host: {type: string}
-              last_asked: {type: string, format: date-time, description: "when this host last started the job. Absent if it has never started the job"}
-              declared_in: {type: array, items: {type: string}, description: "its files that declare the job"}
-              silent: {type: boolean, description: "true if this host should have started the job for the latest scheduled time that is due, but hasn't"}
+              last_asked:
+                type: string
+                format: date-time
+                description: "when this host last started the job. Absent if it has never started the job"
+              declared_in:
+                type: array
+                items: {type: string}
+                description: "its files that declare the job"
+              silent:
+                type: boolean
+                description: >-
+                  true if this host should have started the job for the latest scheduled time that is due, but hasn't
     Pause:
       description: "an operator's order to skip the runs of a job"
       type: object
       additionalProperties: false
       required: [since, until, by, reason]
       properties:
-        since: {type: string, format: date-time}
-        until: {type: string, format: date-time}
+        since:
+          type: string
+          format: date-time
+        until:
+          type: string
+          format: date-time
         by: {type: string}
         reason: {type: string}
     Stop:
@@ -1933,18 +4616,33 @@ components:
       properties:
         by: {type: string}
         reason: {type: string}
-        at: {type: string, format: date-time}
+        at:
+          type: string
+          format: date-time
     JobIncident:
       description: "a span of time in which a job needed somebody's attention"
       type: object
       additionalProperties: false
       required: [since, opened, cause]
       properties:
-        since: {type: string, format: date-time, description: "the start of the first run or period that went wrong"}
-        opened: {type: string, format: date-time, description: "when the problem began to need attention"}
-        end: {type: string, format: date-time, description: "absent while it is open"}
-        ended_by: {type: string, description: "succeeded, paused, forgotten or cleared"}
-        cause: {$ref: "#/components/schemas/JobState", description: "the state with which it began"}
+        since:
+          type: string
+          format: date-time
+          description: "the start of the first run or period that went wrong"
+        opened:
+          type: string
+          format: date-time
+          description: "when the problem began to need attention"
+        end:
+          type: string
+          format: date-time
+          description: "absent while it is open"
+        ended_by:
+          type: string
+          description: "succeeded, paused, forgotten or cleared"
+        cause:
+          $ref: "#/components/schemas/JobState"
+          description: "the state with which it began"
         runs:
           description: "its first and latest failed runs, slow runs and missed periods, oldest first"
           type: array
@@ -1953,19 +4651,28 @@ components:
             additionalProperties: false
             required: [start, text]
             properties:
-              start: {type: string, format: date-time}
+              start:
+                type: string
+                format: date-time
               text: {type: string}
               host: {type: string}
-              token: {type: string, description: "present while GET /run has the run"}
+              token:
+                type: string
+                description: "present while GET /run has the run"
         group:
-          description: "the cause that this incident shares with other jobs. Their alerts are combined into one incident"
+          description: >-
+            the cause that this incident shares with other jobs. Their alerts are combined into one incident
           type: object
           additionalProperties: false
           required: [id, kind, text]
           properties:
             id: {type: string}
-            kind: {type: string, description: "failing_line, late_line, silent_machine, silent_machines or cloned_machine"}
-            text: {type: string, description: "a human-readable description of the cause"}
+            kind:
+              type: string
+              description: "failing_line, late_line, silent_machine, silent_machines or cloned_machine"
+            text:
+              type: string
+              description: "a human-readable description of the cause"
             machine: {type: string}
             line: {type: string}
     JobSchedule:
@@ -1973,37 +4680,101 @@ components:
       additionalProperties: false
       required: [text, words, zone, late_after_ms, client, host]
       properties:
-        text: {type: string, description: "as in a crontab"}
-        words: {type: string, description: "the schedule in plain English"}
+        text:
+          type: string
+          description: "as in a crontab"
+        words:
+          type: string
+          description: "the schedule in plain English"
         zone: {type: string}
-        next_tick: {type: string, format: date-time, description: "absent if this node doesn't know the zone"}
+        next_tick:
+          type: string
+          format: date-time
+          description: "absent if this node doesn't know the zone"
         late_after_ms: {type: integer}
-        client: {type: string, description: "the last client that started the job with this schedule"}
-        host: {type: string, description: "the first word of client"}
+        client:
+          type: string
+          description: "the last client that started the job with this schedule"
+        host:
+          type: string
+          description: "the first word of client"
     JobRun:
       description: "a run, or the reason why a period had none"
       type: object
       additionalProperties: false
       required: [outcome, text, start, duration_ms]
       properties:
-        outcome: {type: string, enum: [succeeded, cut_short, failed, signalled, timed_out, interrupted, lost, revoked, finished, running, waiting, missed, not_asked, paused, overlapped], description: "`succeeded` and `cut_short` count as successes. `waiting`, `missed`, `not_asked` (no host started the job), `paused` and `overlapped` mean that the job didn't run"}
-        text: {type: string, description: "a human-readable description of the outcome"}
-        detail: {type: string, description: "`text` without the name of the outcome, if `text` begins with that name"}
-        code: {type: integer, description: "the exit code or the signal"}
+        outcome:
+          type: string
+          enum:
+            - succeeded
+            - cut_short
+            - failed
+            - signalled
+            - timed_out
+            - interrupted
+            - lost
+            - revoked
+            - finished
+            - running
+            - waiting
+            - missed
+            - not_asked
+            - paused
+            - overlapped
+          description: >-
+            `succeeded` and `cut_short` count as successes. `waiting`, `missed`, `not_asked` (no host started the job),
+            `paused` and `overlapped` mean that the job didn't run
+        text:
+          type: string
+          description: "a human-readable description of the outcome"
+        detail:
+          type: string
+          description: "`text` without the name of the outcome, if `text` begins with that name"
+        code:
+          type: integer
+          description: "the exit code or the signal"
         token: {type: string}
         client: {type: string}
-        host: {type: string, description: "the first word of client"}
-        behind: {type: string, description: "for `waiting`, `missed` and `overlapped`, the holder that blocked the run. If the history doesn't have the wait's cause, this is the client that held the lock when the job first requested it"}
-        start: {type: string, format: date-time}
-        end: {type: string, format: date-time}
+        host:
+          type: string
+          description: "the first word of client"
+        behind:
+          type: string
+          description: >-
+            for `waiting`, `missed` and `overlapped`, the holder that blocked the run. If the history doesn't have the
+            wait's cause, this is the client that held the lock when the job first requested it
+        start:
+          type: string
+          format: date-time
+        end:
+          type: string
+          format: date-time
         duration_ms: {type: integer}
-        tick: {type: string, format: date-time, description: "the scheduled time that the run counts for, if the job has a schedule. For `not_asked`, the first scheduled time without a run"}
-        period_end: {type: string, format: date-time}
-        again: {type: boolean, description: "true if the run was forced to go ahead even if the job had already succeeded in this period"}
-        periods: {type: integer, description: "how many periods (or scheduled times, up to 100) this item covers. Present for `not_asked`, and for `paused` if the item covers several. `period_end` is then the end of the last one"}
-        outage: {type: boolean, description: "with not_asked: the server was unavailable"}
+        tick:
+          type: string
+          format: date-time
+          description: >-
+            the scheduled time that the run counts for, if the job has a schedule. For `not_asked`, the first scheduled
+            time without a run
+        period_end:
+          type: string
+          format: date-time
+        again:
+          type: boolean
+          description: "true if the run was forced to go ahead even if the job had already succeeded in this period"
+        periods:
+          type: integer
+          description: >-
+            how many periods (or scheduled times, up to 100) this item covers. Present for `not_asked`, and for `paused`
+            if the item covers several. `period_end` is then the end of the last one
+        outage:
+          type: boolean
+          description: "with not_asked: the server was unavailable"
         stopped: {$ref: "#/components/schemas/Stop"}
-        watched: {type: boolean, description: "true if the run didn't hold a lock. Its `token` is then only an ID, not a fencing token"}
+        watched:
+          type: boolean
+          description: "true if the run didn't hold a lock. Its `token` is then only an ID, not a fencing token"
         lost_in:
           description: >-
             the outage that ended the run, lost its reports, or kept hosts from requesting the lock at the scheduled times. `text`
@@ -2012,79 +4783,258 @@ components:
           additionalProperties: false
           required: [id, from_ms, to_ms]
           properties:
-            id: {type: string, description: "the ID of the outage's entry in GET /activity"}
-            from_ms: {type: integer, description: "Unix time"}
-            to_ms: {type: integer, description: "Unix time"}
+            id:
+              type: string
+              description: "the ID of the outage's entry in GET /activity"
+            from_ms:
+              type: integer
+              description: "Unix time"
+            to_ms:
+              type: integer
+              description: "Unix time"
     Cluster:
       type: object
       additionalProperties: false
       required: [clustered, self, leader, term, quorum, members, indexes, last_contact_ms]
-      properties: {clustered: {type: boolean}, self: {type: string}, leader: {type: string}, term: {type: integer}, quorum: {type: integer}, members: {type: array, items: {$ref: "#/components/schemas/Member"}}, indexes: {type: object, additionalProperties: {type: integer}}, last_contact_ms: {type: integer}}
+      properties:
+        clustered: {type: boolean}
+        self: {type: string}
+        leader: {type: string}
+        term: {type: integer}
+        quorum: {type: integer}
+        members:
+          type: array
+          items: {$ref: "#/components/schemas/Member"}
+        indexes:
+          type: object
+          additionalProperties: {type: integer}
+        last_contact_ms: {type: integer}
     TraceRow:
       type: object
-      patternProperties: {"^(took_ms|kept_for)$": {deprecated: true}}
+      patternProperties:
+        "^(took_ms|kept_for)$": {deprecated: true}
       additionalProperties: false
       required: [id, key, outcome, owner, ago_ms, duration_ms, sampling_reason]
-      properties: {id: {type: string}, key: {type: string}, outcome: {type: string}, owner: {type: string}, ago_ms: {type: integer}, duration_ms: {type: integer}, client: {type: string}, wait_cause_text: {type: string, description: "a human-readable reason why the acquire waited"}, span: {type: string, description: "id of the first span; the requests of one caller's trace have the same trace id"}, sampling_reason: {type: string, description: "why the trace was recorded: caller, sampled, slow, unknown outcome, linked from another trace, or a failed run"}}
+      properties:
+        id: {type: string}
+        key: {type: string}
+        outcome: {type: string}
+        owner: {type: string}
+        ago_ms: {type: integer}
+        duration_ms: {type: integer}
+        client: {type: string}
+        wait_cause_text:
+          type: string
+          description: "a human-readable reason why the acquire waited"
+        span:
+          type: string
+          description: "id of the first span; the requests of one caller's trace have the same trace id"
+        sampling_reason:
+          type: string
+          description: >-
+            why the trace was recorded: caller, sampled, slow, unknown outcome, linked from another trace, or a failed
+            run
     Traces:
       type: object
       additionalProperties: false
       required: [tracing, traces]
-      properties: {tracing: {type: boolean}, traces: {type: array, items: {$ref: "#/components/schemas/TraceRow"}}}
+      properties:
+        tracing: {type: boolean}
+        traces:
+          type: array
+          items: {$ref: "#/components/schemas/TraceRow"}
     Link:
       type: object
       additionalProperties: false
       required: [trace, span]
-      properties: {trace: {type: string}, span: {type: string}}
+      properties:
+        trace: {type: string}
+        span: {type: string}
     Span:
       type: object
-      patternProperties: {"^(took_ms)$": {deprecated: true}}
+      patternProperties:
+        "^(took_ms)$": {deprecated: true}
       additionalProperties: false
       required: [id, parent, name, start_ms, duration_ms, attributes, links, error]
-      properties: {id: {type: string}, parent: {type: string}, name: {type: string}, start_ms: {type: number}, duration_ms: {type: number}, attributes: {type: object, additionalProperties: {type: string}}, links: {type: array, items: {$ref: "#/components/schemas/Link"}}, error: {type: string}}
+      properties:
+        id: {type: string}
+        parent: {type: string}
+        name: {type: string}
+        start_ms: {type: number}
+        duration_ms: {type: number}
+        attributes:
+          type: object
+          additionalProperties: {type: string}
+        links:
+          type: array
+          items: {$ref: "#/components/schemas/Link"}
+        error: {type: string}
     Trace:
       type: object
-      patternProperties: {"^(took_ms)$": {deprecated: true}}
+      patternProperties:
+        "^(took_ms)$": {deprecated: true}
       additionalProperties: false
       required: [id, key, outcome, duration_ms, ago_ms, spans]
-      properties: {id: {type: string}, key: {type: string}, outcome: {type: string}, duration_ms: {type: number}, ago_ms: {type: integer}, spans: {type: array, items: {$ref: "#/components/schemas/Span"}}}
+      properties:
+        id: {type: string}
+        key: {type: string}
+        outcome: {type: string}
+        duration_ms: {type: number}
+        ago_ms: {type: integer}
+        spans:
+          type: array
+          items: {$ref: "#/components/schemas/Span"}
     Event:
       type: object
       additionalProperties: false
       required: [kind]
-      properties: {seq: {type: string}, ago_ms: {type: integer}, at_ms: {type: integer, description: "Unix time. Servers up to 0.5.0 send none"}, kind: {type: string}, cooldown_ms: {type: integer, description: "at the end of a grant: how long the key was to cool down"}, key: {type: string}, token: {type: string}, owner: {type: string}, client: {type: string}, address: {type: string}, waited_ms: {type: integer}, held_for_ms: {type: integer}, renewals: {type: integer}, text: {type: string}, dropped: {type: integer}, cause: {$ref: "#/components/schemas/WaitCause"}, standby: {$ref: "#/components/schemas/Standby"}, outcome: {$ref: "#/components/schemas/GrantOutcome"}, exit_code: {type: integer}, signal: {type: integer}, released_by: {$ref: "#/components/schemas/Releaser"}, slots: {$ref: "#/components/schemas/Slots"}, note: {type: string}, trace_id: {type: string}}
+      properties:
+        seq: {type: string}
+        ago_ms: {type: integer}
+        at_ms:
+          type: integer
+          description: "Unix time. Servers up to 0.5.0 send none"
+        kind: {type: string}
+        cooldown_ms:
+          type: integer
+          description: "at the end of a grant: how long the key was to cool down"
+        key: {type: string}
+        token: {type: string}
+        owner: {type: string}
+        client: {type: string}
+        address: {type: string}
+        waited_ms: {type: integer}
+        held_for_ms: {type: integer}
+        renewals: {type: integer}
+        text: {type: string}
+        dropped: {type: integer}
+        cause: {$ref: "#/components/schemas/WaitCause"}
+        standby: {$ref: "#/components/schemas/Standby"}
+        outcome: {$ref: "#/components/schemas/GrantOutcome"}
+        exit_code: {type: integer}
+        signal: {type: integer}
+        released_by: {$ref: "#/components/schemas/Releaser"}
+        slots: {$ref: "#/components/schemas/Slots"}
+        note: {type: string}
+        trace_id: {type: string}
     AuditLine:
       type: object
       additionalProperties: false
       required: [seq, at, user, role, address, via, action, reason, outcome, previous, hash, log]
-      properties: {log: {type: string, description: "the node whose log has this entry; empty on a single server"}, seq: {type: integer}, at: {type: string}, node: {type: string}, user: {type: string}, role: {type: string}, address: {type: string}, via: {type: string}, action: {type: string}, target: {type: object, additionalProperties: {type: string}}, reason: {type: string}, outcome: {type: string, enum: [requested, done, rejected, unknown], description: "requested is written before the action starts, one of the others after it"}, error: {type: string}, previous: {type: string}, hash: {type: string}}
+      properties:
+        log:
+          type: string
+          description: "the node whose log has this entry; empty on a single server"
+        seq: {type: integer}
+        at: {type: string}
+        node: {type: string}
+        user: {type: string}
+        role: {type: string}
+        address: {type: string}
+        via: {type: string}
+        action: {type: string}
+        target:
+          type: object
+          additionalProperties: {type: string}
+        reason: {type: string}
+        outcome:
+          type: string
+          enum: [requested, done, rejected, unknown]
+          description: "requested is written before the action starts, one of the others after it"
+        error: {type: string}
+        previous: {type: string}
+        hash: {type: string}
     Audit:
       type: object
       additionalProperties: false
       required: [lines, file, nodes]
-      properties: {lines: {type: array, items: {$ref: "#/components/schemas/AuditLine"}}, file: {type: string, description: "audit log file of the node that answers; empty if it cannot be opened"}, complete_since_ms: {type: integer, description: "Unix time before which entries of the range may be missing, even if older ones are listed: the limit was reached, a node has older entries only in its file, or a log was lost or moved away. Missing if all is there"}, more: {type: boolean, description: "true if `limit` cut off older entries. To get them, repeat the request with `to` set to the time of the oldest entry"}, nodes: {type: array, description: "the nodes whose logs were requested, and removed nodes that may have had entries in the range", items: {type: object, additionalProperties: false, required: [id, error], properties: {id: {type: string}, error: {type: string, description: "why the entries of this node are missing; empty if they are not"}, removed: {type: boolean, description: "the node is no longer a member, so its entries are missing for good"}, began_ms: {type: integer, description: "Unix time of the first entry in the node's file; missing if it has none, or if the node runs 0.3.0"}}}}}
+      properties:
+        lines:
+          type: array
+          items: {$ref: "#/components/schemas/AuditLine"}
+        file:
+          type: string
+          description: "audit log file of the node that answers; empty if it cannot be opened"
+        complete_since_ms:
+          type: integer
+          description: >-
+            Unix time before which entries of the range may be missing, even if older ones are listed: the limit was
+            reached, a node has older entries only in its file, or a log was lost or moved away. Missing if all is there
+        more:
+          type: boolean
+          description: >-
+            true if `limit` cut off older entries. To get them, repeat the request with `to` set to the time of the
+            oldest entry
+        nodes:
+          type: array
+          description: "the nodes whose logs were requested, and removed nodes that may have had entries in the range"
+          items:
+            type: object
+            additionalProperties: false
+            required: [id, error]
+            properties:
+              id: {type: string}
+              error:
+                type: string
+                description: "why the entries of this node are missing; empty if they are not"
+              removed:
+                type: boolean
+                description: "the node is no longer a member, so its entries are missing for good"
+              began_ms:
+                type: integer
+                description: >-
+                  Unix time of the first entry in the node's file; missing if it has none, or if the node runs 0.3.0
     Setting:
       type: object
       additionalProperties: false
       required: [key, value, source]
-      properties: {key: {type: string}, value: {type: string}, source: {type: string}}
+      properties:
+        key: {type: string}
+        value: {type: string}
+        source: {type: string}
     Config:
       type: object
       additionalProperties: false
       required: [settings]
-      properties: {settings: {type: array, items: {$ref: "#/components/schemas/Setting"}}, file: {type: string, description: "the file that a reload reads; empty without one"}}
+      properties:
+        settings:
+          type: array
+          items: {$ref: "#/components/schemas/Setting"}
+        file:
+          type: string
+          description: "the file that a reload reads; empty without one"
     Fault:
       type: object
       additionalProperties: false
       required: [field, text]
-      properties: {field: {type: string}, text: {type: string}}
+      properties:
+        field: {type: string}
+        text: {type: string}
     PreviewFile:
       type: object
       additionalProperties: false
       required: [path, mode, bytes, secret, text]
-      properties: {path: {type: string}, mode: {type: string}, bytes: {type: integer}, secret: {type: boolean}, text: {type: string}}
+      properties:
+        path: {type: string}
+        mode: {type: string}
+        bytes: {type: integer}
+        secret: {type: boolean}
+        text: {type: string}
     Preview:
       type: object
       additionalProperties: false
       required: [faults, notes, toml, files]
-      properties: {faults: {type: array, items: {$ref: "#/components/schemas/Fault"}}, notes: {type: array, items: {$ref: "#/components/schemas/Fault"}}, toml: {type: string}, spec: {type: object, description: "with init: the completed cluster.toml as JSON"}, files: {type: array, items: {$ref: "#/components/schemas/PreviewFile"}}}
+      properties:
+        faults:
+          type: array
+          items: {$ref: "#/components/schemas/Fault"}
+        notes:
+          type: array
+          items: {$ref: "#/components/schemas/Fault"}
+        toml: {type: string}
+        spec:
+          type: object
+          description: "with init: the completed cluster.toml as JSON"
+        files:
+          type: array
+          items: {$ref: "#/components/schemas/PreviewFile"}
