@@ -23,7 +23,7 @@ const (
 
 func TestNewExportsAreListed(t *testing.T) {
 	t.Parallel()
-	earlier := allWithTodaysPaths(exports(t, released.Source(t, releases[len(releases)-1])))
+	earlier := allWithTodaysPaths(exports(t, released.Source(t, released.Latest)))
 	listed := entries(read(t, root, exportList))
 	for _, problem := range listProblems(earlier, exports(t, root), listed) {
 		t.Error(problem)

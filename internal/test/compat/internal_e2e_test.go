@@ -19,7 +19,7 @@ import (
 // with its package's path. Those that the last release has frozen stay.
 func TestNewExportedNamesUseNoInternalTypes(t *testing.T) {
 	t.Parallel()
-	earlier := allWithTodaysPaths(internalUses(t, released.Source(t, releases[len(releases)-1])))
+	earlier := allWithTodaysPaths(internalUses(t, released.Source(t, released.Latest)))
 	for _, use := range internalUses(t, root) {
 		if !slices.Contains(earlier, use) {
 			t.Errorf("%s, which a release would freeze: use a public or unnamed type, or don't export the name", use)

@@ -28,21 +28,5 @@ var neverRun = []excludedTest{
 // excludedTests lists, for each release, the tests that today's libraries need not pass: those that use private names which have
 // changed, and those of a behavior that was changed on purpose. Any other failure is a break of compatibility.
 var excludedTests = map[string][]excludedTest{
-	released.V0_5: {
-		{"client/identity_test.go", "TestALateAnswerStopsAcquiresButNoHolder", conflictIsAwaited},
-		{"client/identity_test.go", "TestTheSearchBehindOneAddressPassesAnotherCluster", conflictIsAwaited},
-		{"clients/java/src/test/java/io/ticketing/ChoiceTest.java", "", conflictHasAnotherCode},
-		{"clients/java/src/test/java/io/ticketing/IdentityTest.java", "silentAddressIsNotAwaitedButItsLateAnswerCounts", conflictNeverEnds},
-		{"clients/java/src/test/java/io/ticketing/IdentityTest.java", "twoClustersAreRefusedUntilOnlyOneServes", conflictNeverEnds},
-		{"clients/node/test/shared-cases.test.mjs", "which identity a client follows", conflictHasAnotherCode},
-		{"clients/python/tests/test_identity.py", "test_the_choice_of_an_identity", conflictHasAnotherCode},
-		{"clients/rust/src/tests/identities.rs", "a_late_rival_stops_acquires_but_no_renewal_or_release", conflictIsAwaited},
-	},
+	released.V0_6: {},
 }
-
-// These reasons concern a running client whose addresses start to lead to two clusters. docs/upgrade.md announces the change.
-const (
-	conflictIsAwaited      = "It expects an immediate failure, but a call now waits up to 20 seconds for the conflict to end."
-	conflictNeverEnds      = "It stops the client's private clock, so the 20 seconds for which a call awaits the end of a conflict never pass."
-	conflictHasAnotherCode = "It tests the private class Choice, which now calls the first 20 seconds of a conflict temporary."
-)

@@ -29,8 +29,8 @@ const (
 	V0_6    = "05853055"
 )
 
-// Latest is the release whose library tests run against today's libraries.
-const Latest = V0_5
+// Latest is the newest release. Its library tests run against today's libraries, and exported names that it lacks count as new.
+const Latest = V0_6
 
 // Recording names the files that a release wrote at a feature level.
 type Recording struct {
