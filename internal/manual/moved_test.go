@@ -2,11 +2,15 @@ package manual
 
 import (
 	"html"
+	"net/http"
 	"net/url"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
 // linkTo returns the console's link for a page or section of the project, such as docs/install.md#uninstall-a-node.
@@ -78,22 +82,67 @@ func TestLinksToARemovedPageStillWork(t *testing.T) {
 	}
 }
 
-func TestLinksToTheManualOfAnEarlierVersionStillWork(t *testing.T) {
-	list, err := os.ReadFile("testdata/anchors-0.5.0.txt")
+// releasedLinks returns the pages of all released versions, and the sections and topics that those versions print.
+// testdata/record.sh finds them, except where a message names a section by its title.
+func releasedLinks(t *testing.T) []string {
+	t.Helper()
+	list, err := os.ReadFile("testdata/released-links.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
+	return strings.Fields(string(list))
+}
+
+func TestLinksThatAReleasePrintsLeadToTheirSection(t *testing.T) {
 	b := browse(t, own())
-	for line := range strings.Lines(string(list)) {
-		if strings.HasPrefix(line, "#") {
-			continue
-		}
-		fields := strings.Fields(line)
-		for _, anchor := range fields[1:] {
-			b.arrives(front, linkTo(fields[0]+"#"+anchor))
+	for _, link := range releasedLinks(t) {
+		if strings.Contains(link, "#") {
+			b.arrives(front, linkTo(link))
 		}
 	}
 	if t.Failed() {
 		t.Log("add a line to moved.txt for each dead link")
+	}
+}
+
+func TestTopicsThatAReleasePrintsAreKnown(t *testing.T) {
+	known := map[string]bool{}
+	for _, s := range explain.Sections {
+		known[s.Topic] = true
+	}
+	for _, link := range releasedLinks(t) {
+		topic, isTopic := strings.CutPrefix(link, "topic/")
+		if isTopic && !known[topic] {
+			t.Errorf("explain.Sections lacks the released topic %s", topic)
+		}
+	}
+}
+
+// A browser shows the top of a page that lacks the anchor.
+func TestAnyOtherOldLinkOpensAPage(t *testing.T) {
+	b := browse(t, own())
+	for _, link := range releasedLinks(t) {
+		if !strings.HasSuffix(link, ".md") {
+			continue
+		}
+		_, answer := b.follow(front, linkTo(link+"#a-removed-section"))
+		if answer.Code != http.StatusOK {
+			t.Errorf("%s: got status %d: add the page that covers its subject to moved.txt", link, answer.Code)
+		}
+	}
+}
+
+// A move that names today's anchor has to follow each change of that heading, which only a printed link is worth.
+func TestOnlyPrintedLinksAreMovedToASection(t *testing.T) {
+	released := releasedLinks(t)
+	for _, m := range readMoves(movedText) {
+		isPrinted := strings.Contains(m.from, "#") && slices.Contains(released, m.from)
+		namesSection := strings.Contains(m.to, "#")
+		switch {
+		case isPrinted && !namesSection:
+			t.Errorf("moved.txt: a release prints %s, so name a section of %s", m.from, m.to)
+		case !isPrinted && namesSection:
+			t.Errorf("moved.txt: no release prints %s, so remove its line or name only the new page", m.from)
+		}
 	}
 }

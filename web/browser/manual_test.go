@@ -110,8 +110,9 @@ func TestManual(t *testing.T) {
 	subtest("an old anchor leads to the section's new place", desktop, func(*testing.T) {
 		w.open(manual + "operate-a-cluster")
 		w.await("document.querySelector('.signpost').offsetHeight === 0")
-		w.leaveBy("location.hash = 'replace-lost-ca-keys'", "location.pathname.endsWith('/disaster-recovery') && document.readyState === 'complete'")
-		w.awaitSection("Replace lost CA keys")
+		w.leaveBy("location.hash = 'when-most-nodes-are-lost-for-good'",
+			"location.pathname.endsWith('/disaster-recovery') && document.readyState === 'complete'")
+		w.awaitSection("When most nodes are lost for good")
 	})
 
 	subtest("the keyboard finds the cure for a pasted message", desktop, func(*testing.T) {

@@ -1,0 +1,40 @@
+#!/bin/bash
+# Adds the links of a released version to released-links.txt. Usage: record.sh COMMIT
+set -eu
+commit=$1
+list=internal/manual/testdata/released-links.txt
+cd "$(git rev-parse --show-toplevel)"
+
+# matches prints each match of a pattern in these paths of the version.
+matches() {
+  git grep -ohIE "$1" "$commit" -- "${@:2}" || true
+}
+
+pages() {
+  git ls-tree -r --name-only "$commit" docs dashboards/README.md dashboards/RUNBOOK.md | grep '\.md$'
+}
+
+# The runbook is copied into each bundle, so its links count as printed.
+sections() {
+  local pattern='docs/[A-Za-z/-]+\.md#[a-z0-9_-]+'
+  matches "$pattern" cmd/ticketing/help dashboards/RUNBOOK.md 'clients/*/README.md' ':!clients/cases'
+  matches "$pattern" ':!*.md' ':!*_test.go' ':!internal/manual' ':!clients/cases' ':!cmd/peers'
+  matches 'RUNBOOK(\.md)?#[a-z0-9_-]+' dashboards deploy ':!*_test.*' ':!*.md' | sed 's|.*#|dashboards/RUNBOOK.md#|'
+}
+
+# The help of a command names its section of COMMANDS.md, unless its introduction has a link.
+commands() {
+  matches '^.+' cmd/ticketing/help | awk '
+    function finish() { if (name != "") print "docs/COMMANDS.md#" name; name = "" }
+    /^##? / { finish() }
+    /^# / { name = substr($0, 3); gsub(/ /, "-", name) }
+    /\]\(/ { name = "" }
+    END { finish() }'
+}
+
+topics() {
+  matches '^\s+[A-Z][A-Za-z]+ += "[a-z-]+"' internal/manual/explain/explain.go | sed -E 's|.*"(.*)"|topic/\1|'
+}
+
+links=$(cat "$list"; pages; sections; commands; topics)
+LC_ALL=C sort -u <<<"$links" >"$list"
