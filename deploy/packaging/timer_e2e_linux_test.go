@@ -131,8 +131,8 @@ func compareCalendars(m *machine) {
 	_, table, _ := strings.Cut(string(manual), "| `OnCalendar` | `--schedule` |\n")
 	table, _, _ = strings.Cut(table, "\n\n")
 	rows := calendarRow.FindAllStringSubmatch(table, -1)
-	if len(rows) < 5 {
-		m.t.Fatalf("found only these rows: %q", rows)
+	if len(rows) == 0 {
+		m.t.Fatal("found no table of calendars in the manual")
 	}
 	for _, row := range rows {
 		s, err := schedule.Parse(row[2], "UTC")

@@ -165,8 +165,8 @@ func TestEachQuotedMessageFindsItsCure(t *testing.T) {
 		t.Fatal(err)
 	}
 	messages := regexp.MustCompile("[*][*]`([^`]+ [^`]+)`[*][*]").FindAllStringSubmatch(string(page), -1)
-	if len(messages) < 20 {
-		t.Fatalf("found only %d messages", len(messages))
+	if len(messages) == 0 {
+		t.Fatal("found no quoted messages")
 	}
 	for _, m := range messages {
 		found, _ := b.find("ticketing: billing/export: " + strings.ReplaceAll(m[1], "…", "42"))

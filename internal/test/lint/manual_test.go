@@ -27,7 +27,7 @@ func isServed(name string) bool {
 	return path.Dir(name) == "docs" || name == "dashboards/README.md" || name == "dashboards/RUNBOOK.md"
 }
 
-// The reader of the console or the help has no source code, so a link out of the manual would hide a rule.
+// The reader of the console or the help has no source code, so a link out of the manual would be dead.
 func TestManualLinksOnlyToPagesThatItServes(t *testing.T) {
 	t.Parallel()
 	sample := "[a](b.md#c) [d](#e) [f](../x/DESIGN.md) [g](g.json) [h](https://example.com/h.md) [i](../README.md)"
@@ -44,7 +44,7 @@ func TestManualLinksOnlyToPagesThatItServes(t *testing.T) {
 		}
 		for _, page := range linkedPages(name, text) {
 			if !isServed(page) {
-				t.Errorf("%s links to %s, which the console doesn't serve: put the rule into the manual", name, page)
+				t.Errorf("%s links to %s, which the console doesn't serve: remove the link", name, page)
 			}
 		}
 	}
