@@ -43,133 +43,6 @@ func TestDefaultServesOnlyThisMachine(t *testing.T) {
 	}
 }
 
-// The names of keys, environment variables and flags are an interface.
-func TestKeys(t *testing.T) {
-	want := strings.Fields(`
-		listen TICKETING_LISTEN listen
-		advertise TICKETING_ADVERTISE advertise
-		data_dir TICKETING_DATA_DIR data-dir
-		client_tokens TICKETING_CLIENT_TOKENS client-tokens
-		client_tokens_file TICKETING_CLIENT_TOKENS_FILE client-tokens-file
-		max_waiters TICKETING_MAX_WAITERS max-waiters
-		max_total_waiters TICKETING_MAX_TOTAL_WAITERS max-total-waiters
-		max_connections TICKETING_MAX_CONNECTIONS max-connections
-		insecure TICKETING_INSECURE insecure
-		log_level TICKETING_LOG_LEVEL log-level
-		log_format TICKETING_LOG_FORMAT log-format
-		tls.cert TICKETING_TLS_CERT tls-cert
-		tls.key TICKETING_TLS_KEY tls-key
-		tls.client_ca TICKETING_TLS_CLIENT_CA tls-client-ca
-		http.listen TICKETING_HTTP_LISTEN http-listen
-		http.max_connections TICKETING_HTTP_MAX_CONNECTIONS http-max-connections
-		admin.listen TICKETING_ADMIN_LISTEN admin-listen
-		admin.credentials_file TICKETING_ADMIN_CREDENTIALS_FILE admin-credentials-file
-		admin.allowed_hosts TICKETING_ADMIN_ALLOWED_HOSTS admin-allowed-hosts
-		admin.public_url TICKETING_ADMIN_PUBLIC_URL admin-public-url
-		admin.audit_file TICKETING_ADMIN_AUDIT_FILE admin-audit-file
-		admin.history_memory TICKETING_ADMIN_HISTORY_MEMORY admin-history-memory
-		admin.output_memory TICKETING_ADMIN_OUTPUT_MEMORY admin-output-memory
-		admin.log_url TICKETING_ADMIN_LOG_URL admin-log-url
-		admin.cert TICKETING_ADMIN_CERT admin-cert
-		admin.key TICKETING_ADMIN_KEY admin-key
-		admin.oidc.issuer TICKETING_ADMIN_OIDC_ISSUER admin-oidc-issuer
-		admin.oidc.client_id TICKETING_ADMIN_OIDC_CLIENT_ID admin-oidc-client-id
-		admin.oidc.client_secret_file TICKETING_ADMIN_OIDC_CLIENT_SECRET_FILE admin-oidc-client-secret-file
-		admin.oidc.ca TICKETING_ADMIN_OIDC_CA admin-oidc-ca
-		admin.oidc.scopes TICKETING_ADMIN_OIDC_SCOPES admin-oidc-scopes
-		admin.oidc.groups_claim TICKETING_ADMIN_OIDC_GROUPS_CLAIM admin-oidc-groups-claim
-		cluster.node_id TICKETING_CLUSTER_NODE_ID cluster-node-id
-		cluster.data_dir TICKETING_CLUSTER_DATA_DIR cluster-data-dir
-		cluster.listen TICKETING_CLUSTER_LISTEN cluster-listen
-		cluster.members TICKETING_CLUSTER_MEMBERS cluster-members
-		cluster.cert TICKETING_CLUSTER_CERT cluster-cert
-		cluster.key TICKETING_CLUSTER_KEY cluster-key
-		cluster.ca TICKETING_CLUSTER_CA cluster-ca
-		cluster.heartbeat_timeout TICKETING_CLUSTER_HEARTBEAT_TIMEOUT cluster-heartbeat-timeout
-		cluster.election_timeout TICKETING_CLUSTER_ELECTION_TIMEOUT cluster-election-timeout
-		cluster.leader_lease_timeout TICKETING_CLUSTER_LEADER_LEASE_TIMEOUT cluster-leader-lease-timeout
-		cluster.snapshot_interval TICKETING_CLUSTER_SNAPSHOT_INTERVAL cluster-snapshot-interval
-		cluster.snapshot_threshold TICKETING_CLUSTER_SNAPSHOT_THRESHOLD cluster-snapshot-threshold
-		cluster.allow_apply TICKETING_CLUSTER_ALLOW_APPLY cluster-allow-apply
-		trace.sample_ratio TICKETING_TRACE_SAMPLE_RATIO trace-sample-ratio
-		trace.slow_threshold TICKETING_TRACE_SLOW_THRESHOLD trace-slow-threshold
-		trace.hash_keys TICKETING_TRACE_HASH_KEYS trace-hash-keys
-		webhook.url_file TICKETING_WEBHOOK_URL_FILE webhook-url-file
-		webhook.heartbeat_url_file TICKETING_WEBHOOK_HEARTBEAT_URL_FILE webhook-heartbeat-url-file
-		webhook.cluster_name TICKETING_WEBHOOK_CLUSTER_NAME webhook-cluster-name
-		metrics.max_job_keys TICKETING_METRICS_MAX_JOB_KEYS metrics-max-job-keys`)
-	var got []string
-	for _, k := range Keys() {
-		got = append(got, k.Name, k.Env, k.Flag)
-		if k.Help == "" || strings.HasSuffix(k.Help, ".") {
-			t.Errorf("%s: help %q", k.Name, k.Help)
-		}
-	}
-	if !slices.Equal(got, want) {
-		t.Errorf("got %q\nwant %q", got, want)
-	}
-}
-
-// samples has a valid value for each key, as text and in TOML. None is the default.
-var samples = map[string]struct{ text, toml string }{
-	"listen":                 {"[::1]:1", `"[::1]:1"`},
-	"advertise":              {"a:1", `"a:1"`},
-	"data_dir":               {"/s", `"/s"`},
-	"client_tokens":          {"0123456789abcdef,fedcba9876543210", `["0123456789abcdef", "fedcba9876543210"]`},
-	"client_tokens_file":     {"/t", `"/t"`},
-	"max_waiters":            {"7", "7"},
-	"max_total_waiters":      {"8", "8"},
-	"max_connections":        {"9", "9"},
-	"insecure":               {"true", "true"},
-	"log_level":              {"warn", `"warn"`},
-	"log_format":             {"json", `"json"`},
-	"tls.cert":               {"/c", `"/c"`},
-	"tls.key":                {"/k", `"/k"`},
-	"tls.client_ca":          {"/a", `"/a"`},
-	"http.listen":            {"127.0.0.1:7", `"127.0.0.1:7"`},
-	"http.max_connections":   {"77", `77`},
-	"admin.listen":           {"127.0.0.1:2", `"127.0.0.1:2"`},
-	"admin.credentials_file": {"/r", `"/r"`},
-	"admin.allowed_hosts":    {"a,b", `["a", "b"]`},
-	"admin.audit_file":       {"/u", `"/u"`},
-	"admin.history_memory":   {"100", `100`},
-	"admin.output_memory":    {"32", `32`},
-	"admin.log_url":          {"https://l/{key}", `"https://l/{key}"`},
-	"admin.cert":             {"/c", `"/c"`},
-	"admin.key":              {"/k", `"/k"`},
-	"cluster.node_id":        {"n", `"n"`},
-	"cluster.data_dir":       {"/d", `"/d"`},
-	"cluster.listen":         {"127.0.0.1:3", `"127.0.0.1:3"`},
-	"cluster.members":        {"n=h:1=h:2,m=h:3=h:4=h:5", `[{id="n",raft="h:1",client="h:2"},{id="m",raft="h:3",client="h:4",admin="h:5"}]`},
-	"cluster.cert":           {"/c", `"/c"`},
-	"cluster.key":            {"/k", `"/k"`},
-	"cluster.ca":             {"/a", `"/a"`},
-
-	"cluster.heartbeat_timeout":    {"1.5s", `"1.5s"`},
-	"cluster.election_timeout":     {"2s", `"2s"`},
-	"cluster.leader_lease_timeout": {"600ms", `"600ms"`},
-	"cluster.snapshot_interval":    {"1m0s", `"1m"`},
-	"cluster.allow_apply":          {"true", "true"},
-	"cluster.snapshot_threshold":   {"1000", "1000"},
-
-	"trace.sample_ratio":   {"0.5", "0.5"},
-	"trace.slow_threshold": {"2s", `"2s"`},
-	"trace.hash_keys":      {"true", "true"},
-	"webhook.url_file":     {"/w", `"/w"`},
-
-	"webhook.heartbeat_url_file": {"/h", `"/h"`},
-	"webhook.cluster_name":       {"orders", `"orders"`},
-	"admin.public_url":           {"https://locks.example.com", `"https://locks.example.com"`},
-	"metrics.max_job_keys":       {"100", "100"},
-
-	"admin.oidc.issuer":             {"https://id.example.com/", `"https://id.example.com/"`},
-	"admin.oidc.client_id":          {"locks", `"locks"`},
-	"admin.oidc.client_secret_file": {"/s", `"/s"`},
-	"admin.oidc.ca":                 {"/a", `"/a"`},
-	"admin.oidc.scopes":             {"email,groups", `["email", "groups"]`},
-	"admin.oidc.groups_claim":       {"roles", `"roles"`},
-}
-
 func valueOf(c Config, key string) string {
 	i := slices.IndexFunc(c.Settings(), func(s Setting) bool { return s.Key == key })
 	return c.Settings()[i].Value
@@ -179,10 +52,7 @@ func valueOf(c Config, key string) string {
 func TestEveryKeyFromEverySource(t *testing.T) {
 	for _, k := range Keys() {
 		t.Run(k.Name, func(t *testing.T) {
-			sample, ok := samples[k.Name]
-			if !ok {
-				t.Fatal("no sample")
-			}
+			sample := sampleFor(t, k)
 			file := writeFile(t, "c.toml", k.Name+" = "+sample.toml)
 			for source, from := range map[string]Sources{
 				file + ":1":            {File: file},
@@ -322,23 +192,19 @@ c.toml:5: tls.key: all users of this machine can access file "server.key"; run c
 func TestNeedRestart(t *testing.T) {
 	running := Default()
 	loaded := Default()
+	var want []string
 	for _, k := range loaded.settings() {
-		if err := parse(k.field, samples[k.Name].text); err != nil {
+		if err := parse(k.field, sampleFor(t, k).text); err != nil {
 			t.Fatal(err)
+		}
+		if !k.Reload { // TestKeys pins which keys those are
+			want = append(want, k.Name)
 		}
 	}
 	loaded.TLS = TLS{}
 	loaded.Cluster.Cert, loaded.Admin.Cert = "", ""
-	got := NeedRestart(running, loaded)
-	if slices.ContainsFunc(got, func(name string) bool {
-		return strings.HasPrefix(name, "client_tokens") || strings.HasPrefix(name, "tls.") || name == "log_level" ||
-			name == "cluster.cert" || name == "cluster.key" || name == "cluster.ca" ||
-			name == "admin.cert" || name == "admin.key" || name == "admin.credentials_file"
-	}) {
-		t.Errorf("applied on SIGHUP, but reported: %v", got)
-	}
-	if want := len(Keys()) - 25; len(got) != want {
-		t.Errorf("got %d keys, want %d: %v", len(got), want, got)
+	if got := NeedRestart(running, loaded); !slices.Equal(got, want) {
+		t.Errorf("all settings changed: got %v, want %v", got, want)
 	}
 	running.TLS = TLS{Cert: "a", Key: "a"}
 	loaded = running

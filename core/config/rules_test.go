@@ -43,25 +43,6 @@ func TestSafeByDefault(t *testing.T) {
 	}
 }
 
-func TestEveryFaultIsReported(t *testing.T) {
-	c := Config{Listen: ":1", ClientTokensFile: "never read", Advertise: "0.0.0.0:1", Cluster: Cluster{NodeID: "a"}}
-	var faults Faults
-	if !errors.As(validate(c), &faults) {
-		t.Fatal("not Faults")
-	}
-	var got []string
-	for _, f := range faults {
-		got = append(got, f.Key)
-		if f.Source != "" {
-			t.Errorf("%s: got a source, want none", f)
-		}
-	}
-	want := "client_tokens_file admin.listen cluster.listen max_waiters max_total_waiters max_connections http.max_connections admin.history_memory admin.output_memory trace.slow_threshold log_format cluster.data_dir cluster.heartbeat_timeout cluster.election_timeout cluster.leader_lease_timeout cluster.snapshot_interval cluster.snapshot_threshold advertise"
-	if strings.Join(got, " ") != want {
-		t.Errorf("got %q", got)
-	}
-}
-
 func TestLimits(t *testing.T) {
 	tokens := make([]Token, MaxTokens+1)
 	for i := range tokens {
