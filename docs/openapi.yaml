@@ -17,6 +17,7 @@ paths:
       summary: "Acquire a lock. You have the lock only if the status is 200."
       parameters:
         - {$ref: "#/components/parameters/Cluster"}
+        - {$ref: "#/components/parameters/KeepAlive"}
         - {$ref: "#/components/parameters/Identity"}
         - {$ref: "#/components/parameters/Trace"}
         - {$ref: "#/components/parameters/TraceState"}
@@ -62,6 +63,7 @@ paths:
       summary: Extend a lease.
       parameters:
         - {$ref: "#/components/parameters/Cluster"}
+        - {$ref: "#/components/parameters/KeepAlive"}
       requestBody:
         required: true
         content:
@@ -84,6 +86,7 @@ paths:
       summary: Release a lock, and report how its job ended.
       parameters:
         - {$ref: "#/components/parameters/Cluster"}
+        - {$ref: "#/components/parameters/KeepAlive"}
         - {$ref: "#/components/parameters/Trace"}
         - {$ref: "#/components/parameters/TraceState"}
       requestBody:
@@ -108,6 +111,7 @@ paths:
       summary: "Cancel an acquire request, and release the lock if that request has already acquired it."
       parameters:
         - {$ref: "#/components/parameters/Cluster"}
+        - {$ref: "#/components/parameters/KeepAlive"}
       requestBody:
         required: true
         content:
@@ -130,6 +134,7 @@ paths:
       summary: "List a lock's holders, or wait for them to change."
       parameters:
         - {$ref: "#/components/parameters/Cluster"}
+        - {$ref: "#/components/parameters/KeepAlive"}
         - {$ref: "#/components/parameters/Identity"}
       requestBody:
         required: true
@@ -152,6 +157,8 @@ paths:
       operationId: ready
       summary: Health check for load balancers.
       security: []
+      parameters:
+        - {$ref: "#/components/parameters/KeepAlive"}
       responses:
         "200":
           description: "The node knows its cluster's leader and isn't being taken out of service."
@@ -173,6 +180,13 @@ components:
       scheme: bearer
       description: "A client token. Leave it out if the server doesn't require one."
   parameters:
+    KeepAlive:
+      name: Ticketing-Keep-Alive
+      in: header
+      description: >-
+        With the value "true", the node leaves the connection open after the error no_leader, which saves handshakes during a
+        long outage. Other values are ignored.
+      schema: {type: string}
     Cluster:
       name: Ticketing-Cluster
       in: header

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -87,7 +88,13 @@ type testNode struct {
 	refusals   limits.Record
 }
 
-func (n *testNode) Ready() error   { return nil }
+func (n *testNode) Ready() error {
+	if n.leader.Load() == "" {
+		return errors.New("no leader")
+	}
+	return nil
+}
+
 func (n *testNode) Draining() bool { return n.draining.Load() }
 
 func (w *world) setLeader(id string) {

@@ -14,12 +14,14 @@ const (
 	fetchSite
 	clusterRequired
 	followed
+	keepAlive
 	headerCount
 )
 
 var headerNames = [headerCount]string{
 	authorization: "Authorization", contentType: "Content-Type", traceParent: "Traceparent", traceState: "Tracestate",
 	origin: "Origin", fetchSite: "Sec-Fetch-Site", clusterRequired: "Ticketing-Cluster", followed: identityHeader,
+	keepAlive: "Ticketing-Keep-Alive",
 }
 
 // head is all that the handler knows of a request's first line and headers, whichever parser has read them.

@@ -29,7 +29,8 @@ func (s *Server) responseTo(in *incoming, name string, a reply) response {
 	if helpsToChoose {
 		r.age = s.ageOf(a.Identity)
 	}
-	r.isLast = a.Status == http.StatusServiceUnavailable // a load balancer can then choose another node
+	awaitsLeader := a.Code == codeNoLeader && in.get(keepAlive) == "true"
+	r.isLast = a.Status == http.StatusServiceUnavailable && !awaitsLeader // a load balancer can then choose another node
 
 	code := a.Code
 	if code == codeUnknown && in.ctx.Err() != nil {

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -61,4 +62,23 @@ func TestGrantAndWaitNameTheEndOfTheirPeriod(t *testing.T) {
 			n.claim(2, job).want(409, "code=waiting", "period_end="+end.(string))
 		})
 	}
+}
+
+func TestNodeWithoutLeaderRefusesAtOnceAndKeepsTheConnectionOnlyOnRequest(t *testing.T) {
+	onBothPaths(t, func(t *testing.T, n *testNode, connect func() line) {
+		lines := map[string]line{getReady: connect(), rawPost("acquire", `{"key": "k"}`): connect()}
+		n.setLeader("")
+		time.Sleep(leaderAge)
+		start := time.Now()
+		for request, l := range lines {
+			l.send(strings.Replace(request, "Host:", "Ticketing-Keep-Alive: true\r\nHost:", 1))
+			l.want(503)
+			l.send(request)
+			l.want(503)
+			l.wantClosedAfter(0)
+		}
+		if took := time.Since(start); took != 0 {
+			t.Errorf("refused after %v", took)
+		}
+	})
 }
