@@ -160,3 +160,22 @@ func TestLeaderWritesItsMarkerBeforeItServes(t *testing.T) {
 		}
 	}, oneSegment)
 }
+
+func TestSkippingAMarkersTokensKeepsTheGracePeriod(t *testing.T) {
+	onSite(t, 1, func(s *site) {
+		s.halt(0)
+		s.options[0].Marker = readOnlyMarker(sampleMarker.encode())
+		s.boot(0)
+		if !s.safe() {
+			s.t.Fatal("no grace period")
+		}
+		s.halt(0)
+		higher := sampleMarker
+		higher.Node, higher.Skipped = "drill", 4*sampleMarker.Skipped
+		s.options[0].Marker = &memoryNotes{data: higher.encode()}
+		s.boot(0)
+		if !s.safe() {
+			s.t.Error("the grace period has ended early")
+		}
+	}, oneSegment)
+}
