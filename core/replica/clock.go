@@ -11,7 +11,7 @@ import (
 //
 // Invariant: while the clock is right, no token exceeds its time in microseconds plus the skipped tokens, and each is
 // less than maxTokenLag below that. So a later grant has a higher token, in whichever copy. After a grant under a fast
-// clock, that holds again when the right time has caught up: see reached.go.
+// clock, that holds again when the right time has caught up: see tokentime.go.
 
 const (
 	// maxTokenLag is how far the counter may be behind the clock at a grant. A copy is older than this when it returns.
