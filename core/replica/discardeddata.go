@@ -2,7 +2,6 @@ package replica
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -43,21 +42,6 @@ func (r *Replica) checkCanRecover(answers []answer) error {
 		}
 	}
 	return nil
-}
-
-// recoverDiscarded returns the commands that the very first epoch needs after locks were discarded. They follow
-// those that set its level.
-func (r *Replica) recoverDiscarded(level []lock.Command) []lock.Command {
-	skipped := r.hints.granted.value.Load()
-	if skipped == nil || r.Status().Epoch > 0 {
-		return nil
-	}
-	grace := r.opts.Timers.gracePeriod(r.leasesEnded.Load()) // the first start may have taken it already
-	if grace > 0 {
-		r.log.Warn("earlier locks were discarded, and clients may still hold them: starting with a grace period", "file", r.hints.granted.path)
-	}
-	followsClock := slices.ContainsFunc(level, func(c lock.Command) bool { return c.Level >= lock.IdentityLevel })
-	return []lock.Command{{Kind: lock.KindRecover, Recovery: &lock.Recovery{Grace: grace, Jump: r.discardedJump(followsClock), Skipped: *skipped}}}
 }
 
 // outwaitDiscarded returns when all leases have ended that this directory had before the given time.

@@ -116,7 +116,7 @@ func TestALeaderKeepsItsDutyUntilTheRecoveryIsCommitted(t *testing.T) {
 		leader.setTail(t, recoveringWithLoss)
 		failed := make(chan error)
 		go func() {
-			_, err := g.recoverTail(0)
+			_, err := g.recoverAutomatically(0)
 			failed <- err
 		}()
 		time.Sleep(askPause + tailCheck)
@@ -127,30 +127,6 @@ func TestALeaderKeepsItsDutyUntilTheRecoveryIsCommitted(t *testing.T) {
 		leader.disk.unblock()
 		if err := <-failed; err == nil || leader.tailState() != recoveringWithLoss {
 			t.Errorf("got %v and %+v", err, leader.tailState())
-		}
-	})
-}
-
-func TestTheRecoveryMatchesTheWorstPossibleLoss(t *testing.T) {
-	onSite(t, 1, func(s *site) {
-		g := s.nodes[0].running(s.t)
-		g.r.recordAnswer(answer{member: Member{ID: "long"}, status: Status{LongTail: true}}, 0)
-		const tail, long = lock.TailJump, lock.TokenJump
-		for name, c := range map[string]struct {
-			note   note
-			voters []string
-			want   lock.Recovery
-		}{
-			"nothing":                {note{Lossless: true}, nil, lock.Recovery{Jump: tail}},
-			"one write":              {note{}, nil, lock.Recovery{Grace: GracePeriod, Jump: tail}},
-			"several writes":         {note{LongTail: true}, nil, lock.Recovery{Grace: GracePeriod, Jump: long}},
-			"several of a voter":     {note{}, []string{"long"}, lock.Recovery{Grace: GracePeriod, Jump: long}},
-			"a recovery":             {note{Lossless: true, Skipped: new(uint64(tail))}, nil, lock.Recovery{Grace: GracePeriod, Jump: tail, Skipped: tail}},
-			"an operator's recovery": {note{Skipped: new(uint64(long))}, nil, lock.Recovery{Grace: GracePeriod, Jump: long, Skipped: long}},
-		} {
-			if got, _ := g.tailRecovery(c.note, Status{Voters: c.voters}); got != c.want {
-				s.t.Errorf("%s is lost: got %+v, want %+v", name, got, c.want)
-			}
 		}
 	})
 }

@@ -70,15 +70,6 @@ func (r *Replica) mayDeferWait(answers []answer) bool {
 	return isWanted && hasFirstEpoch && !wouldBeForgotten
 }
 
-// deferredWait returns the command with which the first epoch takes over the founders' wait, if it must.
-func (r *Replica) deferredWait() []lock.Command {
-	isOwed := r.currentFounding().OwesWait && !r.leasesEnded.Load()
-	if !isOwed || r.Status().Epoch > 0 {
-		return nil
-	}
-	return []lock.Command{{Kind: lock.KindRecover, Recovery: &lock.Recovery{Grace: r.opts.Timers.gracePeriod(false)}}}
-}
-
 // foundForRestore returns when the cluster of this empty node has a leader. Meanwhile, the founders may defer their wait.
 func (r *Replica) foundForRestore(ctx context.Context) error {
 	r.restoring.Store(true)

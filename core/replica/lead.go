@@ -161,13 +161,7 @@ func (g *generation) begin(change uint64) error {
 	if err != nil {
 		return err
 	}
-	if epoch, err = g.recoverTail(epoch); err != nil {
-		return err
-	}
-	if epoch, err = g.regainSkipped(epoch); err != nil {
-		return err
-	}
-	if err := g.regainReached(); err != nil {
+	if epoch, err = g.recoverAutomatically(epoch); err != nil {
 		return err
 	}
 	if err := g.recordSkipped(); err != nil {
@@ -219,7 +213,7 @@ func (g *generation) barrier() error {
 // missing in the replicated state.
 func (g *generation) beginEpoch() (uint64, error) {
 	level := g.initialLevel()
-	e := g.epochEntry(slices.Concat(level, g.r.recoverDiscarded(level), g.r.deferredWait(), g.r.recoveredLife(), g.movedLife())...)
+	e := g.epochEntry(slices.Concat(level, g.firstEpochRecovery(level), g.r.recoveredLife(), g.movedLife())...)
 	g.r.view(func(m *lock.Machine) { e.Commands = append(e.Commands, g.missingMembers(m)...) })
 	out, err := g.apply(lock.AppendEntry(nil, &e), func() {})
 	if err != nil {

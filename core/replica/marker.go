@@ -159,34 +159,3 @@ func (r *Replica) storeMarker(next marker) {
 			"error", err)
 	}
 }
-
-// knownSkipped returns the highest number of skipped tokens that a member's marker or a founder has reported.
-func (g *generation) knownSkipped() uint64 {
-	known := max(g.r.currentMarker().Skipped, g.r.currentFounding().Skipped)
-	for _, m := range g.otherMembers() {
-		p, _ := g.r.lastSeen(m.ID)
-		known = max(known, p.status.MarkerSkipped)
-	}
-	return known
-}
-
-// regainSkipped makes a new leader skip the tokens that its members have skipped with other data, so that the fencing
-// tokens don't fall. That starts another epoch, so it takes and returns the current one.
-func (g *generation) regainSkipped(epoch uint64) (uint64, error) {
-	known, st := g.knownSkipped(), g.r.Status()
-	var skipped uint64
-	g.r.view(func(m *lock.Machine) { skipped = m.Skipped() })
-	wouldEndRollback := st.Level < lock.RecoveryLevel
-	if skipped >= known || wouldEndRollback {
-		return epoch, nil
-	}
-
-	recovery := lock.Recovery{Skipped: known, Jump: lock.TailJump, Grace: st.GracePeriod} // a running grace period goes on
-	e := g.epochEntry(lock.Command{Kind: lock.KindRecover, Recovery: &recovery})
-	out, err := g.apply(lock.AppendEntry(nil, &e), func() {})
-	if err != nil {
-		return 0, fmt.Errorf("raise the fencing tokens: %w", err)
-	}
-	g.r.log.Warn("raised the fencing tokens above those that were granted with an earlier data directory")
-	return out.Epoch, nil
-}

@@ -130,21 +130,6 @@ func (g *generation) yieldToLaterMember() error {
 	return g.yieldTo(&Successor{*later, lock.Identity{Origin: m.Origin, Life: m.Life, Generation: m.Rank}})
 }
 
-// lifeAfterUndoing returns the command that begins a life after the one that the voters undo, if they undo one.
-// Clients that have used that life refuse every earlier one.
-func (g *generation) lifeAfterUndoing(own Status) []lock.Command {
-	undone := own.Undoes
-	for _, id := range own.Voters {
-		p, _ := g.r.lastSeen(id)
-		undone = max(undone, p.status.Undoes)
-	}
-	identity := g.r.Identity()
-	if identity == (lock.Identity{}) || undone <= identity.Generation {
-		return nil
-	}
-	return []lock.Command{{Kind: lock.KindLife, Lineage: g.r.restoredLife(lock.Identity{Generation: undone})}}
-}
-
 // olderDataReason returns the Status.Reason of a node with older data that waits for another node.
 func olderDataReason(awaited string) string {
 	return fmt.Sprintf("no leader; this node's data is older than what it served before, for example from before a restore, "+

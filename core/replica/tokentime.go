@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -55,35 +54,4 @@ func (g *generation) recordReached(m *lock.Machine) {
 		g.r.log.Warn("cannot record the fencing tokens outside the log; until that works, discarding the data under a wrong clock can lower them", "error", err)
 	}
 	g.reachedFailed = time.Now()
-}
-
-// regainReached raises the counter of a new leader to the time in its grantedFile. The recovery or restore that follows
-// a loss has skipped the rest of that reachedStep.
-func (g *generation) regainReached() error {
-	recorded := g.r.hints.granted.reached.Load()
-	var token uint64
-	g.r.view(func(m *lock.Machine) {
-		if m.Level() >= lock.IdentityLevel && reachedBy(m) < recorded {
-			token = recorded + m.Skipped()
-		}
-	})
-	if token == 0 {
-		return nil
-	}
-	if _, err := g.apply(counterEntry(token), func() {}); err != nil {
-		return fmt.Errorf("raise the fencing tokens: %w", err)
-	}
-	g.r.log.Warn("raised the fencing tokens to those that this data directory had before", "file", g.r.hints.granted.path)
-	return nil
-}
-
-// discardedJump returns how many tokens to skip after locks were discarded. A cluster that starts below
-// lock.IdentityLevel has no command for regainReached. Its tokens don't follow the clock, so it skips the lead, once.
-func (r *Replica) discardedJump(followsClock bool) uint64 {
-	if followsClock {
-		return reachedStep
-	}
-	recorded := r.hints.granted.reached.Load()
-	now := uint64(time.Now().UnixMicro()-1) / reachedStep * reachedStep // the first epoch sets the counter to at least this
-	return reachedStep + recorded - min(recorded, now)
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica/internal/raftfix"
 	"github.com/ticketing-io/ticketing/core/replica/internal/store"
 	"github.com/ticketing-io/ticketing/internal/base/wakeup"
@@ -256,78 +255,6 @@ func (g *generation) mendTail(term uint64) error {
 		n.mend()
 		n.outrank(marker)
 	})
-}
-
-// recoverTail makes a new leader commit a recovery if its tail is not intact. That starts another epoch, so
-// it takes and returns the current one.
-func (g *generation) recoverTail(epoch uint64) (uint64, error) {
-	n := g.r.currentNote()
-	if n.Tail == TailIntact {
-		return epoch, nil
-	}
-	st := g.r.Status()
-	if st.Level < lock.RecoveryLevel && len(st.Voters) > 1 {
-		// An absent node of an older version may have applied the lost batch. It would skip a recovery at one
-		// of those indexes and continue. Behind them, the recovery stops it.
-		for range raft.DefaultConfig().MaxAppendEntries {
-			if err := g.barrier(); err != nil {
-				return 0, err
-			}
-			g.progressed()
-		}
-	}
-	recovery, lossless := g.tailRecovery(n, st)
-	marker := g.r.currentMarker()
-	if err := g.r.updateNote(func(n *note) { n.noteUndone(marker) }); err != nil {
-		return 0, g.failOn(err)
-	}
-	commands := append([]lock.Command{{Kind: lock.KindRecover, Recovery: &recovery}}, g.lifeAfterUndoing(st)...)
-	e := g.epochEntry(commands...)
-	out, err := g.apply(lock.AppendEntry(nil, &e), func() {})
-	if err != nil {
-		return 0, fmt.Errorf("recover from a torn log: %w", err)
-	}
-	switch {
-	case lossless:
-		g.r.log.Warn("a power cut interrupted a write that was never acknowledged; no lock is lost, and the fencing tokens were raised")
-	case st.Undoes != 0:
-		g.r.log.Warn("a restore, a recovery or a start on empty data directories was undone, because the older data is back; " +
-			"raised the fencing tokens and started the grace period")
-	default:
-		g.r.log.Warn("the last grants may be lost with the end of the log; raised the fencing tokens and started the grace period")
-	}
-	if st.Level < lock.RecoveryLevel {
-		g.r.log.Warn("the recovery raised the feature level; a rollback is no longer possible", "level", lock.RecoveryLevel)
-	}
-	return out.Epoch, g.failOn(g.mendTail(out.Term))
-}
-
-// tailRecovery returns the recovery that a new leader owes, and reports whether nothing is lost.
-//
-// A leader that has lost nothing was elected only by such nodes, so it has all committed entries. It needs no
-// grace period. The tokens jump nevertheless, so that fences hold even if damage has looked like a power cut.
-func (g *generation) tailRecovery(n note, st Status) (recovery lock.Recovery, lossless bool) {
-	recovery.Jump, recovery.Skipped = lock.TailJump, g.knownSkipped()
-	if n.Skipped != nil {
-		recovery.Skipped = max(recovery.Skipped, *n.Skipped)
-	}
-	var skipped uint64
-	g.r.view(func(m *lock.Machine) { skipped = m.Skipped() })
-	lostRecovery := recovery.Skipped > skipped
-	if n.Lossless && !lostRecovery {
-		recovery.Grace = st.GracePeriod // with 0, a grace period that still runs would end
-		return recovery, true
-	}
-	recovery.Grace = g.r.opts.Timers.gracePeriod(false)
-	lostSeveralWrites := n.LongTail || slices.ContainsFunc(st.Voters, func(id string) bool {
-		p, _ := g.r.lastSeen(id)
-		return p.status.LongTail
-	})
-	lostOperatorsRecovery := recovery.Skipped >= skipped+lock.TokenJump
-	if lostSeveralWrites || lostOperatorsRecovery { // any lease may have expired meanwhile
-		recovery.Jump = lock.TokenJump
-	}
-	return recovery, false
 }
 
 // checkReplaced is called before raft stores entries from an index on. After a recovery without this node,

@@ -1,0 +1,136 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// This file commits what decideRecovery decides. It chooses no numbers of its own.
+//
+// Invariant: the evidence for a recovery lasts until that recovery is committed. So if a leader fails between two
+// entries, the next leader finds what is still due.
+
+// maxRecoveryRounds limits the decisions in one attempt to serve. Two are enough, unless new evidence arrives meanwhile.
+const maxRecoveryRounds = 4
+
+var errRecoveryStillDue = errors.New("another recovery is due")
+
+// firstEpochRecovery returns the recovery that belongs into the entry of a cluster's first epoch, if any. It can't have an
+// entry of its own, because after that epoch, grantedFile no longer shows a loss. level has the commands that precede it.
+func (g *generation) firstEpochRecovery(level []lock.Command) []lock.Command {
+	e := g.collectEvidence()
+	if !e.isFirstEpoch {
+		return nil
+	}
+	for _, c := range level {
+		e.level = max(e.level, c.Level)
+	}
+
+	d := decideRecovery(e)
+	if d.cause == noRecovery {
+		return nil
+	}
+	g.r.logRecovery(e, d)
+	return g.r.recoveryCommands(d)
+}
+
+// recoverAutomatically commits everything that is due after a leader has begun its epoch. Each recovery starts another
+// epoch, so it takes and returns the current one.
+func (g *generation) recoverAutomatically(epoch uint64) (uint64, error) {
+	for range maxRecoveryRounds {
+		e := g.collectEvidence()
+		d := decideRecovery(e)
+		if d.cause == noRecovery {
+			return epoch, g.raiseCounter(d.counter)
+		}
+
+		var err error
+		epoch, err = g.commitRecovery(d)
+		if err != nil {
+			return 0, err
+		}
+		g.r.logRecovery(e, d)
+	}
+	return 0, errRecoveryStillDue
+}
+
+// commitRecovery commits a recovery, and returns the epoch that it starts.
+func (g *generation) commitRecovery(d recoveryDecision) (uint64, error) {
+	if d.padsLog {
+		if err := g.padLog(); err != nil {
+			return 0, err
+		}
+	}
+	if d.cause.concernsTail() { // in a new life, the data no longer looks older
+		marker := g.r.currentMarker()
+		if err := g.r.updateNote(func(n *note) { n.noteUndone(marker) }); err != nil {
+			return 0, g.failOn(err)
+		}
+	}
+
+	entry := g.epochEntry(g.r.recoveryCommands(d)...)
+	out, err := g.apply(lock.AppendEntry(nil, &entry), func() {})
+	if err != nil {
+		return 0, fmt.Errorf("commit a recovery: %w", err)
+	}
+	if d.cause.concernsTail() {
+		err = g.failOn(g.mendTail(out.Term))
+	}
+	return out.Epoch, err
+}
+
+// recoveryCommands returns the commands for a decision, and draws the ID of its new life. They must share one entry.
+func (r *Replica) recoveryCommands(d recoveryDecision) []lock.Command {
+	commands := []lock.Command{{Kind: lock.KindRecover, Recovery: &d.recovery}}
+	if d.lifeAfter != 0 {
+		life := r.restoredLife(lock.Identity{Generation: d.lifeAfter})
+		commands = append(commands, lock.Command{Kind: lock.KindLife, Lineage: life})
+	}
+	return commands
+}
+
+// padLog commits as many empty entries as a lost batch can have had.
+func (g *generation) padLog() error {
+	for range raft.DefaultConfig().MaxAppendEntries {
+		if err := g.barrier(); err != nil {
+			return err
+		}
+		g.progressed()
+	}
+	return nil
+}
+
+// raiseCounter raises the token counter, unless token is 0.
+func (g *generation) raiseCounter(token uint64) error {
+	if token == 0 {
+		return nil
+	}
+	if _, err := g.apply(counterEntry(token), func() {}); err != nil {
+		return fmt.Errorf("raise the fencing tokens: %w", err)
+	}
+	g.r.log.Warn("raised the fencing tokens to those that this data directory had before", "file", g.r.hints.granted.path)
+	return nil
+}
+
+func (r *Replica) logRecovery(e recoveryEvidence, d recoveryDecision) {
+	switch {
+	case d.cause == discardedLocks && d.recovery.Grace > 0:
+		r.log.Warn("earlier locks were discarded, and clients may still hold them: starting with a grace period", "file", r.hints.granted.path)
+	case d.cause == interruptedWrite:
+		r.log.Warn("a power cut interrupted a write that was never acknowledged; no lock is lost, and the fencing tokens were raised")
+	case d.cause == lostEntries && e.undoneRank != 0:
+		r.log.Warn("a restore, a recovery or a start on empty data directories was undone, because the older data is back; " +
+			"raised the fencing tokens and started the grace period")
+	case d.cause == lostEntries:
+		r.log.Warn("the last grants may be lost with the end of the log; raised the fencing tokens and started the grace period")
+	case d.cause == skippedElsewhere:
+		r.log.Warn("raised the fencing tokens above those that were granted with an earlier data directory")
+	}
+	if d.cause.concernsTail() && e.level < lock.RecoveryLevel {
+		r.log.Warn("the recovery raised the feature level; a rollback is no longer possible", "level", lock.RecoveryLevel)
+	}
+}

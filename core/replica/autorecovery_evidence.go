@@ -1,0 +1,85 @@
+package replica
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// recoveryEvidence is everything that a new leader knows about grants that its state may lack.
+type recoveryEvidence struct {
+	now       time.Time
+	fullGrace time.Duration // the length of a new grace period
+
+	// From the replicated state.
+	isFirstEpoch   bool          // no epoch has begun yet
+	level          uint32        // the feature level
+	skipped        uint64        // the number of skipped tokens
+	reached        uint64        // the time that the counter has reached; see tokentime.go
+	graceLeft      time.Duration // the rest of a running grace period
+	hasOtherVoters bool
+
+	// From grantedFile, which remains when the locks are discarded.
+	hasGrantedFile bool
+	grantedSkipped uint64
+	grantedReached uint64
+
+	// From the founders of the cluster.
+	owesWait    bool // they stopped waiting for earlier leases, to allow a restore
+	leasesEnded bool // they have waited for those leases, or an admin has waived that
+
+	// From node.json.
+	isTorn        bool   // the tail is not intact
+	isLossless    bool   // it lacks nothing that was acknowledged
+	servedSkipped uint64 // the skipped tokens when this node last began to serve
+	generation    uint64 // of the cluster's identity; 0 if it has none
+
+	// From this node and the last status of the other members.
+	lostSeveralWrites bool   // a voter may have lost more than its last write
+	undoneRank        uint64 // the highest rank in the marker of a voter that has older data, or 0
+	markerSkipped     uint64 // the most skipped tokens that a member's marker or a founder has reported
+}
+
+// collectEvidence reads the evidence from memory. The node must have applied all committed entries.
+func (g *generation) collectEvidence() recoveryEvidence {
+	own := g.r.Status()
+	e := recoveryEvidence{
+		now:               time.Now(),
+		fullGrace:         g.r.opts.Timers.gracePeriod(false),
+		isFirstEpoch:      own.Epoch == 0,
+		level:             own.Level,
+		graceLeft:         own.GracePeriod,
+		hasOtherVoters:    len(own.Voters) > 1,
+		grantedReached:    own.Reached,
+		owesWait:          own.Founding.OwesWait,
+		leasesEnded:       own.LeasesEnded,
+		isTorn:            own.Tail != TailIntact,
+		isLossless:        own.Lossless,
+		generation:        g.r.Identity().Generation,
+		lostSeveralWrites: own.LongTail,
+		undoneRank:        own.Undoes,
+		markerSkipped:     max(own.MarkerSkipped, own.Founding.Skipped),
+	}
+	g.r.view(func(m *lock.Machine) {
+		e.skipped = m.Skipped()
+		e.reached = reachedBy(m)
+	})
+	if own.Skipped != nil {
+		e.hasGrantedFile = true
+		e.grantedSkipped = *own.Skipped
+	}
+	if served := g.r.currentNote().Skipped; served != nil {
+		e.servedSkipped = *served
+	}
+
+	for _, m := range g.otherMembers() {
+		p, _ := g.r.lastSeen(m.ID) // an old status counts too, because the member may have failed since it voted
+		e.markerSkipped = max(e.markerSkipped, p.status.MarkerSkipped)
+		if slices.Contains(own.Voters, m.ID) {
+			e.lostSeveralWrites = e.lostSeveralWrites || p.status.LongTail
+			e.undoneRank = max(e.undoneRank, p.status.Undoes)
+		}
+	}
+	return e
+}
