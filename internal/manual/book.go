@@ -27,11 +27,16 @@ const (
 	librariesPart = "Libraries"
 )
 
-// sources are the files of the manual, by their directory in the project.
-type sources map[string]fs.FS
+// sources are the files of the manual.
+type sources struct {
+	dirs      map[string]fs.FS // by their name in the project
+	changelog string           // "" if the manual has none
+}
 
 // compiledIn returns the program's own manual. It includes the runbook, to which problems and alerts refer.
-func compiledIn() sources { return sources{"docs": embedded.Docs, "dashboards": dashboards.Files} }
+func compiledIn() sources {
+	return sources{dirs: map[string]fs.FS{"docs": embedded.Docs, "dashboards": dashboards.Files}, changelog: changelogText}
+}
 
 // read returns the file with this path in the project.
 func (s sources) read(file string) ([]byte, error) {
@@ -39,9 +44,12 @@ func (s sources) read(file string) ([]byte, error) {
 	if isGenerated {
 		return []byte(embedded.Commands()), nil
 	}
+	if file == changelogFile {
+		return []byte(s.changelog), nil
+	}
 
 	dir, name, _ := strings.Cut(file, "/")
-	return fs.ReadFile(s[dir], name)
+	return fs.ReadFile(s.dirs[dir], name)
 }
 
 // book is the whole manual, rendered and indexed. It doesn't change after load.
@@ -91,7 +99,10 @@ func load(from sources) (*book, error) {
 		sources: from, addresses: map[string]string{}, pages: map[string]*page{}, attachments: map[string]string{},
 		movedPages: map[string]string{},
 	}
-	for dir, files := range from {
+	if from.changelog != "" {
+		b.addresses[changelogFile] = addressOf(changelogFile)
+	}
+	for dir, files := range from.dirs {
 		err := fs.WalkDir(files, ".", func(name string, e fs.DirEntry, err error) error {
 			if err == nil && !e.IsDir() {
 				b.addresses[dir+"/"+name] = addressOf(dir + "/" + name)

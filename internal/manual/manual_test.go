@@ -21,13 +21,16 @@ import (
 // own serves the program's manual to all tests.
 var own = sync.OnceValue(Handler)
 
+// onlyDocs returns the sources of a manual without the runbook and the changelog.
+func onlyDocs(docs fs.FS) sources { return sources{dirs: map[string]fs.FS{"docs": docs}} }
+
 // sample serves a manual with these files in docs.
 func sample(files map[string]string) http.Handler {
 	docs := fstest.MapFS{"README.md": {Data: []byte("# Contents")}}
 	for name, text := range files {
 		docs[name] = &fstest.MapFile{Data: []byte(text)}
 	}
-	return &handler{load: sync.OnceValues(func() (*site, error) { return newSite(sources{"docs": docs}) })}
+	return &handler{load: sync.OnceValues(func() (*site, error) { return newSite(onlyDocs(docs)) })}
 }
 
 // browser follows addresses as a browser does, through a proxy at /locks/.

@@ -26,6 +26,7 @@ const (
 	faint = 0.1
 
 	internalsFactor = 0.5
+	changelogFactor = 0.5 // so that today's behavior comes before its history
 	alertsFactor    = 0.8 // for the runbook and the metrics, which mention everything but explain only their own subject
 	languageFactor  = 0.8 // for the page of a language or framework that the query doesn't name
 	curesFactor     = 1.5 // for the page of cures, if the query is an error that names a command
@@ -99,6 +100,8 @@ func (p *page) factor() float64 {
 	switch {
 	case p.Part != nil && p.Part.Apart():
 		return internalsFactor
+	case p.Address == addressOf(changelogFile):
+		return changelogFactor
 	case p.Address == "RUNBOOK" || p.Address == "METRICS":
 		return alertsFactor
 	}

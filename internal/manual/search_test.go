@@ -223,10 +223,10 @@ func TestAPastedErrorLeadsToTheCommandThatItNames(t *testing.T) {
 
 func FuzzSearch(f *testing.F) {
 	f.Add("ticketing run: how do I back up İ…")
-	b, err := load(sources{"docs": fstest.MapFS{
+	b, err := load(onlyDocs(fstest.MapFS{
 		"README.md":   {Data: []byte("# Contents")},
 		"COMMANDS.md": {Data: []byte("# Commands\n## run\nSave a backup, **`if … fails`**.")},
-	}})
+	}))
 	if err != nil {
 		f.Fatal(err)
 	}

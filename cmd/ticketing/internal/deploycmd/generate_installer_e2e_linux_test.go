@@ -12,7 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
-// A server that 0.2.0 has generated and installed moves to "ticketing apply" with the steps of docs/upgrade.md.
+// A server that 0.2.0 has generated and installed moves to "ticketing apply" with the steps of CHANGELOG.md.
 // Later installers tell the truth about restarts and about older revisions.
 func TestInstallersOnAServerOfTheLastRelease(t *testing.T) {
 	t.Parallel()
@@ -67,15 +67,15 @@ func TestInstallersOnAServerOfTheLastRelease(t *testing.T) {
 	want(h.run(install), "A restart is due", true)
 }
 
-// Follows docs/upgrade.md back to 0.2.0. Its cure keeps a removed admin out.
+// Follows docs/upgrade.md back to 0.2.0. The cure in CHANGELOG.md keeps a removed admin out.
 func TestARollbackWithItsCureRevivesNoOperator(t *testing.T) {
 	t.Parallel()
 	const asBob = " --cert bob/operator.pem --key bob/operator-key.pem"
 	h := newHosts(t, "a.example.com")
 	h.installProgram()
-	follow := func(heading string) {
+	follow := func(page, heading string) {
 		t.Helper()
-		for _, command := range commandsOf(clitest.Document(t, upgradeGuide), heading+"\n") {
+		for _, command := range commandsOf(clitest.Document(t, page), heading+"\n") {
 			h.await(command, "")
 		}
 	}
@@ -91,13 +91,13 @@ func TestARollbackWithItsCureRevivesNoOperator(t *testing.T) {
 
 	const withoutApply = `printf '[settings.cluster]\nallow_apply = false\n' >> `
 	h.exits(0, "cp -a locks trial; "+withoutApply+"trial/cluster.toml; ticketing generate render trial", "operator certificates of bob")
-	follow("### What a rollback revives")
+	follow("CHANGELOG.md", "### Roll back to 0.2.0")
 	h.run(withoutApply + "locks/cluster.toml")
 	h.run("cp -a locks hasty; ticketing generate add-client hasty team --prefix team/")
 	h.run("ticketing generate add-admin hasty team --role viewer --manages team/")
 	h.refuses("a.example.com", "ticketing generate installer hasty a --program OLD | ssh root@a.example.com sh"+withReplace,
 		"0.2.0 rejects the node's settings")
-	follow("## Roll back")
+	follow(upgradeGuide, "## Roll back")
 
 	h.exits(0, "ssh root@a.example.com ticketing version", "0.2.0")
 	h.run("cat bob/cluster-ca.pem locks/admins/admin/cluster-ca.pem > both.pem") // so that the node decides, and not the command
