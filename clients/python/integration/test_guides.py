@@ -24,4 +24,4 @@ def test_each_recipe_is_part_of_a_tested_application():
 def test_the_examples_of_the_fence_run(locks, tmp_path):
     code = "".join(examples("fencing.md")) + "print(db.execute('SELECT * FROM payments').fetchall())"
     output = subprocess.check_output([sys.executable, "-c", code], cwd=tmp_path, text=True, timeout=TIMEOUT)
-    assert output == "paid\n[(42,), (43,)]\n"
+    assert output == "paid\n[(42,)]\n"

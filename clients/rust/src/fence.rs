@@ -238,6 +238,9 @@ impl<DB: Dialect> Fence<DB> {
     /// See [`FenceError`]. After any error, the transaction and any transactions around it are rolled back, and reject
     /// further writes. Committing or rolling back then stores nothing.
     ///
+    /// In SQLite, you can still change the schema, attached databases and virtual tables. If another writer has locked
+    /// the database, which WAL mode avoids, the fence logs that and rejects no further writes. So always roll back.
+    ///
     /// # Cancel safety
     ///
     /// If you drop the future, as a timeout does, drop the transaction too, because it is unchecked and can still

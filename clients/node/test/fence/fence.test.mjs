@@ -41,7 +41,7 @@ async function assertSealed(client) {
 /** Runs the first example of a section of the docs, with these values instead of its imports. */
 async function runExample(page, heading, values) {
   const text = readFileSync(new URL(`../../../../docs/${page}`, import.meta.url), 'utf8');
-  const [, example] = text.split(`\n## ${heading}\n`)[1].match(/```js\n(.*?)```/s);
+  const [, example] = text.split(`## ${heading}\n`)[1].match(/```js\n(.*?)```/s);
   const AsyncFunction = (async () => {}).constructor;
   await new AsyncFunction(...Object.keys(values), example.replace(/^import .*/gm, ''))(...Object.values(values));
 }
@@ -49,7 +49,7 @@ async function runExample(page, heading, values) {
 test("the docs' examples store their rows", async (t) => {
   const database = knex({ client: 'pg', connection: connectionString });
   t.after(() => database.destroy());
-  await runExample('fencing.md', 'In Node.js', { pg, Locks: FakeLocks, Fence: fences.Fence });
+  await runExample('node-library.md', 'Use the fence with pg', { pg, Locks: FakeLocks, Fence: fences.Fence });
   await runExample('node-library.md', 'Fence', { knex: database, locks, Fence: fences.Fence });
   assert.deepEqual(await database('payments').pluck('order_id'), [42, 42]);
 });

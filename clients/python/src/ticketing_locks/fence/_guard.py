@@ -92,8 +92,17 @@ class Fence:
     def check(self, target: object, lock: Grant, *more: Grant, once: bool = False, first: bool = True) -> None:
         """Check that no newer holder of the lock has written, and keep newer holders out until the transaction ends.
 
-        Call it before any other statement in each transaction. After any error, none of the transaction's writes can
-        commit, because earlier ones are rolled back and later ones fail.
+        Call it before any other statement in each transaction, and roll back after any error. In case you don't, a
+        failed check rolls back the transaction's earlier writes and makes later ones fail, except in these cases:
+
+        - It can't tell which transaction you use, as with an unknown wrapper or a session of several databases.
+        - An SQLAlchemy session gets no connection in the first place, for example because its pool times out.
+        - A session is bound to an SQLAlchemy `Connection` that breaks and can't reconnect. The session is then
+          blocked, but you can still write through the `Connection` once the database is back.
+
+        With Django's ATOMIC_REQUESTS, call it without another `atomic()` block, and before `request.user` is loaded.
+        Releasing the lock before that commit is safe, because the next holder's check waits for it. Django's
+        `TestCase` allows earlier queries, so it doesn't reveal a late check.
 
         Args:
             target: The owner of your open transaction. It can be Django's connection, SQLAlchemy's session or

@@ -32,7 +32,8 @@ import javax.sql.DataSource;
  * until the transaction ends. A commit or a rollback ends the protection, so check again in the next transaction.
  *
  * <p>A failed check rolls the transaction back. Further writes then fail until you commit, roll back, or make another
- * check that succeeds.
+ * check that succeeds. In SQLite, that doesn't cover the schema, attached databases, virtual tables, or tables whose
+ * names begin with a virtual table's name and an underscore.
  */
 public final class Fence {
     static final System.Logger LOG = System.getLogger("io.ticketing");
