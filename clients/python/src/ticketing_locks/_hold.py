@@ -160,7 +160,12 @@ class Hold:
 
         If the job is held, paused or already done, or if any other `Exception` occurs, the call logs that and returns
         None. It stops waiting for the lock just before the job's next scheduled time or period, and when the program
-        exits. Work that has already started may finish.
+        exits. Work that has already started may finish, so allow for it in gunicorn's --graceful-timeout.
+
+        The program counts as exiting once its main thread has ended, even if other threads keep it alive. A waiting
+        job then gives up within about a second, or 5 seconds during an outage. It still delays the exit if the main
+        thread waits for it, as `asyncio.run` does for threads, and RQ or a process pool for workers. Use an async job
+        or a `wait` limit there.
         """
         return self._decorate(function, replace(self._options, for_scheduler=True), Hold._logging)
 

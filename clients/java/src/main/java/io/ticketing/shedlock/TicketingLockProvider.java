@@ -31,6 +31,9 @@ import net.javacrumbs.shedlock.support.LockException;
  * that, each run first acquires a second lock, called its guard, and cancels it when the job has ended. If the instance
  * dies or can't reach the server, the guard keeps the other instances out until {@code lockAtMostFor} has passed. The
  * guard needs its own key because it uses that time as its minimum, which a release doesn't shorten.
+ *
+ * <p>{@code lockAtMostFor} and {@code lockAtLeastFor} count from the server's grant, and {@code extend} can't shorten
+ * the original {@code lockAtLeastFor}. If a job throws after losing its lock, the loss is a suppressed exception.
  */
 public final class TicketingLockProvider implements ExtensibleLockProvider {
     private static final Duration DEFAULT_LEASE = Duration.ofSeconds(60);
@@ -83,7 +86,8 @@ public final class TicketingLockProvider implements ExtensibleLockProvider {
     /**
      * Returns a provider that lets another instance run the job as soon as a holder's lease expires, instead of after
      * {@code lockAtMostFor}. The old holder may still be working then, so use this only for jobs whose writes are
-     * protected by a fence.
+     * protected by a fence. It takes over even if the old holder's provider lacks this option. To choose for each job,
+     * define two providers and use ShedLock's {@code LockProviderToUse}.
      */
     public TicketingLockProvider withTakeover() {
         return new TicketingLockProvider(locks, prefix, lease, false, isJob, options, keepsOutput);
