@@ -7,10 +7,12 @@ SHELL := bash
 ARGS ?=
 # The time for each fuzz target.
 FUZZTIME ?= 10s
+# The languages for lint, or the names for suites. Only the command line sets it, so that a stray variable can't skip checks.
+ONLY :=
 # The file that build writes.
 BIN ?= bin/ticketing
 
-.PHONY: help run demo cluster devcluster build dist dist-test crons-test appliance appliance-test kubernetes-test test test-all race sim evidence fuzz lint bench bench-cluster
+.PHONY: help run demo cluster devcluster build dist dist-test crons-test appliance appliance-test kubernetes-test test test-all race suites runtests sim evidence fuzz lint bench bench-cluster
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -66,18 +68,25 @@ build/kubernetes/0.4.0/SHA256SUMS:
 		cd "$$source/deploy/packaging" && sed -i -E 's/, ("arm64"|r\.(documents|packages|nodeLibrary|materials))//g' main.go && \
 		SOURCE_DATE_EPOCH=0 go run . $(abspath $(@D))
 
-test: ## run the quick tests, and list the skipped ones
-	@go run -trimpath ./internal/test/runtests quick
+lint: runtests ## run all linters and type checkers; ONLY=python selects a language
+test: runtests ## run the quick tests, and list the skipped ones
+test-all: runtests ## run the quick and the slow tests
+race: runtests ## run the quick tests with the race detector
+suites: runtests ## list the suites of CI; ONLY='NAME ...' runs some of them
+lint test test-all race suites:
+	@:
 
-# "make test test-all" runs no test twice.
-test-all: ## run the quick and the slow tests
-	@go run ./internal/test/runtests $(if $(filter test,$(MAKECMDGOALS)),,quick) slow
+# These targets share one run of the test runner, so that "make lint test test-all race" runs nothing twice and has one summary.
+names.lint = $(or $(addprefix lint:,$(ONLY)),lint)
+names.test = quick
+names.test-all = quick libraries system
+names.race = race
+names.suites = $(or $(ONLY),list)
+names = $(sort $(foreach goal,$(MAKECMDGOALS),$(names.$(goal))))
 
-# By default, each process sleeps for a second before it exits. races.txt explains the one race that is ignored.
-# Options from your own GORACE come last, so they take precedence.
-race: export GORACE := atexit_sleep_ms=50 suppressions='$(CURDIR)/core/replica/internal/raftfix/races.txt' $(GORACE)
-race: ## run the quick tests with the race detector
-	@go run ./internal/test/runtests race
+# The quick tests alone compile with -trimpath, and the runner shares their standard library.
+runtests:
+	@go run $(if $(filter-out quick%,$(names)),,-trimpath) ./internal/test/runtests $(names)
 
 # A seed doesn't reproduce the timers of raft, so a failed run saves its complete history in HISTORIES.
 sim: ## simulate RUNS (100) clusters with random faults in fake time, starting with SEED
@@ -93,9 +102,6 @@ fuzz: ## run every fuzz target for FUZZTIME (10s)
 	    (cd "$${f%/*}" && go test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) .); \
 	  done; \
 	done
-
-lint: ## check the house rules, run the linters of Go, Rust and shell, and compile for macOS and Windows
-	@go run ./internal/test/runtests lint
 
 bench: ## compare a single server with Redis, for 2 minutes
 	cmd/peers/bench.sh

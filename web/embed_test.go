@@ -91,13 +91,16 @@ func TestImportedFilesExist(t *testing.T) {
 
 // TestModules runs the JavaScript tests in test.
 func TestModules(t *testing.T) {
-	need.Tool(t, "node")
+	testModules(t, need.Tool(t, "node"))
+}
+
+func testModules(t *testing.T, node string) {
 	// Node 22 doesn't accept a directory here, and Node 20 doesn't accept a pattern.
 	files, err := filepath.Glob("test/*.test.mjs")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("found no tests: %v", err)
 	}
-	if out, err := exec.Command("node", append([]string{"--test"}, files...)...).CombinedOutput(); err != nil {
+	if out, err := exec.Command(node, append([]string{"--test"}, files...)...).CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

@@ -1,4 +1,4 @@
-# Runs .ci/run and govulncheck for every pushed branch and pull request, and for the release workflow.
+# Runs the parts of .ci/run side by side, and govulncheck, for every pushed branch and pull request, and for the release workflow.
 # govulncheck also runs weekly, because vulnerabilities are published without a commit here.
 name: CI
 on:
@@ -18,7 +18,11 @@ jobs:
   test:
     if: github.event_name != 'schedule'
     runs-on: ubuntu-24.04
-    timeout-minutes: 75 # .ci/run may take 60
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [lint, quick, libraries, system, race]
     container:
       image: rust:1-bookworm # .ci/run needs root on Debian, and cargo for the Rust library
       # Tests create network namespaces and containers, and expect that orphaned processes are reaped.
@@ -38,7 +42,7 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: 20
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.part }}
 
   # Not in .ci/run, because it needs Go's online database, and its result changes with that.
   govulncheck:

@@ -1,17 +1,16 @@
-// Command runtests is the test runner behind "make test" and similar targets. It runs the tests of all Go modules and of the Rust
-// library, and ends with a list of what it skipped. Run it in the root of the repository, with one or more of the arguments lint,
-// quick, slow and race. docs/testing.md describes the targets.
+// Command runtests is the test runner behind "make test", "make lint" and .ci/run. It runs the linters and tests of all languages,
+// and ends with their times, what it skipped, and the command that repeats what failed.
+//
+// Run it in the root of the repository. Each argument names a part, such as lint or quick, or a suite, such as lint:python or
+// quick:core/lock. The argument "list" prints all names. docs/testing.md describes the parts.
 package main
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
-	"runtime"
 	"slices"
-	"sync"
+	"strings"
 	"time"
 
 	_ "github.com/ticketing-io/ticketing/internal/test/neutral" // all suites inherit its settings
@@ -24,93 +23,34 @@ func main() {
 	}
 }
 
-func run(out io.Writer, args []string) error {
-	known := []string{"lint", "quick", "slow", "race"}
-	if len(args) == 0 || slices.ContainsFunc(args, func(a string) bool { return !slices.Contains(known, a) }) {
-		return fmt.Errorf("invalid arguments %q: use one or more of %q", args, known)
-	}
-	slow, err := slowSuites()
+func run(out io.Writer, names []string) error {
+	all, err := allSuites()
 	if err != nil {
 		return err
 	}
-	r := &report{out: out, start: time.Now()}
-	var skipped []suite
-	if slices.Contains(args, "lint") {
-		r.runAll([]suite{lintSuite}, 1)
+	if slices.Equal(names, []string{"list"}) {
+		fmt.Fprintln(out, strings.Join(namesOf(all), "\n"))
+		return nil
 	}
-	if slices.Contains(args, "quick") {
-		quick := quickSuite()
-		// After lint or before the slow suites, it is cheaper to share their build cache, which has Go's default flags.
-		isAlone := len(args) == 1 && os.Getenv("CI") == ""
-		if isAlone {
-			quick.env, err = quickEnv()
-			if err != nil {
-				return err
-			}
-		}
-		r.runAll([]suite{quick}, 1)
-		skipped = slow
+	selected, err := selectSuites(all, names)
+	if err != nil {
+		return err
 	}
-	if slices.Contains(args, "slow") {
-		r.runAll(slow, runtime.GOMAXPROCS(0))
-		skipped = nil
-	}
-	if slices.Contains(args, "race") {
-		race, err := raceSuites()
+
+	// Beside other parts, it is cheaper to share their build cache, which has Go's default flags.
+	isOnlyQuick := len(selected) == 1 && selected[0].part == quickPart
+	if isOnlyQuick && os.Getenv("CI") == "" {
+		selected[0].env, err = quickEnv()
 		if err != nil {
 			return err
 		}
-		r.runAll(race, 1)
+	}
+
+	r := &report{out: out, start: time.Now()}
+	r.runParts(selected)
+	var skipped []suite
+	if slices.Equal(names, []string{quickPart}) {
+		skipped = inParts(all, slowParts...)
 	}
 	return r.summarize(skipped)
-}
-
-// runAll runs suites in their order, as many at once as fit on this number of processors.
-func (r *report) runAll(suites []suite, processors int) {
-	var wg sync.WaitGroup
-	used := make(chan struct{}, processors*wholeProcessor)
-	for _, s := range suites {
-		for range s.share() {
-			used <- struct{}{}
-		}
-		wg.Go(func() {
-			if err := r.runSuite(s); err != nil {
-				r.fail(fmt.Sprintf("%s: %v", s.name, err))
-			}
-			for range s.share() {
-				<-used
-			}
-		})
-	}
-	wg.Wait()
-}
-
-func (r *report) runSuite(s suite) error {
-	cmd := exec.Command(s.command[0], s.command[1:]...)
-	cmd.Dir = s.dir
-	cmd.Env = append(cmd.Environ(), s.env...)
-	if cmd.Err != nil && os.Getenv("CI") == "" {
-		r.skip(s.name, "needs "+s.command[0], "all tests")
-		return nil
-	}
-	start := time.Now()
-	defer func() { r.addTimes(s.name, start, cmd.ProcessState) }()
-	if s.command[0] != "go" {
-		out, err := cmd.CombinedOutput()
-		if err == nil {
-			out = fmt.Appendf(nil, "ok  \t%s\t%.3fs, %d tests\n", s.name, time.Since(start).Seconds(), bytes.Count(out, []byte(" ... ok\n")))
-		}
-		r.print(string(out))
-		return err
-	}
-	cmd.Stderr = os.Stderr
-	events, err := cmd.StdoutPipe()
-	if err == nil {
-		err = cmd.Start()
-	}
-	if err != nil {
-		return err
-	}
-	r.readEvents(events)
-	return cmd.Wait()
 }

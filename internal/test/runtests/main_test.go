@@ -2,13 +2,17 @@ package main
 
 import (
 	"fmt"
+	"io"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
 func testFile(header, name, body string) *fstest.MapFile {
@@ -20,12 +24,13 @@ func project(t *testing.T, files fstest.MapFS) {
 	t.Helper()
 	t.Chdir(t.TempDir())
 	t.Setenv("CI", "")
-	files["go.mod"] = &fstest.MapFile{Data: []byte("module sample\ngo 1.26\n")}
+	t.Setenv("RUNTESTS_SCRIPT", "")
+	files["go.mod"] = &fstest.MapFile{Data: []byte("module " + strings.TrimSuffix(modulePrefix, "/") + "\ngo 1.26\n")}
 	if err := os.CopyFS(".", files); err != nil {
 		t.Fatal(err)
 	}
 	before := rustSuite
-	rustSuite = suite{name: "foreign", dir: ".", command: []string{"no-such-tool"}}
+	rustSuite = newSuite(librariesPart, "foreign", ".", []string{"no-such-tool"})
 	// With other flags than those of this test, Go would compile its standard library again.
 	quickEnv = func() ([]string, error) { return []string{"SAMPLE_FLAGS=those of build"}, nil }
 	t.Cleanup(func() { rustSuite, quickEnv = before, buildEnv })
@@ -35,7 +40,7 @@ func project(t *testing.T, files fstest.MapFS) {
 func check(t *testing.T, arg string, fails bool, want map[string]int) {
 	t.Helper()
 	var out strings.Builder
-	err := run(&out, []string{arg})
+	err := run(&out, strings.Fields(arg))
 	if (err != nil) != fails {
 		t.Errorf("%s: error %v, want one: %v", arg, err, fails)
 	} else if fails {
@@ -55,10 +60,10 @@ func TestEachTestRunsOnceOrIsListed(t *testing.T) {
 		"other/go.mod":        {Data: []byte("module other\ngo 1.26\n")},
 		"other/sub/c_test.go": testFile("", "TestOther", `t.Skip("needs plums")`),
 	})
-	check(t, "quick", false, map[string]int{"needs apples": 1, "pears": 0, "plums": 0, "noise": 0, "needs npm": 1, "\n  other\n": 1, "  foreign\n": 1})
-	check(t, "slow", false, map[string]int{"apples": 0, "needs pears": 1, "needs plums": 1, "needs no-such-tool": 1, "Skipped slow": 0, "  other\n": 1})
+	check(t, "quick", false, map[string]int{"needs apples": 1, "pears": 0, "plums": 0, "noise": 0, "needs Node 22": 1, "\n  system:other/sub\n": 1, "  libraries:foreign\n": 1})
+	check(t, "libraries system", false, map[string]int{"apples": 0, "needs pears": 1, "needs plums": 1, "needs no-such-tool": 1, "Skipped slow": 0, "  system:other/sub\n": 1, "system in total": 1})
 	t.Setenv("CI", "true")
-	check(t, "slow", true, map[string]int{`foreign: exec: "no-such-tool"`: 1})
+	check(t, "libraries", true, map[string]int{`foreign: exec: "no-such-tool"`: 1})
 }
 
 // Go's build cache has separate entries for different flags, and compiling everything again would take minutes.
@@ -95,7 +100,7 @@ func TestEveryKindOfFailureIsShown(t *testing.T) {
 		"b/b_test.go": testFile("", "TestCrashes", `go panic("crashed"); select {}`),
 		"c/c_test.go": testFile("", "TestInvalid", `misspelled()`),
 	})
-	check(t, "quick", true, map[string]int{"wrong value": 2, "sample/a: TestFails": 1, "panic: crashed": 1, "undefined: misspelled": 1})
+	check(t, "quick", true, map[string]int{"wrong value": 2, " a: TestFails": 1, "ONLY='quick:a quick:b quick:c'": 1, "panic: crashed": 1, "undefined: misspelled": 1})
 }
 
 func TestTheSummaryRepeatsAFailureWithoutTheLogsAfterIt(t *testing.T) {
@@ -107,34 +112,110 @@ func TestTheSummaryRepeatsAFailureWithoutTheLogsAfterIt(t *testing.T) {
 
 func TestListsNameSlowSuites(t *testing.T) {
 	t.Chdir("../../..")
-	slow, err := slowSuites()
+	all, err := allSuites()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range slices.Concat(slices.Collect(maps.Keys(needs)), longest, waiting) {
-		if !slices.ContainsFunc(slow, func(s suite) bool { return s.name == name }) {
+	slow := inParts(all, slowParts...)
+	for _, name := range slices.Concat(slices.Collect(maps.Keys(needs)), longest, waiting, libraryTests) {
+		if !slices.ContainsFunc(slow, func(s suite) bool { return s.dir == name }) {
 			t.Errorf("%s is not a slow suite", name)
 		}
 	}
 	for _, dir := range longestQuick {
-		if !slices.Contains(quickSuite().command, dir) {
+		if !slices.Contains(namesOf(all), "quick:"+dir) {
 			t.Errorf("%s is not a package", dir)
 		}
 	}
 }
 
-func TestLintRunsOnlyOnRequest(t *testing.T) {
-	project(t, fstest.MapFS{"internal/test/lint/a_test.go": testFile("//go:build e2e", "TestTool", `t.Skip("needs apples")`)})
-	check(t, "slow", false, map[string]int{"apples": 0})
-	check(t, "lint", false, map[string]int{"needs apples": 1, "Skipped slow": 0})
+func TestEachLinterRunsOnceAndOnlyInItsLanguage(t *testing.T) {
+	const slow = "//go:build e2e"
+	project(t, fstest.MapFS{
+		lintDir + "/a_test.go": testFile(slow, "TestLintJava", `t.Skip("needs apples")`),
+		lintDir + "/b_test.go": testFile(slow, "TestLintGo", `t.Error("bad figs")`),
+		lintDir + "/c_test.go": testFile("", "TestRule", `t.Skip("needs dates")`),
+		"web/a_test.go":        testFile(slow, "TestLintJavaScript", `t.Skip("needs pears")`),
+		"web/b_test.go":        testFile(slow, "TestSlow", `t.Skip("needs plums")`),
+	})
+	check(t, "lint:java", false, map[string]int{"apples": 1, "figs": 0, "dates": 0, "pears": 0, "Skipped slow": 0})
+	check(t, "lint system", true, map[string]int{"apples": 1, "ONLY='lint:go'": 1, "dates": 1, "pears": 1, "plums": 1, " more)": 0})
+}
+
+func TestTheLastLineRepeatsOnlyWhatFailed(t *testing.T) {
+	project(t, fstest.MapFS{
+		"a/a_test.go": testFile("", "TestFails", `t.Error("bad apples")`),
+		"b/a_test.go": testFile("", "TestQuick", `t.Skip("needs pears")`),
+		"b/b_test.go": testFile("//go:build e2e", "TestFails", `t.Error("bad plums")`),
+	})
+	const failed = "quick:a system:b"
+	err := run(io.Discard, []string{"quick", "system"})
+	if !strings.HasSuffix(fmt.Sprint(err), "\n  make suites ONLY='"+failed+"'") {
+		t.Errorf("got %v, want a command for %s", err, failed)
+	}
+	t.Setenv("RUNTESTS_SCRIPT", ".ci/run")
+	check(t, failed, true, map[string]int{"apples": 2, "pears": 0, "plums": 2, ".ci/run " + failed: 1})
+}
+
+func TestAnUnknownNameRunsNothing(t *testing.T) {
+	project(t, fstest.MapFS{"core/a/a_test.go": testFile("", "TestA", "")})
+	check(t, "quick core/a", true, map[string]int{"Try quick:core/a or race:core/a": 1, "Seconds": 0})
+	check(t, "lint:cobol", true, map[string]int{"make suites": 1, "Seconds": 0})
+	check(t, "", true, map[string]int{"make suites": 1})
+	check(t, "list", false, map[string]int{"libraries:foreign\nquick:core/a\nrace:core/a\n": 1})
+}
+
+func TestCIRunsEveryPart(t *testing.T) {
+	t.Chdir("../../..")
+	const goals = "lint test test-all race"
+	for file, want := range map[string]string{
+		".github/workflows/ci.yml": "part: [" + strings.Join(parts, ", ") + "]\n",
+		".ci/run":                  "make " + goals + "\n",
+	} {
+		text, err := os.ReadFile(file)
+		if err != nil || !strings.Contains(string(text), want) {
+			t.Errorf("%s lacks %q: %v", file, want, err)
+		}
+	}
+
+	t.Setenv("MAKEFLAGS", "") // of the make that runs this test
+	for args, want := range map[string]string{
+		goals:                 strings.Join(slices.Sorted(slices.Values(parts)), " "),
+		"lint ONLY=python":    "lint:python",
+		"suites ONLY=quick:a": "quick:a",
+	} {
+		out, err := exec.Command(need.Tool(t, "make"), strings.Fields("--dry-run "+args)...).Output()
+		if err != nil || !strings.Contains(string(out), "/runtests "+want+"\n") {
+			t.Errorf("make %s runs %q, want %s: %v", args, out, want, err)
+		}
+	}
+}
+
+func TestTheRunnerFindsThePackagesThatGoLists(t *testing.T) {
+	t.Chdir("../../..")
+	packages, err := findPackages()
+	if err != nil {
+		t.Fatal(err)
+	}
+	listed, err := exec.Command("go", "list", "-find", "./...").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	command := quickSuite(packages).commandLine()
+	for name := range strings.FieldsSeq(string(listed)) {
+		isOurs := !strings.Contains(name, "/node_modules/") && !strings.HasPrefix(name, modulePrefix+"build/")
+		if isOurs && !slices.Contains(command, name) {
+			t.Errorf("the quick tests leave out %s", name)
+		}
+	}
 }
 
 func TestRaceCoversEachPackageThatIsNotExcluded(t *testing.T) {
 	plain := testFile("", "TestA", "")
 	project(t, fstest.MapFS{
 		"new/a_test.go":           plain,
-		"fake/a_test.go":          {Data: []byte("package p_test\nimport _ \"testing/synctest\"\n")},
-		"cmd/ticketing/a_test.go": {Data: []byte("package p\nimport _ \"sample/cmd/ticketing/internal/clitest\"\n")},
+		"fake/a_test.go":          {Data: []byte("package p_test\nimport _ \"testing/synctest\"\nfunc TestA() {}\n")},
+		"cmd/ticketing/a_test.go": {Data: []byte("package p\nimport _ \"sample/cmd/ticketing/internal/clitest\"\nfunc TestA() {}\n")},
 		"slow/a_test.go":          testFile("//go:build e2e", "TestA", ""),
 		"web/a_test.go":           plain,
 		"web/new/a_test.go":       plain,
@@ -145,16 +226,17 @@ func TestRaceCoversEachPackageThatIsNotExcluded(t *testing.T) {
 
 		"cmd/ticketing/internal/clitest/a.go": {Data: []byte("package clitest\n")},
 	})
-	suites, err := raceSuites()
+	suites, err := allSuites()
 	if err != nil {
 		t.Fatal(err)
 	}
 	var got []string
-	for _, s := range suites {
-		_, rest, _ := strings.Cut(strings.Join(s.command, " "), fmt.Sprintf(" -race -parallel=%d ", atOnce))
-		got = append(got, s.dir+": "+rest)
+	for _, s := range inParts(suites, racePart) {
+		_, flags, _ := strings.Cut(strings.Join(s.command, " "), " -race ")
+		flags = strings.TrimSuffix(flags, fmt.Sprint("-parallel=", atOnce))
+		got = append(got, s.dir+": "+flags+strings.Join(s.subjects, " "))
 	}
-	if want := []string{".: -cpu=1 ./cmd/ticketing ./fake", ".: ./new ./web/new", "other: ."}; !slices.Equal(got, want) {
+	if want := []string{".: -cpu=1 cmd/ticketing fake", ".: new web/new", "other: other"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

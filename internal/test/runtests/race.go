@@ -2,7 +2,10 @@ package main
 
 import (
 	"fmt"
+	"maps"
+	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -25,47 +28,45 @@ var withoutRace = map[string]string{
 //
 // The detector can crash if timers of testing/synctest fire on two processors at once (golang/go#78156).
 // So the packages that use synctest form a suite with one processor.
-func raceSuites() (suites []suite, err error) {
-	modules, err := testedModules()
+func raceSuites(packages []goPackage) (suites []suite, err error) {
+	options, err := raceOptions()
 	if err != nil {
 		return nil, err
 	}
-	for _, module := range append([]string{"."}, modules...) {
-		fakeTime, realTime, err := racePackages(module)
-		if err != nil {
-			return nil, err
-		}
-		flags := []string{"-race", fmt.Sprint("-parallel=", atOnce)}
-		if len(fakeTime) > 0 {
-			command := slices.Concat(goTest(flags...), []string{"-cpu=1"}, fakeTime)
-			suites = append(suites, suite{name: module + "/... with synctest", dir: module, command: command})
-		}
-		if len(realTime) > 0 {
-			suites = append(suites, suite{name: module + "/...", dir: module, command: append(goTest(flags...), realTime...)})
+	fakeTime, realTime := map[string][]string{}, map[string][]string{} // directories by module
+	for _, p := range packages {
+		switch {
+		case len(p.quickTests) == 0, withoutRace[p.dir] != "":
+		case slices.ContainsFunc(p.testImports, usesFakeTime):
+			fakeTime[p.module] = append(fakeTime[p.module], p.dir)
+		default:
+			realTime[p.module] = append(realTime[p.module], p.dir)
 		}
 	}
+	add := func(dirs map[string][]string, kind string, flags ...string) {
+		for _, module := range slices.Sorted(maps.Keys(dirs)) {
+			s := packageSuite(racePart, module, dirs[module], flags...)
+			s.label = fmt.Sprintf("race in %s, %s", "./"+path.Join(module, "..."), kind)
+			s.env = []string{options}
+			suites = append(suites, s)
+		}
+	}
+	add(fakeTime, "fake time", "-race", "-cpu=1")
+	add(realTime, "real time", "-race")
 	return suites, nil
 }
 
-// racePackages returns the tested packages of a module that are not in withoutRace: those that use
-// testing/synctest, and the others. The paths are relative to the module.
-func racePackages(module string) (fakeTime, realTime []string, err error) {
-	const format = `{{if or .TestGoFiles .XTestGoFiles}}.{{slice .ImportPath (len .Module.Path)}} {{.TestImports}} {{.XTestImports}}{{end}}`
-	out, err := goList(module, "-f", format)
-	for line := range strings.Lines(out) {
-		dir, imports, _ := strings.Cut(line, " ")
-		switch {
-		case withoutRace[path.Join(module, dir)] != "":
-		case usesFakeTime(imports):
-			fakeTime = append(fakeTime, dir)
-		default:
-			realTime = append(realTime, dir)
-		}
-	}
-	return fakeTime, realTime, err
+// knownRaces explains the one race that is ignored.
+const knownRaces = "core/replica/internal/raftfix/races.txt"
+
+// raceOptions returns the variable GORACE. By default, each process would sleep for a second before it exits.
+// The user's own options come last, so they take precedence.
+func raceOptions() (string, error) {
+	file, err := filepath.Abs(knownRaces)
+	return fmt.Sprintf("GORACE=atexit_sleep_ms=50 suppressions='%s' %s", file, os.Getenv("GORACE")), err
 }
 
-// usesFakeTime reports whether tests with these imports use testing/synctest, which clitest does for them.
-func usesFakeTime(imports string) bool {
-	return strings.Contains(imports, "testing/synctest") || strings.Contains(imports, commands+"clitest")
+// usesFakeTime reports whether tests with this import use testing/synctest, which clitest does for them.
+func usesFakeTime(imported string) bool {
+	return imported == "testing/synctest" || strings.HasSuffix(imported, commands+"clitest")
 }

@@ -22,8 +22,9 @@ type report struct {
 	out     io.Writer
 	skipped map[string][]string // tests, by their suite and the reason
 	failed  []string
+	repeat  []suite // those that failed, each with only its failed subjects
 	start   time.Time
-	times   []string // a line for each suite, in the order in which they ended
+	times   []timing // of the suites, in the order in which they ended
 }
 
 func (r *report) print(text string) {
@@ -48,26 +49,37 @@ func (r *report) skip(suite, reason, test string) {
 	r.skipped[line] = append(r.skipped[line], test)
 }
 
-// addTimes records how long a suite has taken. The state is nil if its command didn't start.
-func (r *report) addTimes(suite string, start time.Time, state *os.ProcessState) {
-	if state == nil {
-		return
+// failSuite records that a suite has failed. If it tests several packages and only some are to blame, only those need to be repeated.
+func (r *report) failSuite(s suite, failedPackages []string, err error) {
+	r.fail(fmt.Sprintf("%s: %v", s.label, err))
+	if s.takesPackages && len(failedPackages) > 0 {
+		s.subjects = failedPackages
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	processor := state.UserTime() + state.SystemTime()
-	line := fmt.Sprintf("%7.0f %8.0f %9.0f  %s", start.Sub(r.start).Seconds(), time.Since(start).Seconds(), processor.Seconds(), suite)
-	r.times = append(r.times, line)
+	r.repeat = append(r.repeat, s)
+}
+
+// repeatCommand returns the command that runs the failed suites again. A script that prepares the environment, as .ci/run does,
+// names itself in RUNTESTS_SCRIPT.
+func (r *report) repeatCommand() string {
+	names := strings.Join(namesOf(r.repeat), " ")
+	script := os.Getenv("RUNTESTS_SCRIPT")
+	if script != "" {
+		return script + " " + names
+	}
+	return "make suites ONLY='" + names + "'"
 }
 
 // readEvents reads the output of go test -json, and prints about as much as go test does without that flag.
-func (r *report) readEvents(from io.Reader) {
+// It returns the directories of the packages that failed.
+func (r *report) readEvents(from io.Reader) (failedPackages []string) {
 	type test struct{ suite, name string }
 	output := map[test][]byte{} // of unfinished tests
 	for lines := bufio.NewReader(from); ; {
 		line, err := lines.ReadBytes('\n')
 		if err != nil {
-			return
+			return failedPackages
 		}
 		var e struct{ Action, Package, Test, Output string }
 		if json.Unmarshal(line, &e) != nil {
@@ -82,6 +94,7 @@ func (r *report) readEvents(from io.Reader) {
 				}
 			}
 			r.fail(t.suite)
+			failedPackages = append(failedPackages, t.suite)
 		case e.Test == "":
 			if e.Output != "PASS\n" && !strings.HasSuffix(e.Output, "[no test files]\n") {
 				r.print(e.Output)
@@ -132,15 +145,15 @@ func skipReason(output []byte) string {
 
 // summarize lists the times and everything that did not run, and returns an error that lists what failed.
 func (r *report) summarize(slow []suite) error {
-	fmt.Fprintf(r.out, "\nSeconds of each suite, with its builds:\n  start duration processor\n%s\n", strings.Join(r.times, "\n"))
+	r.printTimes()
 	if len(slow) > 0 {
 		fmt.Fprintln(r.out, "\nSkipped slow suites. \"make test-all\" runs them, and downloads their libraries:")
 	}
 	for _, s := range slow {
-		if tools := needs[s.name]; tools != "" {
-			fmt.Fprintf(r.out, "  %-24s needs %s\n", s.name, tools)
+		if tools := needs[s.dir]; tools != "" {
+			fmt.Fprintf(r.out, "  %-40s needs %s\n", s.label, tools)
 		} else {
-			fmt.Fprintf(r.out, "  %s\n", s.name)
+			fmt.Fprintf(r.out, "  %s\n", s.label)
 		}
 	}
 	fmt.Fprintln(r.out, "\nCI runs \"make lint test-all race\". See docs/testing.md for these and the other targets.")
@@ -158,7 +171,7 @@ func (r *report) summarize(slow []suite) error {
 		fmt.Fprintf(r.out, "  %s (%s)\n", line, which)
 	}
 	if len(r.failed) > 0 {
-		return fmt.Errorf("tests failed:\n  %s", strings.Join(r.failed, "\n  "))
+		return fmt.Errorf("tests failed:\n  %s\n\nTo repeat what failed, run:\n  %s", strings.Join(r.failed, "\n  "), r.repeatCommand())
 	}
 	return nil
 }

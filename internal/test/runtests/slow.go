@@ -1,0 +1,108 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// slowSuites returns a suite for each package with slow tests, and one for the Rust library.
+func slowSuites(packages []goPackage) (suites []suite) {
+	for _, p := range packages {
+		tests := slices.DeleteFunc(p.testsBeyondQuickPart(), lintTest.MatchString)
+		if len(tests) == 0 {
+			continue
+		}
+		command := goTest("-tags=e2e", runFlag(tests))
+		if strings.HasPrefix(p.dir, "cmd/ticketing") {
+			command = append(command, fmt.Sprint("-parallel=", atOnce))
+		}
+		suites = append(suites, newSuite(slowPartOf(p.dir), p.dir, p.dir, append(command, ".")))
+	}
+	order := slices.Concat(longest, waiting)
+	slices.SortStableFunc(suites, func(a, b suite) int { return placeIn(order, a.dir) - placeIn(order, b.dir) })
+	return append(suites, rustSuite)
+}
+
+// testsBeyondQuickPart returns the tests that "make test" leaves out. Those are all tests of the other modules, which exist because
+// of their large dependencies.
+func (p goPackage) testsBeyondQuickPart() []string {
+	if p.module == "." {
+		return slices.Clone(p.slowTests)
+	}
+	return slices.Concat(p.quickTests, p.slowTests)
+}
+
+// libraryTests are the packages that test the client libraries, besides those below client and clients.
+var libraryTests = []string{"internal/test/librarytest", "internal/test/nodetest", "internal/test/pythontest", recipeSuite}
+
+func slowPartOf(dir string) string {
+	if strings.HasPrefix(dir, "client") || slices.Contains(libraryTests, dir) {
+		return librariesPart
+	}
+	return systemPart
+}
+
+// rustSuite is slow because of its first build. It starts last, when other suites have done that.
+// All of them use the same features, so that the crate and its dependencies are built once.
+var rustSuite = newSuite(librariesPart, "clients/rust", "clients/rust", []string{"cargo", "test", "--locked", "--all-features"})
+
+// recipeSuite waits for the ticks of real minutes, so it needs no share of the machine.
+// It starts when the suites of the libraries have built them.
+const recipeSuite = "internal/test/recipetest"
+
+// commands has the groups of commands.
+const commands = "cmd/ticketing/internal/"
+
+// longest are the slow suites that start first, in this order. So none runs alone at the end.
+var longest = []string{
+	"internal/test/librarytest", commands + "deploycmd", "web/browser", commands + "runcmd", commands + "servecmd",
+	"internal/test/pythontest", "client/fence/fencetest", recipeSuite, "dashboards", "core/node", "internal/test/released", "internal/test/compat",
+}
+
+// waiting are the slow suites that mostly wait for leases and elections, so two can share a processor.
+// They start next, the longest first.
+var waiting = []string{
+	"internal/test/mistakes", commands + "crontabcmd", "internal/server/notify", "internal/calendar/schedule", "core/internal/httpapi",
+	"internal/test/causes", commands + "inspectcmd", commands + "repaircmd", "cmd/ticketing", "deploy/appliance", "cmd/devcluster", "core/replica",
+}
+
+// The shares of the machine that a suite can get.
+const (
+	noShare = iota
+	halfProcessor
+	wholeProcessor
+)
+
+func (s suite) share() int {
+	switch {
+	case s.dir == recipeSuite:
+		return noShare
+	case slices.Contains(waiting, s.dir):
+		return halfProcessor
+	}
+	return wholeProcessor
+}
+
+// needs lists what slow suites need besides Go and the network.
+var needs = map[string]string{
+	"client/fence/fencetest":    "gcc, PostgreSQL, MariaDB, cargo, the git history",
+	"clients/rust":              "cargo",
+	commands + "crontabcmd":     "root, cron, libfaketime",
+	commands + "deploycmd":      "root, ip, cron, libfaketime, systemd-sysusers, mkfs.ext4, curl, openssl, prometheus, the git history",
+	commands + "runcmd":         "root, flock, unshare, ip, the git history",
+	commands + "servecmd":       "root, mkfs.ext4, filefrag, unshare",
+	"core/node":                 "python3-venv",
+	"dashboards":                "prometheus, npm",
+	"deploy":                    "cargo",
+	"deploy/packaging":          "root, podman, runc, gcc",
+	"internal/test/compat":      "the git history, python3, a JDK, Maven",
+	"internal/test/librarytest": "root, ip, the git history, a JDK, Maven, cargo, gcc, python3, PostgreSQL, MariaDB, sqlite3, nginx with its stream module, haproxy",
+	"internal/test/mistakes":    "root, ip, the git history",
+	"internal/test/nodetest":    "npm, git",
+	"internal/test/pythontest":  "python3-venv, git, openssl, gcc, PostgreSQL, MariaDB, libmariadb-dev",
+	"internal/test/recipetest":  "PostgreSQL, redis-server, python3-venv, a JDK, Maven, npm",
+	"internal/test/released":    "the git history, python3, a JDK, Maven",
+	"web":                       "Node 22",
+	"web/browser":               "chromium-headless-shell or chromium, npm, nginx",
+}
