@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"regexp"
 	"slices"
@@ -14,31 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
-
-// needGrafanaData installs the packages of the directory display, unless they are there.
-func needGrafanaData(t *testing.T) {
-	t.Helper()
-	npm := need.Tool(t, "npm")
-	_, err := os.Stat("display/node_modules/.package-lock.json")
-	if err == nil {
-		return
-	}
-	install := exec.CommandContext(t.Context(), npm, "install", "--prefix", "display", "--no-audit", "--no-fund", "--no-package-lock")
-	out, err := install.CombinedOutput()
-	if err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-}
-
-func TestDisplayScriptTypes(t *testing.T) {
-	needGrafanaData(t)
-	out, err := exec.CommandContext(t.Context(), "display/node_modules/.bin/tsc", "-p", "display").CombinedOutput()
-	if err != nil {
-		t.Errorf("%v\n%s", err, out)
-	}
-}
 
 // view has what a user selects at the top of a dashboard. The time range is the default, one hour.
 type view struct {
@@ -103,7 +79,7 @@ type display struct {
 // startDisplay returns when the script has loaded the library.
 func startDisplay(t *testing.T) *display {
 	t.Helper()
-	needGrafanaData(t)
+	testenv.NodePackages(t, "dashboards/display")
 	cmd := exec.CommandContext(t.Context(), "node", "display/display.cjs")
 	cmd.Stderr = t.Output()
 	in, inErr := cmd.StdinPipe()

@@ -9,7 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
-func TestScriptsPassShellcheck(t *testing.T) {
+func TestLintShellScriptsOfBundles(t *testing.T) {
 	check := need.Tool(t, "shellcheck")
 	for _, c := range goldenCases {
 		dir := writeBundle(t, render(t, c.make(), Options{}))

@@ -9,7 +9,7 @@ import (
 
 var workflows = []string{"../../.github/workflows/ci.yml", "../../.github/workflows/release.yml"}
 
-func TestWorkflowsAreValid(t *testing.T) {
+func TestLintWorkflows(t *testing.T) {
 	if err := run(".", nil, "go", append([]string{"tool", "actionlint"}, workflows...)...); err != nil {
 		t.Error(err)
 	}

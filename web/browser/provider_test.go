@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -66,9 +65,7 @@ func writeCertificate(t *testing.T, certFile, keyFile string) {
 // startProvider runs oidc-provider for these consoles, with the files in dir.
 func startProvider(t *testing.T, issuer, dir string, consoles ...string) *testcluster.Process {
 	t.Helper()
-	if _, err := os.Stat("../node_modules/oidc-provider"); err != nil {
-		need.Missing(t, "oidc-provider: npm install --prefix web")
-	}
+	testenv.NodePackages(t, "web")
 	var redirects []string
 	for _, console := range consoles {
 		redirects = append(redirects, console+"signin/callback")

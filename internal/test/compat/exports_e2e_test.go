@@ -21,7 +21,7 @@ const (
 	unknownEntry   = "%s is not exported: remove it from %s, or correct its spelling"
 )
 
-func TestNewExportsAreListed(t *testing.T) {
+func TestLintGoNewExportsAreListed(t *testing.T) {
 	t.Parallel()
 	earlier := allWithTodaysPaths(exports(t, released.Source(t, released.Latest)))
 	listed := entries(read(t, root, exportList))

@@ -17,7 +17,7 @@ import (
 
 // Programs can use a type of an internal package if an exported name leads to it. A release then freezes that type
 // with its package's path. Those that the last release has frozen stay.
-func TestNewExportedNamesUseNoInternalTypes(t *testing.T) {
+func TestLintGoNewExportedNamesUseNoInternalTypes(t *testing.T) {
 	t.Parallel()
 	earlier := allWithTodaysPaths(internalUses(t, released.Source(t, released.Latest)))
 	for _, use := range internalUses(t, root) {

@@ -67,7 +67,7 @@ func startJavaServers(t *testing.T) javaServers {
 func TestJavaLibrary(t *testing.T) {
 	t.Parallel()
 	s := startJavaServers(t)
-	target := testenv.Maven(t, s.env, "checkstyle:check", "package")
+	target := testenv.Maven(t, s.env, "package")
 
 	t.Run("all 15 tests of ShedLock ran", func(t *testing.T) {
 		var report struct {

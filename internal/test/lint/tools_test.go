@@ -23,7 +23,7 @@ import (
 const staticcheckAt = "honnef.co/go/tools/cmd/staticcheck@v0.8.2"
 
 // suiteTags are the build tags of all test suites.
-const suiteTags = "e2e,dist,appliance,kubernetes"
+const suiteTags = "e2e,crons,dist,appliance,kubernetes"
 
 // variantTags replace files of the program with others, so they need a second run.
 const variantTags = suiteTags + ",documents"
@@ -78,7 +78,7 @@ func sample(t *testing.T, source string) (folder string) {
 }
 
 // It is not parallel, so that staticcheck finds the dependencies compiled.
-func TestVetFindsNothing(t *testing.T) {
+func TestLintGoWithVet(t *testing.T) {
 	analyze(t, "go", "vet")
 	bad := sample(t, "package sample\n\nimport \"fmt\"\n\nfunc F() { fmt.Printf(\"%d\", \"x\") }\n")
 	if found := run(t, bad, "go", "vet", "."); len(found) != 1 {
@@ -86,7 +86,7 @@ func TestVetFindsNothing(t *testing.T) {
 	}
 }
 
-func TestStaticcheckFindsNothing(t *testing.T) {
+func TestLintGoWithStaticcheck(t *testing.T) {
 	t.Parallel()
 	staticcheck := testenv.GoTool(t, staticcheckAt)
 	analyze(t, staticcheck)
@@ -104,7 +104,7 @@ func compile(t *testing.T, folder, system, arch string) []finding {
 }
 
 // docs/install.md promises these systems.
-func TestProgramCompilesForMacOSAndWindows(t *testing.T) {
+func TestLintGoCompilesForMacOSAndWindows(t *testing.T) {
 	t.Parallel()
 	program := filepath.Join(root, "cmd/ticketing")
 	report(t, compile(t, program, "darwin", "arm64"))
@@ -115,7 +115,7 @@ func TestProgramCompilesForMacOSAndWindows(t *testing.T) {
 	}
 }
 
-func TestRustToolsFindNothing(t *testing.T) {
+func TestLintRust(t *testing.T) {
 	t.Parallel()
 	need.Tool(t, "cargo")
 	for _, command := range []string{
@@ -129,7 +129,7 @@ func TestRustToolsFindNothing(t *testing.T) {
 	}
 }
 
-func TestShellcheckFindsNothing(t *testing.T) {
+func TestLintShellScripts(t *testing.T) {
 	t.Parallel()
 	need.Tool(t, "shellcheck")
 	for _, f := range tree(t) {
@@ -153,7 +153,7 @@ func isShell(f file) bool {
 		bytes.HasPrefix(first, []byte("#!")) && bytes.HasSuffix(bytes.TrimSpace(first), []byte("sh"))
 }
 
-func TestIsShell(t *testing.T) {
+func TestLintShellRecognizesScripts(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
 		path, text string
@@ -183,7 +183,7 @@ func modules(t *testing.T) (folders []string) {
 }
 
 // Listing the imports of the other modules downloads their dependencies.
-func TestImportsOfOtherModulesFollowTheLayers(t *testing.T) {
+func TestLintGoImportsOfOtherModules(t *testing.T) {
 	t.Parallel()
 	checkImports(t, slices.DeleteFunc(modules(t), func(folder string) bool { return folder == root })...)
 }
@@ -197,7 +197,7 @@ func goBlocks(text string) []string {
 	return blocks
 }
 
-func TestGoCodeInDocumentsCompiles(t *testing.T) {
+func TestLintGoInDocuments(t *testing.T) {
 	const recipes = "docs/schedulers.md" // its blocks are parts of programs, with which internal/test/recipetest compares them
 	programs := 0
 	for _, f := range tree(t) {

@@ -27,15 +27,9 @@ func TestLibrary(t *testing.T) {
 	t.Log(testenv.Run(t, dir, env, "npm", "test"))
 }
 
-// TestFence runs the fence's own tests, and checks that it takes the types of each database driver.
+// TestFence runs the fence's own tests.
 func TestFence(t *testing.T) {
 	t.Parallel()
 	env := []string{"DATABASE_URL=postgresql://postgres@" + testdb.PostgreSQL(t) + "/postgres"}
 	t.Log(testenv.Run(t, testenv.NodeFenceTests(t), env, "npm", "test"))
-}
-
-// TestStyle runs ESLint and Prettier, after tsc has built the library. "npm run format" corrects what Prettier reports.
-func TestStyle(t *testing.T) {
-	t.Parallel()
-	testenv.Run(t, testenv.NodeLibrary(t), nil, "npm", "run", "lint")
 }

@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/test/need"
@@ -15,11 +14,7 @@ import (
 
 func TestPythonLibrary(t *testing.T) {
 	source := filepath.Join(testenv.Root(t), "clients/python")
-	requirements, err := os.ReadFile(filepath.Join(source, "requirements-test.txt"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	bin := testenv.Venv(t, strings.Fields(string(requirements))...)
+	bin := testenv.PythonTools(t)
 	program := testenv.Program(t)
 
 	// pytest installs the library from a wheel or a directory, and runs tests with it, outside the checkout.
@@ -37,11 +32,6 @@ func TestPythonLibrary(t *testing.T) {
 		}
 	}
 
-	t.Run("lint", func(t *testing.T) {
-		testenv.Run(t, source, nil, bin+"/ruff", "check")
-		testenv.Run(t, source, nil, bin+"/ruff", "format", "--diff")
-		testenv.Run(t, source, nil, bin+"/mypy")
-	})
 	t.Run("wheel", func(t *testing.T) {
 		dist := t.TempDir()
 		testenv.Run(t, dist, nil, bin+"/pip", "wheel", "--no-index", "--no-build-isolation", source)

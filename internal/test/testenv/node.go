@@ -8,24 +8,33 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
-// NodeLibrary returns the directory of the Node library, with its tools installed and its sources checked and compiled
-// by tsc. It repeats neither step while the inputs are unchanged, because other suites may be using the results.
-func NodeLibrary(t testing.TB) string {
+// NodePackages returns the path of a directory below Root, with the packages of its package.json installed.
+func NodePackages(t testing.TB, project string) string {
 	t.Helper()
 	const script = `set -e
 		if ! cmp -s package.json node_modules/.installed; then
 			npm install --ignore-scripts --no-audit --no-fund --no-package-lock
 			cp package.json node_modules/.installed
-		fi
-		if [ ! -e dist/esm/package.json ] || [ -n "$(find src tsconfig.json build.mjs -newer dist/esm/package.json)" ]; then
-			npm run build
 		fi`
 	need.Tool(t, "npm")
-	dir := filepath.Join(Root(t), "clients/node")
-	command := []string{need.Tool(t, "flock"), filepath.Join(cache(t), "node.lock"), "sh", "-c", script}
+	dir := filepath.Join(Root(t), project)
+	command := []string{need.Tool(t, "flock"), "package.json", "sh", "-c", script}
 	if err := download(t, "npm error network", dir, nil, command...); err != nil {
 		t.Fatal(err)
 	}
+	return dir
+}
+
+// NodeLibrary returns the directory of the Node library, with its tools installed and its sources checked and compiled
+// by tsc. It repeats neither step while the inputs are unchanged, because other suites may be using the results.
+func NodeLibrary(t testing.TB) string {
+	t.Helper()
+	const script = `set -e
+		if [ ! -e dist/esm/package.json ] || [ -n "$(find src tsconfig.json build.mjs -newer dist/esm/package.json)" ]; then
+			npm run build
+		fi`
+	dir := NodePackages(t, "clients/node")
+	Run(t, dir, nil, need.Tool(t, "flock"), filepath.Join(cache(t), "node.lock"), "sh", "-c", script)
 	return dir
 }
 

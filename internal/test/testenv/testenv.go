@@ -168,3 +168,13 @@ func Venv(t testing.TB, requirements ...string) string {
 	}
 	return filepath.Join(dir, "bin")
 }
+
+// PythonTools is Venv with the linters of the Python library, and the packages that its tests need.
+func PythonTools(t testing.TB) string {
+	t.Helper()
+	requirements, err := os.ReadFile(filepath.Join(Root(t), "clients/python/requirements-test.txt"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return Venv(t, strings.Fields(string(requirements))...)
+}
