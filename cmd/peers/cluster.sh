@@ -153,7 +153,7 @@ restart() {
 }
 
 build . ./libraries ./godriver
-go -C cmd/peers/etcd build -o "$work/etcd-server" .
+go -C cmd/peers/etcd build -o "$work/etcd-server" go.etcd.io/etcd/server/v3
 install_redis_py "$work/python" # the driver imports it
 use_redis_py "$work/python"
 render_bundle "${nodes[@]}"

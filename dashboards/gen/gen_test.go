@@ -10,16 +10,31 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/grafana/grafana-foundation-sdk/go/cog/plugins"
+	"github.com/grafana/grafana-foundation-sdk/go/cog"
+	"github.com/grafana/grafana-foundation-sdk/go/cog/variants"
 	"github.com/grafana/grafana-foundation-sdk/go/dashboard"
+	"github.com/grafana/grafana-foundation-sdk/go/heatmap"
 	"github.com/grafana/grafana-foundation-sdk/go/prometheus"
+	"github.com/grafana/grafana-foundation-sdk/go/stat"
+	"github.com/grafana/grafana-foundation-sdk/go/statetimeline"
+	tablepanel "github.com/grafana/grafana-foundation-sdk/go/table"
+	"github.com/grafana/grafana-foundation-sdk/go/timeseries"
 )
+
+// panelTypes are the schemas of the panels in use. The SDK's list of all its plugins would take a minute to compile.
+var panelTypes = []variants.PanelcfgConfig{
+	heatmap.VariantConfig(), stat.VariantConfig(), statetimeline.VariantConfig(), tablepanel.VariantConfig(), timeseries.VariantConfig(),
+}
 
 // strict parses a dashboard and rejects fields that are not in Grafana's schema. The SDK's strict
 // parser can return an error without text for a valid dashboard, and then omits panels. So it is
 // used only as a check, and the result comes from a second parser.
 func strict(text []byte) (d board, err error) {
-	plugins.RegisterDefaultPlugins()
+	schemas := cog.NewRuntime()
+	schemas.RegisterDataqueryVariant(prometheus.VariantConfig())
+	for _, panelType := range panelTypes {
+		schemas.RegisterPanelcfgVariant(panelType)
+	}
 	var checked board
 	if err := checked.UnmarshalJSONStrict(text); err != nil && err.Error() != "" {
 		return d, err
@@ -78,6 +93,17 @@ func TestCommittedDashboardsAreUpToDate(t *testing.T) {
 		}
 		if !bytes.Equal(got, want) {
 			t.Errorf("%s is out of date: run go generate in dashboards", name)
+		}
+	}
+}
+
+func TestEachPanelHasASchema(t *testing.T) {
+	for name, d := range committed(t) {
+		for _, p := range panels(d) {
+			_, isKnown := cog.ConfigForPanelcfgVariant(p.Type)
+			if !isKnown {
+				t.Errorf("%s: add the type %s to panelTypes", name, p.Type)
+			}
 		}
 	}
 }

@@ -1,6 +1,9 @@
+// This module pins the etcd server of the benchmarks, so that etcd doesn't have to be installed.
 module github.com/ticketing-io/ticketing/cmd/peers/etcd
 
 go 1.26.0
+
+tool go.etcd.io/etcd/server/v3
 
 require go.etcd.io/etcd/server/v3 v3.7.3
 

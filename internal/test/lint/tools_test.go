@@ -25,7 +25,7 @@ const staticcheckAt = "honnef.co/go/tools/cmd/staticcheck@v0.8.2"
 // suiteTags are the build tags of all test suites.
 const suiteTags = "e2e,crons,dist,appliance,kubernetes"
 
-// variantTags replace files of the program with others, so they need a second run.
+// variantTags replace files of the package cmd/ticketing with others, so they need a second run.
 const variantTags = suiteTags + ",documents"
 
 // toolTime limits one run of a tool.
@@ -62,7 +62,7 @@ func analyze(t *testing.T, name string, args ...string) {
 	for _, folder := range modules(t) {
 		report(t, run(t, folder, name, append(args, "-tags", suiteTags, "./...")...))
 	}
-	report(t, run(t, root, name, append(args, "-tags", variantTags, "./cmd/ticketing/...")...))
+	report(t, run(t, root, name, append(args, "-tags", variantTags, "./cmd/ticketing")...))
 }
 
 // sample creates a module with one file.
@@ -171,11 +171,14 @@ func TestLintShellRecognizesScripts(t *testing.T) {
 	}
 }
 
-// modules returns the directory of each module in the project.
+// modules returns the directory of each module with Go files. One without them only pins the version of a program.
 func modules(t *testing.T) (folders []string) {
 	t.Helper()
+	sources := goTree(t)
 	for _, f := range tree(t) {
-		if f.base() == "go.mod" {
+		prefix, isModule := strings.CutSuffix(f.path, "go.mod")
+		isInModule := func(source file) bool { return strings.HasPrefix(source.path, prefix) }
+		if isModule && slices.ContainsFunc(sources, isInModule) {
 			folders = append(folders, filepath.Join(root, f.folder()))
 		}
 	}
