@@ -11,6 +11,8 @@ FUZZTIME ?= 10s
 ONLY :=
 # The file that build writes.
 BIN ?= bin/ticketing
+# Like a release, the program has no debug information. The quick tests use the same flags, and so share its compiled packages.
+BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false -ldflags=-w
 
 .PHONY: help run demo cluster devcluster build dist dist-test crons-test appliance appliance-test kubernetes-test test test-all race suites runtests sim evidence fuzz lint bench bench-cluster
 
@@ -27,10 +29,10 @@ cluster: build devcluster ## start a cluster of three nodes on this machine; ARG
 	@exec bin/devcluster -program $(BIN) $(ARGS)
 
 devcluster:
-	CGO_ENABLED=0 go build -trimpath -o bin/devcluster ./cmd/devcluster
+	CGO_ENABLED=0 GOGC=400 go build $(BUILD_FLAGS) -o bin/devcluster ./cmd/devcluster
 
 build: ## compile the program to bin/ticketing
-	CGO_ENABLED=0 go build -trimpath -o $(BIN) ./cmd/ticketing
+	CGO_ENABLED=0 GOGC=400 go build $(BUILD_FLAGS) -o $(BIN) ./cmd/ticketing
 
 dist: ## build a release in build/dist: programs, packages, container image, npm package, checksums
 	cd deploy/packaging && go run . ../../build/dist
@@ -84,9 +86,9 @@ names.race = race
 names.suites = $(or $(ONLY),list)
 names = $(sort $(foreach goal,$(MAKECMDGOALS),$(names.$(goal))))
 
-# The quick tests alone compile with -trimpath, and the runner shares their standard library.
+# The quick tests alone compile with BUILD_FLAGS, and the runner shares their standard library.
 runtests:
-	@go run $(if $(filter-out quick%,$(names)),,-trimpath) ./internal/test/runtests $(names)
+	@go run $(if $(filter-out quick%,$(names)),,$(BUILD_FLAGS)) ./internal/test/runtests $(names)
 
 # A seed doesn't reproduce the timers of raft, so a failed run saves its complete history in HISTORIES.
 sim: ## simulate RUNS (100) clusters with random faults in fake time, starting with SEED

@@ -28,8 +28,8 @@ const suiteTags = "e2e,crons,dist,appliance,kubernetes"
 // variantTags replace files of the package cmd/ticketing with others, so they need a second run.
 const variantTags = suiteTags + ",documents"
 
-// toolTime limits one run of a tool.
-const toolTime = 15 * time.Minute
+// toolTime limits one run of a tool. Beside the slow suites, a tool gets only the CPU time that they leave.
+const toolTime = time.Hour
 
 // run runs a tool in a directory and returns each line of its output as a finding. If the tool
 // fails without output, run fails the test.

@@ -34,6 +34,9 @@ func lintSuites(packages []goPackage) (suites []suite) {
 				s.label += " in " + p.dir
 			}
 			s.canYield = p.dir == lintDir && language == "go"
+			if s.canYield {
+				s.command = append(s.command, "-timeout=90m") // it may last as long as all other suites
+			}
 			suites = append(suites, s)
 		}
 	}

@@ -72,13 +72,15 @@ func TestQuickTestsCompileLikeMakeBuild(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(string(makefile), "\tCGO_ENABLED=0 go build -trimpath -o $(BIN) ./cmd/ticketing\n") {
-		t.Error(`the flags of "make build" have changed: give buildEnv the same ones`)
+	for _, line := range []string{"BUILD_FLAGS := " + buildFlags, "CGO_ENABLED=0 GOGC=400 go build $(BUILD_FLAGS) -o $(BIN) ./cmd/ticketing"} {
+		if !strings.Contains(string(makefile), line+"\n") {
+			t.Errorf(`the Makefile lacks %q: give buildEnv the flags of "make build"`, line)
+		}
 	}
 
 	t.Setenv("GOFLAGS", "-mod=readonly")
 	env, err := buildEnv()
-	want := []string{"CGO_ENABLED=0", "GOFLAGS=-trimpath -mod=readonly", "GOGC=400"}
+	want := []string{"CGO_ENABLED=0", "GOFLAGS=" + buildFlags + " -mod=readonly", "GOGC=400"}
 	if err != nil || !slices.Equal(env, want) {
 		t.Errorf("got %q and %v, want %q", env, err, want)
 	}

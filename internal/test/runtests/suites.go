@@ -80,6 +80,9 @@ func quickSuite(packages []goPackage) suite {
 // quickEnv returns the variables for the quick tests when they run alone. Tests replace it.
 var quickEnv = buildEnv
 
+// buildFlags are the Makefile's BUILD_FLAGS.
+const buildFlags = "-trimpath -gcflags=all=-dwarf=false -ldflags=-w"
+
 // buildEnv returns the variables with which Go compiles as "make build" does. With them, the tests and the programs that they
 // build reuse what "make run" has compiled, instead of compiling the product and all its libraries a second time.
 func buildEnv() ([]string, error) {
@@ -87,7 +90,7 @@ func buildEnv() ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("go env: %w", err)
 	}
-	flags := strings.TrimSpace("-trimpath " + string(own))
+	flags := strings.TrimSpace(buildFlags + " " + string(own))
 	const rareCollections = "GOGC=400" // the compiler and the simulations make much garbage, but keep little
 	return []string{"CGO_ENABLED=0", "GOFLAGS=" + flags, rareCollections}, nil
 }
