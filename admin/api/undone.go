@@ -9,7 +9,8 @@ import (
 // kindUndone is the Notice.Kind for a cluster that has gone back to older data than it had served.
 const kindUndone = "restore_undone"
 
-const hintUndone = "The job records, pauses and cooldowns since then are missing, so jobs can run again. " +
+const hintUndone = "If you copied this data here after a trial start that no client used, nothing is missing, and you don't need to act. " +
+	"Otherwise, the job records, pauses and cooldowns since then are missing, so jobs can run again. " +
 	"If a mount has come back and you want this data, save a new backup. To return to the newer data, stop all nodes, " +
 	"unmount the older data on each, and start them. This warning ends after 24 hours."
 

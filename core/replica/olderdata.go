@@ -79,6 +79,7 @@ func (r *Replica) doubtOlderData() error {
 		return nil
 	}
 	r.log.Warn("this node has served newer data than its data directory has now, for example after a restore: check its mount. "+
+		"This is harmless if the data was copied here after a trial start that no client used. "+
 		"The older data is served only if all voters have it, and after a grace period", "dir", r.opts.DataDir)
 	return r.updateNote(func(n *note) { n.Tail, n.LongTail, n.Lossless = TailTorn, true, false })
 }
