@@ -3,7 +3,6 @@ package replica
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -18,7 +17,7 @@ import (
 // that is missing, damaged or can't be written is ignored, because the data directory is complete without it.
 
 const (
-	// markerFormat is the format of the marker. Format 1 is any other text, and only says that the node has served.
+	// markerFormat is the format of one marker. Format 1 is any other text, and only says that the node has served.
 	markerFormat = 2
 	// markerTimeout is how long a node waits for a write of its marker, which can be on another disk than its data.
 	markerTimeout = 2 * time.Second
@@ -49,27 +48,42 @@ type storedMarker struct {
 }
 
 func (m marker) encode() []byte {
-	data, _ := json.Marshal(m) // it has only numbers and strings
-	sum, _ := noteSum(data)
-	data, _ = json.Marshal(storedMarker{m, sum})
-	return fmt.Appendf(nil, "%s%s\n", markerHeading, data)
+	stored := storedMarker{marker: m}
+	return append([]byte(markerHeading), encodeMarkerLine(&stored, &stored.Checksum)...)
 }
+
+func (m marker) equal(other marker) bool { return bytes.Equal(m.encode(), other.encode()) }
 
 // decodeMarker never fails. Any text that it can't verify counts as format 1.
 func decodeMarker(data []byte) marker {
 	if len(data) == 0 {
 		return marker{}
 	}
-	_, rest, _ := bytes.Cut(data, []byte("\n"))
-	line, _, _ := bytes.Cut(rest, []byte("\n"))
 	var stored storedMarker
-	sum, errSum := noteSum(line)
-	errFields := safedecode.Records.JSON(line, &stored)
-	isIntact := errSum == nil && errFields == nil && stored.Checksum == sum
+	isIntact := decodeMarkerLine(data, 2, &stored, &stored.Checksum)
 	if !isIntact {
 		return marker{Format: 1}
 	}
 	return stored.marker
+}
+
+// encodeMarkerLine sets checksum, which points to a field of value, and returns value as a line of JSON.
+func encodeMarkerLine(value any, checksum *string) []byte {
+	data, _ := json.Marshal(value) // it has only numbers and strings
+	*checksum, _ = noteSum(data)
+	data, _ = json.Marshal(value)
+	return append(data, '\n')
+}
+
+// decodeMarkerLine decodes a line of the file, counted from 1, and verifies checksum, which points to a field of value.
+func decodeMarkerLine(data []byte, number int, value any, checksum *string) (isIntact bool) {
+	var line []byte
+	for range number {
+		line, data, _ = bytes.Cut(data, []byte("\n"))
+	}
+	sum, errSum := noteSum(line)
+	errFields := safedecode.Records.JSON(line, value)
+	return errSum == nil && errFields == nil && *checksum == sum
 }
 
 // loadMarker reads the marker when the process starts.
@@ -77,16 +91,13 @@ func (r *Replica) loadMarker() {
 	if r.opts.Marker == nil {
 		return
 	}
-	data, err := r.opts.Marker.Read()
+	own, err := readOwnMarker(r.opts.Marker, r.opts.NodeID)
 	if err != nil {
 		r.log.Warn("cannot read the marker file, so this server won't notice if its data is from before a restore", "error", err)
 		r.opts.Marker = nil // a write could lower its numbers
 		return
 	}
-	r.marker = decodeMarker(data)
-	if r.marker.Node != r.opts.NodeID {
-		r.marker = marker{Format: r.marker.Format, Skipped: r.marker.Skipped}
-	}
+	r.marker = own
 }
 
 func (r *Replica) currentMarker() marker {
@@ -127,7 +138,8 @@ func (r *Replica) markNewData(rank uint64) {
 // second write while one hangs.
 func (r *Replica) writeMarker(next marker) {
 	next.Format, next.Node = markerFormat, r.opts.NodeID
-	if bytes.Equal(next.encode(), r.currentMarker().encode()) {
+	hasOwnRecord := r.markerStored.Load() // the marker that was read may be unowned, or from other settings
+	if hasOwnRecord && next.equal(r.currentMarker()) {
 		return
 	}
 	wasWriting := r.markerWriting.Swap(true)
@@ -146,12 +158,13 @@ func (r *Replica) writeMarker(next marker) {
 
 // storeMarker logs the first of several failures in a row.
 func (r *Replica) storeMarker(next marker) {
-	err := r.opts.Marker.Write(next.encode())
+	err := writeOwnMarker(r.opts.Marker, next)
 	hadFailed := r.markerFailed.Swap(err != nil)
 	if err == nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.marker = next
+		r.markerStored.Store(true)
 		return
 	}
 	if !hadFailed {

@@ -36,7 +36,12 @@ func TestDamagedMarkerOnlySaysThatTheNodeHasServed(t *testing.T) {
 func FuzzMarker(f *testing.F) {
 	f.Add(sampleMarker.encode())
 	f.Add([]byte("This server has served.\n"))
+	f.Add(afterDrill())
 	f.Fuzz(func(t *testing.T, data []byte) {
+		shared := withRecord(data, productionServer, sampleMarker)
+		if got := decodeMarkerRecords(shared).markerOf(productionServer, singleID); got.Rank < sampleMarker.Rank {
+			t.Errorf("%q has lost the marker", shared)
+		}
 		first := decodeMarker(data).encode()
 		if second := decodeMarker(first).encode(); !bytes.Equal(first, second) {
 			t.Errorf("%q became %q", first, second)

@@ -36,6 +36,7 @@ type Replica struct {
 	restoring   atomic.Bool // a valid backup waits for the first start; see founding.go
 
 	markerWriting atomic.Bool // a write of the marker is in progress
+	markerStored  atomic.Bool // this process has written the marker
 	markerFailed  atomic.Bool // the last write of the marker has failed
 
 	greeted atomic.Bool // another node has connected, as it does after its start; see reachMayHaveChanged
