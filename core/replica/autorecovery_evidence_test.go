@@ -46,9 +46,10 @@ func TestEvidenceHasTheStateAndTheGrantedFile(t *testing.T) {
 }
 
 func TestEvidenceHasWhatTheNodeRemembers(t *testing.T) {
-	alone(t, 2, nil, func(t *testing.T, l lonely) {
+	alone(t, 2, func(o *Options) { o.Timers.Grace = time.Hour }, func(t *testing.T, l lonely) {
 		want := l.collectEvidence()
 		want.hasOtherVoters = true
+		want.fullGrace = time.Hour
 		for _, state := range []tailState{tornWithLoss, tornWithoutLoss, recoveringWithLoss, recoveringLossless, intactTail} {
 			l.r.setTail(t, state)
 			want.isTorn = state != intactTail
@@ -64,7 +65,7 @@ func TestEvidenceHasWhatTheNodeRemembers(t *testing.T) {
 		want.servedSkipped = 9
 		wantEvidence(t, l.generation, want)
 
-		l.r.learnFounding(Founding{OwesWait: true, Skipped: 3})
+		l.r.learnFounding(Founding{LostAt: 1, OwesWait: true, Skipped: 3})
 		want.owesWait = true
 		want.markerSkipped = 3
 		wantEvidence(t, l.generation, want)

@@ -193,3 +193,43 @@ func TestCounterRegainsItsTimeAfterARecovery(t *testing.T) {
 		}
 	})
 }
+
+func TestFirstEpochSkipsTheLeadOnlyIfItsLevelCannotRaiseTheCounter(t *testing.T) {
+	for level, jump := range map[uint32]uint64{lock.IdentityLevel - 1: 3 * reachedStep, lock.IdentityLevel: reachedStep} {
+		inEmptyMesh(t, func(t *testing.T, m *mesh) {
+			self := meshMember("a")
+			n := m.start(t, self, []Member{self}, func(o *Options) { o.Level = level })
+			n.hints.granted.value.Store(new(uint64(lock.TokenJump))) // while the founder still listens
+			n.hints.granted.reached.Store(firstCounterAt(time.Now()) + 2*reachedStep)
+			wantOneRecovery(t, m.leader(t).disk, lock.Recovery{Grace: GracePeriod, Jump: jump, Skipped: lock.TokenJump})
+		})
+	}
+}
+
+func TestSkippingTokensDoesNotMendATail(t *testing.T) {
+	inMesh(t, 1, nil, func(t *testing.T, m *mesh) {
+		n := m.leader(t)
+		n.setServing(false)
+		n.setTail(t, recoveringWithLoss) // after the evidence was collected
+		_, err := n.running(t).commitRecovery(recoveryDecision{cause: skippedElsewhere})
+		if err != nil || n.tailState() != recoveringWithLoss {
+			t.Errorf("got %v and %+v", err, n.tailState())
+		}
+	})
+}
+
+func TestMarkerOfAnotherNodeEndsNoRollback(t *testing.T) {
+	const level = lock.RecoveryLevel - 1
+	inMesh(t, 1, func(o *Options) { o.Level = level }, func(t *testing.T, m *mesh) {
+		old := m.leader(t)
+		old.end(t)
+		m.start(t, old.opts.Self, old.opts.Members, func(o *Options) {
+			o.Notes = old.notes
+			o.Stores = old.opts.Stores
+			o.Marker = &memoryNotes{data: sampleMarker.encode()}
+		})
+		if st := m.leader(t).Status(); st.Level != level {
+			t.Errorf("the upgraded node has raised the level to %d", st.Level)
+		}
+	})
+}
