@@ -2,6 +2,7 @@ package replica
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -94,6 +95,7 @@ func TestEvidenceHasTheLastStatusOfEachMember(t *testing.T) {
 			wantEvidence(t, l.generation, want)
 
 			time.Sleep(2 * peerFresh)
+			synctest.Wait()
 			wantEvidence(t, l.generation, want)
 			l.r.recordAnswer(answer{member: Member{ID: id}}, 0)
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -92,6 +93,7 @@ func TestOlderDataGetsItsWholeRecoveryWhereverTheLeaderFails(t *testing.T) {
 				interruptAt(entry, o)
 			})
 			time.Sleep(20 * time.Second)
+			synctest.Wait()
 
 			rest := wantOneRecovery(t, old.disk, lock.Recovery{Grace: GracePeriod, Jump: lock.TokenJump, Skipped: later.Skipped})
 			after := n.Identity()
