@@ -19,11 +19,13 @@ import (
 // So the commands on its machine need no credential.
 
 // ListenLocal opens the local socket of the server with this admin port. It fails if another server
-// uses it.
+// uses it. If other users can access the socket's directory, it makes the directory private first.
 func ListenLocal(ctx context.Context, port string) (net.Listener, error) {
 	dir := socketDir{userDir(), os.Getuid()}
-	if own := os.Getenv("RUNTIME_DIRECTORY"); filepath.IsAbs(own) { // set by systemd
+	if own := os.Getenv("RUNTIME_DIRECTORY"); filepath.IsAbs(own) { // set by systemd, whose unit decides the mode
 		dir.path = own
+	} else if err := dir.repair(); err != nil {
+		return nil, fmt.Errorf("local socket: %w", err)
 	}
 	if err := os.Mkdir(dir.path, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, fmt.Errorf("local socket: %w", err)
@@ -159,8 +161,10 @@ func (d socketDir) socket(port string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if !info.IsDir() || info.Mode().Perm()&0o077 != 0 || d.owner != anyOwner && !isOwner(info, d.owner) {
+	if !info.IsDir() || !isPrivate(info) || d.owner != anyOwner && !isOwner(info, d.owner) {
 		return "", fmt.Errorf("%s must be a directory that only its owner can access", d.path)
 	}
-	return filepath.Join(d.path, "admin-"+port+".sock"), nil
+	return filepath.Join(d.path, socketName(port)), nil
 }
+
+func socketName(port string) string { return "admin-" + port + ".sock" }

@@ -61,10 +61,20 @@ func TestLocalSocket(t *testing.T) {
 	if err := os.Chmod(filepath.Join(run, "ticketing"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := ListenLocal(ctx, "64998"); err == nil {
-		t.Error("the socket was created in a directory that others can enter")
-	}
 	if _, err := DialLocal(ctx, port); err == nil || errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("connecting in a directory that others can enter: got %v", err)
+	}
+
+	// The next server makes the directory private, and trusts no socket that it finds there.
+	next, err := ListenLocal(ctx, "64998")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer next.Close()
+	if info, err := os.Stat(filepath.Join(run, "ticketing")); err != nil || info.Mode().Perm() != 0o700 {
+		t.Errorf("repaired directory: got %v, %v", info, err)
+	}
+	if _, err := os.Lstat(ln.Addr().String()); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("the socket from before the repair: got %v", err)
 	}
 }

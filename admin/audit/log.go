@@ -36,7 +36,7 @@ type Log struct {
 // file can't be opened now. Restarting it later could lose all locks.
 func New(name string) *Log { return &Log{name: name} }
 
-// Open opens or creates an audit log that only this user can read. It reads the whole file and
+// Open opens or creates an audit log, and makes it private if this user owns it. It reads the whole file and
 // fails with ErrBroken if a line is invalid. It removes an incomplete last line: the server stopped
 // while writing it, so the action of that entry did not start.
 func Open(name string) (*Log, error) {
@@ -57,13 +57,15 @@ func Open(name string) (*Log, error) {
 
 // load reads all lines and prepares the file for appending.
 func (l *Log) load(file *os.File) error {
-	if err := file.Chmod(0o600); err != nil {
+	// Only the owner may change the mode. A container whose user ID has changed still writes to the file through its group.
+	err := file.Chmod(0o600)
+	if err != nil && !errors.Is(err, fs.ErrPermission) {
 		return err
 	}
 	if err := lock(file); err != nil {
 		return fmt.Errorf("in use by another server: %w", err)
 	}
-	err := eachLine(file, func(line Line, size int) {
+	err = eachLine(file, func(line Line, size int) {
 		line.Outcome = legacy.Current(legacy.AuditOutcomes, line.Outcome)
 		l.remember(line)
 		l.size += int64(size)

@@ -129,6 +129,10 @@ func (c *console) openAudit(cfg *config.Config, env func(string) (string, bool))
 	}
 	if err != nil {
 		c.log.Warn("cannot open the audit log; the console is read-only", "file", name, "error", err)
+		return
+	}
+	if isShared(name) {
+		c.log.Warn("other users can access the audit log, and the server cannot change its mode; make the server's user its owner", "file", name)
 	}
 }
 

@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"net"
 	"os"
+	"path/filepath"
+	"runtime"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
@@ -15,8 +17,8 @@ import (
 // socketCheck is how often a server looks for the file of its local socket.
 const socketCheck = time.Second
 
-// keepSocket opens the local socket again whenever its file is gone, until ctx ends. In a container, the file is in the data
-// directory, and "ticketing snapshot save" is needed most after that was emptied.
+// keepSocket opens the local socket again whenever its file is gone or other users can reach it, until ctx ends. In a container,
+// the file is in the data directory, and "ticketing snapshot save" is needed most after that was emptied.
 func keepSocket(ctx context.Context, local net.Listener, port string, serve func(net.Listener)) {
 	ticker := wakeup.NewTicker(socketCheck)
 	defer ticker.Stop()
@@ -30,7 +32,7 @@ func keepSocket(ctx context.Context, local net.Listener, port string, serve func
 		}
 		found, err := os.Stat(name)
 		isLost := errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(own, found)
-		if !isLost {
+		if !isLost && !isShared(filepath.Dir(name)) {
 			continue
 		}
 
@@ -44,4 +46,10 @@ func keepSocket(ctx context.Context, local net.Listener, port string, serve func
 		own, _ = os.Stat(name)
 		serve(local)
 	}
+}
+
+// isShared reports whether a file's mode gives its group or other users any access. Windows has no such modes.
+func isShared(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && info.Mode().Perm()&0o077 != 0 && runtime.GOOS != "windows"
 }
