@@ -99,12 +99,12 @@ func (s *session) handshake(cfg *Config) error {
 			own = tlsConfig.Certificates[0].Leaf
 		}
 		if err := s.startTLS(tlsConfig); err != nil {
-			return certs.Explain(err, own)
+			return certs.ExplainAsClient(err, own)
 		}
 	}
 	nonce, err := s.readChallenge(cfg.TLS.Mode)
 	if err != nil {
-		return certs.Explain(err, own) // in TLS 1.3, a server rejects the client's certificate only now
+		return certs.ExplainAsClient(err, own) // in TLS 1.3, a server rejects the client's certificate only now
 	}
 	token, err := cfg.token()
 	if err != nil {

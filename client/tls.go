@@ -133,7 +133,7 @@ func (t *TLS) certificates() ([]tls.Certificate, error) {
 	var err error
 	switch {
 	case t.certPEM != "":
-		cert, err = tls.X509KeyPair(input.CleanPEM([]byte(t.certPEM)), input.CleanPEM([]byte(t.keyPEM)))
+		cert, err = certs.KeyPair(input.CleanPEM([]byte(t.certPEM)), input.CleanPEM([]byte(t.keyPEM)))
 	case t.CertFile != "":
 		cert, err = input.ReadKeyPair(t.CertFile, t.KeyFile)
 	default:

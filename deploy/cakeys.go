@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/internal/base/durable"
 	"github.com/ticketing-io/ticketing/internal/base/input"
 )
@@ -73,6 +74,18 @@ func (m *maker) borrowCAKeys() error {
 		}
 	}
 	return nil
+}
+
+// explainMissingCAKey adds the likely cause to ErrNoCAKey if Options.CAKeys has an encrypted key, which matches no certificate.
+func (m *maker) explainMissingCAKey(err error) error {
+	if !errors.Is(err, ErrNoCAKey) || m.out.caKeysDir == "" {
+		return err
+	}
+	keys, _ := readCAKeys(m.out.caKeysDir) // borrowCAKeys has reported the error
+	if !slices.ContainsFunc(keys, certs.IsEncrypted) {
+		return err
+	}
+	return fmt.Errorf("%w; a file in %s can't be used: %w", err, m.out.caKeysDir, certs.ErrEncryptedKey)
 }
 
 // setCAKeysAside takes the keys of the CAs out of the new bundle, if they belong into Options.CAKeys.

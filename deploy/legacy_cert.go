@@ -19,6 +19,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
@@ -65,11 +66,11 @@ func constrain(ca *x509.Certificate, hosts []string) {
 
 // checkConstraints fails if clients would reject a new certificate for the name constraints of its CA.
 func (m *maker) checkConstraints(t *trust, cert []byte) error {
-	certs, err := parseCertificates(cert)
+	chain, err := parseCertificates(cert)
 	if err != nil {
 		return err
 	}
-	_, err = certs[0].Verify(x509.VerifyOptions{Roots: poolOf(t.file), CurrentTime: m.now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
+	_, err = chain[0].Verify(x509.VerifyOptions{Roots: poolOf(t.file), CurrentTime: m.now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.CANotAuthorizedForThisName {
 		return fmt.Errorf("%w: remove name_constraints from %s, replace the %s CA (ticketing generate rotate-ca), and then add the name", err, SpecFile, t.name)
 	}
@@ -130,6 +131,9 @@ func MakeRequest(dir string) (string, error) {
 // requestKey reads the key of a node's server, or creates it.
 func requestKey(root *os.Root, keyType string) (crypto.PrivateKey, error) {
 	data, err := root.ReadFile(serverKey)
+	if certs.IsEncrypted(data) {
+		return nil, certs.ErrEncryptedKey
+	}
 	if block, _ := pem.Decode(data); block != nil {
 		return x509.ParsePKCS8PrivateKey(block.Bytes)
 	}

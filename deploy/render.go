@@ -95,7 +95,7 @@ func Render(s Spec, o Options) (*Bundle, error) {
 		m.nodes, m.clients, m.admins, m.otherTargets, m.revise, m.firstBootFiles, m.documents, m.spec,
 	} {
 		if err := step(); err != nil {
-			return nil, err
+			return nil, m.explainMissingCAKey(err)
 		}
 	}
 	m.noteOldForms()

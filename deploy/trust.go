@@ -134,7 +134,7 @@ func (m *maker) authority(name string) (*trust, error) {
 	if c.key == nil {
 		return t, nil
 	}
-	pair, err := tls.X509KeyPair(c.cert, c.key)
+	pair, err := certs.KeyPair(c.cert, c.key)
 	if err != nil {
 		return nil, fmt.Errorf("%s and %s: %w", caFile(name, ""), caFile(name, "-key"), err)
 	}

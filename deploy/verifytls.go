@@ -108,7 +108,9 @@ func (v *verifier) certificate(file, keyFile string, roots *x509.CertPool, uri s
 	v.times(file, series.Start(), series.End())
 	if key := v.b.text(keyFile); key == nil {
 		v.note(keyFile, "not in the bundle: it was moved, or created elsewhere")
-	} else if _, err := tls.X509KeyPair(v.b.text(file), key); err != nil {
+	} else if _, err := certs.KeyPair(v.b.text(file), key); errors.Is(err, certs.ErrEncryptedKey) {
+		v.fault(keyFile, "%v", err)
+	} else if err != nil {
 		v.fault(keyFile, "doesn't match %s: %v", file, err)
 	}
 
@@ -146,6 +148,10 @@ func (v *verifier) leaf(file string, cert *x509.Certificate, want leaf, trusted 
 		return
 	}
 	for _, usage := range usages {
+		if err := certs.CheckUsage(usage, cert); err != nil {
+			v.fault(file, "%v", err)
+			continue
+		}
 		for _, host := range append([]string{""}, hosts...) {
 			if strings.HasPrefix(host, "*.") {
 				host = "any" + strings.TrimPrefix(host, "*")

@@ -42,7 +42,7 @@ func (c *checker) clientTLS() *tls.Config {
 // clusterTLS checks the certificates for connections between nodes.
 func (c *checker) clusterTLS() {
 	cluster := c.Cluster
-	conf := c.serverTLS("cluster", cluster.Cert, cluster.Key)
+	conf := c.readPair("cluster", cluster.Cert, cluster.Key)
 	if (cluster.Cert == "") != (cluster.CA == "") {
 		c.fault(c.firstSet("cluster.cert", "cluster.ca"), "cluster.cert and cluster.ca belong together; set both, or remove both")
 	} else if conf != nil {
@@ -52,9 +52,22 @@ func (c *checker) clusterTLS() {
 	}
 }
 
-// serverTLS reads the certificate and the private key of a section. It returns nil if they
-// are not set or invalid.
+// serverTLS is readPair for a port that clients connect to. A flaw in the certificate is only a warning, because some clients
+// don't check for it.
 func (c *checker) serverTLS(section, certFile, keyFile string) *tls.Config {
+	conf := c.readPair(section, certFile, keyFile)
+	if conf == nil {
+		return nil
+	}
+	for _, flaw := range certs.ServerFlaws(certs.Served(conf)) {
+		c.warn(section+".cert", "clients may reject %q: %v", certFile, flaw)
+	}
+	return conf
+}
+
+// readPair reads the certificate and the private key of a section. It returns nil if they
+// are not set or invalid.
+func (c *checker) readPair(section, certFile, keyFile string) *tls.Config {
 	certKey, keyKey := section+".cert", section+".key"
 	if certFile == "" || keyFile == "" {
 		if certFile != keyFile {

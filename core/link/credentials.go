@@ -1,6 +1,7 @@
 package link
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -87,7 +88,13 @@ func (c *credentials) checkChain() error {
 		now = leaf.NotBefore
 	}
 	for _, usage := range usages {
-		if err := c.verify(chain, usage, now); err != nil {
+		err := c.verify(chain, usage, now)
+		invalid, _ := errors.AsType[x509.CertificateInvalidError](err)
+		if invalid.Reason == x509.IncompatibleUsage {
+			cause := cmp.Or(certs.CheckUsage(usage, chain...), errors.New("the CA's own certificate restricts the extended key usages"))
+			return fmt.Errorf("%w: %w (a node needs both serverAuth and clientAuth, and an admin needs clientAuth)", err, cause)
+		}
+		if err != nil {
 			return err
 		}
 	}

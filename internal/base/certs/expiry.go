@@ -51,8 +51,8 @@ func (e *expiredError) Error() string { return e.err.Error() + "; " + e.cause }
 // Unwrap returns ErrExpired and the handshake's error.
 func (e *expiredError) Unwrap() []error { return []error{ErrExpired, e.err} }
 
-// Explain adds the cause and the cure to the error of a TLS connection, if a certificate has expired. Other errors
-// stay as they are. own is this side's certificate, or nil.
+// Explain adds the cause and the cure to the error of a TLS connection, if a certificate has expired or lacks a key usage.
+// Other errors stay as they are. own is this side's certificate, or nil.
 func Explain(err error, own *x509.Certificate) error {
 	if err == nil || errors.Is(err, ErrExpired) {
 		return err
@@ -61,6 +61,10 @@ func Explain(err error, own *x509.Certificate) error {
 	invalid, _ := errors.AsType[x509.CertificateInvalidError](err)
 	if invalid.Reason == x509.Expired && hasExpired(invalid.Cert) {
 		return &expiredError{err, describeExpired(invalid.Cert)}
+	}
+	if invalid.Reason == x509.IncompatibleUsage {
+		return fmt.Errorf("%w; the other side's certificate and its CAs must allow the extended key usage "+
+			"serverAuth for a server, or clientAuth for a client", err)
 	}
 
 	// Many programs send the same alert for each certificate that they reject.

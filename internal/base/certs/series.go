@@ -141,9 +141,9 @@ type Pair struct {
 	ready []tls.Certificate // one for each leaf
 }
 
-// ParsePair is tls.X509KeyPair for a file that may hold a series.
+// ParsePair is KeyPair for a file that may hold a series.
 func ParsePair(certPEM, keyPEM []byte) (*Pair, error) {
-	first, err := tls.X509KeyPair(certPEM, keyPEM)
+	first, err := KeyPair(certPEM, keyPEM)
 	if err != nil {
 		return nil, err
 	}

@@ -2,7 +2,7 @@
 // thing that the person could have meant. If the input is ambiguous, it leaves the input unchanged and provides a hint for the
 // error message. The Rust library follows the same rules in input.rs.
 //
-// The client library imports this package, so it uses only the standard library.
+// The client library imports this package, so it uses only the standard library and package certs.
 package input
 
 import (
@@ -15,6 +15,8 @@ import (
 	"io/fs"
 	"os"
 	"unicode/utf16"
+
+	"github.com/ticketing-io/ticketing/internal/base/certs"
 )
 
 // Limits of files, in bytes as stored.
@@ -88,7 +90,7 @@ func readKeyPair(certFile, keyFile string) (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	return tls.X509KeyPair(cert, key)
+	return certs.KeyPair(cert, key)
 }
 
 // CleanPEM removes blank lines and the white space around each line. Package pem skips an indented

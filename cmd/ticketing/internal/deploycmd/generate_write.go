@@ -15,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/bundles"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
@@ -95,7 +96,8 @@ func (f *ChangeFlags) change(ctx context.Context, p *cli.Program, dir string, ar
 	}
 
 	c, err := change(b, args, o)
-	if errors.Is(err, deploy.ErrNoCAKey) && f.caKeys != "" {
+	lacksKey := errors.Is(err, deploy.ErrNoCAKey) && !errors.Is(err, certs.ErrEncryptedKey)
+	if lacksKey && f.caKeys != "" {
 		return cli.NewFault(exitcode.Error, err, "Nothing was changed.", f.caKeys+" has no file *-key.pem with that key. Check the path.")
 	}
 	if err != nil {
