@@ -50,6 +50,7 @@ func (c Change) StepsAfterApply() (rest []string, ok bool) {
 type clientsChange struct {
 	differs    bool
 	newAddress bool
+	strandsOld bool // see Spec.strandsOldClients
 	oldFails   bool // the changed nodes reject an old file, or it lacks an address of theirs
 	newFails   bool // the unchanged nodes reject a new file
 }
@@ -91,8 +92,12 @@ func (s *Spec) clientsSteps(c clientsChange) []string {
 		return nil
 	}
 	step := clientsCommand + s.installerHint("NAME")
-	if c.newAddress {
-		step += nextLine + "Running commands and libraries take the new addresses from it. Restart those of releases before 0.4.0."
+	const following = nextLine + "Running commands and libraries take the new addresses from it. "
+	switch {
+	case c.strandsOld:
+		step += following + "Restart those of releases before 0.6.0 once the nodes have moved."
+	case c.newAddress:
+		step += following + "Restart those of releases before 0.4.0."
 	}
 	return []string{step}
 }
@@ -117,6 +122,7 @@ func (s *Spec) withClientsInOrder(before, after *Bundle, more []string) (Change,
 	}
 
 	files := before.compareClientFiles(after)
+	files.strandsOld = s.strandsOldClients(was)
 	if files.oldFails && files.newFails {
 		nodes += nextLine + "Do this right after the previous step, because new runs can't connect between the two steps. " +
 			"Choose a time when no jobs are scheduled."

@@ -12,7 +12,7 @@ func stepNames(steps []string) string {
 	names := [][2]string{
 		{newAddressesStart + "stop all", "move-all"}, {newAddressesStart, "move-one"},
 		{"between the two steps", "apply-at-once"}, {"--dry-run", "apply-ends-jobs"}, {applyCommand, "apply"},
-		{"before 0.4.0", "addresses"}, {clientsCommand, "clients"}, {"Give the client DIR", "client"},
+		{"take the new addresses", "addresses"}, {clientsCommand, "clients"}, {"Give the client DIR", "client"},
 		{allowBothStart, "allow"}, {"remove-client", "remove"}, {endMoveStart, "switch"}, {checkAddressesStep, "check"},
 		{"transfer-leader", "transfer"}, {"Install ", "install"}, {"Stop node", "stop"}, {"members add", "join"}, {"members remove", "leave"},
 	}

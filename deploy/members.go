@@ -64,7 +64,8 @@ func (m *maker) trackNewcomers(confirmed bool) error {
 	case !confirmed && anyMoved:
 		return fmt.Errorf("%w. Each node is new or has another address. If the machines are the same, if they get the data of the stopped nodes, "+
 			"or if the cluster has never run, use ticketing generate render with --confirm-members. "+
-			"To move without a pause, undo your edit and use ticketing generate add-node", errSecondCluster)
+			"To move without a pause, undo your edit and use ticketing generate add-node. If all nodes move at once, %s",
+			errSecondCluster, oldClientsWarning)
 	case !confirmed && earlier == nil:
 		return fmt.Errorf("%w. Add the new node without --replace, follow the steps, and then remove %[2]s. "+
 			"If %[2]s is lost for good, repeat this with --confirm-members, and restore a backup into the new cluster",
@@ -96,9 +97,8 @@ func (s *Spec) raftHost(i int) string {
 	return canonical(host)
 }
 
-// newAddressesSteps returns the step for nodes that the others must call at another address than in an earlier Spec.
-// apply needs a leader, so it can move only one node that has lost its old address.
-func (s *Spec) newAddressesSteps(was *Spec, canApply bool) []string {
+// movedNodes returns the IDs of the nodes that the others must call at another address than in an earlier Spec.
+func (s *Spec) movedNodes(was *Spec) []string {
 	var moved []string
 	for i, n := range s.Nodes {
 		earlier := was.index(n.ID)
@@ -111,6 +111,32 @@ func (s *Spec) newAddressesSteps(was *Spec, canApply bool) []string {
 			moved = append(moved, n.ID)
 		}
 	}
+	return moved
+}
+
+// oldClientsWarning says what a cluster's new identity after a move means for clients (core/replica/DESIGN.md, "New addresses").
+const oldClientsWarning = "running programs with a library or a ticketing command older than 0.6.0 ignore the new addresses, " +
+	"and lose their locks. Upgrade them before the move, or restart them after it"
+
+// strandsOldClients reports whether the change from an earlier Spec gives the cluster a new identity at new client addresses.
+func (s *Spec) strandsOldClients(was *Spec) bool {
+	isMajorityMoved := 2*len(s.movedNodes(was)) > len(was.Nodes)
+	return isMajorityMoved && !slices.Equal(s.clientAddresses(), was.clientAddresses())
+}
+
+// noteStrandedClients warns of a move that old clients don't follow. Every command that changes a bundle can begin one, because
+// it also renders the edits in cluster.toml.
+func (m *maker) noteStrandedClients() {
+	before := m.before.Cluster.withDefaults()
+	if m.s.strandsOldClients(&before) {
+		m.out.Notes = append(m.out.Notes, Note{"hosts", "when most nodes move at once, " + oldClientsWarning})
+	}
+}
+
+// newAddressesSteps returns the step for the nodes that have moved since an earlier Spec.
+// apply needs a leader, so it can move only one node that has lost its old address.
+func (s *Spec) newAddressesSteps(was *Spec, canApply bool) []string {
+	moved := s.movedNodes(was)
 	if moved == nil || s.inPods() {
 		return nil
 	}

@@ -100,6 +100,7 @@ func Render(s Spec, o Options) (*Bundle, error) {
 	}
 	m.noteOldForms()
 	m.noteUnpublished()
+	m.noteStrandedClients()
 	m.noteRevivedOperators()
 	err = m.manifest(version)
 	m.saveEdits()

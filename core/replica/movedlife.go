@@ -51,6 +51,8 @@ func (g *generation) movedLife() []lock.Command {
 	if !g.owesMovedLife() {
 		return nil
 	}
+	g.r.log.Warn("the cluster is moving to new addresses: if its addresses for clients change too, " +
+		"restart the programs that use a library or a ticketing command older than 0.6.0, because they ignore the new ones")
 	n := g.r.currentNote()
 	own := n.introduction()
 	continues := []uint64{own.Listed}
