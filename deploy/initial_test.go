@@ -84,7 +84,39 @@ func TestAddingANamespaceKeepsTheInitialSetting(t *testing.T) {
 	}
 	s.admit("app", "app/")
 	edited, ok := editSpecText(text, s)
-	if !ok || !strings.Contains(string(edited), initialSettingsText) {
+	if !ok || !strings.Contains(string(edited), initialSettings[0].text()) {
 		t.Errorf("got this file, valid: %v\n%s", ok, edited)
+	}
+}
+
+func TestConnectionLimitOfANewClusterTomlSurvivesOtherEdits(t *testing.T) {
+	formatted, err := newClusterSpec().WithInitialSettings().Format()
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := string(formatted)
+	const line = "max_connections = 8192"
+	for name, c := range map[string]struct {
+		file string
+		want any
+	}{
+		"unedited":             {text, int64(8192)},
+		"the example":          {strings.Replace(text, "# log_level", "log_level", 1), int64(8192)},
+		"a second table":       {text + "[settings]\nmax_waiters = 7\n", int64(8192)},
+		"an inline table":      {"settings = {max_waiters = 7}\n" + text, int64(8192)},
+		"a script's own limit": {text + "[settings]\nmax_connections = 64\n", int64(64)},
+		"an edited limit":      {strings.Replace(text, line, "max_connections = 64", 1), int64(64)},
+		"a deleted limit":      {strings.Replace(text, line, "", 1), nil},
+		"a file of 0.6.0":      {strings.Replace(text, initialSettings[1].text(), settingsHeaderExample, 1), nil},
+	} {
+		s, err := ParseSpec([]byte(c.file))
+		if got := s.chosen(&Node{})[connectionsSetting]; err != nil || got != c.want {
+			t.Errorf("%s: got %v and the error %v, want %v", name, got, err, c.want)
+		}
+		s.admit("app", "app/")
+		_, isEdited := editSpecText([]byte(c.file), s)
+		if !isEdited && name != "an inline table" {
+			t.Errorf("%s: a command can't add a namespace in place", name)
+		}
 	}
 }

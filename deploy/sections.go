@@ -69,12 +69,14 @@ func (c *checker) section(name string) {
 	c.notes = append(c.notes, notesAbout(name, c.shared.warnings)...)
 }
 
-// settingsExample ends a cluster.toml without settings. It is a comment, because scripts append a [settings] of their own.
-const settingsExample = `
+// settingsHeaderExample is for a cluster.toml without that table. It is a comment, because scripts append a [settings] of their own.
+const settingsHeaderExample = `
 # Settings of all nodes, as in ticketing.toml. To add one, remove the # before [settings].
 # [settings]
-# log_level = 'info'
 `
+
+// settingExample ends a cluster.toml in which the admin has chosen no settings.
+const settingExample = "# log_level = 'info'\n"
 
 // serverKeys is computed once, because a file can have thousands of unknown keys.
 var serverKeys = sync.OnceValue(config.Keys)

@@ -162,7 +162,7 @@ func ParseSpec(data []byte) (Spec, error) {
 	if err != nil {
 		return Spec{}, Faults{{"", err.Error()}}
 	}
-	data, hasInitialSettings := cutInitialSettings(data)
+	data, initial := cutInitialSettings(data)
 	var top map[string]any
 	if safedecode.Settings.TOML(data, &top) == nil {
 		if _, ok := top[namespaceSetting].([]any); ok {
@@ -190,11 +190,7 @@ func ParseSpec(data []byte) (Spec, error) {
 	if err != nil {
 		return Spec{}, Faults{{"", err.Error()}}
 	}
-	parsed := s.current().withDefaults()
-	if hasInitialSettings {
-		parsed = parsed.WithInitialSettings()
-	}
-	return parsed, nil
+	return s.current().withDefaults().withInitial(initial), nil
 }
 
 func line(row int) string { return "line " + strconv.Itoa(row) }
@@ -217,9 +213,9 @@ func (s Spec) format(comments string) ([]byte, error) {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "# The Ticketing cluster %s. This file has no secrets.\n", s.Name)
 	fmt.Fprintf(&b, "# After a change, run this in its directory: ticketing generate render %s\n%s\n", SpecFile, comments)
-	initial := ""
-	if s.hasOnlyInitialSettings() {
-		s.Settings, initial = nil, initialSettingsText
+	initial := s.initialSettingsText()
+	if initial != "" {
+		s.Settings = nil
 	}
 	e := toml.NewEncoder(&b)
 	e.SetArraysMultiline(false)
@@ -227,9 +223,6 @@ func (s Spec) format(comments string) ([]byte, error) {
 		return nil, fmt.Errorf("write %s: %w", SpecFile, err)
 	}
 	b.WriteString(initial)
-	if len(s.Settings) == 0 {
-		b.WriteString(settingsExample)
-	}
 	return b.Bytes(), nil
 }
 

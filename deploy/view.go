@@ -78,6 +78,8 @@ type view struct {
 	Compose      string   // how each command of Docker Compose starts
 	OnLoopback   bool     // see Spec.onLoopback
 
+	PodLimits, ComposeLimits string // of a node's container
+
 	ClientPorts, RaftPorts, AdminPorts string
 }
 
@@ -101,6 +103,8 @@ func (m *maker) view() *view {
 		AppliesSetup: m.appliesSetup(), HTTPURLs: s.httpURLs(), Applies: s.takesApply(), RedirectURLs: s.redirectURLs(),
 	}
 	v.Compose, v.OnLoopback = composeCommand(s.Name), s.onLoopback()
+	v.PodLimits = m.containerLimits(baseManifests, usualPodLimits, raisedPodLimits)
+	v.ComposeLimits = m.containerLimits(composeFile, "", raisedComposeLimits)
 	namespaces := s.keyNamespaces()
 	v.ExampleKey = exampleKey(namespaces, s.Clients[0].Name)
 	var client, raft, admin []int

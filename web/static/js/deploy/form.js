@@ -348,11 +348,11 @@ export function RestCard({ spec, faults, set }) {
       placeholder="from DHCP, or else Debian’s" />
     <${Field} label="Syslog server" ...${bind('syslog_server')} placeholder="tcp://logs.example.com:514" />`;
   return html`<section class="card">
-    <header><h2>Limits and telemetry</h2><span class="muted">empty fields use the server’s defaults</span></header>
+    <header><h2>Limits and telemetry</h2><span class="muted">empty fields use the defaults</span></header>
     <div class="form">
       <${NumberField} label="Waiters per key" ...${bindSetting('max_waiters')} placeholder="2048" />
       <${NumberField} label="Waiters in total" ...${bindSetting('max_total_waiters')} placeholder="16384" />
-      <${NumberField} label="Connections" ...${bindSetting('max_connections')} placeholder="1024" />
+      <${NumberField} label="Connections" ...${bindSetting('max_connections')} placeholder="8192" />
       <${Field} label="OTLP collector for traces" ...${bind('otlp_endpoint')} placeholder="http://collector:4318" />
       ${contained && html`<${Field} label="Image" ...${bind('image')} placeholder="the official image for this version" />`}
       ${spec.target === 'kubernetes' && kubernetes}

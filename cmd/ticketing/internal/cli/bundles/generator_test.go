@@ -29,7 +29,7 @@ func previewOf(t *testing.T, init bool, webhookURL, spec string) (p preview, sen
 func TestOnlyARequestWithInitGetsTheDefaultsOfTheCommand(t *testing.T) {
 	for _, init := range []bool{false, true} {
 		p, _ := previewOf(t, init, "", describedCluster)
-		for _, setting := range []string{"http = true", "max_job_keys = 1000"} {
+		for _, setting := range []string{"http = true", "max_job_keys = 1000", "max_connections = 8192"} {
 			if len(p.Faults) > 0 || strings.Contains(p.TOML, setting) != init {
 				t.Errorf("init %v, %s: got %v and\n%s", init, setting, p.Faults, p.TOML)
 			}
