@@ -176,6 +176,19 @@ var recordedFeatures = [][]string{
 		"unlocked: was locked before",
 		"watching: a watched run has a lease of 4m10s",
 	},
+	lock.CorrectionLevel: {
+		"cloned-0123abcd@db-1: has an outage",
+		"cloned-0123abcd@db-1: has learned from a run that outlasted its period",
+		`cloned-0123abcd@db-1: label "sleep", caveat ""`,
+		"cloned-0123abcd@db-1: only watched, 0 in progress, retired false",
+		fmt.Sprintf("cloned-0123abcd@db-1: period 0s , done true, overdue 0s, running false, ends [{%[1]d 0} {%[1]d 0} {%[1]d 0} {%[1]d 0}]",
+			lock.Succeeded),
+		"cloned-0123abcd@db-1: run 0: watched true, yielded false",
+		"cloned-0123abcd@db-1: run 1: watched true, yielded false",
+		"cloned-0123abcd@db-1: run 2: watched true, yielded false",
+		"cloned-0123abcd@db-1: run 3: watched true, yielded false",
+		`cloned-0123abcd@db-1: schedule "* * * * *" in UTC, late after 5m0s, tick done true`,
+	},
 }
 
 func featuresAt(level uint32) []string {
@@ -215,6 +228,9 @@ func featuresOf(m *lock.Machine) (list []string) {
 	for _, j := range m.Jobs() {
 		for _, detail := range slices.Concat(detailsOf(j), watchDetailsOf(j), fleetDetailsOf(j)) {
 			add("%s: %s", j.Key, detail)
+		}
+		if j.OnlyWatched && j.Longest > time.Minute {
+			add("%s: has learned from a run that outlasted its period", j.Key)
 		}
 		var ends []string
 		for _, run := range j.Runs {
@@ -297,7 +313,7 @@ func fleetDetailsOf(j *lock.Job) (list []string) {
 }
 
 func TestSingleServerOfAReleaseKeepsItsLocks(t *testing.T) {
-	for _, rec := range released.Recordings[1:] { // the first release stored only clusters
+	for _, rec := range released.Recordings[1:] { // the preview stored only clusters
 		t.Run(rec.Name, func(t *testing.T) {
 			dir := released.Files(t, rec.Name, "single", "single.held")
 			inMesh(t, 1, singleIn(filepath.Join(dir, "single")), func(t *testing.T, m *mesh) {
@@ -329,16 +345,18 @@ func TestBackupsOfReleasesRestore(t *testing.T) {
 }
 
 func TestLossThatAReleaseReportedIsStillReported(t *testing.T) {
-	dir := released.Files(t, released.V0_5+"-level10", "lost", "lost.backup")
-	t.Run("data directory", func(t *testing.T) {
-		inMesh(t, 1, singleIn(filepath.Join(dir, "lost", "data")), func(t *testing.T, m *mesh) { m.wantLoss(t, true) })
-	})
-	t.Run("backup", func(t *testing.T) {
-		inMesh(t, 3, nil, func(t *testing.T, m *mesh) {
-			noError(t, m.leader(t).RestoreSnapshot(t.Context(), bytes.NewReader(contentOf(t, dir, "lost.backup")), false))
-			m.wantLoss(t, true)
+	for _, rec := range released.Newest(released.V0_5) {
+		dir := released.Files(t, rec.Name, "lost", "lost.backup")
+		t.Run(rec.Name+"/data directory", func(t *testing.T) {
+			inMesh(t, 1, singleIn(filepath.Join(dir, "lost", "data")), func(t *testing.T, m *mesh) { m.wantLoss(t, true) })
 		})
-	})
+		t.Run(rec.Name+"/backup", func(t *testing.T) {
+			inMesh(t, 3, nil, func(t *testing.T, m *mesh) {
+				noError(t, m.leader(t).RestoreSnapshot(t.Context(), bytes.NewReader(contentOf(t, dir, "lost.backup")), false))
+				m.wantLoss(t, true)
+			})
+		})
+	}
 }
 
 // Since 0.5.0, the file also has the time that the tokens have reached.

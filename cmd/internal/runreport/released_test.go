@@ -15,7 +15,13 @@ import (
 
 // The recorded job has failed while its server was down. An hour later, today's program runs a job with the same settings.
 func TestAResultThatAReleaseStoredIsDelivered(t *testing.T) {
-	dir := filepath.Join(released.Files(t, released.V0_5+"-level10", "results"), "results")
+	for _, rec := range released.Newest(released.V0_5) {
+		t.Run(rec.Name, func(t *testing.T) { deliverRecordedResult(t, rec) })
+	}
+}
+
+func deliverRecordedResult(t *testing.T, rec released.Recording) {
+	dir := filepath.Join(released.Files(t, rec.Name, "results"), "results")
 	files, _ := filepath.Glob(filepath.Join(dir, "*"+kindResult)) // the pattern is valid
 	if len(files) != 1 {
 		t.Fatalf("got the files %q, want one result", files)

@@ -32,45 +32,38 @@ func withRecorded(t *testing.T, recording, dir string, test func(t *testing.T, l
 	})
 }
 
-const (
-	newestOf040 = released.V0_4 + "-level9"
-	newestOf050 = released.V0_5 + "-level10"
-)
-
-// since040 runs withRecorded for each release since 0.4.0.
-func since040(t *testing.T, dir string, test func(t *testing.T, l *Loaded)) {
-	for _, recording := range []string{newestOf040, newestOf050} {
-		t.Run(recording, func(t *testing.T) { withRecorded(t, recording, dir, test) })
+// sinceRelease runs withRecorded for a release and each later one.
+func sinceRelease(t *testing.T, release, dir string, test func(t *testing.T, l *Loaded)) {
+	for _, rec := range released.Newest(release) {
+		t.Run(rec.Name, func(t *testing.T) { withRecorded(t, rec.Name, dir, test) })
 	}
 }
 
 // The recorded apply has added the client batch, replaced the admin eve by olga, and set max_waiters.
 func TestFilesThatAReleaseReceivedStayInEffect(t *testing.T) {
-	for _, recording := range []string{released.V0_3 + "-level7", newestOf040, newestOf050} {
-		withRecorded(t, recording, "applied", func(t *testing.T, l *Loaded) {
-			if !l.Received() || l.Unconfirmed() != "" || l.Returned() != "" {
-				t.Errorf("the received files are not in effect: %v", l.Warnings)
-			}
-			if r := l.Revision; r.Number != 2 || !r.Descends(l.installation.revision) || r.Withdrawn.Through("eve").IsZero() {
-				t.Errorf("got the revision %+v", r)
-			}
-			if l.Config.MaxWaiters != 77 || len(l.Config.ClientTokens) != 2 {
-				t.Errorf("got max_waiters %d and %d client tokens", l.Config.MaxWaiters, len(l.Config.ClientTokens))
-			}
-			var users []string
-			for _, c := range l.Credentials {
-				users = append(users, c.Name)
-			}
-			if !slices.Contains(users, "olga") || slices.Contains(users, "eve") {
-				t.Errorf("got the users %q", users)
-			}
-		})
-	}
+	sinceRelease(t, released.V0_3, "applied", func(t *testing.T, l *Loaded) {
+		if !l.Received() || l.Unconfirmed() != "" || l.Returned() != "" {
+			t.Errorf("the received files are not in effect: %v", l.Warnings)
+		}
+		if r := l.Revision; r.Number != 2 || !r.Descends(l.installation.revision) || r.Withdrawn.Through("eve").IsZero() {
+			t.Errorf("got the revision %+v", r)
+		}
+		if l.Config.MaxWaiters != 77 || len(l.Config.ClientTokens) != 2 {
+			t.Errorf("got max_waiters %d and %d client tokens", l.Config.MaxWaiters, len(l.Config.ClientTokens))
+		}
+		var users []string
+		for _, c := range l.Credentials {
+			users = append(users, c.Name)
+		}
+		if !slices.Contains(users, "olga") || slices.Contains(users, "eve") {
+			t.Errorf("got the users %q", users)
+		}
+	})
 }
 
 // The node has missed an apply that replaced the client web by batch.
 func TestCredentialsThatAReleaseTookStayInEffect(t *testing.T) {
-	since040(t, "taken", func(t *testing.T, l *Loaded) {
+	sinceRelease(t, released.V0_4, "taken", func(t *testing.T, l *Loaded) {
 		if l.Revision.Number != 1 || l.CredentialRevision().Number != 2 {
 			t.Fatalf("got files of revision %v, and credentials of %v", l.Revision, l.CredentialRevision())
 		}
@@ -82,7 +75,7 @@ func TestCredentialsThatAReleaseTookStayInEffect(t *testing.T) {
 }
 
 func TestFilesThatAReleaseFoundInstalledStayConfirmed(t *testing.T) {
-	since040(t, "sent", func(t *testing.T, l *Loaded) {
+	sinceRelease(t, released.V0_4, "sent", func(t *testing.T, l *Loaded) {
 		if l.Received() || l.hasCopies || !l.knowsDelivered() || l.Unconfirmed() != "" {
 			t.Errorf("got the record %+v", l.record)
 		}
@@ -91,7 +84,7 @@ func TestFilesThatAReleaseFoundInstalledStayConfirmed(t *testing.T) {
 
 // The second installer has changed the client port from 5225.
 func TestRecordsOfAReleasedInstallerOpen(t *testing.T) {
-	since040(t, "machine/etc/ticketing", func(t *testing.T, l *Loaded) {
+	sinceRelease(t, released.V0_4, "machine/etc/ticketing", func(t *testing.T, l *Loaded) {
 		if previous := l.installation.previous(); !l.hasCopies || !strings.HasSuffix(previous["listen"], ":5225") {
 			t.Errorf("got the previous settings %q, and copies: %t", previous, l.hasCopies)
 		}
@@ -104,7 +97,7 @@ func TestRecordsOfAReleasedInstallerOpen(t *testing.T) {
 
 // The Secrets have replaced the client web by batch and renewed the certificate. Then the credentials were rolled back.
 func TestRevocationsOfAReleasedPodStayInEffect(t *testing.T) {
-	withRecorded(t, newestOf050, "pod/ticketing", func(t *testing.T, l *Loaded) {
+	sinceRelease(t, released.V0_5, "pod/ticketing", func(t *testing.T, l *Loaded) {
 		if !l.InPod() || l.CredentialRevision().Number == 1 || len(l.record.Pod.Revoked) == 0 {
 			t.Fatalf("got the credentials of revision %v, and the record %+v", l.CredentialRevision(), l.record.Pod)
 		}
@@ -128,9 +121,20 @@ func TestRevocationsOfAReleasedPodStayInEffect(t *testing.T) {
 }
 
 func TestMarkerFileOfAReleaseShowsThatTheNodeHasServed(t *testing.T) {
-	withRecorded(t, newestOf050, "lost", func(t *testing.T, l *Loaded) {
+	sinceRelease(t, released.V0_5, "lost", func(t *testing.T, l *Loaded) {
 		if sign := l.signOfService(); !strings.Contains(sign, "has served before") {
 			t.Errorf("got the sign %q", sign)
 		}
 	})
+}
+
+// The file has no content, so the recordings leave it out.
+func TestEmptiedFileOf060ShowsThatTheNodeHasServed(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, ".emptied"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if !store(dir).wasEmptied() {
+		t.Error("the file is ignored")
+	}
 }

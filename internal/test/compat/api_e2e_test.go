@@ -27,6 +27,9 @@ var removal = regexp.MustCompile(`^package (\S+): removed$`)
 
 var valueChange = regexp.MustCompile(`^(\S+): value changed from (\d+) to (\d+)$`)
 
+// since returns a release and all later ones.
+func since(release string) []string { return releases[slices.Index(releases, release):] }
+
 // breaks returns the incompatible changes between two copies of the module.
 func breaks(t *testing.T, apidiff, before, after string) (found []string) {
 	export := filepath.Join(t.TempDir(), "api")
@@ -64,11 +67,11 @@ func importable(t *testing.T, dir string) []string {
 	return strings.Fields(execute(t, dir, "go", "list", "-f", `{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}`, "./..."))
 }
 
-// Of the first release, only package client was meant for use: see testdata/98929e1/client.go.
+// Of the preview, only package client was meant for use: see testdata/98929e1/client.go.
 func TestGoPackagesStayCompatible(t *testing.T) {
 	t.Parallel()
 	apidiff := testenv.GoTool(t, apidiffAt)
-	for _, release := range releases[1:] {
+	for _, release := range since(released.V0_1) {
 		for _, line := range breaks(t, apidiff, released.Source(t, release), root) {
 			t.Errorf("since %s: %s", release, line)
 		}

@@ -15,16 +15,22 @@ import (
 const root = "../../.."
 
 // releases are the released commits, the oldest first.
-var releases = []string{released.Preview, released.V0_1, released.V0_2, released.V0_3, released.V0_4, released.V0_5}
+var releases = []string{
+	released.Preview, released.V0_1, released.V0_2, released.V0_3, released.V0_4, released.V0_5, released.V0_6,
+}
 
 // frozen has the SHA-256 of each file that stands for a release. Add lines, but never change one.
 var frozen = map[string]string{
 
+	root + "/clients/rust/tests/api_05853055.rs": "b8d11e966ececbc2c80ac73d19da6e13feb419efe0563e1a3961f7d1047d88dd",
 	root + "/clients/rust/tests/api_35354a9.rs":  "e5a33415f42c74d55c8bcec653b17128a82cd5d60f3479d5c8c4233925769a16",
 	root + "/clients/rust/tests/api_6972cd6.rs":  "79af45ada59367c641eb14860336ee906ad1d387a5cb06f4f2f17fe4076aeb92",
 	root + "/clients/rust/tests/api_9031919.rs":  "985cfede3373434d393ffe0515f751e23556b699cb9b3dca1d2c635dc02a9f38",
 	root + "/clients/rust/tests/api_a8a341c8.rs": "c999508a457034a5295ea0fafcfadee13ad091709a149fcec7bbd22a96f3c759",
 
+	"../released/testdata/05853055/Client.java": "4b6099035b6f8288f88c791d1969faf79b96ac7515e246dab08f354c59a35431",
+	"../released/testdata/05853055/client.cjs":  "391281c86c2631773d91a76c1499f70899cfc9779c3f0ec08b8f8b6a6868b183",
+	"../released/testdata/05853055/client.py":   "9980abcfd73d87ea35cb55f72253f45e849c33040b01a28908f4e07426a2f864",
 	"../released/testdata/3926be2b/Client.java": "55670c1d016ff5e468c9e8cd0c0cedf2c807288a455df797b62c5edd7f2a5a37",
 	"../released/testdata/3926be2b/client.cjs":  "decf2140473b4cbe3216dae21987a5f7b1848d2d278650f0ccb84be0eba8596c",
 	"../released/testdata/3926be2b/client.py":   "10758a1e76bf70208372e0e151aae81f3705bb3cca8f6239635872afe18c6816",
@@ -36,6 +42,11 @@ var frozen = map[string]string{
 	"../released/testdata/a8a341c8/client.cjs":  "c98217142e49bd09f2be8eb9b1ecc62f01b356f12fca118e7f8c4ed7f91b8d3e",
 	"../released/testdata/a8a341c8/client.py":   "37b7d023a2dd8bb84a204a11627ee2a6e765274fffa68efb7a3642eef1fa49d3",
 
+	"testdata/05853055/java.txt":      "20c92d574fabcdb630c73222bd6d27d5763148ae21ed102bffb829fce1ebae56",
+	"testdata/05853055/names.txt":     "3b80720581201f3f043489dad7f7dbfbfcfdff0a17f93e25876cf131f62f2181",
+	"testdata/05853055/node.txt":      "8341dc3bae34d9b60aa50ad0ddd5b9cc76686c0afaec39713bf0e7444ad2c4be",
+	"testdata/05853055/python.txt":    "4ef0f60fc000fc17620e8a63bdff085415725622f26730ddad51a78dab3e182e",
+	"testdata/05853055/stored.tar.gz": "5cb93f6293a864400b0f42c78c98d60584e97bdfbff5be2763073f2145d8b8b3",
 	"testdata/35354a9/names.txt":      "ec1b5c475eed71d991e83089997638d9938357c7ad8efa4624e1686a8604bd9c",
 	"testdata/35354a9/stored.tar.gz":  "e5530cc42bdc1bf4ca6a8673025e89f67f80f4bea4c132856287912cb33f7691",
 	"testdata/3926be2b/java.txt":      "20c92d574fabcdb630c73222bd6d27d5763148ae21ed102bffb829fce1ebae56",

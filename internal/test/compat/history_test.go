@@ -193,7 +193,7 @@ func lastVersions(rows []object) []object {
 }
 
 func TestIncidentsOpenWhole(t *testing.T) {
-	withKeptFile(t, released.V0_5+"-level4", "incidents", func(t *testing.T, _ released.Recording, dir string) {
+	withKeptFile(t, released.V0_5+"-level4", "incidents", func(t *testing.T, rec released.Recording, dir string) {
 		parts, _ := savedRecords[[]object](t, dir, "incidents")
 		store := incidents.New()
 		spec := statefile.Spec{Name: "incidents", Format: incidents.Format, Limit: incidents.MaxFile}
@@ -202,6 +202,9 @@ func TestIncidentsOpenWhole(t *testing.T) {
 		got := reencoded[[]object](t, rows)
 		wantAll(t, got, lastVersions(slices.Concat(parts...)))
 		wantAll(t, got, []object{{"incident": object{"key": "failing"}}})
+		if rec.Level >= lock.CorrectionLevel {
+			wantAll(t, got, []object{{"incident": object{"group": object{"kind": "cloned_machine", "name": "db-1"}}}})
+		}
 	})
 }
 

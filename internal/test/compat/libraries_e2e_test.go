@@ -16,10 +16,10 @@ import (
 )
 
 // withLibraries are the releases that have libraries for Python and Java.
-var withLibraries = releases[2:]
+var withLibraries = since(released.V0_2)
 
 // withNode are the releases that have a library for Node.
-var withNode = releases[4:]
+var withNode = since(released.V0_4)
 
 // apiBreaks returns the facts of a released API that today's lacks, and the new required arguments of its
 // functions. An argument may become optional.

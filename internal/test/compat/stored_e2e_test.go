@@ -43,10 +43,10 @@ func withFiles(t *testing.T, release string, test func(t *testing.T)) {
 func eachRelease(t *testing.T, test func(t *testing.T)) { eachOf(t, releases, test) }
 
 // beforeApply are the releases whose bundles have no revision, and don't remember a copy of cluster.toml.
-var beforeApply = releases[:3]
+var beforeApply = []string{released.Preview, released.V0_1, released.V0_2}
 
 // withClientRevision are the releases whose installers record the revision of a client's file.
-var withClientRevision = releases[4:]
+var withClientRevision = since(released.V0_4)
 
 func eachOf(t *testing.T, some []string, test func(t *testing.T)) {
 	for _, release := range some {
@@ -357,7 +357,7 @@ func TestBundlesOfFormat3KeepWhatItAdds(t *testing.T) {
 }
 
 func TestBundlesOfFormat4KeepWhatItAdds(t *testing.T) {
-	withFiles(t, released.V0_5, func(t *testing.T) {
+	eachOf(t, since(released.V0_5), func(t *testing.T) {
 		// Only the manifest knows that the name in the edited file was once that of a node.
 		contains(t, "stale/MANIFEST.json", `"format": 4`, true)
 		warnings := change(t, "stale", render).Bundle.Warnings

@@ -25,6 +25,8 @@ func TestLibrariesAndServersOfDifferentVersions(t *testing.T) {
 		"server of 0.4.0":    {released.V0_4, released.Program(t, released.V0_4), testenv.Root(t)},
 		"libraries of 0.5.0": {released.V0_5, current, released.Source(t, released.V0_5)},
 		"server of 0.5.0":    {released.V0_5, released.Program(t, released.V0_5), testenv.Root(t)},
+		"libraries of 0.6.0": {released.V0_6, current, released.Source(t, released.V0_6)},
+		"server of 0.6.0":    {released.V0_6, released.Program(t, released.V0_6), testenv.Root(t)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			programs := filepath.Join("testdata", c.release)

@@ -73,12 +73,36 @@ var Recordings = []Recording{
 	{V0_5 + "-level8", 8},
 	{V0_5 + "-level9", 9},
 	{V0_5 + "-level10", 10},
+	{V0_6 + "-level1", 1},
+	{V0_6 + "-level2", 2},
+	{V0_6 + "-level3", 3},
+	{V0_6 + "-level4", 4},
+	{V0_6 + "-level5", 5},
+	{V0_6 + "-level6", 6},
+	{V0_6 + "-level7", 7},
+	{V0_6 + "-level8", 8},
+	{V0_6 + "-level9", 9},
+	{V0_6 + "-level10", 10},
+	{V0_6 + "-level11", 11},
 }
 
 // Since returns the recordings of a release and of all later ones. For the name of a recording, it leaves out the lower levels.
 func Since(name string) []Recording {
 	first := slices.IndexFunc(Recordings, func(r Recording) bool { return strings.HasPrefix(r.Name, name) })
 	return slices.DeleteFunc(slices.Clone(Recordings[first:]), func(r Recording) bool { return r.Level < Recordings[first].Level })
+}
+
+// Newest returns the recording at the highest level of a release, and that of each later release. Only those have all kinds of files.
+func Newest(since string) []Recording {
+	all := Since(since)
+	var newest []Recording
+	for i, r := range all {
+		endsRelease := i == len(all)-1 || all[i+1].Level <= r.Level
+		if endsRelease {
+			newest = append(newest, r)
+		}
+	}
+	return newest
 }
 
 // Includes reports whether a decoded JSON value has all that a release wrote. Later versions may add fields.
@@ -168,6 +192,18 @@ var sums = map[string]string{
 	V0_5 + "-level8":  "e83d3b1ccfdc179e3865fe0ad243b8adc990f3f28a5bcafe0681423075fe7410",
 	V0_5 + "-level9":  "1e389c0b7ca661f0f9747a8c37ec0badff6d79abc8673e3f0e3e428019088aeb",
 	V0_5 + "-level10": "5f7d3750c482145555e99d200d1b151f2188e34970983d58c6339693c57cde36",
+
+	V0_6 + "-level1":  "4e7df988982e37f5d18ac284b8a896fd5c35e56619f44730ede9608fb3d1337a",
+	V0_6 + "-level2":  "9eb081ba61e4a2e38055e4760ffa17f7702abc771ebb8c54bf91bed55a22aab3",
+	V0_6 + "-level3":  "bb6802a372ce9f7768d1cb73b741f8a321a5ea1cf67bc0b2f4e2f3fa132191d4",
+	V0_6 + "-level4":  "e019c6bfe9ad71566e8da2bfd8c684b595ccabfcf180c7ae736797f3268b3022",
+	V0_6 + "-level5":  "2f466df2019dfbd6756427cf180ba7c595c574b4a94c83505a02d1d409856a48",
+	V0_6 + "-level6":  "5c7d65c53920512de5595f5c66d8c30cf2300d306358b38143e6a2067d74718d",
+	V0_6 + "-level7":  "3305eda528473434bfc7d1073758f1c8130e3e6b222b6ceca2839241b9eccdd4",
+	V0_6 + "-level8":  "8016b6ecc866c7ef9564883bb535cea558e42c45db28b3ee0c1a0e7045913903",
+	V0_6 + "-level9":  "e98dd9b39d39d767aecb02b2cce70017747305265e2b54731f154d330cbf8141",
+	V0_6 + "-level10": "c26bf9612b5da7641e7537b8bde392e1300f6939268fca3828c048a439a1c242",
+	V0_6 + "-level11": "c4812166a9b97a5458b879e3dfa0920c3209b9fc2f4f800c1299df785944f4d6",
 }
 
 // Files returns a new directory with files of a recording. testdata/record.sh lists their names.

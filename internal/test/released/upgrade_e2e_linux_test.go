@@ -23,7 +23,7 @@ import (
 
 const rollbackEnded = "rollback to an older version is no longer possible"
 
-// grantsLimit is the time for a hundred grants in a row, each with its writes to disk, beside the servers of nine other cases.
+// grantsLimit is the time for a hundred grants in a row, each with its writes to disk, beside the servers of all other cases.
 const grantsLimit = 2 * testenv.Patience
 
 // startLoad lets workers compete for one key until stop is called, and counts their grants. It fails the
@@ -152,7 +152,9 @@ func (all servers) checkBackupsBy(t *testing.T, old string) {
 func TestUpgradeRollBackAndFinalize(t *testing.T) {
 	t.Parallel()
 	var cases sync.WaitGroup // they mostly wait, so they don't take turns for the processors
-	newestLevels := map[string]uint32{released.V0_1: 1, released.V0_2: 5, released.V0_3: 7, released.V0_4: 9, released.V0_5: 10}
+	newestLevels := map[string]uint32{
+		released.V0_1: 1, released.V0_2: 5, released.V0_3: 7, released.V0_4: 9, released.V0_5: 10, released.V0_6: 11,
+	}
 	for commit, level := range newestLevels {
 		for name, create := range map[string]func(*testing.T, string) servers{"cluster": newCluster, "single": newSingle} {
 			cases.Go(func() {
@@ -271,7 +273,7 @@ func wantNoRollback(t *testing.T, all servers, old string) {
 	}
 }
 
-func TestUpgradeFromTheFirstRelease(t *testing.T) {
+func TestUpgradeFromThePreview(t *testing.T) {
 	t.Parallel()
 	current := testenv.Program(t)
 	old := released.Program(t, released.Preview)
@@ -336,12 +338,15 @@ func TestRestoreOfAnOldBackupEndsRollback(t *testing.T) {
 func TestClientsAndServersOfDifferentVersions(t *testing.T) {
 	t.Parallel()
 	current := testenv.Program(t)
-	first, second, third := released.Program(t, released.Preview), released.Program(t, released.V0_1), released.Program(t, released.V0_2)
-	fourth, fifth, sixth := released.Program(t, released.V0_3), released.Program(t, released.V0_4), released.Program(t, released.V0_5)
-	for server, clients := range map[string][]string{
-		current: {first, second, third, fourth, fifth, sixth},
-		second:  {current}, third: {current}, fourth: {current}, fifth: {current}, sixth: {current},
-	} {
+	preview := released.Program(t, released.Preview)
+	v010 := released.Program(t, released.V0_1)
+	clientsOf := map[string][]string{current: {preview}}
+	for _, commit := range []string{released.V0_1, released.V0_2, released.V0_3, released.V0_4, released.V0_5, released.V0_6} {
+		old := released.Program(t, commit)
+		clientsOf[current] = append(clientsOf[current], old)
+		clientsOf[old] = []string{current}
+	}
+	for server, clients := range clientsOf {
 		all := newCluster(t, t.TempDir())
 		all.start(server)
 		for _, program := range clients {
@@ -352,7 +357,7 @@ func TestClientsAndServersOfDifferentVersions(t *testing.T) {
 				if _, err := try(t, program, from.args("acquire", g.key, "--wait", "0s")...); err == nil || !strings.Contains(err.Error(), "exit status 3") {
 					t.Errorf("acquire of a held key: got %v, want exit code 3", err)
 				}
-				if program != first {
+				if program != preview {
 					must(t, program, from.args("renew", g.key, g.token)...)
 				}
 				waiter := background(t, program, from.args("run", g.key, "--wait", "60s", "--", "sh", "-c", "exit 42")...)
@@ -361,16 +366,19 @@ func TestClientsAndServersOfDifferentVersions(t *testing.T) {
 					t.Errorf("%s run: got exit code %d, want the job's", program, code)
 				}
 			}
-			if program != first {
+			if program != preview {
 				_, err := all.operate(t, program, "members", "list")
 				check(t, err)
 			}
-			haveJobs := server != second && program != first && program != second
+			haveJobs := server != v010 && program != preview && program != v010
 			if haveJobs {
 				useFeatures(t, all, program)(program)
 				_, err := all.operate(t, program, "jobs", "weekly-"+nameOf(program))
 				check(t, err)
 			}
+		}
+		for _, s := range all {
+			s.Kill() // or it would use CPU time until the last cluster is done
 		}
 	}
 }

@@ -18,11 +18,13 @@
 #   sent     the same after an apply of the files that it had already; since a8a341c8, like the next two
 #   taken    the same for a node that has missed this apply, and has taken the credentials from the others
 #   machine  the root directory of a machine after two installers, of which the second has changed the client port
-#   pod      the files of a pod that has revoked a token, and whose Secret was then rolled back; since 3926be2b, like the rest
+#   pod      the files of a pod that has revoked a token, and whose Secret was then rolled back; since 3926be2b, like the next two
 #   lost     configuration and data directory of a single server that reports lost records, with lost.backup
 #   results  a user's ticketing-results, with the result of a failed run that no server has received
+#   restored the server "lost" after a restore and before its next grant, with restored.backup; since 05853055, like the next
+#   undone   the same server after its data from before the loss has come back
 #
-# The first two releases have only level 1, in COMMIT.tar.gz.
+# The preview and 0.1.0 have only level 1, in COMMIT.tar.gz.
 set -euo pipefail
 program=$(realpath "$1") commit=$2 level=$3 old=${4:+$(realpath "$4")}
 archive=$PWD/$commit-level$level.tar.gz
@@ -45,7 +47,7 @@ serve() {
   if (($2 < 3)); then
     flags=(--cluster-node-id "${ids[$2]}" --cluster-data-dir "${ids[$2]}" --cluster-listen "127.0.0.1:2732$2"
       --cluster-members "a=127.0.0.1:27320=127.0.0.1:27310,b=127.0.0.1:27321=127.0.0.1:27311,c=127.0.0.1:27322=127.0.0.1:27312"
-      --cluster-heartbeat-timeout 2s --cluster-election-timeout 2s --cluster-leader-lease-timeout 2s
+      --cluster-heartbeat-timeout 5s --cluster-election-timeout 5s --cluster-leader-lease-timeout 5s
       --cluster-snapshot-interval 1s --cluster-snapshot-threshold "${thresholds[$2]}")
   fi
   TICKETING_HTTP_LISTEN=127.0.0.1:2734$2 TICKETING_WEBHOOK_URL_FILE=../webhook-url \
@@ -92,6 +94,7 @@ begin() {
     "$program" snapshot restore ../seed --without-grace-period no-lease-is-live
     sleep 2
   fi
+  ((level < 11)) || run_on_clone
   if ((level >= 6)); then
     finish minutely '"schedule": "* * * * *", "zone": "UTC"' '"outcome": "succeeded"'
     if ((level >= 9)); then
@@ -129,6 +132,21 @@ run() {
 run_on() {
   # shellcheck disable=SC2016 # the inner shell expands them
   unshare --uts sh -c 'hostname "$0" && exec "$@"' "$1" "$program" run "${@:2}" < /dev/null 2>&1 | cat >&2
+}
+
+# run_on_clone watches two ticks of a job on a host and its clone. The first runs outlast their period.
+run_on_clone() {
+  local seconds host runs
+  sleep $((60 - $(date +%-S)))
+  for seconds in 62 1; do
+    runs=()
+    for host in db-1 db-2; do
+      run_on "$host" cloned-0123abcd@db-1 --watch-only --schedule '* * * * *' --zone UTC -- sleep "$seconds" &
+      runs+=($!)
+    done
+    wait "${runs[@]}"
+  done
+  sleep 20 # until the incident is open
 }
 
 # store_result KEY ARGUMENT... watches a job while no server runs, and ends the sender of its result as a reboot would.
@@ -280,6 +298,7 @@ node = [
 END
   "$program" generate render ../missed.toml --out ../missed >&2
   cp -a ../missed/nodes/c taken
+  touch taken/has-served # the node notes the other members in it
   cp -a ../missed/nodes/b ../second
   sed -i 's/"web"/"batch"/' ../missed.toml
   "$program" generate render ../missed.toml --out ../missed >&2
@@ -353,7 +372,7 @@ END
 # lose_records starts a server that has served on an empty directory. It needs more than four minutes.
 lose_records() {
   export TICKETING_ADDR=127.0.0.1:27319 TICKETING_ADMIN=http://127.0.0.1:27339
-  mkdir lost
+  mkdir lost ../before-loss
   touch lost/has-served
   cat > lost/ticketing.toml <<END
 listen = "$TICKETING_ADDR"
@@ -362,7 +381,7 @@ admin.listen = "127.0.0.1:27339"
 END
   unset TICKETING_TOKEN TICKETING_ADMIN_CREDENTIAL
   for _ in before after; do
-    rm -rf lost/data
+    [[ ! -e lost/data ]] || mv lost/data lost.backup ../before-loss
     pids=()
     serve_node lost
     curl -fs --retry 300 --retry-delay 1 --retry-all-errors "$TICKETING_ADMIN/readyz" >&2
@@ -370,6 +389,25 @@ END
     "$program" snapshot save - > lost.backup
     stop
   done
+}
+
+# restore_and_undo continues lose_records with copies of its server.
+restore_and_undo() {
+  cp -a lost restored
+  pids=()
+  serve_node restored
+  curl -fs --retry 300 --retry-delay 1 --retry-all-errors "$TICKETING_ADMIN/readyz" >&2
+  "$program" snapshot restore ../before-loss/lost.backup >&2
+  "$program" snapshot save - > restored.backup
+  stop
+
+  mkdir undone
+  cp -a restored/{ticketing.toml,has-served} ../before-loss/data undone
+  pids=()
+  serve_node undone
+  curl -fs --retry 300 --retry-delay 1 --retry-all-errors "$TICKETING_ADMIN/readyz" >&2
+  stop
+  grep -q '"undone"' undone/data/node.json
 }
 
 if [[ ! $old ]]; then
@@ -408,6 +446,7 @@ if [[ ! $old ]]; then
   store_result stored --keep-output -- sh -c 'echo disk full; exit 3'
   mv "$work/ticketing-results" results
   lose_records
+  restore_and_undo
 fi
 
 for dir in a b c single; do
