@@ -40,9 +40,14 @@ func (g *generation) firstEpochRecovery(level []lock.Command) []lock.Command {
 
 // recoverAutomatically commits everything that is due after a leader has begun its epoch. Each recovery starts another
 // epoch, so it takes and returns the current one.
+//
+// It recovers the tail only once. After a rival's vote request for a later term, mendTail leaves the tail as it is, although
+// raft may have rejected that request and kept this leader. No further recovery in this term would change that.
 func (g *generation) recoverAutomatically(epoch uint64) (uint64, error) {
+	hasRecoveredTail := false
 	for range maxRecoveryRounds {
 		e := g.collectEvidence()
+		e.isTorn = e.isTorn && !hasRecoveredTail
 		d := decideRecovery(e)
 		if d.cause == noRecovery {
 			return epoch, g.raiseCounter(d.counter)
@@ -54,6 +59,7 @@ func (g *generation) recoverAutomatically(epoch uint64) (uint64, error) {
 			return 0, err
 		}
 		g.r.logRecovery(e, d)
+		hasRecoveredTail = hasRecoveredTail || d.cause.concernsTail()
 	}
 	return 0, errRecoveryStillDue
 }

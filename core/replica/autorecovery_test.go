@@ -141,17 +141,25 @@ func TestRecoveryThatCannotCommitStaysDue(t *testing.T) {
 	})
 }
 
-func TestLeaderDoesNotServeWhileARecoveryIsDue(t *testing.T) {
+// Raft rejects a vote request while it has a leader, and keeps its term. If the rival then dies, nothing ends that term.
+func TestLeaderRecoversOnceAndServesDespiteALaterCandidate(t *testing.T) {
 	inMesh(t, 1, nil, func(t *testing.T, m *mesh) {
-		g := m.leader(t).running(t)
-		g.ballots.mu.Lock()
-		g.ballots.recovering = g.raft.CurrentTerm() + 1 // no recovery of this term mends the tail
-		g.ballots.mu.Unlock()
-		g.r.setTail(t, recoveringWithLoss)
+		n := m.leader(t)
+		g := n.running(t)
+		n.setServing(false)
+		n.setTail(t, recoveringWithLoss)
+		rival := raft.RequestVoteRequest{Term: g.raft.CurrentTerm() + 1}
+		rival.Candidate = []byte(recoveringCandidate) //lint:ignore SA1019 see recoveringCandidate
+		admitted := MayVote(g, raft.RPC{Command: &rival})
+		if !admitted {
+			t.Fatal("the rival's request was withheld")
+		}
 
 		_, change := g.leadership.get()
-		if err := g.begin(change); !errors.Is(err, errRecoveryStillDue) {
-			t.Errorf("got %v", err)
+		noError(t, g.begin(change))
+		wantOneRecovery(t, n.disk, lock.Recovery{Grace: GracePeriod, Jump: lock.TailJump})
+		if st := n.Status(); !st.Ready || st.Tail != TailRecovering {
+			t.Errorf("got %+v, want a leader that serves, and still owes the later term a recovery", st)
 		}
 	})
 }
