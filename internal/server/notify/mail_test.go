@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/x509"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"io"
 	"mime"
@@ -83,6 +84,13 @@ func (r relay) serve(c *textproto.Conn) {
 }
 
 func (w *world) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+	w.mu.Lock()
+	isDown := w.isRelayDown
+	w.mu.Unlock()
+	if isDown {
+		return nil, errors.New("connection refused")
+	}
+
 	var envelope []string
 	hears := func(line string) {
 		if mailbox, ok := strings.CutPrefix(line, "RCPT TO:"); ok {
@@ -187,6 +195,32 @@ func TestARejectedRecipientIsReportedAndCostsTheOthersNoMail(t *testing.T) {
 	})
 }
 
+// envelopesOf returns the recipients of each copy of an email that arrived while time last passed.
+func (w *world) envelopesOf(original letter) (envelopes []string) {
+	for _, r := range w.requests {
+		m := readMail(w.t, r.body)
+		if m.Get("Message-ID") == original.Get("Message-ID") {
+			envelopes = append(envelopes, m.Get("Envelope-To"))
+		}
+	}
+	return envelopes
+}
+
+func TestADeferredMailOutlastsAConnectionError(t *testing.T) {
+	inWorld(t, []config.Target{mailReceiver("smtp://relay.example", "grey@example.com", "ops@example.com")}, func(w *world) {
+		w.run("backup", lock.Failed)
+		first := w.wantMails(5*time.Second, `job "backup"`)[0]
+		w.isRelayDown = true
+		w.wantMails(2 * time.Minute)
+
+		w.isRelayDown = false
+		w.during(30 * time.Minute)
+		if got := w.envelopesOf(first); !slices.Equal(got, []string{"<grey@example.com>"}) {
+			t.Errorf("the email was repeated to %q", got)
+		}
+	})
+}
+
 func TestADeferredRecipientGetsTheMailLaterAndTheOthersOnlyOnce(t *testing.T) {
 	inWorld(t, []config.Target{mailReceiver("smtp://relay.example", "grey@example.com", "ops@example.com")}, func(w *world) {
 		w.run("backup", lock.Failed)
@@ -195,12 +229,7 @@ func TestADeferredRecipientGetsTheMailLaterAndTheOthersOnlyOnce(t *testing.T) {
 		w.wantMails(chatInterval, `job "export"`)
 
 		w.during(30 * time.Minute)
-		var envelopes []string
-		for _, r := range w.requests {
-			if m := readMail(t, r.body); m.Get("Message-ID") == first.Get("Message-ID") {
-				envelopes = append(envelopes, m.Get("Envelope-To"))
-			}
-		}
+		envelopes := w.envelopesOf(first)
 		if len(envelopes) != 1 || envelopes[0] != "<grey@example.com>" || w.nodes["a"].LastError() != nil {
 			t.Errorf("the first mail was repeated to %q; the last error is %v", envelopes, w.nodes["a"].LastError())
 		}

@@ -56,6 +56,8 @@ type world struct {
 	header   http.Header             // of all answers
 	answer   string
 	log      string
+
+	isRelayDown bool // the mail server refuses connections
 }
 
 // hangs is the status of a receiver that doesn't answer.
