@@ -105,7 +105,7 @@ func failingLineConcern(t *jobs.IncidentGroup) concern {
 	return c
 }
 
-// silenceConcern describes one or many silent machines. silent has a job of each machine that is not back yet.
+// silenceConcern describes the late jobs of one or many machines. silent has a job of each machine that is still silent.
 func silenceConcern(t *jobs.IncidentGroup, silent []*jobs.Status, now time.Time) concern {
 	c := concern{Kind: "machines", Links: []pageLink{{"Show the late jobs", "jobs?state=late"}}}
 	c.Commands = []command{{"Details:", "ticketing jobs --state late"}}
@@ -118,7 +118,7 @@ func silenceConcern(t *jobs.IncidentGroup, silent []*jobs.Status, now time.Time)
 		names = "machines: " + someOf(namesOf(silent, machineOf))
 	}
 	if len(silent) == 0 {
-		c.Label, c.Lines = "was silent", oneLine(explain.Incidents, "%s", names)
+		c.Label, c.Lines = jobs.Late.Words(), oneLine(explain.Incidents, "%s", names)
 		return c
 	}
 

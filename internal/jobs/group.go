@@ -9,11 +9,12 @@ const (
 	// and a group that grows to that size alerts again.
 	manyMachines = 5
 	// alertInterval is how long after its last alert a group takes new machines, and so how long they can stay unannounced.
+	// It is also how long a machine that still reports can add late jobs to its group.
 	alertInterval = time.Hour
 )
 
 // Grouper decides which incidents share an alert. An incident gets its group when it opens, and keeps it until its problem
-// changes (see updated). The zero value is ready.
+// changes (see updated and hasFallenSilent). The zero value is ready.
 type Grouper struct {
 	// urgentSince has the Unix time since which each group has needed an early alert, by its ID. A new leader starts afresh.
 	urgentSince map[string]time.Duration
@@ -45,7 +46,7 @@ type grouping struct {
 	heard     heardTimes
 	groups    map[string]*openGroup   // by each ID that is or was in use
 	accepting map[groupKey]*openGroup // the groups that take new incidents
-	silent    map[machineID]*member   // one incident of each machine that is still silent
+	unheard   map[machineID][]*member // the Unheard incidents that have a group
 	// recentlySilent has the machines that fell silent within alertInterval and still are, by namespace.
 	recentlySilent map[string]map[string]bool
 }
@@ -55,7 +56,7 @@ type grouping struct {
 func (gr *Grouper) Update(list []*Status, now *Clock) map[*Status]*Incident {
 	g := grouping{
 		now: now, heard: heardTimesOf(list), groups: map[string]*openGroup{}, accepting: map[groupKey]*openGroup{},
-		silent: map[machineID]*member{}, recentlySilent: map[string]map[string]bool{},
+		unheard: map[machineID][]*member{}, recentlySilent: map[string]map[string]bool{},
 	}
 	groups, ungrouped := g.load(list)
 	gr.urgentSince = g.alertAgain(groups, gr.urgentSince)
@@ -65,7 +66,7 @@ func (gr *Grouper) Update(list []*Status, now *Clock) map[*Status]*Incident {
 		}
 	}
 	for _, m := range ungrouped { // first, so that machines that fall silent at the same moment give one alert
-		if g.heard.explains(m.job) {
+		if g.heard.explains(m.job, now) {
 			g.countSilent(m.job)
 		}
 	}
@@ -86,7 +87,7 @@ func (g *grouping) load(list []*Status) (groups []*openGroup, ungrouped []*membe
 		if m.Group.Kind == OneJob {
 			m.Group.Prefix = s.Prefix
 		}
-		if m.Group.ID == "" || m.Group.Prefix != s.Prefix {
+		if m.Group.ID == "" || m.Group.Prefix != s.Prefix || g.hasFallenSilent(m) {
 			ungrouped = append(ungrouped, m)
 			continue
 		}
@@ -97,7 +98,9 @@ func (g *grouping) load(list []*Status) (groups []*openGroup, ungrouped []*membe
 			m.group = &openGroup{}
 			g.groups[m.Group.ID], groups = m.group, append(groups, m.group)
 		}
-		if m.group.Kind == OneJob { // after a failover, some members may still have an older version of their group
+		// After a failover, some members may still have an older and narrower version of their group.
+		isWidest := m.group.Kind == OneJob || m.Group.Kind == SilentMachines
+		if isWidest {
 			m.group.Group = m.Group
 		}
 		m.group.members = append(m.group.members, m)
@@ -105,9 +108,20 @@ func (g *grouping) load(list []*Status) (groups []*openGroup, ungrouped []*membe
 	return groups, ungrouped
 }
 
+// hasFallenSilent reports whether a job was grouped with the late jobs of a machine that still reported, and no longer does.
+// If all jobs of that machine are late already, no new incident would show its death.
+func (g *grouping) hasFallenSilent(m *member) bool {
+	isGroupedByMachine := m.Group.Kind == SilentMachine || m.Group.Kind == SilentMachines
+	return isGroupedByMachine && m.Heard == 0 && g.heard.explains(m.job, g.now)
+}
+
 // index notes which new incidents can join the group of a member.
 func (g *grouping) index(m *member) {
 	s := m.job
+	if s.isUnheard() {
+		g.unheard[s.machineID()] = append(g.unheard[s.machineID()], m)
+	}
+
 	takesMachines := !g.now.Reached(m.group.Paged + alertInterval)
 	switch {
 	case s.Machine == "":
@@ -116,7 +130,6 @@ func (g *grouping) index(m *member) {
 	case m.Heard == 0 && takesMachines:
 		g.accepting[lineKeyOf(s)] = m.group
 	case g.heard.isStillSilent(s, &m.Incident):
-		g.silent[s.machineID()] = m
 		if !g.now.Reached(m.Joined + alertInterval) {
 			g.countSilent(s)
 		}
@@ -144,25 +157,49 @@ func lineKeyOf(s *Status) groupKey {
 // place gives an incident its group. These are all the rules for that.
 func (g *grouping) place(m *member) {
 	s := m.job
-	line, sameSilence := lineKeyOf(s), g.silent[s.machineID()]
-	isSilent := g.heard.explains(s)
+	line := lineKeyOf(s)
+	sibling := g.siblingOf(s)
 	m.Joined, m.Heard = g.now.Read(), 0
 	switch {
 	case s.Machine == "":
 		g.startGroup(m)
 	case s.Verdict.Cloned:
 		g.share(m, groupKey{s.Prefix, ClonedMachine, s.Machine})
-	case isSilent && sameSilence != nil:
-		m.Joined, m.Heard = sameSilence.Joined, sameSilence.Heard
-		sameSilence.group.add(m, groupKey{s.Prefix, SilentMachine, s.Machine})
-	case g.accepting[line] != nil:
-		g.accepting[line].add(m, line)
-	case isSilent:
+	case sibling != nil:
+		m.Joined, m.Heard = sibling.Joined, sibling.Heard
+		sibling.group.add(m, groupKey{s.Prefix, SilentMachine, s.Machine})
+	case g.heard.explains(s, g.now):
 		m.Heard = g.heard[s.machineID()]
 		g.placeSilentMachine(m)
+	case g.accepting[line] != nil:
+		g.accepting[line].add(m, line)
 	default:
 		g.startGroup(m)
 	}
+}
+
+// siblingOf returns an incident of the same machine whose alert also stands for a job's new incident, or nil.
+func (g *grouping) siblingOf(s *Status) *member {
+	if !s.isUnheard() {
+		return nil
+	}
+	for _, earlier := range g.unheard[s.machineID()] {
+		if !g.isNews(s, earlier) {
+			return earlier
+		}
+	}
+	return nil
+}
+
+// isNews reports whether a job's missing report needs an alert although its machine has had one for an earlier incident.
+func (g *grouping) isNews(s *Status, earlier *member) bool {
+	switch {
+	case g.heard.explains(s, g.now): // the machine may have died since
+		return !g.heard.isStillSilent(s, &earlier.Incident)
+	case s.hasLostRun(): // a run that was killed since is a new failure
+		return s.expectedAt() > earlier.Joined
+	}
+	return s.expectedAt() > earlier.Joined+alertInterval
 }
 
 // placeSilentMachine places the first incident of a machine that has fallen silent.
@@ -191,10 +228,14 @@ func (g *grouping) startGroup(m *member) {
 	g.newAlert(m.group)
 }
 
-// add adds a member. A group of one job is named after what the second job has in common with it.
+// add adds a member. A group of one job is named after what the second job has in common with it. Late jobs can join both
+// through their machine and through their line, and then the group has neither in common.
 func (o *openGroup) add(m *member, key groupKey) {
-	if o.Kind == OneJob {
+	switch {
+	case o.Kind == OneJob:
 		o.Kind, o.Name = key.kind, key.name
+	case o.Kind != key.kind:
+		o.Kind, o.Name = SilentMachines, ""
 	}
 	m.group, o.members = o, append(o.members, m)
 }

@@ -73,8 +73,8 @@ const (
 	OneJob         GroupKind = ""
 	FailingLine    GroupKind = "failing_line"    // a line fails on several machines
 	LateLine       GroupKind = "late_line"       // several machines have not reported a line
-	SilentMachine  GroupKind = "silent_machine"  // nothing has arrived from a machine
-	SilentMachines GroupKind = "silent_machines" // many machines have fallen silent together
+	SilentMachine  GroupKind = "silent_machine"  // a machine has not reported several jobs; Incident.Heard says if it was silent
+	SilentMachines GroupKind = "silent_machines" // the same for several machines
 	ClonedMachine  GroupKind = "cloned_machine"  // another machine reports under the keys of this one
 )
 

@@ -110,14 +110,13 @@ func (t *IncidentGroup) Headline(list []*Status) string {
 		return fmt.Sprintf("host %s has a clone: %s uses the same job keys", t.Name, t.clone())
 	case SilentMachine:
 		if len(t.StillSilent(list)) == 0 {
-			return fmt.Sprintf("host %s was silent: %s not succeeded since", t.Name, counted(len(t.Jobs), "job has", "jobs have"))
+			return fmt.Sprintf("host %s has %s", t.Name, counted(len(t.Jobs), "late job", "late jobs"))
 		}
 		return fmt.Sprintf("host %s is silent: %s late", t.Name, counted(len(t.Jobs), "job is", "jobs are"))
 	case SilentMachines:
 		silent := len(t.StillSilent(list))
 		if silent == 0 {
-			machines := counted(len(t.Machines), "host was", "hosts were")
-			return fmt.Sprintf("%s silent: %s not succeeded since", machines, counted(len(t.Jobs), "job has", "jobs have"))
+			return fmt.Sprintf("%d of %d hosts have %d late jobs", len(t.Machines), t.Of, len(t.Jobs))
 		}
 		return fmt.Sprintf("%d of %d hosts are silent: %s late", silent, t.Of, counted(len(t.Jobs), "job is", "jobs are"))
 	}
@@ -135,7 +134,8 @@ func (t *IncidentGroup) Hint(isSilent bool) string {
 		return `If the crontab entry was changed or removed, pass the new crontab to "ticketing crontab check --declare" on each host. ` +
 			"Otherwise, check cron on one of these hosts."
 	case !isSilent:
-		return "Reports are arriving again. The incident ends when each late job has succeeded, or is paused or forgotten."
+		return "Other reports have arrived since these jobs were due, so look for a reboot, an overload or a changed crontab. " +
+			"The incident ends when each late job has succeeded, or is paused or forgotten."
 	case t.Kind == SilentMachines:
 		return "Look for a common cause, such as a power failure or a network problem between these hosts and the Ticketing server."
 	}

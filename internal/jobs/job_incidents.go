@@ -83,11 +83,11 @@ func describeGroup(i *Incident, list []*Status) *JobGroup {
 	case LateLine:
 		g.Line, g.Text = i.Group.Name, "its crontab entry was late on several hosts"
 	case SilentMachine:
-		g.Machine, g.Text = i.Group.Name, "its host was silent"
+		g.Machine, g.Text = i.Group.Name, "several jobs of its host were late"
 	case ClonedMachine:
 		g.Machine, g.Text = i.Group.Name, "a clone of its host used the same job keys"
 	default:
-		g.Text = "many hosts were silent"
+		g.Text = "jobs were late on several hosts"
 	}
 	if i.End != 0 {
 		return g

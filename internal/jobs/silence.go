@@ -54,13 +54,32 @@ func heardTimesOf(list []*Status) heardTimes {
 
 func (s *Status) isUnheard() bool { return s.Machine != "" && s.Incident != nil && s.Incident.Unheard }
 
-// explains reports whether nothing has arrived from a job's machine since the job should have reported.
-func (h heardTimes) explains(s *Status) bool {
-	expected := s.Verdict.Since
-	if s.Verdict.Last.Token != 0 { // a lost run
-		expected = s.Verdict.Last.End + signGap
+// hasLostRun reports whether an Unheard incident is about a run that began, rather than only about ticks without one.
+func (s *Status) hasLostRun() bool { return s.Verdict.Last.Token != 0 }
+
+// expectedAt returns the Unix time at which a job with an Unheard incident should have reported.
+func (s *Status) expectedAt() time.Duration {
+	if s.hasLostRun() {
+		return s.Verdict.Last.End + signGap
 	}
-	return s.isUnheard() && h[s.machineID()] < expected
+	return s.Verdict.Since
+}
+
+// explains reports whether a job should have reported since anything last arrived from its machine.
+func (h heardTimes) explains(s *Status, now *Clock) bool {
+	if !s.isUnheard() {
+		return false
+	}
+	heard := h[s.machineID()]
+	if heard < s.expectedAt() {
+		return true
+	}
+	p := parsePlan(&s.Plan)
+	if p.ticks == nil {
+		return false
+	}
+	nextTick := unix(p.ticks.Next(Time(heard)))
+	return now.Passed(nextTick + p.LateAfter)
 }
 
 // isStillSilent reports whether a job's incident began with a silent machine, and nothing has arrived from that machine since.

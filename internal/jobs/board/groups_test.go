@@ -20,7 +20,7 @@ func TestASilentMachinePagesOnceAndStaysUntilEachJobHasSucceeded(t *testing.T) {
 
 	f.each("web-1 ", repair)
 	f.want(time.Hour)
-	f.wantOpen("host web-1 was silent: 1 job has not succeeded since")
+	f.wantOpen("host web-1 has 1 late job")
 	f.run(f.lines[4].job, lock.Succeeded)
 	f.wantOpen()
 }
@@ -39,7 +39,7 @@ func TestTheIncidentOfTheFirstLateJobBecomesThatOfItsMachine(t *testing.T) {
 	f.want(time.Hour)
 	f.each("sync", spoil)
 	f.want(20*time.Minute, `job "sync@web-1" is failing`)
-	f.wantOpen("is failing", "was silent")
+	f.wantOpen("is failing", "has 1 late job")
 }
 
 func TestANewSilenceOrAReportedFailurePagesAnew(t *testing.T) {
@@ -53,23 +53,13 @@ func TestANewSilenceOrAReportedFailurePagesAnew(t *testing.T) {
 	f.want(20 * time.Minute)
 	f.each("web-1 ", kill)
 	f.want(20*time.Minute, "host web-1 is silent: 2 jobs are late")
-	f.wantOpen("is silent", "was silent")
+	f.wantOpen("is silent", "has 1 late job")
 
 	f.each("web-1 ", repair)
 	f.want(20 * time.Minute)
 	f.run(f.lines[2].job, lock.Failed)
 	f.want(time.Minute, `job "backup@web-1" is failing`)
 	f.wantOpen("is failing")
-}
-
-func TestLateJobsOfAMachineThatIsHeardPageByThemselves(t *testing.T) {
-	f := newFleet(t)
-	f.add("sync", everyTen, 1, 1)
-	f.add("sweep", hourly, 1, 1)
-	f.add("ping", everyMinute, 1, 1)
-	f.each("sync", kill)
-	f.each("sweep", kill)
-	f.want(70*time.Minute, `job "sync@web-1" is late`, `job "sweep@web-1" is late`)
 }
 
 func TestLateJobsOfManyMachinesThatAreHeardAreNoSilence(t *testing.T) {

@@ -36,6 +36,8 @@ var (
 		{"data/sync-0a1b2c3d", "*/20 * * * *", 20 * time.Minute}, {"data/backup-0a1b2c3d", "0 */3 * * *", 3 * time.Hour},
 		{"billing/export-0a1b2c3d", "0 */2 * * *", 2 * time.Hour}, {"billing/clean-0a1b2c3d", "0 */6 * * *", 6 * time.Hour},
 	}
+	// bootJob is what each namespace runs when a machine has booted. It has no schedule, so it is never late.
+	bootJob = "boot-0a1b2c3d"
 )
 
 // fleetMachine has the latest cause of each kind that has hit a machine.
@@ -100,7 +102,7 @@ func newFleetMonth(seed uint64) *fleetMonth {
 	})
 	m.metrics = metrics.New(metrics.Config{})
 	m.metrics.Watch(metrics.Sources{Jobs: func() metrics.Jobs {
-		return metrics.Jobs{Known: true, Prefixes: fleetPrefixes, MaxKeys: len(m.jobs), Evaluated: m.board.Look()}
+		return metrics.Jobs{Known: true, Prefixes: fleetPrefixes, MaxKeys: 2 * len(m.jobs), Evaluated: m.board.Look()}
 	}})
 	m.view = view{Settings: &Settings{Prefixes: fleetPrefixes}, leads: true, causes: new(history.Store).Causes(), past: m.board.Past}
 	for _, format := range []string{config.FormatPagerDuty, config.FormatAlertmanager, config.FormatSlack} {
@@ -159,7 +161,8 @@ func (m *fleetMonth) disturb(kind int) *episode {
 		e.name, m.causes = name, append(m.causes, &cause{name: name, span: span{from, to}})
 		return m.causes[len(m.causes)-1]
 	}
-	switch kind % 11 {
+	nextTick := (m.now + time.Hour - fleetStep).Truncate(time.Hour)
+	switch kind % 14 {
 	case 0:
 		e.least, e.most, machine.dead = namespaces, namespaces, begin("a dead machine", m.now, until)
 	case 1:
@@ -197,6 +200,16 @@ func (m *fleetMonth) disturb(kind int) *episode {
 		m.kill(m.machines[:6], begin("a power cut", m.now, m.now+time.Duration(10+m.random.IntN(50))*time.Minute))
 		death := m.now + time.Duration(5+m.random.IntN(60))*time.Minute
 		m.machines[6+m.random.IntN(fleetSize-6)].dead = begin("a machine that dies during or after a power cut", death, until)
+	case 11:
+		e.least, e.most = namespaces, namespaces
+		machine.dead = begin("a reboot", nextTick, nextTick+fleetStep)
+	case 12:
+		e.least, e.most = namespaces, namespaces
+		m.kill(m.machines, begin("a reboot of all machines", nextTick, nextTick+fleetStep))
+	case 13:
+		e.least, e.most = 2*namespaces, 2*namespaces
+		machine.dead = begin("a reboot", nextTick, nextTick+fleetStep)
+		machine.cutOff = begin("a machine that is cut off soon after a reboot", nextTick+10*time.Minute, until)
 	}
 	return e
 }
@@ -247,6 +260,12 @@ func (m *fleetMonth) changeLeader() {
 
 // work starts the runs of this minute, and delivers the results that can arrive.
 func (m *fleetMonth) work() {
+	for _, machine := range m.machines {
+		hasBooted := machine.dead.to == m.now && !machine.cutOff.has(m.now)
+		if hasBooted {
+			m.reportBoot(machine)
+		}
+	}
 	for _, j := range m.jobs {
 		machine := j.machine
 		if m.now%j.gap == 0 {
@@ -263,6 +282,14 @@ func (m *fleetMonth) work() {
 				j.sharedTicks++
 			}
 		}
+	}
+}
+
+// reportBoot lets the server hear from a machine before the jobs that it has just missed are late.
+func (m *fleetMonth) reportBoot(machine *fleetMachine) {
+	for _, prefix := range fleetPrefixes {
+		applyNow(m.table, cronLine{name: prefix + bootJob}.result(machine.name, time.Now(), lock.Succeeded))
+		m.heard[prefix+machine.name] = m.now
 	}
 }
 

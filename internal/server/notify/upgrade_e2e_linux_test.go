@@ -56,12 +56,19 @@ func (p *pagerDuty) await(t *testing.T, texts ...string) {
 	})
 }
 
-func TestOpenIncidentsSurviveAnUpgradeFrom050AndARollback(t *testing.T) {
+func TestOpenIncidentsSurviveAnUpgradeAndARollback(t *testing.T) {
+	t.Parallel()
+	for _, release := range []string{released.V0_5, released.V0_6} {
+		t.Run(release, func(t *testing.T) { testUpgradeWithOpenIncidents(t, release) })
+	}
+}
+
+func testUpgradeWithOpenIncidents(t *testing.T, release string) {
 	t.Parallel()
 	pager := &pagerDuty{open: map[string]string{}}
 	receiver := httptest.NewServer(pager)
 	t.Cleanup(receiver.Close)
-	c := testcluster.New(t, testcluster.Options{Single: true, Program: released.Program(t, released.V0_5)})
+	c := testcluster.New(t, testcluster.Options{Single: true, Program: released.Program(t, release)})
 	n := c.Nodes[0]
 	for name, text := range map[string]string{"url": receiver.URL, "key": strings.Repeat("0", 32)} {
 		err := os.WriteFile(filepath.Join(n.Dir, name), []byte(text), 0o600)
@@ -103,7 +110,7 @@ func TestOpenIncidentsSurviveAnUpgradeFrom050AndARollback(t *testing.T) {
 	restartWith(c.Program)
 	run("true", failing[0])
 	pager.await(t, line, machine)
-	restartWith(released.Program(t, released.V0_5))
+	restartWith(released.Program(t, release))
 	run("true", failing[1:]...)
 	pager.await(t, machine)
 	restartWith(c.Program)
