@@ -262,6 +262,7 @@ func (a *API) routes() []route {
 		act("remove-member", a.removeMember).with(needsLog),
 		act("finalize-upgrade", a.finalizeUpgrade).with(needsLog),
 		act("snapshot", a.snapshot).with(needsState),
+		act(backups.StopExpectingAction, a.stopExpectingBackups),
 		post(backups.ConfirmPath, a.snapshotStored).with(needsState),
 		post("/actions/restore-snapshot", a.restoreSnapshot, "reason", "without_grace_period").with(needsLogOrNone),
 		post("/actions/install-update", a.installUpdate, "reason").with(needsNothing),

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"time"
@@ -15,8 +16,8 @@ const kindAuditFailing = "audit_failing"
 
 const (
 	hintBackupsStopped = `Find out why "ticketing snapshot save" fails or no longer runs: ` +
-		`see "systemctl status ticketing-backup" on a node, or the backup CronJob in Kubernetes. ` +
-		"If you have ended the daily backups on purpose, save one last backup by hand to end this warning."
+		`see "systemctl status ticketing-backup.timer ticketing-backup" on a node, or the backup CronJob in Kubernetes. ` +
+		`If you have ended the daily backups on purpose, run "ticketing snapshot stop-expecting".`
 	hintAuditFailing = "Check the file in admin.audit_file: its directory, its owner and the free disk space. " +
 		"If it is damaged, move it away, and don't let logrotate use copytruncate on it. Then save a backup, which also ends this warning."
 )
@@ -48,6 +49,21 @@ func (a *API) noteStoredBackup() {
 	if a.BackupLog != nil {
 		a.BackupLog.Stored(!a.Node.State().Records.LostAt.IsZero())
 	}
+}
+
+// stopExpectingBackups ends the warning about stopped backups. It also succeeds if none are expected, so it can be repeated.
+func (a *API) stopExpectingBackups(w http.ResponseWriter, r *http.Request) error {
+	body, err := readAction(w, r)
+	if err != nil {
+		return err
+	}
+	return a.do(w, r, backups.StopExpectingAction, body, func(context.Context) error {
+		// backupLog is part of the released Go API, so it can't gain a method.
+		if log, ok := a.BackupLog.(*backups.Log); ok {
+			log.StopExpecting()
+		}
+		return nil
+	})
 }
 
 // addBackupWarnings reports what keeps backups from being saved. These are warnings, because locks still work and a restart is safe.

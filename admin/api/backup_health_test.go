@@ -75,3 +75,32 @@ func TestDamagedAuditLogIsReportedUntilABackupSucceeds(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyAnAdminEndsTheBackupWarningAndThatIsAudited(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.api.BackupLog = stoppedBackups(t)
+		for _, role := range []access.Role{access.Operator, access.Admin} {
+			if !w.lastBackup().Stopped {
+				t.Fatalf("no warning before the request of the %s", role)
+			}
+			w.as(role, http.MethodPost, "/actions/"+backups.StopExpectingAction, `{"reason":"weekly now"}`)
+		}
+		if h := w.api.Health(); len(h.Warnings) > 0 {
+			t.Errorf("got %+v", h)
+		}
+		lines, err := os.ReadFile(w.api.Audit.Name())
+		if !strings.Contains(string(lines), backups.StopExpectingAction) || !strings.Contains(string(lines), "weekly now") {
+			t.Errorf("the audit log has %s, %v", lines, err)
+		}
+	})
+}
+
+// stoppedBackups returns a log of daily backups that stopped long ago.
+func stoppedBackups(t *testing.T) *backups.Log {
+	log := new(backups.Log)
+	if err := log.Merge([]byte(`{"first":1000,"last":1000,"follows_daily":true}`)); err != nil {
+		t.Fatal(err)
+	}
+	return log
+}

@@ -1987,6 +1987,31 @@ paths:
                 type: string
                 format: binary
         default: {$ref: "#/components/responses/Problem"}
+  /actions/stop-expecting-backups:
+    post:
+      summary: "Stop warning about missing backups, until they have been saved daily again"
+      x-role: admin
+      x-node: leader
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
+      responses:
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
+        default: {$ref: "#/components/responses/Problem"}
   /snapshot/stored:
     post:
       summary: "Confirm that a downloaded snapshot is stored, so that it counts as the last backup"
@@ -4669,7 +4694,9 @@ components:
             id: {type: string}
             kind:
               type: string
-              description: "failing_line, late_line, silent_machine, silent_machines or cloned_machine"
+              description: >-
+                failing_line, late_line, silent_machine, silent_machines or cloned_machine. The two silent kinds also
+                cover the late jobs of hosts that have reported since.
             text:
               type: string
               description: "a human-readable description of the cause"

@@ -117,6 +117,8 @@ var rights = map[string]right{
 	"POST actions/restart-node":        {role: nobody, body: `{"reason":"a test"}`},
 	"POST deploy/check":                {role: access.Admin},
 	"POST deploy/bundle":               {role: access.Admin},
+
+	"POST actions/stop-expecting-backups": {role: access.Admin},
 }
 
 func keyBody(key, more string) string {

@@ -19,7 +19,9 @@ const (
 	// logFile is hidden, because all releases ignore hidden files when they check a data directory.
 	logFile   = ".backups"
 	logFormat = 1
-	// maxLogFile is the limit for the file in bytes. It has about 200.
+	// endSuffix names a second file, which has series.Ended as a number. So logFile keeps the format that 0.6.0 can read.
+	endSuffix = "-ended"
+	// maxLogFile is the limit for each file in bytes. They have up to about 200.
 	maxLogFile = 4 << 10
 )
 
@@ -64,13 +66,34 @@ func OpenLog(dir string, logger *slog.Logger) *Log {
 }
 
 func readLog(name string) (content logContent, err error) {
-	file, err := os.Open(name)
-	if err != nil {
+	if err := readJSON(name, &content); err != nil {
 		return content, err
 	}
+	// The second file rarely exists. If it is damaged, the worst result is that the warning returns.
+	_ = readJSON(name+endSuffix, &content.Backups.Ended)
+	return content, nil
+}
+
+func readJSON(name string, v any) error {
+	file, err := os.Open(name)
+	if err != nil {
+		return err
+	}
 	defer file.Close()
-	err = safedecode.Records.ReadJSON(file, maxLogFile, &content)
-	return content, err
+	return safedecode.Records.ReadJSON(file, maxLogFile, v)
+}
+
+func writeLog(name string, s series) error {
+	ended := s.Ended
+	s.Ended = 0
+	data, _ := json.Marshal(logContent{logFormat, s}) // all fields can be encoded
+	if err := durable.WriteFile(name, data); err != nil {
+		return err
+	}
+	if ended == 0 {
+		return nil
+	}
+	return durable.WriteFile(name+endSuffix, fmt.Appendln(nil, ended))
 }
 
 // Sent notes that a snapshot was requested by a command that will confirm when it has stored it.
@@ -81,6 +104,13 @@ func (l *Log) Sent() {
 // Stored notes that a backup was stored. recordsLost says whether the cluster reports lost records.
 func (l *Log) Stored(recordsLost bool) {
 	l.change(func(s series, now time.Time) series { return s.withBackup(now, recordsLost) })
+}
+
+// StopExpecting notes that the daily backups were ended on purpose. They are expected again once they have been daily again.
+func (l *Log) StopExpecting() {
+	l.change(func(s series, now time.Time) series {
+		return s.withEnd(max(now.UnixMilli(), s.Ended+1)) // this leader's clock may be a little behind
+	})
 }
 
 // Status returns the present state of the backups.
@@ -126,8 +156,7 @@ func (l *Log) change(apply func(s series, now time.Time) series) {
 	if !hasChanged || l.file == "" {
 		return
 	}
-	data, _ := json.Marshal(logContent{logFormat, next}) // all fields can be encoded
-	if err := durable.WriteFile(l.file, data); err != nil {
+	if err := writeLog(l.file, next); err != nil {
 		l.logger.Warn("cannot save when the last backup was stored; a restart would forget it", "error", err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -15,7 +16,7 @@ const day = 24 * time.Hour
 
 func openLog(dir string) *Log { return OpenLog(dir, slog.New(slog.DiscardHandler)) }
 
-// play acts out one letter for each day: s stores a backup, f fails to store one, and anything else does nothing.
+// play acts out one letter for each day: s stores a backup, f fails to store one, e ends the backups, and anything else does nothing.
 // It ends a day after the last letter.
 func play(l *Log, days string) {
 	for _, letter := range days {
@@ -23,6 +24,8 @@ func play(l *Log, days string) {
 		case 's':
 			l.Sent()
 			l.Stored(false)
+		case 'e':
+			l.StopExpecting()
 		case 'f':
 			l.Sent()
 		}
@@ -41,17 +44,27 @@ func copyLog(t *testing.T, from, to *Log) {
 
 func TestWhenBackupsCountAsStopped(t *testing.T) {
 	for days, want := range map[string]bool{
-		"ffff":                    false, // they never ran
-		"ss...":                   false,
-		"s......s......s......":   false,
-		"sss":                     false,
-		"sss.":                    true,
-		"sssf":                    true,
-		"sss....................": true,
-		"sss..s":                  false,
-		"sss..s........":          false, // one last backup by hand
-		"sssffsff":                true,  // a backup by hand, while the timer keeps failing
-		"sss..ss.":                true,
+		"ffff":                            false, // they never ran
+		"ss...":                           false,
+		"s......s......s......":           false,
+		"sss":                             false,
+		"sss.":                            true,
+		"sssf":                            true,
+		"sss....................":         true,
+		"sss..s":                          false,
+		"sss..s........":                  true, // a backup by hand, while the timer is dead
+		"sss..s..s..s..":                  true,
+		"sssffsff":                        true, // a backup by hand, while the timer keeps failing
+		"sss..ss.":                        true,
+		"sss" + strings.Repeat(".", 1000): true,
+
+		"ssse...":        false,
+		"sss..e":         false,
+		"sss..s..e":      false,
+		"sss..es..sff":   false,
+		"sss..esss.":     true,
+		"sss..esss..s..": true,
+		"sss..esss..e":   false,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var l Log
@@ -88,14 +101,54 @@ func TestNewLeaderJoinsItsBackupToTheEarlierOnes(t *testing.T) {
 	})
 }
 
-func TestNewLeaderLearnsThatDailyBackupsHaveResumed(t *testing.T) {
+func TestNodesAgreeWhetherBackupsAreExpected(t *testing.T) {
+	for _, c := range []struct {
+		old, next string // what two leaders have seen, one after the other
+		want      bool
+	}{
+		{"sss..s", "s.", true},
+		{"sss..", "s..", true},
+		{"sss..s..", "e", false},
+		{"sss", "es..", false},
+		{"sss..e", "s..", false},
+		{"sss..e", "sss.", true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var old, next Log
+			play(&old, c.old)
+			play(&next, c.next)
+			for _, order := range [][]*Log{{&old, &next}, {&next, &old}} {
+				dir := t.TempDir()
+				for _, from := range order {
+					copyLog(t, from, openLog(dir))
+				}
+				if got := openLog(dir).Status(); got.Stopped != c.want {
+					t.Errorf("%+v: got %+v", c, got)
+				}
+			}
+		})
+	}
+}
+
+func TestBackupsThatContinueAfterTheirEndAreExpectedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var old, next Log
-		play(&old, "sss..s")
-		play(&next, "s.")
-		copyLog(t, &old, &next)
-		if got := next.Status(); !got.Stopped {
+		var l Log
+		play(&l, "sss")
+		l.StopExpecting()
+		play(&l, "sss.")
+		if got := l.Status(); !got.Stopped {
 			t.Errorf("got %+v", got)
+		}
+	})
+}
+
+func TestEndKeepsFormat1(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		play(openLog(dir), "ssse")
+		got, err := os.ReadFile(filepath.Join(dir, logFile))
+		if string(got) != `{"format":1,"backups":{"first":946684800000,"last":946857600000}}` {
+			t.Errorf("got %s, %v", got, err)
 		}
 	})
 }
@@ -104,7 +157,7 @@ func TestTimeFromAFastClockHidesNoStop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var l Log
 		play(&l, "sss.")
-		if err := l.Merge(fmt.Appendf(nil, `{"last":%d}`, time.Now().Add(300*day).UnixMilli())); err != nil || !l.Status().Stopped {
+		if err := l.Merge(fmt.Appendf(nil, `{"last":%d,"ended":%[1]d}`, time.Now().Add(300*day).UnixMilli())); err != nil || !l.Status().Stopped {
 			t.Errorf("got %+v, %v", l.Status(), err)
 		}
 	})
@@ -132,7 +185,7 @@ func TestFormat1StaysReadable(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, logFile), []byte(content), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if got := openLog(dir).series; got != (series{1000, 2000, 3000, true, true}) {
+	if got := openLog(dir).series; got != (series{1000, 2000, 3000, true, true, 0}) {
 		t.Errorf("got %+v", got)
 	}
 }

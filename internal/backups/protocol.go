@@ -9,6 +9,9 @@ const (
 	ConfirmPath = "/snapshot/stored"
 )
 
+// StopExpectingAction is the admin action that declares that the daily backups were ended on purpose.
+const StopExpectingAction = "stop-expecting-backups"
+
 // The warning that daily backups have stopped.
 const (
 	// KindStopped is its kind.

@@ -7,10 +7,6 @@ const (
 	MaxAge = 36 * time.Hour
 	// dailySpan is the shortest time from the first to the last of the backups of three days. Timers add a random delay.
 	dailySpan = 44 * time.Hour
-	// resumedSpan is how long after the first backup of a series another one must come to count as that of another day.
-	resumedSpan = 12 * time.Hour
-	// confirmTime is how long a command may take to store a snapshot before its attempt counts as failed.
-	confirmTime = time.Hour
 	// maxAhead is how far in the future a stored time may be. A later one is from a wrong clock, and would hide that backups stop.
 	maxAhead = time.Hour
 )
@@ -35,16 +31,21 @@ type series struct {
 	Last        int64 `json:"last,omitempty"`
 	Unconfirmed int64 `json:"unconfirmed,omitempty"` // see Status.UnconfirmedAt
 	RecordsLost bool  `json:"records_lost,omitempty"`
-	// FollowsDaily means that daily backups had stopped before the series began.
-	FollowsDaily bool `json:"follows_daily,omitempty"`
+	// WasDaily means that backups have been daily since Ended, even if this series is too short to show that.
+	WasDaily bool `json:"follows_daily,omitempty"`
+	// Ended is when an admin last declared that daily backups are no longer expected.
+	Ended int64 `json:"ended,omitempty"`
 }
 
 func between(from, to int64) time.Duration { return time.UnixMilli(to).Sub(time.UnixMilli(from)) }
 
-// believed returns the series, or an empty one if a clock that was ahead has written it.
+// believed returns the series without the times that a clock that was ahead has written.
 func (s series) believed(now time.Time) series {
+	if between(now.UnixMilli(), s.Ended) > maxAhead {
+		s.Ended = 0
+	}
 	if between(now.UnixMilli(), max(s.Last, s.Unconfirmed)) > maxAhead {
-		return series{}
+		return series{WasDaily: s.isDaily(), Ended: s.Ended}
 	}
 	return s
 }
@@ -59,32 +60,40 @@ func (s series) withAttempt(now time.Time) series {
 func (s series) withBackup(now time.Time, recordsLost bool) series {
 	at := max(now.UnixMilli(), s.Last+1) // merge prefers the later backup, also if this leader's clock is a little behind
 	if between(s.Last, at) > MaxAge {
-		s.First, s.FollowsDaily = at, s.isDaily(now)
+		s.WasDaily = s.isDaily()
+		s.First = at
 	}
 	s.Last, s.Unconfirmed, s.RecordsLost = at, 0, recordsLost
 	return s
 }
 
-// isDaily reports whether a backup is expected every day. That takes backups on three days in a row.
-//
-// After daily backups have stopped, a single one doesn't restart the expectation. That is how an admin ends the backups on purpose.
-// But a failed attempt or a backup on the next day does, because both show that a timer still runs.
-func (s series) isDaily(now time.Time) bool {
-	hasFailed := s.Unconfirmed != 0 && between(s.Unconfirmed, now.UnixMilli()) > confirmTime
-	hasResumed := s.FollowsDaily && (hasFailed || between(s.First, s.Last) >= resumedSpan)
-	return hasResumed || between(s.First, s.Last) >= dailySpan
+// withEnd returns the series in which the backups up to a time no longer count as daily ones.
+func (s series) withEnd(at int64) series {
+	if at > s.Ended {
+		s.Ended = at
+		s.WasDaily = false
+	}
+	return s
+}
+
+// isDaily reports whether a backup is expected every day. That begins with backups on three days in a row, and only withEnd ends it.
+func (s series) isDaily() bool {
+	return s.WasDaily || between(max(s.First, s.Ended), s.Last) >= dailySpan
 }
 
 // merge combines what two nodes know. The order doesn't matter.
 func (s series) merge(other series) series {
+	s = s.withEnd(other.Ended)
+	other = other.withEnd(s.Ended)
 	if other.Last > s.Last {
 		s, other = other, s
 	}
 	// A new leader may have noted a backup before it has learned of the earlier ones.
 	continuesOther := other.Last != 0 && other.First < s.First && between(other.Last, s.First) <= MaxAge
 	if continuesOther {
-		s.First, s.FollowsDaily = other.First, other.FollowsDaily
+		s.First = other.First
 	}
+	s.WasDaily = s.WasDaily || other.isDaily()
 	isEarlierAttempt := other.Unconfirmed > s.Last && (s.Unconfirmed == 0 || other.Unconfirmed < s.Unconfirmed)
 	if isEarlierAttempt {
 		s.Unconfirmed = other.Unconfirmed
@@ -101,6 +110,6 @@ func (s series) status(now time.Time) (st Status) {
 	}
 	age := max(between(s.Last, now.UnixMilli()), time.Millisecond)
 	st.StoredAt, st.Age, st.RecordsLost = time.UnixMilli(s.Last).UTC(), age.Milliseconds(), s.RecordsLost
-	st.Stopped = age > MaxAge && s.isDaily(now)
+	st.Stopped = age > MaxAge && s.isDaily()
 	return st
 }

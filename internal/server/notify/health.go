@@ -73,8 +73,8 @@ func (f *finder) ofHealth(greets bool) {
 	if len(lines) == 1 {
 		p = closes
 	}
-	if f.haveBackupsResumed(s) {
-		lines = append(lines, "the backups have resumed: a new one was stored")
+	if f.hasBackupWarningEnded(s) {
+		lines = append(lines, "the backup warning has ended: a backup was stored, or an admin has ended the daily backups")
 	}
 	isOnlyGreeting := isFirst && p == closes && f.Open[s.String()] == nil
 	if greets || !isOnlyGreeting {
@@ -84,8 +84,8 @@ func (f *finder) ofHealth(greets bool) {
 	delete(d, s)
 }
 
-// haveBackupsResumed reports whether a chat was last told that the backups had stopped, and that is no longer so.
-func (f *finder) haveBackupsResumed(s subject) bool {
+// hasBackupWarningEnded reports whether a chat was last told that the backups had stopped, and that is no longer so.
+func (f *finder) hasBackupWarningEnded(s subject) bool {
 	open := f.Open[s.String()]
 	wereStopped := open != nil && strings.Contains(open.Last.Text, backups.StoppedText)
 	areStopped := slices.ContainsFunc(f.view.health.Warnings, func(n api.Notice) bool { return n.Kind == backups.KindStopped })

@@ -12,11 +12,13 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/backups"
+	"github.com/ticketing-io/ticketing/internal/test/released"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -74,6 +76,82 @@ func awaitBackupTimestamp(t *testing.T, c *testcluster.Cluster, want time.Time) 
 	}
 }
 
+// recordDailyBackups gives each node the file that 0.6.0 has after four daily backups.
+func recordDailyBackups(t *testing.T, c *testcluster.Cluster, last time.Time) {
+	t.Helper()
+	history := fmt.Sprintf(`{"format":1,"backups":{"first":%d,"last":%d}}`, last.Add(-72*time.Hour).UnixMilli(), last.UnixMilli())
+	for _, n := range c.Nodes {
+		if err := os.MkdirAll(n.DataDir, 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(filepath.Join(n.DataDir, ".backups"), []byte(history), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+var unixMillis = regexp.MustCompile(`\d{13}`)
+
+// restartDaysLater restarts a cluster, and meanwhile moves all that it knows about backups into the past.
+func restartDaysLater(t *testing.T, c *testcluster.Cluster, days int) {
+	t.Helper()
+	earlier := func(text []byte) []byte {
+		at, _ := strconv.ParseInt(string(text), 10, 64)
+		return fmt.Append(nil, time.UnixMilli(at).AddDate(0, 0, -days).UnixMilli())
+	}
+	for _, n := range c.Nodes {
+		n.Stop()
+		names, _ := filepath.Glob(filepath.Join(n.DataDir, ".backups*"))
+		for _, name := range names {
+			data, err := os.ReadFile(name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := os.WriteFile(name, unixMillis.ReplaceAllFunc(data, earlier), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	c.Start()
+}
+
+func TestDeadBackupTimerIsReportedUntilAnAdminEndsTheBackups(t *testing.T) {
+	onOneNodeAndOnThree(t, func(t *testing.T, c *testcluster.Cluster) {
+		recordDailyBackups(t, c, time.Now().Add(-48*time.Hour))
+		c.Start()
+		n := c.Nodes[0]
+		saveByHand := func() {
+			operate(t, c, n, "snapshot", "save", t.TempDir())
+			operate(t, c, n, "status", "--strict")
+			awaitBackupTimestamp(t, c, lastBackup(t, c, n).StoredAt)
+		}
+		awaitInStatus(t, c, n, backups.StoppedText)
+		saveByHand()
+		restartDaysLater(t, c, 100)
+		awaitResult(t, c, n, []string{"status", "--strict"}, func(r testcluster.Result) bool {
+			return r.Code != 0 && strings.Contains(r.Output, "stop-expecting")
+		})
+
+		if len(c.Nodes) > 1 {
+			n = c.Follower()
+		}
+		testenv.Await(t, "the end of the backups", func() bool { return n.RemoteCommand("snapshot", "stop-expecting").Code == 0 })
+		operate(t, c, n, "status", "--strict")
+		saveByHand()
+		restartDaysLater(t, c, 2)
+		operate(t, c, n, "status", "--strict")
+
+		before := lastBackup(t, c, n)
+		for _, n := range c.Nodes {
+			n.Program = released.Program(t, released.V0_6)
+		}
+		restartDaysLater(t, c, 0)
+		if got := lastBackup(t, c, n); got.StoredAt.IsZero() || !got.StoredAt.Equal(before.StoredAt) {
+			t.Errorf("after a rollback: got %+v, want %+v", got, before)
+		}
+	})
+}
+
 // The nodes know of daily backups that ended two days ago. Since then, the volume has been full.
 func TestBackupToAFullVolumeDoesNotCountAndIsReported(t *testing.T) {
 	onOneNodeAndOnThree(t, func(t *testing.T, c *testcluster.Cluster) {
@@ -88,15 +166,7 @@ func TestBackupToAFullVolumeDoesNotCountAndIsReported(t *testing.T) {
 			n.Set("webhook.url_file", "url")
 		}
 		n, dir, last := c.Nodes[0], t.TempDir(), time.Now().Add(-48*time.Hour).Truncate(time.Second)
-		history := fmt.Sprintf(`{"format":1,"backups":{"first":%d,"last":%d}}`, last.Add(-72*time.Hour).UnixMilli(), last.UnixMilli())
-		for _, n := range c.Nodes {
-			if err := os.MkdirAll(n.DataDir, 0o700); err != nil {
-				t.Fatal(err)
-			}
-			if err := os.WriteFile(filepath.Join(n.DataDir, ".backups"), []byte(history), 0o600); err != nil {
-				t.Fatal(err)
-			}
-		}
+		recordDailyBackups(t, c, last)
 		c.Start()
 
 		for script, file := range map[string]string{`ulimit -f 0; exec "$@"`: dir, `exec "$@" >/dev/full`: "-"} {
@@ -117,7 +187,7 @@ func TestBackupToAFullVolumeDoesNotCountAndIsReported(t *testing.T) {
 		}
 
 		operate(t, c, c.Nodes[len(c.Nodes)-1], "snapshot", "save", dir)
-		e.awaitPost(t, "the backups have resumed")
+		e.awaitPost(t, "the backup warning has ended")
 		stored := lastBackup(t, c, n)
 		if stored.Stopped || time.Since(stored.StoredAt) > time.Hour {
 			t.Errorf("after a good save: got %+v", stored)

@@ -16,11 +16,12 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/backups"
 )
 
 func newSnapshot(p *cli.Program) *cobra.Command {
 	return cli.Group("snapshot", "Back up and restore locks",
-		newSnapshotSave(p), newSnapshotExport(p), newSnapshotRestore(p))
+		newSnapshotSave(p), newSnapshotExport(p), newSnapshotRestore(p), newSnapshotStopExpecting(p))
 }
 
 func newSnapshotSave(p *cli.Program) *cobra.Command {
@@ -30,6 +31,18 @@ func newSnapshotSave(p *cli.Program) *cobra.Command {
 		Args:  cli.ExactArgs("FILE"),
 	}, func(ctx context.Context, c *admincli.Call) error {
 		return snapshotfile.Save(ctx, p, c)
+	})
+}
+
+func newSnapshotStopExpecting(p *cli.Program) *cobra.Command {
+	return admincli.ChangeCommand(p, &cobra.Command{
+		Use:   "stop-expecting",
+		Short: "Stop expecting daily backups",
+		Args:  cli.ExactArgs(),
+	}, admincli.Change{
+		Action: backups.StopExpectingAction,
+		Fields: func([]string) (admincli.Fields, error) { return admincli.Fields{}, nil },
+		Done:   "the server no longer expects daily backups, until you save them daily again",
 	})
 }
 

@@ -63,6 +63,7 @@ const deeds = {
   'add-member': 'added a node',
   'promote-member': 'promoted a node to voter',
   'remove-member': 'removed a node',
+  'stop-expecting-backups': 'told the server to stop expecting daily backups',
   'finalize-upgrade': 'finalized the upgrade',
   snapshot: 'made a backup',
   'restore-snapshot': 'restored a backup',
