@@ -160,16 +160,18 @@ func (g *grouping) place(m *member) {
 	line := lineKeyOf(s)
 	sibling := g.siblingOf(s)
 	m.Joined, m.Heard = g.now.Read(), 0
+	if g.heard.explains(s, g.now) {
+		m.Heard = g.heard[s.machineID()]
+	}
 	switch {
 	case s.Machine == "":
 		g.startGroup(m)
 	case s.Verdict.Cloned:
 		g.share(m, groupKey{s.Prefix, ClonedMachine, s.Machine})
 	case sibling != nil:
-		m.Joined, m.Heard = sibling.Joined, sibling.Heard
+		m.Joined = sibling.Joined
 		sibling.group.add(m, groupKey{s.Prefix, SilentMachine, s.Machine})
-	case g.heard.explains(s, g.now):
-		m.Heard = g.heard[s.machineID()]
+	case m.Heard != 0:
 		g.placeSilentMachine(m)
 	case g.accepting[line] != nil:
 		g.accepting[line].add(m, line)

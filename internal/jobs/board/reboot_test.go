@@ -113,3 +113,16 @@ func TestAMachineThatJoinsTheLateJobsOfAnotherIsAnnounced(t *testing.T) {
 	f.each("sync@web-2", kill)
 	f.want(time.Hour, "2 of 2 hosts have 3 late jobs")
 }
+
+func TestAJobThatJoinsAnEndedSilenceStillShowsALaterDeath(t *testing.T) {
+	f := newFleet(t)
+	f.add("backup", nightly, 1, 1)
+	f.add("sweep", hourly, 1, 1)
+	f.add("sync", ticksOf("10 * * * *"), 1, 1)
+	f.pass(59 * time.Minute)
+	f.each("web-1 ", kill)
+	f.want(12*time.Minute, `job "sweep@web-1" is late`)
+	f.run(f.lines[0].job, lock.Succeeded)
+	f.want(time.Hour)
+	f.want(5*time.Minute, `job "sync@web-1" is late`)
+}
