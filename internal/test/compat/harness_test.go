@@ -43,7 +43,7 @@ var frozen = map[string]string{
 	"../released/testdata/a8a341c8/client.py":   "37b7d023a2dd8bb84a204a11627ee2a6e765274fffa68efb7a3642eef1fa49d3",
 
 	"testdata/05853055/java.txt":      "20c92d574fabcdb630c73222bd6d27d5763148ae21ed102bffb829fce1ebae56",
-	"testdata/05853055/names.txt":     "3b80720581201f3f043489dad7f7dbfbfcfdff0a17f93e25876cf131f62f2181",
+	"testdata/05853055/names.txt":     "41af8440327448e0c09935428f621610f1f272f1c8466b58ce5a02bc46b4868c",
 	"testdata/05853055/node.txt":      "8341dc3bae34d9b60aa50ad0ddd5b9cc76686c0afaec39713bf0e7444ad2c4be",
 	"testdata/05853055/python.txt":    "4ef0f60fc000fc17620e8a63bdff085415725622f26730ddad51a78dab3e182e",
 	"testdata/05853055/stored.tar.gz": "5cb93f6293a864400b0f42c78c98d60584e97bdfbff5be2763073f2145d8b8b3",

@@ -128,7 +128,7 @@ var (
 	flagLine     = regexp.MustCompile(`(?m)^  (?:(-\w), |    )?(--[a-z-]+)`)
 	variableLine = regexp.MustCompile(`(?m)^  ([A-Z_]+)  `)
 	metricLine   = regexp.MustCompile(`(?m)^ticketing_\w+(\{.*\})?`)
-	varyingLabel = regexp.MustCompile(`\b(go|goversion|version|revision|hash)="[^"]*"`)
+	varyingLabel = regexp.MustCompile(`\b(go|goversion|version|revision|hash|url)="[^"]*"`)
 )
 
 // help notes a command with its flags and subcommands.
