@@ -41,7 +41,7 @@ func dialTCP(ctx context.Context, network, addr string) (net.Conn, error) {
 			Idle: 5 * time.Second, Interval: time.Second, Count: 5,
 		},
 	}
-	return d.DialContext(ctx, network, addr)
+	return hostDialer{d.DialContext, net.DefaultResolver.LookupHost}.connect(ctx, network, addr)
 }
 
 // otherPort explains a silent peer: an HTTP server waits for the client to speak first.

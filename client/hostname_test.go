@@ -1,0 +1,38 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"net"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestDialGetsPastSilentAddressesOfAName(t *testing.T) {
+	for working, want := range map[string]time.Duration{"locks:1": 0, "b:1": headStart, "c:1": 2 * headStart, "a:1": 3 * headStart, "": time.Minute} {
+		synctest.Test(t, func(t *testing.T) {
+			h := hostDialer{
+				lookUp: func(context.Context, string) ([]string, error) { return []string{"a", "b", "c"}, nil },
+				dial: func(ctx context.Context, _, addr string) (net.Conn, error) {
+					if addr == working {
+						return new(net.TCPConn), nil
+					}
+					<-ctx.Done()
+					return nil, ctx.Err()
+				},
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			var wantErr error
+			if working == "" {
+				wantErr = context.DeadlineExceeded
+			}
+			began := time.Now()
+			_, err := h.connect(ctx, "tcp", "locks:1")
+			if !errors.Is(err, wantErr) || time.Since(began) != want {
+				t.Errorf("only %q answers: got %v after %v, want %v after %v", working, err, time.Since(began), wantErr, want)
+			}
+		})
+	}
+}
