@@ -134,7 +134,7 @@ func newBroker(cfg Config) (*Broker, error) {
 		tracing:     newTracing(cfg.TracerProvider),
 		wakeSweeper: make(chan struct{}, 1),
 		notes:       make(chan note, maxNotes),
-		acquires:    limiter{limit: cfg.MaxPending},
+		acquires:    limiter{limit: cfg.MaxPending, shares: newKeyShares(cfg.MaxPending)},
 		releases:    limiter{limit: maxReleases},
 		renewals:    limiter{limit: maxRenewals},
 		observers:   limiter{limit: wire.MaxObservers},

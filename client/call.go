@@ -1,6 +1,7 @@
 package client
 
 import (
+	"container/list"
 	"fmt"
 	"time"
 
@@ -96,6 +97,7 @@ type call struct {
 	list          *callList
 	prev          *call
 	next          *call
+	inLine        *list.Element // an acquire that waits for a permit: in its keyLine
 	sess          *session      // queued or sent: its session; otherwise the last one
 	nextSameToken *call         // sent: the next request in flight with the same token
 	sentAt        instant       // sent: the moment before the write
@@ -222,14 +224,6 @@ func (l *callList) remove(c *call) {
 	l.n--
 }
 
-func (l *callList) pop() *call {
-	c := l.head
-	if c != nil {
-		l.remove(c)
-	}
-	return c
-}
-
 // each calls f for each call in l. f may remove calls from l.
 func (l *callList) each(f func(*call)) {
 	for c := l.head; c != nil; {
@@ -250,5 +244,6 @@ type limiter struct {
 	used      int
 	abandoned int // permits of calls whose caller gave up
 	waiting   callList
-	parked    callList // have a permit, but no session can take them yet
+	parked    callList   // have a permit, but no session can take them yet
+	shares    *keyShares // only for acquires; it lets used rise to below twice the limit
 }

@@ -51,6 +51,9 @@ type Config struct {
 	// MaxPending is the maximum number of pending acquires, 1 to 16384. The default is
 	// 1024. More acquires wait in the client until their deadline. A call of Hold counts
 	// while it waits for a lock, but not while it holds its locks.
+	//
+	// So that the waiters for a held lock don't block other locks, a key without a pending acquire
+	// may exceed the limit by one, as long as fewer than MaxPending different keys are pending.
 	MaxPending int
 
 	// Name identifies this client in the server's console, logs and traces, so that people can see who holds a lock. It

@@ -28,14 +28,30 @@ func (b *Broker) limiters() [4]*limiter {
 func (b *Broker) admit(c *call, now time.Duration) {
 	b.sweepBy(c.deadline)
 	l := b.limiter(c)
-	if l.used >= l.limit {
+	hasRoom := l.used < l.limit || l.shares.hasRoomFor(c.key)
+	if !hasRoom {
 		c.state = callWaiting
 		c.timeline.wait(now)
 		l.waiting.push(c)
+		l.shares.join(c)
 		return
 	}
-	l.used++
+	l.count(c.key, 1)
 	b.dispatch(c, now)
+}
+
+// count adds change to the permits in use.
+func (l *limiter) count(key string, change int) {
+	l.used += change
+	l.shares.count(key, change)
+}
+
+// next returns a waiting call that can have a permit now, or nil.
+func (l *limiter) next() *call {
+	if l.used < l.limit {
+		return l.waiting.head
+	}
+	return l.shares.next()
 }
 
 // dispatch queues c on the serving session, or parks it until there is one.
@@ -88,7 +104,7 @@ func (b *Broker) finish(c *call, f *fault, now time.Duration) {
 	b.unlink(c)
 	b.setOutcome(c, f, now)
 	if hadPermit {
-		b.releasePermit(l, now)
+		b.releasePermit(l, c.key, now)
 	}
 	if b.closing {
 		b.drain()
@@ -107,17 +123,15 @@ func (b *Broker) setOutcome(c *call, f *fault, now time.Duration) {
 	b.afterOutcome(c, now)
 }
 
-// releasePermit frees a permit and gives it to the next waiting call.
-func (b *Broker) releasePermit(l *limiter, now time.Duration) {
-	l.used--
+// releasePermit frees a permit of key, and admits the waiting calls for which that makes room.
+func (b *Broker) releasePermit(l *limiter, key string, now time.Duration) {
+	l.count(key, -1)
 	if l == &b.renewals {
 		b.renewDue(now) // Hold's renewals have priority
 	}
-	if l.used >= l.limit {
-		return
-	}
-	if next := l.waiting.pop(); next != nil {
-		l.used++
+	for next := l.next(); next != nil; next = l.next() {
+		b.unlink(next)
+		l.count(next.key, 1)
 		next.timeline.admit(now)
 		b.dispatch(next, now)
 	}
@@ -165,7 +179,10 @@ func (b *Broker) afterOutcome(c *call, now time.Duration) {
 // unlink removes c from the list that contains it.
 func (b *Broker) unlink(c *call) {
 	switch c.state {
-	case callWaiting, callParked:
+	case callWaiting:
+		c.list.remove(c)
+		b.limiter(c).shares.leave(c)
+	case callParked:
 		c.list.remove(c)
 	case callQueued:
 		c.list.remove(c)
