@@ -3,16 +3,17 @@
 use std::{sync::Arc, time::Duration};
 
 use tokio::{
-    sync::{Semaphore, oneshot},
+    sync::oneshot,
     time::{Instant, sleep, timeout, timeout_at},
 };
 use tracing::{Instrument, debug_span, field::Empty};
 
 use crate::{
     Error, ErrorKind, Ticket, TicketBroker,
-    broker::{ANSWER_TIME, FIRST_PAUSE, LONGEST_PAUSE, check_lease, place},
+    broker::{ANSWER_TIME, FIRST_PAUSE, LONGEST_PAUSE, check_lease, no_place},
     claim::Claim,
     key::check_key,
+    places::Places,
     requests::{Acquire, Caller, Failed, Grant},
     session::Session,
     wire::{self, extension::Trace, seconds},
@@ -115,7 +116,8 @@ impl TicketBroker {
         let owner = self.next_id()?;
         let mut pause = FIRST_PAUSE;
         loop {
-            let place = place(&broker.acquires, deadline.min(began + TURN)).await?;
+            let place =
+                timeout_at(deadline.min(began + TURN), broker.acquires.take(key)).await.map_err(|_| no_place())?;
             let session = broker.cluster.session(deadline, true).await?;
             attempt.session = Some(session.clone());
             let (answer, answered) = oneshot::channel();
@@ -191,7 +193,7 @@ fn check_left(left: Duration, min_work: Duration) -> Result<(), Error> {
 /// An acquire that a session took. Dropping it withdraws the acquire.
 struct Pending<'a> {
     session: &'a Session,
-    places: &'a Semaphore,
+    places: &'a Places,
     owner: u64,
     answered: oneshot::Receiver<Result<Granted, Failed>>,
     decided: bool,
@@ -212,7 +214,7 @@ impl Pending<'_> {
                 return answer.ok();
             }
             // Endless waits must not starve other calls. The claim returns with its stamp.
-            if until == deadline || self.places.available_permits() == 0 && self.session.is_claimed(self.owner) {
+            if until == deadline || self.places.is_full() && self.session.is_claimed(self.owner) {
                 break;
             }
         }

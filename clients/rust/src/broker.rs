@@ -18,6 +18,7 @@ use crate::{
     Error, ErrorKind, Lock, Token,
     cluster::{Away, Cluster, Leases},
     config::Config,
+    places::Places,
     requests::Action,
     wire::{
         self,
@@ -56,9 +57,8 @@ pub(crate) struct Broker {
     pub runtime: Handle,
     /// Renewals are grouped by the time since then.
     started: Instant,
-    max_pending: u32,
     owner: AtomicU64,
-    pub acquires: Arc<Semaphore>,
+    pub acquires: Arc<Places>,
     pub releases: Arc<Semaphore>,
     pub renewals: Arc<Semaphore>,
     pub observers: Arc<Semaphore>,
@@ -78,15 +78,14 @@ impl TicketBroker {
             cluster: Cluster::new(config, runtime.clone(), this.clone()),
             runtime,
             started: Instant::now(),
-            max_pending: max_pending as u32,
             owner: AtomicU64::new(0),
-            acquires: Arc::new(Semaphore::new(max_pending)),
+            acquires: Places::new(max_pending),
             releases: Arc::new(Semaphore::new(MAX_CHANGES)),
             renewals: Arc::new(Semaphore::new(MAX_CHANGES)),
             observers: Arc::new(Semaphore::new(MAX_OBSERVERS)),
             held: Mutex::default(),
             later: Arc::new(Semaphore::new(MAX_BACKGROUND)),
-            cancels: Arc::new(Semaphore::new(max_pending + MAX_BACKGROUND)),
+            cancels: Arc::new(Semaphore::new(2 * max_pending + MAX_BACKGROUND)),
             background: watch::Sender::new(0),
         }))
     }
@@ -158,8 +157,7 @@ impl TicketBroker {
     pub async fn close(&self) -> Result<(), Error> {
         let broker = &*self.0;
         broker.cluster.refuse(Error::closed());
-        let all = broker.acquires.acquire_many(broker.max_pending);
-        drop(timeout(ANSWER_TIME, all).await); // until the cancelled acquires are answered
+        drop(timeout(ANSWER_TIME, broker.acquires.emptied()).await); // until the cancelled acquires are answered
         let mut background = broker.background.subscribe();
         let releases = async {
             let locks: Vec<Lock> = self.held().values().cloned().collect();
@@ -204,7 +202,7 @@ impl TicketBroker {
 
 impl Leases for Broker {
     fn is_idle(&self) -> bool {
-        self.acquires.available_permits() == self.max_pending as usize
+        self.acquires.is_empty()
             && self.releases.available_permits() == MAX_CHANGES
             && self.observers.available_permits() == MAX_OBSERVERS
             && !self.is_renewing()
@@ -249,13 +247,12 @@ impl Drop for Background {
 
 /// Waits for a place among the pending requests.
 pub(crate) async fn place(places: &Arc<Semaphore>, deadline: Instant) -> Result<OwnedSemaphorePermit, Error> {
-    match timeout_at(deadline, places.clone().acquire_owned()).await {
-        Ok(place) => Ok(place.expect("the semaphore is never closed")),
-        Err(_) => {
-            let why = "the limit was reached for the entire wait";
-            Err(Error::new(ErrorKind::Timeout, why).because(ErrorKind::ClientCapacity))
-        }
-    }
+    let place = timeout_at(deadline, places.clone().acquire_owned()).await.map_err(|_| no_place())?;
+    Ok(place.expect("the semaphore is never closed"))
+}
+
+pub(crate) fn no_place() -> Error {
+    Error::new(ErrorKind::Timeout, "the limit was reached for the entire wait").because(ErrorKind::ClientCapacity)
 }
 
 /// Checks a cooldown or a minimum.

@@ -147,6 +147,9 @@ impl Builder {
 
     /// Sets how many acquires can be pending at once, from 1 to 16,384. The default is 1,024. Further acquires wait in
     /// the client until there is room or their deadline passes.
+    ///
+    /// So that the waiters for a held lock don't block other locks, a key without a pending acquire may exceed the
+    /// limit by one, as long as fewer than `limit` different keys are pending.
     pub fn max_pending(mut self, limit: usize) -> Self {
         self.max_pending = limit;
         self

@@ -13,6 +13,7 @@ use tokio_rustls::rustls::pki_types::ServerName;
 
 use crate::{
     Error, ErrorKind, TlsMode,
+    addresses::connect_to_any,
     config::{Config, Stream},
     credentials,
     identity::Identity,
@@ -162,7 +163,7 @@ async fn dial(config: &Config, addr: &str, at_risk: impl Fn() -> bool) -> Result
         return dial(addr).map_err(|err| not_connected("connect", &err));
     }
     let tcp =
-        redial(|| TcpStream::connect(addr.to_owned()), at_risk).await.map_err(|err| not_connected("connect", &err))?;
+        redial(|| connect_to_any(addr.to_owned()), at_risk).await.map_err(|err| not_connected("connect", &err))?;
     set_options(&tcp).map_err(|err| not_connected("set socket options", &err))?;
     if config.tls == TlsMode::Off {
         return Ok(Box::new(tcp));

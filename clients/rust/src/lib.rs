@@ -3,6 +3,7 @@
 #![warn(missing_docs, missing_debug_implementations, clippy::missing_errors_doc, clippy::missing_panics_doc)]
 
 mod acquire;
+mod addresses;
 mod broker;
 mod builder;
 mod calendar;
@@ -33,6 +34,7 @@ mod log;
 mod observe;
 mod parent;
 mod period;
+mod places;
 mod release;
 mod requests;
 mod scheduler;

@@ -18,6 +18,7 @@ use crate::{
     clock::Moment,
     connect::closed_by_server,
     identity::{Age, Identity},
+    places::Place,
     wire::{
         Reply,
         extension::{Frame, Outcome, PAUSE_LEVEL, Trace},
@@ -179,7 +180,7 @@ impl Acquire {
 pub(crate) struct Caller {
     /// Is called also if the caller has given up: it must release a late grant without a claim.
     pub answer: Box<dyn FnOnce(Result<Grant, Failed>) + Send>,
-    pub place: OwnedSemaphorePermit,
+    pub place: Place,
 }
 
 impl Caller {

@@ -233,3 +233,26 @@ async fn a_broker_with_an_invalid_address_says_so() {
     assert!(err.to_string().contains("no port:"), "{err}");
     settle().await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn waiters_for_one_key_leave_room_for_other_keys() {
+    let net = Net::default();
+    let mut node = net.node(HERE);
+    let broker = net.builder(&[HERE]).max_pending(2).connect().unwrap();
+    let mut peer = node.session("\n").await;
+    assert!(broker.wait_ready(secs(1)).await);
+    for (key, wait) in [("held", 60), ("held", 60), ("held", 60), ("a", 60), ("a", 60), ("b", 1), ("b", 60)] {
+        acquire(&broker, key, wait);
+    }
+    let first = peer.next('A', "held").await;
+    peer.next('A', "held").await;
+    // Two keys are pending at most.
+    for key in ["a", "a", "b"] {
+        let asked = peer.next('A', key).await;
+        peer.quiet(secs(2)).await;
+        peer.send(b'T', &asked, 0).await;
+    }
+    peer.quiet(secs(1)).await;
+    peer.send(b'T', &first, 0).await;
+    peer.next('A', "held").await;
+}

@@ -5,7 +5,7 @@ use std::future::pending;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::lab::{HERE, Net, Peer, millis, open, secs};
-use crate::{ErrorKind, connect::redial};
+use crate::{ErrorKind, addresses::first_success, connect::redial};
 
 /// Answers acquires with `op`, and confirms renewals and releases.
 async fn answer(mut peer: Peer, op: u8) {
@@ -110,4 +110,19 @@ async fn a_loss_names_a_revoked_client_token() {
     });
     let err = hold.await.unwrap().unwrap_err();
     assert!(err.kind() == ErrorKind::Lost && err.to_string().contains("no longer accepts the client token"), "{err}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_dial_gets_past_addresses_that_refuse_or_are_silent() {
+    let dial = |address: &'static str| async move {
+        match address {
+            "refuses" => Err(std::io::Error::other(address)),
+            "silent" => pending().await,
+            _ => Ok(address),
+        }
+    };
+    let began = Instant::now();
+    assert_eq!(first_success(["refuses", "silent", "works", "unused"].map(dial).into()).await.unwrap(), "works");
+    assert_eq!(began.elapsed(), millis(250));
+    assert_eq!(first_success(["refuses", "refuses"].map(dial).into()).await.unwrap_err().to_string(), "refuses");
 }
