@@ -173,9 +173,10 @@ function versionOf(content: Content): Version {
   if (ca && !ca.includes('-----BEGIN CERTIFICATE-----')) throw new TypeError('the CA is not a certificate in PEM');
 
   const tls: ConnectionOptions = { rejectUnauthorized: true }; // whatever NODE_TLS_REJECT_UNAUTHORIZED says
-  if (ca || cert) tls.secureContext = createSecureContext({ ca: ca || undefined, ...(cert && { cert, key }) });
-  if (ca) tls.ca = ca; // Bun ignores secureContext
-  if (cert) Object.assign(tls, { cert, key });
+  const trust = ca && { ca, allowPartialTrustChain: true }; // the CA may be an intermediate one
+  const context = { ...trust, ...(cert && { cert, key }) };
+  if (ca || cert) tls.secureContext = createSecureContext(context);
+  Object.assign(tls, context); // Bun ignores secureContext
   if (name) tls.checkServerIdentity = (_, certificate) => checkServerIdentity(name, certificate);
   if (name && !isIP(name)) tls.servername = name;
   return { urls, ca, token, tls };
