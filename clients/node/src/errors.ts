@@ -1,3 +1,5 @@
+import { brand, isInstance } from './brand';
+
 /** The base class of this library's errors. An invalid argument throws a TypeError or RangeError instead. */
 export class LockError extends Error {
   static override readonly name: string = 'LockError'; // a minifier renames the classes
@@ -14,6 +16,11 @@ export class LockError extends Error {
     this.name = new.target.name;
     this.key = key;
     this.code = code;
+  }
+
+  /** @internal */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    return isInstance(value, this);
   }
 }
 
@@ -95,6 +102,9 @@ export class StoppedError extends LockError {
 export class UnconfirmedError extends LockError {
   static override readonly name: string = 'UnconfirmedError';
 }
+
+brand(LockError, HeldError, PausedError, AlreadyDoneError, PeriodOverError, UnavailableError, RejectedError);
+brand(NestedError, LockLostError, StoppedError, UnconfirmedError);
 
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);

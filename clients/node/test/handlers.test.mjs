@@ -147,13 +147,17 @@ test('the fake judges a schedule and a zone as the server does', async () => {
   }
 });
 
-test('a minified bundle in ESM format holds a lock, and its errors keep their names', async () => {
+/** Returns a copy of the package, from a bundle in ESM format. */
+async function importBundle(minify) {
   const contents = ['', '/fence', '/testing'].map((entry) => `export * from 'ticketing-locks${entry}';`).join('');
   const stdin = { contents, resolveDir: fileURLToPath(new URL('.', import.meta.url)) };
-  const options = { bundle: true, minify: true, platform: 'node', format: 'esm', write: false };
+  const options = { bundle: true, minify, platform: 'node', format: 'esm', write: false };
   const { outputFiles } = await build({ stdin, ...options });
-  const bundle = await import(`data:text/javascript;base64,${Buffer.from(outputFiles[0].contents).toString('base64')}`);
+  return import(`data:text/javascript;base64,${Buffer.from(outputFiles[0].contents).toString('base64')}`);
+}
 
+test('a minified bundle in ESM format holds a lock, and its errors keep their names', async () => {
+  const bundle = await importBundle(true);
   assert.equal(await new bundle.Locks({ urls: url }).hold('bundle', () => 'held'), 'held');
   const names = Object.keys(bundle).filter((name) => name.endsWith('Error'));
   assert.ok(names.includes('HeldError') && names.includes('StaleError'));
@@ -163,4 +167,23 @@ test('a minified bundle in ESM format holds a lock, and its errors keep their na
 test("a program's subclass of an error has its own name", () => {
   class OrderBusyError extends HeldError {}
   assert.equal(new OrderBusyError('k', 'held', 'message').name, 'OrderBusyError');
+});
+
+test('errors pass instanceof across two copies of the package, exactly as within one', async () => {
+  const [one, other] = [await importBundle(true), await importBundle(false)];
+  const names = Object.keys(one).filter((name) => name.endsWith('Error'));
+  for (const thrown of names) {
+    const error = new one[thrown]('k', 'code', 'message');
+    for (const caught of names) {
+      const want = Object.prototype.isPrototypeOf.call(one[caught].prototype, error);
+      assert.equal(error instanceof other[caught], want, `${thrown} as ${caught}`);
+    }
+  }
+  for (const value of [null, undefined, 'text', Object.create(null), { name: 'HeldError' }, HeldError.prototype]) {
+    assert.equal(value instanceof HeldError, false);
+  }
+
+  const Namesake = class HeldError extends one.HeldError {};
+  assert.ok(new Namesake() instanceof Namesake && new Namesake() instanceof other.HeldError);
+  assert.equal(new one.HeldError() instanceof Namesake, false);
 });

@@ -1,3 +1,4 @@
+import { brand } from '../brand';
 import { LockError, LockLostError } from '../errors';
 
 /**
@@ -27,3 +28,5 @@ export class AlreadyAppliedError extends LockError {
 export class UnprotectedError extends LockError {
   static override readonly name: string = 'UnprotectedError';
 }
+
+brand(StaleError, AlreadyAppliedError, UnprotectedError);
