@@ -141,7 +141,7 @@ export class Cluster implements Servers {
     const isInUse = this.urls.includes(endpoint.url); // a dropped URL can still answer
     if (isInUse) this.#choice.see(endpoint.url, sighting, now());
     const isForeign = this.followed !== NONE && sighting.identity !== this.followed;
-    if (isForeign) endpoint.closeIdle(); // a load balancer may know the followed cluster too
+    if (isForeign) endpoint.leaveNode('other_cluster'); // a load balancer may know the followed cluster too
   }
 
   /** Returns the reply if it counts, and otherwise "other_cluster". */
@@ -193,7 +193,7 @@ export class Cluster implements Servers {
       if (!signal?.aborted) endpoint.closeIdle(recently);
     } else if (!signal?.aborted) {
       endpoint.failed = endpoint.notLeader = now();
-      endpoint.closeIdle();
+      endpoint.leaveNode(reply.code);
       if (reply.code !== 'other_cluster') this.#choice.forget(endpoint.url);
       this.#needsRound = true;
     }

@@ -1,3 +1,4 @@
+import * as dns from 'node:dns';
 import * as net from 'node:net';
 import * as tls from 'node:tls';
 import { type Response, parseResponse } from './response';
@@ -5,6 +6,8 @@ import { after } from './time';
 
 /** The codes of a failed check of a certificate. Deno doesn't set authorizationError for them. */
 const UNTRUSTED = /^(CERT_|UNABLE_TO_)|SELF_SIGNED/;
+
+const IS_NODE = !process.versions.bun && !process.versions.deno;
 
 /** All sockets read into this buffer, because each copies its bytes out at once. */
 const READ_BUFFER = Buffer.alloc(16 * 1024);
@@ -38,14 +41,13 @@ export class Connection {
   #isLookingUp: boolean;
   #isClosed = false;
 
-  constructor(url: URL, options: tls.ConnectionOptions, owner: Owner) {
+  constructor(url: URL, options: tls.ConnectionOptions, owner: Owner, rotation: number) {
     const isSecure = url.protocol === 'https:';
     const host = url.hostname.replace(/^\[|\]$/g, '');
     const port = Number(url.port) || (isSecure ? 443 : 80);
     const reading = readDirectly((bytes) => this.#read(bytes, false));
-    const socket = isSecure
-      ? connectTls(host, port, { ...options, ...reading })
-      : net.connect({ host, port, ...reading });
+    const common = { ...reading, ...rotateAddresses(rotation) };
+    const socket = isSecure ? connectTls(host, port, { ...options, ...common }) : net.connect({ host, port, ...common });
     this.#socket = socket;
     this.#owner = owner;
     this.#isLookingUp = !net.isIP(host);
@@ -126,12 +128,23 @@ export class Connection {
  * than a stream. Bun and Deno imitate Node's sockets, so they get no such option, and emit the usual `data` events.
  */
 function readDirectly(onBytes: (bytes: string) => void): { onread?: net.OnReadOpts } {
-  const isNode = !process.versions.bun && !process.versions.deno;
   const callback = (length: number) => {
     onBytes(READ_BUFFER.toString('latin1', 0, length));
     return true;
   };
-  return isNode ? { onread: { buffer: READ_BUFFER, callback } } : {};
+  return IS_NODE ? { onread: { buffer: READ_BUFFER, callback } } : {};
+}
+
+/** Returns the option that rotates the addresses of a host name. Node tries them in order, until one accepts. */
+function rotateAddresses(rotation: number): { lookup?: net.LookupFunction } {
+  const lookup: net.LookupFunction = (host, options, callback) => {
+    dns.lookup(host, options, (error, found, family) => {
+      if (!Array.isArray(found)) return callback(error, found, family);
+      const first = rotation % found.length;
+      callback(error, [...found.slice(first), ...found.slice(0, first)]);
+    });
+  };
+  return IS_NODE ? { lookup } : {};
 }
 
 /** It leaves the certificate's name to checkName, because Bun 1.3 checks no name beside a secureContext. */

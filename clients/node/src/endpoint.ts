@@ -2,6 +2,7 @@ import { onAbort } from './abort';
 import { type Answer, type Attempt, type Body, NODE_FAILURES, failure, isExclusive } from './api';
 import { type Connection, UntrustedError } from './connection';
 import { NONE, type Sighting } from './identity';
+import { KEEP_ALIVE, Outage } from './outage';
 import { Pool, type Taker } from './pool';
 import { NotHttpError, type Response } from './response';
 import type { Version } from './settings';
@@ -35,36 +36,50 @@ export class Endpoint {
   /** When this node last showed that it is not the leader. */
   notLeader = -Infinity;
   readonly #pool: Pool;
+  readonly #outage: Outage;
   readonly #path: string;
   readonly #hostHeader: string;
   readonly #postHeaders: string;
 
-  constructor(url: string, { tls, token }: Version) {
+  constructor(url: string, { tls, token, urls }: Version) {
     const parsed = new URL(url);
     this.url = url;
     this.#pool = new Pool(parsed, tls);
+    this.#outage = new Outage(urls.length);
     this.#path = `${parsed.pathname.replace(/\/$/, '')}/v1/`;
     this.#hostHeader = `Host: ${parsed.host}\r\n`;
     this.#postHeaders = `Content-Type: application/json\r\n${token && `Authorization: Bearer ${token}\r\n`}`;
   }
 
-  /** Makes the next request use a new connection, which a load balancer may lead to another node. */
+  /** Closes the connections that have been idle for at least this long. */
   closeIdle(idleFor = 0): void {
     this.#pool.closeIdle(idleFor);
+  }
+
+  /** After a failure with this code, makes the next request use a new connection, which may lead to another node. */
+  leaveNode(code: string): void {
+    const awaitsTurn = code === 'no_leader' && this.#outage.isLong;
+    if (awaitsTurn) return;
+    this.closeIdle();
+    this.#pool.rotate();
   }
 
   /** Returns what the node announces, or undefined if it doesn't serve. It sends no client token. */
   async identify(timeout: number): Promise<Sighting | undefined> {
     const reply = await this.send({ operation: 'ready', fields: {}, timeout });
-    if (reply.code !== 'ok') this.closeIdle();
+    if (reply.code !== 'ok') this.leaveNode(reply.code);
     return reply.code === 'ok' ? { identity: reply.identity ?? NONE, age: reply.age } : undefined;
   }
 
   /** Sends one request. It never rejects. */
   send(exchange: Exchange): Promise<Reply> {
     if (exchange.signal?.aborted) return Promise.resolve(failure('unreachable', 'the request was cancelled'));
+    const hasTurn = this.#outage.takeTurn();
+    if (hasTurn) this.#pool.rotate();
+    else if (this.#outage.isLong) exchange = { ...exchange, headers: { ...exchange.headers, ...KEEP_ALIVE } };
+
     return new Promise((resolve) => {
-      const idle = this.#pool.takeIdle();
+      const idle = hasTurn ? undefined : this.#pool.takeIdle();
       if (idle) return this.#exchange(idle, exchange, resolve);
       this.#awaitConnection(exchange, (result) => {
         if (result instanceof Error) resolve(explain(result, false));
@@ -107,18 +122,20 @@ export class Endpoint {
     connection.send(this.#format(exchange), (result) => {
       cancelTimer();
       ignoreSignal();
-      resolve(result instanceof Error ? explain(result, true) : parse(operation, result, sent));
+      if (result instanceof Error) return resolve(explain(result, true));
+      const reply = parse(operation, result, sent);
+      this.#outage.note(reply.code);
+      resolve(reply);
     });
   }
 
   /** No header has a line break: the token, the identity and the trace context are checked where they are read. */
   #format({ operation, fields, headers = {} }: Exchange): string {
-    const start = `${this.#path}${operation} HTTP/1.1\r\n${this.#hostHeader}`;
-    if (operation === 'ready') return `GET ${start}\r\n`;
-    let head = `POST ${start}${this.#postHeaders}`;
+    let head = `${this.#path}${operation} HTTP/1.1\r\n${this.#hostHeader}`;
     for (const name of Object.keys(headers)) head += `${name}: ${headers[name]}\r\n`;
+    if (operation === 'ready') return `GET ${head}\r\n`;
     const body = JSON.stringify(fields);
-    return `${head}Content-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
+    return `POST ${head}${this.#postHeaders}Content-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
   }
 }
 

@@ -36,6 +36,8 @@ export class Pool implements Owner {
   /** Those that have outlasted a request. No later one relies on them, because they may lead to a frozen node. */
   readonly #late = new Map<Connection, Handshake>();
   #isSweepDue = false;
+  #rotation = 0; // of the latest handshake
+  #nextRotation = 0;
 
   constructor(
     private readonly url: URL,
@@ -76,6 +78,11 @@ export class Pool implements Owner {
   closeIdle(time: number): void {
     const limit = now() - time;
     while ((this.#idle[0]?.since ?? Infinity) <= limit) this.#idle.shift()?.connection.close();
+  }
+
+  /** Makes new connections begin with the host name's next address. Failures without a handshake between count once. */
+  rotate(): void {
+    this.#nextRotation = this.#rotation + 1;
   }
 
   onFree(connection: Connection): void {
@@ -131,8 +138,9 @@ export class Pool implements Owner {
   #startHandshake(): void {
     const [oldestLate] = this.#late.keys();
     if (this.#awaited.size + this.#late.size >= MAX_HANDSHAKES) oldestLate?.close();
+    this.#rotation = this.#nextRotation;
     try {
-      const connection = new Connection(this.url, this.tls, this);
+      const connection = new Connection(this.url, this.tls, this, this.#rotation);
       const giveUp = () => connection.close(new Error(`no connection within ${MAX_HANDSHAKE_TIME} ms`));
       this.#awaited.set(connection, { connection, began: now(), cancelTimer: after(MAX_HANDSHAKE_TIME, giveUp) });
     } catch (error) {

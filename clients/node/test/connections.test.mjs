@@ -268,3 +268,16 @@ test('100 calls end on time while the server is silent, and their cancels share 
   const isCancelled = (cancels) => [...claimsOf('acquire')].every((claim) => cancels.has(claim));
   await until(() => isCancelled(claimsOf('cancel')));
 });
+
+test("a retry goes to the host name's next address if the first has no leader", async (t) => {
+  if (process.platform !== 'linux') return t.skip('needs Linux');
+  const { port } = new URL((await scripted(t, succeed)).urls);
+  const stranded = http.createServer((_, response) => response.writeHead(503).end('{"code": "no_leader"}'));
+  await once(stranded.listen({ port, host: '127.0.0.2' }), 'listening');
+  t.after(() => stranded.close());
+  const addresses = ['127.0.0.2', '127.0.0.1'].map((address) => ({ address, family: 4 }));
+  t.mock.method(dns, 'lookup', (_host, _options, callback) => setImmediate(callback, null, addresses));
+
+  const locks = new Locks({ urls: `http://locks.invalid:${port}`, logger });
+  assert.equal(await locks.hold('k', { wait: 60_000 }, () => 'held'), 'held');
+});

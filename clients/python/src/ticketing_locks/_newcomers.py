@@ -16,7 +16,9 @@ from urllib.parse import SplitResult
 from ._config import Credentials, FromClientFile, Version
 from ._http import Connection, NotHTTP, header_lines
 from ._identity import NO_IDENTITY, Identity, InUse, Newcomer
-from ._scout import Scout, fetch_sighting
+from ._nodes import Node
+from ._ready import probe_node
+from ._scout import Scout
 from ._threads import Thread, waiting
 from ._values import now
 
@@ -104,7 +106,7 @@ class Vetting:
     def _check(self, progress: _Progress, url: SplitResult) -> str:
         """Start to use a URL if it belongs to the cluster in use. Otherwise, return why not."""
         version = progress.version
-        sighting = fetch_sighting(url, version.credentials.tls, CHECK_TIMEOUT, 0)
+        sighting = probe_node(Node(url), version.credentials.tls, CHECK_TIMEOUT, 0)
         if sighting is None:
             return "it is not ready"
         identity = sighting.identity

@@ -4,9 +4,11 @@ import math
 import os
 import weakref
 from contextlib import suppress
-from urllib.parse import SplitResult
+from enum import Enum, auto
+from urllib.parse import SplitResult, urlsplit
 
 from ._http import Connection
+from ._outage import Outage
 from ._threads import PerProcess
 from ._values import now
 
@@ -19,6 +21,14 @@ MAX_IDLE = 1024  # while a keeper stays, which closes them later
 MAX_UNATTENDED = 8  # otherwise
 
 
+class Reuse(Enum):
+    """Whether a request takes an idle connection."""
+
+    USUAL = auto()  # unless it is a retry or a probe
+    ALWAYS = auto()  # in a long outage; it also asks the server to leave the connection open
+    NEVER = auto()  # it has the turn in a long outage
+
+
 class Node:
     """It has no mutex, which a fork could leave locked. Threads share its list only through atomic calls."""
 
@@ -27,6 +37,7 @@ class Node:
         self.failed = -math.inf
         self.failures = 0  # a host name can have several addresses, and each failure moves on to the next
         self.not_leader = -math.inf  # when it last forwarded a request or failed
+        self.outage = Outage()
         self._listed_in = 0  # the process whose Pools have this node
         self._idle: list[tuple[Connection, float, int]] = []  # with time and process ID; the oldest first
 
@@ -53,7 +64,7 @@ class Node:
 
     def keep(self, connection: Connection, since: float) -> None:
         count, pid = len(self._idle), os.getpid()
-        if count >= MAX_UNATTENDED and count >= pools.get().limit:
+        if count >= MAX_UNATTENDED and count >= self._idle_limit():
             connection.close()
             return
         if self._listed_in != pid:
@@ -61,9 +72,25 @@ class Node:
             self._listed_in = pid
         self._idle.append((connection, since, pid))
 
-    def fail(self, since: float) -> None:
+    def _idle_limit(self) -> int:
+        return MAX_IDLE if self.outage.is_long() else pools.get().limit
+
+    def plan_reuse(self, url_count: int) -> Reuse:
+        """Decide which connection the next request gets."""
+        has_turn = self.outage.take_turn(url_count)
+        if has_turn:
+            self.failures += 1
+            return Reuse.NEVER
+        return Reuse.ALWAYS if self.outage.is_long() else Reuse.USUAL
+
+    def keeps_connections_after(self, code: object) -> bool:
+        return code == "no_leader" and self.outage.is_long()
+
+    def fail(self, since: float, code: str = "") -> None:
         """Note a failure. Connections that have answered since it began stay, so overload adds few handshakes."""
         self.failed = self.not_leader = now()
+        if self.keeps_connections_after(code):
+            return
         self.failures += 1
         self.close_idle(MAX_IDLE, since)  # a load balancer may lead a new connection to a better node
 
@@ -72,6 +99,13 @@ class Node:
         with suppress(IndexError):
             while len(self._idle) > keep or self._idle[0][1] <= used_before:
                 self._idle.pop(0)[0].close()
+
+
+class Nodes(dict[str, Node]):
+    """The nodes of one client by their URLs, in the order of their first use."""
+
+    def __missing__(self, address: str) -> Node:
+        return self.setdefault(address, Node(urlsplit(address)))
 
 
 class Pools:

@@ -1,22 +1,22 @@
 """Asks the addresses for their identities, and lets all threads of a client share one Choice."""
 
-import json
 import logging
 import math
 import queue
 import threading
 from collections import Counter
 from collections.abc import Callable
-from contextlib import closing, suppress
+from contextlib import suppress
 from dataclasses import dataclass, field
 from http.client import HTTPException
 from urllib.parse import SplitResult
 
 from ._config import Config
-from ._http import Connection, NotHTTP, header_lines
-from ._identity import NO_IDENTITY, Choice, Identity, Route, Sighting, parse_sighting
+from ._http import NotHTTP
+from ._identity import NO_IDENTITY, Choice, Identity, Route, Sighting
+from ._nodes import Nodes
+from ._ready import probe_node
 from ._threads import PerProcess, Thread
-from ._tls import Tls
 from ._values import now
 
 log = logging.getLogger("ticketing_locks")
@@ -55,8 +55,8 @@ _process = PerProcess(_Process)
 
 
 class Scout:
-    def __init__(self, config: Config) -> None:
-        self._config = config
+    def __init__(self, config: Config, nodes: Nodes) -> None:
+        self._config, self._nodes = config, nodes
         self._listed: list[SplitResult] = []  # config.urls, as of the last _update
         self._addresses: list[str] = []  # the same as texts
         self._urls: dict[str, SplitResult] = {}  # also those that a client file has dropped
@@ -221,9 +221,10 @@ class Scout:
         sighting = None
         try:
             with suppress(OSError, HTTPException, NotHTTP, ValueError, RecursionError):
-                url = self._urls[probe.address]
-                tls = self._config.source.credentials(url).tls
-                sighting = fetch_sighting(url, tls, PROBE_TIMEOUT, self._rotations[probe.address])
+                node = self._nodes[probe.address]
+                tls = self._config.source.credentials(node.url).tls
+                reuse = node.plan_reuse(len(self._addresses))
+                sighting = probe_node(node, tls, PROBE_TIMEOUT, self._rotations[probe.address], reuse)
         finally:
             self._finish(process, probe, sighting)
 
@@ -250,13 +251,3 @@ class Scout:
 
 def _has_failed(probe: _Probe) -> bool:
     return probe.done and probe.served_at == math.inf
-
-
-def fetch_sighting(url: SplitResult, tls: Tls, timeout: float, rotation: int) -> Sighting | None:
-    """Return None if the node doesn't serve. The connection is new, so a load balancer can choose another node."""
-    with closing(Connection(url, tls, timeout, rotation)) as connection:
-        connection.send("GET", "/v1/ready", header_lines({"Connection": "close"}))
-        response = connection.await_response(timeout)
-    body = json.loads(response.body)
-    is_ready = response.head.status == 200 and isinstance(body, dict) and body.get("ready") is True
-    return parse_sighting(response.head.identity, response.head.age) if is_ready else None

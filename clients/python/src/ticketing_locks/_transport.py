@@ -23,7 +23,8 @@ from ._http import Connection, Head, NotHTTP, Response, header_lines, wait_reada
 from ._identity import NO_IDENTITY, Identity, Route, Sighting, parse_sighting
 from ._lease import Lease
 from ._newcomers import Vetting
-from ._nodes import Node
+from ._nodes import Node, Nodes, Reuse
+from ._outage import KEEP_ALIVE
 from ._scout import EXCLUSIVE, Scout
 from ._spare import prepare_spare
 from ._threads import PerProcess
@@ -95,10 +96,10 @@ class Transport:
         self.config = config
         self.latency = 0.0  # of the last answer that didn't wait for a lock
         self.old_server_until = 0.0  # until then, acquires leave out the fields that a server has rejected
-        self.scout = Scout(config)
         self.headers = functools.lru_cache(MAX_HEADER_SETS)(_common_headers)
         self.reloaded_at = -math.inf  # by a post
-        self._nodes = {url.geturl(): Node(url) for url in config.urls}
+        self._nodes = Nodes({url.geturl(): Node(url) for url in config.urls})
+        self.scout = Scout(config, self._nodes)
         self._vetting = Vetting(config.source, self.scout) if isinstance(config.source, FromClientFile) else None
         weakref.finalize(self, _close_idle, self._nodes)
 
@@ -186,6 +187,7 @@ class Request:
         self._op, self._breaker, self._trace = op, breaker, trace
         self._url: SplitResult | None = None  # of the last attempt
         self._token = ""
+        self._keeps_alive = False  # the last attempt
         self.silences = 0
         self.began = 0.0  # the latest attempt
         self._timed_out = False
@@ -218,6 +220,7 @@ class Request:
         if not connection:
             return
         self._url, self._token = node.url, self._config.source.credentials(node.url).token
+        self._keeps_alive = node.outage.is_long()
         self.began, self.posted = clock, INTERRUPTED
         self.posted = self._write(node, connection, route, body, clock, hold + self._timeout(limit))
 
@@ -293,7 +296,10 @@ class Request:
         node = self._transport.best_node(route.addresses)
         credentials = self._config.source.credentials(node.url)
         self._url, self._token = node.url, credentials.token
-        needs_new = self.failures > 0 and not node.has_spare()
+        reuse = node.plan_reuse(len(self._config.urls))
+        self._keeps_alive = reuse is Reuse.ALWAYS
+        seeks_other_node = reuse is Reuse.NEVER or (reuse is Reuse.USUAL and self.failures > 0)
+        needs_new = seeks_other_node and not node.has_spare()
         try:
             idle = None if needs_new else node.take_idle(now())
             connection = idle or Connection(node.url, credentials.tls, max(timeout, FIRST_TIMEOUT), node.failures)
@@ -323,6 +329,8 @@ class Request:
     def _headers(self) -> bytes:
         followed = self._transport.scout.followed if self._op in EXCLUSIVE else NO_IDENTITY
         common = self._transport.headers(self._token, len(self._config.source.urls) > 1, followed)
+        if self._keeps_alive:
+            common += KEEP_ALIVE
         return common + header_lines(self._trace) if self._trace else common
 
     def _await(self, latest: _Attempt) -> Answer:
@@ -357,13 +365,15 @@ class Request:
                 return None
             head, clock = response.head, now()
             answer, sighting = _parse(self._op, response, attempt.sent), parse_sighting(head.identity, head.age)
+            node.outage.note(answer.code)
             is_usual = answer.code == "ok" and scout.confirms(node.address, sighting, clock)
             if not is_usual:
                 may_need_cancel = sighting.identity != scout.followed
                 if may_need_cancel and not may_wait:
                     return None
                 answer = self._check_identity(attempt, head, sighting, answer)
-            reusable = head.reusable and answer.code not in NODE_FAILURES and not self._breaker.tripped
+            stays_at_node = answer.code not in NODE_FAILURES or node.keeps_connections_after(answer.code)
+            reusable = head.reusable and stays_at_node and not self._breaker.tripped
             node.not_leader = clock if head.forwarded else -math.inf
             if head.forwarded:
                 scout.refresh()
@@ -410,7 +420,7 @@ class Request:
         if answer.code not in NODE_FAILURES:
             node.failed = -math.inf
         elif not self._breaker.tripped:
-            node.fail(self.began if self._timed_out else math.inf)
+            node.fail(self.began if self._timed_out else math.inf, answer.code)
             if answer.code != "other_cluster":
                 self._transport.scout.lose(node.address)
         if answer.code == "unauthorized":
