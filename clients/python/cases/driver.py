@@ -1,7 +1,6 @@
 """The driver for the table of cases. clients/cases/README.md describes its commands."""
 
 import asyncio
-import functools
 import math
 import os
 import queue
@@ -31,7 +30,12 @@ FAILURES = {"fail": ArithmeticError, "panic": ArithmeticError, "timeout": Timeou
 
 loop = asyncio.new_event_loop()
 actors = {}
-client = functools.cache(lambda file: tl.Locks(client_file=file))
+clients: dict[str | None, tl.Locks] = {}
+
+
+def client(file: str | None) -> tl.Locks:
+    """Return the same client for a file, even to simultaneous first calls."""
+    return clients.get(file) or clients.setdefault(file, tl.Locks(client_file=file))
 
 
 def hold_of(keys, *words):
