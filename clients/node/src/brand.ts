@@ -16,7 +16,7 @@ export function brand(...classes: Class[]): void {
   }
 }
 
-/** Like `instanceof`, but a branded class also matches its copies. A user's subclass has no brand, so it stays exact. */
+/** Like `instanceof`, but a branded class also matches its copies. A user's subclass has no brand, and stays exact. */
 export function isInstance(value: unknown, type: Class): boolean {
   const symbol = brands.get(type);
   if (!symbol) return Function.prototype[Symbol.hasInstance].call(type, value);

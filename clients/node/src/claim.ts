@@ -2,8 +2,8 @@
 
 import { randomUUID } from 'node:crypto';
 import { onAbort } from './abort';
-import { type Answer, type Body, type Fields, type Headers, failure, isTemporary } from './api';
-import type { Client } from './client';
+import { type Answer, type Body, type Fields, type Headers, NODE_FAILURES, failure, isTemporary } from './api';
+import type { Client, Place } from './client';
 import { AlreadyDoneError, HeldError, LockError, NestedError, PausedError, PeriodOverError } from './errors';
 import { RejectedError, StoppedError, UnavailableError, messageOf } from './errors';
 import type { Lease } from './lease';
@@ -58,6 +58,7 @@ export function timeLeft(call: Call): number {
 
 export class Claim {
   #id = randomUUID();
+  #start?: Place;
   #stamp?: string;
   #token?: string;
   #mayHold = false; // an attempt may have been granted
@@ -87,6 +88,8 @@ export class Claim {
     const cancelTimer = after(timeLeft(this.call), () => this.lease.cancel(this.#undecided()));
     try {
       if (place.turn) await within(this.#waitLeft(), place.turn, this.lease.signal);
+      this.#start = client.joinStarts();
+      if (this.#start?.turn) await within(this.#waitLeft(), this.#start.turn, this.lease.signal);
       const grant = await this.#awaitGrant(request, [...this.#ancestors, ...holding], place.isFirst);
       this.#token = grant.body.token;
       this.#count(grant);
@@ -95,6 +98,7 @@ export class Claim {
     } finally {
       cancelTimer();
       request.close();
+      this.#start?.leave();
       place.leave();
     }
   }
@@ -205,6 +209,7 @@ export class Claim {
     const sent = await within(limit, request.send(fields, Math.min(wait, poll)));
     const answer = sent ?? failure('unknown', 'no server answered before the end of the period');
     const { code, body } = answer;
+    if (!NODE_FAILURES.includes(code)) this.#start?.leave();
     this.#stamp = body.stamp ?? this.#stamp;
     const assumedEnd = this.#periodEnd;
     if (body.period_end) this.#periodEnd = Date.parse(body.period_end);

@@ -4,10 +4,11 @@ import type { Lease } from './lease';
 const MAX_WAITERS = 64; // for one key; each needs a connection, so the others wait in this process
 const MAX_CANCELS = 10_000; // that are not delivered yet
 const CANCELS = 'all cancels'; // the name of their line; no key has a space
+const STARTS = 'all starts';
 const MAX_TRACE_STATE = 512;
 
 /** A place in a line. */
-interface Place {
+export interface Place {
   /** Resolves when its owner may ask the servers. It is missing if the owner may do so at once. */
   turn?: Promise<void>;
   isFirst(): boolean;
@@ -37,8 +38,10 @@ export class Client {
 
     const isFirst = () => line.values().next().value === admit;
     const leave = () => {
+      if (!line.has(admit)) return;
       line.delete(admit);
       if (line.size === 0) this.#lines.delete(key);
+      if (line.size < MAX_WAITERS) return; // all have their turn
       let admitted = 0;
       for (const next of line) {
         if (admitted++ === MAX_WAITERS) break;
@@ -46,6 +49,14 @@ export class Client {
       }
     };
     return { turn, isFirst, leave };
+  }
+
+  /**
+   * Joins the acquires that no server has answered yet. Thousands of them at once would leave no CPU time for renewals.
+   * A call for a held key gets its first answer after a short poll, so it doesn't keep other keys waiting.
+   */
+  joinStarts(): Place | undefined {
+    return this.servers.isFake ? undefined : this.join(STARTS);
   }
 
   /** Joins the cancels, unless too many wait. They outlast their callers, so an outage would pile them up. */

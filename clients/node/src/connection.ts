@@ -47,7 +47,9 @@ export class Connection {
     const port = Number(url.port) || (isSecure ? 443 : 80);
     const reading = readDirectly((bytes) => this.#read(bytes, false));
     const common = { ...reading, ...rotateAddresses(rotation) };
-    const socket = isSecure ? connectTls(host, port, { ...options, ...common }) : net.connect({ host, port, ...common });
+    const socket = isSecure
+      ? connectTls(host, port, { ...options, ...common })
+      : net.connect({ host, port, ...common });
     this.#socket = socket;
     this.#owner = owner;
     this.#isLookingUp = !net.isIP(host);

@@ -18,7 +18,7 @@ from ._observe import Observation, parse_observation
 from ._options import Options
 from ._outcome import FAILED
 from ._trace import Headers
-from ._transport import ANSWER_TIMEOUT, TEMPORARY, Answer, Breaker, Request, Transport
+from ._transport import ANSWER_TIMEOUT, NODE_FAILURES, TEMPORARY, Answer, Breaker, Request, Transport
 from ._turns import Place
 from ._values import DAY, millis, now, parse_time
 
@@ -209,19 +209,35 @@ class Claim(Driver):
         return min(ANSWER_TIMEOUT, max((self._caller.gives_up_at - now()) / 2, MIN_TIMEOUT))
 
     def _acquire_in_turn(self) -> Grant:
+        """Stand in the key's line, and then in that of the client's acquires that no server has answered yet.
+
+        Thousands of handshakes at once would leave no CPU time for renewals. A call for a held key leaves the second
+        line after FIRST_POLL, so it doesn't keep other keys waiting.
+        """
+        start = Place(self._transport.config, self._lease)
         try:
-            self._lease.wait(lambda: self._place.join() or self._lease.over(), self._wait_left())
+            self._await_turn(self._place)
+            if not self._acquiring.posted:
+                self._await_turn(start)
             with self._acquiring as request:
-                return self._acquire(request)
+                return self._acquire(request, start)
         finally:
+            start.leave()
             self._place.leave()
 
-    def _acquire(self, request: Request) -> Grant:
+    def _await_turn(self, place: Place) -> None:
+        self._stuck_at = math.inf
+        place.join()
+        self._lease.wait(lambda: place.has_turn() or self._lease.over(), self._wait_left())
+
+    def _acquire(self, request: Request, start: Place) -> Grant:
         """Wait for the grant. Only the first of a client's waiters for the key logs why it takes long."""
         lease, options, body = self._lease, self._options, self._body
         late_failures = 0
         while not lease.over():
             answer = self._ask(request, body)
+            if answer.code not in NODE_FAILURES:
+                start.leave()
             if self._is_usable(answer):
                 return self._use_grant(answer)
             if _rejects_new_field(answer, body):

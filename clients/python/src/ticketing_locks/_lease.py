@@ -12,10 +12,14 @@ from functools import partial
 
 from ._errors import Stopped
 from ._outcome import INTERRUPTED, Ending
+from ._threads import PerProcess
 from ._values import now
 
 MARGIN = 1 / 20  # the part of the lease that the work gets for stopping
 TICK = 1  # timers stand still while the machine sleeps, so waits read the clock this often
+MAX_WAKE_UPS = 200  # in one TICK, of threads that wait for a lock; thousands would leave renewals no GIL
+
+_sleepers: PerProcess[set[object]] = PerProcess(set)  # one for each thread in Lease.wait
 PAUSED = "this process paused, or a call kept the GIL or gevent's loop for too long"
 
 
@@ -149,11 +153,13 @@ class Lease:
         listener = partial(changes.put, None)
         self.listeners.append(listener)
         try:
+            _sleepers.get().add(listener)
             while not condition() and now() < deadline:
                 with suppress(queue.Empty):
                     changes.get(timeout=self.pause(deadline))
             return condition()
         finally:
+            _sleepers.get().discard(listener)
             self.listeners.remove(listener)
 
     async def wait_async(self, condition: Callable[[], bool], limit: float = math.inf) -> None:
@@ -172,4 +178,6 @@ class Lease:
 
     def pause(self, deadline: float = math.inf) -> float:
         """Return how long a waiter may sleep before it reads the clock again."""
-        return max(0, min(TICK, deadline - now(), math.inf if self.over() else self.left()))
+        left = math.inf if self.over() else self.left()
+        crowding = len(_sleepers.get()) / MAX_WAKE_UPS if left == math.inf else 1
+        return max(0, min(TICK * max(1, crowding), deadline - now(), left))

@@ -31,6 +31,10 @@ class Place:
             line = self._shared.lines.setdefault(self._name, {})
             return line.setdefault(self._lease, len(line) < MAX_WAITERS)
 
+    def has_turn(self) -> bool:
+        """It takes no mutex, for which thousands of waiting threads would compete."""
+        return self._shared.lines.get(self._name, {}).get(self._lease, False)
+
     def is_first(self) -> bool:
         with self._shared.mutex:
             return next(iter(self._shared.lines[self._name])) is self._lease
