@@ -108,11 +108,12 @@ func (g *grouping) load(list []*Status) (groups []*openGroup, ungrouped []*membe
 	return groups, ungrouped
 }
 
-// hasFallenSilent reports whether a job was grouped with the late jobs of a machine that still reported, and no longer does.
+// hasFallenSilent reports whether a job became late while its machine still reported, and the machine no longer does.
 // If all jobs of that machine are late already, no new incident would show its death.
+//
+// This happens only once to an incident, because a machine that reports less often than the job is due would alert after each report.
 func (g *grouping) hasFallenSilent(m *member) bool {
-	isGroupedByMachine := m.Group.Kind == SilentMachine || m.Group.Kind == SilentMachines
-	return isGroupedByMachine && m.Heard == 0 && g.heard.explains(m.job, g.now)
+	return m.Heard == 0 && g.heard.explains(m.job, g.now)
 }
 
 // index notes which new incidents can join the group of a member.

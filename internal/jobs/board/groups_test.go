@@ -84,7 +84,7 @@ func TestAnOldIncidentDoesNotStandInForALaterSilence(t *testing.T) {
 	f.each("removed", kill)
 	f.want(2*time.Hour, `job "removed@web-1" is late`)
 	f.each("web-1 ", kill)
-	f.want(20*time.Minute, "host web-1 is silent: 2 jobs are late")
+	f.want(20*time.Minute, "host web-1 is silent: 3 jobs are late")
 }
 
 func TestRunsThatAreLostWithTheirMachineAreOneIncident(t *testing.T) {

@@ -126,3 +126,31 @@ func TestAJobThatJoinsAnEndedSilenceStillShowsALaterDeath(t *testing.T) {
 	f.want(time.Hour)
 	f.want(5*time.Minute, `job "sync@web-1" is late`)
 }
+
+func TestASingleLateJobShowsItsMachinesDeathOnce(t *testing.T) {
+	f := newFleet(t)
+	f.add("backup", nightly, 1, 1)
+	f.add("sync", hourly, 1, 1)
+	f.each("web-1 ", kill)
+	f.pass(61 * time.Minute)
+	f.run(f.lines[0].job, lock.Succeeded)
+	f.want(time.Hour, `job "sync@web-1" is late`)
+	f.want(5*time.Minute, `job "sync@web-1" is late`)
+
+	f.run(f.lines[0].job, lock.Succeeded)
+	f.each("backup", repair)
+	f.want(3 * time.Hour)
+}
+
+func TestAJobThatJoinsDoesNotExtendTheHourThatAnAlertCovers(t *testing.T) {
+	f := newFleet(t)
+	for _, name := range []string{"ping", "first", "second", "third"} {
+		f.add(name, everyMinute, 1, 1)
+	}
+	f.each("first", kill)
+	f.want(40*time.Minute, `job "first@web-1" is late`)
+	f.each("second", kill)
+	f.want(40 * time.Minute)
+	f.each("third", kill)
+	f.want(10*time.Minute, `job "third@web-1" is late`)
+}
