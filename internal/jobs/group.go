@@ -18,6 +18,9 @@ const (
 type Grouper struct {
 	// urgentSince has the Unix time since which each group has needed an early alert, by its ID. A new leader starts afresh.
 	urgentSince map[string]time.Duration
+	// sharedIDs has the IDs that groups of several jobs had after the last call. If one of them has ended since, a pager would
+	// take a new group with its ID for an update, and notify nobody.
+	sharedIDs map[string]bool
 }
 
 // member is a job with the next version of its open incident.
@@ -45,6 +48,7 @@ type grouping struct {
 	now       *Clock
 	heard     heardTimes
 	groups    map[string]*openGroup   // by each ID that is or was in use
+	sharedIDs map[string]bool         // see Grouper
 	accepting map[groupKey]*openGroup // the groups that take new incidents
 	unheard   map[machineID][]*member // the Unheard incidents that have a group
 	// recentlySilent has the machines that fell silent within alertInterval and still are, by namespace.
@@ -56,7 +60,7 @@ type grouping struct {
 func (gr *Grouper) Update(list []*Status, now *Clock) map[*Status]*Incident {
 	g := grouping{
 		now: now, heard: heardTimesOf(list), groups: map[string]*openGroup{}, accepting: map[groupKey]*openGroup{},
-		unheard: map[machineID][]*member{}, recentlySilent: map[string]map[string]bool{},
+		unheard: map[machineID][]*member{}, recentlySilent: map[string]map[string]bool{}, sharedIDs: gr.sharedIDs,
 	}
 	groups, ungrouped := g.load(list)
 	gr.urgentSince = g.alertAgain(groups, gr.urgentSince)
@@ -73,6 +77,11 @@ func (gr *Grouper) Update(list []*Status, now *Clock) map[*Status]*Incident {
 	for _, m := range ungrouped {
 		g.place(m)
 		g.index(m)
+	}
+
+	gr.sharedIDs = map[string]bool{}
+	for id, group := range g.groups {
+		gr.sharedIDs[id] = group.Kind != OneJob
 	}
 	return g.changes()
 }
@@ -248,7 +257,10 @@ func (o *openGroup) add(m *member, key groupKey) {
 func (g *grouping) newAlert(group *openGroup) {
 	first, now := group.members[0], g.now.Read()
 	id := first.Key
-	for at := now; g.groups[id] != nil || id == first.Key && first.Start < now; at += time.Second {
+	looksOld := func(id string) bool {
+		return g.groups[id] != nil || g.sharedIDs[id] || id == first.Key && first.Start < now
+	}
+	for at := now; looksOld(id); at += time.Second {
 		id = first.Key + " " + Time(at).Format(time.RFC3339)
 	}
 	group.ID, group.Paged, g.groups[id] = id, now, group

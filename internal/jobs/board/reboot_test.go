@@ -154,3 +154,18 @@ func TestAJobThatJoinsDoesNotExtendTheHourThatAnAlertCovers(t *testing.T) {
 	f.each("third", kill)
 	f.want(10*time.Minute, `job "third@web-1" is late`)
 }
+
+func TestAFailureAlertsAtTheMomentWhenItsJobsEarlierGroupEnds(t *testing.T) {
+	f := newFleet(t)
+	f.add("export", everyTen, 1, 1)
+	f.add("sweep", everyTen, 1, 1)
+	f.each("web-1 ", kill)
+	f.want(20*time.Minute, "host web-1 is silent")
+	f.each("export", repair)
+	f.want(12 * time.Minute)
+
+	f.run(f.lines[0].job, lock.Failed)
+	f.run(f.lines[1].job, lock.Succeeded)
+	f.wall += time.Minute // so that one look sees both changes
+	f.want(time.Minute, `job "export@web-1" is failing`)
+}
