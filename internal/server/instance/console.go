@@ -258,7 +258,7 @@ func (c *console) serveCommands(ctx context.Context, i *Instance, addr string) {
 	if err == nil {
 		var local net.Listener
 		if local, err = access.ListenLocal(ctx, port); err == nil {
-			serve(local)
+			serve(privateListener{local})
 			c.running.Go(func() { keepSocket(c.watching, local, port, serve) })
 			return
 		}

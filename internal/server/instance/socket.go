@@ -44,7 +44,23 @@ func keepSocket(ctx context.Context, local net.Listener, port string, serve func
 		local.Close()
 		local = next
 		own, _ = os.Stat(name)
-		serve(local)
+		serve(privateListener{local})
+	}
+}
+
+// privateListener is a local socket that turns everyone away while other users can reach it. Each connection has the admin role,
+// and would keep it after keepSocket has repaired the directory.
+type privateListener struct{ net.Listener }
+
+// Accept implements net.Listener.
+func (l privateListener) Accept() (net.Conn, error) {
+	dir := filepath.Dir(l.Addr().String())
+	for {
+		c, err := l.Listener.Accept()
+		if err != nil || !isShared(dir) {
+			return c, err
+		}
+		c.Close()
 	}
 }
 
