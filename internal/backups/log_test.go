@@ -189,3 +189,15 @@ func TestFormat1StaysReadable(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestDailyBackupsStayExpectedWhenAFastClockIsCorrected(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var l Log
+		play(&l, "sss")
+		l.series = l.series.withBackup(time.Now().Add(300*day), false)
+		play(&l, "s.")
+		if got := l.Status(); !got.Stopped {
+			t.Errorf("got %+v", got)
+		}
+	})
+}

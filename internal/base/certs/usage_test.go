@@ -28,3 +28,12 @@ func TestAFailedHandshakeNamesAMissingUsage(t *testing.T) {
 		}
 	}
 }
+
+func TestAnIntermediateCAThatRulesOutAUsageIsNamed(t *testing.T) {
+	intermediate := &x509.Certificate{ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}
+	intermediate.Subject.CommonName = "Issuing CA"
+	err := CheckUsage(x509.ExtKeyUsageClientAuth, &x509.Certificate{}, intermediate)
+	if err == nil || !strings.Contains(err.Error(), "Issuing CA") {
+		t.Errorf("got %v", err)
+	}
+}
