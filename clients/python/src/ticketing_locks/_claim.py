@@ -26,6 +26,7 @@ log = logging.getLogger("ticketing_locks")
 
 # In seconds.
 FIRST_POLL = 0.25  # the first answer shows that the node works, and brings the stamp that keeps the place
+CROWDED_POLL = 0.01  # replaces it in a burst, so that a call for a held key soon makes room for the next one
 POLL_GROWTH = 3  # a poll is at most this multiple of the wait so far, because a node can freeze during it
 MAX_WAIT = 365 * DAY  # of one request
 TRY_TIMEOUT = 30  # for finding a server with wait=0
@@ -87,6 +88,7 @@ class Claim(Driver):
         self._id = os.urandom(16).hex()
         self._may_hold = False  # an attempt may have been granted
         self._unanswered = False  # an attempt may still arrive at the leader
+        self._is_crowded = False  # it had to wait for other acquires, and no server has answered it yet
         self._ancestors_checked = not caller.ancestors
         self._report_after: float = FIRST_REPORT
         self._warn_at = caller.began + FIRST_WARNING
@@ -202,6 +204,10 @@ class Claim(Driver):
     def _wait_left(self) -> float:
         return max(0, self._caller.limit.seconds - self._waited())
 
+    def _give_up_after(self) -> float:
+        """Return how long the call may take while no server answers."""
+        return min(self._caller.limit.seconds or TRY_TIMEOUT, max(self._options.period, TRY_TIMEOUT))
+
     def _attempt_limit(self) -> float:
         """Return how late an answer may be, so that the caller has time left for another node."""
         if self._caller.gives_up_at == math.inf:
@@ -212,23 +218,25 @@ class Claim(Driver):
         """Stand in the key's line, and then in that of the client's acquires that no server has answered yet.
 
         Thousands of handshakes at once would leave no CPU time for renewals. A call for a held key leaves the second
-        line after FIRST_POLL, so it doesn't keep other keys waiting.
+        line after a short poll, so it doesn't keep other keys waiting.
         """
         start = Place(self._transport.config, self._lease)
         try:
-            self._await_turn(self._place)
+            self._place.join()
+            self._await_turn(self._place, self._wait_left())
             if not self._acquiring.posted:
-                self._await_turn(start)
+                has_turn = start.join()
+                self._is_crowded = not has_turn
+                self._await_turn(start, min(self._wait_left(), self._give_up_after() - self._waited()))
             with self._acquiring as request:
                 return self._acquire(request, start)
         finally:
             start.leave()
             self._place.leave()
 
-    def _await_turn(self, place: Place) -> None:
+    def _await_turn(self, place: Place, limit: float) -> None:
         self._stuck_at = math.inf
-        place.join()
-        self._lease.wait(lambda: place.has_turn() or self._lease.over(), self._wait_left())
+        self._lease.wait(lambda: place.has_turn() or self._lease.over(), limit)
 
     def _acquire(self, request: Request, start: Place) -> Grant:
         """Wait for the grant. Only the first of a client's waiters for the key logs why it takes long."""
@@ -238,6 +246,7 @@ class Claim(Driver):
             answer = self._ask(request, body)
             if answer.code not in NODE_FAILURES:
                 start.leave()
+                self._is_crowded = False
             if self._is_usable(answer):
                 return self._use_grant(answer)
             if _rejects_new_field(answer, body):
@@ -264,7 +273,7 @@ class Claim(Driver):
             if refusal := request.refusal():
                 raise Rejected(self.key, refusal.message, refusal.code)
             # After the wait, each node gets one more attempt: a silent one may have used up the time.
-            give_up_after = min(self._caller.limit.seconds or TRY_TIMEOUT, max(options.period, TRY_TIMEOUT))
+            give_up_after = self._give_up_after()
             late_failures += self._waited() >= give_up_after
             # If the leader was silent, the others need time for an election, so the attempts fill the grace.
             uses_grace = request.silences > 0 and now() < self._caller.gives_up_at < math.inf
@@ -305,7 +314,8 @@ class Claim(Driver):
         if "stamp" in body and not self._acquiring.failures:
             poll = max(min(POLL_GROWTH * waited, self._report_after - waited), FIRST_POLL)
         poll = min(poll, self._transport.config.poll)
-        body["wait"], body["poll"], body["waited"] = millis(left), millis(poll), millis(min(waited, MAX_WAIT))
+        asked_poll = min(poll, CROWDED_POLL) if self._is_crowded else poll  # the timeout stays the same
+        body["wait"], body["poll"], body["waited"] = millis(left), millis(asked_poll), millis(min(waited, MAX_WAIT))
         if self._options.periodic:
             body["clock"] = datetime.now(timezone.utc).isoformat()
 

@@ -372,7 +372,8 @@ class Request:
                 if may_need_cancel and not may_wait:
                     return None
                 answer = self._check_identity(attempt, head, sighting, answer)
-            stays_at_node = answer.code not in NODE_FAILURES or node.keeps_connections_after(answer.code)
+            awaits_leader = self._keeps_alive and node.keeps_connections_after(answer.code)
+            stays_at_node = answer.code not in NODE_FAILURES or awaits_leader
             reusable = head.reusable and stays_at_node and not self._breaker.tripped
             node.not_leader = clock if head.forwarded else -math.inf
             if head.forwarded:
