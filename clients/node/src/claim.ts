@@ -13,6 +13,7 @@ import { type Terms, duration } from './terms';
 import { DAY, HOUR, MINUTE, SECOND, TICK, after, now, sleep, within } from './time';
 
 const FIRST_POLL = 250; // the first answer shows that the node works, and brings the stamp that keeps the place
+const CROWDED_POLL = 10; // replaces it in a burst, so that a call for a held key soon makes room for the next one
 const POLL_GROWTH = 3; // a poll is at most this multiple of the wait so far, because a node can freeze during it
 const MAX_WAIT = 365 * DAY; // of one request
 const TRY_TIMEOUT = 30 * SECOND; // for finding a server with a wait of 0
@@ -58,7 +59,7 @@ export function timeLeft(call: Call): number {
 
 export class Claim {
   #id = randomUUID();
-  #start?: Place;
+  #start?: Place; // until a server has answered
   #stamp?: string;
   #token?: string;
   #mayHold = false; // an attempt may have been granted
@@ -199,7 +200,8 @@ export class Claim {
     const poll = Math.min(Math.max(useful, FIRST_POLL), client.poll);
     const fields: Fields = { key: this.key, name: client.name, claim: this.#id, stamp: this.#stamp, ...terms.fields };
     fields.wait = duration(wait);
-    fields.poll = duration(poll);
+    const isCrowded = this.#start?.turn !== undefined;
+    fields.poll = duration(isCrowded ? Math.min(poll, CROWDED_POLL) : poll); // the timeout stays the same
     fields.waited = duration(Math.min(waited, MAX_WAIT));
     if (holding.length > 0) fields.holding = holding.slice(-MAX_HOLDING);
     if (terms.isPeriodic) fields.clock = new Date().toISOString();
@@ -209,7 +211,10 @@ export class Claim {
     const sent = await within(limit, request.send(fields, Math.min(wait, poll)));
     const answer = sent ?? failure('unknown', 'no server answered before the end of the period');
     const { code, body } = answer;
-    if (!NODE_FAILURES.includes(code)) this.#start?.leave();
+    if (!NODE_FAILURES.includes(code)) {
+      this.#start?.leave();
+      this.#start = undefined;
+    }
     this.#stamp = body.stamp ?? this.#stamp;
     const assumedEnd = this.#periodEnd;
     if (body.period_end) this.#periodEnd = Date.parse(body.period_end);
