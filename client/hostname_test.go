@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"testing"
 	"testing/synctest"
@@ -35,4 +36,27 @@ func TestDialGetsPastSilentAddressesOfAName(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestDialClosesAConnectionThatComesSecond(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		late, peer := net.Pipe()
+		h := hostDialer{
+			lookUp: func(context.Context, string) ([]string, error) { return []string{"a", "b"}, nil },
+			dial: func(ctx context.Context, _, addr string) (net.Conn, error) {
+				if addr == "b:1" {
+					return new(net.TCPConn), nil
+				}
+				<-ctx.Done()
+				return late, nil
+			},
+		}
+		if conn, err := h.connect(t.Context(), "tcp", "locks:1"); err != nil || conn == late {
+			t.Fatalf("got %v and %v, want the first connection", conn, err)
+		}
+		peer.SetDeadline(time.Now().Add(time.Second))
+		if _, err := peer.Read(nil); !errors.Is(err, io.EOF) {
+			t.Errorf("the second connection is still open: %v", err)
+		}
+	})
 }
