@@ -120,3 +120,14 @@ func TestConnectionLimitOfANewClusterTomlSurvivesOtherEdits(t *testing.T) {
 		}
 	}
 }
+
+func TestAKeyAppendedToAClusterTomlOf060StillBelongsToTheLastAdmin(t *testing.T) {
+	text, err := newClusterSpec().withInitial(initialSettings[:1]).Format()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := ParseSpec(append(text, "manages = ['billing/']\n"...))
+	if err != nil || s.Admins[0].Manages == nil {
+		t.Errorf("got the admins %+v and the error %v, want one who manages billing/", s.Admins, err)
+	}
+}
