@@ -140,6 +140,8 @@ type play struct {
 	mend      func()
 	periodEnd time.Time
 	calledAt  time.Time // of the latest hold
+	burst     []*actor
+	ownSteps  map[string]runnerStep // in addition to runnerSteps
 }
 
 type grant struct{ key, token string }
@@ -227,7 +229,11 @@ func (p *play) do(words []string, want string) string {
 	if len(words[0]) == 1 {
 		return p.drive(words[0], words[1:], want)
 	}
-	action, known := runnerSteps[words[0]+" "+words[1]]
+	name := words[0] + " " + words[1]
+	action, known := runnerSteps[name]
+	if !known {
+		action, known = p.ownSteps[name]
+	}
 	if !known {
 		p.t.Fatalf("unknown step %q", words)
 	}

@@ -58,6 +58,12 @@ func accept(t testing.TB, addr string, handle func(net.Conn)) string {
 	t.Helper()
 	listener, err := net.Listen("tcp", addr)
 	check(t, err)
+	acceptFrom(t, listener, handle)
+	return listener.Addr().String()
+}
+
+// acceptFrom is accept for an open listener.
+func acceptFrom(t testing.TB, listener net.Listener, handle func(net.Conn)) {
 	t.Cleanup(func() { listener.Close() })
 	go func() {
 		for {
@@ -71,5 +77,4 @@ func accept(t testing.TB, addr string, handle func(net.Conn)) string {
 			}()
 		}
 	}()
-	return listener.Addr().String()
 }

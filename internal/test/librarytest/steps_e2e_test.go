@@ -34,7 +34,7 @@ const tooLate = "too-late"
 // runnerStep gets the rest of its command, and the result that the table wants.
 type runnerStep func(p *play, argument, want string) string
 
-// runnerSteps are all steps that don't go to the driver. clients/cases/README.md lists them.
+// runnerSteps are the steps that don't go to the driver. clients/cases/README.md lists them.
 var runnerSteps = map[string]runnerStep{
 	"rival acquire": func(p *play, key, _ string) string { return p.rivalAcquire(object{"key": key}).result() },
 	"rival run": func(p *play, key, _ string) string {
@@ -57,6 +57,10 @@ var runnerSteps = map[string]runnerStep{
 
 	"network cut":  silent(func(p *play, _ string) { p.mend = p.openRoute().cut() }),
 	"network mend": silent(func(p *play, _ string) { p.mend() }),
+
+	"burst start":  silent((*play).startBurst),
+	"burst finish": func(p *play, _, _ string) string { return p.finishBurst() },
+	"burst spread": (*play).spreadBurst,
 
 	"process freeze": silent(func(p *play, _ string) { p.driver.Freeze() }),
 	"process thaw":   silent(func(p *play, _ string) { p.driver.Thaw() }),

@@ -31,17 +31,24 @@ type world struct {
 
 	preparing      sync.WaitGroup
 	databasePlaces chan struct{}
+	spreading      sync.Mutex // one "burst spread" is enough to keep the processors busy
 
 	openingDatabase     sync.Mutex
 	postgreSQL, mariaDB string // their addresses, once they run
 }
 
+// worldOf returns a world around a running server, without variables or an environment for the drivers.
+func worldOf(t *testing.T, c *testcluster.Cluster) *world {
+	w := &world{root: t, cluster: c, server: c.Nodes[0], databasePlaces: make(chan struct{}, databaseCasesAtOnce)}
+	w.web = &http.Client{Timeout: testenv.Patience, Transport: &http.Transport{MaxIdleConnsPerHost: 32, TLSClientConfig: c.TLSConfig()}}
+	t.Cleanup(w.web.CloseIdleConnections)
+	w.variables = strings.NewReplacer()
+	return w
+}
+
 func newWorld(t *testing.T) *world {
 	c := testcluster.Start(t, testcluster.Options{Single: true})
-	w := &world{root: t, cluster: c, server: c.Nodes[0], databasePlaces: make(chan struct{}, databaseCasesAtOnce)}
-	w.web = &http.Client{Timeout: testenv.Patience, Transport: &http.Transport{MaxIdleConnsPerHost: 32}}
-	t.Cleanup(w.web.CloseIdleConnections)
-
+	w := worldOf(t, c)
 	for _, variable := range os.Environ() {
 		if !strings.HasPrefix(variable, "TICKETING_") {
 			w.env = append(w.env, variable)
