@@ -18,10 +18,10 @@ import (
 func TestEnvironments(t *testing.T) {
 	w := newTLSWorld(t)
 	w.variables = serveWithIntermediateCA(t)
-	var running sync.WaitGroup
+	var running, calm sync.WaitGroup
 	w.preparing.Add(1)
 	for _, l := range loadLanguages(t) {
-		w.start(t, &running, l.name, func(t *testing.T, prepared func()) { w.playEnvironments(t, l, prepared) })
+		w.start(t, &running, l.name, func(t *testing.T, prepared func()) { w.playEnvironments(t, l, &calm, prepared) })
 	}
 	w.preparing.Done()
 	running.Wait()
@@ -37,34 +37,32 @@ func newTLSWorld(t *testing.T) *world {
 	return w
 }
 
-// playEnvironments plays all cases at once, because they mostly wait.
-func (w *world) playEnvironments(t *testing.T, l *language, prepared func()) {
-	built := withOwnHosts(t, buildLibrary(t, l))
+// playEnvironments plays the cases side by side. The bursts wait for calm, which counts the other cases of all languages.
+func (w *world) playEnvironments(t *testing.T, l *language, calm *sync.WaitGroup, prepared func()) {
+	driver := startLibraryDriver(t, withOwnHosts(t, buildLibrary(t, l)), w.env)
 	ln := &lane{name: "environments", form: l.Forms[0]}
-	usual, bursting := w.startWarmDriver(t, built, ln), w.startWarmDriver(t, built, ln)
+	w.newPlay(t, driver, ln, nil, "warm-up").run(laneCase{steps: parseSteps(holdWarmUp)})
 
 	var running sync.WaitGroup
 	for _, c := range loadCases(t, "environments.toml") {
-		driver := usual
-		if strings.Contains(c.Steps, "burst ") {
-			driver = bursting
-		}
 		w.start(t, &running, c.Name, func(t *testing.T, prepared func()) {
+			isBurst := strings.Contains(c.Steps, "burst ")
+			if !isBurst {
+				calm.Add(1)
+				defer calm.Done()
+			}
 			p := w.newPlay(t, driver, ln, nil, c.Name)
 			steps := p.prepareName(c.Steps)
 			prepared()
 			w.preparing.Wait()
+			if isBurst {
+				calm.Wait()
+			}
 			p.run(laneCase{c.Name, c.Rule, parseSteps(steps)})
 		})
 	}
 	prepared()
 	running.Wait()
-}
-
-func (w *world) startWarmDriver(t *testing.T, l library, ln *lane) *libraryDriver {
-	driver := startLibraryDriver(t, l, w.env)
-	w.newPlay(t, driver, ln, nil, "warm-up").run(laneCase{steps: parseSteps(holdWarmUp)})
-	return driver
 }
 
 // saveTLSClientFile writes a client file with one server, and returns its path.
