@@ -44,6 +44,7 @@ func (w *world) playEnvironments(t *testing.T, l *language, calm *sync.WaitGroup
 	w.newPlay(t, driver, ln, nil, "warm-up").run(laneCase{steps: parseSteps(holdWarmUp)})
 
 	var running sync.WaitGroup
+	var bursting sync.Mutex // a driver reads its commands in order, so one burst would delay the steps of another
 	for _, c := range loadCases(t, "environments.toml") {
 		w.start(t, &running, c.Name, func(t *testing.T, prepared func()) {
 			isBurst := strings.Contains(c.Steps, "burst ")
@@ -57,6 +58,8 @@ func (w *world) playEnvironments(t *testing.T, l *language, calm *sync.WaitGroup
 			w.preparing.Wait()
 			if isBurst {
 				calm.Wait()
+				bursting.Lock()
+				defer bursting.Unlock()
 			}
 			p.run(laneCase{c.Name, c.Rule, parseSteps(steps)})
 		})
