@@ -6,6 +6,10 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
+import java.nio.channels.ClosedByInterruptException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -20,22 +24,33 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 
-/** Opens connections to one address. */
+/**
+ * Opens connections to one URL. If its host has several IP addresses, the dialer stays with one until that fails, and
+ * then prefers the one that has gone longest without a failure.
+ */
 final class Dialer {
     private static final Pattern IP_ADDRESS = Pattern.compile("[\\d.]+|.*:.*");
+    /** The least time for one of several IP addresses to accept a connection. */
+    private static final Duration SHORTEST_DIAL = Duration.ofMillis(250);
+
+    final Handshakes handshakes = new Handshakes();
 
     private final Address address;
     /** Nothing can end a lookup, so it has a thread, and all callers share the one that is under way. */
-    private final AtomicReference<Future<InetAddress>> lookup = new AtomicReference<>();
+    private final AtomicReference<Future<InetAddress[]>> lookup = new AtomicReference<>();
+    /** The host's IP addresses that have failed, the most recent last. The monitor guards it. */
+    private final List<InetAddress> failed = new ArrayList<>();
+    /** The IP address of the latest dial, or null. */
+    private volatile InetAddress latest;
 
     Dialer(Address address) {
         this.address = address;
     }
 
-    /** Returns the IP address of the host. It throws a {@link SocketTimeoutException} at the deadline. */
-    InetAddress resolve(Deadline end) throws IOException, InterruptedException {
+    /** Returns the IP addresses of the host. It throws a {@link SocketTimeoutException} at the deadline. */
+    List<InetAddress> resolve(Deadline end) throws IOException, InterruptedException {
         try {
-            return lookup().get(end.left().toNanos(), TimeUnit.NANOSECONDS);
+            return List.of(lookup().get(end.left().toNanos(), TimeUnit.NANOSECONDS));
         } catch (TimeoutException e) {
             throw new SocketTimeoutException();
         } catch (ExecutionException e) {
@@ -43,6 +58,43 @@ final class Dialer {
             unknown.initCause(e.getCause());
             throw unknown;
         }
+    }
+
+    /** Like {@link #open}, for the first IP address that accepts. Each gets a share of the time. */
+    Connection openAny(List<InetAddress> ips, SSLContext tls, Deadline end) throws IOException {
+        IOException failure = new SocketTimeoutException();
+        List<InetAddress> ordered = byPreference(ips);
+        for (int i = 0; i < ordered.size() && !end.passed(); i++) {
+            InetAddress ip = ordered.get(i);
+            Duration share = Deadline.max(end.left().dividedBy(ordered.size() - i), SHORTEST_DIAL);
+            latest = ip;
+            try {
+                return open(ip, tls, Deadline.after(Deadline.min(share, end.left())));
+            } catch (ClosedByInterruptException e) {
+                throw e;
+            } catch (IOException e) {
+                noteFailure(ip);
+                failure = e;
+            }
+        }
+        throw failure;
+    }
+
+    /** Makes the next connection prefer another IP address than the latest one. */
+    void moveOn() {
+        if (latest != null) {
+            noteFailure(latest);
+        }
+    }
+
+    synchronized void noteFailure(InetAddress ip) {
+        failed.remove(ip);
+        failed.add(ip);
+    }
+
+    private synchronized List<InetAddress> byPreference(List<InetAddress> ips) {
+        failed.retainAll(ips);
+        return ips.stream().sorted(Comparator.comparingInt(failed::indexOf)).toList();
     }
 
     /** Returns a connection before its handshake. The context is null without TLS. */
@@ -63,9 +115,9 @@ final class Dialer {
         return ip instanceof Inet6Address ? "[" + ip.getHostAddress() + "]" : ip.getHostAddress();
     }
 
-    private Future<InetAddress> lookup() {
-        FutureTask<InetAddress> next = new FutureTask<>(() -> InetAddress.getByName(address.host()));
-        Future<InetAddress> shared = lookup.updateAndGet(old -> old == null || old.isDone() ? next : old);
+    private Future<InetAddress[]> lookup() {
+        FutureTask<InetAddress[]> next = new FutureTask<>(() -> InetAddress.getAllByName(address.host()));
+        Future<InetAddress[]> shared = lookup.updateAndGet(old -> old == null || old.isDone() ? next : old);
         if (shared == next) {
             start(next);
         }

@@ -14,4 +14,9 @@ interface Endpoint {
     /** Makes later requests use new connections, unless that has happened since a failed request was sent. */
     default void dropConnections(Deadline failedSince) {
     }
+
+    /** Reports whether new connections would only add to the load after a failure, as in a burst or a long outage. */
+    default boolean keepsConnections(Answer failure, Deadline sent) {
+        return false;
+    }
 }

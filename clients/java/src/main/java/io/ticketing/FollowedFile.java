@@ -108,13 +108,13 @@ final class FollowedFile {
         listed = checked.stream().filter(version.urls()::containsKey).distinct().toList();
         for (Address address : listed) {
             byAddress.put(address, version.urls().get(address));
-            endpointOf.computeIfAbsent(address, key -> new HttpEndpoint(key, () -> access(key), this::isList));
+            endpointOf.computeIfAbsent(address, key -> new HttpEndpoint(key, () -> access(key), false, this::urlCount));
         }
         endpoints = listed.stream().map(endpointOf::get).toList();
     }
 
-    private boolean isList() {
-        return endpoints.size() > 1;
+    private int urlCount() {
+        return endpoints.size();
     }
 
     /** Returns the last valid version. */

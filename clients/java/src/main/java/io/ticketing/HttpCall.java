@@ -9,6 +9,7 @@ import java.net.InetAddress;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import javax.net.ssl.SSLContext;
@@ -26,7 +27,11 @@ final class HttpCall implements AutoCloseable {
     private final SSLContext tls;
     private final Function<String, byte[]> requestForHost;
     private final ByteArrayOutputStream received = new ByteArrayOutputStream(USUAL_ANSWER_BYTES);
-    private InetAddress ip;
+    private boolean mayReuse = true;
+    private Handshakes.Lane lane;
+    /** The lane counts a handshake of this call. */
+    private boolean isCounted;
+    private List<InetAddress> ips;
     private Deadline connectEnd;
     /** The connection until the end of its handshake, or null. */
     private Connection opening;
@@ -41,6 +46,17 @@ final class HttpCall implements AutoCloseable {
         this.pool = pool;
         this.tls = tls;
         this.requestForHost = requestForHost;
+        lane = dialer.handshakes.urgent;
+    }
+
+    /** Makes this call open a connection of its own. */
+    void skipIdleConnections() {
+        mayReuse = false;
+    }
+
+    /** Makes this call wait behind the urgent ones if connections are scarce. See {@link Handshakes}. */
+    void giveWay() {
+        lane = dialer.handshakes.patient;
     }
 
     /** Returns a moment before the first byte of the request was sent, or null if none was. */
@@ -71,8 +87,9 @@ final class HttpCall implements AutoCloseable {
     }
 
     private void send(Deadline end) throws IOException, InterruptedException {
-        if (opening == null) {
-            member = pool.take(tls);
+        boolean mayProceed = opening != null || reserve();
+        if (!mayProceed) {
+            lane.await(this::reserve, end);
         }
         if (member == null) {
             connect(end);
@@ -82,16 +99,44 @@ final class HttpCall implements AutoCloseable {
         member.connection().write(ByteBuffer.wrap(request));
     }
 
+    /** Takes an idle connection, or else the right to open one. Returns false if the call has to wait. */
+    private boolean reserve() {
+        endHandshake(); // an earlier dial may have timed out
+        if (lane.mustGiveWay()) {
+            return false;
+        }
+        member = mayReuse ? pool.take(tls) : null;
+        if (member != null) {
+            return true;
+        }
+        isCounted = lane.begin();
+        return isCounted;
+    }
+
+    private void endHandshake() {
+        if (isCounted) {
+            isCounted = false;
+            lane.end();
+        }
+    }
+
     private void connect(Deadline end) throws IOException, InterruptedException {
-        if (ip == null) {
-            ip = dialer.resolve(end);
+        if (ips == null) {
+            ips = dialer.resolve(end);
             connectEnd = Deadline.after(CONNECT_TIME);
         }
         Deadline first = end.isBefore(connectEnd) ? end : connectEnd;
         if (opening == null) {
-            opening = dialer.open(ip, tls, first);
+            opening = dialer.openAny(ips, tls, first);
         }
-        opening.establish(first);
+        InetAddress peer = opening.peer();
+        try {
+            opening.establish(first);
+        } catch (IOException e) {
+            dialer.noteFailure(peer);
+            throw e;
+        }
+        endHandshake();
         member = new Pool.Member(opening, tls, Deadline.now());
         opening = null;
     }
@@ -108,6 +153,7 @@ final class HttpCall implements AutoCloseable {
             Pool.Member done = member;
             member = null;
             pool.put(done);
+            dialer.handshakes.wakeOne();
         }
         return response.get();
     }
@@ -121,6 +167,7 @@ final class HttpCall implements AutoCloseable {
 
     @Override
     public void close() {
+        endHandshake();
         if (member != null) {
             member.connection().close();
         } else if (opening != null && hasTimedOut) {

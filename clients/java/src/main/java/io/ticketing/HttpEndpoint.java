@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 
@@ -23,31 +24,35 @@ final class HttpEndpoint implements Endpoint {
     private static final int MAX_DIRECT_BYTES = 4 << 10;
     /** With these, another program says that it has not passed the request on. */
     private static final Set<Integer> REFUSALS = Set.of(301, 302, 303, 307, 308, 400, 401, 403, 404, 405, 415, 421);
+    /** The operations on which no held lock depends. */
+    private static final Set<String> CAN_WAIT = Set.of("acquire", "holders");
     private static final int USUAL_HEAD_BYTES = 384;
     private static final String CHECK_PORT = "check that this is the port of http.listen";
 
     private final Address address;
     private final Supplier<Access> source;
     private final boolean sourceMayBlock;
-    private final BooleanSupplier needsCluster;
+    /** The number of the client's URLs. A single server must reject a client that has several. */
+    private final IntSupplier urlCount;
     private final Dialer dialer;
     private final Pool pool = new Pool(Pool.IDLE_TIME);
+    private final Outage outage = new Outage(System::nanoTime);
     /** A server has answered here. A later refusal then comes from a proxy whose routes are changing. */
     private volatile boolean hasWorked;
 
     HttpEndpoint(Address address, Supplier<Access> source, BooleanSupplier needsCluster) {
-        this(address, source, false, needsCluster);
+        this(address, source, false, () -> needsCluster.getAsBoolean() ? 2 : 1);
     }
 
     /**
      * The suppliers are asked for each request. If the source may block, as a file can, each request gets a thread.
      * Otherwise, it could stop a keeper, and the holder would get no signal of the loss.
      */
-    HttpEndpoint(Address address, Supplier<Access> source, boolean sourceMayBlock, BooleanSupplier needsCluster) {
+    HttpEndpoint(Address address, Supplier<Access> source, boolean sourceMayBlock, IntSupplier urlCount) {
         this.address = address;
         this.source = source;
         this.sourceMayBlock = sourceMayBlock;
-        this.needsCluster = needsCluster;
+        this.urlCount = urlCount;
         dialer = new Dialer(address);
     }
 
@@ -66,7 +71,18 @@ final class HttpEndpoint implements Endpoint {
 
     @Override
     public void dropConnections(Deadline failedSince) {
-        pool.drop(failedSince);
+        boolean isNewFailure = pool.drop(failedSince);
+        if (isNewFailure) {
+            dialer.moveOn();
+        }
+    }
+
+    @Override
+    public boolean keepsConnections(Answer failure, Deadline sent) {
+        if (failure.kind() == Kind.SILENCE) { // after a shortage, none is left over from before the failure
+            return dialer.handshakes.hadShortage(sent);
+        }
+        return failure.is("no_leader") && outage.isLong();
     }
 
     /** An exchange in the thread of its caller. */
@@ -76,6 +92,7 @@ final class HttpEndpoint implements Endpoint {
         private final TraceContext trace;
         private final Identity required;
         private Access access;
+        private Outage.Plan plan;
         private HttpCall call;
 
         Request(String operation, byte[] body, TraceContext trace, Identity required) {
@@ -93,12 +110,24 @@ final class HttpEndpoint implements Endpoint {
                 } catch (IllegalArgumentException e) { // the file may be in the middle of a rotation
                     return Optional.of(unreachable(e.getMessage(), e));
                 }
-                call = new HttpCall(dialer, pool, access.tls(), this::encode);
+                prepareCall();
             }
             try {
                 return call.await(end).map(this::decode);
             } catch (IOException e) {
                 return Optional.of(explain(e, call.sent() != null));
+            }
+        }
+
+        private void prepareCall() {
+            call = new HttpCall(dialer, pool, access.tls(), this::encode);
+            plan = outage.plan(urlCount.getAsInt());
+            if (plan == Outage.Plan.DIAL) {
+                dialer.moveOn();
+                call.skipIdleConnections();
+            }
+            if (CAN_WAIT.contains(operation)) {
+                call.giveWay();
             }
         }
 
@@ -108,6 +137,9 @@ final class HttpEndpoint implements Endpoint {
             head.append(address.path()).append("/v1/").append(operation).append(" HTTP/1.1\r\n");
             addHeader(head, "Host", host + address.portSuffix());
             addHeader(head, "User-Agent", "ticketing-java");
+            if (plan == Outage.Plan.KEEP) {
+                addHeader(head, "Ticketing-Keep-Alive", "true");
+            }
             if (!isProbe) {
                 addApiHeaders(head);
             }
@@ -119,7 +151,7 @@ final class HttpEndpoint implements Endpoint {
         private void addApiHeaders(StringBuilder head) {
             addHeader(head, "Content-Type", "application/json");
             addHeader(head, "Content-Length", Integer.toString(body.length));
-            if (needsCluster.getAsBoolean()) {
+            if (urlCount.getAsInt() > 1) {
                 addHeader(head, "Ticketing-Cluster", "required");
             }
             if (!required.isNone()) {
@@ -140,6 +172,7 @@ final class HttpEndpoint implements Endpoint {
             Identity identity = Identity.parse(response.header(Identity.HEADER));
             Duration age = Identity.parseAge(response.header(Identity.AGE_HEADER));
             Answer answer = read(operation, response.status(), response.body(), call.sent());
+            outage.note(answer.is("no_leader"));
             Answer announced = answer.withIdentity(identity, age);
             if (!response.header("Ticketing-Forwarded").isEmpty()) {
                 announced = announced.withFlag(Answer.FORWARDED);

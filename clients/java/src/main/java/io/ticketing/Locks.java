@@ -326,7 +326,7 @@ public final class Locks {
             for (Address address : addresses) {
                 SSLContext context = address.tls() ? tls.contextFor(address) : null;
                 Supplier<Access> source = sourceOf(context, secret);
-                endpoints.add(new HttpEndpoint(address, source, isTokenInFile, () -> addresses.size() > 1));
+                endpoints.add(new HttpEndpoint(address, source, isTokenInFile, addresses::size));
             }
             return endpoints;
         }

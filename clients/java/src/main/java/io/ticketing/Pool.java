@@ -75,15 +75,16 @@ final class Pool {
         }
     }
 
-    /** See {@link Endpoint#dropConnections}. */
-    void drop(Deadline failedSince) {
+    /** See {@link Endpoint#dropConnections}. Returns false if there was nothing new to drop. */
+    boolean drop(Deadline failedSince) {
         synchronized (this) {
             if (!lastDrop.isBefore(failedSince)) {
-                return;
+                return false;
             }
             lastDrop = Deadline.now();
         }
         closeIf(each -> isDropped(each.member()));
+        return true;
     }
 
     private synchronized Idle newest() {

@@ -120,7 +120,8 @@ final class Transport {
 
         // Idle connections lead to the same dead peer. Behind a load balancer, a new one can reach another node.
         boolean hasFailed = answer.is(Answer.UNKNOWN) || answer.is("no_leader");
-        if (hasFailed || answer.is(Answer.OTHER_CLUSTER)) {
+        boolean needsOtherNode = hasFailed || answer.is(Answer.OTHER_CLUSTER);
+        if (needsOtherNode && !endpoint.keepsConnections(answer, sent)) {
             endpoint.dropConnections(sent);
         }
         if (hasFailed || answer.is(Answer.UNREACHABLE)) {

@@ -1,0 +1,80 @@
+package io.ticketing;
+
+import java.net.SocketTimeoutException;
+import java.time.Duration;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Limits how many connections to one URL are opened at once, because with little CPU time, many simultaneous handshakes
+ * would all time out. Further requests wait for a free connection, or for their turn to open one. Urgent requests, on
+ * which held locks depend, go first.
+ */
+final class Handshakes {
+    /** The limit for each lane. */
+    static final int MAX = Math.max(4, 2 * Runtime.getRuntime().availableProcessors());
+
+    /** A waiting request also looks this often without a signal, which a late handshake doesn't give. */
+    private static final Duration LOOK_TIME = Duration.ofMillis(500);
+
+    final Lane urgent = new Lane();
+    final Lane patient = new Lane();
+
+    private volatile Deadline lastShortage = Deadline.now();
+
+    /** The requests of one priority. */
+    final class Lane {
+        private final Semaphore permits = new Semaphore(MAX);
+        private final Semaphore signals = new Semaphore(0);
+        private final AtomicInteger waiting = new AtomicInteger();
+
+        /** Reports whether a request must leave the idle connections to more urgent ones. */
+        boolean mustGiveWay() {
+            return this == patient && urgent.waiting.get() > 0;
+        }
+
+        /** Reports whether the caller may open a connection. If so, it must call {@link #end}. */
+        boolean begin() {
+            return permits.tryAcquire();
+        }
+
+        void end() {
+            permits.release();
+            wakeOne();
+        }
+
+        /** Repeats a request's search for a connection until it succeeds. It throws at the deadline. */
+        void await(BooleanSupplier search, Deadline end) throws SocketTimeoutException, InterruptedException {
+            waiting.incrementAndGet();
+            try {
+                while (!end.passed()) {
+                    boolean hasFound = search.getAsBoolean();
+                    if (hasFound) {
+                        return;
+                    }
+                    lastShortage = Deadline.now();
+                    signals.tryAcquire(Deadline.min(end.left(), LOOK_TIME).toNanos(), TimeUnit.NANOSECONDS);
+                }
+                throw new SocketTimeoutException();
+            } finally {
+                waiting.decrementAndGet();
+                wakeOne(); // the next one may have given way to this one
+            }
+        }
+    }
+
+    /** Lets the next waiting request search again. */
+    void wakeOne() {
+        Lane lane = urgent.waiting.get() > 0 ? urgent : patient;
+        if (lane.signals.availablePermits() < lane.waiting.get()) {
+            lane.signals.release();
+        }
+    }
+
+    /** Reports whether a request has had to wait for a connection since a moment. */
+    boolean hadShortage(Deadline since) {
+        return since.isBefore(lastShortage);
+    }
+}
