@@ -28,6 +28,7 @@ final class Acquisition {
     private static final Duration GRACE = Duration.ofSeconds(3);
     /** The part of the grace that is left for late timers and for the return. */
     private static final Duration GRACE_MARGIN = Duration.ofMillis(200);
+    private static final Duration RENEWAL_CHECK = Duration.ofMillis(50);
 
     private final Locks locks;
     private final Terms terms;
@@ -99,6 +100,10 @@ final class Acquisition {
             return startBy == null ? Deadline.FOREVER
                     : Deadline.max(Duration.between(Instant.now(), startBy), Duration.ZERO);
         }
+    }
+
+    /** The last attempt before a deadline gets little time. If it was cut short, it must not hide an earlier cause. */
+    private record Attempt(Answer answer, boolean wasCutShort) {
     }
 
     Acquisition(Locks locks, Terms terms, Limits limits, Consumer<Duration> onCooldown) {
@@ -190,6 +195,7 @@ final class Acquisition {
                 case Answer.OK -> {
                     checkInTime(key, "the grant came too late", null);
                     hold.add(claim, answer);
+                    awaitFreshLease(hold, key);
                     tokens.add(answer.token());
                 }
                 case "held" -> {
@@ -207,6 +213,16 @@ final class Acquisition {
         return true;
     }
 
+    /** Waits for the renewal of a grant that arrived late, so that the work doesn't begin just before a loss. */
+    private void awaitFreshLease(Hold hold, String key) throws InterruptedException {
+        Grant grant = hold.grant(key);
+        Deadline end = Deadline.after(Deadline.min(limits.left(), untilYield()).dividedBy(2));
+        while (grant.isStale() && hold.mayWork() && !end.passed()) {
+            hold.awaitEnd(Deadline.min(end.left(), RENEWAL_CHECK));
+            checkInTime(key, "the grant came too late", null);
+        }
+    }
+
     private TicketingException waitTooShort(String key, String code, int acquired) {
         return new TicketingException("acquire", key, code, "the wait was too short: it ended after " + acquired
                 + " of " + terms.keys().size() + " keys, which are acquired one after another; use a longer wait");
@@ -217,14 +233,13 @@ final class Acquisition {
         boolean mayBeOwn = !suspects.isEmpty();
         boolean triesOnce = untilYield().isZero();
         Answer obstacle = null; // why the earlier attempts have not decided
-        try (WaitLog log = new WaitLog(locks, claim.key, limits)) {
+        try (WaitLog log = new WaitLog(locks, claim.key, limits); Turns.Place place = locks.turns.join(claim.key)) {
+            awaitTurn(place, claim.key, hold);
             while (true) {
                 Duration poll = Deadline.min(locks.poll, log.untilNext());
-                Duration limit = limits.forAttempt(claim.attempts.hadSilence());
-                if (!triesOnce) {
-                    limit = Deadline.min(limit, untilYield().plus(YIELD_OVERRUN));
-                }
-                Answer answer = claim.attempt(Deadline.min(limits.waitEnd().left(), untilYield()), poll, limit);
+                Deadline yieldEnd = Deadline.after(triesOnce ? Deadline.FOREVER : untilYield().plus(YIELD_OVERRUN));
+                Attempt attempt = claim.isQueued() ? send(claim, poll, yieldEnd) : sendThrottled(claim, poll, yieldEnd);
+                Answer answer = attempt.answer();
                 if (terms.period() != null) {
                     terms.period().learn(answer);
                 }
@@ -239,9 +254,7 @@ final class Acquisition {
                 }
                 // The next attempt asks all addresses, and may find that the cluster was rebuilt long ago.
                 boolean mayFollow = obstacle == null && answer.is(Answer.OTHER_CLUSTER);
-                // The last attempt before a deadline gets little time, so its silence must not hide the cause.
-                boolean wasCutShort = answer.kind() == Answer.Kind.SILENCE && limit.compareTo(SHORT_ATTEMPT) < 0;
-                if (obstacle == null || !wasCutShort) {
+                if (obstacle == null || !attempt.wasCutShort()) {
                     obstacle = answer;
                 }
                 checkInTime(claim.key, obstacle);
@@ -266,6 +279,42 @@ final class Acquisition {
                 }
             }
         }
+    }
+
+    /** Waits for the call's turn. A call that can't wait any longer goes ahead, since only the server can refuse it. */
+    private void awaitTurn(Turns.Place place, String key, Hold hold) throws InterruptedException {
+        while (hold.mayWork() && !waitLeft().isZero()) {
+            Duration left = Deadline.min(waitLeft(), limits.untilStartBy());
+            boolean hasTurn = place.await(Deadline.min(left, locks.poll));
+            if (hasTurn) {
+                return;
+            }
+            checkInTime(key, "earlier calls of this client were still waiting for the key", null);
+        }
+    }
+
+    private Attempt sendThrottled(Claim claim, Duration poll, Deadline yieldEnd) throws InterruptedException {
+        Duration left = Deadline.min(limits.graceEnd().left(), limits.untilStartBy());
+        boolean maySend = locks.throttle.enter(Deadline.min(left, yieldEnd.left()));
+        if (!maySend) {
+            return new Attempt(Throttle.notSent(), true);
+        }
+        try {
+            return send(claim, locks.throttle.limitPoll(poll), yieldEnd);
+        } finally {
+            locks.throttle.leave();
+        }
+    }
+
+    private Attempt send(Claim claim, Duration poll, Deadline yieldEnd) throws InterruptedException {
+        Duration limit = Deadline.min(limits.forAttempt(claim.attempts.hadSilence()), yieldEnd.left());
+        Answer answer = claim.attempt(waitLeft(), poll, limit);
+        boolean wasCutShort = answer.kind() == Answer.Kind.SILENCE && limit.compareTo(SHORT_ATTEMPT) < 0;
+        return new Attempt(answer, wasCutShort);
+    }
+
+    private Duration waitLeft() {
+        return Deadline.min(limits.waitEnd().left(), untilYield());
     }
 
     /** Returns the result of a call whose time is over. It never claims that the key is held. */

@@ -54,6 +54,11 @@ final class Claim {
         }
     }
 
+    /** Reports whether the server keeps a place for this claim. It does so only if the next attempt follows at once. */
+    boolean isQueued() {
+        return isQueued;
+    }
+
     /** Asks for the key once. It returns after about the poll, and within the limit. */
     Answer attempt(Duration waitLeft, Duration longestPoll, Duration limit) throws InterruptedException {
         Deadline waitEnd = Deadline.after(waitLeft);

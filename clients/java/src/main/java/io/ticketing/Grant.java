@@ -17,6 +17,7 @@ final class Grant {
     private volatile Deadline leaseEnd;
     private Deadline nextRenewal;
     private Answer failedRenewal;
+    private volatile boolean isStale;
 
     Grant(Transport transport, Terms terms, Claim claim, Answer answer) {
         this.transport = transport;
@@ -25,6 +26,16 @@ final class Grant {
         this.answer = answer;
         token = answer.token();
         count(answer);
+        Duration expected = Deadline.min(terms.lease(), terms.maximum());
+        isStale = usable().compareTo(expected.dividedBy(2)) < 0;
+        if (isStale) {
+            renewNow();
+        }
+    }
+
+    /** Reports whether the grant arrived with less than half of its lease, and has not been renewed yet. */
+    boolean isStale() {
+        return isStale;
     }
 
     String key() {
@@ -54,6 +65,7 @@ final class Grant {
             leaseEnd = latest.leaseEnd();
             nextRenewal = Deadline.after(usable().dividedBy(3));
             failedRenewal = null;
+            isStale = false;
         } else if (failedRenewal == null || !latest.is(Answer.UNKNOWN)) { // a rejection says more than a later timeout
             failedRenewal = latest;
         }

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -31,6 +32,8 @@ final class Hold {
     private final List<Keeper> keepers = new ArrayList<>();
     private final List<Runnable> lossListeners = new ArrayList<>();
     private final List<Runnable> endListeners = new ArrayList<>();
+    /** Opens when the work must end. Before Java 24, a wait on the monitor would pin a virtual thread's carrier. */
+    private final CountDownLatch ended = new CountDownLatch(1);
     private Deadline maximum = Deadline.after(Deadline.FOREVER);
     /** Why the lock is lost, or null. It never comes back. */
     private Loss loss;
@@ -131,7 +134,7 @@ final class Hold {
         stop = request;
         Transport.THREADS.execute( // a slow handler of the log must not delay the renewals
                 () -> Transport.LOG.log(Level.WARNING, "hold \"{0}\": {1}", request.key(), request.describe()));
-        notifyAll();
+        ended.countDown();
         notifyListeners();
     }
 
@@ -182,10 +185,10 @@ final class Hold {
         notifyListeners();
     }
 
-    synchronized boolean awaitEnd(Duration time) throws InterruptedException {
+    boolean awaitEnd(Duration time) throws InterruptedException {
         Deadline deadline = Deadline.after(time);
         while (mayWork() && !deadline.passed()) {
-            TimeUnit.NANOSECONDS.timedWait(this, Deadline.min(deadline.left(), CHECK_TIME).toNanos());
+            ended.await(Deadline.min(deadline.left(), CHECK_TIME).toNanos(), TimeUnit.NANOSECONDS);
         }
         return !mayWork();
     }
@@ -213,6 +216,7 @@ final class Hold {
         }
         isHeld(); // notices a lease that has just expired
         closed = true;
+        ended.countDown();
         keepers.forEach(Keeper::cancel);
         ALL.remove(this);
         notifyAll();
@@ -314,7 +318,7 @@ final class Hold {
         }
     }
 
-    /** Makes the keepers and all waiting threads look at the state now. */
+    /** Makes the keepers look at the state now. */
     private void wake() {
         keepers.forEach(Keeper::start);
         notifyAll();
@@ -358,6 +362,7 @@ final class Hold {
     private void lose(Loss reason) {
         if (!closed && loss == null) {
             loss = reason;
+            ended.countDown();
             wake();
         }
     }

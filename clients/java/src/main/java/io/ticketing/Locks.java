@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -42,6 +43,9 @@ public final class Locks {
     final String cronZone;
     /** The keys for which a waiter writes the {@link WaitLog}. */
     final Set<String> reportedKeys = ConcurrentHashMap.newKeySet();
+    final Executor holderLookups = WaitLog.newLookups();
+    final Turns turns = new Turns();
+    final Throttle throttle = new Throttle();
 
     private final Duration retryTime;
 

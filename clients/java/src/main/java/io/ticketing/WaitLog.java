@@ -4,10 +4,16 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 
 /** Logs why an acquire is still waiting, at growing intervals. One waiter of a client reports for each key. */
 final class WaitLog implements AutoCloseable {
     private static final Duration LONGEST_INTERVAL = Duration.ofMinutes(10);
+    private static final int MAX_LOOKUPS = 4;
+    private static final int MAX_QUEUED_LOOKUPS = 256;
     private static final String HOW_TO_LIMIT_A_TRY = "; a try keeps looking for a server during an outage: "
             + "to fail sooner, pass a short wait such as Duration.ofMillis(200), or set a shorter retryTime";
 
@@ -25,6 +31,15 @@ final class WaitLog implements AutoCloseable {
         this.limits = limits;
         interval = locks.firstWarning;
         next = Deadline.after(interval);
+    }
+
+    /** Returns the threads in which a client looks up holders for the log. They drop the surplus of a burst. */
+    static Executor newLookups() {
+        var threads = new ThreadPoolExecutor(MAX_LOOKUPS, MAX_LOOKUPS, 1, TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(MAX_QUEUED_LOOKUPS), Transport::newThread,
+                new ThreadPoolExecutor.DiscardPolicy());
+        threads.allowCoreThreadTimeOut(true);
+        return threads;
     }
 
     Duration untilNext() {
@@ -46,7 +61,7 @@ final class WaitLog implements AutoCloseable {
         if (pause.isPresent()) {
             log("still waiting", pause.get().describe());
         } else if (answer.is("waiting")) {
-            Transport.THREADS.execute(this::reportHolders); // the next poll must follow at once
+            locks.holderLookups.execute(this::reportHolders); // the next poll must follow at once
         } else {
             log("still retrying", answer + (limits.isRetryingTry() ? HOW_TO_LIMIT_A_TRY : ""));
         }

@@ -1,0 +1,117 @@
+package io.ticketing;
+
+import static io.ticketing.Checks.fails;
+import static java.time.Duration.ZERO;
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The calls that wait inside the library. The test takes the places of the other callers. */
+@Timeout(120)
+class BurstTest {
+    private final FakeServer server = new FakeServer();
+    private final List<String> sent = new CopyOnWriteArrayList<>();
+    private final Endpoint recorded = (operation, json, trace, required) -> {
+        sent.add(operation);
+        return server.exchange(operation, json, trace, required);
+    };
+    private final Locks locks = Locks.builder().build(List.of(recorded));
+
+    private List<Turns.Place> join(String key, int count) {
+        return Stream.generate(() -> locks.turns.join(key)).limit(count).toList();
+    }
+
+    private void fillThrottle() throws InterruptedException {
+        for (int i = 0; i < Throttle.MAX_UNANSWERED; i++) {
+            assertThat(locks.throttle.enter(ZERO)).isTrue();
+        }
+    }
+
+    @Test
+    void callsForOneKeyGetTheirTurnsInOrder() throws Exception {
+        List<Turns.Place> ahead = join("k", Turns.MAX_PER_KEY);
+        List<Turns.Place> behind = join("k", 3);
+        behind.get(0).close();
+        assertThat(behind.get(1).await(ZERO)).isFalse();
+        ahead.get(0).close();
+        assertThat(behind.get(2).await(ZERO)).isFalse();
+        assertThat(behind.get(1).await(ZERO)).isTrue();
+    }
+
+    @Test
+    void firstCallForAKeyNeverWaitsForOtherKeys() throws Exception {
+        List<Turns.Place> others = join("other", 2);
+        for (int i = 1; i < Turns.MAX_EXTRA; i++) {
+            join("other" + i, 2);
+        }
+        List<Turns.Place> places = join("k", 3);
+        assertThat(places.get(0).await(ZERO)).isTrue();
+        assertThat(places.get(1).await(ZERO)).isFalse();
+        places.get(0).close();
+        assertThat(places.get(1).await(ZERO)).isTrue();
+        assertThat(places.get(2).await(ZERO)).isFalse();
+        others.get(0).close();
+        assertThat(places.get(2).await(ZERO)).isTrue();
+    }
+
+    @Test
+    void callWithoutATurnAsksTheServerWhenItsWaitEnds() throws Exception {
+        join("k", Turns.MAX_PER_KEY);
+        assertThat(locks.request("k").tryRun(ZERO, Lock::check)).isTrue();
+        assertThat(locks.request("k").retryTime(Server.TIMEOUT).tryRun(ofMillis(20), Lock::check)).isTrue();
+    }
+
+    @Test
+    void callWithoutATurnEndsAtItsDeadlineOrAnInterrupt() {
+        join("k", Turns.MAX_PER_KEY);
+        fails("too_late", () -> locks.request("k").startBy(Instant.now().plusMillis(200)).hold());
+        Thread.currentThread().interrupt();
+        assertThrows(InterruptedException.class, () -> locks.hold("k"));
+        assertThat(sent).isEmpty();
+    }
+
+    @Test
+    void renewalsAndReleasesPassTheAcquiresThatWait() throws Exception {
+        try (Lock lock = locks.request("k").lease(ofSeconds(10)).hold()) {
+            fillThrottle();
+            assertThat(fails("unreachable", () -> locks.request("other").tryHold(ofMillis(1))))
+                    .hasMessageContaining("other acquires of this client");
+            Server.await(() -> sent.contains("renew"));
+            lock.check();
+        }
+        assertThat(server.isHeld("k")).isFalse();
+    }
+
+    @Test
+    void grantThatArrivesLateIsRenewedBeforeTheWork() throws Exception {
+        Endpoint late = (operation, json, trace, required) -> server.exchange(operation, json, trace, required)
+                .map(answer -> {
+                    if (operation.equals("acquire")) {
+                        answer.body().addProperty("valid_ms", 60_000);
+                    }
+                    return answer;
+                });
+        try (Lock lock = Locks.builder().build(List.of(late)).request("k").lease(ofSeconds(240)).hold()) {
+            assertThat(lock.hold.remaining()).isGreaterThan(ofSeconds(120));
+        }
+    }
+
+    @Test
+    void waitersForManyHeldKeysLeaveRoomForAFreeOne() throws Exception {
+        Locks rival = Locks.builder().build(List.of(server));
+        List<String> keys = Stream.iterate(0, i -> i + 1).limit(Throttle.MAX_UNANSWERED).map(i -> "k" + i).toList();
+        try (Lock held = rival.requestAll(keys).hold()) {
+            keys.forEach(key -> Transport.THREADS.submit(() -> locks.request(key).run(Lock::check)));
+            Server.await(() -> sent.size() >= 2 * keys.size());
+            assertThat(locks.request("free").tryRun(ofSeconds(5), lock -> held.check())).isTrue();
+        }
+    }
+}
