@@ -55,7 +55,7 @@ func TestHTTPLibrariesOpenFewConnectionsInAnOutageAndStillFindAnotherNode(t *tes
 	working.AwaitReady()
 
 	for _, l := range loadLanguages(t) {
-		if !slices.Contains(httpLanguages, l.name) || l.name == "java" {
+		if !slices.Contains(httpLanguages, l.name) {
 			continue
 		}
 		t.Run(l.name, func(t *testing.T) {
