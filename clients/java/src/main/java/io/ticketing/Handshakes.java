@@ -2,6 +2,8 @@ package io.ticketing;
 
 import java.net.SocketTimeoutException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -16,7 +18,7 @@ final class Handshakes {
     /** The limit for each lane. */
     static final int MAX = Math.max(4, 2 * Runtime.getRuntime().availableProcessors());
 
-    /** A waiting request also looks this often without a signal, which a late handshake doesn't give. */
+    /** A waiting request also looks this often without a signal, which a late or expired handshake doesn't give. */
     private static final Duration LOOK_TIME = Duration.ofMillis(500);
 
     final Lane urgent = new Lane();
@@ -26,7 +28,8 @@ final class Handshakes {
 
     /** The requests of one priority. */
     final class Lane {
-        private final Semaphore permits = new Semaphore(MAX);
+        /** When each open handshake stops counting. The lane's monitor guards it. */
+        private final List<Deadline> expiries = new ArrayList<>();
         private final Semaphore signals = new Semaphore(0);
         private final AtomicInteger waiting = new AtomicInteger();
 
@@ -35,13 +38,18 @@ final class Handshakes {
             return this == patient && urgent.waiting.get() > 0;
         }
 
-        /** Reports whether the caller may open a connection. If so, it must call {@link #end}. */
-        boolean begin() {
-            return permits.tryAcquire();
+        /** Reports whether the caller may open a connection. That counts until {@link #end} or the expiry. */
+        synchronized boolean begin(Deadline expiry) {
+            expiries.removeIf(Deadline::passed);
+            boolean hasRoom = expiries.size() < MAX;
+            if (hasRoom) {
+                expiries.add(expiry);
+            }
+            return hasRoom;
         }
 
-        void end() {
-            permits.release();
+        synchronized void end(Deadline expiry) {
+            expiries.remove(expiry);
             wakeOne();
         }
 

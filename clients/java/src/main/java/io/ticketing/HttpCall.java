@@ -20,6 +20,8 @@ import javax.net.ssl.SSLContext;
  */
 final class HttpCall implements AutoCloseable {
     private static final Duration CONNECT_TIME = Duration.ofSeconds(3);
+    /** An urgent call stays open beside its retry, so a frozen node must not keep the lane full for longer. */
+    private static final Duration URGENT_COUNT_TIME = Duration.ofSeconds(1);
     private static final int USUAL_ANSWER_BYTES = 512;
 
     private final Dialer dialer;
@@ -29,8 +31,9 @@ final class HttpCall implements AutoCloseable {
     private final ByteArrayOutputStream received = new ByteArrayOutputStream(USUAL_ANSWER_BYTES);
     private boolean mayReuse = true;
     private Handshakes.Lane lane;
-    /** The lane counts a handshake of this call. */
-    private boolean isCounted;
+    private Duration countTime = URGENT_COUNT_TIME;
+    /** Until when the lane counts a handshake of this call, or null. */
+    private Deadline countedUntil;
     private List<InetAddress> ips;
     private Deadline connectEnd;
     /** The connection until the end of its handshake, or null. */
@@ -57,6 +60,7 @@ final class HttpCall implements AutoCloseable {
     /** Makes this call wait behind the urgent ones if connections are scarce. See {@link Handshakes}. */
     void giveWay() {
         lane = dialer.handshakes.patient;
+        countTime = Deadline.FOREVER;
     }
 
     /** Returns a moment before the first byte of the request was sent, or null if none was. */
@@ -109,14 +113,16 @@ final class HttpCall implements AutoCloseable {
         if (member != null) {
             return true;
         }
-        isCounted = lane.begin();
-        return isCounted;
+        Deadline expiry = Deadline.after(countTime);
+        boolean mayOpen = lane.begin(expiry);
+        countedUntil = mayOpen ? expiry : null;
+        return mayOpen;
     }
 
     private void endHandshake() {
-        if (isCounted) {
-            isCounted = false;
-            lane.end();
+        if (countedUntil != null) {
+            lane.end(countedUntil);
+            countedUntil = null;
         }
     }
 

@@ -2,11 +2,15 @@ package io.ticketing;
 
 import static java.time.Duration.ofMillis;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.util.List;
 import java.util.concurrent.Future;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -14,7 +18,9 @@ import org.junit.jupiter.api.Timeout;
 /** Which requests get a connection while many are being opened. The server never answers. */
 @Timeout(120)
 class HandshakesTest {
-    private final ServerSocket listener = new ServerSocket(0, 0, InetAddress.getByName("127.0.0.1"));
+    private static final Deadline NEVER = Deadline.after(Deadline.FOREVER);
+
+    private final ServerSocket listener = new ServerSocket(0, 1024, InetAddress.getByName("127.0.0.1"));
     private final Dialer dialer = new Dialer(Address.parse("127.0.0.1:" + listener.getLocalPort(), false));
     private final Pool pool = new Pool(Deadline.FOREVER);
     private final HttpCall acquire = new HttpCall(dialer, pool, null, host -> new byte[1]);
@@ -33,7 +39,7 @@ class HandshakesTest {
 
     private static void fill(Handshakes.Lane lane) {
         for (int i = 0; i < Handshakes.MAX; i++) {
-            assertThat(lane.begin()).isTrue();
+            assertThat(lane.begin(NEVER)).isTrue();
         }
     }
 
@@ -53,8 +59,24 @@ class HandshakesTest {
         fill(dialer.handshakes.patient);
         assertWaits(acquire);
         send(renewal);
-        dialer.handshakes.patient.end();
+        dialer.handshakes.patient.end(NEVER);
         send(acquire);
+    }
+
+    @Test
+    void renewalGetsPastHandshakesWithAFrozenNode() throws Exception {
+        SSLContext tls = SSLContext.getDefault();
+        List<HttpCall> frozen = Stream.generate(() -> new HttpCall(dialer, pool, tls, host -> new byte[1]))
+                .limit(Handshakes.MAX).toList();
+        try {
+            for (HttpCall call : frozen) {
+                // It throws if the machine stalls, and stays open all the same.
+                catchThrowable(() -> call.await(Deadline.after(ofMillis(10))));
+            }
+            send(renewal);
+        } finally {
+            frozen.forEach(HttpCall::close);
+        }
     }
 
     @Test
