@@ -24,12 +24,19 @@ var withoutRace = map[string]string{
 	"web/browser":        "drives Chromium against a separate program",
 }
 
+// arithmetic are the packages of the standard library that the race detector slows down most, in every TLS handshake and every
+// bundle. The detector leaves them alone. Our code reaches them only through packages that it does watch, such as crypto/tls.
+var arithmetic = []string{
+	"compress/flate", "crypto/internal/fips140/bigmod", "crypto/internal/fips140/edwards25519/...", "crypto/internal/fips140/mlkem",
+	"crypto/internal/fips140/nistec/...",
+}
+
 // raceSuites returns the quick tests of all modules, with the race detector.
 //
 // The detector can crash if timers of testing/synctest fire on two processors at once (golang/go#78156).
 // So the packages that use synctest form a suite with one processor.
 func raceSuites(packages []goPackage) (suites []suite, err error) {
-	options, err := raceOptions()
+	env, err := raceEnv()
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +54,7 @@ func raceSuites(packages []goPackage) (suites []suite, err error) {
 		for _, module := range slices.Sorted(maps.Keys(dirs)) {
 			s := packageSuite(racePart, module, dirs[module], flags...)
 			s.label = fmt.Sprintf("race in %s, %s", "./"+path.Join(module, "..."), kind)
-			s.env = []string{options}
+			s.env = env
 			suites = append(suites, s)
 		}
 	}
@@ -59,11 +66,19 @@ func raceSuites(packages []goPackage) (suites []suite, err error) {
 // knownRaces explains the one race that is ignored.
 const knownRaces = "core/replica/internal/raftfix/races.txt"
 
-// raceOptions returns the variable GORACE. By default, each process would sleep for a second before it exits.
-// The user's own options come last, so they take precedence.
-func raceOptions() (string, error) {
+// raceEnv returns the variables for the race detector. They also apply to the programs that the tests build and start.
+func raceEnv() ([]string, error) {
+	flags, err := ownGoFlags()
+	if err != nil {
+		return nil, err
+	}
+	for _, pattern := range arithmetic {
+		flags += " -gcflags=" + pattern + "=-race=false"
+	}
 	file, err := filepath.Abs(knownRaces)
-	return fmt.Sprintf("GORACE=atexit_sleep_ms=50 suppressions='%s' %s", file, os.Getenv("GORACE")), err
+	// By default, each process sleeps for a second before it exits. The user's own options come last, so they take precedence.
+	options := fmt.Sprintf("atexit_sleep_ms=50 suppressions='%s' %s", file, os.Getenv("GORACE"))
+	return []string{"GOFLAGS=" + flags, "GORACE=" + options}, err
 }
 
 // usesFakeTime reports whether tests with this import use testing/synctest, which clitest does for them.

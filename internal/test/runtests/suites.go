@@ -86,13 +86,22 @@ const buildFlags = "-trimpath -gcflags=all=-dwarf=false -ldflags=-w"
 // buildEnv returns the variables with which Go compiles as "make build" does. With them, the tests and the programs that they
 // build reuse what "make run" has compiled, instead of compiling the product and all its libraries a second time.
 func buildEnv() ([]string, error) {
-	own, err := exec.Command("go", "env", "GOFLAGS").Output()
+	own, err := ownGoFlags()
 	if err != nil {
-		return nil, fmt.Errorf("go env: %w", err)
+		return nil, err
 	}
-	flags := strings.TrimSpace(buildFlags + " " + string(own))
+	flags := strings.TrimSpace(buildFlags + " " + own)
 	const rareCollections = "GOGC=400" // the compiler and the simulations make much garbage, but keep little
 	return []string{"CGO_ENABLED=0", "GOFLAGS=" + flags, rareCollections}, nil
+}
+
+// ownGoFlags returns the flags that the user or .ci/run has set for Go.
+func ownGoFlags() (string, error) {
+	flags, err := exec.Command("go", "env", "GOFLAGS").Output()
+	if err != nil {
+		return "", fmt.Errorf("go env: %w", err)
+	}
+	return strings.TrimSpace(string(flags)), nil
 }
 
 // goTest returns a command line. It uses no cached results, because the cache doesn't know what a test's child
