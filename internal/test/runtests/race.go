@@ -25,7 +25,7 @@ var withoutRace = map[string]string{
 }
 
 // arithmetic are the packages of the standard library that the race detector slows down most, in every TLS handshake and every
-// bundle. The detector leaves them alone. Our code reaches them only through packages that it does watch, such as crypto/tls.
+// bundle. The detector leaves them alone, but still watches their callers, such as crypto/tls and compress/gzip.
 var arithmetic = []string{
 	"compress/flate", "crypto/internal/fips140/bigmod", "crypto/internal/fips140/edwards25519/...", "crypto/internal/fips140/mlkem",
 	"crypto/internal/fips140/nistec/...",
