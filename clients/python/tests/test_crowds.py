@@ -1,14 +1,17 @@
 """What a client's calls cost each other in a burst or a long outage."""
 
-from collections.abc import Callable
+import asyncio
+import threading
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
+from typing import Any
 
 import pytest
 from conftest import TIMEOUT, Proxy, eventually, refuse
 
 import ticketing_locks as tl
-from ticketing_locks import _claim, _outage, _turns
+from ticketing_locks import _claim, _lease, _outage, _turns
 
 
 @pytest.fixture(autouse=True)
@@ -16,12 +19,82 @@ def one_turn(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(_turns, "MAX_WAITERS", 1)
 
 
+def await_line(length: int) -> None:
+    eventually(lambda: length == max(map(len, _turns._lines.get().lines.copy().values()), default=0))
+
+
+def use(hold: tl.Hold, form: str) -> None:
+    if form == "thread":
+        hold(list)()
+    else:
+        asyncio.run(hold(asyncio.sleep)(0))
+
+
+@pytest.fixture
+def crowd(locks: tl.Locks, key: str, other: Callable[[], object]) -> Iterator[ThreadPoolExecutor]:
+    """Return a pool in which a call for the held key already has the only turn."""
+    with ThreadPoolExecutor() as pool:
+        pool.submit(locks.hold(key)(list))
+        eventually(lambda: any(key in thread.name for thread in threading.enumerate()))
+        yield pool
+        other()
+
+
+@pytest.mark.parametrize("form", ["thread", "task"])
+def test_a_call_in_line_gets_no_thread_and_sleeps(
+    locks: tl.Locks, key: str, crowd: ThreadPoolExecutor, monkeypatch: pytest.MonkeyPatch, form: str
+) -> None:
+    lease, sleeps = _lease.Lease(15), []
+
+    def pause(*arguments: Any) -> float:
+        sleeps.append(_lease.Lease.pause(lease, *arguments))
+        return sleeps[-1]
+
+    monkeypatch.setattr(lease, "pause", pause)
+    monkeypatch.setattr(locks._real, "new_lease", lambda _: lease)
+    crowd.submit(use, locks.hold(key), form)
+    eventually(lambda: sleeps and sleeps[-1] > TIMEOUT)
+    use(tl.Locks(locks._real.config.urls[0].geturl()).hold("free", shared=True), form)  # the keeper works in order
+    assert sum(key in thread.name for thread in threading.enumerate()) == 1
+
+
+@pytest.mark.parametrize("form", ["thread", "task"])
+def test_a_call_in_line_ends_at_its_limit(
+    locks: tl.Locks, key: str, crowd: ThreadPoolExecutor, suspend: Callable[[float], None], form: str
+) -> None:
+    call = crowd.submit(use, locks.hold(key, wait=1000), form)
+    await_line(2)
+    suspend(1000)
+    assert isinstance(call.exception(TIMEOUT), tl.Held | tl.Unavailable)
+    await_line(1)
+
+
+def test_a_cancelled_call_leaves_the_line(locks: tl.Locks, key: str, crowd: ThreadPoolExecutor) -> None:
+    async def main() -> None:
+        task = asyncio.create_task(locks.hold(key)(asyncio.sleep)(0))
+        await asyncio.to_thread(await_line, 2)
+        task.cancel()
+        await asyncio.wait([task])
+
+    asyncio.run(main())
+    await_line(1)
+
+
+@pytest.mark.parametrize("options", [{"slots": 4}, {"shared": True}])
+def test_a_lock_has_more_holders_than_turns(
+    locks: tl.Locks, key: str, other: Callable[[], object], options: dict[str, Any]
+) -> None:
+    meet = locks.hold(key, **options)(threading.Barrier(4, timeout=TIMEOUT).wait)
+    with ThreadPoolExecutor(4) as pool:
+        calls = [pool.submit(meet) for _ in range(4)]
+        await_line(4)
+        other()
+    assert {call.result() for call in calls} == {0, 1, 2, 3}
+
+
 def test_a_call_for_a_held_key_soon_makes_room(proxy: Proxy, key: str, other: Callable[[], object]) -> None:
     def polls() -> list[str]:
         return [body["poll"] for body in proxy.sent("acquire") if body["key"] == key]
-
-    def await_line(length: int) -> None:
-        eventually(lambda: length in map(len, _turns._lines.get().lines.copy().values()))
 
     proxy.always["acquire"] = lambda _: None
     with ThreadPoolExecutor() as pool, ExitStack() as cleanup:

@@ -19,7 +19,7 @@ from ._options import Options
 from ._outcome import FAILED
 from ._trace import Headers
 from ._transport import ANSWER_TIMEOUT, NODE_FAILURES, TEMPORARY, Answer, Breaker, Request, Transport
-from ._turns import Place
+from ._turns import Line
 from ._values import DAY, millis, now, parse_time
 
 log = logging.getLogger("ticketing_locks")
@@ -93,7 +93,7 @@ class Claim(Driver):
         self._report_after: float = FIRST_REPORT
         self._warn_at = caller.began + FIRST_WARNING
         self._stuck_at = math.inf
-        self._place = Place((self._transport.config, key), lease)
+        self._key_line, self._start_line = Line((self._transport.config, key)), Line(self._transport.config)
         self._acquiring = self._transport.request("acquire", self._breaker, caller.trace)
         self._body = self._acquire_fields(holding)
         self._releasing: Request | None = None
@@ -118,7 +118,7 @@ class Claim(Driver):
             self.hand_over()
 
     def _post_acquire(self) -> bool:
-        has_turn = self._place.join()
+        has_turn = self._key_line.join(self.hand_over)
         if not has_turn:
             return False
         hold = self._set_times(self._body)
@@ -146,7 +146,7 @@ class Claim(Driver):
         if not (is_verdict or self._is_usable(answer)):
             return False
         self._learn(answer)
-        self._place.leave()
+        self._key_line.leave(self.hand_over)
         if is_verdict:
             self.error = self._verdict(answer)
             self._end()
@@ -165,6 +165,30 @@ class Claim(Driver):
             self.key,
             self._waited(),
         )
+
+    # The keeper.
+
+    def _line_up(self) -> bool:
+        """Stand in the key's line, and then in that of the client's acquires that no server has answered yet.
+
+        Thousands of handshakes at once would leave no CPU time for renewals. A call for a held key leaves the second
+        line after a short poll, so it doesn't keep other keys waiting.
+        """
+        if self.grant or self._acquiring.posted:
+            return False
+        self._stuck_at = math.inf
+        limit = self._caller.limit.seconds
+        must_wait = self._stand_in(self._key_line, limit)
+        if not must_wait:
+            must_wait = self._stand_in(self._start_line, min(limit, self._give_up_after()))
+            self._is_crowded |= must_wait
+        return must_wait
+
+    def _stand_in(self, line: Line, limit: float) -> bool:
+        """Report whether the claim must wait for its turn. When the call has lasted for `limit`, it needs none."""
+        self.due = self._caller.began + limit  # first, so that it can't overwrite the time of a later hand_over
+        has_turn = line.join(self.hand_over)
+        return not (has_turn or self._lease.over() or self._waited() >= limit)
 
     # The thread.
 
@@ -201,9 +225,6 @@ class Claim(Driver):
     def _waited(self) -> float:
         return now() - self._caller.began
 
-    def _wait_left(self) -> float:
-        return max(0, self._caller.limit.seconds - self._waited())
-
     def _give_up_after(self) -> float:
         """Return how long the call may take while no server answers."""
         return min(self._caller.limit.seconds or TRY_TIMEOUT, max(self._options.period, TRY_TIMEOUT))
@@ -215,37 +236,21 @@ class Claim(Driver):
         return min(ANSWER_TIMEOUT, max((self._caller.gives_up_at - now()) / 2, MIN_TIMEOUT))
 
     def _acquire_in_turn(self) -> Grant:
-        """Stand in the key's line, and then in that of the client's acquires that no server has answered yet.
-
-        Thousands of handshakes at once would leave no CPU time for renewals. A call for a held key leaves the second
-        line after a short poll, so it doesn't keep other keys waiting.
-        """
-        start = Place(self._transport.config, self._lease)
         try:
-            self._place.join()
-            self._await_turn(self._place, self._wait_left())
-            if not self._acquiring.posted:
-                has_turn = start.join()
-                self._is_crowded = not has_turn
-                self._await_turn(start, min(self._wait_left(), self._give_up_after() - self._waited()))
             with self._acquiring as request:
-                return self._acquire(request, start)
+                return self._acquire(request)
         finally:
-            start.leave()
-            self._place.leave()
+            self._start_line.leave(self.hand_over)
+            self._key_line.leave(self.hand_over)
 
-    def _await_turn(self, place: Place, limit: float) -> None:
-        self._stuck_at = math.inf
-        self._lease.wait(lambda: place.has_turn() or self._lease.over(), limit)
-
-    def _acquire(self, request: Request, start: Place) -> Grant:
+    def _acquire(self, request: Request) -> Grant:
         """Wait for the grant. Only the first of a client's waiters for the key logs why it takes long."""
         lease, options, body = self._lease, self._options, self._body
         late_failures = 0
         while not lease.over():
             answer = self._ask(request, body)
             if answer.code not in NODE_FAILURES:
-                start.leave()
+                self._start_line.leave(self.hand_over)
                 self._is_crowded = False
             if self._is_usable(answer):
                 return self._use_grant(answer)
@@ -281,7 +286,7 @@ class Claim(Driver):
             ends_in_conflict = late_failures > 0 and answer.is_conflict
             if has_tried_enough or ends_in_conflict:
                 raise answer.give_up(self.key)
-            if now() >= self._warn_at and not lease.ended and self._place.is_first():
+            if now() >= self._warn_at and not lease.ended and self._key_line.is_first(self.hand_over):
                 advice = TRY_ADVICE if options.wait == 0 else ""
                 log.warning("lock %r: still trying: %s%s", self.key, answer.message, advice)
                 self._warn_at = now() + NEXT_WARNING
@@ -404,7 +409,7 @@ class Claim(Driver):
         if waited < self._report_after:
             return
         self._report_after = waited + min(2 * waited, MAX_REPORT_INTERVAL)
-        if self._place.is_first():
+        if self._key_line.is_first(self.hand_over):
             is_paused = "paused_until" in answer.body
             cause = _paused(self.key, answer.body).message if is_paused else _describe(self._look())
             log.warning("lock %r: still waiting after %.0f s: %s", self.key, waited, cause)

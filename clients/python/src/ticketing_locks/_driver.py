@@ -50,6 +50,14 @@ class Driver(ABC):
     def _take(self, answer: Answer) -> bool:
         """Use the answer to a posted request, or report that it needs the thread."""
 
+    @abstractmethod
+    def _line_up(self) -> bool:
+        """Report whether the claim must wait without a thread, until `hand_over` is called or it is `due` again."""
+
+    @property
+    def awaits_thread(self) -> bool:
+        return self._is_handed_over and not self._has_thread
+
     @property
     def running(self) -> bool:
         return self._has_begun and not self._has_ended
@@ -165,14 +173,23 @@ class Driver(ABC):
         is_between_steps = self._mutex.acquire(blocking=False)
         if not is_between_steps:
             return
-        self._is_handed_over, self._awaited = True, None
-        self._mutex.release()
+        try:
+            self._is_handed_over, self._awaited = True, None
+            needs_thread = not (self._has_ended or self._is_driven)
+            must_wait = self._line_up() if needs_thread else False
+        finally:
+            self._mutex.release()
+        if must_wait:
+            return
 
         self.due = now() + TICK  # for the next attempt, unless the claim has left the keeper by then
         if self._has_ended:  # a signal has interrupted _end
             self._keeper.remove(self)
         elif not self._has_thread:
             self._start_thread()
+        self.wake_caller()
+
+    def wake_caller(self) -> None:
         self._lease.notify()
 
     def _start_thread(self) -> None:

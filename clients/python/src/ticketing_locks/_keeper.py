@@ -35,7 +35,9 @@ class Charge(Protocol):
     due: float
 
     def take_over(self) -> None:
-        """Start its thread, which removes it from the keeper. This never blocks or raises."""
+        """Start its thread, which removes it from the keeper, or set a new time. This never blocks or raises."""
+
+    def wake_caller(self) -> None: ...
 
 
 class Keeper:
@@ -120,6 +122,8 @@ class Keeper:
         with self._mutex:
             self.retire()
             if self._thread is thread and thread.is_running():
+                for charge in self._charges:
+                    charge.due = 0  # the failure may have interrupted a take_over that had set a late time
                 self._thread = None  # if the start fails, the next claim repeats it
                 self._start()
 
@@ -135,16 +139,19 @@ class Keeper:
                 self.retire()
             with suppress(queue.Empty):
                 alarm.get(timeout=max(wakes_at - now(), MIN_SLEEP))
+        if not thread.is_running():  # the callers have survived too, and their turn will never come
+            for charge in self._charges.copy():
+                charge.wake_caller()
         pools.get().close_expired()
 
     def _look_after_charges(self) -> float:
         """Start the threads that are due, and return when to look again."""
         self._wakes_at = math.inf  # so a time that changes meanwhile sounds the alarm
-        charges = self._charges.copy()
+        charges, clock = self._charges.copy(), now()
         for charge in charges:
-            if now() >= charge.due:
+            if clock >= charge.due:
                 charge.take_over()
-        self._wakes_at = wakes_at = min([now() + TICK, *(charge.due for charge in charges)])
+        self._wakes_at = wakes_at = min([now() + TICK, *[charge.due for charge in charges]])
         return wakes_at
 
 

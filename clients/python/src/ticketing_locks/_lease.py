@@ -12,15 +12,13 @@ from functools import partial
 
 from ._errors import Stopped
 from ._outcome import INTERRUPTED, Ending
-from ._threads import PerProcess
-from ._values import now
+from ._values import DAY, now
 
 MARGIN = 1 / 20  # the part of the lease that the work gets for stopping
 TICK = 1  # timers stand still while the machine sleeps, so waits read the clock this often
-MAX_WAKE_UPS = 200  # in one TICK, of threads that wait for a lock; thousands would leave renewals no GIL
-
-_sleepers: PerProcess[set[object]] = PerProcess(set)  # one for each thread in Lease.wait
 PAUSED = "this process paused, or a call kept the GIL or gevent's loop for too long"
+
+Check = Callable[[], bool]
 
 
 @dataclass(frozen=True)
@@ -36,6 +34,10 @@ def stop_error(stop: Stop) -> Stopped:
     error = Stopped(stop.key, f"stopped by {stop.by!r}: {stop.reason!r}", "stopped")
     error.by, error.reason = stop.by, stop.reason
     return error
+
+
+def _always() -> bool:
+    return True
 
 
 class Lease:
@@ -145,7 +147,8 @@ class Lease:
             except RuntimeError:  # its event loop is closed
                 continue
 
-    def wait(self, condition: Callable[[], bool], timeout: float = math.inf) -> bool:
+    def wait(self, condition: Check, timeout: float = math.inf, ticks: Check = _always) -> bool:
+        """Check the condition after each `notify`, and also once a TICK for as long as `ticks` is true."""
         if condition():
             return True
         deadline = now() + timeout
@@ -153,31 +156,28 @@ class Lease:
         listener = partial(changes.put, None)
         self.listeners.append(listener)
         try:
-            _sleepers.get().add(listener)
             while not condition() and now() < deadline:
                 with suppress(queue.Empty):
-                    changes.get(timeout=self.pause(deadline))
+                    changes.get(timeout=self.pause(deadline, ticks()))
             return condition()
         finally:
-            _sleepers.get().discard(listener)
             self.listeners.remove(listener)
 
-    async def wait_async(self, condition: Callable[[], bool], limit: float = math.inf) -> None:
+    async def wait_async(self, condition: Check, limit: float = math.inf, ticks: Check = _always) -> None:
         deadline = now() + limit
         loop, changed = asyncio.get_running_loop(), asyncio.Event()
         listener = partial(loop.call_soon_threadsafe, changed.set)
         self.listeners.append(listener)
         try:
             while not condition() and now() < deadline:
-                timer = loop.call_later(self.pause(deadline), changed.set)
+                timer = loop.call_later(self.pause(deadline, ticks()), changed.set)
                 await changed.wait()
                 timer.cancel()
                 changed.clear()
         finally:
             self.listeners.remove(listener)
 
-    def pause(self, deadline: float = math.inf) -> float:
+    def pause(self, deadline: float = math.inf, ticks: bool = True) -> float:
         """Return how long a waiter may sleep before it reads the clock again."""
-        left = math.inf if self.over() else self.left()
-        crowding = len(_sleepers.get()) / MAX_WAKE_UPS if left == math.inf else 1
-        return max(0, min(TICK * max(1, crowding), deadline - now(), left))
+        longest = TICK if ticks else DAY  # timers need a finite time
+        return max(0, min(longest, deadline - now(), math.inf if self.over() else self.left()))

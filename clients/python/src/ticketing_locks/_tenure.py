@@ -4,14 +4,15 @@ import asyncio
 import dataclasses
 import logging
 import math
-from collections.abc import Callable, Iterator, Sequence
+import threading
+from collections.abc import Iterator, Sequence
 from datetime import datetime, timezone
 
 from ._claim import TRY_TIMEOUT, Caller, Claim
 from ._errors import LockLost, PeriodOver, Stopped, Unavailable, Unconfirmed
 from ._exit import is_exiting, outlives_main_thread
 from ._keeper import current_keeper
-from ._lease import Lease, stop_error
+from ._lease import Check, Lease, stop_error
 from ._lock import Grant, Lock, Work
 from ._next_tick import WaitLimit
 from ._options import Options, for_task
@@ -73,8 +74,8 @@ class Tenure:
             is_prompt = self._wait(condition, SHORT_WAIT)
             if not is_prompt:
                 with spare_thread(self.keys[0]):
-                    for timeout in self._timeouts(condition):
-                        self._wait(condition, timeout)
+                    for is_over, timeout in self._parts(condition):
+                        self._wait(is_over, timeout)
         assert self.lock
         return self.lock
 
@@ -84,24 +85,37 @@ class Tenure:
             await self._claims[-1].collect_async()
             if condition():
                 continue
-            for timeout in self._timeouts(condition):
-                await self.lease.wait_async(condition, timeout)
+            for is_over, timeout in self._parts(condition):
+                await self.lease.wait_async(is_over, timeout, self._must_poll)
         assert self.lock
         return self.lock
 
-    def _wait(self, condition: Callable[[], bool], timeout: float) -> bool:
+    def _wait(self, condition: Check, timeout: float) -> bool:
         deadline = now() + timeout
         for claim in self._claims:
             claim.collect(deadline)
-        return self.lease.wait(condition, deadline - now())
+        return self.lease.wait(condition, deadline - now(), self._thread_must_poll)
 
-    def _timeouts(self, condition: Callable[[], bool]) -> Iterator[float]:
-        """Divide the wait for a condition into parts, between which the caller looks at the thread."""
+    def _parts(self, condition: Check) -> Iterator[tuple[Check, float]]:
+        """Divide the wait for a condition into parts. Once the claim has a thread, the caller looks at it regularly."""
+        claim = self._claims[-1]
+        yield lambda: condition() or not claim.awaits_thread, self._deadline - now()
         while not condition() and now() < self._deadline:
-            self._claims[-1].warn_if_stuck()
-            yield min(STUCK_CHECK, self._deadline - now())
+            claim.warn_if_stuck()
+            yield condition, min(STUCK_CHECK, self._deadline - now())
 
-    def _steps(self, holding: Sequence[int], ancestors: Sequence[int], is_task: bool) -> Iterator[Callable[[], bool]]:
+    def _must_poll(self) -> bool:
+        """Report whether the wait can end without a notification. Thousands of polling callers starve renewals."""
+        if self._ended or self._yields_to_exit or self.outer_leases:
+            return True
+        claim = self._claims[-1]
+        return not (claim.awaits_thread or claim.was_queued)
+
+    def _thread_must_poll(self) -> bool:
+        """The main thread runs the signal handlers, and not every signal interrupts its sleep."""
+        return self._must_poll() or threading.get_ident() == threading.main_thread().ident
+
+    def _steps(self, holding: Sequence[int], ancestors: Sequence[int], is_task: bool) -> Iterator[Check]:
         """Acquire all keys. Each step is a condition for which the caller waits, as a thread or as a task."""
         caller = Caller(
             self.transport,
