@@ -4,7 +4,6 @@ package librarytest
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -40,12 +39,8 @@ func (p *play) parseBurst(argument string) (key string, count int) {
 
 // addToBurst makes a call whose work returns at once.
 func (p *play) addToBurst(key string) {
-	form := p.lane.form
-	if slices.Contains(p.driver.Forms, "async") { // thousands of Python's threads would starve each other of the GIL
-		form = "async"
-	}
 	a := p.driver.newActor()
-	a.send("hold", key, "form="+form, "lease=30")
+	a.send("hold", key, "form="+p.lane.form, "lease=30")
 	a.send("return")
 	p.burst = append(p.burst, a)
 }
