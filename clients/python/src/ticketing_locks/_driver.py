@@ -165,7 +165,7 @@ class Driver(ABC):
 
     def _set_due(self, due: float) -> None:
         self.due = due
-        self._keeper.expect(due)
+        self._keeper.expect(self)
 
     # The keeper.
 

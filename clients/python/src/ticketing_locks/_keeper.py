@@ -44,6 +44,8 @@ class Keeper:
     def __init__(self) -> None:
         self._mutex = threading.RLock()  # only in plain with blocks, which a signal can't leave locked
         self._charges: dict[Charge, None] = {}  # in order of arrival
+        self._next_round = -math.inf  # it looks at all charges only once a TICK, because thousands can stand in line
+        self._near: dict[Charge, None] = {}  # the charges that are due before then
         self._thread: Thread | None = None
         self._alarm: queue.SimpleQueue[None] = queue.SimpleQueue()  # each thread has its own
         self._wakes_at = math.inf
@@ -58,10 +60,13 @@ class Keeper:
             if not self._thread:
                 self._start()
             self._charges[charge] = None
-        self.expect(charge.due)
+        self.expect(charge)
 
-    def expect(self, due: float) -> None:
+    def expect(self, charge: Charge) -> None:
         """Note that a charge has a new time. This never blocks, so a finalizer can call it."""
+        due = charge.due
+        if due < self._next_round:
+            self._near[charge] = None
         if due < self._wakes_at:
             self._wakes_at = due
             self._alarm.put(None)
@@ -69,6 +74,7 @@ class Keeper:
     def remove(self, charge: Charge) -> None:
         with self._mutex:
             self._charges.pop(charge, None)
+            self._near.pop(charge, None)
             self._last_used = now()
             if not self._stays:
                 self.retire()
@@ -124,6 +130,7 @@ class Keeper:
             if self._thread is thread and thread.is_running():
                 for charge in self._charges:
                     charge.due = 0  # the failure may have interrupted a take_over that had set a late time
+                self._next_round = -math.inf
                 self._thread = None  # if the start fails, the next claim repeats it
                 self._start()
 
@@ -147,11 +154,20 @@ class Keeper:
     def _look_after_charges(self) -> float:
         """Start the threads that are due, and return when to look again."""
         self._wakes_at = math.inf  # so a time that changes meanwhile sounds the alarm
-        charges, clock = self._charges.copy(), now()
-        for charge in charges:
-            if clock >= charge.due:
+        if now() >= self._next_round:
+            self._next_round = now() + TICK
+            self._near.update({charge: None for charge in self._charges.copy() if charge.due < self._next_round})
+        wakes_at = min(self._next_round, now() + TICK)
+        for charge in self._near.copy():
+            self._near.pop(charge, None)
+            if charge not in self._charges:
+                continue
+            if now() >= charge.due:
                 charge.take_over()
-        self._wakes_at = wakes_at = min([now() + TICK, *[charge.due for charge in charges]])
+            if charge.due < self._next_round:
+                self._near[charge] = None
+                wakes_at = min(wakes_at, charge.due)
+        self._wakes_at = wakes_at
         return wakes_at
 
 
