@@ -7,7 +7,8 @@ SHELL := bash
 ARGS ?=
 # The time for each fuzz target.
 FUZZTIME ?= 10s
-# The languages for lint, or the names for suites. Only the command line sets it, so that a stray variable can't skip checks.
+# The languages for lint, the packages for test and race, or the names for suites.
+# Only the command line sets it, so that a stray variable can't skip checks.
 ONLY :=
 # The file that build writes.
 BIN ?= bin/ticketing
@@ -71,7 +72,7 @@ build/kubernetes/0.4.0/SHA256SUMS:
 		SOURCE_DATE_EPOCH=0 go run . $(abspath $(@D))
 
 lint: runtests ## run all linters and type checkers; ONLY=python selects a language
-test: runtests ## run the quick tests, and list the skipped ones
+test: runtests ## run the quick tests, and list the skipped ones; ONLY=core/lock selects a package
 test-all: runtests ## run the quick and the slow tests
 race: runtests ## run the quick tests with the race detector
 suites: runtests ## list the suites of CI; ONLY='NAME ...' runs some of them
@@ -80,9 +81,9 @@ lint test test-all race suites:
 
 # These targets share one run of the test runner, so that "make lint test test-all race" runs nothing twice and has one summary.
 names.lint = $(or $(addprefix lint:,$(ONLY)),lint)
-names.test = quick
+names.test = $(or $(addprefix quick:,$(ONLY)),quick)
 names.test-all = quick libraries system
-names.race = race
+names.race = $(or $(addprefix race:,$(ONLY)),race)
 names.suites = $(or $(ONLY),list)
 names = $(sort $(foreach goal,$(MAKECMDGOALS),$(names.$(goal))))
 

@@ -11,8 +11,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
 func readFile(t *testing.T, path ...string) string {
@@ -184,23 +182,9 @@ func TestAnInstallerInstallsItsPackageFirst(t *testing.T) {
 	}
 }
 
-func TestInstallersPassShellcheckOrSayWhyThereIsNone(t *testing.T) {
-	check := need.Tool(t, "shellcheck")
-	program, deb, rpm := programFor(elf.EM_AARCH64), []byte("!<arch>\ndebian-binary"), []byte("\xed\xab\xee\xdb")
+func TestAnImpossibleInstallerSaysWhy(t *testing.T) {
+	program, deb := programFor(elf.EM_AARCH64), []byte("!<arch>\ndebian-binary")
 	services, packages := render(t, specOf("a", TargetSystemd), Options{}), render(t, specOf("a", TargetDeb), Options{})
-	valid := func(script []byte, err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-		head, _, _ := bytes.Cut(script, []byte("\n###"))
-		newTestMachine(t).mustRun(head, check, "-")
-	}
-	valid(services.NodeInstaller("a", program))
-	valid(packages.NodeInstaller("a", deb))
-	valid(packages.ClientInstaller("web", "", rpm))
-	valid(services.ClientInstaller("web", "jobs", program))
-
 	errorOf := func(_ []byte, err error) error { return err }
 	for want, err := range map[string]error{
 		"name the .deb":           errorOf(packages.NodeInstaller("a", program)),

@@ -3,6 +3,8 @@
 package deploy
 
 import (
+	"bytes"
+	"debug/elf"
 	"path/filepath"
 	"testing"
 
@@ -25,4 +27,22 @@ func TestLintShellScriptsOfBundles(t *testing.T) {
 			t.Errorf("%s: %v\n%s", c.name, err, out)
 		}
 	}
+}
+
+func TestLintShellInstallers(t *testing.T) {
+	check := need.Tool(t, "shellcheck")
+	program, deb, rpm := programFor(elf.EM_AARCH64), []byte("!<arch>\ndebian-binary"), []byte("\xed\xab\xee\xdb")
+	services, packages := render(t, specOf("a", TargetSystemd), Options{}), render(t, specOf("a", TargetDeb), Options{})
+	valid := func(script []byte, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+		head, _, _ := bytes.Cut(script, []byte("\n###"))
+		newTestMachine(t).mustRun(head, check, "-")
+	}
+	valid(services.NodeInstaller("a", program))
+	valid(packages.NodeInstaller("a", deb))
+	valid(packages.ClientInstaller("web", "", rpm))
+	valid(services.ClientInstaller("web", "jobs", program))
 }

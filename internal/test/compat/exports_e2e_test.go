@@ -21,8 +21,8 @@ const (
 	unknownEntry   = "%s is not exported: remove it from %s, or correct its spelling"
 )
 
+// It is not parallel, so that the other lint test finds both versions compiled.
 func TestLintGoNewExportsAreListed(t *testing.T) {
-	t.Parallel()
 	earlier := allWithTodaysPaths(exports(t, released.Source(t, released.Latest)))
 	listed := entries(read(t, root, exportList))
 	for _, problem := range listProblems(earlier, exports(t, root), listed) {

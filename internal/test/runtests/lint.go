@@ -9,7 +9,7 @@ import (
 
 // lintTest matches the names of the tests that run a static check, in any package. They run in the part lint instead of the slow
 // suites. The word after TestLint is the language.
-var lintTest = regexp.MustCompile(`^TestLint(Go|JavaScript|Java|Python|Rust|Shell|Workflows)`)
+var lintTest = regexp.MustCompile(`^TestLint(Go|JavaScript|Java|Python|Rust|Shell|Workflows)([A-Z]|$)`)
 
 // lintDir has the house rules, which are its quick tests, and most of the tests that run linters.
 const lintDir = "internal/test/lint"
@@ -40,5 +40,7 @@ func lintSuites(packages []goPackage) (suites []suite) {
 			suites = append(suites, s)
 		}
 	}
+	// In this order, the suites that compile the product don't do so at the same time, each for itself.
+	slices.SortStableFunc(suites, func(a, b suite) int { return strings.Compare(a.label, b.label) })
 	return suites
 }

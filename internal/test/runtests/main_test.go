@@ -183,6 +183,7 @@ func TestCIRunsEveryPart(t *testing.T) {
 	t.Setenv("MAKEFLAGS", "") // of the make that runs this test
 	for args, want := range map[string]string{
 		goals:                 strings.Join(slices.Sorted(slices.Values(parts)), " "),
+		"test race ONLY=a":    "quick:a race:a",
 		"lint ONLY=python":    "lint:python",
 		"suites ONLY=quick:a": "quick:a",
 	} {
