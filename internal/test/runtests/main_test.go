@@ -60,8 +60,12 @@ func TestEachTestRunsOnceOrIsListed(t *testing.T) {
 		"other/go.mod":        {Data: []byte("module other\ngo 1.26\n")},
 		"other/sub/c_test.go": testFile("", "TestOther", `t.Skip("needs plums")`),
 	})
-	check(t, "quick", false, map[string]int{"needs apples": 1, "pears": 0, "plums": 0, "noise": 0, "needs Node 22": 1, "\n  system:other/sub\n": 1, "  libraries:foreign\n": 1})
-	check(t, "libraries system", false, map[string]int{"apples": 0, "needs pears": 1, "needs plums": 1, "needs no-such-tool": 1, "Skipped slow": 0, "  system:other/sub\n": 1, "system in total": 1})
+	check(t, "quick", false, map[string]int{
+		"needs apples": 1, "pears": 0, "plums": 0, "noise": 0, "needs Node 22": 1, "\n  system:other/sub\n": 1, "  libraries:foreign\n": 1,
+	})
+	check(t, "libraries system", false, map[string]int{
+		"apples": 0, "needs pears": 1, "needs plums": 1, "needs no-such-tool": 1, "Skipped slow": 0, "  system:other/sub\n": 1, "system in total": 1,
+	})
 	t.Setenv("CI", "true")
 	check(t, "libraries", true, map[string]int{`foreign: exec: "no-such-tool"`: 1})
 }
@@ -102,7 +106,9 @@ func TestEveryKindOfFailureIsShown(t *testing.T) {
 		"b/b_test.go": testFile("", "TestCrashes", `go panic("crashed"); select {}`),
 		"c/c_test.go": testFile("", "TestInvalid", `misspelled()`),
 	})
-	check(t, "quick", true, map[string]int{"wrong value": 2, " a: TestFails": 1, "ONLY='quick:a quick:b quick:c'": 1, "panic: crashed": 1, "undefined: misspelled": 1})
+	check(t, "quick", true, map[string]int{
+		"wrong value": 2, " a: TestFails": 1, "ONLY='quick:a quick:b quick:c'": 1, "panic: crashed": 1, "undefined: misspelled": 1,
+	})
 }
 
 func TestTheSummaryRepeatsAFailureWithoutTheLogsAfterIt(t *testing.T) {

@@ -70,7 +70,7 @@ func unknownName(name string, known []string) error {
 	subject := name[strings.Index(name, ":")+1:]
 	similar := slices.DeleteFunc(slices.Clone(known), func(other string) bool { return !strings.HasSuffix(other, subject) })
 	if subject == "" || len(similar) == 0 {
-		return fmt.Errorf("there is no suite %q. %s", name, namesHint)
+		return fmt.Errorf("unknown suite %q. %s", name, namesHint)
 	}
-	return fmt.Errorf("there is no suite %q. Try %s", name, strings.Join(similar, " or "))
+	return fmt.Errorf("unknown suite %q. Try %s", name, strings.Join(similar, " or "))
 }
