@@ -20,7 +20,7 @@ export function Limits() {
     </div>`,
   );
   return html`<${PartHeading} id="limits" title="Limits" loaded=${Boolean(answer.data)}>
-      New lock requests are rejected at 90% of a limit, and accepted again below 75%.
+      New lock requests are rejected at 90% of a limit, and accepted again below 75%.${' '}
     <a href="#/clients?show=namespaces">Show who uses the most</a>
     </${PartHeading}>
     ${content}`;

@@ -78,7 +78,7 @@ function MachineDialog({ machine, verb, entries, onClose }) {
   const common = { path: `/actions/${verb}-job`, body: { machine }, send: sendEach.bind(null, left), onClose };
 
   if (verb === 'pause') {
-    const says = html`<p>This silences alerts for the ${jobs(own)} that only ${name} runs, with --watch-only.
+    const says = html`<p>This silences alerts for the ${jobs(own)} that only ${name} runs, with --watch-only.${' '}
       <b>They still run.</b></p>
       <p>Jobs that use a lock, or that other hosts also run, are not paused.</p>`;
     return html`<${ActionDialog} ...${common} title="Pause host" body=${{ machine, for_ms: ms }} says=${says}
@@ -94,7 +94,7 @@ function MachineDialog({ machine, verb, entries, onClose }) {
   const kept = entries.length - own;
   const others = html`<p>The host also has ${jobs(kept)} with a lock or shared with other hosts. Each of those keeps its
     history and its schedule, but the server no longer expects this host to start it.</p>`;
-  const says = html`<p>This removes the records of the ${jobs(own)} that only ${name} runs, with --watch-only.
+  const says = html`<p>This removes the records of the ${jobs(own)} that only ${name} runs, with --watch-only.${' '}
     Running and paused jobs are removed too.</p>
     ${kept > 0 && others}
     <p><b>If the host still starts these jobs, they will reappear.</b></p>`;

@@ -22,7 +22,7 @@ export function Output({ of: { key, run, has_output: hasOutput } }) {
   if (!hasRole('operator') && !managesKey(key)) {
     return html`<p class="no-output">
       To read this run’s output, you need the <b>operator</b> role. Your role is ${session.value?.role}.
-      ${session.value?.manages && 'This key is not in your namespaces.'}
+      ${session.value?.manages && ' This key is not in your namespaces.'}
     </p>`;
   }
   return html`<${OutputText} query=${{ key, token: run.token }} />`;
