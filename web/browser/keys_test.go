@@ -24,16 +24,16 @@ func TestKeyAppearsCountsDownAndExpires(t *testing.T) {
 	acquire(t, b, "short-lived", 5*time.Second)
 	const left = `document.querySelector('tr[data-key="short-lived"] [role=timer]')?.textContent`
 	w.await(left + `?.match(/^[34]\.\d s$/)`)
-	w.await(left + `?.match(/^[12]\.\d s$/)`)
+	w.await(left + `?.match(/^[12]\.\d s$/) && document.querySelector('.late[title^="No renewal in the last"]')`)
 	w.awaitText("No active keys")
 	if !eval[bool](w, "window.neverLoadedAgain === true") {
 		t.Error("the page was reloaded")
 	}
 }
 
-// A lock that is renewed has no countdown and is not listed as expiring, even with a short lease.
+// A lock that is renewed shows its remaining time, but is not listed as expiring, even with a short lease.
 // Its page shows the holder's name, escaped and shortened, with the full address.
-func TestRenewedLockHasNoCountdown(t *testing.T) {
+func TestRenewedLockIsNotExpiring(t *testing.T) {
 	s, tokens := startSingle(t)
 	name := "web-3.a-very-long-name-of-a-host.eu-central-1.compute.example.com /opt/jobs/bin/<b>scheduler</b>\u202e[4121]"
 	elect(t, connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: name}), "scheduler", 9*time.Second)
@@ -41,13 +41,10 @@ func TestRenewedLockHasNoCountdown(t *testing.T) {
 	w.signIn(s, tokens["viewer"])
 	w.to("/keys")
 	const row = `document.querySelector('tr[data-key="scheduler"]')`
-	w.await(row + "?.textContent.includes('renewed')")
+	w.await(row + `?.lastElementChild.textContent.match(/^\d\.\d s$/)`)
 	w.await(row + "?.textContent.includes('127.0.0.1:')")
-	w.do(evaluate(`window.seen = new Set(); setInterval(() => window.seen.add(` + row + `?.lastElementChild.textContent), 50)`))
 	w.to("/keys?expiring=10")
 	w.awaitText("No active key matches")
-	w.to("/keys")
-	w.await("window.seen.size > 0 && " + row)
 	w.to("/key?key=scheduler")
 	w.await("[...document.querySelectorAll('.facts dt')].some((d) => d.textContent === 'Renewed' && /^([3-9]|[1-9][0-9]+) times$/.test(d.nextElementSibling.textContent))")
 	w.awaitText("held since")
@@ -57,9 +54,6 @@ func TestRenewedLockHasNoCountdown(t *testing.T) {
 	w.button("Show renewals")
 	w.await("[...document.querySelectorAll('.history-list .badge')].some((k) => k.textContent === 'Renewed')")
 	w.wide(t)
-	if seen := eval[[]string](w, "[...window.seen].filter((text) => text && text !== 'renewed')"); len(seen) > 0 {
-		t.Errorf("lease: got %q, want only \"renewed\"", seen)
-	}
 }
 
 // When the lock is released, the first waiter becomes the holder and the others move up.
@@ -200,9 +194,11 @@ func TestDroppedWaiterGetsBusy(t *testing.T) {
 }
 
 // Keys with HTML, URLs and control characters are shown completely and escaped.
+// The browser can find and copy keys and client names, even if they are shortened.
 func TestHostileKeys(t *testing.T) {
 	s, tokens := startSingle(t)
-	b := connect(t, s.Addr)
+	const pod = "checkout-with-a-long-name-of-its-deployment-7d9f8b6c5d-h2x4v worker.py[1]"
+	b := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: pod})
 	keys := map[string]string{
 		`<script>window.hacked=1</script>`:      `<script>window.hacked=1</script>`,
 		`"><img/src=x/onerror=window.hacked=1>`: `"><img/src=x/onerror=window.hacked=1>`,
@@ -224,6 +220,9 @@ func TestHostileKeys(t *testing.T) {
 		w.await(fmt.Sprintf("document.querySelectorAll('tr[data-key]').length === %d", len(keys)))
 		find := fmt.Sprintf("[...document.querySelectorAll('td .key')].find((k) => k.textContent === %s)", js(shown))
 		w.await(find)
+		w.await("document.querySelector('td.of-name [data-short*=h2x4v]')")
+		w.findAndSelect(shown)
+		w.findAndSelect(pod)
 		w.do(evaluate(find + ".click()"))
 		w.await(fmt.Sprintf("document.querySelector('.name .key')?.textContent === %s && document.querySelector('[data-left]')", js(shown)))
 		if got := eval[string](w, "new URLSearchParams(location.hash.split('?')[1]).get('key')"); got != key {
@@ -235,6 +234,15 @@ func TestHostileKeys(t *testing.T) {
 	w.to("/")
 	if eval[bool](w, "window.hacked === 1") {
 		t.Error("a key was executed as a script")
+	}
+}
+
+// findAndSelect checks that the browser's search finds a text, and that the selection then has exactly that text.
+func (w *tab) findAndSelect(text string) {
+	w.t.Helper()
+	got := eval[string](w, fmt.Sprintf("getSelection().empty(); window.find(%s); getSelection().toString()", js(text)))
+	if got != text {
+		w.t.Errorf("the search for %q has selected %q", text, got)
 	}
 }
 

@@ -1,6 +1,6 @@
 import test from 'node:test';
 import assert from 'node:assert/strict';
-import { Table, compareKeys, compareNumbers, ordering, renewedInTime, timed } from '../static/js/feed-rows.js';
+import { Table, compareKeys, compareNumbers, ordering, renewalNote, timed } from '../static/js/feed-rows.js';
 
 const row = (key, more = {}) => ({
   key,
@@ -82,9 +82,10 @@ test('a delta after a gap is rejected', () => {
   assert.equal(t.total, 9);
 });
 
-test('a lock counts down if its renewal is missing or overdue', () => {
-  const lock = { renewals: 3, lease_ms: 15000 };
-  assert.equal(renewedInTime(lock, 9900), true);
-  assert.equal(renewedInTime(lock, 7400), false);
-  assert.equal(renewedInTime({ ...lock, renewals: 0 }, 14000), false);
+test('half a lease without a renewal is pointed out, also before the first renewal', () => {
+  for (const renewals of [0, 3]) {
+    const lock = { renewals, lease_ms: 15000 };
+    assert.equal(renewalNote(lock, 9900), '');
+    assert.equal(renewalNote(lock, 7400), 'No renewal in the last 7.6 s');
+  }
 });

@@ -1,17 +1,6 @@
 import test from 'node:test';
 import assert from 'node:assert/strict';
-import {
-  bytes,
-  duration,
-  fine,
-  keyParts,
-  keyText,
-  moment,
-  rate,
-  times,
-  whoText,
-  keyEnds,
-} from '../static/js/format.js';
+import { bytes, duration, fine, keyParts, keyText, moment, rate, times, whoText } from '../static/js/format.js';
 
 test('durations', () => {
   const cases = [
@@ -82,13 +71,6 @@ test('clients', () => {
     whoText({ client: 'web-3 report.sh[4121]\u202e', address: 'h:1' }),
     'web-3 report.sh[4121]\\u{202e} @ h:1',
   );
-});
-
-test('a key is split before its end, unless it has letters from right to left', () => {
-  assert.deepEqual(keyEnds('search/index/shard-05'), ['search/inde', 'x/shard-05']);
-  assert.deepEqual(keyEnds('short'), ['', 'short']);
-  assert.deepEqual(keyEnds('🎫'.repeat(12)), ['🎫🎫', '🎫'.repeat(10)]);
-  assert.deepEqual(keyEnds('דוחות/חודשיים/מאי'), ['דוחות/חודשיים/מאי', '']);
 });
 
 test('a time has its date if it is not today, and its year if it is not this year', () => {

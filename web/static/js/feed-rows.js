@@ -1,4 +1,5 @@
 // The rows of a feed, sorted like on the server. No side effects.
+import { running } from './format.js';
 
 /**
  * A row with absolute times on the server's clock. The deadline is the end of its lease or cooldown.
@@ -73,12 +74,12 @@ export function ordering(query) {
 }
 
 /**
- * Whether the holder renews its lock in time. Clients renew in the first half of a lease. After that,
- * the renewal is overdue, and the console shows a countdown.
- * @param {{renewals: number, lease_ms: number}} row @param {number} left ms until the lease ends
+ * Says how long a lease has gone without a renewal, or returns '' during its first half, in which the libraries renew it.
+ * It doesn't call a renewal overdue, because some clients never renew.
+ * @param {{lease_ms: number}} row @param {number} left ms until the lease ends
  */
-export function renewedInTime(row, left) {
-  return row.renewals > 0 && left > row.lease_ms / 2;
+export function renewalNote({ lease_ms }, left) {
+  return left > lease_ms / 2 ? '' : `No renewal in the last ${running(lease_ms - left)}`;
 }
 
 /** The rows in view, updated by the feed. */

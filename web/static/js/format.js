@@ -127,27 +127,6 @@ function escapeOf(char) {
 }
 
 /**
- * The number of characters that always stay visible at the end of a shortened text. Many keys have the same prefix, and
- * client names end with the process ID.
- */
-const tailLength = 10;
-
-// Letters of scripts that are written from right to left.
-const rightToLeft = /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]/u;
-
-/**
- * Splits a key into a part that can be shortened and an end that can't. A key with letters from right to
- * left is not split, because the browser would show the parts in the wrong order.
- * @param {string} key
- * @returns {[string, string]}
- */
-export function keyEnds(key) {
-  if (rightToLeft.test(key)) return [key, ''];
-  const letters = [...key];
-  return [letters.slice(0, -tailLength).join(''), letters.slice(-tailLength).join('')];
-}
-
-/**
  * Returns an escaped key as plain text, for labels and titles.
  * @param {string} key
  */

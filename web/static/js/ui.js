@@ -2,9 +2,11 @@
 import { h, Fragment } from '../vendor/preact.mjs';
 import { useEffect, useState } from '../vendor/hooks.mjs';
 import htm from '../vendor/htm.mjs';
-import { count, duration, hostOf, keyEnds, keyParts, keyText, programOf, running, times, whoText } from './format.js';
+import { count, duration, hostOf, keyParts, keyText, programOf, running, whoText } from './format.js';
 import { resultOf, unlimited } from './outcome.js';
-import { renewedInTime } from './feed-rows.js';
+import { renewalNote } from './feed-rows.js';
+import { useFit } from './parts/fit.js';
+import { shortKey, shortName } from './shorten.js';
 import { tick, serverNow, href, notice, serverProblem } from './state.js';
 import { consoleLink } from './signin/provider.js';
 
@@ -42,10 +44,13 @@ const escaped = (text) => keyParts(text).map((p) => (p.escape ? html`<span class
  */
 function Text({ of, whole = false, kind, title = keyText(of) }) {
   if (whole) return html`<bdi class="${kind} whole">${escaped(of)}</bdi>`;
-  const [head, tail] = keyEnds(of);
-  return html`<bdi class=${kind} title=${title}>
-    ${head && html`<span class="head">${escaped(head)}</span>`}<span class="tail">${escaped(tail)}</span>
-  </bdi>`;
+  return html`<bdi class=${kind} title=${title}><${Fitted} of=${of} shorten=${kind === 'key' ? shortKey : shortName} /></bdi>`;
+}
+
+/** @param {{of: string, shorten: import('./parts/fit.js').Shorten}} props */
+function Fitted({ of, shorten }) {
+  const ref = useFit(of, shorten);
+  return html`<span class="fitted" ref=${ref}>${escaped(of)}</span>`;
 }
 
 /** A key. @param {{of: string, whole?: boolean, link?: boolean}} props */
@@ -81,20 +86,16 @@ export function Who({ of, brief = false }) {
 }
 
 /**
- * The lease of a held key: "renewed" or the remaining time. At its end, it is "expiring" until the server has removed
- * the grant.
+ * The remaining time of a lease. At its end, it is "expiring" until the server has removed the grant.
  * @param {{of: Timed}} props
  */
 export function Lease({ of }) {
   tick.value;
   const left = of.deadline - serverNow();
   if (left <= 0) return html`<span class="badge warn" role="timer" aria-live="off">expiring</span>`;
-  if (renewedInTime(of, left)) {
-    const title = `Renewed ${times(of.renewals)}. If the holder stops, the lease expires within ${duration(of.lease_ms)}.`;
-    return html`<span class="muted" title=${title}>renewed</span>`;
-  }
-  const title = of.renewals ? 'Renewal is overdue' : undefined;
-  return html`<span class=${of.renewals ? 'late' : ''} title=${title} role="timer" aria-live="off">${running(left)}</span>`;
+  const note = renewalNote(of, left);
+  const title = note || `Unless the holder renews its lease of ${duration(of.lease_ms)}`;
+  return html`<span class=${note ? 'late' : ''} title=${title} role="timer" aria-live="off">${running(left)}</span>`;
 }
 
 /** The holder of a key in a list, or why it has none. @param {{of: Timed}} props */

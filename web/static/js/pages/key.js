@@ -3,7 +3,7 @@ import { html, Title, ClientLink, Key, Lease, Name, Who, Empty, Badge, RawJson, 
 import { useAction } from '../dialog.js';
 import { count, duration, keyText, moment, running, times, whoText } from '../format.js';
 import { modeOf, obstacle, unlimited } from '../outcome.js';
-import { renewedInTime, timed } from '../feed-rows.js';
+import { renewalNote, timed } from '../feed-rows.js';
 import { back, feed, currentPage, hasRole, href, tick, serverNow } from '../state.js';
 import { useKeys } from '../keyboard.js';
 import { answered, arrival, useApi } from '../parts/data.js';
@@ -212,7 +212,7 @@ function Holder({ of: d, at }) {
     : html`<span class="muted">unnamed</span>`;
   const connection = d.holder.connection
     ? 'open'
-    : html`<span class="muted">not connected to this node; the lock stays held while its lease is renewed</span>`;
+    : html`<span class="muted">Unknown. The holder may use a proxy or another node, or may have disconnected.</span>`;
   return html`<div class="lease">
     <div>
       <div class="held">${running(held)}</div>
@@ -226,7 +226,7 @@ function Holder({ of: d, at }) {
       <dt>Address</dt><dd class="mono">${d.holder.address || '–'}</dd>
       ${d.holder.subject && html`<dt>Certificate</dt><dd>${d.holder.subject}</dd>`}
       <dt>Connection</dt><dd>${connection}</dd>
-      <dt>Renewed</dt><dd>${times(row.renewals)}</dd>
+      <dt>Renewed</dt><dd>${times(row.renewals)}<div class="late">${renewalNote(row, left)}</div></dd>
       <dt>Fencing token</dt><dd class="mono">${d.row.token}</dd>
     </dl>
   </div>`;
@@ -297,21 +297,20 @@ function Cooldown({ of: d, at }) {
 /** The remaining time of the lease as a bar. @param {{of: import('../feed-rows.js').Timed, left: number}} props */
 function LeaseBar({ of: row, left }) {
   const part = Math.min(1, left / row.lease_ms);
-  const late = row.renewals > 0 && !renewedInTime(row, left);
-  const renewal = late ? ', renewal is overdue' : ' unless renewed';
+  const late = renewalNote(row, left) !== '';
   const expiry = left > 0 ? html`Expires in <b>${running(left)}</b>` : html`<${Badge} kind="warn">expiring</${Badge}>`;
   return html`<div>
     <div class="bar ${leaseTone(part, late)}" role="meter" aria-label="Remaining lease" aria-valuenow=${Math.round(left / 1000)}
       aria-valuemin="0" aria-valuemax=${row.lease_ms / 1000}><i style=${{ width: `${part * 100}%` }}></i></div>
     <span data-left>${expiry}</span>
-    <span class="muted">${row.renewals > 0 && renewal} (lease ${duration(row.lease_ms)})</span>
+    <span class="muted">${left > 0 && ' unless renewed'} (lease ${duration(row.lease_ms)})</span>
   </div>`;
 }
 
-/** @param {number} part of the lease that is left @param {boolean} late whether the renewal is overdue */
+/** @param {number} part of the lease that is left @param {boolean} late whether half of it has passed */
 function leaseTone(part, late) {
   if (part < 0.1) return 'bad';
-  return late || part < 0.25 ? 'warn' : '';
+  return late ? 'warn' : '';
 }
 
 /** @param {{of: Api.Key, onDrop: (w: Api.Waiter) => void}} props */

@@ -182,7 +182,7 @@ function keyTable(shown, excerpt, sortBy) {
       {
         name: 'Expires in',
         kind: 'num',
-        help: 'Locks that are renewed in time show “renewed” instead of a countdown',
+        help: 'Each renewal restarts the countdown. It is highlighted after half of the lease.',
         sort: sortBy('expires_in'),
         cell: (r) => html`<${TimeLeft} of=${r} />`,
       },
