@@ -95,7 +95,7 @@ runtests:
 sim: ## simulate RUNS (100) clusters with random faults in fake time, starting with SEED
 	SEED=$(or $(SEED),$$(date +%s)) RUNS=$(or $(RUNS),100) HISTORIES=$(HISTORIES) go test -count=1 -v -timeout 1h -run '^TestSimulations$$' ./core/coretest
 
-evidence: ## test the promises of docs/guarantees.md at length; PARTS selects parts
+evidence: ## test the promises of docs/reference/guarantees.md at length; PARTS selects parts
 	go run ./internal/test/evidence
 
 fuzz: ## run every fuzz target for FUZZTIME (10s)

@@ -13,7 +13,7 @@ import (
 
 // parseAddress checks a server address and adds the default port if it has none. It changes
 // nothing else, because addresses are compared as strings with those that nodes advertise
-// (docs/PROTOCOL.md, section 2).
+// (docs/internals/PROTOCOL.md, section 2).
 func parseAddress(addr string) (string, error) {
 	if addr == "" {
 		return "", errors.New("must not be empty")

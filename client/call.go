@@ -20,7 +20,7 @@ const (
 	cancelTimeout = 250 * time.Millisecond
 	// serverTimeoutGrace is how long the client waits for the server's own T before it
 	// cancels an acquire. The server sends T within 50 ms after the end of the wait
-	// (docs/PROTOCOL.md, section 3).
+	// (docs/internals/PROTOCOL.md, section 3).
 	serverTimeoutGrace = 100 * time.Millisecond
 	// releaseTimeout limits a release in total, including retries.
 	releaseTimeout = 5 * time.Second

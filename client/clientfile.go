@@ -14,7 +14,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
-// clientFile follows a client.json that may be replaced while the broker runs (docs/CLIENT.md, "The client file").
+// clientFile follows a client.json that may be replaced while the broker runs (docs/internals/CLIENT.md, "The client file").
 type clientFile struct {
 	path string // absolute, because the program may change its directory
 

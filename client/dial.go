@@ -55,7 +55,7 @@ const (
 	awaitingReady     = `connected, but the server is not ready: it is out of service, or a cluster node waits until it knows the leader; "ticketing status" shows the reason`
 )
 
-// open opens a session, up to and including the digest (docs/PROTOCOL.md, section 1).
+// open opens a session, up to and including the digest (docs/internals/PROTOCOL.md, section 1).
 func (b *Broker) open(sl *slot) (*session, error) {
 	cfg := b.cfg.current()
 	if err := cfg.checkReach(sl.node.addr); err != nil {
@@ -189,7 +189,7 @@ func isHangUp(err error) bool {
 
 var errNotACluster = errors.New("this is a single server, but several addresses are configured; use one address, or a cluster")
 
-// handleReadyFrame handles the first frame of a session (docs/PROTOCOL.md, section 1).
+// handleReadyFrame handles the first frame of a session (docs/internals/PROTOCOL.md, section 1).
 func (s *session) handleReadyFrame(r wire.Reply, now time.Duration) {
 	b := s.b
 	switch r.Op {

@@ -81,6 +81,6 @@
 //
 // # More
 //
-// docs/libraries.md describes the behavior that all client libraries share, and docs/PROTOCOL.md the protocol.
+// docs/libraries/libraries.md describes the behavior that all client libraries share, and docs/internals/PROTOCOL.md the protocol.
 // DESIGN.md in this directory explains the design.
 package client

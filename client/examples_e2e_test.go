@@ -72,7 +72,7 @@ func findExamples(t *testing.T, language, generated string) map[string]string {
 	}
 	sources := map[string]string{string(bundle.File("clients/app/" + generated)): generated}
 	block := regexp.MustCompile("(?s)```" + language + "[^\n]*\n(.*?)```")
-	documents, _ := filepath.Glob("../docs/*.md")
+	documents, _ := filepath.Glob("../docs/*/*.md")
 	for _, name := range append(documents, "../clients/rust/README.md") {
 		for _, match := range block.FindAllStringSubmatch(load(t, name), -1) {
 			isUnitTest := strings.Contains(match[1], "ticketing::testing") // it has its own server

@@ -14,7 +14,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/clientlib/follow"
 )
 
-// These tests cover docs/CLIENT.md, "Which cluster a client follows". Package follow has the table of all decisions.
+// These tests cover docs/internals/CLIENT.md, "Which cluster a client follows". Package follow has the table of all decisions.
 
 var (
 	production = follow.Identity{Origin: 1, Life: 11, Generation: 1}

@@ -14,7 +14,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/clientlib/follow"
 )
 
-// This file takes new addresses from a replaced client file (docs/CLIENT.md, "A replaced file").
+// This file takes new addresses from a replaced client file (docs/internals/CLIENT.md, "A replaced file").
 //
 // Invariant: an address becomes a configured node only after its check. The check has a connection of its own, which
 // carries no request and doesn't count as a sighting. So another cluster neither gets a call nor blocks one.

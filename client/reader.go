@@ -188,7 +188,7 @@ func (b *Broker) granted(c *call, token uint64, now instant) {
 }
 
 // handleTokenReply handles R, K and N. Requests with the same token are answered in order
-// (docs/PROTOCOL.md, section 2), so the reply belongs to the oldest.
+// (docs/internals/PROTOCOL.md, section 2), so the reply belongs to the oldest.
 func (s *session) handleTokenReply(r wire.Reply, now instant) {
 	if p := &s.probe; r.Token == 0 && r.Ext == nil && p.sent && p.key == r.Text {
 		p.floor = p.at

@@ -11,7 +11,7 @@ const (
 	longestRoundWait  = 250 * time.Millisecond
 )
 
-// round is the wait for the identities of all addresses (docs/CLIENT.md, "Rule 1: Ask all"). Open sessions report each change
+// round is the wait for the identities of all addresses (docs/internals/CLIENT.md, "Rule 1: Ask all"). Open sessions report each change
 // by themselves, so only a broker that has none needs a round, and a change of leader doesn't.
 type round struct {
 	open    bool

@@ -57,9 +57,9 @@ func (r *teams) await(t *testing.T, want map[string]string) {
 	})
 }
 
-// documentedRoute returns the route in docs/notification-reference.md, without Alertmanager's usual delays.
+// documentedRoute returns the route in docs/reference/notification-reference.md, without Alertmanager's usual delays.
 func documentedRoute(t *testing.T) string {
-	_, rest, found := strings.Cut(read(t, "../docs/notification-reference.md"), "```yaml\nroute:\n")
+	_, rest, found := strings.Cut(read(t, "../docs/reference/notification-reference.md"), "```yaml\nroute:\n")
 	route, _, _ := strings.Cut(rest, "```")
 	if !found {
 		t.Fatal("the page has no route")

@@ -60,20 +60,20 @@ func panels(t *testing.T) (list []panel) {
 	return list
 }
 
-// metric is a list item of docs/METRICS.md.
+// metric is a list item of docs/reference/METRICS.md.
 type metric struct {
 	kind   string
 	labels map[string][]string // possible values by label; nil if any value is possible
 }
 
-// documented returns the metrics in docs/METRICS.md. A test in telemetry/metrics compares the file
+// documented returns the metrics in docs/reference/METRICS.md. A test in telemetry/metrics compares the file
 // with the program.
 func documented(t *testing.T) map[string]metric {
 	t.Helper()
 	item := regexp.MustCompile("^- `(ticketing_\\w+)` \\((\\w+)([^)]*)\\)")
 	label := regexp.MustCompile("`(\\w+)`(?:: ([^;]*))?")
 	all := make(map[string]metric)
-	for line := range strings.Lines(read(t, "../docs/METRICS.md")) {
+	for line := range strings.Lines(read(t, "../docs/reference/METRICS.md")) {
 		parts := item.FindStringSubmatch(line)
 		if parts == nil {
 			continue
@@ -89,7 +89,7 @@ func documented(t *testing.T) map[string]metric {
 		all[name] = m
 	}
 	if len(all) < 50 {
-		t.Fatalf("got %d metrics from docs/METRICS.md, want at least 50", len(all))
+		t.Fatalf("got %d metrics from docs/reference/METRICS.md, want at least 50", len(all))
 	}
 	return all
 }

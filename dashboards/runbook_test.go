@@ -39,8 +39,8 @@ func TestRunbookNamesExistingPanels(t *testing.T) {
 
 // The commands, flags and settings that the runbook names exist.
 func TestRunbookNamesExistingCommandsAndSettings(t *testing.T) {
-	commands := read(t, "../docs/COMMANDS.md") + settings()
-	documents := commands + read(t, "../docs/METRICS.md")
+	commands := read(t, "../docs/reference/COMMANDS.md") + settings()
+	documents := commands + read(t, "../docs/reference/METRICS.md")
 	known := regexp.MustCompile(`^(queue|ticketing\.key)$`) // a span, and its attribute
 	runbook := read(t, "RUNBOOK.md")
 	for _, m := range append(quoted.FindAllStringSubmatch(runbook, -1), typed.FindAllStringSubmatch(runbook, -1)...) {

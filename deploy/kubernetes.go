@@ -10,7 +10,7 @@ import (
 
 // podName returns the name of a node's pod. In Kubernetes, nodes reach each other at their pods behind
 // the headless service. Clients use the service of each node. No service covers all lock ports, because an
-// address must always lead to the same server (docs/CLIENT.md).
+// address must always lead to the same server (docs/internals/CLIENT.md).
 func (s *Spec) podName(i int) string { return s.Name + "-" + strconv.Itoa(i) }
 
 func (s *Spec) podHost(i int) string { return s.podName(i) + "." + s.scrapedAs() }

@@ -28,7 +28,7 @@ type member struct {
 }
 
 // generated returns the settings of node i that follow from the rest of the Spec, by their names
-// in docs/SETTINGS.md. Operators can't override them.
+// in docs/reference/SETTINGS.md. Operators can't override them.
 func (s *Spec) generated(i int) map[string]any {
 	n := s.Nodes[i]
 	if s.has(TargetKubernetes) {

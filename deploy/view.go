@@ -191,7 +191,7 @@ func (m *maker) monitoring() error {
 }
 
 // manualLink matches a link of the runbook to the manual, which a bundle lacks. Its groups are the text, the page and the anchor.
-var manualLink = lazy.MustCompile(`\[([^\]]+)\]\(\.\./docs/([\w-]+)\.md(#[\w-]+)?\)`)
+var manualLink = lazy.MustCompile(`\[([^\]]+)\]\(\.\./docs/\w+/([\w-]+)\.md(#[\w-]+)?\)`)
 
 // browsedConsole returns the URL at which people open the first node's console. For a pod, they forward its port.
 func (s *Spec) browsedConsole() string {

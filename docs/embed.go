@@ -8,7 +8,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/embedded"
 )
 
-//go:embed *.md openapi.yaml examples images
+//go:embed README.md */*.md openapi.yaml examples images
 var files embed.FS
 
 func init() { embedded.Docs = files }

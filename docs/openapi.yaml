@@ -3,7 +3,7 @@ info:
   title: Ticketing HTTP API for locks
   version: "1"
   description: >-
-    Locks with leases, ordered queues and fencing tokens. docs/http-api.md has the rules that a safe client must follow. String
+    Locks with leases, ordered queues and fencing tokens. docs/reference/http-api.md has the rules that a safe client must follow. String
     lengths are measured in UTF-8 bytes.
 servers:
   - url: http://127.0.0.1:5227

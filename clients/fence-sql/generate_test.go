@@ -174,13 +174,13 @@ func TestLibrariesHaveCurrentStatements(t *testing.T) {
 
 // Programs in other languages copy the statements from the guide.
 func TestGuideHasCurrentStatements(t *testing.T) {
-	guide := read(t, filepath.Join(root, "docs/fencing.md"))
+	guide := read(t, filepath.Join(root, "docs/libraries/fencing.md"))
 	shown := []string{"POSTGRESQL_TABLE", "POSTGRESQL_ONCE", "MYSQL_TABLE", "MYSQL_ONCE", "MYSQL_RESULT"}
 	statements := readStatements(t)
 	for _, name := range shown {
 		i := slices.IndexFunc(statements, func(s statement) bool { return s.upperName() == name })
 		if want := statements[i].native(); !strings.Contains(guide, "```sql\n"+want+"\n```") {
-			t.Errorf("docs/fencing.md does not contain\n%s", want)
+			t.Errorf("docs/libraries/fencing.md does not contain\n%s", want)
 		}
 	}
 }

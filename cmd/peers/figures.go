@@ -11,7 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/peers/internal/stats"
 )
 
-// figureTable is a table of docs/performance.md whose figures are not rates. In a row, {NAME} stands for the median of
+// figureTable is a table of docs/reference/performance.md whose figures are not rates. In a row, {NAME} stands for the median of
 // a figure, {NAME range} for its lowest and highest value, and {NAME count} for the number of its values.
 type figureTable struct {
 	heading string
@@ -29,7 +29,7 @@ var figureTables = []figureTable{
 		"| `ticketing run KEY -- true` | {run} ms | {run-to-flock} ({run-to-flock range}) |",
 	}},
 	{"| | |\n| --- | ---: |", []string{
-		"| a held key; with a [claim](PROTOCOL.md#claims), as `run` has | {HeldKeys:B/key} bytes; {ClaimedKeys:B/key} bytes |",
+		"| a held key; with a [claim](../internals/PROTOCOL.md#claims), as `run` has | {HeldKeys:B/key} bytes; {ClaimedKeys:B/key} bytes |",
 		"| a waiter | {Waiters:B/waiter} bytes |",
 		"| an idle connection | {IdleConnections:B/connection} bytes |",
 		"| 10,000 locks that are renewed every 5 s: a single server; a leader | " +

@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 )
 
-// httpLocker is a minimal client for docs/http-api.md with one connection, and a new claim for each acquire. Like the
+// httpLocker is a minimal client for docs/reference/http-api.md with one connection, and a new claim for each acquire. Like the
 // clients for Redis and the lock port, it makes one write and one read for each request. Go's standard client would take
 // CPU time from the server on the same machine.
 type httpLocker struct {

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// ticketing is a minimal client for docs/PROTOCOL.md with one connection. It doesn't use the client
+// ticketing is a minimal client for docs/internals/PROTOCOL.md with one connection. It doesn't use the client
 // library, so that only the server is measured. It doesn't use core/wire either, so that errors in that
 // codec are found.
 type ticketing struct {

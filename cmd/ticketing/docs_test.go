@@ -15,7 +15,7 @@ import (
 
 func TestTroubleshootingHasEachExitCode(t *testing.T) {
 	var documented []string
-	for line := range strings.Lines(clitest.SectionOf(clitest.Document(t, "docs/troubleshooting.md"), "## Exit codes\n")) {
+	for line := range strings.Lines(clitest.SectionOf(clitest.Document(t, "docs/operate/troubleshooting.md"), "## Exit codes\n")) {
 		row := regexp.MustCompile(`^\| (\d\S*) \|`).FindStringSubmatch(line)
 		if row != nil {
 			documented = append(documented, row[1])
@@ -86,7 +86,7 @@ func TestDocumentedVariablesExist(t *testing.T) {
 func documentation(t *testing.T) map[string]string {
 	texts := map[string]string{}
 	for _, pattern := range []string{
-		"*.md", "docs/*.md", "dashboards/*.md", "clients/*/README.md", "*/DESIGN.md", "*/*/DESIGN.md",
+		"*.md", "docs/*.md", "docs/*/*.md", "dashboards/*.md", "clients/*/README.md", "*/DESIGN.md", "*/*/DESIGN.md",
 		"cmd/ticketing/help/*.md",
 	} {
 		files, err := fs.Glob(os.DirFS(clitest.Path(".")), pattern)

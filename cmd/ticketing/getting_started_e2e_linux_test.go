@@ -17,7 +17,7 @@ import (
 func TestGettingStartedLeadsFromALockToItsMetrics(t *testing.T) {
 	t.Parallel()
 	need.Tool(t, "curl")
-	guide := clitest.Document(t, "docs/getting-started.md")
+	guide := clitest.Document(t, "docs/start/getting-started.md")
 	s := clitest.StartServer(t, "--data-dir", t.TempDir())
 	here := strings.NewReplacer("bin/ticketing", `"$0"`, "http://127.0.0.1:5280", s.AdminURL)
 	steps := []struct{ heading, want string }{

@@ -21,7 +21,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/embedded"
 )
 
-// helpTexts are the source of the help, the man pages and docs/COMMANDS.md. DESIGN.md describes their format.
+// helpTexts are the source of the help, the man pages and docs/reference/COMMANDS.md. DESIGN.md describes their format.
 //
 //go:embed help/*.md
 var helpTexts embed.FS

@@ -57,7 +57,7 @@ func helpOf(t *testing.T, line string) string {
 }
 
 func TestCommandsPageIsGenerated(t *testing.T) {
-	const file = "docs/COMMANDS.md"
+	const file = "docs/reference/COMMANDS.md"
 	want := newBook(newRoot(clitest.NewProgram())).Reference()
 	if *clitest.Update {
 		if err := os.WriteFile(clitest.Path(file), []byte(want), 0o644); err != nil {

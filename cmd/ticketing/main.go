@@ -1,6 +1,6 @@
 //go:build !documents
 
-// Command ticketing is the lock server, together with the commands for using and managing it. docs/COMMANDS.md describes each
+// Command ticketing is the lock server, together with the commands for using and managing it. docs/reference/COMMANDS.md describes each
 // command.
 //
 // This package only assembles the program. The commands are implemented in the packages under internal whose names end in "cmd",

@@ -51,7 +51,7 @@ func TestTheManualHasTheDetailsOfTheHelp(t *testing.T) {
 func TestTheDetailsTakeNoAnchorOfTheCommandsPage(t *testing.T) {
 	t.Parallel()
 	heading := regexp.MustCompile(`(?m)^#+ .*`)
-	inFile := heading.FindAllString(clitest.Document(t, "docs/COMMANDS.md"), -1)
+	inFile := heading.FindAllString(clitest.Document(t, "docs/reference/COMMANDS.md"), -1)
 	served := heading.FindAllString(fullReference(), -1)
 	anchors := map[string]bool{}
 	for _, h := range served {

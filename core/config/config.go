@@ -36,7 +36,7 @@ const (
 
 // Config is the configuration of one server. The tags of a field describe the setting: its key in
 // the file, the placeholder for its value, whether a reload applies it, and its help. Flags,
-// environment variables and docs/SETTINGS.md follow from them.
+// environment variables and docs/reference/SETTINGS.md follow from them.
 type Config struct {
 	Listen           string     `toml:"listen" value:"HOST:PORT" help:"address to listen on for clients; leave out the host, as in :5225, to listen on all interfaces"`
 	Advertise        string     `toml:"advertise" value:"HOST:PORT" help:"address at which clients reach this cluster node; needed only if cluster.members doesn't list that address"`

@@ -18,7 +18,7 @@ import (
 	"time"
 )
 
-var update = flag.Bool("update", false, "rewrite the golden files and docs/SETTINGS.md")
+var update = flag.Bool("update", false, "rewrite the golden files and docs/reference/SETTINGS.md")
 
 // golden compares got with a file, or writes it with -update.
 func golden(t *testing.T, name, got string) {

@@ -9,7 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// quotaPercent is the use of a limit below which the server always accepts acquires (docs/PROTOCOL.md, section 4).
+// quotaPercent is the use of a limit below which the server always accepts acquires (docs/internals/PROTOCOL.md, section 4).
 const quotaPercent = 75
 
 // namespaces checks the namespaces against each other, the client tokens and the server's limits. planned

@@ -27,7 +27,7 @@ func (k Key) Switch() bool { return k.Value == "" }
 func (k Key) isPath() bool { return k.Value == "FILE" || k.Value == "DIR" }
 
 // Keys returns all settings in the order of the documentation. Flags, environment
-// variables and docs/SETTINGS.md are generated from them.
+// variables and docs/reference/SETTINGS.md are generated from them.
 func Keys() []Key {
 	c := Default()
 	keys := c.settings()

@@ -9,7 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/legacy"
 )
 
-// sectionIntroductions has the paragraph that opens each section of docs/SETTINGS.md. The general settings have no section name.
+// sectionIntroductions has the paragraph that opens each section of docs/reference/SETTINGS.md. The general settings have no section name.
 var sectionIntroductions = map[string]string{
 	"": "These settings control where the server listens, where it stores its locks, and which clients it accepts. In the configuration file,\n" +
 		"put them at the top, before any section. Each entry shows the setting's name in the file, followed by its flag and environment variable.",
@@ -21,28 +21,28 @@ var sectionIntroductions = map[string]string{
 		"If you create your cluster with `ticketing generate`, that command writes the required settings for you.",
 	"trace": "These settings control which requests the server records as OpenTelemetry traces. To send the traces to a collector, set the\n" +
 		"standard variable `OTEL_EXPORTER_OTLP_ENDPOINT`.",
-	"webhook": "These settings tell the server where to send [notifications](notifications.md). The URLs are kept in files because they usually\n" +
+	"webhook": "These settings tell the server where to send [notifications](../observe/notifications.md). The URLs are kept in files because they usually\n" +
 		"contain a secret. In a cluster, the current leader sends the notifications, so use the same settings on every node.",
 	"metrics": "By default, the Prometheus [metrics](METRICS.md) only count how many jobs are in each state. This setting adds metrics for\n" +
 		"individual jobs.",
 }
 
-// fileOnlySections is the part of docs/SETTINGS.md about the sections that have no flags or variables.
+// fileOnlySections is the part of docs/reference/SETTINGS.md about the sections that have no flags or variables.
 const fileOnlySections = "\n## [[namespace]]\n\n" +
 	"Each `[[namespace]]` section reserves the locks whose names start with a prefix, such as `billing/`, for certain clients, and can limit\n" +
-	"how many locks they hold. [Namespaces](namespaces.md#rules) lists the fields. You can define namespaces only in the configuration file.\n" +
+	"how many locks they hold. [Namespaces](../operate/namespaces.md#rules) lists the fields. You can define namespaces only in the configuration file.\n" +
 	"To apply a change, run `ticketing reload`.\n" +
 	"\n## [[webhook.receiver]]\n\n" +
-	"Each `[[webhook.receiver]]` section adds a [destination for notifications](notifications.md#receivers), such as a Slack channel. You can\n" +
+	"Each `[[webhook.receiver]]` section adds a [destination for notifications](../observe/notifications.md#receivers), such as a Slack channel. You can\n" +
 	"define receivers only in the configuration file. To apply a change, run `ticketing reload`.\n\n" +
 	"Give the receiver a `name` and a `format`, such as `slack`, and set `url_file` to a file that contains its URL. To send it only one team's\n" +
 	"jobs, list that team's key prefixes in `namespaces`. A PagerDuty receiver needs `routing_key_file`, a file with its integration key. An\n" +
-	"[email](notifications.md#email) receiver needs the recipients in `to`. It can also have a sender in `from`, and the mail server's CA\n" +
+	"[email](../observe/notifications.md#email) receiver needs the recipients in `to`. It can also have a sender in `from`, and the mail server's CA\n" +
 	"certificate in `ca_file`.\n"
 
-// docs/SETTINGS.md is generated from Keys, except for the text before its section "General".
+// docs/reference/SETTINGS.md is generated from Keys, except for the text before its section "General".
 func TestReference(t *testing.T) {
-	const page, general = "../../docs/SETTINGS.md", "\n## General\n"
+	const page, general = "../../docs/reference/SETTINGS.md", "\n## General\n"
 	text, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
@@ -77,7 +77,7 @@ func TestReference(t *testing.T) {
 	golden(t, page, b.String())
 }
 
-// referenceItem returns the line of a setting in docs/SETTINGS.md.
+// referenceItem returns the line of a setting in docs/reference/SETTINGS.md.
 func referenceItem(k Key) string {
 	names := fmt.Sprintf("`--%s`, `%s`", k.Flag, k.Env)
 	help := strings.ToUpper(k.Help[:1]) + k.Help[1:] + "."

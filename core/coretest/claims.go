@@ -21,7 +21,7 @@ const (
 	maxCopyDelay = 4 * time.Second
 )
 
-// claim is what an attempt adds to an acquire (docs/PROTOCOL.md, section 6). Each attempt is an Operation.
+// claim is what an attempt adds to an acquire (docs/internals/PROTOCOL.md, section 6). Each attempt is an Operation.
 type claim struct {
 	secret  wire.Claim
 	attempt uint64

@@ -46,7 +46,7 @@ func randomTick(random *rand.Rand) wire.Options {
 const certainlyEarly = 6 * time.Second
 
 // ticksOf returns the Unix times of the first and the last tick to which a run can belong, or zeros. They differ where
-// the job's record decides whether a start is early or delayed (docs/PROTOCOL.md), because a client can't see that record.
+// the job's record decides whether a start is early or delayed (docs/internals/PROTOCOL.md), because a client can't see that record.
 // It doesn't use the parser, which is under test.
 func ticksOf(o *wire.Options) (first, last time.Duration) {
 	if o.Schedule == "" {

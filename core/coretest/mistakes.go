@@ -13,7 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 )
 
-// This file has the ordinary mistakes of an operator. Where docs/guarantees.md admits an overlap of holders after one, the
+// This file has the ordinary mistakes of an operator. Where docs/reference/guarantees.md admits an overlap of holders after one, the
 // operator keeps the clients away for that time. All other checks apply.
 
 var (

@@ -105,7 +105,7 @@ func (c *newestConfiguration) hadBefore(address string, term uint64) bool {
 	return hasAddress && c.term < term
 }
 
-// finishMove stores the last address of an interrupted move, as "ticketing apply" does in docs/move-a-cluster.md.
+// finishMove stores the last address of an interrupted move, as "ticketing apply" does in docs/operate/move-a-cluster.md.
 //
 // It acts only if an earlier leader has already written that address without committing it. In all other cases, the nodes
 // must complete the move by themselves.

@@ -17,7 +17,7 @@ import (
 // commandTimeout limits one command of the operator.
 const commandTimeout = 5 * time.Second
 
-// operator follows the procedures of docs/operate-a-cluster.md while faults happen. It repeats each step
+// operator follows the procedures of docs/operate/operate-a-cluster.md while faults happen. It repeats each step
 // until it succeeds. If that doesn't happen soon after the faults have ended, the run fails.
 type operator struct {
 	c        *Cluster

@@ -12,7 +12,7 @@ import (
 // This file checks the invariant of core/replica/clock.go at every grant. It compares the token with what the leader
 // knew when it proposed the entry. So it needs no single history, and no allowance for slow commits or wrong clocks.
 
-// maxTokenLag is the age from which docs/guarantees.md lets a copy return.
+// maxTokenLag is the age from which docs/reference/guarantees.md lets a copy return.
 const maxTokenLag = time.Second
 
 // proposal is what a leader knew when it proposed an entry with grants.

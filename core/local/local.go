@@ -21,7 +21,7 @@ type Proposer struct {
 
 // New returns a proposer whose first grant has the given token. A server passes its start time in
 // Unix microseconds. So its tokens are greater than those of the previous process, unless the clock
-// was set back (docs/PROTOCOL.md, section 3).
+// was set back (docs/internals/PROTOCOL.md, section 3).
 func New(first uint64) *Proposer {
 	p := &Proposer{machine: lock.New()}
 	level := []lock.Command{{Kind: lock.KindLevel, Level: lock.Level}}

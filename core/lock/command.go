@@ -6,7 +6,7 @@ import (
 )
 
 const (
-	// MaxKey is the longest key in bytes (docs/PROTOCOL.md, section 2).
+	// MaxKey is the longest key in bytes (docs/internals/PROTOCOL.md, section 2).
 	MaxKey = 128
 	// MaxHolderName is the longest Holder.Name in bytes.
 	MaxHolderName = 128
@@ -197,7 +197,7 @@ func (c *Command) isJob() bool { return c.Options != nil && c.Options.Job && c.s
 type Entry struct {
 	// First starts a new epoch if it is not 0. The machine numbers the epochs itself, so it
 	// ignores Epoch in this entry. First is the leader's Unix time in microseconds, and
-	// becomes the first token of the first epoch (docs/PROTOCOL.md, section 3). After
+	// becomes the first token of the first epoch (docs/internals/PROTOCOL.md, section 3). After
 	// Machine.Recover, the next epoch sets the token counter again: to First plus the
 	// number of all skipped tokens, unless the counter is already higher.
 	First    uint64

@@ -57,7 +57,7 @@ const snapshotMagic = "ticketing snapshot"
 
 const (
 	// maxGrants is how many grants Read accepts. It is the most that a server can have
-	// (docs/PROTOCOL.md, section 4).
+	// (docs/internals/PROTOCOL.md, section 4).
 	maxGrants = 1 << 20
 	// snapshotChunk is the size in bytes from which the buffer is written out.
 	snapshotChunk = 64 << 10

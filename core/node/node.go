@@ -99,7 +99,7 @@ type Node struct {
 //
 // A server with its locks in memory accepts connections when Start returns. A durable one
 // does so when it serves, and a cluster node when it serves or knows the leader
-// (docs/PROTOCOL.md, section 1).
+// (docs/internals/PROTOCOL.md, section 1).
 //
 // Start fails if a port or the data directory can't be used. Then it leaves nothing running.
 func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {

@@ -11,7 +11,7 @@ import (
 
 const (
 	// GracePeriod is the grace period without grants after a restore or a recovery. It is
-	// the longest lease (docs/PROTOCOL.md, section 2), so that all grants that were lost
+	// the longest lease (docs/internals/PROTOCOL.md, section 2), so that all grants that were lost
 	// have expired at its end.
 	GracePeriod = 250 * time.Second
 	// MaxSnapshot is enough bytes for a snapshot without job records. The limit is lock.MaxBackup.

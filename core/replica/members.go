@@ -164,7 +164,7 @@ func (r *Replica) AddMember(ctx context.Context, who Member) error {
 }
 
 // checkMember rejects texts that are too long for the replicated state, and client addresses
-// that don't fit into the client protocol (docs/PROTOCOL.md, section 2).
+// that don't fit into the client protocol (docs/internals/PROTOCOL.md, section 2).
 func checkMember(m lock.Member) error {
 	switch n := max(len(m.ID), len(m.Admin)); {
 	case m.ID == "" || n > lock.MaxMemberText:

@@ -17,7 +17,7 @@ import (
 const movedLifeLevel = lock.CorrectionLevel
 
 // keptInMove masks the bits of a life that a move keeps. Clients tell a move from a restored copy by them, and take new
-// addresses from a replaced client file only after a move (docs/PROTOCOL.md, "Identity").
+// addresses from a replaced client file only after a move (docs/internals/PROTOCOL.md, "Identity").
 const keptInMove = 1<<32 - 1
 
 // listedID returns the ID by which a new life knows the nodes that have this life and this list of members. It is 0 without a life.

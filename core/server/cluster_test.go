@@ -18,7 +18,7 @@ import (
 )
 
 // These tests cover cluster nodes: the ready frame, L, M, and how sessions end
-// (docs/PROTOCOL.md, sections 1 to 3).
+// (docs/internals/PROTOCOL.md, sections 1 to 3).
 
 // withAndWithoutTLS runs a test over a plain connection and over TLS. dial returns a client
 // that has read the challenge.

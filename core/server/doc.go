@@ -1,4 +1,4 @@
-// Package server implements the server side of the binary lock protocol, over TCP or TLS (docs/PROTOCOL.md, sections 1, 2 and 4).
+// Package server implements the server side of the binary lock protocol, over TCP or TLS (docs/internals/PROTOCOL.md, sections 1, 2 and 4).
 // It accepts and authenticates connections, passes their requests to core/service, and writes the replies. Start reading at
 // Server.Serve and conn.run.
 //

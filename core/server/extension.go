@@ -5,7 +5,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// extendedService is a Service with the extension (docs/PROTOCOL.md, section 6).
+// extendedService is a Service with the extension (docs/internals/PROTOCOL.md, section 6).
 type extendedService interface {
 	Service
 	Extend(*service.Session)

@@ -11,7 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// These tests cover docs/PROTOCOL.md, section 6.
+// These tests cover docs/internals/PROTOCOL.md, section 6.
 
 func stateFrame(level uint64) string {
 	return string(wire.Reply{Op: wire.OpState, Ext: &wire.Fields{Level: level, Serving: level > 0}}.Append(nil))

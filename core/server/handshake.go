@@ -8,7 +8,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/input"
 )
 
-// handshake authenticates the client (docs/PROTOCOL.md, section 1). It returns the input
+// handshake authenticates the client (docs/internals/PROTOCOL.md, section 1). It returns the input
 // that followed the digest. If it returns false, it has recorded the reason.
 func (c *conn) handshake() (rest []byte, ok bool) {
 	// This is a timer and not a deadline, because each write sets its own deadline.

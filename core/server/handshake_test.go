@@ -19,7 +19,7 @@ func tokensOf(secrets ...string) (list []Token) {
 }
 
 // Exactly the configured tokens are valid. Without any, only the empty token is valid
-// (docs/PROTOCOL.md, section 1).
+// (docs/internals/PROTOCOL.md, section 1).
 func TestAuthentication(t *testing.T) {
 	for _, test := range []struct {
 		name   string

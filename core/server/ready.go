@@ -10,7 +10,7 @@ import (
 )
 
 // awaitReady blocks until the ready frame is queued. A cluster node delays it until it
-// knows its leader (docs/PROTOCOL.md, section 1). In the meantime, awaitReady reads up to
+// knows its leader (docs/internals/PROTOCOL.md, section 1). In the meantime, awaitReady reads up to
 // one buffer of input without decoding it, to detect that the client closes the connection.
 // It returns rest followed by this input.
 func (c *conn) awaitReady(rest []byte) []byte {

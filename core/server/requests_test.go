@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// These tests cover renewals, cancels and names (docs/PROTOCOL.md, sections 2 and 3).
+// These tests cover renewals, cancels and names (docs/internals/PROTOCOL.md, sections 2 and 3).
 
 func TestRenew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

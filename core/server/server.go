@@ -46,7 +46,7 @@ type Config struct {
 	Logger         *slog.Logger
 	Observer       Observer // optional
 	// Durable means that this is a single server that keeps its locks on disk. Its ready
-	// frame tells clients so (docs/PROTOCOL.md, section 1).
+	// frame tells clients so (docs/internals/PROTOCOL.md, section 1).
 	Durable bool
 	// ExplainTLS adds what its owner knows to the error of a TLS handshake, for the log. It may be nil.
 	ExplainTLS func(error) error

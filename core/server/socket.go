@@ -17,7 +17,7 @@ var errSlow = rawsocket.ErrBacklogFull
 const writeCheckInterval = 250 * time.Millisecond
 
 // socket is the socket of a connection. It counts the bytes, and its writes fail with errSlow
-// when the client doesn't read (docs/PROTOCOL.md, section 4). It is below TLS, because a TLS
+// when the client doesn't read (docs/internals/PROTOCOL.md, section 4). It is below TLS, because a TLS
 // connection can't continue after a write deadline has expired.
 //
 // Invariant: if direct is set, Write never waits. It keeps what the system doesn't accept, and drain waits for that.

@@ -26,7 +26,7 @@ var closeCauses = []struct {
 
 // A grant is undelivered if its connection closes before a write contains it. Then the
 // server releases it at once. A grant in a write stays, even if the write fails, because
-// the client may have read it (docs/PROTOCOL.md, section 3).
+// the client may have read it (docs/internals/PROTOCOL.md, section 3).
 func TestUndeliveredGrantIsReleased(t *testing.T) {
 	for _, test := range closeCauses {
 		t.Run(test.name, func(t *testing.T) {

@@ -13,7 +13,7 @@ type Connection struct {
 	ID       uint64 // unique for the life of the server
 	Address  string // remote host:port
 	Client   string // name of the client token; may be empty
-	Name     string // as the client identified itself (docs/PROTOCOL.md, section 2, I); may be empty
+	Name     string // as the client identified itself (docs/internals/PROTOCOL.md, section 2, I); may be empty
 	Subject  string // subject of the client certificate, if there is one
 	TLS      bool
 	Open     bool      // authenticated

@@ -10,7 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// A gate closes at exactly 90 % of its limit and opens below 75 % (docs/PROTOCOL.md, section 4).
+// A gate closes at exactly 90 % of its limit and opens below 75 % (docs/internals/PROTOCOL.md, section 4).
 func TestGateThresholds(t *testing.T) {
 	for _, test := range []struct {
 		limit  int

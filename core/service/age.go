@@ -7,7 +7,7 @@ type ager interface {
 	OriginAge(origin uint64) time.Duration
 }
 
-// OriginAge returns the age that this node announces with an origin (docs/PROTOCOL.md, "Identity"), or 0 for none.
+// OriginAge returns the age that this node announces with an origin (docs/internals/PROTOCOL.md, "Identity"), or 0 for none.
 // It takes no lock of the service.
 func (s *Service) OriginAge(origin uint64) time.Duration {
 	source, ok := s.table.proposer.(ager)

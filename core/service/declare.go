@@ -15,7 +15,7 @@ var inMemoryDeclarationFields = failure(wire.CodeInMemory, "this server keeps it
 	"start it with --data-dir")
 
 // Declare handles a declaration: a file of the client's machine starts the job with this key. Without a key, it withdraws
-// one job that an earlier version of the file has declared (docs/PROTOCOL.md, section 6). It blocks like a probe.
+// one job that an earlier version of the file has declared (docs/internals/PROTOCOL.md, section 6). It blocks like a probe.
 func (s *Service) Declare(c *Session, id uint64, key string, x *wire.Fields) {
 	r := &jobRequest{session: c, id: id, key: key}
 	r.command = lock.Command{Kind: lock.KindDeclare, Key: key, Declaration: &lock.Declaration{File: x.File, Version: x.Version}}

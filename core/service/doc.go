@@ -1,5 +1,5 @@
 // Package service decides what happens to each lock request. It grants, queues or rejects acquires, and carries out releases and
-// renewals (docs/PROTOCOL.md, sections 3 and 4). Start reading at Service, and then follow an acquire through waiter.go,
+// renewals (docs/internals/PROTOCOL.md, sections 3 and 4). Start reading at Service, and then follow an acquire through waiter.go,
 // acquire.go, seal.go, settle.go and finish.go. DESIGN.md explains the decisions.
 //
 // The table of held locks belongs to core/lock. This package adds the state that isn't replicated: the limits on new requests,

@@ -1,6 +1,6 @@
 package service
 
-// Gate is one of the three admission limits that reject early (docs/PROTOCOL.md, section 4).
+// Gate is one of the three admission limits that reject early (docs/internals/PROTOCOL.md, section 4).
 type Gate uint8
 
 const (
@@ -29,7 +29,7 @@ func (g Gate) String() string {
 }
 
 // A gate closes when its use reaches RejectPercent of its limit, and opens again below AcceptPercent
-// (docs/PROTOCOL.md, section 4). The gap prevents a change with every request.
+// (docs/internals/PROTOCOL.md, section 4). The gap prevents a change with every request.
 const (
 	RejectPercent = 90
 	AcceptPercent = 75

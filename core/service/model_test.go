@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// model is a naive implementation of docs/PROTOCOL.md, sections 3 and 4, with linear searches. It
+// model is a naive implementation of docs/internals/PROTOCOL.md, sections 3 and 4, with linear searches. It
 // predicts each message of each session, and its time to the nanosecond. It takes the tokens from
 // the answers of the real service.
 type model struct {

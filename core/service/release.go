@@ -66,7 +66,7 @@ func (r *tokenRequest) kind() lock.Kind {
 }
 
 // Release handles a release of session c. It blocks while the limit of releases in flight is
-// reached, and in the same cases as Acquire. Token 0 is a probe (docs/PROTOCOL.md, section 2).
+// reached, and in the same cases as Acquire. Token 0 is a probe (docs/internals/PROTOCOL.md, section 2).
 func (s *Service) Release(c *Session, key string, token uint64) {
 	s.submit(&tokenRequest{session: c, key: key, token: token}, kindRelease)
 }
@@ -136,7 +136,7 @@ func (s *Service) release(r *tokenRequest) {
 }
 
 // Abandon releases a grant whose connection closed before the grant was written to it
-// (docs/PROTOCOL.md, section 3, undelivered grants). It does nothing if the node no longer serves.
+// (docs/internals/PROTOCOL.md, section 3, undelivered grants). It does nothing if the node no longer serves.
 // It never blocks, because it does not count towards the limit of releases in flight.
 func (s *Service) Abandon(key string, token uint64) { s.AbandonAttempt(key, token, 0) }
 

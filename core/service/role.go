@@ -3,7 +3,7 @@ package service
 import "time"
 
 // ElectedTimeout is how long requests wait for an elected node to serve. Then their sessions end
-// with not_active (docs/PROTOCOL.md, section 2).
+// with not_active (docs/internals/PROTOCOL.md, section 2).
 const ElectedTimeout = 5 * time.Second
 
 // servingState decides what happens to requests.

@@ -223,7 +223,7 @@ func differences(j *lock.Job, request *lock.Schedule, now time.Duration) (info w
 	return info
 }
 
-// addJobInfo adds what a run learns to an answer (docs/PROTOCOL.md, section 6).
+// addJobInfo adds what a run learns to an answer (docs/internals/PROTOCOL.md, section 6).
 func (t *table) addJobInfo(a *Answer, w *waiter) {
 	if !w.hasPeriod() {
 		return

@@ -8,7 +8,7 @@ import (
 
 // Tick is the longest time between two entries of a cluster while a key has a grant. Entries replicate
 // the elapsed time. A change of leader extends each lease by the time that was not committed
-// (docs/PROTOCOL.md, section 3), so a leader commits at least this often.
+// (docs/internals/PROTOCOL.md, section 3), so a leader commits at least this often.
 const Tick = time.Second
 
 // proposeNext proposes the next entry if it has work and no entry is in flight.

@@ -13,7 +13,7 @@ import (
 // takes well under a millisecond; then other calls get their turn.
 const maxRound = 256
 
-// Limits are the admission limits (docs/PROTOCOL.md, section 4).
+// Limits are the admission limits (docs/internals/PROTOCOL.md, section 4).
 type Limits struct {
 	WaitersPerKey int
 	Waiters       int // in total

@@ -51,7 +51,7 @@ func startRelease(key string, token uint64) func(*client) func() bool {
 }
 
 // Requests to a node that does not serve end their session, or get B while it drains
-// (docs/PROTOCOL.md, section 3).
+// (docs/internals/PROTOCOL.md, section 3).
 func TestRequestsToNonServingNode(t *testing.T) {
 	for _, test := range []struct {
 		name string

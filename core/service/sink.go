@@ -64,7 +64,7 @@ type Sink interface {
 	// after the last of its calls. The service may still call Flush after Leave has returned.
 	Flush()
 	// Leader queues the leader's client address, or "" on a single server. The first call produces
-	// the ready frame (docs/PROTOCOL.md, section 1), and later ones report a change. It is called
+	// the ready frame (docs/internals/PROTOCOL.md, section 1), and later ones report a change. It is called
 	// like Deliver, and must keep the order of the calls.
 	Leader(addr string)
 	// End ends the session after the queued answers have been sent. It is called at most once, with

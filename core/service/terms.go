@@ -7,7 +7,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// terms are what the extension adds to an acquire (docs/PROTOCOL.md, section 6).
+// terms are what the extension adds to an acquire (docs/internals/PROTOCOL.md, section 6).
 type terms struct {
 	stamp      wire.Stamp // every waiter has one
 	claim      lock.Claim

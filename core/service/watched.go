@@ -5,7 +5,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// ReportRun handles the report of a watched run, which holds no lock (docs/PROTOCOL.md, section 6). It blocks like a probe.
+// ReportRun handles the report of a watched run, which holds no lock (docs/internals/PROTOCOL.md, section 6). It blocks like a probe.
 func (s *Service) ReportRun(c *Session, id uint64, key string, x *wire.Fields) {
 	o := optionsOf(&x.Options, s.viewJob(c, key, x))
 	r := &jobRequest{session: c, id: id, key: key, remarks: remarksOf(x)}

@@ -1,7 +1,7 @@
 // Package wire encodes and decodes the Ticketing wire protocol, and defines its limits. It
 // does no I/O and reads no clock. Start reading at Request, Reply and their decoders.
 //
-// A session on a TCP or TLS connection (docs/PROTOCOL.md, sections 1 and 2):
+// A session on a TCP or TLS connection (docs/internals/PROTOCOL.md, sections 1 and 2):
 //
 //	server                                  client
 //	  | -- "SHA-256 <nonce>\n" ----------->  |   challenge

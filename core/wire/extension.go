@@ -2,7 +2,7 @@ package wire
 
 import "time"
 
-// Hello is the name with which OpIdentify asks for the extension (docs/PROTOCOL.md, section 6). A
+// Hello is the name with which OpIdentify asks for the extension (docs/internals/PROTOCOL.md, section 6). A
 // server without it takes this for a name, and doesn't answer.
 const Hello = "\x00ticketing extension"
 

@@ -65,7 +65,7 @@ func isBase64URL(c byte) bool {
 }
 
 // Digest returns the client's answer to a challenge without the newline:
-// base64url(SHA-256(token ∥ nonce)) (docs/PROTOCOL.md, section 1).
+// base64url(SHA-256(token ∥ nonce)) (docs/internals/PROTOCOL.md, section 1).
 func Digest(token []byte, n Nonce) [DigestLen]byte {
 	h := sha256.New()
 	h.Write(token)

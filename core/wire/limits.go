@@ -2,7 +2,7 @@ package wire
 
 import "time"
 
-// Limits of a frame and of the handshake (docs/PROTOCOL.md, sections 1 and 2).
+// Limits of a frame and of the handshake (docs/internals/PROTOCOL.md, sections 1 and 2).
 const (
 	// DefaultPort is the default TCP port of a server.
 	DefaultPort = 5225

@@ -9,7 +9,7 @@ import (
 // Op is the first byte of a frame.
 type Op byte
 
-// Ops of requests and replies (docs/PROTOCOL.md, section 2).
+// Ops of requests and replies (docs/internals/PROTOCOL.md, section 2).
 const (
 	// OpAcquire requests a key. As a reply, it grants the key.
 	OpAcquire Op = 'A'
@@ -110,7 +110,7 @@ func (r Reply) Append(dst []byte) []byte {
 }
 
 // ValidKey reports whether key has 1 to MaxKey bytes of UTF-8 without spaces and newlines
-// (docs/PROTOCOL.md, section 2).
+// (docs/internals/PROTOCOL.md, section 2).
 func ValidKey(key string) bool {
 	return len(key) >= 1 && len(key) <= MaxKey &&
 		strings.IndexByte(key, ' ') < 0 && strings.IndexByte(key, '\n') < 0 &&

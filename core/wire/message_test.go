@@ -11,7 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// The examples in docs/PROTOCOL.md, section 5.
+// The examples in docs/internals/PROTOCOL.md, section 5.
 func TestProtocolExamples(t *testing.T) {
 	acquire := wire.Request{Op: wire.OpAcquire, Wait: 5, Lease: 30, Owner: 7, Key: "order-42"}
 	grant := wire.Reply{Op: wire.OpAcquire, Token: 10, Owner: 7, Text: "order-42"}
@@ -54,7 +54,7 @@ func TestProtocolExamples(t *testing.T) {
 	}
 }
 
-// docs/PROTOCOL.md, section 2, documents these sizes. They include the newline.
+// docs/internals/PROTOCOL.md, section 2, documents these sizes. They include the newline.
 func TestLargestFrames(t *testing.T) {
 	key := strings.Repeat("k", wire.MaxKey)
 	for _, c := range []struct {

@@ -1,6 +1,6 @@
 package wire
 
-// Reason is the text of an OpError reply and the error of a decoder (docs/PROTOCOL.md,
+// Reason is the text of an OpError reply and the error of a decoder (docs/internals/PROTOCOL.md,
 // section 2, Errors). Every reason ends the session. The result of its unanswered requests
 // is unknown.
 type Reason string

@@ -18,7 +18,7 @@ export VERSION BUILD
 trap 'rm -rf "$BUILD"' EXIT
 
 # Sizes in MiB. The data partition grows to the end of a larger disk. It has room for a node at its
-# limits (docs/limits.md), the journal and an update.
+# limits (docs/reference/limits.md), the journal and an update.
 boot=256 slot=256 data=2048
 
 packages=(

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// The section "Under systemd and in containers" in docs/run-reference.md holds for a unit with a dynamic user.
+// The section "Under systemd and in containers" in docs/jobs/run-reference.md holds for a unit with a dynamic user.
 func TestALateResultOutlastsItsSystemdUnit(t *testing.T) {
 	m := boot(t, "results", "10.78.0.23")
 	tool(t, "cp", built(t, "_"+runtime.GOARCH+".deb"), m.root+"/srv/ticketing.deb")

@@ -44,7 +44,7 @@ func (m *machine) awaitOutcome(key, outcome string) (j jobs.Job) {
 	return j
 }
 
-// The example of docs/running-jobs.md works under a real systemd.
+// The example of docs/jobs/running-jobs.md works under a real systemd.
 func TestASystemdTimerRunsAJob(t *testing.T) {
 	m := boot(t, "timer", "10.78.0.21")
 	tool(t, "cp", built(t, "_"+runtime.GOARCH+".deb"), m.root+"/srv/ticketing.deb")
@@ -124,7 +124,7 @@ var (
 // compareCalendars checks the manual's table from OnCalendar to --schedule against systemd.
 func compareCalendars(m *machine) {
 	const iterations = 30
-	manual, err := os.ReadFile("../../docs/running-jobs.md")
+	manual, err := os.ReadFile("../../docs/jobs/running-jobs.md")
 	if err != nil {
 		m.t.Fatal(err)
 	}

@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	cronGuide    = "cron-tutorial.md"
-	installGuide = "install.md"
-	moveGuide    = "move-a-cluster.md"
+	cronGuide    = "start/cron-tutorial.md"
+	installGuide = "start/install.md"
+	moveGuide    = "operate/move-a-cluster.md"
 
 	home          = "/mnt" // of the shell that enters the commands
 	useClientFile = "export TICKETING_CLIENT_FILE=/etc/ticketing-client/app.json"
@@ -50,7 +50,7 @@ func printed(t *testing.T, page, heading string) (commands []string) {
 func tryLocks(t *testing.T) (commands []string) {
 	t.Helper()
 	for _, heading := range []string{"Acquire your first lock", "Hold a lock across several commands"} {
-		for _, command := range printed(t, "getting-started.md", heading) {
+		for _, command := range printed(t, "start/getting-started.md", heading) {
 			commands = append(commands, strings.ReplaceAll(command, "bin/ticketing", "ticketing"))
 		}
 	}

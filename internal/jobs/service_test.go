@@ -7,7 +7,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// service is a job with the flag of "Run a standby" in docs/running-jobs.md, and the incidents that its verdicts open.
+// service is a job with the flag of "Run a standby" in docs/jobs/running-jobs.md, and the incidents that its verdicts open.
 type service struct {
 	memory Memory
 	*timeline

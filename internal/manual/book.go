@@ -20,7 +20,7 @@ const (
 	// contentsFile is the table of contents, and the first page.
 	contentsFile = "docs/README.md"
 	// commandsFile lacks the commands' details, which the program adds.
-	commandsFile = "docs/" + commandsPage + ".md"
+	commandsFile = "docs/reference/" + commandsPage + ".md"
 	// internalsPart is the part that is not for users. It is listed apart, and the search ranks it lower.
 	internalsPart = "Internals"
 	// librariesPart has a page about all libraries, and then those about single languages and frameworks.
@@ -79,7 +79,8 @@ type entry struct {
 	Page *page
 }
 
-// addressOf returns the address of a file below /manual/. All pages are in one directory.
+// addressOf returns the address of a file below /manual/. A page's address doesn't include its folder, so links to the page
+// keep working when it moves to another one.
 func addressOf(file string) string {
 	name, isPage := strings.CutSuffix(file, ".md")
 	switch {
@@ -118,6 +119,9 @@ func load(from sources) (*book, error) {
 		if path.Ext(file) != ".md" {
 			b.attachments[address] = file
 			continue
+		}
+		if b.pages[address] != nil {
+			return nil, fmt.Errorf("two pages have the file name %s: rename one of them", path.Base(file))
 		}
 		p, err := b.render(file)
 		if err != nil {

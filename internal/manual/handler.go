@@ -70,7 +70,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	depth := strings.Count(r.URL.EscapedPath(), "/") - strings.Count("/manual/", "/")
 	v := &view{Up: strings.Repeat("../", max(0, depth)), Parts: s.parts, Page: s.pages[address]}
 	topic, isTopic := strings.CutPrefix(r.URL.Path, "/"+explain.Path)
-	successor, hasMoved := s.movedPages[strings.TrimSuffix(address, ".md")]
+	successor, hasMoved := s.movedPages[addressOf("docs/"+address)]
 	switch {
 	case v.Page != nil:
 		s.show(w, http.StatusOK, v)

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"path"
 	"regexp"
 	"strings"
 	"sync"
@@ -127,11 +128,18 @@ func TestEachPageCanBeReachedAndHasNoDeadLink(t *testing.T) {
 	}
 }
 
+func TestPagesInDifferentFoldersCannotShareAName(t *testing.T) {
+	_, err := sample(map[string]string{"jobs/a.md": "# A", "start/a.md": "# B"}).(*handler).load()
+	if err == nil || !strings.Contains(err.Error(), "a.md") {
+		t.Errorf("got %v, want an error that names a.md", err)
+	}
+}
+
 func TestEachTopicLeadsToItsSection(t *testing.T) {
 	b := browse(t, own())
 	leads := func(topic, section string) {
 		t.Helper()
-		_, name, _ := strings.Cut(strings.Replace(section, ".md", "", 1), "/")
+		name := path.Base(strings.Replace(section, ".md", "", 1))
 		if to := b.arrives(front, "../"+explain.Path+topic); to.String() != front.String()+name {
 			t.Errorf("%s: got %s, want %s", topic, to, name)
 		}
@@ -142,8 +150,8 @@ func TestEachTopicLeadsToItsSection(t *testing.T) {
 	for _, state := range jobs.States {
 		leads(explain.State(string(state)), explain.Section(explain.State(string(state))))
 	}
-	leads(explain.State("late"), "docs/job-states.md#late")
-	leads("of/a-newer-version", "docs/troubleshooting.md")
+	leads(explain.State("late"), "docs/jobs/job-states.md#late")
+	leads("of/a-newer-version", "docs/operate/troubleshooting.md")
 }
 
 func TestConsoleNamesOnlyKnownTopics(t *testing.T) {
@@ -214,7 +222,7 @@ func TestContentsOrderThePages(t *testing.T) {
 
 func TestOtherAddresses(t *testing.T) {
 	b := browse(t, own())
-	for link, want := range map[string]string{"../manual": "", "README.md": "", "COMMANDS.md": "COMMANDS"} {
+	for link, want := range map[string]string{"../manual": "", "README.md": "", "COMMANDS.md": "COMMANDS", "start/install.md": "install"} {
 		if to := b.arrives(front, link); to.Path != front.Path+want {
 			t.Errorf("%s: got %s, want the page %q", link, to, want)
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
-// linkTo returns the console's link for a page or section of the project, such as docs/install.md#uninstall-a-node.
+// linkTo returns the console's link for a page or section of the project, such as docs/start/install.md#uninstall-a-node.
 func linkTo(name string) string {
 	file, anchor, _ := strings.Cut(name, "#")
 	return strings.TrimSuffix("./"+addressOf(file)+"#"+anchor, "#")
@@ -76,9 +76,11 @@ func TestLinksToARemovedPageStillWork(t *testing.T) {
 	for _, m := range moves {
 		b.checkMove(m)
 	}
-	to := b.arrives(front, "old.md") // the help names the files
-	if to.Path != front.Path+"new" {
-		t.Errorf("old.md: got %s, want the page new", to)
+	for _, file := range []string{"old.md", "jobs/old.md"} { // the help names the files
+		to := b.arrives(front, file)
+		if to.Path != front.Path+"new" {
+			t.Errorf("%s: got %s, want the page new", file, to)
+		}
 	}
 }
 

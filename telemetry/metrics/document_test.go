@@ -12,11 +12,11 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-var update = flag.Bool("update", false, "update the list items of docs/METRICS.md")
+var update = flag.Bool("update", false, "update the list items of docs/reference/METRICS.md")
 
-const document = "../../docs/METRICS.md"
+const document = "../../docs/reference/METRICS.md"
 
-// docs/METRICS.md has one list item for each registered metric. With -update, the test writes the first line of each.
+// docs/reference/METRICS.md has one list item for each registered metric. With -update, the test writes the first line of each.
 // The advice in the lines below it is written by hand.
 func TestDocumentListsEveryMetric(t *testing.T) {
 	text, err := os.ReadFile(document)

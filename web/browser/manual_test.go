@@ -157,7 +157,7 @@ func TestManual(t *testing.T) {
 		for n := 0; n == 0 || n < len(found.Pages); n++ {
 			w.do(chromedp.Evaluate(fmt.Sprintf("visit(%d)", n), &found, await))
 		}
-		files, _ := filepath.Glob("../../docs/*.md") // the pattern is valid
+		files, _ := filepath.Glob("../../docs/*/*.md") // the pattern is valid
 		if len(found.Faults) > 0 || len(found.Pages) < len(files) {
 			t.Errorf("reached %d of %d pages; faults: %q", len(found.Pages), len(files), found.Faults)
 		}

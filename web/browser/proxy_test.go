@@ -38,16 +38,16 @@ func startBalancer(t *testing.T, nodes []*testcluster.Node) string {
 	return "http://" + runNginx(t, "upstream consoles { "+servers.String()+"}", "", locationsFor(t, "consoles")) + "/locks/"
 }
 
-// documented returns the block of docs/reverse-proxy.md that begins with a text.
+// documented returns the block of docs/operate/reverse-proxy.md that begins with a text.
 func documented(t *testing.T, language, start string) string {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/reverse-proxy.md")
+	page, err := os.ReadFile("../../docs/operate/reverse-proxy.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, rest, found := strings.Cut(string(page), "```"+language+"\n"+start)
 	if !found {
-		t.Fatalf("docs/reverse-proxy.md has no block that begins with %s", start)
+		t.Fatalf("docs/operate/reverse-proxy.md has no block that begins with %s", start)
 	}
 	rest, _, _ = strings.Cut(rest, "```")
 	return start + rest

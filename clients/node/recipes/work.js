@@ -1,4 +1,4 @@
-// The work of the recipes in docs/schedulers.md. internal/test/recipetest says what it must do, and runs it.
+// The work of the recipes in docs/libraries/schedulers.md. internal/test/recipetest says what it must do, and runs it.
 
 const { existsSync } = require('node:fs');
 const { setTimeout: sleep } = require('node:timers/promises');

@@ -1,4 +1,4 @@
-// The HTTP API (docs/http-api.md), as the rest of the library sees it.
+// The HTTP API (docs/reference/http-api.md), as the rest of the library sees it.
 
 import type { Signal } from './abort';
 import { now } from './time';

@@ -1,4 +1,4 @@
-// Which cluster a client follows (docs/CLIENT.md). It passes the cases in clients/testdata, and does no I/O.
+// Which cluster a client follows (docs/internals/CLIENT.md). It passes the cases in clients/testdata, and does no I/O.
 
 import { SECOND } from './time';
 

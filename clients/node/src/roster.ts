@@ -1,4 +1,4 @@
-// Which version of the settings counts, and which of its URLs (docs/CLIENT.md, "A replaced file").
+// Which version of the settings counts, and which of its URLs (docs/internals/CLIENT.md, "A replaced file").
 
 import type { Signal } from './abort';
 import { Endpoint } from './endpoint';

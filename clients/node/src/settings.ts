@@ -1,4 +1,4 @@
-// URLs, the client token and TLS: from a client file or from separate settings, never both (docs/CLIENT.md).
+// URLs, the client token and TLS: from a client file or from separate settings, never both (docs/internals/CLIENT.md).
 
 import { statSync } from 'node:fs';
 import { isIP } from 'node:net';

@@ -10,7 +10,7 @@ from conftest import ROOT, TIMEOUT
 
 
 def examples(page):
-    found = re.findall("```python\n(.*?)```", (ROOT / "docs" / page).read_text(), re.DOTALL)
+    found = re.findall("```python\n(.*?)```", (ROOT / "docs/libraries" / page).read_text(), re.DOTALL)
     assert found
     return found
 

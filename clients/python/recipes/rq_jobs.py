@@ -1,4 +1,4 @@
-"""The job of the recipe for RQ in docs/schedulers.md."""
+"""The job of the recipe for RQ in docs/libraries/schedulers.md."""
 
 from work import write_report
 

@@ -1,4 +1,4 @@
-"""The recipe for APScheduler in docs/schedulers.md."""
+"""The recipe for APScheduler in docs/libraries/schedulers.md."""
 
 from apscheduler.schedulers.blocking import BlockingScheduler
 from apscheduler.triggers.cron import CronTrigger

@@ -1,4 +1,4 @@
-"""The recipe for RQ in docs/schedulers.md: its scheduler, and a worker for each job."""
+"""The recipe for RQ in docs/libraries/schedulers.md: its scheduler, and a worker for each job."""
 
 import os
 

@@ -239,7 +239,9 @@ def test_the_local_zone_is_never_guessed():
         time.tzset()
 
 
-@pytest.mark.parametrize("page", ["docs/libraries.md", "docs/python-library.md", "clients/python/README.md"])
+@pytest.mark.parametrize(
+    "page", ["docs/libraries/libraries.md", "docs/libraries/python-library.md", "clients/python/README.md"]
+)
 def test_the_examples_print_what_they_say(server, tmp_path, page):
     code = "".join(re.findall("```python\n(.*?)```", (ROOT / page).read_text(), re.DOTALL))
     expected = [re.escape(line).replace("…", ".+") + "\n" for line in re.findall("# prints: (.*)", code)]

@@ -1,4 +1,4 @@
-//! Opens connections: TCP, TLS, and the handshake of docs/PROTOCOL.md, section 1.
+//! Opens connections: TCP, TLS, and the handshake of docs/internals/PROTOCOL.md, section 1.
 
 use std::{future::Future, io, pin::pin, time::Duration};
 

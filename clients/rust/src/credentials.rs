@@ -1,4 +1,4 @@
-//! Takes the credentials of each connection from a client file, by the rules in docs/CLIENT.md.
+//! Takes the credentials of each connection from a client file, by the rules in docs/internals/CLIENT.md.
 
 use std::{
     path::Path,

@@ -1,4 +1,4 @@
-//! When the call of a scheduler stops waiting (docs/schedulers.md). Times are Unix milliseconds.
+//! When the call of a scheduler stops waiting (docs/libraries/schedulers.md). Times are Unix milliseconds.
 
 use std::{collections::BTreeSet, future::pending, iter::StepBy, ops::RangeInclusive, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Decides which cluster a broker follows, from what it has seen and when (docs/CLIENT.md).
+//! Decides which cluster a broker follows, from what it has seen and when (docs/internals/CLIENT.md).
 
 use std::{collections::HashSet, fmt, sync::Arc, time::Duration};
 

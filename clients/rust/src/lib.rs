@@ -69,5 +69,5 @@ mod tests;
 
 /// Compiles the programs of the guide.
 #[cfg(doctest)]
-#[doc = include_str!("../../../docs/rust-library.md")]
+#[doc = include_str!("../../../docs/libraries/rust-library.md")]
 struct Guide;

@@ -94,7 +94,7 @@ impl Period {
     }
 }
 
-/// What the latest reply to a run has said about its job (docs/PROTOCOL.md, "What a run learns").
+/// What the latest reply to a run has said about its job (docs/internals/PROTOCOL.md, "What a run learns").
 #[derive(Clone, Default)]
 pub(crate) struct JobAnswer {
     /// The feature level of the server.

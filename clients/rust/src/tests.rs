@@ -1,4 +1,4 @@
-//! What docs/CLIENT.md and client/DESIGN.md promise, against a scripted server in fake time.
+//! What docs/internals/CLIENT.md and client/DESIGN.md promise, against a scripted server in fake time.
 
 mod acquire;
 mod claims;

@@ -1,4 +1,4 @@
-//! The wire protocol, as docs/PROTOCOL.md specifies it.
+//! The wire protocol, as docs/internals/PROTOCOL.md specifies it.
 
 pub(crate) mod extension;
 

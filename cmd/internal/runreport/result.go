@@ -11,7 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// format is the number of the store's files (docs/formats.md).
+// format is the number of the store's files (docs/internals/formats.md).
 const format = 1
 
 var (

@@ -1,5 +1,5 @@
 // Command fleet is a benchmark that simulates many hosts whose cron jobs report to a three-node cluster, as with "ticketing run
-// --watch-only". It checks that the cluster can handle the numbers that docs/limits.md promises. ../fleet.sh runs it, and
+// --watch-only". It checks that the cluster can handle the numbers that docs/reference/limits.md promises. ../fleet.sh runs it, and
 // ../README.md explains the results. Start reading at benchmark.run.
 package main
 

@@ -179,7 +179,7 @@ func FuzzFieldsAgreeWithPackageJSON(f *testing.F) {
 
 func TestDocumentsListEveryFieldAndCode(t *testing.T) {
 	spec, _ := os.ReadFile("../../../docs/openapi.yaml")
-	manual, _ := os.ReadFile("../../../docs/http-api.md")
+	manual, _ := os.ReadFile("../../../docs/reference/http-api.md")
 	var api struct {
 		Components struct {
 			Schemas map[string]struct {

@@ -1,4 +1,4 @@
-// Package httpapi implements the HTTP API for locks (docs/http-api.md), which the Python, Java and Node libraries use.
+// Package httpapi implements the HTTP API for locks (docs/reference/http-api.md), which the Python, Java and Node libraries use.
 //
 // For speed, a node parses ordinary requests itself (fast.go), and hands all others to net/http (handover.go). It validates each
 // request (handler.go) and sends it to the leader (route.go, stream.go). The leader then submits the request to core/service

@@ -8,5 +8,5 @@ import "embed"
 // Docs has the files of the directory docs, if the program imports that package.
 var Docs embed.FS
 
-// Commands returns the text that replaces docs/COMMANDS.md. It is nil in a program without the commands.
+// Commands returns the text that replaces docs/reference/COMMANDS.md. It is nil in a program without the commands.
 var Commands func() string

@@ -1,5 +1,5 @@
 // Package period divides time into the intervals in which a job should run once, such as the days or weeks of a time zone for
-// "ticketing run --once-per". docs/CLIENT.md specifies the rules, and testdata/periods.json has test cases for implementations in
+// "ticketing run --once-per". docs/internals/CLIENT.md specifies the rules, and testdata/periods.json has test cases for implementations in
 // other languages.
 package period
 

@@ -1,5 +1,5 @@
 // Package clientfile reads and writes client.json, the file that gives a client the servers' addresses, their CA certificate and
-// a client token. docs/CLIENT.md specifies the format, and the parsers of all five libraries must pass the cases in
+// a client token. docs/internals/CLIENT.md specifies the format, and the parsers of all five libraries must pass the cases in
 // testdata/cases.json.
 //
 // The client library imports this package, so it uses only the standard library.

@@ -1,6 +1,6 @@
 // Package follow decides which cluster the Go library should use when the servers at its addresses change, for example after a
 // restore or a rebuild. Using two clusters at once could give a lock two holders. The package implements rules 2 to 6 of "Which
-// cluster a client follows" in docs/CLIENT.md, and does no I/O.
+// cluster a client follows" in docs/internals/CLIENT.md, and does no I/O.
 package follow
 
 import (

@@ -16,7 +16,7 @@ type Newcomer struct {
 }
 
 // Objection returns why a client must not take an address from a replaced file, or "" if it may
-// (docs/CLIENT.md, "A replaced file").
+// (docs/internals/CLIENT.md, "A replaced file").
 func (u InUse) Objection(n Newcomer) string {
 	if u.Identity.IsNone() {
 		return u.objectionWithoutIdentity(n)

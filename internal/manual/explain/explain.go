@@ -50,10 +50,10 @@ const (
 )
 
 const (
-	cures   = "docs/troubleshooting.md"
-	operate = "docs/operate-a-cluster.md"
+	cures   = "docs/operate/troubleshooting.md"
+	operate = "docs/operate/operate-a-cluster.md"
 	runbook = "dashboards/RUNBOOK.md"
-	states  = "docs/job-states.md"
+	states  = "docs/jobs/job-states.md"
 )
 
 // Sections has the file and the anchor for each topic. It is an array, so that it costs nothing at the start.
@@ -82,17 +82,17 @@ var Sections = [...]struct{ Topic, Section string }{
 	{Problems, cures},
 	{Queue, cures + "#why-did-this-job-wait"},
 	{Quorum, runbook + "#ticketingquorumatrisk"},
-	{Quota, "docs/namespaces.md#choose-quotas"},
+	{Quota, "docs/operate/namespaces.md#choose-quotas"},
 	{Reach, cures + "#a-node-cant-reach-another"},
 	{Refusals, runbook + "#ticketinglimitrefuseswork"},
-	{Reload, "docs/COMMANDS.md#reload"},
+	{Reload, "docs/reference/COMMANDS.md#reload"},
 	{Restart, operate + "#restart-the-nodes"},
-	{Rules, "docs/namespaces.md#rules"},
+	{Rules, "docs/operate/namespaces.md#rules"},
 	{SignIn, cures + "#the-console-asks-me-to-sign-in"},
 	{Stranger, cures + "#a-node-is-refused"},
 	{TokensAhead, cures + "#fencing-tokens-are-ahead-of-the-clock"},
 	{Undone, cures + "#a-restore-was-undone"},
-	{Victims, "docs/console.md#victims-of-an-outage"},
+	{Victims, "docs/observe/console.md#victims-of-an-outage"},
 }
 
 const statePrefix = "state-"

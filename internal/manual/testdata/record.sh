@@ -36,5 +36,6 @@ topics() {
   matches '^\s+[A-Z][A-Za-z]+ += "[a-z-]+"' internal/manual/explain/explain.go | sed -E 's|.*"(.*)"|topic/\1|'
 }
 
+# A page's address doesn't include its folder, so the list doesn't either.
 links=$(cat "$list"; pages; sections; commands; topics)
-LC_ALL=C sort -u <<<"$links" >"$list"
+sed -E 's|^docs/[a-z]+/|docs/|' <<<"$links" | LC_ALL=C sort -u >"$list"

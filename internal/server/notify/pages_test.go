@@ -9,7 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// These tests follow the section "Which jobs share an alert" in docs/notification-reference.md.
+// These tests follow the section "Which jobs share an alert" in docs/reference/notification-reference.md.
 
 const day = 24 * time.Hour
 

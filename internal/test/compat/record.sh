@@ -55,7 +55,7 @@ RECORD=$work COMMIT=$commit PROGRAM=$program go test -tags e2e -count=1 -run '^T
 {
   cat "$work/names.txt"
   # The server's variables are only listed in its documentation.
-  git grep -h '^- [*][*]' "$commit" -- :/docs/SETTINGS.md | grep -oE 'TICKETING_[A-Z_]+' | sed 's/^/variable /'
+  git grep -h '^- [*][*]' "$commit" -- ':/docs/*SETTINGS.md' | grep -oE 'TICKETING_[A-Z_]+' | sed 's/^/variable /'
 } | LC_ALL=C sort -u >"$out/names.txt"
 for list in python.txt java.txt node.txt; do LC_ALL=C sort -u "$work/$list" >"$out/$list"; done
 rm "$work"/{names,python,java,node}.txt

@@ -1,5 +1,5 @@
-// Command evidence runs the long tests of the promises in docs/guarantees.md, and writes a report. "make evidence" runs it in the
-// root of the repository. docs/testing.md lists the variables that control it.
+// Command evidence runs the long tests of the promises in docs/reference/guarantees.md, and writes a report. "make evidence" runs it in the
+// root of the repository. docs/internals/testing.md lists the variables that control it.
 package main
 
 import (

@@ -57,15 +57,15 @@ func TestTheManualsScriptReportsRunsWithCurl(t *testing.T) {
 	}
 }
 
-// installCurlScript returns a directory with the script of docs/http-api.md as report.sh, and the files that it needs.
+// installCurlScript returns a directory with the script of docs/reference/http-api.md as report.sh, and the files that it needs.
 func installCurlScript(t *testing.T, cluster *testcluster.Cluster) string {
-	manual, err := os.ReadFile(filepath.Join(testenv.Root(t), "docs/http-api.md"))
+	manual, err := os.ReadFile(filepath.Join(testenv.Root(t), "docs/reference/http-api.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	script := regexp.MustCompile("(?s)```sh\n(#!/bin/sh\n.*?)```").FindSubmatch(manual)
 	if script == nil {
-		t.Fatal("docs/http-api.md has no script")
+		t.Fatal("docs/reference/http-api.md has no script")
 	}
 	ca, err := os.ReadFile(cluster.CAFile)
 	if err != nil {

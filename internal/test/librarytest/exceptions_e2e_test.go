@@ -10,10 +10,10 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "rewrite the exceptions in docs/library-behavior.md")
+var update = flag.Bool("update", false, "rewrite the exceptions in docs/libraries/library-behavior.md")
 
 func TestPageListsTheExceptions(t *testing.T) {
-	const file = "../../../docs/library-behavior.md"
+	const file = "../../../docs/libraries/library-behavior.md"
 	const start, end = "<!-- generated from clients/cases/languages -->\n", "<!-- end -->\n"
 	before, rest, _ := strings.Cut(load(t, file), start)
 	got, after, found := strings.Cut(rest, end)

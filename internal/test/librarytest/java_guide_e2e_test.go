@@ -44,7 +44,7 @@ class Examples {
 // testJavaGuide runs all examples of the guide with the jar in target. The first is a whole program.
 func testJavaGuide(t *testing.T, target string, plain, secure *testcluster.Node, certificates string) {
 	var blocks []string
-	for _, match := range javaBlock.FindAllStringSubmatch(load(t, "../../../docs/java-library.md"), -1) {
+	for _, match := range javaBlock.FindAllStringSubmatch(load(t, "../../../docs/libraries/java-library.md"), -1) {
 		blocks = append(blocks, match[1])
 	}
 	dir := t.TempDir()

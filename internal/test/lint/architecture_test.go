@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// drawnTree has the line of each directory in the tree of docs/architecture.md.
+// drawnTree has the line of each directory in the tree of docs/internals/architecture.md.
 type drawnTree map[string]int
 
 // parseTree reads lines with names that are separated by commas, and then a description. Two more spaces before the
@@ -59,22 +59,22 @@ func (d drawnTree) hasSubdirectories(dir string) bool {
 func (d drawnTree) check(p pkg) (found []finding) {
 	from := d.place(p.name())
 	if from == "" {
-		return []finding{finding(p.ImportPath + ": add it to the tree in docs/architecture.md")}
+		return []finding{finding(p.ImportPath + ": add it to the tree in docs/internals/architecture.md")}
 	}
 	for _, imported := range p.Imports {
 		to := d.place(inProject(imported))
 		isAllowed := !within(imported, module) || to == from || d[to] > d[from]
 		if !isAllowed {
-			found = append(found, finding(fmt.Sprintf("%s: imports %s, which is not below it in docs/architecture.md", p.ImportPath, imported)))
+			found = append(found, finding(fmt.Sprintf("%s: imports %s, which is not below it in docs/internals/architecture.md", p.ImportPath, imported)))
 		}
 	}
 	return found
 }
 
-// architecture returns the tree of docs/architecture.md, which is the only definition of the layers.
+// architecture returns the tree of docs/internals/architecture.md, which is the only definition of the layers.
 func architecture(t *testing.T) drawnTree {
 	t.Helper()
-	page, err := os.ReadFile(filepath.Join(root, "docs/architecture.md"))
+	page, err := os.ReadFile(filepath.Join(root, "docs/internals/architecture.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,7 +88,7 @@ func TestArchitectureShowsOnlyRealDirectories(t *testing.T) {
 	t.Parallel()
 	for dir := range architecture(t) {
 		if _, err := os.Stat(filepath.Join(root, dir)); err != nil {
-			t.Errorf("docs/architecture.md shows %s: %v", dir, err)
+			t.Errorf("docs/internals/architecture.md shows %s: %v", dir, err)
 		}
 	}
 }

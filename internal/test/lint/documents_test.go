@@ -1,7 +1,6 @@
 package lint
 
 import (
-	"path"
 	"regexp"
 	"strings"
 	"testing"
@@ -29,8 +28,8 @@ func TestReadmeRepeatsCurrentFigures(t *testing.T) {
 		t.Fatal(`found no figures under "Speed" in README.md`)
 	}
 	for _, figure := range figures {
-		if !strings.Contains(texts["docs/performance.md"], "**"+figure[1]) {
-			t.Errorf("README.md has the figure %s, which is not in bold in docs/performance.md", figure[0])
+		if !strings.Contains(texts["docs/reference/performance.md"], "**"+figure[1]) {
+			t.Errorf("README.md has the figure %s, which is not in bold in docs/reference/performance.md", figure[0])
 		}
 	}
 }
@@ -46,9 +45,9 @@ func TestContentsListEachPageOnce(t *testing.T) {
 		listed["docs/"+match[1]]++
 	}
 	for name := range texts {
-		isPage := path.Dir(name) == "docs" && name != contents
+		isPage := strings.HasPrefix(name, "docs/") && name != contents
 		if isPage && listed[name] != 1 {
-			t.Errorf("%s lists %s %d times, want one line \"- [Title](page.md): what it answers\"",
+			t.Errorf("%s lists %s %d times, want one line \"- [Title](folder/page.md): what it answers\"",
 				contents, name, listed[name])
 		}
 	}
@@ -72,11 +71,11 @@ func TestTroubleshootingQuotesRealMessages(t *testing.T) {
 	source.WriteString("connection refused, no space left, address already in use, permission denied, " +
 		"certificate signed by unknown authority, certificate is valid for, doesn't contain any IP SANs")
 
-	quotes := regexp.MustCompile("[*][*]`([^`]+)`[*][*]").FindAllStringSubmatch(documents(t)["docs/troubleshooting.md"], -1)
+	quotes := regexp.MustCompile("[*][*]`([^`]+)`[*][*]").FindAllStringSubmatch(documents(t)["docs/operate/troubleshooting.md"], -1)
 	for _, quote := range quotes {
 		for part := range strings.SplitSeq(quote[1], "…") {
 			if !strings.Contains(source.String(), strings.Trim(part, " ,")) {
-				t.Errorf("docs/troubleshooting.md quotes %q, which no code prints", quote[1])
+				t.Errorf("docs/operate/troubleshooting.md quotes %q, which no code prints", quote[1])
 			}
 		}
 	}

@@ -30,7 +30,7 @@ var belowTheLog = []string{
 	"core/lock", "core/wire", "core/loopback", "core/internal", "internal/contention", "internal/calendar", "internal/base",
 }
 
-// narrowed lists the packages that may import less than their place in the tree of docs/architecture.md would allow, with all
+// narrowed lists the packages that may import less than their place in the tree of docs/internals/architecture.md would allow, with all
 // that they may import from this project. An entry also covers the packages below it, unless they have their own.
 var narrowed = map[string][]string{
 	"cmd/ticketing": {commands, "internal/base"},

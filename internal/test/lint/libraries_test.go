@@ -43,8 +43,8 @@ func tableColumn(page string, column int) (cells []string) {
 func TestTheTablesOfLibrariesUseRealNames(t *testing.T) {
 	files, texts := tree(t), documents(t)
 	headings := map[string]string{
-		"docs/libraries.md":        "What an error says about the lock",
-		"docs/library-behavior.md": "Features",
+		"docs/libraries/libraries.md":        "What an error says about the lock",
+		"docs/libraries/library-behavior.md": "Features",
 	}
 	for i, library := range librarySources {
 		words := regexp.MustCompile(`\w+`).FindAllString(libraryCode(files, library.folder, library.suffix), -1)

@@ -11,7 +11,7 @@ import (
 )
 
 // limitPages are the documents that list limits.
-var limitPages = []string{"docs/limits.md"}
+var limitPages = []string{"docs/reference/limits.md"}
 
 // limitSections are the sections of limitPages in which each figure of a table is a constant.
 var limitSections = []string{

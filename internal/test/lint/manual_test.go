@@ -24,7 +24,8 @@ func linkedPages(name, text string) (pages []string) {
 
 // isServed reports whether the console serves a Markdown file.
 func isServed(name string) bool {
-	return path.Dir(name) == "docs" || slices.Contains([]string{"CHANGELOG.md", "dashboards/README.md", "dashboards/RUNBOOK.md"}, name)
+	isInFolder := path.Dir(path.Dir(name)) == "docs"
+	return isInFolder || slices.Contains([]string{"docs/README.md", "CHANGELOG.md", "dashboards/README.md", "dashboards/RUNBOOK.md"}, name)
 }
 
 // The reader of the console or the help has no source code, so a link out of the manual would be dead.

@@ -103,7 +103,7 @@ func compile(t *testing.T, folder, system, arch string) []finding {
 		"go", "build", "-gcflags=all=-N -l -dwarf=false", "-ldflags=-s -w", "-o", os.DevNull, ".")
 }
 
-// docs/install.md promises these systems.
+// docs/start/install.md promises these systems.
 func TestLintGoCompilesForMacOSAndWindows(t *testing.T) {
 	t.Parallel()
 	program := filepath.Join(root, "cmd/ticketing")
@@ -201,7 +201,7 @@ func goBlocks(text string) []string {
 }
 
 func TestLintGoInDocuments(t *testing.T) {
-	const recipes = "docs/schedulers.md" // its blocks are parts of programs, with which internal/test/recipetest compares them
+	const recipes = "docs/libraries/schedulers.md" // its blocks are parts of programs, with which internal/test/recipetest compares them
 	programs := 0
 	for _, f := range tree(t) {
 		if !strings.HasSuffix(f.path, ".md") || f.path == recipes {

@@ -45,7 +45,7 @@ func TestInstallation(t *testing.T) {
 }
 
 func findInGuide(t *testing.T, pattern *regexp.Regexp) []string {
-	guide, err := os.ReadFile(filepath.Join(testenv.Root(t), "docs/node-library.md"))
+	guide, err := os.ReadFile(filepath.Join(testenv.Root(t), "docs/libraries/node-library.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-// Package recipetest runs the recipes of docs/schedulers.md in their real schedulers.
+// Package recipetest runs the recipes of docs/libraries/schedulers.md in their real schedulers.
 //
 // Each recipe runs as two instances, on one cluster of three nodes and one PostgreSQL server that all recipes share.
 // The test disturbs several jobs in the same tick, because a tick takes a real minute. To run one recipe:
@@ -7,7 +7,7 @@
 //
 // # Add a recipe
 //
-// Write its section of docs/schedulers.md, its program, and a file LANGUAGE_e2e_test.go that calls register in init.
+// Write its section of docs/libraries/schedulers.md, its program, and a file LANGUAGE_e2e_test.go that calls register in init.
 // Each block of source code in the section must be a part of the program, apart from indentation and empty lines.
 //
 // # What the program gets

@@ -12,7 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-// recipe is a section of docs/schedulers.md, and the program that contains its code.
+// recipe is a section of docs/libraries/schedulers.md, and the program that contains its code.
 type recipe struct {
 	name      string   // of the subtest, and the start of its keys: a-z, 0-9 and "-"
 	heading   string   // of its section, without "## "
@@ -37,19 +37,19 @@ func register(r recipe) { recipes = append(recipes, r) }
 var sourceBlock = regexp.MustCompile("(?s)```(?:go|python|java|js|javascript|ts|typescript|rust)\n(.*?)```")
 
 func TestTheGuideShowsTheCodeThatRuns(t *testing.T) {
-	guide := read(t, "docs/schedulers.md")
+	guide := read(t, "docs/libraries/schedulers.md")
 	for _, r := range recipes {
 		t.Run(r.name, func(t *testing.T) {
 			_, rest, _ := strings.Cut(guide, "\n## "+r.heading+"\n")
 			section, _, _ := strings.Cut(rest, "\n## ")
 			blocks := sourceBlock.FindAllStringSubmatch(section, -1)
 			if len(blocks) == 0 {
-				t.Fatalf("docs/schedulers.md has no code under the heading %q", r.heading)
+				t.Fatalf("docs/libraries/schedulers.md has no code under the heading %q", r.heading)
 			}
 			source := withoutLayout(read(t, r.sources...))
 			for _, block := range blocks {
 				if !strings.Contains(source, withoutLayout(block[1])) {
-					t.Errorf("this code of docs/schedulers.md is not in %v:\n%s", r.sources, block[1])
+					t.Errorf("this code of docs/libraries/schedulers.md is not in %v:\n%s", r.sources, block[1])
 				}
 			}
 		})

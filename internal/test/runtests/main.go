@@ -2,7 +2,7 @@
 // and ends with their times, what it skipped, and the command that repeats what failed.
 //
 // Run it in the root of the repository. Each argument names a part, such as lint or quick, or a suite, such as lint:python or
-// quick:core/lock. The argument "list" prints all names. docs/testing.md describes the parts.
+// quick:core/lock. The argument "list" prints all names. docs/internals/testing.md describes the parts.
 package main
 
 import (

@@ -156,7 +156,7 @@ func (r *report) summarize(slow []suite) error {
 			fmt.Fprintf(r.out, "  %s\n", s.label)
 		}
 	}
-	fmt.Fprintln(r.out, "\nCI runs \"make lint test-all race\". See docs/testing.md for these and the other targets.")
+	fmt.Fprintln(r.out, "\nCI runs \"make lint test-all race\". See docs/internals/testing.md for these and the other targets.")
 	if len(r.skipped) == 0 {
 		fmt.Fprintln(r.out, "\nNo other test was skipped.")
 	} else {

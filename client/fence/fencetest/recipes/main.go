@@ -1,4 +1,4 @@
-// Command recipes runs the Go recipes of docs/schedulers.md for internal/test/recipetest.
+// Command recipes runs the Go recipes of docs/libraries/schedulers.md for internal/test/recipetest.
 // Its argument names the scheduler.
 package main
 

@@ -1,4 +1,4 @@
-// The fence: PostgreSQL rejects the transactions of a holder that has lost its lock. See docs/fencing.md.
+// The fence: PostgreSQL rejects the transactions of a holder that has lost its lock. See docs/libraries/fencing.md.
 
 import { Lock } from '../lock';
 import { SECOND } from '../time';

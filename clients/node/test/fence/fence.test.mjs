@@ -40,7 +40,7 @@ async function assertSealed(client) {
 
 /** Runs the first example of a section of the docs, with these values instead of its imports. */
 async function runExample(page, heading, values) {
-  const text = readFileSync(new URL(`../../../../docs/${page}`, import.meta.url), 'utf8');
+  const text = readFileSync(new URL(`../../../../docs/libraries/${page}`, import.meta.url), 'utf8');
   const [, example] = text.split(`## ${heading}\n`)[1].match(/```js\n(.*?)```/s);
   const AsyncFunction = (async () => {}).constructor;
   await new AsyncFunction(...Object.keys(values), example.replace(/^import .*/gm, ''))(...Object.values(values));

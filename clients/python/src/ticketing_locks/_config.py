@@ -41,7 +41,7 @@ class Version:
 
 
 class Config:
-    """It uses a client file or the separate settings, and never mixes them (docs/CLIENT.md, "The client file")."""
+    """It uses a client file or the separate settings, never both (docs/internals/CLIENT.md, "The client file")."""
 
     def __init__(
         self,
@@ -93,7 +93,7 @@ def _chosen_client_file(path: File | None, others: list[str]) -> File | None:
 
 
 class FromClientFile:
-    """Which version of the file counts, and which of its URLs (docs/CLIENT.md, "A replaced file").
+    """Which version of the file counts, and which of its URLs (docs/internals/CLIENT.md, "A replaced file").
 
     It has no mutex, which a fork could leave locked. If two threads replace _in_use at once, a URL is checked again.
     """

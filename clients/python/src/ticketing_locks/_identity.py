@@ -1,4 +1,4 @@
-"""Which cluster a client follows, given what it has seen and when (docs/CLIENT.md). Nothing here does any I/O."""
+"""Which cluster a client follows, given what it has seen and when (docs/internals/CLIENT.md). It does no I/O."""
 
 import functools
 import itertools

@@ -1,4 +1,4 @@
-"""Takes new URLs from a replaced client file (docs/CLIENT.md, "A replaced file").
+"""Takes new URLs from a replaced client file (docs/internals/CLIENT.md, "A replaced file").
 
 A URL gets requests only after its check, and the scout doesn't know it until then. So another cluster neither gets a
 call nor blocks one.

@@ -1,4 +1,4 @@
-//! Takes new addresses from a replaced client file (docs/CLIENT.md, "A replaced file").
+//! Takes new addresses from a replaced client file (docs/internals/CLIENT.md, "A replaced file").
 //!
 //! An address becomes a configured node only after its check. The check has a connection of its own, which carries no
 //! request and is no sighting. So another cluster neither gets a call nor blocks one.

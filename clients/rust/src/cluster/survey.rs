@@ -1,4 +1,4 @@
-//! Asks the nodes for their identities, and lets only a leader of the followed one serve (docs/CLIENT.md).
+//! Asks the nodes for their identities, and lets only a leader of the followed one serve (docs/internals/CLIENT.md).
 
 use std::{
     sync::{Arc, MutexGuard, PoisonError},

@@ -1,4 +1,4 @@
-//! The locks of the stand-in, by the rules of docs/PROTOCOL.md.
+//! The locks of the stand-in, by the rules of docs/internals/PROTOCOL.md.
 
 use std::{
     collections::HashMap,

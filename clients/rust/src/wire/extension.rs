@@ -1,4 +1,4 @@
-//! Extended frames (docs/PROTOCOL.md, section 6).
+//! Extended frames (docs/internals/PROTOCOL.md, section 6).
 
 use std::{sync::Arc, time::Duration};
 

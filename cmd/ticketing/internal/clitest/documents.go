@@ -16,7 +16,7 @@ func findRoot() string {
 	return dir[:max(below, 0)]
 }
 
-// Path returns the path of a file of the project, such as "docs/limits.md".
+// Path returns the path of a file of the project, such as "docs/reference/limits.md".
 func Path(name string) string { return filepath.Join(root, name) }
 
 // Document returns the text of a file of the project.

@@ -523,7 +523,7 @@ func TestTheZoneOfCronIsNotThatOfTheCaller(t *testing.T) {
 }
 
 func TestTheGuideShowsWhatWrapPrints(t *testing.T) {
-	guide := clitest.Document(t, "docs/crontab.md")
+	guide := clitest.Document(t, "docs/jobs/crontab.md")
 	var before, after string
 	for _, line := range regexp.MustCompile(`(?m)^    ((0 2|@hourly) .*\n)`).FindAllStringSubmatch(guide, -1) {
 		if strings.Contains(line[1], " run ") {

@@ -19,10 +19,10 @@ import (
 )
 
 const (
-	deployGuide   = "docs/deploy-a-cluster.md"
-	operateGuide  = "docs/operate-a-cluster.md"
-	moveGuide     = "docs/move-a-cluster.md"
-	recoveryGuide = "docs/disaster-recovery.md"
+	deployGuide   = "docs/operate/deploy-a-cluster.md"
+	operateGuide  = "docs/operate/operate-a-cluster.md"
+	moveGuide     = "docs/operate/move-a-cluster.md"
+	recoveryGuide = "docs/operate/disaster-recovery.md"
 )
 
 // stepCommands returns the commands in the code blocks of a guide's section, up to the next heading.

@@ -67,7 +67,7 @@ func TestInstallersOnAServerOfTheLastRelease(t *testing.T) {
 	want(h.run(install), "A restart is due", true)
 }
 
-// Follows docs/upgrade.md back to 0.2.0. The cure in CHANGELOG.md keeps a removed admin out.
+// Follows docs/operate/upgrade.md back to 0.2.0. The cure in CHANGELOG.md keeps a removed admin out.
 func TestARollbackWithItsCureRevivesNoOperator(t *testing.T) {
 	t.Parallel()
 	const asBob = " --cert bob/operator.pem --key bob/operator-key.pem"

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	upgradeGuide = "docs/upgrade.md"
+	upgradeGuide = "docs/operate/upgrade.md"
 	withReplace  = " -s -- --replace"
 )
 
@@ -182,7 +182,7 @@ func TestAnInstallerWithAnOlderProgramStopsNoNodeAndNoJob(t *testing.T) {
 	h.exits(0, "ssh root@web sh"+withReplace+" < client.sh; ssh root@web ticketing version", "0.3.0")
 }
 
-// Follows docs/upgrade.md from 0.4.0, back, forward again, and through finalize. A lock stays held.
+// Follows docs/operate/upgrade.md from 0.4.0, back, forward again, and through finalize. A lock stays held.
 func TestTheUpgradeAndTheRollbackOfTheManual(t *testing.T) {
 	t.Parallel()
 	for _, allowApply := range []bool{true, false} {

@@ -22,7 +22,7 @@ func TestTheTableOfJobFlagsAgreesWithRun(t *testing.T) {
 		"schedule": "@daily", "once-per": "day", "cooldown": "1m",
 		"overdue": "26h", "warn-after": "1m", "alert-after": "2",
 	}
-	table := clitest.SectionOf(clitest.Document(t, "docs/run-reference.md"), "## Flags that make a job\n")
+	table := clitest.SectionOf(clitest.Document(t, "docs/jobs/run-reference.md"), "## Flags that make a job\n")
 	for flag, value := range values {
 		row := regexp.MustCompile("(?m)^\\| `--" + flag + "` \\| (.*) \\|$").FindStringSubmatch(table)
 		if row == nil {

@@ -81,7 +81,7 @@ func (l *logFiles) acknowledged(s scan) extent {
 //
 // Batches are written over zeros, and a disk writes each sector completely or not at all. So after a power
 // cut, a sector has either its part of the batch or zeros. Damage that turns a synced sector into zeros
-// looks the same: docs/guarantees.md assumes that it doesn't hit the last batch during a power cut.
+// looks the same: docs/reference/guarantees.md assumes that it doesn't hit the last batch during a power cut.
 //
 // Any other damage leaves no blank sector before the batch's commit frame. A changed length can lead past
 // that frame into the unused part of the file, but then the data still ends with the commit frame.

@@ -1,4 +1,4 @@
-// Package help generates the command-line help, the man pages and docs/COMMANDS.md, so that they always agree. Its input is the
+// Package help generates the command-line help, the man pages and docs/reference/COMMANDS.md, so that they always agree. Its input is the
 // commands with their flags, and a Markdown text about each command. cmd/ticketing/DESIGN.md describes the format of those texts.
 package help
 
@@ -15,8 +15,10 @@ import (
 const (
 	// sourceToDocs begins each link of the texts. It leads from their directory to the manual.
 	sourceToDocs = "../../../docs/"
+	// referenceFolder is the folder of the manual that has COMMANDS.md.
+	referenceFolder = "reference/"
 	// manualPlaces says where the pages are. Both places work without the internet, unlike an address on the web.
-	manualPlaces = "(at /manual/ in the console, or docs/ in the source)"
+	manualPlaces = "(/manual/ in the console, or docs/ in the source)"
 )
 
 // Chapter has the texts about a group of commands. The chapter without a title has the program and the topics.
@@ -126,7 +128,7 @@ func (b *Book) documented(cmd *cobra.Command) []*cobra.Command {
 // link matches a Markdown link. Its groups are the text and the target.
 var link = lazy.MustCompile(`\[([^\]]+)\]\(([^)\s]+)\)`)
 
-// linksIn returns the pages that a text links to, each as a file name with an optional anchor.
+// linksIn returns the pages that a text links to, each as a path below docs with an optional anchor.
 func linksIn(text string) (pages []string) {
 	for _, match := range link.FindAllStringSubmatch(text, -1) {
 		page := match[2]
@@ -144,7 +146,7 @@ func (b *Book) pageOf(cmd *cobra.Command) string {
 	if e.chapter == nil {
 		return b.pageOf(cmd.Parent())
 	}
-	return append(linksIn(e.intro), "COMMANDS.md#"+anchorOf(cmd))[0]
+	return append(linksIn(e.intro), referenceFolder+"COMMANDS.md#"+anchorOf(cmd))[0]
 }
 
 // paragraphs joins the texts that are not empty.

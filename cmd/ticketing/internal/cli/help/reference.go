@@ -18,10 +18,10 @@ const fullReferenceHead = `# Commands
 
 This page describes each of Ticketing's commands and its flags. For examples, run ` + "`ticketing help COMMAND`."
 
-// Reference returns docs/COMMANDS.md. It has each entry without its details.
+// Reference returns docs/reference/COMMANDS.md. It has each entry without its details.
 func (b *Book) Reference() string { return b.reference(referenceHead, b.referenceSection) }
 
-// FullReference returns the page that the console's manual shows for docs/COMMANDS.md. It has the details too.
+// FullReference returns the page that the console's manual shows for docs/reference/COMMANDS.md. It has the details too.
 func (b *Book) FullReference() string { return b.reference(fullReferenceHead, b.fullSection) }
 
 // reference returns a page with a section for each entry. The topics come last.
@@ -47,7 +47,12 @@ func (b *Book) reference(head string, sectionOf func(*cobra.Command) string) str
 		}
 	}
 	start := paragraphs(head, strings.Join(index, "\n"), b.entryOf(b.root).rules)
-	return paragraphs(start, paragraphs(commands...), paragraphs(topics...)) + "\n"
+	return linkFromReference(paragraphs(start, paragraphs(commands...), paragraphs(topics...))) + "\n"
+}
+
+// linkFromReference makes a text's links to other pages relative to referenceFolder.
+func linkFromReference(text string) string {
+	return strings.NewReplacer("](#", "](#", "]("+referenceFolder, "](", "](", "](../").Replace(text)
 }
 
 func headingOf(cmd *cobra.Command) string {

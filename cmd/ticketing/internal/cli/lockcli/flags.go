@@ -93,7 +93,7 @@ func warnOfIdentity(p *cli.Program, next func(client.Event)) func(client.Event) 
 }
 
 // Config chooses between a client file and the separate settings. It never mixes them, so that a file's token
-// goes only to the file's servers (docs/CLIENT.md, "The client file").
+// goes only to the file's servers (docs/internals/CLIENT.md, "The client file").
 func (f *Flags) Config(p *cli.Program) (client.Config, error) {
 	inherited := input.Path(p.Getenv(clientfile.Env))
 	switch {

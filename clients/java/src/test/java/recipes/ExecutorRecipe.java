@@ -7,7 +7,7 @@ import java.sql.SQLException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 
-/** The recipe for a ScheduledExecutorService in docs/schedulers.md. */
+/** The recipe for a ScheduledExecutorService in docs/libraries/schedulers.md. */
 final class ExecutorRecipe {
     private ExecutorRecipe() {
     }

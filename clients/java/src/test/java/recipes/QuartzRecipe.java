@@ -14,7 +14,7 @@ import org.quartz.Scheduler;
 import org.quartz.SchedulerException;
 import org.quartz.impl.StdSchedulerFactory;
 
-/** The recipe for Quartz in docs/schedulers.md. */
+/** The recipe for Quartz in docs/libraries/schedulers.md. */
 public final class QuartzRecipe {
     private static final Locks LOCKS = Locks.fromEnvironment();
     private static final ZoneId ZONE = ZoneId.of("Europe/Berlin");

@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** The work of the recipes in docs/schedulers.md. internal/test/recipetest says what it must do, and runs it. */
+/** The work of the recipes in docs/libraries/schedulers.md. internal/test/recipetest specifies and runs it. */
 final class Work {
     static final String[] KEYS = System.getenv("JOBS").split(",");
 

@@ -12,8 +12,8 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Decides which cluster a client follows, given what it has seen and when (docs/CLIENT.md). It does no I/O. Its user
- * provides the mutual exclusion, and the time in nanoseconds of a monotonic clock.
+ * Decides which cluster a client follows, given what it has seen and when (docs/internals/CLIENT.md). It does no I/O.
+ * Its user provides the mutual exclusion, and the time in nanoseconds of a monotonic clock.
  */
 final class Choice {
     /** The longest lease, so no holder of the followed cluster still relies on its lock. */

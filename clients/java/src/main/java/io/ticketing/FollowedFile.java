@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A client file that may be replaced while the program runs (docs/CLIENT.md, "A replaced file"). It decides which
- * version counts, and which of its URLs. A token goes only to the URLs of its own version.
+ * A client file that may be replaced while the program runs (docs/internals/CLIENT.md, "A replaced file"). It decides
+ * which version counts, and which of its URLs. A token goes only to the URLs of its own version.
  */
 final class FollowedFile {
     final Path path;

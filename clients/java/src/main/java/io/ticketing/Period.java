@@ -8,7 +8,7 @@ import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.time.zone.ZoneRules;
 
-/** The period or tick to which one run belongs. docs/CLIENT.md has the rules. */
+/** The period or tick to which one run belongs. docs/internals/CLIENT.md has the rules. */
 final class Period {
     private static final Duration DAY = Duration.ofDays(1);
     private static final Duration WEEK = Duration.ofDays(7);

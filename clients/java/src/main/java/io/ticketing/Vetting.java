@@ -11,8 +11,9 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Takes new URLs from a replaced client file (docs/CLIENT.md, "A replaced file"). A URL gets requests only after its
- * check, and the {@link Scout} doesn't know it until then. So another cluster neither gets a call nor blocks one.
+ * Takes new URLs from a replaced client file (docs/internals/CLIENT.md, "A replaced file"). A URL gets requests only
+ * after its check, and the {@link Scout} doesn't know it until then. So another cluster neither gets a call nor blocks
+ * one.
  *
  * <p>Its monitor guards all state, and is never held during a request.
  */
