@@ -64,6 +64,9 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/Cluster"}
         - {$ref: "#/components/parameters/KeepAlive"}
+        - {$ref: "#/components/parameters/Trace"}
+        - {$ref: "#/components/parameters/TraceState"}
+        - {$ref: "#/components/parameters/Source"}
       requestBody:
         required: true
         content:
@@ -89,6 +92,7 @@ paths:
         - {$ref: "#/components/parameters/KeepAlive"}
         - {$ref: "#/components/parameters/Trace"}
         - {$ref: "#/components/parameters/TraceState"}
+        - {$ref: "#/components/parameters/Errored"}
       requestBody:
         required: true
         content:
@@ -204,6 +208,19 @@ components:
         `other_cluster`. A cluster that was restored from a backup, recovered or moved still accepts its earlier identity, but
         a copy of the cluster from before that change rejects the new identity.
       schema: {$ref: "#/components/schemas/Identity"}
+    Source:
+      name: Ticketing-Source
+      in: header
+      description: >-
+        The percent-encoded file name and line that acquired the lock, such as `orders.py:42`. Only admins can see it. The server
+        keeps the last 96 bytes without any directory, and ignores an invalid value.
+      schema: {type: string}
+    Errored:
+      name: Ticketing-Errored
+      in: header
+      description: >-
+        `true` says that the work ended with an error. Unlike `outcome`, it only marks the hold in the history.
+      schema: {type: string}
     Trace:
       name: traceparent
       in: header
