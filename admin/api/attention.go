@@ -49,6 +49,8 @@ type concern struct {
 	Links  []pageLink   `json:"links,omitempty"`  // the first leads to the cause
 	Stop   *stopTarget  `json:"stop,omitempty"`   // stopping it may end the problem
 	Pause  *pauseTarget `json:"pause,omitempty"`
+	// Sources are kept apart from Lines, so that a support archive can remove them.
+	Sources []holdSource `json:"sources,omitempty"`
 
 	// These are only for jobs.
 	Headline string        `json:"headline,omitempty"` // the cause in one line
@@ -204,6 +206,9 @@ func (s *survey) addDeadlocks(h *Health) {
 // deadlockConcern advises what DeadlockOf does, with actions instead of commands: a stop if a holder allows it, and else a release.
 func (a *API) deadlockConcern(cycle service.Deadlock) concern {
 	c := concern{Kind: "deadlock", Label: "deadlock", Severe: true, Lines: oneLine(explain.Deadlock, "%s", cycleText(cycle))}
+	for _, step := range cycle[:min(len(cycle), deadlockSteps)] {
+		c.addSource(a.Locks.Key(step.Holds), step.Token)
+	}
 	step, found := stoppableStep(cycle)
 	if !found {
 		c.Lines[0].Hint = "To break the deadlock, kill the process of " + nameOf(cycle[0].Holder) + ". Then force the release of its lock."

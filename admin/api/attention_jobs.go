@@ -99,6 +99,7 @@ func (s *survey) jobConcern(status *jobs.Status, now time.Time) concern {
 		c.Label, topic = jobs.Slow.Words(), explain.State(string(jobs.Slow))
 		c.Lines = slices.Concat(oneLine(topic, "on %s: %s", run.Host, text), s.waitersOf(j.Key))
 		c.Links = runLink(run.Token)
+		c.addSource(s.api.Locks.Key(j.Key), jobs.OldestRun(record).Token)
 		if run.Stopped != nil {
 			c.Lines[0].Hint = j.Steps[0].Text
 			break

@@ -62,12 +62,27 @@ func (a *API) queueConcern(w *service.LongWait) concern {
 		c.Label = fmt.Sprintf("%d waiting", k.Waiters)
 	}
 	c.Links = []pageLink{{"Show the queue", keyPage("key", w.Key)}}
+	c.addSource(k, w.Cause.Token)
 
 	culpritStillHolds := w.Cause.Kind == service.CauseHolder && k.Held && k.Token == w.Cause.Token
 	if culpritStillHolds && k.Stoppable && k.Stop == nil {
 		c.Stop = a.stopTargetOf(k.Key, k.Token, k.Holder)
 	}
 	return c
+}
+
+// holdSource says which line of code has acquired a lock.
+type holdSource struct {
+	Key    string `json:"key"`
+	Client string `json:"client"`
+	Source string `json:"source"`
+}
+
+// addSource adds the source of a grant, if that is known and the grant still holds the key.
+func (c *concern) addSource(k service.Key, token uint64) {
+	if k.Token == token && k.Source != "" {
+		c.Sources = append(c.Sources, holdSource{k.Key, nameOf(k.Holder), k.Source})
+	}
 }
 
 // stopTargetOf describes a grant whose holder acts on a stop.

@@ -2951,6 +2951,17 @@ components:
             stoppable: {type: boolean}
             job: {type: boolean}
             watched: {type: boolean}
+        sources:
+          description: "the files and lines that acquired the locks behind the problem, as far as they are known"
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [key, client, source]
+            properties:
+              key: {type: string}
+              client: {type: string}
+              source: {type: string}
         pause:
           description: "the job that an operator may want to pause"
           type: object
@@ -3171,6 +3182,9 @@ components:
             that sets the limit
         slots: {$ref: "#/components/schemas/Slots"}
         note: {type: string}
+        source:
+          type: string
+          description: "the file and line that acquired the lock, such as orders.py:42, once a renewal has told this leader"
         stoppable:
           type: boolean
           description: "the holder can be asked to stop"

@@ -30,13 +30,14 @@ type Row struct {
 	Stoppable bool
 	Stop      *lock.Stop // nil unless the holder was asked to stop
 	Paused    bool       // the key's job is paused
+	Source    string     // as in service.Key
 }
 
 func rowOf(k *service.Key, now int64) *Row {
 	r := &Row{
 		Key: k.Key, Held: k.Held, InProgress: k.InProgress, Token: k.Token, Owner: k.Owner, Holder: k.Holder,
 		Lease: ms(k.Lease), Renewals: k.Renewals, Waiters: k.Waiters, Holders: k.Holders, Share: k.Share,
-		Stoppable: k.Stoppable, Stop: k.Stop, Paused: k.Pause != nil,
+		Stoppable: k.Stoppable, Stop: k.Stop, Paused: k.Pause != nil, Source: k.Source,
 	}
 	if k.Held {
 		r.Granted, r.Deadline = now-ms(k.HeldFor), now+ms(k.Left)
@@ -76,7 +77,8 @@ type Form struct {
 	Holders int    `json:"holders,omitempty"`
 	Slots   uint32 `json:"slots,omitempty"`
 
-	Note string `json:"note,omitempty"`
+	Note   string `json:"note,omitempty"`
+	Source string `json:"source,omitempty"`
 
 	Stoppable bool       `json:"stoppable,omitempty"`
 	Stop      *jobs.Stop `json:"stop,omitempty"`
@@ -90,7 +92,7 @@ func (r *Row) Form(now int64) Form {
 	if r.Held {
 		f.Token, f.Owner = strconv.FormatUint(r.Token, 10), strconv.FormatUint(r.Owner, 10)
 		f.Client, f.Address = r.Holder.Name, r.Holder.Addr
-		f.Holders, f.Slots, f.Note = r.Holders, r.Slots, r.Note
+		f.Holders, f.Slots, f.Note, f.Source = r.Holders, r.Slots, r.Note, r.Source
 		f.Stoppable, f.Stop = r.Stoppable, jobs.StopOf(r.Stop)
 		f.HeldFor, f.Lease, f.Expires, f.Renewals = now-r.Granted, r.Lease, r.Deadline-now, r.Renewals
 	}

@@ -85,11 +85,12 @@ func (s *Service) view(key string) Key {
 	} else if held {
 		k = grantView(&g, s.clock.now)
 	}
-	return s.withQueue(k)
+	return s.completed(k)
 }
 
-// withQueue adds what concerns the waiters to the view of a key.
-func (s *Service) withQueue(k Key) Key {
+// completed adds the source, and what concerns the waiters, to the view of a key.
+func (s *Service) completed(k Key) Key {
+	k.Source = s.sources[k.Token]
 	k.Pause = s.table.pause(k.Key)
 	q := s.queues.find(k.Key)
 	if q == nil {
@@ -148,7 +149,7 @@ func (s *Service) LongestHeld(limit int) []Key {
 	for _, key := range s.table.proposer.Oldest(limit) {
 		k := s.view(key)
 		if k.Holders > 1 {
-			k = s.withQueue(s.table.sharedView(key, true))
+			k = s.completed(s.table.sharedView(key, true))
 		}
 		if k.Held {
 			list = append(list, k)
@@ -236,7 +237,9 @@ func (s *Service) HoldersAfter(key string, token uint64, skip, limit int) (list 
 			position++
 			if position > skip {
 				g.Holders = total
-				list = append(list, grantView(&g, s.clock.now+m.Now()-m.Elapsed()))
+				k := grantView(&g, s.clock.now+m.Now()-m.Elapsed())
+				k.Source = s.sources[g.Token]
+				list = append(list, k)
 			}
 		}
 	})

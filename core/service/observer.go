@@ -134,6 +134,9 @@ type End struct {
 	Lag      time.Duration // for an expired lease: from its deadline to the decision
 	Cooldown time.Duration // how long the key stays unavailable
 	Entry    EntryInfo
+
+	Source  string // as in Key
+	Errored bool   // the release said that the holder's work ended with an error; false doesn't mean success
 }
 
 // Refusal is the reason why an acquire was answered with Busy.

@@ -39,6 +39,8 @@ type tokenTerms struct {
 	claim    lock.Claim // of a cancel
 	cooldown time.Duration
 	report   lock.Report
+	source   string // of a renewal
+	errored  bool   // of a release
 	remarks
 }
 
@@ -73,7 +75,7 @@ func (s *Service) Release(c *Session, key string, token uint64) {
 
 // ReleaseWith is Release for an extended request.
 func (s *Service) ReleaseWith(c *Session, id uint64, key string, token uint64, x *wire.Fields) {
-	ext := &tokenTerms{id: id, cooldown: x.Cooldown, report: reportOf(x), remarks: remarksOf(x)}
+	ext := &tokenTerms{id: id, cooldown: x.Cooldown, report: reportOf(x), errored: x.Errored, remarks: remarksOf(x)}
 	if ext.report.Ending == lock.Interrupted { // another machine must be able to take over
 		ext.cooldown = 0
 	}
@@ -89,7 +91,8 @@ func (s *Service) Renew(c *Session, key string, token uint64, lease time.Duratio
 
 // RenewWith is Renew for an extended request.
 func (s *Service) RenewWith(c *Session, id uint64, key string, token uint64, x *wire.Fields) {
-	s.submit(&tokenRequest{session: c, key: key, token: token, renew: x.Lease, ext: &tokenTerms{id: id}}, kindRenewal)
+	ext := &tokenTerms{id: id, source: cleanSource(x.Source), remarks: remarksOf(x)}
+	s.submit(&tokenRequest{session: c, key: key, token: token, renew: x.Lease, ext: ext}, kindRenewal)
 }
 
 // submit handles a release or renewal of a session.

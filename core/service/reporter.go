@@ -19,6 +19,7 @@ type reporter struct {
 	tracer   RunTracer      // the observer, or nil
 	table    *table
 	clock    *clock
+	sources  sources
 	entry    EntryInfo // the last entry that was settled
 
 	// The latest events. They are reused, so that reporting one allocates nothing.
@@ -145,6 +146,10 @@ func (r *reporter) describeRelease(request *tokenRequest, result *lock.Result) *
 	if request.ext != nil {
 		e.Trace, e.Report = request.ext.trace, request.ext.report
 		e.TraceState, e.Output = request.ext.traceState, request.ext.output
+		e.Errored = request.ext.errored
+	}
+	if e.Current {
+		e.Source = r.sources[e.Token]
 	}
 	if request.session != nil {
 		e.By = request.session.holder
@@ -201,6 +206,7 @@ func (r *reporter) describeExpiry(g *lock.Grant, now time.Duration, p *space) *L
 		Token: g.Token, Owner: g.Owner, Holder: g.Holder, Renewals: g.Renewals, Expired: true, Job: g.Job, Stopped: g.Stop != nil,
 		At: r.clock.timeOf(r.clock.now), Held: now - g.Since, Lag: now - g.Deadline, Entry: r.entry, EndsRun: g.Job && r.runs != nil,
 	}}
+	e.Source = r.sources[g.Token]
 	if g.WallEnd != 0 { // it has a minimum
 		e.Cooldown = r.table.behind(g.Key).Cooldown
 	}

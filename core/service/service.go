@@ -62,6 +62,7 @@ type Service struct {
 	cancels  cancelIndex    // the same by session, key and owner
 	watches  watches        // the unanswered requests for the holders of a key
 	signs    signs          // the watched runs in progress
+	sources  sources        // where the holders have acquired their grants
 	losses   losses         // explains grants that are not current
 	backlog  backlog        // the commands that wait for the next entry
 	flight   flight         // the entry in flight
@@ -114,6 +115,8 @@ func newService(p Proposer, c Config) *Service {
 	s.losses = losses{observer: c.Losses, table: &s.table, out: &s.out}
 	s.watches = newWatches(&s.table, &s.usage, &s.losses, &s.out)
 	s.events = newReporter(c.Observer, &s.table, &s.clock)
+	s.sources = make(sources)
+	s.events.sources = s.sources
 	s.profile = profiler{table: &s.table, queues: &s.queues, clock: &s.clock}
 	if c.Profile {
 		s.profile.ledger = new(contention.Ledger)

@@ -132,6 +132,7 @@ func (s *Service) stepDown() {
 	s.flight.phase, s.flight.lost = idle, false
 	s.watches.refuseAll()
 	s.signs = signs{}
+	clear(s.sources)
 	requests, orders, ofJobs := s.backlog.takeAll()
 	for i := range requests {
 		s.abandonTokenRequest(&requests[i], ErrNotServing)

@@ -20,6 +20,7 @@ func (s *Service) settle(out *lock.Outcome) {
 		end := s.events.expiry(g, out.Now, s.usage.spaces.of(g.Key))
 		s.profile.grantEnded(g.Key, g.Token, out.Now-g.Since)
 		s.grantEnded(g.Key, end)
+		delete(s.sources, g.Token)
 	}
 	for _, key := range out.Cooled {
 		s.profile.vacancyChanged(key)
@@ -146,6 +147,7 @@ func (s *Service) settleRelease(request *tokenRequest, r *lock.Result) {
 		end := s.events.release(request, r)
 		s.profile.grantEnded(request.key, request.token, r.Held)
 		s.grantEnded(request.key, end)
+		delete(s.sources, request.token)
 		if request.ext != nil && request.ext.report.Ending.Success() {
 			s.skipDone(request.key)
 		}
@@ -171,6 +173,7 @@ func (s *Service) settleRenewal(request *tokenRequest, r *lock.Result) {
 		s.answerTokenRequest(request, NotCurrent, nil)
 		return
 	}
+	s.sources.note(request)
 	s.grantExtended(request.key, request.token, s.flight.entry.Elapsed+r.Left)
 	s.answerTokenRequest(request, Renewed, r.Stop)
 }
@@ -195,6 +198,7 @@ func (s *Service) grantExtended(key string, token uint64, deadline time.Duration
 // could wait for the end of a grant that no longer exists.
 func (s *Service) recheckQueues() {
 	s.flight.lost = false
+	clear(s.sources) // the lost entry may have ended any grant
 	s.marks.missAll()
 	s.profile.readAllHolders()
 	s.adoptWatchedRuns()

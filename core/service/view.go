@@ -27,6 +27,10 @@ type Key struct {
 	Holders int
 	lock.Share
 
+	// Source is the file and line that acquired the grant, or "" until a renewal has told this leader. It must stay out
+	// of logs, traces, support archives and answers to clients.
+	Source string
+
 	OnlyStandbys bool // it has waiters, and each is a Waiter.Standby
 
 	Stoppable bool       // the holder acts on a stop

@@ -30,7 +30,8 @@ func appendFrame(dst []byte, op Op, id, token uint64, key string, x *Fields) []b
 	e = e.number(163, x.Origin).number(164, x.Life).number(165, x.Generation)
 	e = e.flag(166, x.Unattended).flag(167, x.Needless).flag(168, x.BehindRun).flag(169, x.Watched).text(170, x.Withdrawn)
 	e = e.duration(171, x.Age).flag(172, x.Resent)
-	dst = e.bytes(173, x.Span[:], x.Span != Trace{}).flag(174, x.Traced).text(175, x.Label).text(176, x.Caveat)
+	e = e.bytes(173, x.Span[:], x.Span != Trace{}).flag(174, x.Traced).text(175, x.Label).text(176, x.Caveat)
+	dst = e.text(177, x.Source).flag(178, x.Errored)
 	size := len(dst) - start - extendedHeader
 	if size > MaxBody && maxRequestBody(op) > MaxBody {
 		dst[start] = byte(OpLong)

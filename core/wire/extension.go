@@ -44,6 +44,8 @@ const (
 	MaxMessage = 256
 	// MaxTraceState is the longest TraceState in bytes.
 	MaxTraceState = 512
+	// MaxSource is how many bytes a server keeps from the end of a Source.
+	MaxSource = 96
 	// CrowdedPercent is the share of the connections above which no further one may start to wait with
 	// a claim. The rest is for holders that reconnect.
 	CrowdedPercent = 90
@@ -133,7 +135,7 @@ type Fields struct {
 	Level    uint64        // OpState
 	Serving  bool          // OpState
 	Waited   time.Duration // acquire: since its first attempt
-	Trace    Trace         // acquire, release, report
+	Trace    Trace         // acquire, renew, release, report
 	// TraceState is the W3C tracestate of Trace. Observers ignore an invalid one.
 	TraceState string
 	// Origin, Life and Generation are the identity of the cluster in OpState. They are zero if the node announces none.
@@ -146,6 +148,10 @@ type Fields struct {
 	// Span has the IDs that a client has chosen for the span of its run. Traced says in a grant that the server will export it.
 	Span   Trace
 	Traced bool
+	// Errored says in a release that the work under the lock ended with an error. Unlike Outcome, it decides nothing.
+	Errored bool
+	// Source says in a renewal which file and line acquired the lock, such as "orders.py:42". It can have any bytes.
+	Source string
 	Options
 	JobInfo
 	Intervention

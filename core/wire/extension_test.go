@@ -48,8 +48,8 @@ type extensionVector struct {
 
 		Origin, Life, Generation uint64
 		Age, Ago                 time.Duration
-		Resent, Traced           uint64
-		Span                     string
+		Resent, Traced, Errored  uint64
+		Span, Source             string
 
 		File, Withdrawn, Label, Caveat     string
 		Run, Unattended, Needless, Watched uint64
@@ -58,7 +58,7 @@ type extensionVector struct {
 }
 
 func extensionVectors(t testing.TB) (list []extensionVector) {
-	for _, name := range []string{"extension", "options", "schedule", "pause", "identity", "watch", "fleet", "span"} {
+	for _, name := range []string{"extension", "options", "schedule", "pause", "identity", "watch", "fleet", "span", "source"} {
 		var more []extensionVector
 		data, err := os.ReadFile("testdata/" + name + ".json")
 		if err == nil {
@@ -109,6 +109,7 @@ func (v *extensionVector) body() body {
 	hex.Decode(b.Span[:], []byte(f.Span))
 	b.Traced = f.Traced == 1
 	b.Label, b.Caveat = f.Label, f.Caveat
+	b.Source, b.Errored = f.Source, f.Errored == 1
 	return b
 }
 

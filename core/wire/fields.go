@@ -61,7 +61,7 @@ var fields = [...]field{
 	{23, "file", "J", MaxFile},
 	{24, "ago", "W", uint64(MaxLongWait)},
 	{128, "waited", "AWJ", uint64(MaxLongWait)},
-	{129, "trace", "ARW", 0},
+	{129, "trace", "ARKW", 0},
 	{130, "level", "", math.MaxUint32},
 	{131, "serving", "", 1},
 	{132, "code", "", MaxMessage},
@@ -94,7 +94,7 @@ var fields = [...]field{
 	{159, "paused_until", "", math.MaxInt64},
 	{160, "skip_paused", "A", 1},
 	{161, "output", "RW", MaxOutput},
-	{162, "trace_state", "ARW", MaxTraceState},
+	{162, "trace_state", "ARKW", MaxTraceState},
 	{163, "origin", "", math.MaxUint64},
 	{164, "life", "", math.MaxUint64},
 	{165, "generation", "", math.MaxUint64},
@@ -109,6 +109,8 @@ var fields = [...]field{
 	{174, "traced", "", 1},
 	{175, "label", "AWJ", MaxLabel},
 	{176, "caveat", "J", MaxCaveat},
+	{177, "source", "K", MaxBody}, // no file name may fail a renewal
+	{178, "errored", "R", 1},
 }
 
 // value returns a pointer to the value with a tag of fields.
@@ -260,6 +262,10 @@ func (b *body) value(tag byte) any {
 		return &b.Label
 	case 176:
 		return &b.Caveat
+	case 177:
+		return (*rawBytes)(&b.Source)
+	case 178:
+		return &b.Errored
 	}
 	panic("wire: a field has no value")
 }

@@ -39,6 +39,8 @@ type call struct {
 
 	TraceState string        // the tracestate header
 	Follows    lock.Identity // zero unless the call depends on one
+	Source     string        // the header Ticketing-Source, decoded
+	Errored    bool          // the header Ticketing-Errored
 }
 
 // task is a call while a node works on it. A connection reuses its memory after the reply.
@@ -126,6 +128,7 @@ func (s *Server) conclude(t *task, e *exchange, a service.Answer) reply {
 // prepare adds to a request what its body doesn't say.
 func (s *Server) prepare(c *call, r *request) {
 	r.Trace, r.release = traceOf(c.Trace), releaseIDOf(r)
+	r.Source, r.Errored = c.Source, c.Errored
 	if r.Trace != (wire.Trace{}) {
 		r.TraceState = c.TraceState
 	}

@@ -75,6 +75,7 @@ func (t *task) receive(in *incoming) bool {
 	}
 	t.Operation, t.Addr = t.operation.name, in.conn.address
 	t.Client = in.conn.bearer.digest(in.get(authorization))
+	t.Source, t.Errored = sourceOf(in.get(sourceLocation)), in.get(errored) == "true"
 	t.Trace = in.get(traceParent)
 	if state := in.get(traceState); len(state) <= wire.MaxTraceState { // the tracer ignores an invalid one
 		t.TraceState = strings.Clone(state) // a trace must not keep the rest of the head, with its client token

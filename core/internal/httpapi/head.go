@@ -15,13 +15,15 @@ const (
 	clusterRequired
 	followed
 	keepAlive
+	sourceLocation
+	errored
 	headerCount
 )
 
 var headerNames = [headerCount]string{
 	authorization: "Authorization", contentType: "Content-Type", traceParent: "Traceparent", traceState: "Tracestate",
 	origin: "Origin", fetchSite: "Sec-Fetch-Site", clusterRequired: "Ticketing-Cluster", followed: identityHeader,
-	keepAlive: "Ticketing-Keep-Alive",
+	keepAlive: "Ticketing-Keep-Alive", sourceLocation: "Ticketing-Source", errored: "Ticketing-Errored",
 }
 
 // head is all that the handler knows of a request's first line and headers, whichever parser has read them.

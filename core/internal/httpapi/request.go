@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -239,6 +240,12 @@ func (d *draft) completeAcquire(arrived time.Time) error {
 		d.Slots = wire.Unlimited
 	}
 	return d.completeJob(arrived)
+}
+
+// sourceOf decodes the header Ticketing-Source. It ignores an invalid one, because no file name may fail a renewal.
+func sourceOf(header string) string {
+	source, _ := url.PathUnescape(header)
+	return source
 }
 
 // traceOf reads a traceparent header. As W3C Trace Context demands, it ignores an invalid one.

@@ -51,8 +51,9 @@ const minSecret = 6
 // secrets match what looks like a secret. Their groups stay. Each pattern begins with a fixed text, which makes
 // it fifty times as fast.
 var secrets = slices.Concat(
-	patterns(`(%s)[^\s"&]+`, `signin\?code=`), // of the one-time link that a server prints
-	patterns(`(%s)[\w-]+`, `tka_`),            // admin credentials
+	patterns(`(%s ?")(?:[^"\\\n]|\\.)+`, `"source":`), // the user's file and line that acquired a lock
+	patterns(`(%s)[^\s"&]+`, `signin\?code=`),         // of the one-time link that a server prints
+	patterns(`(%s)[\w-]+`, `tka_`),                    // admin credentials
 	patterns(`(%s(?: |%%20))[\w.~+/=%%-]{8,}`, "Bearer", "bearer", "Basic", "basic"),
 	patterns(`(%s)[^\s/@"]+(@)`, "://"), // user and password in a URL
 	patterns(`(%s[A-Z0-9_]* ?=)[^\n]+`, "TOKEN", "HEADERS", "CREDENTIAL", "PASSWORD", "SECRET"),

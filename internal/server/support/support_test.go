@@ -106,6 +106,7 @@ func TestFilter(t *testing.T) {
 	for _, test := range []struct{ text, want string }{
 		{"a client-token", "a (removed)"}, // a token of one letter is not searched for
 		{"http://127.0.0.1:5280/signin?code=ABC", "http://127.0.0.1:5280/signin?code=(removed)"},
+		{`{"source": "a\"b.py:7", "held": true}`, `{"source": "(removed)", "held": true}`},
 		{`"tka_x-Y_z"`, `"tka_(removed)"`},
 		{"authorization=Basic%20dXNlcjpwYXNz,b", "authorization=Basic%20(removed),b"},
 		{"https://user:pass@collector:4318/v1 x@y", "https://(removed)@collector:4318/v1 x@y"},

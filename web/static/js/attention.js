@@ -77,6 +77,9 @@ function Concern({ of: item, unpaged }) {
       ${(hint || topic) && html`<small>${keyText(hint)} <${Explain} topic=${topic} /></small>`}
     </p>`,
   );
+  const sources = item.sources?.map(
+    (s) => html`<small>${keyText(s.client)} acquired "${keyText(s.key)}" in <code>${keyText(s.source)}</code></small>`,
+  );
   const name = key && html`<b><${Key} of=${key} whole link=${false} /></b>`;
   const remedies = commands
     .slice(1) // the first link shows the same details
@@ -88,7 +91,9 @@ function Concern({ of: item, unpaged }) {
       ${incident && html`<span class="muted">since <${Time} at=${incident.since} /></span>`}
       ${unpaged && html`<span class="muted">no incident has been opened yet</span>`}
     </div>
-    <div class="cause">${texts}${remedies.length > 0 && html`<p class="remedies">${remedies}</p>`}</div>
+    <div class="cause">
+      ${texts}${sources && html`<p>${sources}</p>`}${remedies.length > 0 && html`<p class="remedies">${remedies}</p>`}
+    </div>
     <div class="acts">
       ${links.map(({ text, page }) => html`<a class="button" href="#/${page}">${text}</a>`)}
       <${StopButton} of=${stop} onDone=${refreshHealth} />

@@ -222,6 +222,7 @@ function Holder({ of: d, at }) {
     <${LeaseBar} of=${row} left=${left} />
     <dl class="facts">
       <dt>Client</dt><dd>${client}</dd>
+      ${d.row.source && html`<dt>Acquired in</dt><dd class="mono"><${Name} of=${d.row.source} whole /></dd>`}
       ${d.row.note && html`<dt>Note</dt><dd><${Name} of=${d.row.note} whole /></dd>`}
       <dt>Address</dt><dd class="mono">${d.holder.address || '–'}</dd>
       ${d.holder.subject && html`<dt>Certificate</dt><dd>${d.holder.subject}</dd>`}
@@ -254,6 +255,7 @@ function Holders({ of, at, skip, onSkip, onStopped, onRelease }) {
       <span class="for">
         <span class="muted">held</span> ${duration(h.held_for_ms)}<span class="muted">, lease</span> ${lease}
         <div class="muted detail">${modeOf(h.slots)}${h.note && html`, note <${Name} of=${h.note} whole />`}</div>
+        ${h.source && html`<div class="muted detail">acquired in <${Name} of=${h.source} whole /></div>`}
         <${StopNote} of=${h.stop} />
       </span>
       ${mayOperate(key) && actions}

@@ -1,0 +1,36 @@
+package httpapi
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+func TestSourceAndErrorMarkReachTheLeaderButNoClient(t *testing.T) {
+	anywhere(t, func(t *testing.T, n *testNode) {
+		for i, c := range []struct{ header, want, errored string }{
+			{"orders.py:42", "orders.py:42", "true"},
+			{"gr%C3%BC%0A%FF+.py%3A1", "grü??+.py:1", "false"},
+			{"grü.py:1", "grü.py:1", "perhaps"},
+			{"100%.py:1", "", ""},
+			{strings.Repeat("a", 999) + ".py:1", strings.Repeat("a", wire.MaxSource-5) + ".py:1", ""},
+		} {
+			grant := fmt.Sprintf(`{"key": "k", "token": "%d"}`, i+1)
+			n.claim(i, longLease).want(200)
+			n.post("renew", grant, "Ticketing-Source", c.header).want(200)
+			holders := fmt.Sprint(n.post("holders", `{"key": "k"}`).want(200))
+			if strings.Contains(holders, ".py") {
+				t.Errorf("a client sees the source: %s", holders)
+			}
+			n.post("release", grant, "Ticketing-Errored", c.errored).want(200)
+			last, _ := n.releases.Load("k")
+			got := last.(service.ReleaseEvent)
+			if got.Source != c.want || got.Errored != (c.errored == "true") {
+				t.Errorf("case %d: got %q and %v", i, got.Source, got.Errored)
+			}
+		}
+	})
+}
