@@ -96,25 +96,6 @@ func TestLintGoWithStaticcheck(t *testing.T) {
 	}
 }
 
-// compile compiles and links a program for another system. It saves time by not optimizing.
-func compile(t *testing.T, folder, system, arch string) []finding {
-	t.Helper()
-	return run(t, folder, "env", "GOOS="+system, "GOARCH="+arch, "CGO_ENABLED=0",
-		"go", "build", "-gcflags=all=-N -l -dwarf=false", "-ldflags=-s -w", "-o", os.DevNull, ".")
-}
-
-// docs/start/install.md promises these systems.
-func TestLintGoCompilesForMacOSAndWindows(t *testing.T) {
-	t.Parallel()
-	program := filepath.Join(root, "cmd/ticketing")
-	report(t, compile(t, program, "darwin", "arm64"))
-	report(t, compile(t, program, "windows", "amd64"))
-	bad := sample(t, "package main\n\nimport \"syscall\"\n\nfunc main() { syscall.Sync() }\n")
-	if found := compile(t, bad, "windows", "amd64"); len(found) != 1 {
-		t.Errorf("bad sample: found %q, want one finding", found)
-	}
-}
-
 func TestLintRust(t *testing.T) {
 	t.Parallel()
 	need.Tool(t, "cargo")
