@@ -30,12 +30,19 @@ var valueChange = regexp.MustCompile(`^(\S+): value changed from (\d+) to (\d+)$
 // since returns a release and all later ones.
 func since(release string) []string { return releases[slices.Index(releases, release):] }
 
-// breaks returns the incompatible changes between two copies of the module.
-func breaks(t *testing.T, apidiff, before, after string) (found []string) {
+// moduleAPI is a copy of the module, and the file to which apidiff has written its API.
+type moduleAPI struct{ dir, export string }
+
+func readAPI(t *testing.T, apidiff, dir string) moduleAPI {
 	export := filepath.Join(t.TempDir(), "api")
-	execute(t, before, apidiff, "-m", "-w", export, module)
-	packages := importable(t, before)
-	for line := range strings.Lines(execute(t, after, apidiff, "-m", "-incompatible", export, module)) {
+	execute(t, dir, "env", "GOGC=400", apidiff, "-m", "-w", export, module)
+	return moduleAPI{dir, export}
+}
+
+// breaks returns the incompatible changes between two copies of the module.
+func breaks(t *testing.T, apidiff string, before, after moduleAPI) (found []string) {
+	packages := importable(t, before.dir)
+	for line := range strings.Lines(execute(t, after.dir, apidiff, "-m", "-incompatible", before.export, after.export)) {
 		line = strings.TrimPrefix(strings.TrimSpace(line), "- ")
 		if m := removal.FindStringSubmatch(line); m != nil && !slices.Contains(packages, m[1]) {
 			continue
@@ -71,14 +78,16 @@ func importable(t *testing.T, dir string) []string {
 func TestGoPackagesStayCompatible(t *testing.T) {
 	t.Parallel()
 	apidiff := testenv.GoTool(t, apidiffAt)
+	today := readAPI(t, apidiff, root)
 	for _, release := range since(released.V0_1) {
-		for _, line := range breaks(t, apidiff, released.Source(t, release), root) {
+		then := readAPI(t, apidiff, released.Source(t, release))
+		for _, line := range breaks(t, apidiff, then, today) {
 			t.Errorf("since %s: %s", release, line)
 		}
 	}
 
-	older := sample(t, map[string]string{"core/lock/lock.go": "package lock\nconst Level = 1"})
-	newer := sample(t, map[string]string{"core/lock/lock.go": "package lock\nconst Level = 2\nfunc Added() {}"})
+	older := readAPI(t, apidiff, sample(t, map[string]string{"core/lock/lock.go": "package lock\nconst Level = 1"}))
+	newer := readAPI(t, apidiff, sample(t, map[string]string{"core/lock/lock.go": "package lock\nconst Level = 2\nfunc Added() {}"}))
 	if forth, back := breaks(t, apidiff, older, newer), breaks(t, apidiff, newer, older); len(forth) != 0 || len(back) != 2 {
 		t.Errorf("a higher version and a new function: %q; the reverse: %q", forth, back)
 	}
