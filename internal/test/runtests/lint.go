@@ -33,7 +33,7 @@ func lintSuites(packages []goPackage) (suites []suite) {
 			if p.dir != lintDir {
 				s.label += " in " + p.dir
 			}
-			s.canYield = p.dir == lintDir && language == "go"
+			s.canYield = language == "go" || language == "workflows"
 			if s.canYield {
 				s.command = append(s.command, "-timeout=90m") // it may last as long as all other suites
 			}

@@ -54,13 +54,21 @@ func raceSuites(packages []goPackage) (suites []suite, err error) {
 		for _, module := range slices.Sorted(maps.Keys(dirs)) {
 			s := packageSuite(racePart, module, dirs[module], flags...)
 			s.label = fmt.Sprintf("race in %s, %s", "./"+path.Join(module, "..."), kind)
-			s.env = env
+			s.env = slices.Concat(s.env, env)
 			suites = append(suites, s)
 		}
 	}
 	add(fakeTime, "fake time", "-race", "-cpu=1")
 	add(realTime, "real time", "-race")
 	return suites, nil
+}
+
+// raceBuild returns a suite that compiles a race suite's tests into Go's build cache, without linking or running them.
+func raceBuild(s suite) suite {
+	s.label += ", only the build"
+	s.command = []string{"go", "list", "-race", "-test", "-export", `-f={{""}}`}
+	s.canYield = true
+	return s
 }
 
 // knownRaces explains the one race that is ignored.

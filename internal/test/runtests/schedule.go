@@ -14,9 +14,17 @@ import (
 // runParts runs suites part by part, and continues after a failure.
 //
 // The slow suites leave the CPUs idle whenever they wait for a lease or an election, but running more of them at once would disturb
-// their timing. So the suites that can yield run beside them, at the lowest priority.
+// their timing. So the race detector's builds and the linters that can yield run beside them, at the lowest priority.
 func (r *report) runParts(suites []suite) {
 	slow := inParts(suites, slowParts...)
+	if len(slow) > 0 {
+		var builds []suite
+		for _, s := range inParts(suites, racePart) {
+			builds = append(builds, raceBuild(s))
+		}
+		suites = slices.Concat(builds, suites)
+	}
+
 	var foreground, background []suite
 	for _, s := range suites {
 		if s.canYield && len(slow) > 0 {

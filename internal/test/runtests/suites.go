@@ -59,11 +59,14 @@ func placeIn(list []string, dir string) int {
 	return slices.Index(slices.Concat(list, []string{dir}), dir)
 }
 
+// rareCollections saves time, because the compiler and the simulations make much garbage, but keep little.
+const rareCollections = "GOGC=400"
+
 // packageSuite returns a suite that runs the quick tests of these packages, which belong to one module.
 func packageSuite(part, module string, dirs []string, flags ...string) suite {
 	slices.SortStableFunc(dirs, func(a, b string) int { return placeIn(longestQuick, a) - placeIn(longestQuick, b) })
 	command := append(goTest(flags...), fmt.Sprint("-parallel=", atOnce))
-	return suite{part: part, subjects: dirs, label: part, dir: module, command: command, takesPackages: true}
+	return suite{part: part, subjects: dirs, label: part, dir: module, command: command, env: []string{rareCollections}, takesPackages: true}
 }
 
 // quickSuite has all packages of the main module. Those without tests only have to compile.
@@ -91,7 +94,6 @@ func buildEnv() ([]string, error) {
 		return nil, err
 	}
 	flags := strings.TrimSpace(buildFlags + " " + own)
-	const rareCollections = "GOGC=400" // the compiler and the simulations make much garbage, but keep little
 	return []string{"CGO_ENABLED=0", "GOFLAGS=" + flags, rareCollections}, nil
 }
 
