@@ -149,7 +149,7 @@ func (t *Telemetry) NamespaceCounts(current []service.NamespaceUse) []metrics.Na
 // Traces returns the recent traces in memory, or nil if tracing is disabled.
 func (t *Telemetry) Traces() *trace.Ring { return t.tracer.Ring() }
 
-// Service returns the observer for core/service. It is a service.DenialObserver, RunObserver and RunTracer too.
+// Service returns the observer for core/service. It is a service.DenialObserver, RefusalObserver, RunObserver and RunTracer too.
 func (t *Telemetry) Service() service.Observer { return serviceObserver{t} }
 
 // Acquire counts an acquire and may record its trace. It is the observer's AcquireDecided, but also returns the ID of
@@ -211,6 +211,9 @@ func (l serviceObserver) AcquireDecided(e *service.AcquireEvent) (answered func(
 	return answered
 }
 
+// AttemptRefused counts a rejection that did not end its call.
+func (l serviceObserver) AttemptRefused(e *service.AcquireEvent) { l.metrics.AttemptRefused(e) }
+
 // ReleaseDecided counts a release and may record its trace.
 func (l serviceObserver) ReleaseDecided(e *service.ReleaseEvent) { l.Release(e) }
 
@@ -228,9 +231,10 @@ func (l serviceObserver) GateChanged(g service.Gate, closed bool) {
 }
 
 var (
-	_ service.DenialObserver = serviceObserver{}
-	_ service.RunObserver    = serviceObserver{}
-	_ service.RunTracer      = serviceObserver{}
+	_ service.DenialObserver  = serviceObserver{}
+	_ service.RefusalObserver = serviceObserver{}
+	_ service.RunObserver     = serviceObserver{}
+	_ service.RunTracer       = serviceObserver{}
 )
 
 // RunEnded counts a run, logs a failure, and may record its trace.

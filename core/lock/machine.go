@@ -28,6 +28,7 @@ type Machine struct {
 	lostAt    time.Duration // see loss.go
 	restored  bool          // see JustRestored
 	issued    issued
+	expiries  expiries
 	grants    map[string]*grant // of several rows of a key, the one that sets the limit
 	groups    map[string]*group
 	jobs      jobs
@@ -130,6 +131,7 @@ func (m *Machine) expire(g *grant, out *Outcome) {
 	if g.cooling() {
 		out.Cooled = append(out.Cooled, g.key)
 	} else {
+		m.noteExpiry(g)
 		ended := g.export()
 		ended.Job = m.endRun(g, Report{Ending: Lost}, 0)
 		out.Ended = append(out.Ended, ended)
@@ -274,7 +276,7 @@ func (m *Machine) release(c *Command) Result {
 		if m.repeated(c) {
 			return Result{Status: Cooling}
 		}
-		return Result{Status: NotCurrent}
+		return m.notCurrent(c)
 	}
 	if c.Cooldown > 0 && g.shared() {
 		return Result{Status: Refused}
@@ -300,7 +302,7 @@ func (m *Machine) repeated(c *Command) bool {
 func (m *Machine) renew(c *Command) Result {
 	old := m.current(c.Key, c.Token)
 	if old == nil || old.DueAt() <= m.clock.doubtEnd {
-		return Result{Status: NotCurrent}
+		return m.notCurrent(c)
 	}
 	return m.extend(old, old.with(old.terms), c.Lease)
 }

@@ -102,7 +102,7 @@ func (m *Machine) Adopt(backup *Machine) {
 		m.clock.graceEnd = m.clock.now + grace
 	}
 	m.tokens.adopt(&backup.tokens)
-	m.issued, m.lostAt = backup.issued, backup.lostAt
+	m.issued, m.expiries, m.lostAt = backup.issued, expiries{}, backup.lostAt
 	m.grants, m.leases, m.ages, m.hasher = backup.grants, backup.leases, backup.ages, backup.hasher
 	m.cooldowns, m.groups, m.jobs = backup.cooldowns, backup.groups, backup.jobs
 	m.splitRooms(backup.level)

@@ -106,8 +106,11 @@ func (s *Service) supersede(w *waiter) {
 	earlier := s.claims.waiting[w.claim]
 	if earlier != nil && earlier.state != proposed { // it is only proposed if the node drains, and rejects w
 		w.stamp = earlier.stamp
+		w.continueCall(earlier)
 		s.finish(earlier, superseded)
 	}
+	wasOpen := s.events.calls.resume(w.claim)
+	w.resumes = w.resumes || wasOpen
 }
 
 // CancelClaim withdraws the waiter of a claim, on whichever session, and ends its grant. It blocks like
@@ -124,4 +127,5 @@ func (s *Service) withdraw(c *Session, claim lock.Claim) {
 	if w := s.claims.waiting[claim]; w != nil && !w.cancelled {
 		s.cancel(w)
 	}
+	s.events.calls.cancel(claim)
 }

@@ -76,7 +76,12 @@ func TestAWaiterWhoseConnectionClosesWhileItsGrantIsInFlight(t *testing.T) {
 
 				leaver.want()
 				next.wantBrief(test.next)
-				rec.wantEnd(t, 2, AcquireGone, 0)
+				w.sleep(resendTime)
+				want := AcquireGone
+				if test.stateless { // its next poll gets the grant
+					want = AcquireGranted
+				}
+				rec.wantEnd(t, 2, want, 0)
 				if token := rec.acquires[2].Token; token != test.token || rec.answered[2] != 1 {
 					t.Errorf("got token %d and %d callbacks, want token %d and one", token, rec.answered[2], test.token)
 				}

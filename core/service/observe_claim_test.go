@@ -24,7 +24,7 @@ func TestAttemptsOfAClaimAreNeitherFailuresNorNewGrants(t *testing.T) {
 		}
 		w.s.Follow("other:1")
 		for owner, want := range map[uint64]AcquireResult{
-			11: AcquireInterrupted, 12: AcquireReclaimed, 21: AcquireInterrupted, 22: AcquireInterrupted, 7: AcquireBusy,
+			11: 0, 12: AcquireReclaimed, 21: 0, 22: AcquireInterrupted, 7: AcquireBusy,
 		} {
 			if got := rec.acquires[owner].Result; got != want {
 				t.Errorf("owner %d: got %v, want %v", owner, got, want)

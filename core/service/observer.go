@@ -11,8 +11,8 @@ import (
 // so an Observer must not block and must not call the service. An event is only valid during the
 // call.
 type Observer interface {
-	// AcquireDecided can return a function. It is called once the answer has been written to the
-	// connection, or when it never will be.
+	// AcquireDecided receives one event for all attempts of a claim on this leader. It can return a function, which is
+	// called once the answer has been written to the connection, or when it never will be.
 	AcquireDecided(*AcquireEvent) (answered func())
 	ReleaseDecided(*ReleaseEvent)
 	LeaseRenewed(*RenewEvent)
@@ -32,8 +32,8 @@ const (
 	AcquireExhausted                 // the tokens are used up
 	AcquireUnknown                   // its entry was lost, or the node stopped serving meanwhile
 	AcquireRedirected                // the node did not serve
-	AcquireInterrupted               // only this attempt of a claim has ended: a later one replaced it, or the node stopped serving
-	AcquireReclaimed                 // a later attempt of a claim received the grant of an earlier one
+	AcquireInterrupted               // this node could not decide a claim, usually because it stopped serving; the next leader can
+	AcquireReclaimed                 // a later attempt of a claim received a grant that this leader had not reported
 	AcquireSkipped                   // its job has already succeeded in this period
 	AcquireRejected                  // by a rule, not for load; AcquireEvent.Refused is the reason
 	AcquirePaused                    // instead of AcquireTimedOut while its job is paused
@@ -85,6 +85,7 @@ type AcquireEvent struct {
 	At       time.Time     // when its first attempt was parsed
 	Waited   time.Duration // from At to the decision
 	Proposed time.Duration // from At to the last proposal of its grant, or 0
+	Delayed  time.Duration // from the decision to this event, in which the client could have sent another attempt
 	Position int           // number of acquires ahead of it when it joined the queue
 	Cause    WaitCause     // why it waited
 	StoodBy  bool          // it waited on purpose, to take over if the holder fails
@@ -98,6 +99,7 @@ type AcquireEvent struct {
 	Span       wire.Trace // the IDs that the client has chosen for the span of its run; may be zero
 	Job        bool       // its grant is the run of a job; without a new grant: it asked for that
 	Attempt    uint32     // of its claim; 0 without one
+	Stateless  bool       // see Acquire.Stateless
 	Reclaimed  bool       // an earlier attempt got this grant, so it is not a new one
 
 	lock.Share            // as requested
@@ -135,8 +137,9 @@ type End struct {
 	Cooldown time.Duration // how long the key stays unavailable
 	Entry    EntryInfo
 
-	Source  string // as in Key
-	Errored bool   // the release said that the holder's work ended with an error; false doesn't mean success
+	Source    string // as in Key
+	Errored   bool   // the release said that the holder's work ended with an error; false doesn't mean success
+	Stateless bool   // a stateless client has released it
 }
 
 // Refusal is the reason why an acquire was answered with Busy.
@@ -209,6 +212,8 @@ type ReleaseEvent struct {
 
 	Lease     time.Duration // of the grant, as requested last
 	Unrenewed time.Duration // since its last renewal, or its start
+
+	Late *LateRequest // nil unless the grant is known to have expired
 }
 
 // RepeatObserver is an Observer that also receives the output of releases that had already taken effect. Their first
@@ -233,6 +238,7 @@ type RenewEvent struct {
 	At      time.Time     // when that was decided
 	Took    time.Duration // from parsing the renewal to the decision
 	Entry   EntryInfo
+	Late    *LateRequest // as in a ReleaseEvent
 
 	// The renewed grant. These fields are zero unless Current is true.
 	Owner    uint64

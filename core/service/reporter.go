@@ -22,6 +22,10 @@ type reporter struct {
 	sources  sources
 	entry    EntryInfo // the last entry that was settled
 
+	entryTime time.Duration // the machine time of that entry
+	calls     calls
+	noticed   noticed
+
 	// The latest events. They are reused, so that reporting one allocates nothing.
 	acquireEvent AcquireEvent
 	releaseEvent ReleaseEvent
@@ -36,7 +40,7 @@ func newReporter(o Observer, t *table, c *clock) reporter {
 	return r
 }
 
-// acquire reports the end of an acquire. It returns the observer's callback for the answer, or nil.
+// acquire reports the end of an acquire, unless its call goes on. It returns the observer's callback for the answer, or nil.
 func (r *reporter) acquire(w *waiter, v verdict, cause *WaitCause, stoodBy bool) (sent func()) {
 	if r.observer == nil {
 		return nil
@@ -48,14 +52,14 @@ func (r *reporter) acquire(w *waiter, v verdict, cause *WaitCause, stoodBy bool)
 	e.Trace, e.TraceState, e.Span, e.Attempt = w.trace, w.traceState, w.span, w.attempt
 	e.Result, e.Refused, e.Token = eventResult(w, v), v.why, v.token
 	e.Reclaimed = w.reclaims && v.token != 0
-	e.Job = w.isRun(v)
-	e.At, e.Waited, e.Position = r.clock.timeOf(w.parsedAt), r.clock.now-w.parsedAt, w.position
+	e.Job, e.Stateless = w.isRun(v), w.stateless()
+	e.At, e.Waited, e.Position = r.clock.timeOf(w.parsedAt), r.clock.now-w.parsedAt, max(w.position, w.firstPosition)
 	if w.proposedAt != 0 {
 		e.Proposed = w.proposedAt - w.parsedAt
 	}
 	e.Cause, e.StoodBy = *cause, stoodBy
 	r.addPredecessor(e, w)
-	sent = r.observer.AcquireDecided(e)
+	sent = r.calls.attemptEnded(w, v, e)
 	if v.why == RefusedDenied {
 		r.denial(w.session, w.key, w.namespace(), "acquire")
 	}
@@ -73,6 +77,10 @@ func (w *waiter) isRun(v verdict) bool {
 // eventResult names a verdict for the observer. A claim outlasts its attempts, so the end of one is not always a
 // failure or a new grant.
 func eventResult(w *waiter, v verdict) AcquireResult {
+	awaitsNextPoll := v.result == AcquireGone && v.token != 0 && w.stateless()
+	if awaitsNextPoll {
+		v.result = AcquireGranted
+	}
 	switch {
 	case v.why.Final():
 		return AcquireRejected
@@ -125,6 +133,7 @@ func (r *reporter) release(request *tokenRequest, result *lock.Result) *End {
 		return nil
 	}
 	e := r.describeRelease(request, result)
+	e.Late = r.lateRequest(request, result)
 	r.observer.ReleaseDecided(e)
 	return &e.End
 }
@@ -153,6 +162,7 @@ func (r *reporter) describeRelease(request *tokenRequest, result *lock.Result) *
 	}
 	if request.session != nil {
 		e.By = request.session.holder
+		e.Stateless = request.ext != nil && !request.session.extended
 	}
 	return e
 }
@@ -184,8 +194,8 @@ func (r *reporter) renewal(request *tokenRequest, result *lock.Result) {
 	}
 	r.observer.LeaseRenewed(&RenewEvent{
 		Key: request.key, Token: request.token, Holder: request.session.holder, Lease: request.renew,
-		Current: result.Status == lock.Renewed,
-		At:      r.clock.timeOf(r.clock.now), Took: r.clock.now - request.since, Entry: r.entry,
+		Current: result.Status == lock.Renewed, Late: r.lateRequest(request, result),
+		At: r.clock.timeOf(r.clock.now), Took: r.clock.now - request.since, Entry: r.entry,
 		Owner: result.Owner, Held: result.Held, Left: result.Left, Renewals: result.Renewals,
 	})
 }

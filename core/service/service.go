@@ -117,6 +117,7 @@ func newService(p Proposer, c Config) *Service {
 	s.events = newReporter(c.Observer, &s.table, &s.clock)
 	s.sources = make(sources)
 	s.events.sources = s.sources
+	s.events.calls = newCalls(c.Observer, &s.clock, &s.role, &s.claims)
 	s.profile = profiler{table: &s.table, queues: &s.queues, clock: &s.clock}
 	if c.Profile {
 		s.profile.ledger = new(contention.Ledger)

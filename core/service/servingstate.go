@@ -145,12 +145,12 @@ func (s *Service) stepDown() {
 	}
 }
 
-// refuseRound rejects up to maxRound unproposed acquires with Busy.
+// refuseRound rejects up to maxRound unproposed acquires with Busy. Then it ends the calls that wait for a resend.
 func (s *Service) refuseRound() (more bool) {
 	for range maxRound {
 		w := s.queues.anyUnproposed()
 		if w == nil {
-			return false
+			return s.events.calls.reportDue(never)
 		}
 		s.finish(w, busy(RefusedDraining))
 	}
@@ -184,6 +184,7 @@ func (s *Service) startServing(addr string) {
 		s.flight.sealedAt = s.clock.now // the first entry of the epoch has replicated the time
 		s.role.servesSince = s.clock.now
 		s.claims.era = s.table.summary.Era
+		s.events.calls.firstToken = 0
 		s.queues.regroupEnd = s.clock.now + Regroup
 		s.table.setSteadyClock()
 		s.recountSpaces()

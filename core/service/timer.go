@@ -92,6 +92,7 @@ func (s *Service) tick() time.Duration {
 	if !moreLeases {
 		s.endWaits()
 	}
+	s.events.calls.reportDue(s.clock.now)
 	return s.timer.plan(s.nextDue(), s.clock.read())
 }
 
@@ -108,7 +109,7 @@ func (s *Service) endWaits() {
 
 // nextDue returns when the timer must run next: 0 for at once, or never.
 func (s *Service) nextDue() time.Duration {
-	next := s.role.stallsAt()
+	next := min(s.role.stallsAt(), s.events.calls.nextDue())
 	if at, ok := s.queues.timeouts.Next(); ok {
 		next = min(next, at)
 	}

@@ -57,6 +57,10 @@ type waiter struct {
 	id         uint64        // unique in this process
 	position   int           // number of acquires ahead of it when it joined the queue
 
+	// What the earlier attempts of its call leave to the event.
+	resumes       bool // they have not been reported
+	firstPosition int
+
 	inQueue, inSession, inArrivals link[waiter]
 
 	// These are written by the profiler.

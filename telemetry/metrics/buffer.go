@@ -30,6 +30,7 @@ type event struct {
 	result  service.AcquireResult // 0 for a release
 	refused service.Refusal
 	granted bool
+	stoodBy bool
 	trace   trace.TraceID // of an acquire; zero if it is not recorded
 
 	namespace *service.Namespace // may be nil

@@ -15,6 +15,7 @@ type Counts struct {
 	Refusals          map[service.Refusal]uint64
 	Released, Expired uint64
 	Renewed           uint64
+	Retried           uint64   // attempts that were rejected as busy, and are not in Acquires because their call went on
 	Waits             []uint64 // granted acquires that waited at most Bounds[i] seconds; the last element is the total
 	Bounds            []float64
 }
@@ -24,7 +25,7 @@ func (l *Locks) Counts() Counts {
 	l.Flush()
 	c := Counts{
 		Acquires: make(map[service.AcquireResult]uint64), Refusals: make(map[service.Refusal]uint64),
-		Released: count(l.released), Expired: count(l.expiries), Renewed: count(l.renewed),
+		Released: count(l.released), Expired: count(l.expiries), Renewed: count(l.renewed), Retried: l.retried.Load(),
 	}
 	for result, counter := range l.acquires {
 		if counter != nil {

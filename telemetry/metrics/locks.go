@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -21,6 +22,7 @@ type Locks struct {
 	depth    prometheus.Histogram
 	tokens   prometheus.Counter
 	refusals [service.RefusedLevel + 1]prometheus.Counter
+	retried  atomic.Uint64 // see Counts.Retried
 
 	released, notCurrent       prometheus.Counter
 	expiries, forced           prometheus.Counter
@@ -130,8 +132,19 @@ func (l *Locks) Acquire(e *service.AcquireEvent, id trace.TraceID) {
 	}
 	l.add(event{
 		took: e.Waited, depth: int32(e.Position), result: e.Result, refused: e.Refused, granted: e.Token != 0 && !e.Reclaimed, trace: id,
-		namespace: e.Namespace,
+		namespace: e.Namespace, stoodBy: e.StoodBy,
 	})
+}
+
+// AttemptRefused counts a rejection after which the client has tried again.
+func (l *Locks) AttemptRefused(e *service.AcquireEvent) {
+	l.refusals[e.Refused].Inc()
+	if e.Result == service.AcquireBusy {
+		l.retried.Add(1)
+	}
+	l.buffer.mu.Lock()
+	defer l.buffer.mu.Unlock()
+	l.countInNamespace(e.Namespace, func(c *NamespaceCounts) { c.addRejection(e.Result, e.Refused) })
 }
 
 // abandonedLongWait reports whether an acquire waited for at least longWait and nearly its whole
@@ -152,6 +165,7 @@ func (l *Locks) Renewal(e *service.RenewEvent) {
 		l.renewed.Inc()
 	} else {
 		l.renewalNotCurrent.Inc()
+		l.countLoss(e.Late)
 	}
 }
 
@@ -164,6 +178,7 @@ func (l *Locks) Release(e *service.ReleaseEvent) {
 		l.add(event{took: e.Held, namespace: e.Namespace})
 	} else {
 		l.notCurrent.Inc()
+		l.countLoss(e.Late)
 	}
 }
 
@@ -173,8 +188,8 @@ func (l *Locks) LeaseEnded(e *service.LeaseEvent) {
 	l.expiryLag.Observe(e.Lag.Seconds())
 	if e.Held > 0 {
 		l.holdExpired.Observe(e.Held.Seconds())
-		l.countExpiry(e)
 	}
+	l.countExpiry(e)
 }
 
 // GateChanged counts that an admission limit starts or stops rejecting acquires.

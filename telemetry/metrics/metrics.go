@@ -68,6 +68,7 @@ type Sources struct {
 	Disagreeing  func() int               // members with other credentials
 	Refusals     func() map[string]uint64 // totals by limit
 	Namespaces   func() []service.NamespaceUse
+	LongestWaits func() map[string]time.Duration // without standbys, by prefix
 	// OutOfService makes a scrape leave out the gauges of locks, waiters and jobs, which are unknown then.
 	OutOfService func() bool
 }
@@ -82,6 +83,7 @@ func (m *Metrics) knowsLocks() bool {
 type Tracing struct {
 	Sampled, Slow, Unknown, Linked uint64 // recorded traces by reason
 	Failed                         uint64 // recorded runs that did not succeed
+	Expired, Lost                  uint64 // recorded expiries that nothing else had sampled, and lost locks
 	DroppedTraces                  uint64 // dropped before they were recorded
 	DroppedSpans                   uint64 // not sent to the collector
 	ExportFailures                 uint64 // batches that could not be exported

@@ -14,7 +14,7 @@ import (
 // A server has only one of these two kinds.
 const otherKeys = "*"
 
-// namespaceBuckets are few, because each namespace has two histograms. Neither is a native one.
+// namespaceBuckets are the released buckets of Durations. See also percentileBuckets.
 var namespaceBuckets = [...]time.Duration{
 	time.Millisecond, 10 * time.Millisecond, 100 * time.Millisecond, time.Second, 10 * time.Second, time.Minute, 10 * time.Minute, time.Hour, 24 * time.Hour,
 }
@@ -43,12 +43,17 @@ func (d *Durations) add(took time.Duration) {
 }
 
 func (d *Durations) metric(desc *prometheus.Desc, label string) prometheus.Metric {
-	buckets, total := make(map[float64]uint64, len(d.buckets)), uint64(0)
-	for i, n := range d.buckets {
-		total += n
-		buckets[namespaceBuckets[i].Seconds()] = total
+	return classicHistogram(desc, label, d.Count, d.Seconds, namespaceBuckets[:], d.buckets[:])
+}
+
+// classicHistogram returns a namespace's histogram. counts has the observations between each bound and the one before.
+func classicHistogram(desc *prometheus.Desc, label string, count uint64, sum float64, bounds []time.Duration, counts []uint64) prometheus.Metric {
+	buckets, total := make(map[float64]uint64, len(bounds)), uint64(0)
+	for i, bound := range bounds {
+		total += counts[i]
+		buckets[bound.Seconds()] = total
 	}
-	m, err := prometheus.NewConstHistogram(desc, d.Count, d.Seconds, buckets, label)
+	m, err := prometheus.NewConstHistogram(desc, count, sum, buckets, label)
 	if err != nil {
 		return prometheus.NewInvalidMetric(desc, err)
 	}
@@ -65,6 +70,7 @@ type NamespaceCounts struct {
 	LastDenialAt           time.Time
 	denials                [len(operations)]uint64
 	runs                   runCounts
+	traffic                trafficCounts
 }
 
 // countsOf returns the totals of a namespace. The caller holds the buffer's lock.
@@ -99,25 +105,39 @@ func (l *Locks) otherCounts() NamespaceCounts {
 }
 
 func (c *NamespaceCounts) add(e *event) {
+	c.traffic.add(e)
 	switch {
 	case e.granted:
 		c.Waits.add(e.took)
 	case e.result == 0 && e.took > 0:
 		c.Holds.add(e.took)
-	case e.refused == service.RefusedLockQuota:
+	default:
+		c.addRejection(e.result, e.refused)
+	}
+}
+
+func (c *NamespaceCounts) addRejection(result service.AcquireResult, why service.Refusal) {
+	switch {
+	case why == service.RefusedLockQuota:
 		c.LockQuota++
-	case e.refused == service.RefusedWaiterQuota:
+	case why == service.RefusedWaiterQuota:
 		c.WaiterQuota++
-	case e.result == service.AcquireBusy:
+	case result == service.AcquireBusy:
 		c.Busy++
 	}
 }
 
-// countExpiry adds an expired grant to the hold times of its namespace.
+// countExpiry adds an expired grant to the totals of its namespace.
 func (l *Locks) countExpiry(e *service.LeaseEvent) {
 	l.buffer.mu.Lock()
 	defer l.buffer.mu.Unlock()
-	l.countInNamespace(e.Namespace, func(c *NamespaceCounts) { c.Holds.add(e.Held) })
+	l.countInNamespace(e.Namespace, func(c *NamespaceCounts) {
+		c.traffic.expiries++
+		if e.Held > 0 {
+			c.Holds.add(e.Held)
+			c.traffic.holds.add(e.Held)
+		}
+	})
 }
 
 // Denied counts a request that a namespace didn't allow.
@@ -158,6 +178,8 @@ type namespaceState struct {
 
 	grants, rejections, denials, runs, use, quota sendFunc
 	waits, holds                                  *prometheus.Desc
+	longestWait                                   sendFunc
+	traffic                                       trafficMetrics
 }
 
 func newNamespaceState(m *Metrics) *namespaceState {
@@ -177,6 +199,9 @@ func newNamespaceState(m *Metrics) *namespaceState {
 	s.holds = prometheus.NewDesc("ticketing_namespace_hold_seconds",
 		"Time for which locks in a namespace were held, in seconds.", []string{"prefix"}, nil)
 	s.descriptions = append(s.descriptions, s.waits, s.holds)
+	s.longestWait = s.gauge("ticketing_namespace_longest_wait_seconds",
+		"Age of the oldest request that is waiting for a lock in a namespace, in seconds, or 0 if there is none. Excludes standbys.", "prefix")
+	s.traffic = newTrafficMetrics(&s.collector)
 	return s
 }
 
@@ -184,11 +209,14 @@ func newNamespaceState(m *Metrics) *namespaceState {
 func (s *namespaceState) Collect(ch chan<- prometheus.Metric) {
 	others := s.metrics.otherCounts()
 	s.collectCounts(ch, &others, otherKeys)
-	read := s.metrics.sources.Load().Namespaces
-	if read == nil {
-		return
+	var current []service.NamespaceUse
+	if read := s.metrics.sources.Load().Namespaces; read != nil {
+		current = read()
 	}
-	current, known := read(), s.metrics.knowsLocks()
+	known := s.metrics.knowsLocks()
+	if known {
+		s.collectLongestWaits(ch, current)
+	}
 	for i, c := range s.metrics.NamespaceCounts(current) {
 		n := current[i]
 		label := n.Prefix + "*" // Prometheus drops an empty label
@@ -216,7 +244,21 @@ func (s *namespaceState) collectCounts(ch chan<- prometheus.Metric, c *Namespace
 	for i, operation := range operations {
 		s.denials(ch, float64(c.denials[i]), label, operation)
 	}
+	s.traffic.collect(ch, &c.traffic, label)
 	c.runs.send(ch, s.runs, label)
 	ch <- c.Waits.metric(s.waits, label)
 	ch <- c.Holds.metric(s.holds, label)
+}
+
+func (s *namespaceState) collectLongestWaits(ch chan<- prometheus.Metric, current []service.NamespaceUse) {
+	var longest map[string]time.Duration
+	if read := s.metrics.sources.Load().LongestWaits; read != nil {
+		longest = read()
+	}
+	s.longestWait(ch, longest[""].Seconds(), otherKeys)
+	for _, n := range current {
+		if n.Prefix != "" {
+			s.longestWait(ch, longest[n.Prefix].Seconds(), n.Prefix+"*")
+		}
+	}
 }

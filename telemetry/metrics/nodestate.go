@@ -94,6 +94,8 @@ func (s *nodeState) Collect(ch chan<- prometheus.Metric) {
 	s.recorded(ch, float64(t.Unknown), "unknown")
 	s.recorded(ch, float64(t.Linked), "link")
 	s.recorded(ch, float64(t.Failed), "failed")
+	s.recorded(ch, float64(t.Expired), "expired")
+	s.recorded(ch, float64(t.Lost), "lost")
 	s.dropped(ch, float64(t.DroppedSpans), "spans")
 	s.dropped(ch, float64(t.DroppedTraces), "traces")
 	s.failures(ch, float64(t.ExportFailures))

@@ -42,7 +42,7 @@ func sampleOf(t *telemetry.Telemetry, n *node.Node) charts.Sample {
 	return charts.Sample{
 		Serving: state.Outage() == nil,
 		Granted: c.Acquires[service.AcquireGranted], Timeout: c.Acquires[service.AcquireTimedOut],
-		Busy: c.Acquires[service.AcquireBusy], Unknown: c.Acquires[service.AcquireUnknown],
+		Busy: c.Acquires[service.AcquireBusy] + c.Retried, Unknown: c.Acquires[service.AcquireUnknown],
 		Released: c.Released, Renewed: c.Renewed, Expired: c.Expired, Waits: c.Waits, Bounds: c.Bounds,
 		Waiters: st.Waiters, Held: st.Held, Connections: n.Server().Connections(),
 	}
@@ -98,6 +98,13 @@ func (o observers) RunEnded(e *service.RunEvent) {
 
 func (o observers) ExportsSpan(span wire.Trace) bool {
 	return o.telemetry.Service().(service.RunTracer).ExportsSpan(span)
+}
+
+var _ service.RefusalObserver = observers{}
+
+func (o observers) AttemptRefused(e *service.AcquireEvent) {
+	o.telemetry.Service().(service.RefusalObserver).AttemptRefused(e)
+	o.events.Acquired(e, "")
 }
 
 func (o observers) ReleaseRepeated(e *service.RepeatEvent) { o.runs.Repeated(e) }

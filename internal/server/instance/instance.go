@@ -143,6 +143,7 @@ func (i *Instance) watch(ctx context.Context) error {
 	i.startBoard()
 	sources := metrics.Sources{
 		Service: n.ServiceStats, LongestHeld: n.Service().LongestHeld, Server: n.ServerStats, Ready: n.Ready, Jobs: i.jobMetrics,
+		LongestWaits: n.Service().LongestWaits,
 		Namespaces:   n.Service().Namespaces,
 		OutOfService: func() bool { return n.State().Reason != "" },
 		ConfigHash:   func() string { return i.config.Load().Hash() },

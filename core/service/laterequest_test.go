@@ -1,0 +1,110 @@
+package service
+
+import (
+	"strconv"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+// lateRequests counts the late renewals and releases, and the lost locks among them.
+func (r *recorder) lateRequests() (late, lost int) {
+	for _, e := range r.renewals {
+		late, lost = late+count(e.Late != nil), lost+count(e.Late.LostLock())
+	}
+	for _, e := range r.releases {
+		late, lost = late+count(e.Late != nil), lost+count(e.Late.LostLock())
+	}
+	return late, lost
+}
+
+func TestLockIsLostOnceIfItsHolderReturnsAfterTheExpiry(t *testing.T) {
+	expire := func(w *world) { w.sleep(12 * time.Second) }
+	for name, c := range map[string]struct {
+		job        bool
+		then       func(w *world, c *client)
+		late, lost int
+	}{
+		"silence": {then: func(w *world, _ *client) { expire(w) }},
+		"several requests": {late: 3, lost: 1, then: func(w *world, c *client) {
+			expire(w)
+			c.renew("k", 1, time.Second)
+			c.release("k", 1)
+			w.sleep(time.Second)
+			c.release("k", 1)
+		}},
+		"a resent release": {then: func(w *world, c *client) {
+			c.release("k", 1)
+			expire(w)
+			c.release("k", 1)
+		}},
+		"a cancel, another key and another token": {then: func(w *world, c *client) {
+			expire(w)
+			c.cancelClaim(1)
+			c.release("other", 1)
+			c.release("k", 2)
+		}},
+		"a job": {job: true, late: 1, then: func(w *world, c *client) {
+			expire(w)
+			c.release("k", 1)
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var rec recorder
+				w := newWorld(t, DefaultLimits(), &rec)
+				c.then(w, w.post(1, wire.Fields{Options: wire.Options{Job: c.job}}))
+				if late, lost := rec.lateRequests(); late != c.late || lost != c.lost {
+					t.Errorf("got %d late requests and %d lost locks, want %d and %d", late, lost, c.late, c.lost)
+				}
+			})
+		})
+	}
+}
+
+func TestNewLeaderKnowsTheExpiriesOfItsPredecessor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var rec recorder
+		w := newCluster(t, DefaultLimits(), &rec)
+		silent, noticed := w.slow.grantElsewhere("silent", time.Second), w.slow.grantElsewhere("noticed", time.Second)
+		renewal := lock.Command{Kind: lock.KindRenew, Key: "noticed", Token: noticed, Lease: time.Second}
+		w.slow.Proposer.Propose(&lock.Entry{Elapsed: 2 * time.Second, Commands: []lock.Command{renewal}})
+		w.sleep(5 * time.Second)
+		w.s.Lead("self")
+
+		w.open().release("silent", silent)
+		w.open().release("noticed", noticed)
+		w.commitAll()
+		if late, lost := rec.lateRequests(); late != 2 || lost != 1 {
+			t.Fatalf("got %d late requests and %d lost locks, want 2 and 1", late, lost)
+		}
+		if got := rec.releases[0].Late; !got.First || got.Held != time.Second || got.After != 4*time.Second {
+			t.Errorf("got %+v, want a hold of 1s and a release that is 4s late", got)
+		}
+	})
+}
+
+// An entry removes only some of the grants that expire together.
+func TestLockIsLostBeforeTheTableHasRemovedIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const last = 3 * lock.MaxEnded
+		var rec recorder
+		w := newCluster(t, DefaultLimits(), &rec)
+		for i := range last {
+			w.slow.grantElsewhere(strconv.Itoa(i+1), time.Second)
+		}
+		w.sleep(time.Minute)
+		w.s.Lead("self")
+		for range 2 {
+			w.open().release(strconv.Itoa(last), last)
+			w.commitAll()
+			w.sleep(time.Second)
+		}
+		if late, lost := rec.lateRequests(); late != 2 || lost != 1 {
+			t.Errorf("got %d late requests and %d lost locks, want 2 and 1", late, lost)
+		}
+	})
+}

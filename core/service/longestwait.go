@@ -1,0 +1,29 @@
+package service
+
+import "time"
+
+// maxWaitersRead bounds the waiters that LongestWaits looks at while it holds the lock. It is the default limit of waiters.
+const maxWaitersRead = 16384
+
+// LongestWaits returns the age of the oldest waiter that is not a standby, by the prefix of its namespace. Keys without
+// a namespace have the empty prefix.
+func (s *Service) LongestWaits() map[string]time.Duration {
+	s.lock(nil)
+	defer s.mu.Unlock()
+	longest := make(map[string]time.Duration)
+	w := s.usage.arrivals.first()
+	for range min(s.usage.arrivals.len, maxWaitersRead) {
+		prefix := prefixOf(w.namespace())
+		_, found := longest[prefix]
+		if !found && !s.profile.standsBy(w) {
+			longest[prefix] = s.clock.now - w.waitStart
+		}
+		w = w.inArrivals.next()
+	}
+	return longest
+}
+
+func (p *profiler) standsBy(w *waiter) bool {
+	why := p.explain(w, 0)
+	return w.profiled.StandsBy(&why)
+}
