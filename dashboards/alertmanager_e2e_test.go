@@ -96,7 +96,7 @@ func TestTheDocumentedRouteGroupsOnlyTheWatchedJobsOfOneHost(t *testing.T) {
 		groups.mu.Lock()
 		defer groups.mu.Unlock()
 		for _, a := range notification.Alerts {
-			groups.status[a.Labels["key"]+a.Labels["problem"]] = fmt.Sprint(notification.Receiver, " ", len(notification.Alerts))
+			groups.status[a.Labels["key"]+a.Labels["problem"]+a.Labels["case"]] = fmt.Sprint(notification.Receiver, " ", len(notification.Alerts))
 		}
 	}))
 	t.Cleanup(receivers.Close)
@@ -119,6 +119,13 @@ func TestTheDocumentedRouteGroupsOnlyTheWatchedJobsOfOneHost(t *testing.T) {
 	}
 	for _, problem := range []string{"node/b", "limit/keys"} {
 		add(problem, "operations 1", "alertname=TicketingDegraded", "problem="+problem)
+	}
+	// The rules name a cluster by its scrape job. The label case only tells these alerts apart in the test.
+	for _, job := range []string{"ticketing-east", "ticketing-west"} {
+		add(job, "operations 1", "alertname=TicketingNoLeader", "job="+job, "case="+job)
+		for prefix, team := range map[string]string{"*": "operations", "billing/*": "billing"} {
+			add(job+team, team+" 1", "alertname=TicketingJobFailing", "job="+job, "case="+job+team, "prefix="+prefix, "machine=web-1")
+		}
 	}
 	groups.await(t, want)
 }
