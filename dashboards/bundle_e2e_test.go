@@ -23,18 +23,20 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-// newBundle is what "ticketing generate init" writes for a one-node cluster named shop. Only its ports are changed.
+// newBundle is what "ticketing generate init" writes for a one-node cluster. Only its ports and its collector are changed.
 type newBundle struct {
 	t   *testing.T
 	dir string
 }
 
-func generateBundle(t *testing.T) *newBundle {
-	b := &newBundle{t, filepath.Join(t.TempDir(), "shop")}
+func generateBundle(t *testing.T, name, collectorURL string) *newBundle {
+	b := &newBundle{t, filepath.Join(t.TempDir(), name)}
 	b.mustExit(0, "generate", "init", b.dir, "--nodes", "1")
 	ports := fmt.Sprintf("[[node]]\nclient_port = %d\nraft_port = %d\nadmin_port = %d\nhttp_port = %d\n",
 		testenv.FreePort(t), testenv.FreePort(t), testenv.FreePort(t), testenv.FreePort(t))
-	save(t, b.dir, "cluster.toml", strings.Replace(b.read("cluster.toml"), "[[node]]\n", ports, 1))
+	spec := strings.Replace(b.read("cluster.toml"), "[[node]]\n", ports, 1)
+	save(t, b.dir, "cluster.toml", fmt.Sprintf("otlp_endpoint = %q\n%s", collectorURL, spec))
+	save(t, b.dir, "otlp-headers", "x-api-key=key-of-"+name+"\n")
 	b.mustExit(0, "generate", "render", b.dir)
 	return b
 }
@@ -84,33 +86,50 @@ func (b *newBundle) get(url, tokenFile string) string {
 	return string(body)
 }
 
-// startCollector returns the variables that send traces to it, and the last batch without white space.
-func startCollector(t *testing.T) (variables []string, last *atomic.Value) {
+// start runs the command that the bundle prints for its node, and lets the job invoices fail.
+func (b *newBundle) start() {
+	serve := b.command("serve", "--config", b.path("nodes/a/ticketing.toml"))
+	serve.Env = append(os.Environ(), "OTEL_EXPORTER_OTLP_PROTOCOL=http/json", "OTEL_BSP_SCHEDULE_DELAY=100")
+	testcluster.Run(b.t, serve)
+	b.mustExit(3, "run", "--client-file", b.path("clients/app/client.json"), "invoices", "--overdue", "1h", "--", "sh", "-c", "exit 3")
+}
+
+// startCollector returns its URL, and the last batch that came with an API key, without white space.
+func startCollector(t *testing.T, key string) (url string, last *atomic.Value) {
 	last = new(atomic.Value)
 	last.Store("")
 	collector := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body) // an incomplete batch doesn't match
-		last.Store(strings.Join(strings.Fields(string(body)), ""))
+		if r.Header.Get("X-Api-Key") == key {
+			last.Store(strings.Join(strings.Fields(string(body)), ""))
+		}
 	}))
 	t.Cleanup(collector.Close)
-	variables = []string{"OTEL_EXPORTER_OTLP_PROTOCOL=http/json", "OTEL_BSP_SCHEDULE_DELAY=100"}
-	return append(variables, "OTEL_EXPORTER_OTLP_ENDPOINT="+collector.URL), last
+	return collector.URL, last
 }
 
-// The node and Prometheus run with the bundle's own files, so nothing here depends on a setting that an admin would have to find.
-func TestANewBundleAnswersTheFirstQuestions(t *testing.T) {
+// Two new clusters join a running Prometheus, one by the manual's steps and one by those in its own README.
+// So nothing here depends on a setting that an admin would have to find.
+func TestThePrintedStepsMonitorTwoNewClusters(t *testing.T) {
 	need.Tool(t, "prometheus")
 	grafana := startDisplay(t)
-	b := generateBundle(t)
-	tracing, lastBatch := startCollector(t)
-	serve := b.command("serve", "--config", b.path("nodes/a/ticketing.toml"))
-	serve.Env = append(os.Environ(), tracing...)
-	testcluster.Run(t, serve)
-	p := runPrometheus(t, b.path("monitoring"), strings.NewReplacer("15s", tick, "5s", tick).Replace(b.read("monitoring/prometheus.yml")))
-	p.job = "ticketing-shop"
+	collectorURL, lastBatch := startCollector(t, "key-of-shop")
+	p := startExistingPrometheus(t)
+	first, b := generateBundle(t, "locks", collectorURL), generateBundle(t, "shop", collectorURL)
+	p.follow(read(t, monitoringPage), first)
+	p.follow(b.read("README.md"), b)
+	first.start()
+	b.start()
 
+	p.awaitClusters("ticketing-locks", "ticketing-shop")
+	consoleURL := regexp.MustCompile(`https://[^/]+`) // the first URL in a README
+	p.awaitOneAlertEach("TicketingJobFailing", map[string]string{
+		"ticketing-locks": consoleURL.FindString(first.read("README.md")),
+		"ticketing-shop":  consoleURL.FindString(b.read("README.md")),
+	})
+
+	p.job = "ticketing-shop"
 	asApp := "--client-file=" + b.path("clients/app/client.json")
-	b.mustExit(3, "run", asApp, "invoices", "--overdue", "1h", "--", "sh", "-c", "exit 3")
 	b.mustExit(0, "acquire", asApp, "checkout", "--lease", "250s")
 	testcluster.Run(t, b.command("acquire", asApp, "checkout", "--wait", "250s"))
 	p.awaitPanels(grafana, map[string]string{

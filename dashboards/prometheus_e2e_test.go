@@ -64,9 +64,14 @@ func startPrometheus(t *testing.T, nodes []*testcluster.Node, alertmanagers ...s
 	if alertmanagers != nil {
 		config += fmt.Sprintf("\nalerting: {alertmanagers: [{static_configs: [{targets: %q}]}]}\n", alertmanagers)
 	}
-	rules := regexp.MustCompile(`(interval|for): \d+[sm]`).ReplaceAllString(read(t, rulesFile), "$1: "+tick)
-	save(t, dir, "ticketing.rules.yml", strings.ReplaceAll(rules, "offset 30s", "offset 2s"))
+	save(t, dir, "ticketing.rules.yml", hastened(read(t, rulesFile)))
 	return runPrometheus(t, dir, config, "--enable-feature=exemplar-storage,native-histograms")
+}
+
+// hastened shortens the intervals and the waiting times of a rules file.
+func hastened(rules string) string {
+	rules = regexp.MustCompile(`(interval|for): \d+[sm]`).ReplaceAllString(rules, "$1: "+tick)
+	return strings.ReplaceAll(rules, "offset 30s", "offset 2s")
 }
 
 // runPrometheus starts Prometheus on the subdirectory data, and waits until it answers queries.

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"path"
 	"slices"
+
+	"github.com/ticketing-io/ticketing/internal/bundle/collector"
 )
 
 // addedFile is a file that the operator adds to the bundle, because the Spec has no secrets. Each node gets a copy.
@@ -29,12 +31,12 @@ type addedFile struct {
 // addedFiles returns the files that the operator can add for the settings of all nodes.
 func (s *Spec) addedFiles() []addedFile {
 	set := s.chosen(&Node{})
-	return slices.Concat(webhookFiles(set), oidcFiles(set))
+	return slices.Concat(webhookFiles(set), oidcFiles(set), []addedFile{s.collectorHeaders()})
 }
 
 // isAddedSecret reports whether a file's name is that of a secret which the operator adds.
 func isAddedSecret(name string) bool {
-	return name == oidcSecretFile || webhookSecretName.MatchString(name)
+	return name == oidcSecretFile || name == collector.HeadersFile || webhookSecretName.MatchString(name)
 }
 
 // addedNames checks that each setting names a file of the bundle, or one that the nodes have themselves.
@@ -100,7 +102,7 @@ func (m *maker) copiedFiles() (names []string) {
 			names = append(names, f.Path)
 		}
 	}
-	for _, f := range oidcFiles(m.s.chosen(&Node{})) {
+	for _, f := range append(oidcFiles(m.s.chosen(&Node{})), m.s.collectorHeaders()) {
 		if m.out.File(nodeDir(m.s.Nodes[0].ID)+"/"+f.name) != nil {
 			names = append(names, f.name)
 		}

@@ -141,7 +141,7 @@ func Update(b *Bundle, s Spec, o Options) (Change, error) {
 
 	before, _ := b.Revision() // a bundle without one differs from every revision
 	after, err := out.Revision()
-	nodesStay := before.ID == after.ID && !s.inPods()
+	nodesStay := before.ID == after.ID && !s.inPods() && !b.changesCollector(out)
 	if nodesStay {
 		return Change{Bundle: out, Steps: s.clientsSteps(b.compareClientFiles(out))}, err
 	}

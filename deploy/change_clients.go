@@ -127,11 +127,15 @@ func (s *Spec) withClientsInOrder(before, after *Bundle, more []string) (Change,
 		nodes += nextLine + "Do this right after the previous step, because new runs can't connect between the two steps. " +
 			"Choose a time when no jobs are scheduled."
 	}
+	nodeSteps := []string{nodes}
+	if before.changesCollector(after) {
+		nodeSteps = s.collectorSteps(nodes)
+	}
 	clients := s.clientsSteps(files)
 	if files.oldFails {
-		return Change{Bundle: after, Steps: slices.Concat(first, clients, []string{nodes}, more, last)}, nil
+		return Change{Bundle: after, Steps: slices.Concat(first, clients, nodeSteps, more, last)}, nil
 	}
-	return Change{Bundle: after, Steps: slices.Concat(first, []string{nodes}, more, clients, last)}, nil
+	return Change{Bundle: after, Steps: slices.Concat(first, nodeSteps, more, clients, last)}, nil
 }
 
 // renderedSpec returns the Spec of the last render. It is empty if the manifest is damaged.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/bundle/collector"
 )
 
 // Limits of Load.
@@ -284,7 +285,7 @@ func checkLargeFile(dir, name string) error {
 		return fmt.Errorf("%s %w: it has files, but no %s", dir, ErrNotABundle, manifestFile)
 	}
 	manifest, _ := input.ReadBytes(filepath.Join(dir, manifestFile), maxFileSize) // the walk reports its error
-	parts := append(manifestFiles(manifest), manifestFile, SpecFile, webhookFile, oidcSecretFile, oidcCAFile)
+	parts := append(manifestFiles(manifest), manifestFile, SpecFile, webhookFile, oidcSecretFile, oidcCAFile, collector.HeadersFile)
 	if slices.Contains(parts, name) || strings.HasSuffix(name, ".pem") {
 		return fmt.Errorf("%s is too large: the limit is %d bytes; correct it, or move it out of the bundle", filepath.Join(dir, name), maxFileSize)
 	}

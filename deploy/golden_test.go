@@ -123,7 +123,7 @@ var hashText = regexp.MustCompile(`"(sha256|pin)": "[^"]*"`)
 func goldenText(f *File) string {
 	switch {
 	case strings.HasPrefix(f.Path, "monitoring/grafana/"), strings.HasPrefix(f.Path, "monitoring/provisioning/"),
-		f.Path == "monitoring/RUNBOOK.md", f.Path == "monitoring/ticketing.rules.yml", f.Path == "kubernetes/monitoring/prometheus-rule.yaml":
+		f.Path == "monitoring/RUNBOOK.md", f.Path == rulesFile, f.Path == clusterRulesFile, f.Path == "kubernetes/monitoring/prometheus-rule.yaml":
 		return "(as in dashboards)\n"
 	case f.Path == "kubernetes/base/cluster.yaml":
 		return secretNameText.ReplaceAllString(string(f.Data), "orders-…")

@@ -41,32 +41,21 @@ func (s *Spec) podJob() string {
 }
 
 var (
-	// ruleSelector matches a metric of the nodes or a recorded one, and its matchers.
-	ruleSelector = lazy.MustCompile(`\b(ticketing_[\w:]+)(?:\{([^}]*)\})?`)
-	// ruleText matches the lines of a rules file that may name a metric outside of an expression.
-	ruleText = lazy.MustCompile(`^[\s-]*(#|record:|summary:|description:)`)
 	// ruleSeverity matches the line of the label that each alert has, and its indentation.
 	ruleSeverity = lazy.MustCompile(`(?m)^( +)severity:.*\n`)
 	// ruleNamespace matches the line of a label namespace.
 	ruleNamespace = lazy.MustCompile(`(?m)^ +namespace:`)
 )
 
-// prometheusRule turns a rules file into an object for the Prometheus operator. Each cluster brings its
-// own, so the rules are limited to its job. Otherwise two clusters would record the same series.
+// prometheusRule turns a rules file into an object for the Prometheus operator.
 //
 // Each alert gets the label namespace, which aggregation drops, because an AlertmanagerConfig routes only alerts that have it.
 func (s *Spec) prometheusRule(rules []byte) []byte {
-	text := fmt.Appendf(nil, "# The rules of ticketing.rules.yml for this cluster. Change them there, and render the bundle again.\n"+
-		"apiVersion: monitoring.coreos.com/v1\nkind: PrometheusRule\nmetadata:\n  name: %q\nspec:\n", s.Name)
-	job := fmt.Sprintf("job=%q", s.podJob())
-	limit := strings.NewReplacer(`job=~"ticketing.*"`, job, job+",}", job+"}")
+	text := fmt.Appendf(nil, derivedRules+"apiVersion: monitoring.coreos.com/v1\nkind: PrometheusRule\nmetadata:\n  name: %q\nspec:\n", s.Name)
 	if !ruleNamespace.Match(rules) { // a user's edit may have added the label already
 		rules = ruleSeverity.ReplaceAll(rules, fmt.Appendf(nil, "${0}${1}namespace: %q\n", s.Namespace))
 	}
-	for line := range strings.Lines(string(rules)) {
-		if !ruleText.MatchString(line) {
-			line = limit.Replace(ruleSelector.ReplaceAllString(line, "${1}{"+job+",${2}}"))
-		}
+	for line := range strings.Lines(limitRules(rules, s.podJob())) {
 		if line != "\n" {
 			line = "  " + line
 		}

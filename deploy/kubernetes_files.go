@@ -72,7 +72,7 @@ func (m *maker) kubernetesFiles() error {
 	if v.Scraped {
 		parts["monitoring/"+kustomizationFile] = "metrics-secret"
 		parts[overlay.Monitoring+"/service-monitor.yaml"] = "service-monitor.yaml"
-		rules := pods.s.prometheusRule(m.out.File("monitoring/ticketing.rules.yml"))
+		rules := pods.s.prometheusRule(m.out.File(rulesFile))
 		m.out.put(overlay.Monitoring+"/prometheus-rule.yaml", modeOpen, rules)
 	}
 	for name, template := range parts {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/bundle/collector"
 )
 
 // TLS files in a node's directory.
@@ -59,7 +60,7 @@ func (m *maker) nodes() error {
 		}
 		m.out.put(dir+"/admin-credentials", modeSecret, text)
 		if m.s.OTLPEndpoint != "" && !m.s.has(TargetCompose, TargetKubernetes) {
-			m.putText(dir+"/ticketing.env", modeOpen, []byte("# Environment variables of the service.\nOTEL_EXPORTER_OTLP_ENDPOINT="+m.s.OTLPEndpoint+"\n"))
+			m.putText(dir+"/"+collector.EnvFile, modeOpen, collector.Env(m.s.OTLPEndpoint))
 		}
 		if m.s.services() {
 			if err := m.serviceFiles(n); err != nil {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/internal/bundle/collector"
 	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
@@ -136,7 +137,7 @@ func (b *Bundle) Unrendered() bool {
 
 // hasUnrenderedSecret reports whether a secret in the bundle's directory was added, changed or removed.
 func (b *Bundle) hasUnrenderedSecret(m *manifest) bool {
-	for _, name := range []string{webhookFile, oidcSecretFile, oidcCAFile} { // each of them turns a setting on
+	for _, name := range []string{webhookFile, oidcSecretFile, oidcCAFile, collector.HeadersFile} { // each of them turns a feature on
 		isPresent, wasRendered := b.lookup(name) != nil, m.hash(name) != ""
 		if isPresent != wasRendered {
 			return true

@@ -172,8 +172,6 @@ func (m *maker) documents() error {
 	return err
 }
 
-const prometheusFile = "monitoring/prometheus.yml"
-
 // monitoring adds the files for Prometheus and Grafana.
 func (m *maker) monitoring() error {
 	if !m.s.metrics() {
@@ -182,12 +180,10 @@ func (m *maker) monitoring() error {
 	if ca := m.serverCA(); ca != nil {
 		m.out.put("monitoring/ca.pem", modeOpen, ca)
 	}
-	text, err := expand("prometheus.yml", m.view())
-	if err := errors.Join(err, m.dashboards()); err != nil {
+	if err := m.dashboards(); err != nil {
 		return err
 	}
-	m.putEditable(prometheusFile, text)
-	return nil
+	return m.prometheusFiles()
 }
 
 // manualLink matches a link of the runbook to the manual, which a bundle lacks. Its groups are the text, the page and the anchor.

@@ -17,7 +17,7 @@ func TestNodesWithTheSameIDAreDifferentInstances(t *testing.T) {
 	}
 }
 
-// TestANewBundleAnswersTheFirstQuestions in the package dashboards covers the name of a bundle.
+// TestThePrintedStepsMonitorTwoNewClusters in the package dashboards covers the name of a bundle.
 func TestClusterNameWithoutABundle(t *testing.T) {
 	c := config.Default()
 	host, _ := os.Hostname()

@@ -67,6 +67,7 @@ func TestInvalidConfigurationChangesNothing(t *testing.T) {
 		"cannot change admin.listen":      edited(a, nodeconfig.SettingsFile, "':5280'", "':8080'"),
 		"cannot change appliance.network": edited(a, volume.NetworkFile, "", "[Match]"),
 		"cannot change ticketing.env":     edited(a, nodeconfig.EnvFile, "", "A=b"),
+		"cannot change otlp-headers":      edited(a, "otlp-headers", "", "a=b"),
 		"must be the relative path":       edited(a, nodeconfig.SettingsFile, "'tokens'", "'../ticketing/tokens'"),
 		"does not match":                  edited(a, "tls/admin-key.pem", "", string(b.Files["tls/admin-key.pem"])),
 		"invalid line":                    edited(a, "tokens", "", "a b c\n"),

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/bundle/collector"
 	"github.com/ticketing-io/ticketing/internal/bundle/volume"
 	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
 )
@@ -29,11 +30,12 @@ func validate(dir, next string, v volume.Volume, now time.Time) error {
 // checkSystem returns an error if the operating system can't take its files from a volume while it runs.
 func checkSystem(v volume.Volume) error {
 	installed := map[string]string{
-		volume.NetworkFile: path(networkFile),
-		nodeconfig.EnvFile: filepath.Join(path(configDir), nodeconfig.EnvFile),
+		volume.NetworkFile:    path(networkFile),
+		nodeconfig.EnvFile:    filepath.Join(path(configDir), nodeconfig.EnvFile),
+		collector.HeadersFile: filepath.Join(path(configDir), collector.HeadersFile),
 	}
 	for name, file := range installed {
-		data, _ := os.ReadFile(file) // most nodes have neither
+		data, _ := os.ReadFile(file) // most nodes have none of them
 		if !bytes.Equal(data, v.Files[name]) {
 			return nodeconfig.FixedError{What: name}
 		}

@@ -135,10 +135,10 @@ func TestOnlyTheMachineAllowsApply(t *testing.T) {
 func TestOnlyDataIsTaken(t *testing.T) {
 	m := running(t)
 	next := m.first
-	for _, name := range []string{"install.sh", "ticketing.service", "ticketing.env", "../other", "tls/../../other.pem", "state.json"} {
+	for _, name := range []string{"install.sh", "ticketing.service", "ticketing.env", "otlp-headers", "../other", "tls/../../other.pem", "state.json"} {
 		next = next.edit(name, "", "# uploaded\n")
 	}
-	if got := fmt.Sprint(m.apply(next).NeedInstall); got != "[ticketing.env ticketing.service]" {
+	if got := fmt.Sprint(m.apply(next).NeedInstall); got != "[otlp-headers ticketing.env ticketing.service]" {
 		t.Errorf("need install.sh: %s", got)
 	}
 	for path, text := range m.tree() {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/internal/base/input"
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"github.com/ticketing-io/ticketing/internal/bundle/collector"
 	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
@@ -24,7 +25,7 @@ const (
 	tokensFile      = "tokens"
 	credentialsFile = "admin-credentials"
 	// EnvFile has the variables of the service.
-	EnvFile = "ticketing.env"
+	EnvFile = collector.EnvFile
 	// CopiesDir has what install.sh installed. A file that differs from its copy was edited on the machine.
 	CopiesDir = ".installed"
 	// VolumeFile has the ID of the volume that is in effect on an appliance.
@@ -126,10 +127,13 @@ func (in installation) uninstalled(files map[string][]byte) []string {
 		return names
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		if !serviceFile.MatchString(name) {
+		installed := filepath.Join(CopiesDir, name)
+		if name == collector.HeadersFile {
+			installed = name // install.sh keeps no copy of it
+		} else if !serviceFile.MatchString(name) {
 			continue
 		}
-		if string(in.content(filepath.Join(CopiesDir, name))) != string(files[name]) {
+		if string(in.content(installed)) != string(files[name]) {
 			names = append(names, name)
 		}
 	}

@@ -84,11 +84,15 @@ func serve(ctx context.Context, p *cli.Program, stderr *logqueue.Queue, sources 
 	signals.SurvivePipes() // keep the locks even if nothing reads the log
 	links := logqueue.New(p.Stdout)
 	defer links.Close()
+	collectorErr := setCollectorVariables(p, sources.File)
 
 	for {
 		s := &serving{version: p.Version, stdout: p.Stdout, links: links, stderr: stderr, unknownEnv: p.UnknownEnv(), sources: sources, received: received}
 		if err := s.start(ctx); err != nil {
 			return err
+		}
+		if collectorErr != nil {
+			s.log.Warn("can't read the collector's address or API key: correct the file, and restart the server", "error", collectorErr)
 		}
 		restart, err := s.run(ctx)
 		if !restart {

@@ -1,0 +1,42 @@
+package deploy
+
+import "github.com/ticketing-io/ticketing/internal/bundle/collector"
+
+// collectorHeaders returns the file with the collector's API key.
+func (s *Spec) collectorHeaders() addedFile {
+	return addedFile{
+		name: collector.HeadersFile, secret: true, valid: collector.ValidHeaders, used: s.OTLPEndpoint != "",
+		missing: "was removed, so the nodes send their traces without an API key",
+		invalid: collector.HeadersFile + " is invalid: " + collector.HeadersFormat,
+		stale:   "the collector may reject the node's traces",
+	}
+}
+
+// changesCollector reports whether the nodes of a new bundle have another collector or API key than those of b.
+func (b *Bundle) changesCollector(next *Bundle) bool {
+	before, beforeErr := parseManifest(b.File(manifestFile))
+	after, afterErr := parseManifest(next.File(manifestFile))
+	if beforeErr != nil || afterErr != nil {
+		return false
+	}
+	endpoint := after.Cluster.OTLPEndpoint
+	hasOtherKey := endpoint != "" && before.hash(collector.HeadersFile) != after.hash(collector.HeadersFile)
+	return hasOtherKey || endpoint != before.Cluster.OTLPEndpoint
+}
+
+// collectorSteps returns what replaces the usual step for the nodes if their collector changes. "ticketing apply" doesn't
+// send its files, and a server reads them only when its process starts.
+func (s *Spec) collectorSteps(usual string) []string {
+	const purpose = "To change where the nodes send their traces, "
+	switch s.Target {
+	case TargetSystemd, TargetDeb:
+		return []string{s.installStep(false)}
+	case TargetAppliance:
+		return []string{"Attach each node's new " + volumeFile + " to its machine, and restart the machines one at a time."}
+	case TargetKubernetes:
+		return []string{usual}
+	case TargetCompose:
+		return []string{usual, purpose + "recreate them one at a time: " + composeCommand("DIR") + " up -d --force-recreate --no-deps ID"}
+	}
+	return []string{usual, purpose + "stop and start them one at a time. If a node runs on another machine, copy its directory there first."}
+}

@@ -1,0 +1,59 @@
+package collector
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestTheFilesSetOnlyWhatTheEnvironmentLacks(t *testing.T) {
+	type texts = map[string]string
+	const endpoint, key, protocol = "http://collector:4318", "Authorization=Basic s3cret==,team=a", "OTEL_EXPORTER_OTLP_PROTOCOL"
+	generated := string(Env(endpoint))
+	both := texts{EnvFile: generated, HeadersFile: key + "\r\n"}
+	for name, c := range map[string]struct {
+		files, environment, want texts
+		fails                    bool
+	}{
+		"no files":       {},
+		"both files":     {files: both, want: texts{endpointVariable: endpoint, headersVariable: key}},
+		"under systemd":  {files: both, environment: texts{endpointVariable: endpoint}, want: texts{headersVariable: key}},
+		"the host's key": {files: both, environment: texts{headersVariable: "a=b"}, want: texts{endpointVariable: endpoint}},
+		"an edited file": {files: texts{EnvFile: "PATH=/tmp\n#OTEL_A=b\n" + protocol + `="grpc"`}, want: texts{protocol: "grpc"}},
+		"a bare key":     {files: texts{EnvFile: generated, HeadersFile: "s3cret"}, want: texts{endpointVariable: endpoint}, fails: true},
+		"an assignment":  {files: texts{HeadersFile: headersVariable + "=a=s3cret"}, fails: true},
+		"two lines":      {files: texts{HeadersFile: "a=s3cret\nb=c"}, fails: true},
+	} {
+		dir := t.TempDir()
+		for file, text := range c.files {
+			err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600)
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		got, err := Variables(dir, func(name string) string { return c.environment[name] })
+		if !maps.Equal(got, c.want) || (err != nil) != c.fails {
+			t.Errorf("%s: got %v and error %v, want %v", name, got, err, c.want)
+		}
+		if err != nil && strings.Contains(err.Error(), "s3cret") {
+			t.Errorf("%s: the error shows the key: %v", name, err)
+		}
+	}
+}
+
+func FuzzFilesGiveValidVariables(f *testing.F) {
+	f.Add(string(Env("http://collector:4318")))
+	f.Add("x-api-key=1, b=2\n")
+	f.Fuzz(func(t *testing.T, text string) {
+		for name, value := range parseEnv(text) {
+			if !strings.HasPrefix(name, "OTEL_") || strings.ContainsAny(name+value, "\x00\n") {
+				t.Errorf("got the variable %q=%q", name, value)
+			}
+		}
+		if ValidHeaders([]byte(text)) && !strings.Contains(text, "=") {
+			t.Errorf("%q counts as a header", text)
+		}
+	})
+}
