@@ -40,6 +40,9 @@ type Activity struct {
 
 	BucketsFrom int64 `json:"buckets_from_ms"`
 	BucketsTo   int64 `json:"buckets_to_ms"`
+
+	Gaps        []Gap  `json:"gaps,omitempty"`
+	FailedTries uint64 `json:"failed_tries,omitempty"`
 }
 
 // ActivityEntry is one thing that happened.
@@ -84,7 +87,7 @@ func (a *API) activity(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	q.Job = a.jobOf
+	q.Job, q.Holders = a.jobOf, a.holdingsOf
 	q.Operators = access.Of(r.Context()).Role >= access.Operator
 	q.Outages = slices.DeleteFunc(a.outagesSince(q.From), func(o history.Outage) bool { return o.From > q.To })
 	inRange := q.Outages
@@ -96,7 +99,7 @@ func (a *API) activity(w http.ResponseWriter, r *http.Request) error {
 		From: q.From / 1000, To: q.To / 1000, CompleteSince: found.Since / 1000, Entries: []ActivityEntry{},
 		Counts: found.Counts, Buckets: found.Buckets[:], Outages: outagesOf(inRange), Omitted: found.Omitted,
 		FailuresCompleteSince: found.FailuresSince / 1000, OmittedFailures: found.OmittedFailures,
-		BucketsFrom: found.BucketsFrom / 1000, BucketsTo: found.BucketsTo / 1000,
+		BucketsFrom: found.BucketsFrom / 1000, BucketsTo: found.BucketsTo / 1000, Gaps: gapsOf(found.Gaps), FailedTries: found.Tries,
 	}
 	if found.More != 0 {
 		f.Next = strconv.FormatInt(found.More, 10)

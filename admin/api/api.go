@@ -222,7 +222,7 @@ func (a *API) routes() []route {
 		get("/job", a.job, "key").with(needsCopy),
 		get("/run", a.runDetails, "key", "token").with(needsCopy),
 		only(access.Operator, get("/run/output", a.runOutput, "key", "token")).with(needsHistory).forTeams(),
-		get("/timeline", a.timeline, "key", "client", "since", "from", "to", "group", "id", "in", "before").with(needsHistory),
+		get("/timeline", a.timeline, "key", "client", "since", "from", "to", "group", "id", "in", "before", "limit").with(needsHistory),
 		get("/activity", a.activity, "kind", "key", "prefix", "q", "since", "from", "to", "group", "id", "in", "before", "limit", "mine",
 			"trim").with(needsHistory),
 		get("/client", a.client, "name"),

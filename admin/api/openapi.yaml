@@ -477,8 +477,8 @@ paths:
       summary: "List what happened to a key, to a client, or on the whole server, newest first"
       description: >-
         The timeline lists unusual events: waits of a second or more, timeouts, expired leases, forced releases, rejections,
-        failed work and leader changes. If you filter by key or client, it also lists the last 16 holders of each key. Other
-        grants appear only in the per-minute counts.
+        failed work and leader changes. If you filter by key or client, it also lists every hold and the failed tries,
+        except in the times that `gaps` names.
       x-role: viewer
       x-node: leader
       parameters:
@@ -552,6 +552,11 @@ paths:
           description: >-
             only events before this time, in Unix microseconds. To get the next page, pass the value of `next` from the
             previous response
+        - name: limit
+          in: query
+          required: false
+          schema: {type: integer, minimum: 1, maximum: 2000, default: 200}
+          description: "page size; versions up to 0.6.0 reject this parameter"
         - name: local
           in: query
           required: false
@@ -637,7 +642,9 @@ paths:
           schema:
             type: string
             enum: ["0", "1"]
-          description: "set to 1 to combine waits that have the same cause into one entry of the kind `pile_up`"
+          description: >-
+            set to 1 to combine waits that have the same cause into one entry of the kind `pile_up`, and equal rejections
+            into one with `tries`
         - name: id
           in: query
           required: false
@@ -3296,6 +3303,38 @@ components:
         from_ms:
           type: integer
           description: "Unix time at which the first wait began"
+    HistoryGap:
+      description: >-
+        a time for which the history may lack something, for example because a leader failed or the journal was full. A
+        hold is recorded when it ends, so a missing one can have begun earlier
+      type: object
+      additionalProperties: false
+      required: [from_ms, to_ms]
+      properties:
+        from_ms: {type: integer, description: "Unix time"}
+        to_ms: {type: integer}
+    Late:
+      description: >-
+        the first release that arrived after a grant had expired or had been released by force, or without one, the first
+        renewal. Its absence doesn't mean that the holder crashed
+      type: object
+      additionalProperties: false
+      required: [request, by_ms, at_ms, text]
+      properties:
+        request: {type: string, enum: [release, renewal]}
+        by_ms: {type: integer, description: "how long after the end of the grant it arrived"}
+        at_ms: {type: integer, description: "the Unix time at which it arrived"}
+        overlap:
+          description: "the first conflicting holder in the meantime, if one is known. Their work may have overlapped"
+          type: object
+          additionalProperties: false
+          required: [client, address, token]
+          properties:
+            client: {type: string}
+            address: {type: string}
+            token: {type: string}
+        maybe_delayed: {type: boolean, description: "there was an outage, so the request may have been sent in time"}
+        text: {type: string, description: "all of this in whole sentences"}
     PastEvent:
       description: "an event of the past, with the same kinds as the live events"
       type: object
@@ -3306,6 +3345,8 @@ components:
         exit_code: {type: integer}
         signal: {type: integer}
         released_by: {$ref: "#/components/schemas/Releaser"}
+        source: {type: string, description: "the file and line that acquired the lock, if its library reported them"}
+        errored: {type: boolean, description: "the holder's block ended with an error. Its absence doesn't mean success"}
         slots: {$ref: "#/components/schemas/Slots"}
         note: {type: string}
         trace_id:
@@ -3314,8 +3355,8 @@ components:
         outage:
           $ref: "#/components/schemas/Outage"
           description: >-
-            for the kind `outage`, the outage's details. For `expired` and `released`, the outage that kept the holder
-            from renewing
+            for the kind `outage`, the outage's details. For `expired` and `released`, the outage that may have kept the
+            holder from renewing
         operator:
           description: >-
             who performed an action, and what it targeted apart from the key. Present only in /timeline, and only for the operator
@@ -3350,6 +3391,17 @@ components:
           description: >-
             the cause of a wait or a pile-up. Absent if the cause is unknown, as for waits that version 0.3.0 recorded
         standby: {$ref: "#/components/schemas/Standby"}
+        late: {$ref: "#/components/schemas/Late"}
+        tries:
+          description: >-
+            for the kind `failed_tries`: how often the client found the key taken in one minute, when it didn't want to wait.
+            For a rejection in /activity with group=1: how many equal ones it stands for
+          type: object
+          additionalProperties: false
+          required: [count, from_ms]
+          properties:
+            count: {type: integer}
+            from_ms: {type: integer, description: "Unix time of the first try; at_ms is that of the last"}
         pile_up: {$ref: "#/components/schemas/PileUp"}
         pile_up_id:
           type: string
@@ -3365,7 +3417,7 @@ components:
           description: >-
             granted, released, expired, forced, timeout, busy, skipped, paused, rejected, cancelled, disconnected,
             unknown, not_current, cooldown_ended, limit, leader, action, started, node_down, node_up, node_removed,
-            deadlock, deadlock_ended, outage, pile_up or watched. That is the end of a watched run, at its true time:
+            deadlock, deadlock_ended, outage, pile_up, failed_tries or watched. That is the end of a watched run, at its true time:
             token is its number, and held_for_ms its duration
         key: {type: string}
         client:
@@ -3438,7 +3490,7 @@ components:
               last: {$ref: "#/components/schemas/Past"}
         matched:
           type: integer
-          description: "all matching keys"
+          description: "the number of matching keys, which includes at most 2,000 from the journal of holds"
         traces:
           description: "if q is a trace ID or a traceparent header: the runs and unusual events in that trace"
           type: array
@@ -3514,6 +3566,7 @@ components:
         watched_failed:
           type: integer
           description: "those with another result; a lost run has none"
+        failed_tries: {type: integer, description: "acquires that found the key taken and didn't want to wait"}
     RunDetails:
       description: "one run of a job, with what the server remembers beside the job's record"
       type: object
@@ -3588,6 +3641,7 @@ components:
         watched_failed:
           type: integer
           description: "watched runs that reported another result; a lost run has none"
+        failed_tries: {type: integer, description: "acquires that didn't want to wait. They aren't counted in `timeout`"}
         expired: {type: integer}
         timeout: {type: integer}
         rejected:
@@ -3790,7 +3844,17 @@ components:
           description: "the record of unusual events is complete from this time on, in milliseconds before now"
         nothing_lost:
           type: boolean
-          description: "complete_since_ms is when recording began: no unusual event was dropped since"
+          description: "complete_since_ms is when recording began, and the range has no gaps or missing tries"
+        journal:
+          type: boolean
+          description: "absent in versions up to 0.6.0, which know neither failed tries nor gaps, and only the last 16 holders of a key"
+        gaps:
+          type: array
+          description: "the gaps that reach into the range, the oldest first"
+          items: {$ref: "#/components/schemas/HistoryGap"}
+        tries_missing_until_ms:
+          type: integer
+          description: "failed tries before this Unix time may be missing, also outside `gaps`"
         events:
           type: array
           items: {$ref: "#/components/schemas/PastEvent"}
@@ -3896,6 +3960,13 @@ components:
           type: integer
           description: "the start of the time that `buckets` covers. Without `trim`, it is the start of the range"
         buckets_to_ms: {type: integer}
+        gaps:
+          type: array
+          description: "the times whose events may have been lost with a node, the oldest first"
+          items: {$ref: "#/components/schemas/HistoryGap"}
+        failed_tries:
+          type: integer
+          description: "the known failed tries of the requested keys, which have no entries. Absent with `kind` or `q`"
         buckets:
           type: array
           description: "a histogram with 60 equal intervals, which counts the entries of all pages by topic"
@@ -4133,6 +4204,8 @@ components:
         exit_code: {type: integer}
         signal: {type: integer}
         released_by: {$ref: "#/components/schemas/Releaser"}
+        source: {type: string, description: "the file and line that acquired the lock, if its library reported them"}
+        errored: {type: boolean, description: "the holder's block ended with an error. Its absence doesn't mean success"}
         slots: {$ref: "#/components/schemas/Slots"}
         note: {type: string}
         trace_id: {type: string}
@@ -4955,6 +5028,8 @@ components:
         exit_code: {type: integer}
         signal: {type: integer}
         released_by: {$ref: "#/components/schemas/Releaser"}
+        source: {type: string, description: "the file and line that acquired the lock, if its library reported them"}
+        errored: {type: boolean, description: "the holder's block ended with an error. Its absence doesn't mean success"}
         slots: {$ref: "#/components/schemas/Slots"}
         note: {type: string}
         trace_id: {type: string}

@@ -77,7 +77,7 @@ func (a *API) pastKeys(q *table.Query, now time.Time) []pastKeyForm {
 		}
 		found[key] = k
 	}
-	for _, use := range a.Memory.History.Keys() {
+	for _, use := range append(a.Memory.History.Keys(), a.Memory.History.KeysInJournal(literalOf(q), q.MatchesKey)...) {
 		add(use.Key, use.At, nil)
 	}
 	for _, j := range a.allJobs() {
@@ -89,6 +89,19 @@ func (a *API) pastKeys(q *table.Query, now time.Time) []pastKeyForm {
 		return cmp.Or(rank(&a)-rank(&b), cmp.Compare(a.Ago, b.Ago), cmp.Compare(a.Key, b.Key))
 	})
 	return list
+}
+
+// literalOf returns a text that all keys contain which match a query.
+func literalOf(q *table.Query) (longest string) {
+	if q.Match != table.Glob {
+		return q.Q
+	}
+	for part := range strings.FieldsFuncSeq(q.Q, func(r rune) bool { return r == '*' || r == '?' }) {
+		if len(part) > len(longest) {
+			longest = part
+		}
+	}
+	return longest
 }
 
 // foundTrace is a key that has a part in a trace.

@@ -46,6 +46,21 @@ type TimelineEvent struct {
 	PileUp   *PileUp            `json:"pile_up,omitempty"`
 	PileUpID string             `json:"pile_up_id,omitempty"` // of a wait, or of the end of its grant
 	Ongoing  bool               `json:"ongoing,omitempty"`
+	Late     *history.Late      `json:"late,omitempty"`
+	Tries    *history.Tries     `json:"tries,omitempty"`
+}
+
+// Gap is a time for which the history may lack something, in Unix ms.
+type Gap struct {
+	From int64 `json:"from_ms"`
+	To   int64 `json:"to_ms"`
+}
+
+func gapsOf(list []history.Gap) (gaps []Gap) {
+	for _, g := range list {
+		gaps = append(gaps, Gap{From: g.From / 1000, To: (g.To + 999) / 1000})
+	}
+	return gaps
 }
 
 // PileUp counts the waits for one key that had one cause.
@@ -79,13 +94,14 @@ type Minute struct {
 
 	WatchedSucceeded uint32 `json:"watched_succeeded,omitempty"`
 	WatchedFailed    uint32 `json:"watched_failed,omitempty"`
+	FailedTries      uint64 `json:"failed_tries,omitempty"`
 }
 
 // Timeline is the answer to GET /timeline.
 type Timeline struct {
 	From          int64           `json:"from_ms"`
 	CompleteSince int64           `json:"complete_since_ms"`
-	NothingLost   bool            `json:"nothing_lost,omitempty"` // CompleteSince is when recording began
+	NothingLost   bool            `json:"nothing_lost,omitempty"` // CompleteSince is when recording began, and the range has no gap
 	Events        []TimelineEvent `json:"events"`
 	Minutes       []Minute        `json:"minutes"`
 	Next          string          `json:"next"`
@@ -98,7 +114,15 @@ type Timeline struct {
 	FailuresCompleteSince int64 `json:"failures_complete_since_ms"`
 	Omitted               int   `json:"omitted"`
 	OmittedFailures       int   `json:"omitted_failures,omitempty"`
+
+	// Servers up to 0.6.0 send none of these. They know only the last 16 holders of recently used keys, and no failed tries.
+	Journal           bool  `json:"journal,omitempty"`
+	Gaps              []Gap `json:"gaps,omitempty"`
+	TriesMissingUntil int64 `json:"tries_missing_until_ms,omitempty"` // Unix time
 }
+
+// timelineRowsMax is the largest page of a timeline.
+const timelineRowsMax = 2000
 
 // timelineSpans are the valid values of the parameter since.
 var timelineSpans = map[string]time.Duration{
@@ -150,7 +174,11 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	q := history.Query{Key: v.Get("key"), Since: from, Limit: timelineRows, Job: a.jobOf}
+	q := history.Query{Key: v.Get("key"), Since: from, Job: a.jobOf, Holders: a.holdingsOf}
+	q.Limit, err = limitOf(v.Get("limit"), timelineRows, timelineRowsMax)
+	if err != nil {
+		return err
+	}
 	if v.Has("to") {
 		q.Until = to
 	}
@@ -169,17 +197,13 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 	if q.Before, err = pageCursor(v); err != nil {
 		return err
 	}
-	for _, g := range a.grantsOf(new(a.Locks.Key(q.Key)), 0) {
-		q.Sharing = append(q.Sharing, history.Holding{
-			Holder: history.Holder{Token: g.Token, Client: g.Holder.Name, Address: g.Holder.Addr}, Granted: now.Add(-g.HeldFor).UnixMicro(),
-			Details: &events.Details{Slots: g.Slots, Note: g.Note},
-		})
-	}
+	q.Sharing = a.holdingsOf(q.Key)
 	t := a.Memory.History.Timeline(q)
 	f := Timeline{
 		Now: now.UnixMilli(), From: ageOf(from, now), To: ageOf(to, now), Events: timelineOf(t.Events, now), Minutes: []Minute{},
-		CompleteSince: ageOf(t.Since, now), FailuresCompleteSince: ageOf(t.FailuresSince, now), NothingLost: t.Since == t.Began,
-		Omitted: t.Omitted, OmittedFailures: t.OmittedFailures,
+		CompleteSince: ageOf(t.Since, now), FailuresCompleteSince: ageOf(t.FailuresSince, now),
+		Omitted: t.Omitted, OmittedFailures: t.OmittedFailures, Journal: true, Gaps: gapsOf(t.Gaps), TriesMissingUntil: t.TriesSince / 1000,
+		NothingLost: t.Since == t.Began && len(t.Gaps) == 0 && t.TriesSince == 0,
 	}
 	f.Events = a.withVictims(f.Events, scope.Scope{})
 	if access.Of(r.Context()).Role >= access.Operator {
@@ -198,6 +222,7 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 				Ago: now.UnixMilli() - int64(m.Minute)*time.Minute.Milliseconds(), Granted: m.Granted, Released: m.Released,
 				Expired: m.Expired, Timeout: m.Timeout, Busy: m.Busy, MaxWait: m.MaxWait, Rejected: m.Rejected,
 				Succeeded: m.Succeeded, Failed: m.Failed, WatchedSucceeded: m.WatchedSucceeded, WatchedFailed: m.WatchedFailed,
+				FailedTries: t.Tries[m.Minute],
 			})
 		}
 		f.Outages = outagesOf(t.Outages)
@@ -213,6 +238,18 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
+// holdingsOf returns the first current grants of a key.
+func (a *API) holdingsOf(key string) (list []history.Holding) {
+	now := time.Now()
+	for _, g := range a.grantsOf(new(a.Locks.Key(key)), 0) {
+		list = append(list, history.Holding{
+			Holder: history.Holder{Token: g.Token, Client: g.Holder.Name, Address: g.Holder.Addr}, Granted: now.Add(-g.HeldFor).UnixMicro(),
+			Details: &events.Details{Slots: g.Slots, Note: g.Note},
+		})
+	}
+	return list
+}
+
 // ageOf returns how many ms ago a Unix time in µs was. It is 0 if the clock of another node is
 // ahead.
 func ageOf(at int64, now time.Time) int64 { return max(0, now.UnixMicro()-at) / 1000 }
@@ -224,7 +261,7 @@ func timelineOf(list []history.Event, now time.Time) []TimelineEvent {
 		f := TimelineEvent{
 			ID: e.ID(), Ago: ageOf(e.At, now), Kind: string(e.Kind), Key: e.Key, Client: e.Client, Address: e.Address,
 			Waited: e.Waited, HeldFor: e.Held, Renewals: e.Renewals, Text: e.Text, Cooldown: e.Cooldown, Details: e.Details.For(e.Kind),
-			At: e.At / 1000, Ongoing: e.Ongoing, Cause: e.Cause.Shown(), Standby: e.Standby,
+			At: e.At / 1000, Ongoing: e.Ongoing, Cause: e.Cause.Shown(), Standby: e.Standby, Late: e.Late, Tries: e.Tries,
 		}
 		if e.Token != 0 {
 			f.Token = decimal(e.Token)

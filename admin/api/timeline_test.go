@@ -9,6 +9,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 func TestTimelineNamesTheHolderOfAWait(t *testing.T) {
@@ -60,4 +61,34 @@ func TestFindClientByNameOrAddress(t *testing.T) {
 			t.Errorf("%s: got %+v", name, f)
 		}
 	}
+}
+
+func TestALateReleaseNamesTheClientThatStillHoldsTheLock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		frozen := w.service.Open(&sink{}, lock.Holder{Name: "frozen", Addr: "10.0.0.1:1"})
+		defer w.service.Leave(frozen)
+		web, _ := w.session()
+		w.acquire(frozen, "k", 0)
+		w.acquire(web, "k", 0)
+		time.Sleep(65 * time.Second)
+		w.acquire(web, "k", 0)
+		time.Sleep(5 * time.Second)
+		w.endRun(frozen, "k", 100, wire.Options{})
+		time.Sleep(time.Second)
+
+		var lost Activity
+		w.get("/activity?kind=lost", &lost)
+		late := lost.Entries[0].Event.Late
+		if late == nil || late.Text != "Its release arrived 10 s after the lease had expired. Meanwhile, web had the lock, so their work may have overlapped." {
+			t.Errorf("got %+v", late)
+		}
+		for _, query := range []string{"key=k", "client=web", ""} {
+			var f Timeline
+			w.get("/timeline?"+query, &f)
+			if f.Totals.FailedTries != 1 {
+				t.Errorf("%s: got %+v", query, f.Totals)
+			}
+		}
+	})
 }

@@ -15,6 +15,8 @@ type Totals struct {
 	Rejected   uint64 `json:"rejected"`
 	MaxWait    uint32 `json:"max_wait_ms"`
 
+	FailedTries uint64 `json:"failed_tries,omitempty"` // acquires that didn't want to wait; they aren't in Timeout
+
 	// The results of watched runs, which have no grant.
 	WatchedSucceeded uint64 `json:"watched_succeeded,omitempty"`
 	WatchedFailed    uint64 `json:"watched_failed,omitempty"`
@@ -38,6 +40,7 @@ func TotalsOf(list []Minute, span, counted int64) *Totals {
 		t.WatchedFailed += uint64(m.WatchedFailed)
 		t.Expired += uint64(m.Expired)
 		t.Timeout += uint64(m.Timeout)
+		t.FailedTries += m.FailedTries
 		t.Rejected += uint64(m.Busy) + uint64(m.Rejected)
 		t.MaxWait = max(t.MaxWait, m.MaxWait)
 	}

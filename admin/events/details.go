@@ -17,6 +17,9 @@ type Details struct {
 	Note       string `json:"note,omitempty"`
 	ReleasedBy Client `json:"released_by,omitzero"` // only if that was not the holder
 	Trace      string `json:"trace_id,omitempty"`   // only of an unusual event
+
+	Source  string `json:"source,omitempty"`  // the file and line that acquired the lock; only for the console and the admin API
+	Errored bool   `json:"errored,omitempty"` // the holder's block ended with an error; false doesn't mean that it succeeded
 }
 
 // Client is the JSON form of a lock.Holder.
@@ -45,6 +48,18 @@ func (d *Details) traced(trace string) *Details {
 		d = new(Details)
 	}
 	d.Trace = trace
+	return d
+}
+
+// withRemarks adds what the holder's library has reported to new details, which may be nil.
+func (d *Details) withRemarks(e *service.End) *Details {
+	if e.Source == "" && !e.Errored {
+		return d
+	}
+	if d == nil {
+		d = new(Details)
+	}
+	d.Source, d.Errored = e.Source, e.Errored
 	return d
 }
 

@@ -33,6 +33,10 @@ const (
 	CooldownEnded Kind = "cooldown_ended" // by an operator
 
 	Watched Kind = "watched" // the end of a watched run; Held is its duration, and Token only its number
+
+	// FailedTries adds up a client's acquires that found a key taken and didn't want to wait. Held is the time from the first to the
+	// last. Without a Key, it stands for the tries that were too many to tell apart. Watches get single timeouts instead.
+	FailedTries Kind = "failed_tries"
 )
 
 // The kinds of events about the state of the servers, and about deadlocks. Holder.Name is the ID of a node, or the
@@ -102,8 +106,9 @@ type Event struct {
 	Behind   *Behind
 	Cooldown time.Duration // ends: how long the key cools down
 	Attempt  uint32        // acquires with a claim
+	Tries    uint32        // FailedTries
 	Details  *Details      // nil for most events
-	Lease    time.Duration // Expired, and Released without a success: as requested last
+	Lease    time.Duration // Expired, NotCurrent after an expiry, and Released without a success: as requested last
 	Operator *Operator     // Action
 
 	// These accompany Lease.

@@ -228,7 +228,7 @@ func TestWhichEventsReachTheHistory(t *testing.T) {
 		r.Close()
 		want := []string{
 			"granted 7 false", "granted 8 true behind nightly", "timeout 0 true behind nightly", "disconnected 0 true", "busy 0 true",
-			"released 7 false", "expired 8 true",
+			"released 7 false", "expired 8 true", "failed_tries 0 false",
 		}
 		if fmt.Sprint(got) != fmt.Sprint(want) {
 			t.Errorf("got\n%q, want\n%q", got, want)

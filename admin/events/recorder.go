@@ -32,6 +32,8 @@ type Recorder struct {
 	seq       uint64  // of the last event
 	delivered uint64  // the last event that was passed on
 	lost      uint64  // events dropped because the ring was full
+	tries     tallies
+	triesDue  *time.Timer // fires when the tallies are to be stored
 	watch     map[*Watch]struct{}
 	wake      chan struct{} // there is an event to pass on
 	halfFull  chan struct{} // the ring is half full
@@ -45,7 +47,7 @@ type Recorder struct {
 func New(store func(list []Event, lost uint64)) *Recorder {
 	r := &Recorder{
 		store: store, ring: make([]Event, ringMax), watch: make(map[*Watch]struct{}), wake: make(chan struct{}, 1), halfFull: make(chan struct{}, 1),
-		stop: make(chan struct{}), done: make(chan struct{}),
+		stop: make(chan struct{}), done: make(chan struct{}), triesDue: time.NewTimer(tallyTime),
 	}
 	go r.run()
 	return r
@@ -107,6 +109,12 @@ func (r *Recorder) AcquireDecided(e *service.AcquireEvent) (answered func()) {
 
 // Acquired records the end of an acquire. trace is the ID of its trace, or "".
 func (r *Recorder) Acquired(e *service.AcquireEvent, trace string) {
+	if isFailedTry(e) {
+		hasRoom := r.countTry(e)
+		if !hasRoom {
+			return
+		}
+	}
 	// The end of a grant has neither its wait nor its note.
 	granted := e.Result == service.AcquireGranted || e.Result == service.AcquireReclaimed
 	needed := granted && (e.Waited >= shortWait || e.Note != "") || e.Result == service.AcquireSkipped || e.Result == service.AcquirePaused
@@ -166,23 +174,29 @@ func (r *Recorder) addRelease(e *service.ReleaseEvent, trace string) {
 		}
 		r.add(&note)
 	default:
-		r.add(&Event{At: e.At, Kind: NotCurrent, Key: e.Key, Token: e.Token, Holder: e.By, Text: "release", Unusual: true})
+		r.addStale(&Event{At: e.At.Add(-e.Took), Key: e.Key, Token: e.Token, Holder: e.By, Text: "release"}, e.Late)
 	}
+}
+
+// addStale records a request for a grant that had ended. Its time is that of its arrival, so that a slow commit doesn't make it
+// look late. late may be nil.
+func (r *Recorder) addStale(note *Event, late *service.LateRequest) {
+	note.Kind, note.Unusual = NotCurrent, true
+	if late != nil {
+		note.Lease, note.Unrenewed = late.Lease, late.Lease+late.After
+	}
+	r.add(note)
 }
 
 // LeaseRenewed implements service.Observer. It always records failed renewals, but successful ones
 // only while a watch wants those of the key. Otherwise, most events would be renewals.
 func (r *Recorder) LeaseRenewed(e *service.RenewEvent) {
-	note := Event{At: e.At, Key: e.Key, Token: e.Token, Owner: e.Owner, Holder: e.Holder, Held: e.Held, Renewals: e.Renewals}
 	switch {
 	case !e.Current:
-		note.Kind, note.Text, note.Unusual = NotCurrent, "renewal", true
+		r.addStale(&Event{At: e.At.Add(-e.Took), Key: e.Key, Token: e.Token, Holder: e.Holder, Text: "renewal"}, e.Late)
 	case r.wantsRenewals(e.Key):
-		note.Kind = Renewed
-	default:
-		return
+		r.add(&Event{At: e.At, Kind: Renewed, Key: e.Key, Token: e.Token, Owner: e.Owner, Holder: e.Holder, Held: e.Held, Renewals: e.Renewals})
 	}
-	r.add(&note)
 }
 
 // LeaseEnded implements service.Observer.
@@ -204,7 +218,7 @@ func (r *Recorder) addExpiry(e *service.LeaseEvent, trace string) {
 func ended(kind Kind, key string, e *service.End, details *Details, unusual bool) Event {
 	return Event{
 		At: e.At, Kind: kind, Key: key, Token: e.Token, Owner: e.Owner, Holder: e.Holder, Held: e.Held, Renewals: e.Renewals,
-		Cooldown: e.Cooldown, Unusual: unusual, Details: details,
+		Cooldown: e.Cooldown, Unusual: unusual, Details: details.withRemarks(e),
 	}
 }
 

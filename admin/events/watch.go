@@ -103,8 +103,11 @@ func (r *Recorder) run() {
 		select {
 		case <-r.wake:
 		case <-r.halfFull:
+		case <-r.triesDue.C:
+			r.storeTries()
 		case <-r.stop:
 			stopped = true
+			r.storeTries()
 		}
 		for {
 			var batch []Event

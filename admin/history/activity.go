@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/internal/journal"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 )
@@ -76,6 +77,7 @@ type ActivityQuery struct {
 	Limit       int
 	Trim        bool                       // the buckets cover only the time from the first known moment until now
 	Job         func(key string) *lock.Job // as in a Query
+	Holders     func(key string) []Holding // as in a Query
 	View
 }
 
@@ -92,6 +94,9 @@ type Activity struct {
 	OmittedFailures int   // of Omitted: all but waits, rejections and the topic "other"
 
 	BucketsFrom, BucketsTo int64 // Unix times in µs
+
+	Gaps  []Gap  // as in a Timeline
+	Tries uint64 // the known failed tries of the query's keys; 0 if it has topics or a text
 }
 
 // Activity returns what happened in a time range. It filters and sorts without the store's lock, because stored events
@@ -100,12 +105,13 @@ func (s *Store) Activity(q ActivityQuery) Activity {
 	a, r, log, recent := s.activityOf(&q)
 	log = withStates(log, time.Now().UnixMicro())
 	log = withRecorded(log, q.Job, q.Key, q.View)
-	log = slices.DeleteFunc(log, func(e *Event) bool { return !q.hasKey(e) })
+	log = slices.DeleteFunc(log, func(e *Event) bool { return !q.hasKey(e.Key) })
 	r.addLog(log, q.From, q.To)
 	for i := range recent {
 		r.add(&recent[i])
 	}
 	if q.ID != "" {
+		s.addNamedHold(r, q.hasKey)
 		r.addHolds()
 	}
 	r.all = appendOutages(r.all, q.Outages)
@@ -129,8 +135,19 @@ func (s *Store) Activity(q ActivityQuery) Activity {
 		part := float64(all[i].At-a.BucketsFrom) / float64(a.BucketsTo-a.BucketsFrom)
 		a.Buckets[int(min(max(0, part*Buckets), Buckets-1))][all[i].Topic()]++
 	}
+	if q.Group {
+		all = withoutRepeats(all)
+	}
 	a.Events, a.More = page(all, q.Before, q.Limit)
 	nameOutages(a.Events, s.Outages(0))
+	s.explainLosses(a.Events, q.Holders)
+	listsAll := len(q.Topics) == 0 && q.Text == "" && q.target() == ""
+	if listsAll {
+		ofKeys := func(r *journal.Record) bool { return q.hasKey(r.Key) }
+		for _, n := range s.countTries(journal.Filter{Key: q.Key, Span: journal.Span{From: q.From, To: q.To}, Where: ofKeys}) {
+			a.Tries += n
+		}
+	}
 	return a
 }
 
@@ -155,20 +172,21 @@ func (q *ActivityQuery) bucketRange(known int64, entries []Event) (from, to int6
 func (s *Store) activityOf(q *ActivityQuery) (a Activity, r *reading, log []*Event, recent []Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	a.Gaps = gapsIn(s.crashGaps(), q.From, q.To)
 	var o Omissions
 	o.addMinutes(s.minutesOf(q.Key), q.From, q.To)
 	a.Omitted, a.OmittedFailures = o.Omitted, o.OmittedFailures
 	a.Since, a.FailuresSince = s.completeSince(q.Key, q.Topics...), s.completeSince(q.Key, TopicFailure)
-	if k := s.keyOfID(q.ID); k != nil && q.hasKey(&Event{Key: k.name}) {
+	if k := s.keyOfID(q.ID); k != nil && q.hasKey(k.name) {
 		k.each(func(e *Event) { recent = append(recent, *e) })
 	}
 	r, log = s.read(q.View)
 	return a, r, log, recent
 }
 
-func (q *ActivityQuery) hasKey(e *Event) bool {
-	ofKey := (q.Key == "" || e.Key == q.Key) && strings.HasPrefix(e.Key, q.Prefix)
-	return ofKey && (e.Key == "" || q.Within.Contains(e.Key))
+func (q *ActivityQuery) hasKey(key string) bool {
+	ofKey := (q.Key == "" || key == q.Key) && strings.HasPrefix(key, q.Prefix)
+	return ofKey && (key == "" || q.Within.Contains(key))
 }
 
 func (q *ActivityQuery) hasText(e *Event) bool {

@@ -51,6 +51,9 @@ type Part struct {
 	Watched     []Event   `json:"watched,omitempty"`      // the events of watchedRoom
 	WatchedLost int64     `json:"watched_lost,omitempty"` // what that room has lost
 	WatchedKeys []KeyPart `json:"watched_keys,omitempty"` // the keys that only count watched runs
+
+	// Releases up to 0.6.0 ignore this.
+	Bypassed int64 `json:"bypassed,omitempty"`
 }
 
 // KeyPart contains the changes of a key.
@@ -112,7 +115,7 @@ func (s *Store) header() Part {
 	lost := slices.Clone(s.log.lost[:watchedRoom])
 	return Part{
 		Began: s.began, Lost: slices.Max(lost), LostByRoom: lost, WatchedLost: s.log.lost[watchedRoom],
-		Pushed: s.pushed, Missed: s.missed, PushedClient: s.pushedClient,
+		Pushed: s.pushed, Missed: s.missed, PushedClient: s.pushedClient, Bypassed: s.bypassed,
 	}
 }
 
@@ -275,7 +278,7 @@ func (s *Store) Merge(p *Part) {
 		s.all.at(p.Minutes[i].row(), dayMinutes).merge(&p.Minutes[i])
 	}
 	s.mergeLost(p)
-	s.pushed = max(s.pushed, p.Pushed)
+	s.pushed, s.bypassed = max(s.pushed, p.Pushed), max(s.bypassed, p.Bypassed)
 	s.missed, s.pushedClient = max(s.missed, p.Missed), max(s.pushedClient, p.PushedClient)
 	if !p.More { // everything that the other node knows was copied
 		s.began = min(s.began, p.Began)

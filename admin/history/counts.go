@@ -11,11 +11,12 @@ import (
 // clientName appends the name of the entry in Store.keys that counts for a client: its address without the port, a
 // space, and its program. No key has a space.
 func clientName(to []byte, h lock.Holder) []byte {
-	host := h.Addr[:max(0, strings.LastIndexByte(h.Addr, ':'))]
-	to = append(to, host...)
+	to = append(to, hostOf(h.Addr)...)
 	to = append(to, ' ')
 	return append(to, events.Program(h.Name)...)
 }
+
+func hostOf(address string) string { return address[:max(0, strings.LastIndexByte(address, ':'))] }
 
 // isClient reports whether the entry has the counts of a client, and nothing else.
 func (k *key) isClient() bool { return strings.Contains(k.name, " ") }

@@ -156,3 +156,20 @@ func BenchmarkAdd(b *testing.B) {
 	}
 	b.ReportMetric(float64(b.Elapsed())/float64(token), "ns/event")
 }
+
+// BenchmarkAddWithNewKeys measures the cost of a hold in an application that has a key for each order.
+func BenchmarkAddWithNewKeys(b *testing.B) {
+	s, batch := New(64*mib), make([]events.Event, 1000)
+	for i := range batch {
+		batch[i] = events.Event{At: time.Now(), Kind: events.Released, Holder: client(fmt.Sprintf("web-%d api[7]", i%32))}
+	}
+	var token uint64
+	for b.Loop() {
+		for i := range batch {
+			token++
+			batch[i].Token, batch[i].Key = token, fmt.Sprint("order:", token)
+		}
+		s.Add(batch, 0)
+	}
+	b.ReportMetric(float64(b.Elapsed())/float64(token), "ns/event")
+}

@@ -112,6 +112,7 @@ func TestFileIsBoundedAndRewritesLoseNothing(t *testing.T) {
 			}
 		}
 		again := startWith(t, s.content())
+		again.journal = s.journal // it has a file of its own
 		for key := range s.keys {
 			q := Query{Key: key, Limit: 100}
 			if got, want := again.Timeline(q), s.Timeline(q); !reflect.DeepEqual(got, want) {

@@ -39,7 +39,8 @@ type intake struct {
 
 	unsaved  []*counter
 	followed follower
-	blamed   recent[uint64, bool] // by token: whether the hold is kept
+	blamed   recent[uint64, bool]       // by token: whether the hold is kept
+	stale    recent[staleRequest, bool] // those that the journal has
 }
 
 // usage is what has been kept in one minute.
@@ -49,6 +50,8 @@ type usage struct {
 	failures map[keyMinute]int // of watched runs
 	listed   int
 	tallies  int
+	newKeys  int // that a plain hold has asked an entry for
+	searches int // in the journal, for repeated releases
 	crowds   map[culprit]*crowd
 	programs map[crowdProgram]bool
 }

@@ -150,7 +150,7 @@ func (k *key) complete(known, h *Holding) (changed bool) {
 	all := events.Details{
 		Outcome: cmp.Or(had.Outcome, h.Details.Outcome), ExitCode: cmp.Or(had.ExitCode, h.Details.ExitCode), Signal: cmp.Or(had.Signal, h.Details.Signal),
 		Slots: cmp.Or(had.Slots, h.Details.Slots), Note: cmp.Or(had.Note, h.Details.Note), ReleasedBy: cmp.Or(had.ReleasedBy, h.Details.ReleasedBy),
-		Trace: cmp.Or(had.Trace, h.Details.Trace),
+		Trace: cmp.Or(had.Trace, h.Details.Trace), Source: cmp.Or(had.Source, h.Details.Source), Errored: had.Errored || h.Details.Errored,
 	}
 	if all == had {
 		return ends
@@ -220,8 +220,11 @@ func (k *key) skip(e *Event, stamp int64) (changed bool) {
 	return true
 }
 
-// find returns the grant with this token, or nil. It starts with the newest.
+// find returns the grant with this token, or nil. It starts with the newest. k may be nil.
 func (k *key) find(token uint64) *Holding {
+	if k == nil {
+		return nil
+	}
 	for i := range k.holders {
 		if h := &k.holders[(k.newest+len(k.holders)-i)%len(k.holders)]; h.Token <= token {
 			if h.Token == token {

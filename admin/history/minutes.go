@@ -68,7 +68,7 @@ func (m *Minute) count(e *events.Event, t taken) {
 	case events.Expired:
 		m.Expired++
 	case events.Timeout:
-		if e.Unusual && !e.Standby { // attempts with wait 0 don't count
+		if !e.Standby {
 			m.Timeout++
 		}
 	case events.Busy:

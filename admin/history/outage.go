@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/internal/journal"
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
@@ -98,6 +99,7 @@ func (s *Store) Served(t Term) {
 	defer s.mu.Unlock()
 	s.tick(time.Now())
 	s.mergeTerm(t)
+	s.journal.Served(journal.Span{From: t.From, To: t.Until}, t.Ended)
 }
 
 func (s *Store) mergeTerm(t Term) {
@@ -191,9 +193,8 @@ func (t Term) beginning(last Term) string {
 // appendOutages appends an event for the beginning of each outage.
 func appendOutages(all []Event, outages []Outage) []Event {
 	for _, o := range outages {
-		all = append(all, Event{
-			At: o.From, Kind: events.Outage, Held: (o.To - o.From) / 1000, Text: o.Text, Outage: &o, Ongoing: o.Ongoing,
-		})
+		length := o.To/1000 - o.From/1000 // the same as a reader gets from the API's two times
+		all = append(all, Event{At: o.From, Kind: events.Outage, Held: length, Text: o.Text, Outage: &o, Ongoing: o.Ongoing})
 	}
 	return all
 }

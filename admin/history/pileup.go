@@ -196,15 +196,46 @@ func (p *pile) entry(holdEnded, complete bool) Event {
 	if p.cause.Kind == events.CauseHolder {
 		e.Client, e.Address, e.Held = p.cause.Client, p.cause.Address, p.cause.Held
 	}
-	waiters := strconv.Itoa(p.Waiters)
-	if !complete {
-		waiters = "at least " + waiters
-	}
-	e.Text = p.what(e.Key, holdEnded) + ", and " + waiters + " waited"
+	e.Text = p.what(e.Key, holdEnded) + ", and " + p.whoWaited(complete)
 	if p.cause.Kind != events.CauseHolder {
 		e.Text += " for up to " + spoken(p.Longest)
 	}
 	return e
+}
+
+// whoWaited continues the sentence about a pile-up. In a lasting queue, a few clients wait again and again.
+func (p *pile) whoWaited(complete bool) string {
+	waits := strconv.Itoa(p.Waiters)
+	if !complete {
+		waits = "at least " + waits
+	}
+	clients, waitedAgain := p.clients()
+	switch {
+	case !waitedAgain:
+		return waits + " waited"
+	case !complete || p.Listed < p.Waiters:
+		return "clients waited " + waits + " times"
+	case clients == 1:
+		return "one client waited " + waits + " times"
+	}
+	return fmt.Sprintf("%d clients waited %s times", clients, waits)
+}
+
+// clients counts the clients of the kept waits, and reports whether one of them began a wait after it had ended another.
+func (p *pile) clients() (count int, waitedAgain bool) {
+	type times struct{ firstEnd, lastStart int64 }
+	byClient := map[[2]string]times{}
+	for _, e := range p.parts {
+		if e.Tally != nil {
+			continue
+		}
+		who := [2]string{e.Client, hostOf(e.Address)}
+		t := byClient[who]
+		t = times{min(e.At, cmp.Or(t.firstEnd, e.At)), max(e.began(), t.lastStart)}
+		byClient[who] = t
+		waitedAgain = waitedAgain || t.lastStart > t.firstEnd
+	}
+	return len(byClient), waitedAgain
 }
 
 // what begins the sentence about a pile-up.

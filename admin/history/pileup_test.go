@@ -382,6 +382,7 @@ func TestEachIDFindsItsEntry(t *testing.T) {
 
 		follower := New(mib)
 		copyAll(l.Store, follower, Cursor{})
+		copyJournal(t, l.Store, follower)
 		for _, group := range []bool{false, true} {
 			for _, e := range l.Timeline(Query{Key: "shop/stock", Limit: 1000, View: View{Group: group}}).Events {
 				view := View{ID: e.ID()}

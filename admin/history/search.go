@@ -5,9 +5,34 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/internal/journal"
 )
 
-// Keys returns the keys that have a history, in no order. A key can appear several times.
+// foundMax is how many keys a search takes from the journal.
+const foundMax = 2000
+
+// KeysInJournal returns the most recently held keys that contain a text and match, in no order. The key that equals the text is
+// always among them, if it matches.
+func (s *Store) KeysInJournal(text string, matches func(key string) bool) (list []Use) {
+	seen := map[string]bool{}
+	isWanted := func(r *journal.Record) bool { return !seen[r.Key] && matches(r.Key) }
+	collect := func(f journal.Filter, most int) {
+		for r := range s.journal.Newest(f) {
+			if !seen[r.Key] {
+				seen[r.Key] = true
+				list = append(list, Use{r.Key, r.To})
+			}
+			if len(list) >= most {
+				return
+			}
+		}
+	}
+	collect(journal.Filter{Key: text, Where: isWanted}, 1)
+	collect(journal.Filter{KeyPart: text, Where: isWanted}, foundMax)
+	return list
+}
+
+// Keys returns the keys that have an entry or an unusual event, in no order. A key can appear several times.
 func (s *Store) Keys() []Use {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -50,6 +75,20 @@ func (s *Store) Programs(text string) map[string]int {
 			if name := k.holders[i].Client; name != "" && strings.Contains(name, text) {
 				grants[events.Program(name)]++
 			}
+		}
+	}
+
+	// A program that uses each key only once may be among the last holders of none.
+	counted := map[string]int{}
+	for at := s.clients.Front(); at != nil; at = at.Next() {
+		k := at.Value.(*key)
+		for _, m := range k.minutes {
+			counted[k.client().Name] += int(m.Granted)
+		}
+	}
+	for name, n := range counted {
+		if name != "" && n > grants[name] && strings.Contains(name, text) {
+			grants[name] = n
 		}
 	}
 	return grants

@@ -8,10 +8,18 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/internal/journal"
 )
 
 // clientPart is the divisor for how much of the memory the counts of clients may take from the keys.
 const clientPart = 32
+
+const (
+	// resendTime is how long after a release the journal is searched for it when it is sent again, in µs.
+	resendTime = 5 * 60e6
+	// searchesMax limits those searches in one minute.
+	searchesMax = 2000
+)
 
 // Event is an unusual event, a grant, or the end of a grant.
 type Event struct {
@@ -36,6 +44,8 @@ type Event struct {
 	Ongoing bool    `json:"-"` // the state that the event begins has not ended
 	Outage  *Outage `json:"-"` // the outage itself, or the one that made a holder lose its lock
 	PileUp  *PileUp `json:"-"` // the pile-up itself, or the one that a wait is in
+	Late    *Late   `json:"-"` // of a lost lock, and of the requests that came too late for it
+	Tries   *Tries  `json:"-"` // of events.FailedTries, and of a rejection that stands for several
 	logged  int64   // At of the event in the log, for a wait that of its first attempt; 0 if it is from elsewhere
 
 	Cause     *events.Cause    `json:"cause,omitempty"` // of a wait; nil if it is unknown
@@ -57,8 +67,9 @@ type Holder struct {
 
 // Store is the history of a server. Its methods are safe for concurrent use.
 type Store struct {
-	limit  int
-	writer uint32 // see Minute
+	limit   int
+	writer  uint32           // see Minute
+	journal *journal.Journal // has its own lock, which is taken after mu
 
 	mu     sync.Mutex
 	stamp  int64 // of the last change: Unix time in µs, strictly increasing
@@ -79,6 +90,7 @@ type Store struct {
 	watched      share // and those that only count watched runs
 	pushedClient int64 // like pushed
 	backdated    int64 // stamp of the last change to the counts of a minute long ago
+	bypassed     int64 // Unix time in µs of the last hold whose key got no entry; see admitKey
 }
 
 // share is a part of the keys with a limit of its own, so that its entries can't evict all others.
@@ -87,10 +99,10 @@ type share struct {
 	bytes, limit int
 }
 
-// New returns a store that uses at most limit bytes.
+// New returns a store that uses at most limit bytes, and half as much again for its journal.
 func New(limit int) *Store {
 	return &Store{
-		limit: limit, writer: rand.Uint32() | 1, began: time.Now().UnixMicro(),
+		limit: limit, writer: rand.Uint32() | 1, began: time.Now().UnixMicro(), journal: journal.New(limit / journalPart),
 		log: eventLog{byTime: map[int64]*Event{}, byRun: map[uint64]*Event{}}, keys: map[string]*key{}, states: map[subject]*Event{},
 		clients: share{limit: limit / clientPart}, watched: share{limit: limit / watchedPart},
 	}
@@ -106,6 +118,7 @@ func (s *Store) Add(batch []events.Event, lost uint64) {
 	if lost > 0 {
 		s.log.lose(now.UnixMicro())
 		s.missed = now.UnixMicro()
+		s.journal.Missed(journal.OfHolds, s.missed)
 	}
 	micros := now.UnixMicro()
 	for i := range batch {
@@ -140,10 +153,18 @@ func (s *Store) add(e *events.Event, at int64) {
 	case events.Watched:
 		s.addWatched(e, at)
 		return
+	case events.FailedTries:
+		s.addTries(e, at)
+		return
+	case events.Timeout:
+		if !e.Unusual { // a failed try that a watch has asked for
+			return
+		}
 	case events.NotCurrent:
 		if s.repeatsRelease(e) {
 			return
 		}
+		s.journalStale(e, at)
 	case events.Reclaimed: // a leader that failed may not have recorded the grant; a token appears only once
 		repeated = s.knowsLongWait(e)
 		e = new(*e)
@@ -153,11 +174,17 @@ func (s *Store) add(e *events.Event, at int64) {
 		s.keep(eventOf(e, at))
 		return
 	}
+	hasEntry := s.admitKey(e, at)
+	if !hasEntry {
+		s.addWithoutEntry(e, at)
+		return
+	}
 
 	k := s.key(e.Key)
 	before := k.size()
 	ended := k.record(e, at, s.stamp)
 	if ended {
+		s.journalHold(e, at, k)
 		began := s.rowAt(at - e.Held.Microseconds())
 		s.all.at(began, dayMinutes).Granted++
 		k.minutes.at(began, keyMinutes).Granted++
@@ -183,21 +210,27 @@ func (s *Store) add(e *events.Event, at int64) {
 // repeatsRelease reports whether an event is the release of a grant that an earlier release has ended. A client sends a
 // release again if the answer was lost.
 func (s *Store) repeatsRelease(e *events.Event) bool {
-	k := s.keys[e.Key]
-	if k == nil || e.Text != "release" {
+	if e.Text != release || e.Token == 0 {
 		return false
 	}
-	h := k.find(e.Token)
-	return h != nil && h.End == events.Released
+	if h := s.keys[e.Key].find(e.Token); h != nil {
+		return h.End == events.Released
+	}
+	// The search decodes a block, so a client in a loop must not cause one with every request.
+	s.intake.turn(minuteOf(s.stamp))
+	s.intake.now.searches++
+	if s.intake.now.searches > searchesMax {
+		return false
+	}
+	for r := range s.journal.Newest(journal.Filter{Key: e.Key, Token: e.Token, Span: journal.Span{From: s.stamp - resendTime}, Where: isHold}) {
+		return r.Kind == journal.Released
+	}
+	return false
 }
 
 // knowsLongWait reports whether the grant of an event was already recorded with a long wait.
 func (s *Store) knowsLongWait(e *events.Event) bool {
-	k := s.keys[e.Key]
-	if k == nil {
-		return false
-	}
-	h := k.find(e.Token)
+	h := s.keys[e.Key].find(e.Token)
 	return h != nil && h.Waited >= events.SlowWait.Milliseconds()
 }
 
@@ -228,7 +261,7 @@ func sizeOf(d *events.Details) int {
 	if d == nil {
 		return 0
 	}
-	return detailsSize + len(d.Outcome) + len(d.Note) + len(d.Trace) + len(d.ReleasedBy.Client) + len(d.ReleasedBy.Address)
+	return detailsSize + len(d.Outcome) + len(d.Note) + len(d.Trace) + len(d.Source) + len(d.ReleasedBy.Client) + len(d.ReleasedBy.Address)
 }
 
 func sizeOfCause(c *events.Cause) int {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/internal/journal"
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
@@ -26,6 +27,8 @@ type Query struct {
 	Limit   int
 	// Job returns the record of a job, or nil. Without it, the only watched runs are the failures.
 	Job func(key string) *lock.Job
+	// Holders returns the current grants of any key, which a late holder may have overlapped with. It may be nil.
+	Holders func(key string) []Holding
 	View
 }
 
@@ -41,9 +44,15 @@ type Timeline struct {
 
 	FailuresSince int64 // like Since, for all but waits, rejections and the topic "other"
 	Omissions           // of the key, or else of the program, or else of all keys
+
+	Gaps       []Gap             // in the range, the oldest first
+	Tries      map[uint32]uint64 // the number of failed tries in each minute
+	TriesSince int64             // Unix time in µs before which Tries has further gaps; 0 if it has none
+
+	bypassed int64 // see Store.bypassedUntil
 }
 
-// Timeline returns the unusual events that match a query, and the last grants of the key or client.
+// Timeline returns the unusual events that match a query, and the holds and failed tries of the key or client.
 func (s *Store) Timeline(q Query) Timeline {
 	q.Until = cmp.Or(q.Until, math.MaxInt64)
 	ofServer := q.Key == "" && q.Client == nil
@@ -63,8 +72,13 @@ func (s *Store) Timeline(q Query) Timeline {
 	for i := range q.Sharing {
 		r.add(new(q.Sharing[i].event(q.Key)))
 	}
+	if !ofServer && q.target() == "" {
+		s.addJournal(r, &q)
+	}
+	s.addNamedHold(r, func(key string) bool { return q.Key == "" || key == q.Key })
 	if !ofServer || q.ID != "" {
 		r.addHolds()
+		s.addTriesTo(r, &q)
 	}
 	outages := s.Outages(0)
 	if ofServer || q.ID != "" {
@@ -77,8 +91,34 @@ func (s *Store) Timeline(q Query) Timeline {
 	matches := func(e *Event) bool { return !(ofServer && e.isBackground()) && q.isOfClient(e) }
 	t.Events, t.More = page(r.entries(q.inRange, matches), q.Before, q.Limit)
 	nameOutages(t.Events, outages)
+	s.explainLosses(t.Events, q.Holders)
+
+	if !ofServer {
+		t.Gaps = united(append(t.Gaps, s.journalGaps(journal.OfHolds)...))
+	}
+	t.Gaps = gapsIn(t.Gaps, q.Since, q.Until)
+	s.completeCounts(&t, &q)
 	return t
 }
+
+// completeCounts adds the counts that only the journal has.
+func (s *Store) completeCounts(t *Timeline, q *Query) {
+	t.TriesSince = s.triesCompleteSince(q.Since, q.Until)
+	if q.Key != "" && q.Client == nil {
+		s.countBypassed(t, q, t.bypassed)
+	}
+	if len(t.Minutes) == 0 {
+		return
+	}
+	var program Query
+	if q.Program != nil {
+		program.Client = func(h lock.Holder) bool { return q.Program(lock.Holder{Name: events.Program(h.Name), Addr: h.Addr}) }
+	}
+	t.Tries = s.countTries(journal.Filter{Key: q.Key, Span: wholeMinutes(q.Since, q.Until), Where: program.recordsOfClient()})
+}
+
+// endOfPage returns the Unix time in µs after which nothing begins that the query's page lists.
+func (q *Query) endOfPage() int64 { return min(q.Until, cmp.Or(q.Before, math.MaxInt64)) }
 
 // inRange also accepts the later end of a grant, which says who held the key during the range.
 func (q *Query) inRange(e *Event) bool {
@@ -98,6 +138,7 @@ func (s *Store) find(q *Query) (t Timeline, r *reading, log []*Event, recent []E
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t.Began, t.Since, t.FailuresSince = s.began, s.completeSince(q.Key), s.completeSince(q.Key, TopicFailure)
+	t.Gaps, t.bypassed = s.crashGaps(), s.bypassedUntil(q.Key)
 	r, log = s.read(q.View)
 
 	add := func(e *Event) {
@@ -131,15 +172,30 @@ func (s *Store) find(q *Query) (t Timeline, r *reading, log []*Event, recent []E
 
 // Past returns the last grants of a key that have ended, the newest first.
 func (s *Store) Past(name string) []Holding {
+	list := slices.DeleteFunc(s.lastHolders(name), func(h Holding) bool { return h.End == "" })
+	for r := range s.journal.Newest(journal.Filter{Key: name, Where: isHold}) {
+		if len(list) >= holdersMax {
+			break
+		}
+		isListed := slices.ContainsFunc(list, func(h Holding) bool { return h.Token == r.Token })
+		if !isListed {
+			list = append(list, holdingOf(r))
+		}
+	}
+	slices.SortFunc(list, byToken)
+	slices.Reverse(list)
+	return list
+}
+
+// lastHolders returns the grants in a key's entry, the oldest first.
+func (s *Store) lastHolders(name string) []Holding {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	k := s.keys[name]
 	if k == nil {
 		return nil
 	}
-	list := slices.DeleteFunc(k.sorted(), func(h Holding) bool { return h.End == "" })
-	slices.Reverse(list)
-	return list
+	return k.sorted()
 }
 
 // Leaders returns the changes of leader since a Unix time in µs, the oldest first.

@@ -11,7 +11,7 @@ import (
 
 // View says how a query lists its entries. ID and In ignore the query's range.
 type View struct {
-	Group bool   // a pile-up replaces its waits
+	Group bool   // a pile-up replaces its waits; an Activity also combines equal rejections
 	ID    string // only this entry, or the one that it has become a part of
 	In    string // only the kept waits of this pile-up
 }
@@ -26,6 +26,8 @@ func (e *Event) ID() string {
 		return e.PileUp.ID
 	case e.Kind == events.Watched:
 		return e.watchedID()
+	case e.Kind == events.FailedTries:
+		return e.triesID()
 	case e.isOfGrant():
 		return string(e.Kind) + "-" + strconv.FormatUint(e.Token, 10)
 	case isSkip(e.Kind): // its time is only unique for its key
@@ -42,8 +44,8 @@ func (s *Store) keyOfID(id string) *key {
 	if _, err := strconv.ParseInt(before, 10, 64); err == nil {
 		return s.keys[after]
 	}
-	token, err := strconv.ParseUint(after, 10, 64)
-	if err != nil {
+	token := tokenOfID(id)
+	if token == 0 {
 		return nil
 	}
 	for _, k := range s.keys {
@@ -52,6 +54,16 @@ func (s *Store) keyOfID(id string) *key {
 		}
 	}
 	return nil
+}
+
+// tokenOfID returns the token in the ID of a grant or its end, or 0.
+func tokenOfID(id string) uint64 {
+	_, digits, _ := strings.Cut(id, "-")
+	token, err := strconv.ParseUint(digits, 10, 64)
+	if err != nil {
+		return 0
+	}
+	return token
 }
 
 // reading makes the entries of one query from stored events.

@@ -87,6 +87,7 @@ func TestMemoryLimit(t *testing.T) {
 				}
 				time.Sleep(time.Minute)
 			}
+			l.journal = nil // it has its own limit and test
 			used, full := heap()-before, 0
 			for _, k := range l.keys {
 				if len(k.holders) == holdersMax {

@@ -31,6 +31,8 @@ func (e *Event) began() int64 {
 		return e.Tally.Began
 	case e.PileUp != nil && e.Kind == KindPileUp:
 		return e.PileUp.Began
+	case e.Tries != nil:
+		return 1000 * e.Tries.From
 	}
 	return e.At - 1000*e.Waited
 }
@@ -215,7 +217,8 @@ func addCause(sums []events.Cause, c *events.Cause) []events.Cause {
 // isWait reports whether this kind of event ends an acquire.
 func isWait(k events.Kind) bool {
 	switch k {
-	case events.Released, events.Expired, events.Forced, events.NotCurrent, events.Action, events.Gate, events.CooldownEnded, events.Outage, KindPileUp:
+	case events.Released, events.Expired, events.Forced, events.NotCurrent, events.Action, events.Gate, events.CooldownEnded, events.Outage,
+		events.FailedTries, KindPileUp:
 		return false
 	}
 	return !k.OfNode() && !k.OfDeadlock()

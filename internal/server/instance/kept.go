@@ -24,7 +24,9 @@ type keptTable struct {
 
 // tables returns what the server keeps beside the history. A file may double before it is rewritten.
 func (i *Instance) tables() []keptTable {
+	journal, format, fileLimit := i.history.Journal()
 	return []keptTable{
+		{statefile.Spec{Name: "journal", Format: format, Limit: fileLimit}, journal},
 		{statefile.Spec{Name: "runs", Format: runs.Format, Limit: 2 * i.Node.Admin.OutputMemory << 20}, i.runs},
 		{statefile.Spec{Name: "profile", Format: contention.Format, Limit: 3 * contention.MaxMemory}, &i.profile.store},
 		{statefile.Spec{Name: "incidents", Format: incidents.Format, Limit: incidents.MaxFile}, i.incidents},

@@ -21,6 +21,8 @@ const maxHistory = 2000
 
 const oldHistoryNote = "The server is older than 0.4.0. It knows neither pile-ups nor the causes of waits, and doesn't say which events it left out.\n"
 
+const noJournalNote = "The server is older than 0.7.0. It knows only the last 16 holders of recently used keys, and doesn't count failed tries.\n"
+
 // timelineSpans are the time ranges that the API supports.
 var timelineSpans = []struct {
 	name string
@@ -98,7 +100,11 @@ func showHistory(ctx context.Context, c *admincli.Call, h *historyReader) error 
 	both := single
 	both.Events = slices.Concat(pileUps, single.Events)
 	slices.SortStableFunc(both.Events, func(a, b api.TimelineEvent) int { return cmp.Compare(a.Ago, b.Ago) })
-	return c.Show(historyJSON{single, pileUps}, timelineText(&both, time.UnixMilli(both.Now)))
+	text := timelineText(&both, time.UnixMilli(both.Now))
+	if !both.Journal {
+		text = noJournalNote + text
+	}
+	return c.Show(historyJSON{single, pileUps}, text)
 }
 
 // historyReader reads the timeline of a range.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 )
@@ -113,6 +114,30 @@ func TestOutcomesAsText(t *testing.T) {
 	clitest.Golden(t, "history-details", timelineText(&week, time.Date(2030, 5, 9, 2, 0, 0, 0, time.UTC)))
 }
 
+// Support archives have this text too, so it must not name the source.
+func TestHistoryShowsGapsTriesAndOverlaps(t *testing.T) {
+	now := time.Date(2030, 5, 9, 12, 0, 0, 0, time.UTC)
+	ms := now.UnixMilli()
+	late := &history.Late{Request: "release", By: 10_000, At: ms - 20_000, Overlap: &history.Overlap{Client: "checkout"}, Text: "Its release arrived late."}
+	got := timelineText(&api.Timeline{
+		Now: ms, From: 900_000, CompleteSince: 900_000, Journal: true, Gaps: []api.Gap{{From: ms - 62_500, To: ms - 60_500}},
+		Totals: &api.Totals{Since: 900_000, FailedTries: 9473},
+		Events: []api.TimelineEvent{
+			{Kind: "failed_tries", At: ms, Key: "k", Tries: &history.Tries{Count: 9473, From: ms - 48_000}},
+			{Kind: "released", Key: "k", Details: events.Details{Errored: true, Source: "orders.py:42"}},
+			{Kind: "expired", Ago: 30_000, At: ms - 30_000, Key: "k", Client: "api", Late: late},
+		},
+	}, now)
+	for _, want := range []string{
+		"incomplete from 11:58:57 to 11:59:00.", "9473 failed tries in 48s", "9473 failed tries, 0 timed out", "ended with an error",
+		"release came 10s late, may have overlapped with checkout", "At 11:59:30, api lost k. Its release arrived late.",
+	} {
+		if !strings.Contains(got, want) || strings.Contains(got, "orders.py") {
+			t.Errorf("want %q, and no source:\n%s", want, got)
+		}
+	}
+}
+
 func TestSupportHidesTheKeysOfAPastDeadlock(t *testing.T) {
 	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
 		deadlock := api.TimelineEvent{Kind: "deadlock", Key: "payroll", Text: `web holds "payroll" and waits for "ledger"`}
@@ -146,7 +171,7 @@ func TestHistoryNamesTheOperatorAndThePause(t *testing.T) {
 func TestANewServerSaysSinceWhenItRecords(t *testing.T) {
 	young := api.Timeline{From: 3600_000, CompleteSince: 600_000, NothingLost: true}
 	got := timelineText(&young, time.Date(2030, 5, 1, 12, 10, 0, 0, time.UTC))
-	if got != "The server has recorded its history since 12:00:00.\nno events\n" {
+	if got != "The server has recorded its history since 12:00:00.\nno events are recorded\n" {
 		t.Errorf("got %q", got)
 	}
 }
@@ -154,7 +179,7 @@ func TestANewServerSaysSinceWhenItRecords(t *testing.T) {
 func TestCountsThatAreGoneAreNotZero(t *testing.T) {
 	past := api.Timeline{From: 7200_000, To: 6600_000, CompleteSince: 9000_000, Totals: api.TotalsOf(nil, 7200_000, 1800_000)}
 	got := timelineText(&past, time.Date(2030, 5, 1, 14, 0, 0, 0, time.UTC))
-	if got != "no events\n\nThe server has counts only since 13:30:00, so it doesn't know how many ordinary grants this range had.\n" {
+	if got != "no events are recorded\n\nThe server has counts only since 13:30:00, so it doesn't know how many ordinary grants this range had.\n" {
 		t.Errorf("got %q", got)
 	}
 }

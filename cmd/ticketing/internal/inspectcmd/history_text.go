@@ -27,10 +27,14 @@ func timelineText(t *api.Timeline, now time.Time) string {
 		layout = time.DateTime
 	}
 	at := func(ago int64) string { return now.Add(-view.Millis(ago)).Format(layout) }
-	b.WriteString(gapsText(t, at))
-	if len(t.Events) == 0 {
+	gaps := gapsText(t, at)
+	b.WriteString(gaps)
+	switch {
+	case len(t.Events) == 0 && gaps == "" && t.Journal:
 		b.WriteString("no events\n")
-	} else {
+	case len(t.Events) == 0:
+		b.WriteString("no events are recorded\n")
+	default:
 		w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 		fmt.Fprintln(w, "TIME\tEVENT\tKEY\tCLIENT\tADDRESS\tDETAILS")
 		for _, e := range slices.Backward(t.Events) {
@@ -38,6 +42,7 @@ func timelineText(t *api.Timeline, now time.Time) string {
 				view.Shortened(cli.Printable(cmp.Or(e.Client, "-")), view.MaxClient), cli.Printable(cmp.Or(e.Address, "-")), cli.Printable(cmp.Or(details(&e), "-")))
 		}
 		w.Flush()
+		b.WriteString(lateText(t.Events, at))
 	}
 	switch {
 	case t.Totals == nil:
@@ -74,6 +79,12 @@ func gapsText(t *api.Timeline, at func(ago int64) string) string {
 	default:
 		fmt.Fprintf(&b, "Events from before %s may be missing.\n", at(t.CompleteSince))
 	}
+	if len(t.Gaps) > 0 {
+		fmt.Fprintf(&b, "The record is incomplete %s. Holds and waits that ended then may be missing.\n", gapTimes(t, at))
+	}
+	if t.TriesMissingUntil != 0 {
+		fmt.Fprintf(&b, "Failed tries from before %s may be missing.\n", at(t.Now-t.TriesMissingUntil))
+	}
 	if t.Omitted > 0 {
 		fmt.Fprintf(&b, "Too many events happened at once. Only counted, and not listed: at least %d", t.Omitted)
 		if t.OmittedFailures > 0 {
@@ -86,6 +97,50 @@ func gapsText(t *api.Timeline, at func(ago int64) string) string {
 			len(t.Events), at(t.Events[len(t.Events)-1].Ago-1000))
 	}
 	return b.String()
+}
+
+// gapTimes lists the times of a timeline's gaps, rounded outward to seconds.
+func gapTimes(t *api.Timeline, at func(ago int64) string) string {
+	var list []string
+	for _, g := range t.Gaps {
+		list = append(list, "from "+at(min(t.From, t.Now-g.From))+" to "+at(max(0, t.Now-g.To-999)))
+	}
+	return strings.Join(list, ", ")
+}
+
+// lateText explains each lost lock whose holder was heard from afterward. That is too important for the end of a long row.
+func lateText(list []api.TimelineEvent, at func(ago int64) string) string {
+	var b strings.Builder
+	explained := map[string]bool{}
+	for _, e := range slices.Backward(list) {
+		if e.Late == nil || explained[e.Token] {
+			continue
+		}
+		explained[e.Token] = true
+		lost := at(e.Ago + e.At - (e.Late.At - e.Late.By))
+		fmt.Fprintf(&b, "\nAt %s, %s lost %s. %s\n", lost, cli.Printable(cmp.Or(e.Client, e.Address)), cli.Printable(e.Key), cli.Printable(e.Late.Text))
+	}
+	return b.String()
+}
+
+// lateFacts is the short form of lateText.
+func lateFacts(e *api.TimelineEvent) (list []string) {
+	if e.Late == nil || events.Kind(e.Kind) == events.NotCurrent {
+		return nil
+	}
+	list = append(list, e.Late.Request+" came "+view.Measured(e.Late.By)+" late")
+	if o := e.Late.Overlap; o != nil {
+		list = append(list, "may have overlapped with "+cmp.Or(o.Client, o.Address))
+	}
+	return list
+}
+
+// triesText counts failed tries.
+func triesText(n uint64) string {
+	if n == 1 {
+		return "1 failed try"
+	}
+	return fmt.Sprintf("%d failed tries", n)
 }
 
 // waitersHint names the command that lists the waiters of the largest pile-up, or returns "".
@@ -149,7 +204,7 @@ func totalsText(t *api.Timeline) string {
 	if watched > 0 {
 		text += fmt.Sprintf("%d watched (%d succeeded, %d failed)", watched, sum.WatchedSucceeded, sum.WatchedFailed)
 	}
-	onlyWatched := watched > 0 && sum.Grants+sum.Timeout+sum.Rejected == 0 && sum.MaxWait == 0
+	onlyWatched := watched > 0 && sum.Grants+sum.Timeout+sum.Rejected+sum.FailedTries == 0 && sum.MaxWait == 0
 	if onlyWatched {
 		return text
 	}
@@ -168,7 +223,11 @@ func totalsText(t *api.Timeline) string {
 			}
 		}
 	}
-	text += fmt.Sprintf("%d expired), %d timed out, %d rejected", sum.Expired, sum.Timeout, sum.Rejected)
+	text += fmt.Sprintf("%d expired), ", sum.Expired)
+	if sum.FailedTries > 0 {
+		text += triesText(sum.FailedTries) + ", "
+	}
+	text += fmt.Sprintf("%d timed out, %d rejected", sum.Timeout, sum.Rejected)
 	if longest > 0 {
 		text += "; the longest wait took " + view.Measured(longest)
 	}
@@ -180,7 +239,16 @@ func details(e *api.TimelineEvent) string {
 	if e.PileUp != nil {
 		return pileUpText(e)
 	}
+	if e.Tries != nil && e.At > e.Tries.From {
+		return triesText(e.Tries.Count) + " in " + view.Measured(e.At-e.Tries.From)
+	}
+	if e.Tries != nil {
+		return triesText(e.Tries.Count)
+	}
 	list := view.GrantFacts(&e.Details)
+	if e.Errored {
+		list = append(list, "ended with an error")
+	}
 	if e.Waited > 0 {
 		list = append(list, waitText(e))
 	}
@@ -198,8 +266,9 @@ func details(e *api.TimelineEvent) string {
 		list = append(list, "held for "+view.Measured(e.HeldFor))
 	}
 	if o := e.Outage; o != nil && e.Key != "" {
-		list = append(list, "because of an outage of "+view.Measured(o.To-o.From))
+		list = append(list, "possibly because of an outage of "+view.Measured(o.To-o.From))
 	}
+	list = append(list, lateFacts(e)...)
 	if o := e.Outage; o != nil && o.OutageVictims != nil {
 		list = append(list, fmt.Sprintf("victims: %d", o.VictimCount))
 	}

@@ -1,0 +1,202 @@
+package history
+
+import (
+	"encoding/json"
+	"slices"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/internal/journal"
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+const (
+	// journalPart is the divisor for the journal's memory, which comes on top of the store's limit.
+	journalPart = 2
+	// journalFileFactor is how many times as large as the journal its file may be. The file doubles before it is rewritten,
+	// and goes on growing during the rewrite.
+	journalFileFactor = 3
+	// newKeysMax is how many keys get an entry in one minute just because of a plain hold.
+	newKeysMax = 600
+)
+
+// endKinds has the kind of event for each kind of hold.
+var endKinds = [...]events.Kind{journal.Released: events.Released, journal.Expired: events.Expired, journal.Forced: events.Forced}
+
+// Journal returns the table of all holds, with the format number and the size limit for its file. Part and Open leave it
+// out, so that versions up to 0.6.0 never see it.
+func (s *Store) Journal() (table interface {
+	Stamp() int64
+	Changes(after int64) (rows any, next int64, more bool)
+	Merge(rows json.RawMessage) error
+}, format, fileLimit int) {
+	return s.journal, journal.Format, journalFileFactor * (s.limit / journalPart)
+}
+
+// recordOf returns a record with the fields that all kinds have.
+func recordOf(kind journal.Kind, e *events.Event, at int64) journal.Record {
+	r := journal.Record{Kind: kind, Key: e.Key, From: at - e.Held.Microseconds(), To: at, Token: e.Token, Owner: e.Owner}
+	r.Name = e.Holder.Name
+	r.SetAddress(e.Holder.Addr)
+	return r
+}
+
+// journalHold adds the end of a grant to the journal. k is the key's entry, which has recorded that end, or nil.
+func (s *Store) journalHold(e *events.Event, at int64, k *key) {
+	r := recordOf(journal.Kind(slices.Index(endKinds[:], e.Kind)), e, at)
+	r.Renewals, r.Cooldown, r.Lease = e.Renewals, uint64(e.Cooldown.Milliseconds()), uint64(e.Lease.Milliseconds())
+	d := e.Details
+	if h := k.find(e.Token); h != nil { // only the grant's own event has its wait and its note
+		r.From, r.Waited, r.Standby = min(h.Granted, at), uint64(h.Waited), k.waitOf(e.Token).Standby
+		d = h.Details
+	}
+	if d != nil {
+		r.Outcome, r.ExitCode, r.Signal = d.Outcome, uint64(d.ExitCode), uint64(d.Signal)
+		r.Slots, r.Note, r.Source, r.Errored = uint64(d.Slots), d.Note, d.Source, d.Errored
+		r.ReleaserName, r.ReleaserAddress = d.ReleasedBy.Client, d.ReleasedBy.Address
+	}
+	s.journal.Add(&r)
+}
+
+// holdingOf undoes journalHold.
+func holdingOf(r *journal.Record) Holding {
+	h := Holding{
+		Holder: Holder{r.Token, r.Name, r.Address()}, Owner: r.Owner, Granted: r.From, Waited: int64(r.Waited),
+		End: endKinds[r.Kind], Ended: r.To, Renewals: r.Renewals, Cooldown: uint32(r.Cooldown),
+	}
+	d := events.Details{
+		Outcome: r.Outcome, ExitCode: uint32(r.ExitCode), Signal: uint32(r.Signal), Slots: uint32(r.Slots), Note: r.Note,
+		Source: r.Source, Errored: r.Errored, ReleasedBy: events.Client{Client: r.ReleaserName, Address: r.ReleaserAddress},
+	}
+	if d != (events.Details{}) {
+		h.Details = new(d)
+	}
+	return h
+}
+
+// isPlainHold reports whether an event is the end of a hold that was too short to cause a long wait, and has no result.
+func isPlainHold(e *events.Event) bool {
+	hasResult := e.Details != nil && e.Details.Outcome != ""
+	return e.Kind == events.Released && !e.Unusual && !hasResult && e.Cooldown == 0 && e.Held < events.SlowWait/2
+}
+
+// admitKey reports whether the key of an event has an entry, or may get one.
+//
+// An entry keeps a quiet key's last holders for longer than the journal does. But with a key for each order, entries would only
+// evict each other, and cost most of the history's CPU time.
+func (s *Store) admitKey(e *events.Event, at int64) bool {
+	if !isPlainHold(e) || s.keys[e.Key] != nil {
+		return true
+	}
+	s.intake.turn(minuteOf(at))
+	s.intake.now.newKeys++
+	return s.intake.now.newKeys <= newKeysMax
+}
+
+// addWithoutEntry records a plain hold of a key that gets no entry.
+func (s *Store) addWithoutEntry(e *events.Event, at int64) {
+	s.journalHold(e, at, nil)
+	s.bypassed = max(s.bypassed, at)
+	s.all.at(s.rowAt(at-e.Held.Microseconds()), dayMinutes).Granted++
+	s.all.at(s.rowAt(at), dayMinutes).Released++
+	s.countForClient(e, at, taken{})
+}
+
+// bypassedUntil returns the Unix time in µs until which a key may have had holds that only the journal knows.
+func (s *Store) bypassedUntil(name string) int64 {
+	k := s.keys[name]
+	if k == nil || len(k.minutes) == 0 {
+		return s.bypassed
+	}
+	return min(s.bypassed, startOf(k.minutes[0].Minute+1))
+}
+
+// countBypassed completes the counts of a query's key with the holds that bypassed its entry until a Unix time in µs.
+func (s *Store) countBypassed(t *Timeline, q *Query, until int64) {
+	if until < t.Counted {
+		return
+	}
+	if gaps := s.journalGaps(journal.OfHolds); len(gaps) > 0 && gaps[0].isFirst {
+		t.Counted = max(t.Counted, min(until, gaps[0].To))
+	}
+	var counts minutes
+	span := wholeMinutes(max(q.Since, t.Counted), until)
+	for r := range s.journal.Oldest(journal.Filter{Key: q.Key, Span: span, Where: isHold}) {
+		counts.at(row{minute: minuteOf(r.From)}, dayMinutes).Granted++
+		if r.Kind != journal.Expired {
+			counts.at(row{minute: minuteOf(r.To)}, dayMinutes).Released++
+		}
+	}
+	isUnknown := func(m Minute) bool { return m.Minute < minuteOf(t.Counted) && m == Minute{Minute: m.Minute} }
+	t.Minutes = slices.DeleteFunc(t.Minutes, isUnknown)
+	for i := range t.Minutes {
+		m, _ := counts.find(t.Minutes[i].row())
+		t.Minutes[i].merge(&m)
+	}
+}
+
+// wholeMinutes widens a range of Unix times in µs to the minutes that it touches.
+func wholeMinutes(from, to int64) journal.Span {
+	return journal.Span{From: startOf(minuteOf(from)), To: max(to, startOf(minuteOf(to)+1)-1)}
+}
+
+func isHold(r *journal.Record) bool { return r.Kind.IsHold() }
+
+// recordsOfClient returns the condition for the records of a query's client. It asks the query only once about each name and host.
+func (q *Query) recordsOfClient() func(*journal.Record) bool {
+	answers := map[journal.Client]bool{}
+	return func(r *journal.Record) bool {
+		if q.Client == nil {
+			return true
+		}
+		matches, known := answers[r.Client]
+		if !known {
+			matches = q.Client(lock.Holder{Name: r.Name, Addr: r.Address()})
+			answers[r.Client] = matches
+		}
+		return matches
+	}
+}
+
+// addJournal adds the grants and ends that a page of a key's or a client's timeline needs, and enough more to show that another
+// page follows.
+func (s *Store) addJournal(to *reading, q *Query) {
+	ofClient := q.recordsOfClient()
+	f := journal.Filter{
+		Key: q.Key, Span: journal.Span{From: q.Since, To: q.endOfPage()},
+		Where: func(r *journal.Record) bool { return isHold(r) && ofClient(r) },
+	}
+	onPage, oldest := 0, f.To
+	for r := range s.journal.Newest(f) {
+		to.addRecord(r)
+		if onPage > q.Limit && r.To < oldest { // a page takes all events of its last microsecond
+			return
+		}
+		if r.To < f.To {
+			onPage++
+			oldest = r.To
+		}
+	}
+}
+
+// addNamedHold adds the hold that a reading's ID names, if its key is wanted.
+func (s *Store) addNamedHold(to *reading, isWanted func(key string) bool) {
+	token := tokenOfID(to.ID)
+	if token == 0 {
+		return
+	}
+	for r := range s.journal.Newest(journal.Filter{Token: token, Where: isHold}) {
+		if isWanted(r.Key) {
+			to.addRecord(r)
+			return
+		}
+	}
+}
+
+// addRecord adds the grant and the end of a hold, unless they are known from elsewhere.
+func (r *reading) addRecord(hold *journal.Record) {
+	h := holdingOf(hold)
+	grant := h.event(hold.Key)
+	grant.Standby = hold.Standby
+	r.add(&grant)
+	r.add(new(h.end(hold.Key)))
+}

@@ -1,0 +1,130 @@
+package history
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+func (l *locks) stale(key string, token uint64, request string) {
+	l.add(events.Event{Kind: events.NotCurrent, Key: key, Token: token, Holder: client("frozen"), Text: request, Unusual: true})
+}
+
+// expire lets the grant with the token 100 expire.
+func (l *locks) expire(slots uint32) {
+	const lease = 15 * time.Second
+	time.Sleep(lease)
+	l.token = 100
+	l.add(events.Event{
+		Kind: events.Expired, Key: "k", Token: l.token, Holder: client("frozen"), Held: lease, Lease: lease, Unusual: true,
+		Details: &events.Details{Slots: slots},
+	})
+}
+
+func (l *locks) late() *Late {
+	return activity(l.Store, ActivityQuery{From: 1, To: ago(0), View: View{ID: "expired-100"}}).Events[0].Late
+}
+
+func TestOnlyAConflictingHolderOverlaps(t *testing.T) {
+	const shared = lock.Unlimited
+	type other struct {
+		token    uint64
+		slots    uint32
+		from, to time.Duration // in seconds after the expiry; the late release comes after 10
+	}
+	for name, test := range map[string]struct {
+		slots  uint32
+		others []other
+		want   uint64
+	}{
+		"nobody":                        {0, nil, 0},
+		"the first of two":              {0, []other{{101, 0, 0, 2}, {102, 0, 2, 4}}, 101},
+		"one that ends later":           {0, []other{{101, 0, 9, 15}}, 101},
+		"one that begins later":         {0, []other{{101, 0, 11, 12}}, 0},
+		"a reader after a writer":       {0, []other{{101, shared, 1, 2}}, 101},
+		"readers":                       {shared, []other{{101, shared, 1, 5}, {99, shared, -20, 6}}, 0},
+		"a writer after readers":        {shared, []other{{101, shared, 1, 2}, {102, 0, 3, 4}}, 102},
+		"a semaphore with a spare slot": {2, []other{{101, 2, 1, 2}, {102, 2, 2, 4}}, 0},
+		"a full semaphore":              {2, []other{{101, 2, 1, 2}, {99, 2, -20, 6}}, 101},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			l := locks{Store: New(mib)}
+			l.expire(test.slots)
+			for _, o := range test.others {
+				end := events.Event{Kind: events.Released, Key: "k", Token: o.token, Held: (o.to - o.from) * time.Second, Details: &events.Details{Slots: o.slots}}
+				time.AfterFunc(o.to*time.Second, func() { l.add(end) })
+			}
+			for range 2 { // the second is a resend
+				time.Sleep(10 * time.Second)
+				l.stale("k", 100, release)
+			}
+			got, overlaps := l.late(), test.want != 0
+			if got.By != 10_000 || strings.Contains(got.Text, "may have overlapped") != overlaps || overlaps && got.Overlap.Token != test.want {
+				t.Errorf("%s: got %+v, %+v", name, got, got.Overlap)
+			}
+		})
+	}
+}
+
+func TestTheReleaseSaysHowLateTheWorkEnded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := locks{Store: New(mib)}
+		l.expire(0)
+		l.add(events.Event{Kind: events.NotCurrent, Key: "k", Token: 100, Text: release, Unusual: true}) // by an admin
+		if got := l.late(); got != nil {
+			t.Errorf("the holder was silent: %+v", got)
+		}
+		time.Sleep(time.Second)
+		for range 2 * keyMinuteMax { // so the log has no room for the release
+			l.stale("k", 100, renewal)
+		}
+		if got := l.late().Text; got != "Its renewal arrived 1 s after the lease had expired. No conflicting holder is recorded for that time." {
+			t.Error(got)
+		}
+		l.hold("k", "next", 2*time.Second)
+		l.stale("k", 100, release)
+		if got := l.late().Text; got != "Its release arrived 3 s after the lease had expired. Meanwhile, next had the lock, so their work may have overlapped." {
+			t.Error(got)
+		}
+	})
+}
+
+func TestALateReleaseAfterAFailoverStaysUncertain(t *testing.T) {
+	for _, copied := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			old, next := locks{Store: New(mib)}, locks{Store: New(mib)}
+			term := old.beginTerm("a")
+			copyAll(old.Store, next.Store, Cursor{})
+			old.expire(0)
+			old.extend(&term)
+			if copied {
+				copyAll(old.Store, next.Store, Cursor{})
+				copyJournal(t, old.Store, next.Store)
+			}
+			time.Sleep(4 * time.Second)
+			next.beginTerm("b")
+			time.Sleep(2 * time.Second)
+			next.add(events.Event{
+				Kind: events.NotCurrent, Key: "k", Token: 100, Holder: client("frozen"), Text: release, Unusual: true,
+				Lease: 15 * time.Second, Unrenewed: 17 * time.Second,
+			})
+
+			q := Query{Key: "k", Limit: 1}
+			if got := next.Timeline(q).Events[0].Late; !got.MaybeDelayed || !strings.Contains(got.Text, "It isn't known whether") {
+				t.Errorf("got %+v", got)
+			}
+			q.Holders = func(string) []Holding {
+				return []Holding{{Holder: Holder{Token: 101, Client: "next"}, Granted: ago(time.Second)}}
+			}
+			got := next.Timeline(q).Events[0].Late
+			if fmt.Sprint(got.Overlap) != "&{next  101}" || !strings.HasSuffix(got.Text, "so it may have been sent in time.") {
+				t.Errorf("got %+v", got)
+			}
+		})
+	}
+}

@@ -1,0 +1,84 @@
+package journal
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Nobody records a gap, because the process that could do so may have died. Instead, the blocks say which times they
+// cover, and all other times are gaps.
+
+// delays has the time that a record may take to reach the journal, in µs. Failed tries are first added up for a second.
+var delays = [seriesCount]int64{OfHolds: 1e6, OfTries: 2e6}
+
+// Span is a range of Unix times in µs.
+type Span struct{ From, To int64 }
+
+// Served notes that this node has served without a break for a time, and whether that has ended.
+func (j *Journal) Served(term Span, ended bool) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for i := range j.series {
+		s := &j.series[i]
+		if term.From != j.term || s.open == nil {
+			j.beginRun(s, term.From)
+		}
+		s.until = term.To - delays[i]
+		if ended {
+			j.publish(s)
+		}
+	}
+	j.term = term.From
+	if ended {
+		j.term = 0
+	}
+}
+
+// Missed notes that records were dropped on their way to the journal, just before a Unix time in µs.
+func (j *Journal) Missed(of Series, at int64) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.term != 0 {
+		j.beginRun(&j.series[of], at)
+	}
+}
+
+// Gaps returns the times between since and now in which records may have ended that the journal lacks. They can overlap.
+func (j *Journal) Gaps(of Series, since, now int64) (gaps []Span) {
+	reached := since
+	for i, c := range j.covered(of, now) {
+		switch {
+		case c.From > reached:
+			gaps = append(gaps, Span{reached, c.From})
+		case i > 0 && c.To > since: // two runs overlap only if their clocks differ, which must not hide the break
+			gaps = append(gaps, Span{c.From, min(reached, c.To)})
+		}
+		reached = max(reached, c.To)
+	}
+	if reached < now {
+		gaps = append(gaps, Span{reached, now})
+	}
+	return gaps
+}
+
+// covered returns the time that each unbroken chain of blocks covers, the earliest first.
+func (j *Journal) covered(of Series, now int64) (chains []Span) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	s := &j.series[of]
+	blocks := slices.DeleteFunc(slices.Clone(s.blocks), func(b *block) bool { return b.from == 0 })
+	slices.SortFunc(blocks, func(a, b *block) int { return cmp.Or(cmp.Compare(a.Run, b.Run), cmp.Compare(a.Number, b.Number)) })
+	for i, b := range blocks {
+		continues := i > 0 && blocks[i-1].closed && blocks[i-1].blockID == blockID{b.Run, b.Number - 1}
+		if !continues {
+			chains = append(chains, Span{b.from, b.from})
+		}
+		chain := &chains[len(chains)-1]
+		chain.To = max(chain.To, b.until)
+		if b == s.open && j.term != 0 {
+			chain.To = max(chain.To, now)
+		}
+	}
+	slices.SortFunc(chains, func(a, b Span) int { return cmp.Compare(a.From, b.From) })
+	return chains
+}

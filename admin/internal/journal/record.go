@@ -1,0 +1,84 @@
+package journal
+
+import (
+	"strconv"
+	"strings"
+)
+
+// Kind says what a Record describes. The numbers are part of the stored format.
+type Kind uint8
+
+// The first three kinds are holds, named after how they ended.
+const (
+	Released Kind = iota
+	Expired
+	Forced
+	StaleRelease // a release whose grant had already ended
+	StaleRenewal // the same for a renewal
+	Tries        // acquires of one client that found a key taken, and didn't want to wait
+	kinds
+)
+
+// IsHold reports whether a record of this kind is a hold that has ended.
+func (k Kind) IsHold() bool { return k <= Forced }
+
+// Record is one entry of the journal. The fields after Client take no space if they are zero.
+type Record struct {
+	Kind     Kind
+	Key      string
+	From, To int64 // Unix times in µs
+	Token    uint64
+	Owner    uint64
+	Client
+
+	Port             uint16
+	Errored, Standby bool
+
+	Waited, Cooldown, Lease           uint64 // ms
+	Renewals, Slots, ExitCode, Signal uint64
+	Count                             uint64 // of Tries
+
+	Source, Outcome, Note         string
+	ReleaserName, ReleaserAddress string
+}
+
+// Client identifies a client across its connections.
+type Client struct{ Name, Host string }
+
+// The numbers of optional fields.
+const (
+	numberFields = 8
+	textFields   = 5
+)
+
+// numbers returns the optional numbers in their stored order.
+func (r *Record) numbers() [numberFields]*uint64 {
+	return [...]*uint64{&r.Waited, &r.Count, &r.Renewals, &r.Slots, &r.Cooldown, &r.Lease, &r.ExitCode, &r.Signal}
+}
+
+// texts returns the optional texts in their stored order.
+func (r *Record) texts() [textFields]*string {
+	return [...]*string{&r.Source, &r.Outcome, &r.Note, &r.ReleaserName, &r.ReleaserAddress}
+}
+
+// SetAddress sets Host and Port. An address without a usual port is kept whole in Host.
+func (r *Record) SetAddress(address string) {
+	r.Host, r.Port = address, 0
+	colon := strings.LastIndexByte(address, ':')
+	if colon < 0 {
+		return
+	}
+	digits := address[colon+1:]
+	port, err := strconv.ParseUint(digits, 10, 16)
+	if err == nil && digits[0] != '0' {
+		r.Host, r.Port = address[:colon], uint16(port)
+	}
+}
+
+// Address returns what SetAddress was given.
+func (r *Record) Address() string {
+	if r.Port == 0 {
+		return r.Host
+	}
+	return r.Host + ":" + strconv.Itoa(int(r.Port))
+}
