@@ -114,7 +114,8 @@ func (d *demo) play(ctx context.Context, keys <-chan rune) error {
 	}
 
 	business, err := shop.Open(ctx, shop.Config{
-		Addrs: d.addrs(), TokenFile: d.path("clients", "shop", "token"), Program: d.program, Dir: d.path("scripts"), Command: d.command,
+		Addrs: d.addrs(), TokenFile: d.path("clients", "shop", "token"), Program: d.program, Dir: d.path("scripts"),
+		Command: d.command, Announce: d.event,
 	})
 	if err != nil {
 		return err
@@ -133,18 +134,19 @@ func (d *demo) welcome(link string) {
 
     %s
 
-  Within a minute, you can find out:
+  Within two minutes, you can find out:
 
     Who makes the checkout wait?         Contention
     When does the current lease expire?  Keys, then checkout
-    Which holder died?                   History, then Lost locks
+    Was order:%d processed twice?      History, then Lost locks
     Which job failed, and why?           Jobs
     Why were clients rejected?           Overview, after the flash sale
+    What did the last deploy break?      Contention, then order:*
     What happens when the leader dies?   History, after you press k
 
   Press %s to kill the leader, %s for a new sign-in link, or %s to quit.
 
-`, d.bold(link), d.bold("k"), d.bold("l"), d.bold("q"))
+`, d.bold(link), shop.FrozenOrder, d.bold("k"), d.bold("l"), d.bold("q"))
 }
 
 // serve obeys the visitor's keys and restarts killed nodes, until ctx ends or a node fails.

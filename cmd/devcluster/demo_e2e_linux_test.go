@@ -79,7 +79,7 @@ func (d *runningDemo) awaitNothingLeft(t *testing.T) {
 }
 
 func TestDemoLeavesNothingBehind(t *testing.T) {
-	const starting, playing = "serve --config", "sleep 10" // processes that show how far the demo is
+	const starting, playing = "serve --config", "sleep 2" // processes that show how far the demo is
 	shell := []string{"sh", "-c", `"$@"; exit`, "make"}
 	tests := []struct {
 		name, when string

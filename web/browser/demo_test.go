@@ -42,7 +42,7 @@ func startDemo(t *testing.T) *demo {
 }
 
 const (
-	// scenePatience bounds the wait for a scene. All but the flash sale repeat every minute, so a loaded machine may spoil one or two.
+	// scenePatience bounds the wait for a scene. All but the flash sale repeat within this time, so a loaded machine may spoil one.
 	scenePatience = 3 * time.Minute
 	// reloadAfter is how long a page may lack a scene before it is opened again. Not all pages update by themselves.
 	reloadAfter = 4 * time.Second
@@ -112,8 +112,8 @@ func TestDemoShowsEachScene(t *testing.T) {
 	d.openCheckoutTrace()
 	d.await(says("main", `web-\d checkout waited .* because`))
 
-	t.Log("a holder that dies")
-	d.visit("/history?q=search-index", says("main tbody tr", `lease`)+" && "+says("main tbody tr", `waited \d+ s because`))
+	t.Log("a frozen pod loses an order's lock")
+	d.visit("/history?q=order:", says("main tbody tr", `orders-\S+ worker lost the lock`))
 	d.await(says(".history-summary", `Lost locks`)) // the demo's welcome names this filter
 
 	t.Log("jobs that succeed, fail and are taken over")

@@ -25,8 +25,6 @@ const (
 	runTimeout = 2 * time.Minute
 	// probeTimeout is the time for finding out whether processes can get their own host names.
 	probeTimeout = 10 * time.Second
-	// crashAfter is how long the indexer works before it is killed.
-	crashAfter = 5 * time.Second
 )
 
 // startJobs starts the scenes that use "ticketing run". It plays the part of cron.
@@ -45,7 +43,6 @@ func (s *Shop) startJobs(ctx context.Context) error {
 	s.schedule(ctx, time.Minute, func() { s.runOnBoth(ctx, "web-1", "web-2", "export-orders", eachMinute) })
 	s.schedule(ctx, jobPeriod, func() { s.runOnBoth(ctx, "db-1", "db-2", "backup-database", oncePerPeriod) })
 	s.schedule(ctx, jobPeriod, func() { s.run(ctx, "office-1", "send-invoices", oncePerPeriod, nil) })
-	s.repeat(ctx, 0, about(15*time.Second, 0.1), func() { s.crashIndexer(ctx) })
 	return nil
 }
 
@@ -85,24 +82,8 @@ func (s *Shop) runOnBoth(ctx context.Context, first, second, job string, flags [
 	standby.Wait()
 }
 
-// crashIndexer kills a holder with SIGKILL while a second one waits. That one gets the lock when the lease has expired.
-func (s *Shop) crashIndexer(ctx context.Context) {
-	flags := []string{"--lease", lease.String(), "--wait", patience.String()}
-	doomed, kill := context.WithCancel(ctx)
-	defer kill()
-	var others sync.WaitGroup
-	s.run(doomed, "search-1", "search-index", flags, func() {
-		others.Go(func() {
-			spend(ctx, crashAfter)
-			kill()
-		})
-		others.Go(func() { s.run(ctx, "search-2", "search-index", flags, nil) })
-	})
-	others.Wait()
-}
-
 // run runs the script with the name of a key under that key's lock, and kills "ticketing run" if ctx ends. It calls started, which may be
-// nil, when the script has printed its first line. It ignores the result, because failures are part of the show.
+// nil, when the script has printed its first line. A script's failure is part of the show, but the visitor is told if it couldn't start.
 func (s *Shop) run(ctx context.Context, host, key string, flags []string, started func()) {
 	ctx, cancel := context.WithTimeout(ctx, runTimeout)
 	defer cancel()
@@ -112,10 +93,24 @@ func (s *Shop) run(ctx context.Context, host, key string, flags []string, starte
 	if s.canNameHosts {
 		cmd = s.asHost(ctx, host, s.config.Program, args...)
 	}
-	if started != nil {
-		cmd.Stdout = onOutput(sync.OnceFunc(started))
+	hasStarted := false
+	cmd.Stdout = onOutput(sync.OnceFunc(func() {
+		hasStarted = true
+		if started != nil {
+			started()
+		}
+	}))
+	var messages strings.Builder
+	cmd.Stderr = &messages
+	err := cmd.Run()
+	couldNotStart := err != nil && !hasStarted && ctx.Err() == nil
+	if !couldNotStart {
+		return
 	}
-	cmd.Run()
+	_, isKnown := s.brokenJobs.LoadOrStore(key, true)
+	if !isKnown {
+		s.config.Announce("The job %s couldn't start (%v): %s", key, err, strings.TrimSpace(messages.String()))
+	}
 }
 
 // asHost returns a command that sees another host name, because "ticketing run" names itself after its host. That needs the user

@@ -2,8 +2,6 @@ package shop
 
 import (
 	"context"
-	"fmt"
-	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -47,7 +45,6 @@ func programs() []program {
 		{name: "stock-recount", hosts: []string{"office-1"}, delay: 2 * time.Second, rest: about(8*time.Second, 0.1), turn: recountStock},
 		{name: "payments", hosts: workers, rest: about(time.Second, 0.5), turn: chargeCard},
 		{name: "dispatcher", hosts: workers[:3], rest: about(time.Second, 0.5), turn: dispatch},
-		{name: "cart", hosts: web[:2], rest: about(time.Second, 0.9), turn: reserveItem},
 		{name: "flash-sale", hosts: web[:1], delay: 40 * time.Second, rest: about(saleInterval, 0), turn: sellInAFlash},
 	}
 }
@@ -56,7 +53,7 @@ func programs() []program {
 func (s *Shop) startPrograms(ctx context.Context) error {
 	for _, p := range programs() {
 		for _, host := range p.hosts {
-			b, err := client.New(client.Config{Addrs: s.config.Addrs, TokenFile: s.config.TokenFile, Name: host + " " + p.name})
+			b, err := s.connect(host, p.name)
 			if err != nil {
 				return err
 			}
@@ -65,6 +62,10 @@ func (s *Shop) startPrograms(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+func (s *Shop) connect(host, program string) (*client.Broker, error) {
+	return client.New(client.Config{Addrs: s.config.Addrs, TokenFile: s.config.TokenFile, Name: host + " " + program})
 }
 
 // hold holds a lock for a duration. It ignores errors, because the console shows them and the program soon has its next turn.
@@ -90,12 +91,6 @@ func chargeCard(ctx context.Context, b *client.Broker, _ string) {
 // dispatch stands for election, and leads for a while. Its note and its unlimited wait declare it a standby.
 func dispatch(ctx context.Context, b *client.Broker, host string) {
 	hold(ctx, b, "dispatcher", client.HoldOptions{Note: "dispatching orders on " + host}, about(2*time.Minute, 0.2)())
-}
-
-func reserveItem(ctx context.Context, b *client.Broker, _ string) {
-	const firstItem, items = 1001, 12
-	key := fmt.Sprint("stock/", firstItem+rand.N(items))
-	hold(ctx, b, key, client.HoldOptions{Wait: patience}, about(300*time.Millisecond, 0.8)())
 }
 
 // sellInAFlash sends more buyers to one key than the cluster lets wait.

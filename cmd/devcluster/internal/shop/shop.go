@@ -1,14 +1,13 @@
 // Package shop is the example web shop that gives the console something to show in "make demo". Its programs use the Go library
-// (programs.go) and "ticketing run" (jobs.go). They really acquire locks, wait and fail, but they only pretend to do work.
+// (programs.go, orders.go) and "ticketing run" (jobs.go). They really acquire locks, wait and fail, but they only pretend to do work.
 //
-// The shop uses the following keys. Each of these situations occurs within the first minute, and then repeats:
+// The shop uses the following keys. Each of these situations occurs within the first two minutes, and then repeats:
 //
 //	checkout         five web servers take turns, and a slow stock recount makes them all wait
 //	payment-gateway  a semaphore with three slots for four workers
 //	dispatcher       an elected leader with two standbys
-//	stock/NUMBER     many short locks without contention
+//	order:NUMBER     short try-locks from three pods, with a bad deploy, declined cards and a pod that freezes
 //	flash-sale       a burst of buyers, which reaches the limit of waiters
-//	search-index     a holder that is killed, so that its lease expires
 //	export-orders    a job that succeeds
 //	backup-database  a job that fails on one host, and is taken over by another
 //	send-invoices    a job that fails
@@ -32,12 +31,15 @@ type Config struct {
 	Dir       string   // a new directory for the jobs' scripts
 	// Command returns a command that is killed when ctx ends.
 	Command func(ctx context.Context, name string, args ...string) *exec.Cmd
+	// Announce tells the visitor that a part of the shop doesn't work. Calls can be concurrent.
+	Announce func(format string, args ...any)
 }
 
 // Shop is a running shop.
 type Shop struct {
 	config       Config
 	canNameHosts bool
+	brokenJobs   sync.Map // has the keys of the jobs that were announced
 	brokers      []*client.Broker
 	cancel       context.CancelFunc
 	scenes       sync.WaitGroup
@@ -54,6 +56,7 @@ func Open(ctx context.Context, c Config) (*Shop, error) {
 			return nil, err
 		}
 	}
+	s.scenes.Go(func() { s.runOrderService(ctx) })
 	return s, nil
 }
 
