@@ -49,7 +49,7 @@ function Banner({ label, title, gist, bad = false, folded = phone.matches, child
   const toggled = (/** @type {Event & {currentTarget: HTMLDetailsElement}} */ event) =>
     setOpen(event.currentTarget.open);
   return html`<details class="banner problems ${bad ? 'bad' : ''}" aria-label=${label} open=${open} onToggle=${toggled}>
-    <summary><h2>${title}</h2><span>${keyText(gist)}</span></summary>
+    <summary><h2>${title}</h2> <span>${keyText(gist)}</span></summary>
     <div>${children}</div>
   </details>`;
 }

@@ -125,10 +125,10 @@ export function Keys() {
 /** @param {Record<string, string>} v @param {(change: Record<string, string>) => void} change */
 function filters(v, change) {
   const setting = (/** @type {string} */ name) => (/** @type {Typed} */ e) => change({ [name]: e.currentTarget.value });
-  /** @param {string} name @param {string} text @param {string} [value] */
-  const toggle = (name, text, value = '1') => {
+  /** @param {string} name @param {string} text @param {string} [value] @param {string} [help] */
+  const toggle = (name, text, value = '1', help) => {
     const on = v[name] === value;
-    return html`<button type="button" aria-pressed=${on ? 'true' : 'false'}
+    return html`<button type="button" aria-pressed=${on ? 'true' : 'false'} title=${help}
       onClick=${() => change({ [name]: on ? '' : value })}>${text}</button>`;
   };
   return html`<input type="search" aria-label="Search keys, clients and trace IDs" placeholder="Key, client or trace ID   /"
@@ -141,7 +141,7 @@ function filters(v, change) {
     ${toggle('held', 'Held')}
     ${toggle('contended', 'Contended')}
     ${toggle('cooling', 'Cooling down')}
-    ${toggle('expiring', 'Expiring within 10 s', '10')}`;
+    ${toggle('expiring', 'Expiring within 10 s', '10', 'Leaves out locks that are renewed in time')}`;
 }
 
 /**
