@@ -24,7 +24,7 @@ const (
 	// internalsPart is the part that is not for users. It is listed apart, and the search ranks it lower.
 	internalsPart = "Internals"
 	// librariesPart has a page about all libraries, and then those about single languages and frameworks.
-	librariesPart = "Libraries"
+	librariesPart = "Lock from your code"
 )
 
 // sources are the files of the manual.

@@ -1,4 +1,4 @@
-// Which keys are valid, and the key for any other name (docs/libraries/library-behavior.md, "Names and keys").
+// Which keys are valid, and the key for any other name (docs/internals/CLIENT.md, "Names and keys").
 
 import { createHash } from 'node:crypto';
 

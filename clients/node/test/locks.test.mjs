@@ -51,7 +51,7 @@ test('import and require give the same classes', () => {
 
 test("the guide's examples run, and their process then ends", async () => {
   const guide = readFileSync(new URL('../../../docs/libraries/node-library.md', import.meta.url), 'utf8');
-  const withoutFence = guide.replace(/^## Fence\n.*?(?=^## |$(?!\n))/ms, ''); // it needs a database
+  const withoutFence = guide.replace(/^## Protect a database\n.*?(?=^## |$(?!\n))/ms, '');
   const output = await run([...withoutFence.matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code).join('\n'));
   assert.match(output, /^working with .* \d+\n\d+n\nbuilding .*T02:00:00.000Z\n0 holders\n\[ 'failed' \]\n$/);
 });

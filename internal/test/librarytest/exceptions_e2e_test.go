@@ -3,45 +3,9 @@
 package librarytest
 
 import (
-	"flag"
-	"fmt"
-	"os"
 	"strings"
 	"testing"
 )
-
-var update = flag.Bool("update", false, "rewrite the exceptions in docs/libraries/library-behavior.md")
-
-func TestPageListsTheExceptions(t *testing.T) {
-	const file = "../../../docs/libraries/library-behavior.md"
-	const start, end = "<!-- generated from clients/cases/languages -->\n", "<!-- end -->\n"
-	before, rest, _ := strings.Cut(load(t, file), start)
-	got, after, found := strings.Cut(rest, end)
-	if !found {
-		t.Fatalf("%s lacks %q and %q", file, start, end)
-	}
-
-	var want strings.Builder
-	for _, l := range loadLanguages(t) {
-		name := strings.ToUpper(l.name[:1]) + l.name[1:]
-		fmt.Fprintf(&want, "\n### %s\n\n", name)
-		if len(l.Exceptions) == 0 {
-			fmt.Fprintf(&want, "The %s library has no known differences from the behavior that all libraries share.\n", name)
-			continue
-		}
-		fmt.Fprintf(&want, "The %s library differs from the behavior that all libraries share in these ways:\n\n", name)
-		for _, e := range l.Exceptions {
-			fmt.Fprintf(&want, "- %s\n", strings.Join(strings.Fields(e.Reason), " "))
-		}
-	}
-	want.WriteString("\n")
-
-	if *update {
-		check(t, os.WriteFile(file, []byte(before+start+want.String()+end+after), 0o644))
-	} else if got != want.String() {
-		t.Errorf("%s has other exceptions than the table; run this test with -update", file)
-	}
-}
 
 func TestAnExceptionMustChangeAStep(t *testing.T) {
 	for _, c := range []struct{ only, results, wantError string }{

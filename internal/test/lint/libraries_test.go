@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// librarySources are the columns of the tables that compare the libraries, in their order.
+// librarySources are the columns of the table that compares the libraries, in their order.
 var librarySources = []struct{ language, folder, suffix string }{
 	{"Go", "client/", ".go"},
 	{"Rust", "clients/rust/src/", ".rs"},
@@ -40,29 +40,24 @@ func tableColumn(page string, column int) (cells []string) {
 	return cells
 }
 
-func TestTheTablesOfLibrariesUseRealNames(t *testing.T) {
-	files, texts := tree(t), documents(t)
-	headings := map[string]string{
-		"docs/libraries/libraries.md":        "What an error says about the lock",
-		"docs/libraries/library-behavior.md": "Features",
-	}
+func TestTheTableOfErrorsUsesRealNames(t *testing.T) {
+	const page = "docs/libraries/libraries.md"
+	_, rest, _ := strings.Cut(documents(t)[page], "\n## What an error says about the lock\n")
+	section, _, _ := strings.Cut(rest, "\n## ")
+	files := tree(t)
 	for i, library := range librarySources {
 		words := regexp.MustCompile(`\w+`).FindAllString(libraryCode(files, library.folder, library.suffix), -1)
-		for page, heading := range headings {
-			_, rest, _ := strings.Cut(texts[page], "\n## "+heading+"\n")
-			section, _, _ := strings.Cut(rest, "\n## ")
-			cells := tableColumn(section, i+1)
-			if len(cells) == 0 || !strings.Contains(cells[0], "["+library.language+"]") {
-				t.Fatalf("%s: column %d must be that of %s", page, i+2, library.language)
-			}
-			names := regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(strings.Join(cells, "\n"), -1)
-			if len(names) == 0 {
-				t.Errorf("%s: the column of %s has no names", page, library.language)
-			}
-			for _, name := range names {
-				if !slices.Contains(words, name[1]) {
-					t.Errorf("%s: %s is not in the code of the %s library", page, name[1], library.language)
-				}
+		cells := tableColumn(section, i+1)
+		if len(cells) == 0 || !strings.Contains(cells[0], "["+library.language+"]") {
+			t.Fatalf("%s: column %d must be that of %s", page, i+2, library.language)
+		}
+		names := regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(strings.Join(cells, "\n"), -1)
+		if len(names) == 0 {
+			t.Errorf("%s: the column of %s has no names", page, library.language)
+		}
+		for _, name := range names {
+			if !slices.Contains(words, name[1]) {
+				t.Errorf("%s: %s is not in the code of the %s library", page, name[1], library.language)
 			}
 		}
 	}

@@ -50,7 +50,7 @@ test("the docs' examples store their rows", async (t) => {
   const database = knex({ client: 'pg', connection: connectionString });
   t.after(() => database.destroy());
   await runExample('node-library.md', 'Use the fence with pg', { pg, Locks: FakeLocks, Fence: fences.Fence });
-  await runExample('node-library.md', 'Fence', { knex: database, locks, Fence: fences.Fence });
+  await runExample('node-library.md', 'Protect a database', { knex: database, locks, Fence: fences.Fence });
   assert.deepEqual(await database('payments').pluck('order_id'), [42, 42]);
 });
 
