@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"strconv"
 
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/replica"
@@ -42,6 +43,7 @@ type Telemetry struct {
 	gates   *logs.Gates
 	denials *logs.Denials
 	runs    *logs.Runs
+	losses  *logs.Losses
 }
 
 // Setup starts a node's telemetry. The caller must call Shutdown.
@@ -60,7 +62,7 @@ func Setup(ctx context.Context, c Config) (*Telemetry, error) {
 		c.Logger.Warn("invalid OpenTelemetry variable: using its default", "error", err)
 	}
 	if settings.Disabled {
-		t.startLogs(c.Logger)
+		t.startLogs(&c)
 		return t, nil
 	}
 	var exporter *trace.Exporter
@@ -72,21 +74,34 @@ func Setup(ctx context.Context, c Config) (*Telemetry, error) {
 		}
 		c.Logger.Info("exporting traces to a collector", "protocol", settings.Protocol, "sample_ratio", settings.Sample)
 	}
-	t.startLogs(c.Logger)
+	t.startLogs(&c)
 	var console io.Writer
 	if settings.Console {
 		console = c.Console
 	}
 	t.tracer = trace.New(trace.Config{
 		Sample: settings.Sample, Callers: settings.Callers, Slow: c.Node.Trace.Slow, HashKeys: c.Node.Trace.HashKeys,
-		Address: address(c.Node),
-		Node:    c.Node.Cluster.NodeID, Salt: salt(c.Node), Exporter: exporter, Console: console, Logger: c.Logger,
+		Address: address(c.Node), HTTPPort: httpPort(c.Node),
+		Node: c.Node.Cluster.NodeID, Salt: salt(c.Node), Exporter: exporter, Console: console, Logger: c.Logger,
 	})
 	return t, nil
 }
 
-func (t *Telemetry) startLogs(log *slog.Logger) {
+func (t *Telemetry) startLogs(c *Config) {
+	log := c.Logger
 	t.gates, t.denials, t.runs = logs.NewGates(log), logs.NewDenials(log), logs.NewRuns(log)
+	keyName := func(key string) string { return key }
+	if c.Node.Trace.HashKeys { // a line with a trace ID would reveal the key of that trace
+		keyName = trace.KeyHash
+	}
+	t.losses = logs.NewLosses(log, keyName)
+}
+
+// httpPort returns the configured port of the HTTP API, or 0.
+func httpPort(c config.Config) int {
+	_, port, _ := net.SplitHostPort(c.HTTP.Listen)
+	number, _ := strconv.Atoi(port)
+	return number
 }
 
 // address returns the address that clients use for this node, or "" if it listens on all interfaces and names none.
@@ -131,6 +146,7 @@ func (t *Telemetry) tracing() metrics.Tracing {
 		Sampled: t.tracer.Recorded(trace.ReasonRatio), Slow: t.tracer.Recorded(trace.ReasonSlow),
 		Unknown: t.tracer.Recorded(trace.ReasonUnknown), Linked: t.tracer.Recorded(trace.ReasonLinked),
 		Caller: t.tracer.Recorded(trace.ReasonCaller), Failed: t.tracer.Recorded(trace.ReasonFailed), Limited: t.tracer.Limited(),
+		Expired: t.tracer.Recorded(trace.ReasonExpired), Lost: t.tracer.Recorded(trace.ReasonLost),
 		DroppedTraces: t.tracer.Dropped(), DroppedSpans: exporter.Lost(), ExportFailures: exporter.Failures(),
 	}
 }
@@ -163,13 +179,24 @@ func (t *Telemetry) Acquire(e *service.AcquireEvent) (traceID string, answered f
 // Release is like Acquire, for a release. It returns only the trace of a run that failed.
 func (t *Telemetry) Release(e *service.ReleaseEvent) (traceID string) {
 	t.metrics.Release(e)
+	t.reportLoss(e.Late)
 	return trace.Text(t.tracer.Released(e))
 }
 
-// Expiry is like Release, for an expired lease.
+// reportLoss traces and logs a lost lock, if a request has revealed one. late may be nil.
+func (t *Telemetry) reportLoss(late *service.LateRequest) {
+	if late.LostLock() {
+		id := t.tracer.Lost(late)
+		t.losses.Lost(late, trace.Text(id))
+	}
+}
+
+// Expiry counts, traces and logs an expired lease. It returns the ID of its trace, or "".
 func (t *Telemetry) Expiry(e *service.LeaseEvent) (traceID string) {
 	t.metrics.LeaseEnded(e)
-	return trace.Text(t.tracer.Expired(e))
+	traceID = trace.Text(t.tracer.Expired(e))
+	t.losses.Expired(e, traceID)
+	return traceID
 }
 
 // Run counts the end of a run, logs a failure, and may record its trace. It returns the ID of that trace, or "".
@@ -196,6 +223,7 @@ func (t *Telemetry) Shutdown(ctx context.Context) error {
 	t.gates.Close()
 	t.denials.Close()
 	t.runs.Close()
+	t.losses.Close()
 	if err := t.tracer.Close(ctx); err != nil {
 		return errors.Join(errors.New("shut down telemetry: some traces were not exported"), err)
 	}
@@ -217,9 +245,12 @@ func (l serviceObserver) AttemptRefused(e *service.AcquireEvent) { l.metrics.Att
 // ReleaseDecided counts a release and may record its trace.
 func (l serviceObserver) ReleaseDecided(e *service.ReleaseEvent) { l.Release(e) }
 
-// LeaseRenewed counts a renewal. Renewals are not traced, because a lock that is held for months
-// has millions of them.
-func (l serviceObserver) LeaseRenewed(e *service.RenewEvent) { l.metrics.Renewal(e) }
+// LeaseRenewed counts a renewal. Only a loss is traced, because a lock that is held for months
+// has millions of renewals.
+func (l serviceObserver) LeaseRenewed(e *service.RenewEvent) {
+	l.metrics.Renewal(e)
+	l.reportLoss(e.Late)
+}
 
 // LeaseEnded counts an expired lease and may record its trace.
 func (l serviceObserver) LeaseEnded(e *service.LeaseEvent) { l.Expiry(e) }

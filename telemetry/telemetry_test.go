@@ -150,7 +150,7 @@ func TestInvalidVariableIsLoggedAndItsDefaultUsed(t *testing.T) {
 	set, err := Setup(t.Context(), Config{
 		Node: config.Default(), Logger: slog.New(slog.NewTextHandler(&log, nil)),
 		Env: func(name string) (string, bool) {
-			return map[string]string{"OTEL_PROPAGATORS": "b3"}[name], name == "OTEL_PROPAGATORS"
+			return map[string]string{"OTEL_TRACES_SAMPLER": "sometimes"}[name], name == "OTEL_TRACES_SAMPLER"
 		},
 	})
 	if err != nil {
@@ -159,7 +159,7 @@ func TestInvalidVariableIsLoggedAndItsDefaultUsed(t *testing.T) {
 	if err := set.Shutdown(t.Context()); err != nil {
 		t.Error(err)
 	}
-	if !strings.Contains(log.String(), "OTEL_PROPAGATORS") || set.Traces() == nil {
-		t.Errorf("want a warning about OTEL_PROPAGATORS and tracing enabled, got log:\n%s", &log)
+	if !strings.Contains(log.String(), "OTEL_TRACES_SAMPLER") || set.Traces() == nil {
+		t.Errorf("want a warning about OTEL_TRACES_SAMPLER and tracing enabled, got log:\n%s", &log)
 	}
 }

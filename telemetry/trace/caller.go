@@ -68,7 +68,7 @@ func (t *Tracer) within(r *rate, limit int) bool {
 	return true
 }
 
-// Limited returns how many runs, and requests that their callers had sampled, exceeded the rate limit.
+// Limited returns how many runs, expiries, losses, and requests that their callers had sampled, exceeded the rate limit.
 func (t *Tracer) Limited() uint64 {
 	if t == nil {
 		return 0

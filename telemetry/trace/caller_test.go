@@ -107,7 +107,7 @@ func TestNewLeaderPutsTheReleaseIntoTheHoldersTrace(t *testing.T) {
 
 func TestAttemptsOfAClaim(t *testing.T) {
 	list := record(t, Config{}, func(tr *Tracer) {
-		for _, result := range []service.AcquireResult{service.AcquireInterrupted, service.AcquireRedirected, service.AcquireBusy} {
+		for _, result := range []service.AcquireResult{service.AcquireInterrupted, service.AcquireRedirected} {
 			decide(tr, service.AcquireEvent{Result: result, Attempt: 2, Waited: time.Hour}) // not slow yet
 		}
 		cooldown := service.End{Token: 1, Holder: lock.Holder{Name: "cron"}, Cooldown: time.Minute}

@@ -23,11 +23,12 @@ func (t *Tracer) Released(e *service.ReleaseEvent) (failedRun trace.TraceID) {
 	return t.grantEnded(request{key: e.Key, namespace: e.Namespace, end: e.End, report: e.Report, state: e.TraceState}, &e.Trace)
 }
 
-// Expired is like Released, for an expired grant.
-func (t *Tracer) Expired(e *service.LeaseEvent) (failedRun trace.TraceID) {
+// Expired is like Released, for an expired grant. Within a rate limit, it records every expiry that is not the end of
+// a run, and returns the ID of its trace.
+func (t *Tracer) Expired(e *service.LeaseEvent) trace.TraceID {
 	var noCaller wire.Trace
-	if t == nil || t.unwanted(&e.End, &noCaller) {
-		return failedRun
+	if t == nil {
+		return trace.TraceID{}
 	}
 	return t.grantEnded(request{key: e.Key, namespace: e.Namespace, end: e.End}, &noCaller)
 }
@@ -37,30 +38,66 @@ func (t *Tracer) unwanted(e *service.End, from *wire.Trace) bool {
 	return !e.Job && *from == (wire.Trace{}) && t.unrecorded(e.Token)
 }
 
-// grantEnded decides which spans the end of a grant gets. q has the facts of the end.
-func (t *Tracer) grantEnded(q request, from *wire.Trace) (failedRun trace.TraceID) {
+// grantEnded decides which spans the end of a grant gets. q has the facts of the end. It returns the trace of an
+// expiry or a failed run.
+func (t *Tracer) grantEnded(q request, from *wire.Trace) trace.TraceID {
 	token := q.end.Token
 	spans, known := t.spansOf(token)
 	t.place(&q, spans, known, from)
-	parent := q.parent
-	spans = q.grant
-	q.reason = ReasonLinked
-	if !spans.acquire.valid() {
-		q.reason = ReasonCaller
+	recorded := t.sampleEnd(&q)
+	if recorded {
+		t.recordEnd(&q, known)
 	}
 
-	if q.reason == ReasonLinked || parent.valid() && t.within(&t.callers, callerRate) {
-		spans.end = t.salt.end(token).below(parent)
-		q.id = spans.end
-		t.enqueue(q)
+	spans = q.grant
+	staysInMemory := q.reason == ReasonExpired && t.config.Callers == OnlyCallers // so a waiter must not link to it
+	if !staysInMemory {
+		spans.end = q.id
 	}
 	if known || spans.end.valid() {
 		t.held.remove(token)
 		t.ended.set(token, spans)
 	}
 
+	if q.mayBeLost() {
+		return q.id.trace
+	}
 	failed, _ := t.failed.get(token)
 	return failed.end.trace
+}
+
+// mayBeLost reports whether the end of a grant can be followed by Lost.
+func (q *request) mayBeLost() bool { return q.end.Expired && !q.end.Job }
+
+// sampleEnd decides whether and why the end of a grant is recorded.
+func (t *Tracer) sampleEnd(q *request) (recorded bool) {
+	switch {
+	case q.grant.acquire.valid():
+		q.reason = ReasonLinked
+		return true
+	case q.parent.valid():
+		q.reason = ReasonCaller
+		return t.within(&t.callers, callerRate)
+	case q.mayBeLost():
+		q.reason = ReasonExpired
+		return t.within(&t.expiries, lossRate)
+	}
+	return false
+}
+
+// recordEnd records the end of a grant and its hold. known is the result of spansOf.
+func (t *Tracer) recordEnd(q *request, known bool) {
+	q.id = t.salt.end(q.end.Token).below(q.parent)
+	spans := grantSpans{caller: q.grant.caller, end: q.id, state: q.state}
+	if known { // otherwise the acquire's span may not exist, so it can't be a parent
+		spans.acquire = q.grant.acquire
+	}
+	q.anchor = anchorOf(spans, q.parent)
+	q.endsHold = !q.end.Job && q.end.Held > 0
+	if q.mayBeLost() {
+		t.expired.set(q.end.Token, spans)
+	}
+	t.enqueue(*q)
 }
 
 // place sets the parent, the tracestate and the links of the end of a grant or a run. spans and known are the results of

@@ -3,6 +3,7 @@ package trace
 import (
 	"errors"
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 	"time"
@@ -27,14 +28,14 @@ type Settings struct {
 	Console bool
 	// Batches configures the exporter's queue (OTEL_BSP_*).
 	Batches BatchSettings
-	// Propagators are the configured propagators (OTEL_PROPAGATORS).
+	// Propagators is always W3C Trace Context, the only format that requests can carry.
 	Propagators propagation.TextMapPropagator
 }
 
 // BatchSettings configures how spans are batched and exported.
 type BatchSettings struct {
 	Delay   time.Duration // longest time that a span waits for its batch (OTEL_BSP_SCHEDULE_DELAY)
-	Timeout time.Duration // for the export of one batch (OTEL_BSP_EXPORT_TIMEOUT)
+	Timeout time.Duration // for the export of one batch; 0 for no limit (OTEL_BSP_EXPORT_TIMEOUT)
 	Queue   int           // maximum number of queued spans; more are dropped (OTEL_BSP_MAX_QUEUE_SIZE)
 	Batch   int           // number of spans at which a batch is sent at once (OTEL_BSP_MAX_EXPORT_BATCH_SIZE)
 }
@@ -46,7 +47,7 @@ func DefaultBatches() BatchSettings {
 	return BatchSettings{Delay: 5 * time.Second, Timeout: 30 * time.Second, Queue: 16384, Batch: 512}
 }
 
-// batchNumberMax bounds the numbers in OTEL_BSP_*. A million spans take about 700 MB.
+// batchNumberMax bounds the sizes in OTEL_BSP_*. A million spans take about 700 MB.
 const batchNumberMax = 1_000_000
 
 // OTLP protocols.
@@ -64,7 +65,7 @@ func ReadSettings(lookup func(string) (string, bool), sample float64) (Settings,
 		v, _ := lookup(name)
 		return strings.TrimSpace(v)
 	}
-	s := Settings{Sample: sample}
+	s := Settings{Sample: sample, Propagators: propagation.TraceContext{}}
 	var errs []error
 	var err error
 	switch v := strings.ToLower(env("OTEL_SDK_DISABLED")); v {
@@ -92,9 +93,9 @@ func ReadSettings(lookup func(string) (string, bool), sample float64) (Settings,
 	if s.Batches, err = batches(env); err != nil {
 		errs = append(errs, err)
 	}
-	if s.Propagators, err = propagators(env("OTEL_PROPAGATORS")); err != nil {
-		errs = append(errs, err)
-	}
+	errs = append(errs,
+		checkOtherSignal(env, "OTEL_METRICS_EXPORTER", "prometheus", "let your collector scrape /metrics on the console's port"),
+		checkOtherSignal(env, "OTEL_LOGS_EXPORTER", "console", "let your collector read the server's standard error"))
 	return s, errors.Join(errs...)
 }
 
@@ -169,42 +170,33 @@ func exporter(env func(string) string) (console bool, protocol string, err error
 func batches(env func(string) string) (BatchSettings, error) {
 	b := DefaultBatches()
 	var errs []error
-	read := func(name string, set func(int)) {
+	read := func(name string, least, most int, set func(int)) {
 		text := env(name)
 		if text == "" {
 			return
 		}
-		if n, err := strconv.Atoi(text); err == nil && n > 0 && n <= batchNumberMax {
+		if n, err := strconv.Atoi(text); err == nil && n >= least && n <= most {
 			set(n)
 		} else {
-			errs = append(errs, fmt.Errorf("%s: invalid value %q: must be a number from 1 to %d", name, text, batchNumberMax))
+			errs = append(errs, fmt.Errorf("%s: invalid value %q: must be a number from %d to %d", name, text, least, most))
 		}
 	}
-	read("OTEL_BSP_SCHEDULE_DELAY", func(n int) { b.Delay = time.Duration(n) * time.Millisecond })
-	read("OTEL_BSP_EXPORT_TIMEOUT", func(n int) { b.Timeout = time.Duration(n) * time.Millisecond })
-	read("OTEL_BSP_MAX_QUEUE_SIZE", func(n int) { b.Queue = n })
-	read("OTEL_BSP_MAX_EXPORT_BATCH_SIZE", func(n int) { b.Batch = n })
+	read("OTEL_BSP_SCHEDULE_DELAY", 0, math.MaxInt32, func(n int) { b.Delay = time.Duration(max(n, 1)) * time.Millisecond }) // the SDK spins at 0
+	read("OTEL_BSP_EXPORT_TIMEOUT", 0, math.MaxInt32, func(n int) { b.Timeout = time.Duration(n) * time.Millisecond })
+	read("OTEL_BSP_MAX_QUEUE_SIZE", 1, batchNumberMax, func(n int) { b.Queue = n })
+	read("OTEL_BSP_MAX_EXPORT_BATCH_SIZE", 1, batchNumberMax, func(n int) { b.Batch = n })
 	b.Batch = min(b.Batch, b.Queue)
 	return b, errors.Join(errs...)
 }
 
-// propagators parses a comma-separated list of propagators.
-func propagators(names string) (propagation.TextMapPropagator, error) {
-	if names == "" {
-		names = "tracecontext,baggage"
-	}
-	var list []propagation.TextMapPropagator
-	for name := range strings.SplitSeq(names, ",") {
-		switch strings.ToLower(strings.TrimSpace(name)) {
-		case "tracecontext":
-			list = append(list, propagation.TraceContext{})
-		case "baggage":
-			list = append(list, propagation.Baggage{})
-		case "none", "":
+// checkOtherSignal returns an error if a variable asks for an exporter of metrics or logs that the server doesn't have.
+func checkOtherSignal(env func(string) string, name, supported, advice string) error {
+	for value := range strings.SplitSeq(strings.ToLower(env(name)), ",") {
+		switch value = strings.TrimSpace(value); value {
+		case "", "none", supported:
 		default:
-			return propagation.NewCompositeTextMapPropagator(propagation.TraceContext{}, propagation.Baggage{}),
-				fmt.Errorf("OTEL_PROPAGATORS: unknown value %q: use tracecontext, baggage or none", name)
+			return fmt.Errorf("%s: unsupported value %q: %s", name, value, advice)
 		}
 	}
-	return propagation.NewCompositeTextMapPropagator(list...), nil
+	return nil
 }

@@ -13,7 +13,6 @@ func TestReadSettings(t *testing.T) {
 		sample    float64
 		protocol  string
 		console   bool
-		fields    string
 		fault     string
 	}{
 		{name: "nothing is set", sample: 0.25},
@@ -38,9 +37,12 @@ func TestReadSettings(t *testing.T) {
 		{name: "another protocol", env: otlp + " OTEL_EXPORTER_OTLP_PROTOCOL=thrift", sample: 0.25, protocol: ProtocolHTTP, fault: "OTEL_EXPORTER_OTLP_PROTOCOL"},
 		{name: "JSON", env: otlp + " OTEL_EXPORTER_OTLP_PROTOCOL=http/json", sample: 0.25, protocol: ProtocolJSON},
 		{name: "always_off exports nothing", env: otlp + " OTEL_TRACES_EXPORTER=console,otlp OTEL_TRACES_SAMPLER=always_off"},
-		{name: "one propagator", env: "OTEL_PROPAGATORS=tracecontext", sample: 0.25, fields: "traceparent tracestate"},
-		{name: "no propagator", env: "OTEL_PROPAGATORS=none", sample: 0.25, fields: "none"},
-		{name: "another propagator", env: "OTEL_PROPAGATORS=b3", sample: 0.25, fault: "OTEL_PROPAGATORS"},
+		{name: "the propagators of other programs", env: "OTEL_PROPAGATORS=b3", sample: 0.25},
+		{name: "no delay and no timeout", env: "OTEL_BSP_SCHEDULE_DELAY=0 OTEL_BSP_EXPORT_TIMEOUT=0", sample: 0.25},
+		{name: "no queue", env: "OTEL_BSP_MAX_QUEUE_SIZE=0", sample: 0.25, fault: "OTEL_BSP_MAX_QUEUE_SIZE"},
+		{name: "scraped metrics", env: "OTEL_METRICS_EXPORTER=prometheus OTEL_LOGS_EXPORTER=none", sample: 0.25},
+		{name: "pushed metrics", env: "OTEL_METRICS_EXPORTER=otlp", sample: 0.25, fault: "OTEL_METRICS_EXPORTER"},
+		{name: "pushed logs", env: "OTEL_LOGS_EXPORTER=console,otlp", sample: 0.25, fault: "OTEL_LOGS_EXPORTER"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			env := make(map[string]string)
@@ -54,24 +56,6 @@ func TestReadSettings(t *testing.T) {
 			}
 			if (err == nil) != (c.fault == "") || err != nil && !strings.HasPrefix(err.Error(), c.fault+": ") {
 				t.Errorf("got error %v, want one that names %q", err, c.fault)
-			}
-			want := map[string]string{"": "traceparent tracestate baggage", "none": ""}
-			fields, ok := want[c.fields]
-			if !ok {
-				fields = c.fields
-			}
-			got := make(map[string]bool)
-			for _, f := range s.Propagators.Fields() {
-				got[f] = true
-			}
-			for f := range strings.FieldsSeq(fields) {
-				if !got[f] {
-					t.Errorf("missing propagated field %q", f)
-				}
-				delete(got, f)
-			}
-			if len(got) > 0 {
-				t.Errorf("unexpected propagated fields: %v", got)
 			}
 		})
 	}

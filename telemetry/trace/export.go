@@ -35,17 +35,21 @@ type Service struct {
 
 // Exporter sends traces to a collector in batches.
 type Exporter struct {
-	batches   sdk.SpanProcessor
-	collector *otlptrace.Exporter
-	resource  *resource.Resource
-	scope     instrumentation.Scope
-	log       *slog.Logger
-	capacity  int64
-	queued    atomic.Int64 // spans in batches, at most capacity
-	failing   bool         // the last export failed; only used by ExportSpans
-	warned    bool         // a warning of the collector was logged; only used by ExportSpans
-	lost      atomic.Uint64
-	failures  atomic.Uint64
+	batches    sdk.SpanProcessor
+	collector  sdk.SpanExporter
+	limits     sdk.SpanLimits
+	open       context.Context // ends when close is called
+	markClosed context.CancelFunc
+	resource   *resource.Resource
+	scope      instrumentation.Scope
+	log        *slog.Logger
+	capacity   int64
+	queued     atomic.Int64 // spans in batches, at most capacity
+	failing    bool         // the last export failed; only used by ExportSpans
+	wrongPort  bool         // this failure was traced to a gRPC port; only used by ExportSpans
+	warned     bool         // a warning of the collector was logged; only used by ExportSpans
+	lost       atomic.Uint64
+	failures   atomic.Uint64
 }
 
 // NewExporter returns an exporter for one of the OTLP protocols. The standard OTEL_EXPORTER_OTLP_*
@@ -55,7 +59,7 @@ func NewExporter(ctx context.Context, protocol string, batches BatchSettings, s 
 	var client otlptrace.Client
 	switch protocol {
 	case ProtocolGRPC:
-		client = otlptracegrpc.NewClient()
+		client = otlptracegrpc.NewClient(otlptracegrpc.WithRetry(grpcRetries))
 	case ProtocolHTTP:
 		client = otlptracehttp.NewClient(otlptracehttp.WithEncoding(otlptracehttp.EncodingProtobuf))
 	case ProtocolJSON:
@@ -71,7 +75,8 @@ func NewExporter(ctx context.Context, protocol string, batches BatchSettings, s 
 	if err != nil {
 		return nil, fmt.Errorf("export traces: %w", err)
 	}
-	e := &Exporter{collector: collector, resource: r, log: log, capacity: int64(batches.Queue)}
+	e := &Exporter{collector: collector, resource: r, log: log, capacity: int64(batches.Queue), limits: sdk.NewSpanLimits()}
+	e.open, e.markClosed = context.WithCancel(context.Background())
 	e.scope = instrumentation.Scope{Name: scope, Version: s.Version}
 	e.batches = sdk.NewBatchSpanProcessor(e, sdk.WithMaxQueueSize(batches.Queue), sdk.WithMaxExportBatchSize(batches.Batch),
 		sdk.WithBatchTimeout(batches.Delay), sdk.WithExportTimeout(batches.Timeout))
@@ -109,6 +114,7 @@ func (e *Exporter) export(list []*Trace) {
 // linkTargets says what the link of each kind of span leads to.
 var linkTargets = map[string]string{
 	SpanAcquire: "holder_acquire", SpanQueue: "holder_end", SpanRelease: "acquire", SpanExpire: "acquire", SpanRun: "acquire",
+	spanLost: "acquire",
 }
 
 // span converts a span for the SDK. It has no other constructor for finished spans than that of its
@@ -127,11 +133,12 @@ func (e *Exporter) span(t *Trace, s *Span) sdk.ReadOnlySpan {
 	switch {
 	case !s.Parent.IsValid():
 	case s.ID == t.Spans[0].ID:
-		stub.Parent = id(s.Parent).WithRemote(true)
+		stub.Parent = id(s.Parent).WithRemote(!t.hasLocalParent)
 	default:
 		stub.Parent, stub.SpanKind = id(s.Parent), trace.SpanKindInternal
 	}
-	if s.Name == SpanRun { // it is not a request
+	describesWork := s.Name == SpanRun || s.Name == spanHold || s.Name == spanLost
+	if describesWork { // it is not a request
 		stub.SpanKind = trace.SpanKindInternal
 	}
 	for _, l := range s.Links {
@@ -140,13 +147,14 @@ func (e *Exporter) span(t *Trace, s *Span) sdk.ReadOnlySpan {
 	if s.Error != "" {
 		stub.Status = sdk.Status{Code: codes.Error, Description: s.Error}
 	}
+	applyLimits(&stub, &e.limits)
 	return stub.Snapshot()
 }
 
 // ExportSpans sends a batch to the collector and counts failures.
 func (e *Exporter) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) error {
 	e.queued.Add(-int64(len(spans)))
-	err := e.collector.ExportSpans(ctx, spans)
+	err := e.send(ctx, spans)
 	if lost := rejected(err, len(spans)); lost > 0 {
 		e.failures.Add(1)
 		e.lost.Add(uint64(lost))
@@ -156,15 +164,25 @@ func (e *Exporter) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) er
 		}
 		e.warned, err = true, nil
 	}
+	wrongPort := err != nil && grpcAnswer.MatchString(err.Error())
 	switch {
+	case wrongPort && !e.wrongPort:
+		e.log.Warn("trace export failed: the endpoint seems to expect gRPC, but the server sends HTTP: "+
+			"use the collector's HTTP port, usually 4318, or set OTEL_EXPORTER_OTLP_PROTOCOL=grpc", "error", reason(err))
 	case err != nil && !e.failing:
 		e.log.Warn("trace export failed: traces are lost until the collector accepts them", "error", reason(err))
 	case err == nil && e.failing:
 		e.log.Info("trace export recovered")
 	}
 	e.failing = err != nil
+	e.wrongPort = e.failing && (e.wrongPort || wrongPort)
 	return nil // the failure is logged and counted
 }
+
+// grpcAnswer matches the errors of an HTTP request to a gRPC server.
+var grpcAnswer = lazy.MustCompile(`malformed HTTP (response|status code|version) "\\x00\\x00` + // a frame of HTTP/2
+	`|readLoopPeekFailLocked: (%!w\()?<nil>` + // that frame came before the request was written
+	`|415 Unsupported Media Type \(body: \(empty\)\)`) // over TLS, both sides speak HTTP/2
 
 // partialSuccess matches the SDK's error for a batch that the collector accepted in part, or with a
 // warning. The type of that error is internal.
@@ -216,6 +234,7 @@ func (e *Exporter) Failures() uint64 {
 
 // close sends the queued spans until the context ends.
 func (e *Exporter) close(ctx context.Context) error {
+	e.markClosed()
 	err := e.batches.Shutdown(ctx)
 	if err != nil {
 		err = fmt.Errorf("export last traces: %w", errors.Join(err, e.Shutdown(ctx)))

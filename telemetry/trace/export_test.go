@@ -183,8 +183,8 @@ func TestACollectorGetsTheTraces(t *testing.T) {
 					}
 				}
 			}
-			if count != len(r.spans) || count != 7 {
-				t.Errorf("%d spans were sent, %d kept, want 7", len(r.spans), count)
+			if count != len(r.spans) || count != 8 {
+				t.Errorf("%d spans were sent, %d kept, want 8", len(r.spans), count)
 			}
 			if n := tracer.config.Exporter.Lost(); n != 0 {
 				t.Errorf("%d spans were lost", n)

@@ -22,6 +22,12 @@ const (
 	runRoot
 )
 
+// The numbers of the spans whose IDs derive from the end of a grant.
+const (
+	holdChild = iota + 1
+	lostChild
+)
+
 // id identifies a trace by its ID and that of its root span.
 type id struct {
 	trace trace.TraceID

@@ -19,7 +19,7 @@ const (
 // they can be viewed without a collector. Traces are built only when they are read. Its methods
 // are safe for concurrent use.
 type Ring struct {
-	build func(*request) *Trace
+	build func([]*Trace, *request) []*Trace
 
 	mu      sync.Mutex
 	recent  []request // a ring buffer once it is full
@@ -27,7 +27,7 @@ type Ring struct {
 	slowest [service.AcquirePaused + 1][]request // by result, the slowest first
 }
 
-func newRing(build func(*request) *Trace) *Ring { return &Ring{build: build} }
+func newRing(build func([]*Trace, *request) []*Trace) *Ring { return &Ring{build: build} }
 
 func (r *Ring) add(list []request) {
 	r.mu.Lock()
@@ -39,7 +39,9 @@ func (r *Ring) add(list []request) {
 			r.recent[r.next] = list[i]
 			r.next = (r.next + 1) % recentMax
 		}
-		if list[i].acquire != nil {
+		e := list[i].acquire
+		canBeSlow := e != nil && !e.StoodBy && !e.Standby()
+		if canBeSlow {
 			r.addSlow(&list[i])
 		}
 	}
@@ -65,11 +67,12 @@ func (r *Ring) Recent() []*Trace {
 	r.mu.Lock()
 	list := append(slices.Clone(r.recent[r.next:]), r.recent[:r.next]...)
 	r.mu.Unlock()
-	slices.Reverse(list)
-	return r.traces(list)
+	traces := r.traces(list)
+	slices.Reverse(traces)
+	return traces
 }
 
-// Slowest returns the slowest acquires with an outcome, the slowest first. The outcome is the
+// Slowest returns the slowest acquires with an outcome, the slowest first, without standbys. The outcome is the
 // string of a service.AcquireResult.
 func (r *Ring) Slowest(outcome string) []*Trace {
 	for result := range r.slowest {
@@ -84,9 +87,9 @@ func (r *Ring) Slowest(outcome string) []*Trace {
 }
 
 func (r *Ring) traces(list []request) []*Trace {
-	traces := make([]*Trace, len(list))
+	traces := make([]*Trace, 0, len(list))
 	for i := range list {
-		traces[i] = r.build(&list[i])
+		traces = r.build(traces, &list[i])
 	}
 	return traces
 }

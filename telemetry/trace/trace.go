@@ -25,7 +25,9 @@ const (
 	SpanDeliver = "deliver" // from the outcome to writing the reply
 	SpanRelease = "release"
 	SpanExpire  = "expire"
-	SpanRun     = "run" // a run of a job, from its start to its end
+	SpanRun     = "run"  // a run of a job, from its start to its end
+	spanHold    = "hold" // any other grant, from its start to its end
+	spanLost    = "lost" // from the end of a lease to the first renewal or release after it
 )
 
 // Span attributes.
@@ -64,6 +66,9 @@ const (
 	roleAttr        = attribute.Key("ticketing.role")
 	reasonAttr      = attribute.Key("ticketing.sampling_reason")
 	heldAttr        = attribute.Key("ticketing.held_s")
+	holdOutcomeAttr = attribute.Key("ticketing.hold.outcome")
+	lateAttr        = attribute.Key("ticketing.late_s")
+	lateRequestAttr = attribute.Key("ticketing.late_request")
 	slotsAttr       = attribute.Key("ticketing.slots")
 	workAttr        = attribute.Key("ticketing.work.outcome")
 	exitCodeAttr    = attribute.Key("ticketing.work.exit_code")
@@ -75,13 +80,15 @@ const (
 	commandsAttr    = attribute.Key("ticketing.raft.commands")
 )
 
-// Trace is the trace of one acquire, release, expiry or run. Those of one caller's trace have the same ID.
+// Trace is the trace of one acquire, hold, release, expiry, loss or run. Those of one caller's trace have the same ID.
 type Trace struct {
 	ID      trace.TraceID
 	Key     string           // or its hash, with Config.HashKeys
-	Outcome string           // of an acquire or a run; "" for a release or expiry
+	Outcome string           // of an acquire or a run; otherwise ""
 	State   trace.TraceState // the caller's
 	Spans   []Span           // starts with the root
+
+	hasLocalParent bool // the root is the child of one of the server's own spans
 }
 
 // Duration returns the duration of the root span.
@@ -95,7 +102,7 @@ type Span struct {
 	Start, End time.Time
 	Attributes []attribute.KeyValue
 	Links      []trace.SpanContext
-	Error      string // set only for a failed run, or if the server caused the failure
+	Error      string // set only for a failed run or a lost lock, or if the server caused the failure
 }
 
 // faults describes the outcomes that are the server's fault.
@@ -104,16 +111,27 @@ var faults = map[service.AcquireResult]string{
 	service.AcquireUnknown:   "leadership ended before the outcome was known",
 }
 
-func (t *Tracer) traceOf(q *request) *Trace {
+// appendTraces appends the trace of a request, after that of the hold that it has ended.
+func (t *Tracer) appendTraces(list []*Trace, q *request) []*Trace {
+	if q.endsHold {
+		list = append(list, t.complete(t.holdTrace(q), q))
+	}
 	var built *Trace
 	switch {
 	case q.acquire != nil:
 		built = t.acquireTrace(q)
 	case q.run != nil:
 		built = t.runTrace(q)
+	case q.late != nil:
+		built = t.lostTrace(q)
 	default:
 		built = t.endTrace(q)
 	}
+	return append(list, t.complete(built, q))
+}
+
+// complete adds what all kinds of traces have.
+func (t *Tracer) complete(built *Trace, q *request) *Trace {
 	built.Spans[0].Attributes = t.appendPlace(built.Spans[0].Attributes, q)
 	if q.parent.valid() {
 		built.State, _ = trace.ParseTraceState(q.state) // W3C Trace Context allows dropping an invalid one
@@ -123,19 +141,26 @@ func (t *Tracer) traceOf(q *request) *Trace {
 
 // appendPlace appends the namespace and the server of a request.
 func (t *Tracer) appendPlace(list []attribute.KeyValue, q *request) []attribute.KeyValue {
-	namespace := q.namespace
+	namespace, overHTTP := q.namespace, q.end.Stateless
 	if q.acquire != nil {
-		namespace = q.acquire.Namespace
+		namespace, overHTTP = q.acquire.Namespace, q.acquire.Stateless
 	}
 	if namespace != nil && !t.config.HashKeys { // a prefix is a part of the key
 		list = append(list, namespaceAttr.String(namespace.Prefix))
 	}
 	host, port, err := net.SplitHostPort(t.config.Address)
-	if err != nil {
+	if err != nil || q.late != nil { // a loss doesn't say which port its client uses
 		return list
 	}
 	number, _ := strconv.Atoi(port)
-	return append(list, serverAttr.String(host), serverPortAttr.Int(number))
+	if overHTTP {
+		number = t.config.HTTPPort
+	}
+	list = append(list, serverAttr.String(host))
+	if number != 0 {
+		list = append(list, serverPortAttr.Int(number))
+	}
+	return list
 }
 
 func (t *Tracer) acquireTrace(q *request) *Trace {
@@ -291,6 +316,11 @@ func (t *Tracer) key(key string) string {
 	if !t.config.HashKeys {
 		return key
 	}
+	return KeyHash(key)
+}
+
+// KeyHash returns the text that replaces a key with Config.HashKeys.
+func KeyHash(key string) string {
 	sum := sha256.Sum256([]byte(key))
 	return hex.EncodeToString(sum[:8])
 }

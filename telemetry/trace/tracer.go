@@ -44,6 +44,8 @@ type Config struct {
 	Node string
 	// Address is the address that clients connect to, as HOST:PORT. It may be empty.
 	Address string
+	// HTTPPort replaces the port of Address for requests of the HTTP API. It is 0 if it is unknown.
+	HTTPPort int
 	// Salt makes trace IDs unique. It must be the same on all nodes of a cluster and different for
 	// each cluster.
 	Salt string
@@ -70,6 +72,8 @@ const (
 	ReasonLinked  // another recorded trace links to it
 	ReasonCaller  // the caller has sampled its trace
 	ReasonFailed  // a run of a job did not succeed
+	ReasonExpired // a lease has expired
+	ReasonLost    // a holder has lost its lock
 	reasonCount
 )
 
@@ -77,7 +81,7 @@ const (
 func (w Reason) String() string {
 	return [...]string{
 		ReasonRatio: "ratio", ReasonSlow: "slow", ReasonUnknown: "unknown", ReasonLinked: "link", ReasonCaller: "caller",
-		ReasonFailed: "failed",
+		ReasonFailed: "failed", ReasonExpired: "expired", ReasonLost: "lost",
 	}[w]
 }
 
@@ -93,6 +97,8 @@ type Tracer struct {
 	held, ended                  grants // separate, so that many short grants don't displace a long one
 	failed                       grants // the spans of failed runs, as their ends
 	callers, successes, failures rate   // separate, so that busy callers don't hide a failed run
+	expired                      grants // their holders may still come back
+	expiries, losses             rate
 
 	limited atomic.Uint64
 	dropped atomic.Uint64
@@ -123,6 +129,10 @@ type request struct {
 	end       service.End
 	report    lock.Report
 	run       *lock.Run // nil for a grant
+
+	endsHold bool
+	late     *service.LateRequest // only for a lost lock
+	anchor   anchor               // of the hold or the loss
 }
 
 // took returns the duration of an acquire, including its reply.
@@ -145,7 +155,7 @@ func New(c Config) *Tracer {
 		config: c, salt: salt(hash(c.Salt)), ratio: newRatio(c.Sample),
 		wake: make(chan struct{}, 1), done: make(chan struct{}),
 	}
-	t.ring = newRing(t.traceOf)
+	t.ring = newRing(t.appendTraces)
 	go t.run()
 	return t
 }
@@ -196,8 +206,8 @@ func (t *Tracer) Acquire(e *service.AcquireEvent) (id trace.TraceID, answered fu
 // waitContinues reports whether the client will send the acquire again. Only the end of its wait can
 // be slow.
 func waitContinues(e *service.AcquireEvent) bool {
-	rejected := e.Result == service.AcquireRedirected || e.Result == service.AcquireBusy && e.Refused != service.RefusedDropped
-	return e.Result == service.AcquireInterrupted || e.Attempt > 0 && rejected || e.Standby()
+	isRedirected := e.Attempt > 0 && e.Result == service.AcquireRedirected
+	return e.Result == service.AcquireInterrupted || isRedirected || e.Standby()
 }
 
 // record prepares the trace of an acquire. It is complete when answered is called.
@@ -241,6 +251,9 @@ func (t *Tracer) knownSpans(token uint64) grantSpans {
 // enqueue queues a finished request for run, or drops it.
 func (t *Tracer) enqueue(p request) {
 	p.over = time.Now()
+	if p.acquire != nil {
+		p.over = p.over.Add(-p.acquire.Delayed)
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
@@ -305,9 +318,11 @@ func (t *Tracer) process(list []request) {
 		if t.config.Callers == OnlyCallers && !q.parent.valid() && !q.wanted {
 			continue
 		}
-		traces = append(traces, t.traceOf(q))
-		if t.config.Console != nil {
-			console{t.config.Console}.write(traces[len(traces)-1])
+		traces = t.appendTraces(traces, q)
+	}
+	if t.config.Console != nil {
+		for _, built := range traces {
+			console{t.config.Console}.write(built)
 		}
 	}
 	if t.config.Exporter != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -50,6 +51,8 @@ func show(t *Trace) string {
 	}
 	return b.String()
 }
+
+func isHold(t *Trace) bool { return t.Spans[0].Name == spanHold }
 
 // record returns the traces of the events that f reports, the oldest first.
 func record(t *testing.T, c Config, f func(*Tracer)) []*Trace {
@@ -139,7 +142,7 @@ func TestSpansOfEachOutcome(t *testing.T) {
 					acquired(tr, &c.event)
 				})
 				got := ""
-				for _, trace := range traces {
+				for _, trace := range slices.DeleteFunc(traces, isHold) {
 					got += strings.ReplaceAll(show(trace), "sampling_reason=link", "sampling_reason=ratio")
 				}
 				if got != c.want {
@@ -150,7 +153,7 @@ func TestSpansOfEachOutcome(t *testing.T) {
 	}
 }
 
-// The acquire and the end of the grant are separate, short traces, however long the lock is held
+// Apart from the hold, the acquire and the end of the grant are separate, short traces, however long the lock is held
 // and however often it is renewed.
 func TestLongHeldLockHasTwoShortTraces(t *testing.T) {
 	const months = 90 * 24 * time.Hour
@@ -163,6 +166,7 @@ func TestLongHeldLockHasTwoShortTraces(t *testing.T) {
 				Token: 7, Renewals: 1555200, At: time.Now(), Took: time.Millisecond, Held: months,
 			}})
 		})
+		traces = slices.DeleteFunc(traces, isHold)
 		if len(traces) != 2 {
 			t.Fatalf("got %d traces, want 2", len(traces))
 		}

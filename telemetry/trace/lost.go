@@ -1,0 +1,50 @@
+package trace
+
+import (
+	"go.opentelemetry.io/otel/trace"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/service"
+)
+
+// lossRate is how many lost locks are recorded per second, and how many expiries that nothing else has sampled.
+const lossRate = 100
+
+// Lost records the error span of a lost lock, and returns its trace ID. Beyond the rate limit, the ID is zero.
+func (t *Tracer) Lost(late *service.LateRequest) trace.TraceID {
+	if t == nil {
+		return trace.TraceID{}
+	}
+	allowed := t.within(&t.losses, lossRate)
+	if !allowed {
+		return trace.TraceID{}
+	}
+
+	spans, _ := t.expired.get(late.Token)
+	t.expired.remove(late.Token)
+	q := request{reason: ReasonLost, key: late.Key, namespace: late.Namespace, late: new(*late), state: late.TraceState}
+	t.place(&q, spans, true, &late.Trace)
+	q.anchor = anchorOf(spans, q.parent)
+	end := t.salt.end(late.Token) // in the trace in which an earlier leader has recorded the expiry, if that had no caller
+	q.id = id{end.trace, t.childOf(end, lostChild)}.below(q.anchor.id)
+	t.enqueue(q)
+	return q.id.trace
+}
+
+// lostTrace returns the span from the end of a lease to the request that came too late.
+func (t *Tracer) lostTrace(q *request) *Trace {
+	late := q.late
+	noticed := q.clock(late.At)
+	span := Span{
+		ID: q.id.span, Parent: q.anchor.span, Name: spanLost, Start: noticed.Add(-late.After), End: noticed,
+		Error: "the lease expired while its holder was still using the lock", Links: linksTo(q.grant.acquire),
+	}
+	operation := "release"
+	if late.Renewal {
+		operation = "renew"
+	}
+	span.Attributes = append(t.common(q.key, late.Owner, late.Token, late.Holder, q.reason),
+		errorTypeAttr.String(lock.Lost.String()), lateAttr.Float64(late.After.Seconds()), lateRequestAttr.String(operation),
+		leaseAttr.Float64(late.Lease.Seconds()), heldAttr.Float64(late.Held.Seconds()))
+	return &Trace{ID: q.id.trace, Key: t.key(q.key), Spans: []Span{span}, hasLocalParent: !q.anchor.isCaller}
+}
