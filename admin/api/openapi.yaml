@@ -1012,14 +1012,14 @@ paths:
           in: query
           required: false
           schema: {type: string}
-          description: "only acquires with this outcome"
+          description: "only acquires with this outcome; `expired` and `lost` select expired leases and lost locks"
         - name: slowest
           in: query
           required: false
           schema:
             type: string
             enum: ["0", "1"]
-          description: "set to 1 to list the slowest acquires since the server started. Requires `outcome`"
+          description: "set to 1 to list the slowest acquires since the server started, without standbys. Requires `outcome`"
         - name: key
           in: query
           required: false
@@ -4946,14 +4946,23 @@ components:
         sampling_reason:
           type: string
           description: >-
-            why the trace was recorded: caller, sampled, slow, unknown outcome, linked from another trace, or a failed
-            run
+            why the trace was recorded: caller, sampled, slow, unknown outcome, linked from another trace, a failed
+            run, an expired lease, or a lost lock
+        name:
+          type: string
+          description: "name of the first span: acquire, release, expire, lost or run"
+        standby:
+          type: boolean
+          description: "the acquire waited on purpose, to take over from the holder"
     Traces:
       type: object
       additionalProperties: false
       required: [tracing, traces]
       properties:
         tracing: {type: boolean}
+        oldest_ago_ms:
+          type: integer
+          description: "age of the oldest trace that was searched for this list"
         traces:
           type: array
           items: {$ref: "#/components/schemas/TraceRow"}
@@ -4974,6 +4983,9 @@ components:
         id: {type: string}
         parent: {type: string}
         name: {type: string}
+        trace:
+          type: string
+          description: "id of its trace; only in `grant_spans`"
         start_ms: {type: number}
         duration_ms: {type: number}
         attributes:
@@ -4997,6 +5009,12 @@ components:
         ago_ms: {type: integer}
         spans:
           type: array
+          items: {$ref: "#/components/schemas/Span"}
+        grant_spans:
+          type: array
+          description: >-
+            the first span of each trace in memory with the same fencing token, such as its acquire, hold and release.
+            Their `start_ms` counts from the earliest one
           items: {$ref: "#/components/schemas/Span"}
     Event:
       type: object

@@ -35,6 +35,25 @@ func (t *Trace) root() string {
 	return t.Spans[0].ID
 }
 
+// name returns the name of the first span.
+func (t *Trace) name() string {
+	if len(t.Spans) == 0 {
+		return ""
+	}
+	return t.Spans[0].Name
+}
+
+// endOutcomes are the outcomes that select traces by their names, because those have none of their own.
+var endOutcomes = map[string]string{"expire": "expired", "lost": "lost"}
+
+// isListed reports whether a trace matches a key and an outcome, which may be empty. A hold appears only beside the
+// other spans of its grant.
+func (t *Trace) isListed(key, outcome string) bool {
+	hasKey := key == "" || t.Key == key
+	hasOutcome := outcome == "" || t.Outcome == outcome || endOutcomes[t.name()] == outcome
+	return hasKey && hasOutcome && t.name() != "hold"
+}
+
 // attribute returns an attribute of the first span, or "".
 func (t *Trace) attribute(name string) string {
 	if len(t.Spans) == 0 {
@@ -78,11 +97,14 @@ type traceRow struct {
 	Span    string `json:"span"`
 	Client  string `json:"client,omitempty"`
 	Cause   string `json:"wait_cause_text,omitempty"`
+	Name    string `json:"name,omitempty"`
+	Standby bool   `json:"standby,omitempty"`
 }
 
 type tracesForm struct {
 	Tracing bool       `json:"tracing"`
 	Traces  []traceRow `json:"traces"`
+	Reach   int64      `json:"oldest_ago_ms,omitempty"` // of the traces that were searched
 }
 
 func (a *API) traces(w http.ResponseWriter, r *http.Request) error {
@@ -117,12 +139,16 @@ func (a *API) traces(w http.ResponseWriter, r *http.Request) error {
 		if len(f.Traces) == limit {
 			break
 		}
-		if key := v.Get("key"); key != "" && t.Key != key || outcome != "" && t.Outcome != outcome {
+		ago := max(0, now.Sub(t.Began.Add(t.Took)).Milliseconds())
+		if t.name() != "run" { // its result can arrive days late
+			f.Reach = max(f.Reach, ago)
+		}
+		if !t.isListed(v.Get("key"), outcome) {
 			continue
 		}
 		f.Traces = append(f.Traces, traceRow{
-			t.ID, t.Key, t.Outcome, t.Owner, max(0, now.Sub(t.Began.Add(t.Took)).Milliseconds()), t.Took.Milliseconds(), t.KeptFor, t.root(),
-			t.attribute("ticketing.client"), t.attribute("ticketing.wait_cause_text"),
+			t.ID, t.Key, t.Outcome, t.Owner, ago, t.Took.Milliseconds(), t.KeptFor, t.root(),
+			t.attribute("ticketing.client"), t.attribute("ticketing.wait_cause_text"), t.name(), t.attribute("ticketing.standby") == "true",
 		})
 	}
 	answer.JSON(w, f)
@@ -152,6 +178,7 @@ type spanForm struct {
 	Attributes map[string]string `json:"attributes"`
 	Links      []SpanLink        `json:"links"`
 	Error      string            `json:"error"`
+	Trace      string            `json:"trace,omitempty"` // only among the spans of a grant
 }
 
 type traceForm struct {
@@ -161,6 +188,7 @@ type traceForm struct {
 	Took    float64    `json:"duration_ms"`
 	Ago     int64      `json:"ago_ms"`
 	Spans   []spanForm `json:"spans"`
+	Grant   []spanForm `json:"grant_spans,omitempty"`
 }
 
 func (a *API) trace(w http.ResponseWriter, r *http.Request) error {
@@ -177,23 +205,42 @@ func (a *API) trace(w http.ResponseWriter, r *http.Request) error {
 		Ago: max(0, time.Since(t.Began.Add(t.Took)).Milliseconds()),
 	}
 	for _, s := range t.Spans {
-		links := s.Links
-		if links == nil {
-			links = []SpanLink{}
-		}
-		f.Spans = append(f.Spans, spanForm{
-			ID: s.ID, Parent: s.Parent, Name: s.Name, Start: inMS(s.Began.Sub(t.Began)), Took: inMS(s.Took),
-			Attributes: s.Attributes, Links: links, Error: s.Error,
-		})
+		f.Spans = append(f.Spans, spanFormOf(&s, t.Began))
 	}
+	f.Grant = a.spansOfGrant(t.attribute(tokenAttribute))
 	answer.JSON(w, f)
 	return nil
+}
+
+func spanFormOf(s *Span, origin time.Time) spanForm {
+	return spanForm{
+		ID: s.ID, Parent: s.Parent, Name: s.Name, Start: inMS(s.Began.Sub(origin)), Took: inMS(s.Took),
+		Attributes: s.Attributes, Links: append([]SpanLink{}, s.Links...), Error: s.Error,
+	}
+}
+
+// spansOfGrant returns the first span of each trace with a fencing token, in the order in which they were recorded.
+func (a *API) spansOfGrant(token string) (spans []spanForm) {
+	if token == "" {
+		return nil
+	}
+	list := a.tracesOfGrant(token)
+	if len(list) == 0 {
+		return nil
+	}
+	first := slices.MinFunc(list, func(a, b Trace) int { return a.Began.Compare(b.Began) })
+	for _, t := range slices.Backward(list) {
+		span := spanFormOf(&t.Spans[0], first.Began)
+		span.Trace = t.ID
+		spans = append(spans, span)
+	}
+	return spans
 }
 
 func inMS(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
 // findTrace returns the trace with this id, or nil. It searches all traces in memory, which are a
-// few hundred. Without a span, it prefers the newest acquire.
+// few hundred. Without a span, it prefers the newest acquire, and then the newest of the others.
 func (a *API) findTrace(id, span string) (found *Trace) {
 	if a.Traces == nil {
 		return nil
@@ -204,7 +251,10 @@ func (a *API) findTrace(id, span string) (found *Trace) {
 	}
 	for _, list := range lists {
 		for i := range list {
-			if t := &list[i]; t.ID == id && (span == "" || t.root() == span) && (found == nil || found.Outcome == "") {
+			t := &list[i]
+			matches := t.ID == id && (span == "" || t.root() == span)
+			isBetter := found == nil || found.Outcome == "" && t.Outcome != ""
+			if matches && isBetter {
 				found = t
 			}
 		}

@@ -54,8 +54,7 @@ export function kindName(kind) {
 function reasonOf({ kind, text = '' }) {
   if (kind === 'skipped') return 'The job had already succeeded, and wasn’t due again yet.';
   if (kind === 'paused') return 'An admin had paused the job.';
-  if (kind === 'interrupted')
-    return 'One request ended, such as an HTTP poll, and the client keeps waiting with its next one.';
+  if (kind === 'interrupted') return 'This node stopped serving, and the client keeps waiting at the next leader.';
   return kind === 'rejected' || kind === 'busy' ? rejectionOf(text).why : '';
 }
 

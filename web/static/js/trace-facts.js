@@ -12,7 +12,9 @@ const samplingReasons = {
   slow: 'It was slow',
   unknown: 'Its outcome is unknown',
   failed: 'It failed',
-  link: 'A traced acquire waited for it',
+  link: 'It belongs to a traced acquire',
+  expired: 'Its lease expired',
+  lost: 'The lock was lost',
 };
 
 /** @param {string} seconds */
@@ -38,6 +40,7 @@ const formats = [
   ['Waiters ahead', 'ticketing.queue_position', queuePlace],
   ['Mode', 'ticketing.slots', (slots) => modeOf(Number(slots))],
   ['Held for', 'ticketing.held_s', length],
+  ['Too late by', 'ticketing.late_s', length],
   ['Renewed', 'ticketing.renewals', (n) => times(Number(n))],
   ['Result of the work', 'ticketing.work.outcome', (outcome) => resultOf({ kind: 'released', outcome }).name],
   ['Exit code', 'ticketing.work.exit_code', String],
@@ -57,3 +60,14 @@ export function traceFacts(attributes) {
   const facts = known.map(([label, attribute, format]) => [label, format(attributes[attribute])]);
   return facts.filter(([, text]) => text !== '');
 }
+
+/**
+ * The results of the traces that have no outcome, by the name of their first span.
+ * @type {Record<string, {result: string, css: string, means: string} | undefined>}
+ */
+export const grantResults = {
+  hold: { result: 'held', css: 'muted', means: 'the client held the lock' },
+  release: { result: 'released', css: 'muted', means: 'the holder released the lock' },
+  expire: { result: 'expired', css: 'kind warn', means: 'the lease expired' },
+  lost: { result: 'lost', css: 'kind bad', means: 'the holder outlasted its lease' },
+};

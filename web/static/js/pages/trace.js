@@ -1,14 +1,15 @@
-// One trace: where an acquire spent its time.
-import { html, Title, Key, RawJson, Result, Who } from '../ui.js';
+// One trace: where a request spent its time, and what became of its lock.
+import { html, Title, Key, RawJson, Who } from '../ui.js';
 import { fine } from '../format.js';
 import { answered, arrival, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { Time } from '../parts/time.js';
+import { TraceResult } from '../parts/trace-result.js';
 import { back, currentPage, href } from '../state.js';
 import { useKeys } from '../keyboard.js';
 import { entryOf, pastEvent } from '../history/entry.js';
 import { Story } from '../history/list.js';
-import { traceFacts } from '../trace-facts.js';
+import { grantResults, traceFacts } from '../trace-facts.js';
 import { whyLink } from '../timeline.js';
 
 export function TracePage() {
@@ -22,17 +23,18 @@ export function TracePage() {
       <section class="card span-8">
         <header>
           <h2><${Key} of=${t.key} /></h2>
-          ${t.outcome && html`<${Result} of=${{ kind: t.outcome }} />`}
+          <${TraceResult} outcome=${t.outcome} name=${t.spans[0]?.name} />
           <span class="muted">${fine(t.duration_ms)}, until <${Time} at=${at} /></span>
         </header>
         ${t.outcome && html`<${Why} of=${eventOf(t, at)} />`}
         <div class="waterfall">${t.spans.map((s) => spanRow(s, t))}</div>
+        <${WholeLock} of=${t} />
       </section>
       <section class="card span-4 trace-facts"><header><h2>Details</h2></header><${Facts} of=${factsOf(t, at)} /></section>
       <${RawJson} of=${t} />
     </div>`;
   });
-  return html`<${Title} title="Trace" question="Where this acquire spent its time">
+  return html`<${Title} title="Trace" question="Where this request spent its time">
       <a class="button" href=${href('/traces')}>All traces</a>
     </${Title}>
     ${content}`;
@@ -88,8 +90,6 @@ const means = {
   queue: 'waiting in the queue',
   commit: 'storing the grant',
   deliver: 'sending the response',
-  release: 'the holder released the lock',
-  expire: 'the lease expired',
   run: 'the run of a job',
 };
 
@@ -98,25 +98,45 @@ const linkNames = { queue: 'Show what ended the wait', acquire: 'Show the holder
 
 /** @param {Api.Span} s @param {Api.Trace} trace */
 function spanRow(s, trace) {
-  const all = Math.max(trace.duration_ms, 0.001);
-  const place = {
-    left: `min(${(100 * s.start_ms) / all}%, 100% - 3px)`,
-    width: `${Math.min(100, (100 * s.duration_ms) / all)}%`,
-  };
-  const label = `${s.name}: starts after ${fine(s.start_ms)}, takes ${fine(s.duration_ms)}`;
   const isChild = s !== trace.spans[0];
   const links = s.links.map(
     ({ trace: id, span }) =>
       html`<a href=${href('/trace', { id, span })}>${linkNames[s.name] ?? 'Show the acquire'}</a>`,
   );
-  return html`<div class="span ${s.name} ${s.error ? 'failed' : ''}">
-      <span>${isChild && html`<span aria-hidden="true">└ </span>`}<b>${s.name}</b></span>
-      <div class="lane" role="img" aria-label=${label}><i style=${place}></i></div>
-      <span class="took">${fine(s.duration_ms)}</span>
-    </div>
+  return html`${spanBar(s, trace.duration_ms, html`${isChild && html`<span aria-hidden="true">└ </span>`}<b>${s.name}</b>`)}
     <div class="meaning">
-      <span>${means[s.name]}</span>
+      ${s.error ? html`<b>${s.error}</b>` : html`<span>${means[s.name] ?? grantResults[s.name]?.means}</span>`}
       ${links}
-      ${s.error && html`<b>${s.error}</b>`}
     </div>`;
+}
+
+/** @param {Api.Span} s @param {number} total the length of the lane in ms @param {Content} name */
+function spanBar(s, total, name) {
+  const all = Math.max(total, 0.001);
+  const place = {
+    left: `min(${(100 * s.start_ms) / all}%, 100% - 3px)`,
+    width: `${Math.min(100, (100 * s.duration_ms) / all)}%`,
+  };
+  const label = `${s.name}: starts after ${fine(s.start_ms)}, takes ${fine(s.duration_ms)}`;
+  return html`<div class="span ${s.name} ${s.error ? 'failed' : ''}">
+    <span>${name}</span>
+    <div class="lane" role="img" aria-label=${label}><i style=${place}></i></div>
+    <span class="took">${fine(s.duration_ms)}</span>
+  </div>`;
+}
+
+/** All spans of the trace's grant on a scale of their own, because a hold can dwarf its acquire. @param {{of: Api.Trace}} props */
+function WholeLock({ of: trace }) {
+  const spans = trace.grant_spans ?? [];
+  if (spans.length < 2) return null;
+  const total = Math.max(...spans.map((s) => s.start_ms + s.duration_ms));
+  /** @param {Api.Span} s */
+  const name = (s) =>
+    s.id === trace.spans[0].id
+      ? html`<b>${s.name}</b>`
+      : html`<a href=${href('/trace', { id: s.trace ?? '', span: s.id })}>${s.name}</a>`;
+  return html`<div class="waterfall whole-lock">
+    <h3>All spans of this lock</h3>
+    ${spans.map((s) => spanBar(s, total, name(s)))}
+  </div>`;
 }
