@@ -30,6 +30,7 @@ func (n *Node) startHTTP(cfg config.Config, o Options, listenerTLS *tls.Config, 
 	c := httpapi.Config{
 		Service: n.service, Node: n, Durable: n.cluster != nil, Tokens: tokens(cfg), TLS: n.reloadable(listenerTLS),
 		MaxConnections: cfg.HTTP.MaxConnections, Logger: n.log, Gate: o.Credentials, Refused: n.refusals.Note, Adopt: adopt,
+		Reporter: httpReporter{n, o.Server},
 	}
 	c.Observer, _ = o.Server.(HTTPObserver)
 	if cfg.Clustered() {
@@ -42,6 +43,25 @@ func (n *Node) startHTTP(cfg config.Config, o Options, listenerTLS *tls.Config, 
 	if n.httpListener != nil {
 		n.http.Serve(n.httpListener, func(err error) { n.fail(fmt.Errorf("HTTP API: %w", err)) })
 	}
+}
+
+// httpReporter reports the connections of the HTTP API like those of the lock port.
+type httpReporter struct {
+	node     *Node
+	observer server.Observer // may be nil
+}
+
+func (r httpReporter) Opened() {
+	if r.observer != nil {
+		r.observer.ConnectionOpened()
+	}
+}
+
+func (r httpReporter) Closed(c server.ClosedConnection) {
+	if c.TLS && c.Err != nil {
+		c.Err = r.node.explainTLS(c.Err)
+	}
+	r.node.server.Report(c)
 }
 
 // HTTPAddr returns the address of the HTTP API, or nil if it is off.

@@ -152,7 +152,7 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 		Gate:           o.Credentials,
 		Adopt:          adopt,
 		Refused:        n.refusals.Note,
-		ExplainTLS:     func(err error) error { return certs.Explain(err, certs.Served(n.tls.Load())) },
+		ExplainTLS:     n.explainTLS,
 	})
 	n.startHTTP(cfg, o, listenerTLS, adopt)
 	if n.cluster != nil {
@@ -165,6 +165,8 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 	n.log.Info("locks are kept in memory and are lost on restart; use --data-dir to keep them")
 	return n, nil
 }
+
+func (n *Node) explainTLS(err error) error { return certs.Explain(err, certs.Served(n.tls.Load())) }
 
 // startService creates the service, and the cluster unless locks are only in memory.
 func (n *Node) startService(ctx context.Context, cfg config.Config, o Options) error {

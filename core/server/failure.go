@@ -2,8 +2,10 @@ package server
 
 import (
 	"context"
+	"errors"
+	"io"
 	"log/slog"
-	"time"
+	"syscall"
 )
 
 // failure is the log message for a failed handshake or a rejected connection.
@@ -23,30 +25,67 @@ var failures = map[CloseReason]failure{
 	ClosedHandshake:        {slog.LevelInfo, "client handshake failed"},
 }
 
-// report logs the end of a connection and notifies the observer.
-func (s *Server) report(c *conn, reason CloseReason) {
-	lasted := time.Since(c.opened)
-	s.observer.ConnectionClosed(reason, lasted)
-	if f, ok := failures[reason]; ok {
-		s.logFailure(c, f, reason)
+// clientObserver is the optional part of an Observer that learns whose connection has ended. It gets no health checks.
+type clientObserver interface{ ClientLeft(ClosedConnection) }
+
+// Report lists, logs and counts the end of a connection. The HTTP API calls it too, so that the clients of both
+// ports appear in the same places. It doesn't block.
+func (s *Server) Report(c ClosedConnection) {
+	isCheck := c.isHealthCheck()
+	if !isCheck {
+		s.closedConns.put(c)
+		if o, ok := s.observer.(clientObserver); ok {
+			o.ClientLeft(c)
+		}
 	}
-	s.log.Debug("connection closed", "remote", c.socket.RemoteAddr(), "client", c.firstToken.name, "reason", string(reason), "duration", lasted)
+	if isCheck && c.HTTP { // on the lock port, the released metrics count a check as a failed handshake
+		c.Reason = ClosedByClient
+	}
+
+	lasted := c.At.Sub(c.Since)
+	s.observer.ConnectionClosed(c.Reason, lasted)
+	if f, ok := failures[c.Reason]; ok {
+		if isCheck {
+			f.level = slog.LevelDebug
+		}
+		s.logFailure(&c, f)
+	}
+	s.log.Debug("connection closed", "remote", c.Address, "client", c.Client, "reason", string(c.Reason), "duration", lasted)
 }
 
-// logFailure logs why a client could not connect. Clients that disconnect without sending
-// anything are logged at level debug, because they are usually port scans and health
-// checks.
-func (s *Server) logFailure(c *conn, f failure, reason CloseReason) {
-	level := f.level
-	if c.handshakeErr != nil && c.traffic.received.Load() == 0 {
-		level = slog.LevelDebug
+// sslHelloCheck is the error of package tls for an SSL 3.0 hello, which only checks such as HAProxy's ssl-hello-chk still send.
+const sslHelloCheck = "tls: client offered only unsupported versions: []"
+
+// isHealthCheck reports whether the other side never tried to authenticate, like a load balancer or a port scan.
+func (c *ClosedConnection) isHealthCheck() bool {
+	wasReset := errors.Is(c.Err, syscall.ECONNRESET) || errors.Is(c.Err, syscall.EPIPE)
+	switch {
+	case c.Open:
+		return false
+	case c.Err == nil:
+		return c.HTTP && c.Reason != ClosedAuth && c.Reason != ClosedLimit
+	case c.Received == 0:
+		return true
+	case c.Reason == ClosedTLS:
+		// HAProxy resets a connection as soon as its own side of TLS is done. Node.js closes it if it distrusts the server.
+		return wasReset || c.Err.Error() == sslHelloCheck
 	}
-	attrs := []slog.Attr{slog.Any("remote", c.socket.RemoteAddr()), slog.String("reason", string(reason))}
-	if c.handshakeErr != nil {
-		attrs = append(attrs, slog.Any("error", c.handshakeErr))
+	return c.TLS && (wasReset || errors.Is(c.Err, io.EOF))
+}
+
+// logFailure logs why a client could not connect.
+func (s *Server) logFailure(c *ClosedConnection, f failure) {
+	attrs := []slog.Attr{slog.String("remote", c.Address), slog.String("reason", string(c.Reason))}
+	if c.Name != "" {
+		attrs = append(attrs, slog.String("client", c.Name))
 	}
-	if reason == ClosedLimit {
+	if c.Err != nil {
+		attrs = append(attrs, slog.Any("error", c.Err))
+	}
+	if c.HTTP {
+		attrs = append(attrs, slog.String("port", "http"))
+	} else if c.Reason == ClosedLimit {
 		attrs = append(attrs, slog.Int("limit", s.max))
 	}
-	s.log.LogAttrs(context.Background(), level, f.text, attrs...)
+	s.log.LogAttrs(context.Background(), f.level, f.text, attrs...)
 }

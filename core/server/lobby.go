@@ -197,12 +197,12 @@ func (s *Server) refuseAtLimit(c *conn) func() {
 
 // refuse returns the step that closes a connection without an answer. limit is "" if no limit is the cause.
 func (s *Server) refuse(c *conn, reason CloseReason, limit string) func() {
-	s.closedConns.put(ClosedConnection{c.view(nil), reason, time.Now()})
+	closed := ClosedConnection{c.view(nil), reason, time.Now(), nil}
 	return func() {
 		if limit != "" {
 			s.refused(limit)
 		}
 		c.socket.Close()
-		s.report(c, reason)
+		s.Report(closed)
 	}
 }

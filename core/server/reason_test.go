@@ -203,7 +203,7 @@ func TestEveryCloseHasOneReason(t *testing.T) {
 		})
 	}
 	for _, reason := range CloseReasons() {
-		if !caused[reason] {
+		if !caused[reason] && reason != ClosedHTTP { // package httpapi tests that one
 			t.Errorf("no test case for %s", reason)
 		}
 	}

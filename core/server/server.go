@@ -216,9 +216,9 @@ func (s *Server) unregister(c *conn, reason CloseReason) {
 	s.lobby.notify()
 	s.rememberHolder(c)
 	s.addTraffic(c)
-	s.closedConns.put(ClosedConnection{c.view(c.token), reason, time.Now()})
+	closed := ClosedConnection{c.view(c.token), reason, time.Now(), c.handshakeErr}
 	s.mu.Unlock()
-	s.report(c, reason)
+	s.Report(closed)
 }
 
 func (s *Server) addListener(ln *net.Listener) bool {

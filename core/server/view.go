@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -16,6 +17,7 @@ type Connection struct {
 	Name     string // as the client identified itself (docs/internals/PROTOCOL.md, section 2, I); may be empty
 	Subject  string // subject of the client certificate, if there is one
 	TLS      bool
+	HTTP     bool      // to the HTTP API instead of the lock port
 	Open     bool      // authenticated
 	Since    time.Time // time of the accept
 	Received uint64    // bytes, including the handshake and TLS
@@ -28,6 +30,7 @@ type ClosedConnection struct {
 	Connection
 	Reason CloseReason
 	At     time.Time
+	Err    error // why its handshake failed; nil if the server itself ended that
 }
 
 // view describes the connection. The caller passes c.token, because Server.mu guards it.
@@ -87,22 +90,25 @@ func (s *Server) connection(id uint64) *conn {
 // maxEnded is how many closed connections are kept for display.
 const maxEnded = 256
 
-// ring holds the latest closed connections. Server.mu guards it.
+// ring holds the latest closed connections. It has its own lock, because the HTTP API adds to it during commits.
 type ring struct {
+	mu   sync.Mutex
 	list [maxEnded]ClosedConnection
 	n    uint64 // number of connections added
 }
 
 func (r *ring) put(e ClosedConnection) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	r.list[r.n%maxEnded] = e
 	r.n++
 }
 
 // ClosedConnections returns the latest closed connections, at most 256, newest first. It includes
-// connections that were rejected.
+// connections that were rejected, but no health checks.
 func (s *Server) ClosedConnections() []ClosedConnection {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	s.closedConns.mu.Lock()
+	defer s.closedConns.mu.Unlock()
 	n := min(s.closedConns.n, maxEnded)
 	list := make([]ClosedConnection, 0, n)
 	for i := range n {

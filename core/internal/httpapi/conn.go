@@ -29,6 +29,7 @@ type conn struct {
 	address        string               // of the client
 	bearer         bearer               // belongs to the request in progress
 	received, sent atomic.Uint64
+	broken         atomic.Value // the server.CloseReason of the first read or write that showed the end
 
 	// isFast is set while a fastConn serves the connection. A read may then return in the goroutine that polls, and
 	// a write never waits: it leaves in unsent what the system doesn't accept.
@@ -36,8 +37,9 @@ type conn struct {
 	unsent rawsocket.Backlog
 
 	// Guarded by connections.mu.
-	view  server.Connection
-	spare *list.Element // in unused or idle; nil during a request
+	view         server.Connection
+	handshakeErr error
+	spare        *list.Element // in unused or idle; nil during a request
 }
 
 func newConn(nc net.Conn) *conn {
@@ -82,6 +84,9 @@ func (c *conn) Read(b []byte) (n int, err error) {
 		n, err = c.Conn.Read(b)
 	}
 	c.received.Add(uint64(n))
+	if err != nil {
+		c.readFailed(err)
+	}
 	return n, err
 }
 
@@ -91,6 +96,7 @@ func (c *conn) Write(b []byte) (int, error) {
 	}
 	sent, err := c.unsent.Write(c.direct, b)
 	if err != nil {
+		c.writeFailed(err)
 		return 0, err
 	}
 	c.sent.Add(uint64(sent))
@@ -100,6 +106,9 @@ func (c *conn) Write(b []byte) (int, error) {
 func (c *conn) writeAll(b []byte) (int, error) {
 	n, err := c.Conn.Write(b)
 	c.sent.Add(uint64(n))
+	if err != nil {
+		c.writeFailed(err)
+	}
 	return n, err
 }
 

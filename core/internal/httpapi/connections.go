@@ -28,6 +28,7 @@ const (
 type connections struct {
 	limit    int
 	observer Observer
+	reporter Reporter
 
 	mu       sync.Mutex
 	accepted uint64
@@ -59,18 +60,18 @@ func connOf(nc net.Conn) *conn {
 func (cs *connections) add(c *conn) bool {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
+	c.view.ID, c.view.Since = cs.nextID(), time.Now()
 	if len(cs.open) >= cs.limit {
 		oldest := cs.idle.Front()
 		if oldest == nil || cs.unused.Len() > cs.limit/wire.UnauthenticatedShare {
 			oldest = cs.unused.Front()
 		}
 		if oldest == nil {
+			cs.report(c, server.ClosedLimit)
 			return false
 		}
-		cs.close(oldest.Value.(*conn))
+		cs.close(oldest.Value.(*conn), server.ClosedIdle)
 	}
-	cs.accepted++
-	c.view = server.Connection{ID: firstID + cs.accepted, Address: c.address, Since: time.Now()}
 	cs.open[c.view.ID], c.spare = c, cs.unused.PushBack(c)
 	cs.observer.HTTPConnections(len(cs.open), cs.limit)
 	return true
@@ -93,7 +94,7 @@ func (cs *connections) changed(nc net.Conn, state http.ConnState) {
 	switch c := connOf(nc); {
 	case cs.open[c.view.ID] == nil:
 	case state == http.StateClosed:
-		cs.close(c)
+		cs.close(c, c.endReason())
 	case state == http.StateIdle && c.spare == nil:
 		c.spare = cs.idle.PushBack(c)
 	}
@@ -103,7 +104,7 @@ func (cs *connections) closeUnused() {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	for cs.unused.Len() > 0 {
-		cs.close(cs.unused.Front().Value.(*conn))
+		cs.close(cs.unused.Front().Value.(*conn), server.ClosedDrain)
 	}
 }
 
@@ -113,16 +114,17 @@ func (cs *connections) closeAll() (interrupted bool) {
 	defer cs.mu.Unlock()
 	for _, c := range cs.open {
 		interrupted = interrupted || c.spare == nil
-		cs.close(c)
+		cs.close(c, server.ClosedDrain)
 	}
 	return interrupted
 }
 
 // close and unlist are called with mu held.
-func (cs *connections) close(c *conn) {
+func (cs *connections) close(c *conn, reason server.CloseReason) {
 	cs.unlist(c)
 	delete(cs.open, c.view.ID)
 	c.Close()
+	cs.report(c, reason)
 	cs.observer.HTTPConnections(len(cs.open), cs.limit)
 }
 
@@ -138,9 +140,7 @@ func (cs *connections) unlist(c *conn) {
 func (s *Server) OpenConnections() (open []server.Connection) {
 	s.conns.mu.Lock()
 	for _, c := range s.conns.open {
-		v := c.view
-		v.TLS, v.Received, v.Sent = s.TLS != nil, c.received.Load(), c.sent.Load()
-		open = append(open, v)
+		open = append(open, c.describe())
 	}
 	s.conns.mu.Unlock()
 	slices.SortFunc(open, func(a, b server.Connection) int { return cmp.Compare(a.ID, b.ID) })
@@ -148,12 +148,14 @@ func (s *Server) OpenConnections() (open []server.Connection) {
 }
 
 // CloseConnection closes one of the OpenConnections, and reports whether it existed.
-func (s *Server) CloseConnection(id uint64) bool {
+func (s *Server) CloseConnection(id uint64) bool { return s.closeConnection(id, server.ClosedOperator) }
+
+func (s *Server) closeConnection(id uint64, reason server.CloseReason) bool {
 	s.conns.mu.Lock()
 	defer s.conns.mu.Unlock()
 	c := s.conns.open[id]
 	if c != nil {
-		s.conns.close(c)
+		s.conns.close(c, reason)
 	}
 	return c != nil
 }

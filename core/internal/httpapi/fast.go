@@ -62,7 +62,8 @@ func (s *Server) serveFast(c *conn) (rest net.Conn) {
 		c.SetDeadline(time.Now().Add(readTime))
 		err := secure.Handshake()
 		if err != nil {
-			return secure // package http gets the same error, logs it, and tells a client without TLS
+			s.conns.handshakeFailed(c, err)
+			return secure // package http gets the same error, and tells a client without TLS
 		}
 		c.SetDeadline(time.Time{})
 		f.stream, c.tls = secure, new(secure.ConnectionState())
@@ -70,7 +71,7 @@ func (s *Server) serveFast(c *conn) (rest net.Conn) {
 
 	ctx, hangUp := context.WithCancel(context.Background())
 	defer hangUp()
-	f.incoming = incoming{head: &f.request.head, ctx: ctx, conn: c, readBody: func(int64) ([]byte, error) { return f.body, nil }}
+	f.incoming = incoming{head: &f.request.head, ctx: ctx, conn: c, hasArrived: true, readBody: func(int64) ([]byte, error) { return f.body, nil }}
 	f.in = bufio.NewReaderSize(f.stream, fastBuffer)
 	c.isFast = true
 	f.overdue = time.AfterFunc(maxUnattended, f.attend)
@@ -116,6 +117,9 @@ func (f *fastConn) handOver(deadline time.Time) (rest net.Conn) {
 		return nil
 	}
 	f.conn.isFast = false
+	if f.conn.tls == nil && beginsTLS(f.in) {
+		f.server.conns.handshakeFailed(f.conn, errUnexpectedTLS)
+	}
 	return &handedOver{Conn: f.stream, in: f.in, deadline: deadline}
 }
 
@@ -123,6 +127,7 @@ func (f *fastConn) handOver(deadline time.Time) (rest net.Conn) {
 func (f *fastConn) awaitRequest() bool {
 	err := f.skipLineEnds()
 	if err != nil {
+		f.conn.readFailed(err) // TLS can end without an error below it
 		return false
 	}
 	select {

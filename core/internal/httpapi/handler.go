@@ -31,8 +31,9 @@ func unknownPath(path string) reply {
 // incoming is a request of a client, from either parser.
 type incoming struct {
 	*head
-	ctx  context.Context // ends when the client has left
-	conn *conn
+	ctx        context.Context // ends when the client has left
+	conn       *conn
+	hasArrived bool // with its whole body, so readBody doesn't wait
 	// readBody returns the body, or an *http.MaxBytesError if that is longer than limit.
 	readBody func(limit int64) ([]byte, error)
 }
@@ -88,7 +89,6 @@ func (s *Server) answer(in *incoming, t *task) reply {
 	refuseAt := time.Now().Add(wire.RefusalDelay)
 	isValid := s.awaitClient(in.ctx, t)
 	if !isValid {
-		s.Logger.Debug("HTTP request rejected: invalid client token", "remote", t.Addr)
 		pause(in.ctx, time.Until(refuseAt))
 		return unauthorized.reply()
 	}

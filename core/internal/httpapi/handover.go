@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/limits"
 )
@@ -53,6 +54,7 @@ func (s *Server) accept(h handOver) {
 			continue
 		}
 		c := newConn(s.Adopt(nc))
+		c.view = server.Connection{Address: c.address, TLS: s.TLS != nil, HTTP: true}
 		hasRoom := s.conns.add(c)
 		if !hasRoom {
 			s.Refused(limits.HTTPConnections)
@@ -75,7 +77,7 @@ func (s *Server) serveConn(c *conn, h handOver) {
 	c.share()
 	passed := h.pass(accepted{conn: rest})
 	if !passed {
-		s.CloseConnection(c.view.ID)
+		s.closeConnection(c.view.ID, server.ClosedDrain)
 	}
 }
 

@@ -32,6 +32,9 @@ func (s *Server) responseTo(in *incoming, name string, a reply) response {
 	awaitsLeader := a.Code == codeNoLeader && in.get(keepAlive) == "true"
 	r.isLast = a.Status == http.StatusServiceUnavailable && !awaitsLeader // a load balancer can then choose another node
 
+	if a.Code == codeUnauthorized {
+		s.conns.tokenRejected(in.conn, claimedName(in))
+	}
 	code := a.Code
 	if code == codeUnknown && in.ctx.Err() != nil {
 		code = codeDisconnected

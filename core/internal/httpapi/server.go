@@ -67,6 +67,7 @@ type Config struct {
 	MaxConnections int
 	Logger         *slog.Logger
 	Observer       Observer    // optional
+	Reporter       Reporter    // optional
 	Gate           server.Gate // optional
 	// Adopt may replace a new connection, as in server.Config. It is optional.
 	Adopt func(net.Conn) net.Conn
@@ -104,20 +105,23 @@ func New(c Config) *Server {
 	if c.Observer == nil {
 		c.Observer = noObserver{}
 	}
+	if c.Reporter == nil {
+		c.Reporter = noReporter{}
+	}
 	if c.Refused == nil {
 		c.Refused = func(string) {}
 	}
 	if c.Adopt == nil {
 		c.Adopt = func(nc net.Conn) net.Conn { return nc }
 	}
-	s := &Server{Config: c, conns: connections{limit: c.MaxConnections, observer: c.Observer, open: map[uint64]*conn{}}}
+	s := &Server{Config: c, conns: connections{limit: c.MaxConnections, observer: c.Observer, reporter: c.Reporter, open: map[uint64]*conn{}}}
 	s.running, s.stop = context.WithCancel(context.Background())
 	s.waitable, s.endWaits = context.WithCancel(s.running)
 	s.closing, s.startClosing = context.WithCancel(s.running)
 	s.http = http.Server{
 		Handler: http.HandlerFunc(s.serveHTTP), ConnContext: withConn, ConnState: s.conns.changed,
 		ReadTimeout: readTime, WriteTimeout: readTime, IdleTimeout: idleTime, MaxHeaderBytes: maxHeader,
-		ErrorLog: slog.NewLogLogger(c.Logger.Handler(), slog.LevelDebug), // anybody can cause a failed handshake
+		ErrorLog: slog.NewLogLogger(c.Logger.Handler(), slog.LevelDebug), // the Reporter logs failed handshakes
 	}
 	s.identities.toText = lock.Identity.String
 	s.SetTokens(c.Tokens)

@@ -1,0 +1,119 @@
+package httpapi
+
+import (
+	"bufio"
+	"cmp"
+	"errors"
+	"io"
+	"net"
+	"os"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/server"
+	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/base/jsonbody"
+)
+
+// Reporter lists, logs and counts connections. Each Opened is followed by one Closed. Neither may block.
+type Reporter interface {
+	Opened()
+	Closed(server.ClosedConnection)
+}
+
+type noReporter struct{}
+
+func (noReporter) Opened()                        {}
+func (noReporter) Closed(server.ClosedConnection) {}
+
+// tlsHandshake is the first byte that a TLS client sends.
+const tlsHandshake = 0x16
+
+var errUnexpectedTLS = errors.New("the client uses https, but this server has no TLS")
+
+func beginsTLS(in *bufio.Reader) bool {
+	arrived, _ := in.Peek(in.Buffered())
+	return len(arrived) > 0 && arrived[0] == tlsHandshake
+}
+
+// readFailed notes whether the client has ended the connection. Package http also interrupts reads with a deadline.
+func (c *conn) readFailed(err error) {
+	switch {
+	case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, net.ErrClosed):
+	case errors.Is(err, io.EOF):
+		c.broken.CompareAndSwap(nil, server.ClosedByClient)
+	default:
+		c.broken.CompareAndSwap(nil, server.ClosedReset)
+	}
+}
+
+func (c *conn) writeFailed(err error) {
+	reason := server.ClosedWrite
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		reason = server.ClosedSlow
+	}
+	c.broken.CompareAndSwap(nil, reason)
+}
+
+// endReason returns why a connection has ended by itself. The caller holds connections.mu.
+func (c *conn) endReason() server.CloseReason {
+	switch {
+	case errors.Is(c.handshakeErr, os.ErrDeadlineExceeded):
+		return server.ClosedHandshakeTimeout
+	case c.handshakeErr != nil:
+		return server.ClosedTLS
+	}
+	reason, _ := c.broken.Load().(server.CloseReason)
+	return cmp.Or(reason, server.ClosedHTTP)
+}
+
+// describe needs connections.mu.
+func (c *conn) describe() server.Connection {
+	v := c.view
+	v.Received, v.Sent = c.received.Load(), c.sent.Load()
+	return v
+}
+
+// nextID counts a new connection. The caller holds mu.
+func (cs *connections) nextID() uint64 {
+	cs.reporter.Opened()
+	cs.accepted++
+	return firstID + cs.accepted
+}
+
+// report needs mu.
+func (cs *connections) report(c *conn, reason server.CloseReason) {
+	cs.reporter.Closed(server.ClosedConnection{Connection: c.describe(), Reason: reason, At: time.Now(), Err: c.handshakeErr})
+}
+
+func (cs *connections) handshakeFailed(c *conn, err error) {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	c.handshakeErr = err
+}
+
+// tokenRejected reports a request with an invalid client token as a connection of its own.
+func (cs *connections) tokenRejected(c *conn, name string) {
+	cs.mu.Lock()
+	id := cs.nextID()
+	view := server.Connection{ID: id, Address: c.address, Name: name, TLS: c.view.TLS, HTTP: true, Since: time.Now()}
+	cs.mu.Unlock()
+	cs.reporter.Closed(server.ClosedConnection{Connection: view, Reason: server.ClosedAuth, At: view.Since})
+}
+
+// claimedName returns the client's name in a request that was rejected, or "". It never waits for a stranger's body.
+func claimedName(in *incoming) string {
+	if !in.hasArrived {
+		return ""
+	}
+	body, _ := in.readBody(maxBody)
+	if jsonbody.Check(body) != nil {
+		return ""
+	}
+	for field, v := range value(body).fields {
+		if field == "name" {
+			name, _ := v.text(1, wire.MaxKey, "\n")
+			return name
+		}
+	}
+	return ""
+}
