@@ -355,13 +355,13 @@ func (a *API) closeConnection(w http.ResponseWriter, r *http.Request) error {
 	}
 	id, err := a.parseID("connection", body.Connection)
 	if err != nil {
-		return err
+		return a.closeElsewhere(w, r, body, err)
 	}
 	return a.do(w, r, "close-connection", body, func(context.Context) error {
 		if !a.Connections.CloseConnection(id) {
 			return &answer.Problem{
 				Status: http.StatusNotFound, Code: answer.NotFound, Message: "connection not found",
-				Hint: "It is already closed, or it is open on another node.",
+				Hint: "It is already closed.",
 			}
 		}
 		return nil

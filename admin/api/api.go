@@ -106,6 +106,8 @@ type Config struct {
 	// Ask sends a GET request to another node and decodes its answer. It is only called in a
 	// cluster.
 	Ask func(ctx context.Context, to replica.Member, path string, query url.Values, into any) error
+	// Post sends an action to another node. It is only called in a cluster.
+	Post func(ctx context.Context, to replica.Member, path string, body []byte) error
 	// Attend keeps the session of a long-lived request active (access.Access.Attend).
 	Attend func(context.Context) (ended <-chan struct{}, leave func())
 	// Finalize raises the feature level (node.Node.Finalize). If it is nil, the action is rejected.
@@ -151,6 +153,7 @@ type API struct {
 	run      string // random for each start of the server; part of the ids from idOf
 	started  time.Time
 	counted  usageCache
+	reviewed reviewCache
 	jobPages jobs.Pager
 	stop     chan struct{}
 
@@ -214,6 +217,7 @@ func (a *API) routes() []route {
 	return []route{
 		get("/node", a.node).with(needsNothing),
 		get("/overview", a.overview).with(needsNothing),
+		get("/recent", a.recent, "mine").with(needsHistory),
 		get("/history", a.history, "span").with(needsNothing),
 		get("/keys", a.keys, "q", "match", "held", "cooling", "contended", "expiring_ms", "sort", "order", "limit", "after", "mine"),
 		get("/key", a.key, "key", "skip_holders", "after_holder"),
@@ -228,7 +232,8 @@ func (a *API) routes() []route {
 		get("/client", a.client, "name"),
 		only(access.Admin, get("/memory", a.memory, "after")).with(needsNothing),
 		only(access.Admin, get("/notified", a.notified, "receiver", "after")).with(needsNothing),
-		get("/connections", a.connections).with(needsNothing),
+		get("/connections", a.connections, "client").with(needsNothing),
+		get("/clients", a.clients).with(needsNothing),
 		get("/admission", a.admission),
 		get("/namespaces", a.namespaces),
 		get("/usage", a.usage),

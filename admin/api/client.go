@@ -15,14 +15,15 @@ import (
 
 // clientForm is everything that is known about a client.
 type clientForm struct {
-	Name        string           `json:"name"`
-	Tokens      []string         `json:"tokens"`
-	Addresses   []string         `json:"addresses"`
-	Connections []connectionForm `json:"connections"`
-	Held        []table.Form     `json:"held"`
-	Waiting     []longWaitForm   `json:"waiting"`
-	Refused     int              `json:"refused"`
-	Events      []TimelineEvent  `json:"events"`
+	Name        string            `json:"name"`
+	Tokens      []string          `json:"tokens"`
+	Addresses   []string          `json:"addresses"`
+	Connections []connectionForm  `json:"connections"`
+	Nodes       []nodeConnections `json:"nodes"`
+	Held        []table.Form      `json:"held"`
+	Waiting     []longWaitForm    `json:"waiting"`
+	Refused     int               `json:"refused"`
+	Events      []TimelineEvent   `json:"events"`
 }
 
 func (a *API) client(w http.ResponseWriter, r *http.Request) error {
@@ -31,16 +32,15 @@ func (a *API) client(w http.ResponseWriter, r *http.Request) error {
 		return badRequest("name must be a client's name, the name of its client token, or its address without the port")
 	}
 	now := time.Now()
-	f := clientForm{Name: name, Tokens: []string{}, Addresses: []string{}, Connections: []connectionForm{}, Waiting: []longWaitForm{}}
+	f := clientForm{Name: name, Tokens: []string{}, Addresses: []string{}, Waiting: []longWaitForm{}}
 	connected := map[string]bool{} // the addresses of its connections; locks don't contain the name of the client token
-	for _, c := range a.Connections.OpenConnections() {
-		if h := (lock.Holder{Name: c.Name, Addr: c.Address}); name != c.Client && !isClient(h, name) {
-			continue
-		}
-		connected[c.Address] = true
-		f.Connections = append(f.Connections, a.connectionOf(&c, now))
-		if c.Client != "" {
-			f.Tokens = append(f.Tokens, c.Client)
+	all := a.allConnections(r, name)
+	f.Connections, f.Nodes = all.Open, withoutClients(all.Nodes)
+	for _, c := range all.Open {
+		isShared := c.HTTP && name != c.Token // a proxy sends the requests of several clients over one connection
+		connected[c.Address] = !isShared
+		if c.Token != "" {
+			f.Tokens = append(f.Tokens, c.Token)
 		}
 		if host, _, err := net.SplitHostPort(c.Address); err == nil {
 			f.Addresses = append(f.Addresses, host)

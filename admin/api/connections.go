@@ -2,13 +2,21 @@ package api
 
 import (
 	"cmp"
+	"context"
+	"encoding/json"
 	"net/http"
+	"net/url"
 	"slices"
+	"strings"
+	"sync"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"
+	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
 type connectionForm struct {
@@ -23,6 +31,8 @@ type connectionForm struct {
 	Received uint64 `json:"received"`
 	Sent     uint64 `json:"sent"`
 	Pending  int    `json:"pending"`
+	Node     string `json:"node,omitempty"`
+	HTTP     bool   `json:"http,omitempty"`
 }
 
 type endedForm struct {
@@ -30,15 +40,30 @@ type endedForm struct {
 	Reason string `json:"reason"`
 	Ago    int64  `json:"ago_ms"`
 	Lasted int64  `json:"duration_ms"`
+	Error  string `json:"error,omitempty"`
 }
 
 // ConnectionList is the answer to GET /connections.
 type ConnectionList struct {
-	Open  []connectionForm `json:"open"`
-	Total int              `json:"open_total"`
-	Limit int              `json:"limit"`
-	Ended []endedForm      `json:"closed"`
+	Open  []connectionForm  `json:"open"`
+	Total int               `json:"open_total"`
+	Limit int               `json:"limit"`
+	Ended []endedForm       `json:"closed"`
+	Nodes []nodeConnections `json:"nodes,omitempty"`
 }
+
+// nodeConnections is one node's part of a ConnectionList.
+type nodeConnections struct {
+	ID    string `json:"id"`
+	Error string `json:"error,omitempty"` // why its connections are unknown
+	Open  int    `json:"open"`
+	Limit int    `json:"limit"`
+	// Clients counts the open connections of the openRows clients that have the most.
+	Clients map[string]int `json:"clients,omitempty"`
+}
+
+// connectionsTime is how long to wait for the connections of the other nodes.
+const connectionsTime = 2 * time.Second
 
 // connectionLimiter is the optional part of Connections whose limit includes the HTTP API.
 type connectionLimiter interface{ ConnectionLimit() int }
@@ -53,27 +78,126 @@ func (a *API) connectionLimit() int {
 	return a.Connections.Stats().Limit
 }
 
-func (a *API) connections(w http.ResponseWriter, _ *http.Request) error {
-	open := a.Connections.OpenConnections()
-	f := ConnectionList{Open: []connectionForm{}, Total: len(open), Limit: a.connectionLimit(), Ended: []endedForm{}}
-	now := time.Now()
-	// If there are too many, show the newest ones.
-	for _, c := range slices.Backward(open[max(0, len(open)-openRows):]) {
-		f.Open = append(f.Open, a.connectionOf(&c, now))
-	}
-	for _, e := range a.Connections.ClosedConnections() {
-		c := a.connectionOf(&e.Connection, now)
-		c.State = "ended"
-		f.Ended = append(f.Ended, endedForm{c, string(e.Reason), now.Sub(e.At).Milliseconds(), e.At.Sub(e.Since).Milliseconds()})
-	}
+func (a *API) connections(w http.ResponseWriter, r *http.Request) error {
+	f := a.allConnections(r, r.URL.Query().Get("client"))
 	answer.JSON(w, f)
 	return nil
 }
 
-func (a *API) connectionOf(c *server.Connection, now time.Time) connectionForm {
+// allConnections returns the connections of all nodes, or with local=1 of this one. A client's name narrows the two lists.
+func (a *API) allConnections(r *http.Request, client string) ConnectionList {
+	f := a.ownConnections(client)
+	ctx, cancel := context.WithTimeout(r.Context(), connectionsTime)
+	defer cancel()
+	others := a.nodesToAsk(r)
+	lists := make([]ConnectionList, len(others))
+	var asking sync.WaitGroup
+	for i := range others {
+		asking.Go(func() { lists[i] = a.askForConnections(ctx, &others[i], client) })
+	}
+	asking.Wait()
+
+	for _, other := range lists {
+		f.Open, f.Ended, f.Nodes = append(f.Open, other.Open...), append(f.Ended, other.Ended...), append(f.Nodes, other.Nodes...)
+		f.Total += other.Total
+		f.Limit += other.Limit
+	}
+	slices.SortStableFunc(f.Open, func(x, y connectionForm) int { return cmp.Compare(x.Age, y.Age) })
+	slices.SortStableFunc(f.Ended, func(x, y endedForm) int { return cmp.Compare(x.Ago, y.Ago) })
+	slices.SortFunc(f.Nodes, func(x, y nodeConnections) int { return cmp.Compare(x.ID, y.ID) })
+	return f
+}
+
+func (a *API) nodesToAsk(r *http.Request) []replica.MemberState {
+	st := a.Node.State()
+	if !st.Clustered || r.URL.Query().Get("local") == "1" {
+		return nil
+	}
+	return slices.DeleteFunc(a.Node.Members(), func(m replica.MemberState) bool { return m.ID == st.ID })
+}
+
+// ownConnections lists the newest connections if there are too many.
+func (a *API) ownConnections(client string) ConnectionList {
+	matches := func(c *server.Connection) bool {
+		return client == "" || client == c.Client || isClient(lock.Holder{Name: c.Name, Addr: c.Address}, client)
+	}
+	open, self, now := a.Connections.OpenConnections(), a.Node.State().ID, time.Now()
+	f := ConnectionList{Open: []connectionForm{}, Total: len(open), Limit: a.connectionLimit(), Ended: []endedForm{}}
+	f.Nodes = []nodeConnections{{ID: self, Open: f.Total, Limit: f.Limit, Clients: recent.CountByClient(open, openRows)}}
+	for _, c := range slices.Backward(open) {
+		if len(f.Open) < openRows && matches(&c) {
+			f.Open = append(f.Open, a.connectionOf(&c, self, now))
+		}
+	}
+	for _, e := range a.Connections.ClosedConnections() {
+		if !matches(&e.Connection) {
+			continue
+		}
+		c := a.connectionOf(&e.Connection, self, now)
+		c.State = "ended"
+		f.Ended = append(f.Ended, endedForm{c, string(e.Reason), now.Sub(e.At).Milliseconds(), e.At.Sub(e.Since).Milliseconds(), recent.ErrorText(e.Err)})
+	}
+	return f
+}
+
+// askForConnections returns another node's list, or one that only says why that is unknown.
+func (a *API) askForConnections(ctx context.Context, m *replica.MemberState, client string) ConnectionList {
+	unknown := func(why string) ConnectionList {
+		return ConnectionList{Nodes: []nodeConnections{{ID: m.ID, Error: why}}}
+	}
+	if m.Health == replica.Unreachable {
+		return unknown("it is unreachable")
+	}
+	query := url.Values{}
+	if client != "" {
+		query.Set("client", client)
+	}
+	var list ConnectionList
+	err := a.Ask(ctx, m.Member, "/connections", query, &list)
+	switch {
+	case err != nil:
+		return unknown("the request to it failed (" + err.Error() + ")")
+	case len(list.Nodes) == 0:
+		return unknown("it runs an older version")
+	}
+	return list
+}
+
+// closeElsewhere has another node close one of its connections. It returns notFound if no node lists that.
+func (a *API) closeElsewhere(w http.ResponseWriter, r *http.Request, body *action, notFound error) error {
+	open := a.allConnections(r, "").Open
+	for _, m := range a.nodesToAsk(r) {
+		hasIt := slices.ContainsFunc(open, func(c connectionForm) bool { return c.Node == m.ID && isSameRun(c.ID, body.Connection) })
+		if !hasIt {
+			continue
+		}
+		return a.do(w, r, "close-connection", body, func(ctx context.Context) error {
+			ctx, cancel := context.WithTimeout(ctx, connectionsTime)
+			defer cancel()
+			request, _ := json.Marshal(map[string]string{"connection": body.Connection, "reason": body.Reason}) // strings can be encoded
+			err := a.Post(ctx, m.Member, "/actions/close-connection", request)
+			if err != nil {
+				return &answer.Problem{
+					Status: http.StatusBadGateway, Code: answer.Unknown, Message: "node " + m.ID + " didn't confirm the action: " + err.Error(),
+					Hint: "Check whether the connection is still open.",
+				}
+			}
+			return nil
+		})
+	}
+	return notFound
+}
+
+// isSameRun reports whether two results of idOf are from the same process.
+func isSameRun(id, other string) bool {
+	_, run, _ := strings.Cut(id, "-")
+	return strings.HasSuffix(other, "-"+run)
+}
+
+func (a *API) connectionOf(c *server.Connection, node string, now time.Time) connectionForm {
 	f := connectionForm{
 		ID: a.idOf(c.ID), Address: c.Address, Client: cmp.Or(c.Name, c.Client), Token: c.Client, Subject: c.Subject, TLS: c.TLS, State: "handshake",
-		Age: now.Sub(c.Since).Milliseconds(), Received: c.Received, Sent: c.Sent, Pending: c.Pending,
+		Age: now.Sub(c.Since).Milliseconds(), Received: c.Received, Sent: c.Sent, Pending: c.Pending, Node: node, HTTP: c.HTTP,
 	}
 	if c.Open {
 		f.State = "open"

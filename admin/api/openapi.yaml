@@ -942,12 +942,65 @@ paths:
           content:
             application/json: {}
         default: {$ref: "#/components/responses/Problem"}
-  /connections:
+  /recent:
     get:
-      summary: "List open and recently closed client connections"
+      summary: "List what went wrong in the last 15 minutes"
       x-role: viewer
       x-node: leader
       parameters:
+        - name: mine
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to leave out the keys outside the namespaces that you manage"
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
+      responses:
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Recent"}
+        default: {$ref: "#/components/responses/Problem"}
+  /clients:
+    get:
+      summary: "List the clients of all nodes with their locks, and the failed connections of the last hour"
+      x-role: viewer
+      x-node: leader
+      parameters:
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
+      responses:
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Clients"}
+        default: {$ref: "#/components/responses/Problem"}
+  /connections:
+    get:
+      summary: "List the open and recently closed client connections of all nodes"
+      x-role: viewer
+      x-node: leader
+      parameters:
+        - name: client
+          in: query
+          required: false
+          schema:
+            type: string
+          description: "lists only the connections of this client, named as for GET /client; the counts include all"
         - name: local
           in: query
           required: false
@@ -4045,6 +4098,9 @@ components:
         connections:
           type: array
           items: {$ref: "#/components/schemas/Connection"}
+        nodes:
+          type: array
+          items: {$ref: "#/components/schemas/NodeConnections"}
         held:
           type: array
           description: "a row for each of its grants, at most 500"
@@ -4225,6 +4281,12 @@ components:
         received: {type: integer}
         sent: {type: integer}
         pending: {type: integer}
+        node:
+          type: string
+          description: "missing on a single server"
+        http:
+          type: boolean
+          description: "it uses the HTTP API instead of the lock port"
     ClosedConnection:
       type: object
       patternProperties:
@@ -4260,6 +4322,15 @@ components:
         reason: {type: string}
         ago_ms: {type: integer}
         duration_ms: {type: integer}
+        node:
+          type: string
+          description: "missing on a single server"
+        http:
+          type: boolean
+          description: "it uses the HTTP API instead of the lock port"
+        error:
+          type: string
+          description: "why the handshake failed"
     Connections:
       type: object
       patternProperties:
@@ -4275,6 +4346,156 @@ components:
         closed:
           type: array
           items: {$ref: "#/components/schemas/ClosedConnection"}
+        nodes:
+          type: array
+          description: "open_total and limit are their sums"
+          items: {$ref: "#/components/schemas/NodeConnections"}
+    NodeConnections:
+      type: object
+      description: "the connections of one node, on both ports"
+      additionalProperties: false
+      required: [id, open, limit]
+      properties:
+        id: {type: string}
+        error:
+          type: string
+          description: "why they are unknown; the numbers are then 0"
+        open: {type: integer}
+        limit: {type: integer}
+        clients:
+          type: object
+          description: "the open connections of the 1,000 clients with the most; only in GET /connections"
+          additionalProperties: {type: integer}
+    Clients:
+      type: object
+      description: "the clients of all nodes"
+      additionalProperties: false
+      required: [clients, total, knows_locks, nodes, failures, since_ms, gaps]
+      properties:
+        clients:
+          type: array
+          description: "at most 1,000, those that use the most first"
+          items: {$ref: "#/components/schemas/ClientRow"}
+        total: {type: integer}
+        knows_locks:
+          type: boolean
+          description: "false if the answering node does not serve"
+        nodes:
+          type: array
+          items: {$ref: "#/components/schemas/NodeConnections"}
+        failures:
+          type: array
+          description: "at most 1,000, and up to 11 seconds behind"
+          items: {$ref: "#/components/schemas/FailedConnections"}
+        since_ms:
+          type: integer
+          description: "the Unix time from which failures and peaks are recorded"
+        gaps:
+          type: array
+          items: {$ref: "#/components/schemas/RecordGap"}
+    ClientRow:
+      type: object
+      description: "a program on one host"
+      additionalProperties: false
+      required: [name, connections]
+      properties:
+        name: {type: string}
+        connections: {type: integer}
+        nodes:
+          type: array
+          items: {type: string}
+        peak: {$ref: "#/components/schemas/ConnectionPeak"}
+        held: {$ref: "#/components/schemas/KeyCount"}
+        waiting: {$ref: "#/components/schemas/KeyCount"}
+    ConnectionPeak:
+      type: object
+      description: "the most connections in the last hour; each node samples its 8 largest clients every 10 seconds"
+      additionalProperties: false
+      required: [count, at_ms]
+      properties:
+        count: {type: integer}
+        at_ms: {type: integer}
+    KeyCount:
+      type: object
+      description: "the number of holds or waits, with the key and the age of the oldest"
+      additionalProperties: false
+      required: [count, key, for_ms]
+      properties:
+        count: {type: integer}
+        key: {type: string}
+        for_ms: {type: integer}
+    FailedConnections:
+      type: object
+      description: "the connections of one client that failed in the same way"
+      additionalProperties: false
+      required: [client, host, reason, count, from_ms, to_ms]
+      properties:
+        client:
+          type: string
+          description: "the name that it claims, if it sent one"
+        host:
+          type: string
+          description: "empty for the sum of further clients"
+        http: {type: boolean}
+        reason: {type: string}
+        error: {type: string}
+        count: {type: integer}
+        from_ms: {type: integer}
+        to_ms: {type: integer}
+        nodes:
+          type: array
+          items: {type: string}
+    Recent:
+      type: object
+      description: "what went wrong between two Unix times; it affects neither the health nor notifications"
+      additionalProperties: false
+      required: [from_ms, to_ms, facts, gaps]
+      properties:
+        from_ms:
+          type: integer
+          description: "less than 15 minutes ago if the records begin later"
+        to_ms: {type: integer}
+        facts:
+          type: array
+          description: "the one that ended last comes first"
+          items: {$ref: "#/components/schemas/Fact"}
+        gaps:
+          type: array
+          items: {$ref: "#/components/schemas/RecordGap"}
+    Fact:
+      type: object
+      description: "something that went wrong, once or repeatedly; the texts are for people, and can change"
+      additionalProperties: false
+      required: [kind, from_ms, to_ms, headline, detail, link]
+      properties:
+        kind:
+          type: string
+          description: "such as expired, overlap, requests, outage, node, disk or clients; later versions can add kinds"
+        severe:
+          type: boolean
+          description: "work may have overlapped, or no locks were granted"
+        from_ms: {type: integer}
+        to_ms: {type: integer}
+        headline: {type: string}
+        detail: {type: string}
+        link: {$ref: "#/components/schemas/FactLink"}
+    FactLink:
+      type: object
+      description: "the console page that explains a fact"
+      additionalProperties: false
+      required: [text, page]
+      properties:
+        text: {type: string}
+        page: {type: string}
+    RecordGap:
+      type: object
+      description: "a time in which records are missing"
+      additionalProperties: false
+      required: [from_ms, to_ms, text]
+      properties:
+        from_ms: {type: integer}
+        to_ms: {type: integer}
+        text: {type: string}
     InFlight:
       type: object
       patternProperties:

@@ -18,13 +18,13 @@ import (
 // snapshots, or that describe the outage. Every other route must refuse.
 var trueInAnOutage = []string{
 	"/node", "/overview", "/cluster", "/history", "/memory", "/notified", "/connections", "/traces", "/traces/{id}", "/audit", "/config", "/openapi.yaml",
-	"/actions/close-connection", "/actions/drain", "/actions/waive-grace-period", "/deploy/check", "/deploy/bundle",
+	"/clients", "/actions/close-connection", "/actions/drain", "/actions/waive-grace-period", "/deploy/check", "/deploy/bundle",
 	"/actions/install-update", "/actions/configure-appliance", "/backups", "/actions/download-backup",
 	"/bundle", "/actions/apply-bundle", "/actions/restart-node",
 }
 
 // aboutThePast lists the routes that answer in an outage with local=1.
-var aboutThePast = []string{"/timeline", "/activity", "/contention", "/run/output"}
+var aboutThePast = []string{"/recent", "/timeline", "/activity", "/contention", "/run/output"}
 
 var (
 	fullDisk = node.State{Role: node.Single, Durable: true, Reason: errDisk.Error()}

@@ -67,6 +67,8 @@ var rights = map[string]right{
 	"GET timeline":        {role: access.Viewer},
 	"GET activity":        {role: access.Viewer},
 	"GET client":          {role: access.Viewer},
+	"GET clients":         {role: access.Viewer},
+	"GET recent":          {role: access.Viewer},
 	"GET connections":     {role: access.Viewer},
 	"GET admission":       {role: access.Viewer},
 	"GET namespaces":      {role: access.Viewer},

@@ -42,8 +42,9 @@ type Usage struct {
 
 type usageCache struct {
 	sync.Mutex
-	last  Usage
-	until time.Time
+	last    Usage
+	clients map[string]clientLocks // never changes once it is set
+	until   time.Time
 }
 
 // scanner is a Locks that can list all its grants.
@@ -93,9 +94,14 @@ func (a *API) currentUsage() Usage {
 	}
 	var locks, waiters usage.Tally
 	cooling := 0
+	clients := map[string]clientLocks{}
 	a.scan("", func(k *service.Key, list []service.Key) {
 		for i := range list {
-			locks.Add(k.Key, clientOf(list[i].Holder))
+			name := clientOf(list[i].Holder)
+			locks.Add(k.Key, name)
+			if k.Cooldown == 0 {
+				clients[name] = clients[name].holding(k.Key, list[i].HeldFor)
+			}
 		}
 		if k.Cooldown > 0 {
 			cooling++
@@ -103,11 +109,14 @@ func (a *API) currentUsage() Usage {
 		if k.Waiters > 0 {
 			queue, _ := a.Locks.Queue(k.Key, 0, math.MaxInt)
 			for i := range queue {
-				waiters.Add(k.Key, clientOf(queue[i].Holder))
+				name := clientOf(queue[i].Holder)
+				waiters.Add(k.Key, name)
+				clients[name] = clients[name].awaiting(k.Key, queue[i].Waited)
 			}
 		}
 	})
 	a.counted.last = Usage{locks.Summary(), cooling, waiters.Summary()}
+	a.counted.clients = clients
 	a.counted.until = start.Add(max(usageAge, usageRest*time.Since(start)))
 	return a.counted.last
 }

@@ -1,6 +1,7 @@
 package forward
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -27,6 +28,15 @@ func (f *Forwarder) Ask(ctx context.Context, to replica.Member, path string, que
 
 // Send is Ask with another method. The request has no body.
 func (f *Forwarder) Send(ctx context.Context, to replica.Member, method, path string, query url.Values, into any) error {
+	return f.send(ctx, to, method, path, query, nil, into)
+}
+
+// Post is Ask for an action with a JSON body. It discards the answer.
+func (f *Forwarder) Post(ctx context.Context, to replica.Member, path string, body []byte) error {
+	return f.send(ctx, to, http.MethodPost, path, nil, bytes.NewReader(body), new(any))
+}
+
+func (f *Forwarder) send(ctx context.Context, to replica.Member, method, path string, query url.Values, body io.Reader, into any) error {
 	if !f.enter() {
 		return net.ErrClosed
 	}
@@ -38,7 +48,7 @@ func (f *Forwarder) Send(ctx context.Context, to replica.Member, method, path st
 	for name, values := range query {
 		own[name] = values
 	}
-	req, err := http.NewRequestWithContext(ctx, method, "http://"+to.ID+prefix+path[1:]+"?"+own.Encode(), nil)
+	req, err := http.NewRequestWithContext(ctx, method, "http://"+to.ID+prefix+path[1:]+"?"+own.Encode(), body)
 	if err != nil {
 		return err
 	}

@@ -195,10 +195,13 @@ func (c *console) build(i *Instance) {
 			return ended
 		},
 	})
+	c.api.Post = c.forward.Post
 
 	ctx, cancel := context.WithCancel(context.Background())
 	c.watching, c.stopWatching = ctx, cancel
 	c.copyHistory(ctx, n, memory)
+	c.running.Go(func() { i.vitals.meter.Run(ctx, &i.vitals.store, n.State().ID, n.Clients().OpenConnections) })
+	c.running.Go(func() { i.vitals.collect(ctx, n, c.forward) })
 	c.running.Go(func() { logCertificates(ctx, c.log, i.certificates) })
 }
 

@@ -87,6 +87,7 @@ type Instance struct {
 	stopBoard func()
 	incidents *incidents.Store
 	runs      *runs.Store
+	vitals    vitals
 	backups   *backups.Log // nil without a data directory
 	profile   profiler
 	files     []*statefile.File // of the history and the tables; none without a data directory

@@ -11,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/contention"
 	"github.com/ticketing-io/ticketing/internal/jobs/incidents"
 	"github.com/ticketing-io/ticketing/internal/jobs/runs"
+	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
 // incidentsLoadTime is how long a start waits for the file of the incidents. The node serves its clients meanwhile.
@@ -38,6 +39,7 @@ func (i *Instance) tablesByName() *share.ByName[statefile.Table] {
 	for _, t := range i.tables() {
 		all[t.Name] = t.Table
 	}
+	all[recent.TableName] = &i.vitals.store
 	if i.backups != nil {
 		all["backups"] = i.backups
 	}

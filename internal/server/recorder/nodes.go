@@ -8,6 +8,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
 // settle is how long after its start, or after an election, a node doesn't trust its view of the others.
@@ -58,7 +59,7 @@ func (w *watcher) lookAtNodes(st node.State, states []history.Event, now time.Ti
 func (w *watcher) whyDown(st node.State, m replica.MemberState, now time.Time) string {
 	switch {
 	case m.Health == replica.Unreachable && now.Sub(w.started) >= settle:
-		return "unreachable from " + st.ID
+		return recent.UnreachableFrom + st.ID
 	case m.Health == replica.OutOfService && m.For >= settle && w.servedFor(settle, now):
 		return "out of service: " + m.Why
 	}

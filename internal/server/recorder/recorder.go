@@ -15,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 	"github.com/ticketing-io/ticketing/internal/contention"
+	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
 const (
@@ -67,7 +68,7 @@ func Run(ctx context.Context, c Config) {
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
-			w.endTerm("it was shut down")
+			w.endTerm(recent.ShutDown)
 			return
 		}
 	}

@@ -36,13 +36,22 @@ func newConnectionsList(p *cli.Program) *cobra.Command {
 func connectionsText(c *api.ConnectionList) string {
 	var b strings.Builder
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "ID\tCLIENT\tADDRESS\tTLS\tSTATE\tOPEN FOR\tPENDING")
+	fmt.Fprintln(t, "ID\tCLIENT\tADDRESS\tTLS\tSTATE\tOPEN FOR\tPENDING\tPORT\tNODE")
 	for _, o := range c.Open {
-		fmt.Fprintf(t, "%s\t%s\t%s\t%t\t%s\t%s\t%d\n", cli.Printable(o.ID), view.Shortened(cli.Printable(cmp.Or(o.Client, "-")), view.MaxClient),
-			cli.Printable(o.Address), o.TLS, cli.Printable(o.State), view.Measured(o.Age), o.Pending)
+		port := "lock"
+		if o.HTTP {
+			port = "http"
+		}
+		fmt.Fprintf(t, "%s\t%s\t%s\t%t\t%s\t%s\t%d\t%s\t%s\n", cli.Printable(o.ID), view.Shortened(cli.Printable(cmp.Or(o.Client, "-")), view.MaxClient),
+			cli.Printable(o.Address), o.TLS, cli.Printable(o.State), view.Measured(o.Age), o.Pending, port, cli.Printable(cmp.Or(o.Node, "-")))
 	}
 	t.Flush()
 	fmt.Fprintf(&b, "\n%d of %d connections, the limit is %d", len(c.Open), c.Total, c.Limit)
+	for _, n := range c.Nodes {
+		if n.Error != "" {
+			fmt.Fprintf(&b, "\nthe connections of node %s are unknown: %s", cli.Printable(n.ID), cli.Printable(n.Error))
+		}
+	}
 	return b.String()
 }
 

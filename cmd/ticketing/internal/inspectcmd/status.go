@@ -48,7 +48,13 @@ func newStatus(p *cli.Program) *cobra.Command {
 		}
 		o = viewOfRefusedNode(ctx, c.Remote, o)
 		addLocalNode(o, c.OwnNode)
-		if err := c.Show(o, statusText(o, c.Hints)); err != nil {
+		text := statusText(o, c.Hints)
+		asJSON, _ := cmd.Flags().GetBool("json")
+		isForScript := asJSON || canRestart
+		if o.Health.State != api.StateUnavailable && !isForScript {
+			text += askRecent(ctx, c.Remote)
+		}
+		if err := c.Show(o, text); err != nil {
 			return err
 		}
 		switch {

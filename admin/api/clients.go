@@ -1,0 +1,157 @@
+package api
+
+import (
+	"cmp"
+	"maps"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/internal/recent"
+)
+
+// minPeak is how many connections a client must have had to stay in the list after it has left.
+const minPeak = 10
+
+// clientList is the answer to GET /clients.
+type clientList struct {
+	Clients    []*clientRow      `json:"clients"`
+	Total      int               `json:"total"`
+	KnowsLocks bool              `json:"knows_locks"`
+	Nodes      []nodeConnections `json:"nodes"`
+	Failures   []recent.Failure  `json:"failures"`
+	Since      int64             `json:"since_ms"` // of the failures and the peaks
+	Gaps       []recent.Gap      `json:"gaps"`
+}
+
+// clientRow is one program on one host.
+type clientRow struct {
+	Name        string      `json:"name"`
+	Connections int         `json:"connections"`
+	Nodes       []string    `json:"nodes,omitempty"`
+	Peak        recent.Peak `json:"peak,omitzero"`
+	clientLocks
+}
+
+type clientLocks struct {
+	Held    keyCount `json:"held,omitzero"`
+	Waiting keyCount `json:"waiting,omitzero"`
+}
+
+// keyCount counts holds or waits, and names the oldest.
+type keyCount struct {
+	Count int    `json:"count"`
+	Key   string `json:"key"`
+	For   int64  `json:"for_ms"`
+}
+
+func (c keyCount) with(key string, age time.Duration) keyCount {
+	if c.Count == 0 || age.Milliseconds() > c.For {
+		c.Key, c.For = key, age.Milliseconds()
+	}
+	c.Count++
+	return c
+}
+
+func (c clientLocks) holding(key string, age time.Duration) clientLocks {
+	return clientLocks{c.Held.with(key, age), c.Waiting}
+}
+
+func (c clientLocks) awaiting(key string, age time.Duration) clientLocks {
+	return clientLocks{c.Held, c.Waiting.with(key, age)}
+}
+
+func (a *API) clients(w http.ResponseWriter, r *http.Request) error {
+	nodes, slots, now := a.allConnections(r, "").Nodes, a.slots(), time.Now()
+	locks, knowsLocks := a.locksByClient()
+	rows, failures := clientRows(nodes, locks, slots.Peaks()), slots.Failures()
+	since := a.recordedSince(now.Add(-recent.Kept))
+	answer.JSON(w, clientList{
+		Clients: rows[:min(len(rows), openRows)], Total: len(rows), KnowsLocks: knowsLocks, Nodes: withoutClients(nodes),
+		Failures: failures[:min(len(failures), openRows)], Since: since, Gaps: slots.Gaps(a.nodeIDs(), since, now.UnixMilli()),
+	})
+	return nil
+}
+
+func (a *API) locksByClient() (_ map[string]clientLocks, known bool) {
+	if a.checkServing() != nil {
+		return nil, false
+	}
+	a.currentUsage()
+	a.counted.Lock()
+	defer a.counted.Unlock()
+	return a.counted.clients, true
+}
+
+// clientRows puts the clients that use or used a lot first. The others are sorted by name, so that they keep their places.
+func clientRows(nodes []nodeConnections, locks map[string]clientLocks, peaks map[string]recent.Peak) []*clientRow {
+	rows := map[string]*clientRow{}
+	include := func(name string) *clientRow {
+		if rows[name] == nil {
+			rows[name] = &clientRow{Name: name, Peak: peaks[name], clientLocks: locks[name]}
+		}
+		return rows[name]
+	}
+	for _, n := range nodes {
+		for name, count := range n.Clients {
+			row := include(name)
+			row.Connections += count
+			if n.ID != "" {
+				row.Nodes = append(row.Nodes, n.ID)
+			}
+		}
+	}
+	for name := range locks {
+		include(name)
+	}
+	for name, p := range peaks {
+		if p.Count >= minPeak {
+			include(name)
+		}
+	}
+
+	size := func(r *clientRow) int {
+		return max(r.Connections, r.Peak.Count, r.Held.Count, r.Waiting.Count) / minPeak
+	}
+	list := slices.AppendSeq([]*clientRow{}, maps.Values(rows))
+	slices.SortFunc(list, func(x, y *clientRow) int { return cmp.Or(cmp.Compare(size(y), size(x)), cmp.Compare(x.Name, y.Name)) })
+	return list
+}
+
+func withoutClients(nodes []nodeConnections) []nodeConnections {
+	nodes = slices.Clone(nodes)
+	for i := range nodes {
+		nodes[i].Clients = nil
+	}
+	return nodes
+}
+
+// slots returns what the nodes have measured in the last hour.
+func (a *API) slots() recent.Slots {
+	if a.Memory.Tables == nil {
+		return nil
+	}
+	store, found := (*a.Memory.Tables)[recent.TableName].(*recent.Store)
+	if !found {
+		return nil
+	}
+	return store.Slots()
+}
+
+// recordedSince returns a time, or the beginning of the history if that is later, as a Unix time in ms.
+func (a *API) recordedSince(from time.Time) int64 {
+	began, _ := a.Memory.History.Reach()
+	return max(from.UnixMilli(), began/1000)
+}
+
+func (a *API) nodeIDs() (ids []string) {
+	st := a.Node.State()
+	if !st.Clustered {
+		return []string{st.ID}
+	}
+	for _, m := range a.Node.Members() {
+		ids = append(ids, m.ID)
+	}
+	return ids
+}

@@ -1,0 +1,120 @@
+package api
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/internal/recent"
+)
+
+// wantFacts checks that each fact contains its text.
+func (w *world) wantFacts(query string, want ...string) recent.Report {
+	w.t.Helper()
+	var got recent.Report
+	w.get("/recent"+query, &got)
+	if len(got.Facts) != len(want) {
+		w.t.Fatalf("got %+v, want %q", got.Facts, want)
+	}
+	for i, f := range got.Facts {
+		if !strings.Contains(f.Headline+". "+f.Detail, want[i]) {
+			w.t.Errorf("got %+v, want %q", f, want[i])
+		}
+	}
+	return got
+}
+
+func TestExpiriesAreOneFactFor15Minutes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		c, _ := w.session()
+		for i := range 9 {
+			w.acquire(c, fmt.Sprint("order:", i), 0)
+		}
+		time.Sleep(11 * time.Minute)
+		got := w.wantFacts("", "9 locks expired: order:*")
+		w.wantFacts("?mine=1") // the user manages none of the keys
+		if len(got.Gaps) == 0 {
+			t.Error("the node has measured nothing, but the report has no gap")
+		}
+
+		var linked Activity
+		w.get(strings.Replace(got.Facts[0].Link.Page, "history", "/activity", 1), &linked)
+		if len(linked.Entries) != 1 || linked.Entries[0].At < linked.From || linked.Entries[0].At > linked.To {
+			t.Errorf("the link leads to %+v", linked)
+		}
+		var o Overview
+		w.get("/overview", &o)
+		if strings.Contains(fmt.Sprint(o.Attention.Items, o.Health), "order:") {
+			t.Errorf("the past has changed the attention or the health: %+v", o)
+		}
+		time.Sleep(6 * time.Minute)
+		w.wantFacts("")
+	})
+}
+
+func TestOnlyUnplannedLeaderChangesAreFacts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		serve := func(id, why string, pause time.Duration) {
+			time.Sleep(pause)
+			from := time.Now()
+			time.Sleep(time.Minute)
+			w.api.Memory.History.Served(history.Term{Node: id, From: from.UnixMicro(), Until: time.Now().UnixMicro(), Why: why})
+		}
+		serve("a", node.ErrDraining.Error(), 0)
+		serve("b", "it was no longer the leader", 2*time.Second)
+		w.api.Events.Add(events.Event{Kind: events.Action, Text: "transfer, done: maintenance"})
+		serve("c", "", 100*time.Millisecond)
+		w.wantFacts("")
+		serve("a", "", 500*time.Millisecond)
+		w.wantFacts("", "Node a took over from c.")
+		serve("b", "", 3*time.Second)
+		w.wantFacts("", "2 times. The last time, node a stopped serving without notice, and b took over. No locks were granted for 3 s")
+	})
+}
+
+func TestNodeThatWasCutOffDoesNotBlameTheOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		from := time.Now()
+		for _, kind := range []events.Kind{events.NodeDown, events.NodeUp, events.NodeDown, events.NodeUp} {
+			time.Sleep(20 * time.Second)
+			for id, witness := range map[string]string{"c": "a", "a": "c", "b": "c"} {
+				w.api.Events.Add(events.Event{Kind: kind, Holder: lock.Holder{Name: id}, Text: recent.UnreachableFrom + witness})
+			}
+		}
+		time.Sleep(time.Minute)
+		w.api.Memory.History.Served(history.Term{Node: "a", From: from.UnixMicro(), Until: time.Now().UnixMicro()})
+		w.wantFacts("", "Node c went down 2 times. For up to 20 s, it was unreachable from a.")
+	})
+}
+
+func TestPossibleOverlapIsNotHiddenAmongOtherExpiries(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		frozen, _ := w.session()
+		w.acquire(frozen, "order:1", 0)
+		token := w.service.Key("order:1").Token
+		time.Sleep(time.Second)
+		for i := range 20 {
+			pod := w.service.Open(&sink{}, lock.Holder{Name: fmt.Sprint("pod-", i)})
+			w.acquire(pod, fmt.Sprint("user:", i), 0)
+		}
+		w.acquire(w.service.Open(&sink{}, lock.Holder{Name: "successor"}), "order:1", 2*time.Minute)
+		time.Sleep(69 * time.Second)
+		w.service.Release(frozen, "order:1", token)
+		time.Sleep(5 * time.Second)
+		const silent = "no later release is recorded"
+		got := w.wantFacts("", silent, silent, silent, "10 s after the lease had expired. Meanwhile, successor had the lock")
+		if !got.Facts[3].Severe || got.Facts[0].Severe {
+			t.Errorf("got %+v, want only the overlap to be severe", got.Facts)
+		}
+	})
+}

@@ -1,0 +1,238 @@
+package recent
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/server"
+)
+
+const (
+	// A healthy client sometimes abandons a handshake, for example when it exits. So that is a fact only if it happened
+	// minAbandoned times, and in minAbandonedSlots of abandonedWithin successive slots.
+	minAbandoned      = 10
+	minAbandonedSlots = 3
+	abandonedWithin   = 12
+
+	// A client's connections have piled up if they reached minPileUp, after growing in pileUpRises slots, by pileUpFactor.
+	// A pool that fills at once is no leak.
+	minPileUp    = 50
+	pileUpRises  = 3
+	pileUpFactor = 3
+)
+
+const (
+	invalidToken    = "Clients were rejected for an invalid client token"
+	failedHandshake = "Clients couldn't finish their handshake"
+	connectionLimit = "Clients were turned away at a connection limit"
+	invalidRequest  = "Clients were disconnected for an invalid request"
+)
+
+// failureTexts has the headline for each reason that counts as a failure.
+var failureTexts = map[server.CloseReason]string{
+	server.ClosedAuth: invalidToken, server.ClosedRevoked: invalidToken,
+	server.ClosedTLS: failedHandshake, server.ClosedHandshake: failedHandshake, server.ClosedHandshakeTimeout: failedHandshake,
+	server.ClosedLimit: connectionLimit, server.ClosedDisplaced: connectionLimit,
+	server.ClosedOp: invalidRequest, server.ClosedRequest: invalidRequest, server.ClosedLine: invalidRequest,
+	server.ClosedLease: invalidRequest, server.ClosedKey: invalidRequest,
+	server.ClosedSlow: "Clients were disconnected because they didn't read their responses",
+}
+
+// Failure counts the connections of one client that failed in the same way.
+type Failure struct {
+	Client string             `json:"client"` // as it claims; empty if it didn't get that far
+	Host   string             `json:"host"`   // empty for the clients beyond slotClients
+	HTTP   bool               `json:"http,omitempty"`
+	Reason server.CloseReason `json:"reason"`
+	Error  string             `json:"error,omitempty"`
+	Count  int                `json:"count"`
+	From   int64              `json:"from_ms"`
+	To     int64              `json:"to_ms"`
+
+	// These are only in a sum of slots.
+	Nodes []string `json:"nodes,omitempty"`
+	slots []int64  // the numbers of those in which the node ran without a stall
+}
+
+type failureID struct {
+	client, host, err string
+	http              bool
+	reason            server.CloseReason
+}
+
+func (f *Failure) id() failureID { return failureID{f.Client, f.Host, f.Error, f.HTTP, f.Reason} }
+
+func (f *Failure) add(other *Failure) {
+	f.Count += other.Count
+	f.From, f.To = min(f.From, other.From), max(f.To, other.To)
+}
+
+// isIncidental reports whether these are only occasional handshakes that their client gave up.
+func (f *Failure) isIncidental() bool {
+	isUnexplained := f.Error == "" || f.Error == hungUp || f.Reason == server.ClosedHandshakeTimeout
+	if failureTexts[f.Reason] != failedHandshake || !isUnexplained {
+		return false
+	}
+	wouldSayWhy := !f.HTTP && f.Error == hungUp // the lock port's libraries send an alert if they distrust the server
+	if wouldSayWhy || f.Count < minAbandoned {
+		return true
+	}
+	slots := slices.Compact(slices.Sorted(slices.Values(f.slots)))
+	for i := minAbandonedSlots - 1; i < len(slots); i++ {
+		if slots[i]-slots[i+1-minAbandonedSlots] < abandonedWithin {
+			return false
+		}
+	}
+	return true
+}
+
+func (f *Failure) who() string {
+	switch {
+	case f.Host == "":
+		return "other clients"
+	case f.Client != "":
+		return f.Client
+	case f.HTTP:
+		return "an HTTP client at " + f.Host
+	}
+	return "a lock port client at " + f.Host
+}
+
+// number is the same for the slots that the nodes ended together.
+func (s *Slot) number() int64 { return s.To / SlotTime.Milliseconds() }
+
+// Failures adds up the failed connections, the most frequent first.
+func (all Slots) Failures() []Failure {
+	sums := []Failure{}
+	places := map[failureID]int{}
+	for _, s := range all {
+		for _, f := range s.Failures {
+			at, seen := places[f.id()]
+			if seen {
+				sums[at].add(&f)
+			} else {
+				at, places[f.id()] = len(sums), len(sums)
+				sums = append(sums, f)
+			}
+			if s.Node != "" {
+				sums[at].Nodes = including(sums[at].Nodes, s.Node)
+			}
+			if s.Stall < time.Second {
+				sums[at].slots = append(sums[at].slots, s.number())
+			}
+		}
+	}
+	slices.SortStableFunc(sums, func(a, b Failure) int { return cmp.Compare(b.Count, a.Count) })
+	return sums
+}
+
+// failedClients returns one fact for each kind of failure.
+func (all Slots) failedClients() (facts []Fact) {
+	groups := map[string][]Failure{}
+	for _, f := range all.Failures() {
+		headline, isKnown := failureTexts[f.Reason]
+		if isKnown && !f.isIncidental() {
+			groups[headline] = append(groups[headline], f)
+		}
+	}
+	for headline, group := range groups {
+		facts = append(facts, failureFact(headline, group))
+	}
+	return facts
+}
+
+func failureFact(headline string, group []Failure) Fact {
+	fact := Fact{Kind: "clients", Headline: headline, Link: Link{"Show the clients", "clients?show=failures"}}
+	total, clients, nodes := 0, map[string]int{}, []string{}
+	for _, f := range group {
+		fact.Cover(f.From, f.To)
+		total += f.Count
+		clients[f.who()] += f.Count
+		for _, id := range f.Nodes {
+			nodes = including(nodes, id)
+		}
+	}
+	fact.Detail = fmt.Sprintf("%s by %s failed", Count(total, "attempt"), List(ByCount(clients)))
+	switch {
+	case len(nodes) == 1:
+		fact.Detail += " on node " + nodes[0]
+	case len(nodes) > 1:
+		fact.Detail += " on nodes " + List(nodes)
+	}
+	switch main := group[0]; {
+	case main.Error == hungUp && main.Reason == server.ClosedTLS:
+		fact.Detail += ". The client hung up during TLS, so check that it trusts the server's CA and uses a name in its certificate"
+	case main.Error != "":
+		fact.Detail += ". The most common error was: " + main.Error
+	}
+	fact.Detail += "."
+	return fact
+}
+
+// Peak is the most connections that a client had on all nodes together.
+type Peak struct {
+	Count int   `json:"count"`
+	At    int64 `json:"at_ms"`
+
+	// These describe the growth that led to it.
+	began        int64
+	first, rises int
+}
+
+// Peaks returns the peaks of the clients that had the most connections.
+func (all Slots) Peaks() map[string]Peak {
+	sums := map[int64]map[string]int{}
+	for _, s := range all {
+		if sums[s.number()] == nil {
+			sums[s.number()] = map[string]int{}
+		}
+		for client, n := range s.Open {
+			sums[s.number()][client] += n
+		}
+	}
+
+	peaks, growing := map[string]Peak{}, map[string]Peak{}
+	for _, number := range slices.Sorted(maps.Keys(sums)) {
+		at := number * SlotTime.Milliseconds()
+		for client, n := range sums[number] {
+			p, seen := growing[client]
+			switch {
+			case !seen || n <= p.first || 2*n < p.Count:
+				p = Peak{Count: n, At: at, began: at, first: n}
+			case n > p.Count:
+				p.Count, p.At, p.rises = n, at, p.rises+1
+			}
+			growing[client] = p
+			if p.Count > peaks[client].Count {
+				peaks[client] = p
+			}
+		}
+	}
+	return peaks
+}
+
+// piledUpConnections returns one fact for all clients whose connections kept growing.
+func (all Slots) piledUpConnections() []Fact {
+	fact := Fact{Kind: "connections", Link: Link{"Show the clients", "clients"}}
+	peaks, counts := all.Peaks(), map[string]int{}
+	for client, p := range peaks {
+		keptGrowing := p.rises >= pileUpRises && p.Count >= pileUpFactor*p.first
+		if keptGrowing && p.Count >= minPileUp {
+			fact.Cover(p.began, p.At)
+			counts[client] = p.Count
+		}
+	}
+	if len(counts) == 0 {
+		return nil
+	}
+	var growths []string
+	for _, client := range ByCount(counts) {
+		growths = append(growths, fmt.Sprintf("from %d to %d for %s", peaks[client].first, counts[client], client))
+	}
+	fact.Headline = Count(len(counts), "client") + " kept opening more connections"
+	fact.Detail = "Open connections grew " + List(growths) + "."
+	return []Fact{fact}
+}

@@ -1,0 +1,126 @@
+// Package recent has the dated facts that Overview and "ticketing status" list for the last 15 minutes.
+//
+// Package admin/api finds the facts about locks in the history. This package finds those that only a node itself can see, such as
+// a slow disk or a rejected client: a Meter measures them in slots, and the nodes copy each other's slots into their Store.
+// All times are Unix times in milliseconds.
+package recent
+
+import (
+	"fmt"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/base/duration"
+)
+
+const (
+	// Window is how far a Report looks back.
+	Window = 15 * time.Minute
+	// maxNamed is how many clients, keys or nodes a sentence names.
+	maxNamed = 3
+	// linkMargin is how much a linked page shows before and after a fact.
+	linkMargin = 30 * time.Second
+)
+
+// These texts are stored in the history, and tell how to judge an event.
+const (
+	ShutDown        = "it was shut down"  // why a term ended
+	UnreachableFrom = "unreachable from " // why a node was down, before the ID of the node that noticed it
+)
+
+// Report is the answer to GET /recent.
+type Report struct {
+	From  int64  `json:"from_ms"` // less than Window ago if the records begin later
+	To    int64  `json:"to_ms"`
+	Facts []Fact `json:"facts"` // the one that ended last comes first
+	Gaps  []Gap  `json:"gaps"`
+}
+
+// Fact is something that went wrong, once or repeatedly.
+type Fact struct {
+	Kind     string `json:"kind"`
+	Severe   bool   `json:"severe,omitempty"` // work may have overlapped, or no locks were granted
+	From     int64  `json:"from_ms"`
+	To       int64  `json:"to_ms"`
+	Headline string `json:"headline"`
+	Detail   string `json:"detail"` // whole sentences
+	Link     Link   `json:"link"`
+}
+
+// Link leads to the page that explains a fact.
+type Link struct {
+	Text string `json:"text"`
+	Page string `json:"page"` // of the console, such as "key?key=a"
+}
+
+// Gap is a time in which facts may be missing.
+type Gap struct {
+	From int64  `json:"from_ms"`
+	To   int64  `json:"to_ms"`
+	Text string `json:"text"`
+}
+
+// Cover extends the fact's time to include a range.
+func (f *Fact) Cover(from, to int64) {
+	if f.From == 0 {
+		f.From = from
+	}
+	f.From, f.To = min(f.From, from), max(f.To, to)
+}
+
+// LinkTo links to a page at the fact's time. params are pairs of a name and a value.
+func (f *Fact) LinkTo(text, page string, params ...string) {
+	margin := linkMargin.Milliseconds()
+	if page == "contention" { // its averages would include healthy minutes
+		margin = 0
+	}
+	query := url.Values{"from": {strconv.FormatInt(f.From-margin, 10)}, "to": {strconv.FormatInt(f.To+margin, 10)}}
+	for i := 0; i < len(params); i += 2 {
+		query.Set(params[i], params[i+1])
+	}
+	f.Link = Link{text, page + "?" + query.Encode()}
+}
+
+// Count returns a number with its noun, such as "2 locks".
+func Count(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+// Repeatedly returns a text such as " 3 times", or "" for once.
+func Repeatedly(n int) string {
+	if n == 1 {
+		return ""
+	}
+	return " " + Count(n, "time")
+}
+
+// List joins the first names for a sentence, and counts the others.
+func List(names []string) string {
+	switch n := len(names); {
+	case n > maxNamed:
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNamed], ", "), n-maxNamed)
+	case n > 1:
+		return strings.Join(names[:n-1], ", ") + " and " + names[n-1]
+	}
+	return strings.Join(names, "")
+}
+
+var unitSpaces = strings.NewReplacer("µs", " µs ", "ms", " ms ", "s", " s ", "m", " min ", "h", " h ", "d", " d ")
+
+// Spoken formats a duration for a sentence: "4 min 10 s".
+func Spoken(d time.Duration) string {
+	return strings.TrimSpace(unitSpaces.Replace(duration.Measured(d)))
+}
+
+// nodeName names a node within a sentence.
+func nodeName(id string) string {
+	if id == "" {
+		return "the server"
+	}
+	return "node " + id
+}

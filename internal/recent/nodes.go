@@ -1,0 +1,203 @@
+package recent
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+const (
+	// A slot is slow if its typical time is slowFactor times the usual one. It takes minSlowSlots of them, with at most slowPause
+	// between two, to make a fact. So the occasional slow sync of a busy machine isn't one.
+	slowFactor   = 4
+	minSlowSlots = 3
+	slowPause    = 15 * time.Second
+
+	// hungSync is how long a single write must take to be a fact.
+	hungSync = 5 * time.Second
+	// minStall is how long a process must stand still to be a fact.
+	minStall = 2 * time.Second
+	// maxDelay is how long the leader may need to get a node's measurements. Shorter gaps aren't reported.
+	maxDelay = 25 * time.Second
+)
+
+// measure is one of a slot's timings. Times below floor are never slow, and those from ceiling on always are.
+type measure struct {
+	of             func(*Slot) Timing
+	floor, ceiling time.Duration
+}
+
+var (
+	syncs   = measure{func(s *Slot) Timing { return s.Syncs }, 40 * time.Millisecond, 100 * time.Millisecond}
+	commits = measure{func(s *Slot) Timing { return s.Commits }, 80 * time.Millisecond, 500 * time.Millisecond}
+)
+
+// Facts returns what the nodes have seen since a time. It compares with the earlier slots.
+func (all Slots) Facts(from int64) []Fact {
+	current := all.Since(from)
+	facts := slices.Concat(current.failedClients(), current.piledUpConnections())
+	slowCommits := commits.slowSlots(all).Since(from)
+	unexplained := slowCommits
+	for _, node := range current.nodes() {
+		own := all.of(node)
+		facts = append(facts, own.Since(from).stalls()...)
+		slow := own.slowWrites().Since(from)
+		if len(slow) > 0 {
+			facts = append(facts, slowDisk(all, slow, slowCommits))
+			unexplained = slices.DeleteFunc(slices.Clone(unexplained), slow.touches)
+		}
+	}
+	if len(unexplained) >= minSlowSlots {
+		facts = append(facts, slowReplication(all, unexplained))
+	}
+	return facts
+}
+
+// usual returns the lower quartile of the typical times, so that even a long incident doesn't change it. It is 0 if unknown.
+func (m measure) usual(all Slots) time.Duration {
+	var times []time.Duration
+	for _, s := range all {
+		if t := m.of(s).typical(); t > 0 {
+			times = append(times, t)
+		}
+	}
+	if len(times) == 0 {
+		return 0
+	}
+	slices.Sort(times)
+	return times[len(times)/4]
+}
+
+// slowSlots returns the slots that belong to a series of slow ones.
+func (m measure) slowSlots(all Slots) (found Slots) {
+	limit := min(max(slowFactor*m.usual(all), m.floor), m.ceiling)
+	slow := slices.DeleteFunc(slices.Clone(all), func(s *Slot) bool { return m.of(s).typical() < limit })
+	first := 0
+	for i, s := range slow {
+		continues := i+1 < len(slow) && slow[i+1].From-s.To <= slowPause.Milliseconds()
+		if continues {
+			continue
+		}
+		if series := slow[first : i+1]; len(series) >= minSlowSlots {
+			found = append(found, series...)
+		}
+		first = i + 1
+	}
+	return found
+}
+
+// figures describes slow slots, and compares them with all.
+func (m measure) figures(slow, all Slots) string {
+	var longest time.Duration
+	var means []time.Duration
+	for _, s := range slow {
+		t := m.of(s)
+		longest = max(longest, t.Longest)
+		means = append(means, t.Total/time.Duration(max(1, t.Count)))
+	}
+	slices.Sort(means)
+	mean := means[len(means)/2] // the many quick writes at both ends of an incident would hide its size
+	text := "about " + Spoken(mean)
+	if usual := m.usual(all); usual > 0 && 2*usual <= mean {
+		text += " instead of " + Spoken(usual)
+	}
+	return text + ", and up to " + Spoken(longest)
+}
+
+// slowWrites returns the slots of one node in which its disk was slow or hung. A write also seems to hang while the process
+// stands still, and may then count for the next slot.
+func (all Slots) slowWrites() (found Slots) {
+	slow := syncs.slowSlots(all)
+	for i, s := range all {
+		stall := max(s.Stall, all[max(0, i-1)].Stall)
+		if s.Syncs.Longest-stall >= hungSync || slices.Contains(slow, s) {
+			found = append(found, s)
+		}
+	}
+	return found
+}
+
+// touches reports whether a slot lies within or beside one of these.
+func (all Slots) touches(s *Slot) bool {
+	return slices.ContainsFunc(all, func(other *Slot) bool { return max(s.number()-other.number(), other.number()-s.number()) <= 1 })
+}
+
+// fact begins the fact about some slow slots. Its link shows their last series.
+func (all Slots) fact(kind, headline string) Fact {
+	rounded := func(at int64) int64 { return time.UnixMilli(at).Truncate(SlotTime).UnixMilli() }
+	f, series := Fact{Kind: kind}, 0
+	for _, s := range all {
+		if s.From-f.To > slowPause.Milliseconds() {
+			f.From = rounded(s.From)
+			series++
+		}
+		f.To = rounded(s.To)
+	}
+	f.LinkTo("Show the effect", "contention")
+	f.From, f.Headline = rounded(all[0].From), headline+Repeatedly(series)
+	return f
+}
+
+func slowDisk(all, slow, slowCommits Slots) Fact {
+	node := slow[0].Node
+	f := slow.fact("disk", "The disk of "+nodeName(node)+" was slow")
+	f.Detail = "Writes took " + syncs.figures(slow, all.of(node)) + "."
+	meanwhile := slices.DeleteFunc(slices.Clone(slowCommits), func(s *Slot) bool { return !slow.touches(s) })
+	wasLeader := slices.ContainsFunc(slow, func(s *Slot) bool { return s.Commits.Count > 0 })
+	switch {
+	case len(meanwhile) > 0:
+		f.Detail += " Every acquire and release had to wait for a commit of " + commits.figures(meanwhile, all) + "."
+	case !wasLeader:
+		f.Detail += " It was a follower, which delays locks only if the majority needs it."
+	}
+	return f
+}
+
+func slowReplication(all, slow Slots) Fact {
+	last := slow[len(slow)-1]
+	f := slow.fact("commits", "Commits were slow on "+nodeName(last.Node))
+	f.Detail = "Every acquire and release waited " + commits.figures(slow, all) + ". No slow disk was recorded, so check the CPU load"
+	if last.Node != "" {
+		f.Detail += " and the network between the nodes"
+	}
+	f.Detail += "."
+	return f
+}
+
+// stalls returns one fact for the times in which a node's process didn't run.
+func (all Slots) stalls() []Fact {
+	f := Fact{Kind: "stall"}
+	var sum Timing
+	for _, s := range all {
+		if s.Stall >= minStall {
+			f.Cover(s.Resumed-s.Stall.Milliseconds(), s.Resumed)
+			sum.add(Timing{1, s.Stall, s.Stall})
+		}
+	}
+	if sum.Count == 0 {
+		return nil
+	}
+	f.Headline = "The process of " + nodeName(all[0].Node) + " stood still" + Repeatedly(sum.Count)
+	f.Detail = fmt.Sprintf("It didn't run for up to %s. It may have been paused, or short of CPU time or memory.", Spoken(sum.Longest))
+	f.LinkTo("Show the history", "history")
+	return []Fact{f}
+}
+
+// Gaps returns for each of the nodes from when to when its slots are missing in a range.
+func (all Slots) Gaps(nodes []string, from, to int64) []Gap {
+	gaps := []Gap{}
+	for _, node := range nodes {
+		var missing Fact
+		known := from
+		for _, s := range append(all.of(node), &Slot{From: to, To: to}) {
+			if s.From-known > maxDelay.Milliseconds() {
+				missing.Cover(known, s.From)
+			}
+			known = max(known, s.To)
+		}
+		if missing.To != 0 {
+			gaps = append(gaps, Gap{missing.From, missing.To, "Records of the disk and the connections of " + nodeName(node) + " are missing."})
+		}
+	}
+	return gaps
+}

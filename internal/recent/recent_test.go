@@ -1,0 +1,133 @@
+package recent
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/server"
+)
+
+const (
+	ms = time.Millisecond
+	// The slots of halfHour begin at start. An incident fills six of them, from the one numbered incident.
+	start, incident = 1_000_000_000_000, 114
+)
+
+func steady(count int, each time.Duration) Timing {
+	return Timing{count, time.Duration(count) * each, each}
+}
+
+// halfHour returns the slots of the leader a and the follower b on a busy machine. inject changes those of one minute, ten minutes ago.
+func halfHour(inject func(i int, a, b *Slot)) (all Slots) {
+	for i := range 180 {
+		from := start + int64(i)*10_000
+		a := Slot{Node: "a", From: from, To: from + 10_000, Syncs: steady(500, 6*ms), Commits: steady(500, 12*ms), Open: map[string]int{}}
+		b := Slot{Node: "b", From: a.From, To: a.To, Syncs: a.Syncs, Open: map[string]int{"pool": 3}}
+		switch i % 20 {
+		case 3:
+			a.Syncs.add(steady(3, 1500*ms))
+			a.Stall = time.Second
+			b.Open["pool"] = 64
+			b.Failures = []Failure{{Host: "10.0.0.5", HTTP: true, Reason: server.ClosedTLS, Error: hungUp, Count: 4, From: from, To: from}}
+		case 7, 8:
+			a.Syncs, a.Commits = steady(100, 90*ms), steady(100, 100*ms)
+		}
+		if i >= incident && i < incident+6 {
+			inject(i-incident, &a, &b)
+		}
+		all = append(all, &a, &b)
+	}
+	return all
+}
+
+func TestEachIncidentIsOneFactTenMinutesLater(t *testing.T) {
+	for want, inject := range map[string]func(i int, a, b *Slot){
+		"The disk of node a was slow: Writes took about 156 ms instead of 6 ms": func(_ int, a, _ *Slot) {
+			a.Syncs, a.Commits = steady(60, 156*ms), steady(60, 170*ms)
+		},
+		"It was a follower":           func(_ int, _, b *Slot) { b.Syncs = steady(60, 156*ms) },
+		"and up to 9 s":               func(_ int, _, b *Slot) { b.Syncs = steady(1, 9*time.Second) },
+		"Commits were slow on node a": func(_ int, a, _ *Slot) { a.Commits = steady(50, 200*ms) },
+		"node b stood still 6 times": func(_ int, _, b *Slot) {
+			b.Syncs.add(steady(1, 6*time.Second))
+			b.Stall, b.Resumed = 6*time.Second, b.To
+		},
+		"from 40 to 240 for leaky": func(i int, a, b *Slot) { a.Open["leaky"], b.Open["leaky"] = 20*(i+1), 20*(i+1) },
+		"invalid client token: 60 attempts by old failed on node b": func(_ int, _, b *Slot) {
+			b.Failures = []Failure{{Client: "old", Host: "10.0.0.6", Reason: server.ClosedAuth, Count: 10, From: b.From, To: b.To}}
+		},
+		"an HTTP client at 10.0.0.7 failed on node b. The client hung up during TLS": func(_ int, _, b *Slot) {
+			b.Failures = []Failure{{Host: "10.0.0.7", HTTP: true, Reason: server.ClosedTLS, Error: hungUp, Count: 2, From: b.From, To: b.To}}
+		},
+	} {
+		all := halfHour(inject)
+		facts := all.Facts(start + Window.Milliseconds())
+		if len(facts) != 1 || !strings.Contains(facts[0].Headline+": "+facts[0].Detail, want) {
+			t.Errorf("got %+v, want one fact with %q", facts, want)
+			continue
+		}
+		const began, ended = start + incident*10_000, start + (incident+6)*10_000
+		if f := facts[0]; f.From < began || f.From > began+10_000 || f.To != ended {
+			t.Errorf("%s: got the time %d to %d, want %d to %d", want, f.From, f.To, int64(began), int64(ended))
+		}
+		if later := all.Facts(ended); len(later) > 0 {
+			t.Errorf("after its time, got %+v", later)
+		}
+	}
+}
+
+func TestBusyMachineShowsNoProblem(t *testing.T) {
+	all := halfHour(func(int, *Slot, *Slot) {})
+	facts, gaps := all.Facts(start), all.Gaps([]string{"a", "b"}, start, start+1_811_000)
+	if len(facts)+len(gaps) > 0 {
+		t.Errorf("got %+v and %+v", facts, gaps)
+	}
+}
+
+func TestMissingSlotsAreGaps(t *testing.T) {
+	all := halfHour(func(_ int, _, b *Slot) { b.Node = "other" })
+	gaps := all.Gaps([]string{"a", "b", "silent"}, start, start+1_800_000)
+	if len(gaps) != 2 || gaps[0].To-gaps[0].From != 60_000 || gaps[1].To-gaps[1].From != 1_800_000 {
+		t.Errorf("got %+v, want a minute of b, and the whole time of silent", gaps)
+	}
+}
+
+func TestFloodIsCountedInBoundedSlotsThatSurviveCopying(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var meter Meter
+		var own, copied Store
+		open := slices.Repeat([]server.Connection{{Name: "pod app[7]"}}, 3)
+		go meter.Run(t.Context(), &own, "a", func() []server.Connection { return open })
+		time.Sleep(2 * Kept)
+		for i := range 1000 {
+			c := server.Connection{Address: fmt.Sprintf("host%d:1", i)}
+			meter.ClientLeft(server.ClosedConnection{Connection: c, Reason: server.ClosedTLS, Err: io.EOF, At: time.Now()})
+			meter.ClientLeft(server.ClosedConnection{Connection: c, Reason: server.ClosedByClient, At: time.Now()})
+		}
+		time.Sleep(SlotTime + time.Second)
+
+		for after, more := int64(0), true; more; {
+			var rows any
+			rows, after, more = own.Changes(after)
+			data, _ := json.Marshal(rows)
+			for range 2 {
+				if err := copied.Merge(data); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		slots, total := copied.Slots(), 0
+		for _, f := range slots.Failures() {
+			total += f.Count
+		}
+		if len(slots) != 360 || total != 1000 || len(slots.Failures()) > 2*slotClients+1 || slots.Peaks()["pod app"].Count != 3 {
+			t.Errorf("got %d slots, %d failures in %d rows, and the peaks %v", len(slots), total, len(slots.Failures()), slots.Peaks())
+		}
+	})
+}
