@@ -50,7 +50,7 @@ func TestOverviewNamesWhatIsWrong(t *testing.T) {
 	w, axe := openTab(t), loadAxe(t)
 	w.setTheme(themes[2])
 	w.signIn(s, tokens["viewer"])
-	w.awaitOnFirstScreen("Nothing is wrong.")
+	w.awaitOnFirstScreen("No problems since")
 
 	runJob(t, s, "exit 4", "shop/stock", "--overdue", "1h")
 	runJob(t, s, "echo no such table; exit 3", "billing/invoices", "--once-per", "24h", "--keep-output").Wait()

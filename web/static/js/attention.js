@@ -1,9 +1,10 @@
 // The current problems, with their causes and actions. The server writes and orders the items.
 import { html, Badge, Key, Loading } from './ui.js';
-import { Explain } from './explain.js';
+import { Help } from './explain.js';
 import { count, keyText } from './format.js';
 import { groupByHint } from './members.js';
 import { Time } from './parts/time.js';
+import { beginsLate, wasQuiet } from './recent.js';
 import { isOverviewCurrent, overview, refreshHealth, stale } from './state.js';
 import { PauseButton, StopButton } from './stop.js';
 import { chosenTeam } from './team.js';
@@ -14,8 +15,11 @@ const shownIncidents = 9;
 /** The kinds of the items that are about jobs. */
 const kindsOfJobs = ['job', 'line', 'machine', 'machines', 'victims'];
 
-/** The top of Overview. It says that nothing is wrong only if a current answer does. */
-export function Attention() {
+/**
+ * The top of Overview. It says that nothing is wrong only if current answers say so about the present and the last minutes.
+ * @param {{recent: import('./recent.js').PolledRecent}} props
+ */
+export function Attention({ recent }) {
   if (!overview.value) return html`<${Loading} />`;
   const { attention } = chosenTeam() ?? overview.value.data;
   const current = isOverviewCurrent(); // also in an outage, in which the feed is stale
@@ -29,7 +33,11 @@ export function Attention() {
     </section>`;
   }
   if (attention?.all_clear && current && !stale.value) {
-    return html`<p class="card all-clear"><${Badge} kind="ok">ok</${Badge}>${attention.all_clear}</p>`;
+    if (!recent.data || !wasQuiet(recent)) return null;
+    const where = chosenTeam() ? ' in your namespaces' : '';
+    const limited = html`<span>No problems${where} since <${Time} at=${recent.data.from_ms} />, when the records begin.</span>`;
+    const says = beginsLate(recent.data) ? limited : attention.all_clear;
+    return html`<p class="card all-clear"><${Badge} kind="ok">ok</${Badge}>${says}</p>`;
   }
   const why = attention ? 'The leader is not responding.' : 'The leader runs an older version.';
   return html`<p class="card not-known"><${Badge}>not known</${Badge}>Problems can't be listed now. ${why}</p>`;
@@ -73,8 +81,8 @@ function Concern({ of: item, unpaged }) {
   const { kind, label, severe, key, lines, links = [], stop, pause, headline, commands = [], incident } = item;
   const texts = groupByHint(lines).map(
     ({ messages, hint, topic }) => html`<p>
-      ${messages.map((message) => html`<span>${keyText(message)}</span>`)}
-      ${(hint || topic) && html`<small>${keyText(hint)} <${Explain} topic=${topic} /></small>`}
+      ${messages.map((message, i) => html`<span>${keyText(message)}${i === 0 && html`<${Help} topic=${topic} />`}</span>`)}
+      ${hint && html`<small>${keyText(hint)}</small>`}
     </p>`,
   );
   const sources = item.sources?.map(

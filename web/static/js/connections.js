@@ -1,10 +1,11 @@
 // The connections on the page Clients.
 import { html, ClientLink, Name, Badge, Empty } from './ui.js';
 import { useAction } from './dialog.js';
-import { bytes, count, duration, hostOf, programOf, times, whoText } from './format.js';
+import { bytes, count, duration, hostOf, keyText, programOf, times, whoText } from './format.js';
 import { answered } from './parts/data.js';
+import { PartHeading } from './parts/heading.js';
 import { table } from './parts/table.js';
-import { changeParams, currentPage, hasRole, overview } from './state.js';
+import { hasRole, overview } from './state.js';
 
 /** @type {Record<string, string>} */
 const reasons = {
@@ -25,23 +26,46 @@ const reasons = {
   not_active: 'node stopped serving',
   no_leader: 'no leader',
   idle: 'idle on a full server',
+  http_finished: 'idle, or not kept alive',
 };
 
-/** @param {{of: import('./parts/data.js').Polled<Api.Routes['/connections']>}} props */
-export function Connections({ of: answer }) {
+/** @param {string} reason */
+export const reasonText = (reason) => reasons[reason] ?? `protocol error: ${reason}`;
+
+/** @param {{http?: boolean, node?: string}} connection */
+export function portText({ http, node }) {
+  return `${http ? 'HTTP' : 'lock port'}${node ? ` on ${node}` : ''}`;
+}
+
+/** @param {{of?: Api.NodeConnections[]}} props */
+export function UnknownNodes({ of: nodes = [] }) {
+  return nodes
+    .filter(({ error }) => error)
+    .map(
+      ({ id, error }) =>
+        html`<p class="unknown">The connections of node ${id} are <b>not known</b>, because ${error}.</p>`,
+    );
+}
+
+/** @param {{of: import('./parts/data.js').Polled<Api.Routes['/connections']>, q: string}} props */
+export function Connections({ of: answer, q }) {
   const [dialog, openDialog] = useAction(answer.reload);
-  const q = currentPage().query.get('q') ?? '';
   const fits = (/** @type {Api.Connection & {reason?: string}} */ c) =>
     `${c.client} ${c.client_token} ${c.address} ${c.subject} ${c.reason ?? ''}`.includes(q);
-  const content = answered(answer, ({ open, open_total: total, limit, closed }) => {
+  const content = answered(answer, ({ open, open_total: total, limit, closed, nodes = [] }) => {
     const shortened = total > open.length && `, showing the newest ${count(open.length)}`;
+    const ofNodes = nodes.map((n) => `${n.error ? 'not known' : `${count(n.open)} of ${count(n.limit)}`} on ${n.id}`);
     const ofLockPort = overview.value?.data.connections.limit ?? limit;
     const ports =
-      limit > ofLockPort && ` (${count(ofLockPort)} on the lock port, ${count(limit - ofLockPort)} on the HTTP API)`;
-    return html`<div class="grid">
+      limit > ofLockPort
+        ? ` (${count(ofLockPort)} on the lock port, ${count(limit - ofLockPort)} on the HTTP API)`
+        : '';
+    const use = nodes.length > 1 ? ofNodes.join(', ') : `${count(total)} of ${count(limit)}${ports}`;
+    return html`<${PartHeading} id="connections" title="Single connections" loaded />
+    <div class="grid">
       <section class="card flush">
         <header>
-          <h2>Open connections</h2><span class="muted">${count(total)} of ${count(limit)}${ports}${shortened}</span>
+          <h2>Open connections</h2><span class="muted">${use}${shortened}</span>
         </header>
         <${Open} list=${open.filter(fits)} empty=${html`<${Empty} title="No open connections" />`} onAct=${openDialog} />
       </section>
@@ -51,11 +75,7 @@ export function Connections({ of: answer }) {
       </section>
     </div>`;
   });
-  return html`<div class="toolbar">
-      <input type="search" aria-label="Filter connections" placeholder="Filter by client, address or reason" value=${q}
-        maxlength="128" onInput=${(/** @type {Typed} */ e) => changeParams({ q: e.currentTarget.value })} />
-    </div>
-    ${content}${dialog}`;
+  return html`${content}${dialog}`;
 }
 
 /**
@@ -67,7 +87,7 @@ function grouped(list) {
   const groups = new Map();
   for (const c of list) {
     const client = programOf(c.client);
-    const id = JSON.stringify([client, hostOf(c.address), c.client_token, c.reason]);
+    const id = JSON.stringify([client, hostOf(c.address), c.client_token, c.reason, c.http, c.node]);
     const newest = groups.get(id);
     groups.set(id, newest ? { ...newest, client, n: newest.n + 1 } : { ...c, n: 1 });
   }
@@ -78,6 +98,7 @@ function grouped(list) {
 const clientColumns = [
   { name: 'Client', kind: 'key', cell: (c) => html`<${Client} of=${c} /><div class="narrow">${c.address}</div>` },
   { name: 'Address', from: 'tablet', class: 'mono', cell: (c) => c.address },
+  { name: 'Port', from: 'desktop', cell: portText },
 ];
 
 /** @param {{list: Api.Connection[], empty: Content, onAct: (action: import('./dialog.js').Action) => void}} props */
@@ -93,12 +114,17 @@ export function Open({ list, empty, onAct }) {
       {
         name: 'State',
         from: 'tablet',
-        cell: (c) => html`${c.state === 'open' ? 'open' : html`<${Badge} kind="warn">handshake</${Badge}>`}
+        cell: (c) => html`${stateOf(c)}
           ${c.tls && html` <span class="muted">TLS</span>`}`,
       },
       { name: 'Age', kind: 'num', cell: (c) => duration(c.age_ms) },
-      { name: 'Received', kind: 'num', from: 'desktop', cell: (c) => bytes(c.received) },
-      { name: 'Sent', kind: 'num', from: 'desktop', cell: (c) => bytes(c.sent) },
+      {
+        name: 'Traffic',
+        kind: 'num',
+        from: 'desktop',
+        title: (c) => `${bytes(c.received)} received, ${bytes(c.sent)} sent`,
+        cell: (c) => bytes(c.received + c.sent),
+      },
       {
         name: 'Actions',
         kind: 'actions',
@@ -108,6 +134,12 @@ export function Open({ list, empty, onAct }) {
       },
     ],
   });
+}
+
+/** @param {Api.Connection} connection */
+function stateOf({ state, http }) {
+  if (state === 'open') return 'open';
+  return http ? 'unused' : html`<${Badge} kind="warn">handshake</${Badge}>`;
 }
 
 /** @param {{list: Api.ClosedConnection[]}} props */
@@ -122,8 +154,8 @@ function Closed({ list }) {
       ...clientColumns,
       {
         name: 'Reason',
-        title: (c) => c.reason,
-        cell: (c) => html`${reasons[c.reason] ?? `protocol error: ${c.reason}`}
+        title: (c) => keyText(c.error ?? c.reason),
+        cell: (c) => html`${reasonText(c.reason)}
           ${c.n > 1 && html`<div class="muted detail">${times(c.n)}</div>`}`,
       },
       { name: 'Duration', kind: 'num', from: 'desktop', cell: (c) => duration(c.duration_ms) },

@@ -9,7 +9,7 @@ import { table } from '../parts/table.js';
 import { Timeline, timelineRange } from '../timeline.js';
 import { ReleaseAllButton } from '../release.js';
 import { mayOperate } from '../team.js';
-import { Open } from '../connections.js';
+import { Open, UnknownNodes } from '../connections.js';
 
 export function ClientPage() {
   const name = currentPage().query.get('name') ?? '';
@@ -89,7 +89,8 @@ function waiting(rows) {
 }
 
 /** @param {{of: Api.Client, onAct: (action: import('../dialog.js').Action) => void}} props */
-function Connections({ of: { connections, addresses, tokens }, onAct }) {
+function Connections({ of: { connections, addresses, tokens, nodes }, onAct }) {
+  const none = nodes?.some(({ error }) => error) ? 'No known connections' : 'Not connected';
   const named = tokens.filter(Boolean);
   const summary = [
     some(connections.length, 'connection'),
@@ -98,6 +99,7 @@ function Connections({ of: { connections, addresses, tokens }, onAct }) {
   ];
   return html`<section class="card flush below">
     <header><h2>Connections</h2><span class="muted">${summary.filter(Boolean).join(', ')}</span></header>
-    <${Open} list=${connections} empty=${html`<${Empty} title="Not connected" />`} onAct=${onAct} />
+    <${Open} list=${connections} empty=${html`<${Empty} title=${none} />`} onAct=${onAct} />
+    <${UnknownNodes} of=${nodes} />
   </section>`;
 }

@@ -1,15 +1,26 @@
-// Who uses the server: the connections, and the namespaces with their quotas.
+// Who uses the server: the programs, their connections, and the namespaces with their quotas.
 import { html, Title } from '../ui.js';
+import { ClientList, Failures } from '../clients.js';
 import { Connections } from '../connections.js';
 import { Namespaces } from '../namespaces.js';
-import { useApi, useNoFeed } from '../parts/data.js';
-import { outage } from '../state.js';
+import { answered, useApi, useNoFeed } from '../parts/data.js';
+import { changeParams, currentPage, outage } from '../state.js';
 
 export function Clients() {
-  const connections = useApi('/connections', {}, 2000);
+  const clients = useApi('/clients', {}, 2000);
+  const connections = useApi('/connections', {}, 4000);
   useNoFeed();
-  const settled = connections.data ?? connections.problem; // or the list would push away the part that a link leads to
-  return html`<${Title} title="Clients" question="Open a client to see its locks and waits" />
-    <${Connections} of=${connections} />
+  const q = currentPage().query.get('q') ?? '';
+  const hasOlderLeader = clients.problem?.status === 404;
+  const summary = answered(clients, (all) => html`<${ClientList} of=${all} q=${q} /><${Failures} of=${all} q=${q} />`);
+  // A list that arrived later would push away the part that a link leads to.
+  const settled = [clients, connections].every(({ data, problem }) => data ?? problem);
+  return html`<${Title} title="Clients" question="Who is connected, and what each holds and waits for" />
+    <div class="toolbar">
+      <input type="search" aria-label="Filter connections" placeholder="Filter by client, address or reason" value=${q}
+        maxlength="128" onInput=${(/** @type {Typed} */ e) => changeParams({ q: e.currentTarget.value })} />
+    </div>
+    ${!hasOlderLeader && summary}
+    <${Connections} of=${connections} q=${q} />
     ${settled && !outage.value && html`<${Namespaces} />`}`;
 }

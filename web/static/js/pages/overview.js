@@ -1,10 +1,10 @@
-// The first page: what is wrong, the state of the jobs, who waits now, admission, and the load over time.
+// The first page: what is and was wrong, the state of the jobs, who waits now, admission, and the load over time.
 import { useMemo } from '../../vendor/hooks.mjs';
 import { html, Key, KeyState, TimeLeft, Title } from '../ui.js';
 import { Admission } from '../admission.js';
 import { Attention } from '../attention.js';
 import { Chart } from '../chart.js';
-import { Explain } from '../explain.js';
+import { Help } from '../explain.js';
 import { count, duration } from '../format.js';
 import { Outage } from '../health.js';
 import { JobsCard } from '../jobs.js';
@@ -13,6 +13,7 @@ import { presets } from '../parts/range.js';
 import { RangePicker, pageRange } from '../parts/range-picker.js';
 import { table } from '../parts/table.js';
 import { Time } from '../parts/time.js';
+import { Recent, useRecent } from '../recent.js';
 import { feed, href, outage, overview } from '../state.js';
 import { timed } from '../feed-rows.js';
 import { chosenTeam } from '../team.js';
@@ -23,8 +24,11 @@ const listRows = 8;
 
 export function Overview() {
   useNoFeed();
+  const recent = useRecent();
   return html`<${Title} title="Overview" question="Problems, waiters and load" />
-    <${Attention} /><${Notifies} /><${LastBackup} /><${Upgrade} /><${Present} /><${Charts} />`;
+    <${Attention} recent=${recent} /><${Recent} of=${recent} />
+    <div class="precautions"><${Notifies} /><${LastBackup} /></div>
+    <${Upgrade} /><${Present} /><${Charts} />`;
 }
 
 /** Says who learns of a problem without looking at this page. */
@@ -35,7 +39,7 @@ function Notifies() {
   const says = hasReceivers
     ? `Notifications go to ${text}`
     : `No notifications are set up${chosenTeam() ? ' for your namespaces' : ''}`;
-  return html`<p class="notifies muted">${says}. <${Explain} topic="notifications" /></p>`;
+  return html`<p class="notifies muted">${says}.<${Help} topic="notifications" /></p>`;
 }
 
 /** Shows the age of the last backup. A team sees only its own jobs and locks here. */
@@ -48,7 +52,7 @@ function LastBackup() {
     : 'No backup is known.';
   const incomplete = backup.records_lost && ' It doesn’t contain the records from before the data loss.';
   const failed = attempt && html` An attempt (<${Time} at=${attempt} />) was not stored, or is still running.`;
-  return html`<p class="last-backup muted">${last}${incomplete}${failed} <${Explain} topic="backups" /></p>`;
+  return html`<p class="last-backup muted">${last}${incomplete}${failed}<${Help} topic="backups" /></p>`;
 }
 
 /** All cards show the same response, so that they are consistent. */
