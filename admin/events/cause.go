@@ -15,6 +15,7 @@ const (
 	CauseCooldown = service.CauseCooldown
 	CausePause    = service.CausePause
 	CauseNoLeader = service.CauseNoLeader
+	CauseCommit   = service.CauseCommit
 	CauseMixed    = service.CauseMixed
 )
 
@@ -26,6 +27,7 @@ type Cause struct {
 	Address  string    `json:"address,omitempty"`
 	Token    uint64    `json:"token,omitempty,string"`
 	Held     int64     `json:"held_ms,omitempty"`
+	Slots    uint32    `json:"slots,omitempty"`
 }
 
 // ShownCause is a cause in the admin API.
@@ -41,14 +43,16 @@ func CauseOf(c *service.WaitCause) *Cause {
 	}
 	return &Cause{
 		Kind: c.Kind, Explains: c.Explains.Milliseconds(),
-		Client: c.Holder.Name, Address: c.Holder.Addr, Token: c.Token, Held: c.Held.Milliseconds(),
+		Client: c.Holder.Name, Address: c.Holder.Addr, Token: c.Token, Held: c.Held.Milliseconds(), Slots: c.Slots,
 	}
 }
 
 func (c *Cause) holder() lock.Holder { return lock.Holder{Name: c.Client, Addr: c.Address} }
 
 // Text returns a clause that can follow "because".
-func (c *Cause) Text() string { return service.WaitCause{Kind: c.Kind, Holder: c.holder()}.String() }
+func (c *Cause) Text() string {
+	return service.WaitCause{Kind: c.Kind, Holder: c.holder(), Slots: c.Slots}.String()
+}
 
 // Shown adds the text. It returns nil for nil.
 func (c *Cause) Shown() *ShownCause {

@@ -248,7 +248,12 @@ func (p *pile) what(key string, holdEnded bool) string {
 			length = "at least " + length
 		}
 		return fmt.Sprintf("%s held %s for %s", cmp.Or(who, "a client"), key, length)
+	case events.CauseCommit:
+		return "the server was slow to write the grants of " + key + " to its log"
 	case events.CauseQueue:
+		if p.cause.Slots > 0 {
+			return fmt.Sprintf("all %d slots of %s were in use", p.cause.Slots, key)
+		}
 		return fmt.Sprintf("%s had a queue behind several holders for %s", key, spoken((p.ended-p.Began)/1000))
 	case events.CauseCooldown:
 		if who == "" {

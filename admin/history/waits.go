@@ -155,6 +155,7 @@ func causeOfAll(attempts []attemptCause) *events.Cause {
 	var (
 		sums    []events.Cause
 		total   int64
+		slots   uint32
 		holders int64 // what all grants explain together
 		hidden  int64 // what any one cause can explain beyond its sum
 	)
@@ -167,6 +168,7 @@ func causeOfAll(attempts []attemptCause) *events.Cause {
 			continue
 		case c.Kind == events.CauseQueue:
 			hidden += a.waited / 2
+			slots = c.Slots
 		default:
 			hidden += min(a.waited/2, max(0, a.waited-c.Explains))
 		}
@@ -191,7 +193,7 @@ func causeOfAll(attempts []attemptCause) *events.Cause {
 	case isMost(largest.Explains + hidden), total == 0:
 		return nil
 	case isMost(holders):
-		return &events.Cause{Kind: events.CauseQueue, Explains: holders}
+		return &events.Cause{Kind: events.CauseQueue, Explains: holders, Slots: slots}
 	case isMost(holders + hidden):
 		return nil
 	}

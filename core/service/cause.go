@@ -2,6 +2,7 @@ package service
 
 import (
 	"cmp"
+	"fmt"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -17,7 +18,8 @@ const (
 	CauseCooldown CauseKind = "cooldown"
 	CausePause    CauseKind = "pause"
 	CauseNoLeader CauseKind = "no_leader"
-	CauseMixed    CauseKind = "mixed" // nothing does
+	CauseCommit   CauseKind = "commit" // the server was writing to its log
+	CauseMixed    CauseKind = "mixed"  // nothing does
 )
 
 // WaitCause is why an acquire waited, in all attempts of its claim. The ledger of the contention profile decides it,
@@ -30,6 +32,8 @@ type WaitCause struct {
 	Token  uint64
 	Holder lock.Holder
 	Held   time.Duration // only for CauseHolder: until its end, or until now
+
+	Slots uint32 // only for CauseQueue: those of a semaphore, if all were in use
 }
 
 // String returns a clause that can follow "because".
@@ -39,7 +43,12 @@ func (c WaitCause) String() string {
 	case CauseHolder:
 		return cmp.Or(who, "another client") + " held the lock"
 	case CauseQueue:
-		return "others were ahead in the queue, and no single holder explains half of the wait"
+		if c.Slots > 0 {
+			return fmt.Sprintf("all %d slots were in use", c.Slots)
+		}
+		return "other clients held the lock, and no single holder explains half of the wait"
+	case CauseCommit:
+		return "the server was writing to its log"
 	case CauseCooldown:
 		if who == "" {
 			return "the key was cooling down"

@@ -263,3 +263,46 @@ func TestRunsThatAnotherProgramHeldUpAreNoStandbys(t *testing.T) {
 		})
 	}
 }
+
+func TestAFullSemaphoreIsNoQueue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, DefaultLimits(), nil)
+		for owner := range uint64(4) {
+			w.named("worker").send(owner+1, "k", slots(3, time.Minute))
+		}
+		w.sleep(2 * time.Second)
+		queue, _ := w.s.Queue("k", 0, 1)
+		if got := queue[0].Cause.String(); got != "all 3 slots were in use" {
+			t.Errorf("got %q", got)
+		}
+	})
+}
+
+func TestASlowCommitIsNotTheHoldersFault(t *testing.T) {
+	for _, waitsFirst := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			var rec recorder
+			w := newSlowWorld(t, DefaultLimits(), &rec)
+			holder, waiter := w.named("holder"), w.named("waiter")
+			w.sleep(time.Second)
+			holder.acquire(1, "k", 0, time.Minute)
+			w.sleep(400 * time.Millisecond)
+			w.commitAll()
+			if waitsFirst {
+				waiter.acquire(2, "k", time.Minute, time.Minute)
+			}
+			w.sleep(80 * time.Millisecond)
+			holder.release("k", rec.acquires[1].Token)
+			if !waitsFirst {
+				waiter.acquire(2, "k", time.Minute, time.Minute)
+			}
+			w.sleep(400 * time.Millisecond)
+			w.commitAll()
+			for owner := range uint64(2) {
+				if got := why(rec.acquires[owner+1].Cause); got != "commit 400ms" {
+					t.Errorf("acquire %d, waiting before the release: %v: got %q", owner+1, waitsFirst, got)
+				}
+			}
+		})
+	}
+}

@@ -86,6 +86,7 @@ type AcquireEvent struct {
 	Waited   time.Duration // from At to the decision
 	Proposed time.Duration // from At to the last proposal of its grant, or 0
 	Delayed  time.Duration // from the decision to this event, in which the client could have sent another attempt
+	Commit   time.Duration // the part of Waited in which the server committed its grant
 	Position int           // number of acquires ahead of it when it joined the queue
 	Cause    WaitCause     // why it waited
 	StoodBy  bool          // it waited on purpose, to take over if the holder fails

@@ -74,7 +74,7 @@ func TestObserverEvents(t *testing.T) {
 		current := func(held time.Duration) End { return End{Token: 1, Owner: 1, Holder: holder, Held: held * time.Second} }
 		for owner, want := range map[uint64]AcquireEvent{
 			1: {Result: AcquireGranted, Token: 1, At: at(0)},
-			2: {Result: AcquireTimedOut, At: at(1)},
+			2: {Result: AcquireTimedOut, At: at(1), Behind: current(1)},
 			3: {Result: AcquireGranted, Token: 2, At: at(1), Wait: time.Minute, Waited: 4 * time.Second, Proposed: 4 * time.Second, Behind: released},
 			4: {Result: AcquireGone, At: at(1), Wait: time.Minute, Waited: 4 * time.Second, Position: 1, Behind: current(5)},
 			5: {Result: AcquireTimedOut, At: at(1), Wait: 3 * time.Second, Waited: 3 * time.Second, Position: 2, Behind: current(4)},
@@ -82,7 +82,7 @@ func TestObserverEvents(t *testing.T) {
 		} {
 			want.Key, want.Owner, want.Holder, want.Lease = "a", owner, holder, 10*time.Second
 			if want.Waited > 0 {
-				want.Cause = WaitCause{CauseHolder, want.Waited, 1, holder, want.Behind.Held}
+				want.Cause = WaitCause{CauseHolder, want.Waited, 1, holder, want.Behind.Held, 0}
 			}
 			if got := rec.acquires[owner]; got != want {
 				t.Errorf("acquire of owner %d: got\n\t%+v, want\n\t%+v", owner, got, want)

@@ -84,6 +84,7 @@ func (s *Service) abandonEntry(v verdict, err error) {
 		case p.request.isUndelivered():
 			s.backlog.addTokenRequest(&p.request) // releasing a token twice is harmless
 		case p.isTokenRequest():
+			s.profile.notReleased(p.request.key)
 			s.abandonTokenRequest(&p.request, err)
 		}
 	}

@@ -10,13 +10,15 @@ import (
 // profiler tells the ledger of the contention profile who waits and who holds.
 //
 // Invariant: each acquire that has been parked has a place in the account of its key until it ends. An account has
-// the holders of its key as of the last settled entry, or of the one in flight. Like the reporter, the profiler only
-// reads what the service decides by.
+// the holders of its key as of the last settled entry, or of the one in flight, without one that is releasing it.
+// Like the reporter, the profiler only reads what the service decides by.
 type profiler struct {
-	ledger *contention.Ledger // nil without Config.Profile
-	table  *table
-	queues *queues
-	clock  *clock
+	ledger  *contention.Ledger // nil without Config.Profile
+	table   *table
+	queues  *queues
+	clock   *clock
+	flight  *flight
+	backlog *backlog
 
 	interrupted recent[contention.Mark] // the starts of waits that another attempt may continue
 	termBegan   chan struct{}           // has capacity 1
@@ -91,8 +93,41 @@ func (p *profiler) account(key, namespace string) *contention.Account {
 	if a == nil {
 		a = p.ledger.Open(p.clock.now, key, namespace)
 		p.readHolders(key, a)
+		p.readReleases(key)
 	}
 	return a
+}
+
+// maxReadReleases limits the requests that readReleases looks at, of those in flight and of those queued.
+const maxReadReleases = 64
+
+// readReleases tells a new account if its holder's release is already being committed.
+func (p *profiler) readReleases(key string) {
+	inFlight, queued := p.flight.unsettled(), p.backlog.tokenRequests
+	for i := range min(len(inFlight), maxReadReleases) {
+		if r := &inFlight[i].request; r.key == key {
+			p.releasing(r)
+		}
+	}
+	for i := range min(len(queued), maxReadReleases) {
+		if r := &queued[i]; r.key == key {
+			p.releasing(r)
+		}
+	}
+}
+
+// releasing notes a request that has yet to be committed, if it is a plain release.
+func (p *profiler) releasing(r *tokenRequest) {
+	if a := p.ledger.Find(r.key); a != nil && r.kind() == lock.KindRelease {
+		a.Release(p.clock.now, r.token)
+	}
+}
+
+// notReleased undoes releasing for an entry that wasn't committed.
+func (p *profiler) notReleased(key string) {
+	if a := p.ledger.Find(key); a != nil {
+		p.readHolders(key, a)
+	}
 }
 
 // readHolders includes grants that have expired but are still in the table, because their ends will follow.
@@ -151,7 +186,7 @@ func (p *profiler) cooldown(key string) (g lock.Grant) {
 func (p *profiler) finished(w *waiter, v verdict) (cause WaitCause, stoodBy bool) {
 	why := p.explain(w, v.token)
 	ending := endingOf(w, v)
-	cause, stoodBy = waitCauseOf(why), w.profiled.StoodBy(&why, ending)
+	cause, stoodBy = p.causeOf(w, &why), w.profiled.StoodBy(&why, ending)
 
 	a := w.profiled.Account()
 	mayReturn := v.result == AcquireGone || eventResult(w, v) == AcquireInterrupted

@@ -11,6 +11,9 @@ import (
 // marksKept is for how many interrupted claims a leader remembers the start of the wait.
 const marksKept = 4096
 
+// slowCommit is the commit time from which the acquire of a free key gets a cause.
+const slowCommit = 100 * time.Millisecond
+
 // The shortest waits that count as unlimited. Clients that wait without a limit request the longest wait each
 // time, minus the time that they needed to find the leader. That is 255 s without the extension.
 const (
@@ -100,8 +103,40 @@ var causeKinds = [...]CauseKind{
 	contention.Paused: CausePause, contention.NoLeader: CauseNoLeader, contention.Mixed: CauseMixed,
 }
 
-func waitCauseOf(v contention.Verdict) WaitCause {
-	return WaitCause{Kind: causeKinds[v.Reason], Explains: v.Part, Token: v.Token, Holder: v.Client, Held: v.Held}
+// causeOf completes the ledger's verdict with what only the acquire knows.
+func (p *profiler) causeOf(w *waiter, v *contention.Verdict) WaitCause {
+	c := WaitCause{Kind: causeKinds[v.Reason], Explains: v.Part, Token: v.Token, Holder: v.Client, Held: v.Held}
+	half := (p.clock.now - w.parsedAt) / 2
+	switch v.Reason {
+	case contention.Unknown:
+		commit := w.commitTime(p.clock.now)
+		foundFree := p.ledger != nil && w.profiled.Account() == nil
+		if foundFree && commit > max(half, slowCommit) {
+			return WaitCause{Kind: CauseCommit, Explains: commit}
+		}
+	case contention.Queue:
+		wasNext := w.position <= 1 && w.attempt <= 1 // in a long queue, even quick hand-overs add up
+		if wasNext && v.HandOver > half {
+			return WaitCause{Kind: CauseCommit, Explains: v.HandOver}
+		}
+		slots := w.share().Slots
+		if slots > 1 && int64(v.Holders) >= int64(slots) {
+			c.Slots = slots
+		}
+	}
+	return c
+}
+
+// commitTime returns how long the server has worked on the grant of an acquire. For a free key, that includes the wait for the
+// entry before it.
+func (w *waiter) commitTime(now time.Duration) time.Duration {
+	switch {
+	case w.proposedAt == 0:
+		return 0
+	case w.profiled.Account() != nil:
+		return now - w.proposedAt
+	}
+	return now - w.waitStart - w.waited
 }
 
 // onlyStandbys reports whether a key has waiters, and each is a standby.

@@ -131,6 +131,7 @@ func (s *Service) submit(r *tokenRequest, kind requestKind) {
 func (s *Service) release(r *tokenRequest) {
 	s.spendClaim(r)
 	if !s.canReleaseAtOnce(r) {
+		s.profile.releasing(r)
 		s.proposeTokenRequest(r)
 		return
 	}

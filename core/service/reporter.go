@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // reporter builds the events for the Observer.
@@ -57,6 +56,9 @@ func (r *reporter) acquire(w *waiter, v verdict, cause *WaitCause, stoodBy bool)
 	if w.proposedAt != 0 {
 		e.Proposed = w.proposedAt - w.parsedAt
 	}
+	if v.token != 0 {
+		e.Commit = w.commitTime(r.clock.now)
+	}
 	e.Cause, e.StoodBy = *cause, stoodBy
 	r.addPredecessor(e, w)
 	sent = r.calls.attemptEnded(w, v, e)
@@ -98,9 +100,9 @@ func eventResult(w *waiter, v verdict) AcquireResult {
 func (r *reporter) addPredecessor(e *AcquireEvent, w *waiter) {
 	q := w.queue
 	switch {
-	case q == nil: // reading the table for a failed try is only worth it in a caller's trace
+	case q == nil:
 		failedTry := e.Result == AcquireTimedOut || e.Result == AcquirePaused
-		if failedTry && w.trace != (wire.Trace{}) {
+		if failedTry {
 			e.Behind = r.table.behind(w.key)
 		}
 	case e.Token != 0:

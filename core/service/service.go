@@ -118,7 +118,7 @@ func newService(p Proposer, c Config) *Service {
 	s.sources = make(sources)
 	s.events.sources = s.sources
 	s.events.calls = newCalls(c.Observer, &s.clock, &s.role, &s.claims)
-	s.profile = profiler{table: &s.table, queues: &s.queues, clock: &s.clock}
+	s.profile = profiler{table: &s.table, queues: &s.queues, clock: &s.clock, flight: &s.flight, backlog: &s.backlog}
 	if c.Profile {
 		s.profile.ledger = new(contention.Ledger)
 		s.profile.interrupted.kept, s.profile.termBegan = marksKept, make(chan struct{}, 1)

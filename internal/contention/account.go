@@ -406,6 +406,16 @@ func (a *Account) End(now time.Duration, token uint64, held time.Duration) {
 	}
 }
 
+// Release ends an exclusive grant whose release has arrived. The time that the server needs to commit that is a hand-over, and
+// not the holder's fault.
+func (a *Account) Release(now time.Duration, token uint64) {
+	h := &a.first
+	isExclusive := h.debtor != nil && (h.mayLead || h.debtor.leads)
+	if isExclusive && token == a.firstToken {
+		a.End(now, token, now-h.began)
+	}
+}
+
 // promote makes the only holder the first.
 func (a *Account) promote() {
 	for token, h := range a.others {

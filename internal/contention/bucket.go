@@ -2,7 +2,10 @@ package contention
 
 import (
 	"cmp"
+	"math"
 	"slices"
+
+	"github.com/ticketing-io/ticketing/internal/base/packed"
 )
 
 const (
@@ -58,25 +61,23 @@ func (b *bucket) size() int { return bucketOverhead + cap(b.Rows) + cap(b.Keys) 
 
 // packBuckets encodes buckets for another node or a file. Each is seven varints, and its Rows and Keys after their lengths.
 func packBuckets(list []bucket) []byte {
-	var w packer
+	var w packed.Writer
 	for _, b := range list {
-		w.number(b.Step, b.Start, b.Term, int64(b.Stretch), b.Version, b.From, b.To)
-		for _, data := range [][]byte{b.Rows, b.Keys} {
-			w.number(int64(len(data)))
-			w.data = append(w.data, data...)
-		}
+		w.Number(b.Step, b.Start, b.Term, int64(b.Stretch), b.Version, b.From, b.To)
+		w.Bytes(b.Rows)
+		w.Bytes(b.Keys)
 	}
-	return w.data
+	return w.Data
 }
 
 // unpackBuckets decodes and checks buckets.
 func unpackBuckets(data []byte) (list []bucket, err error) {
-	r := unpacker{data: data}
-	for r.more() {
-		b := bucket{bucketID: bucketID{r.number(), r.number(), r.number(), stretch(r.numberBelow(int64(inOutage) + 1))}}
-		b.Version, b.From, b.To = r.number(), r.number(), r.number()
-		b.Rows, b.Keys = slices.Clone(r.bytes(maxRowBytes)), slices.Clone(r.bytes(maxKeyBytes))
-		if err := cmp.Or(r.err, b.check()); err != nil {
+	r := packed.Reader{Data: data}
+	for r.More() {
+		b := bucket{bucketID: bucketID{r.Number(), r.Number(), r.Number(), stretch(r.NumberBelow(int64(inOutage) + 1))}}
+		b.Version, b.From, b.To = r.Number(), r.Number(), r.Number()
+		b.Rows, b.Keys = slices.Clone(r.Bytes(maxRowBytes)), slices.Clone(r.Bytes(maxKeyBytes))
+		if err := cmp.Or(r.Err, b.check()); err != nil {
 			return nil, err
 		}
 		list = append(list, b)
@@ -88,7 +89,7 @@ func (b *bucket) check() error {
 	knownStep := b.Step == minute || b.Step == hour
 	inStep := b.Start <= b.From && b.From <= b.To && b.To-b.Start <= b.Step
 	if !knownStep || b.Start%b.Step != 0 || !inStep {
-		return errDamaged
+		return packed.ErrDamaged
 	}
 	if _, err := unpackRows(nil, b.Rows); err != nil {
 		return err
@@ -96,64 +97,81 @@ func (b *bucket) check() error {
 	return unpackKeys(b.Keys, func(*KeyUse) {})
 }
 
-// packRows encodes a table in at most limit bytes, or else only its totals. All numbers are varints. A row is its
-// kind, its four names and its five counts. A name is its index among the different names so far. A new one is
-// followed by its length and its bytes.
+// packRows encodes a table in at most limit bytes, or else only its totals. A row is its kind, its four names and its five counts.
 func packRows(t table, limit int) []byte {
 	for rows := maxBucketRows; ; rows = rows * 2 / 3 {
 		t = t.folded(rows)
-		var w packer
+		var w packed.Writer
 		for l, c := range t {
-			w.number(l.kind())
-			w.names(l.Namespace, l.Pattern, l.Holder, l.Waiter)
-			w.number(c.Wait, c.Waits, c.Timeouts, c.Hold, c.Holds)
+			w.Number(l.kind())
+			w.Names(l.Namespace, l.Pattern, l.Holder, l.Waiter)
+			w.Number(c.Wait, c.Waits, c.Timeouts, c.Hold, c.Holds)
 		}
-		if len(w.data) <= limit || rows <= totalRows {
-			return slices.Clone(w.data)
+		if len(w.Data) <= limit || rows <= totalRows {
+			return slices.Clone(w.Data)
 		}
 	}
 }
 
 // unpackRows appends the rows to a list.
 func unpackRows(rows []Row, data []byte) ([]Row, error) {
-	r := unpacker{data: data}
-	for r.more() {
-		kind := r.numberBelow(int64(totalRows))
+	r := packed.Reader{Data: data}
+	for r.More() {
+		kind := r.NumberBelow(int64(totalRows))
 		l := Labels{Cause: Cause(kind) % causes, Standby: kind >= int64(causes)}
-		l.Namespace, l.Pattern, l.Holder, l.Waiter = r.name(), r.name(), r.name(), r.name()
-		rows = append(rows, Row{l, Counts{r.number(), r.number(), r.number(), r.number(), r.number()}})
+		l.Namespace, l.Pattern, l.Holder, l.Waiter = r.Name(), r.Name(), r.Name(), r.Name()
+		rows = append(rows, Row{l, Counts{r.Number(), r.Number(), r.Number(), r.Number(), r.Number()}})
 	}
-	return rows, r.err
+	return rows, r.Err
 }
 
 // packKeys encodes as many keys as fit into maxKeyBytes, those with the most waiting first. A histogram is its
 // maximum and the number of its used bins, and then the index and the count of each.
 func packKeys(keys map[string]*KeyUse) []byte {
-	var w packer
+	var w packed.Writer
 	for _, k := range rankKeys(keys) {
-		before := len(w.data)
-		w.names(k.Key, k.Namespace)
-		w.number(k.Measured, k.Busy, k.Held, k.Wait, k.Grants, k.Timeouts)
-		w.histogram(&k.Waits)
-		w.histogram(&k.Holds)
-		if len(w.data) > maxKeyBytes {
-			return slices.Clone(w.data[:before])
+		before := len(w.Data)
+		w.Names(k.Key, k.Namespace)
+		w.Number(k.Measured, k.Busy, k.Held, k.Wait, k.Grants, k.Timeouts)
+		packHistogram(&w, &k.Waits)
+		packHistogram(&w, &k.Holds)
+		if len(w.Data) > maxKeyBytes {
+			return slices.Clone(w.Data[:before])
 		}
 	}
-	return slices.Clone(w.data)
+	return slices.Clone(w.Data)
 }
 
 // unpackKeys calls each for every key.
 func unpackKeys(data []byte, each func(*KeyUse)) error {
-	r := unpacker{data: data}
+	r := packed.Reader{Data: data}
 	var k KeyUse
-	for r.more() {
-		k.Key, k.Namespace = r.name(), r.name()
-		k.Measured, k.Busy, k.Held, k.Wait = r.number(), r.number(), r.number(), r.number()
-		k.Grants, k.Timeouts = r.number(), r.number()
-		r.histogram(&k.Waits)
-		r.histogram(&k.Holds)
+	for r.More() {
+		k.Key, k.Namespace = r.Name(), r.Name()
+		k.Measured, k.Busy, k.Held, k.Wait = r.Number(), r.Number(), r.Number(), r.Number()
+		k.Grants, k.Timeouts = r.Number(), r.Number()
+		unpackHistogram(&r, &k.Waits)
+		unpackHistogram(&r, &k.Holds)
 		each(&k)
 	}
-	return r.err
+	return r.Err
+}
+
+func packHistogram(w *packed.Writer, h *Histogram) {
+	var used []int64
+	for bin, count := range h.bins {
+		if count > 0 {
+			used = append(used, int64(bin), int64(count))
+		}
+	}
+	w.Number(h.Max, int64(len(used)/2))
+	w.Number(used...)
+}
+
+// unpackHistogram replaces h.
+func unpackHistogram(r *packed.Reader, h *Histogram) {
+	*h = Histogram{Max: r.Number(), bins: h.bins[:0]}
+	for range r.NumberBelow(maxBins + 1) {
+		h.addToBin(int(r.NumberBelow(maxBins)), uint32(r.NumberBelow(math.MaxUint32+1)))
+	}
 }

@@ -22,16 +22,7 @@ func Pattern(key, namespace string) string { return patternOf(key, namespace, ke
 // patternOf is like Pattern, and allocates nothing if the result is likely.
 func patternOf(key, namespace, likely string) string {
 	var buffer [128]byte
-	rest, _ := strings.CutPrefix(key, namespace)
-	pattern := append(buffer[:0], key[:len(key)-len(rest)]...)
-	for startsWord := true; rest != ""; {
-		n := variableLength(rest, startsWord)
-		if n > 0 {
-			pattern, rest, startsWord = append(pattern, '*'), rest[n:], false
-		} else {
-			pattern, rest, startsWord = append(pattern, rest[0]), rest[1:], !isWordByte(rest[0])
-		}
-	}
+	pattern := AppendPattern(buffer[:0], key, namespace)
 	switch string(pattern) {
 	case likely:
 		return likely
@@ -41,15 +32,34 @@ func patternOf(key, namespace, likely string) string {
 	return string(pattern)
 }
 
+// AppendPattern appends the Pattern of a key. It runs twice for every lock.
+func AppendPattern(pattern []byte, key, namespace string) []byte {
+	rest, _ := strings.CutPrefix(key, namespace)
+	pattern = append(pattern, key[:len(key)-len(rest)]...)
+	for startsWord := true; rest != ""; {
+		c, n := rest[0], 0
+		mayVary := isDigit(c) || startsWord && isHex(c)
+		if mayVary {
+			n = variableLength(rest, startsWord)
+		}
+		if n > 0 {
+			pattern, rest, startsWord = append(pattern, '*'), rest[n:], false
+		} else {
+			pattern, rest, startsWord = append(pattern, c), rest[1:], !isWordByte(c)
+		}
+	}
+	return pattern
+}
+
 // variableLength returns the length of the number or ID at the start of a text, or 0.
 func variableLength(text string, startsWord bool) int {
-	if startsWord {
+	if startsWord && len(text) >= minHexID {
 		if startsWithUUID(text) {
 			return len(uuidForm)
 		}
 		n := lengthOf(text, isHex)
 		wholeWord := n == len(text) || !isWordByte(text[n])
-		if n >= minHexID && wholeWord && strings.ContainsAny(text[:n], "0123456789") {
+		if n >= minHexID && wholeWord && lengthOf(text[:n], isLetter) < n {
 			return n
 		}
 	}
@@ -79,9 +89,18 @@ func lengthOf(text string, in func(byte) bool) (n int) {
 	return n
 }
 
+// hexDigits is a table, because the processor can't predict comparisons on a random ID.
+var hexDigits = func() (is [256]bool) {
+	for _, c := range "0123456789abcdefABCDEF" {
+		is[c] = true
+	}
+	return is
+}()
+
 func isDigit(c byte) bool    { return '0' <= c && c <= '9' }
-func isHex(c byte) bool      { return isDigit(c) || 'a' <= c|0x20 && c|0x20 <= 'f' }
-func isWordByte(c byte) bool { return isDigit(c) || 'a' <= c|0x20 && c|0x20 <= 'z' }
+func isLetter(c byte) bool   { return 'a' <= c|0x20 && c|0x20 <= 'z' }
+func isHex(c byte) bool      { return hexDigits[c] }
+func isWordByte(c byte) bool { return isDigit(c) || isLetter(c) }
 
 // Program is a client without its process ID. Comparing two takes one instruction. The zero Program means "other".
 type Program struct{ handle unique.Handle[string] }

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/base/packed"
 )
 
 const (
@@ -201,7 +203,7 @@ func (s *Store) Changes(after int64) (rows any, next int64, more bool) {
 func (s *Store) Merge(rows json.RawMessage) error {
 	data, err := base64.StdEncoding.AppendDecode(nil, bytes.Trim(rows, `"`))
 	if err != nil {
-		return errDamaged
+		return packed.ErrDamaged
 	}
 	list, err := unpackBuckets(data)
 	if err != nil {

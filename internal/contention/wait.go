@@ -31,6 +31,10 @@ type Verdict struct {
 	Client lock.Holder
 	Held   time.Duration
 
+	// With Queue: the part in which the key had no holder, and how many it usually had in the rest.
+	HandOver time.Duration
+	Holders  int
+
 	behind debtorID // of OneHolder
 }
 
@@ -39,6 +43,7 @@ type Verdict struct {
 type sums struct {
 	share                            time.Duration // to a grant that has lasted all the time
 	queue, cooldown, pause, election time.Duration
+	handOver                         time.Duration // a part of queue
 }
 
 func (s *sums) addVacancy(why Cause, passed time.Duration) {
@@ -51,6 +56,7 @@ func (s *sums) addVacancy(why Cause, passed time.Duration) {
 		s.election += passed
 	default:
 		s.queue += passed
+		s.handOver += passed
 	}
 }
 
@@ -149,6 +155,9 @@ func (a *Account) Explain(now time.Duration, m *Mark, waited time.Duration, own 
 			g.Part = min(g.Part, waited)
 			return g
 		}
+		v.HandOver = a.sums.handOver - start.handOver
+		held, share := a.sums.queue-start.queue-v.HandOver, a.sums.share-start.share
+		v.Holders = int((held + share/2) / max(1, share))
 	case Cooled:
 		last := a.sums.cooldown - a.cooling.from
 		if a.cooling.from == 0 || last > v.whole/2 {
@@ -200,7 +209,7 @@ func (a *Account) mostCharged(now time.Duration, start *sums, own uint64) (most 
 	consider := func(g *pastGrant) {
 		part := g.to - max(g.from, start.share)
 		if part > most.Part && g.token != own {
-			most = Verdict{OneHolder, part, g.token, g.client, g.held, g.debtor}
+			most = Verdict{Reason: OneHolder, Part: part, Token: g.token, Client: g.client, Held: g.held, behind: g.debtor}
 		}
 	}
 	for i := range a.past {

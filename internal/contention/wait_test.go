@@ -61,7 +61,7 @@ func TestTheReasonOfAWaitIsWhatWasChargedMoreThanHalf(t *testing.T) {
 				i := rng.IntN(len(waits))
 				w := waits[i]
 				got, want := a.Explain(now, &w.mark, now-w.began, 0), w.verdict(now-w.began)
-				got.Held, got.behind = 0, debtorID{}
+				got.Held, got.HandOver, got.Holders, got.behind = 0, 0, 0, debtorID{}
 				if got != want {
 					t.Fatalf("%d slots, step %d: got %+v, want %+v", slots, step, got, want)
 				}
