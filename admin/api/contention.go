@@ -19,6 +19,7 @@ type Contention struct {
 	Waiting    Waiting         `json:"waiting"` // without standbys
 	Standbys   Waiting         `json:"standbys"`
 	Top        *TopCause       `json:"top,omitempty"`
+	Causes     []ProgramCause  `json:"causes"`
 	Rows       []ContentionRow `json:"rows"`
 	Step       int64           `json:"step_ms"`
 	Series     []float64       `json:"series_ms"`
@@ -136,6 +137,7 @@ func contentionOf(r *contention.Report) Contention {
 	}
 	waiting, standbys := r.Totals()
 	c.Waiting, c.Standbys = waitingOf(waiting), waitingOf(standbys)
+	c.Causes = programCauses(r.Rows, waiting)
 	if top := r.Top(); top.Wait > 0 {
 		c.Top = &TopCause{Blame: blameOf(top.Labels), Share: ratio(top.Wait, waiting.Wait)}
 		c.Top.MeanHold = meanHold(top.Counts, waiting.Waits)

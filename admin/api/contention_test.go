@@ -10,6 +10,8 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/contention"
+	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
 func TestContentionNamesTheHolderAndMeasuresTheKey(t *testing.T) {
@@ -78,9 +80,40 @@ func TestContentionRejectsBadRanges(t *testing.T) {
 	for _, query := range []string{
 		"?since=", "?since=31d", "?since=-1h", "?since=soon", "?from=5", "?from=5&to=5", "?from=-1&to=5",
 		"?from=1&to=9223372036854775807", "?since=1h&from=1&to=2", "/key", "/key?key=a%20b",
+		"/requests?since=31d", "/requests?program=a", "/requests?pattern=a%20b",
 	} {
 		if got := w.as(access.Viewer, http.MethodGet, "/contention"+query, ""); got.Code != http.StatusBadRequest {
 			t.Errorf("%s: got %d %s", query, got.Code, got.Body)
+		}
+	}
+}
+
+func TestAFailedTryNamesItsHolder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		for _, name := range []string{"batch-1 export[7]", "web-1 shop[8]", "web-2 shop[9]"} {
+			c, _ := w.session()
+			w.service.Identify(c, name)
+			w.acquire(c, "cart:42", 0)
+		}
+		var r requests.Report
+		w.get("/contention/requests?pattern=cart:*&program=web-*+shop", &r)
+		want := requests.Blocker{Cause: "holder", Holder: "batch-1 export", Key: "cart:42", FailedTries: 2}
+		if len(r.Rows) != 2 || len(r.Clients) != 2 || len(r.Blockers) != 1 || r.Blockers[0] != want {
+			t.Errorf("got %+v", r)
+		}
+	})
+}
+
+func TestOnePodIsBlamedOnlyIfItStandsOut(t *testing.T) {
+	row := func(holder string, wait int64) contention.Row {
+		return contention.Row{Labels: contention.Labels{Pattern: "k", Holder: holder}, Counts: contention.Counts{Wait: wait}}
+	}
+	for wait, want := range map[int64]string{55: "sync-* syncd 1", 80: "sync-66d5f7c9b4-x2k9p syncd 0.8"} {
+		rows := []contention.Row{row("sync-66d5f7c9b4-x2k9p syncd", wait), row("sync-66d5f7c9b4-qj7wb syncd", 100-wait)}
+		top := programCauses(rows, contention.Counts{Wait: 100})[0]
+		if got := fmt.Sprint(top.Holder, " ", top.Share); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

@@ -112,6 +112,9 @@ func TestAnswersMatchTheDescription(t *testing.T) {
 		}
 		request := strings.ReplaceAll(path, "{id}", "00ff")
 		request += map[string]string{"/key": "?key=k", "/contention/key": "?key=k", "/job": "?key=report", "/timeline": "?key=k", "/client": "?name=web", "/release-preview": "?client=web"}[path]
+		if path == "/contention/requests" {
+			request += "?pattern=k"
+		}
 		if strings.HasPrefix(path, "/run") {
 			request += run
 		}

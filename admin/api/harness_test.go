@@ -31,8 +31,10 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/statefile"
 	"github.com/ticketing-io/ticketing/internal/contention"
 	"github.com/ticketing-io/ticketing/internal/jobs/runs"
+	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -53,7 +55,9 @@ func newWorld(t testing.TB) *world {
 	t.Helper()
 	past := history.New(1 << 20)
 	recorder, kept := events.New(past.Add), runs.New(4<<20)
-	s := service.New(local.New(100), service.Config{Profile: true, Limits: service.DefaultLimits(), Observer: observer{recorder, kept}})
+	counts := requests.New()
+	go counts.Run(t.Context(), func() bool { return true })
+	s := service.New(local.New(100), service.Config{Profile: true, Limits: service.DefaultLimits(), Observer: observer{recorder, kept, counts}})
 	log, err := audit.Open(filepath.Join(t.TempDir(), "audit.jsonl"))
 	if err != nil {
 		t.Fatal(err)
@@ -77,6 +81,7 @@ func newWorld(t testing.TB) *world {
 		Attend:   func(context.Context) (<-chan struct{}, func()) { return nil, func() {} },
 		Feed:     http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "the feed") }),
 	})
+	w.api.Memory.Tables = &share.ByName[statefile.Table]{requests.Name: counts}
 	w.mux = http.NewServeMux()
 	w.api.Routes(w.mux)
 	t.Cleanup(func() {

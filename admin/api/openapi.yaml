@@ -821,6 +821,67 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/Contention"}
         default: {$ref: "#/components/responses/Problem"}
+  /contention/requests:
+    get:
+      summary: "Count the requests by key pattern and program, beside the previous period, and list what has changed"
+      x-role: viewer
+      x-node: leader
+      parameters:
+        - name: since
+          in: query
+          required: false
+          schema:
+            type: string
+            default: 1h
+          description: "length of the time range, which ends now, such as 90m. The maximum is 30d"
+        - name: trim
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to leave out the part of the time range before the recorded data begins"
+        - name: from
+          in: query
+          required: false
+          schema: {type: integer}
+          description: "start of the time range, in Unix milliseconds. Use `from` and `to` together, instead of `since`"
+        - name: to
+          in: query
+          required: false
+          schema: {type: integer}
+          description: "end of the time range, in Unix milliseconds"
+        - name: pattern
+          in: query
+          required: false
+          schema: {type: string}
+          description: "a row's pattern. It limits `total` and `series`, and fills `clients`, `keys` and `blockers`"
+        - name: program
+          in: query
+          required: false
+          schema: {type: string}
+          description: "a row's program, to select only its requests for the pattern"
+        - name: mine
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to include only keys in the namespaces that you manage"
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
+      responses:
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Requests"}
+        default: {$ref: "#/components/responses/Problem"}
   /contention/key:
     get:
       summary: >-
@@ -3262,10 +3323,11 @@ components:
       properties:
         kind:
           type: string
-          enum: [holder, queue, cooldown, pause, no_leader, mixed]
+          enum: [holder, queue, cooldown, pause, no_leader, commit, mixed]
           description: >-
             `holder` means a single holder, and `queue` means several holders in turn, including the handovers between
-            them. `mixed` means that no cause accounts for half of the wait
+            them. `commit` means that the server was writing to its log.
+            `mixed` means that no cause accounts for half of the wait
         explains_ms:
           type: integer
           description: "how much of the wait this cause accounts for; 0 for `mixed`"
@@ -3280,6 +3342,9 @@ components:
         held_ms:
           type: integer
           description: "how long the holder had held the key when the wait ended"
+        slots:
+          type: integer
+          description: "with `queue`: the semaphore's slots, if all were in use"
     Standby:
       type: boolean
       description: "true if the client waits on purpose, to take over if the holder fails"
@@ -3721,6 +3786,10 @@ components:
         waiting: {$ref: "#/components/schemas/Waiting"}
         standbys: {$ref: "#/components/schemas/Waiting"}
         top: {$ref: "#/components/schemas/TopCause"}
+        causes:
+          type: array
+          items: {$ref: "#/components/schemas/ProgramCause"}
+          description: "the largest first, without standbys"
         rows:
           type: array
           items: {$ref: "#/components/schemas/ContentionRow"}
@@ -3753,7 +3822,9 @@ components:
           type: integer
           description: "waits that ended in a timeout"
     ContentionRow:
-      description: "the time that one program spent waiting for one cause"
+      description: >-
+        the time that one program spent waiting for one cause. A wait's time is divided among its causes, but it counts
+        in `waits` and `timeouts` only for the last one, so add those up by pattern
       type: object
       additionalProperties: false
       required: [namespace, pattern, cause, holder, waiter, standby, wait_ms, waits, timeouts, hold_ms, holds]
@@ -3819,6 +3890,229 @@ components:
           type: number
           description: >-
             the mean duration of the holder's ended grants. Absent if they are too short to explain the waiting
+    ProgramCause:
+      description: "like TopCause, but the copies of a program are added up, unless one of them stands out"
+      type: object
+      additionalProperties: false
+      required: [namespace, pattern, cause, holder, clients, share, wait_ms, waiters]
+      properties:
+        namespace: {type: string}
+        pattern: {type: string}
+        cause:
+          type: string
+          enum: [holder, cooldown, pause, election, handover]
+        holder:
+          type: string
+          description: "a program if `clients` is more than 1, and otherwise a client"
+        clients: {type: integer}
+        share: {type: number}
+        wait_ms: {type: number}
+        mean_hold_ms: {type: number}
+        waiters:
+          type: array
+          items: {type: string}
+          description: "the programs that waited"
+    Requests:
+      description: "the calls and holds that ended in a range, which is widened to 10 seconds, minutes or hours"
+      type: object
+      additionalProperties: false
+      required:
+        [from, to, counted_ms, gaps, known_since, merged, previous, total, rows, changes, step_ms, series, clients, keys, blockers]
+      properties:
+        from: {type: integer}
+        to: {type: integer}
+        counted_ms:
+          type: integer
+          description: "the length of the range without its gaps"
+        gaps:
+          type: array
+          items: {$ref: "#/components/schemas/RequestSpan"}
+          description: "the times whose requests are unknown: no leader counted them, or its counts were lost"
+        known_since:
+          type: integer
+          description: "nothing is known about earlier times"
+        merged:
+          type: array
+          items: {$ref: "#/components/schemas/RequestSpan"}
+          description: "the times in which small rows were merged, so that named rows are lower bounds"
+        previous: {$ref: "#/components/schemas/RequestPeriod"}
+        total: {$ref: "#/components/schemas/RequestFigures"}
+        rows:
+          type: array
+          items: {$ref: "#/components/schemas/RequestRow"}
+          description: "by pattern and program"
+        changes:
+          type: array
+          items: {$ref: "#/components/schemas/RequestChange"}
+          description: "at most 60, the newest first"
+        step_ms: {type: integer}
+        series:
+          type: array
+          items: {$ref: "#/components/schemas/RequestPoint"}
+        clients:
+          type: array
+          items: {$ref: "#/components/schemas/RequestRow"}
+          description: "the selected requests by client"
+        keys:
+          type: array
+          items: {$ref: "#/components/schemas/RequestKey"}
+          description: "the selected pattern's busiest keys"
+        blockers:
+          type: array
+          items: {$ref: "#/components/schemas/RequestBlocker"}
+    RequestSpan:
+      description: "a time range in Unix milliseconds"
+      type: object
+      additionalProperties: false
+      required: [from, to]
+      properties:
+        from: {type: integer}
+        to: {type: integer}
+    RequestPeriod:
+      description: "the period before the requested range"
+      type: object
+      additionalProperties: false
+      required: [from, to, counted_ms, gaps]
+      properties:
+        from: {type: integer}
+        to: {type: integer}
+        counted_ms:
+          type: integer
+          description: "the length of the range without its gaps"
+        gaps:
+          type: array
+          items: {$ref: "#/components/schemas/RequestSpan"}
+          description: "the times whose requests are unknown: no leader counted them, or its counts were lost"
+    RequestRow:
+      description: "the requests of a program or client for a pattern. An empty pattern or program sums up the rest"
+      type: object
+      additionalProperties: false
+      required: [namespace, pattern, program, clients, current, previous]
+      properties:
+        namespace: {type: string}
+        pattern:
+          type: string
+          description: "the key, with numbers, IDs and frequently changing names replaced by *"
+        program:
+          type: string
+          description: "the client's name, with what differs between its copies replaced by *"
+        client:
+          type: string
+          description: "set if the row has only one"
+        clients: {type: integer}
+        current: {$ref: "#/components/schemas/RequestFigures"}
+        previous: {$ref: "#/components/schemas/RequestFigures"}
+    RequestFigures:
+      description: "a call counts once. `commit` is the server's time for a grant, which `wait` and `hold` leave out"
+      type: object
+      additionalProperties: false
+      required: [requests, granted, failed_tries, timeouts, rejected, cancelled, skipped, lost, wait, hold, commit]
+      properties:
+        requests: {type: integer}
+        granted: {type: integer}
+        failed_tries:
+          type: integer
+          description: "calls that found the lock taken and didn't want to wait"
+        timeouts: {type: integer}
+        rejected: {type: integer}
+        cancelled:
+          type: integer
+          description: "calls whose client gave up or disconnected"
+        skipped:
+          type: integer
+          description: "standbys and jobs that didn't get the lock, as intended"
+        lost:
+          type: integer
+          description: "locks that expired before they were released"
+        wait: {$ref: "#/components/schemas/RequestTimes"}
+        hold: {$ref: "#/components/schemas/RequestTimes"}
+        commit: {$ref: "#/components/schemas/RequestTimes"}
+    RequestTimes:
+      description: "durations. The percentiles are accurate to 12.5 %"
+      type: object
+      additionalProperties: false
+      required: [count, p50_ms, p99_ms, max_ms]
+      properties:
+        count: {type: integer}
+        p50_ms: {type: number}
+        p99_ms: {type: number}
+        max_ms: {type: number}
+        key:
+          type: string
+          description: "the key with the longest duration"
+    RequestPoint:
+      description: "one step, counted from the start of the range. Its durations are means"
+      type: object
+      additionalProperties: false
+      required: [counted_ms, requests, failed, lost, wait_ms, hold_ms, commit_ms]
+      properties:
+        counted_ms:
+          type: integer
+          description: "0 if the step is unknown"
+        requests: {type: integer}
+        failed:
+          type: integer
+          description: "failed tries, timeouts and rejections"
+        lost: {type: integer}
+        wait_ms: {type: number}
+        hold_ms: {type: number}
+        commit_ms: {type: number}
+    RequestKey:
+      description: "lower bounds for the requests of all programs for one key"
+      type: object
+      additionalProperties: false
+      required: [key, requests, failed, lost, wait_ms]
+      properties:
+        key: {type: string}
+        requests: {type: integer}
+        failed: {type: integer}
+        lost: {type: integer}
+        wait_ms: {type: number}
+    RequestBlocker:
+      description: "what made the selected requests fail"
+      type: object
+      additionalProperties: false
+      required: [cause, holder, failed_tries, timeouts]
+      properties:
+        cause:
+          type: string
+          enum: [holder, cooldown, no_leader, commit]
+        holder:
+          type: string
+          description: "empty for the remaining or unknown holders. Of several holders, one is named"
+        key:
+          type: string
+          description: "set if it had more than half of these failures"
+        failed_tries: {type: integer}
+        timeouts: {type: integer}
+    RequestChange:
+      description: "a time in which a figure was far from its earlier value. `commit` has no pattern or program"
+      type: object
+      additionalProperties: false
+      required: [from, to, ongoing, kind, namespace, pattern, program, text, count]
+      properties:
+        from: {type: integer}
+        to: {type: integer}
+        ongoing: {type: boolean}
+        kind:
+          type: string
+          enum: [lost, failed, cancelled, commit, hold, wait, rate]
+        namespace: {type: string}
+        pattern: {type: string}
+        program: {type: string}
+        text: {type: string}
+        count:
+          type: integer
+          description: "how many locks or requests it is about"
+        key:
+          type: string
+          description: "set if it explains most of the change"
+        client:
+          type: string
+          description: "set if it explains most of the change"
+        holder:
+          type: string
+          description: "set if it explains most of the change"
     KeyUse:
       description: "the use of a key while the server measured it"
       type: object

@@ -55,6 +55,8 @@ var rights = map[string]right{
 	"GET session/shared":           {role: nobody},
 	"DELETE session/shared":        {role: nobody},
 
+	"GET contention/requests": {role: access.Viewer},
+
 	"GET node":            {role: access.Viewer},
 	"GET overview":        {role: access.Viewer},
 	"GET history":         {role: access.Viewer},

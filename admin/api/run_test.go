@@ -14,6 +14,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/jobs/runs"
+	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
 // testTrace is the trace of each acquire and of the failed runs of web.
@@ -22,11 +23,13 @@ const testTrace = "4bf92f3577b34da6a3ce929d0e0e4736"
 // observer passes the service's events on, as a server does.
 type observer struct {
 	*events.Recorder
-	runs *runs.Store
+	runs     *runs.Store
+	requests *requests.Store
 }
 
 func (o observer) AcquireDecided(e *service.AcquireEvent) func() {
 	o.runs.Acquired(e, testTrace)
+	o.requests.Acquired(e)
 	o.Recorder.Acquired(e, testTrace)
 	return nil
 }
@@ -41,6 +44,7 @@ func (o observer) RunEnded(e *service.RunEvent) {
 }
 
 func (o observer) ReleaseDecided(e *service.ReleaseEvent) {
+	o.requests.Released(e)
 	o.runs.Released(e, "")
 	o.Recorder.ReleaseDecided(e)
 }

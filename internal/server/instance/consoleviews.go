@@ -15,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/jobs/runs"
+	"github.com/ticketing-io/ticketing/internal/requests"
 	"github.com/ticketing-io/ticketing/telemetry"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
 )
@@ -68,6 +69,7 @@ func settingsOf(cfg *config.Config) []api.Setting {
 type observers struct {
 	telemetry *telemetry.Telemetry
 	runs      *runs.Store
+	requests  *requests.Store
 	events    *events.Recorder
 }
 
@@ -75,6 +77,7 @@ func (o observers) AcquireDecided(e *service.AcquireEvent) (answered func()) {
 	trace, answered := o.telemetry.Acquire(e)
 	o.events.Acquired(e, trace)
 	o.runs.Acquired(e, trace)
+	o.requests.Acquired(e)
 	return answered
 }
 
@@ -82,6 +85,7 @@ func (o observers) ReleaseDecided(e *service.ReleaseEvent) {
 	trace := o.telemetry.Release(e)
 	o.events.Released(e, trace)
 	o.runs.Released(e, trace)
+	o.requests.Released(e)
 }
 
 var (
@@ -117,6 +121,7 @@ func (o observers) LeaseRenewed(e *service.RenewEvent) {
 func (o observers) LeaseEnded(e *service.LeaseEvent) {
 	trace := o.telemetry.Expiry(e)
 	o.events.Expired(e, trace)
+	o.requests.Expired(e)
 }
 
 func (o observers) GateChanged(g service.Gate, closed bool) {

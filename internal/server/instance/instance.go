@@ -25,6 +25,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/jobs/board"
 	"github.com/ticketing-io/ticketing/internal/jobs/incidents"
 	"github.com/ticketing-io/ticketing/internal/jobs/runs"
+	"github.com/ticketing-io/ticketing/internal/requests"
 	"github.com/ticketing-io/ticketing/internal/server/catchup"
 	"github.com/ticketing-io/ticketing/internal/server/support"
 	"github.com/ticketing-io/ticketing/telemetry"
@@ -90,6 +91,7 @@ type Instance struct {
 	vitals    vitals
 	backups   *backups.Log // nil without a data directory
 	profile   profiler
+	requests  *requests.Store
 	files     []*statefile.File // of the history and the tables; none without a data directory
 	events    *events.Recorder
 	console   *console
@@ -112,6 +114,7 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 	past := history.New(c.Node.Admin.HistoryMemory << 20)
 	i := &Instance{Config: c, telemetry: t, history: past, events: events.New(past.Add), runs: runs.New(c.Node.Admin.OutputMemory << 20)}
 	i.incidents = incidents.New()
+	i.requests = requests.New()
 	i.config.Store(&c.Node)
 	signs := &node.Signs{EarlierLife: c.EarlierLife, HasServed: c.HasServed, Marker: c.Marker}
 	options := node.Options{Logger: c.Logger, Level: c.Level, Signs: signs}

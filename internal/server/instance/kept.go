@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/jobs/incidents"
 	"github.com/ticketing-io/ticketing/internal/jobs/runs"
 	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
 // incidentsLoadTime is how long a start waits for the file of the incidents. The node serves its clients meanwhile.
@@ -30,6 +31,7 @@ func (i *Instance) tables() []keptTable {
 		{statefile.Spec{Name: "journal", Format: format, Limit: fileLimit}, journal},
 		{statefile.Spec{Name: "runs", Format: runs.Format, Limit: 2 * i.Node.Admin.OutputMemory << 20}, i.runs},
 		{statefile.Spec{Name: "profile", Format: contention.Format, Limit: 3 * contention.MaxMemory}, &i.profile.store},
+		{statefile.Spec{Name: requests.Name, Format: requests.Format, Limit: 3 * requests.MaxMemory}, i.requests},
 		{statefile.Spec{Name: "incidents", Format: incidents.Format, Limit: incidents.MaxFile}, i.incidents},
 	}
 }

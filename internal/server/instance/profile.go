@@ -2,28 +2,27 @@ package instance
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/contention"
 )
 
-// profiler is the contention profile with the goroutine that collects it.
+// profiler is the contention profile with the goroutines that collect it and the request counts.
 type profiler struct {
 	store contention.Store
 	*contention.Profile
-	cancel context.CancelFunc // nil before start
-	done   chan struct{}
+	cancel  context.CancelFunc // nil before start
+	running sync.WaitGroup
 }
 
 func (i *Instance) startProfile() {
 	p := &i.profile
 	p.Profile = contention.New(&p.store, i.node.Service(), i.lastLeader)
 	ctx, cancel := context.WithCancel(context.Background())
-	p.cancel, p.done = cancel, make(chan struct{})
-	go func() {
-		defer close(p.done)
-		p.Run(ctx)
-	}()
+	p.cancel = cancel
+	p.running.Go(func() { p.Run(ctx) })
+	p.running.Go(func() { i.requests.Run(ctx, func() bool { return i.node.State().Outage() == nil }) })
 }
 
 // lastLeader returns when a leader was last seen serving before a term of this node, or zero.
@@ -47,6 +46,6 @@ func (i *Instance) lastLeader(term time.Time) time.Time {
 func (p *profiler) stop() {
 	if p.cancel != nil {
 		p.cancel()
-		<-p.done
+		p.running.Wait()
 	}
 }

@@ -2,15 +2,19 @@ package inspectcmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
+	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
 func newProfile(p *cli.Program) *cobra.Command {
@@ -19,9 +23,9 @@ func newProfile(p *cli.Program) *cobra.Command {
 		file string
 	)
 	cmd := &cobra.Command{
-		Use:   "profile",
-		Short: "Show which locks and holders make clients wait",
-		Args:  cli.ExactArgs(),
+		Use:   "profile [PATTERN]",
+		Short: "Show requests, failures and waiting by key pattern and program",
+		Args:  cli.OptionalArg("PATTERN"),
 	}
 	fs := cmd.Flags()
 	when.add(fs)
@@ -39,13 +43,40 @@ func newProfile(p *cli.Program) *cobra.Command {
 		if err := c.Get(ctx, "/contention", query, &all); err != nil {
 			return err
 		}
-		text := profileText(&all)
+		pattern := cmd.Flags().Arg(0)
+		counts, err := getRequests(ctx, c, query, pattern)
+		if err != nil {
+			return err
+		}
+		text := requestsText(counts, pattern)
+		if pattern == "" {
+			text += "\n" + profileText(&all)
+		}
 		if file != "" {
 			if err := writePprof(file, &all); err != nil {
 				return err
 			}
 			text += fmt.Sprintf("\nWrote %s. Open it with \"go tool pprof -top\", or with -http for a flame graph.\n", cli.Printable(file))
 		}
-		return c.Show(all, text)
+		return c.Show(wholeProfile{all, counts}, text)
 	})
+}
+
+// wholeProfile is the output of profile --json.
+type wholeProfile struct {
+	api.Contention
+	Requests *requests.Report `json:"requests,omitempty"`
+}
+
+// getRequests returns nil if the leader's version doesn't count requests.
+func getRequests(ctx context.Context, c *admincli.Call, query url.Values, pattern string) (*requests.Report, error) {
+	if pattern != "" {
+		query.Set("pattern", pattern)
+	}
+	report := new(requests.Report)
+	err := c.Get(ctx, "/contention/requests", query, report)
+	if p, ok := errors.AsType[*answer.Problem](err); ok && adminclient.IsUnknownRoute(p) {
+		return nil, nil
+	}
+	return report, err
 }

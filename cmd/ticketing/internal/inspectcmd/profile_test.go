@@ -9,6 +9,7 @@ import (
 	"github.com/google/pprof/profile"
 
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
 func exampleProfile() *api.Contention {
@@ -36,10 +37,10 @@ func TestProfileLeadsWithItsLargestCause(t *testing.T) {
 	words := strings.Join(strings.Fields(text), " ")
 	for _, want := range []string{
 		"checkout on api-0 caused 71 % of all waiting, by holding stock/* for 480ms on average. From",
-		"7.1s 71 % 20 1 480ms stock/* 7.1s 71 % 20 1 480ms api-0 checkout 7.1s 71 % 20 1 <- web-1 shop",
-		"2.9s 29 % 6 0 (other keys) 2.9s 29 % 6 0 (election) 1.4s 14 % 1 0 <- w0",
-		"400ms 4 % 3 0 <- (3 more) Standbys of elections and jobs waited another 1m",
-		"1m 100 % 0 0 leader",
+		"7.1s 71 % 480ms stock/* 7.1s 71 % 480ms api-0 checkout 7.1s 71 % <- web-1 shop",
+		"2.9s 29 % (other keys) 2.9s 29 % (election) 1.4s 14 % <- w0",
+		"400ms 4 % <- (3 more) Standbys of elections and jobs waited another 1m",
+		"1m 100 % leader",
 	} {
 		if !strings.Contains(words, want) || strings.Contains(text, "\x1b") {
 			t.Errorf("missing %q, or not escaped:\n%s", want, text)
@@ -65,5 +66,26 @@ func TestPprofKeepsStandbysAndHoldsApartFromWaiting(t *testing.T) {
 	const want = "map[hold:4800000 holds:10 standby:60000000 timeouts:1 wait:10000000 waits:26]"
 	if got := fmt.Sprint(totals); got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestProfileShowsChangesGapsAndThePreviousPeriod(t *testing.T) {
+	row := requests.Row{Pattern: "order:*", Program: "web-* shop\x1b[2J"}
+	row.Current.Outcomes, row.Current.Hold = requests.Outcomes{Requests: 120, FailedTries: 9}, requests.Times{Count: 1, P50: 400, Max: 900}
+	row.Previous.Requests = 60
+	r := &requests.Report{
+		Period: requests.Period{Counted: 60_000, Gaps: []requests.Span{{To: 2000}}}, Previous: requests.Period{Counted: 60_000},
+		Rows: []requests.Row{row}, Clients: []requests.Row{row}, Keys: []requests.Key{{Key: "order:7", Requests: 10, Failed: 9, Wait: 5}},
+		Blockers: []requests.Blocker{{Cause: "holder", Holder: "export", FailedTries: 9}},
+		Changes:  []requests.Change{{Pattern: "order:*", Program: row.Program, Text: "It failed.", Key: "order:7", Holder: "export"}},
+	}
+	words := strings.Join(strings.Fields(requestsText(r, "order:*")), " ")
+	for _, want := range []string{
+		"Requests are unknown from", "It failed. Key: order:7. Held by export.", "120 2.00 9 0 0 0 - 400ms/900ms - order:* web-* shop",
+		"60 1.00 0 0 0 0 - - - before", "10 9 0 5ms order:7", "HELD BY 9 0 export",
+	} {
+		if !strings.Contains(words, want) || strings.Contains(words, "\x1b") {
+			t.Errorf("missing %q, or not escaped:\n%s", want, words)
+		}
 	}
 }

@@ -55,7 +55,7 @@ type profileGroup struct {
 
 func (g *profileGroup) add(r api.ContentionRow) {
 	g.rows = append(g.rows, r)
-	g.Wait, g.Waits, g.Timeouts = g.Wait+r.Wait, g.Waits+r.Waits, g.Timeouts+r.Timeouts
+	g.Wait += r.Wait
 	g.Hold, g.Holds = g.Hold+r.Hold, g.Holds+r.Holds
 }
 
@@ -70,7 +70,7 @@ func largestGroups(rows []api.ContentionRow, nameOf func(*api.ContentionRow) str
 		}
 		byName[name].add(r)
 	}
-	list = slices.DeleteFunc(list, func(g *profileGroup) bool { return g.Wait == 0 && g.Waits == 0 })
+	list = slices.DeleteFunc(list, func(g *profileGroup) bool { return g.Wait == 0 })
 	slices.SortStableFunc(list, func(a, b *profileGroup) int { return cmp.Compare(b.Wait, a.Wait) })
 	if len(list) <= limit+1 {
 		return list
@@ -88,7 +88,7 @@ func profileText(c *api.Contention) string {
 	var b strings.Builder
 	at := func(ms int64) string { return time.UnixMilli(ms).Format(time.DateTime) }
 	fmt.Fprintf(&b, "%s\n\nFrom %s to %s: %s of waiting; %d waits ended, %d of them in a timeout.\n",
-		topSentence(c.Top), at(c.From), at(c.To), view.Measured(c.Waiting.Wait), c.Waiting.Waits, c.Waiting.Timeouts)
+		topSentence(c), at(c.From), at(c.To), view.Measured(c.Waiting.Wait), c.Waiting.Waits, c.Waiting.Timeouts)
 	if c.KnownSince > c.From {
 		fmt.Fprintf(&b, "Nothing is known about the time before %s.\n", at(c.KnownSince))
 	}
@@ -111,14 +111,13 @@ func printProfile(b *strings.Builder, c *api.Contention, standbys bool) {
 	}
 	t := tabwriter.NewWriter(b, 0, 0, 2, ' ', tabwriter.AlignRight)
 	defer t.Flush()
-	fmt.Fprintln(t, "\nWAITING\tSHARE\tWAITS\tTIMEOUTS\tMEAN HOLD\t  KEYS, HOLDER, WAITER")
+	fmt.Fprintln(t, "\nWAITING\tSHARE\tMEAN HOLD\t  KEYS, HOLDER, WAITER")
 	line := func(g *profileGroup, prefix string, withHold bool) {
 		hold := ""
 		if withHold && g.Holds > 0 {
 			hold = view.Measured(g.Hold / float64(g.Holds))
 		}
-		fmt.Fprintf(t, "%s\t%s\t%d\t%d\t%s\t  %s%s\n",
-			view.Measured(g.Wait), percent(g.Wait/total), g.Waits, g.Timeouts, hold, prefix, g.name)
+		fmt.Fprintf(t, "%s\t%s\t%s\t  %s%s\n", view.Measured(g.Wait), percent(g.Wait/total), hold, prefix, g.name)
 	}
 	rows := slices.DeleteFunc(slices.Clone(c.Rows), func(r api.ContentionRow) bool { return r.Standby != standbys })
 	for _, pattern := range largestGroups(rows, patternName, shownPatterns) {
@@ -132,8 +131,15 @@ func printProfile(b *strings.Builder, c *api.Contention, standbys bool) {
 	}
 }
 
-// topSentence says who caused the most waiting. top may be nil.
-func topSentence(top *api.TopCause) string {
+// topSentence says who caused the most waiting.
+func topSentence(c *api.Contention) string {
+	top := c.Top // a server before 0.7.0 doesn't group the copies of a program
+	if len(c.Causes) > 0 {
+		top = &c.Causes[0].TopCause
+	}
+	if top == nil && c.KnownSince > c.To {
+		return "The waiting at that time is unknown."
+	}
 	if top == nil {
 		return "No client had to wait for a lock."
 	}

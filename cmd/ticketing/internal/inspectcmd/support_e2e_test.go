@@ -56,8 +56,8 @@ systemd[1]: Ignoring invalid environment assignment 'TICKETING_CLIENT_TOKENS=`+t
 					t.Errorf("%s contains the secret %s:\n%s", name, secret, text)
 				}
 			}
-			if form != "" && strings.Contains(text, "order-42") {
-				t.Errorf("--hash-keys: %s contains the name of a key:\n%s", name, text)
+			if form != "" && (strings.Contains(text, "order-42") || strings.Contains(text, "order-*")) {
+				t.Errorf("--hash-keys: %s contains a key or its pattern:\n%s", name, text)
 			}
 		}
 		key := "order-42"
@@ -67,8 +67,8 @@ systemd[1]: Ignoring invalid environment assignment 'TICKETING_CLIENT_TOKENS=`+t
 		for name, want := range map[string]string{
 			"README.txt": "goroutines.txt", "status.txt": "healthy", "log.txt": `"msg":"serving"`, "keys.json": key, "events.txt": "0 timed out", "traces.json": key,
 			"config-running.txt": tokens, "config-file.txt": config, "connections.json": "client_token", "limits.json": "reject_at",
-			"contention.json": "known_since",
-			"metrics.txt":     "ticketing_keys_held 2", "goroutines.txt": "goroutine profile", "overview.json": "longest_held", "audit.json": "lines", "charts.json": "series", "cluster.json": "members",
+			"contention.json": "known_since", "requests.json": `"pattern"`,
+			"metrics.txt": "ticketing_keys_held 2", "goroutines.txt": "goroutine profile", "overview.json": "longest_held", "audit.json": "lines", "charts.json": "series", "cluster.json": "members",
 		} {
 			if !strings.Contains(files[name], want) {
 				t.Errorf("%s: missing %q:\n%s", name, want, files[name])

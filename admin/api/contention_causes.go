@@ -1,0 +1,86 @@
+package api
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/contention"
+	"github.com/ticketing-io/ticketing/internal/requests"
+)
+
+// standOutFactor is how many times as much waiting as any other copy of its program a client must cause to be named.
+const standOutFactor = 2
+
+// ProgramCause is the waiting that the copies of one program have caused on one pattern, or that of another cause.
+type ProgramCause struct {
+	TopCause          // its Holder is a program if Clients is more than 1
+	Clients  int      `json:"clients"`
+	Wait     float64  `json:"wait_ms"`
+	Waiters  []string `json:"waiters"` // programs, the one that has waited longest first
+}
+
+// causeSum is the sum of some rows of the profile.
+type causeSum struct {
+	contention.Counts
+	rows             []contention.Row
+	holders, waiters map[string]int64
+}
+
+func sumCauses(rows []contention.Row) *causeSum {
+	s := &causeSum{rows: rows, holders: map[string]int64{}, waiters: map[string]int64{}}
+	for _, row := range rows {
+		s.Add(row.Counts)
+		s.holders[row.Holder] += row.Wait
+		if row.Waiter != "" {
+			s.waiters[requests.Program(row.Waiter)] += row.Wait
+		}
+	}
+	return s
+}
+
+// split separates the holder that stands out, if one does.
+func (s *causeSum) split() []*causeSum {
+	names := longestFirst(s.holders)
+	if len(names) < 2 || s.holders[names[0]] < standOutFactor*s.holders[names[1]] {
+		return []*causeSum{s}
+	}
+	own := slices.DeleteFunc(slices.Clone(s.rows), func(r contention.Row) bool { return r.Holder != names[0] })
+	others := slices.DeleteFunc(slices.Clone(s.rows), func(r contention.Row) bool { return r.Holder == names[0] })
+	return []*causeSum{sumCauses(own), sumCauses(others)}
+}
+
+func longestFirst(waits map[string]int64) []string {
+	names := slices.AppendSeq([]string{}, maps.Keys(waits))
+	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(waits[b], waits[a]), strings.Compare(a, b)) })
+	return names
+}
+
+// programCauses groups the rows without standbys by program, the largest first. all is their sum.
+func programCauses(rows []contention.Row, all contention.Counts) []ProgramCause {
+	groups := map[Blame][]contention.Row{}
+	for _, row := range rows {
+		if !row.Standby {
+			program := blameOf(row.Labels)
+			program.Holder = requests.Program(row.Holder)
+			groups[program] = append(groups[program], row)
+		}
+	}
+	causes := []ProgramCause{}
+	for program, group := range groups {
+		for _, s := range sumCauses(group).split() {
+			top := TopCause{program, ratio(s.Wait, all.Wait), meanHold(s.Counts, all.Waits)}
+			if len(s.holders) == 1 {
+				top.Holder = s.rows[0].Holder
+			}
+			if s.Wait > 0 {
+				causes = append(causes, ProgramCause{top, len(s.holders), fromMicroseconds(s.Wait), longestFirst(s.waiters)})
+			}
+		}
+	}
+	slices.SortFunc(causes, func(a, b ProgramCause) int {
+		return cmp.Or(cmp.Compare(b.Wait, a.Wait), strings.Compare(a.Pattern, b.Pattern), strings.Compare(a.Holder, b.Holder))
+	})
+	return causes
+}

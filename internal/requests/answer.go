@@ -1,0 +1,115 @@
+package requests
+
+// Report is the answer to GET /contention/requests. admin/api/openapi.yaml describes its fields.
+type Report struct {
+	Period
+	KnownSince int64    `json:"known_since"`
+	Merged     []Span   `json:"merged"` // in which some requests have lost their pattern, program or client
+	Previous   Period   `json:"previous"`
+	Total      Figures  `json:"total"`
+	Rows       []Row    `json:"rows"`
+	Changes    []Change `json:"changes"`
+	Step       int64    `json:"step_ms"`
+	Series     []Point  `json:"series"`
+
+	// Only for a selected pattern.
+	Clients  []Row     `json:"clients"`
+	Keys     []Key     `json:"keys"`
+	Blockers []Blocker `json:"blockers"`
+}
+
+// Period is a range of time, with the parts whose requests are unknown.
+type Period struct {
+	Span
+	Counted int64  `json:"counted_ms"`
+	Gaps    []Span `json:"gaps"`
+}
+
+// Row has the requests of one program or client for one pattern. An empty name means "other".
+type Row struct {
+	Namespace string  `json:"namespace"`
+	Pattern   string  `json:"pattern"`
+	Program   string  `json:"program"`
+	Client    string  `json:"client,omitempty"` // if there is only one
+	Clients   int     `json:"clients"`
+	Current   Figures `json:"current"`
+	Previous  Figures `json:"previous"`
+}
+
+// Figures describe some requests.
+type Figures struct {
+	Outcomes
+	Wait   Times `json:"wait"`
+	Hold   Times `json:"hold"`
+	Commit Times `json:"commit"`
+}
+
+// Times describe durations.
+type Times struct {
+	Count int64   `json:"count"`
+	P50   float64 `json:"p50_ms"`
+	P99   float64 `json:"p99_ms"`
+	Max   float64 `json:"max_ms"`
+	Key   string  `json:"key,omitempty"` // of Max
+}
+
+// Point is one step of a series. Its durations are means.
+type Point struct {
+	Counted  int64   `json:"counted_ms"`
+	Requests int64   `json:"requests"`
+	Failed   int64   `json:"failed"`
+	Lost     int64   `json:"lost"`
+	Wait     float64 `json:"wait_ms"`
+	Hold     float64 `json:"hold_ms"`
+	Commit   float64 `json:"commit_ms"`
+}
+
+// Key has lower bounds for the requests of all programs for one key.
+type Key struct {
+	Key      string  `json:"key"`
+	Requests int64   `json:"requests"`
+	Failed   int64   `json:"failed"`
+	Lost     int64   `json:"lost"`
+	Wait     float64 `json:"wait_ms"`
+}
+
+// Blocker is what has made requests fail.
+type Blocker struct {
+	Cause       string `json:"cause"`
+	Holder      string `json:"holder"`
+	Key         string `json:"key,omitempty"` // if it has more than half of the failures
+	FailedTries int64  `json:"failed_tries"`
+	Timeouts    int64  `json:"timeouts"`
+}
+
+// Change is a time in which one figure of a program and pattern was far from what it had been before. The kind "commit" is about
+// the whole server.
+type Change struct {
+	Span
+	Ongoing   bool   `json:"ongoing"`
+	Kind      string `json:"kind"`
+	Namespace string `json:"namespace"`
+	Pattern   string `json:"pattern"`
+	Program   string `json:"program"`
+	Text      string `json:"text"`  // has no names, because support archives must be able to hide those
+	Count     int64  `json:"count"` // of the failures, holds, etc.
+
+	// Each is set only if it explains most of the change. Holder is a client, or else a program.
+	Key    string `json:"key,omitempty"`
+	Client string `json:"client,omitempty"`
+	Holder string `json:"holder,omitempty"`
+}
+
+// figuresOf accepts nil.
+func figuresOf(s *sums) Figures {
+	if s == nil || s.times == nil {
+		return Figures{}
+	}
+	return Figures{s.Outcomes, timesOf(&s.times.wait), timesOf(&s.times.hold), timesOf(&s.times.commit)}
+}
+
+func timesOf(h *histogram) Times {
+	return Times{h.count, millis(h.quantile(0.5)), millis(h.quantile(0.99)), millis(h.max), h.maxKey}
+}
+
+func millis(micros int64) float64 { return float64(micros) / 1000 }

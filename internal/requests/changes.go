@@ -1,0 +1,293 @@
+package requests
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/base/scope"
+)
+
+const (
+	// maxWatched is how many pairs of a pattern and a program are searched for changes.
+	maxWatched = 128
+	// maxChanges limits the changes of a range. Lost locks and failures come first.
+	maxChanges = 60
+)
+
+// Recent returns the changes since a time, the newest first, and the times whose requests are unknown.
+func (s *Store) Recent(from time.Time, within scope.Scope) (changes []Change, gaps []Span) {
+	s.reading.Lock()
+	defer s.reading.Unlock()
+	r := s.newReading(Query{From: from, To: time.Now(), Within: within})
+	return r.changes(), r.period().Gaps
+}
+
+// Failing returns those of the Recent changes in which requests began to fail.
+func (s *Store) Failing(from time.Time, within scope.Scope) []Change {
+	changes, _ := s.Recent(from, within)
+	return slices.DeleteFunc(changes, func(c Change) bool { return c.Kind != rules[failedFigure].kind })
+}
+
+// finding is an episode of one row, with what explains it.
+type finding struct {
+	episode
+	Span
+	figure figure
+	row    labels
+
+	total                  sums
+	ofPattern              int64 // the figure's sum for all programs
+	clients, keys, holders shares
+}
+
+// changes returns the changes that overlap the window, the newest first.
+func (r *reading) changes() []Change {
+	found := r.findings()
+	slices.SortFunc(found, func(a, b *finding) int {
+		return cmp.Or(cmp.Compare(a.figure, b.figure), cmp.Compare(b.From, a.From), slices.Compare(a.row[:], b.row[:]))
+	})
+	found = found[:min(len(found), maxChanges)]
+	for _, b := range r.context {
+		r.explain(b, slices.DeleteFunc(slices.Clone(found), func(f *finding) bool { return !f.has(b.start) }))
+	}
+	changes := []Change{}
+	for _, f := range found {
+		c := f.change()
+		c.To, c.Ongoing = min(c.To, r.now), c.To > r.now-r.step
+		changes = append(changes, c)
+	}
+	slices.SortStableFunc(changes, func(a, b Change) int { return cmp.Compare(b.From, a.From) })
+	return changes
+}
+
+func (r *reading) findings() (found []*finding) {
+	w := r.around
+	rows, server := r.watchedRows(), newSeries(w)
+	merged := map[labels][]int{} // the steps in which a row "other" may have the requests of a watched row
+	for _, b := range r.context {
+		r.each(b, clientsTable, func(l labels, s *sums) {
+			server[w.index(b)].add(s)
+			switch row := l.first(programLabel + 1); {
+			case rows[row] != nil:
+				rows[row][w.index(b)].add(s)
+			case l[patternLabel] == "":
+				merged[labels{}] = append(merged[labels{}], w.index(b))
+			case l[programLabel] == "":
+				merged[row] = append(merged[row], w.index(b))
+			}
+		})
+	}
+
+	search := func(row labels, f figure, values []ratio) {
+		episodes := rules[f].find(values, 0)
+		if f != lostFigure && f != commitFigure { // those are never intended
+			episodes = withoutHabits(episodes)
+		}
+		for _, e := range episodes {
+			span := Span{w.From + int64(e.first)*w.step, w.From + int64(e.end)*w.step}
+			if span.overlaps(r.Span) {
+				found = append(found, &finding{episode: e, Span: span, figure: f, row: row})
+			}
+		}
+	}
+	counted := w.counted(r.context)
+	if r.knownSince > w.From { // a new server's silence before its first client says nothing about what is usual
+		firstUsed := slices.IndexFunc(server, func(c cell) bool { return c != cell{} })
+		clear(counted[:max(0, firstUsed)])
+	}
+	search(labels{}, commitFigure, server.ratios(commitFigure, counted))
+	for row, cells := range rows {
+		known := slices.Clone(counted)
+		for _, i := range slices.Concat(merged[labels{}], merged[row.first(programLabel)]) {
+			if cells[i] == (cell{}) {
+				known[i] = 0
+			}
+		}
+		for f := range figureCount {
+			if f != commitFigure {
+				search(row, f, cells.ratios(f, known))
+			}
+		}
+	}
+	return found
+}
+
+// watchedRows returns an empty series for the heaviest pairs of a pattern and a program.
+func (r *reading) watchedRows() map[labels]series {
+	weights := map[labels]int64{}
+	for l, weight := range r.weights {
+		l[patternLabel] = r.patternOf(l.patternID())
+		weights[l] += weight
+	}
+	maps.DeleteFunc(weights, func(l labels, _ int64) bool {
+		return l[patternLabel] == "" || l[programLabel] == "" || !r.Within.Contains(l[namespaceLabel])
+	})
+	rows := map[labels]series{}
+	for _, l := range heaviestFirst(weights)[:min(len(weights), maxWatched)] {
+		rows[l] = newSeries(r.around)
+	}
+	return rows
+}
+
+// explain adds a bucket to the findings of its time.
+func (r *reading) explain(b *bucket, found []*finding) {
+	if len(found) == 0 {
+		return
+	}
+	for which := range tableCount {
+		r.each(b, which, func(l labels, s *sums) {
+			for _, f := range found {
+				if f.figure != commitFigure && f.row.patternID() == l.patternID() {
+					f.add(which, l, s)
+				}
+			}
+		})
+	}
+}
+
+// add adds a row of the finding's pattern.
+func (f *finding) add(which int, l labels, s *sums) {
+	amount, isOwn := amountOf(s, f.figure), l[programLabel] == f.row[programLabel]
+	if which == clientsTable {
+		f.ofPattern += amount
+	}
+	switch {
+	case which == clientsTable && isOwn:
+		f.total.add(s)
+		f.clients = f.clients.with(l[clientLabel], amount)
+	case which == keysTable && f.figure != failedFigure:
+		f.keys = f.keys.with(l[keyLabel], amount)
+	case which == blockersTable && isOwn && f.figure == failedFigure:
+		f.keys = f.keys.with(l[keyLabel], amount)
+		f.holders = f.holders.with(l[holderLabel], amount)
+	}
+}
+
+func (f *finding) change() Change {
+	sum := int64(f.sum)
+	c := Change{
+		Span: f.Span, Kind: rules[f.figure].kind, Text: f.text(), Count: sum,
+		Namespace: f.row[namespaceLabel], Pattern: f.row[patternLabel], Program: f.row[programLabel],
+	}
+	if rules[f.figure].isDuration() {
+		c.Count = int64(f.per)
+	}
+	if f.excess() < 0 { // those that remain aren't the cause of a fall
+		return c
+	}
+	nearlyAll := sum * 4 / 5 // one of two equal pods always has more than half
+	c.Client, c.Key = f.clients.above(nearlyAll), f.keys.above(f.ofPattern-(sum+1)/2)
+	if h := f.outlier(); h != nil {
+		c.Key = h.maxKey
+	}
+	if f.figure == failedFigure {
+		var programs shares
+		maps.DeleteFunc(f.holders, func(holder string, _ int64) bool { return strings.HasPrefix(holder, "\t") })
+		for holder, n := range f.holders {
+			programs = programs.with(Program(holder), n)
+		}
+		c.Key, c.Holder = f.keys.above(sum/2), cmp.Or(f.holders.above(nearlyAll), programs.above(sum/2))
+	}
+	return c
+}
+
+// outlier returns the finding's durations if the longest explains much of it. Their mean would then suggest that all were slow.
+func (f *finding) outlier() *histogram {
+	var h *histogram
+	switch {
+	case f.total.times == nil:
+		return nil
+	case f.figure == holdFigure:
+		h = &f.total.times.hold
+	case f.figure == waitFigure:
+		h = &f.total.times.wait
+	}
+	if h == nil || 4*float64(h.max) < f.excess() {
+		return nil
+	}
+	return h
+}
+
+func (f *finding) text() string {
+	if h := f.outlier(); h != nil {
+		return fmt.Sprintf("A %s took %s. The average had been %s.", rules[f.figure].kind, durationText(float64(h.max)), durationText(f.usual))
+	}
+	slower := func(what string) string {
+		return fmt.Sprintf("%s took %s on average, up from %s.", what, durationText(f.value()), durationText(f.usual))
+	}
+	more := func(verb string) string {
+		return fmt.Sprintf("%.0f of %d requests %s, up from %s.", f.sum, f.total.Requests, verb, rateText(f.usual))
+	}
+	switch f.figure {
+	case commitFigure:
+		return slower("The server's commits")
+	case holdFigure:
+		return slower("Holds")
+	case waitFigure:
+		return slower("Waits")
+	case failedFigure:
+		return more(failureVerb(&f.total.Outcomes))
+	case cancelledFigure:
+		return more("were cancelled")
+	case lostFigure:
+		if f.sum == 1 {
+			return "A lock expired before it was released."
+		}
+		return fmt.Sprintf("%.0f locks expired before they were released.", f.sum)
+	}
+	if f.excess() < 0 {
+		return fmt.Sprintf("Requests fell from %s to %s.", rateText(f.usual), rateText(f.value()))
+	}
+	return fmt.Sprintf("Requests rose from %s to %s.", rateText(f.usual), rateText(f.value()))
+}
+
+func failureVerb(o *Outcomes) string {
+	switch o.Failed() {
+	case o.FailedTries:
+		return "found the lock taken"
+	case o.Timeouts:
+		return "timed out"
+	case o.Rejected:
+		return "were rejected"
+	}
+	return "failed"
+}
+
+func rateText(perMilli float64) string {
+	switch {
+	case perMilli == 0:
+		return "none"
+	case perMilli*minute < 1:
+		return "almost none"
+	case perMilli*second < 1:
+		return numberText(perMilli*minute) + " a minute"
+	}
+	return numberText(perMilli*second) + " a second"
+}
+
+func durationText(micros float64) string {
+	switch ms := micros / 1000; {
+	case ms < second:
+		return numberText(ms) + " ms"
+	case ms < 2*minute:
+		return numberText(ms/second) + " s"
+	case ms < 2*hour:
+		return numberText(ms/minute) + " min"
+	default:
+		return numberText(ms/hour) + " h"
+	}
+}
+
+// numberText has a decimal only below 10.
+func numberText(n float64) string {
+	if n >= 10 {
+		n = math.Round(n)
+	}
+	return strconv.FormatFloat(math.Round(10*n)/10, 'f', -1, 64)
+}

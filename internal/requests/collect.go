@@ -1,0 +1,192 @@
+package requests
+
+import (
+	"context"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/base/wakeup"
+	"github.com/ticketing-io/ticketing/internal/contention"
+)
+
+const (
+	// collectPause is the time between two collections. A leader that dies loses that much, and what wasn't copied yet.
+	collectPause = time.Second
+	// maxSeen limits the patterns that wildcards are learned from, and seenTime how long they are remembered.
+	maxSeen  = 1024
+	seenTime = 10 * time.Minute
+)
+
+// collector is the state of Store.collect.
+type collector struct {
+	serves   func() bool // nil before Run
+	spare    *tally
+	programs programs
+	at       int64 // of the last collection
+	term     *term // nil while the node doesn't serve
+
+	seen      map[patternID]int64
+	seenSince time.Time
+}
+
+// Run collects the counts until the context ends. serves reports whether this node grants locks.
+func (s *Store) Run(ctx context.Context, serves func() bool) {
+	s.collecting.Lock()
+	s.serves = serves
+	s.collecting.Unlock()
+	ticker := wakeup.NewTicker(collectPause)
+	defer ticker.Stop()
+	for ctx.Err() == nil {
+		s.collect(false)
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+		}
+	}
+	s.collecting.Lock()
+	s.serves = nil
+	s.collecting.Unlock()
+	s.collect(false)
+}
+
+// collect moves the tally into the buckets, and returns the time until which they are complete. An idle server stores only one
+// bucket per step, unless a reader needs to know that nothing has happened.
+func (s *Store) collect(forReader bool) (now int64) {
+	s.collecting.Lock()
+	defer s.collecting.Unlock()
+	serves := s.serves != nil && s.serves()
+	last, now := s.at, time.Now().UnixMilli()
+	s.at = now
+	counted := s.takeTally()
+	hasCounts := len(counted[clientsTable]) > 0
+
+	// Another node may have led while this process was frozen.
+	unbroken := serves && last <= now && now-last < contention.Frozen.Milliseconds()
+	if s.term == nil && (serves || hasCounts) {
+		s.term, unbroken = newTerm(&s.shelf, now), serves
+	}
+	if s.term == nil {
+		return now
+	}
+	s.term.open[0].sheet.add(&counted)
+	if !unbroken {
+		s.term.end()
+		s.term = nil
+		return now
+	}
+	s.term.advance(now)
+	if hasCounts || forReader {
+		s.term.publish(0)
+	}
+	return now
+}
+
+// takeTally returns the counts since its last call. The service only waits while two pointers are swapped.
+func (s *Store) takeTally() sheet {
+	s.counting.Lock()
+	s.tally, s.spare = s.spare, s.tally
+	s.counting.Unlock()
+	counted := s.spare.drain(s.programs, s.wildcards)
+	s.learnWildcards(counted[clientsTable])
+	if len(s.wildcards) > 0 {
+		counted.regroup(s.wildcards)
+	}
+	return counted
+}
+
+func (s *Store) learnWildcards(counted table) {
+	if len(s.seen) > maxSeen || time.Since(s.seenSince) > seenTime {
+		s.seen, s.seenSince = map[patternID]int64{}, time.Now()
+	}
+	known := len(s.seen)
+	for l, row := range counted {
+		s.seen[l.patternID()] += row.Requests
+	}
+	if len(s.seen) == known {
+		return
+	}
+	all, learned := s.wildcards.learn(s.seen)
+	if !learned {
+		return
+	}
+	s.counting.Lock()
+	s.wildcards = all
+	s.counting.Unlock()
+	if s.term != nil {
+		for i := range s.term.open {
+			s.term.open[i].sheet.regroup(all)
+		}
+	}
+}
+
+// term writes the buckets of a time in which this node serves without a break.
+//
+// Invariant: a bucket is added to that of the next level when it ends, which is stored after it. So a stored bucket contains exactly
+// those finer ones of its term and time that have a lower version.
+type term struct {
+	shelf   *shelf
+	version int64
+	open    [len(levels)]openBucket
+}
+
+// openBucket is a bucket that still grows.
+type openBucket struct {
+	bucket
+	sheet sheet
+}
+
+func newTerm(s *shelf, now int64) *term {
+	t := &term{shelf: s}
+	for level := range t.open {
+		t.begin(level, now, now)
+	}
+	return t
+}
+
+func (t *term) begin(level int, id, from int64) {
+	b := bucket{bucketID: bucketID{level, floor(from, levels[level].step), id}, Span: Span{from, from}}
+	t.open[level] = openBucket{b, newSheet()}
+}
+
+// advance extends the counted time by less than a step.
+func (t *term) advance(now int64) {
+	for level := range t.open {
+		b := &t.open[level]
+		end := b.start + levels[level].step
+		if now < end {
+			if level == hours { // it is stored with each minute, or a crash would cost it more than that
+				t.publish(level)
+			}
+			break
+		}
+		b.To = end
+		t.finish(level)
+		t.begin(level, b.term, end)
+	}
+	t.open[0].To = now
+}
+
+// finish stores a bucket for the last time, and adds it to the next level.
+func (t *term) finish(level int) {
+	t.publish(level)
+	if level < hours {
+		b, next := &t.open[level], &t.open[level+1]
+		next.sheet.add(&b.sheet)
+		next.To = b.To
+	}
+}
+
+func (t *term) end() {
+	for level := range t.open {
+		t.finish(level)
+	}
+}
+
+func (t *term) publish(level int) {
+	t.version++
+	b := t.open[level].bucket
+	b.version = t.version
+	for i, rows := range t.open[level].sheet {
+		b.tables[i] = rows.pack(tableLimits[i].names, tableLimits[i].bytes)
+	}
+	t.shelf.put(&b)
+}

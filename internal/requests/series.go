@@ -1,0 +1,95 @@
+package requests
+
+// figure is something that can change.
+type figure int
+
+const (
+	lostFigure figure = iota
+	failedFigure
+	commitFigure
+	holdFigure
+	waitFigure
+	cancelledFigure
+	rateFigure
+	figureCount
+)
+
+// ratio is a mean duration in µs, or a rate per ms.
+type ratio struct{ sum, per float64 }
+
+func (r ratio) plus(other ratio) ratio { return ratio{r.sum + other.sum, r.per + other.per} }
+
+func (r ratio) value() float64 {
+	if r.per == 0 {
+		return 0
+	}
+	return r.sum / r.per
+}
+
+// cell has the figures of one step. Its rates lack their time.
+type cell [figureCount]struct{ sum, count int64 }
+
+func (c *cell) add(s *sums) {
+	c[lostFigure].sum += s.Lost
+	c[failedFigure].sum += s.Failed()
+	c[cancelledFigure].sum += s.Cancelled
+	c[rateFigure].sum += s.Requests
+	c[waitFigure].sum += s.waited
+	if t := s.times; t != nil {
+		c[waitFigure].count += t.wait.count
+		c[holdFigure].sum += t.hold.sum
+		c[holdFigure].count += t.hold.count
+		c[commitFigure].sum += t.commit.sum
+		c[commitFigure].count += t.commit.count
+	}
+}
+
+// amountOf returns a row's part of the sum of a figure.
+func amountOf(s *sums, f figure) int64 {
+	var c cell
+	c.add(s)
+	return c[f].sum
+}
+
+// series has a cell for each step of a window.
+type series []cell
+
+func newSeries(w window) series { return make(series, w.length()) }
+
+func (w window) length() int64 { return (w.To - w.From + w.step - 1) / w.step }
+
+func (w window) index(b *bucket) int { return int((b.start - w.From) / w.step) }
+
+// counted returns how much of each step the buckets have counted.
+func (w window) counted(list []*bucket) []int64 {
+	counted := make([]int64, w.length())
+	for _, b := range list {
+		i := w.index(b)
+		counted[i] = min(w.step, counted[i]+b.To-b.From)
+	}
+	return counted
+}
+
+func (s series) points(counted []int64) []Point {
+	points := make([]Point, len(s))
+	for i, c := range s {
+		mean := func(f figure) float64 { return millis(c[f].sum / max(1, c[f].count)) }
+		points[i] = Point{counted[i], c[rateFigure].sum, c[failedFigure].sum, c[lostFigure].sum, mean(waitFigure), mean(holdFigure), mean(commitFigure)}
+	}
+	return points
+}
+
+// ratios returns one figure in each step. It is zero where the figure is unknown.
+func (s series) ratios(f figure, counted []int64) []ratio {
+	list := make([]ratio, len(s))
+	for i := range s {
+		per := counted[i]
+		if rules[f].isDuration() {
+			per = s[i][f].count
+		}
+		if per > 0 {
+			list[i] = ratio{float64(s[i][f].sum), float64(per)}
+		}
+	}
+	return list
+}
