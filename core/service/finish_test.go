@@ -45,6 +45,7 @@ func TestAWaiterWhoseConnectionClosesWhileItsGrantIsInFlight(t *testing.T) {
 		{name: "granted to a stateless claim", stateless: true, land: commit, token: 2},
 		{name: "held", land: func(w *world) {
 			w.slow.inFlight.Commands[0].Token = 99 // the release before it fails
+			w.slow.tampered = true
 			w.commit()
 		}},
 		{name: "refused", land: func(w *world) { w.refuse() }},

@@ -65,9 +65,9 @@ func shopRows(age time.Duration) []contention.Row {
 
 const blameSentence = "document.querySelector('.sentence')?.textContent.replaceAll(/\\s+/g, ' ')"
 
-// ranking is an expression for the names in a ranking.
-func ranking(name string) string {
-	cells := fmt.Sprintf("document.querySelectorAll('[data-ranking=%s] td:first-child > :first-child')", name)
+// namesIn is an expression for the names in the first column of a card's table.
+func namesIn(card string) string {
+	cells := fmt.Sprintf("document.querySelectorAll('%s td:first-child > :first-child')", card)
 	return "[..." + cells + "].map((cell) => cell.textContent).join()"
 }
 
@@ -78,22 +78,13 @@ func TestWhoCausedTheWaitingAnHourAgo(t *testing.T) {
 	w.signIn(s, tokens["viewer"])
 	w.click("nav a[href='#/contention']")
 	w.await(blameSentence + " === 'import on batch-1 caused 100 % of all waiting, by holding catalog.'")
-	w.click(".shortcuts a[href*='at=']")
+	w.to(fmt.Sprint("/contention?at=", time.Now().Add(-time.Hour).UnixMilli()))
 	w.await(blameSentence + " === 'checkout on api-0 caused 71 % of all waiting, by holding stock/* for 480 ms on average.'")
 
-	w.await(ranking("pattern") + " === 'stock/*,order-*,mail/*,Other keys'")
-	w.await(ranking("holder") + " === 'api-0 checkout,api-1 <b>restock' && " + ranking("waiter") + " === 'web-1 shop,web-2 shop'")
-	w.button("api-1 <b>restock")
-	w.await(ranking("waiter") + " === 'web-3 shop'")
-	w.button("mail/*")
-	w.await(ranking("holder") + " === 'Cooldown' && " + ranking("waiter") + " === 'web-1 mailer'")
-	w.button("Waiters")
-	w.await(ranking("waiter") + ".startsWith('web-1 shop,') && " + ranking("pattern") + " === 'stock/*,order-*'")
-	w.button("Standbys (2 min 00 s)")
-	w.await(ranking("waiter") + " === 'web-2 scheduler'")
-
-	w.to("/contention?from=1000&to=2000")
-	w.await(blameSentence + " === 'Nothing is known about this time.'")
+	w.awaitText("Nothing is known about this time’s requests") // as after an upgrade
+	w.await(namesIn(".blame") + " === 'api-0 checkout,api-1 <b>restock,api-2 billing,Cooldowns,Other holders'")
+	w.click(".blame a[href*='pattern=mail']")
+	w.await(namesIn(".blame") + " === 'Cooldowns'")
 }
 
 func TestKeyPageShowsUtilizationAndPercentiles(t *testing.T) {
@@ -109,10 +100,23 @@ func TestKeyPageShowsUtilizationAndPercentiles(t *testing.T) {
 	<-next
 	w.await("[...document.querySelectorAll('.key-use td:first-child')].map((td) => td.textContent).join() === 'Wait,Hold'")
 	w.click(".key-use a")
-	w.await(blameSentence + "?.startsWith('checkout on api-0 caused 100 %') && " + ranking("key") + " === 'stock/42'")
+	w.await(blameSentence + "?.startsWith('checkout on api-0 caused ') && " + namesIn(".busiest") + " === 'stock/42'")
+
+	t.Log("one click leads from a program to its pods, and to the holder that made their tries fail")
+	acquire(t, holder, "cart:7", time.Minute)
+	for _, pod := range []string{"web-7d9f8b6c5d-qj7wb shop", "web-7d9f8b6c5d-x2k9p shop"} {
+		b := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: pod})
+		if _, err := b.Acquire(t.Context(), "cart:7", 0, time.Minute, 0); err == nil {
+			t.Fatal("got a lock that is held")
+		}
+	}
+	w.click(".selection a")
+	w.click(".request-rows a[href*='program=web-']")
+	w.await(namesIn(".request-rows") + " === 'web-7d9f8b6c5d-qj7wb shop,web-7d9f8b6c5d-x2k9p shop'")
+	w.await(namesIn(".blockers") + " === 'api-0 checkout' && " + namesIn(".busiest") + " === 'cart:7'")
 }
 
-// BenchmarkContentionPage measures the time from a link to the rankings, with more rows in each bucket than it can keep.
+// BenchmarkContentionPage measures the time from a link to the causes of waiting, with more rows in each bucket than it can keep.
 func BenchmarkContentionPage(b *testing.B) {
 	past := &pastWaiting{rows: func(age time.Duration) (rows []contention.Row) {
 		for i := range 400 {
@@ -137,10 +141,10 @@ func BenchmarkContentionPage(b *testing.B) {
 	w.signIn(s, tokens["viewer"])
 	for _, since := range []string{"1h", "24h", "30d"} {
 		w.to("/keys")
-		w.await("!document.querySelector('.ranking')")
+		w.await("!document.querySelector('.blame')")
 		began := time.Now()
 		w.to("/contention?since=" + since)
-		w.await("document.querySelectorAll('.ranking').length === 3")
+		w.await("document.querySelector('.blame')")
 		b.ReportMetric(float64(time.Since(began).Milliseconds()), "ms/"+since)
 	}
 }

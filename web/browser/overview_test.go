@@ -102,7 +102,7 @@ func TestOverviewNamesWhatIsWrong(t *testing.T) {
 
 	// The run that has waited says why, and History opens its own entry.
 	w.click(".waiting .more")
-	w.await("document.querySelector('.rankings')?.textContent.includes('reindex')")
+	w.await("document.querySelector('.blame')?.textContent.includes('reindex')")
 	if err := reindex.Release(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -26,7 +26,7 @@ var allPages = []consolePage{
 	{"history", "/history", "document.querySelectorAll('.history-list tbody tr').length > 1"},
 	{"history-live", "/history?kind=live&q=stock", "document.querySelectorAll('.history-list tbody tr').length > 10"},
 	{"traces", "/traces", "document.querySelector('.traces tbody tr')"},
-	{"contention", "/contention", "document.querySelectorAll('.ranking').length === 3 && document.querySelector('.waiting i')"},
+	{"contention", "/contention", "document.querySelector('.request-rows td') && document.querySelector('.blame td')"},
 	{"clients", "/clients", "document.querySelector('.connections tbody tr') && document.querySelector('.largest')"},
 	{"cluster", "/cluster", "document.querySelectorAll('tbody tr').length === 3 && document.querySelectorAll('.gauge').length === 3 && document.body.innerText.includes('tolerates 1 failure')"},
 	{"deploy", "/deploy", "document.querySelectorAll('.file').length > 50 && document.querySelectorAll('.topology circle').length === 3"},
@@ -113,7 +113,6 @@ func (b *tab) cut(t testing.TB, th theme) {
 	}
 	if th.width < 500 {
 		for _, text := range eval[[]string](b, `[...document.querySelectorAll('main button:not(th button)')]
-			.map((e) => e.closest('.ranking tr') ?? e) // there, the whole row is the button's target
 			.filter((e) => e.offsetHeight > 0 && e.offsetHeight < 40).map((e) => e.textContent)`) {
 			t.Errorf("%s: too small for a touch screen: %s", th.name, text)
 		}

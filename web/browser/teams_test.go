@@ -61,12 +61,12 @@ func TestATeamSeesAndOperatesItsOwnJobs(t *testing.T) {
 		w.await(onlyOwn)
 	}
 
-	const rankings = "document.querySelector('.rankings')?.textContent"
+	const patterns = "document.querySelector('.request-rows')?.textContent"
 	w.to("/contention")
-	w.await(rankings + ".includes('billing/ledger') && " + onlyOwn)
+	w.await(patterns + ".includes('billing/ledger') && " + onlyOwn)
 	save(t, filepath.Join(artefacts, "team-contention.png"), w.screenshot())
 	w.button("All")
-	w.await(rankings + ".includes('billing/eu/ledger')")
+	w.await(patterns + ".includes('billing/eu/ledger')")
 	w.button("My namespaces")
 
 	// Events arrive in order, so the other team's would be there by the time of the own one.

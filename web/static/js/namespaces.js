@@ -96,7 +96,7 @@ function Quotas({ of: { namespaces, totals_since: since } }) {
     <header>
       <h2>Quotas</h2>
       <span class="muted">totals and times since ${since ? html`<${Time} at=${since} />` : 'the leader started'}</span>
-      <a class="more" href="#/contention">Waiting by namespace</a>
+      <a class="more" href="#/contention">Requests by key pattern</a>
     </header>
     ${list}
   </section>`;

@@ -1,42 +1,100 @@
-// The waiting over time.
+// The requests over time: one small chart for each figure, on a common axis.
 import { html } from '../ui.js';
-import { moment, rate } from '../format.js';
+import { count, rate } from '../format.js';
+import { href } from '../state.js';
+import { fixedParams } from '../parts/range.js';
 import { Scrub } from '../parts/scrub.js';
+import { counted, linkTo, period, span, time } from './text.js';
 
-/** The axis of a longer chart shows no seconds, in ms. */
-const shortChart = 10 * 60000;
+/** How many steps a click selects on each side. */
+const clickSteps = 3;
+
+/** How many gaps a note names. */
+const namedSpans = 3;
+
+/** @param {number} n */
+const perSecond = (n) => `${n > 0 && n < 0.1 ? '0.1' : rate(n)}/s`;
 
 /**
- * Returns each step with the mean number of its waiters. Its length is the part that the profile knows, in ms,
- * which is less than a whole step for the profile's first step and for the current one.
- * @param {Api.Contention} profile
+ * @typedef {object} Figure
+ * @property {string} name
+ * @property {(point: Api.RequestPoint) => number} of
+ * @property {(value: number) => string} text
+ * @property {number} least the least height of its chart, so that noise stays flat
+ * @property {string} [tone]
  */
-export function stepsOf({ from, to, known_since: known, step_ms: step, series_ms: series }) {
-  return series.map((wait, i) => {
-    const start = from + i * step;
-    const end = start + step;
-    const length = Math.max(0, Math.min(end, to) - Math.max(start, known));
-    return { start, end, length, wait, waiters: wait / Math.max(1000, length) };
-  });
+
+/** @type {Figure[]} */
+const figures = [
+  { name: 'Requests', of: (p) => (1000 * p.requests) / Math.max(2000, p.counted_ms), text: perSecond, least: 0 },
+  {
+    name: 'Failed',
+    of: (p) => (1000 * p.failed) / Math.max(2000, p.counted_ms),
+    text: perSecond,
+    least: 0,
+    tone: 'warn',
+  },
+  { name: 'Lost locks', of: (p) => p.lost, text: count, least: 0, tone: 'bad' },
+  { name: 'Mean wait', of: (p) => p.wait_ms, text: span, least: 20 },
+  { name: 'Mean hold', of: (p) => p.hold_ms, text: span, least: 20 },
+  { name: 'Mean commit', of: (p) => p.commit_ms, text: span, least: 20 },
+];
+
+/** @param {{figure: Figure, of: Api.Requests}} props */
+function Strip({ figure, of: { series, from, to, step_ms: step } }) {
+  const values = series.map(figure.of);
+  const most = Math.max(0, ...values);
+  const top = Math.max(most, figure.least);
+  const width = series.length > 100 ? 1 : 0.88;
+  const bars = values.map((value, i) => (value > 0 ? `M${i} 1v-${Math.max(0.05, value / top)}h${width}V1z` : ''));
+  return html`<div class="figure ${figure.tone ?? ''}">
+    <div><b>${figure.name}</b><span class="muted">${most > 0 ? `up to ${figure.text(most)}` : 'none'}</span></div>
+    <svg viewBox="0 0 ${(to - from) / step} 1" preserveAspectRatio="none" aria-hidden="true"><path d=${bars.join('')} /></svg>
+  </div>`;
 }
 
-/** @param {{of: Api.Contention}} props */
-export function WaitingChart({ of }) {
-  const steps = stepsOf(of).filter((step) => step.length > 0);
-  const from = Math.max(of.from, of.known_since);
-  const most = Math.max(0, ...steps.map((step) => step.waiters));
-  const timeAt = (/** @type {number} */ part) => from + part * (of.to - from);
-  const bars = steps.map(({ length, waiters }) => {
-    const bar = waiters > 0 && html`<i style=${{ height: `${(100 * waiters) / most}%` }} />`;
-    return html`<span style=${{ flexGrow: length }}>${bar}</span>`;
-  });
-  const labels = [0, 0.5, 1].map((part) => {
-    const time = moment(new Date(timeAt(part)), new Date());
-    return html`<span>${of.to - from > shortChart ? time.replace(/(\d:\d\d):\d\d/, '$1') : time}</span>`;
-  });
-  return html`<figure class="waiting">
-    <figcaption class="muted">Waiting clients, averaged over each bar: up to ${most < 0.1 ? '0.1' : rate(most)}</figcaption>
-    <${Scrub} label="Waiting" timeAt=${timeAt} steps=${steps.length}><div class="steps">${bars}</div><//>
-    <div class="times muted">${labels}</div>
-  </figure>`;
+/** @param {Api.RequestSpan[]} spans */
+function spansText(spans) {
+  const named = spans.slice(-namedSpans).map((each) => `from ${period(each)}`);
+  const earlier = spans.length - named.length;
+  return named.join(', ') + (earlier > 0 ? `, and at ${counted(earlier, 'earlier time')}` : '');
+}
+
+/** @param {{of: Api.Requests}} props */
+function Notes({ of: { gaps, merged, from, known_since: known } }) {
+  const lost = gaps.filter((gap) => gap.to > known);
+  const notes = [
+    known > from && `The counts begin at ${time(known)}.`,
+    lost.length > 0 && `Requests are unknown ${spansText(lost)}: no leader counted them, or its counts were lost.`,
+    merged.length > 0 && `Small rows were merged into “Other” ${spansText(merged)}.`,
+  ];
+  return notes.filter(Boolean).map((note) => html`<p class="muted detail">${note}</p>`);
+}
+
+/** @param {{of: Api.Requests, selection: Record<string, string>}} props */
+export function Charts({ of: report, selection }) {
+  const { from, to, total, step_ms: step } = report;
+  const timeAt = (/** @type {number} */ part) => from + part * (to - from);
+  const widthOf = (/** @type {number} */ ms) => `${(100 * ms) / (to - from)}%`;
+  /** @param {number} start @param {number} end */
+  const zoom = (start, end) => {
+    const margin = end > start ? 0 : clickSteps * step;
+    location.hash = linkTo({ ...selection, ...fixedParams(start - margin, end + margin) });
+  };
+  const gaps = report.gaps.map(
+    (gap) => html`<i style=${{ left: widthOf(gap.from - from), width: widthOf(gap.to - gap.from) }} />`,
+  );
+  return html`<section class="card over-time">
+    <header>
+      <h2>${counted(total.requests, 'request')}</h2>
+      <span class="muted">Drag to narrow the time range</span>
+      <a class="more" href=${href('/history', fixedParams(from, to))}>History of this time</a>
+    </header>
+    <${Scrub} label="Requests" timeAt=${timeAt} steps=${report.series.length} onChoose=${zoom}>
+      <div class="gaps">${gaps}</div>
+      ${figures.map((figure) => html`<${Strip} figure=${figure} of=${report} />`)}
+    <//>
+    <div class="times muted detail">${[0, 0.5, 1].map((part) => html`<span>${time(timeAt(part))}</span>`)}</div>
+    <${Notes} of=${report} />
+  </section>`;
 }

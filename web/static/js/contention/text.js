@@ -1,14 +1,8 @@
-// The words of the contention profile.
-import { html, Key, Name } from '../ui.js';
-import { count, duration, fine } from '../format.js';
-
-/** The causes that are not holders: in a table, as the subject of a sentence, and explained. */
-const otherCauses = {
-  cooldown: { name: 'Cooldown', subject: 'Cooldowns', help: 'The key cooled down after a release' },
-  pause: { name: 'Pause', subject: 'Pauses', help: 'An admin had paused the job' },
-  election: { name: 'Election', subject: 'Time without a leader', help: 'The server had no leader, or was down' },
-  handover: { name: 'Hand-over', subject: 'Committing the next grant', help: 'The next grant was being committed' },
-};
+// The words and links of the Contention page.
+import { useState } from '../../vendor/hooks.mjs';
+import { html, ClientLink, Key, Name } from '../ui.js';
+import { count, duration, fine, moment } from '../format.js';
+import { currentPage, href } from '../state.js';
 
 /** Formats a part of a whole. @param {number} part from 0 to 1 */
 export function percent(part) {
@@ -18,7 +12,8 @@ export function percent(part) {
 
 /** Formats a duration that can be very short. @param {number} ms */
 export function span(ms) {
-  return ms > 0 && ms < 10 ? fine(ms) : duration(ms);
+  if (ms === 0 || ms >= 10) return duration(ms);
+  return ms < 1 ? fine(ms) : `${ms.toFixed(1)} ms`;
 }
 
 /** Formats a number with its noun. @param {number} n @param {string} noun */
@@ -26,41 +21,49 @@ export function counted(n, noun) {
   return `${count(n)} ${noun}${n === 1 ? '' : 's'}`;
 }
 
-/** @param {string} text @param {string} [help] */
-const special = (text, help = 'These are combined, because they are too small or too many to list') =>
-  html`<i class="special" title=${help}>${text}</i>`;
+/** @param {number} ms Unix milliseconds */
+export const time = (ms) => moment(new Date(ms), new Date());
 
-/** @param {string} key @param {boolean} [whole] */
-const keyName = (key, whole = false) => html`<${Key} of=${key} link=${false} whole=${whole} />`;
+/** @param {{from: number, to: number}} range */
+export const period = ({ from, to }) => `${time(from)} to ${time(to)}`;
 
-/** Names the group of a row. @type {Record<import('./groups.js').Dimension, (row: Api.ContentionRow) => Content>} */
-export const nameOf = {
-  pattern: ({ pattern, namespace }) => {
-    if (pattern) return keyName(pattern);
-    return special(namespace ? `Other keys in ${namespace}` : 'Other keys');
-  },
-  holder: ({ cause, holder }) => {
-    if (cause !== 'holder') return special(otherCauses[cause].name, otherCauses[cause].help);
-    return holder ? html`<${Name} of=${holder} />` : special('Other holders');
-  },
-  waiter: ({ waiter }) => (waiter ? html`<${Name} of=${waiter} />` : special('Other waiters')),
-  namespace: ({ namespace }) => (namespace ? keyName(namespace) : special('No namespace', '')),
-};
-
-/** Names a program, as in "checkout on api-0". @param {string} name */
-function program(name) {
-  if (!name) return 'Many different programs';
-  const space = name.indexOf(' ');
-  const command = html`<b><${Name} of=${name.slice(space + 1)} whole /></b>`;
-  return space < 0 ? command : html`${command} on <${Name} of=${name.slice(0, space)} whole />`;
+/** Links within this page. It keeps "key", which lifts the team's filter. @param {Record<string, string>} query */
+export function linkTo(query) {
+  return href('/contention', { ...query, key: currentPage().query.get('key') ?? '' });
 }
 
-/** Says who caused the most waiting. @param {Api.TopCause} top */
-export function sentence(top) {
-  const keys = top.pattern ? html`<b>${keyName(top.pattern, true)}</b>` : 'many different keys';
-  const caused = html`caused <b>${percent(top.share)}</b> of all waiting`;
-  if (top.cause !== 'holder') return html`<b>${otherCauses[top.cause].subject}</b> ${caused}, for ${keys}.`;
+/** Shows what stands in the place of a name. @param {string} text @param {string} [help] */
+export function special(text, help = 'These are combined, because they are too small or too many to list') {
+  return html`<i class="muted" title=${help}>${text}</i>`;
+}
 
-  const average = top.mean_hold_ms ? ` for ${span(top.mean_hold_ms)} on average` : '';
-  return html`${program(top.holder)} ${caused}, by holding ${keys}${average}.`;
+/** @param {{pattern: string, namespace: string}} row */
+export function patternLink({ pattern, namespace }) {
+  if (!pattern) return special(namespace ? `Other keys in ${namespace}` : 'Other keys');
+  return html`<a href=${linkTo({ pattern })}><${Key} of=${pattern} link=${false} /></a>`;
+}
+
+/** @param {string} name */
+export function programName(name) {
+  return name ? html`<${Name} of=${name} whole />` : special('Other programs');
+}
+
+/** @param {string} client */
+export function clientLink(client) {
+  return html`<${ClientLink} of=${{ client }}><${Name} of=${client} /><//>`;
+}
+
+/**
+ * Returns the first rows of a list, and a card's footer that shows the rest.
+ * @template Row
+ * @param {Row[]} all
+ * @param {number} limit
+ * @returns {[Row[], Content]}
+ */
+export function useFirst(all, limit) {
+  const [showsAll, setShowsAll] = useState(false);
+  if (showsAll || all.length <= limit) return [all, null];
+  const showAll = () => setShowsAll(true);
+  const button = html`<button type="button" class="small" onClick=${showAll}>Show all ${count(all.length)}</button>`;
+  return [all.slice(0, limit), html`<footer>${button}</footer>`];
 }

@@ -20,10 +20,11 @@ const leastDrag = 6;
  * @param {(part: number) => number} props.timeAt returns the Unix milliseconds at a part of the width
  * @param {number} [props.steps] how many key presses cross the chart
  * @param {Record<string, string>} [props.query] more parameters for History
+ * @param {(from: number, to: number) => void} [props.onChoose] replaces opening History
  * @param {string} [props.class]
  * @param {Content} props.children
  */
-export function Scrub({ label, timeAt, steps = 30, query = {}, class: css = '', children }) {
+export function Scrub({ label, timeAt, steps = 30, query = {}, onChoose, class: css = '', children }) {
   const area = useRef(/** @type {HTMLElement | null} */ (null));
   const pressed = useRef(/** @type {{x: number, part: number} | null} */ (null));
   const [selection, select] = useState(/** @type {Selection | null} */ (null));
@@ -33,7 +34,8 @@ export function Scrub({ label, timeAt, steps = 30, query = {}, class: css = '', 
     const from = timeAt(Math.min(start, end));
     const to = timeAt(Math.max(start, end));
     const range = to > from ? fixedParams(from, to) : { at: String(Math.round(from)) };
-    location.hash = href('/history', { ...query, ...range });
+    if (onChoose) onChoose(from, to);
+    else location.hash = href('/history', { ...query, ...range });
   };
   /** @param {PointerEvent} event */
   const locate = ({ clientX, clientY }) => {
@@ -84,7 +86,8 @@ export function Scrub({ label, timeAt, steps = 30, query = {}, class: css = '', 
   return html`<div class="scrub ${css}" onPointerDown=${press} onPointerMove=${drag} onPointerUp=${release}
     onPointerCancel=${cancel}>
     ${children}
-    <div class="scrub-area" ref=${area} tabindex="0" role="slider" aria-label="${label}: time to open in History"
+    <div class="scrub-area" ref=${area} tabindex="0" role="slider"
+      aria-label="${label}: time to ${onChoose ? 'show' : 'open in History'}"
       aria-valuenow=${Math.round(100 * cursor.end)} aria-valuetext=${text} onKeyDown=${type} onBlur=${() => select(null)}>
       <i class=${selection ? 'shown' : ''} style=${{ left: `${100 * left}%`, right: `${100 - 100 * right}%` }}>
         <b class=${left > 0.5 ? 'before' : ''}>${text}</b>

@@ -1,0 +1,60 @@
+// The busiest keys of one pattern, and what made its requests fail.
+import { html, Key } from '../ui.js';
+import { count } from '../format.js';
+import { table } from '../parts/table.js';
+import { clientLink, span, special, useFirst } from './text.js';
+
+/** How many rows a table shows at first. */
+const firstRows = 6;
+
+const obstacles = {
+  holder: 'Other or unknown holders',
+  cooldown: 'A cooldown',
+  no_leader: 'No leader',
+  commit: 'The server’s commits',
+};
+
+/** @param {{of: Api.RequestKey[]}} props */
+export function BusiestKeys({ of }) {
+  const [rows, more] = useFirst(of, firstRows);
+  const keys = table({
+    label: 'Busiest keys',
+    rows,
+    columns: [
+      { name: 'Key', kind: 'key', cell: (row) => html`<${Key} of=${row.key} />` },
+      { name: 'Requests', kind: 'num', cell: (row) => count(row.requests) },
+      { name: 'Failed', kind: 'num', cell: (row) => count(row.failed) },
+      of.some((row) => row.lost > 0) && { name: 'Lost', kind: 'num', cell: (row) => count(row.lost) },
+      { name: 'Waiting', kind: 'num', cell: (row) => span(row.wait_ms) },
+    ],
+  });
+  const note = rows.length > 0 ? 'Lower bounds, for all programs' : 'No key stands out.';
+  return html`<section class="card flush busiest">
+    <header><h2>Busiest keys</h2><span class="muted">${note}</span></header>
+    ${rows.length > 0 && keys}${more}
+  </section>`;
+}
+
+/** @param {Api.RequestBlocker} blocker */
+function blockerCell({ cause, holder, key }) {
+  return html`${holder ? clientLink(holder) : special(obstacles[cause], '')}
+    ${key && html`<div class="detail program"><span class="muted">mostly</span><${Key} of=${key} /></div>`}`;
+}
+
+/** @param {{of: Api.RequestBlocker[]}} props */
+export function Blockers({ of }) {
+  const [rows, more] = useFirst(of, firstRows);
+  const blockers = table({
+    label: 'Who made requests fail',
+    rows,
+    columns: [
+      { name: 'Holder', kind: 'key', cell: blockerCell },
+      { name: 'Failed tries', kind: 'num', cell: (row) => count(row.failed_tries) },
+      { name: 'Timeouts', kind: 'num', cell: (row) => count(row.timeouts) },
+    ],
+  });
+  return html`<section class="card flush blockers">
+    <header><h2>Who made requests fail</h2>${rows.length === 0 && html`<span class="muted">None was recorded.</span>`}</header>
+    ${rows.length > 0 && blockers}${more}
+  </section>`;
+}

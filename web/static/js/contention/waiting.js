@@ -1,0 +1,86 @@
+// Who caused the waiting. Unlike the request counts, this includes the waits that haven't ended yet.
+import { html, Key, Name } from '../ui.js';
+import { keyText } from '../format.js';
+import { table } from '../parts/table.js';
+import { clientLink, counted, patternLink, percent, period, span, special, useFirst } from './text.js';
+
+/** How many causes the table shows at first, and how many waiting programs of each. */
+const firstRows = 6;
+const namedWaiters = 2;
+
+const otherCauses = {
+  cooldown: 'Cooldowns',
+  pause: 'Pauses',
+  election: 'Time without a leader',
+  handover: 'The server’s commits',
+};
+
+/** Whether a pattern, in which "*" can stand for a name, includes another. @param {string} pattern @param {string} other */
+function covers(pattern, other) {
+  const [wanted, found] = [pattern, other].map((text) => text.split(/([:/|#=])/));
+  const fits = (/** @type {string} */ part, /** @type {number} */ i) =>
+    part.endsWith('*') ? found[i].startsWith(part.slice(0, -1)) : found[i] === part;
+  return wanted.length === found.length && wanted.every(fits);
+}
+
+/** Names a program, as in "checkout on api-0". @param {string} name */
+function program(name) {
+  if (!name) return 'Many different programs';
+  const space = name.indexOf(' ');
+  const command = html`<b><${Name} of=${name.slice(space + 1)} whole /></b>`;
+  return space < 0 ? command : html`${command} on <${Name} of=${name.slice(0, space)} whole />`;
+}
+
+/** @param {Api.TopCause} top */
+function sentence(top) {
+  const keys = top.pattern ? html`<b><${Key} of=${top.pattern} link=${false} whole /></b>` : 'many different keys';
+  const caused = html`caused <b>${percent(top.share)}</b> of all waiting`;
+  if (top.cause !== 'holder') return html`<b>${otherCauses[top.cause]}</b> ${caused}, for ${keys}.`;
+
+  const average = top.mean_hold_ms ? ` for ${span(top.mean_hold_ms)} on average` : '';
+  return html`${program(top.holder)} ${caused}, by holding ${keys}${average}.`;
+}
+
+/** @param {Api.ProgramCause} row */
+function causeCell({ cause, holder, clients }) {
+  if (cause !== 'holder') return special(otherCauses[cause], '');
+  if (!holder) return special('Other holders');
+  if (clients === 1) return clientLink(holder);
+  return html`<div class="program"><${Name} of=${holder} /><span class="muted detail">${counted(clients, 'client')}</span></div>`;
+}
+
+/** @param {Api.ProgramCause} row */
+function waitersText({ waiters }) {
+  const rest = waiters.length - namedWaiters;
+  return waiters.slice(0, namedWaiters).map(keyText).join(', ') + (rest > 0 ? ` and ${rest} more` : '');
+}
+
+/** @param {{of: Api.Contention, pattern: string}} props */
+export function Waiting({ of: profile, pattern }) {
+  const all = profile.causes ?? [];
+  const isExact = all.some((cause) => cause.pattern === pattern);
+  const causes = all.filter(
+    (cause) => !pattern || (isExact ? cause.pattern === pattern : covers(pattern, cause.pattern)),
+  );
+  const [rows, more] = useFirst(causes, firstRows);
+  const top = profile.causes ? causes[0] : profile.top; // a leader before 0.7.0 has only that
+  if (!top) return null;
+
+  const list = table({
+    label: 'Causes of waiting',
+    rows,
+    columns: [
+      { name: 'Caused by', kind: 'key', cell: causeCell },
+      { name: 'Pattern', kind: 'name', cell: patternLink },
+      { name: 'Who waited', from: 'desktop', cell: waitersText },
+      { name: 'Waiting', kind: 'num', cell: (row) => span(row.wait_ms), help: 'The time of all its waiters together' },
+      { name: 'Share', kind: 'num', from: 'tablet', cell: (row) => percent(row.share) },
+    ],
+  });
+  const known = period({ from: Math.max(profile.from, profile.known_since), to: profile.to });
+  return html`<section class="card flush blame">
+    <header><h2>Who caused the waiting</h2><span class="muted">${known}, without standbys</span></header>
+    <p class="sentence">${sentence(top)}</p>
+    ${rows.length > 0 && list}${more}
+  </section>`;
+}
