@@ -3,8 +3,14 @@ info:
   title: Ticketing HTTP API for locks
   version: "1"
   description: >-
-    Locks with leases, ordered queues and fencing tokens. docs/reference/http-api.md has the rules that a safe client must follow. String
-    lengths are measured in UTF-8 bytes.
+    Locks with leases, ordered queues and fencing tokens. docs/internals/CLIENT.md has the rules that a safe client must follow.
+    String lengths are measured in UTF-8 bytes. The server rejects a request with an unknown, duplicate or null field, and
+    clients should ignore unknown fields in responses.
+
+
+    A node that forwards a request to the leader adds `Ticketing-Forwarded: true` to the response, and both nodes must accept
+    the client token. A client has 10 seconds to send its request, and 5 seconds to read the response. The server closes an idle
+    connection after 2 minutes, or sooner if it needs the room.
 servers:
   - url: http://127.0.0.1:5227
 security:
@@ -60,7 +66,7 @@ paths:
   /v1/renew:
     post:
       operationId: renew
-      summary: Extend a lease.
+      summary: Extend a lease. A renewal never makes a lock expire sooner.
       parameters:
         - {$ref: "#/components/parameters/Cluster"}
         - {$ref: "#/components/parameters/KeepAlive"}
@@ -124,7 +130,8 @@ paths:
       responses:
         "200":
           description: >-
-            The acquire request with this `claim` is canceled. `released` is true if it had acquired the lock.
+            The acquire request with this `claim` is canceled. `released` is true if it had acquired the lock,
+            which is then free at once, even with a `minimum`.
           headers:
             Ticketing-Identity: {$ref: "#/components/headers/Identity"}
           content:
@@ -195,7 +202,7 @@ components:
       name: Ticketing-Cluster
       in: header
       description: >-
-        Makes a standalone server reject the request. Send this header if your client has several addresses, so that it can't get
+        Makes a single server reject the request. Send this header if your client has several addresses, so that it can't get
         the same lock from two unrelated servers.
       schema:
         type: string
@@ -219,7 +226,8 @@ components:
       name: Ticketing-Errored
       in: header
       description: >-
-        `true` says that the work ended with an error. Unlike `outcome`, it only marks the hold in the history.
+        `true` says that the work ended with an error. Unlike `outcome`, it only marks the hold in the history,
+        and doesn't trigger an alert. An invalid value is ignored.
       schema: {type: string}
     Trace:
       name: traceparent
@@ -359,7 +367,8 @@ components:
           format: ticketing-duration
           description: >-
             How long this one request may wait, up to 60 seconds. After that time, the server responds with the error
-            `waiting`, and you repeat the request to stay in the queue. Requires `claim`.
+            `waiting`, and you repeat the request to stay in the queue. You keep your place for 2 seconds, and can be
+            granted the lock in that time, so send the same `slots` in each request. Requires `claim`.
         stamp: {$ref: "#/components/schemas/Stamp"}
         waited:
           type: string
@@ -420,7 +429,7 @@ components:
           format: date-time
           description: >-
             When the run was due, which decides the scheduled time or interval that it counts for. Can't be combined
-            with `started_at`.
+            with `started_at`. It must be exact, whereas `started_at` allows for a slightly fast clock.
         started_at:
           type: string
           format: date-time
@@ -434,7 +443,7 @@ components:
           type: string
           format: date-time
           description: >-
-            Your current time, so that the server can detect a wrong clock. Requires `schedule` or `once_per`.
+            Your current time, which the server rejects if it is off by more than 5 minutes. Requires `schedule` or `once_per`.
         warn_after:
           type: string
           format: ticketing-duration
@@ -484,7 +493,10 @@ components:
         outcome:
           type: string
           enum: [succeeded, failed, signalled, timed_out, cut_short, interrupted]
-          description: "How the run ended. Only `succeeded` and `cut_short` mark a scheduled run as done."
+          description: >-
+            How the run ended. Only `succeeded` and `cut_short` (it succeeded, but leftover processes had to be stopped) mark a
+            scheduled run as done. `signalled` means that a signal killed the work, `timed_out` that it exceeded its time limit,
+            and `interrupted` that it was told to stop before it had finished.
         exit:
           type: integer
           format: int64
@@ -495,6 +507,7 @@ components:
           type: string
           description: >-
             The job's output, which the web console shows on the run's page. The server keeps the last 4096 bytes.
+            Operators and the namespace's managers can read it, so keep secrets out of it.
         name: {$ref: "#/components/schemas/Name"}
     Cancel:
       type: object
@@ -594,10 +607,38 @@ components:
       properties:
         code:
           type: string
-          description: >-
-            held, waiting, done, period_over, not_current, superseded, busy, over_quota, no_leader, unknown, other_cluster, invalid,
-            unauthorized, denied, browser, zone, clock, schedule, jobs_full, in_memory, level, unsupported, not_cluster, not_found,
-            method, too_large or media_type. Later versions can add codes.
+          description: |-
+            These are the codes and their statuses. They never change, but later versions can add more.
+
+            - `held` (409): The lock stayed unavailable for your whole wait, because of another holder, a cooldown or a paused
+              job.
+            - `waiting` (409): You limited the length of one request with the field `poll`, and that time is up. You're still in
+              the queue, so send the request again to keep waiting.
+            - `done` (409): The job has already succeeded for this scheduled time or interval.
+            - `period_over` (409): While you were waiting for a job's lock, the job's next run became due. No host completed the
+              current run.
+            - `not_current` (410): You tried to renew or release a lock that you no longer hold.
+            - `superseded` (410): This acquire request is outdated, because you have since retried it, canceled it, or finished
+              with the lock.
+            - `busy` (429): The server has reached a limit, which the field `reason` names.
+            - `over_quota` (429): The lock's namespace has reached its quota.
+            - `no_leader` (503): The cluster had no leader that could accept the request.
+            - `unknown` (503): The request may or may not have taken effect.
+            - `other_cluster` (503): The server doesn't belong to the cluster that you named in the header `Ticketing-Identity`.
+            - `invalid` (400): The request is invalid, and the message says why.
+            - `unauthorized` (401): The client token in the `Authorization` header is missing, wrong or revoked.
+            - `denied` (403): Your client token isn't allowed to use this lock's namespace.
+            - `browser` (403): The request has the header `Origin` or `Sec-Fetch-Site`, as if it came from a web page. A
+              loopback server without authentication or TLS also requires a loopback name in `Host`.
+            - `not_cluster` (422): You sent `Ticketing-Cluster: required`, but the server isn't part of a cluster.
+            - `zone` (422), `clock` (422), `schedule` (422): The server rejected the job's time zone, your current time or the
+              job's schedule.
+            - `jobs_full` (422): The server has no room to record another job.
+            - `in_memory` (422): The request needs a server that has a data directory.
+            - `level` (422): The request needs a feature that stays off until an admin finalizes the upgrade.
+            - `unsupported` (422): The server, or its cluster's leader, runs a version that is too old for the request.
+            - `not_found` (404), `method` (405): The path or the HTTP method is wrong.
+            - `too_large` (413), `media_type` (415): The body is too large, or its content type isn't JSON.
         message: {type: string}
         reason:
           type: string

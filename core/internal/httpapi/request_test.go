@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"encoding/json"
+	"fmt"
 	"maps"
 	"os"
 	"slices"
@@ -177,9 +178,8 @@ func FuzzFieldsAgreeWithPackageJSON(f *testing.F) {
 	})
 }
 
-func TestDocumentsListEveryFieldAndCode(t *testing.T) {
+func TestOpenAPIFileListsEveryFieldAndCode(t *testing.T) {
 	spec, _ := os.ReadFile("../../../docs/openapi.yaml")
-	manual, _ := os.ReadFile("../../../docs/reference/http-api.md")
 	var api struct {
 		Components struct {
 			Schemas map[string]struct {
@@ -191,10 +191,11 @@ func TestDocumentsListEveryFieldAndCode(t *testing.T) {
 	if err := yaml.Unmarshal(spec, &api); err != nil {
 		t.Fatal(err)
 	}
-	schemas, words := api.Components.Schemas, slices.Collect(maps.Keys(statuses))
-	for _, code := range words {
-		if !strings.Contains(schemas["Problem"].Properties["code"].Description, code) {
-			t.Errorf("openapi.yaml lacks the code %s", code)
+	schemas := api.Components.Schemas
+	for code, status := range statuses {
+		entry := fmt.Sprintf("`%s` (%d)", code, status)
+		if !strings.Contains(schemas["Problem"].Properties["code"].Description, entry) {
+			t.Errorf("openapi.yaml lacks the code %s", entry)
 		}
 	}
 	names := map[string]string{"acquire": "Acquire", "renew": "Renew", "release": "Release", "cancel": "Cancel", "holders": "Observe"}
@@ -202,12 +203,6 @@ func TestDocumentsListEveryFieldAndCode(t *testing.T) {
 		schema, fields := schemas[names[name]], slices.Concat(o.required, o.optional)
 		if slices.Sort(fields); !slices.Equal(slices.Sorted(maps.Keys(schema.Properties)), fields) || !slices.Equal(schema.Required, o.required) {
 			t.Errorf("%s: openapi.yaml has %v, want %v", name, schema, o)
-		}
-		words = append(words, fields...)
-	}
-	for _, word := range words {
-		if !strings.Contains(string(manual), "`"+word+"`") {
-			t.Errorf("http-api.md lacks %s", word)
 		}
 	}
 }
