@@ -125,7 +125,7 @@ function spanBar(s, total, name) {
   </div>`;
 }
 
-/** All spans of the trace's grant on a scale of their own, because a hold can dwarf its acquire. @param {{of: Api.Trace}} props */
+/** The grant's spans on a scale of their own, because a hold can dwarf its acquire. @param {{of: Api.Trace}} props */
 function WholeLock({ of: trace }) {
   const spans = trace.grant_spans ?? [];
   if (spans.length < 2) return null;
