@@ -83,7 +83,7 @@ func TestWhatHappenedAtATimeTakesTwoClicks(t *testing.T) {
 
 	w.to(fmt.Sprintf("/history?at=%d&from=%d&to=%d", during.UnixMilli(), during.UnixMilli()-60_000, time.Now().UnixMilli()))
 	w.await(headline + "?.startsWith('No locks were granted') && document.querySelector('[aria-label=Affected] .key')?.textContent === 'election'")
-	for _, text := range []string{"served again after a restart", "It could not renew during the outage of", "<b>payroll", "the table exists now"} {
+	for _, text := range []string{"served again after a restart", "The cause may be the outage of", "<b>payroll", "the table exists now"} {
 		w.awaitText(text)
 	}
 	w.review(t, "history-at")

@@ -52,6 +52,10 @@ func TestLanesOfAKey(t *testing.T) {
 		t.Fatal("a held key was granted")
 	}
 	w.await(inLane(hasty, "path.refused"))
+	if _, err := as(hasty).Acquire(t.Context(), key, 0, time.Second, 0); err == nil {
+		t.Fatal("a held key was granted")
+	}
+	w.await(inLane(hasty, "path.tries") + " && document.querySelector('.totals')?.textContent.includes('1 failed try')")
 
 	ctx, stop := context.WithCancel(t.Context())
 	var wg sync.WaitGroup

@@ -79,7 +79,7 @@ func TestReasonForWait(t *testing.T) {
 	w.await(ofOne)
 	w.click(".chosen-entry .links a[href^='#/key?']")
 	w.await("location.hash.startsWith('#/key?') && location.hash.includes('since=15m') && " + ofOne)
-	w.await("document.querySelector('.lanes path.wait') && document.querySelectorAll('.entries .piled').length === 16")
+	w.await("document.querySelector('.lanes path.wait') && document.querySelectorAll('.entries .piled').length === 18")
 	w.review(t, "key-wait")
 	w.setTheme(themes[0])
 

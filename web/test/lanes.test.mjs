@@ -16,7 +16,6 @@ const holder = (token, held_for_ms, fields = {}) => ({
   ...fields,
 });
 const state = ({ holders = [], queue = [], grants = [] } = {}) => ({ row: {}, holders, queue, grants });
-const ended = (token, ago_ms) => ({ token, ago_ms, client: 'web[1]', end: 'released', held_for_ms: 10, waited_ms: 0 });
 
 /** Returns a recording of a free key that was opened at a time. */
 function opened(now) {
@@ -119,15 +118,24 @@ test('a wait that gave up is drawn once, although the feed and the history both 
   );
 });
 
-test('the past is incomplete only if the server may have forgotten a holder', () => {
-  const grants = Array.from({ length: 15 }, (_, i) => ended(String(20 - i), 100 * (i + 1)));
-  const quiet = new Recording('k');
-  quiet.addState(state({ grants }), 9000);
-  assert.equal(quiet.completeFrom, 0);
+test('the past is hatched where the journal has a gap, and everywhere if the leader has no journal', () => {
+  const stored = { now_ms: 100000, complete_since_ms: 100000, events: [] };
+  const gaps = [{ from_ms: 70000, to_ms: 72000 }];
+  assert.deepEqual(sceneOf(opened(100000), 101000, { ...stored, journal: true, gaps }).gaps, [[70000, 72000]]);
+  assert.deepEqual(sceneOf(opened(100000), 101000, stored).gaps, [[0, 100000]]);
+});
 
-  const busy = new Recording('k');
-  busy.addState(state({ grants, holders: [holder('21', 50)] }), 9000);
-  assert.equal(busy.completeFrom, 7500);
+test('an expiry that was seen live gets its overlap later, and a growing tally counts once', () => {
+  const recording = opened(100000);
+  const expired = event('expired', 101000, { token: '7', held_for_ms: 500 });
+  recording.addLive(expired);
+  for (const count of [5, 9]) {
+    const tries = event('failed_tries', 100000 + count, { id: 'tries-1', tries: { count, from_ms: 99000 } });
+    recording.addStored([tries, { ...expired, late: { at_ms: 103000, overlap: { token: '8' } } }]);
+  }
+  const scene = sceneOf(recording, 104000);
+  assert.deepEqual(scene.overlaps, [[101000, 103000]]);
+  assert.equal(scene.lanes[0].failedTries, 9);
 });
 
 test('dropped events are counted, and their time is a gap', () => {
@@ -247,7 +255,13 @@ test('a time without the feed is a gap from its start, although the state still 
 });
 
 test('stored events that are not loaded leave a gap, even if the key had few holders', () => {
-  const stored = { now_ms: 100000, complete_since_ms: 100000, next: '1', events: [event('timeout', 90000)] };
+  const stored = {
+    now_ms: 100000,
+    journal: true,
+    complete_since_ms: 100000,
+    next: '1',
+    events: [event('timeout', 90000)],
+  };
   assert.deepEqual(sceneOf(opened(100000), 101000, stored).gaps, [[0, 90000]]);
   assert.deepEqual(sceneOf(opened(100000), 101000, { ...stored, next: '' }).gaps, []);
 });

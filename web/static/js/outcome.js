@@ -5,7 +5,7 @@ import { rejectionOf } from './rejections.js';
 
 /**
  * @typedef {{outcome?: string, exit_code?: number, signal?: number, slots?: number, note?: string,
- *   released_by?: Api.Releaser}} Details
+ *   released_by?: Api.Releaser, errored?: boolean}} Details
  */
 
 /** @type {Record<string, [tone: string, explanation: string]>} */
@@ -19,7 +19,7 @@ const outcomes = {
     'Warning: the command succeeded, but its child processes had to be stopped. Their work may be incomplete.',
   ],
   interrupted: ['bad', 'The work was told to stop, or could not renew its lease, so it doesn’t count as a success.'],
-  lost: ['bad', 'The holder didn’t report a result. It may have crashed, or lost its connection.'],
+  lost: ['bad', 'The lease expired before a renewal or a release arrived.'],
 };
 
 /** These replace the outcomes for a watched run. @type {Record<string, [tone: string, explanation: string]>} */
@@ -28,11 +28,15 @@ const withoutResult = {
   finished: ['', 'It stopped reporting while the server was unavailable. Its result may still arrive.'],
 };
 
+/** An error only marks a hold, so it doesn't get the colour of a failed run. */
+const errored = { name: 'error', tone: 'warn', means: 'The code that held the lock ended with an error.', code: '' };
+
 /**
  * Returns the result of an event: its name, its code, the class of its colour, and what it means.
  * @param {Details & {kind: string, text?: string}} e
  */
 export function resultOf(e) {
+  if (e.errored && !e.outcome) return errored;
   const outcome = e.outcome ?? (e.kind === 'expired' ? 'lost' : ''); // an older leader sends none
   const known = (e.kind === 'watched' && withoutResult[outcome]) || outcomes[outcome];
   const [tone, means] = known ?? [kinds[e.kind] ?? '', reasonOf(e)];

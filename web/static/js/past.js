@@ -8,6 +8,7 @@ import { afterMidnight } from './zone.js';
  * @property {Api.PastEvent} last the end of the grant, or else the same as first
  * @property {number} at when it was granted, or happened
  * @property {boolean} held the grant has not ended
+ * @property {Api.PastEvent} [overlapped] the end of a lost lock whose holder may still have worked during this grant
  */
 
 const ends = ['released', 'expired', 'forced'];
@@ -28,13 +29,17 @@ export function rowsOf(events, held = []) {
   const isOfGrant = (/** @type {Api.PastEvent} */ event) => event.kind === 'granted' || isEnd(event);
   const grants = new Map([...held, ...events].filter((e) => e.kind === 'granted').map((e) => [grantOf(e), e]));
   const endings = new Map(events.filter(isEnd).map((e) => [grantOf(e), e]));
+  const overlaps = new Map(events.filter((e) => e.late?.overlap).map((e) => [e.late?.overlap?.token, e]));
+  // The row of a lost lock tells of its late requests.
+  const hasOwnRow = (/** @type {Api.PastEvent} */ event) =>
+    !isOfGrant(event) && !(event.late && endings.has(grantOf(event)));
 
   /** @type {Row[]} */
-  const rows = events.filter((e) => !isOfGrant(e)).map((e) => ({ first: e, last: e, at: e.at_ms, held: false }));
+  const rows = events.filter(hasOwnRow).map((e) => ({ first: e, last: e, at: e.at_ms, held: false }));
   for (const [grant, last] of new Map([...grants, ...endings])) {
     const first = grants.get(grant) ?? last;
     const at = isEnd(first) ? first.at_ms - first.held_for_ms : first.at_ms;
-    rows.push({ first, last, at, held: current.has(grant) && !isEnd(last) });
+    rows.push({ first, last, at, held: current.has(grant) && !isEnd(last), overlapped: overlaps.get(last.token) });
   }
   return rows.sort((a, b) => b.at - a.at);
 }

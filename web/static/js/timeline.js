@@ -6,10 +6,10 @@ import { isEnd, rowsOf } from './past.js';
 import { currentPage, href } from './state.js';
 import { WaitChart } from './history/chart.js';
 import { rememberClicked } from './history/chosen.js';
-import { Gap, ListEnd, Omitted } from './history/gaps.js';
-import { openLink, openRow } from './history/list.js';
+import { Gap, Gaps, ListEnd, Omitted } from './history/gaps.js';
+import { Lateness, openLink, openRow } from './history/list.js';
 import { Totals } from './history/totals.js';
-import { longWait, waitText } from './history/words.js';
+import { longWait, repeatsText, triesText, waitText } from './history/words.js';
 import { answered } from './parts/data.js';
 import { usePaged } from './parts/paged.js';
 import { presets, rangeParams } from './parts/range.js';
@@ -78,6 +78,7 @@ export function TimelineList({ of: timeline, held = [], tools, children }) {
       ${data.totals && html`<${Totals} of=${data.totals} now=${now} />`}
       ${paged.frozen && isCurrent && html`<${Gap}>Newer entries are not loaded. ${newest}<//>`}
       <${Omitted} count=${data.omitted} />
+      <${Missing} of=${data} from=${from} />
       ${rows.length === 0 ? html`<${Empty} title=${nothing} />` : html`<${Rows} of=${rows} ofClient=${!key} />`}
       <${ListEnd} paged=${paged} from=${from} known=${known} failuresKnown=${now - data.failures_complete_since_ms} />`;
   });
@@ -87,10 +88,18 @@ export function TimelineList({ of: timeline, held = [], tools, children }) {
     <header><h2>Timeline</h2>${tools}</header>
     ${content}
     <footer>
-      <span class="muted">This list shows waits of a second or more, failures, and each key’s last 16 holders.</span>
+      <span class="muted">This list shows holds, failed requests, and waits of 100 ms or more.</span>
       ${key && links}
     </footer>
   </section>`;
+}
+
+/** Says which holds and failed tries a timeline may lack. @param {{of: Api.Timeline, from: number}} props */
+function Missing({ of: { journal, gaps, tries_missing_until_ms: triesKnown }, from }) {
+  if (!journal)
+    return html`<${Gap}>The leader has an older version, which keeps only some holds and no failed tries.<//>`;
+  return html`<${Gaps} of=${gaps} from=${from} what="Holds" />
+    ${triesKnown && html`<${Gap}>Failed tries may be missing before <${Time} at=${triesKnown} />.<//>`}`;
 }
 
 /** Returns the link that opens an event: on its key's page, or in History if it has no key. @param {Api.PastEvent} event */
@@ -146,21 +155,26 @@ function Rows({ of: rows, ofClient }) {
 
 /** A long wait is what people ask about. Without one, the end says more. @param {Row} row */
 function timeCell({ first, last, at }) {
-  const event = first.waited_ms >= longWait ? first : last;
+  const event = first.waited_ms >= longWait && !last.late ? first : last;
   return html`<a href=${linkTo(event)} data-entry=${event.id} onClick=${() => rememberClicked(event)}><${Time} at=${at} /></a>`;
 }
 
 /** @param {Row} row @param {boolean} ofClient */
-function subjectCell({ first, last }, ofClient) {
+function subjectCell({ first, last, overlapped }, ofClient) {
   if (first.pile_up || !first.key) return html`<b>${keyText(first.text)}</b>`;
 
   const isOperator = first.kind === 'action' || first.kind === 'cooldown_ended';
   const actor = isOperator ? `an admin${first.text && `: ${keyText(first.text)}`}` : html`<${Who} of=${first} brief />`;
   const { released_by: releaser } = last;
+  const lateHolder = overlapped && keyText(overlapped.client || overlapped.address);
   const note = first.note ?? last.note;
   const tone = first.waited_ms >= longWait && !first.standby ? '' : 'muted';
   return html`${ofClient ? html`<${Key} of=${first.key} />` : actor}
     ${first.waited_ms > 0 && html`<div class="waited detail ${tone}">waited ${waitText(first)}</div>`}
+    ${first.tries && html`<div class="muted detail">found the lock unavailable${repeatsText(first)}</div>`}
+    ${last.source && html`<div class="muted detail">acquired in <code>${keyText(last.source)}</code></div>`}
+    <${Lateness} of=${last.late} />
+    ${lateHolder && html`<div class="detail overlapped">may have overlapped with ${lateHolder}</div>`}
     ${first.pile_up_id && html`<div class="piled muted detail">waited in a pile-up</div>`}
     ${note && html`<div class="muted detail"><${Name} of=${note} /></div>`}
     ${
@@ -181,6 +195,7 @@ function heldCell({ last, held }) {
 /** @param {Row} row */
 function resultCell({ first, last, held }) {
   if (first.pile_up) return html`<a class="badge warn" href=${linkTo(first)}>pile-up</a>`;
+  if (first.tries) return html`<span class="kind warn tried">${triesText(first.tries.count)}</span>`;
   const result = held ? html`<${Badge} kind="accent">holds it</${Badge}>` : html`<${Result} of=${last} />`;
   return html`${result}
     ${last.slots && html` <span class="muted detail">${modeOf(last.slots)}</span>`}

@@ -30,7 +30,7 @@ const margin = 60000;
 const common = () => ({ group: '1', local: outage.value ? '1' : '' });
 
 /**
- * The event of a timeline that was clicked last. A busy key forgets an ordinary grant within seconds.
+ * The event of a timeline that was clicked last. It is shown even if the server has no entry for it.
  * @type {Api.PastEvent | null}
  */
 let clicked = null;
@@ -99,8 +99,7 @@ function Unknown({ id }) {
   const needsRole = loggedAt(id) > 0 && !hasRole('operator');
   const why = needsRole
     ? 'It is only in the audit log, and you need the operator role to read that.'
-    : 'It may be older than the history, or the link may be from another server. ' +
-      'The server keeps only the last 16 ordinary grants of each key.';
+    : 'It may be older than the history, or the link may be from another server.';
   return html`<div class="story">This entry was not found</div><p class="muted">${why}</p>`;
 }
 
@@ -133,6 +132,8 @@ function factsOf(event, acquire) {
   const share = cause && `${duration(cause.explains_ms)} of ${duration(waited)}`;
   return [
     ['Client', event.key && event.address && !event.pile_up && html`<${Who} of=${event} />`],
+    ['Acquired in', event.source && html`<code>${keyText(event.source)}</code>`],
+    ['Other holder', event.late?.overlap && html`<${Who} of=${event.late.overlap} />`],
     ['Waited', waited > 0 && (acquire === event ? span : waitText(acquire))],
     [cause?.kind === 'holder' ? 'Holder' : 'Last holder', cause?.address && html`<${Who} of=${cause} />`],
     ['The cause explains', hasWaited && cause?.kind !== 'mixed' && share],
@@ -167,13 +168,14 @@ function Links({ of: entry, acquire }) {
   const { id, key, kind } = entry.event;
   const onKeyPage = currentPage().path === '/key';
   const around = fixedParams(startOf(acquire) - margin, endOf(entry.event) + margin);
+  const isContended = acquire.waited_ms >= longWait || kind === 'deadlock' || kind === 'failed_tries';
   const links = [
     ['Other waiters at that time', acquire.pile_up_id && openLink(acquire.pile_up_id)],
     ['Run', runLink(entry)],
     ['Trace', traceLink(entry)],
     ['Timeline of the key', key && !onKeyPage && !loggedAt(id) && href('/key', { key, id })],
     ['What else happened then', href('/history', { ...around, id: entry.topic ? id : '' })],
-    ['Contention at that time', (acquire.waited_ms >= longWait || kind === 'deadlock') && href('/contention', around)],
+    ['Contention at that time', isContended && href('/contention', around)],
   ].filter(([, link]) => link);
   return (
     links.length > 0 && html`<p class="links">${links.map(([text, link]) => html`<a href=${link}>${text}</a>`)}</p>`
@@ -202,7 +204,7 @@ function Waiters({ id, of: { waiters, listed } }) {
   return html`<div class="members" onClick=${openRow}>
     ${answered(paged.polled, list)}
     ${paged.next && html`<${Older} onClick=${paged.showOlder} />`}
-    ${waiters > listed && html`<${Gap}>${count(waiters - listed)} of the ${count(waiters)} waiters were not recorded.<//>`}
+    ${waiters > listed && html`<${Gap}>${count(waiters - listed)} of the ${count(waiters)} waits were not recorded.<//>`}
   </div>`;
 }
 
@@ -214,7 +216,7 @@ function Victims({ of: { victims = [], victim_count: total = 0 } }) {
     rowKey: ({ key, token }) => `${token} ${key}`,
     columns: [
       {
-        name: 'Victim',
+        name: 'Possibly affected',
         kind: 'key',
         cell: (v) => html`<${Key} of=${v.key} /><div class="detail"><${Who} of=${v} brief /></div>`,
       },

@@ -34,9 +34,9 @@ export function liveEntry(live, now) {
   return { ...entryOf(event), seq: live.seq };
 }
 
-/** Returns when a wait began, or the first one of a pile-up. @param {Api.PastEvent} event */
+/** Returns when a wait began, or the first one of a series. @param {Api.PastEvent} event */
 export function startOf(event) {
-  return event.pile_up?.from_ms ?? event.at_ms - event.waited_ms;
+  return event.pile_up?.from_ms ?? event.tries?.from_ms ?? event.at_ms - event.waited_ms;
 }
 
 /** Returns when an event ended, or the state that it began. @param {Api.PastEvent} event */

@@ -67,6 +67,20 @@ export function SpansLink({ q }) {
   return html`<p class="history-trace"><a href=${href('/trace', { id: found.id })}>Open the spans of this trace</a></p>`;
 }
 
+/** How many keys a search of the history offers. */
+const offeredKeys = 5;
+
+/** Links to the keys that contain a searched text, because only their pages list ordinary holds. @param {{q: string}} props */
+export function KeyLinks({ q }) {
+  const text = q.trim();
+  const { data } = useApi('/search', text.length >= 3 ? { q: text, limit: offeredKeys } : null, 0);
+  if (!data?.matched) return null;
+  return html`<p class="history-keys">
+    <span class="muted">See every hold of</span>${data.keys.map(({ key }) => html`<${Key} of=${key} whole />`)}
+    ${data.matched > offeredKeys && html`<a href=${href('/keys', { q: text })}>more keys</a>`}
+  </p>`;
+}
+
 /** One button for each kind that has entries. @param {{kind: string, counts: Record<string, number>}} props */
 export function Topics({ kind, counts }) {
   const chosen = kind === live ? [] : kind.split(',').filter(Boolean);

@@ -15,6 +15,26 @@ export function Omitted({ count: omitted = 0, scope = '' }) {
   return html`<${Gap}>${count(omitted)} more ${events} not recorded, because too many came at once.<//>`;
 }
 
+/** How many gaps a list names one by one. */
+const namedGaps = 3;
+
+/**
+ * The times for which a list may lack entries, the newest first.
+ * @param {{of?: Api.HistoryGap[], from: number, what: string}} props from: the start of the list's range
+ */
+export function Gaps({ of: gaps = [], from, what }) {
+  if (gaps.length === 0) return null;
+  const named = gaps.slice(-namedGaps).reverse();
+  const times = named.map((gap, i) => {
+    const end = html`<${Time} at=${1000 * Math.ceil(gap.to_ms / 1000)} />`;
+    const span = gap.from_ms <= from ? html`before ${end}` : html`from <${Time} at=${gap.from_ms} /> to ${end}`;
+    return html`${i > 0 && ', '}${span}`;
+  });
+  const others = gaps.length - named.length;
+  const earlier = others > 0 && `, and in ${count(others)} earlier ${others === 1 ? 'gap' : 'gaps'}`;
+  return html`<${Gap}>${what} may be missing ${times}${earlier}.<//>`;
+}
+
 /** @param {{onClick: () => void}} props */
 export function Older({ onClick }) {
   const button = html`<button type="button" class="small" onClick=${onClick}>Show older</button>`;

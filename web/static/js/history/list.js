@@ -1,6 +1,6 @@
 // The entries of History.
 import { html, Key } from '../ui.js';
-import { duration } from '../format.js';
+import { duration, keyText } from '../format.js';
 import { currentPage, href } from '../state.js';
 import { table } from '../parts/table.js';
 import { Time } from '../parts/time.js';
@@ -27,15 +27,22 @@ export function runLink({ event, run }) {
 /** The sentence of an entry, with its details. @param {{of: Entry}} props */
 export function Story({ of: entry }) {
   const [sentence, detail] = describe(entry);
-  const { outage, kind } = entry.event;
+  const { outage, kind, late } = entry.event;
+  const repeatsLoss = kind === 'not_current' && !late?.maybe_delayed; // after an outage, the loss may have no entry
   const cause =
     outage &&
     kind !== 'outage' &&
     html`<a href=${href('/history', { id: outage.id ?? '' })}>
-      It could not renew during the outage of ${duration(outage.to_ms - outage.from_ms)} at <${Time} at=${outage.from_ms} />
+      The cause may be the outage of ${duration(outage.to_ms - outage.from_ms)} at <${Time} at=${outage.from_ms} />
     </a>`;
   const below = cause || joined([detail, entry.seq && factsText(entry.event)]);
-  return html`<div class="story">${sentence}</div>${below && html`<div class="muted detail">${below}</div>`}`;
+  return html`<div class="story">${sentence}</div>${below && html`<div class="muted detail">${below}</div>`}
+    <${Lateness} of=${late} quiet=${repeatsLoss} />`;
+}
+
+/** Says how late a holder was. A possible overlap stands out. @param {{of?: Api.Late, quiet?: boolean}} props */
+export function Lateness({ of: late, quiet = false }) {
+  return late && html`<div class="detail ${late.overlap && !quiet ? 'overlap' : 'muted'}">${keyText(late.text)}</div>`;
 }
 
 /** @param {{of: Entry}} props */

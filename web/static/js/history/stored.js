@@ -1,13 +1,14 @@
 // The list of History: what the server has stored, with the audit logs for those who may read them.
 import { html } from '../ui.js';
-import { hasRole } from '../state.js';
+import { hasRole, href } from '../state.js';
 import { useApi } from '../parts/data.js';
-import { rangeText } from '../parts/range.js';
+import { rangeParams, rangeText } from '../parts/range.js';
 import { Time } from '../parts/time.js';
 import { auditReach, withAudit } from './audit.js';
 import { NoEntries, pageFilters, passesFilters } from './filters.js';
-import { Gap, ListEnd, Omitted } from './gaps.js';
+import { Gap, Gaps, ListEnd, Omitted } from './gaps.js';
 import { List } from './list.js';
+import { triesText } from './words.js';
 
 /** @typedef {import('./entry.js').Entry} Entry */
 /** @typedef {import('../parts/range.js').Range} Range */
@@ -60,7 +61,7 @@ export function Stored({ entries, of: activity, paged, logs, range }) {
   const scope = key ? ' of this key' : ' on this server';
   const hasWaits = kind === '' || /wait|rejection|other/.test(kind);
   const omitted = hasWaits ? activity.omitted : (activity.omitted_failures ?? 0);
-  const isComplete = known <= from && omitted === 0;
+  const isComplete = known <= from && omitted === 0 && !activity.gaps && !activity.failed_tries;
   const nothing = isComplete ? 'Nothing unusual happened' : 'Nothing unusual is recorded';
   const empty = html`<${NoEntries} title=${known >= to ? 'Nothing is known about this time' : nothing}>
     <p>Outages, deadlocks, failed runs, long waits and admins’ actions of ${rangeText(range, Date.now())} appear here.</p>
@@ -68,9 +69,19 @@ export function Stored({ entries, of: activity, paged, logs, range }) {
   return html`
     ${logs && html`<${AuditGaps} of=${logs} from=${from} ofActions=${ofActions} />`}
     <${Omitted} count=${omitted} scope=${kind || prefix || q ? scope : ''} />
+    ${activity.failed_tries && html`<${FailedTries} count=${activity.failed_tries} lockKey=${key} range=${range} />`}
     ${entries.length === 0 ? empty : html`<${List} entries=${entries} />`}
+    <${Gaps} of=${activity.gaps} from=${from} what="A node stopped without notice, so events" />
     <${ListEnd} paged=${paged} from=${from} known=${known} failuresKnown=${activity.failures_complete_since_ms} />
     ${ofActions && html`<${AuditNote} file=${logs?.data?.file} />`}`;
+}
+
+/** Failed tries are too frequent for this list. @param {{count: number, lockKey: string, range: Range}} props */
+function FailedTries({ count, lockKey: key, range }) {
+  const link = key
+    ? html`<a href=${href('/key', { key, ...rangeParams(range) })}>the key’s page</a>`
+    : html`<a href=${href('/contention', rangeParams(range))}>Contention</a>`;
+  return html`<p class="unlisted muted">This list leaves out at least ${triesText(count)}. See ${link}.</p>`;
 }
 
 /**

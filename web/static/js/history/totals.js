@@ -12,6 +12,7 @@ export function Totals({ of: totals, now }) {
     [totals.failed + (totals.watched_failed ?? 0), 'failed', 'bad'],
     [totals.expired, 'expired', 'bad'],
     [unreported, 'released', ''],
+    [totals.failed_tries ?? 0, totals.failed_tries === 1 ? 'failed try' : 'failed tries', 'warn'],
     [totals.timeout, 'gave up waiting', 'warn'],
     [totals.rejected, 'rejected', 'warn'],
   ];

@@ -8,6 +8,9 @@ import { modeOf, resultOf } from '../outcome.js';
 /** From this length on, a wait is unusual, in ms. */
 export const longWait = 1000;
 
+/** The server can't tell a crash from a hang or a lost connection, so it names no cause. */
+const silentExpiry = 'Its lease expired, and no later request for this lock is recorded.';
+
 /** The filters, the most serious one first. @type {Record<Api.Topic, {label: string, tone: Tone}>} */
 export const topics = {
   outage: { label: 'Outages', tone: 'bad' },
@@ -38,6 +41,7 @@ const headings = {
   forced: ['Forced release', 'bad'],
   not_current: ['Stale token', 'warn'],
   pile_up: ['Pile-up', 'warn'],
+  failed_tries: ['Failed tries', 'warn'],
   timeout: ['Gave up', 'warn'],
   cancelled: ['Gave up', 'warn'],
   disconnected: ['Gave up', 'warn'],
@@ -83,6 +87,8 @@ function isFailure(event) {
 
 /** Returns the short name of an entry and its colour. @param {Entry} entry @returns {[string, Tone]} */
 export function headingOf({ event }) {
+  if (event.late?.overlap && event.kind !== 'not_current') return ['Possible overlap', 'bad'];
+  if (event.late && event.kind === 'not_current') return [`Late ${event.text}`, 'warn'];
   if (event.standby) return ['Standby', ''];
   if (event.kind === 'watched' && event.outcome === 'lost') return ['Run lost', 'bad'];
   if (isFailure(event)) return ['Run failed', 'bad'];
@@ -119,13 +125,24 @@ export function waitText({ waited_ms: waited, cause, standby, holder, cooldown_a
   return waited >= longWait ? `${text}, for an unknown reason` : text;
 }
 
+/** Counts failed tries. @param {number} n */
+export function triesText(n) {
+  return `${count(n)} failed ${n === 1 ? 'try' : 'tries'}`;
+}
+
+/** Says how often an acquire was repeated, after a space, or returns ''. @param {Api.PastEvent} event */
+export function repeatsText({ tries, at_ms: last }) {
+  if (!tries || tries.count === 1) return '';
+  return ` ${times(tries.count)} in ${length(Math.max(1, last - tries.from_ms))}`;
+}
+
 /** Names the first victims of an outage. @param {Api.PastEvent} event */
 export function victimsText({ outage }) {
   const { victim_count: total = 0, victims = [] } = outage ?? {};
   if (total === 0) return '';
   const named = victims.slice(0, 3).map(({ key }) => keyText(key));
   const others = total > named.length ? ` and ${count(total - named.length)} more` : '';
-  return `Affected: ${named.join(', ')}${others}`;
+  return `Possibly affected: ${named.join(', ')}${others}`;
 }
 
 /** Lists the small facts of a grant, for an event that has no page. @param {Api.PastEvent} event */
@@ -233,11 +250,16 @@ export function describe(entry) {
     case 'cooldown_ended':
       return ['An admin ended the cooldown', ''];
     case 'expired':
-      return [`${who} lost the lock after ${held}`, event.outage ? '' : 'Its lease expired without a renewal.'];
+      return [`${who} lost the lock after ${held}`, event.outage || event.late || entry.seq ? '' : silentExpiry];
     case 'forced':
       return [`An admin force-released the lock of ${who} after ${held}`, ''];
     case 'not_current':
-      return [`${event.client || event.address ? who : 'An admin'} sent a ${text} for a grant that had ended`, ''];
+      return [
+        `${event.client || event.address ? who : 'An admin'} sent a ${text} for a grant that had ended`,
+        text === 'release' && !event.late && !entry.seq ? 'It may have repeated a release whose answer was lost.' : '',
+      ];
+    case 'failed_tries':
+      return [`${who} found the lock unavailable${repeatsText(event)}`, 'It had asked not to wait.'];
     case 'released':
       return describeRelease(event);
     case 'watched':
@@ -265,7 +287,10 @@ export function describe(entry) {
       return [`${who} was redirected to the leader${afterWait}`, text];
     case 'busy':
     case 'rejected':
-      return [`${who} was rejected${afterWait}`, resultOf(event).means || `Reason: ${text.replaceAll('_', ' ')}`];
+      return [
+        `${who} was rejected${repeatsText(event) || afterWait}`,
+        resultOf(event).means || `Reason: ${text.replaceAll('_', ' ')}`,
+      ];
     case 'limit':
     case 'dropped':
       return [text, ''];

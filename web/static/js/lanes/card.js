@@ -33,6 +33,9 @@ const longestLanes = presets['1h'].ms;
 /** How often the stored events of a range are requested, in ms. They only fill the gaps between live events. */
 const storedInterval = 15000;
 
+/** How many stored events the picture asks for. */
+const storedEvents = 1000;
+
 /** The shortest and the longest time between two frames of the picture, in ms. */
 const quickestFrame = 66;
 const slowestFrame = 1000;
@@ -79,28 +82,35 @@ export function LanesCard({ recording, state, timeline, idle }) {
     ([name, { label }]) =>
       html`<button type="button" aria-pressed=${name === closeUp} onClick=${() => showCloseUp(name)}>${label}</button>`,
   );
-  const [stored] = timeline.paged.pages;
+  const listed = timeline.paged.pages.at(0);
   const isRecorded = state !== null && recording.opened > 0;
-  const outages = stored?.outages ?? [];
-  const lanes =
-    isRecorded && html`<${Lanes} recording=${recording} state=${state} range=${range} outages=${outages} />`;
+  const lanes = isRecorded && html`<${Lanes} recording=${recording} state=${state} range=${range} listed=${listed} />`;
   return html`<section class="card flush key-lanes">
     <header><h2>Locks over time</h2><${RangePicker} range=${range}>${buttons}<//></header>
     ${range.to - range.from <= longestLanes ? lanes : html`<${TimelineChart} of=${timeline} />`}
   </section>`;
 }
 
-/** @param {{recording: Recording, state: Api.Key, range: Range, outages: Api.Outage[]}} props */
-function Lanes({ recording, state, range, outages }) {
+/** @param {{recording: Recording, state: Api.Key, range: Range, listed?: Api.Timeline}} props */
+function Lanes({ recording, state, range, listed }) {
+  const outages = listed?.outages ?? [];
+  const limit = listed?.journal ? storedEvents : undefined; // older servers reject it
   const isCloseUp = Object.hasOwn(closeUps, range.since);
-  const query = { key: recording.key, ...(isCloseUp ? { since: '15m' } : rangeParams(range)) };
+  const query = { key: recording.key, limit, ...(isCloseUp ? { since: '15m' } : rangeParams(range)) };
   const reachesPresent = range.since !== '' || range.to > serverTime();
-  const { data: stored } = useApi('/timeline', query, reachesPresent ? storedInterval : 0, feedState.value);
+  const { data: stored } = useApi(
+    '/timeline',
+    listed ? query : null,
+    reachesPresent ? storedInterval : 0,
+    feedState.value,
+  );
   useMemo(() => {
     if (!stored) return;
     recording.addBeginning(stored);
     recording.addStored(stored.events);
   }, [stored]);
+  // No live event has these facts, and the list is requested more often.
+  useMemo(() => recording.addStored(listed?.events.filter((event) => event.late ?? event.tries) ?? []), [listed]);
 
   const sceneAt = useMemo(() => scenesOf(recording), [recording]);
   const [paused, setPaused] = useState(/** @type {Scene | null} */ (null));
@@ -116,13 +126,20 @@ function Lanes({ recording, state, range, outages }) {
   const pause = html`<button type="button" class="small" onClick=${togglePause}>${paused ? 'Resume' : 'Pause'}</button>`;
   return html`<div class="data">
       <${Picture} scene=${scene}>
-        ${hasGap ? 'Nothing was recorded in this time range.' : 'No client held this key or waited for it in this time range.'}
+        ${emptyText(stored, hasGap)}
       <//>
     </div>
     <footer>
       <${Legend} hasGap=${hasGap} />${range.since && pause}
       <${Caveats} recording=${recording} state=${state} scene=${scene} stored=${stored} />
     </footer>`;
+}
+
+/** Returns the text for a picture without lanes. @param {Api.Timeline | null} stored @param {boolean} hasGap */
+function emptyText(stored, hasGap) {
+  if (!stored) return 'This key’s past is not loaded yet.';
+  const incomplete = hasGap || stored.omitted > 0 ? ', but the record is incomplete' : '';
+  return `No hold of this key is recorded in this time range${incomplete}.`;
 }
 
 /**
@@ -180,11 +197,11 @@ function Caveats({ recording, state, scene, stored }) {
   const lacksPast = completeFrom > scene.from;
   const omitted = scene.from < recording.opened && !lacksPast ? (stored?.omitted ?? 0) : 0;
   const notes = [
-    lacksPast && html`Short waits and holds before <${Time} at=${completeFrom} /> were not recorded.`,
+    lacksPast && html`Waits and holds before <${Time} at=${completeFrom} /> may be missing.`,
     loadedFrom > scene.from && html`Zoom in to load the stored events before <${Time} at=${loadedFrom} />.`,
     omitted > 0 &&
       `The server counted ${more(omitted, 'event')} around this time, but too many came at once to store them all.`,
-    scene.lacksLiveEvents && 'Where the chart is hatched, bars may be missing.',
+    scene.hasHoles && 'Where the chart is hatched, bars may be missing.',
     recording.dropped > 0 &&
       html`<b data-dropped=${recording.dropped}>The server dropped ${count(recording.dropped)} events</b>${' '}
         since this page was opened, because too many came at once.`,

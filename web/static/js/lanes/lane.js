@@ -1,7 +1,8 @@
 // One lane of the picture of a key: a client's name, and its waits, holds and lease.
 import { html, ClientLink, Name } from '../ui.js';
 import { count, duration, running } from '../format.js';
-import { barsOf, marksOf, xOf } from './layout.js';
+import { triesText } from '../history/words.js';
+import { barsOf, lateSpan, marksOf, xOf } from './layout.js';
 
 /** @typedef {import('./layout.js').Span} Span */
 /** @typedef {import('./layout.js').Scale} Scale */
@@ -30,6 +31,7 @@ export function LaneName({ of: lane }) {
     lane.holding > 0 && html`<b class="holding">${holders}</b>`,
     lane.waiting > 0 && html`<b class="queued">${waiters}</b>`,
     lane.name !== '' && lane.clients > 1 && html`<span>${count(lane.clients)} processes</span>`,
+    lane.failedTries > 0 && html`<b class="queued">${triesText(lane.failedTries)}</b>`,
     lane.longestHold > 0 && html`<span>longest hold ${duration(lane.longestHold)}</span>`,
   ];
   return html`<div class="lane-name">${name}<div class="muted state">${facts}</div></div>`;
@@ -48,6 +50,8 @@ export function Track({ turns, spans, scale, chosen }) {
     path(name, marksOf(scale, times[name], markRoom), shape);
   return html`<svg class="track" width="100%" height=${height} aria-hidden="true">
     ${path('standby', barsOf(scale, parts.standby), thin)}${path('wait', waits, thin)}
+    ${path('tries', barsOf(scale, parts.tries), line)}${path('overrun', barsOf(scale, parts.late), thick)}
+    ${lateTexts(scale, parts.late)}
     ${marks('unfinished', arrow)}${path('lease', barsOf(scale, parts.lease), thick)}${path('hold', holds, thick)}
     ${marks('renewal', notch)}${holdTexts(scale, parts.hold)}${leaseText(scale, parts.lease)}
     ${marks('refused', (x) => cross(x, 4))}${marks('expired', (x) => cross(x, 6))}${marks('forced', diamond)}
@@ -60,15 +64,20 @@ export function Track({ turns, spans, scale, chosen }) {
  * @param {Turn[]} turns @param {Spans} spans
  */
 function shapesOf(turns, spans) {
-  /** @type {Record<'wait' | 'standby' | 'hold' | 'lease', Span[]>} */
-  const parts = { wait: [], standby: [], hold: [], lease: [] };
+  /** @type {Record<'wait' | 'standby' | 'tries' | 'hold' | 'lease' | 'late', Span[]>} */
+  const parts = { wait: [], standby: [], tries: [], hold: [], lease: [], late: [] };
   /** @type {Record<'renewal' | 'refused' | 'expired' | 'forced' | 'unfinished', number[]>} */
   const times = { renewal: [], refused: [], expired: [], forced: [], unfinished: [] };
   for (const turn of turns) {
     const { wait, hold, lease, isEndUnknown } = spans(turn);
     const { acquire, end } = turn;
     const wasRefused = !harmlessEnds.includes(acquire.kind) && !acquire.standby;
-    if (wait[1] > wait[0]) parts[acquire.standby ? 'standby' : 'wait'].push(wait);
+    const late = lateSpan(turn);
+    if (late) parts.late.push(late);
+    if (acquire.tries) {
+      parts.tries.push(wait);
+      times.refused.push(turn.queued);
+    } else if (wait[1] > wait[0]) parts[acquire.standby ? 'standby' : 'wait'].push(wait);
     if (hold) parts.hold.push(hold);
     if (lease) parts.lease.push(lease);
     if (isEndUnknown) times.unfinished.push(turn.until);
@@ -102,6 +111,11 @@ function path(name, items, shape) {
 function rectangle([left, right], top, thickness) {
   const width = (right - left - 1).toFixed(1);
   return `M${left.toFixed(1)} ${top}h${width}v${thickness}h-${width}z`;
+}
+
+/** @param {Span} bar */
+function line([left, right]) {
+  return `M${left.toFixed(1)} ${height / 2}H${right.toFixed(1)}`;
 }
 
 /** @param {number} x */
@@ -139,6 +153,16 @@ function holdTexts(scale, holds) {
     free = left + room;
   }
   return texts;
+}
+
+/** Says how late a holder was, where that fits beside the mark of the expiry. @param {Scale} scale @param {Span[]} spans */
+function lateTexts(scale, spans) {
+  return spans.map(([from, to]) => {
+    const left = Math.max(0, xOf(scale, from)) + 6;
+    const text = `${duration(to - from)} late`;
+    const fits = Math.min(scale.width, xOf(scale, to)) - left >= widthOf(text);
+    return fits && html`<text class="on-overrun" x=${left + 6} y=${height / 2}>${text}</text>`;
+  });
 }
 
 /** Says when the first of a lane's leases expires. @param {Scale} scale @param {Span[]} leases */

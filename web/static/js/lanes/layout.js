@@ -13,6 +13,8 @@ import { hostOf, programOf } from '../format.js';
  * @property {number} waiting how many of them are in the queue now
  * @property {number} longestHold in ms
  * @property {number} longestWait in ms
+ * @property {number} failedTries
+ * @property {Span[]} overlaps from the end of a hold to its late request, if another client had the lock meanwhile
  */
 
 /** The part of time that a picture shows, and its width in pixels. @typedef {{from: number, to: number, width: number}} Scale */
@@ -30,7 +32,8 @@ const byName = new Intl.Collator('en', { numeric: true }).compare;
  * @param {Turn[]} all @param {(turn: Turn) => boolean} isOngoing @param {number} from @param {number} to
  */
 export function lanesOf(all, isOngoing, from, to) {
-  const reachesIn = (/** @type {Turn} */ turn) => turn.queued <= to && (turn.until >= from || isOngoing(turn));
+  const reachesIn = (/** @type {Turn} */ turn) =>
+    turn.queued <= to && ((lateSpan(turn)?.[1] ?? turn.until) >= from || isOngoing(turn));
   const turns = all.filter(reachesIn);
   const processes = groupBy(turns, clientOf);
   const groups = processes.size <= mostLanes ? processes : groupBy(turns, (turn) => programOf(clientOf(turn)));
@@ -73,7 +76,14 @@ function laneOf(name, turns, isOngoing) {
     waiting: ongoing.length - holding,
     longestHold: turns.reduce((most, turn) => Math.max(most, turn.until - turn.decided), 0),
     longestWait: turns.reduce((most, turn) => Math.max(most, turn.decided - turn.queued), 0),
+    failedTries: turns.reduce((sum, turn) => sum + (turn.acquire.tries?.count ?? 0), 0),
+    overlaps: turns.filter((turn) => turn.end?.late?.overlap).map((turn) => /** @type {Span} */ (lateSpan(turn))),
   };
+}
+
+/** Returns the time from the end of a hold to its late request. @param {Turn} turn @returns {Span | undefined} */
+export function lateSpan({ end, until }) {
+  return end?.late && [until, Math.max(until, end.late.at_ms)];
 }
 
 /**
@@ -153,7 +163,7 @@ export function turnAt(turns, spans, time, reach) {
   let least = reach;
   for (const turn of turns) {
     const { wait, hold, lease } = spans(turn);
-    const distance = Math.min(away(wait) + 1, away(hold), away(lease));
+    const distance = Math.min(away(wait) + 1, away(hold), away(lease), away(lateSpan(turn)));
     if (distance > least) continue;
     nearest = turn;
     least = distance;

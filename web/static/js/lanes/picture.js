@@ -167,26 +167,35 @@ function across([left, right]) {
 /** The room that a label needs on each side of its time on the axis, in px. */
 const labelMargin = 32;
 
+/** The same for the label of an outage or an overlap. */
+const bandMargin = 56;
+
 /** The axis, and everything that is behind the bars. @param {{scene: Scene, scale: Scale}} props */
-function Ground({ scene: { now, at, gaps, outages }, scale }) {
+function Ground({ scene: { now, at, gaps, outages, overlaps }, scale }) {
   const present = xOf(scale, now);
   const showsPresent = present >= 0 && present <= scale.width;
   const showsLinkedTime = at >= scale.from && at <= scale.to;
   const times = axisOf(scale);
+  const labelOf = (/** @type {Span} */ [left, right]) =>
+    Math.max(bandMargin, Math.min((left + right) / 2, scale.width - bandMargin));
+  const bandLabels = [...barsOf(scale, outages), ...barsOf(scale, overlaps)].map(labelOf);
+  /** @param {string} name @param {Span} bar @param {string} text */
+  const band = (name, bar, text) =>
+    html`<b class=${name} style=${across(bar)}><span style=${{ left: `${labelOf(bar) - bar[0]}px` }}>${text}</span></b>`;
   const ticks = axisLabels(times).map((text, i) => {
     const x = xOf(scale, times[i]);
-    const fits = x >= labelMargin && x <= scale.width - labelMargin && Math.abs(x - present) >= 1.6 * labelMargin;
+    const isFree = bandLabels.every((label) => Math.abs(x - label) >= bandMargin + labelMargin);
+    const fits =
+      isFree && x >= labelMargin && x <= scale.width - labelMargin && Math.abs(x - present) >= 1.6 * labelMargin;
     return html`<b key=${times[i]} class="tick" style=${{ left: `${x}px` }}>${fits && html`<span>${text}</span>`}</b>`;
   });
   const bands = outages.flatMap((outage) =>
-    barsOf(scale, [outage]).map((bar) => {
-      const text = `outage, ${duration(outage[1] - outage[0])}`;
-      return html`<b class="outage" style=${across(bar)}><span>${text}</span></b>`;
-    }),
+    barsOf(scale, [outage]).map((bar) => band('outage', bar, `outage, ${duration(outage[1] - outage[0])}`)),
   );
   return html`
     ${barsOf(scale, gaps).map((bar) => html`<b class="unknown" style=${across(bar)}></b>`)}
     ${showsPresent && html`<b class="future" style=${across([present, scale.width])}><span>now</span></b>`}
     ${ticks}${bands}
+    ${barsOf(scale, overlaps).map((bar) => band('overlapping', bar, 'possible overlap'))}
     ${showsLinkedTime && html`<b class="at" style=${{ left: `${xOf(scale, at)}px` }}></b>`}`;
 }

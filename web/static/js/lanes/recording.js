@@ -1,7 +1,7 @@
 // What the browser knows about the waits and holds of one key. It merges three sources: the stored history, the
 // key's current state, and live events. All times are Unix milliseconds on the server's clock. No side effects.
 import { isEnd } from '../past.js';
-import { pastEvent } from '../history/entry.js';
+import { pastEvent, startOf } from '../history/entry.js';
 
 /**
  * One acquire: its wait, and its hold if it was granted.
@@ -28,9 +28,6 @@ export const mostTurns = 10000;
 const mostRenewals = 500;
 const mostGaps = 500;
 
-/** How many of a key's last holders the server stores, as in admin/history. */
-const storedHolders = 16;
-
 /** Two sources can differ by this much about the start of one wait, in ms. */
 const sameTime = 100;
 
@@ -55,7 +52,7 @@ export class Recording {
     this.opened = 0;
     /** The time of the last state. */
     this.updated = 0;
-    /** Before this time, the recording lacks holds that didn't make anyone wait for long. */
+    /** The recording has forgotten the turns that ended before this time. */
     this.completeFrom = 0;
     /** When the server's history began, if it has lost nothing since. A later restart doesn't change that. */
     this.beginning = 0;
@@ -75,12 +72,7 @@ export class Recording {
   /** Adds an answer of GET /key. @param {Api.Key} state @param {number} now the time of that answer */
   addState(state, now) {
     const holders = state.holders ?? (state.row.held ? [state.row] : []);
-    if (!this.opened) {
-      this.opened = now;
-      const mayLackHolders = state.grants.length + holders.length >= storedHolders;
-      const ends = state.grants.map((grant) => now - grant.ago_ms);
-      this.completeFrom = mayLackHolders ? Math.min(now, ...ends) : 0;
-    }
+    this.opened ||= now;
     this.updated = now;
     for (const grant of state.grants) this.addEndedGrant(grant, now);
     this.setHolders(holders, now);
@@ -120,7 +112,7 @@ export class Recording {
     for (const event of events) {
       // A refusal has no ID that the feed and the history share, so only one of them may supply it.
       const wasSeenLive = event.at_ms >= this.opened && !gaps.some((gap) => contains(gap, event.at_ms));
-      if (event.token || !wasSeenLive) this.add(event);
+      if (event.token || event.tries || !wasSeenLive) this.add(event);
     }
     this.changed();
   }
@@ -183,6 +175,11 @@ export class Recording {
 
   /** Returns the turn that an event belongs to, after adding the event to it. @param {Api.PastEvent} event */
   add(event) {
+    if (event.tries) {
+      const turn = { ...turnOf(event.id, event), queued: startOf(event) };
+      this.turns.set(turn.id, turn);
+      return turn;
+    }
     if (refusals.has(event.kind)) {
       const turn = turnOf(`${event.kind}-${event.at_ms}-${event.address}-${event.waited_ms}`, { ...event, token: '' });
       this.turns.set(turn.id, turn);
@@ -206,6 +203,7 @@ export class Recording {
       turn.until = Math.max(turn.decided, event.at_ms);
       this.holding.delete(turn);
     }
+    if (turn.end && event.late) turn.end = { ...turn.end, late: event.late };
     return turn;
   }
 

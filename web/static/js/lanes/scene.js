@@ -20,8 +20,9 @@ import { futureOf, lanesOf, spansOf } from './layout.js';
  * @property {Span[]} gaps the times in which waits and holds may be missing
  * @property {number} completeFrom the server has not recorded every short wait and hold before this time
  * @property {number} loadedFrom the server has stored events before this time that the page has not loaded
- * @property {boolean} lacksLiveEvents whether the picture includes a time without live events
+ * @property {boolean} hasHoles whether the picture includes a time without live events, or a gap of the server's journal
  * @property {Span[]} outages
+ * @property {Span[]} overlaps the times in which a holder may have gone on working while another one had its lock
  */
 
 /** @typedef {{range: import('../parts/range.js').Range, stored: Api.Timeline | null, outages: Api.Outage[]}} Sources */
@@ -49,13 +50,12 @@ export function scenesOf(recording) {
     const inputs = [recording.version, isCurrent, range.since || `${from}-${to}`].join();
     if (sorted.of !== inputs) sorted = { of: inputs, lanes: lanesOf(recording.all(), isOngoing, from, to) };
 
-    const storedFrom = stored ? stored.now_ms - stored.complete_since_ms : 0;
-    const completeFrom = Math.max(recording.completeFrom, Math.min(storedFrom, recording.opened));
+    const completeFrom = Math.max(recording.completeFrom, Math.min(storedFrom(stored), recording.opened));
     const oldestLoaded = stored?.next ? (stored.events.at(-1)?.at_ms ?? 0) : 0;
     const loadedFrom = Math.min(oldestLoaded, recording.opened);
-    const liveGaps = recording.gapsUntil(now);
+    const holes = [...recording.gapsUntil(now), ...(stored?.gaps ?? []).map(spanOf)];
     /** @type {Span[]} */
-    const gaps = [[0, Math.max(completeFrom, loadedFrom)], ...liveGaps];
+    const gaps = [[0, Math.max(completeFrom, loadedFrom)], ...holes];
     if (!isCurrent) gaps.push([recording.updated, now]);
     const isVisible = (/** @type {Span} */ gap) => gap[1] > from && gap[0] < to;
 
@@ -71,12 +71,24 @@ export function scenesOf(recording) {
       at: range.at,
       lanes: sorted.lanes,
       gaps: gaps.filter(isVisible),
-      lacksLiveEvents: liveGaps.some(isVisible),
-      outages: outages.map((outage) => [outage.from_ms, outage.to_ms]),
+      hasHoles: holes.some(isVisible),
+      outages: outages.map(spanOf),
+      overlaps: sorted.lanes.flatMap((lane) => lane.overlaps),
       spans: (turn) => spansOf(turn, isOngoing(turn), knownUntil),
     };
     return scene;
   };
+}
+
+/** @param {{from_ms: number, to_ms: number}} time @returns {Span} */
+function spanOf({ from_ms: from, to_ms: to }) {
+  return [from, to];
+}
+
+/** Returns from when on a timeline is complete. Up to 0.6.0, a server can't tell. @param {Api.Timeline | null} stored */
+function storedFrom(stored) {
+  if (!stored) return 0;
+  return stored.journal ? stored.now_ms - stored.complete_since_ms : Infinity;
 }
 
 /** Returns a copy of a scene that doesn't change with its recording. @param {Scene} scene @returns {Scene} */

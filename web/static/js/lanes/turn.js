@@ -35,14 +35,21 @@ export function turnText(turn, isOngoing) {
   }
   if (!end) return `${who} acquired the lock at ${at(turn.decided)}. The end of this hold is not known.${wait}`;
 
-  const { name, code } = resultOf(end);
+  const { name, code, means } = resultOf(end);
   const result = end.outcome ? `Result: ${[name, code].filter(Boolean).join(', ')}.` : '';
   const hold = `${who} held the lock for ${duration(turn.until - turn.decided)} from ${at(turn.decided)}.`;
-  return `${[hold, endings[end.kind] ?? result].filter(Boolean).join(' ')}${wait}`;
+  const source = end.source && `It was acquired in ${keyText(end.source)}.`;
+  const sentences = [hold, endings[end.kind] ?? result, end.errored && means, keyText(end.late?.text ?? ''), source];
+  return `${sentences.filter(Boolean).join(' ')}${wait}`;
 }
 
 /** Opens the trace of a turn. Without one, it shows the turn's entry in the history, if there is one. @param {Turn} turn */
 export async function openTurn(turn) {
+  const explained = turn.end ?? turn.acquire;
+  if (explained.late || explained.tries) {
+    location.hash = openLink(explained.id); // the entry says more than a trace
+    return;
+  }
   const page = location.hash;
   const trace = await traceOf(turn);
   if (location.hash !== page) return; // the user has moved on

@@ -13,7 +13,7 @@ import { mineParameter } from '../team.js';
 import { EventChart } from '../history/chart.js';
 import { Chosen, closeEntry } from '../history/chosen.js';
 import { nearest } from '../history/entry.js';
-import { Follow, pageFilters, Search, SpansLink, Topics } from '../history/filters.js';
+import { Follow, KeyLinks, pageFilters, Search, SpansLink, Topics } from '../history/filters.js';
 import { Gap } from '../history/gaps.js';
 import { openLink } from '../history/list.js';
 import { Stored, storedEntries, useAudit } from '../history/stored.js';
@@ -84,6 +84,7 @@ export function History() {
     </div>
     ${isStored && html`<${NoFeed} />`}
     <${SpansLink} q=${filters.q} />
+    ${isStored && !outage.value && html`<${KeyLinks} q=${filters.q} />`}
     ${id && html`<${Chosen} key=${id} id=${id} from=${range.from} />`}
     ${!id && range.at > 0 && html`<${Moment} at=${range.at} query=${search} listed=${loading ? [] : entries} />`}
     <section class="card history-summary" aria-busy=${isStored && loading}>
