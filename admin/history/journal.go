@@ -199,4 +199,12 @@ func (r *reading) addRecord(hold *journal.Record) {
 	grant.Standby = hold.Standby
 	r.add(&grant)
 	r.add(new(h.end(hold.Key)))
+
+	// The other copy lacks these two if it has passed through a version up to 0.6.0.
+	i, isListed := r.grants[grantEvent{h.End, h.Token}]
+	if isListed && (hold.Source != "" || hold.Errored) {
+		d := r.all[i].Details.For("")
+		d.Source, d.Errored = hold.Source, hold.Errored
+		r.all[i].Details = &d
+	}
 }

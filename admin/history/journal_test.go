@@ -164,6 +164,16 @@ func TestAStormOfFailedTriesIsCountedAndEvictsNothing(t *testing.T) {
 	})
 }
 
+func TestTheNextHoldOfABusyClientDoesNotHideItsTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := locks{Store: New(mib)}
+		l.timeout("k", "web", time.Second)
+		time.Sleep(time.Second)
+		l.hold("k", "web", time.Millisecond)
+		want(t, l.Timeline(Query{Key: "k", Limit: 10}), "released web", "granted web", "timeout web waited 1s")
+	})
+}
+
 func TestAQueueCountsClientsApartFromWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := locks{Store: New(mib)}
@@ -198,6 +208,11 @@ func TestAnErrorOnlyMarksItsHold(t *testing.T) {
 	copyJournal(t, leader, follower)
 	if got := follower.Past("k"); len(got) != 1 || *got[0].Details != (events.Details{Source: "orders.py:42", Errored: true}) {
 		t.Errorf("got %+v", got)
+	}
+	older := Holding{Holder: Holder{Token: 1}, End: events.Released, Granted: ago(0), Ended: ago(0)}
+	follower.Merge(&Part{Keys: []KeyPart{{Key: "k", Holders: []Holding{older}}}})
+	if got := follower.Timeline(Query{Key: "k", Limit: 10}).Events; !got[0].Details.For("").Errored {
+		t.Errorf("the copy of an older version hides the mark: %+v", got)
 	}
 	if all := leader.Timeline(Query{Limit: 10}); len(all.Events) > 0 || total(all).Failed+total(all).Succeeded > 0 {
 		t.Errorf("got %+v", all)

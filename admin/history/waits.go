@@ -63,6 +63,14 @@ func (e *Event) repeats(timeout int64) bool {
 	return pause >= -retryOverlap && pause <= retryPause
 }
 
+// continues reports whether this acquire is the next attempt of a wait that timed out. After a short timeout, an ordinary grant is
+// more likely another request of a busy client, and must not hide that the first one failed.
+func (e *Event) continues(timeout *Event) bool {
+	isOrdinaryGrant := e.Kind == events.Granted && e.logged == 0
+	wasShort := timeout.Waited < longAttempt.Milliseconds()
+	return e.repeats(timeout.At) && !(isOrdinaryGrant && wasShort)
+}
+
 // lastAttempts removes the attempts of a claim whose wait continued, such as on another connection. The cause of the last
 // attempt covers them all. The list must be sorted, the newest first.
 func lastAttempts(all []Event) []Event {
@@ -107,7 +115,7 @@ func joined(all []Event) []Event {
 		later := slices.DeleteFunc(open[who], func(i int) bool { return result[i].began()-e.At > retryPause })
 		at := -1
 		if e.Kind == events.Timeout {
-			at = slices.IndexFunc(later, func(i int) bool { return result[i].repeats(e.At) })
+			at = slices.IndexFunc(later, func(i int) bool { return result[i].continues(&e) })
 		}
 		if at < 0 {
 			open[who] = append(later, len(result))
