@@ -11,6 +11,9 @@ const typingPause = 200;
 const keyRows = 20;
 const clientBadges = 5;
 
+const noPastKey =
+  'No key in the history matches. The history forgets old holds, so such a key may still have been used.';
+
 /** @param {{q: string, match: string}} props */
 export function Found({ q, match }) {
   const [asked, setAsked] = useState({ q, match });
@@ -21,6 +24,7 @@ export function Found({ q, match }) {
   const { data } = useApi('/search', { ...asked, limit: keyRows }, 10000);
   return html`${data?.traces?.map(foundTrace)}
     <${Clients} q=${q} past=${data?.programs ?? []} />
+    ${data?.matched === 0 && !data.traces && html`<p class="muted">${noPastKey}</p>`}
     ${data && data.matched > 0 && html`<${PastKeys} of=${data} />`}`;
 }
 
