@@ -3949,6 +3949,9 @@ components:
         series:
           type: array
           items: {$ref: "#/components/schemas/RequestPoint"}
+        pattern:
+          type: string
+          description: "the selected pattern. If you asked for a key, this is the pattern that includes it"
         clients:
           type: array
           items: {$ref: "#/components/schemas/RequestRow"}

@@ -13,6 +13,7 @@ type Report struct {
 	Series     []Point  `json:"series"`
 
 	// Only for a selected pattern.
+	Pattern  string    `json:"pattern,omitempty"`
 	Clients  []Row     `json:"clients"`
 	Keys     []Key     `json:"keys"`
 	Blockers []Blocker `json:"blockers"`

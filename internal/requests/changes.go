@@ -16,7 +16,7 @@ import (
 const (
 	// maxWatched is how many pairs of a pattern and a program are searched for changes.
 	maxWatched = 128
-	// maxChanges limits the changes of a range. Lost locks and failures come first.
+	// maxChanges limits the changes of a range. Each kind keeps its newest ones.
 	maxChanges = 60
 )
 
@@ -40,6 +40,7 @@ type finding struct {
 	Span
 	figure figure
 	row    labels
+	rank   int // among those of its figure
 
 	total                  sums
 	ofPattern              int64 // the figure's sum for all programs
@@ -52,17 +53,25 @@ func (r *reading) changes() []Change {
 	slices.SortFunc(found, func(a, b *finding) int {
 		return cmp.Or(cmp.Compare(a.figure, b.figure), cmp.Compare(b.From, a.From), slices.Compare(a.row[:], b.row[:]))
 	})
+	for i := 1; i < len(found); i++ {
+		if found[i].figure == found[i-1].figure {
+			found[i].rank = found[i-1].rank + 1
+		}
+	}
+	slices.SortStableFunc(found, func(a, b *finding) int { return cmp.Compare(a.rank, b.rank) })
 	found = found[:min(len(found), maxChanges)]
 	for _, b := range r.context {
 		r.explain(b, slices.DeleteFunc(slices.Clone(found), func(f *finding) bool { return !f.has(b.start) }))
 	}
+	slices.SortStableFunc(found, func(a, b *finding) int { return cmp.Or(cmp.Compare(b.From, a.From), cmp.Compare(a.figure, b.figure)) })
+	gaps := periodOf(Span{max(r.around.From, r.knownSince), min(r.around.To, r.now)}, r.context).Gaps
 	changes := []Change{}
 	for _, f := range found {
 		c := f.change()
+		c.Text += f.caveat(gaps, found, r.step)
 		c.To, c.Ongoing = min(c.To, r.now), c.To > r.now-r.step
 		changes = append(changes, c)
 	}
-	slices.SortStableFunc(changes, func(a, b Change) int { return cmp.Compare(b.From, a.From) })
 	return changes
 }
 
@@ -87,7 +96,7 @@ func (r *reading) findings() (found []*finding) {
 	search := func(row labels, f figure, values []ratio) {
 		episodes := rules[f].find(values, 0)
 		if f != lostFigure && f != commitFigure { // those are never intended
-			episodes = withoutHabits(episodes)
+			episodes = withoutHabits(episodes, len(values))
 		}
 		for _, e := range episodes {
 			span := Span{w.From + int64(e.first)*w.step, w.From + int64(e.end)*w.step}
@@ -197,6 +206,26 @@ func (f *finding) change() Change {
 	return c
 }
 
+// caveat says if the server was in trouble for much of the finding's time, so that its program doesn't get the blame.
+func (f *finding) caveat(gaps []Span, all []*finding, step int64) string {
+	explains := func(trouble Span) bool {
+		trouble.From = floor(trouble.From, step)
+		trouble.To += 2 * step // for the clients to return, and their leases to end
+		common := min(f.To, trouble.To) - max(f.From, trouble.From)
+		return 2*common >= f.To-f.From
+	}
+	isSlowServer := func(other *finding) bool {
+		return other.figure == commitFigure && other.overlaps(f.Span) && explains(other.Span)
+	}
+	switch {
+	case slices.ContainsFunc(gaps, explains):
+		return " A failover or an outage at that time may be the cause."
+	case f.figure != commitFigure && slices.ContainsFunc(all, isSlowServer):
+		return " The server's slow commits at that time may be the cause."
+	}
+	return ""
+}
+
 // outlier returns the finding's durations if the longest explains much of it. Their mean would then suggest that all were slow.
 func (f *finding) outlier() *histogram {
 	var h *histogram
@@ -216,7 +245,7 @@ func (f *finding) outlier() *histogram {
 
 func (f *finding) text() string {
 	if h := f.outlier(); h != nil {
-		return fmt.Sprintf("A %s took %s. The average had been %s.", rules[f.figure].kind, durationText(float64(h.max)), durationText(f.usual))
+		return fmt.Sprintf("A %s ended after %s. The average had been %s.", rules[f.figure].kind, durationText(float64(h.max)), durationText(f.usual))
 	}
 	slower := func(what string) string {
 		return fmt.Sprintf("%s took %s on average, up from %s.", what, durationText(f.value()), durationText(f.usual))

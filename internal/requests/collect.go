@@ -84,6 +84,7 @@ func (s *Store) collect(forReader bool) (now int64) {
 func (s *Store) takeTally() sheet {
 	s.counting.Lock()
 	s.tally, s.spare = s.spare, s.tally
+	s.swaps++
 	s.counting.Unlock()
 	counted := s.spare.drain(s.programs, s.wildcards)
 	s.learnWildcards(counted[clientsTable])
@@ -185,8 +186,8 @@ func (t *term) publish(level int) {
 	t.version++
 	b := t.open[level].bucket
 	b.version = t.version
-	for i, rows := range t.open[level].sheet {
-		b.tables[i] = rows.pack(tableLimits[i].names, tableLimits[i].bytes)
+	for i := range b.tables {
+		b.tables[i] = t.open[level].sheet.notable(i).pack(tableLimits[i].names, tableLimits[i].bytes)
 	}
 	t.shelf.put(&b)
 }

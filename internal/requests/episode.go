@@ -19,9 +19,9 @@ var rules = [figureCount]rule{
 	lostFigure:      {kind: "lost", factor: 3, least: 0.5},
 	failedFigure:    {kind: "failed", factor: 3, least: 5, warmUp: 6},
 	cancelledFigure: {kind: "cancelled", factor: 3, least: 10, warmUp: 6},
-	rateFigure:      {kind: "rate", factor: 2, least: 30, warmUp: 6, falls: true},
+	rateFigure:      {kind: "rate", factor: 1.6, least: 30, warmUp: 6, falls: true},
 	commitFigure:    {kind: "commit", factor: 3, least: 2e6, margin: 50e3, warmUp: 3},
-	holdFigure:      {kind: "hold", factor: 2.5, least: 2e6, margin: 20e3, warmUp: 3},
+	holdFigure:      {kind: "hold", factor: 2, least: 2e6, margin: 20e3, warmUp: 3},
 	waitFigure:      {kind: "wait", factor: 3, least: 5e6, margin: 20e3, warmUp: 3},
 }
 
@@ -34,8 +34,11 @@ const (
 	maxLull = 2
 	// deviations is how many standard deviations of a random process an episode must be away from the usual value.
 	deviations = 6
-	// habit is how many similar episodes make each of them ordinary.
-	habit = 5
+	// habit is how many similar episodes make each of them ordinary, if there is also one for every habitSteps.
+	habit      = 5
+	habitSteps = 36
+	// similarFactor is how much two similar episodes can differ in size.
+	similarFactor = 3.0
 )
 
 // episode is a run of steps, from first until before end, in which a figure was unusual.
@@ -109,14 +112,15 @@ func (r *rule) isClear(e *episode) bool {
 }
 
 // withoutHabits removes the episodes that happen all the time, such as the burst of a task that runs every minute.
-func withoutHabits(all []episode) []episode {
+func withoutHabits(all []episode, steps int) []episode {
 	return slices.DeleteFunc(slices.Clone(all), func(e episode) bool {
 		similar := 0
 		for _, other := range all {
-			if other.excess()/e.excess() > 1.0/3 {
+			size := other.excess() / e.excess()
+			if 1/similarFactor < size && size < similarFactor {
 				similar++
 			}
 		}
-		return similar >= habit
+		return similar >= max(habit, steps/habitSteps)
 	})
 }

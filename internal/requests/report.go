@@ -80,9 +80,28 @@ func (r *reading) learnWildcards() {
 		})
 	}
 	r.wildcards, _ = r.wildcards.learn(uses)
-	r.adopts = r.Pattern != ""
+	if r.Pattern != "" {
+		r.resolvePattern(uses)
+	}
+}
+
+// resolvePattern handles a selected pattern that no row has. It may be a key, or from a range whose names were grouped differently.
+func (r *reading) resolvePattern(uses map[patternID]int64) {
+	wider, hasNarrower := "", false
 	for id := range uses {
-		r.adopts = r.adopts && r.wildcards.patternOf(id) != r.Pattern
+		pattern := r.wildcards.patternOf(id)
+		switch {
+		case pattern == r.Pattern:
+			return
+		case covers(pattern, r.Pattern) && len(pattern) > len(wider):
+			wider = pattern
+		case covers(r.Pattern, pattern):
+			hasNarrower = true
+		}
+	}
+	r.adopts = hasNarrower
+	if !hasNarrower && wider != "" {
+		r.Pattern = wider
 	}
 }
 
@@ -142,7 +161,7 @@ func (s *Store) Report(q Query) *Report {
 	defer s.reading.Unlock()
 	r := s.newReading(q)
 	report := &Report{
-		Period: r.period(), KnownSince: r.knownSince, Step: r.step, Changes: r.changes(),
+		Period: r.period(), Pattern: r.Pattern, KnownSince: r.knownSince, Step: r.step, Changes: r.changes(),
 		Merged: []Span{}, Clients: []Row{}, Keys: []Key{}, Blockers: []Blocker{},
 	}
 	var total sums
@@ -220,6 +239,16 @@ func rowsOf(current, previous table, n int) []Row {
 		}
 		rows = append(rows, row)
 	}
+	return byPattern(rows)
+}
+
+// byPattern moves the rows of each pattern up to its first one.
+func byPattern(rows []Row) []Row {
+	first := map[string]int{}
+	for i := range slices.Backward(rows) {
+		first[rows[i].Pattern] = i
+	}
+	slices.SortStableFunc(rows, func(a, b Row) int { return first[a.Pattern] - first[b.Pattern] })
 	return rows
 }
 
@@ -229,8 +258,7 @@ func (r *reading) keys() []Key {
 	keys := []Key{}
 	for _, l := range sum.ranked() {
 		s := sum[l]
-		standsOut := s.weight() > 1 || l[keyLabel] == r.Pattern
-		if l[keyLabel] != "" && standsOut && len(keys) < maxDetails {
+		if l[keyLabel] != "" && len(keys) < maxDetails {
 			keys = append(keys, Key{l[keyLabel], s.Requests, s.Failed(), s.Lost, millis(s.waited)})
 		}
 	}

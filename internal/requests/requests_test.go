@@ -222,6 +222,26 @@ func TestCountsThatDiedWithALeaderAreAGap(t *testing.T) {
 	})
 }
 
+func TestWaitsForANewPatternAreAChangeThatAnOutageMayExplain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		old, start := newLeader(t), time.Now()
+		during(2*time.Minute, func() { old.lock(podA, "k", ms) })
+		old.stop()
+		time.Sleep(8 * time.Second)
+		l := newLeader(t)
+		copyAll(t, l.Store, old.Store)
+		for _, key := range []string{"first", "later"} {
+			l.Acquired(&service.AcquireEvent{Key: key, Result: service.AcquireGranted, Token: 1, Waited: 8 * time.Second})
+			during(time.Minute, func() { l.lock(podA, "k", ms) })
+		}
+		const text = "A wait ended after 8 s. The average had been 0 ms."
+		got := l.since(start, "").Changes
+		if len(got) != 2 || got[0].Text != text || got[1].Text != text+" A failover or an outage at that time may be the cause." {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
+
 func word(random *rand.Rand) string {
 	var b [6]byte
 	for i := range b {
@@ -254,6 +274,9 @@ func TestNamesInKeysBecomeWildcards(t *testing.T) {
 			}
 			if !slices.Equal(got, []string{want + " 300", "order:* 60", "billing 60"}) {
 				t.Errorf("%s: got %q", form, got)
+			}
+			if r := l.since(start, form); r.Pattern != want || r.Total.Requests != 300 {
+				t.Errorf("the key %s selects %d requests for %s", form, r.Total.Requests, r.Pattern)
 			}
 		})
 	}
@@ -349,6 +372,18 @@ func BenchmarkLock(b *testing.B) {
 				count()
 			}
 		})
+	}
+}
+
+// BenchmarkSecond measures counting, collecting and storing one second with 50 locks.
+func BenchmarkSecond(b *testing.B) {
+	l := &leader{Store: New(), commit: ms}
+	l.serves = func() bool { return true }
+	for b.Loop() {
+		for i := range 50 {
+			l.lock(fmt.Sprint("web-", i%6), fmt.Sprint("abc"[i%3:], ":", l.token), time.Duration(i)*ms)
+		}
+		l.collect(false)
 	}
 }
 

@@ -79,6 +79,9 @@ func (s series) points(counted []int64) []Point {
 	return points
 }
 
+// negligible is the weight of a step that is known, but must not move a mean.
+const negligible = 1e-9
+
 // ratios returns one figure in each step. It is zero where the figure is unknown.
 func (s series) ratios(f figure, counted []int64) []ratio {
 	list := make([]ratio, len(s))
@@ -87,8 +90,11 @@ func (s series) ratios(f figure, counted []int64) []ratio {
 		if rules[f].isDuration() {
 			per = s[i][f].count
 		}
-		if per > 0 {
+		switch {
+		case per > 0:
 			list[i] = ratio{float64(s[i][f].sum), float64(per)}
+		case f == waitFigure && counted[i] > 0: // nobody waited, so the waits for a new pattern are a change too
+			list[i] = ratio{0, negligible}
 		}
 	}
 	return list

@@ -47,7 +47,8 @@ type Store struct {
 	tally          *tally
 	wildcards      wildcards // changing them needs both mutexes
 	plain, general []byte    // buffers for a pattern
-	commits        [rememberedCommits]commitOf
+	swaps          int       // of the tally
+	grants         [rememberedGrants]grant
 
 	collecting sync.Mutex
 	collector

@@ -146,9 +146,24 @@ func (s *sheet) add(other *sheet) {
 			s[i].add(l, row)
 		}
 		if names := tableLimits[i].names; len(s[i]) > openFactor*names {
-			s[i] = s[i].folded(names)
+			s[i] = s.notable(i).folded(names)
 		}
 	}
+}
+
+// notable returns a table without the keys that were only granted once, unless such a key is a pattern of its own. With a new key
+// for each lock, sorting and storing those would be most of the work.
+func (s *sheet) notable(which int) table {
+	if which != keysTable {
+		return s[which]
+	}
+	keys := table{}
+	for l, row := range s[which] {
+		if row.weight() > 1 || l[keyLabel] == l[patternLabel] {
+			keys[l] = row
+		}
+	}
+	return keys
 }
 
 // regroup applies new wildcards.

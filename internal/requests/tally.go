@@ -12,14 +12,14 @@ import (
 
 // The limits of a tally, which lasts for one collection. Beyond them, a request is counted without that name.
 const (
-	maxPatterns       = 384
-	maxClients        = 1024 // of all patterns, beyond freeClients each
-	freeClients       = 4
-	maxTroubles       = 1024 // of all patterns, beyond freeTroubles each
-	freeTroubles      = 16
-	keySlots          = 16 // of one pattern
-	idleCollections   = 10 // after which an unused row is removed
-	rememberedCommits = 4096
+	maxPatterns      = 384
+	maxClients       = 1024 // of all patterns, beyond freeClients each
+	freeClients      = 4
+	maxTroubles      = 1024 // of all patterns, beyond freeTroubles each
+	freeTroubles     = 16
+	keySlots         = 16 // of one pattern
+	idleCollections  = 10 // after which an unused row is removed
+	rememberedGrants = 4096
 )
 
 // The obstacles that aren't clients. A client's name has no control characters.
@@ -71,10 +71,12 @@ type keySlot struct {
 	grants, votes int32
 }
 
-// commitOf says when the commit of a grant ended, in Unix ns.
-type commitOf struct {
-	token uint64
-	ended int64
+// grant is what a release needs to know about its acquire.
+type grant struct {
+	token     uint64
+	committed int64        // Unix time in ns
+	client    *clientTally // saves finding the pattern again
+	swaps     int          // client is valid while Store.swaps has this value
 }
 
 var keySeed = maphash.MakeSeed()
@@ -100,7 +102,7 @@ func (s *Store) Acquired(e *service.AcquireEvent) {
 	}
 	if e.Token != 0 {
 		c.commit.observe(e.Commit.Microseconds(), "")
-		s.commits[e.Token%rememberedCommits] = commitOf{e.Token, e.At.UnixNano() + int64(e.Waited)}
+		s.grants[e.Token%rememberedGrants] = grant{e.Token, e.At.UnixNano() + int64(e.Waited), c, s.swaps}
 	}
 	switch {
 	case call.Granted > 0 && call.waited == 0:
@@ -167,10 +169,16 @@ func (s *Store) Released(e *service.ReleaseEvent) {
 	s.counting.Lock()
 	defer s.counting.Unlock()
 	held := e.Held - e.Took // it includes the commit of the grant, which took about as long as that of the release
-	if commit := &s.commits[e.Token%rememberedCommits]; commit.token == e.Token {
-		held = time.Duration(e.At.UnixNano()-commit.ended) - e.Took
+	g := &s.grants[e.Token%rememberedGrants]
+	if g.token == e.Token {
+		held = time.Duration(e.At.UnixNano()-g.committed) - e.Took
 	}
-	s.clientTally(e.Key, e.Namespace, &e.Holder).hold.observe(held.Microseconds(), e.Key)
+	c := g.client
+	isRemembered := c != nil && g.token == e.Token && g.swaps == s.swaps
+	if !isRemembered {
+		c = s.clientTally(e.Key, e.Namespace, &e.Holder)
+	}
+	c.hold.observe(held.Microseconds(), e.Key)
 }
 
 // Expired counts a lost lock, and its hold.

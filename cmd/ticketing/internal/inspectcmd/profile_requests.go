@@ -41,7 +41,7 @@ func requestsText(r *requests.Report, pattern string) string {
 	fmt.Fprintf(&b, "From %s: %d requests, %d failed, %d locks lost.\n", spanText(r.Span), r.Total.Requests, r.Total.Failed(), r.Total.Lost)
 	printSpans(&b, "Requests are unknown", r.Gaps)
 	printSpans(&b, `Small rows were merged into "other"`, r.Merged)
-	printChanges(&b, r.Changes, pattern)
+	printChanges(&b, r.Changes, r.Pattern)
 	if pattern == "" {
 		printRequestRows(&b, r, r.Rows)
 		b.WriteString("Add a pattern to this command to see its clients, its busiest keys and who blocked them.\n")

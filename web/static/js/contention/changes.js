@@ -6,6 +6,9 @@ import { linkTo, period, programName, time, useFirst } from './text.js';
 /** How many entries the list shows at first. */
 const firstEntries = 12;
 
+/** The server lists at most this many changes. */
+const maxChanges = 60;
+
 /** @type {Partial<Record<Api.RequestChange['kind'], string>>} */
 const tones = { lost: 'bad', rate: '' };
 
@@ -64,6 +67,6 @@ export function Changes({ of: report, pattern }) {
       <h2>What changed</h2><span class="muted">${entries.length > 0 ? 'Click an entry to see only that time' : none}</span>
     </header>
     ${entries.length > 0 && html`<ul>${entries.map((entry) => html`<${Entry} of=${entry} />`)}</ul>`}
-    ${more}
+    ${more ?? (report.changes.length >= maxChanges && html`<footer class="muted">A shorter range may show more.</footer>`)}
   </section>`;
 }

@@ -45,7 +45,7 @@ function Strip({ figure, of: { series, from, to, step_ms: step } }) {
   const values = series.map(figure.of);
   const most = Math.max(0, ...values);
   const top = Math.max(most, figure.least);
-  const width = series.length > 100 ? 1 : 0.88;
+  const width = series.length > 100 ? 1 : 1 - series.length / 400;
   const bars = values.map((value, i) => (value > 0 ? `M${i} 1v-${Math.max(0.05, value / top)}h${width}V1z` : ''));
   return html`<div class="figure ${figure.tone ?? ''}">
     <div><b>${figure.name}</b><span class="muted">${most > 0 ? `up to ${figure.text(most)}` : 'none'}</span></div>

@@ -27,7 +27,7 @@ const markedGrowth = 2;
 /** @param {number} perSecond */
 function rateText(perSecond) {
   if (perSecond === 0) return '0';
-  if (perSecond >= 0.5) return `${rate(perSecond)}/s`;
+  if (perSecond >= 0.1) return `${rate(perSecond)}/s`;
   if (perSecond * 60 >= 0.5) return `${rate(perSecond * 60)}/min`;
   return perSecond * 3600 >= 0.5 ? `${rate(perSecond * 3600)}/h` : `${rate(Math.max(0.1, perSecond * 86400))}/day`;
 }

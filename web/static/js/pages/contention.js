@@ -17,12 +17,13 @@ const hour = 3600000;
 export function Contention() {
   useNoFeed();
   const range = pageRange('1h');
-  const pattern = currentPage().query.get('pattern') ?? '';
-  const program = pattern && (currentPage().query.get('program') ?? '');
+  const asked = currentPage().query.get('pattern') ?? '';
+  const program = asked && (currentPage().query.get('program') ?? '');
   const pause = range.to - range.from <= hour ? 5000 : 30000;
   const every = range.to > Date.now() - hour ? pause : 0;
   const query = { ...rangeParams(range), ...mineParameter(), trim: '1' };
-  const requests = useApi('/contention/requests', { ...query, pattern, program }, every);
+  const requests = useApi('/contention/requests', { ...query, pattern: asked, program }, every);
+  const pattern = requests.data?.pattern ?? asked;
   const waiting = useApi('/contention', query, every);
 
   const olderLeader = requests.problem?.status === 404;
