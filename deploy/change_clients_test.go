@@ -11,7 +11,7 @@ import (
 func stepNames(steps []string) string {
 	names := [][2]string{
 		{newAddressesStart + "stop all", "move-all"}, {newAddressesStart, "move-one"},
-		{"between the two steps", "apply-at-once"}, {"--dry-run", "apply-ends-jobs"}, {applyCommand, "apply"},
+		{"--restart" + nextLine + "Do this right after", "install-at-once"}, {"--dry-run", "apply-ends-jobs"}, {applyCommand, "apply"},
 		{"take the new addresses", "addresses"}, {clientsCommand, "clients"}, {"Give the client DIR", "client"},
 		{allowBothStart, "allow"}, {"remove-client", "remove"}, {endMoveStart, "switch"}, {checkAddressesStep, "check"},
 		{"transfer-leader", "transfer"}, {"Install ", "install"}, {"Stop node", "stop"}, {"members add", "join"}, {"members remove", "leave"},
@@ -73,9 +73,11 @@ func TestStepsAreInAnOrderThatEndsNoJob(t *testing.T) {
 		"remove a client":  {usual, func(b *Bundle) (Change, error) { return RemoveClient(b, "web", o) }, "apply-ends-jobs", ""},
 		"certificates on":  {usual, edit(certificates), "clients apply", "clients"},
 		"certificates off": {certificates, edit(generated), "apply clients", "clients"},
-		"TLS on":           {plain, edit(generated), "clients apply-at-once", "clients"},
-		"TLS off":          {usual, edit(plain), "clients apply-at-once", "clients"},
-		"another port":     {usual, edit(func(s *Spec) { s.Nodes[0].ClientPort = 6000 }), "addresses apply", "addresses"},
+		"TLS on":           {plain, edit(generated), "clients install-at-once apply", impossible},
+		"TLS off":          {usual, edit(plain), "clients install-at-once apply", impossible},
+		"another port":     {usual, edit(func(s *Spec) { s.Nodes[0].ClientPort = 6000 }), "addresses install apply", impossible},
+		"a console port":   {usual, edit(func(s *Spec) { s.Nodes[0].AdminPort = 6000 }), "install apply", impossible},
+		"TLS off by hand":  {byHand, edit(plain), "clients install-at-once", impossible},
 		"another host":     {usual, edit(func(s *Spec) { s.Nodes[0].Hosts = []string{"new.example.com"} }), "move-one addresses apply", "addresses"},
 		"two raft ports":   {usual, edit(func(s *Spec) { s.Nodes[0].RaftPort, s.Nodes[1].RaftPort = 6000, 6000 }), "move-all apply", ""},
 		"add a node":       {usual, add, "install addresses apply", impossible},

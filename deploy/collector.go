@@ -29,10 +29,8 @@ func (b *Bundle) changesCollector(next *Bundle) bool {
 func (s *Spec) collectorSteps(usual string) []string {
 	const purpose = "To change where the nodes send their traces, "
 	switch s.Target {
-	case TargetSystemd, TargetDeb:
-		return []string{s.installStep(false)}
-	case TargetAppliance:
-		return []string{"Attach each node's new " + volumeFile + " to its machine, and restart the machines one at a time."}
+	case TargetSystemd, TargetDeb, TargetAppliance:
+		return []string{s.reinstallStep()}
 	case TargetKubernetes:
 		return []string{usual}
 	case TargetCompose:
