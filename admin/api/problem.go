@@ -38,7 +38,7 @@ func problemOf(err error) *answer.Problem {
 	case errors.Is(err, replica.ErrNotFresh):
 		return rejected(`If you are repeating a restore, "ticketing jobs" shows whether it has taken effect. ` +
 			"Another restore can correct a wrong one only until the first lock is granted, and only from feature level 11 on. " +
-			"To restore now, save a backup, keep the clients away, and start all nodes with empty data directories.")
+			"To restore now, save a backup, keep the clients away, and start all nodes with only the file .granted in their data directories.")
 	case errors.Is(err, replica.ErrBadSnapshot):
 		return rejected("Use another snapshot file.")
 	}

@@ -64,7 +64,7 @@ func emptyStartEndText(v *view) string {
 	return strings.Join([]string{
 		"node " + v.state.ID + " has stopped waiting: unless you have restored a backup, the cluster now runs without any earlier records",
 		"If the cluster has run before, jobs that have already run or were paused can run again until you restore the newest backup. " +
-			"If it has already granted a lock, stop its clients and empty its data directories first.",
+			"If it has already granted a lock, stop its clients and empty its data directories first, but keep the file .granted.",
 		"If this is the first installation, there is nothing to do.",
 	}, "\n")
 }

@@ -157,7 +157,7 @@ func correctionText(r api.Restored) string {
 		return text + fmt.Sprintf("To undo the restore, run this there before the first lock is granted: ticketing snapshot restore %s\n", file)
 	}
 	return text + "To undo the restore, copy that file out of the data directory and restore it. " +
-		"If the cluster refuses it, stop all nodes and empty their data directories first.\n"
+		"If the cluster refuses it, stop all nodes and empty their data directories first, but keep the file .granted.\n"
 }
 
 // restoredCredentials is a warning, because no node can notice that it was installed from an outdated bundle.
