@@ -37,7 +37,7 @@ func newRecover(p *cli.Program) *cobra.Command {
 	}
 	cli.MarkAsAdmin(cmd)
 	cli.TextVar(cmd.Flags(), &file, "config", "FILE", "configuration file of the stopped server")
-	cli.TextVar(cmd.Flags(), &dataDir, "data-dir", "DIR", "data directory of the stopped standalone server")
+	cli.TextVar(cmd.Flags(), &dataDir, "data-dir", "DIR", "data directory of the stopped single server")
 	cli.TextVar(cmd.Flags(), &peers, "peers", "FILE", "JSON file that lists the nodes to keep")
 	cmd.Flags().BoolVar(&withdraw, "withdraw", false, "cancel a recovery that the nodes haven't started yet")
 	grace.add(cmd)
