@@ -555,7 +555,11 @@ paths:
         - name: limit
           in: query
           required: false
-          schema: {type: integer, minimum: 1, maximum: 2000, default: 200}
+          schema:
+            type: integer
+            minimum: 1
+            maximum: 2000
+            default: 200
           description: "page size; versions up to 0.6.0 reject this parameter"
         - name: local
           in: query
@@ -3429,7 +3433,9 @@ components:
       additionalProperties: false
       required: [from_ms, to_ms]
       properties:
-        from_ms: {type: integer, description: "Unix time"}
+        from_ms:
+          type: integer
+          description: "Unix time"
         to_ms: {type: integer}
     Late:
       description: >-
@@ -3439,9 +3445,15 @@ components:
       additionalProperties: false
       required: [request, by_ms, at_ms, text]
       properties:
-        request: {type: string, enum: [release, renewal]}
-        by_ms: {type: integer, description: "how long after the end of the grant it arrived"}
-        at_ms: {type: integer, description: "the Unix time at which it arrived"}
+        request:
+          type: string
+          enum: [release, renewal]
+        by_ms:
+          type: integer
+          description: "how long after the end of the grant it arrived"
+        at_ms:
+          type: integer
+          description: "the Unix time at which it arrived"
         overlap:
           description: "the first conflicting holder in the meantime, if one is known. Their work may have overlapped"
           type: object
@@ -3451,8 +3463,12 @@ components:
             client: {type: string}
             address: {type: string}
             token: {type: string}
-        maybe_delayed: {type: boolean, description: "there was an outage, so the request may have been sent in time"}
-        text: {type: string, description: "all of this in whole sentences"}
+        maybe_delayed:
+          type: boolean
+          description: "there was an outage, so the request may have been sent in time"
+        text:
+          type: string
+          description: "all of this in whole sentences"
     PastEvent:
       description: "an event of the past, with the same kinds as the live events"
       type: object
@@ -3463,8 +3479,12 @@ components:
         exit_code: {type: integer}
         signal: {type: integer}
         released_by: {$ref: "#/components/schemas/Releaser"}
-        source: {type: string, description: "the file and line that acquired the lock, if its library reported them"}
-        errored: {type: boolean, description: "the holder's block ended with an error. Its absence doesn't mean success"}
+        source:
+          type: string
+          description: "the file and line that acquired the lock, if its library reported them"
+        errored:
+          type: boolean
+          description: "the holder's block ended with an error. Its absence doesn't mean success"
         slots: {$ref: "#/components/schemas/Slots"}
         note: {type: string}
         trace_id:
@@ -3519,7 +3539,9 @@ components:
           required: [count, from_ms]
           properties:
             count: {type: integer}
-            from_ms: {type: integer, description: "Unix time of the first try; at_ms is that of the last"}
+            from_ms:
+              type: integer
+              description: "Unix time of the first try; at_ms is that of the last"
         pile_up: {$ref: "#/components/schemas/PileUp"}
         pile_up_id:
           type: string
@@ -3684,7 +3706,9 @@ components:
         watched_failed:
           type: integer
           description: "those with another result; a lost run has none"
-        failed_tries: {type: integer, description: "acquires that found the key taken and didn't want to wait"}
+        failed_tries:
+          type: integer
+          description: "acquires that found the key taken and didn't want to wait"
     RunDetails:
       description: "one run of a job, with what the server remembers beside the job's record"
       type: object
@@ -3759,7 +3783,9 @@ components:
         watched_failed:
           type: integer
           description: "watched runs that reported another result; a lost run has none"
-        failed_tries: {type: integer, description: "acquires that didn't want to wait. They aren't counted in `timeout`"}
+        failed_tries:
+          type: integer
+          description: "acquires that didn't want to wait. They aren't counted in `timeout`"
         expired: {type: integer}
         timeout: {type: integer}
         rejected:
@@ -4557,8 +4583,12 @@ components:
         exit_code: {type: integer}
         signal: {type: integer}
         released_by: {$ref: "#/components/schemas/Releaser"}
-        source: {type: string, description: "the file and line that acquired the lock, if its library reported them"}
-        errored: {type: boolean, description: "the holder's block ended with an error. Its absence doesn't mean success"}
+        source:
+          type: string
+          description: "the file and line that acquired the lock, if its library reported them"
+        errored:
+          type: boolean
+          description: "the holder's block ended with an error. Its absence doesn't mean success"
         slots: {$ref: "#/components/schemas/Slots"}
         note: {type: string}
         trace_id: {type: string}
@@ -5564,8 +5594,12 @@ components:
         exit_code: {type: integer}
         signal: {type: integer}
         released_by: {$ref: "#/components/schemas/Releaser"}
-        source: {type: string, description: "the file and line that acquired the lock, if its library reported them"}
-        errored: {type: boolean, description: "the holder's block ended with an error. Its absence doesn't mean success"}
+        source:
+          type: string
+          description: "the file and line that acquired the lock, if its library reported them"
+        errored:
+          type: boolean
+          description: "the holder's block ended with an error. Its absence doesn't mean success"
         slots: {$ref: "#/components/schemas/Slots"}
         note: {type: string}
         trace_id: {type: string}
