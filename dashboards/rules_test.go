@@ -42,7 +42,7 @@ func read(t *testing.T, file string) string {
 	return string(text)
 }
 
-// toolTimeout bounds one run of promtool. The tests of the rules need about a minute of processor time.
+// toolTimeout bounds one run of promtool.
 const toolTimeout = 6 * time.Minute
 
 // promtool runs Prometheus' promtool and returns its output. If it is missing, the test is
@@ -52,7 +52,9 @@ func promtool(t *testing.T, args ...string) (said string, err error) {
 	need.Tool(t, "promtool")
 	ctx, cancel := context.WithTimeout(t.Context(), toolTimeout)
 	defer cancel()
-	out, err := exec.CommandContext(ctx, "promtool", args...).CombinedOutput()
+	cmd := exec.CommandContext(ctx, "promtool", args...)
+	cmd.Env = append(os.Environ(), "GOGC=800") // it produces much garbage on a small heap
+	out, err := cmd.CombinedOutput()
 	return string(out), err
 }
 
