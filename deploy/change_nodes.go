@@ -208,7 +208,7 @@ func withNodes(b *Bundle, s Spec, o Options, n nodeSteps) (Change, error) {
 		steps = slices.Concat(check, n.byHand, early, n.join, []string{members}, late)
 	}
 	if s.metrics() && !s.has(TargetKubernetes) {
-		steps = append(steps, "If Prometheus scrapes the nodes, update its targets from DIR/"+additionsFile+", and reload it.")
+		steps = append(steps, "If Prometheus scrapes the nodes, copy DIR/monitoring/ to it again, update its targets from add-to-prometheus.yml, and reload it.")
 	}
 	return Change{Bundle: out, Steps: steps}, nil
 }
