@@ -55,7 +55,7 @@ func Setup(ctx context.Context, c Config) (*Telemetry, error) {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
 	t := &Telemetry{metrics: metrics.New(metrics.Config{
-		Clustered: c.Node.Clustered() || c.Node.Durable(), Version: c.Version, Revision: c.Revision, Logger: c.Logger,
+		Clustered: c.Node.Clustered() || c.Node.Durable(), Version: c.Version, Revision: c.Revision, NodeID: c.Node.Cluster.NodeID, Logger: c.Logger,
 	})}
 	settings, err := trace.ReadSettings(c.Env, c.Node.Trace.Sample)
 	if err != nil {

@@ -89,17 +89,25 @@ func (g *generation) count(st *Stats) {
 	}
 }
 
-// addLag adds a member to st.Peers if it has responded before.
+// addLag adds a member to st.Peers if its position in the log is known.
 func (g *generation) addLag(st *Stats, id string) {
 	s, _ := g.r.lastSeen(id)
-	if s.at.IsZero() { // this node, or one that has never responded
-		return
+	if lag, isKnown := s.lagBehind(st.Applied); isKnown {
+		st.Peers = append(st.Peers, PeerLag{ID: id, Lag: lag})
 	}
-	peer := PeerLag{ID: id}
-	if applied := s.status.Applied; applied < st.Applied {
-		peer.Lag = st.Applied - applied
+}
+
+// lagBehind returns by how many entries a member is behind an index. That is unknown for this node, for a member that has
+// never responded, and for one that is still opening its log.
+func (s *peerState) lagBehind(index uint64) (entries uint64, isKnown bool) {
+	if s.at.IsZero() || s.status.Starting {
+		return 0, false
 	}
-	st.Peers = append(st.Peers, peer)
+	position := s.status.Applied
+	if s.status.Commit == 0 { // it has restarted, and applies its stored entries as soon as the leader contacts it
+		position = max(position, s.status.Last)
+	}
+	return index - min(position, index), true
 }
 
 var roles = map[raft.RaftState]Role{

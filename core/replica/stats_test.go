@@ -165,3 +165,21 @@ func TestAMemberSaysRemovedOnlyWhileItRejectsThisNode(t *testing.T) {
 		}
 	}
 }
+
+func TestARestartingMemberDoesNotLagByTheWholeLog(t *testing.T) {
+	for name, c := range map[string]struct {
+		status  Status
+		lag     uint64
+		isKnown bool
+	}{
+		"opens its log":        {Status{Starting: true}, 0, false},
+		"waits for the leader": {Status{Last: 4990}, 10, true},
+		"applies slowly":       {Status{Last: 5000, Commit: 5000, Applied: 3000}, 2000, true},
+		"is new":               {Status{}, 5000, true},
+	} {
+		member := peerState{status: c.status, at: time.Now()}
+		if lag, isKnown := member.lagBehind(5000); lag != c.lag || isKnown != c.isKnown {
+			t.Errorf("a member that %s: got %d, %v, want %d, %v", name, lag, isKnown, c.lag, c.isKnown)
+		}
+	}
+}

@@ -66,7 +66,7 @@ func item(f *dto.MetricFamily) string {
 }
 
 // openLabels are labels with arbitrary values. The document lists only their names.
-var openLabels = []string{"version", "revision", "goversion", "hash", "code", "peer", "prefix", "key", "receiver", "machine", "line", "url"}
+var openLabels = []string{"version", "revision", "goversion", "hash", "code", "peer", "prefix", "key", "receiver", "machine", "line", "url", "id"}
 
 // labels describes the labels of a metric and their values.
 func labels(f *dto.MetricFamily) []string {

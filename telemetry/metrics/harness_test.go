@@ -14,7 +14,7 @@ import (
 // newClusterMetrics returns the metrics of a cluster node with a peer and certificates, so that
 // every metric has a series.
 func newClusterMetrics() *Metrics {
-	m := New(Config{Clustered: true, Version: "1.2.3", Revision: "abc"})
+	m := New(Config{Clustered: true, Version: "1.2.3", Revision: "abc", NodeID: "a"})
 	m.Watch(Sources{
 		ConsoleURL: func() string { return "https://a.example.com:5280" },
 		Replica:    func() replica.Stats { return replica.Stats{Peers: []replica.PeerLag{{ID: "b"}}} },

@@ -35,6 +35,8 @@ type Config struct {
 	Clustered bool
 	// Version and Revision identify the program.
 	Version, Revision string
+	// NodeID is empty outside a cluster.
+	NodeID string
 	// Logger logs failed scrapes. It may be nil.
 	Logger *slog.Logger
 }

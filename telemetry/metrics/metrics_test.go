@@ -26,7 +26,7 @@ func TestAllSeriesStartAtZero(t *testing.T) {
 	notZero := map[string]bool{
 		"ticketing_build_info": true, "ticketing_config_info": true, "ticketing_admission_reject_ratio": true,
 		"ticketing_admission_accept_ratio": true, "ticketing_certificate_expiration_timestamp_seconds": true,
-		"ticketing_certificate_lifetime_seconds": true, "ticketing_console_info": true,
+		"ticketing_certificate_lifetime_seconds": true, "ticketing_console_info": true, "ticketing_node_info": true,
 	}
 	for name, f := range families(t, newClusterMetrics()) {
 		for _, s := range f.GetMetric() {
@@ -45,7 +45,7 @@ func TestSingleServerHasAllButRaftMetrics(t *testing.T) {
 	})
 	var want []string
 	for name := range families(t, newClusterMetrics()) {
-		if !strings.HasPrefix(name, "ticketing_raft_") {
+		if !strings.HasPrefix(name, "ticketing_raft_") && name != "ticketing_node_info" {
 			want = append(want, name)
 		}
 	}

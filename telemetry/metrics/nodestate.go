@@ -11,19 +11,20 @@ import (
 // nodeState collects the metrics of the node as a whole and of its telemetry.
 type nodeState struct {
 	collector
-	metrics           *Metrics
-	version, revision string
+	metrics                   *Metrics
+	version, revision, nodeID string
 
 	build, config, ready, notAfter, lifetime sendFunc
 	recorded, limited, dropped, failures     sendFunc
-	disagreeing, refusals, console           sendFunc
+	disagreeing, refusals, console, node     sendFunc
 }
 
 func newNodeState(m *Metrics, c Config) *nodeState {
-	s := &nodeState{metrics: m, version: c.Version, revision: c.Revision}
+	s := &nodeState{metrics: m, version: c.Version, revision: c.Revision, nodeID: c.NodeID}
 	s.build = s.gauge("ticketing_build_info",
 		"Always 1, labeled with the program's version, its revision and the Go version that built it.", "version", "revision", "goversion")
 	s.config = s.gauge("ticketing_config_info", "Always 1, labeled with a hash of the active configuration.", "hash")
+	s.node = s.gauge("ticketing_node_info", "Always 1, labeled with the node's ID. Absent on a single server.", "id")
 	s.console = s.gauge("ticketing_console_info", "Always 1, labeled with the address at which people open the node's console.", "url")
 	s.disagreeing = s.gauge("ticketing_credentials_differing_members",
 		"Number of reachable members whose tokens, users or access rules differ from this node's. "+
@@ -67,6 +68,9 @@ func (s *nodeState) Collect(ch chan<- prometheus.Metric) {
 	s.config(ch, 1, hash)
 	if consoleURL != "" {
 		s.console(ch, 1, consoleURL)
+	}
+	if s.nodeID != "" {
+		s.node(ch, 1, s.nodeID)
 	}
 	s.ready(ch, boolValue(ready))
 	s.disagreeing(ch, float64(disagreeing))
