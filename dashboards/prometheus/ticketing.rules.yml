@@ -191,7 +191,12 @@ groups:
           runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingadmissionlimitreached
 
       - alert: TicketingAcquiresRejected
-        expr: job:ticketing_admission_rejections:rate2m / job:ticketing_acquires:rate2m > 0.05
+        # A call is one acquire, but each of its retries can be a rejection. So the rejections replace the busy calls in the total.
+        expr: |
+          job:ticketing_admission_rejections:rate2m / (
+            job:ticketing_acquires:rate2m + job:ticketing_admission_rejections:rate2m
+            - sum by (job) (rate(ticketing_acquires_total{outcome="busy"}[2m]))
+          ) > 0.05
         for: 5m
         labels:
           severity: critical
@@ -200,6 +205,17 @@ groups:
           description: "{{ $value | humanizePercentage }} of the acquires on {{ $labels.job }} have been rejected as busy for 5 minutes."
           runbook: /manual/RUNBOOK#ticketingacquiresrejected in the console, or monitoring/RUNBOOK.md in the bundle
           runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingacquiresrejected
+
+      - alert: TicketingLocksLost
+        # The metric excludes jobs, which have their own alerts, and holders that let a lease run out on purpose.
+        expr: sum by (job, prefix) (increase(ticketing_namespace_lost_locks_total[10m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Clients of {{ $labels.job }} have lost locks{{ if ne $labels.prefix `*` }} in {{ $labels.prefix }}{{ end }}"
+          description: "In the last 10 minutes, locks expired while their holders were still using them, so two clients may have worked at the same time. The leader's log names the keys and the clients."
+          runbook: /manual/RUNBOOK#ticketinglockslost in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketinglockslost
 
       - alert: TicketingNamespaceOverQuota
         expr: sum by (job, prefix, reason) (increase(ticketing_namespace_rejections_total{reason=~"lock_quota|waiter_quota"}[10m])) > 0

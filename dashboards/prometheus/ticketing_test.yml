@@ -209,13 +209,15 @@ tests:
     interval: 1m
     input_series:
       - {series: 'ticketing_acquires_total{job="ticketing", instance="a", outcome="granted"}', values: 0+540x40}
-      - {series: 'ticketing_acquires_total{job="ticketing", instance="a", outcome="busy"}', values: 0x5 0+60x34}
+      - {series: 'ticketing_acquires_total{job="ticketing", instance="a", outcome="busy"}', values: 0x5 0+6x34} # ten attempts each
       - {series: 'ticketing_admission_rejections_total{job="ticketing", instance="a", resource="waiters", reason="at_limit"}', values: 0x5 0+60x34}
       - {series: 'ticketing_acquires_total{job="few", instance="a", outcome="granted"}', values: 0+990x40}
+      - {series: 'ticketing_acquires_total{job="few", instance="a", outcome="busy"}', values: 0+10x40}
       - {series: 'ticketing_admission_rejections_total{job="few", instance="a", resource="keys", reason="at_limit"}', values: 0+10x40}
       - {series: 'ticketing_acquires_total{job="stops", instance="a", outcome="busy"}', values: 0+100x40}
       - {series: 'ticketing_admission_rejections_total{job="stops", instance="a", resource="acquires", reason="draining"}', values: 0+100x40}
       - {series: 'ticketing_acquires_total{job="idle", instance="a", outcome="granted"}', values: 0x40}
+      - {series: 'ticketing_acquires_total{job="idle", instance="a", outcome="busy"}', values: 0x40}
       - {series: 'ticketing_admission_rejections_total{job="idle", instance="a", resource="keys", reason="at_limit"}', values: 0x40}
     alert_rule_test:
       - {eval_time: 4m, alertname: TicketingAcquiresRejected, exp_alerts: []}
@@ -699,3 +701,30 @@ tests:
               description: "In the last 10 minutes, a client tried to use keys in this namespace with a client token that isn't allowed there."
               runbook: /manual/RUNBOOK#ticketingnamespacedenials in the console, or monitoring/RUNBOOK.md in the bundle
               runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingnamespacedenials
+
+  - name: one lost lock alerts its team, also after the leader has died, and leases that only run out don't
+    interval: 1m
+    input_series:
+      - {series: 'ticketing_namespace_lost_locks_total{job="ticketing", instance="a", prefix="a/*"}', values: 0x2 1 1 stale}
+      - {series: 'ticketing_namespace_lost_locks_total{job="ticketing", instance="b", prefix="a/*"}', values: 0x20}
+      - {series: 'ticketing_namespace_lost_locks_total{job="ticketing", instance="b", prefix="*"}', values: 0x5 1x14}
+      - {series: 'ticketing_namespace_lost_locks_total{job="ticketing", instance="b", prefix="b/*"}', values: 3x20}
+      - {series: 'ticketing_namespace_expiries_total{job="ticketing", instance="b", prefix="b/*"}', values: 3+100x20}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: TicketingLocksLost, exp_alerts: []}
+      - {eval_time: 17m, alertname: TicketingLocksLost, exp_alerts: []}
+      - eval_time: 8m
+        alertname: TicketingLocksLost
+        exp_alerts:
+          - exp_labels: {job: ticketing, prefix: "a/*", severity: warning}
+            exp_annotations:
+              summary: "Clients of ticketing have lost locks in a/*"
+              description: "In the last 10 minutes, locks expired while their holders were still using them, so two clients may have worked at the same time. The leader's log names the keys and the clients."
+              runbook: /manual/RUNBOOK#ticketinglockslost in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketinglockslost
+          - exp_labels: {job: ticketing, prefix: "*", severity: warning}
+            exp_annotations:
+              summary: "Clients of ticketing have lost locks"
+              description: "In the last 10 minutes, locks expired while their holders were still using them, so two clients may have worked at the same time. The leader's log names the keys and the clients."
+              runbook: /manual/RUNBOOK#ticketinglockslost in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketinglockslost
