@@ -143,7 +143,7 @@ namespace = [{prefix = "billing/"}, {prefix = "data/"}]
 webhook.receiver = [{name = "alerts", format = "alertmanager", url_file = %q}]
 metrics.max_job_keys = 100
 `, save(t, dir, "url", "http://"+alertmanager)))
-	startPrometheus(t, c.nodes, alertmanager)
+	startPrometheus(t, read(t, rulesFile), c.nodes, alertmanager)
 	want := map[string]string{"operations TicketingTest ": "firing"}
 	expect := func(key, status string) {
 		team, _, _ := strings.Cut(key, "/")

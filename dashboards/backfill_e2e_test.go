@@ -36,6 +36,7 @@ type fakeNode struct {
 	service      service.Stats
 	longestHeld  []service.Key
 	namespaces   []service.NamespaceUse
+	longestWaits map[string]time.Duration
 	jobs         metrics.Jobs
 	server       server.Stats
 	raft         replica.Stats
@@ -50,6 +51,7 @@ func newFakeNode(job, name string, c metrics.Config) *fakeNode {
 		Service:      func() service.Stats { return n.service },
 		LongestHeld:  func(int) []service.Key { return n.longestHeld },
 		Namespaces:   func() []service.NamespaceUse { return n.namespaces },
+		LongestWaits: func() map[string]time.Duration { return n.longestWaits },
 		Jobs:         func() metrics.Jobs { return n.jobs },
 		Server:       func() server.Stats { return n.server },
 		Replica:      func() replica.Stats { return n.raft },
@@ -78,7 +80,7 @@ type recording struct {
 
 func newRecording(t *testing.T) *recording {
 	r := &recording{queried: map[string]bool{"ticketing_console_info": true}}
-	for _, p := range panels(t) {
+	for _, p := range append(panels(t), panelsIn(t, releasedDir(t))...) {
 		for _, query := range p.targets {
 			for _, word := range name.FindAllString(query.Expr, -1) {
 				r.queried[word] = true

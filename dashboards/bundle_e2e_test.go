@@ -122,6 +122,7 @@ func TestThePrintedStepsMonitorTwoNewClusters(t *testing.T) {
 	b.start()
 
 	p.awaitClusters("ticketing-locks", "ticketing-shop")
+	p.awaitDocumentedQueries()
 	consoleURL := regexp.MustCompile(`https://[^/]+`) // the first URL in a README
 	p.awaitOneAlertEach("TicketingJobFailing", map[string]string{
 		"ticketing-locks": consoleURL.FindString(first.read("README.md")),
@@ -138,7 +139,7 @@ func TestThePrintedStepsMonitorTwoNewClusters(t *testing.T) {
 		"Waiters now":                     "1: blue",
 		"Waiters by namespace":            "all = 1",
 		"Locks that keep clients waiting": `.*; 1 \| Show in the console \| [\d.]+ (ms|s|mins?) \| 1`,
-		"Open incidents":                  `.*; invoices \| \* \| failing \| 1`,
+		"Open incidents":                  `.*; invoices \| no namespace \| failing \| 1`,
 		"Age of last backup":              "no backup: orange",
 	})
 

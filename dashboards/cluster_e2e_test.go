@@ -81,3 +81,17 @@ func (c *cluster) runJob(key string, exit int) {
 		return ""
 	})
 }
+
+// loseLock lets a lease expire, and releases the lock after another client has got it.
+func (c *cluster) loseLock(key string) {
+	c.t.Helper()
+	token, firstErr := c.command("acquire", key, "--lease", "1s").Output()
+	secondErr := c.command("acquire", key, "--wait", "60s").Run()
+	if firstErr != nil || secondErr != nil {
+		c.t.Fatal(firstErr, secondErr)
+	}
+	out, err := c.command("release", key, strings.TrimSpace(string(token))).CombinedOutput()
+	if !strings.Contains(string(out), "not current") {
+		c.t.Fatalf("the late release: %v\n%s", err, out)
+	}
+}

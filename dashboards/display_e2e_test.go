@@ -3,13 +3,16 @@
 package dashboards_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -19,8 +22,10 @@ import (
 // view has what a user selects at the top of a dashboard. The time range is the default, one hour.
 type view struct {
 	job        string
-	at         time.Time // the end of the time range
-	rateWindow string    // Grafana's $__rate_interval
+	at         time.Time     // the end of the time range
+	rateWindow string        // Grafana's $__rate_interval
+	step       time.Duration // between the points of a graph; the default is scrapeInterval
+	namespace  string        // empty for all
 }
 
 // answer has the results of a panel's queries by their IDs. Those of a graph are its last points.
@@ -33,7 +38,9 @@ type answer struct {
 // answer runs the queries of a panel.
 func (p *prometheus) answer(of panel, v view) answer {
 	p.t.Helper()
-	variables := strings.NewReplacer("$job", v.job, "$__rate_interval", v.rateWindow, "$__range", "1h")
+	escaped := strings.ReplaceAll(regexp.QuoteMeta(v.namespace), `\`, `\\`)
+	variables := strings.NewReplacer("$job", v.job, "$namespace", cmp.Or(escaped, ".*"),
+		"$__rate_interval", v.rateWindow, "$__interval", cmp.Or(v.step, scrapeInterval).String(), "$__range", "1h")
 	a := answer{of.dashboard, of.title, make(map[string][]sample)}
 	for _, query := range of.targets {
 		a.Results[query.RefID] = p.query(variables.Replace(query.Expr), v.at)
@@ -69,27 +76,37 @@ func (p *prometheus) console(job string, at time.Time) string {
 	return slices.Min(values)
 }
 
-// display is a running display.cjs. It serves a whole test, because Grafana's library is slow to load.
-type display struct {
-	t       *testing.T
+// script is a running display.cjs. All tests share it, because Grafana's library is slow to load.
+// It ends when the test process exits and so closes its input.
+type script struct {
+	sync.Mutex
 	answers *json.Encoder
 	texts   *json.Decoder
+}
+
+var sharedScript = sync.OnceValues(func() (*script, error) {
+	cmd := exec.Command("node", "display/display.cjs")
+	cmd.Stderr = os.Stderr
+	in, inErr := cmd.StdinPipe()
+	out, outErr := cmd.StdoutPipe()
+	return &script{answers: json.NewEncoder(in), texts: json.NewDecoder(out)}, errors.Join(inErr, outErr, cmd.Start())
+})
+
+// display is one test's use of the script.
+type display struct {
+	*script
+	t *testing.T
 }
 
 // startDisplay returns when the script has loaded the library.
 func startDisplay(t *testing.T) *display {
 	t.Helper()
 	testenv.NodePackages(t, "dashboards/display")
-	cmd := exec.CommandContext(t.Context(), "node", "display/display.cjs")
-	cmd.Stderr = t.Output()
-	in, inErr := cmd.StdinPipe()
-	out, outErr := cmd.StdoutPipe()
-	err := errors.Join(inErr, outErr, cmd.Start())
+	s, err := sharedScript()
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { cmd.Wait() }) // the end of the test's context kills it
-	d := &display{t, json.NewEncoder(in), json.NewDecoder(out)}
+	d := &display{s, t}
 	d.show([]answer{})
 	return d
 }
@@ -97,6 +114,8 @@ func startDisplay(t *testing.T) *display {
 // show returns the text that Grafana shows for each answer, with "; " between its lines.
 func (d *display) show(answers []answer) (shown []string) {
 	d.t.Helper()
+	d.Lock()
+	defer d.Unlock()
 	err := d.answers.Encode(answers)
 	if err != nil {
 		d.t.Fatal(err)

@@ -4,6 +4,7 @@ package dashboards_test
 
 import (
 	"fmt"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,16 +17,18 @@ import (
 )
 
 // This shows what the known load assumes: the provisioned scrapes, the rules, exemplars, the
-// metrics of a process, and what real leaders and followers report.
+// metrics of a process, and what real leaders and followers report. A second Prometheus has the rules of 0.6.0.
 func TestPanelsShowARealCluster(t *testing.T) {
 	need.Tool(t, "prometheus")
 	grafana := startDisplay(t)
 	c := startCluster(t)
-	p := startPrometheus(t, c.nodes)
+	p := startPrometheus(t, read(t, rulesFile), c.nodes)
+	releasedRules := read(t, filepath.Join(releasedDir(t), rulesFile))
+	notUpgraded := startPrometheus(t, releasedRules, c.nodes)
 	c.runJob("invoices", 3)
 	c.runJob("payroll", 3)
 	const onThreeNodes = `(\S+ = [\d.]+(%| MiB)(; |$)){3}`
-	const incidents = `.*; invoices \| \* \| failing \| 1; payroll \| \* \| failing \| 1`
+	const incidents = `.*; invoices \| no namespace \| failing \| 1; payroll \| no namespace \| failing \| 1`
 	p.awaitPanels(grafana, map[string]string{
 		"Open incidents":          incidents,
 		"Firing alerts":           `.*TicketingJobFailing \| warning \| invoices .*TicketingJobFailing \| warning \| payroll .*`,
@@ -34,15 +37,18 @@ func TestPanelsShowARealCluster(t *testing.T) {
 		"Tolerated failures":      "1: green",
 		"Certificates expire in":  ".*: green",
 		"Nodes":                   `node \| .* \| uptime(; [^;]* (s|mins?)){3}`,
+		"Follower lag":            `(\S+:\d+ = \d+(; |$)){2}`,
 		"CPU":                     onThreeNodes,
 		"Memory":                  onThreeNodes,
 		"File descriptors in use": onThreeNodes,
 	})
-	await(t, func() string { return p.unhealthyRules(len(alerts(t))) })
+	p.awaitWorkingRules(read(t, rulesFile))
+	notUpgraded.awaitWorkingRules(releasedRules)
 	testenv.Await(t, "an exemplar with a trace ID", func() bool {
 		return p.hasExemplars(`ticketing_acquire_wait_seconds_bucket{outcome="granted"}`)
 	})
 	p.awaitAlerts("TicketingJobFailing")
+	notUpgraded.awaitAlerts("TicketingJobFailing")
 
 	var leaders []sample
 	testenv.Await(t, "a leader", func() bool {
@@ -52,6 +58,7 @@ func TestPanelsShowARealCluster(t *testing.T) {
 	isLeader := func(n *testcluster.Node) bool { return n.Admin == leaders[0].Metric["instance"] }
 	c.nodes[slices.IndexFunc(c.nodes, isLeader)].Kill()
 	p.awaitAlerts("TicketingQuorumAtRisk", "TicketingScrapeDown")
+	notUpgraded.awaitAlerts("TicketingQuorumAtRisk", "TicketingScrapeDown")
 	p.awaitPanels(grafana, map[string]string{
 		"Open incidents":     incidents,
 		"Worst alert":        "critical: red",
@@ -66,9 +73,11 @@ func TestPanelsShowARealSingleServer(t *testing.T) {
 	need.Tool(t, "prometheus")
 	grafana := startDisplay(t)
 	c := startConfigured(t, "")
-	p := startPrometheus(t, c.nodes)
+	p := startPrometheus(t, read(t, rulesFile), c.nodes)
 	c.runJob("invoices", 3)
 	p.awaitAlerts("TicketingJobFailing")
+	c.loseLock("checkout")
+	p.awaitAlerts("TicketingLocksLost")
 	p.awaitPanels(grafana, map[string]string{
 		"Jobs with an incident": "1: orange",
 		"Worst alert":           "warning: orange",
@@ -89,7 +98,7 @@ func (p *prometheus) awaitPanels(grafana *display, patterns map[string]string) {
 	await(p.t, func() string {
 		var answers []answer
 		for _, one := range of {
-			answers = append(answers, p.answer(one, view{job: p.job, at: time.Now(), rateWindow: "8s"}))
+			answers = append(answers, p.answer(one, view{job: p.job, at: time.Now(), rateWindow: "8s", step: time.Second}))
 		}
 		var wrong []string
 		var remaining []panel

@@ -27,20 +27,22 @@ const (
 
 // The timeline of the cluster.
 const (
-	clientsStart   = 10 * time.Minute // until then it is idle; data/etl acquires its lock
-	waiterArrives  = longHoldEnds - 69*time.Second
-	jobsFail       = 30 * time.Minute
-	snapshotsDue   = 40 * time.Minute
-	backupIsStored = 50 * time.Minute
-	longHoldEnds   = clientsStart + 65*time.Minute
-	leaderDies     = 78 * time.Minute // the pod of a stays Pending, and b is elected
-	podReturns     = 81 * time.Minute // a starts with a new version
-	firstHTTPError = 83 * time.Minute
-	leaderHides    = 85 * time.Minute // b still leads, but can't be scraped
-	quorumIsLost   = 88 * time.Minute // b and c die
-	allDie         = 91 * time.Minute
-	targetsVanish  = 94 * time.Minute
-	loadEnds       = 97 * time.Minute
+	clientsStart     = 10 * time.Minute // until then it is idle; data/etl acquires its lock
+	waiterArrives    = longHoldEnds - 69*time.Second
+	jobsFail         = 30 * time.Minute
+	snapshotsDue     = 40 * time.Minute
+	backupIsStored   = 50 * time.Minute
+	standbyTakesOver = 55 * time.Minute
+	waitersSpike     = 60 * time.Minute // for one scrape
+	longHoldEnds     = clientsStart + 65*time.Minute
+	leaderDies       = 78 * time.Minute // the pod of a stays Pending, and b is elected
+	podReturns       = 81 * time.Minute // a starts with a new version
+	firstHTTPError   = 83 * time.Minute
+	leaderHides      = 85 * time.Minute // b still leads, but can't be scraped
+	quorumIsLost     = 88 * time.Minute // b and c die
+	allDie           = 91 * time.Minute
+	targetsVanish    = 94 * time.Minute
+	loadEnds         = 97 * time.Minute
 )
 
 // The resource usage of each process.
@@ -91,7 +93,7 @@ func playKnownLoad(t *testing.T) *knownLoad {
 }
 
 func newMember(name, version string) *fakeNode {
-	return newFakeNode(clusterJob, name, metrics.Config{Clustered: true, Version: version, Revision: "abc"})
+	return newFakeNode(clusterJob, name, metrics.Config{Clustered: true, NodeID: "id-" + name, Version: version, Revision: "abc"})
 }
 
 func (l *knownLoad) now() time.Duration { return time.Since(l.start) }
@@ -117,6 +119,8 @@ func (l *knownLoad) playEvents() {
 		l.a.SnapshotStored(2*time.Second, nil)
 		l.b.SnapshotStored(4*time.Second, nil)
 		l.c.SnapshotStored(time.Second, errors.New("disk full"))
+	case standbyTakesOver:
+		acquire(l.a, 1, service.AcquireEvent{Result: service.AcquireGranted, Token: 1, Waited: 45 * time.Minute, StoodBy: true, Namespace: data})
 	case longHoldEnds:
 		release(l.a, 1, data, service.End{Held: longHoldEnds - clientsStart})
 		acquire(l.a, 1, service.AcquireEvent{Result: service.AcquireGranted, Token: 1, Waited: longHoldEnds - waiterArrives, Namespace: data})
@@ -180,8 +184,8 @@ func (l *knownLoad) playLocks(leader *fakeNode) {
 	release(leader, 1, billing, service.End{Held: held, Forced: true})
 	for range 2 {
 		leader.LeaseEnded(&service.LeaseEvent{End: service.End{Held: held, Expired: true}, Namespace: billing})
-		leader.Release(&service.ReleaseEvent{}) // its holder comes too late
 	}
+	leader.Release(&service.ReleaseEvent{Late: &service.LateRequest{First: true, Namespace: billing}}) // one of their holders returns
 }
 
 // playConnections plays one second of connections, HTTP requests and traces.
@@ -241,8 +245,14 @@ func (l *knownLoad) setFollower(n *fakeNode) {
 	if l.leader == nil {
 		n.raft.State, n.raft.HasLeader, n.raft.LastContact = replica.Candidate, false, l.now()-quorumIsLost
 	}
+	if l.now() == podReturns && n != l.leader { // a is opening its data, and the disk of c fails for a moment
+		n.raft.State = replica.Stopped
+	}
+	if time.Since(n.started) > 0 {
+		n.raft.LeaderChanges = 1
+	}
 
-	n.service, n.jobs = service.Stats{}, metrics.Jobs{}
+	n.service, n.jobs, n.longestWaits = service.Stats{}, metrics.Jobs{}, nil
 	for _, gate := range []service.Gate{service.GateAcquires, service.GateKeys, service.GateWaiters} {
 		n.service.Gates[gate].Limit = 100
 	}
@@ -264,9 +274,11 @@ func (l *knownLoad) setLeader(n *fakeNode) {
 	if l.a.noTarget {
 		n.raft.HealthyVoters = 2
 	}
-	n.raft.Peers = []replica.PeerLag{{ID: "c", Lag: 40}}
+	n.raft.Peers = []replica.PeerLag{{ID: "id-c", Lag: 40}}
 	if n == l.a {
-		n.raft.Peers = append(n.raft.Peers, replica.PeerLag{ID: "b"})
+		n.raft.Peers = append(n.raft.Peers, replica.PeerLag{ID: "id-b"})
+	} else if l.a.noTarget {
+		n.raft.Peers = append(n.raft.Peers, replica.PeerLag{ID: "id-a", Lag: 900}, replica.PeerLag{ID: "never-scraped", Lag: 7})
 	}
 
 	n.jobs = metrics.Jobs{Known: true, MaxKeys: 3, Prefixes: []string{billing.Prefix, data.Prefix}, Evaluated: []*jobs.Status{}}
@@ -277,11 +289,16 @@ func (l *knownLoad) setLeader(n *fakeNode) {
 	n.server.Connections = 800
 
 	n.service.Held, n.service.Cooling, n.service.Waiters, n.service.LongestQueue = 21, 2, 6, 4
-	n.service.OldestWait, n.service.Overdue = 3*time.Second, 500*time.Millisecond
+	n.service.OldestWait, n.service.Overdue = l.now()-clientsStart, 500*time.Millisecond // the oldest is a standby
+	n.longestWaits = map[string]time.Duration{billing.Prefix: 3 * time.Second}
 	n.service.Gates[service.GateAcquires].Use = 1
 	n.service.Gates[service.GateKeys].Use = 23
 	n.service.Gates[service.GateWaiters].Use = 6
 	n.namespaces[0].Locks, n.namespaces[1].Waiters = 10, 4
+	if l.now() == waitersSpike {
+		n.service.Waiters, n.service.Gates[service.GateWaiters].Use, n.namespaces[1].Waiters = 90, 90, 20
+		acquire(n, 45, service.AcquireEvent{Result: service.AcquireBusy, Refused: service.RefusedWaiters})
+	}
 
 	n.longestHeld = []service.Key{{HeldFor: 2 * time.Second}}
 	if l.now() >= podReturns { // eight elected leaders, one of them with a standby
@@ -290,7 +307,7 @@ func (l *knownLoad) setLeader(n *fakeNode) {
 	}
 	if l.now() < longHoldEnds {
 		n.longestHeld = []service.Key{{HeldFor: l.now() - clientsStart, Waiters: 4}, {HeldFor: 2 * time.Second}}
-		n.service.OldestWait = max(n.service.OldestWait, l.now()-waiterArrives)
+		n.longestWaits[data.Prefix] = max(0, l.now()-waiterArrives)
 	}
 }
 

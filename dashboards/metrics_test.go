@@ -3,14 +3,12 @@ package dashboards_test
 import (
 	"encoding/json"
 	"fmt"
-	"io/fs"
 	"maps"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/ticketing-io/ticketing/dashboards"
 )
 
 // panel has the parts of a dashboard's panel that the tests need.
@@ -28,18 +26,17 @@ type target struct{ RefID, Expr string }
 // name is how the runbook and the tests name a panel.
 func (p panel) name() string { return p.page + ": " + p.title }
 
-// panels returns the panels of all embedded dashboards.
-func panels(t *testing.T) (list []panel) {
+// panels returns the panels of all dashboards.
+func panels(t *testing.T) []panel { return panelsIn(t, ".") }
+
+// panelsIn returns the panels in any version's copy of this directory.
+func panelsIn(t *testing.T, dir string) (list []panel) {
 	t.Helper()
-	files, err := fs.Glob(dashboards.Files, "grafana/*.json")
+	files, err := filepath.Glob(filepath.Join(dir, "grafana/*.json"))
 	if err != nil || len(files) != 4 {
 		t.Fatalf("dashboards %v, %v", files, err)
 	}
 	for _, file := range files {
-		text, err := dashboards.Files.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
 		var d struct {
 			Title  string
 			Panels []struct {
@@ -47,7 +44,7 @@ func panels(t *testing.T) (list []panel) {
 				Targets     []target
 			}
 		}
-		if err := json.Unmarshal(text, &d); err != nil {
+		if err := json.Unmarshal([]byte(read(t, file)), &d); err != nil {
 			t.Fatal(err)
 		}
 		for _, p := range d.Panels {

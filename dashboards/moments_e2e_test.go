@@ -9,11 +9,16 @@ import "time"
 type moment struct {
 	name, job string
 	at        time.Duration
+	step      time.Duration // see view
+	namespace string
 	shows     map[string]string // by the title of the panel
 	blank     []string          // the dashboards whose other panels must have no data
 }
 
-var moments = []moment{idle, busy, afterLongHold, podPending, afterRestart, leaderNotScraped, noQuorum, allDown, noTargets, singleServer}
+var moments = []moment{
+	idle, idleTeam, afterTakeover, zoomedOut, zoomedIn, busy, oneTeam, outsideNamespaces, afterLongHold, podPending, restarting, afterRestart,
+	leaderNotScraped, noQuorum, allDown, noTargets, singleServer,
+}
 
 var (
 	aboutLocks    = []string{"Overview", "Contention and limits"}
@@ -38,6 +43,8 @@ var idle = moment{name: "idle", job: clusterJob, at: 5 * time.Minute, shows: map
 	"Firing alerts":                   "alert; none",
 	"Acquires by outcome":             "none = 0 /s",
 	"Wait time of granted acquires":   "no cells",
+	"Failed acquires":                 "none = 0%",
+	"Wait time percentiles":           "no data",
 	"Longest-held locks":              "rank | held for; none | 0 s",
 	"Rejected acquires":               "none = 0 /s",
 	"Rejections by namespace":         "none = 0 /s",
@@ -70,12 +77,12 @@ var busy = moment{name: "busy", job: clusterJob, at: 74 * time.Minute, shows: ma
 
 	"Open incidents": lines( // three may have a name
 		"job key | namespace | state | jobs",
-		"backup | * | overdue | 1",
+		"backup | no namespace | overdue | 1",
 		"billing/invoices | billing/* | failing | 1",
 		"billing/payroll | billing/* | failing | 1",
 		"– | data/* | late | 2",
 	),
-	"Incidents over time": "* backup = 1; billing/* billing/invoices = 1; billing/* billing/payroll = 1; data/* = 2",
+	"Incidents over time": "backup = 1; billing/invoices = 1; billing/payroll = 1; data/* = 2",
 	"Last success of each job": lines(
 		"job key | state | succeeded ago | took | running for",
 		"(raise metrics.max_job_keys to list all jobs) | – | – | – | –",
@@ -83,13 +90,24 @@ var busy = moment{name: "busy", job: clusterJob, at: 74 * time.Minute, shows: ma
 		"billing/payroll | failing | 1.40 hours | 42 s | –",
 		"data/etl | running | – | – | 1.07 hours", // 64 minutes
 	),
-	"Failed runs":                   "namespace | outcome | runs; * | timed_out | 1; billing/* | failed | 3",
+	"Failed runs":                   "namespace | outcome | runs; billing/* | failed | 3; no namespace | timed_out | 1",
 	"Jobs by state":                 "failing = 2; late = 2; overdue = 1; running = 1",
 	"Firing alerts":                 twoJobsFail,
 	"Ready":                         "a = ready: green; b = ready: green; c = ready: green",
 	"Acquires by outcome":           "busy = 3 /s; granted = 10 /s; rejected = 1 /s; timeout = 2 /s",
 	"Wait time of granted acquires": "10 ms to 25 ms = 10 /s",
 	"How grants end":                "expired = 2 /s; forced = 1 /s; released = 7 /s",
+
+	"Failed acquires":              "busy = 18.8%; rejected = 6.25%; timeout = 12.5%", // of 16
+	"Expired and lost locks":       "expired = 2 /s; lost = 1 /s",
+	"Failed acquires by namespace": "billing/* = 3 /s; data/* = 3 /s",
+	"Lost locks by namespace":      "billing/* = 1 /s",
+
+	// Prometheus interpolates within a bucket: 10 to 25 ms for the waits, 1 to 2.5 s for the holds, and 100 to 250 ms for the slow fsyncs.
+	"Wait time percentiles": "median = 17.5 ms; p90 = 23.5 ms; p99 = 24.9 ms",
+	"p99 wait by namespace": "billing/* = 24.9 ms",
+	"Hold time percentiles": "median = 1.75 s; p90 = 2.35 s; p99 = 2.49 s",
+	"p99 fsync time":        "a = 2.49 ms; b = 2.49 ms; c = 220 ms",
 
 	"Waiters":       "all = 6; longest queue = 4",
 	"Oldest waiter": "age = 9 s; overdue = 500 ms",
@@ -101,21 +119,21 @@ var busy = moment{name: "busy", job: clusterJob, at: 74 * time.Minute, shows: ma
 	),
 	"Hold time":               "1 s to 2.50 s = 10 /s",
 	"Use of admission limits": "acquires = 1%; keys = 23%; waiters = 6%",
-	"Rejected acquires":       "key_limit waiters = 3 /s; lock_quota = 1 /s",
+	"Rejected acquires":       "lock quota reached = 1 /s; one key's queue is full (key_limit) = 3 /s",
 	"Grants by namespace":     "billing/* = 10 /s",
 	"Mean wait by namespace":  "billing/* = 20 ms",
 	"Mean hold by namespace":  "billing/* = 2 s",
-	"Quota use by namespace":  "billing/* locks = 100%; data/* waiters = 20%",
-	"Rejections by namespace": "billing/* lock_quota = 1 /s; data/* busy = 3 /s",
-	"Denials by namespace":    "data/* observe = 1 /s",
+	"Quota use by namespace":  "billing/* – locks = 100%; data/* – waiters = 20%",
+	"Rejections by namespace": "billing/* – lock_quota = 1 /s; data/* – busy = 3 /s",
+	"Denials by namespace":    "data/* – observe = 1 /s",
 
 	"Tolerated failures":     "1: green",
 	"Certificates expire in": "4.95 days: orange", // 5 days less 74 minutes
 	"Nodes": lines(
-		"node | version | revision | configuration | uptime",
-		"a | 0.5.0 | abc | 12e4 | 1.23 hours",
-		"b | 0.5.0 | abc | 12e4 | 1.23 hours",
-		"c | 0.5.0 | abc | 12e4 | 1.23 hours",
+		"node | ID | version | revision | configuration | uptime",
+		"a | id-a | 0.5.0 | abc | 12e4 | 1.23 hours",
+		"b | id-b | 0.5.0 | abc | 12e4 | 1.23 hours",
+		"c | id-c | 0.5.0 | abc | 12e4 | 1.23 hours",
 	),
 	"Raft state":               "a = leader: green; b = follower: blue; c = follower: blue",
 	"Term":                     "a = 7; b = 7; c = 7",
@@ -134,6 +152,53 @@ var busy = moment{name: "busy", job: clusterJob, at: 74 * time.Minute, shows: ma
 	"Closed connections":      "auth_failed = 1 /s; client_closed = 2 /s",
 	"HTTP answers":            "held = 1 /s; ok = 2 /s",
 	"Lost telemetry":          "dropped spans = 5 /s; dropped traces = 2 /s; failed exports = 1 /s",
+}}
+
+// The only grant in data/ went to a standby. Prometheus doesn't extrapolate a counter below 0, so a first event is 46/45 in 60 s.
+var afterTakeover = moment{name: "after a takeover", job: clusterJob, at: standbyTakesOver + scrapeInterval, shows: map[string]string{
+	"Grants by namespace":    "billing/* = 10 /s; data/* = 0.0170 /s",
+	"Mean wait by namespace": busy.shows["Mean wait by namespace"],
+	"p99 wait by namespace":  busy.shows["p99 wait by namespace"],
+	"Oldest waiter":          "age = 3 s; overdue = 500 ms",
+}}
+
+// The spike lies between two points of a graph.
+var zoomedOut = moment{name: "zoomed out", job: clusterJob, at: waitersSpike + 2*scrapeInterval, step: time.Minute, shows: map[string]string{
+	"Waiters now":             "6: blue",
+	"Waiters":                 "all = 90; longest queue = 4",
+	"Waiters by namespace":    "all = 90; data/* = 20",
+	"Use of admission limits": "acquires = 1%; keys = 23%; waiters = 90%",
+	"Quota use by namespace":  "billing/* – locks = 100%; data/* – waiters = 100%",
+	"Rejected acquires":       busy.shows["Rejected acquires"] + "; too many waiters (at_limit) = 0.767 /s", // 45 first events
+}}
+
+// The graph's last step has no scrape.
+var zoomedIn = moment{name: "zoomed in", job: clusterJob, at: busy.at + 5*time.Second, step: time.Second, shows: map[string]string{
+	"Waiters": busy.shows["Waiters"],
+	"Ready":   busy.shows["Ready"],
+}}
+
+var oneTeam = moment{name: "one team", job: clusterJob, at: busy.at, namespace: "billing/*", shows: map[string]string{
+	"Acquires by outcome":    "granted = 10 /s; rejected = 1 /s; timeout = 2 /s",
+	"Failed acquires":        "rejected = 7.69%; timeout = 15.4%", // of 13
+	"Wait time percentiles":  busy.shows["Wait time percentiles"],
+	"Expired and lost locks": busy.shows["Expired and lost locks"],
+	"Jobs":                   "2: blue",
+	"Incidents over time":    "billing/invoices = 1; billing/payroll = 1",
+	"Denials by namespace":   "none = 0 /s",
+}}
+
+// The selector's entry * doesn't select everything.
+var outsideNamespaces = moment{name: "outside the namespaces", job: clusterJob, at: busy.at, namespace: "*", shows: map[string]string{
+	"Acquires by outcome":    "none = 0 /s",
+	"Expired and lost locks": "expired = 0 /s; lost = 0 /s",
+	"Jobs by state":          "overdue = 1",
+}}
+
+var idleTeam = moment{name: "an idle team", job: clusterJob, at: idle.at, namespace: "data/*", shows: idle.shows}
+
+var restarting = moment{name: "a node restarts", job: clusterJob, at: podReturns, shows: map[string]string{
+	"Raft state": "a = starting: grey; b = leader: green; c = stopped: red",
 }}
 
 // A hold of 65 minutes has ended, and with it a wait of 69 s. One event in the 45 s between four scrapes is 0.0222 /s.
@@ -156,14 +221,14 @@ var podPending = moment{name: "a pod is Pending", job: clusterJob, at: leaderDie
 	"Jobs with an incident": "5: orange",
 	"Nodes not ready":       "1: red",
 	"Leader":                "serving: green",
-	"Failed runs":           "namespace | outcome | runs; * | timed_out | 1; billing/* | failed | 4",
+	"Failed runs":           "namespace | outcome | runs; billing/* | failed | 4; no namespace | timed_out | 1",
 	"Ready":                 "b = ready: green; c = ready: green",
 	"Acquires by outcome":   busy.shows["Acquires by outcome"],
 	"Waiters":               busy.shows["Waiters"],
 	"Tolerated failures":    "none: orange",
 	"Raft state":            "b = leader: green; c = follower: blue",
 	"Term":                  "b = 8; c = 8",
-	"Follower lag":          "c = 40",
+	"Follower lag":          "a = 900; c = 40; never-scraped = 7",
 }}
 
 // The counters of a have begun again at 0. A series of c has begun at 6, in the last minute.
@@ -178,10 +243,10 @@ var afterRestart = moment{name: "after a restart", job: clusterJob, at: firstHTT
 	"Snapshots":       busy.shows["Snapshots"],
 	"HTTP answers":    "held = 1 /s; ok = 2 /s; unauthorized = 0.100 /s",
 	"Nodes": lines(
-		"node | version | revision | configuration | uptime",
-		"a | 0.5.1 | abc | 12e4 | 2.27 mins", // 136 s
-		"b | 0.5.0 | abc | 12e4 | 1.39 hours",
-		"c | 0.5.0 | abc | 12e4 | 1.39 hours",
+		"node | ID | version | revision | configuration | uptime",
+		"a | id-a | 0.5.1 | abc | 12e4 | 2.27 mins", // 136 s
+		"b | id-b | 0.5.0 | abc | 12e4 | 1.39 hours",
+		"c | id-c | 0.5.0 | abc | 12e4 | 1.39 hours",
 	),
 }}
 
@@ -232,16 +297,16 @@ var singleServer = moment{name: "single server", job: singleJob, at: busy.at, bl
 	"Worst alert":              "no data: grey", // without rules
 	"Nodes not ready":          "none: green",
 	"Leader":                   "single server: blue",
-	"Open incidents":           "namespace | state | jobs; * | failing | 2; * | late | 2; * | overdue | 1",
+	"Open incidents":           "namespace | state | jobs; no namespace | failing | 2; no namespace | late | 2; no namespace | overdue | 1",
 	"Last success of each job": "job key; (raise metrics.max_job_keys to list all jobs)",
 	"Firing alerts":            "no data",
 	"Acquires by outcome":      "granted = 1 /s",
 	"Hold time":                "500 ms to 1 s = 1 /s",
 	"Age of last backup":       "in memory: blue",
 	"Waiters by namespace":     "all = 0",
-	"Grants by namespace":      "* = 1 /s",
-	"Mean wait by namespace":   "* = 1 ms",
-	"Mean hold by namespace":   "* = 1 s",
+	"Grants by namespace":      "no namespace = 1 /s",
+	"Mean wait by namespace":   "no namespace = 1 ms",
+	"Mean hold by namespace":   "no namespace = 1 s",
 	"Quota use by namespace":   "no quota is set = 0%",
 	"Rejections by namespace":  "none = 0 /s",
 	"Denials by namespace":     "none = 0 /s",

@@ -3,6 +3,7 @@
 package dashboards_test
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -23,8 +24,7 @@ func TestPanelsShowTheKnownLoad(t *testing.T) {
 	var answers []answer
 	checked := make(map[string]bool) // the queries for which a value other than 0 was compared
 	for _, m := range moments {
-		// One second after a scrape, no sample is on the edge of a range, where Prometheus 2 and 3 differ.
-		v := view{job: m.job, at: load.start.Add(m.at + time.Second), rateWindow: (4 * scrapeInterval).String()}
+		v := m.view(load.start)
 		for _, one := range panels(t) {
 			want := m.expected(one)
 			if want == "" {
@@ -36,6 +36,12 @@ func TestPanelsShowTheKnownLoad(t *testing.T) {
 				checked[one.name()+id] = checked[one.name()+id] || slices.ContainsFunc(samples, isNotZero)
 			}
 		}
+	}
+
+	for _, one := range panelsIn(t, releasedDir(t)) {
+		want := cmp.Or(releasedShows[one.title], busy.shows[one.title])
+		comparisons = append(comparisons, comparison{"the released dashboards", one.name(), want})
+		answers = append(answers, p.answer(one, busy.view(load.start)))
 	}
 
 	for i, got := range grafana.show(answers) {
@@ -67,6 +73,11 @@ func TestPanelsShowTheKnownLoad(t *testing.T) {
 }
 
 func isNotZero(s sample) bool { return s.Value[1] != "0" }
+
+// view returns the moment's selection. One second after a scrape, no sample is on the edge of a range, where Prometheus 2 and 3 differ.
+func (m moment) view(start time.Time) view {
+	return view{job: m.job, at: start.Add(m.at + time.Second), rateWindow: (4 * scrapeInterval).String(), step: m.step, namespace: m.namespace}
+}
 
 // expected returns what a panel must show, or "" if it isn't compared.
 func (m moment) expected(p panel) string {

@@ -48,7 +48,7 @@ type prometheus struct {
 
 // startPrometheus starts Prometheus with the provisioned configuration, but with shorter intervals
 // and the nodes as its targets. Native histograms are on, which must not empty any panel.
-func startPrometheus(t *testing.T, nodes []*testcluster.Node, alertmanagers ...string) *prometheus {
+func startPrometheus(t *testing.T, rules string, nodes []*testcluster.Node, alertmanagers ...string) *prometheus {
 	t.Helper()
 	dir := t.TempDir()
 	config := strings.NewReplacer("15s", tick, "5s", tick).Replace(read(t, "provisioning/prometheus.yml"))
@@ -64,7 +64,7 @@ func startPrometheus(t *testing.T, nodes []*testcluster.Node, alertmanagers ...s
 	if alertmanagers != nil {
 		config += fmt.Sprintf("\nalerting: {alertmanagers: [{static_configs: [{targets: %q}]}]}\n", alertmanagers)
 	}
-	save(t, dir, "ticketing.rules.yml", hastened(read(t, rulesFile)))
+	save(t, dir, "ticketing.rules.yml", hastened(rules))
 	return runPrometheus(t, dir, config, "--enable-feature=exemplar-storage,native-histograms")
 }
 

@@ -16,6 +16,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 const monitoringPage = "../docs/observe/monitoring.md"
@@ -107,6 +108,19 @@ func (p existingPrometheus) awaitOneAlertEach(name string, consoles map[string]s
 		}
 		return ""
 	})
+}
+
+// awaitDocumentedQueries waits until each of the manual's example queries has a result for the keys outside all namespaces.
+func (p existingPrometheus) awaitDocumentedQueries() {
+	p.t.Helper()
+	_, rest, found := strings.Cut(read(p.t, monitoringPage), "```promql\n")
+	if !found {
+		p.t.Fatal("the page has no queries")
+	}
+	queries, _, _ := strings.Cut(rest, "```")
+	for query := range strings.Lines(strings.ReplaceAll(queries, "order:*", "*")) {
+		testenv.Await(p.t, "a result of "+query, func() bool { return len(p.query(query, time.Now())) == 1 })
+	}
 }
 
 func parseYAML[T any](t *testing.T, text string) (value T) {

@@ -50,7 +50,9 @@ function series({ type, targets, fieldConfig }, results) {
   const text = type === 'state-timeline' ? withColor : formattedValueToString;
   return targets.flatMap((target) => results[target.refId].map((sample) => {
     const legend = target.legendFormat.replace(/\{\{(\w+)\}\}/g, (_, label) => sample.metric[label] ?? '');
-    return `${legend.trim()} = ${text(format(fieldConfig.defaults, number(sample)))}`;
+    const properties = fieldConfig.overrides.filter(({ matcher }) => matcher.options === legend).flatMap((override) => override.properties);
+    const name = properties.find(({ id }) => id === 'displayName')?.value ?? legend.trim();
+    return `${name} = ${text(format(fieldConfig.defaults, number(sample)))}`;
   })).sort();
 }
 

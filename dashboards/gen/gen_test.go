@@ -215,7 +215,7 @@ func TestQueriesUseTheSelection(t *testing.T) {
 		for _, v := range d.Templating.List {
 			variables = append(variables, v.Name)
 		}
-		if want := []string{"datasource", "job", "console"}; !slices.Equal(variables, want) {
+		if want := []string{"datasource", "job", "console", "namespace"}; !slices.Equal(variables, want) {
 			t.Errorf("%s: variables %v, want %v", name, variables, want)
 		}
 		for _, p := range panels(d) {
@@ -253,10 +253,13 @@ func TestNumbersAndTablesUseInstantQueries(t *testing.T) {
 	}
 }
 
+// question returns a heading without the selected namespace.
+func question(row *dashboard.RowPanel) string { return strings.TrimSuffix(*row.Title, ofSelection) }
+
 func TestHeadingsAreQuestions(t *testing.T) {
 	for name, d := range committed(t) {
 		for _, p := range d.Panels {
-			if p.RowPanel != nil && !strings.HasSuffix(*p.RowPanel.Title, "?") {
+			if p.RowPanel != nil && !strings.HasSuffix(question(p.RowPanel), "?") {
 				t.Errorf("%s: heading is not a question: %s", name, *p.RowPanel.Title)
 			}
 		}
@@ -328,7 +331,7 @@ func TestPanelsKeepTheirReleasedIDs(t *testing.T) {
 	for _, d := range committed(t) {
 		for _, p := range d.Panels {
 			if p.RowPanel != nil {
-				current[fmt.Sprintf("%s %d %s", *d.Uid, p.RowPanel.Id, *p.RowPanel.Title)] = true
+				current[fmt.Sprintf("%s %d %s", *d.Uid, p.RowPanel.Id, question(p.RowPanel))] = true
 			} else {
 				current[fmt.Sprintf("%s %d %s", *d.Uid, *p.Panel.Id, *p.Panel.Title)] = true
 			}
@@ -358,11 +361,62 @@ func TestTheFirstScreenAnswersTheFirstQuestions(t *testing.T) {
 		"Are all nodes up?":         "Nodes not ready",
 		"Who waits?":                "Waiters by namespace",
 		"Which lock is stuck?":      "Locks that keep clients waiting",
-		"Which job failed?":         "Open incidents",
+		"Has a job failed?":         "Jobs with an incident",
+		"How busy is it?":           "Acquires by outcome",
+		"Do acquires fail?":         "Failed acquires",
+		"How long do clients wait?": "Wait time percentiles",
+		"Was a lock lost?":          "Expired and lost locks",
 		"Is there a recent backup?": "Age of last backup",
 	} {
 		if !slices.Contains(visible, title) {
 			t.Errorf("%s The panel %q is not on the first screen", question, title)
+		}
+	}
+}
+
+func TestHeadingsSayWhereTheNamespaceSelectorApplies(t *testing.T) {
+	for name, d := range committed(t) {
+		want := false
+		for _, p := range d.Panels {
+			if p.RowPanel != nil {
+				want = strings.HasSuffix(*p.RowPanel.Title, ofSelection)
+				continue
+			}
+			for _, target := range p.Panel.Targets {
+				if got := strings.Contains(target.(*prometheus.Dataquery).Expr, selected); got != want {
+					t.Errorf("%s: %s: follows the selector: got %v, want %v", name, *p.Panel.Title, got, want)
+				}
+			}
+		}
+	}
+}
+
+func TestGraphsOfGaugesKeepTheirPeaks(t *testing.T) {
+	for name, d := range committed(t) {
+		for _, p := range panels(d) {
+			if p.Type != "timeseries" || *p.Title == "Jobs by state" { // its bars must add up to the number of jobs
+				continue
+			}
+			for _, target := range p.Targets {
+				expr := target.(*prometheus.Dataquery).Expr
+				if !strings.Contains(expr, "rate(") && !strings.Contains(expr, "max_over_time(") {
+					t.Errorf("%s: %s reads only one sample per step", name, *p.Title)
+				}
+			}
+		}
+	}
+}
+
+func TestAxesFromZeroHaveAHeightForZeros(t *testing.T) {
+	for name, d := range all() {
+		for _, p := range panels(d) {
+			if p.Type != "timeseries" || p.FieldConfig.Defaults.Min == nil {
+				continue
+			}
+			top := p.FieldConfig.Defaults.Custom.(*timeseries.FieldConfig).AxisSoftMax
+			if top == nil || *top == 0 {
+				t.Errorf("%s: %s: add its unit to shortestAxis", name, *p.Title)
+			}
 		}
 	}
 }

@@ -13,7 +13,7 @@ const linkLabel = "link"
 
 // stuckLocks is the overview's section about waiters and the locks that they wait for.
 func stuckLocks() []*dashboard.Panel {
-	inNamespaces := ofLeader("ticketing_namespace_in_use", "prefix", `resource="waiters"`)
+	inNamespaces := spelledOut(leadersPeak("ticketing_namespace_in_use", "prefix", `resource="waiters"`))
 	return []*dashboard.Panel{
 		locksWithWaiters(),
 		graph(panel{
@@ -21,10 +21,10 @@ func stuckLocks() []*dashboard.Panel {
 			about: "Waiting acquires, including standbys, in total and for the ten namespaces with the most waiters. " +
 				"The console names the clients that wait, and the holders that they wait for.",
 			queries: []query{
-				{expr: ofLeader("ticketing_waiters", ""), legend: "all"},
+				{expr: leadersPeak("ticketing_waiters", ""), legend: "all"},
 				{expr: "topk(10, " + inNamespaces + " > 0)", legend: "{{prefix}}"},
 			},
-		}, colored(map[string]string{"all": quiet})),
+		}, belowLine("all"), colored(map[string]string{"all": grey})),
 		withStates(tile(panel{
 			id: 3, title: "Deadlocks", unit: whole, width: 4, height: 6, limits: limits(good, from(1, bad)),
 			about:   "Groups of clients that are waiting for each other's locks. To see which lock to release, run ticketing status.",
@@ -40,7 +40,7 @@ func locksWithWaiters() *dashboard.Panel {
 	allRanksAreUsed := aggregate("min", "", ofLeader(heldSeconds, "rank")) + " > 0"
 	others := "(" + ofLeader("ticketing_waiters", "") + " - " + aggregate("sum", "", waiters) + " > 0) and on () " + allRanksAreUsed
 	counts := waiters + " > 0 or " + named(others, "rank", "other locks")
-	none := named(aggregate("max", "", waiters), "rank", "none")
+	noLock := named(aggregate("max", "", waiters), "rank", none)
 
 	built := table(panel{
 		id: 103, title: "Locks that keep clients waiting", width: 12, height: 6, inConsole: contendedKeysPage,
@@ -48,7 +48,7 @@ func locksWithWaiters() *dashboard.Panel {
 			"Months are normal for an elected leader with standbys. " +
 			"Metrics have no lock keys, so the link opens the console, which names them.",
 	}, []string{"rank", linkLabel},
-		column{expr: withLinkText(counts) + " or on () " + none},
+		column{expr: withLinkText(counts) + " or on () " + noLock},
 		column{"held for", seconds, ofLeader(heldSeconds, "rank") + " and " + waiters + " > 0"},
 		column{"waiters", whole, counts},
 	)
@@ -57,13 +57,13 @@ func locksWithWaiters() *dashboard.Panel {
 
 func longestHeld() *dashboard.Panel {
 	heldFor := ofLeader(heldSeconds, "rank")
-	none := named(aggregate("max", "", heldFor), "rank", "none")
+	noLock := named(aggregate("max", "", heldFor), "rank", none)
 	built := table(panel{
 		id: 5, title: "Longest-held locks", width: 10, height: 10, inConsole: heldKeysPage,
 		about: "The locks held longest, and how many acquires wait for each. Leader elections hold locks for months, with a few standbys. " +
 			"Many waiters mean that jobs pile up behind one that hangs. The link opens the console, which names the keys and their holders.",
 	}, []string{"rank", linkLabel},
-		column{"held for", seconds, withLinkText(heldFor+" > 0") + " or on () " + none},
+		column{"held for", seconds, withLinkText(heldFor+" > 0") + " or on () " + noLock},
 		column{"waiters", whole, ofLeader(heldWaiters, "rank") + " and " + heldFor + " > 0"},
 	)
 	return withLinkedCells(built, headings[linkLabel], heldKeysPage)

@@ -5,13 +5,14 @@ import "github.com/grafana/grafana-foundation-sdk/go/dashboard"
 // overview is the dashboard for a wall screen. Its first three sections fit on one screen, and answer an admin's first questions.
 func overview() board {
 	return page(overviewUID, "Ticketing / Overview",
-		"Is the server up, who waits, which lock is stuck, which job failed, and is there a recent backup? "+
+		"Is the server up, do clients get their locks, which lock is stuck, which job failed, and is there a recent backup? "+
 			"Red means act now, and orange means act today.",
 		section{panels: now()},
+		section{105, "How many acquires are there, how many fail, and how long do they wait?" + ofSelection, traffic()},
 		section{102, "Who waits, and which lock is stuck?", stuckLocks()},
-		section{7, "Which jobs need attention?", jobs()},
+		section{7, "Which jobs need attention?" + ofSelection, jobs()},
 		section{13, "Which alerts fire, and which nodes are ready?", []*dashboard.Panel{firingAlerts(), readiness()}},
-		section{16, "Do clients get their locks, and how do grants end?", []*dashboard.Panel{acquires(), waits(), ends()}},
+		section{16, "Do clients get their locks, and how do grants end?", []*dashboard.Panel{waits(), ends()}},
 	)
 }
 
@@ -21,17 +22,17 @@ func now() []*dashboard.Panel {
 		leader(),
 		nodesNotReady(),
 		withStates(tile(panel{
-			id: 4, title: "Worst alert", unit: whole, width: 4, height: 4, limits: limits(good, from(1, warning), from(2, bad)),
+			id: 4, title: "Worst alert", unit: whole, width: 4, height: 3, limits: limits(good, from(1, warning), from(2, bad)),
 			about:   "Highest severity of the firing alerts, ignoring info alerts. No data if Prometheus has not loaded the rules.",
 			queries: []query{{expr: "2 * " + firing("critical") + " or " + firing("warning") + " or " + noAlert()}},
 		}), state{0, "none", good}, state{1, "warning", warning}, state{2, "critical", bad}),
 		withStates(tile(panel{
-			id: 100, title: "Waiters now", unit: whole, width: 4, height: 4, more: contentionUID, limits: limits(good, from(1, quiet)),
+			id: 100, title: "Waiters now", unit: whole, width: 4, height: 3, more: contentionUID, limits: limits(good, from(1, quiet)),
 			about:   "Acquires that are waiting for a lock, including the standbys of leader elections.",
 			queries: []query{{expr: ofLeader("ticketing_waiters", "")}},
 		}), state{0, "none", good}),
 		withStates(tile(panel{
-			id: 1, title: "Jobs with an incident", unit: whole, width: 4, height: 4, limits: limits(good, from(1, warning)),
+			id: 1, title: "Jobs with an incident", unit: whole, width: 4, height: 3, limits: limits(good, from(1, warning)),
 			about:   "Jobs that need someone's attention. The Open incidents table lists them.",
 			queries: []query{{expr: aggregate("sum", "", openIncidents())}},
 		}), state{0, "none", good}),
@@ -48,7 +49,7 @@ func backupAge() *dashboard.Panel {
 	age := "clamp_min(time() - (" + stored + " > 0), 0)"
 	never, inMemory := "-group("+stored+")", "-2 * group("+series("ticketing_ready")+")"
 	return withStates(tile(panel{
-		id: 101, title: "Age of last backup", unit: seconds, width: 4, height: 4, limits: limits(good, from(backupOverdue, warning)),
+		id: 101, title: "Age of last backup", unit: seconds, width: 4, height: 3, limits: limits(good, from(backupOverdue, warning)),
 		about: "Time since ticketing snapshot save last stored a backup. After 36 hours, the alert TicketingBackupMissing fires. " +
 			"A server that keeps its locks only in memory has nothing to back up.",
 		queries: []query{{expr: age + " or " + never + " or " + inMemory}},
@@ -72,7 +73,7 @@ func nodesNotReady() *dashboard.Panel {
 	expected := ofLeader(members, "") + " or " + highest(members, "") + " > 0 or count(" + series("up") + ")"
 	ready := "sum(" + series("ticketing_ready") + ") or vector(0)"
 	return withStates(tile(panel{
-		id: 5, title: "Nodes not ready", unit: whole, width: 4, height: 4, more: clusterUID, limits: limits(good, from(1, bad)),
+		id: 5, title: "Nodes not ready", unit: whole, width: 4, height: 3, more: clusterUID, limits: limits(good, from(1, bad)),
 		about:   "Members of the cluster that are not ready for clients, or that Prometheus doesn't scrape.",
 		queries: []query{{expr: "clamp_min((" + expected + ") - (" + ready + "), 0)"}},
 	}), state{0, "none", good})
@@ -84,7 +85,7 @@ func leader() *dashboard.Panel {
 	unseen := highest("ticketing_raft_has_leader", "") + " > " + highest("ticketing_raft_state", "", `state="leader"`)
 	inMemory := "-group(" + series("ticketing_ready") + ")"
 	return withStates(tile(panel{
-		id: 6, title: "Leader", unit: whole, width: 4, height: 4, more: clusterUID, limits: limits(bad, from(1, good)),
+		id: 6, title: "Leader", unit: whole, width: 4, height: 3, more: clusterUID, limits: limits(bad, from(1, good)),
 		about: "Whether a leader serves clients. An election takes about a second. " +
 			"not scraped: the nodes follow a leader that Prometheus can't reach, so the panels about jobs and locks have no data.",
 		queries: []query{{expr: "2 * (" + unseen + ") or " + serving + " or " + inMemory}},
@@ -98,39 +99,27 @@ func firingAlerts() *dashboard.Panel {
 		id: 14, title: "Firing alerts", width: 16, height: 7,
 		about: "All firing alerts of this cluster. The runbook says what to do about each. No data if Prometheus has not loaded the rules.",
 	}, []string{"alertname", "severity", "key", "prefix", "instance"},
-		column{expr: all + " or on () " + named(noAlert(), "alertname", "none")})
+		column{expr: spelledOut(all) + " or on () " + named(noAlert(), "alertname", none)})
 	return withColoredText(built, "severity", map[string]string{"critical": bad, "warning": warning})
 }
 
 func readiness() *dashboard.Panel {
-	unreachable := "(" + highest("up", "instance") + " == 0) - 1"
+	lowest := func(gauge string) string {
+		return aggregate("min", "instance", overStep("min_over_time", series(gauge)))
+	}
+	unreachable := "(" + lowest("up") + " == 0) - 1"
 	return timeline(panel{
 		id: 15, title: "Ready", unit: whole, width: 8, height: 7, more: clusterUID, limits: limits(bad, from(1, good)),
 		about:   "When each node was ready for clients. A gap means that Prometheus had no target for it, as for a pod that doesn't start.",
-		queries: []query{{expr: highest("ticketing_ready", "instance") + " or " + unreachable, legend: "{{instance}}"}},
+		queries: []query{{expr: unreachable + " or " + lowest("ticketing_ready"), legend: "{{instance}}"}},
 	}, state{-1, "unreachable", bad}, state{0, "not ready", warning}, state{1, "ready", good})
-}
-
-func acquires() *dashboard.Panel {
-	// The leader counts a redirected acquire again.
-	byOutcome := withLeader(rate("ticketing_acquires_total", "outcome", `outcome!="redirected"`))
-	return graph(panel{
-		id: 17, title: "Acquires by outcome", unit: perSecond, width: 8, height: 8, more: contentionUID,
-		about: "Finished acquires per second. busy: a limit is reached. rejected: by the rules of a namespace or a job. " +
-			"unknown: the leader changed, and the lock may be held until its lease ends. timeout: normal if clients choose a short wait. " +
-			"interrupted and reclaimed: normal after a failover.",
-		queries: []query{{expr: nonZero(byOutcome, "outcome"), legend: "{{outcome}}"}},
-	}, bars, colored(map[string]string{
-		"granted": good, "reclaimed": "light-green", "timeout": "yellow", "skipped": quiet, "cancelled": "light-blue", "disconnected": grey,
-		"busy": bad, "unknown": "dark-red", "rejected": warning, "exhausted": "dark-orange", "interrupted": "purple", "paused": "light-purple",
-	}))
 }
 
 func waits() *dashboard.Panel {
 	buckets := withLeader(rate("ticketing_acquire_wait_seconds_bucket", "le", `outcome="granted"`))
 	return heat(panel{
-		id: 18, title: "Wait time of granted acquires", unit: seconds, width: 8, height: 8, more: contentionUID,
-		about: "Each row is a range of wait times, and its color shows the grants per second. " +
+		id: 18, title: "Wait time of granted acquires", unit: seconds, width: 12, height: 8, more: contentionUID,
+		about: "Each row is a range of wait times, and its color shows the grants per second, including takeovers by standbys. " +
 			"Each dot is a traced acquire and links to its trace, which shows what it waited for.",
 		queries: []query{{expr: buckets, legend: "{{le}}", exemplars: true}},
 	})
@@ -140,7 +129,7 @@ func ends() *dashboard.Panel {
 	// A forced release also counts as a release.
 	released, forced := rate("ticketing_releases_total", "", `outcome="released"`), rate("ticketing_forced_releases_total", "")
 	return graph(panel{
-		id: 19, title: "How grants end", unit: perSecond, width: 8, height: 8, more: contentionUID,
+		id: 19, title: "How grants end", unit: perSecond, width: 12, height: 8, more: contentionUID,
 		about: "Ended grants per second. expired: the holder crashed or did not renew in time. forced: an admin released the lock.",
 		queries: []query{
 			{expr: withLeader("clamp_min(" + released + " - " + forced + ", 0)"), legend: "released"},

@@ -1,6 +1,9 @@
 package main
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/grafana/grafana-foundation-sdk/go/dashboard"
 	"github.com/grafana/grafana-foundation-sdk/go/prometheus"
 )
@@ -32,6 +35,11 @@ type section struct {
 	panels []*dashboard.Panel
 }
 
+// ofSelection ends the heading of each section whose panels show only the selected namespaces.
+const ofSelection = " (namespace: ${namespace:text})"
+
+func (s section) followsSelection() bool { return strings.HasSuffix(s.title, ofSelection) }
+
 // page creates a dashboard from its sections.
 func page(uid, title, about string, sections ...section) board {
 	d := dashboard.NewDashboard()
@@ -39,7 +47,7 @@ func page(uid, title, about string, sections ...section) board {
 	d.GraphTooltip = new(dashboard.DashboardCursorSyncCrosshair)
 	d.Time = &dashboard.DashboardDashboardTime{From: "now-1h", To: "now"}
 	d.Refresh = new("30s")
-	d.Templating.List = variables()
+	d.Templating.List = append(variables(), namespaceVariable(sections))
 	d.Annotations.List = []dashboard.AnnotationQuery{alerts()}
 	d.Links = []dashboard.DashboardLink{siblings()}
 	d.Panels = place(sections)
@@ -92,6 +100,26 @@ func variables() []dashboard.VariableModel {
 	}
 }
 
+// namespaceVariable returns the selector for namespaces. A dashboard that doesn't use it hides it, and passes it on in its links.
+func namespaceVariable(sections []section) dashboard.VariableModel {
+	prefixes := "label_values(" + series("ticketing_namespace_grants_total") + ", prefix)"
+	v := dashboard.VariableModel{
+		Type: dashboard.VariableTypeQuery, Name: "namespace", Label: new("Namespace"), Datasource: source(),
+		Description: new("Applies to the sections whose heading names it. The entry * has the keys outside all namespaces."),
+		Query:       &dashboard.StringOrMap{String: &prefixes}, Definition: &prefixes,
+		Refresh: new(dashboard.VariableRefreshOnTimeRangeChanged), Sort: new(dashboard.VariableSortAlphabeticalAsc),
+		Multi: new(true), IncludeAll: new(true), AllValue: new(".*"), // with Multi, Grafana escapes the values for a regular expression
+		Current: &dashboard.VariableOption{
+			Text:  dashboard.StringOrArrayOfString{String: new("All")},
+			Value: dashboard.StringOrArrayOfString{String: new("$__all")},
+		},
+	}
+	if !slices.ContainsFunc(sections, section.followsSelection) {
+		v.Hide = new(dashboard.VariableHideHideVariable)
+	}
+	return v
+}
+
 // alerts marks in all graphs when an alert fired.
 func alerts() dashboard.AnnotationQuery {
 	expr := `ALERTS{job="$job",alertstate="firing",severity=~"critical|warning"}`
@@ -112,7 +140,7 @@ func siblings() dashboard.DashboardLink {
 
 // detailsLink links a panel to a dashboard with more details.
 func detailsLink(uid string) dashboard.DashboardLink {
-	url := "/d/" + uid + "?${datasource:queryparam}&${job:queryparam}&${__url_time_range}"
+	url := "/d/" + uid + "?${datasource:queryparam}&${job:queryparam}&${namespace:queryparam}&${__url_time_range}"
 	return dashboard.DashboardLink{
 		Title: "Details", Type: dashboard.DashboardLinkTypeLink, Icon: "dashboard", Tags: []string{},
 		Tooltip: "Open the dashboard with details", Url: &url,

@@ -27,7 +27,7 @@ func resources() []*dashboard.Panel {
 		graph(panel{
 			id: 3, title: "Memory", unit: memory, width: 8, height: 8,
 			about:   "Resident memory. It grows with the locks, waiters and connections. The manual's page on performance has their sizes.",
-			queries: []query{{expr: highest("process_resident_memory_bytes", "instance"), legend: "{{instance}}"}},
+			queries: []query{{expr: nodesPeak("process_resident_memory_bytes"), legend: "{{instance}}"}},
 		}),
 		graph(panel{
 			id: 4, title: "File descriptors in use", unit: ratio, width: 8, height: 8, limits: nearlyFull(),
@@ -84,5 +84,5 @@ func lostTelemetry() *dashboard.Panel {
 			{expr: rate("ticketing_telemetry_dropped_total", "signal"), legend: "dropped {{signal}}"},
 			{expr: rate("ticketing_telemetry_export_failures_total", ""), legend: "failed exports"},
 		},
-	})
+	}, failures)
 }

@@ -15,7 +15,8 @@ type column struct{ title, unit, expr string }
 
 // headings has the titles of the columns whose labels are not the manual's words.
 var headings = map[string]string{
-	"alertname": "alert", "key": "job key", "prefix": "namespace", "instance": "node", "hash": "configuration", linkLabel: "key and holder",
+	"alertname": "alert", "key": "job key", "prefix": "namespace", "instance": "node", "id": "ID",
+	"hash": "configuration", linkLabel: "key and holder",
 }
 
 // blank is the text of an empty cell. Grafana would otherwise show the text for missing data.
