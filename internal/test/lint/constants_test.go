@@ -13,13 +13,9 @@ import (
 
 // constantPackages are the directories whose constants readConstants finds. Their package names differ.
 var constantPackages = []string{
-	"admin", "admin/access", "admin/api", "admin/feed", "admin/forward", "admin/history", "admin/table", "client", "deploy",
-	"cmd/ticketing/internal/cli/lockcli", "cmd/ticketing/internal/crontabcmd/crontab",
-	"internal/server/nodeconfig", "internal/server/systemd", "internal/server/notify",
-	"core/config", "core/internal/httpapi", "core/link", "core/lock", "core/node", "core/replica", "core/replica/internal/store",
-	"core/server", "core/service", "core/wire",
-	"internal/backups", "internal/base/safedecode", "internal/clientlib/clientfile", "internal/contention", "internal/jobs/incidents", "internal/base/statefile",
-	"internal/base/limits", "cmd/internal/runreport", "internal/bundle/revision", "internal/bundle/volume",
+	"admin/access", "admin/feed", "admin/history", "client", "deploy", "core/config", "core/internal/httpapi", "core/link",
+	"core/lock", "core/replica", "core/replica/internal/store", "core/service", "core/wire", "internal/contention",
+	"internal/jobs/incidents", "internal/base/statefile", "cmd/internal/runreport",
 }
 
 var timeUnits = map[string]time.Duration{

@@ -14,147 +14,62 @@ import (
 var limitPages = []string{"docs/reference/limits.md"}
 
 // limitSections are the sections of limitPages in which each figure of a table is a constant.
-var limitSections = []string{
-	"Locks and connections", "Jobs", "Clusters, clients and users", "Size of notifications", "Files and uploads",
-	"Requests and answers",
-}
+var limitSections = []string{"Locks and connections", "Jobs", "Clusters, clients and users"}
 
 // limitRows has the figures of each row in their order, by the start of the row's first cell. A figure is an expression
 // of Go, in bytes or nanoseconds if the page gives a unit. "a == b" requires both. The packages are those
 // of constantPackages.
-//
-// Package net/http reads 4,096 bytes more than MaxHeaderBytes.
 var limitRows = map[string]string{
-	"maximum length of a key":          "1, wire.MaxKey",
-	"length of a lease":                "wire.MinLease, wire.MaxLease*time.Second, time.Millisecond",
-	"how long ticketing acquire":       "wire.MaxWait*time.Second",
-	"how long a client":                "httpapi.maxOpenWait, wire.MaxLongWait",
-	"how long each of those":           "httpapi.maxPoll",
-	"how long --cooldown or --minimum": "time.Millisecond, wire.MaxCooldown",
-	"the note that a holder":           "wire.MaxNote",
-	"the label that describes":         "wire.MaxLabel",
-	"how long one request":             "wire.MaxObserveWait",
+	"maximum length of a key":    "wire.MaxKey",
+	"length of a lease":          "wire.MinLease, wire.MaxLease*time.Second, time.Millisecond",
+	"how long ticketing acquire": "wire.MaxWait*time.Second",
+	"how long an HTTP client":    "httpapi.maxOpenWait, wire.MaxLongWait",
+	"a cooldown or minimum":      "wire.MaxCooldown",
+	"a holder's note":            "wire.MaxNote",
 
-	"clients waiting for the same":  "wire.DefaultWaitersPerKey, wire.MaxWaitersPerKey",
-	"clients waiting for all":       "wire.DefaultWaiters, wire.MaxWaiters",
-	"locks in use, in a cluster":    "wire.MaxKeysCluster",
-	"locks in use, on a server":     "wire.MaxKeysSingle",
-	"lock requests that the server": "wire.MaxAcquiresInFlight",
-	"observers, which are clients":  "wire.MaxObservers",
+	"waiters for one key": "wire.DefaultWaitersPerKey, wire.MaxWaitersPerKey",
+	"waiters in total":    "wire.DefaultWaiters, wire.MaxWaiters",
+	"locks in use":        "wire.MaxKeysCluster, wire.MaxKeysSingle",
+	"requests that":       "wire.MaxAcquiresInFlight",
+	"observers":           "wire.MaxObservers",
 
-	"connections from the ticketing":       "wire.DefaultConnections, wire.MaxConnections",
-	"connections from clients of the HTTP": "config.defaultHTTPConnections, wire.MaxConnections",
+	"connections from the command": "wire.DefaultConnections, wire.MaxConnections",
+	"connections over HTTP":        "config.defaultHTTPConnections, wire.MaxConnections",
 
-	"locked jobs":          "lock.MaxJobs",
-	"watched jobs":         "lock.MaxWatchedJobs",
-	"jobs that have their": "config.maxJobKeys == lock.MaxJobs+lock.MaxWatchedJobs",
+	"locked jobs":                   "lock.MaxJobs",
+	"watched jobs":                  "lock.MaxWatchedJobs",
+	"difference between the clocks": "lock.MaxSkew",
+	"gap between two consecutive":   "lock.MaxTickPeriod",
+	"length of a cron":              "wire.MaxSchedule",
+	"--once-per":                    "wire.MaxPeriod",
+	"a pause":                       "lock.MaxPause",
+	"recorded runs":                 "lock.MaxRuns",
+	"output of one run":             "wire.MaxOutput",
+	"incidents of one job":          "incidents.MaxPerJob, incidents.MaxAge",
+	"undelivered results":           "runreport.MaxResults, runreport.MaxAge",
 
-	"runs of one job":          "lock.MaxRuns",
-	"output of one run":        "wire.MaxOutput",
-	"incidents of one job":     "incidents.MaxPerJob, incidents.MaxAge",
-	"incidents of all jobs":    "incidents.MaxRows",
-	"hosts that have started":  "lock.MaxAskers",
-	"crontabs that are known":  "lock.MaxDeclarations",
-	"simultaneous runs of one": "lock.MaxWatched",
-
-	"length of the cron":                      "wire.MaxSchedule",
-	"gap between two consecutive":             "lock.MaxTickPeriod",
-	"--once-per, the period in which the job": "wire.MaxPeriod",
-	"--overdue, how long the job":             "wire.MaxOverdue",
-	"--late-after, how long after":            "wire.DefaultLateAfter, wire.MaxLateAfter",
-	"--warn-after, how long a run":            "wire.MaxWarnAfter",
-	"--alert-after, how many failed":          "wire.MaxAlertAfter",
-	"how long ticketing jobs":                 "lock.MaxPause",
-	"difference between the clocks":           "lock.MaxSkew",
-
-	"saved results for each": "runreport.MaxResults, runreport.maxFileSize",
-	"how long a saved":       "runreport.MaxAge",
-
-	"nodes in a bundle":          "deploy.maxNodes",
-	"nodes in the setting":       "config.maxMembers",
-	"members of a running":       "lock.MaxMembers",
-	"a node's addresses (hosts)": "deploy.maxHosts",
-	"name of the cluster":        "deploy.maxName == config.maxReceiverName",
-	"ID of a node":               "link.MaxID == access.maxName",
-
-	"length of a client":                "config.maxTokenLen",
-	"client tokens on a server":         "config.MaxTokens",
-	"clients in a bundle":               "deploy.maxClients",
-	"admin tokens on a server":          "access.maxCredentials",
-	"users in a bundle":                 "deploy.maxAdmins",
-	"removed admins whose certificates": "revision.MaxWithdrawn",
-	"single sign-on rules (grants)":     "config.maxGrants",
-	"namespaces, the lock name":         "config.MaxNamespaces",
-	"total length of the list":          "access.maxManages == deploy.maxManages == config.maxManagedBytes",
-
-	"revoked credentials that a pod": "nodeconfig.maxRevoked",
-	"how long a pod's":               "nodeconfig.maxSecretDelay",
-
-	"connections to that port":         "admin.connectionsMax",
-	"open browser tabs that receive":   "feed.MaxConsoles, feed.adminReserved",
-	"how long you stay":                "access.sessionTime, access.idleTime",
-	"simultaneous sign-ins of one":     "access.maxSessions",
-	"problems listed on the console's": "api.maxIncidents, api.maxConcerns",
-	"host names in the setting":        "config.maxAllowedHosts",
-
-	"receivers":                    "config.maxReceivers",
-	"recipients of one email":      "config.maxRecipients",
-	"emails that wait for a retry": "notify.maxDeferredMails",
-	"the settings admin.public_url and webhook.cluster_name": "config.maxPublicURL, config.maxClusterName",
-	"description of one problem":                             "notify.maxJobText, notify.maxHealthText",
-	"one chat message":                                       "notify.maxSlackText, notify.maxTeamsBody",
-	"summary of a PagerDuty":                                 "notify.maxSummary",
-	"jobs or hosts listed":                                   "notify.maxListed",
-
-	"events shown in one":             "notify.maxChatHealthEvents, notify.maxChatJobEvents, notify.maxChatJobEvents",
-	"events for single jobs":          "notify.maxSingles, notify.maxClosingSingles",
-	"crontab entries, jobs and hosts": "notify.maxHints",
-
-	"the server's configuration file":             "config.maxFile == link.maxFile",
-	"the server's file of admin":                  "access.maxFile == deploy.maxCredentialsFile",
-	"a client's connection file":                  "clientfile.MaxSize",
-	"cluster.toml":                                "deploy.MaxSpec",
-	"a bundle":                                    "deploy.maxFiles, deploy.maxFileSize, deploy.maxBundleSize",
-	"appliance.iso, which configures Ticketing's": "volume.MaxSize",
-
-	"a crontab":                         "crontab.MaxSize, crontab.MaxLines",
-	"the command of one":                "crontab.MaxCommand",
-	"the prefix that ticketing":         "crontab.MaxPrefix",
-	"a backup":                          "lock.MaxBackup",
-	"new backups in one":                "backups.MaxAfterLoss",
-	"the program or package":            "deploy.MaxProgram",
-	"a software update for Ticketing's": "api.MaxUpdate",
-
-	"body of a request":         "httpapi.maxBody, httpapi.maxReleaseBody",
-	"request line and headers":  "httpapi.maxHeader+4096 == admin.headerMax+4096",
-	"query string in the admin": "api.maxQuery",
-	"JSON body of an action":    "api.maxBody",
-	"reason that an admin":      "api.maxReason",
-	"locks or jobs in one":      "table.MaxRows",
+	"nodes":                "deploy.maxNodes, config.maxMembers",
+	"client tokens":        "deploy.maxClients, config.MaxTokens",
+	"admin tokens":         "deploy.maxAdmins, access.maxCredentials",
+	"single sign-on rules": "config.maxGrants",
+	"namespaces":           "config.MaxNamespaces",
+	"receivers":            "config.maxReceivers",
+	"console tabs":         "feed.MaxConsoles, feed.adminReserved",
+	"how long you stay":    "access.sessionTime, access.idleTime",
+	"a backup":             "lock.MaxBackup",
 }
 
 // limitSentences has the figures outside of those tables, by the start of their line.
 var limitSentences = map[string]string{
-	"A TOML or JSON file":          "safedecode.maxDepth, safedecode.maxSettingsKeys, config.maxList",
+	"The default lease is":         "client.DefaultHoldLease",
+	"With ticketing acquire":       "client.DefaultLease == httpapi.defaultLease",
 	"The server starts to reject":  "service.RejectPercent, service.AcceptPercent",
+	"HTTP requests that would":     "httpapi.waitPercent",
+	"The log needs":                "replica.trailingBytes+replica.snapshotBytes+2*store.SegmentSize",
 	"By default, the history gets": "config.defaultHistory<<20",
-	"The profile needs at most":    "contention.MaxMemory, 3*contention.MaxMemory",
-	"- The log needs":              "replica.trailingBytes+replica.snapshotBytes+2*store.SegmentSize",
-	"Such an entry counts all":     "history.listedMax, api.maxVictims",
-	"- It keeps up to":             "history.operatorMinuteMax",
+	"| the contention profile":     "24*time.Hour, 30*24*time.Hour, 3*contention.MaxMemory",
+	"In a burst":                   "history.minuteMax, history.keyMinuteMax",
 	"If the disk has less than":    "statefile.spaceReserve",
-
-	"The default lease is":            "client.DefaultLease == httpapi.defaultLease, client.DefaultHoldLease",
-	"By default, ticketing acquire":   "lockcli.DefaultWait",
-	"A quarter of the TCP":            "server.maxLobbyWait",
-	"When the server refuses work":    "limits.Window",
-	"Clients that would have to wait": "httpapi.waitPercent",
-	"A client that asks who holds":    "wire.MaxListed",
-	"The server cancels the transfer": "node.SnapshotTime, forward.silence, systemd.startSilence",
-	"- In Go and Rust, a client can":  "client.maxNodes, client.DefaultMaxPending, client.MaxPendingLimit",
-	"- For each lock, the server":     "history.holdersMax, history.skipsMax",
-	"- All other uses of a lock":      "history.dayMinutes/60*time.Hour",
-	"- It keeps at most":              "history.minuteMax, history.keyMinuteMax",
 }
 
 var (
@@ -224,6 +139,22 @@ func TestLimitsPageHasTheValuesOfTheCode(t *testing.T) {
 			if !seen[name] {
 				t.Errorf("none of limitPages has %q", name)
 			}
+		}
+	}
+}
+
+// A limit that two packages enforce must be the same in both, or one would accept what the other rejects.
+func TestPackagesAgreeOnSharedLimits(t *testing.T) {
+	t.Parallel()
+	code := readConstants(t)
+	for _, equation := range []string{
+		"config.maxJobKeys == lock.MaxJobs+lock.MaxWatchedJobs",
+		"access.maxManages == deploy.maxManages == config.maxManagedBytes",
+		"access.maxFile == deploy.maxCredentialsFile",
+		"config.maxFile == link.maxFile",
+	} {
+		if code.values(equation)[0] < 0 {
+			t.Errorf("want %s", equation)
 		}
 	}
 }

@@ -1,5 +1,5 @@
 // Package released gives tests access to earlier versions of Ticketing. It provides their source code and programs from the git
-// history, and files that those programs wrote. docs/reference/compatibility.md says what must keep working.
+// history, and files that those programs wrote. docs/reference/guarantees.md says what must keep working.
 package released
 
 import (
