@@ -28,12 +28,6 @@ func (s *Store) Recent(from time.Time, within scope.Scope) (changes []Change, ga
 	return r.changes(), r.period().Gaps
 }
 
-// Failing returns those of the Recent changes in which requests began to fail.
-func (s *Store) Failing(from time.Time, within scope.Scope) []Change {
-	changes, _ := s.Recent(from, within)
-	return slices.DeleteFunc(changes, func(c Change) bool { return c.Kind != rules[failedFigure].kind })
-}
-
 // finding is an episode of one row, with what explains it.
 type finding struct {
 	episode

@@ -24,7 +24,7 @@ func newProfile(p *cli.Program) *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use:   "profile [PATTERN]",
-		Short: "Show requests, failures and waiting by key pattern and program",
+		Short: "Show which locks are slow or failing, and who causes it",
 		Args:  cli.OptionalArg("PATTERN"),
 	}
 	fs := cmd.Flags()
