@@ -13,8 +13,8 @@ const MaxPause = 30 * 24 * time.Hour
 // Pause is the time in which an operator holds a job back. The table grants the job's key to nobody meanwhile,
 // and the grants that exist continue. The zero Pause means that the job was never paused.
 //
-// Like a cooldown, it ends by the machine's time or by KindOverdue, whichever comes first. So neither an outage nor
-// a step of the wall clock changes its length.
+// Like a cooldown, it ends by the machine's time or by KindOverdue, whichever comes first. So an outage doesn't
+// change its length, unless the leader's wall clock is wrong.
 type Pause struct {
 	Since, Until time.Duration // the leader's Unix time; after KindResume, Until is the time of that
 	By, Reason   string
