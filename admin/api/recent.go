@@ -74,6 +74,7 @@ func (a *API) review(within scope.Scope, now time.Time) recent.Report {
 	v.addForcedReleases()
 	v.addDeadlocks()
 	v.addRejections()
+	v.addChanges()
 	slices.SortFunc(v.Facts, func(x, y recent.Fact) int {
 		return cmp.Or(cmp.Compare(y.To, x.To), cmp.Compare(x.Headline, y.Headline))
 	})

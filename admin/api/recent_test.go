@@ -11,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
@@ -116,5 +117,26 @@ func TestPossibleOverlapIsNotHiddenAmongOtherExpiries(t *testing.T) {
 		if !got.Facts[3].Severe || got.Facts[0].Severe {
 			t.Errorf("got %+v, want only the overlap to be severe", got.Facts)
 		}
+	})
+}
+
+func TestFailedTriesAreAFactOnlyIfTheyAreNew(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		go w.api.requests().Run(t.Context(), func() bool { return true })
+		holder := w.service.Open(&sink{}, lock.Holder{Name: "syncd"})
+		for _, key := range []string{"poll:1", "cart:1"} {
+			w.service.Acquire(holder, service.Acquire{Key: key, Lease: time.Hour})
+		}
+		c, _ := w.session()
+		for second := range 30 * 60 {
+			w.acquire(c, "poll:1", 0)
+			if second/60 == 19 {
+				w.acquire(c, "cart:1", 0)
+			}
+			time.Sleep(time.Second)
+		}
+		w.wantFacts("", "Requests for cart:1 began to fail")
+		w.wantFacts("?mine=1")
 	})
 }

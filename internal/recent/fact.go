@@ -45,7 +45,7 @@ type Fact struct {
 	From     int64  `json:"from_ms"`
 	To       int64  `json:"to_ms"`
 	Headline string `json:"headline"`
-	Detail   string `json:"detail"` // whole sentences
+	Detail   string `json:"detail"` // whole sentences, in one or more lines
 	Link     Link   `json:"link"`
 }
 

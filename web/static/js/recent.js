@@ -48,13 +48,14 @@ export function Recent({ of: recent }) {
 /** @param {{of: Api.Fact, now: number}} props */
 function Fact({ of: { kind, severe, from_ms: from, to_ms: to, headline, detail, link }, now }) {
   const lasted = to - from >= 1000;
+  const lines = detail.split('\n').map((line) => html`<p>${keyText(line)}</p>`);
   const minutes = Math.floor((now - to) / 60000);
   const ago = minutes < 1 ? 'in the last minute' : `${minutes} min ago`;
   return html`<li data-kind=${kind} class=${severe ? 'severe' : ''}>
     <div class="when" title=${lasted ? duration(to - from) : undefined}>
       <span><${Time} at=${from} />${lasted && html`–<${Time} at=${to} />`}</span><small>${ago}</small>
     </div>
-    <div class="fact"><b>${keyText(headline)}</b><p>${keyText(detail)}</p></div>
+    <div class="fact"><b>${keyText(headline)}</b>${lines}</div>
     <a href="#/${link.page}">${link.text}</a>
   </li>`;
 }

@@ -39,7 +39,10 @@ func recentText(report *recent.Report, zone *time.Location) string {
 	clock := func(ms int64) string { return time.UnixMilli(ms).In(zone).Format(time.TimeOnly) }
 	var b strings.Builder
 	for _, f := range report.Facts {
-		fmt.Fprintf(&b, "%s-%s  %s\n   %s\n", clock(f.From), clock(f.To), cli.Printable(f.Headline), cli.Printable(f.Detail))
+		fmt.Fprintf(&b, "%s-%s  %s\n", clock(f.From), clock(f.To), cli.Printable(f.Headline))
+		for line := range strings.SplitSeq(f.Detail, "\n") {
+			fmt.Fprintf(&b, "   %s\n", cli.Printable(line))
+		}
 	}
 	for _, g := range report.Gaps {
 		fmt.Fprintf(&b, "%s-%s  %s\n", clock(g.From), clock(g.To), cli.Printable(g.Text))

@@ -1,0 +1,38 @@
+package api
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/requests"
+)
+
+func TestChangesAreGroupedAndNeverBlameAProgramForASlowServer(t *testing.T) {
+	change := func(kind, pattern string, from, to int64) requests.Change {
+		return requests.Change{Span: requests.Span{From: 1000 * from, To: 1000 * to}, Kind: kind, Pattern: pattern, Holder: "syncd"}
+	}
+	changes := []requests.Change{
+		change("rate", "cart:*", 100, 160), change("wait", "cart:*", 100, 170), change("failed", "cart:*", 110, 160),
+		change("commit", "", 300, 360), change("wait", "user:*", 300, 370), change("failed", "tenant/*", 310, 370),
+		change("hold", "order:*", 500, 560),
+		change("hold", "order:*", 700, 710), change("rate", "user:*", 700, 800),
+	}
+	facts := changeFacts(changes, nil)
+	if len(facts) != 3 {
+		t.Fatalf("got %+v, want facts about cart:*, tenant/* and order:*", facts)
+	}
+	if f := facts[0]; !strings.Contains(f.Detail, "syncd") || f.Link.Page != "contention?from=110000&pattern=cart%3A%2A&to=160000" {
+		t.Errorf("the failures of cart:*: got %+v", f)
+	}
+	if f := facts[1]; strings.Contains(f.Detail, "syncd") {
+		t.Errorf("the failures during slow commits: got %+v", f)
+	}
+
+	for i := range 50 {
+		changes = append(changes, change("failed", fmt.Sprint("pattern", i), 100, 160))
+	}
+	if got := len(changeFacts(changes, nil)); got != maxPatternFacts+1 {
+		t.Errorf("a bad quarter of an hour has %d facts", got)
+	}
+}
