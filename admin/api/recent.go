@@ -73,6 +73,7 @@ func (a *API) review(within scope.Scope, now time.Time) recent.Report {
 	v.addExpiries()
 	v.addForcedReleases()
 	v.addDeadlocks()
+	v.addLongWaits()
 	v.addRejections()
 	v.addChanges()
 	slices.SortFunc(v.Facts, func(x, y recent.Fact) int {
@@ -86,7 +87,8 @@ func (v *review) readHistory() {
 	q.Topics, q.Limit = []history.Topic{history.TopicLost}, maxReviewedLosses
 	lost := v.api.Memory.History.Activity(q)
 	q.From -= (plannedWithin + maxHandOver).Microseconds()
-	q.Topics, q.Limit = []history.Topic{history.TopicNode, history.TopicDeadlock, history.TopicRejection, history.TopicAction}, math.MaxInt
+	q.Limit = math.MaxInt
+	q.Topics = []history.Topic{history.TopicNode, history.TopicWait, history.TopicDeadlock, history.TopicRejection, history.TopicAction}
 	others := v.api.Memory.History.Activity(q)
 	v.events = slices.Concat(lost.Events, others.Events)
 

@@ -88,9 +88,6 @@ func (v *review) addLosses(f recent.Fact, list []history.Event) {
 		holder = " For example, " + clientsOf([]history.Event{worst})
 	}
 	f.Detail += holder + " had held " + worst.Key + " for " + spokenMillis(worst.Held)
-	if source := worst.Details.For(worst.Kind).Source; source != "" {
-		f.Detail += " (" + source + ")"
-	}
 	if worst.Late == nil {
 		f.Detail += ", and no later release is recorded."
 	} else {

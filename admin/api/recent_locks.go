@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -66,6 +67,37 @@ func (v *review) addDeadlocks() {
 	f.Headline = "Clients were in a deadlock" + recent.Repeatedly(len(list))
 	f.Detail = fmt.Sprintf("This cycle lasted %s: %s.", spokenMillis(list[0].Held), strings.TrimPrefix(list[0].Text, "deadlock: "))
 	v.addEvents(f, &list[0])
+}
+
+// addLongWaits adds one fact for the waits that needed attention while they lasted. The request counts can miss them, because
+// those behind one long hold all end at once. It leaves out jobs, and the waits that another fact explains.
+func (v *review) addLongWaits() {
+	explained := map[uint64]bool{}
+	for _, e := range v.eventsOf(events.Expired, events.Deadlock) {
+		explained[e.Token] = true
+	}
+	var list []history.Event
+	for _, e := range v.events {
+		isLong := e.Topic() == history.TopicWait && e.Waited >= longQueueWait.Milliseconds() && endOf(&e) >= v.From
+		isExplained := e.Cause != nil && (explained[e.Cause.Token] || e.Cause.Kind == events.CauseNoLeader)
+		if isLong && !isExplained && v.api.jobOf(e.Key) == nil {
+			list = append(list, e)
+		}
+	}
+	if len(list) == 0 {
+		return
+	}
+
+	longest := slices.MaxFunc(list, func(x, y history.Event) int { return cmp.Compare(x.Waited, y.Waited) })
+	f := factOf("waits", list)
+	f.Cover(endOf(&longest)-longest.Waited, endOf(&longest))
+	f.Headline = "Clients waited a long time for " + keysOf(list)
+	f.Detail = fmt.Sprintf("%s waited %s for %s", clientsOf([]history.Event{longest}), spokenMillis(longest.Waited), longest.Key)
+	if cause := longest.Cause.Shown(); cause != nil {
+		f.Detail += ", because " + cause.Text
+	}
+	f.Detail += "."
+	v.addEvents(f, &longest)
 }
 
 // rejectionTexts explains the rejections by a limit or a rule. The others are part of a leader change, or show in a job's state.

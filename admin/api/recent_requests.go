@@ -110,22 +110,28 @@ func groupChanges(changes []requests.Change) (groups [][]requests.Change) {
 
 func changeFact(main requests.Change, group []requests.Change, isSideEffect bool) recent.Fact {
 	f := recent.Fact{Kind: "requests", From: main.From, To: main.To}
-	f.Headline = fmt.Sprintf(changeHeadlines[main.Kind], cmp.Or(main.Key, main.Pattern))
+	f.Headline = fmt.Sprintf(changeHeadlines[main.Kind], main.Pattern)
+	if main.Key != "" && main.Key != main.Pattern {
+		f.Headline += ", mostly for " + main.Key
+	}
 	f.LinkTo("Show the requests", "contention", "pattern", main.Pattern)
 	if isSideEffect {
 		f.Detail = main.Program + ": " + main.Text // that names the server as a possible cause
 		return f
 	}
 
-	var lines []string
+	var text, last string
 	for _, c := range group[:min(len(group), maxChangeLines)] {
-		line := cmp.Or(c.Client, c.Program) + ": " + c.Text
-		if c.Holder != "" {
-			line += " The holder was mostly " + c.Holder + "."
+		if who := cmp.Or(c.Client, c.Program); who != last {
+			text += "\n" + who + ":"
+			last = who
 		}
-		lines = append(lines, line)
+		text += " " + c.Text
+		if c.Holder != "" {
+			text += " The holder was mostly " + c.Holder + "."
+		}
 	}
-	f.Detail = strings.Join(lines, "\n")
+	f.Detail = strings.TrimSpace(text)
 	return f
 }
 

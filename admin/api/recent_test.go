@@ -136,7 +136,22 @@ func TestFailedTriesAreAFactOnlyIfTheyAreNew(t *testing.T) {
 			}
 			time.Sleep(time.Second)
 		}
-		w.wantFacts("", "Requests for cart:1 began to fail")
+		w.wantFacts("", "Requests for cart:* began to fail, mostly for cart:1")
 		w.wantFacts("?mine=1")
+	})
+}
+
+func TestLongWaitIsRememberedWithItsCause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		slow := w.service.Open(&sink{}, lock.Holder{Name: "reindex"})
+		w.acquire(slow, "stock", 0)
+		c, _ := w.session()
+		w.acquire(c, "stock", time.Minute)
+		time.Sleep(50 * time.Second)
+		w.service.Release(slow, "stock", w.service.Key("stock").Token)
+		w.service.Release(c, "stock", w.service.Key("stock").Token)
+		time.Sleep(10 * time.Minute)
+		w.wantFacts("", "web waited 50 s for stock, because reindex held")
 	})
 }

@@ -41,6 +41,12 @@ var failureTexts = map[server.CloseReason]string{
 	server.ClosedSlow: "Clients were disconnected because they didn't read their responses",
 }
 
+// distrustErrors are what the server sees of a client that rejects its certificate. Node.js hangs up, and OpenSSL's alert can't be decrypted.
+var distrustErrors = []string{
+	hungUp, "local error: tls: bad record MAC", "remote error: tls: bad certificate",
+	"remote error: tls: unknown certificate", "remote error: tls: unknown certificate authority",
+}
+
 // Failure counts the connections of one client that failed in the same way.
 type Failure struct {
 	Client string             `json:"client"` // as it claims; empty if it didn't get that far
@@ -163,8 +169,8 @@ func failureFact(headline string, group []Failure) Fact {
 		fact.Detail += " on nodes " + List(nodes)
 	}
 	switch main := group[0]; {
-	case main.Error == hungUp && main.Reason == server.ClosedTLS:
-		fact.Detail += ". The client hung up during TLS, so check that it trusts the server's CA and uses a name in its certificate"
+	case slices.Contains(distrustErrors, main.Error) && main.Reason == server.ClosedTLS:
+		fact.Detail += ". The client probably rejected the server's certificate, so check its CA and the host name that it uses"
 	case main.Error != "":
 		fact.Detail += ". The most common error was: " + main.Error
 	}

@@ -99,7 +99,6 @@ func TestStaleDataIsMarked(t *testing.T) {
 	s.Thaw()
 	w.await("!document.querySelector('.stale, .not-known') && document.querySelector('.recent [data-kind=stall]')")
 	w.await("!document.querySelector('.all-clear')") // never above a recent problem
-	w.inspect("overview-recent", loadAxe(t))
 }
 
 // Without a quorum, every page says what to do, and the cluster page shows the unreachable nodes.

@@ -15,7 +15,7 @@ export function Clients() {
   const summary = answered(clients, (all) => html`<${ClientList} of=${all} q=${q} /><${Failures} of=${all} q=${q} />`);
   // A list that arrived later would push away the part that a link leads to.
   const settled = [clients, connections].every(({ data, problem }) => data ?? problem);
-  return html`<${Title} title="Clients" question="Who is connected, and what each holds and waits for" />
+  return html`<${Title} title="Clients" question="Connections, locks and waits on all nodes" />
     <div class="toolbar">
       <input type="search" aria-label="Filter connections" placeholder="Filter by client, address or reason" value=${q}
         maxlength="128" onInput=${(/** @type {Typed} */ e) => changeParams({ q: e.currentTarget.value })} />
