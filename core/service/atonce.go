@@ -20,7 +20,6 @@ func (s *Service) canApplyAtOnce() bool {
 func (s *Service) applyAtOnce() *lock.Outcome {
 	out, _ := s.table.proposer.Propose(&s.flight.entry)
 	s.countChanges(out)
-	s.events.entryTime = out.Now
 	s.watches.answer(out, &s.flight)
 	return out
 }

@@ -8,7 +8,7 @@ import (
 
 const (
 	// resendTime is how long after the end of an attempt the next one of its claim belongs to the same call. It exceeds
-	// the libraries' longest pause between two attempts.
+	// the libraries' pauses between two attempts at a node that they can reach.
 	resendTime = 3 * time.Second
 	// maxOpenCalls bounds the calls that wait for a resend. Beyond it, the oldest is reported early.
 	maxOpenCalls = 4096
@@ -33,7 +33,7 @@ type calls struct {
 	open       map[lock.Claim]*openCall
 	byAge      list[openCall]
 	records    spares[openCall]
-	ended      recent[endedCall]
+	ended      recent[lock.Claim, endedCall]
 	firstToken uint64 // of the first grant that was reported since the node began to serve, or 0
 }
 
@@ -74,7 +74,7 @@ func (c *calls) attemptEnded(w *waiter, v verdict, e *AcquireEvent) (sent func()
 		c.keepOpen(w.claim, e)
 		return nil
 	}
-	c.resume(w.claim) // an attempt that a rule rejects hasn't done so
+	c.resume(w.claim) // an attempt that checkRules rejects never reaches supersede
 	c.ended.set(w.claim, endedCall{e.Result, c.clock.now})
 	return c.observer.AcquireDecided(e)
 }
@@ -83,9 +83,10 @@ func (c *calls) attemptEnded(w *waiter, v verdict, e *AcquireEvent) (sent func()
 func (c *calls) isCovered(w *waiter, e *AcquireEvent) bool {
 	otherWaits := c.claims.waiting[w.claim] != nil
 	grantWasReported := e.Reclaimed && !w.resumes && c.firstToken != 0 && e.Token >= c.firstToken
+	failedToFetchGrant := w.reclaims && !w.resumes && c.invitesResend(e)
 	earlier := c.ended.get(w.claim)
 	repeatsEnd := earlier.result == e.Result && c.clock.now < earlier.at+resendTime
-	return otherWaits || grantWasReported || repeatsEnd
+	return otherWaits || grantWasReported || failedToFetchGrant || repeatsEnd
 }
 
 // invitesResend reports whether the client may send another attempt to this node.
@@ -102,6 +103,7 @@ func (c *calls) skip(e *AcquireEvent) {
 	}
 }
 
+// keepOpen holds back the event of an attempt until it is clear whether the client sends another.
 func (c *calls) keepOpen(claim lock.Claim, e *AcquireEvent) {
 	c.resume(claim)
 	if c.byAge.len == maxOpenCalls {
@@ -136,7 +138,7 @@ func (c *calls) cancel(claim lock.Claim) {
 	c.report(call)
 }
 
-// report ends an open call with its last attempt, which has been answered long since.
+// report ends an open call with its last attempt, whose answer has already been sent.
 func (c *calls) report(call *openCall) {
 	call.last.Delayed = c.clock.now - call.endedAt
 	sent := c.observer.AcquireDecided(&call.last)

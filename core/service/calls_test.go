@@ -127,6 +127,28 @@ func TestNewLeaderReportsAnInheritedGrantOnce(t *testing.T) {
 	})
 }
 
+func TestCallCountsOnceWhicheverEntryIsLost(t *testing.T) {
+	for lostAttempt, want := range []string{"reclaimed after 0s", "granted after 0s"} {
+		synctest.Test(t, func(t *testing.T) {
+			var rec callRecorder
+			w := newLeader(t, DefaultLimits(), &rec)
+			w.open().acquire(7, "other", 0, time.Minute)
+			w.commitAll()
+			for attempt := range 3 {
+				w.post(1, tryOnce)
+				if attempt == lostAttempt {
+					w.lose(true)
+				}
+				w.commitAll()
+			}
+			w.sleep(resendTime)
+			if !slices.Equal(rec.calls, []string{want}) {
+				t.Errorf("attempt %d was lost: got %q, want %q", lostAttempt, rec.calls, want)
+			}
+		})
+	}
+}
+
 func TestOpenCallsAreBoundedAndEndWithADrain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var rec callRecorder

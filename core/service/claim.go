@@ -29,7 +29,7 @@ type claims struct {
 	waiting map[lock.Claim]*waiter
 	// attempts has the last attempts, so that an earlier one that was delayed in the network doesn't get a
 	// grant that nobody wants.
-	attempts recent[uint32]
+	attempts recent[lock.Claim, uint32]
 	spent    spentClaims
 	used     bool // an acquire has had a claim
 
@@ -37,7 +37,7 @@ type claims struct {
 }
 
 func newClaims() claims {
-	return claims{waiting: make(map[lock.Claim]*waiter), attempts: recent[uint32]{kept: attemptsKept}, spent: newSpentClaims()}
+	return claims{waiting: make(map[lock.Claim]*waiter), attempts: recent[lock.Claim, uint32]{kept: attemptsKept}, spent: newSpentClaims()}
 }
 
 func (c *claims) add(w *waiter) {

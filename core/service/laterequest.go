@@ -30,20 +30,30 @@ type LateRequest struct {
 // nothing, because some programs let a lease run out on purpose. A job's loss is a RunEvent instead. l may be nil.
 func (l *LateRequest) LostLock() bool { return l != nil && l.First && !l.Job }
 
-// noticed has the grants whose first late request came at one machine time, which several requests can share.
-type noticed struct {
-	at     time.Duration
-	tokens map[uint64]bool
+// lateGrantsKept is how many grants with a late request a leader remembers at least. The table remembers no more expiries.
+const lateGrantsKept = 16384
+
+// lateGrants finds a client's first late request for each grant. The table alone can't, because it also notices forced
+// releases, and requests whose outcome never reached the service.
+type lateGrants struct {
+	termStart time.Duration        // the machine time at which this node began to serve
+	reported  recent[uint64, bool] // by fencing token
 }
 
-// add reports whether a grant is new.
-func (n *noticed) add(token uint64, at time.Duration) (isNew bool) {
-	if at != n.at {
-		n.at, n.tokens = at, make(map[uint64]bool)
+func newLateGrants(t *table) (l lateGrants) {
+	l.reported.kept = lateGrantsKept
+	t.read(func(m *lock.Machine) { l.termStart = m.Now() })
+	return l
+}
+
+// add notes a late request, and reports whether it is the first for its grant.
+func (l *lateGrants) add(token uint64, grant *lock.Expiry) (isFirst bool) {
+	earlierLeaderKnew := grant.Noticed <= l.termStart
+	if earlierLeaderKnew || l.reported.get(token) {
+		return false
 	}
-	isNew = !n.tokens[token]
-	n.tokens[token] = true
-	return isNew
+	l.reported.set(token, true)
+	return true
 }
 
 // lateRequest returns nil unless a client's request has failed because its grant has expired.
@@ -54,9 +64,13 @@ func (r *reporter) lateRequest(request *tokenRequest, result *lock.Result) *Late
 	var (
 		grant   lock.Expiry
 		expired bool
+		now     time.Duration
 	)
 	key, token := request.key, request.token // so that the request doesn't escape to the heap
-	r.table.read(func(m *lock.Machine) { grant, expired = m.Expiry(key, token) })
+	r.table.read(func(m *lock.Machine) {
+		grant, expired = m.Expiry(key, token)
+		now = m.Now()
+	})
 	if !expired {
 		return nil
 	}
@@ -64,11 +78,9 @@ func (r *reporter) lateRequest(request *tokenRequest, result *lock.Result) *Late
 	late := &LateRequest{
 		Key: key, Token: token, Owner: grant.Owner, Holder: grant.Holder, Job: grant.Job, Namespace: request.space.rules,
 		Lease: grant.Lease, Held: grant.Deadline - grant.Since,
-		After: r.entryTime - grant.Deadline, At: r.clock.timeOf(r.clock.now), Renewal: request.renews(),
+		After: now - grant.Deadline, At: r.clock.timeOf(r.clock.now), Renewal: request.renews(),
 	}
-	if grant.Noticed == r.entryTime {
-		late.First = r.noticed.add(token, r.entryTime)
-	}
+	late.First = r.lateGrants.add(token, &grant)
 	if request.ext != nil {
 		late.Trace, late.TraceState = request.ext.trace, request.ext.traceState
 	}

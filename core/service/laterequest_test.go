@@ -36,6 +36,12 @@ func TestLockIsLostOnceIfItsHolderReturnsAfterTheExpiry(t *testing.T) {
 			w.sleep(time.Second)
 			c.release("k", 1)
 		}},
+		"an admin who came too late": {late: 1, lost: 1, then: func(w *world, c *client) {
+			expire(w)
+			w.forceKey(1)
+			w.sleep(time.Second)
+			c.release("k", 1)
+		}},
 		"a resent release": {then: func(w *world, c *client) {
 			c.release("k", 1)
 			expire(w)
@@ -83,6 +89,26 @@ func TestNewLeaderKnowsTheExpiriesOfItsPredecessor(t *testing.T) {
 		}
 		if got := rec.releases[0].Late; !got.First || got.Held != time.Second || got.After != 4*time.Second {
 			t.Errorf("got %+v, want a hold of 1s and a release that is 4s late", got)
+		}
+	})
+}
+
+func TestLostEntryDoesNotHideALostLock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var rec recorder
+		w := newLeader(t, DefaultLimits(), &rec)
+		w.post(1, tryOnce).wantOutcome(Granted)
+		token := w.s.Key("k").Token
+		w.sleep(time.Minute)
+		w.commitAll()
+
+		w.open().release("k", token)
+		w.lose(true)
+		w.sleep(time.Second)
+		w.open().release("k", token)
+		w.commitAll()
+		if _, lost := rec.lateRequests(); lost != 1 {
+			t.Errorf("got %d lost locks, want 1", lost)
 		}
 	})
 }

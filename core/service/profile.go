@@ -20,8 +20,8 @@ type profiler struct {
 	flight  *flight
 	backlog *backlog
 
-	interrupted recent[contention.Mark] // the starts of waits that another attempt may continue
-	termBegan   chan struct{}           // has capacity 1
+	interrupted recent[lock.Claim, contention.Mark] // the starts of waits that another attempt may continue
+	termBegan   chan struct{}                       // has capacity 1
 }
 
 // program returns the program of a session. Most sessions never need it.

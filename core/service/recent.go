@@ -1,29 +1,27 @@
 package service
 
-import "github.com/ticketing-io/ticketing/core/lock"
-
-// recent has a value for each of the last claims that were set: for at least kept of them, and at most twice as many.
+// recent has a value for each of the last keys that were set: for at least kept of them, and at most twice as many.
 // It forgets the older half when the newer one is full.
-type recent[V any] struct {
+type recent[K comparable, V any] struct {
 	kept         int
-	newer, older map[lock.Claim]V
+	newer, older map[K]V
 }
 
-// get returns the zero value for an unknown claim.
-func (r *recent[V]) get(c lock.Claim) V {
-	if v, ok := r.newer[c]; ok {
+// get returns the zero value for an unknown key.
+func (r *recent[K, V]) get(k K) V {
+	if v, ok := r.newer[k]; ok {
 		return v
 	}
-	return r.older[c]
+	return r.older[k]
 }
 
-func (r *recent[V]) set(c lock.Claim, v V) {
+func (r *recent[K, V]) set(k K, v V) {
 	if len(r.newer) == r.kept {
 		r.newer, r.older = r.older, r.newer
 		clear(r.newer)
 	}
 	if r.newer == nil {
-		r.newer = make(map[lock.Claim]V)
+		r.newer = make(map[K]V)
 	}
-	r.newer[c] = v
+	r.newer[k] = v
 }

@@ -21,9 +21,8 @@ type reporter struct {
 	sources  sources
 	entry    EntryInfo // the last entry that was settled
 
-	entryTime time.Duration // the machine time of that entry
-	calls     calls
-	noticed   noticed
+	calls      calls
+	lateGrants lateGrants
 
 	// The latest events. They are reused, so that reporting one allocates nothing.
 	acquireEvent AcquireEvent
@@ -31,12 +30,18 @@ type reporter struct {
 }
 
 func newReporter(o Observer, t *table, c *clock) reporter {
-	r := reporter{observer: o, table: t, clock: c}
+	r := reporter{observer: o, table: t, clock: c, lateGrants: newLateGrants(t)}
 	r.denials, _ = o.(DenialObserver)
 	r.repeats, _ = o.(RepeatObserver)
 	r.runs, _ = o.(RunObserver)
 	r.tracer, _ = o.(RunTracer)
 	return r
+}
+
+// startTerm separates what this leader reports from what earlier ones have reported.
+func (r *reporter) startTerm() {
+	r.calls.firstToken = 0
+	r.lateGrants = newLateGrants(r.table)
 }
 
 // acquire reports the end of an acquire, unless its call goes on. It returns the observer's callback for the answer, or nil.

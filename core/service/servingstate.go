@@ -184,7 +184,7 @@ func (s *Service) startServing(addr string) {
 		s.flight.sealedAt = s.clock.now // the first entry of the epoch has replicated the time
 		s.role.servesSince = s.clock.now
 		s.claims.era = s.table.summary.Era
-		s.events.calls.firstToken = 0
+		s.events.startTerm()
 		s.queues.regroupEnd = s.clock.now + Regroup
 		s.table.setSteadyClock()
 		s.recountSpaces()

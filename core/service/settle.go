@@ -11,7 +11,6 @@ func (s *Service) settle(out *lock.Outcome) {
 	s.flight.phase = landed
 	s.summarize()
 	s.countChanges(out)
-	s.events.entryTime = out.Now
 	if s.clustered {
 		s.events.entry = EntryInfo{Index: out.Index, Term: out.Term, Commands: len(s.flight.entry.Commands)}
 	}

@@ -19,10 +19,15 @@ const (
 //
 // Only a stateless client depends on it, because the number of an attempt reveals the late copies of the others. So
 // it has a larger memory, which the much faster lock port doesn't fill.
-type spentClaims struct{ all, stateless recent[time.Duration] }
+type spentClaims struct {
+	all, stateless recent[lock.Claim, time.Duration]
+}
 
 func newSpentClaims() spentClaims {
-	return spentClaims{all: recent[time.Duration]{kept: spentKept}, stateless: recent[time.Duration]{kept: statelessSpentKept}}
+	return spentClaims{
+		all:       recent[lock.Claim, time.Duration]{kept: spentKept},
+		stateless: recent[lock.Claim, time.Duration]{kept: statelessSpentKept},
+	}
 }
 
 // add records that session c has released or cancelled a claim.
