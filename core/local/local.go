@@ -38,12 +38,12 @@ func (p *Proposer) Propose(e *lock.Entry) (*lock.Outcome, bool) {
 }
 
 // Current returns the key's grant at the given elapsed time.
-func (p *Proposer) Current(key string, at time.Duration) (lock.Grant, bool) {
-	g, ok := p.machine.Current(key)
-	if !ok || g.Deadline <= at {
+func (p *Proposer) Current(key string, at time.Duration) (g lock.Grant, ok bool) {
+	g, ok = p.machine.Current(key)
+	if ok && g.Deadline <= at {
 		return lock.Grant{}, false
 	}
-	return g, true
+	return g, ok
 }
 
 // Len returns the number of keys that have a grant.

@@ -117,6 +117,9 @@ func (c *calls) keepOpen(claim lock.Claim, e *AcquireEvent) {
 
 // resume leaves the open call of a claim to its next attempt. It reports whether there was one.
 func (c *calls) resume(claim lock.Claim) (wasOpen bool) {
+	if c.byAge.len == 0 { // the usual case, and quicker than the look-up
+		return false
+	}
 	call := c.open[claim]
 	if call == nil {
 		return false

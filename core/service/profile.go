@@ -184,19 +184,23 @@ func (p *profiler) cooldown(key string) (g lock.Grant) {
 
 // finished ends the wait of an acquire, and adds its grant to the holders. It returns why the acquire has waited.
 func (p *profiler) finished(w *waiter, v verdict) (cause WaitCause, stoodBy bool) {
-	why := p.explain(w, v.token)
-	ending := endingOf(w, v)
-	cause, stoodBy = p.causeOf(w, &why), w.profiled.StoodBy(&why, ending)
-
+	var why contention.Verdict
 	a := w.profiled.Account()
-	mayReturn := v.result == AcquireGone || eventResult(w, v) == AcquireInterrupted
-	if a != nil && w.claimed() && mayReturn {
-		a.Keep(p.clock.now)
-		p.interrupted.set(w.claim, w.mark)
+	tookTime := p.clock.now > w.parsedAt
+	if a != nil || tookTime {
+		why = p.explain(w, v.token)
+		cause = p.causeOf(w, &why)
 	}
 
 	switch {
 	case a != nil:
+		ending := endingOf(w, v)
+		stoodBy = w.profiled.StoodBy(&why, ending)
+		mayReturn := v.result == AcquireGone || ending == contention.Continues
+		if w.claimed() && mayReturn {
+			a.Keep(p.clock.now)
+			p.interrupted.set(w.claim, w.mark)
+		}
 		a = w.profiled.Leave(p.clock.now, p.clock.now-w.parsedAt, ending)
 	case v.token != 0:
 		a = p.ledger.Find(w.key)

@@ -8,7 +8,10 @@ type recent[K comparable, V any] struct {
 }
 
 // get returns the zero value for an unknown key.
-func (r *recent[K, V]) get(k K) V {
+func (r *recent[K, V]) get(k K) (v V) {
+	if r.newer == nil { // nothing was ever set
+		return v
+	}
 	if v, ok := r.newer[k]; ok {
 		return v
 	}

@@ -60,7 +60,7 @@ func (l *Locks) countBuffered() {
 	slowest := -1
 	for i := range l.buffer.events[:l.buffer.n] {
 		e := &l.buffer.events[i]
-		if e.trace.IsValid() && l.waits[e.result] != nil && (slowest < 0 || e.took > l.buffer.events[slowest].took) {
+		if e.trace != (trace.TraceID{}) && l.waits[e.result] != nil && (slowest < 0 || e.took > l.buffer.events[slowest].took) {
 			slowest = i
 		}
 	}
@@ -73,21 +73,36 @@ func (l *Locks) countBuffered() {
 			l.countAcquire(e, i == slowest)
 		}
 	}
+	l.countOutcomes(l.buffer.events[:l.buffer.n])
 	l.buffer.n = 0
 }
 
+// countOutcomes adds to each counter only once, because atomic operations are slow.
+func (l *Locks) countOutcomes(events []event) {
+	var byResult [len(l.acquires)]int
+	tokens := 0
+	for i := range events {
+		byResult[events[i].result]++
+		if events[i].granted {
+			tokens++
+		}
+	}
+	l.tokens.Add(float64(tokens))
+	l.released.Add(float64(byResult[0]))
+	for result := service.AcquireGranted; result <= service.AcquirePaused; result++ {
+		if byResult[result] > 0 {
+			l.acquires[result].Add(float64(byResult[result]))
+		}
+	}
+}
+
 func (l *Locks) countRelease(e *event) {
-	l.released.Inc()
 	if e.took > 0 {
 		l.holdReleased.Observe(e.took.Seconds())
 	}
 }
 
 func (l *Locks) countAcquire(e *event, exemplar bool) {
-	l.acquires[e.result].Inc()
-	if e.granted {
-		l.tokens.Inc()
-	}
 	if c := l.refusals[e.refused]; c != nil {
 		c.Inc()
 	}

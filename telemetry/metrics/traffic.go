@@ -1,7 +1,6 @@
 package metrics
 
 import (
-	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -20,20 +19,23 @@ var percentileBuckets = [...]time.Duration{
 
 // distribution is a histogram with percentileBuckets.
 type distribution struct {
-	count   uint64
-	seconds float64
-	buckets [len(percentileBuckets) + 1]uint64 // the last has no upper bound
+	count       uint64
+	nanoseconds float64
+	buckets     [len(percentileBuckets) + 1]uint64 // the last has no upper bound
 }
 
 func (d *distribution) add(took time.Duration) {
-	bucket, _ := slices.BinarySearch(percentileBuckets[:], took)
+	bucket := 0 // frequent locks are short, so this beats a binary search
+	for bucket < len(percentileBuckets) && took > percentileBuckets[bucket] {
+		bucket++
+	}
 	d.buckets[bucket]++
 	d.count++
-	d.seconds += took.Seconds()
+	d.nanoseconds += float64(took)
 }
 
 func (d *distribution) metric(desc *prometheus.Desc, label string) prometheus.Metric {
-	return classicHistogram(desc, label, d.count, d.seconds, percentileBuckets[:], d.buckets[:])
+	return classicHistogram(desc, label, d.count, d.nanoseconds/float64(time.Second), percentileBuckets[:], d.buckets[:])
 }
 
 // trafficCounts has the rate, the errors and the latency of a namespace.

@@ -44,6 +44,7 @@ func TestTeamCanGraphItsOwnLocks(t *testing.T) {
 		`wait_duration_seconds_bucket{prefix="order:*",le="0.1"} 0`, `wait_duration_seconds_bucket{prefix="order:*",le="0.25"} 1`,
 		`wait_duration_seconds_count{prefix="order:*"} 1`, `wait_seconds_count{prefix="order:*"} 2`,
 		`hold_duration_seconds_bucket{prefix="order:*",le="5"} 1`, `hold_duration_seconds_bucket{prefix="order:*",le="+Inf"} 5`,
+		`wait_duration_seconds_sum{prefix="order:*"} 0.2`,
 		`longest_wait_seconds{prefix="order:*"} 4`, `longest_wait_seconds{prefix="*"} 0`,
 	} {
 		if !strings.Contains(text, "ticketing_namespace_"+want+"\n") {

@@ -34,7 +34,7 @@ type id struct {
 	span  trace.SpanID
 }
 
-func (i id) valid() bool { return i.trace.IsValid() && i.span.IsValid() }
+func (i id) valid() bool { return i.span != trace.SpanID{} && i.trace != trace.TraceID{} }
 
 // below moves a span into the trace of its parent, if it has one.
 func (i id) below(parent id) id {

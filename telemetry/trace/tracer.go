@@ -168,9 +168,9 @@ func (t *Tracer) Acquire(e *service.AcquireEvent) (id trace.TraceID, answered fu
 		return id, nil
 	}
 	newGrant := e.Token != 0 && !e.Reclaimed
-	low := rand.Uint64()
-	if newGrant {
-		low = t.salt.acquireLow(e.Token)
+	low := t.salt.acquireLow(e.Token)
+	if !newGrant {
+		low = rand.Uint64()
 	}
 	parent, declined := t.caller(&e.Trace)
 	startsRun := e.Job && e.Token != 0
