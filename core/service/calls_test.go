@@ -186,3 +186,16 @@ func TestLongestWaitsLeaveOutStandbys(t *testing.T) {
 		}
 	})
 }
+
+func TestIdleServerReportsAnAbandonedCall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var rec callRecorder
+		w := newWorld(t, DefaultLimits(), &rec)
+		w.open().acquire(7, "k", 0, time.Second) // after this lease, nothing else needs the timer
+		w.post(1, waitADay).leave()
+		w.sleep(resendTime)
+		if want := []string{"disconnected after 0s"}; !slices.Equal(rec.calls, want) {
+			t.Errorf("got %q, want %q", rec.calls, want)
+		}
+	})
+}

@@ -134,3 +134,19 @@ func TestLockIsLostBeforeTheTableHasRemovedIt(t *testing.T) {
 		}
 	})
 }
+
+func TestLateRenewalNamesItsNamespaceAndItsCaller(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var rec recorder
+		w := newWorld(t, DefaultLimits(), &rec)
+		w.s.SetNamespaces([]Namespace{{Prefix: "k"}})
+		c := w.post(1, tryOnce)
+		w.sleep(time.Minute)
+		x := wire.Fields{Lease: time.Second, Trace: wire.Trace{1}, TraceState: "a=1"}
+		w.s.RenewWith(c.session, 1, "k", 1, &x)
+		got := rec.renewals[0].Late
+		if prefixOf(got.Namespace) != "k" || got.Trace != x.Trace || got.TraceState != x.TraceState {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
