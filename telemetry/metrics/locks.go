@@ -79,7 +79,8 @@ func newLocks(f factory) *Locks {
 }
 
 func (l *Locks) makeAcquires(f factory) {
-	acquires := f.counters("ticketing_acquires_total", "Total number of lock requests that have ended, by outcome.", "outcome")
+	acquires := f.counters("ticketing_acquires_total",
+		"Total number of lock requests that have ended, by outcome. A request counts once, however often its client polls or retries.", "outcome")
 	for result := service.AcquireGranted; result <= service.AcquirePaused; result++ {
 		l.acquires[result] = acquires.WithLabelValues(result.String())
 	}
@@ -91,7 +92,7 @@ func (l *Locks) makeAcquires(f factory) {
 		l.waits[result] = waits.WithLabelValues(result.String())
 	}
 	rejected := f.counters("ticketing_admission_rejections_total",
-		"Total number of lock requests rejected as busy, by resource and reason.", "resource", "reason")
+		"Total number of lock requests rejected as busy, by resource and reason. Each retry counts.", "resource", "reason")
 	for refusal, names := range refusals {
 		l.refusals[refusal] = rejected.WithLabelValues(names[:]...)
 	}
