@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"math"
+	"runtime"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -26,7 +27,12 @@ func (b *Broker) Acquire(ctx context.Context, key string, wait, lease, minWork t
 	if r.invalid == nil {
 		r.wait = time.Duration(seconds(wait)) * time.Second
 	}
-	return b.acquireOnce(ctx, r)
+	runtime.Callers(userFrame, r.site[:])
+	began := b.clock.mono()
+	span := b.tracing.start(ctx, spanAcquire, began)
+	ticket, err := b.acquireOnce(ctx, began, span, r)
+	b.endAcquire(span, key, r.wait, lease, ticket, err)
+	return ticket, err
 }
 
 // request has the parameters of one acquire. The wait is exact: without a claim, the server
@@ -38,15 +44,13 @@ type request struct {
 	invalid              *fault        // why the request is invalid, or nil
 	claim                *claim        // nil for Acquire
 	trace                *traceParent
+	site                 callSite
 }
 
-// acquireOnce makes one attempt to acquire a lock, with its span and event.
-func (b *Broker) acquireOnce(ctx context.Context, r request) (*Ticket, error) {
-	began := b.clock.mono()
-	span := b.tracing.start(ctx, spanAcquire, began)
+// acquireOnce makes one attempt to acquire a lock, with its event. span may be nil.
+func (b *Broker) acquireOnce(ctx context.Context, began time.Duration, span *span, r request) (*Ticket, error) {
 	r.trace = traceOf(ctx, span)
 	ticket, node, err := b.acquire(ctx, began, timelineOf(span), &r)
-	b.endAcquire(span, r.key, r.wait, r.lease, ticket, err)
 	if b.cfg.Events != nil {
 		b.cfg.Events(Event{Kind: EventAcquire, Key: r.key, Node: node, Took: b.clock.mono() - began, Err: err})
 	}
@@ -71,7 +75,7 @@ func (b *Broker) acquire(ctx context.Context, began time.Duration, trail *timeli
 	if r.limit != 0 {
 		c.deadline = min(c.deadline, r.limit)
 	}
-	ticket := &Ticket{ticketHook: b.hookOfTickets, b: b, key: r.key, trace: r.trace}
+	ticket := &Ticket{ticketHook: b.hookOfTickets, b: b, key: r.key, trace: r.trace, site: r.site}
 	c.ticket, c.claim, c.trace = ticket, r.claim, r.trace
 	if r.claim != nil {
 		c.level = r.claim.level
@@ -105,9 +109,7 @@ func (b *Broker) submit(c *call) *fault {
 	if c.owner = owner; c.ticket != nil {
 		c.ticket.owner = owner
 	}
-	if c.timeline != nil {
-		c.timeline.owner = owner
-	}
+	c.timeline.restart(owner)
 	b.admit(c, c.began)
 	return nil
 }

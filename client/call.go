@@ -85,6 +85,7 @@ type call struct {
 	inQueue bool           // acquire: its Q has arrived
 	level   uint8          // the feature level that it needs, or 0
 	with    ReleaseOptions // release
+	errored bool           // release: the work of Hold has returned an error
 	fields  *wire.Fields   // query: those of the request, and then those of the answer
 	trace   *traceParent   // acquire, release; nil outside a trace
 
@@ -177,6 +178,8 @@ func (c *call) params() string {
 		return ""
 	case c.op == wire.OpRenew, c.endless():
 		return fmt.Sprintf("lease %ds", c.lease)
+	case c.claim != nil && c.claim.wait > 0:
+		return fmt.Sprintf("wait %s, lease %ds", c.claim.wait.Round(time.Millisecond), c.lease)
 	}
 	return fmt.Sprintf("wait %ds, lease %ds", c.wait, c.lease)
 }

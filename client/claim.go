@@ -16,6 +16,8 @@ type claim struct {
 	secret  wire.Claim
 	minimum time.Duration
 	began   time.Duration // of the first attempt
+	wait    time.Duration // HoldOptions.Wait, or 0 with Try
+	span    *span         // of all attempts; may be nil
 	terms   *wire.Options // may be nil
 	holding wire.Tokens
 	level   uint8 // that it needs; 0 if a plain acquire can replace it
@@ -35,6 +37,9 @@ const lateAttempt = 100 * time.Millisecond
 
 func (h *holder) newClaim(holding wire.Tokens) *claim {
 	k := &claim{minimum: h.options.Minimum, began: h.b.clock.mono(), terms: h.terms, holding: holding, level: h.options.level()}
+	if !h.options.Try {
+		k.wait = h.options.Wait
+	}
 	rand.Read(k.secret[:])
 	return k
 }

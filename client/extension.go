@@ -78,12 +78,13 @@ func (s *session) unsupported(c *call) *fault {
 		`%s need feature level %d, but the level is %d; upgrade all nodes, then run "ticketing upgrade finalize"`, features[c.level], c.level, s.level)}
 }
 
-// mayExtend reports whether c is extended although a plain request would do, to carry a trace context or an outcome,
-// or to learn of a stop or of lost data.
+// mayExtend reports whether c is extended although a plain request would do, to carry a trace context, an outcome or
+// a diagnosis, or to learn of a stop or of lost data.
 func (s *session) mayExtend(c *call) bool {
 	// That includes each renewal by token, which also brings the stop for a ticket of this broker with that token.
 	asksForNews := s.level >= wire.PauseLevel && s.b.mayBeLost(c)
-	return s.extended && c.wantsExtension() || asksForNews
+	hasDiagnosis := s.mayDiagnose() && (c.errored || c.renewsTicket())
+	return s.extended && c.wantsExtension() || asksForNews || hasDiagnosis
 }
 
 // appendExtended appends c as an extended request. wait is the wait of an acquire.
@@ -98,6 +99,9 @@ func (s *session) appendExtended(buf []byte, c *call, wait, now time.Duration) [
 	}
 	if c.trace != nil {
 		c.trace.addTo(&x)
+	}
+	if s.mayDiagnose() {
+		c.addDiagnosis(&x)
 	}
 	switch k := c.claim; {
 	case c.op == wire.OpCancel:

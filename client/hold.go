@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"time"
 )
@@ -178,6 +179,7 @@ func (b *Broker) Hold(ctx context.Context, keys []string, options HoldOptions, w
 	if err != nil {
 		return err
 	}
+	runtime.Callers(userFrame, h.site[:])
 	return h.hold(ctx, keys, work)
 }
 
@@ -213,6 +215,9 @@ func (h *holder) hold(ctx context.Context, keys []string, work func(context.Cont
 		lost := findLost(ctx, locks)
 		if lost != nil && end.outcome != TimedOut {
 			end.outcome = Failed
+		}
+		for _, t := range locks {
+			t.errored.Store(end.err != nil)
 		}
 		atRelease := h.release(caller, context.WithoutCancel(caller), locks, h.options.releaseAfter(end))
 		err = h.options.errorAfter(end, cmp.Or(lost, atRelease))

@@ -33,6 +33,7 @@ type holder struct {
 	b        *Broker
 	keys     []string // in the order in which they are acquired
 	options  HoldOptions
+	site     callSite
 	lease    time.Duration
 	interval time.Duration // between two renewals
 	gaveBack bool          // it has started again, and the server may still have its earlier locks
@@ -185,7 +186,10 @@ func (h *holder) acquireEach(caller context.Context) (locks []*Ticket, err error
 func (h *holder) acquire(ctx context.Context, key string, holding wire.Tokens) (*Ticket, error) {
 	b := h.b
 	k := h.newClaim(holding)
+	wait := h.plannedWait(k)
+	k.span = b.tracing.start(ctx, spanAcquire, k.began)
 	t, err := h.attemptUnlessNested(ctx, key, k)
+	b.endAcquire(k.span, key, wait, h.lease, t, err)
 	now := b.clock.mono()
 	b.mu.Lock()
 	defer b.unlock()
@@ -195,7 +199,7 @@ func (h *holder) acquire(ctx context.Context, key string, holding wire.Tokens) (
 		}
 		return nil, err
 	}
-	h.granted = true
+	h.granted, t.inHold = true, true
 	t.shared, t.scheduled = !h.options.exclusive(), h.options.scheduled()
 	if h.options.Schedule != "" && h.answer.Tick != 0 {
 		t.tick = h.timeOf(h.answer.Tick)
@@ -208,6 +212,14 @@ func (h *holder) acquire(ctx context.Context, key string, holding wire.Tokens) (
 	}
 	b.startRenewing(t, uint8(seconds(h.lease)), h.interval, now)
 	return t, nil
+}
+
+// plannedWait returns the time limit of a new claim, for its span.
+func (h *holder) plannedWait(k *claim) time.Duration {
+	if h.options.Try || k.wait > 0 {
+		return k.wait
+	}
+	return min(max(h.endOfWait()-k.began, 0), wire.MaxLongWait)
 }
 
 // attempt makes as many attempts as necessary. Each may reach a server with or without claims.
@@ -231,7 +243,7 @@ func (h *holder) attempt(ctx context.Context, key string, k *claim) (*Ticket, er
 		}
 		h.setReason(key, "")
 		k.sentOn = nil
-		t, err := b.acquireOnce(ctx, request{key: key, lease: h.lease, wait: wait, limit: h.attemptLimit(), claim: k})
+		t, err := b.acquireOnce(ctx, began, k.span, request{key: key, lease: h.lease, wait: wait, limit: h.attemptLimit(), claim: k, site: h.site})
 		h.learn(k)
 		if err == nil {
 			return t, nil
@@ -347,6 +359,7 @@ func (h *holder) release(caller, ctx context.Context, locks []*Ticket, with Rele
 	for _, t := range locks {
 		h.b.stopRenewing(t)
 		if t.currentState() != ticketHeld {
+			h.b.releaseLost(t)
 			continue
 		}
 		if t.setReleaseOptions(with); away && !closing {

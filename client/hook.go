@@ -46,7 +46,8 @@ func (h *holder) linkToCommand(ctx context.Context) {
 	if start == nil {
 		return
 	}
-	h.dropGrace() // scripts rely on --wait
+	h.site = callSite{} // it isn't the user's code
+	h.dropGrace()       // scripts rely on --wait
 	if h.terms != nil {
 		h.terms.Label = start.Label // the server ignores it unless the key is a job
 	}

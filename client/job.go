@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"runtime"
 	"runtime/debug"
 	"time"
 
@@ -46,9 +47,11 @@ func (b *Broker) Job(
 		return nil, err
 	}
 
+	var site callSite
+	runtime.Callers(userFrame, site[:])
 	return func() {
 		started := false
-		err := b.callJob(ctx, key, options, func(ctx context.Context, locks []*Ticket) error {
+		err := b.callJob(ctx, site, key, options, func(ctx context.Context, locks []*Ticket) error {
 			started = true
 			return work(ctx, locks[0])
 		})
@@ -60,7 +63,7 @@ func (b *Broker) Job(
 
 // callJob is Hold for one call of a Job. It turns a panic into an error.
 func (b *Broker) callJob(
-	ctx context.Context, key string, options HoldOptions, work func(context.Context, []*Ticket) error,
+	ctx context.Context, site callSite, key string, options HoldOptions, work func(context.Context, []*Ticket) error,
 ) (err error) {
 	defer func() {
 		if value := recover(); value != nil {
@@ -72,7 +75,7 @@ func (b *Broker) callJob(
 	if err != nil {
 		return err
 	}
-	h.forScheduler, h.logger = true, b.loudLogger()
+	h.forScheduler, h.logger, h.site = true, b.loudLogger(), site
 	h.endWaitBeforeNextCall()
 	return h.hold(ctx, keys, work)
 }

@@ -116,15 +116,16 @@ func (t *Ticket) Report(ctx context.Context, options ReleaseOptions) error {
 // releaseUntilAnswered repeats a release while no server answers. It starts no attempt after the end of
 // repeat, and gives up an attempt at the end of ctx.
 func (t *Ticket) releaseUntilAnswered(ctx, repeat context.Context, options ReleaseOptions) error {
-	err := t.ReleaseWith(ctx, options)
+	r := ticketRelease{ticket: t, options: options}
+	err := r.attempt(ctx)
 	for unanswered(err) && repeat.Err() == nil {
-		next := t.ReleaseWith(ctx, options)
+		next := r.attempt(ctx)
 		if errors.Is(next, ErrCancelled) {
-			return err // it says why no server answered
+			break // err says why no server answered
 		}
 		err = next
 	}
-	return err
+	return r.end(err)
 }
 
 // unanswered reports whether a release ended without a server's decision.

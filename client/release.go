@@ -59,7 +59,7 @@ func (o ReleaseOptions) check(key string, shared bool) error {
 func (c *call) setRelease(t *Ticket, o ReleaseOptions, trace *traceParent) {
 	c.with, c.trace = o, trace
 	if t != nil {
-		c.term = t.term
+		c.term, c.errored = t.term, t.errored.Load()
 	}
 	switch {
 	case o.Outcome != 0 && t != nil && t.scheduled:
@@ -74,16 +74,18 @@ func (b *Broker) ReleaseWith(ctx context.Context, key string, token uint64, opti
 	if err := options.check(key, false); err != nil {
 		return err
 	}
-	return b.release(ctx, key, token, nil, options)
-}
-
-// release releases a lock, with its span and event. ticket is the ticket that holds the lock,
-// or nil.
-func (b *Broker) release(ctx context.Context, key string, token uint64, ticket *Ticket, o ReleaseOptions) error {
 	began := b.clock.mono()
 	span := b.tracing.start(ctx, spanRelease, began)
+	err := b.release(ctx, began, span, key, token, nil, options)
+	b.endRelease(span, key, token, nil, err)
+	return err
+}
+
+// release releases a lock, with its event. span and ticket may be nil.
+func (b *Broker) release(
+	ctx context.Context, began time.Duration, span *span, key string, token uint64, ticket *Ticket, o ReleaseOptions,
+) error {
 	node, err := b.tryRelease(ctx, began, span, key, token, ticket, o)
-	b.endRelease(span, key, token, ticket, err)
 	if b.cfg.Events != nil {
 		b.cfg.Events(Event{Kind: EventRelease, Key: key, Node: node, Took: b.clock.mono() - began, Err: err})
 	}
@@ -110,6 +112,7 @@ func (b *Broker) tryRelease(ctx context.Context, began time.Duration, span *span
 	c.mayBeReleased = ticket != nil && ticket.mayBeReleased.Load()
 
 	b.mu.Lock()
+	c.timeline.restart(0)
 	switch {
 	case b.closing:
 		bad = &fault{kind: ErrClosed}

@@ -88,7 +88,10 @@ func (b *Broker) applyRenewal(c *call, refusal *fault, now instant) *fault {
 	case t.list == nil || t.left(now) <= 0:
 		// The holder may have seen the end and stopped, so the ticket must not revive.
 		b.markLost(t, false)
-		b.compensate(t.key, t.token, now.mono)
+		t.owesRelease = t.owesRelease && t.inHold // only Hold is certain to release it after the work
+		if !t.owesRelease {
+			b.compensate(t.key, t.token, now.mono)
+		}
 		return &fault{kind: ErrNotCurrent, detail: "renewed too late; the lock is being released"}
 	}
 	t.extend(c.sentAt, c.lease)
@@ -101,6 +104,7 @@ func (b *Broker) applyRenewal(c *call, refusal *fault, now instant) *fault {
 // markLost ends a ticket whose lock is lost. withData says that the server has lost its data.
 func (b *Broker) markLost(t *Ticket, withData bool) {
 	t.dataLost.Store(withData)
+	t.owesRelease = !withData && b.serving.mayDiagnose()
 	b.untrack(t)
 	b.stopRenewing(t)
 	t.state.Store(uint32(ticketNotCurrent))

@@ -43,6 +43,7 @@ type Ticket struct {
 	owner     uint64
 	term      uint64       // Broker.term at the grant
 	trace     *traceParent // of its acquire, or nil
+	site      callSite     // of its acquire
 	domain    Domain
 	shared    bool          // others may hold the key too
 	scheduled bool          // its job depends on the outcome
@@ -56,6 +57,7 @@ type Ticket struct {
 
 	dataLost      atomic.Bool                    // the lock was lost with the server's data
 	mayBeReleased atomic.Bool                    // a release may have been sent, but was not answered
+	errored       atomic.Bool                    // the work of Hold has returned an error
 	with          atomic.Pointer[ReleaseOptions] // of the last release, for the client's own retries
 
 	// Guarded by the broker's mu.
@@ -67,6 +69,9 @@ type Ticket struct {
 	timer      *time.Timer // cancels ctx
 	stop       error       // a StopError once an operator has asked its work to stop
 	onStop     context.CancelCauseFunc
+
+	inHold      bool // Hold has acquired it
+	owesRelease bool // it is lost, and the server has yet to learn when its work ends
 }
 
 // ticketState is the state of a ticket, apart from the expiry of its lease.
@@ -300,6 +305,26 @@ func (t *Ticket) setReleaseOptions(o ReleaseOptions) {
 // ReleaseWith is [Ticket.Release] with options. Invalid options leave the ticket unchanged. After
 // another failure, [Ticket.Close] and [Broker.Close] try again with the same options.
 func (t *Ticket) ReleaseWith(ctx context.Context, options ReleaseOptions) error {
+	r := ticketRelease{ticket: t, options: options}
+	return r.end(r.attempt(ctx))
+}
+
+// ticketRelease is one call that releases a ticket. All its attempts share a span.
+type ticketRelease struct {
+	ticket  *Ticket
+	options ReleaseOptions
+	span    *span // nil before the first request, and if it is not recorded
+}
+
+// end ends the span with the result of the call, and returns that.
+func (r *ticketRelease) end(err error) error {
+	t := r.ticket
+	t.b.endRelease(r.span, t.key, t.token, t, err)
+	return err
+}
+
+func (r *ticketRelease) attempt(ctx context.Context) error {
+	t, options := r.ticket, r.options
 	if err := options.check(t.key, t.shared); err != nil {
 		return err
 	}
@@ -307,13 +332,20 @@ func (t *Ticket) ReleaseWith(ctx context.Context, options ReleaseOptions) error 
 	case ticketReleased:
 		return nil
 	case ticketNotCurrent:
+		t.b.mu.Lock()
+		t.b.releaseLost(t)
+		t.b.unlock()
 		f := notCurrent(t.dataLost.Load(), t.mayBeReleased.Load())
 		return &callError{op: "release", key: t.key, fault: *f}
 	case ticketDetached:
 		return &callError{op: "release", key: t.key, fault: fault{kind: ErrClosed, detail: "the ticket was detached; call Broker.Release with its key and token"}}
 	}
 	t.setReleaseOptions(options)
-	err := t.b.release(continueTrace(ctx, t.trace), t.key, t.token, t, options)
+	ctx, began := continueTrace(ctx, t.trace), t.b.clock.mono()
+	if r.span == nil {
+		r.span = t.b.tracing.start(ctx, spanRelease, began)
+	}
+	err := t.b.release(ctx, began, r.span, t.key, t.token, t, options)
 	if errors.Is(err, ErrIndeterminate) {
 		t.mayBeReleased.Store(true)
 	}

@@ -18,6 +18,13 @@ type timeline struct {
 	written  time.Duration // its write ended
 }
 
+// restart forgets the stages of an earlier request in the same span.
+func (t *timeline) restart(owner uint64) {
+	if t != nil {
+		*t = timeline{owner: owner, attempts: t.attempts}
+	}
+}
+
 func (t *timeline) wait(now time.Duration) {
 	if t != nil {
 		t.waiting = now

@@ -43,6 +43,9 @@ const (
 	attemptsAttr = attribute.Key("ticketing.attempts") // only if greater than 1
 )
 
+// sendQueue tells the client's span "queue" from the server's, which is the wait for the lock.
+var sendQueue = attribute.String("ticketing.queue.kind", "send")
+
 // outcomes maps errors to values of ticketing.outcome. The first match counts.
 var outcomes = []struct {
 	kind   error
@@ -73,6 +76,7 @@ var outcomes = []struct {
 	{ErrUnsupported, "unsupported", true},
 	{ErrInvalidOptions, "invalid_options", false},
 	{ErrInvalidKey, "invalid_key", false},
+	{ErrNested, "nested", false},
 	{ErrClosed, "closed", false},
 }
 
@@ -220,7 +224,7 @@ func (b *Broker) endAcquire(s *span, key string, wait, lease time.Duration, tick
 	if s == nil {
 		return
 	}
-	attrs := []attribute.KeyValue{waitAttr.Float64(float64(seconds(wait))), leaseAttr.Float64(float64(seconds(lease)))}
+	attrs := []attribute.KeyValue{waitAttr.Float64(wait.Seconds()), leaseAttr.Float64(float64(seconds(lease)))}
 	if ticket != nil {
 		attrs = append(attrs, numberAttr(tokenAttr, ticket.token))
 	}
@@ -246,6 +250,9 @@ func (b *Broker) endSpan(s *span, key, success string, err error, attrs []attrib
 	b.unlock()
 	for _, stage := range noted.stages(end) {
 		_, child := s.tracer.Start(s.ctx, stage.name, trace.WithTimestamp(s.at(stage.from)))
+		if stage.name == spanQueue {
+			child.SetAttributes(sendQueue)
+		}
 		child.End(trace.WithTimestamp(s.at(stage.to)))
 	}
 	if isKey(key) { // an invalid key may be very long or not UTF-8

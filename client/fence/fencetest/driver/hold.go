@@ -61,6 +61,7 @@ func (a *actor) hold(ctx context.Context, broker *client.Broker, command []strin
 	if file := given["client"]; file != "" {
 		broker = brokerOf(file)
 	}
+	ctx = client.WithTraceParent(ctx, given["trace"])
 	if given["form"] == "scheduler" {
 		a.print("end", wordFor(a.callJob(ctx, broker, keys[0], holdOptions(given)), holdEndings))
 		return

@@ -1,0 +1,118 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"testing"
+	"time"
+
+	"go.opentelemetry.io/otel/codes"
+
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+const callersTrace = "00-0102030405060708090a0b0c0d0e0f10-1112131415161718-01"
+
+func TestRenewalsNameTheLineThatAcquiredTheLock(t *testing.T) {
+	var want string
+	keyOnThisLine := func() string {
+		_, _, line, _ := runtime.Caller(1)
+		want = fmt.Sprint("diagnosis_test.go:", line)
+		return "k"
+	}
+	work := func(ctx context.Context, lock *Ticket) error { return lock.Renew(ctx, time.Second) }
+	for name, call := range map[string]func(context.Context, *Broker){
+		"Acquire": func(ctx context.Context, b *Broker) {
+			lock, _ := b.Acquire(ctx, keyOnThisLine(), 0, time.Minute, 0)
+			work(ctx, lock)
+		},
+		"Hold": func(ctx context.Context, b *Broker) {
+			b.Hold(ctx, []string{keyOnThisLine()}, HoldOptions{}, func(ctx context.Context, locks []*Ticket) error {
+				return work(ctx, locks[0])
+			})
+		},
+		"Job": func(ctx context.Context, b *Broker) {
+			job, _ := b.Job(ctx, keyOnThisLine(), HoldOptions{}, work)
+			job()
+		},
+	} {
+		inLab(t, func(l *lab) {
+			b, p := l.openAt(wire.FleetLevel)
+			a := l.begin(func(ctx context.Context, _ *attempt) { call(WithTraceParent(ctx, callersTrace), b) })
+			p.grantClaim(wire.Fields{})
+			r := p.renewal("k", 7)
+			if r.Ext.Source != want || r.Ext.Trace == (wire.Trace{}) {
+				l.Errorf("%s: got %q in the trace %x, want %q", name, r.Ext.Source, r.Ext.Trace, want)
+			}
+			p.send(extended(answer(wire.OpRenew, r), wire.Fields{}))
+			a.join()
+		})
+	}
+}
+
+func TestALostLockIsReleasedWhenItsWorkEnds(t *testing.T) {
+	for name, refuse := range map[string]func(*lab, *Broker) wire.Op{
+		"not current":      func(*lab, *Broker) wire.Op { return wire.OpNotCurrent },
+		"renewed too late": func(l *lab, b *Broker) wire.Op { l.jumpAhead(b, time.Minute); return wire.OpRenew },
+	} {
+		inLab(t, func(l *lab) {
+			b, p := l.openAt(wire.FleetLevel)
+			h := l.holdKeys(b, HoldOptions{}, "k")
+			p.grantClaim(wire.Fields{})
+			r := p.renewal("k", 7)
+			p.send(extended(answer(refuse(l, b), r), wire.Fields{}))
+			p.wantNoRequests()
+			h.finish <- errors.New("secret")
+			x := p.release("k", 7).Ext
+			if *x != (wire.Fields{Errored: true}) || !errors.Is(h.join().err, ErrLost) {
+				l.Errorf("%s: got %+v and %v", name, x, h.err)
+			}
+		})
+	}
+}
+
+func TestAHoldThatSurvivesFailoversHasOneSpanForEachStepAndNoError(t *testing.T) {
+	inLab(t, func(l *lab) {
+		c, r := l.realCluster(), &recorder{}
+		b := l.broker(c.expose(""), traced(r))
+		l.sleep(time.Second)
+		c.leader.mute.Store(true)
+		h := l.holdKeys(b, HoldOptions{Lease: time.Minute, OncePer: Day, Location: time.UTC}, "k")
+		c.leader.kill()
+		l.sleep(time.Second)
+		c.elect(0)
+		h.wantWorking(true)
+		c.leader.kill()
+		h.finish <- nil
+		l.sleep(releaseTimeout + time.Second)
+		c.elect(1)
+		wantKinds(t, h.join().err)
+
+		var got []string
+		for _, s := range r.spans {
+			if s.parent == nil {
+				got = append(got, fmt.Sprint(s.name, " ", s.attrs[outcomeAttr].AsString(), " ", s.status == codes.Error))
+			}
+		}
+		if fmt.Sprint(got) != "[client.acquire granted false client.release released false]" {
+			l.Errorf("got %q", got)
+		}
+	})
+}
+
+func TestAShortWaitIsReportedExactly(t *testing.T) {
+	inLab(t, func(l *lab) {
+		r := &recorder{}
+		b := l.broker(l.realCluster().expose(""), traced(r))
+		l.sleep(time.Second)
+		l.holdKeys(b, HoldOptions{}, "k").wantWorking(true)
+		wantText(t, l.holdKeys(b, HoldOptions{Wait: 200 * time.Millisecond}, "k").join().err, "wait 200ms")
+		wait := r.root(t, spanAcquire).attrs[waitAttr].AsFloat64()
+		queue := r.root(t, spanQueue).attrs["ticketing.queue.kind"].AsString()
+		if wait != 0.2 || queue != "send" {
+			l.Errorf("got the wait %v and the queue %q", wait, queue)
+		}
+	})
+}
