@@ -1,6 +1,6 @@
 //! Acquires: one attempt with one deadline (client/DESIGN.md).
 
-use std::{sync::Arc, time::Duration};
+use std::{panic::Location, sync::Arc, time::Duration};
 
 use tokio::{
     sync::oneshot,
@@ -68,7 +68,19 @@ impl TicketBroker {
     ///
     /// If the future is dropped, the broker withdraws the request. If the lock was already granted, the broker releases
     /// it. Other requests are not affected.
-    pub async fn acquire(
+    #[track_caller]
+    pub fn acquire(
+        &self,
+        key: &str,
+        wait: Duration,
+        lease: Duration,
+        min_work: Duration,
+    ) -> impl Future<Output = Result<Ticket, Error>> {
+        let source = Location::caller(); // an async fn can't know its caller
+        async move { self.check_and_acquire(key, wait, lease, min_work).await.inspect(|ticket| ticket.set_source(source)) }
+    }
+
+    async fn check_and_acquire(
         &self,
         key: &str,
         wait: Duration,

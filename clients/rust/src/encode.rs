@@ -8,6 +8,7 @@ use crate::{
     Error, ErrorKind,
     clock::Moment,
     requests::{Acquire, Action, Answer, Change, Changed, Failed, Server, State},
+    source,
     terms::{COOLDOWNS, Feature},
     wire::{
         self, Request,
@@ -162,17 +163,22 @@ impl Change {
             Action::Cancel(ref claim) => {
                 Frame { kind: b'C', id, key, claim: Some(claim.secret), ..Frame::default() }.append(out);
             }
-            Action::Release { cooldown, outcome, ref output, ref trace, .. } if self.extended => {
+            Action::Release { cooldown, outcome, ref output, ref trace, errored, .. } if self.extended => {
                 let too_new = outcome == Outcome::Interrupted && server.level < SCHEDULE_LEVEL;
                 let outcome = if too_new { Outcome::Signalled } else { outcome };
                 let (cooldown, outcome) = (millis(cooldown), outcome as u64);
                 let room = if server.level >= PAUSE_LEVEL { MAX_OUTPUT } else { 0 };
                 let output = &output.as_bytes()[output.len().saturating_sub(room)..];
-                let frame = Frame { kind: b'R', id, key, token, cooldown, outcome, output, ..Frame::default() };
+                let errored = errored.into();
+                let frame =
+                    Frame { kind: b'R', id, key, token, cooldown, outcome, output, errored, ..Frame::default() };
                 frame.with_trace(trace.as_ref()).append(out);
             }
-            Action::Renew { lease, .. } if self.extended => {
-                Frame { kind: b'K', id, key, token, lease: 1000 * u64::from(lease), ..Frame::default() }.append(out);
+            Action::Renew { lease, ref trace, source, .. } if self.extended => {
+                let source = &source.map(source::describe).unwrap_or_default();
+                let frame =
+                    Frame { kind: b'K', id, key, token, lease: 1000 * u64::from(lease), source, ..Frame::default() };
+                frame.with_trace(trace.as_ref()).append(out);
             }
             Action::Release { .. } => Request { op: b'R', token, key, ..Request::default() }.append(out),
             Action::Renew { lease, .. } => Request { op: b'K', lease, token, key, ..Request::default() }.append(out),

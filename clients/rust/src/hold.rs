@@ -1,4 +1,4 @@
-use std::{fmt, sync::Arc, time::Duration};
+use std::{fmt, panic::Location, sync::Arc, time::Duration};
 
 use tokio::{
     task::JoinSet,
@@ -17,6 +17,7 @@ use crate::{
     parent,
     requests::Action,
     session::Session,
+    source::Source,
     terms::Terms,
     waiting::Waiting,
     wire::extension::{MAX_LONG_WAIT, Outcome},
@@ -54,6 +55,7 @@ pub struct Hold {
     lease: Duration,
     wait: Option<Duration>,
     once: bool,
+    source: Source,
     drop_after: Duration,
     pub(crate) terms: Terms,
     waiting: Box<dyn Fn(&str) + Send + Sync>,
@@ -62,19 +64,21 @@ pub struct Hold {
 impl TicketBroker {
     /// Prepares to run work while holding one or more locks, as in `broker.hold(["nightly-report"]).run(work).await`.
     /// Most programs should use this method, because it retries after failures and renews the locks for you.
+    #[track_caller]
     pub fn hold<I: IntoIterator<Item: Into<String>>>(&self, keys: I) -> Hold {
-        Hold::new(self.clone(), keys.into_iter().map(Into::into).collect())
+        Hold::new(self.clone(), keys.into_iter().map(Into::into).collect(), Location::caller())
     }
 }
 
 impl Hold {
-    fn new(broker: TicketBroker, keys: Vec<String>) -> Self {
+    fn new(broker: TicketBroker, keys: Vec<String>, source: Source) -> Self {
         Self {
             broker,
             keys,
             lease: DEFAULT_LEASE,
             wait: None,
             once: false,
+            source,
             drop_after: Duration::ZERO,
             terms: Terms::default(),
             waiting: Box::new(|_| {}),
@@ -156,6 +160,8 @@ impl Hold {
     /// **If a lock can't be renewed, the future of `work` is dropped before the lease can end.** Tasks and threads that
     /// it has spawned keep running, so stop them when [`Lock::expired`] returns.
     ///
+    /// The console marks a hold whose work has panicked. `run` accepts any output, so it can't recognize an `Err`.
+    ///
     /// An admin can ask the work to stop only if you have called [`stoppable`](Self::stoppable).
     ///
     /// # Errors
@@ -178,7 +184,7 @@ impl Hold {
     ///
     /// If the future is dropped, `work` is dropped, and the locks are released in the background.
     pub async fn run<F: Future>(self, work: impl FnOnce(Vec<Lock>) -> F) -> Result<F::Output, Error> {
-        self.run_and_release(work, |_| Outcome::Failed, |_| None).await
+        self.run_and_release(work, |_| false, |_| Outcome::Failed, |_| None).await
     }
 
     /// Like [`run`](Self::run), but if `work` returns `Ok`, the locks stay unavailable for `cooldown` (up to 7 days)
@@ -195,12 +201,13 @@ impl Hold {
         work: impl FnOnce(Vec<Lock>) -> F,
     ) -> Result<Result<T, E>, Error> {
         self.terms.cooldown = cooldown;
-        self.run_and_release(work, Outcome::of, |_| None).await
+        self.run_and_release(work, Result::is_err, Outcome::of, |_| None).await
     }
 
     pub(crate) async fn run_and_release<F: Future>(
         self,
         work: impl FnOnce(Vec<Lock>) -> F,
+        is_error: fn(&F::Output) -> bool,
         outcome_of: impl FnOnce(&F::Output) -> Outcome,
         output_of: impl FnOnce(&F::Output) -> Option<String>,
     ) -> Result<F::Output, Error> {
@@ -220,6 +227,7 @@ impl Hold {
             lost = self.first_lost(&kept) => Err(lost),
             stopped = first_stopped(&kept, self.drop_after) => Err(stopped),
         };
+        let errored = returned.as_ref().is_ok_and(is_error);
         let output = returned.as_ref().ok().and_then(output_of).unwrap_or_default();
         let result = returned.and_then(|returned| self.check_undisturbed(&kept).map(|()| returned));
         let outcome = match &result {
@@ -229,6 +237,9 @@ impl Hold {
         };
         let cooldown = if outcome == Outcome::Succeeded { self.terms.cooldown } else { Duration::ZERO };
         kept.iter_mut().for_each(|kept| kept.ticket.plan_release(cooldown, outcome, &output));
+        if errored {
+            kept.iter_mut().for_each(|kept| kept.ticket.note_error());
+        }
         let released = self.release(kept).await;
         match (result, released) {
             (Err(stopped), Err(lost)) if stopped.kind() == ErrorKind::Stopped => Err(lost),
@@ -333,6 +344,7 @@ impl Hold {
                 lost = self.first_lost(kept) => return Err(lost),
                 stopped = first_stopped(kept, Duration::ZERO) => return Err(stopped),
             };
+            ticket.set_source(self.source);
             kept.push(Kept::new(&self.broker, ticket, check_lease(self.lease)?));
         }
         if self.terms.period_ended_during_wait() {

@@ -179,7 +179,7 @@ impl Job {
             interrupted = (self.is_interrupted)();
             if interrupted { Outcome::Interrupted } else { Outcome::of(result) }
         };
-        let result = self.hold.run_and_release(work, outcome_of, output_of).await;
+        let result = self.hold.run_and_release(work, Result::is_err, outcome_of, output_of).await;
         match result {
             Ok(Ok(_)) if interrupted => Err(Error::new(ErrorKind::Interrupted, "")),
             Err(err) if err.kind() == ErrorKind::Done => {

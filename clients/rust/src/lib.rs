@@ -40,6 +40,7 @@ mod requests;
 mod scheduler;
 mod session;
 mod skip;
+mod source;
 mod terms;
 pub mod testing;
 mod ticket;

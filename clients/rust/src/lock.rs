@@ -11,7 +11,7 @@ use std::{
 
 use tokio::{sync::Notify, time::sleep};
 
-use crate::{Stop, clock::Moment, wire::extension::Trace};
+use crate::{Stop, clock::Moment, source::Source, wire::extension::Trace};
 
 /// How often a lock is checked against the clock that counts while the machine sleeps.
 const CHECK_TIME: Duration = Duration::from_secs(1);
@@ -74,6 +74,7 @@ struct Shared {
     stoppable: bool,
     trace: Option<Trace>,
     tick: OnceLock<SystemTime>,
+    source: OnceLock<Source>,
     lease: Mutex<Lease>,
     over: Notify,
     stop: OnceLock<Stop>,
@@ -103,8 +104,21 @@ impl Lock {
         let domain = if durable { Domain::Cluster } else { Domain::SingleProcess };
         let lease = Mutex::new(Lease { end, over: false, data_lost: false, kept: false });
         let (over, stop, stopped) = (Notify::new(), OnceLock::new(), Notify::new());
-        let tick = OnceLock::new();
-        Self(Arc::new(Shared { key, token, domain, exclusive, stoppable, trace, tick, lease, over, stop, stopped }))
+        let (tick, source) = (OnceLock::new(), OnceLock::new());
+        Self(Arc::new(Shared {
+            key,
+            token,
+            domain,
+            exclusive,
+            stoppable,
+            trace,
+            tick,
+            source,
+            lease,
+            over,
+            stop,
+            stopped,
+        }))
     }
 
     /// The key of the lock.
@@ -216,6 +230,14 @@ impl Lock {
     /// The trace context of the acquire.
     pub(crate) fn trace(&self) -> Option<Trace> {
         self.0.trace.clone()
+    }
+
+    pub(crate) fn source(&self) -> Option<Source> {
+        self.0.source.get().copied()
+    }
+
+    pub(crate) fn set_source(&self, source: Source) {
+        self.0.source.get_or_init(|| source);
     }
 
     pub(crate) fn end(&self) -> Moment {

@@ -47,7 +47,7 @@ impl TicketBroker {
     /// See [`release`](Self::release). After [`ErrorKind::Unsupported`], the lock is still held.
     pub async fn release_with_cooldown(&self, key: &str, token: Token, cooldown: Duration) -> Result<(), Error> {
         let (outcome, output, trace) = (Outcome::Unreported, String::new(), self.trace());
-        let release = Action::Release { token, cooldown, outcome, output, trace };
+        let release = Action::Release { token, cooldown, outcome, output, trace, errored: false };
         self.release_lock(&check_key(key)?, &release, RELEASE_TIME).await
     }
 
@@ -70,7 +70,7 @@ impl TicketBroker {
     /// If the future is dropped, the server may still renew the lease.
     pub async fn renew(&self, key: &str, token: Token, lease: Duration) -> Result<(), Error> {
         let (key, lease) = (check_key(key)?, check_lease(lease)?);
-        let renewal = Action::Renew { token, lease, stoppable: false };
+        let renewal = Action::Renew { token, lease, stoppable: false, trace: self.trace(), source: None };
         self.change(&key, &renewal, Instant::now() + RELEASE_TIME).await.map(drop)
     }
 
@@ -81,7 +81,8 @@ impl TicketBroker {
         if lock.remaining().is_zero() {
             return Err(lost("the ticket no longer holds the lock"));
         }
-        let renewal = Action::Renew { token, lease, stoppable: lock.is_stoppable() };
+        let renewal =
+            Action::Renew { token, lease, stoppable: lock.is_stoppable(), trace: lock.trace(), source: lock.source() };
         let answer = self.change(key, &renewal, lock.end().timer).await;
         if let Ok(Confirmed { stop: Some(stop), .. }) = &answer {
             lock.ask_to_stop(stop.clone());

@@ -19,6 +19,7 @@ use crate::{
     connect::closed_by_server,
     identity::{Age, Identity},
     places::Place,
+    source::Source,
     wire::{
         Reply,
         extension::{Frame, Outcome, PAUSE_LEVEL, Trace},
@@ -223,15 +224,22 @@ pub(crate) enum Failed {
 /// A request that names its grant, and so can be sent twice.
 #[derive(Clone)]
 pub(crate) enum Action {
-    Release { token: Token, cooldown: Duration, outcome: Outcome, output: String, trace: Option<Trace> },
-    Renew { token: Token, lease: u8, stoppable: bool },
+    Release { token: Token, cooldown: Duration, outcome: Outcome, output: String, trace: Option<Trace>, errored: bool },
+    Renew { token: Token, lease: u8, stoppable: bool, trace: Option<Trace>, source: Option<Source> },
     Cancel(Arc<Claim>),
 }
 
 impl Action {
     /// A release without a cooldown.
     pub fn release(token: Token, trace: Option<Trace>) -> Self {
-        Self::Release { token, cooldown: Duration::ZERO, outcome: Outcome::Unreported, output: String::new(), trace }
+        Self::Release {
+            token,
+            cooldown: Duration::ZERO,
+            outcome: Outcome::Unreported,
+            output: String::new(),
+            trace,
+            errored: false,
+        }
     }
 
     /// The token, or 0 for a cancel.

@@ -25,6 +25,7 @@ mod schedules;
 mod server;
 mod sessions;
 mod sharing;
+mod source;
 mod stops;
 mod testing;
 mod tickets;

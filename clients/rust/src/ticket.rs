@@ -45,7 +45,15 @@ impl Ticket {
     /// Has the grant end with a release that has this cooldown, outcome and output.
     pub(crate) fn plan_release(&mut self, cooldown: Duration, outcome: Outcome, output: &str) {
         let trace = self.broker.trace().or_else(|| self.trace());
-        self.ending = Action::Release { token: self.token(), cooldown, outcome, output: output.into(), trace };
+        self.ending =
+            Action::Release { token: self.token(), cooldown, outcome, output: output.into(), trace, errored: false };
+    }
+
+    /// Has the planned release say that the work ended with an error.
+    pub(crate) fn note_error(&mut self) {
+        if let Action::Release { errored, .. } = &mut self.ending {
+            *errored = true;
+        }
     }
 
     /// Releases the lock. This takes at most 5 s, including reconnects and retries.
@@ -143,6 +151,9 @@ impl Deref for Ticket {
 impl Drop for Ticket {
     fn drop(&mut self) {
         if self.armed {
+            if std::thread::panicking() {
+                self.note_error();
+            }
             if let Action::Release { outcome: outcome @ Outcome::Interrupted, .. } = &mut self.ending
                 && std::thread::panicking()
             {

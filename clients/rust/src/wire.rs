@@ -271,7 +271,7 @@ mod tests {
     }
 
     fn extended_vectors() -> Vec<Value> {
-        ["extension", "options", "schedule", "pause", "identity"]
+        ["extension", "options", "schedule", "pause", "identity", "source"]
             .map(|name| vectors(name).as_array().unwrap().clone())
             .concat()
     }
@@ -338,6 +338,8 @@ mod tests {
             life: number("life"),
             generation: number("generation"),
             age: number("age"),
+            source: text(fields, "source"),
+            errored: number("errored"),
             holders: hex(text(fields, "holders")).leak(),
             claim: hex(text(fields, "claim")).try_into().ok(),
             stamp: hex(text(fields, "stamp")).try_into().ok(),

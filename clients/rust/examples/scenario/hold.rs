@@ -30,8 +30,18 @@ const WORDS: [(ErrorKind, &str); 15] = [
     (ErrorKind::UnsupportedDuration, "invalid"),
 ];
 
+tokio::task_local! {
+    static TRACE: Option<String>;
+}
+
+/// Returns the option `trace` of the calling hold.
+pub fn trace_parent() -> Option<String> {
+    TRACE.try_with(Clone::clone).ok().flatten()
+}
+
 pub async fn run(dialog: &mut Dialog, command: &str) {
-    let ending = match call(dialog, command).await {
+    let trace = command.split(' ').find_map(|word| word.strip_prefix("trace="));
+    let ending = match TRACE.scope(trace.map(String::from), call(dialog, command)).await {
         Ok(Ok(())) => "ok".into(),
         Ok(Err(_)) => "failed".into(),
         Err(err) => match WORDS.iter().find(|(kind, _)| err.is(*kind)) {
@@ -63,7 +73,10 @@ fn broker(driver: &Driver, options: &Options) -> Result<TicketBroker, Error> {
     let Some(file) = options.get("client") else { return Ok(driver.broker.clone()) };
     let mut brokers = driver.other_brokers.borrow_mut();
     if !brokers.contains_key(*file) {
-        brokers.insert(file.to_string(), TicketBroker::builder().client_file(file).connect()?);
+        brokers.insert(
+            file.to_string(),
+            TicketBroker::builder().trace_parent_fn(trace_parent).client_file(file).connect()?,
+        );
     }
     Ok(brokers[*file].clone())
 }

@@ -67,7 +67,7 @@ impl Dialog {
 
 fn connect() -> Result<TicketBroker, ticketing::Error> {
     let setting = |name| env::var(name).ok().filter(|value| !value.is_empty());
-    let mut builder = TicketBroker::builder();
+    let mut builder = TicketBroker::builder().trace_parent_fn(hold::trace_parent);
     if setting("TICKETING_CLIENT_FILE").is_some() {
         return builder.connect();
     }

@@ -144,6 +144,8 @@ pub(crate) struct Frame<'a> {
     pub life: u64,
     pub generation: u64,
     pub age: u64,
+    pub source: &'a str,
+    pub errored: u64,
 }
 
 impl<'a> Frame<'a> {
@@ -219,6 +221,8 @@ impl<'a> Frame<'a> {
         field(out, 164, number(self.life));
         field(out, 165, number(self.generation));
         field(out, 171, number(self.age));
+        field(out, 177, text(self.source));
+        field(out, 178, number(self.errored));
         let length = (out.len() - start - 3) as u16;
         if self.kind == b'R' && usize::from(length) > MAX_SHORT_REQUEST {
             out[start] = b'Y';
@@ -317,6 +321,8 @@ impl<'a> Frame<'a> {
                 164 => self.life = number()?,
                 165 => self.generation = number()?,
                 171 => self.age = number()?,
+                177 => self.source = text()?,
+                178 => self.errored = number()?,
                 _ => {}
             }
         }
