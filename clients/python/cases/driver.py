@@ -6,6 +6,7 @@ import os
 import queue
 import sys
 import threading
+from contextvars import ContextVar
 from datetime import UTC, datetime
 
 import ticketing_locks as tl
@@ -31,11 +32,12 @@ FAILURES = {"fail": ArithmeticError, "panic": ArithmeticError, "timeout": Timeou
 loop = asyncio.new_event_loop()
 actors = {}
 clients: dict[str | None, tl.Locks] = {}
+trace: ContextVar[str | None] = ContextVar("trace", default=None)
 
 
 def client(file: str | None) -> tl.Locks:
     """Return the same client for a file, even to simultaneous first calls."""
-    return clients.get(file) or clients.setdefault(file, tl.Locks(client_file=file))
+    return clients.get(file) or clients.setdefault(file, tl.Locks(client_file=file, traceparent=trace.get))
 
 
 def hold_of(keys, *words):
@@ -50,6 +52,7 @@ def hold_of(keys, *words):
         options["scheduled_at"] = datetime.fromtimestamp(int(given["at"]), UTC)
     if "schedule" in given or "period" in given:
         options["zone"] = "UTC"
+    trace.set(given.get("trace"))
     return client(given.get("client")).hold(keys.split(","), **options)
 
 

@@ -17,6 +17,7 @@ from ._next_tick import WaitLimit
 from ._observe import Observation, parse_observation
 from ._options import Options
 from ._outcome import FAILED
+from ._source import Source, source_headers
 from ._trace import Headers
 from ._transport import ANSWER_TIMEOUT, NODE_FAILURES, TEMPORARY, Answer, Breaker, Request, Transport
 from ._turns import Line
@@ -65,6 +66,7 @@ class Caller:
     options: Options
     name: str
     trace: Headers
+    source: Source
     began: float
     started_at: datetime
     limit: WaitLimit
@@ -131,7 +133,7 @@ class Claim(Driver):
         is_plain = self.accepted and not self._lease.watchers and not self._lease.lost_key
         if not (self.grant and is_plain):
             return False
-        self._releasing = self._transport.request("release", trace=self._caller.trace)
+        self._releasing = self._transport.request("release", headers=self._final_headers())
         self._releasing.post(self._release_fields(self.grant))
         return self._expect(self._releasing)
 
@@ -197,7 +199,7 @@ class Claim(Driver):
         try:
             self.grant = self.grant or self._acquire_in_turn()
             lease.notify()
-            with self._request("renew") as request:
+            with self._request("renew", self._caller.trace | source_headers(self._caller.source)) as request:
                 self._renew(request, self.grant)
         except Exception as error:
             self.error = error
@@ -217,8 +219,8 @@ class Claim(Driver):
             self._end()
             lease.notify()
 
-    def _request(self, op: str) -> Request:
-        return self._transport.request(op, self._breaker)
+    def _request(self, op: str, headers: Headers | None = None) -> Request:
+        return self._transport.request(op, self._breaker, headers)
 
     # Acquire.
 
@@ -452,6 +454,10 @@ class Claim(Driver):
 
     # Release.
 
+    def _final_headers(self) -> Headers:
+        trace = self._caller.trace
+        return trace | {"Ticketing-Errored": "true"} if self._lease.ending.errored else trace
+
     def _release_fields(self, grant: Grant) -> dict[str, Any]:
         ending = FAILED if self._lease.lost_key else self._lease.ending
         fields: dict[str, Any] = {**self._common, "token": str(grant.token)}
@@ -487,7 +493,7 @@ class Claim(Driver):
 
     def _deliver(self, op: str, fields: dict[str, Any], deadline: float, posted: Request | None = None) -> Answer:
         unanswered = False
-        with posted or self._transport.request(op, trace=self._caller.trace) as request:
+        with posted or self._transport.request(op, headers=self._final_headers()) as request:
             while True:
                 if self._lease.inherited():  # under gevent, this thread survives a fork
                     return Answer("unknown", self._lease.loss())

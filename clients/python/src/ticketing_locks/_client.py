@@ -15,6 +15,7 @@ from ._hold import Hold
 from ._input import File
 from ._observe import Holder, Observer, look
 from ._options import Options, calendar_fields, checked_options, period_length
+from ._source import find_source
 from ._tenure import Tenure
 from ._threads import settle
 from ._trace import current_traceparent, trace_headers
@@ -208,7 +209,7 @@ class Locks:
         )
         if not callable(keys):
             options.check_keys(keys)
-        return Hold(self._new_tenure, options, keys, scheduled_at if callable(scheduled_at) else None)
+        return Hold(self._new_tenure, options, keys, find_source(), scheduled_at if callable(scheduled_at) else None)
 
     def holders(self, key: str) -> list[Holder]:
         """Return the current holders of a lock, without acquiring it. If there are more than 64, return the oldest 64.

@@ -16,6 +16,7 @@ from ._calls import KeyFunction, check_complete, keys_of_call, with_arguments
 from ._errors import AlreadyDone, Error, Held, LockLost, Paused, Stopped
 from ._lock import Lock
 from ._options import Options
+from ._source import Source
 from ._stopper import Stopper
 from ._tenure import Tenure
 
@@ -51,9 +52,11 @@ class Hold:
         new_tenure: Callable[[Options, Sequence[str]], Tenure],
         options: Options,
         keys: Sequence[str] | KeyFunction,
+        source: Source,
         due: Callable[..., datetime] | None = None,
     ) -> None:
         self._new_tenure, self._options, self._keys, self._due = new_tenure, options, keys, due
+        self._source = source
         self._used = threading.Lock()
         self._exits: dict[int, weakref.ref[Any]] = {}
 
@@ -61,7 +64,9 @@ class Hold:
         raise TypeError("cannot pickle or copy a Hold: pass the Locks and the key, and call hold() there")
 
     def _tenure_of(self, keys: Sequence[str]) -> Tenure:
-        return self._new_tenure(self._options, keys)
+        tenure = self._new_tenure(self._options, keys)
+        tenure.source = self._source
+        return tenure
 
     def _prepare(self) -> Tenure:
         if callable(self._keys):
@@ -208,7 +213,8 @@ class Hold:
         due = with_arguments(self._due, function) if self._due else None
 
         def hold_for(args: tuple[Any, ...], kwargs: dict[str, Any]) -> Hold:
-            return Hold(self._new_tenure, options.due_at(due(args, kwargs)) if due else options, keys(args, kwargs))
+            own_options = options.due_at(due(args, kwargs)) if due else options
+            return Hold(self._new_tenure, own_options, keys(args, kwargs), self._source)
 
         def handles(hold: Hold | None, error: Exception) -> bool:
             if hold:

@@ -31,6 +31,7 @@ class Ending:
     broken_off: bool = False  # threads and processes of the block may still be working
     stopped: bool = False  # the block ended because an operator asked for that
     output: str = ""  # for the page of the run
+    errored: bool = False  # the block has raised; this only marks the hold in the history
 
     @property
     def succeeded(self) -> bool:
@@ -45,6 +46,11 @@ STOPPED = Ending("interrupted", broken_off=True, stopped=True)
 
 def is_clean_exit(error: BaseException | None) -> bool:
     return isinstance(error, SystemExit) and not error.code
+
+
+def is_error(error: BaseException | None) -> bool:
+    """A generator whose consumer has had enough gets GeneratorExit."""
+    return not (error is None or isinstance(error, GeneratorExit) or is_clean_exit(error))
 
 
 def ending_of(error: BaseException | None) -> Ending:

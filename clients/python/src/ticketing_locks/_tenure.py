@@ -16,8 +16,9 @@ from ._lease import Check, Lease, stop_error
 from ._lock import Grant, Lock, Work
 from ._next_tick import WaitLimit
 from ._options import Options, for_task
-from ._outcome import INTERRUPTED, STOPPED, Ending, ending_of, is_clean_exit, output_of
+from ._outcome import INTERRUPTED, STOPPED, Ending, ending_of, is_clean_exit, is_error, output_of
 from ._pools import spare_thread
+from ._source import Source
 from ._threads import must_settle, settle, settle_async
 from ._trace import Headers
 from ._transport import Answer, Transport
@@ -47,6 +48,7 @@ class Tenure:
         self.transport, self.options, self.keys = transport, options, keys
         self.lease = transport.new_lease(options.lease)
         self.lock: Lock | None = None
+        self.source: Source = None
         self.left_context = False  # only work that outlives the block still has this hold in its context
         self.outer_leases: list[Lease] = []  # of the enclosing holds whose stop ends the wait
         self._name, self._trace = name, trace
@@ -122,6 +124,7 @@ class Tenure:
             self.options,
             self._name,
             self._trace,
+            self.source,
             self._began,
             self._started_at,
             self._limit,
@@ -214,9 +217,10 @@ class Tenure:
     def ending(self, error: BaseException | None, told_to_stop: bool = False) -> Ending:
         """Return how the block ended. `told_to_stop` means that its task was cancelled."""
         ending = self._ending_after_stop(error) if self.lease.stop_seen else self._own_ending(error, told_to_stop)
-        if self.options.keep_output and error is not None and not ending.succeeded:
-            return dataclasses.replace(ending, output=output_of(error))
-        return ending
+        if error is None or ending.succeeded:
+            return ending
+        output = output_of(error) if self.options.keep_output else ""
+        return dataclasses.replace(ending, output=output, errored=is_error(error))
 
     def _ending_after_stop(self, error: BaseException | None) -> Ending:
         """Only a reported success shows that the work was complete."""

@@ -103,8 +103,8 @@ class Transport:
         self._vetting = Vetting(config.source, self.scout) if isinstance(config.source, FromClientFile) else None
         weakref.finalize(self, _close_idle, self._nodes)
 
-    def request(self, op: str, breaker: "Breaker | None" = None, trace: Headers | None = None) -> "Request":
-        return Request(self, op, breaker or Breaker(), trace)
+    def request(self, op: str, breaker: "Breaker | None" = None, headers: Headers | None = None) -> "Request":
+        return Request(self, op, breaker or Breaker(), headers)
 
     def new_lease(self, length: float) -> Lease:
         return Lease(length)
@@ -180,11 +180,11 @@ class Request:
     over in whatever state it is, and returns its answer.
     """
 
-    def __init__(self, transport: Transport, op: str, breaker: Breaker, trace: Headers | None) -> None:
+    def __init__(self, transport: Transport, op: str, breaker: Breaker, headers: Headers | None) -> None:
         self.failures = 0  # since the last answer that was not temporary
         self.took_back = False  # a cancel of the claim was sent to a server that this client didn't follow
         self._transport, self._config = transport, transport.config
-        self._op, self._breaker, self._trace = op, breaker, trace
+        self._op, self._breaker, self._own_headers = op, breaker, headers
         self._url: SplitResult | None = None  # of the last attempt
         self._token = ""
         self._keeps_alive = False  # the last attempt
@@ -331,7 +331,7 @@ class Request:
         common = self._transport.headers(self._token, len(self._config.source.urls) > 1, followed)
         if self._keeps_alive:
             common += KEEP_ALIVE
-        return common + header_lines(self._trace) if self._trace else common
+        return common + header_lines(self._own_headers) if self._own_headers else common
 
     def _await(self, latest: _Attempt) -> Answer:
         """Return the answer to the latest attempt, or a final answer to an earlier one."""

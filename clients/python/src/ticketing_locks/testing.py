@@ -221,8 +221,8 @@ class _FakeTransport(Transport):
         super().__init__(config)
         self.server = server
 
-    def request(self, op: str, breaker: Breaker | None = None, trace: Headers | None = None) -> Request:
-        return _FakeRequest(self, op, breaker or Breaker(), trace)
+    def request(self, op: str, breaker: Breaker | None = None, headers: Headers | None = None) -> Request:
+        return _FakeRequest(self, op, breaker or Breaker(), headers)
 
     def shares_servers(self, other: Transport) -> bool:
         return isinstance(other, _FakeTransport) and other.server is self.server

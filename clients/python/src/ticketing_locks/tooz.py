@@ -9,7 +9,7 @@ from tooz import coordination, locking, utils
 
 from ._client import DEFAULT_LEASE, Locks
 from ._errors import Error, Held, LockLost, Unavailable
-from ._outcome import SUCCEEDED
+from ._outcome import SUCCEEDED, Ending, is_error
 from ._tenure import Tenure
 from ._values import key_for
 
@@ -93,8 +93,9 @@ class Lock(locking.Lock):
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         try:
+            ending = Ending("failed", errored=True) if is_error(error) else SUCCEEDED
             # After a release inside the block, another thread may hold the lock.
-            self._release(self._own(or_oldest=not hasattr(self._entered, "here")))
+            self._release(self._own(or_oldest=not hasattr(self._entered, "here")), ending)
         except LockLost as lost:
             if error is None:
                 raise tooz.ToozError(str(lost), lost) from lost
@@ -105,13 +106,13 @@ class Lock(locking.Lock):
         oldest = next(iter(grants), None) if or_oldest else None
         return next((tenure for tenure in grants if grants[tenure] == threading.get_ident()), oldest)
 
-    def _release(self, tenure: Tenure | None) -> bool:
+    def _release(self, tenure: Tenure | None, ending: Ending = SUCCEEDED) -> bool:
         if tenure:
-            self._finish(tenure)
+            self._finish(tenure, ending)
             tenure.check_result()
         return tenure is not None
 
-    def _finish(self, tenure: Tenure) -> None:
+    def _finish(self, tenure: Tenure, ending: Ending = SUCCEEDED) -> None:
         self._threads.pop(tenure, None)
         self._driver._tenures.discard(tenure)
-        tenure.finish(SUCCEEDED)
+        tenure.finish(ending)

@@ -1,0 +1,43 @@
+"""The line that acquired a lock, and the mark of a block that raised."""
+
+from contextlib import suppress
+from typing import Any
+
+import pytest
+from conftest import eventually
+from tooz import coordination
+
+import ticketing_locks as tl
+
+# Each acquires its lock in line 2.
+FORMS = {
+    "with": "\nwith locks.hold(key, lease=3): work()",
+    "decorator": "\n@locks.hold(key, lease=3)\ndef job(): work()\njob()",
+    "tooz": "lock = driver.get_lock(key)\nwith lock: work()",
+}
+
+
+def header(proxy: Any, op: str, name: str) -> list[str | None]:
+    return [headers[name] for sent, _, headers in proxy.requests if sent == op]
+
+
+@pytest.mark.parametrize("form", FORMS)
+def test_the_server_learns_the_line_and_that_the_block_raised(proxy: Any, key: str, form: str) -> None:
+    def work() -> None:
+        eventually(lambda: proxy.sent("renew"))
+        raise ArithmeticError("secret")
+
+    driver = coordination.get_coordinator(f"ticketing://{proxy.address}?lock_timeout=3", b"member")
+    names = {"locks": tl.Locks(proxy.address), "driver": driver, "key": key, "work": work}
+    with suppress(ArithmeticError, tl.LockLost):  # a busy machine can outlast the lease
+        exec(compile(FORMS[form], "/srv/gr\xfc\r\n\udcff.py", "exec"), names)
+    assert header(proxy, "renew", "Ticketing-Source")[0] == "gr%C3%BC%0D%0A%3F.py:2"
+    assert set(eventually(lambda: proxy.sent("release"))[0]) == {"key", "name", "token"}
+    assert header(proxy, "release", "Ticketing-Errored")[0] == "true"
+
+
+@pytest.mark.parametrize("end", [GeneratorExit, SystemExit])
+def test_a_clean_end_is_no_error(proxy: Any, key: str, end: type[BaseException]) -> None:
+    with suppress(end), tl.Locks(proxy.address).hold(key):
+        raise end
+    assert set(header(proxy, "release", "Ticketing-Errored")) == {None}
