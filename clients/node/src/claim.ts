@@ -9,6 +9,7 @@ import { RejectedError, StoppedError, UnavailableError, messageOf } from './erro
 import type { Lease } from './lease';
 import { Request } from './request';
 import { variable } from './settings';
+import { type Source, sourceHeaders } from './source';
 import { type Terms, duration } from './terms';
 import { DAY, HOUR, MINUTE, SECOND, TICK, after, now, sleep, within } from './time';
 
@@ -40,6 +41,7 @@ export interface Call {
   client: Client;
   terms: Terms;
   trace: Headers;
+  source: Source;
   began: number;
   /** The same time by the wall clock. */
   startedAt: number;
@@ -62,6 +64,7 @@ export class Claim {
   #start?: Place; // until a server has answered
   #stamp?: string;
   #token?: string;
+  #hasErrored = false; // the work has thrown
   #mayHold = false; // an attempt may have been granted
   #isUnanswered = false; // an attempt may still arrive at the leader
   #beganAfterWait = false; // only the grace was left for this key
@@ -117,7 +120,8 @@ export class Claim {
   }
 
   /** Returns "ok", "not_current" for a loss, "gone" if the lock ended after the work, or a failure. */
-  release(fields: Fields): Promise<Answer> {
+  release(fields: Fields, hasErrored: boolean): Promise<Answer> {
+    this.#hasErrored = hasErrored;
     return this.#deliver('release', { token: this.#token, ...fields }, now() + DELIVERY);
   }
 
@@ -320,7 +324,8 @@ export class Claim {
         continue;
       }
 
-      const request = new Request(servers, 'renew', lease.ended);
+      const headers = { ...this.call.trace, ...sourceHeaders(this.call.source) };
+      const request = new Request(servers, 'renew', lease.ended, headers);
       const send = () => request.send(fields, 0, Math.max(lease.left(key) / 4, 100)); // leaves time for other nodes
       let answer = await send();
       while (isTemporary(answer) && isHeld()) {
@@ -344,7 +349,8 @@ export class Claim {
   async #deliver(operation: 'release' | 'cancel', own: Fields, deadline: number): Promise<Answer> {
     const { client, trace } = this.call;
     const fields = { key: this.key, name: client.name, ...own };
-    const request = new Request(client.servers, operation, undefined, trace);
+    const headers = this.#hasErrored ? { ...trace, 'Ticketing-Errored': 'true' } : trace;
+    const request = new Request(client.servers, operation, undefined, headers);
     let firstSent: number | undefined; // of the first attempt that may have arrived
     let answer: Answer;
     for (;;) {

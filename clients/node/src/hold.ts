@@ -9,6 +9,7 @@ import { LockLostError, PeriodOverError, StoppedError, UnavailableError, Unconfi
 import { Lease } from './lease';
 import { Lock, type Outcome, type Tenure } from './lock';
 import { Nesting, enclose, tokensOf } from './nesting';
+import type { Source } from './source';
 import { type Terms, duration } from './terms';
 import { SECOND, now, within } from './time';
 
@@ -24,8 +25,8 @@ const MAX_OUTPUT = 4096; // bytes
 /** The function that runs while you hold a lock. The lock is released when it returns or its promise settles. */
 export type Work<T> = (lock: Lock) => T | PromiseLike<T>;
 
-export async function hold<T>(client: Client, terms: Terms, work: Work<T>): Promise<T> {
-  const call = { client, terms, trace: traceHeaders(), began: now(), startedAt: Date.now() };
+export async function hold<T>(client: Client, terms: Terms, work: Work<T>, source: Source): Promise<T> {
+  const call = { client, terms, trace: traceHeaders(), source, began: now(), startedAt: Date.now() };
   const { signal } = terms.options;
   const nesting = new Nesting(client, terms.keys);
   for (;;) {
@@ -136,10 +137,11 @@ async function finish<T>({ client, terms }: Call, tenure: Tenure, claims: Claim[
   const { settled, interruption } = result;
   const outcome = outcomeOf(tenure, result);
   const fields = releaseFields(terms, outcome, result);
+  const hasErrored = settled.status === 'rejected' && !isSuccess(outcome);
   const needsRecord = isSuccess(outcome) && Boolean(terms.isPeriodic || terms.options.cooldown);
   const usualWait = needsRecord ? REPORT_WAIT : RELEASE_WAIT;
   const release = async (claim: Claim): Promise<Answer & { key: string }> => {
-    const answer = await within(lease.loss() ? CLEANUP_WAIT : usualWait, claim.release(fields));
+    const answer = await within(lease.loss() ? CLEANUP_WAIT : usualWait, claim.release(fields, hasErrored));
     return { key: claim.key, ...(answer ?? failure('unknown', lease.obstacle || 'no server answered')) };
   };
   const answers = await Promise.all(claims.map(release));

@@ -9,6 +9,7 @@ import { type Work, hold } from './hold';
 import { checkKey } from './key';
 import { type Observation, observe } from './observe';
 import { type ConnectOptions, SEPARATE_OPTIONS, Settings } from './settings';
+import { callerOf } from './source';
 import { type HoldOptions, Terms, checkIsObject } from './terms';
 import { MINUTE, SECOND, keepAlive } from './time';
 
@@ -92,9 +93,9 @@ export class Locks {
    */
   hold<T>(keys: string | readonly string[], options: HoldOptions, work: Work<T>): Promise<T>;
   async hold<T>(keys: string | readonly string[], options: HoldOptions | Work<T>, work?: Work<T>): Promise<T> {
-    if (typeof options === 'function' && work === undefined) return this.hold(keys, {}, options);
+    if (typeof options === 'function' && work === undefined) [options, work] = [{}, options];
     checkWork(work);
-    return keepAlive(hold(this.client, new Terms(keys, options as HoldOptions), work));
+    return keepAlive(hold(this.client, new Terms(keys, options as HoldOptions), work, callerOf(Locks.prototype.hold)));
   }
 
   /**
@@ -111,6 +112,7 @@ export class Locks {
     checkWork(work);
     checkIsObject(options);
     const terms = new Terms(key, { ...options, job: true });
+    const source = callerOf(Locks.prototype.scheduled);
     let calls = 0;
     return async () => {
       const isRepeat = calls++ > 0;
@@ -125,7 +127,7 @@ export class Locks {
         return work(lock);
       };
       try {
-        await keepAlive(hold(this.client, terms, start));
+        await keepAlive(hold(this.client, terms, start, source));
       } catch (error) {
         const isSkip = !hasStarted && (error instanceof AlreadyDoneError || error instanceof HeldError);
         const isPlain = error instanceof LockError && (!hasStarted || error.cause === undefined);

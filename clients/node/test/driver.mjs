@@ -2,6 +2,7 @@
 
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
+import { ROOT_CONTEXT, context, trace } from '@opentelemetry/api';
 import * as library from 'ticketing-locks';
 
 class WorkError extends Error {}
@@ -107,6 +108,15 @@ function clientOf(clientFile) {
   return otherClients.get(clientFile);
 }
 
+/** The trace context of the next call. The library reads it before its first await. */
+let active = ROOT_CONTEXT;
+context.setGlobalContextManager({ active: () => active });
+
+function contextOf(traceparent) {
+  const [, traceId, spanId, flags] = traceparent.split('-');
+  return trace.setSpanContext(ROOT_CONTEXT, { traceId, spanId, traceFlags: Number(flags) });
+}
+
 async function hold(task, [list, ...settings]) {
   const keys = list.split(',');
   const given = Object.fromEntries(settings.map((setting) => setting.split(/=(.*)/s)));
@@ -114,6 +124,7 @@ async function hold(task, [list, ...settings]) {
   const run = (lock) => work(task, keys, lock);
   try {
     const client = given.client ? clientOf(given.client) : locks;
+    active = given.trace ? contextOf(given.trace) : ROOT_CONTEXT;
     await (given.form === 'scheduler' ? client.scheduled(keys[0], options, run)() : client.hold(keys, options, run));
     task.print('end ok');
   } catch (error) {

@@ -1,0 +1,47 @@
+// The line that acquired a lock.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runInThisContext } from 'node:vm';
+import { Locks, SERVERS } from '../dist/locks.js';
+import { now } from '../dist/time.js';
+
+/** Runs a call in line 2 of a file, and returns the source in its first renewal. */
+async function sourceOf(call, filename) {
+  let onRenewal;
+  const renewal = new Promise((resolve) => (onRenewal = resolve));
+  async function send({ operation, headers }) {
+    if (operation === 'renew') onRenewal(headers);
+    const valid_ms = operation === 'acquire' ? 9000 : 60_000; // the first renewal is due at once
+    return { code: 'ok', message: '', body: { token: '1', valid_ms }, sent: now() };
+  }
+  const locks = new Locks({ [SERVERS]: { urls: ['fake'], send } });
+  await runInThisContext(`(locks, work) =>\n${call}`, { filename })(locks, () => renewal);
+  return (await renewal)['Ticketing-Source'];
+}
+
+test('each form names the line of its caller', async () => {
+  const limit = Error.stackTraceLimit;
+  for (const call of ['hold("k", work)', 'hold("k", {}, work)', 'scheduled("k", {}, work)\n()']) {
+    assert.equal(await sourceOf(`locks.${call}`, '/srv/orders.js'), 'orders.js%3A2');
+  }
+  assert.equal(Error.stackTraceLimit, limit);
+});
+
+test('any file name fits into the header, without its directory', async () => {
+  for (const [file, name] of [
+    ['C:\\app\\a (1).js', 'a (1).js'],
+    ['file:///srv/gr%C3%BC.mjs?v=1', 'grü.mjs'],
+    ['/srv/a\r\n\ud800%.js', 'a\r\n\ufffd%.js'],
+    [`/${'a'.repeat(200)}`, 'a'.repeat(94)],
+  ]) {
+    assert.equal(await sourceOf('locks.hold("k", work)', file), encodeURIComponent(`${name}:2`));
+  }
+});
+
+test('a broken formatter of stack traces costs only the source', async (t) => {
+  const original = Error.prepareStackTrace;
+  t.after(() => (Error.prepareStackTrace = original));
+  Error.prepareStackTrace = () => assert.fail('broken');
+  assert.equal(await sourceOf('locks.hold("k", work)', '/srv/orders.js'), undefined);
+});
