@@ -1,5 +1,10 @@
 package cases;
 
+import io.opentelemetry.api.trace.Span;
+import io.opentelemetry.api.trace.SpanContext;
+import io.opentelemetry.api.trace.TraceFlags;
+import io.opentelemetry.api.trace.TraceState;
+import io.opentelemetry.context.Scope;
 import io.ticketing.AlreadyDoneException;
 import io.ticketing.Lock;
 import io.ticketing.LockRequest;
@@ -46,12 +51,22 @@ final class Holder {
 
     void hold() {
         String end;
-        try {
+        Scope scope = enterTrace(options.remove("trace"));
+        try (scope) {
             end = call(request());
         } catch (Throwable failure) {
             end = describe(failure);
         }
         driver.say("end " + end);
+    }
+
+    private static Scope enterTrace(String traceparent) {
+        if (traceparent == null) {
+            return Scope.noop();
+        }
+        String[] parts = traceparent.split("-");
+        TraceFlags flags = TraceFlags.fromHex(parts[3], 0);
+        return Span.wrap(SpanContext.create(parts[1], parts[2], flags, TraceState.getDefault())).makeCurrent();
     }
 
     private static Duration seconds(String number) {

@@ -33,6 +33,7 @@ final class Acquisition {
     private final Locks locks;
     private final Terms terms;
     private final Owner owner = new Owner();
+    private final Source source;
     private final Limits limits;
     private final Consumer<Duration> onCooldown;
     /** The tokens of the locks that can't end before this call does. */
@@ -106,11 +107,13 @@ final class Acquisition {
     private record Attempt(Answer answer, boolean wasCutShort) {
     }
 
-    Acquisition(Locks locks, Terms terms, Limits limits, Consumer<Duration> onCooldown) {
+    /** The origin has the stack of the user's code. It is null if that code is on the current stack. */
+    Acquisition(Locks locks, Terms terms, Limits limits, Consumer<Duration> onCooldown, Throwable origin) {
         this.locks = locks;
         this.terms = terms;
         this.limits = limits;
         this.onCooldown = onCooldown;
+        source = new Source(origin == null ? owner : origin);
     }
 
     /**
@@ -122,7 +125,7 @@ final class Acquisition {
     Optional<Lock> acquire() throws InterruptedException {
         findOwnLocks();
         while (true) {
-            Hold hold = new Hold(locks, terms, owner);
+            Hold hold = new Hold(locks, terms, owner, source);
             List<Claim> claims = new ArrayList<>();
             boolean accepted = false;
             try {

@@ -42,14 +42,14 @@ final class Attempts {
     }
 
     /** Sends an attempt that the server may keep for the time of a poll. It takes no longer than the limit. */
-    Answer send(String operation, JsonObject body, TraceContext trace, Duration poll, Duration limit)
+    Answer send(String operation, JsonObject body, Diagnosis diagnosis, Duration poll, Duration limit)
             throws InterruptedException {
         try (Exchanges single = new Exchanges()) {
-            return send(single, operation, body, trace, poll, limit);
+            return send(single, operation, body, diagnosis, poll, limit);
         }
     }
 
-    private Answer send(Exchanges copies, String operation, JsonObject body, TraceContext trace, Duration poll,
+    private Answer send(Exchanges copies, String operation, JsonObject body, Diagnosis diagnosis, Duration poll,
             Duration limit) throws InterruptedException {
         Deadline end = Deadline.after(limit);
         transport.followFile(hasFailed, limit.dividedBy(4));
@@ -61,7 +61,7 @@ final class Attempts {
         hadUnknown = true; // stays so after an interrupt
         Deadline earlierSent = firstSent;
         firstSent = earlierSent == null ? before : earlierSent; // stays so after an interrupt
-        Answer answer = transport.send(copies, route, operation, body, trace, timeout);
+        Answer answer = transport.send(copies, route, operation, body, diagnosis, timeout);
         hadUnknown = earlierUnknown || answer.is(Answer.UNKNOWN);
         hasFailed = answer.kind() != Kind.SERVER || answer.is("no_leader");
         boolean mayHaveArrived = !route.isRefused() && !answer.is(Answer.UNREACHABLE);
@@ -85,22 +85,22 @@ final class Attempts {
     }
 
     /** Adds a copy of a request that the server answers at once. It leaves a part of the time for others. */
-    Answer hedge(Exchanges copies, String operation, JsonObject body, TraceContext trace, Duration left)
+    Answer hedge(Exchanges copies, String operation, JsonObject body, Diagnosis diagnosis, Duration left)
             throws InterruptedException {
         Duration share = Deadline.min(left, left.dividedBy(3).plus(SHORTEST_TIMEOUT));
-        Answer answer = send(copies, operation, body, trace, Duration.ZERO, share);
+        Answer answer = send(copies, operation, body, diagnosis, Duration.ZERO, share);
         copies.resume();
         return answer;
     }
 
     /** Repeats a request until it is decided or the time is over. An interrupt stays set, and doesn't stop it. */
-    Answer finish(String operation, JsonObject body, TraceContext trace, Deadline deadline) {
+    Answer finish(String operation, JsonObject body, Diagnosis diagnosis, Deadline deadline) {
         boolean interrupted = Thread.interrupted();
         Answer answer = Answer.unknown("interrupted");
         try (Exchanges copies = new Exchanges()) {
             do {
                 try {
-                    answer = hedge(copies, operation, body, trace, Deadline.max(deadline.left(), FIRST_SILENCE));
+                    answer = hedge(copies, operation, body, diagnosis, Deadline.max(deadline.left(), FIRST_SILENCE));
                     if (canRetry(answer)) {
                         pause(deadline.left());
                     }

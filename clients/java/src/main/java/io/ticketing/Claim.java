@@ -98,7 +98,7 @@ final class Claim {
 
         boolean earlierMayHold = mayHold;
         mayHold = true; // stays so after an interrupt
-        Answer answer = attempts.send("acquire", body, trace, Deadline.min(wait, poll), limit);
+        Answer answer = attempts.send("acquire", body, new Diagnosis(trace), Deadline.min(wait, poll), limit);
         mayHold = switch (answer.code()) {
             case Answer.OK, Answer.UNKNOWN, "waiting", "superseded" -> true;
             case "held", "done", "period_over" -> attempts.hadSilence(); // an abandoned attempt can still arrive

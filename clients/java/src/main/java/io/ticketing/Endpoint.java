@@ -6,10 +6,10 @@ interface Endpoint {
     String READY = "ready";
 
     /**
-     * Prepares a request. The trace context may be null. The server rejects the request unless it has the required
+     * Prepares a request. The diagnosis may be null. The server rejects the request unless it has the required
      * identity, or a later life of it.
      */
-    Exchange exchange(String operation, String json, TraceContext trace, Identity required);
+    Exchange exchange(String operation, String json, Diagnosis diagnosis, Identity required);
 
     /** Makes later requests use new connections, unless that has happened since a failed request was sent. */
     default void dropConnections(Deadline failedSince) {

@@ -91,7 +91,7 @@ final class FakeServer implements Endpoint {
     }
 
     @Override
-    public Exchange exchange(String operation, String json, TraceContext trace, Identity required) {
+    public Exchange exchange(String operation, String json, Diagnosis diagnosis, Identity required) {
         return Exchange.inThread(() -> answer(operation, json));
     }
 

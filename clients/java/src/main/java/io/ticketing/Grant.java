@@ -18,6 +18,7 @@ final class Grant {
     private Deadline nextRenewal;
     private Answer failedRenewal;
     private volatile boolean isStale;
+    private volatile boolean hasThrown;
 
     Grant(Transport transport, Terms terms, Claim claim, Answer answer) {
         this.transport = transport;
@@ -75,6 +76,11 @@ final class Grant {
         return "the lease was not renewed in time" + (failedRenewal == null ? "" : ": " + failedRenewal);
     }
 
+    /** Makes the release say that the work has thrown. */
+    void noteThrown() {
+        hasThrown = true;
+    }
+
     JsonObject request() {
         JsonObject body = transport.request(key());
         body.addProperty("token", Long.toUnsignedString(token()));
@@ -91,9 +97,10 @@ final class Grant {
             body.addProperty("cooldown", Durations.millis(cooldown));
         }
         TraceContext trace = Optional.ofNullable(Tracing.current()).orElse(claim.trace);
+        Diagnosis diagnosis = new Diagnosis(trace, "", hasThrown && outcome != Outcome.SUCCEEDED);
         Attempts attempts = transport.attempts(Attempts.URGENT);
-        Answer result = output == null ? attempts.finish("release", body, trace, deadline)
-                : releaseWithOutput(attempts, body, output, trace, deadline);
+        Answer result = output == null ? attempts.finish("release", body, diagnosis, deadline)
+                : releaseWithOutput(attempts, body, output, diagnosis, deadline);
         if (result.is("not_current")) {
             return result.isLost() ? result : explainEnd(result, attempts);
         }
@@ -101,22 +108,22 @@ final class Grant {
         // If the server rejects an option, such as the cooldown of a shared lock, the key must still become free.
         boolean isRejected = !result.is(Answer.OK) && !result.isTemporary();
         if (isRejected && !body.equals(request())) {
-            attempts.finish("release", request(), trace, deadline);
+            attempts.finish("release", request(), diagnosis, deadline);
         }
         return result;
     }
 
     /** A server before 0.3.0 rejects the output, and so can a proxy's filter. The outcome must still arrive. */
-    private Answer releaseWithOutput(Attempts attempts, JsonObject body, String output, TraceContext trace,
+    private Answer releaseWithOutput(Attempts attempts, JsonObject body, String output, Diagnosis diagnosis,
             Deadline deadline) {
         JsonObject full = body.deepCopy();
         full.addProperty("output", output);
-        Answer answer = attempts.finish("release", full, trace, Deadline.after(deadline.left().dividedBy(2)));
+        Answer answer = attempts.finish("release", full, diagnosis, Deadline.after(deadline.left().dividedBy(2)));
         if (answer.is(Answer.OK) || answer.is("not_current")) {
             return answer;
         }
         Transport.LOG.log(Level.WARNING, "release \"{0}\": repeating it without the output: {1}", key(), answer);
-        return attempts.finish("release", body, trace, deadline);
+        return attempts.finish("release", body, diagnosis, deadline);
     }
 
     /** Decides whether a lock that is gone was lost, or was ended by an earlier copy of its own release. */

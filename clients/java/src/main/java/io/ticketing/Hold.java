@@ -28,6 +28,7 @@ final class Hold {
     final Terms terms;
     final Owner owner;
 
+    private final Source source;
     private final List<Grant> grants = new CopyOnWriteArrayList<>();
     private final List<Keeper> keepers = new ArrayList<>();
     private final List<Runnable> lossListeners = new ArrayList<>();
@@ -60,10 +61,11 @@ final class Hold {
         }
     }
 
-    Hold(Locks locks, Terms terms, Owner owner) {
+    Hold(Locks locks, Terms terms, Owner owner, Source source) {
         this.locks = locks;
         this.terms = terms;
         this.owner = owner;
+        this.source = source;
     }
 
     /** Returns the holds of this process that have a grant and have not ended. */
@@ -143,6 +145,7 @@ final class Hold {
     }
 
     void noteFailure(Throwable failure) {
+        grants.forEach(Grant::noteThrown);
         if (terms.keepsOutput()) {
             output = Output.of(failure);
         }
@@ -327,12 +330,13 @@ final class Hold {
     /** Repeats a renewal until it succeeds or the hold ends. Also a rejected one, because the token file can change. */
     private void renew(Grant grant, Exchanges copies) throws InterruptedException {
         Attempts attempts = locks.transport.attempts(Attempts.URGENT);
+        Diagnosis diagnosis = new Diagnosis(grant.claim.trace, source.header(), false);
         while (isHeld()) {
             JsonObject renewal = grant.request();
             synchronized (this) {
                 renewal.addProperty("lease", terms.leaseWithin(maximum.left()));
             }
-            Answer answer = attempts.hedge(copies, "renew", renewal, null, remaining());
+            Answer answer = attempts.hedge(copies, "renew", renewal, diagnosis, remaining());
             synchronized (this) {
                 if (answer.is("not_current")) {
                     revoke(grant.key(), answer.isLost());

@@ -62,9 +62,9 @@ final class HttpEndpoint implements Endpoint {
     }
 
     @Override
-    public Exchange exchange(String operation, String json, TraceContext trace, Identity required) {
+    public Exchange exchange(String operation, String json, Diagnosis diagnosis, Identity required) {
         byte[] body = operation.equals(READY) ? new byte[0] : json.getBytes(UTF_8);
-        Exchange direct = new Request(operation, body, trace, required);
+        Exchange direct = new Request(operation, body, diagnosis, required);
         boolean mayBlock = sourceMayBlock || body.length > MAX_DIRECT_BYTES;
         return mayBlock ? Exchange.inThread(() -> Exchanges.once(direct, Deadline.FOREVER)) : direct;
     }
@@ -89,16 +89,16 @@ final class HttpEndpoint implements Endpoint {
     private final class Request implements Exchange {
         private final String operation;
         private final byte[] body;
-        private final TraceContext trace;
+        private final Diagnosis diagnosis;
         private final Identity required;
         private Access access;
         private Outage.Plan plan;
         private HttpCall call;
 
-        Request(String operation, byte[] body, TraceContext trace, Identity required) {
+        Request(String operation, byte[] body, Diagnosis diagnosis, Identity required) {
             this.operation = operation;
             this.body = body;
-            this.trace = trace;
+            this.diagnosis = diagnosis;
             this.required = required;
         }
 
@@ -160,11 +160,8 @@ final class HttpEndpoint implements Endpoint {
             if (access.token() != null) {
                 addHeader(head, "Authorization", "Bearer " + access.token());
             }
-            if (trace != null) {
-                addHeader(head, "traceparent", trace.parent());
-            }
-            if (trace != null && !trace.state().isEmpty()) {
-                addHeader(head, "tracestate", trace.state());
+            if (diagnosis != null) {
+                diagnosis.forEachHeader((name, value) -> addHeader(head, name, value));
             }
         }
 

@@ -160,8 +160,9 @@ public final class Lock implements AutoCloseable {
     }
 
     /**
-     * Sets the exception that {@link LockRequest#keepOutput} sends to the server when you close the lock without a
-     * success. You only need it with {@link LockRequest#hold}, because {@link LockRequest#run} and
+     * Says that the work has thrown. If you then close the lock without a success, the console shows that the hold
+     * ended with an error, and {@link LockRequest#keepOutput} sends the exception to the server.
+     * You only need it with {@link LockRequest#hold}, because {@link LockRequest#run} and
      * {@link LockRequest#call} set the exception themselves.
      */
     public void noteFailure(Throwable failure) {

@@ -401,13 +401,14 @@ public final class LockRequest {
         Objects.requireNonNull(task);
         Durations.checkNotNegative(named("wait"), wait);
         terms(); // checks the options
-        return () -> runForScheduler(wait, task);
+        Throwable origin = new Throwable("the job was defined here");
+        return () -> runForScheduler(wait, task, origin);
     }
 
-    private void runForScheduler(Duration wait, Task<?> task) {
+    private void runForScheduler(Duration wait, Task<?> task, Throwable origin) {
         String job = "job \"" + String.join("\", \"", keys) + "\": ";
         try {
-            Optional<Lock> granted = acquireForScheduler(job, wait);
+            Optional<Lock> granted = acquireForScheduler(job, wait, origin);
             if (granted.isPresent()) {
                 runUnder(granted.get(), task);
             }
@@ -422,7 +423,8 @@ public final class LockRequest {
     }
 
     /** Returns nothing if the call is skipped, and the log then has the reason. */
-    private Optional<Lock> acquireForScheduler(String job, Duration wait) throws InterruptedException {
+    private Optional<Lock> acquireForScheduler(String job, Duration wait, Throwable origin)
+            throws InterruptedException {
         Terms terms = terms();
         if (terms.period() != null) {
             terms.period().yieldToNextCall();
@@ -433,7 +435,7 @@ public final class LockRequest {
         }
 
         try {
-            Optional<Lock> granted = acquire(terms, wait);
+            Optional<Lock> granted = acquire(terms, wait, origin);
             if (granted.isEmpty()) {
                 Transport.LOG.log(wait.isZero() ? Level.DEBUG : Level.WARNING,
                         job + "skipped: the key stayed locked for the entire wait");
@@ -468,12 +470,12 @@ public final class LockRequest {
     }
 
     private Optional<Lock> acquire(Duration wait) throws InterruptedException {
-        return acquire(terms(), wait);
+        return acquire(terms(), wait, null);
     }
 
-    private Optional<Lock> acquire(Terms terms, Duration wait) throws InterruptedException {
+    private Optional<Lock> acquire(Terms terms, Duration wait, Throwable origin) throws InterruptedException {
         try {
-            return new Acquisition(locks, terms, limits(wait), onCooldown).acquire();
+            return new Acquisition(locks, terms, limits(wait), onCooldown, origin).acquire();
         } catch (PausedException e) {
             onPause.accept(e.pause());
             throw e;

@@ -98,8 +98,8 @@ final class Transport {
         }
     }
 
-    /** Sends a copy of a request. The message of a failure names the address. The trace context may be null. */
-    Answer send(Exchanges copies, Route route, String operation, JsonObject body, TraceContext trace, Duration timeout)
+    /** Sends a copy of a request. The message of a failure names the address. The diagnosis may be null. */
+    Answer send(Exchanges copies, Route route, String operation, JsonObject body, Diagnosis diagnosis, Duration timeout)
             throws InterruptedException {
         if (route.isRefused()) {
             return copies.success().orElse(Answer.refusal(route));
@@ -109,7 +109,7 @@ final class Transport {
         String json = body.toString();
         Deadline sent = Deadline.now();
         Identity required = Scout.isExclusive(operation) ? scout.followed() : Identity.NONE;
-        Exchange exchange = endpoint.exchange(operation, json, trace, required);
+        Exchange exchange = endpoint.exchange(operation, json, diagnosis, required);
         Answer answer = copies.add(exchange.map(raw -> judge(raw, address, route, operation)), timeout);
         if (answer.kind() == Answer.Kind.SERVER) {
             hasWorked = true;

@@ -1,0 +1,31 @@
+package io.ticketing;
+
+import java.util.function.BiConsumer;
+
+/**
+ * What a request says only for admins. It travels in headers, because older servers reject unknown fields.
+ *
+ * @param trace the caller's trace context, or null
+ * @param source the result of {@link Source#header} in a renewal, and otherwise empty
+ * @param errored says in a release that the work has thrown
+ */
+record Diagnosis(TraceContext trace, String source, boolean errored) {
+    Diagnosis(TraceContext trace) {
+        this(trace, "", false);
+    }
+
+    void forEachHeader(BiConsumer<String, String> add) {
+        if (trace != null) {
+            add.accept("traceparent", trace.parent());
+        }
+        if (trace != null && !trace.state().isEmpty()) {
+            add.accept("tracestate", trace.state());
+        }
+        if (!source.isEmpty()) {
+            add.accept("Ticketing-Source", source);
+        }
+        if (errored) {
+            add.accept("Ticketing-Errored", "true");
+        }
+    }
+}
