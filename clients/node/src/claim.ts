@@ -9,7 +9,7 @@ import { RejectedError, StoppedError, UnavailableError, messageOf } from './erro
 import type { Lease } from './lease';
 import { Request } from './request';
 import { variable } from './settings';
-import { type Source, sourceHeaders } from './source';
+import type { Source } from './source';
 import { type Terms, duration } from './terms';
 import { DAY, HOUR, MINUTE, SECOND, TICK, after, now, sleep, within } from './time';
 
@@ -324,7 +324,7 @@ export class Claim {
         continue;
       }
 
-      const headers = { ...this.call.trace, ...sourceHeaders(this.call.source) };
+      const headers = { ...this.call.trace, ...(await this.call.source.headers()) };
       const request = new Request(servers, 'renew', lease.ended, headers);
       const send = () => request.send(fields, 0, Math.max(lease.left(key) / 4, 100)); // leaves time for other nodes
       let answer = await send();

@@ -9,7 +9,7 @@ import { type Work, hold } from './hold';
 import { checkKey } from './key';
 import { type Observation, observe } from './observe';
 import { type ConnectOptions, SEPARATE_OPTIONS, Settings } from './settings';
-import { callerOf } from './source';
+import { Source, takeEarlyTurn } from './source';
 import { type HoldOptions, Terms, checkIsObject } from './terms';
 import { MINUTE, SECOND, keepAlive } from './time';
 
@@ -95,7 +95,11 @@ export class Locks {
   async hold<T>(keys: string | readonly string[], options: HoldOptions | Work<T>, work?: Work<T>): Promise<T> {
     if (typeof options === 'function' && work === undefined) [options, work] = [{}, options];
     checkWork(work);
-    return keepAlive(hold(this.client, new Terms(keys, options as HoldOptions), work, callerOf(Locks.prototype.hold)));
+    const source = new Source();
+    const result = keepAlive(hold(this.client, new Terms(keys, options as HoldOptions), work, source));
+    const needsSource = takeEarlyTurn() || (await source.isNeededDuring(result));
+    if (needsSource) source.capture(Locks.prototype.hold);
+    return await result;
   }
 
   /**
@@ -112,7 +116,8 @@ export class Locks {
     checkWork(work);
     checkIsObject(options);
     const terms = new Terms(key, { ...options, job: true });
-    const source = callerOf(Locks.prototype.scheduled);
+    const source = new Source();
+    source.capture(Locks.prototype.scheduled);
     let calls = 0;
     return async () => {
       const isRepeat = calls++ > 0;

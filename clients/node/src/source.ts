@@ -1,44 +1,72 @@
 // Which line of the user's code acquires a lock.
+//
+// A stack trace for each call would add a tenth to the CPU time of a short hold. So in a busy process, most calls take
+// theirs only at the first renewal. V8 then lists the functions that await the call.
 
 import { unescape } from 'node:querystring';
 import type { Headers } from './api';
+import { SECOND, now } from './time';
 
 const MAX_SOURCE = 96; // bytes
+const EARLY_PER_SECOND = 10;
+const LATE_FRAMES = 8; // those of Node's timers come first
 
-/** One stack frame. V8 formats it only when `stack` is read, which a hold without a renewal never does. */
-export interface Source {
-  stack?: unknown;
+let earlyLeft = 0;
+let refilledAt = -Infinity;
+
+/** Reports whether a call may take its stack trace at once, and counts it. */
+export function takeEarlyTurn(): boolean {
+  if (Math.abs(now() - refilledAt) >= SECOND) [earlyLeft, refilledAt] = [EARLY_PER_SECOND, now()];
+  earlyLeft--;
+  return earlyLeft >= 0;
 }
 
-/** Returns the caller of a method that is running. */
-export function callerOf(method: (...args: never[]) => unknown): Source {
-  const source = {};
-  const limit = Error.stackTraceLimit;
-  try {
-    Error.stackTraceLimit = 1;
-  } catch {
-    return source; // Error is frozen, and a whole stack would cost too much
+export class Source {
+  #trace: { stack?: unknown } = {}; // V8 formats the stack only when it is read
+  #wake?: (isNeeded: boolean) => void;
+
+  /** Notes who has called a running method or, after `isNeededDuring`, who awaits it. */
+  capture(method: (...args: never[]) => unknown): void {
+    const limit = Error.stackTraceLimit;
+    Reflect.set(Error, 'stackTraceLimit', this.#wake ? LATE_FRAMES : 1); // doesn't throw if Error is frozen
+    Error.captureStackTrace(this.#trace, method);
+    Reflect.set(Error, 'stackTraceLimit', limit);
   }
-  Error.captureStackTrace(source, method);
-  Error.stackTraceLimit = limit;
-  return source;
+
+  /** Resolves to true at the first renewal, or to false when the hold has ended without one. */
+  isNeededDuring(hold: Promise<unknown>): Promise<boolean> {
+    return new Promise((resolve) => {
+      this.#wake = resolve;
+      const end = () => resolve(false);
+      hold.then(end, end);
+    });
+  }
+
+  /** Returns the header for a renewal, or none if the line is unknown. */
+  async headers(): Promise<Headers> {
+    this.#wake?.(true);
+    await Promise.resolve(); // the woken call goes first
+    const location = this.#frames().map(locationOf).find(Boolean);
+    if (!location) return {};
+    const wellFormed = Buffer.from(location).subarray(-MAX_SOURCE).toString();
+    return { 'Ticketing-Source': encodeURIComponent(wellFormed) };
+  }
+
+  #frames(): string[] {
+    try {
+      return String(this.#trace.stack).split('\n    at');
+    } catch {
+      return []; // the application's Error.prepareStackTrace has failed
+    }
+  }
 }
 
-/** Returns the header for a renewal, or none if the caller has no file. */
-export function sourceHeaders(source: Source): Headers {
-  const frame = frameOf(source);
+/** Returns a text such as "orders.js:42", or "" for a frame of Node, or of a package that only awaits the call. */
+function locationOf(frame: string): string {
   const location = /[/\\]([^/\\]+):(\d+):\d+\)?$/.exec(frame);
-  if (!location || /[ (]node:/.test(frame)) return {};
+  const isForeign = /[ (]node:|^ async .*node_modules/.test(frame);
+  if (!location || isForeign) return '';
   const [, file = '', line] = location;
   const name = frame.includes('file://') ? unescape(file.replace(/[?#].*/, '')) : file;
-  const wellFormed = Buffer.from(`${name}:${line}`).subarray(-MAX_SOURCE).toString();
-  return { 'Ticketing-Source': encodeURIComponent(wellFormed) };
-}
-
-function frameOf(source: Source): string {
-  try {
-    return String(source.stack);
-  } catch {
-    return ''; // the application's Error.prepareStackTrace has failed
-  }
+  return `${name}:${line}`;
 }

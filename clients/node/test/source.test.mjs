@@ -45,3 +45,9 @@ test('a broken formatter of stack traces costs only the source', async (t) => {
   Error.prepareStackTrace = () => assert.fail('broken');
   assert.equal(await sourceOf('locks.hold("k", work)', '/srv/orders.js'), undefined);
 });
+
+test('a busy process names the line that awaits the hold', async () => {
+  const call = '(async () => { await locks.hold("k", work); })\n()';
+  const sources = await Promise.all(Array.from({ length: 40 }, () => sourceOf(call, '/srv/orders.js')));
+  assert.deepEqual(new Set(sources), new Set(['orders.js%3A2']));
+});
