@@ -3,6 +3,7 @@ package api
 import (
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -18,6 +19,7 @@ func TestAdminsSeeWhichLineHoldsALock(t *testing.T) {
 			w.service.RenewWith(c, 1, key, w.service.Key(key).Token, &wire.Fields{Lease: time.Minute, Source: key + ".py:7"})
 		}
 		time.Sleep(longQueueWait)
+		synctest.Wait()
 
 		var details KeyDetails
 		w.get("/key?key=stock", &details)

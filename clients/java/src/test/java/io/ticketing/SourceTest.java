@@ -43,7 +43,7 @@ class SourceTest {
     @Test
     void runnableNamesTheLineThatCreatedIt() {
         UserCode.job(locks.request(UUID.randomUUID().toString()), this::renewNow).run();
-        assertThat(source).isCompletedWithValue("UserCode.java%3A10");
+        assertThat(source).isCompletedWithValue("UserCode.java%3A11");
     }
 
     @Test
@@ -54,7 +54,7 @@ class SourceTest {
             spring.refresh();
             spring.getBean(UserCode.class).annotated(this::renewNow);
         }
-        assertThat(source).isCompletedWithValue("UserCode.java%3A15");
+        assertThat(source).isCompletedWithValue("UserCode.java%3A17");
     }
 
     @Test
