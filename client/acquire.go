@@ -27,8 +27,11 @@ func (b *Broker) Acquire(ctx context.Context, key string, wait, lease, minWork t
 	if r.invalid == nil {
 		r.wait = time.Duration(seconds(wait)) * time.Second
 	}
-	runtime.Callers(userFrame, r.site[:])
 	began := b.clock.mono()
+	mayUnwind := b.sites.take(began)
+	if mayUnwind {
+		runtime.Callers(userFrame, r.site[:])
+	}
 	span := b.tracing.start(ctx, spanAcquire, began)
 	ticket, err := b.acquireOnce(ctx, began, span, r)
 	b.endAcquire(span, key, r.wait, lease, ticket, err)

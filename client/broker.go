@@ -22,6 +22,8 @@ const DefaultLease = 30 * time.Second
 // share it. It is safe for concurrent use.
 type Broker struct {
 	brokerHook
+
+	sites         siteBudget
 	hookOfTickets ticketHook
 
 	cfg         Config

@@ -4,6 +4,8 @@ import (
 	"path"
 	"runtime"
 	"strconv"
+	"sync/atomic"
+	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
 )
@@ -18,10 +20,30 @@ type callSite [1]uintptr
 // because every further frame takes time to unwind.
 const userFrame = 2
 
+// Unwinding the stack would add a tenth to the CPU time of a busy broker's locks. So after a burst of siteBurst calls,
+// only one call per siteInterval does it.
+const (
+	siteInterval = 2 * time.Millisecond
+	siteBurst    = 100
+)
+
+// siteBudget limits how often a broker unwinds the stack. Simultaneous calls can exceed it slightly.
+type siteBudget struct{ spentUntil atomic.Int64 }
+
+// take reports whether a call may unwind its stack, and counts it if so.
+func (s *siteBudget) take(now time.Duration) bool {
+	next := max(time.Duration(s.spentUntil.Load()), now) + siteInterval
+	if next > now+siteBurst*siteInterval {
+		return false
+	}
+	s.spentUntil.Store(int64(next))
+	return true
+}
+
 // source returns a text such as "orders.go:42", or "".
 func (s callSite) source() string {
 	frame, _ := runtime.CallersFrames(s[:]).Next()
-	isUsers := frame.File != "" && frame.Function != "runtime.goexit" // as after "go broker.Hold(...)"
+	isUsers := path.Ext(frame.File) == ".go" && frame.Function != "runtime.goexit" // as after "go broker.Hold(...)"
 	if !isUsers {
 		return ""
 	}

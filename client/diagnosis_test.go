@@ -33,6 +33,13 @@ func TestRenewalsNameTheLineThatAcquiredTheLock(t *testing.T) {
 				return work(ctx, locks[0])
 			})
 		},
+		"Hold of a busy broker": func(ctx context.Context, b *Broker) {
+			for range siteBurst {
+				b.sites.take(b.clock.mono())
+			}
+			key, renew := keyOnThisLine(), func(ctx context.Context, locks []*Ticket) error { return work(ctx, locks[0]) }
+			b.Hold(ctx, []string{key}, HoldOptions{}, renew)
+		},
 		"Job": func(ctx context.Context, b *Broker) {
 			job, _ := b.Job(ctx, keyOnThisLine(), HoldOptions{}, work)
 			job()

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"runtime"
 	"slices"
 	"time"
@@ -179,7 +180,12 @@ func (b *Broker) Hold(ctx context.Context, keys []string, options HoldOptions, w
 	if err != nil {
 		return err
 	}
-	runtime.Callers(userFrame, h.site[:])
+	mayUnwind := b.sites.take(b.clock.mono())
+	if mayUnwind {
+		runtime.Callers(userFrame, h.site[:])
+	} else {
+		h.site = callSite{reflect.ValueOf(work).Pointer()} // a function literal usually begins in the line of the call
+	}
 	return h.hold(ctx, keys, work)
 }
 
