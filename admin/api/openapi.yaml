@@ -579,7 +579,7 @@ paths:
     get:
       summary: "List what happened on the whole server in a time range, newest first"
       description: >-
-        The list covers outages, node and leader changes, deadlocks, failed work, lost locks, waits of a second or more,
+        The list covers outages, node and leader changes, deadlocks, failed work, expired locks, waits of a second or more,
         rejections and operators' actions. An entry with a duration, such as an outage, is listed if any part of it falls within
         the time range.
       x-role: viewer
@@ -4035,7 +4035,7 @@ components:
       description: "a call counts once. `commit` is the server's time for a grant, which `wait` and `hold` leave out"
       type: object
       additionalProperties: false
-      required: [requests, granted, failed_tries, timeouts, rejected, cancelled, skipped, lost, wait, hold, commit]
+      required: [requests, granted, failed_tries, timeouts, rejected, cancelled, skipped, expired, wait, hold, commit]
       properties:
         requests: {type: integer}
         granted: {type: integer}
@@ -4050,7 +4050,7 @@ components:
         skipped:
           type: integer
           description: "standbys and jobs that didn't get the lock, as intended"
-        lost:
+        expired:
           type: integer
           description: "locks that expired before they were released"
         wait: {$ref: "#/components/schemas/RequestTimes"}
@@ -4073,7 +4073,7 @@ components:
       description: "one step, counted from the start of the range. Its durations are means"
       type: object
       additionalProperties: false
-      required: [counted_ms, requests, failed, lost, wait_ms, hold_ms, commit_ms]
+      required: [counted_ms, requests, failed, expired, wait_ms, hold_ms, commit_ms]
       properties:
         counted_ms:
           type: integer
@@ -4082,7 +4082,7 @@ components:
         failed:
           type: integer
           description: "failed tries, timeouts and rejections"
-        lost: {type: integer}
+        expired: {type: integer}
         wait_ms: {type: number}
         hold_ms: {type: number}
         commit_ms: {type: number}
@@ -4090,12 +4090,12 @@ components:
       description: "lower bounds for the requests of all programs for one key"
       type: object
       additionalProperties: false
-      required: [key, requests, failed, lost, wait_ms]
+      required: [key, requests, failed, expired, wait_ms]
       properties:
         key: {type: string}
         requests: {type: integer}
         failed: {type: integer}
-        lost: {type: integer}
+        expired: {type: integer}
         wait_ms: {type: number}
     RequestBlocker:
       description: "what made the selected requests fail"
@@ -4125,7 +4125,7 @@ components:
         ongoing: {type: boolean}
         kind:
           type: string
-          enum: [lost, failed, cancelled, commit, hold, wait, rate]
+          enum: [expired, failed, cancelled, commit, hold, wait, rate]
         namespace: {type: string}
         pattern: {type: string}
         program: {type: string}

@@ -93,9 +93,9 @@ func (v *review) readHistory() {
 	v.events = slices.Concat(lost.Events, others.Events)
 
 	v.addGap(v.From, max(lost.Since, others.Since)/1000, "The history has dropped events.")
-	v.addGap(v.From, lost.More/1000, "More locks were lost than this list covers. The history has the earlier ones.")
+	v.addGap(v.From, lost.More/1000, "More locks expired than this list covers. The history has the earlier ones.")
 	if lost.OmittedFailures > 0 {
-		v.addGap(v.From, v.To, "Some lost locks or failed runs weren't recorded, because there were too many.")
+		v.addGap(v.From, v.To, "Some expired locks or failed runs weren't recorded, because there were too many.")
 	}
 }
 

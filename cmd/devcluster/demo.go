@@ -138,7 +138,7 @@ func (d *demo) welcome(link string) {
 
     Who makes the checkout wait?         Contention
     When does the current lease expire?  Keys, then checkout
-    Was order:%d processed twice?      History, then Lost locks
+    Was order:%d processed twice?      History, then Expired or forced
     Which job failed, and why?           Jobs
     Why were clients rejected?           Overview, after the flash sale
     What did the last deploy break?      Contention, then order:*

@@ -59,7 +59,7 @@ type Point struct {
 	Counted  int64   `json:"counted_ms"`
 	Requests int64   `json:"requests"`
 	Failed   int64   `json:"failed"`
-	Lost     int64   `json:"lost"`
+	Expired  int64   `json:"expired"`
 	Wait     float64 `json:"wait_ms"`
 	Hold     float64 `json:"hold_ms"`
 	Commit   float64 `json:"commit_ms"`
@@ -70,7 +70,7 @@ type Key struct {
 	Key      string  `json:"key"`
 	Requests int64   `json:"requests"`
 	Failed   int64   `json:"failed"`
-	Lost     int64   `json:"lost"`
+	Expired  int64   `json:"expired"`
 	Wait     float64 `json:"wait_ms"`
 }
 

@@ -89,7 +89,7 @@ func (r *reading) findings() (found []*finding) {
 
 	search := func(row labels, f figure, values []ratio) {
 		episodes := rules[f].find(values, 0)
-		if f != lostFigure && f != commitFigure { // those are never intended
+		if f != expiredFigure && f != commitFigure { // those are never intended
 			episodes = withoutHabits(episodes, len(values))
 		}
 		for _, e := range episodes {
@@ -258,7 +258,7 @@ func (f *finding) text() string {
 		return more(failureVerb(&f.total.Outcomes))
 	case cancelledFigure:
 		return more("were cancelled")
-	case lostFigure:
+	case expiredFigure:
 		if f.sum == 1 {
 			return "A lock expired before it was released."
 		}

@@ -16,7 +16,7 @@ type rule struct {
 }
 
 var rules = [figureCount]rule{
-	lostFigure:      {kind: "lost", factor: 3, least: 0.5},
+	expiredFigure:   {kind: "expired", factor: 3, least: 0.5},
 	failedFigure:    {kind: "failed", factor: 3, least: 5, warmUp: 6},
 	cancelledFigure: {kind: "cancelled", factor: 3, least: 10, warmUp: 6},
 	rateFigure:      {kind: "rate", factor: 1.6, least: 30, warmUp: 6, falls: true},

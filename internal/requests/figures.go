@@ -8,7 +8,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/packed"
 )
 
-// Outcomes count how calls and their locks have ended. Requests is the sum of all others except Lost.
+// Outcomes count how calls and their locks have ended. Requests is the sum of all others except Expired.
 type Outcomes struct {
 	Requests    int64 `json:"requests"`
 	Granted     int64 `json:"granted"`
@@ -17,7 +17,7 @@ type Outcomes struct {
 	Rejected    int64 `json:"rejected"`
 	Cancelled   int64 `json:"cancelled"` // by the client, or by the end of its connection
 	Skipped     int64 `json:"skipped"`   // standbys and jobs, which expect not to get the lock
-	Lost        int64 `json:"lost"`      // expired leases
+	Expired     int64 `json:"expired"`   // whether or not the holder came back
 }
 
 // Failed returns how many requests wanted a lock and were denied it.
@@ -31,7 +31,7 @@ func (o *Outcomes) add(other *Outcomes) {
 	o.Rejected += other.Rejected
 	o.Cancelled += other.Cancelled
 	o.Skipped += other.Skipped
-	o.Lost += other.Lost
+	o.Expired += other.Expired
 }
 
 // counts are the outcomes of some calls, and how long they have waited together, in µs.
@@ -48,12 +48,12 @@ func (c *counts) add(other *counts) {
 // What counts as much as one request, when a full table decides which rows keep their names.
 const (
 	failureWeight = 20
-	lossWeight    = 1000
+	expiryWeight  = 1000
 	timePerWeight = 100_000 // µs
 )
 
 func (c *counts) weight() int64 {
-	return c.Requests + failureWeight*c.Failed() + lossWeight*c.Lost + c.waited/timePerWeight
+	return c.Requests + failureWeight*c.Failed() + expiryWeight*c.Expired + c.waited/timePerWeight
 }
 
 // sums are the values of a table's row.
@@ -88,7 +88,7 @@ func (s *sums) weight() int64 {
 }
 
 func (s *sums) pack(w *packed.Writer) {
-	w.Number(s.Requests, s.Granted, s.FailedTries, s.Timeouts, s.Rejected, s.Cancelled, s.Skipped, s.Lost, s.waited)
+	w.Number(s.Requests, s.Granted, s.FailedTries, s.Timeouts, s.Rejected, s.Cancelled, s.Skipped, s.Expired, s.waited)
 	if s.times != nil {
 		for _, h := range s.times.all() {
 			h.pack(w)

@@ -259,7 +259,7 @@ func (r *reading) keys() []Key {
 	for _, l := range sum.ranked() {
 		s := sum[l]
 		if l[keyLabel] != "" && len(keys) < maxDetails {
-			keys = append(keys, Key{l[keyLabel], s.Requests, s.Failed(), s.Lost, millis(s.waited)})
+			keys = append(keys, Key{l[keyLabel], s.Requests, s.Failed(), s.Expired, millis(s.waited)})
 		}
 	}
 	return keys

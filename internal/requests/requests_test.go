@@ -177,7 +177,7 @@ func TestOnlyIncidentsAreChanges(t *testing.T) {
 			got = append(got, fmt.Sprintf("%v-%v %s %s|%s|%s|%s", at(c.From), at(c.To), c.Kind, c.Pattern, c.Key, c.Client, c.Holder))
 		}
 		want := []string{
-			"33m0s-33m0s lost order:*|order:17|batch-1 export|",
+			"33m0s-33m0s expired order:*|order:17|batch-1 export|",
 			"33m0s-33m0s hold order:*|order:18|" + podA + "|",
 			"32m0s-33m0s failed order:*|order:17|" + podB + "|batch-1 export",
 			"31m0s-32m0s commit |||",

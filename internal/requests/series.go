@@ -4,7 +4,7 @@ package requests
 type figure int
 
 const (
-	lostFigure figure = iota
+	expiredFigure figure = iota
 	failedFigure
 	commitFigure
 	holdFigure
@@ -30,7 +30,7 @@ func (r ratio) value() float64 {
 type cell [figureCount]struct{ sum, count int64 }
 
 func (c *cell) add(s *sums) {
-	c[lostFigure].sum += s.Lost
+	c[expiredFigure].sum += s.Expired
 	c[failedFigure].sum += s.Failed()
 	c[cancelledFigure].sum += s.Cancelled
 	c[rateFigure].sum += s.Requests
@@ -74,7 +74,7 @@ func (s series) points(counted []int64) []Point {
 	points := make([]Point, len(s))
 	for i, c := range s {
 		mean := func(f figure) float64 { return millis(c[f].sum / max(1, c[f].count)) }
-		points[i] = Point{counted[i], c[rateFigure].sum, c[failedFigure].sum, c[lostFigure].sum, mean(waitFigure), mean(holdFigure), mean(commitFigure)}
+		points[i] = Point{counted[i], c[rateFigure].sum, c[failedFigure].sum, c[expiredFigure].sum, mean(waitFigure), mean(holdFigure), mean(commitFigure)}
 	}
 	return points
 }

@@ -59,7 +59,7 @@ type clientTally struct {
 	idle    int
 }
 
-// trouble identifies the calls of one client that have failed or waited for one key, and its lost locks.
+// trouble identifies the calls of one client that have failed or waited for one key, and its expired locks.
 type trouble struct {
 	client      *clientTally
 	key, holder string
@@ -181,14 +181,14 @@ func (s *Store) Released(e *service.ReleaseEvent) {
 	c.hold.observe(held.Microseconds(), e.Key)
 }
 
-// Expired counts a lost lock, and its hold.
+// Expired counts an expired lock, and its hold.
 func (s *Store) Expired(e *service.LeaseEvent) {
 	s.counting.Lock()
 	defer s.counting.Unlock()
 	c := s.clientTally(e.Key, e.Namespace, &e.Holder)
-	c.Lost++
+	c.Expired++
 	c.hold.observe((e.Held - e.Lag).Microseconds(), e.Key)
-	s.tally.addTrouble(trouble{client: c, key: e.Key}, &counts{Outcomes: Outcomes{Lost: 1}})
+	s.tally.addTrouble(trouble{client: c, key: e.Key}, &counts{Outcomes: Outcomes{Expired: 1}})
 }
 
 func (s *Store) clientTally(key string, space *service.Namespace, who *lock.Holder) *clientTally {

@@ -113,8 +113,8 @@ func TestDemoShowsEachScene(t *testing.T) {
 	d.await(says("main", `web-\d checkout waited .* because`))
 
 	t.Log("a frozen pod loses an order's lock")
-	d.visit("/history?q=order:", says("main tbody tr", `orders-\S+ worker lost the lock`))
-	d.await(says(".history-summary", `Lost locks`)) // the demo's welcome names this filter
+	d.visit("/history?q=order:", says("main tbody tr", `orders-\S+ worker expired`))
+	d.await(says(".history-summary", `Expired or forced`)) // the demo's welcome names this filter
 
 	t.Log("jobs that succeed, fail and are taken over")
 	d.visit("/jobs", says("[data-job=export-orders]", `succeeded`)+" && "+says("[data-job=send-invoices]", `failing`))

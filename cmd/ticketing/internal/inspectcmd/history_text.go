@@ -88,7 +88,7 @@ func gapsText(t *api.Timeline, at func(ago int64) string) string {
 	if t.Omitted > 0 {
 		fmt.Fprintf(&b, "Too many events happened at once. Only counted, and not listed: at least %d", t.Omitted)
 		if t.OmittedFailures > 0 {
-			fmt.Fprintf(&b, " (failures, lost locks and actions: %d)", t.OmittedFailures)
+			fmt.Fprintf(&b, " (failures, expired locks and actions: %d)", t.OmittedFailures)
 		}
 		b.WriteString(".\n")
 	}

@@ -38,7 +38,7 @@ func requestsText(r *requests.Report, pattern string) string {
 	if pattern != "" && len(r.Clients) == 0 {
 		return "No row has this pattern. Run the command without it to list the patterns.\n"
 	}
-	fmt.Fprintf(&b, "From %s: %d requests, %d failed, %d locks lost.\n", spanText(r.Span), r.Total.Requests, r.Total.Failed(), r.Total.Lost)
+	fmt.Fprintf(&b, "From %s: %d requests, %d failed, %d locks expired.\n", spanText(r.Span), r.Total.Requests, r.Total.Failed(), r.Total.Expired)
 	printSpans(&b, "Requests are unknown", r.Gaps)
 	printSpans(&b, `Small rows were merged into "other"`, r.Merged)
 	printChanges(&b, r.Changes, r.Pattern)
@@ -96,10 +96,10 @@ func printRequestRows(b *strings.Builder, r *requests.Report, rows []requests.Ro
 	if len(rows) == 0 {
 		return
 	}
-	t := figureTable(b, "REQUESTS\tPER SEC\tFAILED TRIES\tTIMEOUTS\tREJECTED\tLOST\tWAIT\tHOLD\tCOMMIT\t  KEYS, PROGRAM")
+	t := figureTable(b, "REQUESTS\tPER SEC\tFAILED TRIES\tTIMEOUTS\tREJECTED\tEXPIRED\tWAIT\tHOLD\tCOMMIT\t  KEYS, PROGRAM")
 	line := func(f *requests.Figures, counted int64, name string) {
 		fmt.Fprintf(t, "%d\t%.2f\t%d\t%d\t%d\t%d\t%s\t%s\t%s\t  %s\n", f.Requests, 1000*float64(f.Requests)/float64(max(1000, counted)),
-			f.FailedTries, f.Timeouts, f.Rejected, f.Lost, timesText(f.Wait), timesText(f.Hold), timesText(f.Commit), cli.Printable(name))
+			f.FailedTries, f.Timeouts, f.Rejected, f.Expired, timesText(f.Wait), timesText(f.Hold), timesText(f.Commit), cli.Printable(name))
 	}
 	for _, row := range rows[:min(len(rows), shownRequestRows)] {
 		line(&row.Current, r.Counted, cmp.Or(row.Pattern, "(other keys)")+"  "+cmp.Or(row.Client, row.Program, "(other programs)"))
@@ -134,10 +134,10 @@ func printBusiestKeys(b *strings.Builder, keys []requests.Key) {
 	if len(keys) == 0 {
 		return
 	}
-	t := figureTable(b, "REQUESTS\tFAILED\tLOST\tWAITED\t  BUSIEST KEYS (AT LEAST)")
+	t := figureTable(b, "REQUESTS\tFAILED\tEXPIRED\tWAITED\t  BUSIEST KEYS (AT LEAST)")
 	defer t.Flush()
 	for _, k := range keys {
-		fmt.Fprintf(t, "%d\t%d\t%d\t%s\t  %s\n", k.Requests, k.Failed, k.Lost, view.Measured(k.Wait), cli.Printable(k.Key))
+		fmt.Fprintf(t, "%d\t%d\t%d\t%s\t  %s\n", k.Requests, k.Failed, k.Expired, view.Measured(k.Wait), cli.Printable(k.Key))
 	}
 }
 

@@ -10,7 +10,7 @@ const firstEntries = 12;
 const maxChanges = 60;
 
 /** @type {Partial<Record<Api.RequestChange['kind'], string>>} */
-const tones = { lost: 'bad', rate: '' };
+const tones = { expired: 'bad', rate: '' };
 
 /**
  * Groups the changes of one pattern that began at about the same time, because they are probably one incident.

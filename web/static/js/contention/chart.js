@@ -34,7 +34,7 @@ const figures = [
     least: 0,
     tone: 'warn',
   },
-  { name: 'Lost locks', of: (p) => p.lost, text: count, least: 0, tone: 'bad' },
+  { name: 'Expired locks', of: (p) => p.expired, text: count, least: 0, tone: 'bad' },
   { name: 'Mean wait', of: (p) => p.wait_ms, text: span, least: 20 },
   { name: 'Mean hold', of: (p) => p.hold_ms, text: span, least: 20 },
   { name: 'Mean commit', of: (p) => p.commit_ms, text: span, least: 20 },

@@ -24,7 +24,7 @@ export function BusiestKeys({ of }) {
       { name: 'Key', kind: 'key', cell: (row) => html`<${Key} of=${row.key} />` },
       { name: 'Requests', kind: 'num', cell: (row) => count(row.requests) },
       { name: 'Failed', kind: 'num', cell: (row) => count(row.failed) },
-      of.some((row) => row.lost > 0) && { name: 'Lost', kind: 'num', cell: (row) => count(row.lost) },
+      of.some((row) => row.expired > 0) && { name: 'Expired', kind: 'num', cell: (row) => count(row.expired) },
       { name: 'Waiting', kind: 'num', cell: (row) => span(row.wait_ms) },
     ],
   });

@@ -67,7 +67,7 @@ const measures = [
   outcome('Timeouts', 'timeouts', 'The client waited in vain'),
   { ...outcome('Rejected', 'rejected', 'A limit or a rule refused the request'), optional: true },
   { ...outcome('Cancelled', 'cancelled', 'The client gave up or disconnected'), optional: true },
-  { ...outcome('Lost locks', 'lost', 'The lease expired before the lock was released'), least: 1 },
+  { ...outcome('Expired locks', 'expired', 'The lease expired before the lock was released'), least: 1 },
   typical('Typical wait', 'wait', 'The median time that a request waited for the lock to become free'),
   worst('wait'),
   typical('Typical hold', 'hold', 'The median time from a grant until its release arrived'),

@@ -16,7 +16,7 @@ export const topics = {
   outage: { label: 'Outages', tone: 'bad' },
   deadlock: { label: 'Deadlocks', tone: 'bad' },
   failure: { label: 'Failed runs', tone: 'bad' },
-  lost: { label: 'Lost locks', tone: 'bad' },
+  lost: { label: 'Expired or forced', tone: 'bad' },
   node: { label: 'Nodes', tone: 'accent' },
   leader: { label: 'Leaders', tone: 'accent' },
   action: { label: 'Actions', tone: 'accent' },
@@ -37,7 +37,7 @@ const headings = {
   leader: ['New leader', 'accent'],
   action: ['Action', 'accent'],
   cooldown_ended: ['Cooldown ended', 'accent'],
-  expired: ['Lock lost', 'bad'],
+  expired: ['Lock expired', 'bad'],
   forced: ['Forced release', 'bad'],
   not_current: ['Stale token', 'warn'],
   pile_up: ['Pile-up', 'warn'],
@@ -250,7 +250,7 @@ export function describe(entry) {
     case 'cooldown_ended':
       return ['An admin ended the cooldown', ''];
     case 'expired':
-      return [`${who} lost the lock after ${held}`, event.outage || event.late || entry.seq ? '' : silentExpiry];
+      return [`The lock of ${who} expired after ${held}`, event.outage || event.late || entry.seq ? '' : silentExpiry];
     case 'forced':
       return [`An admin force-released the lock of ${who} after ${held}`, ''];
     case 'not_current':
