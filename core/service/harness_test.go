@@ -184,7 +184,7 @@ type slowProposer struct {
 	*local.Proposer
 	inFlight *lock.Entry
 	proposed func(*lock.Entry) // called with each entry, unless nil
-	tampered bool              // grantElsewhere was called
+	tampered bool              // the table got a command that the service never proposed
 }
 
 func (p *slowProposer) Propose(e *lock.Entry) (*lock.Outcome, bool) {

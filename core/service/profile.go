@@ -155,7 +155,7 @@ func (p *profiler) hold(a *contention.Account, g *lock.Grant, age time.Duration)
 // explainVacancy finds out why the waiters of a key without holders don't have it.
 func (p *profiler) explainVacancy(key string, a *contention.Account) {
 	holders, waiters := a.Use()
-	if holders > 0 || waiters == 0 {
+	if holders > 0 || a.IsReleasing() || waiters == 0 {
 		return
 	}
 	why := contention.HandOver

@@ -228,6 +228,38 @@ func TestAViewedKeyIsMeasuredWithoutWaiters(t *testing.T) {
 	})
 }
 
+func TestAKeyIsInUseUntilItsReleaseIsCommitted(t *testing.T) {
+	for name, test := range map[string]struct {
+		land func(w *world)
+		busy time.Duration
+	}{
+		"committed":        {func(w *world) { w.commit() }, 3 * time.Second},
+		"lost and applied": {func(w *world) { w.lose(true) }, 3 * time.Second},
+		"lost":             {func(w *world) { w.lose(false) }, 7 * time.Second},
+		"refused":          {func(w *world) { w.refuse() }, 7 * time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newSlowWorld(t, DefaultLimits(), nil)
+			c := w.open()
+			c.acquire(1, "k", 0, time.Minute)
+			w.commitAll()
+			w.s.MeasureKey("k")
+			w.sleep(time.Second)
+			c.release("k", 1)
+			w.open().acquire(2, "k", time.Second, time.Minute)
+			w.sleep(2 * time.Second)
+			test.land(w)
+			w.commitAll()
+			w.sleep(4 * time.Second)
+			var busy, held int64
+			w.s.CollectContention(func(b *contention.Batch, _ time.Duration) { busy, held = b.Keys[0].Busy, b.Keys[0].Held })
+			if busy != test.busy.Microseconds() || held != busy {
+				t.Errorf("%s: the key was busy for %d µs and held for %d, want %v", name, busy, held, test.busy)
+			}
+		})
+	}
+}
+
 func TestTheProfileAllocatesNothingForAPair(t *testing.T) {
 	allocations := func(profile bool, pair func(*profileBench)) float64 {
 		p := &profileBench{Service: newService(local.New(1), Config{Limits: DefaultLimits(), Profile: profile})}

@@ -90,6 +90,7 @@ type Account struct {
 	firstToken uint64
 	first      holding
 	others     map[uint64]holding
+	releasing  uint64 // the token of a grant between Release and End, or 0
 
 	released *debtor // of the grant, cooldown or pause that ended last, or nil
 	debtors  []*debtor
@@ -133,7 +134,11 @@ func (a *Account) pass(until time.Duration) (passed time.Duration) {
 	passed = max(0, until-a.at)
 	a.at += passed
 	if a.measured {
-		a.meter.pass(passed, a.holders, a.waiting)
+		holders := a.holders
+		if a.IsReleasing() { // or a key that is never free would seem partly idle
+			holders++
+		}
+		a.meter.pass(passed, holders, a.waiting)
 	}
 	return passed
 }
@@ -359,6 +364,7 @@ func (a *Account) Hold(now time.Duration, g *Grant) (added bool) {
 	d := a.debtor(debtorID{program: g.Program})
 	a.settle(d, 1)
 	a.holders++
+	a.releasing = 0
 	h := holding{debtor: d, since: now, client: g.Client, began: now - g.Age, from: a.sums.share, mayLead: !g.Shared}
 	if !g.Shared { // for a wait that began before the account
 		h.from -= g.Age
@@ -377,6 +383,9 @@ func (a *Account) Hold(now time.Duration, g *Grant) (added bool) {
 // End removes a holder, if the account knows its token. A key without holders is handed over, until Vacate says more.
 func (a *Account) End(now time.Duration, token uint64, held time.Duration) {
 	a.advance(now)
+	if token == a.releasing {
+		a.releasing = 0
+	}
 	h := a.first
 	if token == a.firstToken {
 		a.remember(pastGrant{token, h.client, h.from, a.sums.share, now, held, h.debtor.debtorID})
@@ -407,14 +416,18 @@ func (a *Account) End(now time.Duration, token uint64, held time.Duration) {
 }
 
 // Release ends an exclusive grant whose release has arrived. The time that the server needs to commit that is a hand-over, and
-// not the holder's fault.
+// not the holder's fault. It still counts toward the key's utilization, until End.
 func (a *Account) Release(now time.Duration, token uint64) {
 	h := &a.first
 	isExclusive := h.debtor != nil && (h.mayLead || h.debtor.leads)
 	if isExclusive && token == a.firstToken {
 		a.End(now, token, now-h.began)
+		a.releasing = token
 	}
 }
+
+// IsReleasing reports whether the release of the key's only holder is being committed.
+func (a *Account) IsReleasing() bool { return a.releasing != 0 }
 
 // promote makes the only holder the first.
 func (a *Account) promote() {
@@ -433,7 +446,7 @@ func (a *Account) Vacate(now time.Duration, why Cause) {
 		}
 		a.holders, a.firstToken, a.first, a.others = 0, 0, holding{}, nil
 	}
-	a.vacancy = why
+	a.vacancy, a.releasing = why, 0
 	if why != HandOver {
 		a.released = a.current()
 	}
