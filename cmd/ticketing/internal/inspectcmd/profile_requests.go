@@ -35,10 +35,8 @@ func requestsText(r *requests.Report, pattern string) string {
 	if r.Counted == 0 && len(r.Rows) == 0 {
 		return fmt.Sprintf("The requests from %s are unknown.\n", spanText(r.Span))
 	}
-	if pattern != "" && len(r.Clients) == 0 {
-		return "No row has this pattern. Run the command without it to list the patterns.\n"
-	}
-	fmt.Fprintf(&b, "From %s: %d requests, %d failed, %d locks expired.\n", spanText(r.Span), r.Total.Requests, r.Total.Failed(), r.Total.Expired)
+	fmt.Fprintf(&b, "From %s: %s, %d failed, %s expired.\n",
+		spanText(r.Span), cli.Plural(int(r.Total.Requests), "request"), r.Total.Failed(), cli.Plural(int(r.Total.Expired), "lock"))
 	printSpans(&b, "Requests are unknown", r.Gaps)
 	printSpans(&b, `Small rows were merged into "other"`, r.Merged)
 	printChanges(&b, r.Changes, r.Pattern)
@@ -46,6 +44,9 @@ func requestsText(r *requests.Report, pattern string) string {
 		printRequestRows(&b, r, r.Rows)
 		b.WriteString("Add a pattern to this command to see its clients, its busiest keys and who blocked them.\n")
 		return b.String()
+	}
+	if len(r.Clients) == 0 {
+		b.WriteString("No request was counted for this pattern. Run the command without it to list the patterns.\n")
 	}
 	printRequestRows(&b, r, r.Clients)
 	printBusiestKeys(&b, r.Keys)

@@ -89,3 +89,11 @@ func TestProfileShowsChangesGapsAndThePreviousPeriod(t *testing.T) {
 		}
 	}
 }
+
+func TestProfileNamesTheGapsOfAPatternWithoutRequests(t *testing.T) {
+	r := &requests.Report{Period: requests.Period{Counted: 1000, Gaps: []requests.Span{{To: 59_000}}}}
+	text := requestsText(r, "order:*")
+	if !strings.Contains(text, "Requests are unknown from") || !strings.Contains(text, "No request was counted") {
+		t.Errorf("got %q", text)
+	}
+}

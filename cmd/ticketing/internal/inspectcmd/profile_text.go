@@ -25,7 +25,7 @@ var otherCauses = map[string]struct{ name, subject string }{
 	"cooldown": {"(cooldown)", "Cooldowns"},
 	"pause":    {"(pause)", "Pauses"},
 	"election": {"(election)", "Time without a leader"},
-	"handover": {"(hand-over)", "Committing the next grant"},
+	"handover": {"(hand-over)", "The server's commits"},
 }
 
 func patternName(r *api.ContentionRow) string {

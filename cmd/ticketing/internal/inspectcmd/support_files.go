@@ -106,7 +106,7 @@ func (s *supportSource) files() []support.File {
 		file("connections.json", "open and recently closed connections of clients", s.answer("/connections", nil)),
 		file("keys.json", "the 500 keys with the most waiters", s.answer("/keys", url.Values{"sort": {"waiters"}, "order": {"desc"}, "limit": {"500"}})),
 		file("contention.json", "who caused the waiting in the last 24 hours", s.answer("/contention", url.Values{"since": {"24h"}, "local": {"1"}})),
-		file("requests.json", "requests by key pattern and program in the last 24 hours", s.answer("/contention/requests", url.Values{"since": {"24h"}})),
+		file("requests.json", "requests by key pattern in the last 24 hours", s.answer("/contention/requests", url.Values{"since": {"24h"}, "local": {"1"}})),
 		file("charts.json", "rates and waiting times of the last 24 hours", s.answer("/history", url.Values{"span": {"24h"}, "local": {"1"}})),
 		file("traces.json", "the slowest acquires of each outcome", s.traces),
 		file("audit.json", "the last actions of operators", s.answer("/audit", url.Values{"limit": {"200"}})),
