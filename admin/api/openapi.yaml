@@ -3960,7 +3960,7 @@ components:
         merged:
           type: array
           items: {$ref: "#/components/schemas/RequestSpan"}
-          description: "the times in which small rows were merged, so that named rows are lower bounds"
+          description: "the times in both periods in which small rows were merged, so that named rows are lower bounds"
         previous: {$ref: "#/components/schemas/RequestPeriod"}
         total: {$ref: "#/components/schemas/RequestFigures"}
         rows:

@@ -18,14 +18,38 @@ const (
 	maxWatched = 128
 	// maxChanges limits the changes of a range. Each kind keeps its newest ones.
 	maxChanges = 60
+	// routineFactor is how much the failed tries of a scheduled task can differ from one hour to the next.
+	routineFactor = 1.5
 )
 
-// Recent returns the changes since a time, the newest first, and the times whose requests are unknown.
+// Recent returns the changes since a time, the newest first, and the times whose requests are unknown. It leaves out the failed
+// tries of scheduled tasks.
 func (s *Store) Recent(from time.Time, within scope.Scope) (changes []Change, gaps []Span) {
 	s.reading.Lock()
 	defer s.reading.Unlock()
 	r := s.newReading(Query{From: from, To: time.Now(), Within: within})
-	return r.changes(), r.period().Gaps
+	changes = slices.DeleteFunc(r.changes(), func(c Change) bool { return s.isRoutine(r, &c) })
+	return changes, r.period().Gaps
+}
+
+// isRoutine reports whether a program had about as many failed tries an hour before a burst of failures. Tasks that run every 10 to
+// 60 minutes are too rare to be seen as a habit.
+func (s *Store) isRoutine(r *reading, c *Change) bool {
+	isBurst := c.Kind == rules[failedFigure].kind && c.To-c.From <= minute
+	if !isBurst {
+		return false
+	}
+	row := labels{namespaceLabel: c.Namespace, patternLabel: c.Pattern, programLabel: c.Program}
+	then := s.window(Span{c.From - hour - r.step, c.To - hour + r.step})
+	var tries int64
+	for _, b := range s.read(then) {
+		r.each(b, clientsTable, func(l labels, s *sums) {
+			if l.first(programLabel+1) == row {
+				tries += s.FailedTries
+			}
+		})
+	}
+	return isWithin(routineFactor, float64(tries), float64(c.Count))
 }
 
 // finding is an episode of one row, with what explains it.
@@ -88,11 +112,7 @@ func (r *reading) findings() (found []*finding) {
 	}
 
 	search := func(row labels, f figure, values []ratio) {
-		episodes := rules[f].find(values, 0)
-		if f != expiredFigure && f != commitFigure { // those are never intended
-			episodes = withoutHabits(episodes, len(values))
-		}
-		for _, e := range episodes {
+		for _, e := range episodesOf(f, values) {
 			span := Span{w.From + int64(e.first)*w.step, w.From + int64(e.end)*w.step}
 			if span.overlaps(r.Span) {
 				found = append(found, &finding{episode: e, Span: span, figure: f, row: row})
@@ -104,7 +124,7 @@ func (r *reading) findings() (found []*finding) {
 		firstUsed := slices.IndexFunc(server, func(c cell) bool { return c != cell{} })
 		clear(counted[:max(0, firstUsed)])
 	}
-	search(labels{}, commitFigure, server.ratios(commitFigure, counted))
+	search(labels{}, commitFigure, server.ratios(commitFigure, counted, w.step))
 	for row, cells := range rows {
 		known := slices.Clone(counted)
 		for _, i := range slices.Concat(merged[labels{}], merged[row.first(programLabel)]) {
@@ -114,11 +134,24 @@ func (r *reading) findings() (found []*finding) {
 		}
 		for f := range figureCount {
 			if f != commitFigure {
-				search(row, f, cells.ratios(f, known))
+				search(row, f, cells.ratios(f, known, w.step))
 			}
 		}
 	}
 	return found
+}
+
+// episodesOf returns the episodes of a figure that are worth listing.
+func episodesOf(f figure, values []ratio) []episode {
+	all := rules[f].find(values, 0)
+	rare, habits := splitHabits(all, len(values))
+	switch f {
+	case expiredFigure, commitFigure: // these matter however often they recur
+		return all
+	case failedFigure:
+		return append(rare, newHabit(habits, values)...)
+	}
+	return rare
 }
 
 // watchedRows returns an empty series for the heaviest pairs of a pattern and a program.
@@ -129,7 +162,7 @@ func (r *reading) watchedRows() map[labels]series {
 		weights[l] += weight
 	}
 	maps.DeleteFunc(weights, func(l labels, _ int64) bool {
-		return l[patternLabel] == "" || l[programLabel] == "" || !r.Within.Contains(l[namespaceLabel])
+		return l[patternLabel] == "" || l[programLabel] == ""
 	})
 	rows := map[labels]series{}
 	for _, l := range heaviestFirst(weights)[:min(len(weights), maxWatched)] {

@@ -1,9 +1,6 @@
 package requests
 
-import (
-	"math"
-	"slices"
-)
+import "math"
 
 // rule says when a figure has changed.
 type rule struct {
@@ -12,16 +9,17 @@ type rule struct {
 	least  float64 // the difference that a whole episode must add up to, as a count or in µs
 	margin float64 // only for durations: the least difference of the means, in µs
 	warmUp int     // how many steps it takes to know the usual value
+	basis  float64 // and how many durations
 	falls  bool    // a fall is a change too
 }
 
 var rules = [figureCount]rule{
-	expiredFigure:   {kind: "expired", factor: 3, least: 0.5},
+	expiredFigure:   {kind: "expired", factor: 3, least: 0.5, warmUp: 6},
 	failedFigure:    {kind: "failed", factor: 3, least: 5, warmUp: 6},
 	cancelledFigure: {kind: "cancelled", factor: 3, least: 10, warmUp: 6},
 	rateFigure:      {kind: "rate", factor: 1.6, least: 30, warmUp: 6, falls: true},
 	commitFigure:    {kind: "commit", factor: 3, least: 2e6, margin: 50e3, warmUp: 3},
-	holdFigure:      {kind: "hold", factor: 2, least: 2e6, margin: 20e3, warmUp: 3},
+	holdFigure:      {kind: "hold", factor: 2, least: 2e6, margin: 20e3, warmUp: 3, basis: 6},
 	waitFigure:      {kind: "wait", factor: 3, least: 5e6, margin: 20e3, warmUp: 3},
 }
 
@@ -39,6 +37,8 @@ const (
 	habitSteps = 36
 	// similarFactor is how much two similar episodes can differ in size.
 	similarFactor = 3.0
+	// calmPauses is how many of its longest pauses must fit into the calm before a habit for it to be new.
+	calmPauses = 3
 )
 
 // episode is a run of steps, from first until before end, in which a figure was unusual.
@@ -71,13 +71,12 @@ func (r *rule) find(values []ratio, from int) (found []episode) {
 		if values[i].per == 0 {
 			continue
 		}
-		if known >= r.warmUp && r.direction(values[i], usual.value()) != 0 {
+		knowsUsual := known >= r.warmUp && usual.per >= r.basis
+		if knowsUsual && r.direction(values[i], usual.value()) != 0 {
 			e := r.follow(values, i, usual.value())
-			if r.isClear(&e) {
+			if r.isClear(&e, usual.per) {
 				found = append(found, e)
-				if r.warmUp > 0 { // a lasting change must not hide a later one
-					found = append(found, r.find(values[:e.end-1], i+1)...)
-				}
+				found = append(found, r.find(values[:e.end-1], i+1)...) // a lasting change must not hide a later one
 				i = e.end - 1
 				continue
 			}
@@ -88,7 +87,7 @@ func (r *rule) find(values []ratio, from int) (found []episode) {
 	return found
 }
 
-// follow returns the episode that begins with an unusual step.
+// follow returns the episode that begins with an unusual step. It can be empty.
 func (r *rule) follow(values []ratio, first int, usual float64) episode {
 	e := episode{first: first, end: first, usual: usual}
 	direction := r.direction(values[first], usual)
@@ -99,28 +98,67 @@ func (r *rule) follow(values []ratio, first int, usual float64) episode {
 			e.end, e.ratio = i+1, sum
 		}
 	}
+	onlyPauses := direction < 0 && r.direction(e.ratio, usual) >= 0 // batches in between have made up for them
+	if onlyPauses {
+		return episode{}
+	}
 	return e
 }
 
-// isClear reports whether an episode is too large to be chance. It assumes Poisson arrivals and exponential durations.
-func (r *rule) isClear(e *episode) bool {
+// isClear reports whether an episode is too large to be chance. It assumes Poisson arrivals and exponential durations. basis is the
+// time or the count behind the usual value, which can itself be low by chance.
+func (r *rule) isClear(e *episode, basis float64) bool {
 	deviation := math.Sqrt(e.usual * e.per)
 	if r.isDuration() {
-		deviation = e.usual * math.Sqrt(e.per)
+		deviation = e.usual * (math.Sqrt(e.per) + 1) // the sum of a few durations has a long tail
 	}
+	deviation *= math.Sqrt(1 + e.per/max(1, basis))
 	return math.Abs(e.excess()) >= max(r.least, r.least/2+deviations*deviation)
 }
 
-// withoutHabits removes the episodes that happen all the time, such as the burst of a task that runs every minute.
-func withoutHabits(all []episode, steps int) []episode {
-	return slices.DeleteFunc(slices.Clone(all), func(e episode) bool {
+// splitHabits separates the episodes that happen all the time, such as the burst of a task that runs every minute.
+func splitHabits(all []episode, steps int) (rare, habits []episode) {
+	for _, e := range all {
 		similar := 0
 		for _, other := range all {
-			size := other.excess() / e.excess()
-			if 1/similarFactor < size && size < similarFactor {
+			if isWithin(similarFactor, other.excess(), e.excess()) {
 				similar++
 			}
 		}
-		return similar >= max(habit, steps/habitSteps)
-	})
+		if similar >= max(habit, steps/habitSteps) {
+			habits = append(habits, e)
+		} else {
+			rare = append(rare, e)
+		}
+	}
+	return rare, habits
+}
+
+// isWithin reports whether two numbers have the same sign, and differ by less than a factor.
+func isWithin(factor, a, b float64) bool { return 1/factor < a/b && a/b < factor }
+
+// newHabit joins recurring episodes into one if a long calm came before the first. Otherwise it returns none.
+func newHabit(habits []episode, values []ratio) []episode {
+	if len(habits) == 0 {
+		return nil
+	}
+	joined := episode{first: habits[0].first, end: habits[0].end, usual: habits[0].usual}
+	longestPause := 0
+	for _, e := range habits {
+		longestPause = max(longestPause, e.first-joined.end)
+		joined.end = max(joined.end, e.end)
+	}
+	calm := 0
+	for _, v := range values[:joined.first] {
+		if v.per > 0 {
+			calm++
+		}
+	}
+	if calm < max(habitSteps, calmPauses*longestPause) {
+		return nil
+	}
+	for _, v := range values[joined.first:joined.end] {
+		joined.ratio = joined.plus(v)
+	}
+	return []episode{joined}
 }

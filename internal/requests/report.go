@@ -73,7 +73,9 @@ func (r *reading) learnWildcards() {
 	for _, b := range r.context {
 		b.each(clientsTable, func(l labels, s *sums) {
 			row := l.first(programLabel + 1)
-			if _, known := r.weights[row]; known || len(r.weights) < maxSumRows {
+			_, known := r.weights[row]
+			fits := known || len(r.weights) < maxSumRows
+			if fits && r.Within.Contains(l[namespaceLabel]) {
 				r.weights[row] += s.weight()
 				uses[l.patternID()] += s.Requests
 			}
@@ -164,12 +166,18 @@ func (s *Store) Report(q Query) *Report {
 		Period: r.period(), Pattern: r.Pattern, KnownSince: r.knownSince, Step: r.step, Changes: r.changes(),
 		Merged: []Span{}, Clients: []Row{}, Keys: []Key{}, Blockers: []Blocker{},
 	}
+	before := s.windowBefore(r.window)
+	earlier := s.read(before)
+	previous := r.sum(earlier, clientsTable, func(b *bucket, l labels, _ *sums) bool {
+		report.noteMerged(b, l)
+		return true
+	})
+	report.Previous = periodOf(before.Span, earlier)
+
 	var total sums
 	selected := newSeries(r.window)
 	current := r.sum(r.buckets, clientsTable, func(b *bucket, l labels, s *sums) bool {
-		if l[patternLabel] == "" || l[clientLabel] == "" {
-			report.Merged = appendSpan(report.Merged, b.Span)
-		}
+		report.noteMerged(b, l)
 		if r.selects(l) {
 			total.add(s)
 			selected[r.index(b)].add(s)
@@ -178,10 +186,6 @@ func (s *Store) Report(q Query) *Report {
 	})
 	report.Total, report.Series = figuresOf(&total), selected.points(r.counted(r.buckets))
 
-	before := s.windowBefore(r.window)
-	earlier := s.read(before)
-	previous := r.sum(earlier, clientsTable, func(*bucket, labels, *sums) bool { return true })
-	report.Previous = periodOf(before.Span, earlier)
 	report.Rows = rowsOf(current, previous, programLabel+1)
 	if q.Pattern != "" {
 		isOther := func(l labels, _ *sums) bool { return !r.selects(l) }
@@ -190,6 +194,13 @@ func (s *Store) Report(q Query) *Report {
 		report.Clients, report.Keys, report.Blockers = rowsOf(current, previous, labelCount), r.keys(), r.blockers()
 	}
 	return report
+}
+
+// noteMerged adds the time of a bucket to Merged if its row has lost a name. Buckets must come in the order of time.
+func (r *Report) noteMerged(b *bucket, l labels) {
+	if l[patternLabel] == "" || l[clientLabel] == "" {
+		r.Merged = appendSpan(r.Merged, b.Span)
+	}
 }
 
 // windowBefore returns the previous period. It is longer or earlier if only coarser buckets are left of it.

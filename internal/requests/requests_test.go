@@ -242,6 +242,26 @@ func TestWaitsForANewPatternAreAChangeThatAnOutageMayExplain(t *testing.T) {
 	})
 }
 
+func TestAResultThatTheServerLostIsNoCancellation(t *testing.T) {
+	if got := outcomeOf(&service.AcquireEvent{Result: service.AcquireUnknown}); got != (Outcomes{Requests: 1, Rejected: 1}) {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestATeamGetsOnlyItsOwnPatterns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, start := newLeader(t), time.Now()
+		all := []string{"shop/", "shop/pay/", "mail/"}
+		for _, prefix := range all {
+			l.Acquired(&service.AcquireEvent{Key: prefix + "7", Namespace: &service.Namespace{Prefix: prefix}, Result: service.AcquireTimedOut})
+		}
+		r := l.Report(Query{From: start, To: time.Now(), Within: scope.Of(all, all[:1]), Pattern: "mail/7"})
+		if len(r.Rows) != 1 || r.Rows[0].Pattern != "shop/*" || r.Pattern != "mail/7" || len(r.Keys)+len(r.Blockers) > 0 {
+			t.Errorf("got %+v", r)
+		}
+	})
+}
+
 func word(random *rand.Rand) string {
 	var b [6]byte
 	for i := range b {
@@ -300,13 +320,22 @@ func TestAnExplosionLosesOnlyItsOwnNames(t *testing.T) {
 			t.Errorf("got %+v behind %+v", r.Clients, r.Blockers)
 		}
 
+		time.Sleep(15 * time.Second)
+		if r := l.since(start.Add(10*time.Second), ""); len(r.Merged) != 1 {
+			t.Errorf("the previous period's rows aren't marked as lower bounds: %v", r.Merged)
+		}
+
 		full := *l.buckets[0][0]
 		for i := range int64(1000) {
 			b := full
 			b.term += i
 			l.put(&b)
 		}
-		if size := len(l.buckets[0]) * full.size(); size > MaxMemory/len(levels) {
+		size := 0
+		for _, b := range l.buckets[0] {
+			size += b.size()
+		}
+		if size > MaxMemory/len(levels) {
 			t.Errorf("one level has %d bytes", size)
 		}
 	})

@@ -83,18 +83,20 @@ func (s series) points(counted []int64) []Point {
 const negligible = 1e-9
 
 // ratios returns one figure in each step. It is zero where the figure is unknown.
-func (s series) ratios(f figure, counted []int64) []ratio {
+func (s series) ratios(f figure, counted []int64, step int64) []ratio {
+	enough := step * 3 / 4 // requests come in batches, so a shorter part of a step says little about its rate
 	list := make([]ratio, len(s))
 	for i := range s {
-		per := counted[i]
-		if rules[f].isDuration() {
-			per = s[i][f].count
-		}
+		sum, count := float64(s[i][f].sum), float64(s[i][f].count)
+		isTooShort := rules[f].falls && counted[i] < enough
 		switch {
-		case per > 0:
-			list[i] = ratio{float64(s[i][f].sum), float64(per)}
-		case f == waitFigure && counted[i] > 0: // nobody waited, so the waits for a new pattern are a change too
+		case count > 0:
+			list[i] = ratio{sum, count}
+		case counted[i] == 0, isTooShort:
+		case f == waitFigure: // nobody waited, so the waits for a new pattern are a change too
 			list[i] = ratio{0, negligible}
+		case !rules[f].isDuration():
+			list[i] = ratio{sum, float64(max(counted[i], enough))}
 		}
 	}
 	return list

@@ -119,7 +119,7 @@ func outcomeOf(e *service.AcquireEvent) Outcomes {
 	switch result := e.Result; {
 	case e.Token != 0:
 		o.Granted = 1
-	case result == service.AcquireBusy, result == service.AcquireRejected, result == service.AcquireExhausted:
+	case result == service.AcquireBusy, result == service.AcquireRejected, result == service.AcquireExhausted, result == service.AcquireUnknown:
 		o.Rejected = 1
 	case result == service.AcquireSkipped, result == service.AcquirePaused, e.StoodBy, e.Job && e.Wait == 0:
 		o.Skipped = 1

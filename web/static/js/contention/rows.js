@@ -65,7 +65,7 @@ const measures = [
   },
   outcome('Failed tries', 'failed_tries', 'The lock was taken, and the client didn’t want to wait'),
   outcome('Timeouts', 'timeouts', 'The client waited in vain'),
-  { ...outcome('Rejected', 'rejected', 'A limit or a rule refused the request'), optional: true },
+  { ...outcome('Rejected', 'rejected', 'The request failed on a limit, a rule or an outage'), optional: true },
   { ...outcome('Cancelled', 'cancelled', 'The client gave up or disconnected'), optional: true },
   { ...outcome('Expired locks', 'expired', 'The lease expired before the lock was released'), least: 1 },
   typical('Typical wait', 'wait', 'The median time that a request waited for the lock to become free'),
