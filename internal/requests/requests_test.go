@@ -262,6 +262,32 @@ func TestATeamGetsOnlyItsOwnPatterns(t *testing.T) {
 	})
 }
 
+func TestALongHoldAfterAWaitIsCountedWithoutItsCommit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, start := newLeader(t), time.Now()
+		time.Sleep(time.Second)
+		l.Acquired(&service.AcquireEvent{Key: "k", Result: service.AcquireGranted, Token: 1, At: start, Waited: time.Second, Commit: 300 * ms})
+		time.Sleep(time.Minute) // its row leaves the tally
+		l.Released(&service.ReleaseEvent{Key: "k", Current: true, End: service.End{Token: 1, At: time.Now()}})
+		if got := l.since(start, "").Total; got.Hold.Count != 1 || got.Hold.Max != 60_000 || got.Wait.Max != 700 {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
+
+func TestTheTimeOfAFrozenLeaderIsAGap(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, start := New(), time.Now()
+		s.serves = func() bool { return true }
+		s.collect(false)
+		during(3*time.Second, func() { s.collect(false) })
+		time.Sleep(6 * time.Second)
+		if r := s.since(start, ""); r.Counted != 2500 || len(r.Gaps) != 1 {
+			t.Errorf("got %+v", r.Period)
+		}
+	})
+}
+
 func word(random *rand.Rand) string {
 	var b [6]byte
 	for i := range b {
