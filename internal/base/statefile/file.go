@@ -147,36 +147,27 @@ func (f *File) sleep(d time.Duration) (stopped bool) {
 
 func restAfter(began time.Time) time.Duration { return min(restFactor*time.Since(began), restMax) }
 
+// load merges the file's records. Of a file above the size limit, it reads only the end.
 func (f *File) load() error {
-	data, err := readEnd(f.name, int64(f.spec.Limit))
+	in, err := os.Open(f.name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	damaged, err := decode(data, f.spec, f.content.Merge)
+	defer in.Close()
+	info, err := in.Stat()
+	if err != nil {
+		return err
+	}
+	size := min(info.Size(), int64(f.spec.Limit))
+	damaged, err := decode(io.NewSectionReader(in, info.Size()-size, size), f.spec, f.content.Merge)
 	if damaged > 0 {
 		f.content.Damaged()
 		f.log.Warn("a part of the history file is damaged and was skipped; locks are not affected", "bytes", damaged)
 	}
 	return err
-}
-
-// readEnd returns up to limit bytes from the end of a file.
-func readEnd(name string, limit int64) ([]byte, error) {
-	in, err := os.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer in.Close()
-	info, err := in.Stat()
-	if err != nil {
-		return nil, err
-	}
-	data := make([]byte, min(info.Size(), limit))
-	_, err = in.ReadAt(data, info.Size()-int64(len(data)))
-	return data, err
 }
 
 // step saves some changes, and returns the pause before the next step.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -115,9 +116,27 @@ func TestDamageLosesOnlyItsRecord(t *testing.T) {
 	for i := range data {
 		changed, into := bytes.Clone(data), new(words)
 		changed[i] ^= 0x55
-		if _, err := decode(changed, spec, into.Merge); err != nil || len(into.list) < 2 {
+		if _, err := decode(bytes.NewReader(changed), spec, into.Merge); err != nil || len(into.list) < 2 {
 			t.Fatalf("byte %d: %v are left, %v", i, into.list, err)
 		}
+	}
+}
+
+// badDisk fails to read the second half of a file.
+type badDisk struct{ *bytes.Reader }
+
+func (d badDisk) ReadAt(p []byte, offset int64) (int, error) {
+	if offset+int64(len(p)) > d.Size()/2 {
+		return 0, os.ErrInvalid
+	}
+	return d.Reader.ReadAt(p, offset)
+}
+
+func TestAFileIsReadInPiecesAndADiskErrorIsReported(t *testing.T) {
+	into := new(words)
+	_, err := decode(badDisk{bytes.NewReader(bytes.Repeat(fileOf(2, "a"), 1000))}, spec, into.Merge)
+	if len(into.list) != 1 || !errors.Is(err, os.ErrInvalid) {
+		t.Errorf("got %v, %v", into.list, err)
 	}
 }
 
@@ -141,7 +160,7 @@ func TestFullDiskGetsTheSpaceBack(t *testing.T) {
 func FuzzFile(f *testing.F) {
 	f.Add(fileOf(2, "a", "b"))
 	f.Fuzz(func(t *testing.T, file []byte) {
-		if damaged, _ := decode(file, spec, new(words).Merge); damaged > len(file) {
+		if damaged, _ := decode(bytes.NewReader(file), spec, new(words).Merge); damaged > len(file) {
 			t.Errorf("%d of %d bytes are damaged", damaged, len(file))
 		}
 	})

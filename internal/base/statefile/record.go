@@ -1,7 +1,9 @@
 package statefile
 
 import (
+	"bufio"
 	"bytes"
+	"compress/flate"
 	"compress/gzip"
 	"encoding/json"
 	"errors"
@@ -53,32 +55,69 @@ func (e *encoder) encode(spec Spec, part any) (_ []byte, err error) {
 	return e.buf.Bytes(), err
 }
 
-// decode calls merge for the intact records of a file, and returns the number of other bytes. It fails only
-// with errNewerFormat.
-func decode(data []byte, spec Spec, merge func(json.RawMessage) error) (damaged int, err error) {
+// source reads a file from an offset on. It remembers an error of the disk, which must not pass for damage, because the next
+// rewrite would then replace intact records.
+type source struct {
+	file   io.ReaderAt
+	offset int64
+	err    error
+}
+
+// Read implements io.Reader.
+func (s *source) Read(p []byte) (int, error) {
+	n, err := s.file.ReadAt(p, s.offset)
+	s.offset += int64(n)
+	if err != nil && !errors.Is(err, io.EOF) {
+		s.err = err
+	}
+	return n, err
+}
+
+// decode calls merge for the intact records of a file, and returns the number of other bytes. It has only one record in memory at
+// a time. It fails with errNewerFormat, or if the file can't be read.
+func decode(file io.ReaderAt, spec Spec, merge func(json.RawMessage) error) (damaged int, err error) {
 	var zip gzip.Reader
-	for len(data) > 0 {
+	from := &source{file: file}
+	in := bufio.NewReader(from)
+	for {
+		skipped, found := skipToRecord(in)
+		damaged += skipped
+		if !found || from.err != nil {
+			return damaged, from.err
+		}
+		start := from.offset - int64(in.Buffered())
 		var r record
-		rest := bytes.NewReader(data)
-		err := readRecord(&zip, rest, &r)
+		err := readRecord(&zip, in, &r)
 		if r.format() > spec.Format {
 			return damaged, errNewerFormat
 		}
 		if err == nil {
 			err = merge(r[spec.Name])
 		}
-		if err == nil {
-			data = data[len(data)-rest.Len():]
-			continue
+		if err != nil { // the attempt may have read into the next record
+			damaged++
+			from.offset = start + 1
+			in.Reset(from)
 		}
-		skipped, _, _ := bytes.Cut(data[1:], []byte(gzipMagic))
-		damaged, data = damaged+1+len(skipped), data[1+len(skipped):]
 	}
-	return damaged, nil
+}
+
+// skipToRecord skips the bytes before the next place where a record can begin.
+func skipToRecord(in *bufio.Reader) (skipped int, found bool) {
+	for ; ; skipped++ {
+		next, err := in.Peek(len(gzipMagic))
+		if err != nil {
+			return skipped + len(next), false
+		}
+		if string(next) == gzipMagic {
+			return skipped, true
+		}
+		_, _ = in.Discard(1) // the byte is in the buffer
+	}
 }
 
 // readRecord changes r only if the checksum is right.
-func readRecord(zip *gzip.Reader, from *bytes.Reader, r *record) error {
+func readRecord(zip *gzip.Reader, from flate.Reader, r *record) error {
 	if err := zip.Reset(from); err != nil {
 		return err
 	}
