@@ -51,9 +51,11 @@ func (a *API) client(w http.ResponseWriter, r *http.Request) error {
 	for _, l := range a.Locks.WaitsOf(matches, table.MaxRows) {
 		f.Waiting = append(f.Waiting, longWaitForm{l.Key, a.waiterOf(&l.Waiter)})
 	}
-	past := a.Memory.History.Timeline(history.Query{
-		Client: matches, Since: now.Add(-24 * time.Hour).UnixMicro(), Limit: timelineRows, Holders: a.holdingsOf,
-	})
+	q := history.Query{Client: matches, Since: now.Add(-24 * time.Hour).UnixMicro(), Limit: timelineRows, Holders: a.holdingsOf}
+	if !slices.Contains(f.Tokens, name) {
+		q.ClientText = name
+	}
+	past := a.Memory.History.Timeline(q)
 	f.Events = timelineOf(past.Events, now)
 	for i := range f.Events {
 		if kind := events.Kind(f.Events[i].Kind); kind == events.Timeout || kind == events.Busy || kind == events.Rejected {

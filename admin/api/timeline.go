@@ -189,6 +189,7 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 	name := v.Get("client")
 	if name != "" {
 		q.Client = func(h lock.Holder) bool { return isClient(h, name) }
+		q.ClientText = events.Program(name)
 		q.Program = func(h lock.Holder) bool { return h.Is(events.Program(name)) }
 	}
 	if q.Key != "" && !validKey(q.Key) {

@@ -104,10 +104,17 @@ func (s *Store) addWithoutEntry(e *events.Event, at int64) {
 // bypassedUntil returns the Unix time in µs until which a key may have had holds that only the journal knows.
 func (s *Store) bypassedUntil(name string) int64 {
 	k := s.keys[name]
-	if k == nil || len(k.minutes) == 0 {
+	if k == nil {
 		return s.bypassed
 	}
-	return min(s.bypassed, startOf(k.minutes[0].Minute+1))
+	for _, m := range k.minutes {
+		// A grant is counted afterward for the minute in which it began, so it doesn't show that the entry existed then.
+		hasOnlyGrants := m.Granted > 0 && m == Minute{Minute: m.Minute, Writer: m.Writer, Granted: m.Granted}
+		if !hasOnlyGrants {
+			return min(s.bypassed, startOf(m.Minute+1))
+		}
+	}
+	return s.bypassed
 }
 
 // countBypassed completes the counts of a query's key with the holds that bypassed its entry until a Unix time in µs.
@@ -141,19 +148,24 @@ func wholeMinutes(from, to int64) journal.Span {
 
 func isHold(r *journal.Record) bool { return r.Kind.IsHold() }
 
-// recordsOfClient returns the condition for the records of a query's client. It asks the query only once about each name and host.
+// recordsOfClient returns the condition for the records of a query's client. It remembers its last answer for each name and host.
 func (q *Query) recordsOfClient() func(*journal.Record) bool {
-	answers := map[journal.Client]bool{}
+	type answer struct {
+		port    uint16
+		matches bool
+	}
+	answers := map[journal.Client]answer{}
 	return func(r *journal.Record) bool {
 		if q.Client == nil {
 			return true
 		}
-		matches, known := answers[r.Client]
-		if !known {
-			matches = q.Client(lock.Holder{Name: r.Name, Addr: r.Address()})
-			answers[r.Client] = matches
+		last, known := answers[r.Client]
+		applies := known && (last.port == r.Port || q.ClientText != "")
+		if !applies {
+			last = answer{r.Port, q.Client(lock.Holder{Name: r.Name, Addr: r.Address()})}
+			answers[r.Client] = last
 		}
-		return matches
+		return last.matches
 	}
 }
 
@@ -162,7 +174,7 @@ func (q *Query) recordsOfClient() func(*journal.Record) bool {
 func (s *Store) addJournal(to *reading, q *Query) {
 	ofClient := q.recordsOfClient()
 	f := journal.Filter{
-		Key: q.Key, Span: journal.Span{From: q.Since, To: q.endOfPage()},
+		Key: q.Key, Hint: q.ClientText, Span: journal.Span{From: q.Since, To: q.endOfPage()},
 		Where: func(r *journal.Record) bool { return isHold(r) && ofClient(r) },
 	}
 	onPage, oldest := 0, f.To

@@ -79,6 +79,27 @@ func TestAKeyWithoutAnEntryIsListedCountedAndFound(t *testing.T) {
 	})
 }
 
+func TestALongReaderDoesNotHideTheShortOnesFromTheTotals(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := locks{Store: New(mib)}
+		time.Sleep(5 * time.Minute)
+		for range newKeysMax {
+			l.hold(fmt.Sprint("user:", l.token), "web", time.Millisecond)
+		}
+		l.hold("catalog", "short", time.Millisecond)
+		l.end(events.Released, "catalog", "long", 1, 5*time.Minute)
+
+		follower := New(mib)
+		copyAll(l.Store, follower, Cursor{})
+		copyJournal(t, l.Store, follower)
+		for _, s := range []*Store{l.Store, follower} {
+			if sum := total(s.Timeline(Query{Key: "catalog"})); sum.Granted != 2 || sum.Released != 2 {
+				t.Errorf("got %+v", sum)
+			}
+		}
+	})
+}
+
 func TestPagesHaveEveryHoldAndTryOfABusyKey(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := locks{Store: New(mib)}
@@ -86,7 +107,7 @@ func TestPagesHaveEveryHoldAndTryOfABusyKey(t *testing.T) {
 			l.hold("k", "web", time.Second)
 			l.add(events.Event{Kind: events.FailedTries, Key: "k", Holder: client(fmt.Sprint("api-", i%20)), Tries: 3})
 		}
-		for _, q := range []Query{{Key: "k", Limit: 7}, {Client: func(h lock.Holder) bool { return h.Is("10.0.0.7") }, Limit: 50}} {
+		for _, q := range []Query{{Key: "k", Limit: 7}, {Client: func(h lock.Holder) bool { return h.Is("10.0.0.7") }, ClientText: "10.0.0.7", Limit: 50}} {
 			counts := map[events.Kind]uint64{}
 			for more := true; more; more = q.Before != 0 {
 				page := l.Timeline(q)
@@ -105,6 +126,19 @@ func TestPagesHaveEveryHoldAndTryOfABusyKey(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The page of a client token knows its clients only by their connections.
+func TestAQueryTellsTheConnectionsOfAHostApart(t *testing.T) {
+	leader, follower := locks{Store: New(mib)}, New(mib)
+	for i, address := range []string{"10.0.0.7:1", "10.0.0.7:2"} {
+		leader.add(events.Event{Kind: events.Released, Key: address, Token: uint64(i + 1), Holder: lock.Holder{Addr: address}})
+	}
+	copyJournal(t, leader.Store, follower)
+	got := follower.Timeline(Query{Client: func(h lock.Holder) bool { return h.Addr == "10.0.0.7:2" }, Limit: 10}).Events
+	if len(got) != 2 || got[0].Token != 2 {
+		t.Errorf("got %+v", got)
+	}
 }
 
 func TestAFullRingAndAnOlderLeaderLeaveGaps(t *testing.T) {

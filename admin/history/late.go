@@ -20,6 +20,8 @@ const (
 	successorsMax = 500
 	// handOver is how far a hold may seem to overlap the one whose slot it got, in µs. See orderGrants.
 	handOver = 5e3
+	// reconnectTime is how long after an outage a client may need to deliver a request that it sent before, in µs.
+	reconnectTime = 15e6
 )
 
 // The texts of the events of the kind events.NotCurrent.
@@ -74,7 +76,6 @@ type loss struct {
 	key    string
 	token  uint64
 	slots  uint32
-	lease  int64 // ms
 	forced bool
 
 	ended    int64
@@ -83,6 +84,13 @@ type loss struct {
 
 func isLoss(k events.Kind) bool { return k == events.Expired || k == events.Forced }
 
+// tellsOfLoss reports whether an event is a lost lock, or a client's request that may have come too late for one. An admin's
+// request says nothing about the holder.
+func (e *Event) tellsOfLoss() bool {
+	isStaleRequest := e.Kind == events.NotCurrent && e.Client+e.Address != ""
+	return e.Token != 0 && (isLoss(e.Kind) || isStaleRequest)
+}
+
 func (l *loss) addArrival(request string, at int64) {
 	l.arrivals[request] = min(at, cmp.Or(l.arrivals[request], at))
 }
@@ -90,11 +98,11 @@ func (l *loss) addArrival(request string, at int64) {
 func (l *loss) addEvent(e *Event) {
 	switch {
 	case isLoss(e.Kind):
-		l.ended, l.forced, l.slots, l.lease = e.At, e.Kind == events.Forced, e.Details.For(e.Kind).Slots, max(l.lease, e.Lease)
-	case e.Kind == events.NotCurrent && e.Client+e.Address != "":
+		l.ended, l.forced, l.slots = e.At, e.Kind == events.Forced, e.Details.For(e.Kind).Slots
+	case e.Kind == events.NotCurrent:
 		l.addArrival(e.Text, e.At)
 		if l.ended == 0 && e.Lease != 0 { // the lock table remembers an expiry whose event was lost with a leader
-			l.ended, l.slots, l.lease = e.At-1000*(e.Unrenewed-e.Lease), lock.Unlimited, e.Lease
+			l.ended, l.slots = e.At-1000*(e.Unrenewed-e.Lease), lock.Unlimited
 		}
 	}
 }
@@ -102,7 +110,7 @@ func (l *loss) addEvent(e *Event) {
 func (l *loss) addRecord(r *journal.Record) {
 	switch r.Kind {
 	case journal.Expired, journal.Forced:
-		l.ended, l.forced, l.slots, l.lease = r.To, r.Kind == journal.Forced, uint32(r.Slots), int64(r.Lease)
+		l.ended, l.forced, l.slots = r.To, r.Kind == journal.Forced, uint32(r.Slots)
 	case journal.StaleRelease:
 		l.addArrival(release, r.To)
 	case journal.StaleRenewal:
@@ -116,7 +124,7 @@ func (s *Store) explainLosses(list []Event, current func(key string) []Holding) 
 	log := sync.OnceValue(s.lossEvents)
 	for i := range list {
 		e := &list[i]
-		if !isLoss(e.Kind) && e.Kind != events.NotCurrent || e.Token == 0 {
+		if !e.tellsOfLoss() {
 			continue
 		}
 		l := s.lossOf(e, log()[e.Token])
@@ -135,7 +143,7 @@ func (s *Store) explainLosses(list []Event, current func(key string) []Holding) 
 func (s *Store) lossEvents() map[uint64][]*Event {
 	byToken := map[uint64][]*Event{}
 	for _, e := range s.unusualEvents() {
-		if isLoss(e.Kind) || e.Kind == events.NotCurrent {
+		if e.tellsOfLoss() {
 			byToken[e.Token] = append(byToken[e.Token], e)
 		}
 	}
@@ -163,7 +171,7 @@ func (s *Store) lateOf(l *loss, current []Holding) *Late {
 	}
 	arrived := max(l.ended, l.arrivals[request])
 	late := &Late{Request: request, By: (arrived - l.ended) / 1000, At: arrived / 1000}
-	late.MaybeDelayed = slices.ContainsFunc(s.Outages(l.ended-1000*l.lease-renewalSlack), func(o Outage) bool { return o.From < arrived })
+	late.MaybeDelayed = explainDelay(s.Outages(l.ended-reconnectTime), l.ended, arrived)
 
 	others, isComplete := s.holdsDuring(l.key, l.ended, arrived, current)
 	late.Overlap = l.firstConflict(others)
@@ -174,6 +182,18 @@ func (s *Store) lateOf(l *loss, current []Holding) *Late {
 	return late
 }
 
+// explainDelay reports whether outages can have held up a request from before it was due until it arrived. Both are Unix times in µs.
+func explainDelay(outages []Outage, due, arrived int64) bool {
+	sent := arrived
+	for _, o := range slices.Backward(outages) {
+		wasInTheWay := o.From < sent && sent <= o.To+reconnectTime
+		if wasInTheWay {
+			sent = o.From
+		}
+	}
+	return sent < arrived && sent <= due+renewalSlack
+}
+
 // holdsDuring returns the holds of a key that reach into a range of Unix times in µs, in the order of their grants.
 func (s *Store) holdsDuring(name string, from, to int64, current []Holding) (list []Holding, isComplete bool) {
 	byToken := map[uint64]Holding{}
@@ -181,7 +201,7 @@ func (s *Store) holdsDuring(name string, from, to int64, current []Holding) (lis
 		h.Ended = h.lastSeen()
 		byToken[h.Token] = h
 	}
-	for _, h := range current {
+	for _, h := range s.withRealStarts(current) {
 		h.Ended = math.MaxInt64
 		byToken[h.Token] = h
 	}

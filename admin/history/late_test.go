@@ -91,7 +91,30 @@ func TestTheReleaseSaysHowLateTheWorkEnded(t *testing.T) {
 		if got := l.late().Text; got != "Its release arrived 3 s after the lease had expired. Meanwhile, next had the lock, so their work may have overlapped." {
 			t.Error(got)
 		}
+		for _, e := range l.Timeline(Query{Key: "k", Limit: 100}).Events {
+			if e.Client == "" && e.Late != nil {
+				t.Errorf("the admin's request is shown as the holder's: %+v", e)
+			}
+		}
 	})
+}
+
+func TestOnlyAnOutageInItsWayExcusesALateRelease(t *testing.T) {
+	const due, arrived = 100e6, 160e6
+	for name, test := range map[string]struct {
+		outages []Outage
+		want    bool
+	}{
+		"all the time":      {[]Outage{{From: 95e6, To: 158e6}}, true},
+		"one after another": {[]Outage{{From: 95e6, To: 120e6}, {From: 123e6, To: 158e6}}, true},
+		"long over":         {[]Outage{{From: 95e6, To: 102e6}}, false},
+		"already too late":  {[]Outage{{From: 150e6, To: 158e6}}, false},
+		"afterward":         {[]Outage{{From: 161e6, To: 170e6}}, false},
+	} {
+		if got := explainDelay(test.outages, due, arrived); got != test.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
 }
 
 func TestALateReleaseAfterAFailoverStaysUncertain(t *testing.T) {

@@ -15,7 +15,7 @@ const foundMax = 2000
 // always among them, if it matches.
 func (s *Store) KeysInJournal(text string, matches func(key string) bool) (list []Use) {
 	seen := map[string]bool{}
-	isWanted := func(r *journal.Record) bool { return !seen[r.Key] && matches(r.Key) }
+	isWanted := func(r *journal.Record) bool { return strings.Contains(r.Key, text) && !seen[r.Key] && matches(r.Key) }
 	collect := func(f journal.Filter, most int) {
 		for r := range s.journal.Newest(f) {
 			if !seen[r.Key] {
@@ -28,7 +28,7 @@ func (s *Store) KeysInJournal(text string, matches func(key string) bool) (list 
 		}
 	}
 	collect(journal.Filter{Key: text, Where: isWanted}, 1)
-	collect(journal.Filter{KeyPart: text, Where: isWanted}, foundMax)
+	collect(journal.Filter{Hint: text, Where: isWanted}, foundMax)
 	return list
 }
 

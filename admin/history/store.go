@@ -165,6 +165,8 @@ func (s *Store) add(e *events.Event, at int64) {
 			return
 		}
 		s.journalStale(e, at)
+	case events.Released, events.Expired, events.Forced:
+		e = s.withRealLength(e, at)
 	case events.Reclaimed: // a leader that failed may not have recorded the grant; a token appears only once
 		repeated = s.knowsLongWait(e)
 		e = new(*e)

@@ -29,6 +29,8 @@ type Query struct {
 	Job func(key string) *lock.Job
 	// Holders returns the current grants of any key, which a late holder may have overlapped with. It may be nil.
 	Holders func(key string) []Holding
+	// ClientText speeds up the search. Set it if Client and Program ignore ports, and match only names or hosts that contain it.
+	ClientText string
 	View
 }
 
@@ -69,8 +71,8 @@ func (s *Store) Timeline(q Query) Timeline {
 	if q.Current != nil {
 		r.add(new(q.Current.event(q.Key)))
 	}
-	for i := range q.Sharing {
-		r.add(new(q.Sharing[i].event(q.Key)))
+	for _, h := range s.withRealStarts(q.Sharing) {
+		r.add(new(h.event(q.Key)))
 	}
 	if !ofServer && q.target() == "" {
 		s.addJournal(r, &q)
@@ -110,11 +112,11 @@ func (s *Store) completeCounts(t *Timeline, q *Query) {
 	if len(t.Minutes) == 0 {
 		return
 	}
-	var program Query
+	program := Query{ClientText: q.ClientText}
 	if q.Program != nil {
 		program.Client = func(h lock.Holder) bool { return q.Program(lock.Holder{Name: events.Program(h.Name), Addr: h.Addr}) }
 	}
-	t.Tries = s.countTries(journal.Filter{Key: q.Key, Span: wholeMinutes(q.Since, q.Until), Where: program.recordsOfClient()})
+	t.Tries = s.countTries(journal.Filter{Key: q.Key, Hint: q.ClientText, Span: wholeMinutes(q.Since, q.Until), Where: program.recordsOfClient()})
 }
 
 // endOfPage returns the Unix time in µs after which nothing begins that the query's page lists.

@@ -68,20 +68,21 @@ func (s *Store) triesCompleteSince(from, to int64) (since int64) {
 // addTriesTo is like addJournal, for the failed tries.
 func (s *Store) addTriesTo(to *reading, q *Query) {
 	f := journal.Filter{Series: journal.OfTries, Key: q.Key, Where: q.recordsOfClient(), Span: wholeMinutes(q.Since, q.endOfPage())}
-	most := q.Limit
+	f.Hint = q.ClientText
 	if q.target() != "" {
 		minute, found := minuteOfID(q.ID)
 		if !found {
 			return
 		}
-		f.Span, most = wholeMinutes(startOf(minute), startOf(minute)), math.MaxInt
+		f.Span = wholeMinutes(startOf(minute), startOf(minute))
+		f.Where = func(r *journal.Record) bool { return triesEvent(r).triesID() == q.ID }
 	}
 
 	entries := map[triesEntry]*Event{}
 	onPage, oldest := 0, f.To
 	for r := range s.journal.Newest(f) {
 		id := triesEntry{keyMinute{r.Key, minuteOf(r.To)}, r.Client}
-		isFull := onPage > most
+		isFull := onPage > q.Limit
 		if isFull && id.minute < minuteOf(oldest) {
 			break
 		}
@@ -91,7 +92,7 @@ func (s *Store) addTriesTo(to *reading, q *Query) {
 			continue
 		}
 		if e == nil {
-			e = &Event{At: r.To, Kind: events.FailedTries, Key: r.Key, Client: r.Name, Address: r.Address(), Tries: &Tries{From: math.MaxInt64}}
+			e = triesEvent(r)
 			entries[id], oldest = e, r.To
 			if r.To < q.endOfPage() {
 				onPage++
@@ -103,6 +104,11 @@ func (s *Store) addTriesTo(to *reading, q *Query) {
 	for _, e := range entries {
 		to.add(e)
 	}
+}
+
+// triesEvent returns an entry that ends with a record, and hasn't counted it yet.
+func triesEvent(r *journal.Record) *Event {
+	return &Event{At: r.To, Kind: events.FailedTries, Key: r.Key, Client: r.Name, Address: r.Address(), Tries: &Tries{From: math.MaxInt64}}
 }
 
 func (e *Event) triesID() string {

@@ -101,7 +101,7 @@ type silence struct {
 
 // silenceBeforeEnd goes back from the end of a grant to its last renewal.
 //
-// Held and Unrenewed are times of the lock table, so they leave out the outages in which leases stood still.
+// Unrenewed is a time of the lock table, so it leaves out the outages in which leases stood still. Held can lack them too; see realStart.
 func (e *Event) silenceBeforeEnd(outages []Outage, leasesRan bool) (s silence) {
 	unrenewed := e.Unrenewed
 	if e.Kind == events.Expired { // 0.3.0 has stored only the lease

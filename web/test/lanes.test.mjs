@@ -60,6 +60,14 @@ test('a hold is one bar, whichever sources report it and in whatever order', () 
   }
 });
 
+test('a hold that has lasted through an outage begins where the history says', () => {
+  const recording = opened(80000);
+  recording.addState(state({ holders: [holder('7', 15000)] }), 80000);
+  recording.addStored([event('granted', 5000, { token: '7' })]);
+  recording.addState(state({ holders: [holder('7', 16000)] }), 81000);
+  assert.deepEqual(spans(recording, 81000)[0].hold, [5000, 81000]);
+});
+
 test('the lease reaches into the future, and jumps forward at a renewal', () => {
   const recording = opened(1000);
   recording.addState(state({ holders: [holder('7', 1000)] }), 3000);

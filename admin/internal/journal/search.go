@@ -11,11 +11,11 @@ import (
 // Filter selects records. Its zero fields select all of the series.
 type Filter struct {
 	Series
-	Key     string
-	KeyPart string // a text in the key
-	Token   uint64
-	Span                       // the records must reach into it
-	Where   func(*Record) bool // any other condition
+	Key   string
+	Hint  string // a text in the key, name or host of each record that Where accepts; blocks without it aren't decoded
+	Token uint64
+	Span                     // the records must reach into it
+	Where func(*Record) bool // any other condition
 }
 
 // Oldest iterates over the matching records, the earliest end first. Around a leader change, that order is only as exact as the
@@ -69,7 +69,7 @@ func (j *Journal) candidates(f *Filter) (data []string) {
 }
 
 func (f *Filter) appendMatches(found []Record, data string) []Record {
-	if !strings.Contains(data, cmp.Or(f.Key, f.KeyPart)) {
+	if !strings.Contains(data, cmp.Or(f.Key, f.Hint)) {
 		return found
 	}
 	_ = unpack(data, func(r *Record) { // Merge has rejected damaged blocks
@@ -81,7 +81,7 @@ func (f *Filter) appendMatches(found []Record, data string) []Record {
 }
 
 func (f *Filter) matches(r *Record) bool {
-	hasKey := (f.Key == "" || r.Key == f.Key) && strings.Contains(r.Key, f.KeyPart)
+	hasKey := f.Key == "" || r.Key == f.Key
 	hasToken := f.Token == 0 || r.Token == f.Token
 	inSpan := r.To >= f.From && r.From <= f.To
 	return hasKey && hasToken && inSpan && (f.Where == nil || f.Where(r))

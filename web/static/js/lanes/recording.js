@@ -31,6 +31,9 @@ const mostGaps = 500;
 /** Two sources can differ by this much about the start of one wait, in ms. */
 const sameTime = 100;
 
+/** The server ignores shorter outages than this, in ms. */
+const shortestOutage = 1000;
+
 /** The results of an acquire that end its wait without a grant. */
 const refusals = new Set(
   'timeout cancelled disconnected busy rejected skipped paused redirected unknown exhausted'.split(' '),
@@ -194,10 +197,10 @@ export class Recording {
     this.turns.set(id, turn);
     // The sources differ by a few milliseconds, so the first time that is known stays, and the bar doesn't jitter.
     const saysMore = acquire.waited_ms > turn.acquire.waited_ms || Boolean(acquire.cause && !turn.acquire.cause);
-    if (saysMore) {
-      turn.acquire = acquire;
-      turn.queued = turn.decided - acquire.waited_ms;
-    }
+    if (saysMore) turn.acquire = acquire;
+    // Only the history knows the start of a hold that has lasted through an outage.
+    if (acquire.at_ms <= turn.decided - shortestOutage) turn.decided = acquire.at_ms;
+    turn.queued = turn.decided - turn.acquire.waited_ms;
     if (isEnd(event) && !turn.end) {
       turn.end = { ...event, id: `${event.kind}-${event.token}` };
       turn.until = Math.max(turn.decided, event.at_ms);
