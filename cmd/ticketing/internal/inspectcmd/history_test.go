@@ -138,10 +138,22 @@ func TestHistoryShowsGapsTriesAndOverlaps(t *testing.T) {
 	}
 }
 
-func TestSupportHidesTheKeysOfAPastDeadlock(t *testing.T) {
+func TestManyGapsAreSummedUp(t *testing.T) {
+	timeline := api.Timeline{Now: 500_000, From: 500_000}
+	for i := range int64(400) {
+		timeline.Gaps = append(timeline.Gaps, api.Gap{From: 1000 * i, To: 1000*i + 1})
+	}
+	got := gapTimes(&timeline, func(ago int64) string { return (time.Duration(timeline.Now-ago) * time.Millisecond).String() })
+	if !strings.HasPrefix(got, "in 395 places from 0s to 6m35s, from 6m35s to 6m36s, ") || strings.Count(got, ",") != namedGaps {
+		t.Error(got)
+	}
+}
+
+func TestSupportHidesTheKeysOfAPastDeadlockAndOverlap(t *testing.T) {
 	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
 		deadlock := api.TimelineEvent{Kind: "deadlock", Key: "payroll", Text: `web holds "payroll" and waits for "ledger"`}
-		f.Node("a").Answers["/timeline?local=1&since=24h"] = api.Timeline{Events: []api.TimelineEvent{deadlock}}
+		lost := api.TimelineEvent{Kind: "expired", Key: "payroll", Details: events.Details{Source: "ledger.py:7"}, Late: new(history.Late)}
+		f.Node("a").Answers["/timeline?local=1&since=24h"] = api.Timeline{Events: []api.TimelineEvent{deadlock, lost}}
 		r := f.Run("support", "--node", "a.example:5226", "--hash-keys", "--output", "-")
 		zip, err := gzip.NewReader(strings.NewReader(r.Stdout))
 		if err != nil {

@@ -99,11 +99,22 @@ func gapsText(t *api.Timeline, at func(ago int64) string) string {
 	return b.String()
 }
 
+// namedGaps is how many of the latest gaps are listed one by one.
+const namedGaps = 5
+
 // gapTimes lists the times of a timeline's gaps, rounded outward to seconds.
 func gapTimes(t *api.Timeline, at func(ago int64) string) string {
+	span := func(first, last api.Gap) string {
+		return "from " + at(min(t.From, t.Now-first.From)) + " to " + at(max(0, t.Now-last.To-999))
+	}
 	var list []string
-	for _, g := range t.Gaps {
-		list = append(list, "from "+at(min(t.From, t.Now-g.From))+" to "+at(max(0, t.Now-g.To-999)))
+	gaps := t.Gaps
+	if earlier := len(gaps) - namedGaps; earlier > 1 {
+		list = append(list, fmt.Sprintf("in %d places %s", earlier, span(gaps[0], gaps[earlier-1])))
+		gaps = gaps[earlier:]
+	}
+	for _, g := range gaps {
+		list = append(list, span(g, g))
 	}
 	return strings.Join(list, ", ")
 }
