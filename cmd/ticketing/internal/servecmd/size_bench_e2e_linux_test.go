@@ -106,7 +106,11 @@ func BenchmarkSizeOfANode(b *testing.B) {
 			dir := b.TempDir()
 			s := &sizedServer{clitest.NewServer(b, "--data-dir", dir), b}
 			s.DataDir = dir
-			s.timedStart()
+			if table == "full" {
+				s.fillHistory()
+				s.fillRequests()
+			}
+			s.startAndLoad()
 			connections := "8"
 			if table == "full" {
 				s.fill()
@@ -120,7 +124,7 @@ func BenchmarkSizeOfANode(b *testing.B) {
 			}
 			b.ReportMetric(s.kill(), "MiB-under-load")
 			load.Kill()
-			b.ReportMetric(s.timedStart().Seconds(), "s-to-restart")
+			b.ReportMetric(s.startAndLoad().Seconds(), "s-to-restart")
 			b.ReportMetric(s.kill(), "MiB-to-restart")
 			b.ReportMetric(disk, "MiB-of-disk")
 			b.ReportMetric(0, "ns/op")
