@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/scope"
 )
 
 func copyJournal(t *testing.T, from, to *Store) {
@@ -251,4 +252,35 @@ func TestAnErrorOnlyMarksItsHold(t *testing.T) {
 	if all := leader.Timeline(Query{Limit: 10}); len(all.Events) > 0 || total(all).Failed+total(all).Succeeded > 0 {
 		t.Errorf("got %+v", all)
 	}
+}
+
+func TestATeamsActivityHasOnlyItsOwnTriesAndHolds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := locks{Store: New(mib)}
+		for _, key := range []string{"shop/1", "payroll/1"} {
+			l.add(events.Event{Kind: events.FailedTries, Key: key, Tries: 3})
+			l.hold(key, "web", time.Second)
+		}
+		q := ActivityQuery{From: 1, To: ago(0), Within: scope.Of([]string{"payroll/", "shop/"}, []string{"shop/"})}
+		tries := l.Activity(q).Tries
+		q.ID = "released-2"
+		if others := l.Activity(q).Events; tries != 3 || len(others) > 0 {
+			t.Errorf("got %d tries, and %+v", tries, others)
+		}
+	})
+}
+
+func TestOnlyACrashLeavesAGapInTheUnusualEvents(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := New(mib)
+		s.Served(Term{Node: "a", From: ago(9 * time.Minute), Until: ago(8 * time.Minute)})
+		s.Served(Term{Node: "b", From: ago(7 * time.Minute), Until: ago(6 * time.Minute), Ended: true})
+		s.Served(Term{Node: "c", From: ago(5 * time.Minute), Until: ago(0)})
+		crash := []Gap{{From: ago(8 * time.Minute), To: ago(7 * time.Minute)}}
+		for _, got := range [][]Gap{s.Timeline(Query{}).Gaps, s.Activity(ActivityQuery{From: 1, To: ago(0)}).Gaps} {
+			if !slices.Equal(got, crash) {
+				t.Errorf("got %v, want %v", got, crash)
+			}
+		}
+	})
 }
