@@ -123,16 +123,7 @@ func (s *Spec) withClientsInOrder(before, after *Bundle, more []string) (Change,
 
 	files := before.compareClientFiles(after)
 	files.strandsOld = s.strandsOldClients(was)
-	nodeSteps := []string{nodes}
-	needsReinstall := !s.inPods() && after.renderedSpec().changesListeners(was)
-	switch {
-	case needsReinstall && after.canApply(s):
-		nodeSteps = []string{s.reinstallStep(), nodes} // apply checks the nodes, and updates the members' addresses
-	case needsReinstall:
-		nodeSteps = []string{s.reinstallStep()}
-	case before.changesCollector(after):
-		nodeSteps = s.collectorSteps(nodes)
-	}
+	nodeSteps := stepsForNodes(before, after, nodes)
 	if files.oldFails && files.newFails {
 		nodeSteps[0] += nextLine + "Do this right after the previous step, because new runs can't connect between the two steps. " +
 			"Choose a time when no jobs are scheduled."

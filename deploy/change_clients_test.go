@@ -10,7 +10,8 @@ import (
 // stepNames returns a word for each step.
 func stepNames(steps []string) string {
 	names := [][2]string{
-		{newAddressesStart + "stop all", "move-all"}, {newAddressesStart, "move-one"},
+		{newAddressesStart + "stop all", "move-all"}, {newAddressesStart, "move-one"}, {"from /var/lib/ticketing to /srv/locks", "move-data"},
+		{"--force-recreate", "recreate"},
 		{"--restart" + nextLine + "Do this right after", "install-at-once"}, {"--dry-run", "apply-ends-jobs"}, {applyCommand, "apply"},
 		{"take the new addresses", "addresses"}, {clientsCommand, "clients"}, {"Give the client DIR", "client"},
 		{allowBothStart, "allow"}, {"remove-client", "remove"}, {endMoveStart, "switch"}, {checkAddressesStep, "check"},
@@ -49,6 +50,10 @@ func TestStepsAreInAnOrderThatEndsNoJob(t *testing.T) {
 		}
 		return Renew(grown.Bundle, Options{Now: testTime.AddDate(6, 0, 0)})
 	}
+	otherData := edit(func(s *Spec) { s.Nodes[0].DataDir = "/srv/locks" })
+	auditFile := func(s *Spec) {
+		s.Settings = map[string]any{"admin": map[string]any{"audit_file": "/var/lib/ticketing/audit"}}
+	}
 	usual := func(*Spec) {}
 	certificates := func(s *Spec) { s.ClientTLS.ClientCertificates = true }
 	generated := func(s *Spec) { s.ClientTLS = ClientTLS{Mode: TLSGenerated} }
@@ -77,6 +82,11 @@ func TestStepsAreInAnOrderThatEndsNoJob(t *testing.T) {
 		"TLS off":          {usual, edit(plain), "clients install-at-once apply", impossible},
 		"another port":     {usual, edit(func(s *Spec) { s.Nodes[0].ClientPort = 6000 }), "addresses install apply", impossible},
 		"a console port":   {usual, edit(func(s *Spec) { s.Nodes[0].AdminPort = 6000 }), "install apply", impossible},
+		"a data directory": {usual, otherData, "move-data apply", impossible},
+		"data, no target":  {func(s *Spec) { s.Target = "" }, otherData, "move-data apply", impossible},
+		"data in Compose":  {func(s *Spec) { *s = specOf("abc", TargetCompose) }, otherData, "recreate apply", impossible},
+		"an audit file":    {usual, edit(auditFile), "install apply", impossible},
+		"a collector":      {usual, edit(func(s *Spec) { s.OTLPEndpoint = collectorURL }), "install apply", impossible},
 		"TLS off by hand":  {byHand, edit(plain), "clients install-at-once", impossible},
 		"another host":     {usual, edit(func(s *Spec) { s.Nodes[0].Hosts = []string{"new.example.com"} }), "move-one addresses apply", "addresses"},
 		"two raft ports":   {usual, edit(func(s *Spec) { s.Nodes[0].RaftPort, s.Nodes[1].RaftPort = 6000, 6000 }), "move-all apply", ""},

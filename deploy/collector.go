@@ -23,18 +23,3 @@ func (b *Bundle) changesCollector(next *Bundle) bool {
 	hasOtherKey := endpoint != "" && before.hash(collector.HeadersFile) != after.hash(collector.HeadersFile)
 	return hasOtherKey || endpoint != before.Cluster.OTLPEndpoint
 }
-
-// collectorSteps returns what replaces the usual step for the nodes if their collector changes. "ticketing apply" doesn't
-// send its files, and a server reads them only when its process starts.
-func (s *Spec) collectorSteps(usual string) []string {
-	const purpose = "To change where the nodes send their traces, "
-	switch s.Target {
-	case TargetSystemd, TargetDeb, TargetAppliance:
-		return []string{s.reinstallStep()}
-	case TargetKubernetes:
-		return []string{usual}
-	case TargetCompose:
-		return []string{usual, purpose + "recreate them one at a time: " + composeCommand("DIR") + " up -d --force-recreate --no-deps ID"}
-	}
-	return []string{usual, purpose + "stop and start them one at a time. If a node runs on another machine, copy its directory there first."}
-}

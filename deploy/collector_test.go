@@ -2,7 +2,9 @@ package deploy
 
 import (
 	"encoding/base64"
+	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -16,7 +18,7 @@ const (
 
 func TestTheCollectorAndItsKeyReachTheNodesOfEachTarget(t *testing.T) {
 	for _, c := range []struct{ target, urlCarrier, keyCarrier, key, step string }{
-		{"", "nodes/b/ticketing.env", "nodes/b/otlp-headers", collectorKey, "stop and start"},
+		{"", "nodes/b/ticketing.env", "nodes/b/otlp-headers", collectorKey, "Stop and start"},
 		{TargetSystemd, "nodes/b/cloud-init.yaml", "nodes/b/cloud-init.yaml", collectorKey, "--restart"},
 		{TargetDeb, "nodes/b/cloud-init.yaml", "nodes/b/cloud-init.yaml", collectorKey, "--restart"},
 		{TargetAppliance, "nodes/b/" + volumeFile, "nodes/b/" + volumeFile, collectorKey, "restart the machines"},
@@ -75,9 +77,67 @@ func TestAnInstallationAddsAndRemovesTheCollector(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}
-		got, err := collector.Variables(filepath.Join(root, "etc/ticketing"), func(string) string { return "" })
+		got, err := collector.Variables(filepath.Join(root, "etc/ticketing"), func(string) (string, bool) { return "", false })
 		if err != nil || len(got) != c.variables {
 			t.Errorf("with the endpoint %q, the server gets %v and error %v", c.endpoint, got, err)
+		}
+	}
+}
+
+func TestAnInstallationKeepsTheMachinesOwnAPIKey(t *testing.T) {
+	root := t.TempDir()
+	file := filepath.Join(root, "etc/ticketing", collector.HeadersFile)
+	if err := os.MkdirAll(filepath.Dir(file), modeDir); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(file, []byte(collectorKey), modeSecret); err != nil {
+		t.Fatal(err)
+	}
+	b := render(t, specOf("a", TargetDeb), Options{})
+	out, err := run(t, filepath.Join(writeBundle(t, b), "nodes/a"), []string{"DESTDIR=" + root}, "sh", "./install.sh")
+	key, _ := os.ReadFile(file)
+	if err != nil || string(key) != collectorKey {
+		t.Errorf("got the key %q and error %v\n%s", key, err, out)
+	}
+}
+
+// Version 0.6.0 knows format 4, and its render would delete the key.
+func TestOnlyABundleWithAnAPIKeyKeepsOutOlderPrograms(t *testing.T) {
+	s := specOf("a")
+	b := render(t, s, Options{})
+	wantFormat := func(want int) {
+		t.Helper()
+		b = render(t, s, Options{Keep: b})
+		m, err := parseManifest(b.File(manifestFile))
+		if err != nil || m.Format != want {
+			t.Errorf("got format %d and error %v, want format %d", m.Format, err, want)
+		}
+	}
+	wantFormat(4)
+	b.put(collector.HeadersFile, modeSecret, []byte(collectorKey))
+	wantFormat(5)
+	b.Files = slices.DeleteFunc(b.Files, func(f File) bool { return f.Path == collector.HeadersFile })
+	wantFormat(4)
+}
+
+func TestAReplacedAPIKeyStaysSecretAndRestartsTheNodes(t *testing.T) {
+	s := specOf("a", TargetCompose)
+	s.OTLPEndpoint = collectorURL
+	b := render(t, s, Options{})
+	for _, key := range []string{collectorKey, "x-api-key=next"} {
+		b.put(collector.HeadersFile, modeOpen, []byte(key))
+		change, err := Update(b, s, Options{Now: testTime})
+		if err != nil {
+			t.Fatal(err)
+		}
+		b = change.Bundle
+		if !strings.Contains(change.Steps[0], "--force-recreate") {
+			t.Errorf("no restart for %q: %q", key, change.Steps)
+		}
+		for _, f := range b.Files {
+			if strings.Contains(string(f.Data), key) && f.Mode != modeSecret {
+				t.Errorf("%s has the key and mode %o", f.Path, f.Mode)
+			}
 		}
 	}
 }

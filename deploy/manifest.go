@@ -12,6 +12,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/internal/base/input"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/bundle/collector"
 	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
@@ -24,7 +25,9 @@ const (
 const (
 	// manifestFormat is increased when older programs would misread a manifest, or harm its cluster. Format 2 adds
 	// Removed, and format 3 Revision, which they would drop.
-	manifestFormat = checksFormat
+	manifestFormat = collectorFormat
+	// collectorFormat is only for bundles with a collector's API key, which older programs would delete in their next render.
+	collectorFormat = 5
 	// checksFormat adds Outdated. It keeps out the programs whose installers replace newer programs and credentials.
 	checksFormat = 4
 )
@@ -86,9 +89,12 @@ func sum(data []byte) string {
 
 // manifest adds MANIFEST.json. If no file has changed, it keeps the earlier creation time.
 func (m *maker) manifest(version string) error {
-	doc := manifest{Format: manifestFormat, Cluster: m.s, Made: m.now, By: "ticketing " + version, Certificates: []manifestCert{}, Removed: m.removedNodes()}
+	doc := manifest{Format: checksFormat, Cluster: m.s, Made: m.now, By: "ticketing " + version, Certificates: []manifestCert{}, Removed: m.removedNodes()}
 	doc.AppliesSetup, doc.Revision, doc.Copy = m.appliesSetup(), m.revision, m.nextCopy()
 	doc.Newcomers, doc.Outdated = m.newcomers, m.outdated
+	if m.out.lookup(collector.HeadersFile) != nil {
+		doc.Format = collectorFormat
+	}
 	for i := range m.out.Files {
 		f := &m.out.Files[i]
 		if f.Path == m.conversion.ownObjects {

@@ -5,9 +5,12 @@
 package collector
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
+	"net/url"
 	"path/filepath"
 	"strings"
 
@@ -21,9 +24,10 @@ const (
 	// HeadersFile has the value of OTEL_EXPORTER_OTLP_HEADERS, which is a secret.
 	HeadersFile = "otlp-headers"
 	// HeadersFormat says what HeadersFile must contain.
-	HeadersFormat = "write one line of NAME=VALUE pairs with commas between them, such as x-api-key=KEY"
+	HeadersFormat = "write one line of NAME=VALUE pairs with commas between them, such as x-api-key=KEY, and write a percent sign as %25"
 
 	endpointVariable = "OTEL_EXPORTER_OTLP_ENDPOINT"
+	tracesVariable   = "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"
 	headersVariable  = "OTEL_EXPORTER_OTLP_HEADERS"
 
 	// maxFile is the size limit of both files, in bytes.
@@ -44,7 +48,8 @@ func Env(endpoint string) []byte {
 func ValidHeaders(text []byte) bool {
 	value := input.Trim(string(text))
 	for pair := range strings.SplitSeq(value, ",") {
-		if !header.MatchString(pair) {
+		_, err := url.PathUnescape(pair) // the exporter drops a header that it can't decode
+		if err != nil || !header.MatchString(pair) {
 			return false
 		}
 	}
@@ -53,25 +58,47 @@ func ValidHeaders(text []byte) bool {
 }
 
 // Variables returns the OTEL_* variables that the files in a node's directory set, and that the environment lacks.
+// An empty variable counts as set, because that is how a host turns off what EnvFile turns on.
 // Both files are optional. If one is unusable, it returns an error together with the other file's variables.
-func Variables(dir string, getenv func(name string) string) (map[string]string, error) {
-	variables := map[string]string{}
-	var envErr error
-	if getenv(endpointVariable) == "" { // otherwise systemd has read the file, or the admin has chosen another collector
-		var text []byte
-		text, envErr = readOptional(filepath.Join(dir, EnvFile))
-		variables = parseEnv(string(text))
+func Variables(dir string, lookup func(name string) (string, bool)) (map[string]string, error) {
+	isSet := func(name string) bool {
+		_, found := lookup(name)
+		return found
 	}
+	text, envErr := readOptional(filepath.Join(dir, EnvFile))
+	variables := parseEnv(string(text))
+	intended := variables[endpointVariable]
+	if isSet(endpointVariable) { // systemd has read the file, which may be only for root, or the admin has chosen another collector
+		clear(variables)
+		envErr = nil
+	}
+
 	headers, headersErr := readHeaders(filepath.Join(dir, HeadersFile))
-	if headers != "" {
+	switch {
+	case headers == "" || isSet(headersVariable):
+	case isRedirected(intended, lookup):
+		headersErr = fmt.Errorf("%s is for the collector in %s, but the environment names another one: set %s there too",
+			HeadersFile, EnvFile, headersVariable)
+	default:
 		variables[headersVariable] = headers
 	}
-	for name := range variables {
-		if getenv(name) != "" {
-			delete(variables, name)
-		}
-	}
+	maps.DeleteFunc(variables, func(name, _ string) bool { return isSet(name) })
 	return variables, errors.Join(envErr, headersErr)
+}
+
+// isRedirected reports whether the environment sends the traces to another host than that of the intended URL, which may be "".
+func isRedirected(intended string, lookup func(name string) (string, bool)) bool {
+	forTraces, _ := lookup(tracesVariable)
+	forAll, _ := lookup(endpointVariable)
+	return intended != "" && hostOf(cmp.Or(forTraces, forAll, intended)) != hostOf(intended)
+}
+
+func hostOf(endpoint string) string {
+	u, err := url.Parse(endpoint)
+	if err != nil {
+		return endpoint
+	}
+	return u.Hostname()
 }
 
 // parseEnv returns the OTEL_* variables of an EnvFile, and skips all other lines.

@@ -24,6 +24,13 @@ func TestTheFilesSetOnlyWhatTheEnvironmentLacks(t *testing.T) {
 		"an edited file": {files: texts{EnvFile: "PATH=/tmp\n#OTEL_A=b\n" + protocol + `="grpc"`}, want: texts{protocol: "grpc"}},
 		"a bare key":     {files: texts{EnvFile: generated, HeadersFile: "s3cret"}, want: texts{endpointVariable: endpoint}, fails: true},
 		"an assignment":  {files: texts{HeadersFile: headersVariable + "=a=s3cret"}, fails: true},
+		"turned off":     {files: texts{EnvFile: generated}, environment: texts{endpointVariable: ""}},
+		"in a container": {files: texts{HeadersFile: key}, environment: texts{endpointVariable: endpoint}, want: texts{headersVariable: key}},
+		"another port":   {files: both, environment: texts{endpointVariable: "http://collector:4317"}, want: texts{headersVariable: key}},
+		"another host":   {files: both, environment: texts{endpointVariable: "http://other:4318"}, fails: true},
+		"one for traces": {files: both, environment: texts{endpointVariable: endpoint, tracesVariable: "http://other"}, fails: true},
+		"a percent sign": {files: texts{HeadersFile: "a=s3cret%"}, fails: true},
+		"an escape":      {files: texts{HeadersFile: "a=b%20c"}, want: texts{headersVariable: "a=b%20c"}},
 		"two lines":      {files: texts{HeadersFile: "a=s3cret\nb=c"}, fails: true},
 	} {
 		dir := t.TempDir()
@@ -33,7 +40,10 @@ func TestTheFilesSetOnlyWhatTheEnvironmentLacks(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		got, err := Variables(dir, func(name string) string { return c.environment[name] })
+		got, err := Variables(dir, func(name string) (string, bool) {
+			value, found := c.environment[name]
+			return value, found
+		})
 		if !maps.Equal(got, c.want) || (err != nil) != c.fails {
 			t.Errorf("%s: got %v and error %v, want %v", name, got, err, c.want)
 		}

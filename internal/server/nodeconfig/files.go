@@ -127,13 +127,10 @@ func (in installation) uninstalled(files map[string][]byte) []string {
 		return names
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		installed := filepath.Join(CopiesDir, name)
-		if name == collector.HeadersFile {
-			installed = name // install.sh keeps no copy of it
-		} else if !serviceFile.MatchString(name) {
+		if !serviceFile.MatchString(name) && name != collector.HeadersFile {
 			continue
 		}
-		if string(in.content(installed)) != string(files[name]) {
+		if string(in.content(filepath.Join(CopiesDir, name))) != string(files[name]) {
 			names = append(names, name)
 		}
 	}

@@ -15,7 +15,7 @@ func setCollectorVariables(p *cli.Program, configFile string) error {
 	if configFile == "" {
 		return nil
 	}
-	variables, err := collector.Variables(filepath.Dir(configFile), p.Getenv)
+	variables, err := collector.Variables(filepath.Dir(configFile), p.LookupEnv)
 	for name, value := range variables {
 		p.Env = append(p.Env, name+"="+value)
 		err = errors.Join(err, os.Setenv(name, value))

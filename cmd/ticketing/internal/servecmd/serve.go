@@ -92,7 +92,7 @@ func serve(ctx context.Context, p *cli.Program, stderr *logqueue.Queue, sources 
 			return err
 		}
 		if collectorErr != nil {
-			s.log.Warn("can't read the collector's address or API key: correct the file, and restart the server", "error", collectorErr)
+			s.log.Warn("can't use the collector's address or API key: correct it, and restart the server", "error", collectorErr)
 		}
 		restart, err := s.run(ctx)
 		if !restart {
