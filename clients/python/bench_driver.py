@@ -4,6 +4,7 @@ cmd/peers/README.md describes the drivers. One caller is a thread, and several a
 """
 
 import asyncio
+import itertools
 import os
 import sys
 import time
@@ -34,6 +35,11 @@ def open_redis() -> tuple[Hold, AsyncHold]:
     return lambda key: plain.lock(key, timeout=REDIS_LEASE), lambda key: awaited.lock(key, timeout=REDIS_LEASE)
 
 
+def with_new_keys(hold: Hold, hold_async: AsyncHold) -> tuple[Hold, AsyncHold]:
+    numbers = itertools.count()
+    return lambda key: hold(f"{key}:{next(numbers)}"), lambda key: hold_async(f"{key}:{next(numbers)}")
+
+
 def repeat(hold: Hold, end: float) -> int:
     locks = 0
     while time.monotonic() < end:
@@ -57,6 +63,8 @@ async def repeat_in_tasks(hold: AsyncHold, callers: int, end: float) -> int:
 
 def main() -> None:
     hold, hold_async = {"ticketing": open_ticketing, "redis": open_redis}[sys.argv[1]]()
+    if "BENCH_NEW_KEYS" in os.environ:
+        hold, hold_async = with_new_keys(hold, hold_async)
     loop = asyncio.new_event_loop()
     for line in sys.stdin:
         callers, milliseconds = map(int, line.split())

@@ -14,7 +14,7 @@ start_tenths=100      # timeout for a server to open its port, in tenths of a se
 stop_tenths=150       # timeout for all servers to stop, in tenths of a second
 
 # The caller's own settings must not affect the measurements.
-unset "${!TICKETING_@}" "${!OTEL_@}" "${!TRACE_@}" BENCH_KEY
+unset "${!TICKETING_@}" "${!OTEL_@}" "${!TRACE_@}" BENCH_KEY BENCH_NEW_KEYS
 
 mkdir -p "${BENCH_DIR:-build}"
 work=$(mktemp -d -p "$(realpath "${BENCH_DIR:-build}")")
@@ -148,7 +148,7 @@ install_redis_py() { python3 -m pip install --quiet --target "$1" "$(grep '^redi
 
 # use_redis_py DIRECTORY: set $python to a command that finds redis-py and this tree's library.
 # shellcheck disable=SC2034
-use_redis_py() { python=(env "PYTHONPATH=clients/python/src:$1" PYTHONDONTWRITEBYTECODE=1 python3); }
+use_redis_py() { python=(env "PYTHONPATH=$PWD/clients/python/src:$1" PYTHONDONTWRITEBYTECODE=1 python3); }
 
 redis_version() { redis-server --version | sed 's/.* v=\([^ ]*\).*/\1/'; }
 

@@ -18,6 +18,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.TrustManagerFactory;
 import org.redisson.Redisson;
 import org.redisson.api.RLock;
@@ -30,6 +31,8 @@ import org.redisson.config.Config;
  */
 public final class Driver {
     private static final long REDIS_LEASE_SECONDS = 30;
+    private static final boolean NEW_KEYS = System.getenv("BENCH_NEW_KEYS") != null;
+    private static final AtomicLong LAST_NUMBER = new AtomicLong();
     /** Keeps the callers' threads, so that the benchmark counts only those that a library starts. */
     private static final ExecutorService CALLERS = Executors.newCachedThreadPool();
 
@@ -114,7 +117,7 @@ public final class Driver {
     private static long loop(Client client, String key, long end) throws InterruptedException {
         long locks = 0;
         while (System.nanoTime() - end < 0) {
-            client.lockAndUnlock(key);
+            client.lockAndUnlock(NEW_KEYS ? key + ":" + LAST_NUMBER.incrementAndGet() : key);
             locks++;
         }
         return locks;

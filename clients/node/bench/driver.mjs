@@ -24,7 +24,17 @@ const SYSTEMS = {
   },
 };
 
-const hold = SYSTEMS[process.argv[2]]();
+/** Returns a function like `holdKey` that appends a new number to each key. */
+function withNewKeys(holdKey) {
+  let last = 0;
+  return (key, work) => {
+    last++;
+    return holdKey(`${key}:${last}`, work);
+  };
+}
+
+const system = SYSTEMS[process.argv[2]]();
+const hold = process.env.BENCH_NEW_KEYS ? withNewKeys(system) : system;
 for await (const line of createInterface({ input: process.stdin })) {
   const [callers, milliseconds] = line.split(' ').map(Number);
   const end = performance.now() + milliseconds;

@@ -42,6 +42,9 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
+	if os.Getenv("BENCH_NEW_KEYS") != "" {
+		hold = hold.withNewKeys()
+	}
 	for {
 		var callers, milliseconds int
 		_, err = fmt.Scanln(&callers, &milliseconds)
@@ -52,6 +55,14 @@ func main() {
 			log.Fatal(err)
 		}
 		fmt.Println(hold.repeat(callers, time.Duration(milliseconds)*time.Millisecond))
+	}
+}
+
+// withNewKeys returns a hold that appends a new number to each key.
+func (h hold) withNewKeys() hold {
+	var last atomic.Int64
+	return func(ctx context.Context, caller int, key string) error {
+		return h(ctx, caller, fmt.Sprint(key, ":", last.Add(1)))
 	}
 }
 

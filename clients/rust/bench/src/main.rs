@@ -2,6 +2,7 @@
 
 use std::{
     env, fs, io,
+    sync::atomic::{AtomicU64, Ordering},
     time::{Duration, Instant},
 };
 
@@ -61,9 +62,16 @@ impl Caller {
 
     /// Returns how many locks one caller has taken by the end.
     async fn repeat(self, key: String, end: Instant) -> Result<u64, Error> {
+        static NEXT_NUMBER: AtomicU64 = AtomicU64::new(0);
+        let uses_new_keys = env::var_os("BENCH_NEW_KEYS").is_some();
         let mut locks = 0;
         while Instant::now() < end {
-            self.hold(&key).await?;
+            if uses_new_keys {
+                let number = NEXT_NUMBER.fetch_add(1, Ordering::Relaxed);
+                self.hold(&format!("{key}:{number}")).await?;
+            } else {
+                self.hold(&key).await?;
+            }
             locks += 1;
         }
         Ok(locks)
