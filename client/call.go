@@ -86,6 +86,7 @@ type call struct {
 	level   uint8          // the feature level that it needs, or 0
 	with    ReleaseOptions // release
 	errored bool           // release: the work of Hold has returned an error
+	isLate  bool           // release: its lock is already lost
 	fields  *wire.Fields   // query: those of the request, and then those of the answer
 	trace   *traceParent   // acquire, release; nil outside a trace
 
@@ -179,9 +180,17 @@ func (c *call) params() string {
 	case c.op == wire.OpRenew, c.endless():
 		return fmt.Sprintf("lease %ds", c.lease)
 	case c.claim != nil && c.claim.wait > 0:
-		return fmt.Sprintf("wait %s, lease %ds", c.claim.wait.Round(time.Millisecond), c.lease)
+		return fmt.Sprintf("wait %s, lease %ds", waitText(c.claim.wait), c.lease)
 	}
 	return fmt.Sprintf("wait %ds, lease %ds", c.wait, c.lease)
+}
+
+// waitText formats a wait as "200ms" or "90s".
+func waitText(wait time.Duration) string {
+	if wait%time.Second == 0 {
+		return fmt.Sprintf("%ds", wait/time.Second)
+	}
+	return wait.Round(time.Millisecond).String()
 }
 
 // error returns the outcome as an error for the caller, or nil.

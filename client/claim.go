@@ -86,16 +86,8 @@ func (b *Broker) cancelClaim(key string, k *claim) {
 	if c := b.newCompensation(key, backgroundReleaseTimeout, now); c != nil {
 		c.op, c.claim, c.level = wire.OpCancel, k, wire.ClaimLevel
 		if b.closing {
-			b.hurryCancel(c)
+			b.hurry(c)
 		}
 		b.admit(c, now)
-	}
-}
-
-// hurryCancel applies closeCancelTimeout to c if it cancels a claim.
-func (b *Broker) hurryCancel(c *call) {
-	if c.op == wire.OpCancel && c.claim.minimum == 0 {
-		c.deadline = min(c.deadline, b.clock.mono()+closeCancelTimeout)
-		b.sweepBy(c.deadline)
 	}
 }

@@ -68,8 +68,8 @@ func (b *Broker) closeAcquires() {
 	now := b.clock.mono()
 	closed := &fault{kind: ErrClosed}
 	b.finishAll(closed, now, &b.acquires.waiting, &b.acquires.parked, &b.observers.waiting, &b.observers.parked)
-	b.releases.waiting.each(b.hurryCancel)
-	b.releases.parked.each(b.hurryCancel)
+	b.releases.waiting.each(b.hurry)
+	b.releases.parked.each(b.hurry)
 	for s := range b.sessions {
 		s.acquires.each(func(c *call) { b.finish(c, closed, now) })
 		s.sentAcquires.each(func(c *call) {
@@ -81,9 +81,20 @@ func (b *Broker) closeAcquires() {
 				b.cancelOnServer(c, closed, now)
 			}
 		})
-		s.releases.each(b.hurryCancel)
-		s.sentReleases.each(b.hurryCancel)
+		s.releases.each(b.hurry)
+		s.sentReleases.each(b.hurry)
 	}
+}
+
+// hurry shortens the deadline of c if Close has little reason to wait for it. Callers hold b.mu.
+func (b *Broker) hurry(c *call) {
+	switch {
+	case c.isLate:
+		c.deadline = min(c.deadline, b.clock.mono()+cancelTimeout)
+	case c.op == wire.OpCancel && c.claim.minimum == 0:
+		c.deadline = min(c.deadline, b.clock.mono()+closeCancelTimeout)
+	}
+	b.sweepBy(c.deadline)
 }
 
 // errClosing is the cause with which the context of work under Hold ends in Close.

@@ -69,10 +69,22 @@ func (c *call) addDiagnosis(x *wire.Fields) {
 	}
 }
 
-// releaseLost tells the server, once, that the work under a lost lock has ended.
+// releaseLost tells the server, once, that the work under a lost lock has ended. It doesn't outlast an outage, because
+// the server takes the release's arrival for the end of the work.
 func (b *Broker) releaseLost(t *Ticket) {
-	if t.owesRelease {
-		t.owesRelease = false
-		b.releaseInBackground(t)
+	if !t.owesRelease || b.closed {
+		return
 	}
+	t.owesRelease = false
+	now := b.clock.mono()
+	c := b.newCompensation(t.key, releaseTimeout, now)
+	if c == nil {
+		return
+	}
+	c.token, c.isLate = t.token, true
+	c.setRelease(t, ReleaseOptions{}, t.trace)
+	if b.closing {
+		b.hurry(c)
+	}
+	b.admit(c, now)
 }

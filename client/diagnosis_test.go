@@ -123,3 +123,69 @@ func TestAShortWaitIsReportedExactly(t *testing.T) {
 		}
 	})
 }
+
+func TestAWaitOfWholeSecondsIsReportedInSeconds(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, p := l.openAt(wire.FleetLevel)
+		h := l.holdKeys(b, HoldOptions{Wait: 90 * time.Second}, "k")
+		p.acquire("k")
+		h.cancel()
+		wantText(t, h.join().err, "wait 90s")
+	})
+}
+
+func TestCloseHardlyWaitsForTheReleaseOfALostLock(t *testing.T) {
+	for _, endsDuringClose := range []bool{false, true} {
+		inLab(t, func(l *lab) {
+			b, p := l.openAt(wire.FleetLevel)
+			h := l.holdKeys(b, HoldOptions{}, "k")
+			p.grantClaim(wire.Fields{})
+			p.send(extended(answer(wire.OpNotCurrent, p.renewal("k", 7)), wire.Fields{}))
+			p.wantNoRequests()
+			time.AfterFunc(time.Millisecond, func() { h.finish <- nil })
+			if !endsDuringClose {
+				h.join()
+			}
+			began := time.Now()
+			wantKinds(l, b.Close())
+			wantBetween(l, "Close without an answer", time.Since(began), cancelTimeout, 2*cancelTimeout)
+		})
+	}
+}
+
+func TestALostTicketIsReleasedOnceAndReportsNoSuccess(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, p := l.openAt(wire.FleetLevel)
+		a := l.begin(func(ctx context.Context, a *attempt) {
+			lock, _ := b.Acquire(WithTraceParent(ctx, callersTrace), "k", 0, time.Minute, 0)
+			defer lock.Close()
+			lock.Renew(ctx, time.Minute)
+			a.err = lock.ReleaseWith(ctx, ReleaseOptions{Outcome: Succeeded, Cooldown: time.Hour})
+		})
+		p.grantClaim(wire.Fields{})
+		r := p.renewal("k", 7)
+		p.send(extended(answer(wire.OpNotCurrent, r), wire.Fields{}))
+		if !errors.Is(a.join().err, ErrNotCurrent) {
+			l.Errorf("got %v", a.err)
+		}
+		x := p.release("k", 7).Ext
+		if *x != (wire.Fields{Trace: r.Ext.Trace}) {
+			l.Errorf("got %+v, want only the trace", x)
+		}
+		p.wantNoRequests()
+	})
+}
+
+// Such a server may have given the same fencing token to another client.
+func TestALockIsNotReleasedOnAServerThatHasLostItsData(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, p := l.openAt(wire.FleetLevel)
+		h := l.holdKeys(b, HoldOptions{}, "k")
+		p.grantClaim(wire.Fields{})
+		p.send(extended(answer(wire.OpNotCurrent, p.renewal("k", 7)), wire.Fields{Code: wire.CodeLost}))
+		p.wantNoRequests()
+		h.finish <- nil
+		h.join()
+		p.wantNoRequests()
+	})
+}

@@ -18,7 +18,7 @@ const (
 	// EventRelease reports that Release returned. Took is the duration of the call, Err its error.
 	EventRelease
 	// EventCompensation reports the release of a lock that no ticket holds, such as one that
-	// was granted too late. Err is the error of that release.
+	// was granted too late, or was lost. Err is the error of that release.
 	EventCompensation
 	// EventCompensationDropped reports that too many such releases were pending. The key stays
 	// locked until the lease expires.

@@ -390,6 +390,9 @@ func (h *holder) release(caller, ctx context.Context, locks []*Ticket, with Rele
 
 func (h *holder) releaseOne(caller, ctx context.Context, t *Ticket, with ReleaseOptions) error {
 	if t.currentState() != ticketHeld {
+		h.b.mu.Lock()
+		h.b.releaseLost(t) // a renewal's answer may have arrived just now
+		h.b.unlock()
 		if h.mustRecord(with) && (t.releaseOptions().Outcome == 0 || t.currentState() != ticketReleased) {
 			return h.unconfirmed(with, "the ticket ended without a confirmed outcome")
 		}
