@@ -29,7 +29,11 @@ export class Source {
   capture(method: (...args: never[]) => unknown): void {
     const limit = Error.stackTraceLimit;
     Reflect.set(Error, 'stackTraceLimit', this.#wake ? LATE_FRAMES : 1); // doesn't throw if Error is frozen
-    Error.captureStackTrace(this.#trace, method);
+    try {
+      Error.captureStackTrace(this.#trace, method);
+    } catch {
+      // The hold is already under way, so its call must not reject.
+    }
     Reflect.set(Error, 'stackTraceLimit', limit);
   }
 
@@ -46,7 +50,7 @@ export class Source {
   async headers(): Promise<Headers> {
     this.#wake?.(true);
     await Promise.resolve(); // the woken call goes first
-    const location = this.#frames().map(locationOf).find(Boolean);
+    const location = locationOf(this.#frames().find(isCaller) ?? '');
     if (!location) return {};
     const wellFormed = Buffer.from(location).subarray(-MAX_SOURCE).toString();
     return { 'Ticketing-Source': encodeURIComponent(wellFormed) };
@@ -61,10 +65,18 @@ export class Source {
   }
 }
 
-/** Returns a text such as "orders.js:42", or "" for a frame of Node, or of a package that only awaits the call. */
+/** Reports whether a frame has a line outside Node itself. */
+function isCaller(frame: string): boolean {
+  return /:\d+:\d+\)?$/.test(frame) && !/[ (]node:/.test(frame);
+}
+
+/**
+ * Returns a text such as "orders.js:42", or "" for code without a file. It also returns "" for a package that awaits
+ * the call, because the user's function has then returned, and the frames beyond belong to unrelated code.
+ */
 function locationOf(frame: string): string {
   const location = /[/\\]([^/\\]+):(\d+):\d+\)?$/.exec(frame);
-  const isForeign = /[ (]node:|^ async .*node_modules/.test(frame);
+  const isForeign = /\(eval at |[ (]data:|^ async .*node_modules/.test(frame);
   if (!location || isForeign) return '';
   const [, file = '', line] = location;
   const name = frame.includes('file://') ? unescape(file.replace(/[?#].*/, '')) : file;

@@ -165,15 +165,21 @@ test('a client with a cluster waits for the end of a conflict, but not beyond it
   assert.ok(rival.requests.every(({ operation }) => operation === 'ready'));
 });
 
-test("the acquire and the release carry OpenTelemetry's active span", async (t) => {
+test("the acquire, a renewal and the release carry OpenTelemetry's active span", async (t) => {
   const [traceId, spanId] = ['a'.repeat(32), 'b'.repeat(16)];
   const active = trace.setSpanContext(ROOT_CONTEXT, { traceId, spanId, traceFlags: 1 });
   context.setGlobalContextManager({ active: () => active, disable() {} });
   t.after(() => context.disable());
-  const { client, requests } = await scripted(t, (_, n) => (n === 1 ? [200, GRANT] : RELEASED));
-  await client.hold('k', () => {});
+  let onRenewal;
+  const renewal = new Promise((resolve) => (onRenewal = resolve));
+  const { client, requests } = await scripted(t, ({ operation }) => {
+    if (operation === 'renew') onRenewal();
+    const valid_ms = operation === 'acquire' ? 39_000 : 60_000; // the first renewal is due at once
+    return operation === 'release' ? RELEASED : [200, { ...GRANT, valid_ms }];
+  });
+  await client.hold('k', { lease: 60_000 }, () => renewal);
   const sent = requests.map(({ headers }) => headers.traceparent);
-  assert.deepEqual(sent, Array(2).fill(`00-${traceId}-${spanId}-01`));
+  assert.deepEqual(new Set(sent), new Set([`00-${traceId}-${spanId}-01`]));
 });
 
 test('mistakes in options fail at once', async () => {

@@ -46,6 +46,24 @@ test('a broken formatter of stack traces costs only the source', async (t) => {
   assert.equal(await sourceOf('locks.hold("k", work)', '/srv/orders.js'), undefined);
 });
 
+test('a stack trace that cannot be taken costs only the source', async (t) => {
+  t.mock.method(Error, 'captureStackTrace', () => {
+    throw new Error('broken');
+  });
+  assert.equal(await sourceOf('locks.hold("k", work)', '/srv/orders.js'), undefined);
+});
+
+test('evaluated code has no source', async () => {
+  assert.equal(await sourceOf(`eval('locks.scheduled("k", {}, work)')()`, '/srv/orders.js'), undefined);
+});
+
+test('a busy process does not name the code around a framework that awaits the hold', async () => {
+  const call = '(async () => { await locks.hold("k", work); })()';
+  const sources = await Promise.all(Array.from({ length: 40 }, () => sourceOf(call, '/srv/node_modules/router.js')));
+  const late = sources.filter((source) => source !== 'router.js%3A2');
+  assert.deepEqual(new Set(late), new Set([undefined]));
+});
+
 test('a busy process names the line that awaits the hold', async () => {
   const call = '(async () => { await locks.hold("k", work); })\n()';
   const sources = await Promise.all(Array.from({ length: 40 }, () => sourceOf(call, '/srv/orders.js')));

@@ -41,3 +41,10 @@ def test_a_clean_end_is_no_error(proxy: Any, key: str, end: type[BaseException])
     with suppress(end), tl.Locks(proxy.address).hold(key):
         raise end
     assert set(header(proxy, "release", "Ticketing-Errored")) == {None}
+
+
+def test_a_renewal_carries_the_trace_context(proxy: Any, key: str) -> None:
+    trace = f"00-{'a' * 32}-{'b' * 16}-01"
+    with suppress(tl.LockLost), tl.Locks(proxy.address, traceparent=lambda: trace).hold(key, lease=3):
+        eventually(lambda: proxy.sent("renew"))
+    assert header(proxy, "renew", "traceparent")[0] == trace

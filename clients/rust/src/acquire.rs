@@ -77,7 +77,11 @@ impl TicketBroker {
         min_work: Duration,
     ) -> impl Future<Output = Result<Ticket, Error>> {
         let source = Location::caller(); // an async fn can't know its caller
-        async move { self.check_and_acquire(key, wait, lease, min_work).await.inspect(|ticket| ticket.set_source(source)) }
+        async move {
+            let ticket = self.check_and_acquire(key, wait, lease, min_work).await?;
+            ticket.set_source(source);
+            Ok(ticket)
+        }
     }
 
     async fn check_and_acquire(

@@ -49,7 +49,7 @@ def is_clean_exit(error: BaseException | None) -> bool:
 
 
 def is_error(error: BaseException | None) -> bool:
-    """A generator whose consumer has had enough gets GeneratorExit."""
+    """Report whether a block ended with an error. Closing a generator early is a normal end."""
     return not (error is None or isinstance(error, GeneratorExit) or is_clean_exit(error))
 
 

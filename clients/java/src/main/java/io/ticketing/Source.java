@@ -26,7 +26,11 @@ final class Source {
     /** Returns the percent-encoded file name and line, or an empty string if they are unknown. */
     String header() {
         if (header.isEmpty()) {
-            header = find().map(Source::encode).orElse("");
+            try {
+                header = find().map(Source::encode).orElse("");
+            } catch (SecurityException e) { // a policy that hides other threads' stacks must not stop the renewals
+                return "";
+            }
         }
         return header;
     }
