@@ -30,7 +30,7 @@ func (n *Node) startHTTP(cfg config.Config, o Options, listenerTLS *tls.Config, 
 	c := httpapi.Config{
 		Service: n.service, Node: n, Durable: n.cluster != nil, Tokens: tokens(cfg), TLS: n.reloadable(listenerTLS),
 		MaxConnections: cfg.HTTP.MaxConnections, Logger: n.log, Gate: o.Credentials, Refused: n.refusals.Note, Adopt: adopt,
-		Reporter: httpReporter{n, o.Server},
+		Report: n.reportHTTP,
 	}
 	c.Observer, _ = o.Server.(HTTPObserver)
 	if cfg.Clustered() {
@@ -45,23 +45,12 @@ func (n *Node) startHTTP(cfg config.Config, o Options, listenerTLS *tls.Config, 
 	}
 }
 
-// httpReporter reports the connections of the HTTP API like those of the lock port.
-type httpReporter struct {
-	node     *Node
-	observer server.Observer // may be nil
-}
-
-func (r httpReporter) Opened() {
-	if r.observer != nil {
-		r.observer.ConnectionOpened()
-	}
-}
-
-func (r httpReporter) Closed(c server.ClosedConnection) {
+// reportHTTP lists and logs a connection of the HTTP API like those of the lock port.
+func (n *Node) reportHTTP(c server.ClosedConnection) {
 	if c.TLS && c.Err != nil {
-		c.Err = r.node.explainTLS(c.Err)
+		c.Err = n.explainTLS(c.Err)
 	}
-	r.node.server.Report(c)
+	n.server.Report(c)
 }
 
 // HTTPAddr returns the address of the HTTP API, or nil if it is off.

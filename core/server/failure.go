@@ -28,22 +28,21 @@ var failures = map[CloseReason]failure{
 // clientObserver is the optional part of an Observer that learns whose connection has ended. It gets no health checks.
 type clientObserver interface{ ClientLeft(ClosedConnection) }
 
-// Report lists, logs and counts the end of a connection. The HTTP API calls it too, so that the clients of both
-// ports appear in the same places. It doesn't block.
+// Report lists and logs the end of a connection. The HTTP API calls it too, also for each request with an invalid client token,
+// so that the clients of both ports appear in the same places. Observer.ConnectionClosed counts only those of the lock port.
 func (s *Server) Report(c ClosedConnection) {
 	isCheck := c.isHealthCheck()
 	if !isCheck {
-		s.closedConns.put(c)
+		s.listClosed(c)
 		if o, ok := s.observer.(clientObserver); ok {
 			o.ClientLeft(c)
 		}
 	}
-	if isCheck && c.HTTP { // on the lock port, the released metrics count a check as a failed handshake
-		c.Reason = ClosedByClient
-	}
 
 	lasted := c.At.Sub(c.Since)
-	s.observer.ConnectionClosed(c.Reason, lasted)
+	if !c.HTTP {
+		s.observer.ConnectionClosed(c.Reason, lasted)
+	}
 	if f, ok := failures[c.Reason]; ok {
 		if isCheck {
 			f.level = slog.LevelDebug

@@ -37,9 +37,6 @@ const (
 	// receives auth_failed.
 	ClosedRevoked CloseReason = "token_removed"
 
-	// ClosedHTTP: the HTTP API closed a connection that was unused for too long, or after its last response.
-	ClosedHTTP CloseReason = "http_finished"
-
 	// ClosedMoved: another node is the leader. The client receives its address.
 	ClosedMoved CloseReason = "redirected"
 
@@ -60,7 +57,7 @@ func CloseReasons() []CloseReason {
 	return []CloseReason{
 		ClosedByClient, ClosedReset, ClosedLimit, ClosedDisplaced, ClosedHandshake,
 		ClosedHandshakeTimeout, ClosedTLS, ClosedSlow, ClosedWrite, ClosedDrain,
-		ClosedOperator, ClosedRevoked, ClosedHTTP, ClosedMoved,
+		ClosedOperator, ClosedRevoked, ClosedMoved,
 		ClosedAuth, ClosedOp, ClosedRequest, ClosedLine, ClosedLease, ClosedKey,
 		ClosedNotActive, ClosedNoLeader, ClosedIdle,
 	}

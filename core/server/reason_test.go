@@ -203,7 +203,7 @@ func TestEveryCloseHasOneReason(t *testing.T) {
 		})
 	}
 	for _, reason := range CloseReasons() {
-		if !caused[reason] && reason != ClosedHTTP { // package httpapi tests that one
+		if !caused[reason] {
 			t.Errorf("no test case for %s", reason)
 		}
 	}

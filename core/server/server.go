@@ -89,6 +89,7 @@ type Server struct {
 	closedTraffic   struct{ received, sent uint64 } // bytes of closed connections
 	lastID          uint64                          // ID of the latest connection
 	closedConns     ring                            // the latest closed connections
+	closedHTTP      ring
 	lobby           lobby
 	census          census
 	absent          absentHolders

@@ -104,15 +104,31 @@ func (r *ring) put(e ClosedConnection) {
 	r.n++
 }
 
-// ClosedConnections returns the latest closed connections, at most 256, newest first. It includes
+// listClosed keeps the ports apart, so that HTTP clients without keep-alive can't push the lock port's connections out.
+func (s *Server) listClosed(c ClosedConnection) {
+	switch {
+	case !c.HTTP:
+		s.closedConns.put(c)
+	case c.Reason != ClosedAuth: // a 401 leaves its connection open
+		s.closedHTTP.put(c)
+	}
+}
+
+// ClosedConnections returns the latest closed connections, at most 256 for each port, newest first. It includes
 // connections that were rejected, but no health checks.
 func (s *Server) ClosedConnections() []ClosedConnection {
-	s.closedConns.mu.Lock()
-	defer s.closedConns.mu.Unlock()
-	n := min(s.closedConns.n, maxEnded)
+	list := append(s.closedConns.newestFirst(), s.closedHTTP.newestFirst()...)
+	slices.SortStableFunc(list, func(a, b ClosedConnection) int { return b.At.Compare(a.At) })
+	return list
+}
+
+func (r *ring) newestFirst() []ClosedConnection {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	n := min(r.n, maxEnded)
 	list := make([]ClosedConnection, 0, n)
 	for i := range n {
-		list = append(list, s.closedConns.list[(s.closedConns.n-1-i)%maxEnded])
+		list = append(list, r.list[(r.n-1-i)%maxEnded])
 	}
 	return list
 }

@@ -25,8 +25,7 @@ func newConnections(f factory) *Connections {
 	c := &Connections{
 		http: newHTTPAPI(f),
 		accepted: f.counter("ticketing_connections_accepted_total",
-			"Total number of accepted client connections on both ports, counted before the handshake. "+
-				"An HTTP request with an invalid client token counts as a connection of its own."),
+			"Total number of accepted client connections, counted before the handshake."),
 		failed: f.counter("ticketing_accept_failures_total",
 			"Total number of connections that the server failed to accept, for example because it had run out of file descriptors."),
 		closed:     map[server.CloseReason]prometheus.Counter{},

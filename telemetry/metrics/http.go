@@ -7,6 +7,7 @@ type httpAPI struct {
 	requests    *prometheus.CounterVec
 	succeeded   map[string]prometheus.Counter // the requests with the code ok, by operation; cheaper to find than by labels
 	forwarded   prometheus.Counter
+	handshakes  prometheus.Counter
 	open, limit prometheus.Gauge
 }
 
@@ -15,7 +16,9 @@ func newHTTPAPI(f factory) httpAPI {
 		requests: f.counters("ticketing_http_requests_total",
 			"Total number of requests that this node's HTTP API for locks has answered, by operation and result code.", "operation", "code"),
 		forwarded: f.counter("ticketing_http_forwarded_total", "Total number of HTTP requests that this node forwarded to the leader."),
-		open:      f.gauge("ticketing_http_connections", "Number of open connections to the HTTP API for locks."),
+		handshakes: f.counter("ticketing_http_handshake_failures_total",
+			"Total number of failed TLS handshakes on the HTTP API for locks, without health checks."),
+		open: f.gauge("ticketing_http_connections", "Number of open connections to the HTTP API for locks."),
 		limit: f.gauge("ticketing_http_connections_limit",
 			"Maximum number of connections to the HTTP API for locks, or 0 if it is off."),
 	}
@@ -44,3 +47,6 @@ func (c *Connections) HTTPConnections(open, limit int) {
 	c.http.open.Set(float64(open))
 	c.http.limit.Set(float64(limit))
 }
+
+// HTTPHandshakeFailed counts a failed TLS handshake on the HTTP API.
+func (c *Connections) HTTPHandshakeFailed() { c.http.handshakes.Inc() }

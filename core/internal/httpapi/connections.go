@@ -28,9 +28,10 @@ const (
 type connections struct {
 	limit    int
 	observer Observer
-	reporter Reporter
+	report   func(server.ClosedConnection)
 
 	mu       sync.Mutex
+	ended    []server.ClosedConnection // since mu was locked
 	accepted uint64
 	open     map[uint64]*conn
 	// unused connections have never sent a valid request, and idle ones have. Both are oldest first.
@@ -59,15 +60,16 @@ func connOf(nc net.Conn) *conn {
 // add returns false if all connections have a request in progress.
 func (cs *connections) add(c *conn) bool {
 	cs.mu.Lock()
-	defer cs.mu.Unlock()
-	c.view.ID, c.view.Since = cs.nextID(), time.Now()
+	defer cs.unlockAndReport()
+	cs.accepted++
+	c.view.ID, c.view.Since = firstID+cs.accepted, time.Now()
 	if len(cs.open) >= cs.limit {
 		oldest := cs.idle.Front()
 		if oldest == nil || cs.unused.Len() > cs.limit/wire.UnauthenticatedShare {
 			oldest = cs.unused.Front()
 		}
 		if oldest == nil {
-			cs.report(c, server.ClosedLimit)
+			cs.noteEnd(c, server.ClosedLimit)
 			return false
 		}
 		cs.close(oldest.Value.(*conn), server.ClosedIdle)
@@ -90,7 +92,7 @@ func (cs *connections) begin(c *conn, token, name string) {
 
 func (cs *connections) changed(nc net.Conn, state http.ConnState) {
 	cs.mu.Lock()
-	defer cs.mu.Unlock()
+	defer cs.unlockAndReport()
 	switch c := connOf(nc); {
 	case cs.open[c.view.ID] == nil:
 	case state == http.StateClosed:
@@ -102,7 +104,7 @@ func (cs *connections) changed(nc net.Conn, state http.ConnState) {
 
 func (cs *connections) closeUnused() {
 	cs.mu.Lock()
-	defer cs.mu.Unlock()
+	defer cs.unlockAndReport()
 	for cs.unused.Len() > 0 {
 		cs.close(cs.unused.Front().Value.(*conn), server.ClosedDrain)
 	}
@@ -111,7 +113,7 @@ func (cs *connections) closeUnused() {
 // closeAll reports whether a connection had a valid request in progress.
 func (cs *connections) closeAll() (interrupted bool) {
 	cs.mu.Lock()
-	defer cs.mu.Unlock()
+	defer cs.unlockAndReport()
 	for _, c := range cs.open {
 		interrupted = interrupted || c.spare == nil
 		cs.close(c, server.ClosedDrain)
@@ -119,12 +121,12 @@ func (cs *connections) closeAll() (interrupted bool) {
 	return interrupted
 }
 
-// close and unlist are called with mu held.
+// close and unlist are called with mu held. After close, call unlockAndReport.
 func (cs *connections) close(c *conn, reason server.CloseReason) {
 	cs.unlist(c)
 	delete(cs.open, c.view.ID)
 	c.Close()
-	cs.report(c, reason)
+	cs.noteEnd(c, reason)
 	cs.observer.HTTPConnections(len(cs.open), cs.limit)
 }
 
@@ -152,7 +154,7 @@ func (s *Server) CloseConnection(id uint64) bool { return s.closeConnection(id, 
 
 func (s *Server) closeConnection(id uint64, reason server.CloseReason) bool {
 	s.conns.mu.Lock()
-	defer s.conns.mu.Unlock()
+	defer s.conns.unlockAndReport()
 	c := s.conns.open[id]
 	if c != nil {
 		s.conns.close(c, reason)

@@ -140,7 +140,7 @@ func at(t *testing.T, id string, test func(*testing.T, *testNode)) {
 			n := &testNode{world: w, id: id, port: newPipes(), link: newPipes()}
 			n.api = New(Config{
 				Service: w.service, Node: n, Cluster: n, Tokens: testTokens, MaxConnections: testConnections,
-				Logger: slog.New(slog.DiscardHandler), Refused: n.refusals.Note, Reporter: &n.reports,
+				Logger: slog.New(slog.DiscardHandler), Refused: n.refusals.Note, Report: n.reports.Closed,
 			})
 			n.api.Serve(n.port, func(err error) { t.Error(err) })
 			n.api.ServeNodes(n.link)

@@ -14,16 +14,8 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/jsonbody"
 )
 
-// Reporter lists, logs and counts connections. Each Opened is followed by one Closed. Neither may block.
-type Reporter interface {
-	Opened()
-	Closed(server.ClosedConnection)
-}
-
-type noReporter struct{}
-
-func (noReporter) Opened()                        {}
-func (noReporter) Closed(server.ClosedConnection) {}
+// closedFinished means that the server closed a connection that was unused for too long, or after its last response.
+const closedFinished server.CloseReason = "http_finished"
 
 // tlsHandshake is the first byte that a TLS client sends.
 const tlsHandshake = 0x16
@@ -63,7 +55,7 @@ func (c *conn) endReason() server.CloseReason {
 		return server.ClosedTLS
 	}
 	reason, _ := c.broken.Load().(server.CloseReason)
-	return cmp.Or(reason, server.ClosedHTTP)
+	return cmp.Or(reason, closedFinished)
 }
 
 // describe needs connections.mu.
@@ -73,16 +65,19 @@ func (c *conn) describe() server.Connection {
 	return v
 }
 
-// nextID counts a new connection. The caller holds mu.
-func (cs *connections) nextID() uint64 {
-	cs.reporter.Opened()
-	cs.accepted++
-	return firstID + cs.accepted
+// noteEnd needs mu.
+func (cs *connections) noteEnd(c *conn, reason server.CloseReason) {
+	cs.ended = append(cs.ended, server.ClosedConnection{Connection: c.describe(), Reason: reason, At: time.Now(), Err: c.handshakeErr})
 }
 
-// report needs mu.
-func (cs *connections) report(c *conn, reason server.CloseReason) {
-	cs.reporter.Closed(server.ClosedConnection{Connection: c.describe(), Reason: reason, At: time.Now(), Err: c.handshakeErr})
+// unlockAndReport unlocks mu first, because every request needs it, and a report may have to wait for the log.
+func (cs *connections) unlockAndReport() {
+	ended := cs.ended
+	cs.ended = nil
+	cs.mu.Unlock()
+	for _, c := range ended {
+		cs.report(c)
+	}
 }
 
 func (cs *connections) handshakeFailed(c *conn, err error) {
@@ -91,13 +86,10 @@ func (cs *connections) handshakeFailed(c *conn, err error) {
 	c.handshakeErr = err
 }
 
-// tokenRejected reports a request with an invalid client token as a connection of its own.
-func (cs *connections) tokenRejected(c *conn, name string) {
-	cs.mu.Lock()
-	id := cs.nextID()
-	view := server.Connection{ID: id, Address: c.address, Name: name, TLS: c.view.TLS, HTTP: true, Since: time.Now()}
-	cs.mu.Unlock()
-	cs.reporter.Closed(server.ClosedConnection{Connection: view, Reason: server.ClosedAuth, At: view.Since})
+// tokenRejected reports a request with an invalid client token. Its connection stays open.
+func (s *Server) tokenRejected(in *incoming) {
+	view := server.Connection{Address: in.conn.address, Name: claimedName(in), TLS: s.TLS != nil, HTTP: true, Since: time.Now()}
+	s.Report(server.ClosedConnection{Connection: view, Reason: server.ClosedAuth, At: view.Since})
 }
 
 // claimedName returns the client's name in a request that was rejected, or "". It never waits for a stranger's body.

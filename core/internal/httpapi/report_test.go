@@ -12,13 +12,11 @@ import (
 	"github.com/ticketing-io/ticketing/core/server"
 )
 
-// reports is a Reporter that keeps everything.
+// reports keeps everything that Config.Report gets.
 type reports struct {
 	mu     sync.Mutex
 	closed []server.ClosedConnection
 }
-
-func (*reports) Opened() {}
 
 func (r *reports) Closed(c server.ClosedConnection) {
 	r.mu.Lock()
@@ -60,7 +58,7 @@ func TestEachEndOfAConnectionIsReportedOnce(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, n *testNode, connect func() line) {
 		for reason, end := range map[server.CloseReason]func(line){
 			server.ClosedByClient: func(l line) { l.Close() },
-			server.ClosedHTTP:     func(line) { time.Sleep(idleTime) },
+			closedFinished:        func(line) { time.Sleep(idleTime) },
 			server.ClosedOperator: func(line) { n.api.CloseConnection(n.api.OpenConnections()[0].ID) },
 		} {
 			l := connect()
@@ -85,5 +83,15 @@ func TestWrongSchemeIsAFailedHandshake(t *testing.T) {
 				t.Errorf("%q: the report has no error", sent)
 			}
 		})
+	}
+}
+
+func TestSlowLogDoesNotBlockOtherConnections(t *testing.T) {
+	var wasUnlocked bool
+	var full connections
+	full.report = func(server.ClosedConnection) { wasUnlocked = full.mu.TryLock() }
+	full.add(&conn{})
+	if !wasUnlocked {
+		t.Error("a rejected connection must be reported without the mutex that all requests need")
 	}
 }

@@ -33,7 +33,7 @@ func (s *Server) responseTo(in *incoming, name string, a reply) response {
 	r.isLast = a.Status == http.StatusServiceUnavailable && !awaitsLeader // a load balancer can then choose another node
 
 	if a.Code == codeUnauthorized {
-		s.conns.tokenRejected(in.conn, claimedName(in))
+		s.tokenRejected(in)
 	}
 	code := a.Code
 	if code == codeUnknown && in.ctx.Err() != nil {

@@ -67,8 +67,9 @@ type Config struct {
 	MaxConnections int
 	Logger         *slog.Logger
 	Observer       Observer    // optional
-	Reporter       Reporter    // optional
 	Gate           server.Gate // optional
+	// Report gets each closed connection and each invalid client token. It is optional.
+	Report func(server.ClosedConnection)
 	// Adopt may replace a new connection, as in server.Config. It is optional.
 	Adopt func(net.Conn) net.Conn
 	// Refused is called with the name of a limit each time that refuses a connection or a waiter. It is optional.
@@ -105,8 +106,8 @@ func New(c Config) *Server {
 	if c.Observer == nil {
 		c.Observer = noObserver{}
 	}
-	if c.Reporter == nil {
-		c.Reporter = noReporter{}
+	if c.Report == nil {
+		c.Report = func(server.ClosedConnection) {}
 	}
 	if c.Refused == nil {
 		c.Refused = func(string) {}
@@ -114,14 +115,14 @@ func New(c Config) *Server {
 	if c.Adopt == nil {
 		c.Adopt = func(nc net.Conn) net.Conn { return nc }
 	}
-	s := &Server{Config: c, conns: connections{limit: c.MaxConnections, observer: c.Observer, reporter: c.Reporter, open: map[uint64]*conn{}}}
+	s := &Server{Config: c, conns: connections{limit: c.MaxConnections, observer: c.Observer, report: c.Report, open: map[uint64]*conn{}}}
 	s.running, s.stop = context.WithCancel(context.Background())
 	s.waitable, s.endWaits = context.WithCancel(s.running)
 	s.closing, s.startClosing = context.WithCancel(s.running)
 	s.http = http.Server{
 		Handler: http.HandlerFunc(s.serveHTTP), ConnContext: withConn, ConnState: s.conns.changed,
 		ReadTimeout: readTime, WriteTimeout: readTime, IdleTimeout: idleTime, MaxHeaderBytes: maxHeader,
-		ErrorLog: slog.NewLogLogger(c.Logger.Handler(), slog.LevelDebug), // the Reporter logs failed handshakes
+		ErrorLog: slog.NewLogLogger(c.Logger.Handler(), slog.LevelDebug), // Report logs failed handshakes
 	}
 	s.identities.toText = lock.Identity.String
 	s.SetTokens(c.Tokens)

@@ -34,7 +34,14 @@ type vitals struct {
 // connectionObserver passes the events of both ports to the metrics and to the meter.
 type connectionObserver struct {
 	*metrics.Connections
-	*recent.Meter
+	meter *recent.Meter
+}
+
+func (o connectionObserver) ClientLeft(c server.ClosedConnection) {
+	o.meter.ClientLeft(c)
+	if c.HTTP && c.Err != nil {
+		o.HTTPHandshakeFailed()
+	}
 }
 
 func (i *Instance) connectionObserver() server.Observer {
