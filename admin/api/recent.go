@@ -69,7 +69,7 @@ func (a *API) review(within scope.Scope, now time.Time) recent.Report {
 	v.Facts, v.Gaps = append([]recent.Fact{}, slots.Facts(v.From)...), slots.Gaps(a.nodeIDs(), v.From, v.To)
 	v.readHistory()
 	v.addInterruptions()
-	v.addNodesDown()
+	v.addNodesDown(slots)
 	v.addExpiries()
 	v.addForcedReleases()
 	v.addDeadlocks()

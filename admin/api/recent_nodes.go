@@ -103,11 +103,12 @@ func (v *review) wasPlanned(t history.Term) bool {
 	})
 }
 
-// addNodesDown adds one fact for each node that was down.
-func (v *review) addNodesDown() {
+// addNodesDown adds one fact for each node that was down, except for a planned restart.
+func (v *review) addNodesDown(slots recent.Slots) {
 	byNode := map[string][]history.Event{}
 	for _, e := range v.eventsOf(events.NodeDown) {
-		if v.isCredible(&e) {
+		isPlanned := wasStopped(&e, slots) && e.Held < recent.MaxRestart.Milliseconds()
+		if !isPlanned && v.isCredible(&e) {
 			byNode[e.Client] = append(byNode[e.Client], e)
 		}
 	}
@@ -120,6 +121,9 @@ func (v *review) addNodesDown() {
 		}
 		f.Headline = "Node " + id + " went down" + recent.Repeatedly(len(list))
 		f.Detail = fmt.Sprintf("For %s, it was %s.", length, last.Text)
+		if wasStopped(&last, slots) {
+			f.Detail += " It had been stopped on purpose."
+		}
 		isRestart := func(e history.Event) bool { return e.Client == id && e.At/1000 >= f.From }
 		switch {
 		case last.Ongoing:
@@ -130,6 +134,11 @@ func (v *review) addNodesDown() {
 		f.LinkTo("Show the history", "history", "kind", "outage,leader,node")
 		v.Facts = append(v.Facts, f)
 	}
+}
+
+// wasStopped reports whether a node was down because an admin had drained it or shut it down.
+func wasStopped(down *history.Event, slots recent.Slots) bool {
+	return strings.HasSuffix(down.Text, node.ErrDraining.Error()) || slots.WasShutDown(down.Client, down.At/1000)
 }
 
 // isCredible reports whether a node was really down. A node that is cut off records all others as unreachable, although one

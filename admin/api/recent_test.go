@@ -155,3 +155,27 @@ func TestLongWaitIsRememberedWithItsCause(t *testing.T) {
 		w.wantFacts("", "web waited 50 s for stock, because reindex held")
 	})
 }
+
+func TestPlannedRestartIsAFactOnlyIfTheNodeStaysAway(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		var vitals recent.Store
+		(*w.api.Memory.Tables)[recent.TableName] = &vitals
+		record := func(kind events.Kind, id string) {
+			time.Sleep(time.Second)
+			w.api.Events.Add(events.Event{Kind: kind, Holder: lock.Holder{Name: id}, Text: recent.UnreachableFrom + "a"})
+		}
+		for _, id := range []string{"b", "c"} {
+			now := time.Now().UnixMilli()
+			vitals.Add(recent.Slot{Node: id, From: now, To: now, ShutDown: true})
+			record(events.NodeDown, id)
+		}
+		record(events.NodeUp, "b")
+		time.Sleep(time.Minute)
+		w.wantFacts("")
+		record(events.NodeDown, "b")
+		record(events.NodeUp, "b")
+		time.Sleep(recent.MaxRestart)
+		w.wantFacts("", "It had been stopped on purpose. It isn't back yet.", "Node b went down. For 1 s")
+	})
+}

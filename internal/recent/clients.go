@@ -50,7 +50,7 @@ var distrustErrors = []string{
 // Failure counts the connections of one client that failed in the same way.
 type Failure struct {
 	Client string             `json:"client"` // as it claims; empty if it didn't get that far
-	Host   string             `json:"host"`   // empty for the clients beyond slotClients
+	Host   string             `json:"host"`   // empty for the clients beyond slotFailures
 	HTTP   bool               `json:"http,omitempty"`
 	Reason server.CloseReason `json:"reason"`
 	Error  string             `json:"error,omitempty"`
@@ -99,8 +99,8 @@ func (f *Failure) who() string {
 	switch {
 	case f.Host == "":
 		return "other clients"
-	case f.Client != "":
-		return f.Client
+	case f.Client != "": // anybody can claim a name, so it must not read like a part of the sentence
+		return fmt.Sprintf("%q at %s", f.Client, f.Host)
 	case f.HTTP:
 		return "an HTTP client at " + f.Host
 	}

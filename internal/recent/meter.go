@@ -18,8 +18,11 @@ import (
 )
 
 const (
-	// slotClients is how many clients a slot names for its failures, and for its open connections.
+	// slotClients is how many clients a slot names for its open connections.
 	slotClients = 8
+	// A slot names slotFailures kinds of failures. One host gets hostFailures of them, so that a stranger can't hide the others.
+	slotFailures = 12
+	hostFailures = 6
 	// maxError is how many bytes of a handshake's error are kept.
 	maxError = 200
 	// tickTime is how often a Meter checks that the process runs.
@@ -64,7 +67,10 @@ func (m *Meter) ClientLeft(c server.ClosedConnection) {
 	defer m.mu.Unlock()
 	isSame := func(other Failure) bool { return other.id() == f.id() }
 	list := m.slot.Failures
-	if len(list) >= slotClients && !slices.ContainsFunc(list, isSame) {
+	if countFrom(f.Host, list) >= hostFailures && !slices.ContainsFunc(list, isSame) {
+		f.Client, f.Error = "", ""
+	}
+	if len(list) >= slotFailures && !slices.ContainsFunc(list, isSame) {
 		f.Client, f.Host, f.Error = "", "", ""
 	}
 	if i := slices.IndexFunc(list, isSame); i >= 0 {
@@ -72,6 +78,15 @@ func (m *Meter) ClientLeft(c server.ClosedConnection) {
 		return
 	}
 	m.slot.Failures = append(list, f)
+}
+
+func countFrom(host string, list []Failure) (n int) {
+	for i := range list {
+		if list[i].Host == host {
+			n++
+		}
+	}
+	return n
 }
 
 // ErrorText returns the error of a handshake without the addresses, which differ for each attempt.

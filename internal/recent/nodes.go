@@ -19,6 +19,11 @@ const (
 	minStall = 2 * time.Second
 	// maxDelay is how long the leader may need to get a node's measurements. Shorter gaps aren't reported.
 	maxDelay = 25 * time.Second
+
+	// MaxRestart is how long a node may be away on purpose without being listed. That is enough for a reboot.
+	MaxRestart = 5 * time.Minute
+	// noticedWithin is how close to the announcement of a shutdown the other nodes miss a node.
+	noticedWithin = 15 * time.Second
 )
 
 // measure is one of a slot's timings. Times below floor are never slow, and those from ceiling on always are.
@@ -183,17 +188,27 @@ func (all Slots) stalls() []Fact {
 	return []Fact{f}
 }
 
-// Gaps returns for each of the nodes from when to when its slots are missing in a range.
+// WasShutDown reports whether a node that went missing at some time had announced that.
+func (all Slots) WasShutDown(node string, at int64) bool {
+	return slices.ContainsFunc(all.of(node), func(s *Slot) bool {
+		return s.ShutDown && max(at-s.To, s.To-at) <= noticedWithin.Milliseconds()
+	})
+}
+
+// Gaps returns for each of the nodes from when to when its slots are missing in a range. A planned restart is no gap.
 func (all Slots) Gaps(nodes []string, from, to int64) []Gap {
 	gaps := []Gap{}
 	for _, node := range nodes {
 		var missing Fact
-		known := from
+		known, allowed := from, maxDelay
 		for _, s := range append(all.of(node), &Slot{From: to, To: to}) {
-			if s.From-known > maxDelay.Milliseconds() {
+			if s.From-known > allowed.Milliseconds() {
 				missing.Cover(known, s.From)
 			}
-			known = max(known, s.To)
+			known, allowed = max(known, s.To), maxDelay
+			if s.ShutDown {
+				allowed = MaxRestart
+			}
 		}
 		if missing.To != 0 {
 			gaps = append(gaps, Gap{missing.From, missing.To, "Records of the disk and the connections of " + nodeName(node) + " are missing."})

@@ -59,7 +59,7 @@ func TestEachIncidentIsOneFactTenMinutesLater(t *testing.T) {
 			b.Stall, b.Resumed = 6*time.Second, b.To
 		},
 		"from 40 to 240 for leaky": func(i int, a, b *Slot) { a.Open["leaky"], b.Open["leaky"] = 20*(i+1), 20*(i+1) },
-		"invalid client token: 60 attempts by old failed on node b": func(_ int, _, b *Slot) {
+		`invalid client token: 60 attempts by "old" at 10.0.0.6 failed on node b`: func(_ int, _, b *Slot) {
 			b.Failures = []Failure{{Client: "old", Host: "10.0.0.6", Reason: server.ClosedAuth, Count: 10, From: b.From, To: b.To}}
 		},
 		"an HTTP client at 10.0.0.7 failed on node b. The client probably rejected": func(_ int, _, b *Slot) {
@@ -126,8 +126,31 @@ func TestFloodIsCountedInBoundedSlotsThatSurviveCopying(t *testing.T) {
 		for _, f := range slots.Failures() {
 			total += f.Count
 		}
-		if len(slots) != 360 || total != 1000 || len(slots.Failures()) > 2*slotClients+1 || slots.Peaks()["pod app"].Count != 3 {
+		if len(slots) != 360 || total != 1000 || len(slots.Failures()) > 2*slotFailures+1 || slots.Peaks()["pod app"].Count != 3 {
 			t.Errorf("got %d slots, %d failures in %d rows, and the peaks %v", len(slots), total, len(slots.Failures()), slots.Peaks())
 		}
 	})
+}
+
+func TestStrangerWithManyNamesDoesNotHideAnotherHost(t *testing.T) {
+	var meter Meter
+	reject := func(name, address string) {
+		meter.ClientLeft(server.ClosedConnection{Connection: server.Connection{Name: name, Address: address}, Reason: server.ClosedAuth})
+	}
+	for i := range 1000 {
+		reject(fmt.Sprint("name", i), "stranger:1")
+	}
+	reject("billing", "pod:1")
+	if got := meter.take().Failures; len(got) > slotFailures || got[len(got)-1].Client != "billing" {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestPlannedRestartIsNoGap(t *testing.T) {
+	all := Slots{{Node: "b", From: start, To: start, ShutDown: true}}
+	for away, want := range map[time.Duration]int{time.Minute: 0, MaxRestart + time.Second: 1} {
+		if got := all.Gaps([]string{"b"}, start, start+away.Milliseconds()); len(got) != want {
+			t.Errorf("after %v, got %+v", away, got)
+		}
+	}
 }

@@ -19,6 +19,8 @@ type Slot struct {
 	Resumed  int64          `json:"resumed,omitempty"`
 	Failures []Failure      `json:"failures,omitempty"`
 	Open     map[string]int `json:"open,omitempty"` // the connections at its end, of the clients that had the most
+	// ShutDown marks a slot without a length, at which the node announced that it stops on purpose.
+	ShutDown bool `json:"shut_down,omitempty"`
 
 	stamp int64
 }

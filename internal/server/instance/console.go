@@ -247,6 +247,7 @@ func (c *console) serveCommands(ctx context.Context, i *Instance, addr string) {
 	handler.Handle("GET /metrics", access.Require(access.Metrics, i.telemetry.Metrics()))
 	handler.Handle("GET /debug/pprof/goroutine", access.Require(access.Admin, pprof.Handler("goroutine")))
 	handler.Handle("GET "+support.Path, access.Require(access.Admin, support.Handler(i.config.Load)))
+	handler.Handle("POST /api/v1"+noticePath, access.Require(access.Admin, http.HandlerFunc(i.receiveShutdownNotice)))
 	serve := func(ln net.Listener) {
 		c.running.Go(func() {
 			if err := c.forward.Serve(ln, handler); err != nil {

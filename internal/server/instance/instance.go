@@ -96,6 +96,7 @@ type Instance struct {
 	events    *events.Recorder
 	console   *console
 	notifier  notifier
+	failed    atomic.Bool
 	config    atomic.Pointer[config.Config]
 
 	catchUp     *catchup.CatchUp // nil outside a cluster
@@ -223,6 +224,7 @@ func (i *Instance) Close(ctx context.Context) error {
 	i.stopCatchUp()
 	i.notifier.stop()
 	i.stopBoard()
+	i.announceShutdown(ctx)
 	err := i.node.Close(ctx)
 	i.stopWatching(ctx)
 	return err

@@ -75,13 +75,18 @@ func TestRollingRestartKeepsLocks(t *testing.T) {
 	t.Parallel()
 	c := clitest.StartCluster(t, 3, 0)
 	token := c.Acquire("k", clitest.LongLease)
+	var logs strings.Builder
 	for _, n := range c.Nodes {
 		c.StopCleanly(n)
 		if !c.IsHeld("k") {
 			t.Fatalf("k is not held after %s was stopped", n.ID)
 		}
+		logs.WriteString(c.Serving().Log())
 		n.Start()
 		n.AwaitReady()
+	}
+	if !strings.Contains(logs.String(), "member announced its shutdown") { // a busy machine may lose a single notice
+		t.Error("no leader learned that a restart was planned")
 	}
 	if r := clitest.Run(t, c.Env(), "release", "k", clitest.Decimal(token)); r.Code != exitcode.OK {
 		t.Errorf("release: %v", r)

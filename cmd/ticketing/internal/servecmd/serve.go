@@ -180,6 +180,7 @@ func (s *serving) run(ctx context.Context) (restart bool, err error) {
 			return !s.stopRequested(), err
 		case err := <-s.server.Served():
 			s.log.Error("server failed; shutting down", "error", err)
+			s.server.SetFailed()
 			drain(s.log, s.server, s.received, nil)
 			a, ok := clusterAdvice(s.server.Node, err)
 			if !ok {
