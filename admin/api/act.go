@@ -359,10 +359,7 @@ func (a *API) closeConnection(w http.ResponseWriter, r *http.Request) error {
 	}
 	return a.do(w, r, "close-connection", body, func(context.Context) error {
 		if !a.Connections.CloseConnection(id) {
-			return &answer.Problem{
-				Status: http.StatusNotFound, Code: answer.NotFound, Message: "connection not found",
-				Hint: "It is already closed.",
-			}
+			return connectionNotFound()
 		}
 		return nil
 	})

@@ -34,7 +34,10 @@ func (a *API) client(w http.ResponseWriter, r *http.Request) error {
 	now := time.Now()
 	f := clientForm{Name: name, Tokens: []string{}, Addresses: []string{}, Waiting: []longWaitForm{}}
 	connected := map[string]bool{} // the addresses of its connections; locks don't contain the name of the client token
-	all := a.allConnections(r, name)
+	all, err := a.requestedConnections(r, connectionFilter{client: name})
+	if err != nil {
+		return err
+	}
 	f.Connections, f.Nodes = all.Open, withoutClients(all.Nodes)
 	for _, c := range all.Open {
 		isShared := c.HTTP && name != c.Token // a proxy sends the requests of several clients over one connection

@@ -3,8 +3,10 @@ package api
 import (
 	"context"
 	"net/http"
+	"net/url"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/node"
@@ -35,9 +37,9 @@ func TestClientsHaveTheirLocksAndTheConnectionsOfAllNodes(t *testing.T) {
 
 	var all, own ConnectionList
 	var one clientForm
-	w.get("/connections", &all)
-	w.get("/connections?local=1", &own)
-	w.get("/client?name=web", &one)
+	w.get("/connections?all_nodes=1", &all)
+	w.get("/connections?all_nodes=1&local=1", &own)
+	w.get("/client?name=web&all_nodes=1", &one)
 	if all.Total != 136 || len(all.Open) != 2 || own.Total != 1 || len(one.Connections) != 2 {
 		t.Errorf("got %+v, locally %+v, and for the client %+v", all, own, one.Connections)
 	}
@@ -45,9 +47,9 @@ func TestClientsHaveTheirLocksAndTheConnectionsOfAllNodes(t *testing.T) {
 
 func TestConnectionsOfANodeThatCannotBeAskedAreUnknown(t *testing.T) {
 	w := newLeaderWorld(t)
-	for answer, want := range map[string]string{"": "connection refused", `{"open": []}`: "older version"} {
-		w.other = answer
-		for _, path := range []string{"/connections", "/clients", "/client?name=web"} {
+	for want, err := range map[string]error{"deadline": context.DeadlineExceeded, "older version": rejectedWith(http.StatusBadRequest)} {
+		w.api.Ask = func(context.Context, replica.Member, string, url.Values, any) error { return err }
+		for _, path := range []string{"/connections?all_nodes=1", "/clients", "/client?name=web&all_nodes=1"} {
 			var got struct{ Nodes []nodeConnections }
 			w.get(path, &got)
 			if len(got.Nodes) != 2 || got.Nodes[0].Error != "" || !strings.Contains(got.Nodes[1].Error, want) {
@@ -70,4 +72,52 @@ func TestLeaderClosesAFollowersConnection(t *testing.T) {
 	if closed != http.StatusOK || outdated != http.StatusNotFound || sent != "n2/actions/close-connection"+body || len(w.conns.closed) > 0 {
 		t.Errorf("got %d and %d, sent %q, and closed %v here", closed, outdated, sent, w.conns.closed)
 	}
+}
+
+// rejectedWith is the error of package forward for an HTTP status.
+type rejectedWith int
+
+func (rejectedWith) Error() string     { return "rejected" }
+func (r rejectedWith) HTTPStatus() int { return int(r) }
+
+func TestClosingAFollowersConnectionTwiceIsNotFound(t *testing.T) {
+	w := newLeaderWorld(t)
+	w.api.Post = func(context.Context, replica.Member, string, []byte) error { return rejectedWith(http.StatusNotFound) }
+	if status, _ := w.act("close-connection", `{"connection":"4-OTHER","reason":"a leak"}`); status != http.StatusNotFound {
+		t.Errorf("got %d", status)
+	}
+}
+
+func TestConnectionsAreThoseOfOneNodeByDefault(t *testing.T) {
+	w := newLeaderWorld(t)
+	var list, counts ConnectionList
+	var one clientForm
+	w.get("/connections", &list)
+	w.get("/client?name=web", &one)
+	if list.Total != 1 || list.Limit != w.api.connectionLimit() || len(one.Connections) != 1 || len(w.requests) > 0 {
+		t.Errorf("got %+v and %+v, after the requests %q", list, one.Connections, w.requests)
+	}
+	w.get("/connections?counts_only=1", &counts)
+	if len(counts.Open) > 0 || counts.Nodes[0].Clients["web"] != 1 {
+		t.Errorf("got %+v, want only the counts", counts)
+	}
+}
+
+func TestFrozenNodeDelaysTheClientsOnlyBriefly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newLeaderWorld(t)
+		w.api.Ask = func(ctx context.Context, _ replica.Member, _ string, _ url.Values, _ any) error {
+			select {
+			case <-ctx.Done():
+			case <-time.After(time.Minute):
+			}
+			return context.DeadlineExceeded
+		}
+		began := time.Now()
+		w.wantFacts("")
+		w.get("/clients", new(clientList))
+		if took := time.Since(began); took > connectionsTime {
+			t.Errorf("the answers took %v", took)
+		}
+	})
 }

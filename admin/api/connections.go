@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"net/url"
 	"slices"
@@ -78,22 +79,55 @@ func (a *API) connectionLimit() int {
 	return a.Connections.Stats().Limit
 }
 
+// connectionFilter narrows the two lists of a ConnectionList, but not its counts.
+type connectionFilter struct {
+	client     string
+	countsOnly bool
+}
+
+func (f connectionFilter) matches(c *server.Connection) bool {
+	if f.countsOnly {
+		return false
+	}
+	return f.client == "" || f.client == c.Client || isClient(lock.Holder{Name: c.Name, Addr: c.Address}, f.client)
+}
+
 func (a *API) connections(w http.ResponseWriter, r *http.Request) error {
-	f := a.allConnections(r, r.URL.Query().Get("client"))
-	answer.JSON(w, f)
+	query := r.URL.Query()
+	countsOnly, err := boolParameter(query, "counts_only")
+	if err != nil {
+		return err
+	}
+	list, err := a.requestedConnections(r, connectionFilter{query.Get("client"), countsOnly})
+	if err != nil {
+		return err
+	}
+	answer.JSON(w, list)
 	return nil
 }
 
-// allConnections returns the connections of all nodes, or with local=1 of this one. A client's name narrows the two lists.
-func (a *API) allConnections(r *http.Request, client string) ConnectionList {
-	f := a.ownConnections(client)
+// requestedConnections asks the other nodes only with all_nodes=1, because existing programs expect the figures of one node.
+func (a *API) requestedConnections(r *http.Request, filter connectionFilter) (ConnectionList, error) {
+	allNodes, err := boolParameter(r.URL.Query(), "all_nodes")
+	if err != nil {
+		return ConnectionList{}, err
+	}
+	if allNodes {
+		return a.allConnections(r, filter), nil
+	}
+	return a.ownConnections(filter), nil
+}
+
+// allConnections returns the connections of all nodes, or with local=1 of this one.
+func (a *API) allConnections(r *http.Request, filter connectionFilter) ConnectionList {
+	f := a.ownConnections(filter)
 	ctx, cancel := context.WithTimeout(r.Context(), connectionsTime)
 	defer cancel()
 	others := a.nodesToAsk(r)
 	lists := make([]ConnectionList, len(others))
 	var asking sync.WaitGroup
 	for i := range others {
-		asking.Go(func() { lists[i] = a.askForConnections(ctx, &others[i], client) })
+		asking.Go(func() { lists[i] = a.askForConnections(ctx, &others[i], filter) })
 	}
 	asking.Wait()
 
@@ -116,21 +150,19 @@ func (a *API) nodesToAsk(r *http.Request) []replica.MemberState {
 	return slices.DeleteFunc(a.Node.Members(), func(m replica.MemberState) bool { return m.ID == st.ID })
 }
 
-// ownConnections lists the newest connections if there are too many.
-func (a *API) ownConnections(client string) ConnectionList {
-	matches := func(c *server.Connection) bool {
-		return client == "" || client == c.Client || isClient(lock.Holder{Name: c.Name, Addr: c.Address}, client)
-	}
+// ownConnections lists all connections of one client, and otherwise the newest openRows.
+func (a *API) ownConnections(filter connectionFilter) ConnectionList {
 	open, self, now := a.Connections.OpenConnections(), a.Node.State().ID, time.Now()
 	f := ConnectionList{Open: []connectionForm{}, Total: len(open), Limit: a.connectionLimit(), Ended: []endedForm{}}
 	f.Nodes = []nodeConnections{{ID: self, Open: f.Total, Limit: f.Limit, Clients: recent.CountByClient(open, openRows)}}
 	for _, c := range slices.Backward(open) {
-		if len(f.Open) < openRows && matches(&c) {
+		hasRoom := len(f.Open) < openRows || filter.client != ""
+		if hasRoom && filter.matches(&c) {
 			f.Open = append(f.Open, a.connectionOf(&c, self, now))
 		}
 	}
 	for _, e := range a.Connections.ClosedConnections() {
-		if !matches(&e.Connection) {
+		if !filter.matches(&e.Connection) {
 			continue
 		}
 		c := a.connectionOf(&e.Connection, self, now)
@@ -141,31 +173,41 @@ func (a *API) ownConnections(client string) ConnectionList {
 }
 
 // askForConnections returns another node's list, or one that only says why that is unknown.
-func (a *API) askForConnections(ctx context.Context, m *replica.MemberState, client string) ConnectionList {
+func (a *API) askForConnections(ctx context.Context, m *replica.MemberState, filter connectionFilter) ConnectionList {
 	unknown := func(why string) ConnectionList {
 		return ConnectionList{Nodes: []nodeConnections{{ID: m.ID, Error: why}}}
 	}
 	if m.Health == replica.Unreachable {
 		return unknown("it is unreachable")
 	}
-	query := url.Values{}
-	if client != "" {
-		query.Set("client", client)
+	query := url.Values{"client": {filter.client}}
+	if filter.countsOnly {
+		query.Set("counts_only", "1")
 	}
 	var list ConnectionList
 	err := a.Ask(ctx, m.Member, "/connections", query, &list)
 	switch {
+	case hasStatus(err, http.StatusBadRequest): // it doesn't know the parameters
+		return unknown("it runs an older version")
 	case err != nil:
 		return unknown("the request to it failed (" + err.Error() + ")")
-	case len(list.Nodes) == 0:
-		return unknown("it runs an older version")
 	}
 	return list
 }
 
+// hasStatus reports whether another node has rejected Ask or Post with an HTTP status.
+func hasStatus(err error, status int) bool {
+	var rejected interface{ HTTPStatus() int }
+	return errors.As(err, &rejected) && rejected.HTTPStatus() == status
+}
+
+func connectionNotFound() error {
+	return &answer.Problem{Status: http.StatusNotFound, Code: answer.NotFound, Message: "connection not found", Hint: "It is already closed."}
+}
+
 // closeElsewhere has another node close one of its connections. It returns notFound if no node lists that.
 func (a *API) closeElsewhere(w http.ResponseWriter, r *http.Request, body *action, notFound error) error {
-	open := a.allConnections(r, "").Open
+	open := a.allConnections(r, connectionFilter{}).Open
 	for _, m := range a.nodesToAsk(r) {
 		hasIt := slices.ContainsFunc(open, func(c connectionForm) bool { return c.Node == m.ID && isSameRun(c.ID, body.Connection) })
 		if !hasIt {
@@ -176,6 +218,9 @@ func (a *API) closeElsewhere(w http.ResponseWriter, r *http.Request, body *actio
 			defer cancel()
 			request, _ := json.Marshal(map[string]string{"connection": body.Connection, "reason": body.Reason}) // strings can be encoded
 			err := a.Post(ctx, m.Member, "/actions/close-connection", request)
+			if hasStatus(err, http.StatusNotFound) {
+				return connectionNotFound()
+			}
 			if err != nil {
 				return &answer.Problem{
 					Status: http.StatusBadGateway, Code: answer.Unknown, Message: "node " + m.ID + " didn't confirm the action: " + err.Error(),

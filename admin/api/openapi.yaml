@@ -719,6 +719,13 @@ paths:
             maxLength: 128
           description: >-
             the client's name with or without [PID], the name of its client token, or its address without the port
+        - name: all_nodes
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to include the connections of the other nodes"
         - name: local
           in: query
           required: false
@@ -1056,7 +1063,7 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /connections:
     get:
-      summary: "List the open and recently closed client connections of all nodes"
+      summary: "List open and recently closed client connections"
       x-role: viewer
       x-node: leader
       parameters:
@@ -1066,6 +1073,20 @@ paths:
           schema:
             type: string
           description: "lists only the connections of this client, named as for GET /client; the counts include all"
+        - name: all_nodes
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to include the connections of the other nodes"
+        - name: counts_only
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to leave both lists empty"
         - name: local
           in: query
           required: false
@@ -4675,7 +4696,7 @@ components:
           items: {$ref: "#/components/schemas/ClosedConnection"}
         nodes:
           type: array
-          description: "open_total and limit are their sums"
+          description: "the answering node, or with all_nodes=1 each node; open_total and limit are their sums"
           items: {$ref: "#/components/schemas/NodeConnections"}
     NodeConnections:
       type: object

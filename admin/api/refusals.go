@@ -28,7 +28,7 @@ var refusalTexts = map[string]struct{ name, effect, hint, topic string }{
 	},
 	limits.HTTPConnections: {
 		"HTTP connection limit", "new connections or waiters were refused",
-		"Raise http.max_connections on all nodes, or find the client that has too many: ticketing connections list", explain.Connections,
+		"Raise http.max_connections on all nodes, or find the client that has too many: ticketing connections list --all-nodes", explain.Connections,
 	},
 	limits.Acquires: {
 		"acquires limit", "acquires failed as busy", hintSlowCommits, explain.Refusals,

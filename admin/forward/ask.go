@@ -3,7 +3,6 @@ package forward
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -19,6 +18,16 @@ const maxAnswer = 48 << 20
 
 // memberKey is the context key of the node to dial.
 type memberKey struct{}
+
+// statusError is the HTTP status with which another node has rejected a request.
+type statusError int
+
+func (e statusError) Error() string {
+	return fmt.Sprintf("status %d %s", int(e), http.StatusText(int(e)))
+}
+
+// HTTPStatus lets callers tell the reasons apart.
+func (e statusError) HTTPStatus() int { return int(e) }
 
 // Ask sends a GET request of the API to another node and decodes its own answer. This node has the
 // role admin there, by its certificate.
@@ -61,7 +70,7 @@ func (f *Forwarder) send(ctx context.Context, to replica.Member, method, path st
 	if res.StatusCode != http.StatusOK {
 		// A stranger's cookie can cause a refusal. Unless it is read, each would cost a new stream and its handshake.
 		_, _ = io.CopyN(io.Discard, res.Body, maxBody)
-		return errors.New("status " + res.Status)
+		return statusError(res.StatusCode)
 	}
 	if err := safedecode.Records.ReadJSON(res.Body, maxAnswer, into); err != nil {
 		return fmt.Errorf("invalid response: %w", err)

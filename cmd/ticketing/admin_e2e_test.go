@@ -30,6 +30,7 @@ func TestCommandsNeedOnlyTheConfiguration(t *testing.T) {
 		{"locks release k --token " + token, "released", exitcode.OK},
 		{"locks show k", "not held", exitcode.OK},
 		{"connections list", "0 connections", exitcode.OK},
+		{"connections list --all-nodes", "PORT  NODE", exitcode.OK},
 		{"connections close 99-x", "", exitcode.Refused},
 		{"members list", "single server", exitcode.OK},
 		{"drain", "out of service", exitcode.OK},

@@ -1,8 +1,9 @@
 // The connections on the page Clients.
+import { useEffect, useState } from '../vendor/hooks.mjs';
 import { html, ClientLink, Name, Badge, Empty } from './ui.js';
 import { useAction } from './dialog.js';
 import { bytes, count, duration, hostOf, keyText, programOf, times, whoText } from './format.js';
-import { answered } from './parts/data.js';
+import { answered, useApi } from './parts/data.js';
 import { PartHeading } from './parts/heading.js';
 import { table } from './parts/table.js';
 import { hasRole, overview } from './state.js';
@@ -28,6 +29,23 @@ const reasons = {
   idle: 'idle on a full server',
   http_finished: 'idle, or not kept alive',
 };
+
+/**
+ * Polls a route for the connections of all nodes. A leader before 0.7.0 can list only its own.
+ * @template {'/connections' | '/client'} Route
+ * @param {Route} route
+ * @param {Record<string, string>} query
+ * @param {number} every milliseconds
+ */
+export function useAllNodes(route, query, every) {
+  const [hasOlderLeader, setOlderLeader] = useState(false);
+  const answer = useApi(route, hasOlderLeader ? query : { ...query, all_nodes: '1' }, every);
+  const isUnknown = answer.problem?.message === 'unknown parameter: "all_nodes"';
+  useEffect(() => {
+    if (isUnknown) setOlderLeader(true);
+  }, [isUnknown]);
+  return isUnknown ? { ...answer, problem: null } : answer;
+}
 
 /** @param {string} reason */
 export const reasonText = (reason) => reasons[reason] ?? `protocol error: ${reason}`;

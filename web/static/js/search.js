@@ -1,6 +1,7 @@
 // What a search finds beside the active keys.
 import { useEffect, useState } from '../vendor/hooks.mjs';
 import { html, Key, Name, Result, Who } from './ui.js';
+import { useAllNodes } from './connections.js';
 import { count, duration, programOf } from './format.js';
 import { href } from './state.js';
 import { useApi } from './parts/data.js';
@@ -42,7 +43,7 @@ function foundTrace({ id, key, token = '', run, in_memory }) {
  * @param {{q: string, past: Api.Search['programs']}} props
  */
 function Clients({ q, past }) {
-  const { data } = useApi('/connections', {}, 10000);
+  const { data } = useAllNodes('/connections', {}, 10000);
   const connected = data
     ? [...data.open, ...data.closed].flatMap((c) => [c.client, c.client_token]).filter((name) => name.includes(q))
     : [];

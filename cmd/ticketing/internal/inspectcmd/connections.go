@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/url"
 	"strings"
 	"text/tabwriter"
 
@@ -20,30 +21,45 @@ func newConnections(p *cli.Program) *cobra.Command {
 }
 
 func newConnectionsList(p *cli.Program) *cobra.Command {
-	return admincli.Command(p, &cobra.Command{
+	var allNodes bool
+	cmd := admincli.Command(p, &cobra.Command{
 		Use:   "list",
 		Short: "List open client connections, newest first",
 		Args:  cli.ExactArgs(),
 	}, func(ctx context.Context, c *admincli.Call) error {
+		query := url.Values{}
+		if allNodes {
+			query.Set("all_nodes", "1")
+		}
 		var list api.ConnectionList
-		if err := c.Get(ctx, "/connections", nil, &list); err != nil {
+		if err := c.Get(ctx, "/connections", query, &list); err != nil {
 			return err
 		}
-		return c.Show(list, connectionsText(&list))
+		return c.Show(list, connectionsText(&list, allNodes))
 	})
+	cmd.Flags().BoolVar(&allNodes, "all-nodes", false, "include the followers, and show each connection's port and node")
+	return cmd
 }
 
-func connectionsText(c *api.ConnectionList) string {
+func connectionsText(c *api.ConnectionList, allNodes bool) string {
 	var b strings.Builder
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "ID\tCLIENT\tADDRESS\tTLS\tSTATE\tOPEN FOR\tPENDING\tPORT\tNODE")
+	endRow := func(port, node string) {
+		if allNodes {
+			fmt.Fprintf(t, "\t%s\t%s", port, node)
+		}
+		fmt.Fprintln(t)
+	}
+	fmt.Fprint(t, "ID\tCLIENT\tADDRESS\tTLS\tSTATE\tOPEN FOR\tPENDING")
+	endRow("PORT", "NODE")
 	for _, o := range c.Open {
 		port := "lock"
 		if o.HTTP {
 			port = "http"
 		}
-		fmt.Fprintf(t, "%s\t%s\t%s\t%t\t%s\t%s\t%d\t%s\t%s\n", cli.Printable(o.ID), view.Shortened(cli.Printable(cmp.Or(o.Client, "-")), view.MaxClient),
-			cli.Printable(o.Address), o.TLS, cli.Printable(o.State), view.Measured(o.Age), o.Pending, port, cli.Printable(cmp.Or(o.Node, "-")))
+		fmt.Fprintf(t, "%s\t%s\t%s\t%t\t%s\t%s\t%d", cli.Printable(o.ID), view.Shortened(cli.Printable(cmp.Or(o.Client, "-")), view.MaxClient),
+			cli.Printable(o.Address), o.TLS, cli.Printable(o.State), view.Measured(o.Age), o.Pending)
+		endRow(port, cli.Printable(cmp.Or(o.Node, "-")))
 	}
 	t.Flush()
 	fmt.Fprintf(&b, "\n%d of %d connections, the limit is %d", len(c.Open), c.Total, c.Limit)

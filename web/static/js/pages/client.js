@@ -4,16 +4,16 @@ import { count, duration, keyText } from '../format.js';
 import { timed } from '../feed-rows.js';
 import { back, feed, currentPage } from '../state.js';
 import { useKeys } from '../keyboard.js';
-import { answered, useApi, useNoFeed } from '../parts/data.js';
+import { answered, useNoFeed } from '../parts/data.js';
 import { table } from '../parts/table.js';
 import { Timeline, timelineRange } from '../timeline.js';
 import { ReleaseAllButton } from '../release.js';
 import { mayOperate } from '../team.js';
-import { Open, UnknownNodes } from '../connections.js';
+import { Open, UnknownNodes, useAllNodes } from '../connections.js';
 
 export function ClientPage() {
   const name = currentPage().query.get('name') ?? '';
-  const answer = useApi('/client', { name }, 2000);
+  const answer = useAllNodes('/client', { name }, 2000);
   const [dialog, openDialog] = useAction(answer.reload);
   useNoFeed();
   useKeys({
