@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"net"
 	"slices"
 	"strings"
 	"testing"
@@ -110,7 +111,10 @@ func TestFloodIsCountedInBoundedSlotsThatSurviveCopying(t *testing.T) {
 			meter.ClientLeft(server.ClosedConnection{Connection: c, Reason: server.ClosedTLS, Err: io.EOF, At: time.Now()})
 			meter.ClientLeft(server.ClosedConnection{Connection: c, Reason: server.ClosedByClient, At: time.Now()})
 		}
-		time.Sleep(SlotTime + time.Second)
+		time.Sleep(3*SlotTime + time.Second)
+		if kept := max(len(own.slots), len(own.known)); kept > int(Kept/SlotTime)+1 {
+			t.Errorf("the store has kept %d slots", kept)
+		}
 
 		for after, more := int64(0), true; more; {
 			var rows any
@@ -152,5 +156,12 @@ func TestPlannedRestartIsNoGap(t *testing.T) {
 		if got := all.Gaps([]string{"b"}, start, start+away.Milliseconds()); len(got) != want {
 			t.Errorf("after %v, got %+v", away, got)
 		}
+	}
+}
+
+func TestErrorsOfAllAttemptsReadTheSame(t *testing.T) {
+	err := &net.OpError{Op: "read", Addr: &net.TCPAddr{Port: 4711}, Err: io.ErrClosedPipe}
+	if got := ErrorText(err); got != io.ErrClosedPipe.Error() {
+		t.Errorf("got %q, want no address", got)
 	}
 }
