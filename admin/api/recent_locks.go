@@ -41,7 +41,11 @@ func clientsOf(list []history.Event) string {
 
 // addEvents adds a fact with a link that lists its events in History, and opens one of them.
 func (v *review) addEvents(f recent.Fact, opened *history.Event) {
-	f.LinkTo("Show the history", "history", "kind", string(opened.Topic()), "id", opened.ID())
+	topics := string(opened.Topic())
+	if opened.Kind == events.Forced { // only the action has the admin's name and reason
+		topics += "," + string(history.TopicAction)
+	}
+	f.LinkTo("Show the history", "history", "kind", topics, "id", opened.ID())
 	v.Facts = append(v.Facts, f)
 }
 

@@ -12,10 +12,11 @@ import (
 )
 
 const (
-	// maxPatternFacts is how many changes of key patterns get a fact of their own. One more has the rest.
-	maxPatternFacts = 5
-	// maxChangeLines is how many changes a fact describes.
+	// maxPatternFacts is how many changes of key patterns get a fact of their own. One more has the older ones.
+	maxPatternFacts = 15
+	// maxChangeLines is how many programs a fact describes, and maxLineChanges how many changes of each.
 	maxChangeLines = 3
+	maxLineChanges = 3
 	// minSlowdown is how long holds or waits must be slower to be a fact. A busy machine causes shorter slowdowns.
 	minSlowdown = 30 * time.Second
 	// changeSlack is how far apart the times of two changes may be that have one cause.
@@ -63,18 +64,30 @@ func changeFacts(changes []requests.Change, slowServer []requests.Span) (facts [
 		return slices.ContainsFunc(slowServer, func(s requests.Span) bool { return liesWithin(c.Span, s) })
 	}
 
-	var further []requests.Change
+	type incident struct {
+		main  requests.Change
+		group []requests.Change
+	}
+	var incidents []incident
 	for _, group := range groupChanges(changes) {
 		main := slices.IndexFunc(group, func(c requests.Change) bool {
 			isLasting := c.To-c.From >= minSlowdown.Milliseconds()
 			return c.Kind == "failed" || changeHeadlines[c.Kind] != "" && isLasting && !isSideEffect(c)
 		})
-		switch {
-		case main < 0:
-		case len(facts) == maxPatternFacts:
-			further = append(further, group[main])
-		default:
-			facts = append(facts, changeFact(group[main], group, isSideEffect(group[main])))
+		if main >= 0 {
+			incidents = append(incidents, incident{group[main], group})
+		}
+	}
+	slices.SortStableFunc(incidents, func(x, y incident) int {
+		return cmp.Or(cmp.Compare(y.main.To, x.main.To), cmp.Compare(y.main.From, x.main.From))
+	})
+
+	var further []requests.Change
+	for _, in := range incidents {
+		if len(facts) < maxPatternFacts {
+			facts = append(facts, changeFact(in.main, in.group, isSideEffect(in.main)))
+		} else {
+			further = append(further, in.main)
 		}
 	}
 	if len(further) > 0 {
@@ -120,19 +133,58 @@ func changeFact(main requests.Change, group []requests.Change, isSideEffect bool
 		return f
 	}
 
-	var text, last string
-	for _, c := range group[:min(len(group), maxChangeLines)] {
-		if who := cmp.Or(c.Client, c.Program); who != last {
-			text += "\n" + who + ":"
-			last = who
-		}
-		text += " " + c.Text
-		if c.Holder != "" {
-			text += " The holder was mostly " + c.Holder + "."
+	var victims, others []string
+	for _, changes := range byProgram(group) {
+		first := changes[0]
+		isVictim := first.Kind != "rate" && !isHolder(first.Program, group)
+		if isVictim {
+			victims = append(victims, programLine(changes))
+		} else {
+			others = append(others, programLine(changes))
 		}
 	}
-	f.Detail = strings.TrimSpace(text)
+	f.Detail = strings.Join(slices.Concat(victims, others), "\n")
 	return f
+}
+
+// byProgram returns the changes of each of a group's first programs.
+func byProgram(group []requests.Change) (programs [][]requests.Change) {
+	for _, c := range group {
+		at := slices.IndexFunc(programs, func(changes []requests.Change) bool { return changes[0].Program == c.Program })
+		if at < 0 {
+			at, programs = len(programs), append(programs, nil)
+		}
+		programs[at] = append(programs[at], c)
+	}
+	return programs[:min(len(programs), maxChangeLines)]
+}
+
+// isHolder reports whether a program's locks made any of a group's requests fail.
+func isHolder(program string, group []requests.Change) bool {
+	return slices.ContainsFunc(group, func(c requests.Change) bool {
+		return c.Holder == program || requests.Program(c.Holder) == program
+	})
+}
+
+// programLine describes the changes of one program. Their figures cover all its clients, so a client is never the subject.
+func programLine(changes []requests.Change) string {
+	named := changes[0].Program
+	line := named + ":"
+	for _, c := range changes[:min(len(changes), maxLineChanges)] {
+		line += " " + c.Text
+		if c.Client != "" && c.Client != named {
+			line += " This mostly affected " + c.Client + "."
+			named = c.Client
+		}
+		switch c.Holder {
+		case "":
+		case c.Client:
+			line += " The holder was mostly the same client."
+		default:
+			line += " The holder was mostly " + c.Holder + "."
+		}
+	}
+	return line
 }
 
 func furtherChanges(changes []requests.Change) recent.Fact {

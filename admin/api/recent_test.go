@@ -60,6 +60,23 @@ func TestExpiriesAreOneFactFor15Minutes(t *testing.T) {
 	})
 }
 
+func TestAForcedReleaseLinksToTheAdminsAction(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.api.Events.Add(events.Event{Kind: events.Forced, Key: "import/1", Token: 1})
+		w.api.Events.Add(events.Event{Kind: events.Action, Text: "force-release, done: cleanup"})
+		time.Sleep(time.Minute)
+		got := w.wantFacts("", "An admin released 1 lock by force")
+
+		toList := strings.NewReplacer("history", "/activity", "&id=forced-1", "") // the ID only selects the opened entry
+		var linked Activity
+		w.get(toList.Replace(got.Facts[0].Link.Page), &linked)
+		if len(linked.Entries) != 2 {
+			t.Errorf("got %+v, want the lost lock and the action", linked.Entries)
+		}
+	})
+}
+
 func TestOnlyUnplannedLeaderChangesAreFacts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
