@@ -151,17 +151,22 @@ func slowDisk(all, slow, slowCommits Slots) Fact {
 	wasLeader := slices.ContainsFunc(slow, func(s *Slot) bool { return s.Commits.Count > 0 })
 	switch {
 	case len(meanwhile) > 0:
-		f.Detail += " Every acquire and release had to wait for a commit of " + commits.figures(meanwhile, all) + "."
+		f.Detail += " " + commitText(meanwhile, all)
 	case !wasLeader:
 		f.Detail += " It was a follower, which delays locks only if the majority needs it."
 	}
 	return f
 }
 
+// commitText describes single commits. The request counts show longer times, because they include the wait for the previous commit.
+func commitText(slow, all Slots) string {
+	return "A single commit took " + commits.figures(slow, all) + ". Every acquire and release waits for its own commit, and for any earlier ones."
+}
+
 func slowReplication(all, slow Slots) Fact {
 	last := slow[len(slow)-1]
 	f := slow.fact("commits", "Commits were slow on "+nodeName(last.Node))
-	f.Detail = "Every acquire and release waited " + commits.figures(slow, all) + ". No slow disk was recorded, so check the CPU load"
+	f.Detail = commitText(slow, all) + " No slow disk was recorded, so check the CPU load"
 	if last.Node != "" {
 		f.Detail += " and the network between the nodes"
 	}

@@ -55,6 +55,9 @@ func TestEachIncidentIsOneFactTenMinutesLater(t *testing.T) {
 		"It was a follower":           func(_ int, _, b *Slot) { b.Syncs = steady(60, 156*ms) },
 		"and up to 9 s":               func(_ int, _, b *Slot) { b.Syncs = steady(1, 9*time.Second) },
 		"Commits were slow on node a": func(_ int, a, _ *Slot) { a.Commits = steady(50, 200*ms) },
+		"A single commit took about 170 ms": func(_ int, a, _ *Slot) {
+			a.Syncs, a.Commits = steady(60, 156*ms), steady(60, 170*ms)
+		},
 		"node b stood still 6 times": func(_ int, _, b *Slot) {
 			b.Syncs.add(steady(1, 6*time.Second))
 			b.Stall, b.Resumed = 6*time.Second, b.To

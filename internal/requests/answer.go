@@ -96,6 +96,7 @@ type Change struct {
 	Count     int64  `json:"count"` // of the failures, holds, etc.
 
 	// Each is set only if it explains most of the change. Holder is a client, or else a program.
+	// The figures in Text are those of the whole program, even if Client is set.
 	Key    string `json:"key,omitempty"`
 	Client string `json:"client,omitempty"`
 	Holder string `json:"holder,omitempty"`

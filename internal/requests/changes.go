@@ -282,7 +282,7 @@ func (f *finding) text() string {
 	}
 	switch f.figure {
 	case commitFigure:
-		return slower("The server's commits")
+		return slower("Committing a grant, including the wait for earlier commits,")
 	case holdFigure:
 		return slower("Holds")
 	case waitFigure:

@@ -104,3 +104,11 @@ func TestAFewShortHoldsAreNoBaseline(t *testing.T) {
 		t.Errorf("%d of %d steady programs have a lasting change", alarms, programs)
 	}
 }
+
+func TestSlowCommitsSayThatTheyIncludeWaiting(t *testing.T) {
+	f := finding{figure: commitFigure, episode: episode{ratio: ratio{272e3, 1}, usual: 4e3}}
+	want := "Committing a grant, including the wait for earlier commits, took 272 ms on average, up from 4 ms."
+	if got := f.text(); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -85,6 +85,7 @@ func TestWhoCausedTheWaitingAnHourAgo(t *testing.T) {
 	w.await(namesIn(".blame") + " === 'api-0 checkout,api-1 <b>restock,api-2 billing,Cooldowns,Other holders'")
 	w.click(".blame a[href*='pattern=mail']")
 	w.await(namesIn(".blame") + " === 'Cooldowns'")
+	w.await(blameSentence + "?.includes('of the waiting on all keys')")
 }
 
 func TestKeyPageShowsUtilizationAndPercentiles(t *testing.T) {

@@ -73,7 +73,10 @@ func printChanges(b *strings.Builder, changes []requests.Change, pattern string)
 		}
 		subject, text := "all keys", c.Text
 		if c.Pattern != "" {
-			subject = c.Pattern + ", " + cmp.Or(c.Client, c.Program)
+			subject = c.Pattern + ", " + c.Program
+		}
+		if c.Client != "" && c.Client != c.Program {
+			text += " This mostly affected " + c.Client + "."
 		}
 		if c.Key != "" && c.Key != c.Pattern {
 			text += " Key: " + c.Key + "."

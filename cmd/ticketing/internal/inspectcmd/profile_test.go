@@ -97,3 +97,11 @@ func TestProfileNamesTheGapsOfAPatternWithoutRequests(t *testing.T) {
 		t.Errorf("got %q", text)
 	}
 }
+
+func TestProfileAttributesAChangeToTheWholeProgram(t *testing.T) {
+	var b strings.Builder
+	printChanges(&b, []requests.Change{{Pattern: "order:*", Program: "web-* shop", Client: "web-1 shop", Text: "80 failed."}}, "")
+	if want := "order:*, web-* shop\n    80 failed. This mostly affected web-1 shop.\n"; !strings.HasSuffix(b.String(), want) {
+		t.Errorf("got %q, want %q", b.String(), want)
+	}
+}

@@ -33,11 +33,12 @@ function grouped(changes, step) {
 
 /** @param {{of: Api.RequestChange}} props */
 function Sentence({ of: { kind, text, pattern, program, client, key, holder } }) {
-  const who = program && html`<b>${programName(client ?? program)}</b>${': '}`;
+  const who = program && html`<b>${programName(program)}</b>${': '}`;
+  const affected = client && client !== program && html`${' This mostly affected '}<b>${programName(client)}</b>.`;
   const where = key && key !== pattern && html`${' Key: '}<${Key} of=${key} whole />.`;
   const behind = holder && html`${' Held by '}<b>${programName(holder)}</b>.`;
   const hint = kind === 'commit' && ' Check the nodes’ disks, CPU and network.';
-  return html`<p class=${tones[kind] ?? 'warn'}>${who}${text}${where}${behind}${hint}</p>`;
+  return html`<p class=${tones[kind] ?? 'warn'}>${who}${text}${affected}${where}${behind}${hint}</p>`;
 }
 
 /** @param {{of: Api.RequestChange[]}} props */

@@ -31,10 +31,10 @@ function program(name) {
   return space < 0 ? command : html`${command} on <${Name} of=${name.slice(0, space)} whole />`;
 }
 
-/** @param {Api.TopCause} top */
-function sentence(top) {
+/** @param {Api.TopCause} top @param {string} whole what its share is a part of */
+function sentence(top, whole) {
   const keys = top.pattern ? html`<b><${Key} of=${top.pattern} link=${false} whole /></b>` : 'many different keys';
-  const caused = html`caused <b>${percent(top.share)}</b> of all waiting`;
+  const caused = html`caused <b>${percent(top.share)}</b> of ${whole}`;
   if (top.cause !== 'holder') return html`<b>${otherCauses[top.cause]}</b> ${caused}, for ${keys}.`;
 
   const average = top.mean_hold_ms ? ` for ${span(top.mean_hold_ms)} on average` : '';
@@ -66,6 +66,8 @@ export function Waiting({ of: profile, pattern }) {
   const top = profile.causes ? causes[0] : profile.top; // a leader before 0.7.0 has only that
   if (!top) return null;
 
+  const whole = pattern ? 'the waiting on all keys' : 'all waiting';
+  const shareName = pattern ? 'Share (all keys)' : 'Share';
   const list = table({
     label: 'Causes of waiting',
     rows,
@@ -74,13 +76,13 @@ export function Waiting({ of: profile, pattern }) {
       { name: 'Pattern', kind: 'name', cell: patternLink },
       { name: 'Who waited', from: 'desktop', cell: waitersText },
       { name: 'Waiting', kind: 'num', cell: (row) => span(row.wait_ms), help: 'The time of all its waiters together' },
-      { name: 'Share', kind: 'num', from: 'tablet', cell: (row) => percent(row.share) },
+      { name: shareName, kind: 'num', from: 'tablet', cell: (row) => percent(row.share) },
     ],
   });
   const known = period({ from: Math.max(profile.from, profile.known_since), to: profile.to });
   return html`<section class="card flush blame">
     <header><h2>Who caused the waiting</h2><span class="muted">${known}, without standbys</span></header>
-    <p class="sentence">${sentence(top)}</p>
+    <p class="sentence">${sentence(top, whole)}</p>
     ${rows.length > 0 && list}${more}
   </section>`;
 }

@@ -179,7 +179,12 @@ function Outages({ of = [] }) {
 function chartsOf(values, inRange) {
   const acquires = [
     { label: 'granted', values: inRange(values.granted), metric: 'ticketing_acquires_total' },
-    { label: 'timed out', values: inRange(values.timeout), metric: 'ticketing_acquires_total', colour: '--warn' },
+    {
+      label: 'failed try or timeout',
+      values: inRange(values.timeout),
+      metric: 'ticketing_acquires_total',
+      colour: '--warn',
+    },
     { label: 'busy', values: inRange(values.busy), metric: 'ticketing_acquires_total', colour: '--bad' },
   ];
   const waits = [
