@@ -54,7 +54,7 @@ func TestCoolingKeyHasNoHolderAndDoesNotExpire(t *testing.T) {
 		w.acquire(c, "k", 2*time.Minute)
 		time.Sleep(time.Minute)
 		got := w.wantTimeline("granted", "expired", "granted").Events
-		if h := got[0].CooldownAfter; h == nil || got[0].Holder != nil || h.Token != "100" || got[1].Cooldown != 120_000 {
+		if h := got[0].CooldownAfter; h == nil || got[0].Holder != nil || h.Token != "100" || got[1].Cooldown != 120_000 || got[1].Lease != 60_000 {
 			t.Errorf("got %+v, behind %+v", got, h)
 		}
 	})

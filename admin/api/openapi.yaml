@@ -3569,6 +3569,12 @@ components:
           description: >-
             the ID of the pile-up that this wait belongs to. With group=1, the event that ends the resulting grant also
             has this ID
+        pile_up_wait_ms:
+          type: integer
+          description: "with `pile_up_id` on the end of a grant: how long its client had waited"
+        lease_ms:
+          type: integer
+          description: "with `expired`: the length of the lease, if it is still known"
         ongoing:
           type: boolean
           description: "an outage, a deadlock or a node's absence has not ended"

@@ -48,6 +48,9 @@ type TimelineEvent struct {
 	Ongoing  bool               `json:"ongoing,omitempty"`
 	Late     *history.Late      `json:"late,omitempty"`
 	Tries    *history.Tries     `json:"tries,omitempty"`
+
+	Lease      int64 `json:"lease_ms,omitempty"`        // of an expired grant
+	PileUpWait int64 `json:"pile_up_wait_ms,omitempty"` // of the end of a grant whose wait a pile-up replaces
 }
 
 // Gap is a time for which the history may lack something, in Unix ms.
@@ -267,6 +270,9 @@ func timelineOf(list []history.Event, now time.Time) []TimelineEvent {
 		if e.Token != 0 {
 			f.Token = decimal(e.Token)
 		}
+		if e.Kind == events.Expired {
+			f.Lease = e.Lease
+		}
 		f.setHolder(e)
 		f.setPileUp(e)
 		if e.Outage != nil {
@@ -300,7 +306,7 @@ func (f *TimelineEvent) setPileUp(e *history.Event) {
 	case e.Kind == history.KindPileUp:
 		f.PileUp = &PileUp{Waiters: p.Waiters, Timeouts: p.Timeouts, Longest: p.Longest, Listed: p.Listed, From: p.Began / 1000}
 	default:
-		f.PileUpID = p.ID
+		f.PileUpID, f.PileUpWait = p.ID, p.OwnWait
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 const (
 	// followedMax is how many unfinished waits are remembered at least.
 	followedMax = 16384
-	// longAttempt is how long a loop of timeouts must last for another entry beyond the limits. Each attempt would fill the log.
+	// longAttempt is how long an acquire must have waited before its timeout to count as a part of a longer wait.
 	longAttempt = time.Minute
 	// comparedMax limits the search among the attempts of one client.
 	comparedMax = 8
@@ -40,7 +40,7 @@ func (f *follower) add(e *Event, kept bool, counted *counter) {
 	a := attempt{began: e.began(), ended: e.At, timedOut: e.Kind == events.Timeout, cause: e.Cause, kept: kept, counter: counted}
 	var at meeting
 	switch {
-	case a.timedOut:
+	case e.isLongTimeout():
 		at = meeting{waiter{e.Key, e.Client, e.Address}, a.ended / retryPause}
 	case e.leftClaimOpen():
 		at = meeting{waiter{key: e.Key, client: e.Client}, a.began / retryPause}

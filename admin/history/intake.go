@@ -169,8 +169,7 @@ func (s *Store) takeWait(k *key, e *Event) fate {
 
 	// A search must find each program that waited, and a query joins only the attempts that are kept.
 	program := crowdProgram{who, events.Program(e.Client)}
-	loops := e.Kind == events.Timeout && e.Waited < longAttempt.Milliseconds()
-	wanted := c.kept < listedMax || !in.now.programs[program] || continuesKept && !loops
+	wanted := c.kept < listedMax || !in.now.programs[program] || continuesKept
 	kept := in.now.admit(e.Key, waitRoom, false)
 	if !kept && wanted && in.now.listed < listedMinuteMax {
 		in.now.listed++

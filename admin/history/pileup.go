@@ -45,6 +45,7 @@ type PileUp struct {
 	Listed   int   // the waiters that were kept
 	Longest  int64 // ms
 	Began    int64 // Unix time in µs at which the first wait began
+	OwnWait  int64 // only with the end of a grant: how long its client had waited, in ms
 }
 
 // culprit is what the waits of a pile-up have in common. Without a token, their times must also be close.

@@ -101,6 +101,21 @@ func TestAPileUpIsOneEntryWithExactCounts(t *testing.T) {
 	}
 }
 
+func TestAHoldKeepsItsOwnWaitInAPileUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := locks{Store: New(mib)}
+		l.holdLong()
+		l.drain(0, 5)
+		token := l.grantAfter("shop/stock", "last", 3*time.Second, heldBy("reindex", 1, 3*time.Second))
+		time.Sleep(time.Second)
+		l.end(events.Released, "shop/stock", "last", token, time.Second)
+		got := l.Timeline(Query{Key: "shop/stock", Limit: 1, View: View{Group: true}}).Events[0]
+		if got.Kind != events.Released || got.PileUp.OwnWait != 3000 {
+			t.Errorf("got %+v in %+v", got, got.PileUp)
+		}
+	})
+}
+
 func TestAPileUpOutlastsItsLeaderAndARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		first, second := locks{Store: New(mib)}, startWith(t, nil)
@@ -169,7 +184,7 @@ func TestAttemptsCountAsOneWaiter(t *testing.T) {
 	}
 }
 
-func TestAClientThatTimesOutInALoopIsOneWaiter(t *testing.T) {
+func TestShortTimeoutsAreSeparateWaits(t *testing.T) {
 	for _, waiters := range []int{29, 300} {
 		synctest.Test(t, func(t *testing.T) {
 			l := locks{Store: New(16 * mib), token: 1}
@@ -180,7 +195,7 @@ func TestAClientThatTimesOutInALoopIsOneWaiter(t *testing.T) {
 					l.timeoutAfter("k", name(i), 2*time.Second, heldBy("backup", 1, 2*time.Second))
 				}
 			}
-			wantTexts(t, groupedActivity(l.Store), fmt.Sprintf("backup held k for at least 2 s, and %d waited", waiters))
+			wantTexts(t, groupedActivity(l.Store), fmt.Sprintf("backup held k for at least 2 s, and clients waited %d times", 90*waiters))
 
 			time.Sleep(time.Second)
 			l.end(events.Released, "k", "backup", 1, 181*time.Second)
@@ -188,8 +203,8 @@ func TestAClientThatTimesOutInALoopIsOneWaiter(t *testing.T) {
 				l.grantAfter("k", name(i), time.Second, heldBy("backup", 1, time.Second))
 			}
 			all := groupedActivity(l.Store)
-			wantTexts(t, all, fmt.Sprintf("backup held k for 3 min 1 s, and %d waited", waiters))
-			if p := all.Events[0].PileUp; p.Timeouts != 0 || p.Longest/1000 != 181 || len(l.log.byTime) > 6*listedMax {
+			wantTexts(t, all, fmt.Sprintf("backup held k for 3 min 1 s, and clients waited %d times", 91*waiters))
+			if p := all.Events[0].PileUp; p.Timeouts != 90*waiters || p.Longest != 2000 || len(l.log.byTime) > 6*listedMax {
 				t.Errorf("got %+v from %d stored events", p, len(l.log.byTime))
 			}
 		})
@@ -488,11 +503,11 @@ func TestFormat2KeepsItsGuessButHasNoCause(t *testing.T) {
 
 func TestWaitsOfFormat2AreFoundByTheirHolder(t *testing.T) {
 	const record = `{"format":2,"history":{"began":5,"events":[
-{"at":30000000,"kind":"timeout","key":"k","client":"web","waited":2000,"behind":{"token":7,"client":"cron"}},
-{"at":32000000,"kind":"timeout","key":"k","client":"web","waited":2000}]}}`
+{"at":300000000,"kind":"timeout","key":"k","client":"web","waited":240000,"behind":{"token":7,"client":"cron"}},
+{"at":302000000,"kind":"timeout","key":"k","client":"web","waited":2000}]}}`
 	synctest.Test(t, func(t *testing.T) {
 		got := startWith(t, zipped(record)).Activity(ActivityQuery{To: ago(0), Text: "cron", Limit: 10}).Events
-		if len(got) != 1 || got[0].Waited != 4000 || got[0].Cause != nil {
+		if len(got) != 1 || got[0].Waited != 242_000 || got[0].Cause != nil {
 			t.Errorf("got %+v, want both attempts as one wait without a cause", got)
 		}
 	})

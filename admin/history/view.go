@@ -170,7 +170,9 @@ func grouped(all, piles []Event, inRange, matches func(*Event) bool) []Event {
 			hasMatch[e.PileUp] = matches(e)
 		}
 		if e := &all[i]; e.PileUp != nil && e.Kind == events.Granted {
-			ofGrant[e.Token] = e.PileUp
+			own := *e.PileUp
+			own.OwnWait = e.Waited
+			ofGrant[e.Token] = &own
 		}
 	}
 	all = slices.DeleteFunc(all, func(e Event) bool { return e.PileUp != nil || e.Tally != nil || !inRange(&e) || !matches(&e) })

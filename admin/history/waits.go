@@ -63,12 +63,10 @@ func (e *Event) repeats(timeout int64) bool {
 	return pause >= -retryOverlap && pause <= retryPause
 }
 
-// continues reports whether this acquire is the next attempt of a wait that timed out. After a short timeout, an ordinary grant is
-// more likely another request of a busy client, and must not hide that the first one failed.
-func (e *Event) continues(timeout *Event) bool {
-	isOrdinaryGrant := e.Kind == events.Granted && e.logged == 0
-	wasShort := timeout.Waited < longAttempt.Milliseconds()
-	return e.repeats(timeout.At) && !(isOrdinaryGrant && wasShort)
+// isLongTimeout reports whether the client's next acquire can continue this wait. After a short timeout, that is more likely
+// another request of a busy client, and must not hide that the first one failed. A standby's timeout is never a failure.
+func (e *Event) isLongTimeout() bool {
+	return e.Kind == events.Timeout && (e.Standby || e.Waited >= longAttempt.Milliseconds())
 }
 
 // lastAttempts removes the attempts of a claim whose wait continued, such as on another connection. The cause of the last
@@ -99,7 +97,7 @@ func lastAttempts(all []Event) []Event {
 	return result
 }
 
-// joined combines repeated timeouts of a client into one wait. A client that waits without a limit
+// joined combines repeated long timeouts of a client into one wait. A client that waits without a limit
 // acquires again every four minutes. The list must be sorted, the newest first.
 func joined(all []Event) []Event {
 	open := map[waiter][]int{} // the indexes in result of the waits that can have an earlier attempt
@@ -114,8 +112,8 @@ func joined(all []Event) []Event {
 		who := waiter{e.Key, e.Client, e.Address}
 		later := slices.DeleteFunc(open[who], func(i int) bool { return result[i].began()-e.At > retryPause })
 		at := -1
-		if e.Kind == events.Timeout {
-			at = slices.IndexFunc(later, func(i int) bool { return result[i].continues(&e) })
+		if e.isLongTimeout() {
+			at = slices.IndexFunc(later, func(i int) bool { return result[i].repeats(e.At) })
 		}
 		if at < 0 {
 			open[who] = append(later, len(result))
