@@ -88,7 +88,7 @@ func TestWhoCausedTheWaitingAnHourAgo(t *testing.T) {
 	w.await(blameSentence + "?.includes('of the waiting on all keys')")
 }
 
-func TestKeyPageShowsUtilizationAndPercentiles(t *testing.T) {
+func TestKeyPageLeadsToItsContention(t *testing.T) {
 	s, tokens := startSingle(t)
 	holder := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: "api-0 checkout[7]"})
 	ticket := acquire(t, holder, "stock/42", time.Minute)
@@ -96,11 +96,10 @@ func TestKeyPageShowsUtilizationAndPercentiles(t *testing.T) {
 	w := openTab(t)
 	w.signIn(s, tokens["viewer"])
 	w.to("/key?key=stock/42")
-	w.await("document.querySelector('.key-use .large')?.textContent === '100\\u00a0%' && document.querySelector('.key-use a')")
+	w.await(`/waiting [\d.]+\ss/.test(document.querySelector('[data-waiter]')?.textContent)`)
 	ticket.Close()
 	<-next
-	w.await("[...document.querySelectorAll('.key-use td:first-child')].map((td) => td.textContent).join() === 'Wait,Hold'")
-	w.click(".key-use a")
+	w.click(".timeline a[href^='#/contention']")
 	w.await(blameSentence + "?.startsWith('checkout on api-0 caused ') && " + namesIn(".busiest") + " === 'stock/42'")
 
 	t.Log("one click leads from a program to its pods, and to the holder that made their tries fail")

@@ -1,7 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { pastEvent } from '../static/js/history/entry.js';
-import { axisOf, barsOf, futureOf, lanesOf, mostLanes, spansOf, turnAt } from '../static/js/lanes/layout.js';
+import {
+  axisOf,
+  barsOf,
+  futureOf,
+  labelsThatFit,
+  lanesOf,
+  mostLanes,
+  rangeAround,
+  spansOf,
+  turnAt,
+} from '../static/js/lanes/layout.js';
 import { mostTurns, Recording } from '../static/js/lanes/recording.js';
 import { frozen, scenesOf, stateLife } from '../static/js/lanes/scene.js';
 
@@ -308,4 +318,14 @@ test('a range has the lanes of the clients that still hold or wait, and not of t
     lanes(recording, 102500, 103000).map((lane) => lane.name),
     ['web[1]', 'web[2]'],
   );
+});
+
+test('a fitted range includes the first wait or hold, and the last event', () => {
+  const around = (...events) => [rangeAround(events).from, rangeAround(events).to];
+  assert.deepEqual(around(event('released', 9000, { held_for_ms: 500 })), [7500, 10000]);
+  assert.deepEqual(around(event('not_current', 60000), event('granted', 20000, { waited_ms: 10000 })), [5000, 65000]);
+});
+
+test('a label gives way only to an earlier one that is shown', () => {
+  assert.deepEqual(labelsThatFit([300, 240, 180], 100), [true, false, true]);
 });

@@ -75,7 +75,7 @@ export const unlimited = 2 ** 32 - 1;
 /** @param {number} [slots] */
 export function modeOf(slots) {
   if (!slots) return 'exclusive';
-  return slots === unlimited ? 'shared' : `${count(slots)} slots`;
+  return slots === unlimited ? 'shared' : `1 of ${count(slots)} slots`;
 }
 
 /**

@@ -4,6 +4,7 @@ import { duration, keyText } from './format.js';
 import { modeOf } from './outcome.js';
 import { isEnd, rowsOf } from './past.js';
 import { currentPage, href } from './state.js';
+import { PatternLink } from './contention/pattern-link.js';
 import { WaitChart } from './history/chart.js';
 import { rememberClicked } from './history/chosen.js';
 import { Gap, Gaps, ListEnd, Omitted } from './history/gaps.js';
@@ -82,7 +83,8 @@ export function TimelineList({ of: timeline, held = [], tools, children }) {
       ${rows.length === 0 ? html`<${Empty} title=${nothing} />` : html`<${Rows} of=${rows} ofClient=${!key} />`}
       <${ListEnd} paged=${paged} from=${from} known=${known} failuresKnown=${now - data.failures_complete_since_ms} />`;
   });
-  const links = html`<a href=${href('/traces', { key })}>Traces</a>
+  const links = html`<${PatternLink} of=${key} />
+    <a href=${href('/traces', { key })}>Traces</a>
     <a href=${href('/history', { key, kind: 'live', since: '' })}>Every event</a>`;
   return html`<section class="card flush timeline">
     <header><h2>Timeline</h2>${tools}</header>
@@ -168,6 +170,7 @@ function subjectCell({ first, last, overlapped }, ofClient) {
   const { released_by: releaser } = last;
   const lateHolder = overlapped && keyText(overlapped.client || overlapped.address);
   const note = first.note ?? last.note;
+  const piledFor = first.pile_up_wait_ms && `${duration(first.pile_up_wait_ms)} `;
   const tone = first.waited_ms >= longWait && !first.standby ? '' : 'muted';
   return html`${ofClient ? html`<${Key} of=${first.key} />` : actor}
     ${first.waited_ms > 0 && html`<div class="waited detail ${tone}">waited ${waitText(first)}</div>`}
@@ -175,7 +178,7 @@ function subjectCell({ first, last, overlapped }, ofClient) {
     ${last.source && html`<div class="muted detail">acquired in <code>${keyText(last.source)}</code></div>`}
     <${Lateness} of=${last.late} />
     ${lateHolder && html`<div class="detail overlapped">may have overlapped with ${lateHolder}</div>`}
-    ${first.pile_up_id && html`<div class="piled muted detail">waited in a pile-up</div>`}
+    ${first.pile_up_id && html`<div class="piled detail">waited ${piledFor}in a pile-up</div>`}
     ${note && html`<div class="muted detail"><${Name} of=${note} /></div>`}
     ${
       releaser &&
@@ -198,6 +201,6 @@ function resultCell({ first, last, held }) {
   if (first.tries) return html`<span class="kind warn tried">${triesText(first.tries.count)}</span>`;
   const result = held ? html`<${Badge} kind="accent">holds it</${Badge}>` : html`<${Result} of=${last} />`;
   return html`${result}
-    ${last.slots && html` <span class="muted detail">${modeOf(last.slots)}</span>`}
+    ${last.slots && html` <div class="muted detail">${modeOf(last.slots)}</div>`}
     ${last.cooldown_ms && html`<div class="muted cooled">cooldown <span>${duration(last.cooldown_ms)}</span></div>`}`;
 }

@@ -140,6 +140,7 @@ function factsOf(event, acquire) {
     ['Result', event.outcome && !event.outage && html`<${Result} of=${event} /> ${resultOf(event).means}`],
     ['Mode', event.slots && modeOf(event.slots)],
     ['Note', acquire.note && html`<${Name} of=${acquire.note} whole />`],
+    ['Lease', event.lease_ms && duration(event.lease_ms)],
     ['Renewed', event.renewals > 0 && times(event.renewals)],
     ['Cooldown', event.cooldown_ms && duration(event.cooldown_ms)],
     [tokenName(event), event.token && html`<span class="mono">${event.token}</span>`],

@@ -9,6 +9,7 @@ import { chosenRange, presets, rangeNames, rangeParams } from '../parts/range.js
 import { RangePicker } from '../parts/range-picker.js';
 import { Time } from '../parts/time.js';
 import { TimelineChart } from '../timeline.js';
+import { rangeAround } from './layout.js';
 import { Picture } from './picture.js';
 import { serverTime } from './record.js';
 import { frozen, scenesOf } from './scene.js';
@@ -60,6 +61,18 @@ function closeUpOf(idle) {
   return ['1m', '5m'].find((name) => idle < closeUps[name].ms) ?? '';
 }
 
+/**
+ * Returns the range to show without a close-up. Unless the user has chosen one, it is fitted to the events of an unused key.
+ * @param {import('../timeline.js').Loaded} timeline @param {Api.Key | null} state
+ */
+function wholeRange({ range, events, paged }, state) {
+  const hasRange = Object.keys(chosenRange(currentPage().query)).length > 0;
+  const knowsAllEvents = events.length > 0 && !paged.next && state?.queue_total === 0;
+  if (hasRange || !knowsAllEvents) return range;
+  const fitted = rangeAround(events);
+  return fitted.to - fitted.from <= longestLanes ? fitted : range;
+}
+
 /** @param {string} last */
 function showCloseUp(last) {
   const { path, query } = currentPage();
@@ -77,7 +90,9 @@ function showCloseUp(last) {
 export function LanesCard({ recording, state, timeline, idle }) {
   const closeUp = closeUpOf(idle);
   const now = serverTime();
-  const range = closeUp ? { since: closeUp, from: now - closeUps[closeUp].ms, to: now, at: 0 } : timeline.range;
+  const range = closeUp
+    ? { since: closeUp, from: now - closeUps[closeUp].ms, to: now, at: 0 }
+    : wholeRange(timeline, state);
   const buttons = Object.entries(closeUps).map(
     ([name, { label }]) =>
       html`<button type="button" aria-pressed=${name === closeUp} onClick=${() => showCloseUp(name)}>${label}</button>`,
@@ -130,7 +145,7 @@ function Lanes({ recording, state, range, listed }) {
       <//>
     </div>
     <footer>
-      <${Legend} hasGap=${hasGap} />${range.since && pause}
+      <${Legend} hasGap=${hasGap} />${(range.since || paused) && pause}
       <${Caveats} recording=${recording} state=${state} scene=${scene} stored=${stored} />
     </footer>`;
 }
@@ -176,8 +191,10 @@ function Legend({ hasGap }) {
     ['lease', 'rest of the lease'],
     ['renewal', 'renewed'],
     ['refused', 'gave up or rejected'],
+    ['tries', 'failed tries'],
     ['expired', 'expired'],
     ['forced', 'released by force'],
+    ['downtime', 'outage'],
     ...(hasGap ? ofGaps : []),
   ];
   return html`<ul class="legend muted">${items.map(([name, text]) => html`<li><i class=${name}></i>${text}</li>`)}</ul>`;

@@ -1,4 +1,5 @@
 // Sorts the turns of a recording into lanes, and turns times into pixels. No side effects.
+import { startOf } from '../history/entry.js';
 import { hostOf, programOf } from '../format.js';
 
 /** @typedef {import('./recording.js').Turn} Turn */
@@ -193,4 +194,23 @@ export function axisOf({ from, to, width }) {
 export function futureOf(past, leaseSeconds) {
   const withMargin = [...leaseSeconds].map((seconds) => 1100 * seconds);
   return Math.max(past / 5, ...withMargin.filter((needed) => needed <= past));
+}
+
+/** Returns a range that shows some events whole, with a margin. @param {Api.PastEvent[]} events at least one */
+export function rangeAround(events) {
+  const first = Math.min(...events.map((event) => Math.min(startOf(event), event.at_ms - event.held_for_ms)));
+  const last = Math.max(...events.map((event) => event.at_ms));
+  const margin = Math.max(1000, (last - first) / 10);
+  return { since: '', from: first - margin, to: last + margin, at: 0 };
+}
+
+/** Says which labels to show, so that none covers an earlier one. @param {number[]} centers @param {number} width of each */
+export function labelsThatFit(centers, width) {
+  /** @type {number[]} */
+  const shown = [];
+  return centers.map((center) => {
+    const fits = shown.every((other) => Math.abs(center - other) >= width);
+    if (fits) shown.push(center);
+    return fits;
+  });
 }

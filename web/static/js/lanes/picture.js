@@ -6,7 +6,7 @@ import { currentPage } from '../state.js';
 import { fixedParams } from '../parts/range.js';
 import { setPageRange } from '../parts/range-picker.js';
 import { LaneName, Track } from './lane.js';
-import { axisOf, barsOf, timeOf, turnAt, xOf } from './layout.js';
+import { axisOf, barsOf, labelsThatFit, timeOf, turnAt, xOf } from './layout.js';
 import { openTurn, turnText } from './turn.js';
 
 /** @typedef {import('./layout.js').Lane} Lane */
@@ -178,10 +178,19 @@ function Ground({ scene: { now, at, gaps, outages, overlaps }, scale }) {
   const times = axisOf(scale);
   const labelOf = (/** @type {Span} */ [left, right]) =>
     Math.max(bandMargin, Math.min((left + right) / 2, scale.width - bandMargin));
-  const bandLabels = [...barsOf(scale, outages), ...barsOf(scale, overlaps)].map(labelOf);
-  /** @param {string} name @param {Span} bar @param {string} text */
-  const band = (name, bar, text) =>
-    html`<b class=${name} style=${across(bar)}><span style=${{ left: `${labelOf(bar) - bar[0]}px` }}>${text}</span></b>`;
+  const marked = [
+    ...barsOf(scale, overlaps).map((bar) => ({ name: 'overlapping', bar, text: 'possible overlap' })),
+    ...outages.flatMap(([from, to]) =>
+      barsOf(scale, [[from, to]]).map((bar) => ({ name: 'outage', bar, text: `outage, ${duration(to - from)}` })),
+    ),
+  ];
+  const bandLabels = marked.map(({ bar }) => labelOf(bar));
+  const hasRoom = labelsThatFit(bandLabels, 2 * bandMargin);
+  const bands = marked.map(({ name, bar, text }, i) => {
+    const label = html`<span style=${{ left: `${bandLabels[i] - bar[0]}px` }}>${text}</span>`;
+    return html`<b class=${name} style=${across(bar)}>${hasRoom[i] && label}</b>`;
+  });
+  bands.reverse(); // overlaps are drawn over outages
   const ticks = axisLabels(times).map((text, i) => {
     const x = xOf(scale, times[i]);
     const isFree = bandLabels.every((label) => Math.abs(x - label) >= bandMargin + labelMargin);
@@ -189,13 +198,9 @@ function Ground({ scene: { now, at, gaps, outages, overlaps }, scale }) {
       isFree && x >= labelMargin && x <= scale.width - labelMargin && Math.abs(x - present) >= 1.6 * labelMargin;
     return html`<b key=${times[i]} class="tick" style=${{ left: `${x}px` }}>${fits && html`<span>${text}</span>`}</b>`;
   });
-  const bands = outages.flatMap((outage) =>
-    barsOf(scale, [outage]).map((bar) => band('outage', bar, `outage, ${duration(outage[1] - outage[0])}`)),
-  );
   return html`
     ${barsOf(scale, gaps).map((bar) => html`<b class="unknown" style=${across(bar)}></b>`)}
     ${showsPresent && html`<b class="future" style=${across([present, scale.width])}><span>now</span></b>`}
     ${ticks}${bands}
-    ${barsOf(scale, overlaps).map((bar) => band('overlapping', bar, 'possible overlap'))}
     ${showsLinkedTime && html`<b class="at" style=${{ left: `${xOf(scale, at)}px` }}></b>`}`;
 }

@@ -9,7 +9,6 @@ import { useKeys } from '../keyboard.js';
 import { answered, arrival, useApi } from '../parts/data.js';
 import { PauseNote, StopButton, StopNote } from '../stop.js';
 import { mayOperate } from '../team.js';
-import { KeyUse } from '../contention/key-use.js';
 import { Chosen, closeEntry } from '../history/chosen.js';
 import { pastEvent } from '../history/entry.js';
 import { LanesCard } from '../lanes/card.js';
@@ -55,8 +54,7 @@ export function KeyPage() {
       <section class="card flush">
         <header><h2>Queue</h2><span class="muted">${waiting}</span></header>
         <${Queue} of=${d} onDrop=${(/** @type {Api.Waiter} */ waiter) => openDialog(drop(key, waiter))} />
-      </section>
-      <${KeyUse} of=${key} />`;
+      </section>`;
   });
 
   const idle = data ? idleTime(data) : 0;
