@@ -11,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/jobs/incidents"
 	"github.com/ticketing-io/ticketing/internal/jobs/runs"
+	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
 // withFiles returns a server without a node, which has opened its files in a directory.
@@ -19,7 +20,7 @@ func withFiles(t *testing.T, dir string) *Instance {
 	cfg.Listen, cfg.DataDir = "127.0.0.1:0", filepath.Join(dir, "data")
 	i := &Instance{
 		Config:  Config{Node: cfg, Logger: slog.New(slog.DiscardHandler)},
-		history: history.New(1 << 20), runs: runs.New(1 << 20), incidents: incidents.New(),
+		history: history.New(1 << 20), runs: runs.New(1 << 20), incidents: incidents.New(), requests: requests.New(),
 	}
 	i.config.Store(&i.Node)
 	i.openFiles(t.Context(), dir)
