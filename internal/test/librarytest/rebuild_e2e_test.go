@@ -62,6 +62,7 @@ func shortenedPython(t *testing.T) []string {
 func shortenedNode(t *testing.T) []string {
 	dir := t.TempDir()
 	testenv.Run(t, testenv.NodeLibrary(t), nil, "cp", "-R", "package.json", "dist", "test/driver.mjs", dir)
+	check(t, os.Symlink(testenv.NodeLibrary(t)+"/node_modules", dir+"/node_modules"))
 	shorten(t, dir+"/dist/identity.js", "SWITCH_AFTER = ", dir+"/dist")
 	return []string{need.Tool(t, "node"), dir + "/driver.mjs"}
 }
