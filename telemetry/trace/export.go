@@ -38,8 +38,8 @@ type Exporter struct {
 	batches    sdk.SpanProcessor
 	collector  sdk.SpanExporter
 	limits     sdk.SpanLimits
-	open       context.Context // ends when close is called
-	markClosed context.CancelFunc
+	open       context.Context     // ends when close is called
+	markClosed *context.CancelFunc // a pointer keeps the released type comparable
 	resource   *resource.Resource
 	scope      instrumentation.Scope
 	log        *slog.Logger
@@ -76,7 +76,8 @@ func NewExporter(ctx context.Context, protocol string, batches BatchSettings, s 
 		return nil, fmt.Errorf("export traces: %w", err)
 	}
 	e := &Exporter{collector: collector, resource: r, log: log, capacity: int64(batches.Queue), limits: sdk.NewSpanLimits()}
-	e.open, e.markClosed = context.WithCancel(context.Background())
+	open, markClosed := context.WithCancel(context.Background())
+	e.open, e.markClosed = open, &markClosed
 	e.scope = instrumentation.Scope{Name: scope, Version: s.Version}
 	e.batches = sdk.NewBatchSpanProcessor(e, sdk.WithMaxQueueSize(batches.Queue), sdk.WithMaxExportBatchSize(batches.Batch),
 		sdk.WithBatchTimeout(batches.Delay), sdk.WithExportTimeout(batches.Timeout))
@@ -234,7 +235,7 @@ func (e *Exporter) Failures() uint64 {
 
 // close sends the queued spans until the context ends.
 func (e *Exporter) close(ctx context.Context) error {
-	e.markClosed()
+	(*e.markClosed)()
 	err := e.batches.Shutdown(ctx)
 	if err != nil {
 		err = fmt.Errorf("export last traces: %w", errors.Join(err, e.Shutdown(ctx)))
