@@ -115,7 +115,10 @@ func TestFloodIsCountedInBoundedSlotsThatSurviveCopying(t *testing.T) {
 			meter.ClientLeft(server.ClosedConnection{Connection: c, Reason: server.ClosedByClient, At: time.Now()})
 		}
 		time.Sleep(3*SlotTime + time.Second)
-		if kept := max(len(own.slots), len(own.known)); kept > int(Kept/SlotTime)+1 {
+		own.mu.Lock()
+		kept := max(len(own.slots), len(own.known))
+		own.mu.Unlock()
+		if kept > int(Kept/SlotTime)+1 {
 			t.Errorf("the store has kept %d slots", kept)
 		}
 
