@@ -52,7 +52,7 @@ func (p *prometheus) awaitWorkingRules(rules string) {
 		}
 	}
 	isSettled := func(metric string) bool {
-		isExpected := strings.HasPrefix(metric, "ticketing_") && !strings.HasPrefix(metric, "ticketing_webhook_") // there is no receiver
+		isExpected := strings.HasPrefix(metric, "ticketing_") && !strings.HasPrefix(metric, "ticketing_webhook_") // webhooks aren't set up
 		return !isExpected || len(p.query("count("+metric+")", time.Now())) > 0
 	}
 	await(p.t, func() string {

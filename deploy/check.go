@@ -136,7 +136,8 @@ func (c *checker) head() {
 		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || plain(s.OTLPEndpoint) != s.OTLPEndpoint {
 			c.fault("otlp_endpoint", "invalid URL %q: use the address of an OTLP collector, such as http://collector:4318", s.OTLPEndpoint)
 		} else if u.User != nil {
-			c.fault("otlp_endpoint", "the URL contains a password, but this file is not secret: put the collector's Authorization header into the bundle's file otlp-headers")
+			c.fault("otlp_endpoint", "the URL contains a password, but this file is not secret: "+
+				"put the collector's Authorization header into the bundle's file otlp-headers")
 		}
 	}
 }

@@ -57,7 +57,7 @@ type waiter struct {
 	id         uint64        // unique in this process
 	position   int           // number of acquires ahead of it when it joined the queue
 
-	// What the earlier attempts of its call leave to the event.
+	// These fields describe the call's earlier attempts, for its event.
 	resumes       bool // they have not been reported
 	firstPosition int
 

@@ -192,7 +192,8 @@ func batches(env func(string) string) (BatchSettings, error) {
 // checkOtherSignal returns an error if a variable asks for an exporter of metrics or logs that the server doesn't have.
 func checkOtherSignal(env func(string) string, name, supported, advice string) error {
 	for value := range strings.SplitSeq(strings.ToLower(env(name)), ",") {
-		switch value = strings.TrimSpace(value); value {
+		value = strings.TrimSpace(value)
+		switch value {
 		case "", "none", supported:
 		default:
 			return fmt.Errorf("%s: unsupported value %q: %s", name, value, advice)

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Nobody records a gap, because the process that could do so may have died. Instead, the blocks say which times they
+// Gaps aren't stored, because a crashed process can't record one. Instead, the blocks say which times they
 // cover, and all other times are gaps.
 
 // delays has the time that a record may take to reach the journal, in µs. Failed tries are first added up for a second.

@@ -68,7 +68,8 @@ systemd[1]: Ignoring invalid environment assignment 'TICKETING_CLIENT_TOKENS=`+t
 			"README.txt": "goroutines.txt", "status.txt": "healthy", "log.txt": `"msg":"serving"`, "keys.json": key, "events.txt": "0 timed out", "traces.json": key,
 			"config-running.txt": tokens, "config-file.txt": config, "connections.json": "client_token", "limits.json": "reject_at",
 			"contention.json": "known_since", "requests.json": `"pattern"`,
-			"metrics.txt": "ticketing_keys_held 2", "goroutines.txt": "goroutine profile", "overview.json": "longest_held", "audit.json": "lines", "charts.json": "series", "cluster.json": "members",
+			"metrics.txt": "ticketing_keys_held 2", "goroutines.txt": "goroutine profile", "overview.json": "longest_held",
+			"audit.json": "lines", "charts.json": "series", "cluster.json": "members",
 		} {
 			if !strings.Contains(files[name], want) {
 				t.Errorf("%s: missing %q:\n%s", name, want, files[name])

@@ -159,7 +159,8 @@ func TestClaimsStaySecret(t *testing.T) {
 
 	clitest.FakeJournal(t, "")
 	texts := clitest.Unpacked(t, strings.NewReader(operate(t, env, "support --output -")))
-	has(t, texts["metrics.txt"], `ticketing_tokens_granted_total 1`, `ticketing_acquires_total{outcome="granted"} 1`, `ticketing_acquires_total{outcome="reclaimed"} 0`)
+	has(t, texts["metrics.txt"], `ticketing_tokens_granted_total 1`,
+		`ticketing_acquires_total{outcome="granted"} 1`, `ticketing_acquires_total{outcome="reclaimed"} 0`)
 	for _, command := range []string{"locks show order-42 --json", "locks list --json", "history order-42 --json", "status --json"} {
 		texts[command] = operate(t, env, command, "order-42")
 	}
