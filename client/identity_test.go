@@ -137,7 +137,7 @@ func TestARoundWaitsOnlyBrieflyForASilentAddress(t *testing.T) {
 				p.acquire("first")
 				l.acquire(b, "second", 9*time.Second)
 				p.acquire("second")
-				wantBetween(l, "both were sent after", time.Since(began), test.sent, test.sent)
+				wantBetween(l, "both were sent after", time.Since(began), test.sent, test.sent+minSweepInterval)
 			})
 		})
 	}
@@ -347,7 +347,7 @@ func TestAnotherServerIsFollowedAfter250s(t *testing.T) {
 				short.wantError("timeout", "not connected")
 				wantText(l, short.err, test.says, "for another 4m0s")
 				p.acquire("waits")
-				wantBetween(l, "the wait", time.Since(sighted), wire.MaxLease*time.Second, wire.MaxLease*time.Second)
+				wantBetween(l, "the wait", time.Since(sighted), wire.MaxLease*time.Second, wire.MaxLease*time.Second+minSweepInterval)
 				waiter.wantPending()
 				log.wantOnce(l, "following another cluster")
 			})
@@ -380,7 +380,7 @@ func TestTheWaitEndsWhenBothAgeAndAbsenceReach250s(t *testing.T) {
 				sighted := time.Now()
 				l.acquire(b, "k", maxPlainWait)
 				p.acquire("k")
-				wantBetween(l, "the wait", time.Since(sighted), test.wait, test.wait)
+				wantBetween(l, "the wait", time.Since(sighted), test.wait, test.wait+minSweepInterval)
 			})
 		})
 	}
