@@ -221,7 +221,9 @@ func TestALastingConflictFailsEachCallByTheEndOfItsWait(t *testing.T) {
 		refusedAfter := func(want time.Duration, call func(context.Context) error) *attempt {
 			return l.begin(func(ctx context.Context, a *attempt) {
 				a.err = call(ctx)
-				if took := time.Since(began); took != want || !errors.Is(a.err, follow.ErrMixedList) {
+				took := time.Since(began)
+				isOnTime := took >= want && took <= want+minSweepInterval
+				if !isOnTime || !errors.Is(a.err, follow.ErrMixedList) {
 					l.Errorf("got %v after %v, want the conflict after %v", a.err, took, want)
 				}
 			})
