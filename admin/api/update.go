@@ -16,6 +16,21 @@ const UpdateTime = 10 * time.Minute
 // MaxUpdate is the size of the largest update in bytes. A slot of the appliance is smaller.
 const MaxUpdate = 512 << 20
 
+// UpdateProgress describes an update that an appliance has received, but doesn't run.
+type UpdateProgress struct {
+	State string `json:"state"`
+	Build string `json:"build,omitempty"` // known once the update is installed
+	Error string `json:"error,omitempty"` // with UpdateFailed
+}
+
+// The states of an UpdateProgress.
+const (
+	UpdateInstalling = "installing"
+	UpdateWaiting    = "waiting"   // it starts with the next restart
+	UpdateFailed     = "failed"    // it could not be installed
+	UpdateFellBack   = "fell_back" // it didn't start, so the previous build is running again
+)
+
 func tooLarge(what string, limit int) error {
 	return answer.Problem{
 		Status: http.StatusRequestEntityTooLarge, Code: answer.TooLarge,

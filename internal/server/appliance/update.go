@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"crypto/sha256"
@@ -146,7 +147,7 @@ func parseManifest(text []byte) (manifest, error) {
 	return m, nil
 }
 
-// parseVersion returns the numbers of a version such as 1.2.0.
+// parseVersion returns the numbers of a version such as 1.2.0, which may be followed by a build number.
 func parseVersion(text string) (numbers []int, err error) {
 	for part := range strings.SplitSeq(text, ".") {
 		n, err := strconv.Atoi(part)
@@ -188,9 +189,9 @@ const (
 	updateKey  = "/usr/share/ticketing/update-key.pem"
 )
 
-// Updates returns the function that receives updates, or nil if this machine is not an appliance. current is the
-// version of this program.
-func Updates(current string) func(io.Reader) error {
+// Updates returns the function that receives updates, or nil if this machine is not an appliance. An update must be
+// newer than the running build, or than the version of this program if the build is unknown.
+func Updates(version string) func(io.Reader) error {
 	if !Here() {
 		return nil
 	}
@@ -199,12 +200,16 @@ func Updates(current string) func(io.Reader) error {
 		if err != nil {
 			return err
 		}
-		return receive(from, key, path(updateDir), current)
+		return receive(from, key, path(updateDir), cmp.Or(readBuild(buildFile), version))
 	}
 }
 
 // InstallReceived installs the update that the server has received, and returns its version.
 func InstallReceived(ctx context.Context) (version string, err error) {
+	return withProgress(func() (string, error) { return installReceived(ctx) })
+}
+
+func installReceived(ctx context.Context) (version string, err error) {
 	name := filepath.Join(updateDir, updateName)
 	file, err := os.Open(name)
 	if err != nil {
