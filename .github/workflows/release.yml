@@ -59,7 +59,7 @@ jobs:
         run: |
           apt-get update
           apt-get install --yes --no-install-recommends ca-certificates git make \
-            mmdebstrap squashfs-tools systemd-boot-efi dosfstools mtools fdisk e2fsprogs binutils openssl qemu-utils
+            mmdebstrap squashfs-tools dosfstools mtools fdisk e2fsprogs binutils openssl qemu-utils
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v7.0.1
         with:
@@ -81,6 +81,8 @@ jobs:
           name: appliance
           path: |
             build/appliance/*.qcow2
+            build/appliance/*.ova
+            build/appliance/*.vhdx
             build/appliance/*.update
             build/appliance/*-notices.txt
           if-no-files-found: error
@@ -105,7 +107,7 @@ jobs:
           path: dist
       - name: Add the appliance to the checksums
         working-directory: dist
-        run: sha256sum ticketing-*-appliance.qcow2 ticketing-*-appliance.update ticketing-*-appliance-notices.txt >> SHA256SUMS
+        run: sha256sum ticketing-*-appliance.{qcow2,ova,vhdx,update} ticketing-*-appliance-notices.txt >> SHA256SUMS
       - name: Push the container image
         run: |
           version=${GITHUB_REF_NAME#v}

@@ -49,6 +49,30 @@ func TestFallbackOnlyToVersionsThatOpenTheData(t *testing.T) {
 	}
 }
 
+func TestFallbackToAnEarlierBuildStaysPossible(t *testing.T) {
+	const earlier = "efi/EFI/Linux/ticketing-0.7.0.20270115093000.efi"
+	root := t.TempDir()
+	for name, content := range map[string]string{
+		"proc/cmdline": "root=PARTUUID=bb-2 ro\n",
+		earlier:        "MZ\x00ID=ticketing\nTICKETING_LEVEL=3\n\x00root=PARTUUID=aa-1 ro\n",
+		"efi/EFI/Linux/ticketing-0.7.0.20270201120000+2-1.efi": "MZ\x00ID=ticketing\nTICKETING_LEVEL=3\n\x00root=PARTUUID=bb-2 ro\n",
+	} {
+		name = filepath.Join(root, name)
+		os.MkdirAll(filepath.Dir(name), 0o700)
+		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	script := exec.Command("files/usr/lib/appliance/fallback", "hide")
+	script.Env = append(os.Environ(), "DESTDIR="+root)
+	if out, err := script.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	if _, err := os.Stat(filepath.Join(root, earlier)); err != nil {
+		t.Errorf("the boot loader can't see the earlier build: %v", err)
+	}
+}
+
 func TestFallbackWaitsOnlyForTheFirstStart(t *testing.T) {
 	// The fake systemctl reports the state until the script has slept 20 times, and then a running server.
 	const systemctl = `#!/bin/sh
