@@ -97,6 +97,20 @@ func readUpdate(from io.Reader, key ed25519.PublicKey, accept func(manifest) err
 	return copyPart(archive, rootFile, m, root)
 }
 
+// BuildOf returns the build that an update names, without verifying the update.
+func BuildOf(update io.Reader) (string, error) {
+	archive := tar.NewReader(update)
+	if err := nextPart(archive, signatureFile); err != nil {
+		return "", err
+	}
+	text, err := readPart(archive, manifestFile, maxManifest)
+	if err != nil {
+		return "", err
+	}
+	m, err := parseManifest(text)
+	return m.version, err
+}
+
 // nextPart moves to the next file of an archive, which must have this name.
 func nextPart(archive *tar.Reader, name string) error {
 	header, err := archive.Next()

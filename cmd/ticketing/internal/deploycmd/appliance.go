@@ -20,6 +20,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/snapshotfile"
 	"github.com/ticketing-io/ticketing/internal/base/input"
 	"github.com/ticketing-io/ticketing/internal/bundle/volume"
+	"github.com/ticketing-io/ticketing/internal/server/appliance"
 )
 
 func newAppliance(p *cli.Program) *cobra.Command {
@@ -33,6 +34,8 @@ func newApplianceUpdate(p *cli.Program) *cobra.Command {
 		Short: "Update an appliance and restart it",
 		Args:  cli.ExactArgs("FILE"),
 	}
+	var wait time.Duration
+	cli.DurationVar(cmd.Flags(), &wait, "wait", 0, "how long to wait until the new build runs")
 	reason := admincli.ReasonFlag(cmd)
 	return applianceCommand(p, cmd, func(ctx context.Context, c *admincli.Call) error {
 		data, err := input.ReadBytes(c.Args[0], api.MaxUpdate)
@@ -45,7 +48,18 @@ func newApplianceUpdate(p *cli.Program) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return c.Show(map[string]any{"done": true}, "accepted: the appliance installs the update and restarts")
+		if wait == 0 {
+			return c.Show(map[string]any{"done": true}, "accepted: the appliance installs the update and restarts")
+		}
+
+		build, err := appliance.BuildOf(bytes.NewReader(data))
+		if err != nil {
+			return cli.NewFault(exitcode.Indeterminate, err, "The appliance has accepted the update.", "Check the console's Cluster page.")
+		}
+		if err := awaitBuild(ctx, c, build, wait); err != nil {
+			return err
+		}
+		return c.Show(map[string]any{"done": true}, "updated: the appliance runs "+build)
 	})
 }
 

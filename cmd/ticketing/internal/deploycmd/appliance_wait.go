@@ -1,0 +1,110 @@
+package deploycmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+)
+
+// updatePoll is the time between two checks of an appliance that is being updated.
+const updatePoll = 2 * time.Second
+
+// awaitBuild waits until the appliance runs the build that it has just accepted. It returns an error if the update fails or falls
+// back, or after the timeout.
+func awaitBuild(ctx context.Context, c *admincli.Call, build string, timeout time.Duration) error {
+	accepted := time.Now()
+	waiting, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	for last := ""; ; {
+		err := checkBuild(waiting, c, build, accepted)
+		_, failed := errors.AsType[*cli.Fault](err)
+		if err == nil || failed {
+			return err
+		}
+		isNews := waiting.Err() == nil && err.Error() != last
+		if isNews {
+			last = err.Error()
+			fmt.Fprintf(c.Cmd.ErrOrStderr(), "waiting: %s\n", cli.Indented(cli.Printable(last)))
+		}
+
+		select {
+		case <-time.After(updatePoll):
+		case <-waiting.Done():
+			if ctx.Err() != nil {
+				return ctx.Err()
+			}
+			return cli.NewFault(exitcode.Indeterminate, fmt.Errorf("build %s is not running after %s", build, timeout),
+				"The update may still take effect.", "Check the appliance's screen, or the console's Cluster page.")
+		}
+	}
+}
+
+// checkBuild returns nil if the appliance runs a build, and a *cli.Fault if the update has failed. Other errors are reasons to wait.
+func checkBuild(ctx context.Context, c *admincli.Call, build string, accepted time.Time) error {
+	waited := time.Since(accepted)
+	var node struct {
+		ID, Version string
+		Uptime      int64 `json:"uptime_ms"`
+	}
+	if err := c.Get(ctx, "/node", nil, &node); err != nil {
+		return err
+	}
+	var list struct {
+		Appliances []struct {
+			ID, Build string
+			Update    api.UpdateProgress
+		}
+	}
+	err := c.Get(ctx, "/appliances", url.Values{"local": {"1"}}, &list)
+	problem, refused := errors.AsType[*answer.Problem](err)
+	isTooOld := refused && adminclient.IsUnknownRoute(problem)
+	if err != nil && !isTooOld {
+		return err
+	}
+	for _, a := range list.Appliances {
+		if a.ID == node.ID {
+			return checkProgress(build, a.Build, a.Update)
+		}
+	}
+
+	// Versions before 0.7.0 don't report on their updates.
+	hasRestarted := node.Uptime < waited.Milliseconds()
+	if hasRestarted {
+		return notStarted(build, node.Version)
+	}
+	return fmt.Errorf("the appliance still runs %s", node.Version)
+}
+
+// checkProgress is checkBuild for an appliance that has reported its running build and its last update.
+func checkProgress(build, running string, update api.UpdateProgress) error {
+	if running == build {
+		return nil
+	}
+	switch update.State {
+	case api.UpdateInstalling:
+		return errors.New("the appliance is installing the update")
+	case api.UpdateWaiting:
+		return errors.New("the update is installed, and the appliance restarts when all other nodes are healthy")
+	case api.UpdateFailed:
+		return updateFault(fmt.Errorf("the update could not be installed: %s", cli.Printable(update.Error)), running)
+	}
+	return notStarted(build, running)
+}
+
+func notStarted(build, running string) error {
+	return updateFault(fmt.Errorf("build %s did not start", build), running)
+}
+
+func updateFault(err error, running string) error {
+	return cli.NewFault(exitcode.Error, err, "The appliance runs "+cli.Printable(running)+".",
+		`Find the cause before you update other nodes. "ticketing support" collects the logs.`)
+}
