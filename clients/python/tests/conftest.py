@@ -176,6 +176,7 @@ class Relay(BaseHTTPRequestHandler):
         self.answer("ready", lambda: (200, b'{"ready": true}'))
 
     def answer(self, op, send):
+        self.operations.append(op)
         fault = self.server.once.pop(op, None) or self.server.always.get(op, lambda send: send())
         answer = fault(send)
         self.close_connection = not answer
@@ -187,6 +188,8 @@ class Relay(BaseHTTPRequestHandler):
             self.wfile.write(answer[1])
 
     def handle(self):
+        self.operations = []
+        self.server.connections.append(self.operations)
         with suppress(OSError):
             super().handle()
 
@@ -199,6 +202,7 @@ class Proxy(ThreadingHTTPServer):
         self.target, self.address = target, f"127.0.0.1:{self.server_port}"
         self.requests, self.once, self.always, self.headers = [], {}, {}, {}
         self.probes = []
+        self.connections = []  # the operations on each one
         self.locks = Locks(self.address)
         threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
 

@@ -1,5 +1,6 @@
 """Which cluster a client follows. Proxies announce identities in front of one server, which ignores the header."""
 
+import asyncio
 import json
 import os
 import socket
@@ -9,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
 import pytest
-from conftest import ROOT, TIMEOUT, Proxy, eventually, fails, post, refuse
+from conftest import ROOT, TIMEOUT, Proxy, eventually, fails, has_no_threads, post, refuse
 
 import ticketing_locks as tl
 from ticketing_locks import _claim, _identity, _scout
@@ -110,6 +111,39 @@ def test_the_steady_path_asks_nobody(proxy, second, both, key):
         use(both, key)
     assert len(proxy.probes) == len(second.probes) == 1
     assert not proxy.requests
+
+
+def use_in_task(locks: tl.Locks, key: str) -> None:
+    async def hold() -> None:
+        async with locks.hold(key, wait=TIMEOUT):
+            pass
+
+    asyncio.run(hold())
+
+
+@pytest.mark.parametrize("form", [use, use_in_task])
+def test_the_first_lock_uses_the_connections_of_the_probes(proxy, second, both, key, form):
+    become(proxy, "A1")
+    become(second, "A1")
+    proxy.headers["Ticketing-Forwarded"] = "true"
+    form(both, key)
+    assert proxy.connections == [["ready", "acquire"]]
+    assert second.connections == [["ready", "release"]]
+
+
+def test_a_connection_to_another_cluster_is_not_kept(proxy, second, both, key):
+    become(proxy, "A1")
+    become(second, None)
+    use(both, key)
+    become(proxy, None)
+    become(second, "B1")
+    eventually(lambda: fails(tl.Unavailable, both.hold(key, wait=0.1)).code == "other_cluster")
+    eventually(has_no_threads)
+    before = [operations.copy() for operations in second.connections]
+
+    become(second, "A1")
+    use(both, key)
+    assert second.connections[: len(before)] == before
 
 
 def test_a_holder_stays_with_its_cluster_when_a_second_one_appears(proxy, second, both, key):
@@ -309,6 +343,7 @@ def test_a_load_balancer_with_a_stray_node_still_works(proxy, key):
     use(proxy.locks, key)
     proxy.once["acquire"] = stray
     use(proxy.locks, key)
+    assert ["ready"] in proxy.connections  # so the probe and the retry could each reach another node
 
 
 @pytest.mark.parametrize("op", ["renew", "release"])

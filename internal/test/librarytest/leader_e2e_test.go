@@ -3,8 +3,11 @@
 package librarytest
 
 import (
+	"net"
 	"os"
 	"slices"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
@@ -15,30 +18,57 @@ import (
 // httpLanguages are those whose libraries use the HTTP API, where a follower forwards requests instead of redirecting them.
 var httpLanguages = []string{"java", "node", "python"}
 
-func TestHTTPLibrariesSendTheirRequestsToTheLeader(t *testing.T) {
+func TestLibrariesFindTheLeaderWithOneConnectionToEachNode(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, testcluster.Options{Flags: testcluster.SlowTimers})
+	var opened atomic.Int64
+	countedRelay := func(from, to string) string {
+		return accept(t, from, func(conn net.Conn) {
+			opened.Add(1)
+			passTo(conn, to)
+		})
+	}
+	c := testcluster.New(t, testcluster.Options{Flags: testcluster.SlowTimers})
+	for _, n := range c.Nodes {
+		direct := testenv.FreeAddr(t)
+		n.Set("listen", direct)
+		countedRelay(n.Addr, direct) // at the advertised address, so that a redirect counts too
+	}
+	c.Start()
+
 	file, leader := clientfile.File{Token: c.Token()}, c.Leader()
 	watched := map[*testcluster.Node]*watchedNode{}
 	for _, n := range append(c.Running(leader), leader) { // the leader comes last
 		watched[n] = watchRequests(t, n.HTTP)
 		file.Addresses = append(file.Addresses, n.Addr)
-		file.URLs = append(file.URLs, watched[n].url)
+		file.URLs = append(file.URLs, "http://"+countedRelay("127.0.0.1:0", strings.TrimPrefix(watched[n].url, "http://")))
 	}
-	env := append(os.Environ(), clientfile.Env+"="+save(t, t.TempDir(), clientfile.Name, string(file.Encode())))
+	newFile := func() string { return save(t, t.TempDir(), clientfile.Name, string(file.Encode())) }
+	env := append(os.Environ(), clientfile.Env+"="+newFile())
 
 	for _, l := range loadLanguages(t) {
-		if !slices.Contains(httpLanguages, l.name) {
-			continue
-		}
 		t.Run(l.name, func(t *testing.T) {
 			driver := startLibraryDriver(t, buildLibrary(t, l), env)
-			testenv.Await(t, "five holds without a request to a follower", func() bool {
+			holdFiveTimes := func(options ...string) {
 				for range 5 {
-					driver.hold(l.name, scenarioLongLease)
+					driver.hold(l.name, scenarioLongLease, options...)
 					driver.held(0)
 					driver.release()
 				}
+			}
+			holdFiveTimes() // some drivers connect their default client as they start
+
+			// A stall of the machine causes retries on new connections, so a library gets further tries.
+			testenv.Await(t, "a new client that opens one connection to each node", func() bool {
+				opened.Store(0)
+				holdFiveTimes("client=" + newFile())
+				t.Logf("new connections: %d", opened.Load())
+				return opened.Load() <= int64(len(c.Nodes))
+			})
+			if !slices.Contains(httpLanguages, l.name) {
+				return
+			}
+			testenv.Await(t, "five holds without a request to a follower", func() bool {
+				holdFiveTimes()
 				forwarded := 0
 				for _, n := range c.Running(c.Leader()) {
 					forwarded += len(watched[n].takeRequests())

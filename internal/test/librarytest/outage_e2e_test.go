@@ -32,7 +32,12 @@ type balancer struct {
 
 func (b *balancer) forward(conn net.Conn) {
 	b.opened.Add(1)
-	node, err := net.DialTimeout("tcp", b.target.Load().HTTP, testenv.Patience)
+	passTo(conn, b.target.Load().HTTP)
+}
+
+// passTo joins a connection to a new one to addr, until either ends.
+func passTo(conn net.Conn, addr string) {
+	node, err := net.DialTimeout("tcp", addr, testenv.Patience)
 	if err != nil {
 		return
 	}

@@ -224,9 +224,14 @@ class Scout:
                 node = self._nodes[probe.address]
                 tls = self._config.source.credentials(node.url).tls
                 reuse = node.plan_reuse(len(self._addresses))
-                sighting = probe_node(node, tls, PROBE_TIMEOUT, self._rotations[probe.address], reuse)
+                rotation = self._rotations[probe.address]
+                sighting = probe_node(node, tls, PROBE_TIMEOUT, rotation, reuse, self._wants_connection)
         finally:
             self._finish(process, probe, sighting)
+
+    def _wants_connection(self, identity: Identity) -> bool:
+        """Report whether requests may use the connection of a probe. A single address can be a load balancer."""
+        return self._is_list and self.followed in (identity, NO_IDENTITY)
 
     def _finish(self, process: _Process, probe: _Probe, sighting: Sighting | None) -> None:
         with process.mutex:

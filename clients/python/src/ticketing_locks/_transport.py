@@ -101,7 +101,7 @@ class Transport:
         self._nodes = Nodes({url.geturl(): Node(url) for url in config.urls})
         self.scout = Scout(config, self._nodes)
         self._vetting = Vetting(config.source, self.scout) if isinstance(config.source, FromClientFile) else None
-        weakref.finalize(self, _close_idle, self._nodes)
+        weakref.finalize(self.scout, _close_idle, self._nodes)  # a late probe keeps the scout, and adds a connection
 
     def request(self, op: str, breaker: "Breaker | None" = None, headers: Headers | None = None) -> "Request":
         return Request(self, op, breaker or Breaker(), headers)
