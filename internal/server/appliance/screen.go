@@ -16,15 +16,18 @@ import (
 
 // Status is what the screen shows. Empty fields are left out.
 type Status struct {
-	Version     string
-	Name        string // of the node
-	Addresses   []string
-	Role        string
-	Health      string
-	Problems    []string
-	AdminPort   string
-	Fingerprint string // of the console's certificate
-	Code        string // one-time code to sign in to the console
+	Version      string
+	Name         string // of the node
+	Addresses    []string
+	Role         string
+	Health       string
+	Problems     []string
+	AdminPort    string
+	Fingerprint  string // of the console's certificate
+	Code         string // one-time code to sign in to the console
+	Built        time.Time
+	Trial        bool // see IsTrial
+	TypedAddress bool // see HasTypedAddress
 }
 
 // Text returns the screen's content.
@@ -37,11 +40,10 @@ func (s *Status) Text() string {
 	}
 	fmt.Fprintf(&b, "\n  Ticketing %s\n\n", s.Version)
 	line("Name", s.Name)
-	if len(s.Addresses) == 0 {
-		line("Addresses", "none: check the network card of this machine and the DHCP server")
-	} else {
-		line("Addresses", strings.Join(s.Addresses, ", "))
+	if !s.Built.IsZero() {
+		line("Built", s.Built.UTC().Format("2006-01-02 15:04 MST"))
 	}
+	line("Addresses", s.addressText())
 	line("Role", s.Role)
 	line("Health", s.Health)
 	for text := range strings.Lines(strings.Join(s.Problems, "\n")) {
@@ -53,8 +55,35 @@ func (s *Status) Text() string {
 		line("Certificate", s.Fingerprint)
 		line("Sign in", s.Code)
 	}
-	fmt.Fprintf(&b, "\n  To delete all locks and settings of this machine, type: %s\n\n", resetCommand)
-	return b.String()
+	return b.String() + "\n" + s.advice() + "\n"
+}
+
+func (s *Status) addressText() string {
+	switch {
+	case len(s.Addresses) > 0:
+		return strings.Join(s.Addresses, ", ")
+	case s.Trial:
+		return "none: check the network card and DHCP, or set an address below"
+	}
+	return "none: check the network card and DHCP, or the ISO file's address"
+}
+
+// advice returns the next step, and the commands that a user can type.
+func (s *Status) advice() string {
+	var lines []string
+	if s.Trial {
+		lines = append(lines,
+			"This is an open trial: anyone on the network can acquire locks, unencrypted.",
+			"For production, sign in and create an ISO file on the Deploy page.",
+			"",
+			"To set a static address, type: "+addressUsage,
+			"                  for example: "+addressExample)
+	}
+	if s.TypedAddress {
+		lines = append(lines, "To remove the address that was set here, type: "+dhcpCommand)
+	}
+	lines = append(lines, "To delete all locks and settings of this machine, type: "+resetCommand)
+	return "  " + strings.Join(lines, "\n  ") + "\n"
 }
 
 // Addresses returns the addresses under which other machines can reach this one, IPv4 first.

@@ -55,11 +55,13 @@ func TestTheScreenWithoutANetwork(t *testing.T) {
 	}
 }
 
-// Only the whole command resets the machine.
-func TestFactoryReset(t *testing.T) {
-	for input, want := range map[string]bool{"\nfactory\nreset\nfactory reset now\n": false, "hello\nfactory reset\n": true} {
-		if got := AwaitReset(strings.NewReader(input)); got != want {
-			t.Errorf("%q: got %v, want %v", input, got, want)
+func TestOnlyATrialsScreenLeadsToTheNextStep(t *testing.T) {
+	for _, trial := range []bool{true, false} {
+		text := (&Status{Trial: trial}).Text()
+		for _, part := range []string{"open trial", "Deploy page", addressExample} {
+			if strings.Contains(text, part) != trial {
+				t.Errorf("want %q only on a trial:%s", part, text)
+			}
 		}
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"strings"
 	"time"
 
@@ -73,38 +72,22 @@ func newApplianceScreen(p *cli.Program) *cobra.Command {
 		Args:  cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var screens []io.Writer
-			reset := make(chan struct{}, len(args))
 			for _, name := range args {
-				device, err := os.OpenFile(name, os.O_RDWR, 0)
+				terminal, err := appliance.OpenTerminal(name)
 				if err != nil {
 					continue // the machine doesn't have it
 				}
-				defer device.Close()
-				screens = append(screens, device)
-				go func() {
-					if appliance.AwaitReset(device) {
-						reset <- struct{}{}
-					}
-				}()
+				defer terminal.Close()
+				screens = append(screens, terminal)
+				go terminal.Serve(cmd.Context())
 			}
 			if len(screens) == 0 {
 				return errors.New("cannot open any of the terminals")
 			}
-			ctx, stop := context.WithCancel(cmd.Context())
-			defer stop()
-			go appliance.Show(ctx, screens, func() appliance.Status { return applianceStatus(cmd, p) })
-			<-reset
-			return factoryReset(ctx)
+			appliance.Show(cmd.Context(), screens, func() appliance.Status { return applianceStatus(cmd, p) })
+			return nil
 		},
 	}
-}
-
-// factoryReset restarts the machine. The initramfs then deletes everything on the data partition.
-func factoryReset(ctx context.Context) error {
-	if err := os.WriteFile("/var/factory-reset", nil, 0o600); err != nil {
-		return err
-	}
-	return exec.CommandContext(ctx, "systemctl", "reboot").Run()
 }
 
 // setupProblem is the file with the last lines of a setup that failed.
@@ -113,6 +96,8 @@ const setupProblem = "/run/appliance/problem"
 // applianceStatus returns what the screen shows.
 func applianceStatus(cmd *cobra.Command, p *cli.Program) appliance.Status {
 	s := serverStatus(cmd, p)
+	_, s.Built = appliance.Build()
+	s.Trial, s.TypedAddress = appliance.IsTrial(), appliance.HasTypedAddress()
 	if problem, err := os.ReadFile(setupProblem); err == nil {
 		s.Problems = append(s.Problems, "the setup from the volume TICKETING failed:")
 		s.Problems = append(s.Problems, strings.Split(strings.TrimSpace(cli.Printable(string(problem))), "\n")...)
