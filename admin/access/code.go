@@ -82,6 +82,13 @@ func (a *Access) redeemCode(text string) *holder {
 	return a.screenHolder()
 }
 
+// takesOnlyCodes reports whether the screen is the only user, as on an appliance without a bundle.
+func (a *Access) takesOnlyCodes() bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return len(a.holders) == 1 && a.screenHolder() != nil
+}
+
 // screenHolder returns the credential of the screen, or nil. The caller holds the lock.
 func (a *Access) screenHolder() *holder {
 	i := slices.IndexFunc(a.holders, func(h *holder) bool { return h.Name == ScreenName })

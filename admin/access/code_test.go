@@ -97,3 +97,18 @@ func TestOnlyTheScreenGetsTheCode(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyATrialAsksForTheCode(t *testing.T) {
+	for name, want := range map[string]bool{ScreenName: true, "ops": false} {
+		_, c, err := NewCredential(name, Admin, time.Time{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		w := newTestServer(t, Config{Credentials: []Credential{c}, TLS: true, Suffix: "1"})
+		offer := w.ask("GET", "/api/v1/session/provider", "").Body.String()
+		refusal := w.ask("POST", "/api/v1/session", `{"token":"wrong"}`).Body.String()
+		if strings.Contains(offer, `"screen_code":true`) != want || strings.Contains(refusal, "sign-in code") != want {
+			t.Errorf("with the user %s: got %s and %s", name, offer, refusal)
+		}
+	}
+}

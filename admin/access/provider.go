@@ -40,11 +40,13 @@ const (
 
 const providerHint = "Try again. If it fails again, show this message to an administrator, or sign in with an admin token."
 
-// showProvider tells the sign-in page whether there is a provider. It doesn't contact it.
+// showProvider tells the sign-in page what to offer. It doesn't contact the provider.
 func (a *Access) showProvider(w http.ResponseWriter, _ *http.Request) {
 	var form struct {
-		Issuer string `json:"issuer"` // "" without a provider
+		Issuer     string `json:"issuer"` // "" without a provider
+		ScreenCode bool   `json:"screen_code,omitempty"`
 	}
+	form.ScreenCode = a.takesOnlyCodes()
 	if p := a.currentProvider(); p != nil {
 		form.Issuer = p.Client.Issuer()
 	}

@@ -118,10 +118,11 @@ func (a *Access) signIn(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		a.log.Warn("console sign-in failed", "remote", address)
-		answer.Refuse(w, &answer.Problem{
-			Status: http.StatusUnauthorized, Code: answer.Unauthenticated,
-			Message: "invalid or expired admin token", Hint: "Check the token, or ask an administrator for a new one.",
-		})
+		message, hint := "invalid or expired admin token", "Check the token, or ask an administrator for a new one."
+		if a.takesOnlyCodes() {
+			message, hint = "invalid or expired sign-in code", "Enter the code that the screen shows now."
+		}
+		answer.Refuse(w, &answer.Problem{Status: http.StatusUnauthorized, Code: answer.Unauthenticated, Message: message, Hint: hint})
 		return
 	}
 	a.log.Info("signed in to the console", "user", h.Name, "role", h.Role.String(), "remote", address)

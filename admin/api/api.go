@@ -278,6 +278,8 @@ func (a *API) routes() []route {
 		act("restart-node", a.restartNode).with(needsNothing),
 		only(access.Admin, get("/backups", a.backups)).with(needsNothing),
 		act("download-backup", a.downloadBackup).with(needsNothing),
+		get("/appliances", a.appliances).with(needsNothing),
+		act("download-support", a.downloadSupport).with(needsNothing),
 		post("/deploy/check", a.deploy(func(d *Deploy) handler { return d.check })).with(needsNothing),
 		post("/deploy/bundle", a.deploy(func(d *Deploy) handler { return d.bundle })).with(needsNothing),
 	}

@@ -1425,6 +1425,9 @@ paths:
                 required: [issuer]
                 properties:
                   issuer: {type: string}
+                  screen_code:
+                    type: boolean
+                    description: "true if users sign in with the code on an appliance's screen; otherwise absent"
         default: {$ref: "#/components/responses/Problem"}
   /session/provider/start:
     post:
@@ -2388,6 +2391,53 @@ paths:
                 type: string
                 format: binary
         default: {$ref: "#/components/responses/Problem"}
+  /appliances:
+    get:
+      summary: "List the version, disk space and clock state of each appliance in the cluster"
+      x-role: viewer
+      x-node: local
+      parameters:
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to list only this appliance"
+      responses:
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Appliances"}
+        default: {$ref: "#/components/responses/Problem"}
+  /actions/download-support:
+    post:
+      summary: "Download a support archive of this appliance"
+      x-role: admin
+      x-node: local
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
+      responses:
+        "200":
+          description: "the tar.gz file that `ticketing support` writes"
+          content:
+            application/octet-stream:
+              schema:
+                type: string
+                format: binary
+        default: {$ref: "#/components/responses/Problem"}
   /deploy/check:
     post:
       summary: "Preview the bundle for a cluster.toml, without secrets"
@@ -2666,6 +2716,48 @@ components:
           type: string
           enum: [client token, admin credential, operator certificate, CA]
         name: {type: string}
+    Appliances:
+      type: object
+      additionalProperties: false
+      required: [appliances]
+      properties:
+        appliances:
+          type: array
+          items: {$ref: "#/components/schemas/ApplianceState"}
+    ApplianceState:
+      type: object
+      description: "the machine of one node; unknown fields are absent"
+      additionalProperties: false
+      required: [id]
+      properties:
+        id:
+          type: string
+          description: "the node's ID; empty without a bundle"
+        version: {type: string}
+        build: {type: string}
+        built: {type: string, format: date-time}
+        free_bytes: {type: integer}
+        disk_bytes:
+          type: integer
+          description: "size of the data partition"
+        clock:
+          type: string
+          enum: [synchronized, unsynchronized]
+        update: {$ref: "#/components/schemas/UpdateProgress"}
+        error:
+          type: string
+          description: "why the node's state is unknown"
+    UpdateProgress:
+      type: object
+      description: "the last update, unless it is running by now"
+      additionalProperties: false
+      required: [state]
+      properties:
+        state:
+          type: string
+          enum: [installing, waiting, failed, fell_back]
+        build: {type: string}
+        error: {type: string}
     Backups:
       type: object
       additionalProperties: false

@@ -43,6 +43,8 @@ var kinds = map[string]kind{
 	"deploy/bundle": localKind,
 
 	// These are about this machine.
+	"appliances":                  localKind,
+	"actions/download-support":    localKind,
 	"backups":                     localKind,
 	"actions/download-backup":     localKind,
 	"actions/install-update":      localKind,

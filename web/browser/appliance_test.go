@@ -19,6 +19,7 @@ func TestManageAnAppliance(t *testing.T) {
 	root, image := t.TempDir(), strings.Repeat("\x00", 32808)+"TICKETING "+strings.Repeat("\x00", 64<<10)
 	for name, content := range map[string]string{
 		"run/appliance.iso": image, "run/cluster.toml": "name", "var/lib/ticketing-update/keep": "", "var/lib/ticketing-backup/friday.snapshot": "locks",
+		"ticketing-build": "0.7.0.20270315120000\n",
 	} {
 		os.MkdirAll(filepath.Dir(filepath.Join(root, name)), 0o700)
 		if err := os.WriteFile(filepath.Join(root, name), []byte(content), 0o600); err != nil {
@@ -51,6 +52,8 @@ func TestManageAnAppliance(t *testing.T) {
 	b.to("/cluster")
 	b.awaitText("Appliance of node n1")
 	b.awaitText("friday")
+	b.await(`document.querySelectorAll('.appliances tbody tr').length === 3`)
+	b.awaitText("Mar 2027")
 	b.accessible(t, loadAxe(t), themes[0])
 	c.Nodes[1].Kill()
 	c.Nodes[2].Kill()
@@ -72,4 +75,5 @@ func TestManageAnAppliance(t *testing.T) {
 		data, _ := os.ReadFile(strings.Join(found, ""))
 		return string(data) == "locks"
 	})
+	b.awaitText("The state of node n2 is unknown")
 }

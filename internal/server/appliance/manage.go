@@ -37,8 +37,11 @@ func Here() bool {
 type Machine struct {
 	// Reload makes the server read its files again, and returns the settings that need a restart.
 	Reload func(context.Context) ([]string, error)
+	// ConfigFile is the server's configuration file.
+	ConfigFile string
 
-	busy sync.Mutex // so that a reload reads the files of only one volume
+	busy       sync.Mutex // so that a reload reads the files of only one volume
+	collecting sync.Mutex // held while a support archive is created
 }
 
 var errBusy = nodeconfig.Rejected("another configuration is being applied")

@@ -21,7 +21,7 @@ const (
 )
 
 // syslogConfig makes rsyslog send the journal. It has no queue: while the server is unreachable, the messages
-// wait in the journal.
+// wait in the journal. That needs TCP, and even then those in transit can be lost or repeated. The format is that of RFC 5424.
 const syslogConfig = `global(workDirectory="/var/lib/appliance-syslog")
 main_queue(queue.type="Direct")
 module(load="imjournal" StateFile="cursor" Ratelimit.Interval="0")

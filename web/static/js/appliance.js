@@ -30,8 +30,9 @@ export function Appliance({ id, onAct }) {
   );
   return html`<section class="card flush appliance">
     <header>
-      <h2>${id ? `Appliance of node ${id}` : 'Appliance'}</h2>
+      <h2>${id ? `Appliance of node ${id}` : 'This appliance'}</h2>
       <span>
+        <button type="button" onClick=${() => onAct(support(id))}>Support archive…</button>
         ${id && html`<button type="button" onClick=${() => onAct(configure(id))}>Configure appliance…</button> `}
         <button type="button" onClick=${() => onAct(update(id))}>Update appliance…</button>
       </span>
@@ -73,6 +74,18 @@ const update = (id) => ({
     The appliance verifies the file, installs it and restarts. If the new version doesn't start, it returns to this one.
     ${id && ' Before it restarts, it waits until all other nodes are healthy.'}
   </p>`,
+});
+/** @param {string} [id] */
+const support = (id) => ({
+  title: id ? `Download a support archive of node ${id}` : 'Download a support archive',
+  path: '/actions/download-support',
+  body: {},
+  button: 'Download archive',
+  done: 'Support archive downloaded.',
+  file: `ticketing-support-${id || 'trial'}.tar.gz`,
+  harmless: true,
+  says: html`<p>The archive has this appliance’s status, settings, logs and metrics, without tokens or private keys.</p>
+    <p>It names your locks, clients, users and hosts, so look through it before you send it to anyone.</p>`,
 });
 /** @param {{id: string, saved: string}} b */
 const download = (b) => ({

@@ -1,5 +1,6 @@
 // The current problems, with their causes and actions. The server writes and orders the items.
 import { html, Badge, Key, Loading } from './ui.js';
+import { isTrial } from './appliance-state.js';
 import { Help } from './explain.js';
 import { count, keyText } from './format.js';
 import { groupByHint } from './members.js';
@@ -33,6 +34,7 @@ export function Attention({ recent }) {
     </section>`;
   }
   if (attention?.all_clear && current && !stale.value) {
+    if (isTrial()) return null; // it would contradict the warning above
     if (!recent.data || !wasQuiet(recent)) return null;
     const where = chosenTeam() ? ' in your namespaces' : '';
     const limited = html`<span>No problems${where} since <${Time} at=${recent.data.from_ms} />, when the records begin.</span>`;

@@ -127,7 +127,7 @@ func (s *serving) start(ctx context.Context) error {
 		c.File = abs
 	}
 	if appliance.Here() {
-		machine := new(appliance.Machine)
+		machine := &appliance.Machine{ConfigFile: c.File}
 		s.files = nodeconfig.NewManager(s.sources, machine)
 		machine.Reload, c.Appliance = s.files.Reload, machine
 	} else {

@@ -72,6 +72,7 @@ const deeds = {
   snapshot: 'made a backup',
   'restore-snapshot': 'restored a backup',
   'download-backup': 'downloaded a backup',
+  'download-support': 'downloaded a support archive',
   'waive-grace-period': 'waived the grace period',
   generate: 'created a bundle',
   'apply-bundle': 'applied a bundle',

@@ -1,5 +1,6 @@
 import { html, Title, Badge, Empty } from '../ui.js';
 import { Appliance } from '../appliance.js';
+import { Appliances } from '../appliance-state.js';
 import { useAction } from '../dialog.js';
 import { count, duration, moment } from '../format.js';
 import { Limits } from '../limits.js';
@@ -40,6 +41,7 @@ export function Cluster() {
     ${draining && drainingNote}
     <${Upgrade} onAct=${openDialog} />
     ${content}
+    ${appliance && html`<${Appliances} />`}
     ${hasRole('admin') && appliance && html`<${Appliance} id=${id} onAct=${openDialog} />`}
     ${answer.data && !outage.value && html`<${Limits} />`}
     ${dialog}`;

@@ -2,6 +2,7 @@
 import { useMemo } from '../../vendor/hooks.mjs';
 import { html, Key, KeyState, TimeLeft, Title } from '../ui.js';
 import { Admission } from '../admission.js';
+import { Trial } from '../appliance-state.js';
 import { Attention } from '../attention.js';
 import { Chart } from '../chart.js';
 import { Help } from '../explain.js';
@@ -26,7 +27,7 @@ export function Overview() {
   useNoFeed();
   const recent = useRecent();
   return html`<${Title} title="Overview" question="Problems, waiters and load" />
-    <${Attention} recent=${recent} /><${Recent} of=${recent} />
+    <${Trial} /><${Attention} recent=${recent} /><${Recent} of=${recent} />
     <div class="precautions"><${Notifies} /><${LastBackup} /></div>
     <${Upgrade} /><${Present} /><${Charts} />`;
 }

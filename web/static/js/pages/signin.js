@@ -1,4 +1,4 @@
-// The page for a browser without a session: the identity provider, if there is one, and the form for an admin token.
+// The page for a browser without a session: the identity provider, if there is one, and the form for a token or code.
 import { useState, useEffect } from '../../vendor/hooks.mjs';
 import { html } from '../ui.js';
 import { get, post, Problem } from '../api.js';
@@ -10,15 +10,15 @@ import { goToProvider, progress, signInAutomatically, stopAutomaticSignIn } from
 /** How long the page waits before it asks an unreachable server again, in ms. */
 const retryTime = 2000;
 
-/** Returns the provider's issuer, or '' while there is none. With a provider, it starts the automatic sign-in. */
-function useIssuer() {
-  const [issuer, setIssuer] = useState('');
+/** Returns the ways to sign in. The issuer is '' while there is no provider. With a provider, it starts the automatic sign-in. */
+function useOffer() {
+  const [offer, setOffer] = useState({ issuer: '', wantsCode: false });
   const [failures, setFailures] = useState(0);
   useEffect(() => {
     let shown = true;
-    const received = (/** @type {{issuer: string}} */ provider) => {
+    const received = (/** @type {{issuer: string, screen_code?: boolean}} */ provider) => {
       if (!shown) return;
-      setIssuer(provider.issuer);
+      setOffer({ issuer: provider.issuer, wantsCode: Boolean(provider.screen_code) });
       if (provider.issuer) signInAutomatically();
     };
     const failed = (/** @type {Problem} */ problem) => {
@@ -30,7 +30,7 @@ function useIssuer() {
       shown = false;
     };
   }, [failures]);
-  return issuer;
+  return offer;
 }
 
 /** @param {{of: Problem}} props */
@@ -49,8 +49,8 @@ function ProviderButton({ issuer }) {
     <p class="or">or</p>`;
 }
 
-/** @param {{isSecond: boolean}} props isSecond: the provider is the first choice */
-function CredentialForm({ isSecond }) {
+/** @param {{isSecond: boolean, wantsCode: boolean}} props isSecond: the provider is the first choice */
+function CredentialForm({ isSecond, wantsCode }) {
   const [token, setToken] = useState('');
   const [problem, setProblem] = useState(/** @type {Problem | null} */ (null));
   /** @param {Event} event */
@@ -66,11 +66,17 @@ function CredentialForm({ isSecond }) {
       setProblem(err);
     }
   };
+  const kind = wantsCode
+    ? { type: 'text', class: 'mono', autocomplete: 'one-time-code', placeholder: 'XXXX-XXXX', spellcheck: false }
+    : { type: 'password', autocomplete: 'current-password' };
+  const where = wantsCode
+    ? 'The code is on the appliance’s screen. To see it, open the virtual machine in your hypervisor.'
+    : html`It is in <code>admins/NAME/admin-token</code>, in the directory that <code>ticketing generate</code> created.`;
   return html`<form onSubmit=${submit}>
-    <label class="field">Admin token
-      <input type="password" name="token" autocomplete="current-password" value=${token} autofocus maxlength="256"
+    <label class="field">${wantsCode ? 'Sign-in code' : 'Admin token'}
+      <input ...${kind} name="token" value=${token} autofocus maxlength="256"
         onInput=${(/** @type {Typed} */ event) => setToken(event.currentTarget.value)} />
-      <small>It is in <code>admins/NAME/admin-token</code>, in the directory that <code>ticketing generate</code> created.</small>
+      <small>${where}</small>
     </label>
     ${problem && html`<${Wrong} of=${problem} />`}
     <button type="submit" class=${isSecond ? '' : 'primary'} disabled=${token.trim() === ''}>
@@ -80,7 +86,7 @@ function CredentialForm({ isSecond }) {
 }
 
 export function SignIn() {
-  const issuer = useIssuer();
+  const { issuer, wantsCode } = useOffer();
   useEffect(() => {
     document.title = 'Sign in · Ticketing';
   }, []);
@@ -103,8 +109,8 @@ export function SignIn() {
     <div class="card">
       <h1>Sign in</h1>
       ${issuer && html`<${ProviderButton} issuer=${issuer} />`}
-      <${CredentialForm} isSecond=${issuer !== ''} />
+      <${CredentialForm} isSecond=${issuer !== ''} wantsCode=${wantsCode} />
     </div>
-    ${!issuer && aboutLinks} ${help}
+    ${!issuer && !wantsCode && aboutLinks} ${help}
   </main>`;
 }

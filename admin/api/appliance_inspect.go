@@ -1,0 +1,132 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/internal/transfer"
+	"github.com/ticketing-io/ticketing/core/replica"
+)
+
+const (
+	appliancesTime = 3 * time.Second // to get the states of the other nodes
+	supportTime    = time.Minute     // to create a support archive
+)
+
+// inspectable is an Appliance that reports on itself. It is separate because a released interface can't gain methods.
+type inspectable interface {
+	// State returns all fields except ID, Version and Error.
+	State() ApplianceState
+	// SupportArchive returns the file that "ticketing support" writes.
+	SupportArchive(ctx context.Context) ([]byte, error)
+}
+
+// ApplianceState describes the machine of one node. Unknown fields are empty.
+type ApplianceState struct {
+	ID        string          `json:"id"` // empty without a bundle
+	Version   string          `json:"version,omitempty"`
+	Build     string          `json:"build,omitempty"`
+	Built     time.Time       `json:"built,omitzero"`
+	FreeBytes *uint64         `json:"free_bytes,omitempty"`
+	DiskBytes uint64          `json:"disk_bytes,omitempty"`
+	Clock     string          `json:"clock,omitempty"` // synchronized or unsynchronized
+	Update    *UpdateProgress `json:"update,omitempty"`
+	Error     string          `json:"error,omitempty"` // why the node's state is unknown
+}
+
+type appliancesForm struct {
+	Appliances []ApplianceState `json:"appliances"`
+}
+
+// appliances answers with the state of each member's machine. It asks the members itself, so it needs no leader.
+func (a *API) appliances(w http.ResponseWriter, r *http.Request) error {
+	machine, ok := a.Appliance.(inspectable)
+	if !ok {
+		return noAppliance("Use ticketing status instead.")
+	}
+	own := machine.State()
+	own.ID, own.Version = a.Node.State().ID, a.Version
+	list := []ApplianceState{own}
+	if r.URL.Query().Get("local") != "1" {
+		list = append(list, a.otherAppliances(r.Context(), own.ID)...)
+	}
+	slices.SortFunc(list, func(x, y ApplianceState) int { return strings.Compare(x.ID, y.ID) })
+	answer.JSON(w, appliancesForm{list})
+	return nil
+}
+
+func (a *API) otherAppliances(ctx context.Context, self string) []ApplianceState {
+	ctx, cancel := context.WithTimeout(ctx, appliancesTime)
+	defer cancel()
+	others := slices.DeleteFunc(a.Node.Members(), func(m replica.MemberState) bool { return m.ID == self })
+	list := make([]ApplianceState, len(others))
+	var wg sync.WaitGroup
+	for i, m := range others {
+		wg.Go(func() {
+			list[i] = a.askForAppliance(ctx, m.Member)
+			list[i].ID = m.ID
+		})
+	}
+	wg.Wait()
+	return list
+}
+
+// askForAppliance returns another node's state, or why that is unknown.
+func (a *API) askForAppliance(ctx context.Context, m replica.Member) ApplianceState {
+	var form appliancesForm
+	err := a.Ask(ctx, m, "/appliances", nil, &form)
+	var why string
+	switch {
+	case hasStatus(err, http.StatusNotFound): // 0.6.0 and earlier
+		why = "it runs an older version"
+	case hasStatus(err, http.StatusConflict):
+		why = "it is not an appliance"
+	case err != nil, len(form.Appliances) != 1:
+		return ApplianceState{Error: "it did not answer"}
+	default:
+		return form.Appliances[0]
+	}
+	var other nodeForm
+	_ = a.Ask(ctx, m, "/node", nil, &other) // after an error, the version is unknown too
+	return ApplianceState{Version: other.Version, Error: why}
+}
+
+// downloadSupport answers with a support archive of this appliance. It is an action, because the archive contains the log.
+func (a *API) downloadSupport(w http.ResponseWriter, r *http.Request) error {
+	body, err := readAction(w, r)
+	if err != nil {
+		return err
+	}
+	machine, ok := a.Appliance.(inspectable)
+	if !ok {
+		return noAppliance("Use ticketing support instead.")
+	}
+	t, r := transfer.Begin(w, r)
+	defer t.End()
+	var archive []byte
+	err = a.perform(r, "download-support", body, func(context.Context) (err error) {
+		ctx, cancel := context.WithTimeout(r.Context(), supportTime)
+		defer cancel()
+		archive, err = machine.SupportArchive(ctx)
+		if err != nil {
+			return &answer.Problem{
+				Status: http.StatusConflict, Code: answer.Rejected,
+				Message: "cannot create the support archive: " + err.Error(), Hint: "Try again, or run ticketing support on your computer.",
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	t.Header().Set("Content-Type", "application/octet-stream")
+	t.Header().Set("Content-Disposition", `attachment; filename="ticketing-support.tar.gz"`)
+	t.Header().Set("Cache-Control", "no-store")
+	_, err = t.Write(archive)
+	return ignored(err)
+}
