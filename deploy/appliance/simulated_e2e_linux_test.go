@@ -145,6 +145,11 @@ func TestManageSimulated(t *testing.T) {
 	s.rejectsUnfinishedUpdate()
 	s.must("head -c 20M /dev/zero > zeros; ! as ops appliance update zeros", "invalid update")
 
+	s.inspect()
+
+	t.Log("a new volume revokes a lost admin token, and keeps the locks")
+	s.regainAccess()
+
 	t.Log("after a factory reset, the attached volume is in doubt until an apply")
 	s.powerOff()
 	s.must("rm -r etc/ticketing; find var/lib/ticketing -mindepth 1 ! -name .granted -delete")
