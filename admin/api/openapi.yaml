@@ -2735,7 +2735,9 @@ components:
           description: "the node's ID; empty without a bundle"
         version: {type: string}
         build: {type: string}
-        built: {type: string, format: date-time}
+        built:
+          type: string
+          format: date-time
         free_bytes: {type: integer}
         disk_bytes:
           type: integer

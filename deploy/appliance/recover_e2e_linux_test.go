@@ -5,6 +5,8 @@ package appliance_test
 import (
 	"path/filepath"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
 // callAPI defines the shell function "api PATH [CURL OPTIONS]", which acts as the admin ops.
@@ -17,6 +19,7 @@ const callAPI = `api() {
 
 // inspect checks what the console's Cluster page gets from the appliance.
 func (s *simulated) inspect() {
+	need.Tool(s.t, "curl")
 	s.must(callAPI+"echo 0.7.0.20270102030405 > ticketing-build; api appliances", `"built":"2027-01-02T03:04:05Z"`, `"free_bytes":`)
 	s.must(callAPI+`api actions/download-support --data '{"reason":"ticket 7"}' > archive; tar -tzf archive
 		if tar -xzOf archive | grep -F "$(cat locks/admins/ops/admin-token)"; then exit 1; fi`, "/status.txt", "/log.txt", "/config-file.txt")
