@@ -17,7 +17,7 @@ func newHTTPAPI(f factory) httpAPI {
 			"Total number of requests that this node's HTTP API for locks has answered, by operation and result code.", "operation", "code"),
 		forwarded: f.counter("ticketing_http_forwarded_total", "Total number of HTTP requests that this node forwarded to the leader."),
 		handshakes: f.counter("ticketing_http_handshake_failures_total",
-			"Total number of failed TLS handshakes on the HTTP API for locks, without health checks."),
+			"Total number of failed TLS handshakes on the HTTP API for locks. Excludes health checks."),
 		open: f.gauge("ticketing_http_connections", "Number of open connections to the HTTP API for locks."),
 		limit: f.gauge("ticketing_http_connections_limit",
 			"Maximum number of connections to the HTTP API for locks, or 0 if it is off."),

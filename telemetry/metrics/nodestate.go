@@ -28,7 +28,7 @@ func newNodeState(m *Metrics, c Config) *nodeState {
 	s.console = s.gauge("ticketing_console_info", "Always 1, labeled with the address at which people open the node's console.", "url")
 	s.disagreeing = s.gauge("ticketing_credentials_differing_members",
 		"Number of reachable members whose tokens, users or access rules differ from this node's. "+
-			"In Kubernetes, a node also counts itself while it rejects an updated Secret as invalid or outdated.")
+			"In Kubernetes, the value is 1 higher while this node rejects an updated Secret as invalid or outdated.")
 	s.refusals = s.counter("ticketing_limit_refusals_total",
 		"Total number of connections and requests that the node refused because it had reached a limit, by limit.", "limit")
 	s.ready = s.gauge("ticketing_ready", "1 if the node is ready to serve clients, otherwise 0.")

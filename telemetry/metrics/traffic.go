@@ -81,10 +81,10 @@ func newTrafficMetrics(c *collector) (m trafficMetrics) {
 	m.lost = c.counter("ticketing_namespace_lost_locks_total",
 		"Total number of expired locks in a namespace whose holder later tried to renew or release them. Excludes jobs.", "prefix")
 	m.waits = prometheus.NewDesc("ticketing_namespace_wait_duration_seconds",
-		"Time that clients waited before they got a lock in a namespace, in seconds, with buckets for percentiles. Excludes standbys.",
+		"Time that clients waited before they got a lock in a namespace, in seconds. Excludes standbys.",
 		[]string{"prefix"}, nil)
 	m.holds = prometheus.NewDesc("ticketing_namespace_hold_duration_seconds",
-		"Time for which locks in a namespace were held, in seconds, with buckets for percentiles.", []string{"prefix"}, nil)
+		"Time for which locks in a namespace were held, in seconds.", []string{"prefix"}, nil)
 	c.descriptions = append(c.descriptions, m.waits, m.holds)
 	return m
 }
