@@ -3,7 +3,6 @@ package deploy
 import (
 	"encoding/json"
 	"fmt"
-	"net/netip"
 
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -15,12 +14,8 @@ const volumeFile = "appliance.iso"
 
 // applianceFiles adds the files of a node that configure the operating system.
 func (m *maker) applianceFiles(n *Node) error {
-	if n.Address != "" {
-		network, err := expand(volume.NetworkFile, n)
-		if err != nil {
-			return err
-		}
-		m.out.put(nodeDir(n.ID)+"/"+volume.NetworkFile, modeOpen, network)
+	if network := m.s.networkText(n); network != "" {
+		m.out.put(nodeDir(n.ID)+"/"+volume.NetworkFile, modeOpen, []byte(network))
 	}
 	if len(m.s.TimeServers) > 0 || m.s.SyslogServer != "" {
 		services, err := json.Marshal(volume.Services{Format: volume.ServicesFormat, TimeServers: m.s.TimeServers, SyslogServer: m.s.SyslogServer})
@@ -48,30 +43,14 @@ func (c *checker) appliance(i int) {
 	at := func(field string) string { return fmt.Sprintf("node[%d].%s", i, field) }
 	if !c.s.has(TargetAppliance) {
 		if n.Address != "" || n.Gateway != "" || len(n.DNS) > 0 {
-			c.fault(at("address"), "only the target %s configures the network: remove address, gateway and dns", TargetAppliance)
+			c.fault(at("address"), "only the target %s configures the network: choose it, or remove address, gateway, dns and any prefix length", TargetAppliance)
 		}
 		return
 	}
 	if n.ClientPort != wire.DefaultPort || n.RaftPort != config.DefaultClusterPort || n.AdminPort != config.DefaultAdminPort {
 		c.fault(at("client_port"), "the appliance's firewall admits only the ports %d, %d and %d: remove the ports", wire.DefaultPort, config.DefaultClusterPort, config.DefaultAdminPort)
 	}
-	if n.Address == "" {
-		if n.Gateway != "" || len(n.DNS) > 0 {
-			c.fault(at("address"), "gateway and dns need a static address: set address, such as 10.0.0.5/24")
-		}
-		return
-	}
-	if p, err := netip.ParsePrefix(n.Address); err != nil || p.Addr().IsUnspecified() {
-		c.fault(at("address"), "invalid address %q: use an IP address with its prefix length, such as 10.0.0.5/24", n.Address)
-	}
-	if _, err := netip.ParseAddr(n.Gateway); n.Gateway != "" && err != nil {
-		c.fault(at("gateway"), "invalid address %q: use the IP address of the router", n.Gateway)
-	}
-	for j, server := range n.DNS {
-		if _, err := netip.ParseAddr(server); err != nil {
-			c.fault(at(fmt.Sprintf("dns[%d]", j)), "invalid address %q: use the IP address of a name server", server)
-		}
-	}
+	c.nodeNetwork(i)
 }
 
 // applianceServices checks the time servers and the syslog server.

@@ -46,7 +46,7 @@ func stepsForNodes(before, after *Bundle, usual string) []string {
 // another data directory. Package nodeconfig has the node's own list.
 func (s *Spec) fixedSettings(i int) string {
 	generated, chosen := s.generated(i), s.chosen(&s.Nodes[i])
-	return fmt.Sprintln(s.ClientTLS.Mode == TLSOff, s.scheme(),
+	return fmt.Sprintln(s.ClientTLS.Mode == TLSOff, s.scheme(), s.networkText(&s.Nodes[i]),
 		generated["listen"], generated["admin.listen"], generated["cluster.listen"], chosen["admin.audit_file"])
 }
 

@@ -13,6 +13,7 @@ func AddNode(b *Bundle, n Node, o Options) (Change, error) {
 		return Change{}, err
 	}
 	n = s.withFreePorts(n)
+	n.inheritNetwork(s.Nodes)
 	if len(s.Nodes) > 0 {
 		n.inherit(&s.Nodes[0])
 	}
@@ -86,11 +87,13 @@ func ReplaceNode(b *Bundle, id string, n Node, o Options) (Change, error) {
 		n = s.withFreePorts(n) // it starts while the old one may still run
 	}
 	n.inherit(&old)
+	n.inheritNetwork(s.Nodes)
 	if n.Settings == nil {
 		n.Settings = old.Settings
 	}
 	if len(n.Hosts) == 0 {
-		n.Hosts, n.SANs, n.Address, n.Gateway, n.DNS = old.Hosts, old.SANs, old.Address, old.Gateway, old.DNS
+		n.Hosts, n.SANs, n.Address, n.DNS = old.Hosts, old.SANs, old.Address, old.DNS
+		fill(&n.Gateway, old.Gateway)
 		fill(&n.Listen, old.Listen)
 	}
 	s.Nodes[i], o.change.remove, o.change.heir = n, id, n.ID

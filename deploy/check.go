@@ -61,11 +61,19 @@ type Note = Fault
 
 // Check validates a Spec. It returns all errors as Faults, and notes about valid but questionable
 // values. If the Spec has too many of something, it reports only that.
-func (s Spec) Check() (notes []Note, err error) {
+//
+// Conflicting addresses of appliances are only notes, because the Spec may describe a cluster that runs in spite of them.
+func (s Spec) Check() (notes []Note, err error) { return s.checkAfter(&s) }
+
+// CheckNew is Check for a cluster that doesn't exist yet, so conflicting addresses are errors.
+func (s Spec) CheckNew() (notes []Note, err error) { return s.checkAfter(&Spec{}) }
+
+// checkAfter is Check for a change. It tolerates only the conflicts that the earlier Spec had too.
+func (s Spec) checkAfter(before *Spec) (notes []Note, err error) {
 	if faults := s.checkCounts(); faults != nil {
 		return nil, faults
 	}
-	c := checker{s: s.withDefaults()}
+	c := checker{s: s.withDefaults(), tolerated: before.networkConflicts()}
 	c.all()
 	if c.faults != nil {
 		return c.notes, c.faults
@@ -78,6 +86,8 @@ type checker struct {
 	shared *sections // nil if the settings are too large
 	faults Faults
 	notes  []Note
+
+	tolerated Faults // network conflicts that are only notes
 }
 
 func (c *checker) fault(field, format string, args ...any) {
@@ -110,6 +120,7 @@ func (c *checker) all() {
 	c.clashes()
 	c.users()
 	c.target()
+	c.network()
 	c.applianceServices()
 	c.oldChoices()
 }

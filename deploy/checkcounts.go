@@ -20,6 +20,8 @@ func (s *Spec) checkCounts() (faults Faults) {
 	}
 	limit("client", "clients", len(s.Clients), maxClients)
 	limit("admin", "console users", len(s.Admins), maxAdmins)
+	limit("dns", "DNS servers", len(s.DNS), maxHosts)
+	limit("search_domains", "search domains", len(s.SearchDomains), maxHosts)
 	limit("settings", "settings", countSettings(s.Settings), maxSettings)
 	for i, n := range s.Nodes {
 		at := fmt.Sprintf("node[%d].", i)

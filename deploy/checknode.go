@@ -19,7 +19,8 @@ func (c *checker) node(i int) {
 	if m.Validate() != nil || !validStart(n.ID) {
 		c.fault(at("id"), "invalid ID %q: use 1 to %d letters, digits, dots, underscores and hyphens, starting with a letter or digit", n.ID, link.MaxID)
 	}
-	if len(n.Hosts) == 0 {
+	hasInvalidAddress := n.Address != "" && !n.subnet().IsValid() // on the Deploy page, a valid one becomes the host
+	if len(n.Hosts) == 0 && !hasInvalidAddress {
 		c.fault(at("hosts"), "no host: set the name or address at which clients and other nodes reach this node")
 	}
 	for j, host := range n.Hosts {
@@ -91,6 +92,8 @@ func (c *checker) host(field, host string) {
 	case err == nil:
 	case strings.Contains(host, "://"):
 		c.fault(field, "invalid host %q: use the host without the rest of the URL", host)
+	case strings.Contains(host, "/") && c.s.has(TargetAppliance):
+		c.fault(field, "invalid host %q: a node has one static address, and only its field address takes a prefix length", host)
 	case !validHost(host):
 		c.fault(field, "invalid host %q: use a host name or IP address, without port and brackets", host)
 	}
@@ -110,6 +113,9 @@ func (c *checker) clashes() {
 			c.fault(fmt.Sprintf("node[%d].id", i), "duplicate ID %q: node[%d] has it too", n.ID, first)
 		}
 		ids[strings.ToLower(n.ID)] = i
+		if c.s.has(TargetAppliance) {
+			continue // its ports are fixed, so sharedMachines has the better advice
+		}
 		for j, host := range n.Hosts {
 			for _, p := range c.s.portsOf(n) {
 				if strings.EqualFold(host, "localhost") {
@@ -126,7 +132,7 @@ func (c *checker) clashes() {
 	}
 	c.sharedMachines()
 	c.loopbackPorts()
-	if machines := c.machines(); len(c.s.Nodes) > 1 && machines == 1 {
+	if machines := c.machines(); len(c.s.Nodes) > 1 && machines == 1 && c.s.Nodes[0].host() != "" {
 		c.note("node", "all nodes are on one machine: if it fails, the cluster fails")
 	}
 }
@@ -139,6 +145,8 @@ func (c *checker) sharedMachines() {
 		j := slices.IndexFunc(c.s.Nodes[:i], n.sharesMachine)
 		switch {
 		case j < 0:
+		case n.sharesAddress(c.s.Nodes[j]):
+			c.faults = append(c.faults, c.s.duplicateAddress(i))
 		case services:
 			c.fault(fmt.Sprintf("node[%d].hosts", i), "same machine as node[%d]: a machine can run only one node as a service", j)
 		case c.s.has(TargetCompose):

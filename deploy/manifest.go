@@ -26,7 +26,8 @@ const (
 	// manifestFormat is increased when older programs would misread a manifest, or harm its cluster. Format 2 adds
 	// Removed, and format 3 Revision, which they would drop.
 	manifestFormat = collectorFormat
-	// collectorFormat is only for bundles with a collector's API key, which older programs would delete in their next render.
+	// collectorFormat is only for bundles with a collector's API key or with network settings for all appliances,
+	// which older programs would drop.
 	collectorFormat = 5
 	// checksFormat adds Outdated. It keeps out the programs whose installers replace newer programs and credentials.
 	checksFormat = 4
@@ -92,7 +93,7 @@ func (m *maker) manifest(version string) error {
 	doc := manifest{Format: checksFormat, Cluster: m.s, Made: m.now, By: "ticketing " + version, Certificates: []manifestCert{}, Removed: m.removedNodes()}
 	doc.AppliesSetup, doc.Revision, doc.Copy = m.appliesSetup(), m.revision, m.nextCopy()
 	doc.Newcomers, doc.Outdated = m.newcomers, m.outdated
-	if m.out.lookup(collector.HeadersFile) != nil {
+	if m.out.lookup(collector.HeadersFile) != nil || m.s.sharesNetwork() {
 		doc.Format = collectorFormat
 	}
 	for i := range m.out.Files {

@@ -42,7 +42,7 @@ func (g Generator) Preview(spec []byte) Preview {
 			p.TOML = string(text)
 		}
 		var notes []Note
-		notes, err = s.Check()
+		notes, err = s.CheckNew()
 		p.Notes = append(p.Notes, notes...)
 	}
 	var b *Bundle

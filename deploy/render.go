@@ -62,7 +62,8 @@ func Render(s Spec, o Options) (*Bundle, error) {
 	if s.has(TargetCompose, TargetKubernetes) {
 		fill(&s.Image, ReleasedImage+":"+version) // cluster.toml keeps it, so that only a change there upgrades the nodes
 	}
-	notes, err := s.Check()
+	before, manifestErr := parseManifest(o.Keep.File(manifestFile))
+	notes, err := s.checkAfter(&before.Cluster)
 	if err != nil {
 		return nil, err
 	}
@@ -73,10 +74,10 @@ func Render(s Spec, o Options) (*Bundle, error) {
 	m.out.caKeysDir, m.webhookURL = o.CAKeys, o.WebhookURL
 	m.outdated = map[string][]fact{}
 	// A missing or damaged manifest is replaced, but not that of a newer program, or one past the limits.
-	m.before, err = parseManifest(o.Keep.File(manifestFile))
-	_, pastLimits := errors.AsType[*safedecode.Error](err)
+	m.before = before
+	_, pastLimits := errors.AsType[*safedecode.Error](manifestErr)
 	if m.before.Format > manifestFormat || pastLimits {
-		return nil, err
+		return nil, manifestErr
 	}
 	m.completeOldManifest()
 	if faults := m.before.checkNodes(&s, o.change.remove); faults != nil {

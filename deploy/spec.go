@@ -46,6 +46,12 @@ type Spec struct {
 	HTTP bool `toml:"http,omitempty" json:"http,omitempty"`
 	// CertificateDays is how long new certificates are valid. The default is five years and three months.
 	CertificateDays int `toml:"certificate_days,omitempty" json:"certificate_days,omitempty"`
+	// Gateway is the router of the appliances that have a static address.
+	Gateway string `toml:"gateway,omitempty" json:"gateway,omitempty"`
+	// DNS has the addresses of the appliances' name servers. They replace those from DHCP.
+	DNS []string `toml:"dns,omitempty" json:"dns,omitempty"`
+	// SearchDomains complete short host names on appliances, in addition to those from DHCP.
+	SearchDomains []string `toml:"search_domains,omitempty" json:"search_domains,omitempty"`
 	// TimeServers are the NTP servers of appliances. The default is those from DHCP, or else Debian's.
 	TimeServers []string `toml:"time_servers,omitempty" json:"time_servers,omitempty"`
 	// SyslogServer receives the logs of appliances: tcp://HOST:PORT or udp://HOST:PORT.
@@ -126,7 +132,7 @@ type Node struct {
 	// Address is the static address of an appliance with its prefix length, such as 10.0.0.5/24. The
 	// default is DHCP.
 	Address string `toml:"address,omitempty" json:"address,omitempty"`
-	// Gateway and DNS are the addresses of the router and the name servers. They need Address.
+	// Gateway and DNS override those of the Spec. They need Address.
 	Gateway string   `toml:"gateway,omitempty" json:"gateway,omitempty"`
 	DNS     []string `toml:"dns,omitempty" json:"dns,omitempty"`
 	// Settings are further settings of this node. They override those of the Spec.

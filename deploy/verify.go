@@ -120,7 +120,7 @@ func (v *verifier) readSpec() bool {
 	s, err := v.b.Spec()
 	var notes []Note
 	if err == nil {
-		notes, err = s.Check()
+		notes, err = s.checkAfter(&v.listed.Cluster)
 	}
 	if faults := v.listed.checkNodes(&s, ""); err == nil && faults != nil {
 		err = faults

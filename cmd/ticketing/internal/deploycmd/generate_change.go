@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/bundles"
 	"github.com/ticketing-io/ticketing/deploy"
 )
 
@@ -20,6 +21,7 @@ func newGenerateAddNode(p *cli.Program) *cobra.Command {
 	cli.TextVar(fs, &replace, "replace", "ID", "ID of an old node to remove; the new node takes its place")
 	fs.Var(cli.ListFlag{To: &n.Hosts, Kind: "HOST"}, "host",
 		"the node's host name or IP address; if you repeat the flag, clients and other nodes connect to the first one")
+	cli.TextVar(fs, &n.Gateway, "gateway", "ADDRESS", "router of an appliance whose static address, such as --host 10.0.1.14/24, is in a new subnet")
 	cli.TextVar(fs, &n.Listen, "listen", "ADDRESS", "IP address to listen on (default: all addresses)")
 	cli.TextVar(fs, &n.DataDir, "data-dir", "DIR", "the node's data directory")
 	fs.IntVar(&n.ClientPort, "client-port", 0, "listen on `PORT` for clients")
@@ -29,6 +31,7 @@ func newGenerateAddNode(p *cli.Program) *cobra.Command {
 	confirmed := confirmMembersFlag(cmd)
 	return bundleCommand(p, cmd, func(b *deploy.Bundle, _ []string, o deploy.Options) (deploy.Change, error) {
 		o.MembersConfirmed = *confirmed
+		n = bundles.WithAddress(n)
 		if replace != "" {
 			return deploy.ReplaceNode(b, replace, n, o)
 		}

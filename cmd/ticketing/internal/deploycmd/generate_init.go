@@ -26,6 +26,7 @@ type initFlags struct {
 	out, name, nodes, tls   string
 	target, dataDir         string
 	hosts, clients, admins  []string
+	gateways, dns, domains  []string
 	certificates, plaintext bool
 	http                    bool
 }
@@ -51,6 +52,10 @@ func newGenerateInit(p *cli.Program) *cobra.Command {
 	fs.Var(cli.ListFlag{To: &f.hosts, Kind: "HOST,..."}, "host",
 		"one node's host names and IP addresses, starting with the one to connect to; repeat the flag for each node")
 	cli.TextVar(fs, &f.target, "target", "TARGET", "how you want to run the nodes: "+strings.Join(deploy.Targets(), ", ")+" (default: you start them yourself)")
+	fs.Var(cli.ListFlag{To: &f.gateways, Kind: "ADDRESS"}, "gateway",
+		"router for static addresses, such as --host 10.0.0.11/24; pass it once, or once for each node")
+	fs.Var(cli.ListFlag{To: &f.dns, Kind: "ADDRESS,..."}, "dns", "DNS servers, instead of any from DHCP")
+	fs.Var(cli.ListFlag{To: &f.domains, Kind: "DOMAIN,..."}, "search-domain", "domains that complete short host names")
 	fs.Var(cli.ListFlag{To: &f.clients, Kind: "NAME"}, "client", "name of an application or team that will use locks; can be repeated (default app)")
 	fs.Var(cli.ListFlag{To: &f.admins, Kind: "NAME[=ROLE]"}, "admin",
 		"console user to create, with the role viewer, operator or admin; can be repeated (default admin=admin)")
@@ -143,7 +148,7 @@ func initSpec(cmd *cobra.Command, p *cli.Program, f initFlags) error {
 	if err != nil {
 		return cli.UsageFault(cmd, err)
 	}
-	notes, err := s.Check()
+	notes, err := s.CheckNew()
 	if err != nil {
 		return bundles.Fault("the configuration", err)
 	}
@@ -184,6 +189,9 @@ func (f *initFlags) spec(http *bool) (deploy.Spec, error) {
 	}
 	s := deploy.Spec{Name: cmp.Or(f.name, "locks"), Target: f.target, Nodes: nodes}
 	s.ClientTLS = deploy.ClientTLS{Mode: f.tls, ClientCertificates: f.certificates, AllowPlaintext: f.plaintext}
+	if err := f.setNetwork(&s); err != nil {
+		return deploy.Spec{}, err
+	}
 	for _, name := range f.clients {
 		s.Clients = append(s.Clients, deploy.Client{Name: name})
 	}
@@ -195,6 +203,25 @@ func (f *initFlags) spec(http *bool) (deploy.Spec, error) {
 		s.Admins = append(s.Admins, deploy.Admin{Name: name, Role: role})
 	}
 	return bundles.Answers{Spec: s, HTTP: http}.Complete(), nil
+}
+
+// setNetwork gives the cluster and its nodes the network settings of the flags.
+func (f *initFlags) setNetwork(s *deploy.Spec) error {
+	split := func(values []string) []string { return cli.SplitList(strings.Join(values, ",")) }
+	s.DNS, s.SearchDomains = split(f.dns), split(f.domains)
+
+	switch gateways := split(f.gateways); len(gateways) {
+	case 0:
+	case 1:
+		s.Gateway = gateways[0]
+	case len(s.Nodes):
+		for i, gateway := range gateways {
+			s.Nodes[i].Gateway = gateway
+		}
+	default:
+		return fmt.Errorf("%d gateways for %s: pass --gateway once, or once for each --host", len(gateways), cli.Plural(len(s.Nodes), "node"))
+	}
+	return nil
 }
 
 // chosenNodes returns a node for each --host, or else as many nodes without hosts as --nodes says.

@@ -55,12 +55,13 @@ func NeedsHosts(target string, nodes int) bool {
 
 // placeNodes returns the nodes with the hosts and ports that they need to share a machine.
 func placeNodes(target string, chosen []deploy.Node) []deploy.Node {
-	hasHosts := slices.ContainsFunc(chosen, func(n deploy.Node) bool { return n.Hosts != nil })
+	hasHosts := slices.ContainsFunc(chosen, func(n deploy.Node) bool { return n.Hosts != nil || n.Address != "" })
 	isLocal := !hasHosts && !NeedsHosts(target, len(chosen))
 	isForOtherMachines := hasHosts && len(chosen) == 1 // its ports collide with none, so Compose publishes them under its name
 
 	nodes := slices.Clone(chosen)
 	for i := range nodes {
+		nodes[i] = WithAddress(nodes[i])
 		n := &nodes[i]
 		if isLocal {
 			placeLocally(target, n, i)
