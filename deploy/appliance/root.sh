@@ -28,6 +28,9 @@ mv "$root/usr/lib/os-release.new" "$root/usr/lib/os-release"
 echo ticketing > "$root/etc/hostname"
 printf '127.0.0.1 localhost ticketing\n::1 localhost\n' > "$root/etc/hosts"
 ln -sf /run/systemd/resolve/stub-resolv.conf "$root/etc/resolv.conf"
+for network in 10-bundle 20-screen; do # names resolve in the same way, whichever file sets the address
+  cp -rT "$root/usr/lib/systemd/network/80-dhcp.network.d" "$root/usr/lib/systemd/network/$network.network.d"
+done
 : > "$root/etc/machine-id" # systemd writes a new one on first start
 
 units enable appliance-setup appliance-screen appliance-configure.socket appliance-update.path appliance-fallback.timer ticketing nftables systemd-networkd systemd-resolved systemd-timesyncd
