@@ -49,6 +49,8 @@ func TestManageAnAppliance(t *testing.T) {
 	b := openTab(t)
 	b.expects("409", "502", "503", "WebSocket")
 	b.signIn(c.Nodes[0], c.tokens["admin"])
+	b.to("/deploy")
+	b.await(`document.querySelector('[name=target]')?.value === 'appliance' && !document.querySelector('[name$=_port]')`)
 	b.to("/cluster")
 	b.awaitText("Appliance of node n1")
 	b.awaitText("friday")

@@ -46,6 +46,18 @@ var sameAnswers = []struct {
 		w.clearHosts(3)
 		w.click(`[name="http"]:checked`)
 	}},
+	{"an appliance", "--target appliance --host locks1,10.0.0.11/24 --gateway 10.0.0.1 --dns 10.0.0.2 --search-domain corp.local", func(w *tab) {
+		w.set("target", "appliance")
+		w.button("1")
+		w.set("node[0].hosts", "locks1")
+		w.awaitText("DHCP reservation for locks1")
+		w.set("node[0].address", "10.0.0.11/24")
+		w.set("gateway", "10.0.1.1")
+		w.awaitText("outside the subnet")
+		w.set("gateway", "10.0.0.1")
+		w.set("dns", "10.0.0.2")
+		w.set("search_domains", "corp.local")
+	}},
 	{"a webhook", "--target deb --host a.example.com --client web --client batch --webhook-url-file -", func(w *tab) {
 		w.set("target", "deb")
 		w.button("1")

@@ -10,7 +10,9 @@ import {
   lean,
   nextId,
   requestOf,
+  unanswered,
   withNodes,
+  withTarget,
   words,
 } from '../static/js/deploy/spec.js';
 
@@ -167,4 +169,21 @@ test('a request keeps the webhook URL apart from the spec, and a switched-off HT
     webhook_url: 'https://hooks.example/1',
   });
   assert.equal(decode(encode(spec)).http, false);
+});
+
+test('a change of the target leaves no value in a hidden field', () => {
+  const servers = initialSpec();
+  servers.node[0].client_port = 7001;
+  servers.node[1].hosts = ['locks2'];
+  const appliances = withTarget(servers, 'appliance');
+  assert.deepEqual(appliances.node[0], { id: 'a', hosts: [] });
+  assert.deepEqual(unanswered(appliances), ['node[0].hosts', 'node[2].hosts']);
+
+  Object.assign(appliances, { gateway: '10.0.0.1', dns: ['10.0.0.2'], search_domains: ['corp.local'] });
+  Object.assign(appliances.node[0], { address: '10.0.0.11/24', dns: ['10.0.0.3'] });
+  assert.deepEqual(decode(encode(appliances)), appliances);
+  assert.deepEqual(changes(withTarget(appliances, 'systemd')), [
+    { field: 'node[0].hosts[0]', value: '10.0.0.11' },
+    { field: 'node[1].hosts[0]', value: 'locks2' },
+  ]);
 });

@@ -95,7 +95,7 @@ function NumberField({ onChange, ...rest }) {
  * @param {(change: Partial<T>) => void} change
  * @returns {(name: keyof T & string) => object}
  */
-function binder(object, prefix, faults, change) {
+export function binder(object, prefix, faults, change) {
   return (name) => ({
     at: prefix + name,
     value: object[name],
@@ -153,32 +153,59 @@ function NodeFields({ index, spec, completed, faults, set }) {
   const change = (/** @type {Partial<Node>} */ fields) => set({ node: spec.node.with(index, { ...node, ...fields }) });
   const remove = () => set({ node: spec.node.toSpliced(index, 1) });
   const bind = binder(node, `node[${index}].`, faults, change);
-  const filled = completed?.node?.[index];
-  const clientPort = node.client_port ?? filled?.client_port ?? 5225;
-  const hasHTTP = spec.http ?? completed?.http;
-  const httpPort = String(clientPort + 2);
+  const Fields = spec.target === 'appliance' ? ApplianceFields : ServerFields;
   const removeButton = html`<button type="button" class="small danger" onClick=${remove}>Remove node ${node.id}</button>`;
   return html`<fieldset class="node">
     <legend>Node ${node.id || index + 1}</legend>
     <div class="form">
       <${Field} label="ID" ...${bind('id')} />
-      <${ListField} label="Names and addresses" ...${bind('hosts')} placeholder=${filled?.hosts?.[0] ?? 'a.example.com, 10.0.0.1'}
-        hint="Clients and other nodes connect to the first one. Write IPv6 addresses without brackets." />
-      <details class="whole">
-        <summary>Ports, data directory and more</summary>
-        <div class="form">
-          <${NumberField} label="Client port" ...${bind('client_port')} placeholder=${clientPort} />
-          <${NumberField} label="Port for other nodes" ...${bind('raft_port')} placeholder=${filled?.raft_port ?? 5226} />
-          <${NumberField} label="Console port" ...${bind('admin_port')} placeholder=${filled?.admin_port ?? 5280} />
-          ${hasHTTP && html`<${NumberField} label="HTTP API port" ...${bind('http_port')} placeholder=${httpPort} />`}
-          <${Field} label="Data directory" ...${bind('data_dir')} placeholder=${filled?.data_dir ?? '/var/lib/ticketing'} />
-          <${Field} label="Listen address" ...${bind('listen')} placeholder=${filled?.listen ?? 'all addresses'} />
-          <${ListField} label="Additional names in certificates" ...${bind('sans')} />
-        </div>
-      </details>
+      <${Fields} index=${index} spec=${spec} completed=${completed} bind=${bind} />
       ${spec.node.length > 1 && removeButton}
     </div>
   </fieldset>`;
+}
+
+/** @typedef {{index: number, spec: Spec, completed?: Spec, bind: (name: keyof Node) => object}} NodeProps */
+
+/** @param {NodeProps} props */
+function ServerFields({ index, spec, completed, bind }) {
+  const node = spec.node[index];
+  const filled = completed?.node?.[index];
+  const clientPort = node.client_port ?? filled?.client_port ?? 5225;
+  const hasHTTP = spec.http ?? completed?.http;
+  const httpPort = String(clientPort + 2);
+  return html`<${ListField} label="Names and addresses" ...${bind('hosts')} placeholder=${filled?.hosts?.[0] ?? 'a.example.com, 10.0.0.1'}
+      hint="Clients and other nodes connect to the first one. Write IPv6 addresses without brackets." />
+    <details class="whole">
+      <summary>Ports, data directory and more</summary>
+      <div class="form">
+        <${NumberField} label="Client port" ...${bind('client_port')} placeholder=${clientPort} />
+        <${NumberField} label="Port for other nodes" ...${bind('raft_port')} placeholder=${filled?.raft_port ?? 5226} />
+        <${NumberField} label="Console port" ...${bind('admin_port')} placeholder=${filled?.admin_port ?? 5280} />
+        ${hasHTTP && html`<${NumberField} label="HTTP API port" ...${bind('http_port')} placeholder=${httpPort} />`}
+        <${Field} label="Data directory" ...${bind('data_dir')} placeholder=${filled?.data_dir ?? '/var/lib/ticketing'} />
+        <${Field} label="Listen address" ...${bind('listen')} placeholder=${filled?.listen ?? 'all addresses'} />
+        <${ListField} label="Additional names in certificates" ...${bind('sans')} />
+      </div>
+    </details>`;
+}
+
+/** An appliance sets up its own network, and its ports and data directory are fixed. @param {NodeProps} props */
+function ApplianceFields({ index, spec, bind }) {
+  const isStatic = Boolean(spec.node[index].address);
+  const hint = isStatic
+    ? 'Optional. Clients and other nodes connect to the first name, or else to the address.'
+    : 'To use DHCP instead of a static address, enter the name or address that you have reserved.';
+  return html`<${Field} label="Static address" ...${bind('address')} placeholder="such as 10.0.0.${11 + index}/24" />
+    <div class="whole"><${ListField} label="Host names" ...${bind('hosts')} hint=${hint} /></div>
+    <details class="whole">
+      <summary>Its own gateway and more</summary>
+      <div class="form">
+        <${Field} label="Gateway of this node" ...${bind('gateway')} placeholder=${spec.gateway} />
+        <${ListField} label="DNS servers of this node" ...${bind('dns')} placeholder=${spec.dns?.join(', ')} />
+        <${ListField} label="Additional names in certificates" ...${bind('sans')} />
+      </div>
+    </details>`;
 }
 
 const modes = [
@@ -344,9 +371,6 @@ export function RestCard({ spec, faults, set }) {
   const bindSetting = binder(settings, 'settings.', faults, (fields) => set({ settings: { ...settings, ...fields } }));
   const contained = spec.target === 'compose' || spec.target === 'kubernetes';
   const kubernetes = html`<${Field} label="Kubernetes namespace" ...${bind('namespace')} placeholder=${spec.name} />`;
-  const appliance = html`<${ListField} label="Time servers" ...${bind('time_servers')}
-      placeholder="from DHCP, or else Debian’s" />
-    <${Field} label="Syslog server" ...${bind('syslog_server')} placeholder="tcp://logs.example.com:514" />`;
   return html`<section class="card">
     <header><h2>Limits and telemetry</h2><span class="muted">empty fields use the defaults</span></header>
     <div class="form">
@@ -356,7 +380,6 @@ export function RestCard({ spec, faults, set }) {
       <${Field} label="OTLP collector for traces" ...${bind('otlp_endpoint')} placeholder="http://collector:4318" />
       ${contained && html`<${Field} label="Image" ...${bind('image')} placeholder="the official image for this version" />`}
       ${spec.target === 'kubernetes' && kubernetes}
-      ${spec.target === 'appliance' && appliance}
       <${Check} name="metrics" label="Prometheus metrics" hint="protected by their own token" checked=${spec.metrics ?? true}
         onChange=${(/** @type {boolean} */ on) => set({ metrics: on ? undefined : false })} />
     </div>

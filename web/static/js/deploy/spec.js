@@ -2,9 +2,11 @@
 
 /**
  * @typedef {{id: string, hosts: string[], sans?: string[], listen?: string, client_port?: number, raft_port?: number,
- *   admin_port?: number, http_port?: number, data_dir?: string, settings?: Settings}} Node
+ *   admin_port?: number, http_port?: number, data_dir?: string, address?: string, gateway?: string, dns?: string[],
+ *   settings?: Settings}} Node
  * @typedef {{name: string, target?: string, image?: string, namespace?: string, otlp_endpoint?: string, metrics?: boolean,
  *   http?: boolean, time_servers?: string[], syslog_server?: string, certificate_days?: number,
+ *   gateway?: string, dns?: string[], search_domains?: string[],
  *   client_tls: {mode?: string, allow_plaintext?: boolean, client_certificates?: boolean, ca?: string},
  *   settings?: Settings, node: Node[], client: {name: string}[], admin: User[]}} Spec
  * @typedef {{namespace?: Rules[], admin?: {oidc?: Provider}, max_waiters?: number, max_total_waiters?: number,
@@ -24,13 +26,18 @@ export const targets = [
   { value: '', name: 'you start them yourself' },
 ];
 
+/** @param {string} id */
+function exampleHost(id) {
+  return `${id}.example.com`;
+}
+
 /** Returns the answers that an empty form suggests. @returns {Spec} */
 export function initialSpec() {
   return {
     name: 'locks',
     target: 'systemd',
     client_tls: { mode: 'generated' },
-    node: ['a', 'b', 'c'].map((id) => ({ id, hosts: [`${id}.example.com`] })),
+    node: ['a', 'b', 'c'].map((id) => ({ id, hosts: [exampleHost(id)] })),
     client: [{ name: 'app' }],
     admin: [{ name: 'admin', role: 'admin' }],
   };
@@ -58,7 +65,8 @@ export function withNodes(spec, count) {
     const id = nextId(node);
     const first = spec.node[0]?.hosts[0] ?? '';
     const domain = first.includes('.') && !/^[\d.]+$/.test(first) ? first.slice(first.indexOf('.')) : '.example.com';
-    node.push({ id, hosts: first ? [id + domain] : [] });
+    const suggestsHost = first && spec.target !== 'appliance';
+    node.push({ id, hosts: suggestsHost ? [id + domain] : [] });
   }
   return { ...spec, node };
 }
@@ -68,7 +76,46 @@ export function withNodes(spec, count) {
  * @param {Spec} spec @param {string} target @returns {Spec}
  */
 export function withTarget(spec, target) {
-  return { ...spec, target, time_servers: undefined, syslog_server: undefined };
+  if (target === spec.target) return spec;
+  if (target === 'appliance') {
+    return { ...without(spec, ['image', 'namespace']), target, node: spec.node.map(toAppliance) };
+  }
+  const node = spec.target === 'appliance' ? spec.node.map(fromAppliance) : spec.node;
+  return { ...without(spec, ['gateway', ...networkLists, 'syslog_server']), target, node };
+}
+
+/** The lists that only appliances have. */
+const networkLists = /** @type {const} */ (['dns', 'search_domains', 'time_servers']);
+
+/** Also removes an example host, to which the nodes would connect instead of the address. @param {Node} node @returns {Node} */
+function toAppliance(node) {
+  const hosts = node.hosts.filter((host) => host !== exampleHost(node.id));
+  return { ...without(node, ['client_port', 'raft_port', 'admin_port', 'http_port', 'data_dir', 'listen']), hosts };
+}
+
+/** @param {Node} node @returns {Node} */
+function fromAppliance(node) {
+  const hosts = node.hosts.length > 0 ? node.hosts : [node.address || exampleHost(node.id)];
+  return { ...without(node, ['address', 'gateway', 'dns']), hosts: hosts.map((host) => host.split('/')[0]) };
+}
+
+/**
+ * @template {object} T
+ * @param {T} object @param {(keyof T)[]} names of optional members @returns {T}
+ */
+function without(object, names) {
+  const rest = { ...object };
+  for (const name of names) delete rest[name];
+  return rest;
+}
+
+/**
+ * Returns the fields of the appliances that have neither an address nor a name yet. The form asks for them without an error.
+ * @param {Spec} spec
+ */
+export function unanswered(spec) {
+  if (spec.target !== 'appliance') return [];
+  return spec.node.flatMap((n, i) => (n.address || n.hosts.length > 0 ? [] : [`node[${i}].hosts`]));
 }
 
 /**
@@ -188,12 +235,14 @@ function specOf(got) {
     name: got.name,
     target: String(got.target ?? ''),
     client_tls: { mode: 'generated', ...(isObject(got.client_tls) && got.client_tls) },
-    ...(got.time_servers !== undefined && { time_servers: strings(got.time_servers) }),
+    ...Object.fromEntries(networkLists.filter((name) => name in got).map((name) => [name, strings(got[name])])),
     node: nodes.map((n) => ({
       ...n,
       id: String(n.id ?? ''),
       hosts: strings(n.hosts),
       ...(Boolean(n.sans) && { sans: strings(n.sans) }),
+      ...(n.address !== undefined && { address: String(n.address) }),
+      ...(n.dns !== undefined && { dns: strings(n.dns) }),
     })),
     client: clients.map((c) => ({ name: String(c.name ?? '') })),
     admin: users.map((a) => ({
@@ -243,11 +292,11 @@ export function folders(files) {
 
 /**
  * Returns all values that differ from the form's defaults.
- * @param {Spec} spec @returns {{field: string, value: string}[]}
+ * @param {Spec} spec @param {Spec} defaults @returns {{field: string, value: string}[]}
  */
-export function changes(spec) {
+export function changes(spec, defaults = initialSpec()) {
   const now = leaves(spec),
-    before = leaves(initialSpec());
+    before = leaves(defaults);
   return [...new Set([...now.keys(), ...before.keys()])]
     .sort()
     .filter((field) => now.get(field) !== before.get(field))

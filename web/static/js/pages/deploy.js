@@ -1,10 +1,11 @@
 // Deploy: creates the bundle of a new cluster from a form.
 import { useEffect, useMemo, useRef, useState } from '../../vendor/hooks.mjs';
-import { html, Title, Trouble, Badge, Loading, Name } from '../ui.js';
+import { html, Title, Trouble, Badge, Empty, Loading, Name } from '../ui.js';
 import { Dialog, ActionDialog, save } from '../dialog.js';
 import { post, download, Problem } from '../api.js';
+import { answered, useApi } from '../parts/data.js';
 import { hasRole, currentPage, notify, replaceParams } from '../state.js';
-import { changes, decode, encode, initialSpec, requestOf } from '../deploy/spec.js';
+import { changes, decode, encode, initialSpec, requestOf, unanswered, withTarget } from '../deploy/spec.js';
 import {
   ClusterCard,
   EncryptionCard,
@@ -14,6 +15,7 @@ import {
   PeopleCard,
   RestCard,
 } from '../deploy/form.js';
+import { NetworkCard } from '../deploy/network.js';
 import { ProviderCard } from '../deploy/provider.js';
 import { Copy, Files, Findings, Picture, Snippets } from '../deploy/preview.js';
 
@@ -55,8 +57,16 @@ function useCheck(request, allowed) {
 
 /** @param {{alone?: boolean}} props alone: the page runs without a server, so there is no audit log */
 export function Deploy({ alone = false }) {
+  const here = useApi('/node', alone ? null : {}, 0);
+  if (!alone && !here.data) return answered(here, () => null);
+  const defaults = here.data?.appliance ? withTarget(initialSpec(), 'appliance') : initialSpec();
+  return html`<${Form} alone=${alone} defaults=${defaults} />`;
+}
+
+/** @param {{alone: boolean, defaults: Spec}} props */
+function Form({ alone, defaults }) {
   const given = useMemo(() => currentPage().query.get('spec'), []);
-  const [spec, setSpec] = useState(() => (given && decode(given)) || initialSpec());
+  const [spec, setSpec] = useState(() => (given && decode(given)) || defaults);
   const [dialog, setDialog] = useState('');
   const [made, setMade] = useState(false);
   const allowed = alone || hasRole('admin');
@@ -78,8 +88,10 @@ export function Deploy({ alone = false }) {
   }
 
   const set = (/** @type {object} */ change) => setSpec((s) => ({ ...s, ...change }));
-  const faults = preview?.faults ?? [];
-  const ready = preview !== null && faults.length === 0 && !checking && !problem;
+  const open = unanswered(spec);
+  const isComplete = open.length === 0;
+  const faults = (preview?.faults ?? []).filter((f) => !open.includes(f.field));
+  const ready = preview !== null && isComplete && faults.length === 0 && !checking && !problem;
   const make = async () => {
     try {
       save(await download('/deploy/bundle', request), `${spec.name}.tar.gz`);
@@ -91,7 +103,8 @@ export function Deploy({ alone = false }) {
   };
   const completed = /** @type {Spec | undefined} */ (preview?.spec);
   const props = { spec, completed, faults, set };
-  const linked = given && decode(given) ? changes(spec) : [];
+  const linked = given && decode(given) ? changes(spec, defaults) : [];
+  const beside = html`<${Beside} spec=${completed?.node ? completed : spec} preview=${preview} checking=${checking} />`;
   const close = () => setDialog('');
   return html`${linked.length > 0 && html`<${FromLink} changed=${linked} />`}
     <${Title} title="Deploy" question="Create the certificates, tokens and configuration of a new cluster">
@@ -106,6 +119,7 @@ export function Deploy({ alone = false }) {
       <form onSubmit=${(/** @type {Event} */ e) => e.preventDefault()}>
         <${ClusterCard} ...${props} />
         <${NodesCard} ...${props} />
+        ${spec.target === 'appliance' && html`<${NetworkCard} ...${props} />`}
         <${EncryptionCard} ...${props} />
         <${PeopleCard} ...${props} />
         <${NotificationsCard} url=${webhookURL} faults=${faults} onChange=${setWebhookURL} />
@@ -113,14 +127,14 @@ export function Deploy({ alone = false }) {
         <${ProviderCard} ...${props} />
         <${RestCard} ...${props} />
       </form>
-      <${Beside} spec=${completed?.node ? completed : spec} preview=${preview} checking=${checking} />
+      ${isComplete ? beside : html`<${Unanswered} />`}
     </div>
     ${
       dialog === 'make' &&
       html`<${MakeDialog} name=${spec.name} request=${request} onClose=${close}
       onDone=${() => setMade(true)} />`
     }
-    ${made && html`<${Made} name=${spec.name} onClose=${() => setMade(false)} />`}
+    ${made && html`<${Made} spec=${spec} onClose=${() => setMade(false)} />`}
     ${dialog === 'toml' && html`<${TomlDialog} toml=${preview?.toml ?? ''} onClose=${close} />`}`;
 }
 
@@ -140,6 +154,17 @@ function FromLink({ changed }) {
       ${changed.map((c) => html`<li><code><${Name} of=${c.field} whole /></code> <${Name} of=${c.value} whole /></li>`)}
     </ul>
   </section>`;
+}
+
+/** Takes the place of the preview until each appliance has an address. */
+function Unanswered() {
+  return html`<div class="beside">
+    <section class="card">
+      <${Empty} title="Enter an address for each node">
+        <p>You get a bundle with one ISO file for each appliance. Attach it to the virtual machine, and restart that machine.</p>
+      </${Empty}>
+    </section>
+  </div>`;
 }
 
 /** The preview beside the form. @param {{spec: Spec, preview: Api.Preview | null, checking: boolean}} props */
@@ -181,12 +206,23 @@ function TomlDialog({ toml, onClose }) {
   </${TextDialog}>`;
 }
 
-/** @param {{name: string, onClose: () => void}} props */
-function Made({ name, onClose }) {
+/** @param {{spec: Spec, onClose: () => void}} props */
+function Made({ spec: { name, target, node, admin, client_tls: tls }, onClose }) {
+  const saved = html`Your browser saves <b>${name}.tar.gz</b>. It contains every key and token of the cluster:
+    store it as you store passwords.`;
+  const hasCompleteISOs = target === 'appliance' && tls.mode !== 'provided';
+  if (hasCompleteISOs) {
+    const files = node.map((n) => `${name}/nodes/${n.id}/appliance.iso`).join('\n');
+    const token = `${name}/admins/${admin.find((user) => user.role === 'admin')?.name}/admin-token`;
+    return html`<${TextDialog} title="Bundle created" label="ISO files" text=${files} onClose=${onClose}>
+      ${saved} Unpack it, attach each ISO file below to its appliance as a CD, and restart the appliances.
+      Then sign in with the admin token in <code>${token}</code>.
+    </${TextDialog}>`;
+  }
+
   const commands = `tar -xzf ${name}.tar.gz\nticketing generate verify ${name}\nless ${name}/README.md`;
   return html`<${TextDialog} title="Bundle created" label="Commands" text=${commands} onClose=${onClose}>
-    Your browser saves <b>${name}.tar.gz</b>. It contains every key and token of the cluster: store it as you store passwords.
-    To install the cluster, unpack the file and follow its README.md:
+    ${saved} To install the cluster, unpack the file and follow its README.md:
   </${TextDialog}>`;
 }
 
