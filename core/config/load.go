@@ -70,6 +70,7 @@ func Load(from Sources) (Config, Warnings, error) {
 	}
 	c.loadOldFlags(from.Flags)
 	c.loadFlags(from.Flags)
+	c.loadHTTPFile(from.File)
 	c.loadTokens()
 	c.check()
 	c.notifications()

@@ -99,13 +99,19 @@ func TestContainers(t *testing.T) {
 			t.Errorf("without a client token: %v\n%s", err, out)
 		}
 		const token = "a-token-for-this-test"
-		p.run(t, container("--detach", "--name", "server", "--publish", "127.0.0.1::5225", "--env", "TICKETING_CLIENT_TOKENS="+token, image)...)
+		args := append(documentedOptions(t), "--detach", "--name", "server", "--env", "TICKETING_CLIENT_TOKENS="+token, image)
+		p.run(t, container(args...)...)
 		p.awaitHealth(t, r, "server")
 		acquire := exec.Command(r.program(runtime.GOARCH), "acquire", "k", "--lease", "250s")
 		acquire.Env = []string{"TICKETING_TOKEN=" + token, "TICKETING_ADDR=" + p.run(t, "port", "server", "5225")}
 		fence, err := acquire.Output()
 		if err != nil {
 			t.Fatalf("acquire a lock from outside: %v", err)
+		}
+		for bearer, want := range map[string]int{token: http.StatusOK, "another-token": http.StatusUnauthorized} {
+			if got := acquireOverHTTP(t, p.run(t, "port", "server", "5227"), bearer); got != want {
+				t.Errorf("HTTP with %s: got %d, want %d", bearer, got, want)
+			}
 		}
 		p.run(t, "stop", "--time", "30", "server")
 		if code := p.run(t, "inspect", "--format", "{{.State.ExitCode}}", "server"); code != "0" {
@@ -169,6 +175,42 @@ func TestContainers(t *testing.T) {
 		}
 		wantConsole(t, bundle)
 	})
+}
+
+// documentedOptions returns the settings and the ports of the manual's "docker run". It publishes them on free local ports.
+func documentedOptions(t *testing.T) (args []string) {
+	t.Helper()
+	page, err := os.ReadFile("../../docs/start/install.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, setting := range regexp.MustCompile(` -e (\w+=\S+)`).FindAllStringSubmatch(string(page), -1) {
+		args = append(args, "--env", setting[1])
+	}
+	for _, port := range regexp.MustCompile(` -p \S+:(\d+)`).FindAllStringSubmatch(string(page), -1) {
+		args = append(args, "--publish", "127.0.0.1::"+port[1])
+	}
+	return args
+}
+
+// acquireOverHTTP returns the status of a request for a lock.
+func acquireOverHTTP(t *testing.T, address, token string) int {
+	t.Helper()
+	body := strings.NewReader(`{"key": "over-http"}`)
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+address+"/v1/acquire", body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	request.Close = true
+	request.Header.Set("Content-Type", "application/json")
+	request.Header.Set("Authorization", "Bearer "+token)
+	client := http.Client{Timeout: testenv.Patience}
+	answer, err := client.Do(request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer answer.Body.Close()
+	return answer.StatusCode
 }
 
 // wantConsole checks that the console answers its user at the URL in the bundle's README.

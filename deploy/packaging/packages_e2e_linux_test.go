@@ -147,6 +147,11 @@ func lifecycle(m *machine, install func(file string) string, remove string) {
 	awaitHealthy()
 	m.run("ticketing acquire long-job --lease 250s")
 
+	// Only a first installation serves HTTP. Without its file, this one is like that of 0.6.0.
+	const findHTTP = "grep ' 0100007F:146B 00000000:0000 0A ' /proc/net/tcp" // a listener on 127.0.0.1:5227
+	m.run(findHTTP)
+	m.run("rm /etc/ticketing/ticketing.http-listen")
+
 	// An upgrade restarts the server, and asks no questions about an edited configuration.
 	m.run("echo '# edited' >> " + config)
 	before := pid()
@@ -155,6 +160,7 @@ func lifecycle(m *machine, install func(file string) string, remove string) {
 	}
 	m.run("systemctl is-active ticketing && grep edited " + config)
 	held("after the upgrade")
+	m.run("if " + findHTTP + "; then exit 1; fi")
 
 	// systemd restarts a server that hangs.
 	m.run(`mkdir /run/systemd/system/ticketing.service.d
@@ -173,6 +179,7 @@ systemctl daemon-reload && systemctl restart ticketing`)
 	install("new")
 	m.run("systemctl start ticketing")
 	held("after a removal")
+	m.run("if " + findHTTP + "; then exit 1; fi")
 }
 
 // The nodes of a generated cluster run on top of the package. If all are upgraded at the same moment, only

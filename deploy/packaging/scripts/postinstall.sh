@@ -2,6 +2,8 @@
 # Runs after an installation or an upgrade. The arguments are "configure OLD-VERSION" for Debian packages,
 # and the number of installed versions for RPM packages.
 set -eu
+root=${DPKG_ROOT:-}
+etc=$root/etc/ticketing
 
 # runs_from_package fails if the service has another program, such as that of a bundle in /usr/local/bin.
 runs_from_package() {
@@ -17,15 +19,19 @@ case $1 in
 esac
 
 systemd-sysusers ticketing.conf
-if ! [ -e /etc/ticketing/ticketing.toml ]; then
-  install -d -g ticketing -m 750 /etc/ticketing
-  install -m 644 /usr/share/ticketing/ticketing.toml /etc/ticketing/ticketing.toml
+if ! [ -e "$etc/ticketing.toml" ]; then
+  install -d -g ticketing -m 750 "$etc"
+  # Only a first installation turns on the HTTP API, so that an upgrade opens no port.
+  if [ -z "$upgrade" ]; then
+    (umask 022 && echo 127.0.0.1:5227 > "$etc/ticketing.http-listen")
+  fi
+  install -m 644 "$root/usr/share/ticketing/ticketing.toml" "$etc/ticketing.toml"
 fi
 # The server notes here that it has served. If it loses its data, it then waits for its earlier locks to expire.
-if ! [ -e /etc/ticketing/has-served ]; then
-  install -g ticketing -m 660 /dev/null /etc/ticketing/has-served
+if ! [ -e "$etc/has-served" ]; then
+  install -g ticketing -m 660 /dev/null "$etc/has-served"
 fi
-[ -d /run/systemd/system ] || exit 0
+[ -d "$root/run/systemd/system" ] || exit 0
 
 systemctl daemon-reload
 if ! runs_from_package; then

@@ -76,6 +76,9 @@ func TestSetup(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if cfg.HTTP.Listen != ":5227" {
+		t.Errorf("got the HTTP API on %q, want the port that the firewall admits", cfg.HTTP.Listen)
+	}
 	if sum, err := Fingerprint(cfg.Admin.Cert); err != nil || !cfg.Durable() || strings.Count(sum, ":") != 31 {
 		t.Errorf("got fingerprint %q, %v", sum, err)
 	}

@@ -1,0 +1,36 @@
+package config
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestHTTPFileIsOnlyADefaultOfItsSingleServer(t *testing.T) {
+	load := func(address, file, text string) (Config, error) {
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, "ticketing.http-listen"), []byte(address+"\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		c, _, err := Load(Sources{File: filepath.Join(dir, file), Data: []byte(text)})
+		return c, err
+	}
+	for _, c := range []struct{ file, text, want string }{
+		{"ticketing.toml", "", "127.0.0.1:5227"},
+		{"ticketing.toml", "[http]\nlisten = '127.0.0.1:80'", "127.0.0.1:80"},
+		{"ticketing.toml", "http.listen = ''", ""},
+		{"ticketing.toml", "cluster.node_id = 'a'", ""},
+		{"second.toml", "", ""},
+	} {
+		got, err := load("127.0.0.1:5227", c.file, c.text)
+		if got.HTTP.Listen != c.want {
+			t.Errorf("%+v: got %q, %v", c, got.HTTP.Listen, err)
+		}
+	}
+
+	_, err := load(":5227", "ticketing.toml", "")
+	if err == nil || !strings.Contains(err.Error(), "ticketing.http-listen") {
+		t.Errorf("an open port without tokens: got %v, want an error that names the file", err)
+	}
+}

@@ -1,0 +1,55 @@
+package main
+
+import (
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/core/config"
+)
+
+// standInInstall ignores the group, which this machine doesn't have.
+const standInInstall = `#!/bin/sh
+for word; do
+  shift
+  case $word in -g | ticketing) ;; *) set -- "$@" "$word" ;; esac
+done
+exec /usr/bin/install "$@"
+`
+
+func TestOnlyAFirstInstallationServesHTTP(t *testing.T) {
+	const file, released = "/etc/ticketing/ticketing.toml", `data_dir = "/var/lib/ticketing"`
+	packaged, err := os.ReadFile("ticketing.toml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	settings := regexp.MustCompile(`(?m)^ *[^# \n].*`).FindAllString(string(packaged), -1)
+	if !slices.Equal(settings, []string{released}) {
+		t.Errorf("the installers of released bundles refuse to replace the settings %q", settings)
+	}
+
+	for name, c := range map[string]struct{ args, existing, want string }{
+		"new deb":                    {"configure", "", "127.0.0.1:5227"},
+		"new rpm":                    {"1", "", "127.0.0.1:5227"},
+		"deb upgrade":                {"configure 0.6.0", released, ""},
+		"rpm upgrade":                {"2", released, ""},
+		"deb upgrade without a file": {"configure 0.6.0", "", ""},
+		"rpm upgrade without a file": {"2", "", ""},
+		"rpm after a removal":        {"1", released, ""},
+	} {
+		files := map[string]string{
+			"usr/share/ticketing/ticketing.toml": string(packaged), "bin/install": standInInstall, "bin/systemd-sysusers": "#!/bin/sh\n",
+		}
+		if c.existing != "" {
+			files[file] = c.existing
+		}
+		m := newRemoval(t, files)
+		m.sh(strings.Fields("scripts/postinstall.sh " + c.args)...)
+		got, _, err := config.Load(config.Sources{File: m.root + file})
+		if err != nil || got.HTTP.Listen != c.want {
+			t.Errorf("%s: got %q and %v, want %q", name, got.HTTP.Listen, err, c.want)
+		}
+	}
+}
