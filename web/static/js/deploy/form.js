@@ -140,8 +140,13 @@ export function ClusterCard({ spec, completed, faults, set }) {
 export function NodesCard(props) {
   const { spec, faults, set } = props;
   const add = () => set({ node: [...spec.node, { id: nextId(spec.node), hosts: [] }] });
+  const addresses = html`<p class="muted about-nodes">
+    Give each appliance a static address. To use DHCP instead, enter its reserved name or address under Host names.
+    Clients and other nodes connect to the first host name, if the node has one.
+  </p>`;
   return html`<section class="card">
     <header><h2>Nodes</h2><button type="button" class="small more" onClick=${add}>Add node</button></header>
+    ${spec.target === 'appliance' && addresses}
     <${Wrong} of="node" faults=${faults} />
     ${spec.node.map((_, i) => html`<${NodeFields} key=${i} index=${i} ...${props} />`)}
   </section>`;
@@ -157,7 +162,7 @@ function NodeFields({ index, spec, completed, faults, set }) {
   const removeButton = html`<button type="button" class="small danger" onClick=${remove}>Remove node ${node.id}</button>`;
   return html`<fieldset class="node">
     <legend>Node ${node.id || index + 1}</legend>
-    <div class="form">
+    <div class="form ${spec.target === 'appliance' ? 'addressed' : ''}">
       <${Field} label="ID" ...${bind('id')} />
       <${Fields} index=${index} spec=${spec} completed=${completed} bind=${bind} />
       ${spec.node.length > 1 && removeButton}
@@ -174,7 +179,8 @@ function ServerFields({ index, spec, completed, bind }) {
   const clientPort = node.client_port ?? filled?.client_port ?? 5225;
   const hasHTTP = spec.http ?? completed?.http;
   const httpPort = String(clientPort + 2);
-  return html`<${ListField} label="Names and addresses" ...${bind('hosts')} placeholder=${filled?.hosts?.[0] ?? 'a.example.com, 10.0.0.1'}
+  return html`<${ListField} label="Names and addresses" ...${bind('hosts')}
+      placeholder=${filled?.hosts?.[0] ?? 'a.example.com, 10.0.0.1'}
       hint="Clients and other nodes connect to the first one. Write IPv6 addresses without brackets." />
     <details class="whole">
       <summary>Ports, data directory and more</summary>
@@ -192,14 +198,11 @@ function ServerFields({ index, spec, completed, bind }) {
 
 /** An appliance sets up its own network, and its ports and data directory are fixed. @param {NodeProps} props */
 function ApplianceFields({ index, spec, bind }) {
-  const isStatic = Boolean(spec.node[index].address);
-  const hint = isStatic
-    ? 'Optional. Clients and other nodes connect to the first name, or else to the address.'
-    : 'To use DHCP instead of a static address, enter the name or address that you have reserved.';
+  const hostsHint = spec.node[index].address ? 'optional' : 'only needed with DHCP';
   return html`<${Field} label="Static address" ...${bind('address')} placeholder="such as 10.0.0.${11 + index}/24" />
-    <div class="whole"><${ListField} label="Host names" ...${bind('hosts')} hint=${hint} /></div>
+    <div class="whole"><${ListField} label="Host names" ...${bind('hosts')} placeholder=${hostsHint} /></div>
     <details class="whole">
-      <summary>Its own gateway and more</summary>
+      <summary>Another gateway and more</summary>
       <div class="form">
         <${Field} label="Gateway of this node" ...${bind('gateway')} placeholder=${spec.gateway} />
         <${ListField} label="DNS servers of this node" ...${bind('dns')} placeholder=${spec.dns?.join(', ')} />

@@ -2,8 +2,7 @@
 import { useEffect, useMemo, useRef, useState } from '../../vendor/hooks.mjs';
 import { html, Title, Trouble, Badge, Empty, Loading, Name } from '../ui.js';
 import { Dialog, ActionDialog, save } from '../dialog.js';
-import { post, download, Problem } from '../api.js';
-import { answered, useApi } from '../parts/data.js';
+import { get, post, download, Problem } from '../api.js';
 import { hasRole, currentPage, notify, replaceParams } from '../state.js';
 import { changes, decode, encode, initialSpec, requestOf, unanswered, withTarget } from '../deploy/spec.js';
 import {
@@ -57,9 +56,16 @@ function useCheck(request, allowed) {
 
 /** @param {{alone?: boolean}} props alone: the page runs without a server, so there is no audit log */
 export function Deploy({ alone = false }) {
-  const here = useApi('/node', alone ? null : {}, 0);
-  if (!alone && !here.data) return answered(here, () => null);
-  const defaults = here.data?.appliance ? withTarget(initialSpec(), 'appliance') : initialSpec();
+  const [isAppliance, setIsAppliance] = useState(alone ? false : undefined);
+  useEffect(() => {
+    if (alone) return;
+    get('/node', {}).then(
+      (node) => setIsAppliance(Boolean(node.appliance)),
+      () => setIsAppliance(false), // the form's own request shows the problem
+    );
+  }, []);
+  if (isAppliance === undefined) return html`<${Loading} />`;
+  const defaults = isAppliance ? withTarget(initialSpec(), 'appliance') : initialSpec();
   return html`<${Form} alone=${alone} defaults=${defaults} />`;
 }
 
