@@ -192,7 +192,7 @@ func (c *checker) noteNetwork() {
 
 	if withDHCP != nil {
 		const text = "you need a DHCP reservation for %s: for a static address instead, give it with its prefix length, such as 10.0.0.5/24"
-		c.note("node", text, strings.Join(withDHCP, ", "))
+		c.note("address", text, strings.Join(withDHCP, ", "))
 	}
 	if withoutGateway != nil {
 		c.note("gateway", "without a gateway, %s can reach only the local subnet", nodeList(withoutGateway))
