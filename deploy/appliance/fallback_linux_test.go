@@ -51,18 +51,11 @@ func TestFallbackOnlyToVersionsThatOpenTheData(t *testing.T) {
 
 func TestFallbackToAnEarlierBuildStaysPossible(t *testing.T) {
 	const earlier = "efi/EFI/Linux/ticketing-0.7.0.20270115093000.efi"
-	root := t.TempDir()
-	for name, content := range map[string]string{
+	root := newRoot(t, map[string]string{
 		"proc/cmdline": "root=PARTUUID=bb-2 ro\n",
 		earlier:        "MZ\x00ID=ticketing\nTICKETING_LEVEL=3\n\x00root=PARTUUID=aa-1 ro\n",
 		"efi/EFI/Linux/ticketing-0.7.0.20270201120000+2-1.efi": "MZ\x00ID=ticketing\nTICKETING_LEVEL=3\n\x00root=PARTUUID=bb-2 ro\n",
-	} {
-		name = filepath.Join(root, name)
-		os.MkdirAll(filepath.Dir(name), 0o700)
-		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
+	})
 	script := exec.Command("files/usr/lib/appliance/fallback", "hide")
 	script.Env = append(os.Environ(), "DESTDIR="+root)
 	if out, err := script.CombinedOutput(); err != nil {
@@ -96,4 +89,33 @@ if [ "$3" = NRestarts ]; then echo "$RESTARTS"; elif [ "$(wc -l < "$SLEPT")" -lt
 			t.Errorf("%+v: slept %d times", c, len(slept))
 		}
 	}
+}
+
+func TestAnUpdateKeepsTheFallbackOfAnUnconfirmedBuild(t *testing.T) {
+	for status, want := range map[string]string{"indeterminate": "slept\n", "good": "", "clean": ""} {
+		root := newRoot(t, map[string]string{
+			"status":                         status,
+			"lib/systemd/systemd-bless-boot": "#!/bin/sh\ncat \"$DESTDIR/status\"",
+			"sleep":                          "#!/bin/sh\necho slept; echo good > \"$DESTDIR/status\"",
+		})
+		script := exec.Command("files/usr/lib/appliance/fallback", "keep")
+		script.Env = append(os.Environ(), "DESTDIR="+root, "PATH="+root+":"+os.Getenv("PATH"))
+		if out, err := script.CombinedOutput(); err != nil || string(out) != want {
+			t.Errorf("%s: got %q, %v", status, out, err)
+		}
+	}
+}
+
+// newRoot returns a directory with executable files, which are given by their paths in it.
+func newRoot(t *testing.T, files map[string]string) string {
+	t.Helper()
+	root := t.TempDir()
+	for name, content := range files {
+		name = filepath.Join(root, name)
+		os.MkdirAll(filepath.Dir(name), 0o700)
+		if err := os.WriteFile(name, []byte(content), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return root
 }
