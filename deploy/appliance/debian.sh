@@ -7,7 +7,9 @@
 set -euo pipefail
 root=$1 parts=$2
 here=$(dirname "$0")
-sources=${APT_SOURCES:-/etc/apt/sources.list.d/debian.sources}
+sources=/etc/apt/sources.list.d/debian.sources # in Debian's cloud and container images
+[[ -e $sources ]] || sources=/etc/apt/sources.list
+sources=${APT_SOURCES:-$sources}
 
 packages=(
   systemd systemd-sysv systemd-resolved systemd-timesyncd systemd-boot udev dbus nftables rsyslog ca-certificates
