@@ -84,6 +84,18 @@ func TestOnlyTheWholeCommandResets(t *testing.T) {
 	}
 }
 
+func TestACutEchoOfTheScreenDeletesNothing(t *testing.T) {
+	newTrial(t)
+	putFile(t, typedNetworkFile, "typed")
+	os.Remove(path(configDir + "/console.pem"))
+	for line := range strings.Lines((&Status{TypedAddress: true}).Text()) {
+		for lost := range line {
+			execute(t.Context(), line[lost:])
+		}
+	}
+	wantFile(t, "/calls", "")
+}
+
 func TestAHalfTypedCommandOutlastsANewStatus(t *testing.T) {
 	typeKeys(t, "\bwrong\x15addx\x7fress\x1b 10.", "status"+prompt+"address 10.")
 	typeKeys(t, strings.Repeat("x", 2*maxLine)+"\by", prompt+strings.Repeat("x", maxLine-1)+"y")

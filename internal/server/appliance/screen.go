@@ -68,7 +68,8 @@ func (s *Status) addressText() string {
 	return "none: check the network card and DHCP, or the ISO file's address"
 }
 
-// advice returns the next step, and the commands that a user can type.
+// advice returns the next step, and the commands that a user can type. Those that delete something never end a line,
+// because a serial console that echoes the screen and drops some bytes would then type them.
 func (s *Status) advice() string {
 	var lines []string
 	if s.Trial {
@@ -80,9 +81,9 @@ func (s *Status) advice() string {
 			"                  for example: "+addressExample)
 	}
 	if s.TypedAddress {
-		lines = append(lines, "To remove the address that was set here, type: "+dhcpCommand)
+		lines = append(lines, `Type "`+dhcpCommand+`" to remove the address that was set here.`)
 	}
-	lines = append(lines, "To delete all locks and settings of this machine, type: "+resetCommand)
+	lines = append(lines, `Type "`+resetCommand+`" to delete all locks and settings of this machine.`)
 	return "  " + strings.Join(lines, "\n  ") + "\n"
 }
 
