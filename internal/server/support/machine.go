@@ -3,11 +3,13 @@ package support
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"net/http"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/server/appliance"
 )
 
 // MachineFiles returns the files about the server's machine. The command collects them itself, so that it
@@ -16,7 +18,7 @@ func MachineFiles(dataDir func(context.Context) string) []File {
 	return []File{
 		{Name: "log.txt", About: "the newest messages of the service", KeepEnd: true, Write: Log},
 		{Name: "service.txt", About: "the state of the systemd unit", Write: Service},
-		{Name: "machine.txt", About: "system, memory, load and clock", Write: Machine},
+		{Name: "machine.txt", About: "system, memory, load and clock", Write: machineAndBuild},
 		{Name: "kernel.txt", About: "errors of the kernel, such as a failed disk or too little memory", KeepEnd: true, Write: KernelLog},
 		{Name: "data.txt", About: "free disk space, and the files in the data directory", Write: func(ctx context.Context, to io.Writer) error {
 			dir := dataDir(ctx)
@@ -27,6 +29,18 @@ func MachineFiles(dataDir func(context.Context) string) []File {
 			return Data(ctx, to, dir)
 		}},
 	}
+}
+
+// machineAndBuild adds an appliance's build to Machine, because the program's version is the same in each rebuild.
+func machineAndBuild(ctx context.Context, to io.Writer) error {
+	if appliance.Here() {
+		build, _ := appliance.Build()
+		fmt.Fprintf(to, "appliance build: %s\n", cmp.Or(build, "unknown"))
+		if update := appliance.LastUpdate(); update != nil {
+			fmt.Fprintf(to, "last update: %s %s\n", update.State, cmp.Or(update.Error, update.Build))
+		}
+	}
+	return Machine(ctx, to)
 }
 
 // Path is the path of the files that Handler serves.

@@ -31,7 +31,8 @@ func Service(ctx context.Context, to io.Writer) error {
 func Log(ctx context.Context, to io.Writer) error {
 	args := []string{"--unit=" + unit, "--lines=20000"}
 	if appliance.Here() {
-		args = append(args, "--unit=appliance-*", "--unit=ticketing-backup", "--unit=systemd-timesyncd", "--unit=systemd-networkd")
+		args = append(args, "--unit=appliance-*", "--unit=ticketing-backup",
+			"--unit=systemd-timesyncd", "--unit=systemd-networkd", "--unit=systemd-resolved")
 	}
 	return journal(ctx, to, args...)
 }
