@@ -60,7 +60,8 @@ const configure = (id) => ({
       The node validates the file, and applies its client tokens, admin tokens, certificates, time servers and syslog server
       without a restart. Locks stay held.
     </p>
-    <p><b>Client tokens and admin tokens that are not in the file stop working.</b> Repeat this in the console of each node.</p>`,
+    <p><b>Client tokens and admin tokens that are not in the file stop working.</b> Repeat this in the console of each node.</p>
+    <p>Choose the newest file, because an old one brings back tokens that you have revoked.</p>`,
 });
 /** @param {string} [id] */
 const update = (id) => ({
