@@ -41,6 +41,8 @@ type Cluster struct {
 	wg          sync.WaitGroup
 	periods     atomic.Int64 // number of serving periods so far
 	hidden      atomic.Bool  // clients can't connect
+	quiet       atomic.Bool  // the workload begins no acquire
+	grants      atomic.Int64 // entries with grants that a leader has answered
 	hasServed   atomic.Bool  // empty nodes find a sign of an earlier life
 	lives       sync.Map     // each lock.Identity that a committed entry or a recovery has begun
 	written     newestConfiguration
@@ -245,21 +247,28 @@ func (c *Cluster) isolateFor(n *Node, d time.Duration) {
 // Run lets the cluster run for d in fake time.
 func (c *Cluster) Run(d time.Duration) { time.Sleep(d) }
 
-// durable returns an error if no majority has written an entry to disk. After a change of members, a majority
-// of any configuration is enough.
+// durable returns an error if no majority has written an entry to disk.
 func (c *Cluster) durable(index uint64, data []byte) error {
+	if !c.onMostDisks(func(d *Disk) bool { return d.had(index, data) }) {
+		return errors.New("no majority has it on disk")
+	}
+	return nil
+}
+
+// onMostDisks reports whether a condition holds for a majority. After a change of members, a majority of any configuration is enough.
+func (c *Cluster) onMostDisks(holds func(*Disk) bool) bool {
 	for _, voters := range c.Network.rules.configurations() {
 		have := 0
 		for _, id := range voters {
-			if c.Node(id).Disk.had(index, data) {
+			if holds(c.Node(id).Disk) {
 				have++
 			}
 		}
 		if 2*have > len(voters) {
-			return nil
+			return true
 		}
 	}
-	return errors.New("no majority has it on disk")
+	return false
 }
 
 // agrees returns an error unless a node serves, and all nodes are ready and have its state.

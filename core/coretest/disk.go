@@ -55,6 +55,8 @@ type Disk struct {
 	cut     bool       // that tail is certainly from a power cut
 	batch   uint64     // first index of the last batch; 0 if unknown
 	damaged []raft.Log // destroyed by damageTail
+
+	batchOf map[position]uint64 // the first index of the batch in which each entry was stored
 }
 
 // NewDisk returns an empty disk. The seed determines how much of an unfinished write survives a crash.
@@ -63,6 +65,7 @@ func NewDisk(seed uint64) *Disk {
 		random:  rand.New(rand.NewPCG(seed, 2)),
 		log:     make(map[uint64]raft.Log),
 		values:  make(map[string][]byte),
+		batchOf: make(map[position]uint64),
 		writing: make(map[*write]struct{}),
 	}
 }
@@ -184,6 +187,8 @@ func (d *Disk) appendBatch(logs []*raft.Log) error {
 			return err
 		}
 		d.batch = logs[0].Index
+		at := position{l.Index, l.Term}
+		d.batchOf[at] = max(d.batchOf[at], d.batch)
 	}
 	return nil
 }

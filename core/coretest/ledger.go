@@ -54,6 +54,7 @@ type entry struct {
 	at      time.Duration       // when a node first applied it
 	digest  [32]byte            // of the machine after it
 	open    map[string][]*Grant // after it
+	next    uint64              // the next token after it
 }
 
 // Ledger records what the nodes apply, and checks it. The first node to apply an entry defines the
@@ -290,6 +291,7 @@ func (l *Ledger) append(node string, index uint64, data []byte, e *lock.Entry, o
 		l.result(index, &e.Commands[i], r, at, proposedAfter)
 	}
 	l.entries[index].open = maps.Clone(l.open)
+	l.entries[index].next = l.machine.NextToken()
 	l.checkQuota(index)
 	followsClock := len(e.Commands) == 1 && e.Commands[0].Kind == lock.KindClock
 	if !followsClock { // the entry after that was sealed before it

@@ -46,7 +46,8 @@ type run struct {
 	replica *replica.Replica
 	service *service.Service
 	notes   *watchedNotes
-	opening atomic.Pointer[opening] // the last one
+	opening atomic.Pointer[opening]  // the last one
+	granted atomic.Pointer[position] // of the last applied entry; nil if that has no grants
 
 	mu    sync.Mutex
 	conns map[*conn]struct{}
@@ -342,6 +343,7 @@ func (o observer) Applied(index uint64, e *lock.Entry, out *lock.Outcome, _ time
 	o.run.node.cluster.noteLives(e, out)
 	if !o.run.dead.Load() {
 		o.run.checkEntry(index, e, out)
+		o.run.noteGrants(out)
 		o.run.node.cluster.Ledger.Applied(o.run.node.Name, index, e, out)
 	}
 }
@@ -352,7 +354,12 @@ func (o observer) Restored(m *lock.Machine) {
 	}
 }
 
-func (o observer) Committed(int, time.Duration)        {}
+func (o observer) Committed(int, time.Duration) {
+	if !o.run.dead.Load() {
+		o.run.checkTailJump()
+	}
+}
+
 func (o observer) Stored(int, time.Duration)           {}
 func (o observer) SnapshotStored(time.Duration, error) {}
 

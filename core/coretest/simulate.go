@@ -55,6 +55,7 @@ func DefaultSimulation(seed uint64) Simulation {
 		Length:   time.Minute,
 	}
 	s.watchedJobs = seed%13 < 7
+	s.quietPeriods = seed/2%8 == 4 // half of the runs with tailFaults
 	s.wildcards = seed%11 < 5
 	s.clockSteps = s.Claims && seed%7 < 3
 	if s.Options = seed%3 == 2; s.Options {
@@ -175,6 +176,10 @@ func (s Simulation) disturb(c *Cluster, random *rand.Rand) (faults []string, err
 	if s.clockSteps {
 		steps := split()
 		schedules.Go(func() { c.stepClocks(ctx, steps) })
+	}
+	if s.quietPeriods {
+		periods := split()
+		schedules.Go(func() { c.tearAfterQuiet(ctx, periods, log) })
 	}
 	procedures := pick(random, [][]procedure{nil, nil, {replacement}, {replacement, recovery, recovery, restore, restore}, mistakes, upheavals})
 	o := &operator{c, split(), time.Now().Add(s.Length + healTimeout)}

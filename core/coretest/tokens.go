@@ -9,7 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 )
 
-// This file checks the invariant of core/replica/clock.go at every grant. It compares the token with what the leader
+// This file checks the first invariant of core/replica/clock.go at every grant. It compares the token with what the leader
 // knew when it proposed the entry. So it needs no single history, and no allowance for slow commits or wrong clocks.
 
 // maxTokenLag is the age from which docs/reference/guarantees.md lets a copy return.
@@ -84,7 +84,11 @@ func (all *proposals) add(e *lock.Entry, p *proposal) {
 
 // find returns the proposal of an entry, or nil if no service has proposed it.
 func (all *proposals) find(e *lock.Entry) *proposal {
-	key := lock.AppendEntry(nil, e)
+	sealed := *e
+	if e.Commands[0].Kind == lock.KindClock { // the replica has added it
+		sealed.Commands = e.Commands[1:]
+	}
+	key := lock.AppendEntry(nil, &sealed)
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	return all.entries[string(key)]
@@ -109,14 +113,8 @@ func (all *proposals) bounds(p *proposal) (lowest, highest uint64) {
 
 // checkEntry checks the tokens and the life of an entry that the process has applied.
 func (r *run) checkEntry(index uint64, e *lock.Entry, out *lock.Outcome) {
-	movesCounter := slices.ContainsFunc(e.Commands, func(c lock.Command) bool { return c.Kind == lock.KindClock })
-	if movesCounter && len(e.Commands) > 1 {
-		r.node.violation("entry %d has a step of the token counter beside other commands", index)
-	}
-
 	// Only a new epoch changes the skipped tokens. An entry that is committed after it has no proposer who answers.
-	grants := slices.ContainsFunc(out.Results, func(r lock.Result) bool { return r.Status == lock.Granted })
-	if !grants || e.Epoch != out.Epoch {
+	if !hasGrants(out) || e.Epoch != out.Epoch {
 		return
 	}
 	all := r.node.cluster.proposals

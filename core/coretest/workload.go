@@ -21,7 +21,8 @@ type Workload struct {
 	Options  bool          // with Claims: also use slots, periods, observers, stops and pauses
 	Ticks    bool          // with Options: the job has two schedules instead of a period
 
-	watchedJobs bool // further machines report runs without a lock
+	watchedJobs  bool // further machines report runs without a lock
+	quietPeriods bool // see quiet.go
 }
 
 // With Workload.Options, the keys before jobKey have mixed slots and an observer each.
@@ -51,6 +52,10 @@ func (w Workload) run(ctx context.Context, c *Client) {
 		return time.Duration(random.IntN(int(d/time.Second)+1)) * time.Second
 	}
 	for ctx.Err() == nil {
+		if c.cluster.quiet.Load() {
+			pause(ctx, retryPause)
+			continue
+		}
 		number := random.IntN(w.Keys)
 		key, options := keyName(number), w.options(random, number)
 		if w.Options && random.IntN(2) == 0 {
