@@ -15,13 +15,14 @@ const maxRequestBytes = 1 << 20
 type catchUpTransport struct {
 	Transport
 	progress *atomic.Uint64 // see Replica.progress
+	lastStep *atomic.Uint64 // see fsm.lastStep
 }
 
-// AppendEntries sends entries, in several requests if they are large. Raft limits only their number. The
-// response is that to the last request that was sent.
+// AppendEntries sends entries, in several requests if they are large or continue after a step of the token counter.
+// Raft limits only their number. The response is that to the last request that was sent.
 func (t catchUpTransport) AppendEntries(id raft.ServerID, a raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	for {
-		n := fitInRequest(args.Entries)
+		n := fitInRequest(t.upToLastStep(args))
 		if n == len(args.Entries) {
 			return t.Transport.AppendEntries(id, a, args, resp)
 		}
@@ -34,6 +35,18 @@ func (t catchUpTransport) AppendEntries(id raft.ServerID, a raft.ServerAddress, 
 		}
 		args, *resp = &rest, raft.AppendEntriesResponse{}
 	}
+}
+
+// upToLastStep returns the entries up to this leader's last step, or all if that step isn't among them. A follower stores
+// a request in one write, and must not lose that step together with a later grant: see clock.go.
+func (t catchUpTransport) upToLastStep(args *raft.AppendEntriesRequest) []*raft.Log {
+	step := t.lastStep.Load()
+	for i, e := range args.Entries {
+		if e.Index == step && e.Term == args.Term {
+			return args.Entries[:i+1]
+		}
+	}
+	return args.Entries
 }
 
 // fitInRequest returns how many of the entries the next request has.

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -12,10 +13,19 @@ import (
 // Invariant: while the clock is right, no token exceeds its time in microseconds plus the skipped tokens, and each is
 // less than maxTokenLag below that. So a later grant has a higher token, in whichever copy. After a grant under a fast
 // clock, that holds again when the right time has caught up: see tokentime.go.
+//
+// Invariant: on a majority of the voters, the write with a grant moves the counter by less than lock.TailJump. So the tokens
+// rise after that write is torn, however the next leader's clock is set. DESIGN.md has the argument.
 
 const (
 	// maxTokenLag is how far the counter may be behind the clock at a grant. A copy is older than this when it returns.
 	maxTokenLag = time.Second
+	// maxSharedStep is the longest step in an entry with grants. The rest of lock.TailJump is for the commands of one write.
+	maxSharedStep = 16500 * time.Millisecond
+	// stepInterval is the time between steps without a grant. With maxTokenLag and a late timer, it fits into maxSharedStep.
+	stepInterval = 15 * time.Second
+	// maxSteppedQuiet is how long those steps continue after a grant. It covers hourly jobs, and spares an unused server's disk.
+	maxSteppedQuiet = 2 * time.Hour
 	// maxClockGain is how much more than its own running time a process adds to the counter. It limits the damage of a
 	// clock that is far ahead to less than lock.TokenJump.
 	maxClockGain = 365 * 24 * time.Hour
@@ -48,30 +58,32 @@ func (r *Replica) wallClock() time.Time {
 	return time.Now()
 }
 
-// clockEntry returns the entry that must precede the next grants, or nil.
-//
-// It is an entry of its own, and so a write of its own. A damaged last write then loses either the step or the grants
-// after it. lock.TailJump covers those, however the next leader's clock is set.
-func (r *Replica) clockEntry() []byte {
+// readClock returns the time of day in microseconds, at least 1.
+func (r *Replica) readClock() uint64 { return uint64(max(1, r.wallClock().UnixMicro())) }
+
+// counterStep raises the counter to a token.
+type counterStep struct {
+	token  uint64
+	length uint64 // in tokens; 0 if no step is due
+}
+
+// takeStep returns the step towards a time of day, and counts it against maxClockGain.
+func (r *Replica) takeStep(now uint64) counterStep {
 	var last, target uint64
 	r.view(func(m *lock.Machine) {
 		if m.Level() >= lock.IdentityLevel && m.NextToken() > 0 {
-			now := uint64(max(1, r.wallClock().UnixMicro()))
 			last, target = m.NextToken()-1, min(now-1+min(m.Skipped(), lock.MaxClockToken), lock.MaxClockToken)
 		}
 	})
 	if target <= last {
-		return nil
+		return counterStep{}
 	}
-	step, limited := r.tokenClock.step(target - last)
+	length, limited := r.tokenClock.step(target - last)
 	if limited && !r.tokenClock.warned {
 		r.tokenClock.warned = true
 		r.log.Warn("the clock is more than a year ahead of the fencing tokens; check it. If it is right, restart this server until this warning stops", "clock", r.wallClock())
 	}
-	if step == 0 {
-		return nil
-	}
-	return counterEntry(last + step)
+	return counterStep{token: last + length, length: length}
 }
 
 // counterEntry returns an entry that raises the counter to a token.
@@ -79,21 +91,81 @@ func counterEntry(token uint64) []byte {
 	return lock.AppendEntry(nil, &lock.Entry{Commands: []lock.Command{{Kind: lock.KindClock, Token: token}}})
 }
 
-// followClock commits the clockEntry, if one is due. It reports whether the proposal may follow. Otherwise it has told
-// the service, or the service has given the proposal up.
+// movesCounter reports whether an entry may raise the counter by more than its commands use up.
+func movesCounter(e *lock.Entry) bool {
+	beginsEpoch := e.First != 0
+	hasStep := len(e.Commands) > 0 && e.Commands[0].Kind == lock.KindClock
+	return beginsEpoch || hasStep
+}
+
+// followClock adds a short step to a proposal with grants, or commits a long one. It reports whether the proposal may follow.
+// Otherwise it has told the service, or the service has given the proposal up.
 func (g *generation) followClock(next *proposal) (proceed bool) {
 	if !next.grants {
 		return true
 	}
-	data := g.r.clockEntry()
-	if data == nil {
+	now := g.r.readClock()
+	g.lastGrant = clockReading{epoch: next.epoch, wall: now, at: time.Now()}
+	step := g.r.takeStep(now)
+	if step.length == 0 {
 		return true
 	}
+	if step.length <= microseconds(maxSharedStep) {
+		next.addStep(step.token)
+		return true
+	}
+
 	p := &g.r.proposing
-	_, err := g.apply(data, func() { p.settle(next, g.r.service.Refused) })
+	_, err := g.apply(counterEntry(step.token), func() { p.settle(next, g.r.service.Refused) })
 	if err != nil {
 		g.refuse(next)
 		return false
 	}
 	return p.isInFlight(next)
+}
+
+// addStep makes a step the first command of the entry.
+func (p *proposal) addStep(token uint64) {
+	var e lock.Entry
+	if err := lock.DecodeEntry(p.data, &e); err != nil {
+		panic(err) // lock.AppendEntry encodes only what can be decoded
+	}
+	e.Commands = slices.Insert(e.Commands, 0, lock.Command{Kind: lock.KindClock, Token: token})
+	p.data = lock.AppendEntry(nil, &e)
+	p.hasStep = true
+}
+
+// hideStep removes the step from the entry's outcome, because the service finds its commands by their positions.
+func (p *proposal) hideStep(out *lock.Outcome) {
+	if !p.hasStep {
+		return
+	}
+	out.Results = out.Results[1:]
+	for i := range out.Runs {
+		out.Runs[i].Applied = max(0, out.Runs[i].Applied-1) // an expired run ends even before the step
+	}
+}
+
+// clockReading is the time of day at which a leader proposed grants.
+type clockReading struct {
+	epoch uint64    // 0 before the first reading
+	wall  uint64    // in microseconds; a time.Time would be compared by its monotonic part
+	at    time.Time // for the monotonic time since then
+}
+
+// stepBetweenGrants commits a step if one is due, so that the step of the next grant is short. It doesn't follow a clock that
+// has jumped forward since the last grant.
+func (g *generation) stepBetweenGrants() {
+	last := g.lastGrant
+	quiet := time.Since(last.at)
+	isInUse := g.r.proposing.serves(last.epoch) && quiet <= maxSteppedQuiet
+	if !isInUse {
+		return
+	}
+	expected := last.wall + microseconds(quiet)
+	step := g.r.takeStep(min(g.r.readClock(), expected))
+	if step.length == 0 {
+		return
+	}
+	_, _ = g.apply(counterEntry(step.token), func() {}) // after a failure, the next step is longer
 }

@@ -25,6 +25,7 @@ type fsm struct {
 	hints    *hints
 	progress *atomic.Uint64 // see Replica.progress
 	applied  atomic.Uint64  // index of the last entry that was applied; 0 before the first
+	lastStep atomic.Uint64  // index of the last applied entry for which movesCounter is true
 	lost     atomic.Bool    // the machine reports lost records; for readers that must not lock it
 	growth   growth
 
@@ -140,6 +141,9 @@ func (f *fsm) apply(l *raft.Log) any {
 	if f.failed = f.hints.record(f.machine); f.failed != nil {
 		f.broken(f.failed)
 		return f.failed
+	}
+	if movesCounter(&f.entry) {
+		f.lastStep.Store(l.Index)
 	}
 	out.Index, out.Term = l.Index, l.Term
 	f.checkpoints.add(Checkpoint{l.Index, l.Term, f.machine.Hash()})

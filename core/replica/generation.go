@@ -47,6 +47,7 @@ type generation struct {
 	pace       pace
 	replies    replies       // of the proposing loop
 	polling    bool          // the proposing loop has taken over Options.Poller; only that loop uses it
+	lastGrant  clockReading  // of the proposing loop
 	tasks      chan func()   // run by the leading loop
 	stop       chan struct{} // closed when the generation must end
 	ready      chan struct{} // closed when raft has started or failed to start
@@ -182,7 +183,7 @@ func (g *generation) open() error {
 	go g.forward(notify)
 	snapshots := watchedSnapshots{interruptibleSnapshots{stores.Snapshots, g}, r.snapshotStored}
 	elections := pacedTransport{campaign{routedTransport{g.transport, &r.moving}, g}, g}
-	transport := &parallelTransport{catchUpTransport{elections, &r.progress}, g.log}
+	transport := &parallelTransport{catchUpTransport{elections, &r.progress, &g.fsm.lastStep}, g.log}
 	g.began = time.Now()
 	g.raft, err = raftfix.New(cfg, g.fsm, &replayLog{LogStore: g.log, g: g}, stable, snapshots, transport, g.raftFailed)
 	close(g.ready)

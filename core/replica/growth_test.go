@@ -138,7 +138,7 @@ func TestLargeEntriesAreSentInSeveralRequests(t *testing.T) {
 	want := [][4]uint64{{10, 1, 2, 12}, {12, 3, 1, 13}, {13, 4, 2, 14}} // previous index and term, entries, commit index
 	for accept := range len(want) + 1 {
 		sent, resp := &recordedRequests{accept: accept}, new(raft.AppendEntriesResponse)
-		err := catchUpTransport{Transport: sent}.AppendEntries("b", "b:1", &whole, resp)
+		err := catchUpTransport{Transport: sent, lastStep: new(atomic.Uint64)}.AppendEntries("b", "b:1", &whole, resp)
 		var got [][4]uint64
 		for _, r := range sent.requests {
 			got = append(got, [4]uint64{r.PrevLogEntry, r.PrevLogTerm, uint64(len(r.Entries)), r.LeaderCommitIndex})

@@ -41,6 +41,7 @@ type proposal struct {
 	data     []byte
 	commands int
 	grants   bool // a command may take a token
+	hasStep  bool // see addStep
 }
 
 // proposing passes entries from the service to the proposing loop. At most one entry is in
@@ -113,6 +114,13 @@ func (p *proposing) isInFlight(f *proposal) bool {
 	return p.inFlight == f
 }
 
+// serves reports whether this node serves in the epoch.
+func (p *proposing) serves(epoch uint64) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return epoch != 0 && p.epoch == epoch
+}
+
 // ifCurrent calls do unless the epoch has ended. So a proposing loop that is late can't
 // trigger an entry of a later epoch.
 func (p *proposing) ifCurrent(epoch uint64, do func()) {
@@ -140,9 +148,13 @@ func (p *proposing) setEpoch(epoch uint64, tell func()) {
 func (g *generation) propose() {
 	defer g.replies.wait()
 	p := &g.r.proposing
+	steps := time.NewTicker(stepInterval) // aligned with the clock, it would delay the jobs that start on the minute
+	defer steps.Stop()
 	for {
 		select {
 		case <-p.kick:
+		case <-steps.C:
+			g.stepBetweenGrants()
 		case <-g.stop:
 			return
 		}
@@ -151,6 +163,8 @@ func (g *generation) propose() {
 			select {
 			case <-g.stop: // the next generation proposes the rest
 				return
+			case <-steps.C:
+				g.stepBetweenGrants()
 			default:
 			}
 		}
@@ -170,6 +184,7 @@ func (g *generation) commit(next *proposal) {
 	out, err := g.apply(next.data, func() { p.settle(next, service.Lost) })
 	switch {
 	case err == nil:
+		next.hideStep(out)
 		var unflushed []flusher
 		if !p.settle(next, func() { unflushed = queueAnswers(service, out) }) {
 			return
