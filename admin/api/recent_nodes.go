@@ -54,6 +54,9 @@ func (v *review) addInterruptions() {
 		if next.Node != last.Node {
 			changes++
 			story = next.Node + " took over from " + last.Node
+			if last.Why == recent.SlowDisk {
+				story += ", whose disk was slow"
+			}
 		}
 		if at >= 0 {
 			lost += pause

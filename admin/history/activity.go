@@ -114,6 +114,7 @@ func (s *Store) Activity(q ActivityQuery) Activity {
 		s.addNamedHold(r, q.hasKey)
 		r.addHolds()
 	}
+	explainLeaders(r.all, s.Terms())
 	r.all = appendOutages(r.all, q.Outages)
 	a.Omitted += r.unlisted(q.From, q.To)
 	inRange := func(e *Event) bool { return e.overlaps(q.From, q.To) }

@@ -84,6 +84,7 @@ func (s *Store) Timeline(q Query) Timeline {
 	}
 	outages := s.Outages(0)
 	if ofServer || q.ID != "" {
+		explainLeaders(r.all, s.Terms())
 		r.all = appendOutages(r.all, outages)
 	}
 	if q.Key != "" || q.Client == nil {

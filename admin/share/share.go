@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"log/slog"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/charts"
@@ -31,6 +32,8 @@ const (
 	askTime = 5 * time.Second
 	// retryTime is when a leader asks a node again that did not answer.
 	retryTime = 10 * time.Second
+	// termEndTime is how long a former leader may take to record the end of its term.
+	termEndTime = time.Second
 	// overlap is how far a copy goes back when it continues from another node, because the clocks
 	// may differ.
 	overlap = time.Minute
@@ -93,6 +96,7 @@ type Config struct {
 type copier struct {
 	Config
 	leads     bool
+	since     time.Time            // when leads last changed
 	complete  Cursor               // everything before it was copied, from whichever node
 	from      string               // the node to copy from
 	at        Cursor               // what was copied from it
@@ -139,6 +143,8 @@ func (c *copier) step(ctx context.Context) time.Duration {
 	case more:
 		delete(c.lastAsked, from.ID)
 		return max(rest, morePause)
+	case leads && c.awaitsEndOfTerm(from.ID, began):
+		c.lastAsked[from.ID] = began.Add(termEndTime - retryTime) // so source asks again after termEndTime
 	case leads:
 		c.copied[from.ID] = true
 	default:
@@ -150,12 +156,18 @@ func (c *copier) step(ctx context.Context) time.Duration {
 	return wakeup.Until(pause)
 }
 
+// awaitsEndOfTerm reports whether a new leader has asked its predecessor too early to learn why that node stopped serving.
+func (c *copier) awaitsEndOfTerm(id string, asked time.Time) bool {
+	isOpen := func(t history.Term) bool { return t.Node == id && !t.Ended }
+	return asked.Sub(c.since) < termEndTime && slices.ContainsFunc(c.History.Terms(), isOpen)
+}
+
 // setLeads handles a change between leader and follower.
 func (c *copier) setLeads(leads bool, st node.State) {
 	if c.leads && len(c.copied) > 0 { // it knew everything that happened until now
 		c.complete = c.cursorAt(time.Now().UnixMicro())
 	}
-	c.leads, c.from = leads, ""
+	c.leads, c.from, c.since = leads, "", time.Now()
 	c.lastAsked, c.copied = map[string]time.Time{}, map[string]bool{}
 	if leads && st.Clustered {
 		c.Leads(st.ID)

@@ -22,6 +22,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/statefile"
 	"github.com/ticketing-io/ticketing/internal/jobs/runs"
+	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
 // nodes is a cluster whose nodes copy from each other.
@@ -187,6 +188,33 @@ func TestHistorySurvivesElectionsAndRestarts(t *testing.T) {
 		}
 		if len(f.Series.Held) < 100 || gaps > 4 {
 			t.Errorf("charts: got %d points and %d gaps: %s", len(f.Series.Held), gaps, fmt.Sprint(f.Series.Held))
+		}
+	})
+}
+
+func TestANewLeaderLearnsThatItsPredecessorHadASlowDisk(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNodes(t, "a", "b", "c")
+		term := history.Term{Node: "a", From: time.Now().UnixMicro()}
+		time.Sleep(time.Minute)
+		synctest.Wait()
+		term.Until = time.Now().UnixMicro()
+		n.node("a").History.Served(term)
+		n.elect("b")
+		time.Sleep(pause + time.Millisecond) // b has copied from a
+		term.Ended, term.Why = true, recent.SlowDisk
+		n.node("a").History.Served(term)
+		time.Sleep(time.Minute)
+		n.elect("c") // for another reason
+		time.Sleep(time.Minute)
+
+		query := history.ActivityQuery{From: term.From, To: time.Now().UnixMicro(), Text: "because the disk of a was slow", Limit: 10}
+		if got := n.node("c").History.Activity(query).Events; len(got) != 1 || got[0].Client != "b" {
+			t.Errorf("got %+v, want the election of b", got)
+		}
+		all := n.node("c").History.Timeline(history.Query{Limit: 10}).Events
+		if strings.Count(fmt.Sprint(all), query.Text) != 1 {
+			t.Errorf("the timeline must have the reason once: got %+v", all)
 		}
 	})
 }

@@ -56,6 +56,7 @@ var Faults = []Fault{
 		n.Disk.Slow(time.Duration(1+random.IntN(150)) * time.Millisecond)
 		return func() { n.Disk.Slow(0) }
 	}},
+	{"very slow disk of the leader, or else of", slowLeader},
 	{"slow disks everywhere, and crash", slowDisks},
 	{"failing syncs of", func(_ *Cluster, n *Node, _ *rand.Rand) func() {
 		n.Disk.FailSyncs(true)

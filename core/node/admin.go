@@ -82,6 +82,8 @@ type State struct {
 	LimitsReached string
 	// Records says whether the earlier records are lost.
 	Records Records
+	// SlowDiskHandOver means that the node gave up its last leadership because its disk was slow.
+	SlowDiskHandOver bool
 }
 
 // Records is what a node knows about a start on empty data directories.
@@ -125,7 +127,7 @@ func (n *Node) state() State {
 	return State{
 		Clustered: true, ID: n.cluster.replica.Self().ID, Role: role, Leader: st.Leader, Term: st.Term, ReloadFailed: failed,
 		Serving: serving && role == replica.Leader, Reason: reason, GracePeriod: st.GracePeriod, LastTerm: st.LastTerm, Level: st.Level,
-		Superseded: st.Successor != nil && role == replica.Stopped, Wait: st.Wait, Records: records,
+		Superseded: st.Successor != nil && role == replica.Stopped, Wait: st.Wait, Records: records, SlowDiskHandOver: st.SlowDiskHandOver,
 	}
 }
 

@@ -115,6 +115,7 @@ func (r *Replica) runGeneration() error {
 	g.wg.Go(g.watchOmitted)
 	g.wg.Go(g.lead)
 	g.wg.Go(g.giveWay)
+	g.wg.Go(g.watchDisk)
 	g.wg.Go(g.propose)
 	g.wg.Go(g.watchPeers)
 	g.wg.Go(g.followMove)
@@ -170,6 +171,7 @@ func (g *generation) open() error {
 	}
 	g.log = &parallelLog{
 		LogStore: recent, leads: g.leadsOthers, stalled: func() { g.fail(errStalled) }, stop: g.stop,
+		race: writeRace{proven: make(chan struct{}, 1)},
 	}
 	if g.transport, err = g.openTransport(g); err != nil {
 		return fmt.Errorf("open raft transport: %w", err)
@@ -191,6 +193,7 @@ func (g *generation) open() error {
 		close(g.down)
 		return fmt.Errorf("start raft: %w", errors.Join(err, g.transport.Close()))
 	}
+	g.raft.AwaitOwnWrites(g.log.isStoring)
 	r.fsm.Store(g.fsm)
 	return nil
 }

@@ -117,6 +117,7 @@ func (g *generation) lead() {
 			g.r.follow(leader.Client, g.whyNotLeader(term))
 		case serving != change:
 			g.r.elected()
+			g.r.slowDisk.handedOver.Store(false)
 			serving = 0
 			if err := g.begin(change); err != nil {
 				g.r.log.Debug("elected leader, but not serving yet", "error", err)

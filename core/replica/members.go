@@ -305,28 +305,37 @@ func (r *Replica) TransferLeadership(ctx context.Context, id string) error {
 		if len(targets) == 0 {
 			return refuse("no other voter is available")
 		}
-		return g.transfer(ctx, targets[0])
+		return g.appoint(ctx, targets[0])
 	}
 	for _, s := range g.servers() {
 		if string(s.ID) != id {
 			continue
 		}
-		if s.Suffrage != raft.Voter {
-			return refuse("%q is not a voter", id)
+		if err := r.checkSuccessor(s); err != nil {
+			return err
 		}
-		if !r.isHealthy(id) { // raft would accept no entries while it waits for the member
-			return refuse("%q is unreachable or too far behind", id)
-		}
-		p, _ := r.lastSeen(id)
-		if p.status.Draining {
-			return refuse("%q is draining", id)
-		}
-		if p.status.Facts != nil && p.status.Facts.CatchingUp {
-			return refuse("%q has not yet taken the newest credentials: try again, or read its log", id)
-		}
-		return g.transfer(ctx, s)
+		return g.appoint(ctx, s)
 	}
 	return refuse("%q is not a member", id)
+}
+
+// checkSuccessor returns why a member must not become the leader now, or nil.
+func (r *Replica) checkSuccessor(s raft.Server) error {
+	id := string(s.ID)
+	if s.Suffrage != raft.Voter {
+		return refuse("%q is not a voter", id)
+	}
+	if !r.isHealthy(id) { // raft would accept no entries while it waits for the member
+		return refuse("%q is unreachable or too far behind", id)
+	}
+	p, _ := r.lastSeen(id)
+	if p.status.Draining {
+		return refuse("%q is draining", id)
+	}
+	if p.status.Facts != nil && p.status.Facts.CatchingUp {
+		return refuse("%q has not yet taken the newest credentials: try again, or read its log", id)
+	}
+	return nil
 }
 
 // transfer transfers the leadership to a voter.

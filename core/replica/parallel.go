@@ -26,13 +26,15 @@ type parallelLog struct {
 	stalled func()                        // called if a write takes longer than outcomeTimeout
 	stop    <-chan struct{}               // closed when the generation ends
 	newest  atomic.Pointer[parallelWrite] // earlier writes have finished; nil before the first
+	race    writeRace
 }
 
 // parallelWrite is a write of entries in the background.
 type parallelWrite struct {
 	logs []*raft.Log
 	done chan struct{}
-	err  error // set before done is closed
+	err  error         // set before done is closed
+	took time.Duration // likewise
 }
 
 // StoreLogs stores entries. For the leader's commands, it returns before they are on disk. Only raft's
@@ -51,7 +53,9 @@ func (l *parallelLog) StoreLogs(logs []*raft.Log) error {
 	l.newest.Store(w)
 	go func() {
 		defer close(w.done)
+		start := time.Now()
 		w.err = l.storeInTime(logs)
+		w.took = time.Since(start)
 	}()
 	return nil
 }
@@ -81,6 +85,29 @@ func (l *parallelLog) finish() error {
 	}
 	<-w.done
 	return w.err
+}
+
+// isStoring reports whether a write is running in the background.
+func (l *parallelLog) isStoring() bool {
+	w := l.newest.Load()
+	if w == nil {
+		return false
+	}
+	select {
+	case <-w.done:
+		return false
+	default:
+		return true
+	}
+}
+
+// writeOf returns the newest write if a request ends with the same entry, and otherwise nil.
+func (l *parallelLog) writeOf(request *raft.AppendEntriesRequest) *parallelWrite {
+	w, n := l.newest.Load(), len(request.Entries)
+	if w == nil || n == 0 || request.Entries[n-1].Index != w.logs[len(w.logs)-1].Index {
+		return nil
+	}
+	return w
 }
 
 // stored waits until this node has stored the entries of a request. It returns false if that fails, or
@@ -151,9 +178,16 @@ type parallelTransport struct {
 
 // AppendEntries sends entries.
 func (t *parallelTransport) AppendEntries(id raft.ServerID, a raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	own, start := t.log.writeOf(args), time.Now()
 	err := t.Transport.AppendEntries(id, a, args, resp)
+	took := time.Since(start)
 	if err == nil && !t.log.stored(args) {
 		return errNotStored
+	}
+	if err != nil {
+		t.log.race.forget(id)
+	} else if own != nil && resp.Success {
+		t.log.race.record(args.Term, id, writeTimes{own: own.took, member: took})
 	}
 	return err
 }

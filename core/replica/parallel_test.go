@@ -98,7 +98,7 @@ func TestAcknowledgementsWaitForTheLeadersDisk(t *testing.T) {
 		mustStore(t, b, command(1, 1))
 		b.wantWait(t, "AppendEntries", func() {
 			request := &raft.AppendEntriesRequest{Entries: []*raft.Log{command(1, 1)}}
-			if err := (&parallelTransport{acceptingTransport{}, b.parallelLog}).AppendEntries("", "", request, nil); err != nil {
+			if err := (&parallelTransport{acceptingTransport{}, b.parallelLog}).AppendEntries("", "", request, &raft.AppendEntriesResponse{}); err != nil {
 				t.Error(err)
 			}
 		})

@@ -28,6 +28,7 @@ type Replica struct {
 	lock       *os.File            // locks the data directory; nil with Options.Stores
 	hints      hints
 	moving     moving
+	slowDisk   slowDisk
 	tokenClock tokenClock
 	process    uint64 // see Status.Process
 	age        originAge

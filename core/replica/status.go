@@ -106,6 +106,11 @@ type Status struct {
 	// Emptied means that it is about to exit with ErrEmptied. Versions before 0.6.0 don't send it.
 	Emptied bool `json:"emptied,omitempty"`
 
+	// AppointedTerm is the last term whose leader it has chosen in TransferLeadership. Versions before 0.7.0 don't send it.
+	AppointedTerm uint64 `json:"appointed_term,omitempty"`
+	// SlowDiskHandOver means that it gave up its last leadership because its disk was slow. Other nodes don't need that.
+	SlowDiskHandOver bool `json:"-"`
+
 	Facts      *facts.Facts `json:"facts,omitempty"`       // set by core/node
 	LostGrants *LostGrants  `json:"lost_grants,omitempty"` // set by core/node
 
@@ -137,6 +142,7 @@ func (r *Replica) Status() Status {
 	st.Emptied = errors.Is(why, ErrEmptied)
 	st.Skipped = r.hints.granted.value.Load()
 	st.Reached = r.hints.granted.reached.Load()
+	st.AppointedTerm, st.SlowDiskHandOver = r.slowDisk.appointed.Load(), r.slowDisk.handedOver.Load()
 	st.Strangers = r.ownStrangers()
 	st.Displacement = r.Displacement()
 	if f := r.fsm.Load(); f != nil {

@@ -18,6 +18,13 @@ test('an action names the length of its pause in words', () => {
 const wait = (fields) => entryOf(pastEvent({ kind: 'granted', client: 'checkout', waited_ms: 12000, ...fields }));
 const sentence = (fields) => describe(wait(fields))[0].replaceAll('\u00a0', ' ');
 
+test('a leader change has its reason if the server knows it', () => {
+  const elected = (text) => sentence({ kind: 'leader', client: 'b', text });
+  const reason = ', because the disk of a was slow';
+  assert.equal(elected('new leader: b'), 'b became the leader');
+  assert.equal(elected(`new leader: b${reason}`), `b became the leader${reason}`);
+});
+
 test('only the server names the cause of a wait, and the standbys', () => {
   const holder = { client: 'restock' }; // the guess of 0.3.0
   const cause = { kind: 'no_leader', text: 'there was no leader' };

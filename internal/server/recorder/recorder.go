@@ -93,6 +93,9 @@ func (w *watcher) followTerm(st node.State, now time.Time) {
 }
 
 func whyNotServing(st node.State) string {
+	if st.SlowDiskHandOver {
+		return recent.SlowDisk
+	}
 	if st.Reason == "" {
 		return "it was no longer the leader"
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
 // cluster has the nodes a, b and c. They share one history, as if copying took no time.
@@ -150,4 +151,14 @@ func TestDeadlockIsOneEntryAcrossAChangeOfLeader(t *testing.T) {
 		c.change(func() { c.deadlock = time.Time{} }, time.Minute)
 		c.want(nil, "1m0s deadlock x 6m0s")
 	})
+}
+
+// A slow node learns of its successor late, so its state says only that it has no leader.
+func TestATermEndsWithTheSlowDiskAsItsReason(t *testing.T) {
+	w, now := &watcher{Config: Config{History: history.New(1 << 20)}}, time.Now()
+	w.followTerm(node.State{Clustered: true, ID: "a", Serving: true}, now)
+	w.followTerm(node.State{Clustered: true, ID: "a", Reason: replica.ReasonNoLeader, SlowDiskHandOver: true}, now.Add(tickTime))
+	if got := w.History.Terms(); len(got) != 1 || got[0].Why != recent.SlowDisk {
+		t.Errorf("got %+v", got)
+	}
 }

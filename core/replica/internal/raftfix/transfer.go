@@ -23,6 +23,7 @@ var errTransferTimeout = errors.New("leadership transfer timeout")
 type transfer struct {
 	active   atomic.Bool
 	entering atomic.Int32 // calls that are passing an entry to raft
+	storing  func() bool  // see AwaitOwnWrites; may be nil
 
 	mu           sync.Mutex
 	term         uint64
@@ -58,6 +59,11 @@ func (r *Raft) Apply(data []byte, timeout time.Duration) raft.ApplyFuture {
 	return r.Raft.Apply(data, timeout)
 }
 
+// AwaitOwnWrites suspends a transfer's timeout while storing returns true. A leader that writes in the background sees no
+// acknowledgement meanwhile, so a slow disk would keep it from handing over. The caller must limit the duration of a write, and
+// call this before the first transfer.
+func (r *Raft) AwaitOwnWrites(storing func() bool) { r.transfer.storing = storing }
+
 // LeadershipTransferToServer waits until a voter has all entries, and makes it start an election. It succeeds
 // when this node is no longer the leader. Each of the two steps may take one election timeout.
 func (r *Raft) LeadershipTransferToServer(id raft.ServerID, a raft.ServerAddress) raft.Future {
@@ -79,6 +85,9 @@ func (r *Raft) transferTo(id raft.ServerID, a raft.ServerAddress) error {
 	timeout := r.ReloadableConfig().ElectionTimeout
 	deadline, asked, answer := time.Now().Add(timeout), false, make(chan error, 1)
 	for r.State() == raft.Leader && r.CurrentTerm() == term {
+		if t.storing != nil && t.storing() {
+			deadline = time.Now().Add(timeout)
+		}
 		if time.Now().After(deadline) {
 			return errTransferTimeout
 		}

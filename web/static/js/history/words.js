@@ -245,7 +245,7 @@ export function describe(entry) {
     case 'started':
       return [`${event.client ? who : 'The server'} started`, ''];
     case 'leader':
-      return [`${who} became the leader`, ''];
+      return [`${who} became the leader${/, because .*/.exec(text)?.[0] ?? ''}`, ''];
     case 'action':
       return ['An admin acted', text];
     case 'cooldown_ended':

@@ -1,0 +1,165 @@
+package coretest
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/replica"
+)
+
+const (
+	slowSync     = 400 * time.Millisecond
+	verySlowSync = 1500 * time.Millisecond
+	// backToNormal is how soon a cluster must have got rid of a slow leader.
+	backToNormal = 30 * time.Second
+)
+
+// patient configures a cluster in which a slow node has the time to win an election. Its rare heartbeats also make long tests cheap.
+func patient(nodes int) Config {
+	timers := replica.DefaultTimers()
+	timers.Heartbeat, timers.Election, timers.LeaderLease = 2*time.Second, 2*time.Second, 2*time.Second
+	return Config{Nodes: nodes, Timers: timers}
+}
+
+// withLocker runs a test with a function that acquires and releases a free lock. That returns how long the acquire took, or an
+// hour if it failed.
+func withLocker(t *testing.T, config Config, do func(t *testing.T, c *Cluster, lockOnce func() time.Duration)) {
+	inClusterWith(t, config, func(t *testing.T, c *Cluster) {
+		client, count := c.NewClient(2), 0
+		defer client.Close()
+		do(t, c, func() time.Duration {
+			count++
+			ctx, start := within(t, time.Minute), time.Now()
+			o := client.Acquire(ctx, fmt.Sprint("free-", count), 10*time.Second, 10*time.Second)
+			if o == nil || o.Outcome != Granted {
+				return time.Hour
+			}
+			took := time.Since(start)
+			client.Release(ctx, o.Key, o.Token)
+			return took
+		})
+	})
+}
+
+// leaderChanges calls lockOnce about once a second for some time, and counts how often another node has begun to serve.
+func leaderChanges(c *Cluster, length time.Duration, lockOnce func() time.Duration) (changes int) {
+	last := c.AwaitLeader(time.Minute)
+	for start := time.Now(); time.Since(start) < length; c.Run(time.Second) {
+		lockOnce()
+		if now := c.AwaitLeader(time.Minute); now != last {
+			last = now
+			changes++
+		}
+	}
+	return changes
+}
+
+func TestALeaderWithASlowDiskHandsOver(t *testing.T) {
+	for _, sync := range []time.Duration{slowSync, verySlowSync} {
+		for _, rest := range []time.Duration{0, time.Second} {
+			t.Run(fmt.Sprint(sync, " per sync, pauses of ", rest), func(t *testing.T) {
+				withLocker(t, Config{Nodes: 3}, func(t *testing.T, c *Cluster, lockOnce func() time.Duration) {
+					slow, _, _ := roles(c)
+					checkHeld := hold(t, c)
+					slow.Disk.Slow(sync)
+					start := time.Now()
+					for lockOnce() >= slowSync/4 && time.Since(start) < backToNormal {
+						c.Run(rest)
+					}
+					if took := time.Since(start); took >= backToNormal || !slow.Replica().Status().SlowDiskHandOver {
+						t.Fatalf("after %v: got %+v", took, slow.Replica().Status())
+					}
+					next := c.Leader()
+					checkHeld()
+					if c.Leader() != next {
+						t.Error("the slow node has disturbed its successor")
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestASlowLeaderHandsOverOnlyToAFastMajority(t *testing.T) {
+	for name, s := range map[string]struct {
+		nodes, changes int
+		harm           func(c *Cluster, a, b *Node)
+	}{
+		"all disks are slow":            {3, 0, func(c *Cluster, _, _ *Node) { slowAll(c, slowSync) }},
+		"one of two followers is slow":  {3, 0, func(_ *Cluster, a, _ *Node) { a.Disk.Slow(slowSync) }},
+		"one of two followers is down":  {3, 0, func(_ *Cluster, a, _ *Node) { a.Crash() }},
+		"the followers are separated":   {3, 0, func(c *Cluster, a, b *Node) { c.Network.Cut(a.raftAddr(), b.raftAddr()) }},
+		"one of four followers is slow": {5, 1, func(_ *Cluster, a, _ *Node) { a.Disk.Slow(slowSync) }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withLocker(t, patient(s.nodes), func(t *testing.T, c *Cluster, lockOnce func() time.Duration) {
+				leader, a, b := roles(c)
+				s.harm(c, a, b)
+				leader.Disk.Slow(slowSync)
+				if got := leaderChanges(c, backToNormal, lockOnce); got != s.changes || c.Leader() == a {
+					t.Errorf("got %d leader changes, want %d, and none to %s", got, s.changes, a.Name)
+				}
+			})
+		})
+	}
+}
+
+func TestTheLeadershipSettlesIfTheSlownessFollowsIt(t *testing.T) {
+	withLocker(t, patient(3), func(t *testing.T, c *Cluster, lockOnce func() time.Duration) {
+		burdenLeader := func() time.Duration {
+			slowAll(c, 0)
+			c.AwaitLeader(time.Minute).Disk.Slow(slowSync)
+			return lockOnce()
+		}
+		if got := leaderChanges(c, 3*backToNormal, burdenLeader); got == 0 || got > 3 {
+			t.Errorf("got %d leader changes, want at most one for each node", got)
+		}
+		slowAll(c, 0)
+		calm := leaderChanges(c, backToNormal, lockOnce)
+		if got := calm + leaderChanges(c, backToNormal, burdenLeader); got > 0 {
+			t.Errorf("got %d leader changes when the load went and returned", got)
+		}
+	})
+}
+
+func TestAnAdminsChoiceStandsUnlessItsDiskBecomesSlowLater(t *testing.T) {
+	for syncAtFirst, want := range map[time.Duration]int{slowSync / 4: 0, 0: 1} {
+		withLocker(t, patient(3), func(t *testing.T, c *Cluster, lockOnce func() time.Duration) {
+			leader, chosen, _ := roles(c)
+			chosen.Disk.Slow(syncAtFirst)
+			err := leader.TransferTo(chosen.Name, settleTime)
+			if c.AwaitOther(leader, settleTime) != chosen {
+				t.Fatalf("%s does not lead: %v", chosen.Name, err)
+			}
+			chosen.Disk.Slow(slowSync)
+			if got := leaderChanges(c, backToNormal, lockOnce); got != want {
+				t.Errorf("chosen with %v per sync: got %d leader changes, want %d", syncAtFirst, got, want)
+			}
+		})
+	}
+}
+
+func TestATransferWaitsForTheLeadersSlowWrite(t *testing.T) {
+	withLocker(t, Config{Nodes: 3}, func(t *testing.T, c *Cluster, lockOnce func() time.Duration) {
+		leader, next, _ := roles(c)
+		leader.Disk.Slow(verySlowSync)
+		result := make(chan error, 1)
+		c.after(verySlowSync/4, func() { result <- leader.TransferTo(next.Name, settleTime) })
+		lockOnce()
+		if err := <-result; err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// In TestSimulations, another fault usually ends a slow leader's term first.
+func TestSlowLeadersBreakNoRule(t *testing.T) {
+	seed, total := envNumber(t, "SEED", 1), map[string]int{}
+	for i := range envNumber(t, "RUNS", 1) {
+		s := DefaultSimulation(seed + i)
+		s.Faults = []Fault{{"very slow disk of the leader, or else of", slowLeader}}
+		simulate(t, s, total)
+	}
+	t.Log(total)
+}

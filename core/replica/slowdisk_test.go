@@ -1,0 +1,52 @@
+package replica
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+func TestASlowLeaderWaitsForAnHourWithoutSlownessAndForMembershipChanges(t *testing.T) {
+	inMesh(t, 3, func(*Options) {}, func(t *testing.T, m *mesh) {
+		leader := m.leader(t)
+		time.Sleep(2*followerRounds*askPause + askPause/3) // between two rounds of syncMembers
+		synctest.Wait()
+		g, _ := leader.current()
+		// handsOverAfter ages the node's memory, which is cheaper than running a cluster for hours.
+		handsOverAfter := func(d time.Duration) bool {
+			leader.slowDisk.lastSlow = leader.slowDisk.lastSlow.Add(-d)
+			g.log.race.mu.Lock()
+			for _, other := range g.otherMembers() {
+				g.log.race.streaks[raft.ServerID(other.ID)] = streak{last: time.Now(), losses: slowWrites, spent: slowTime}
+			}
+			g.log.race.mu.Unlock()
+			g.judgeDisk()
+			return !g.isRaftLeader()
+		}
+
+		leader.slowDisk.lastSlow = time.Now()
+		for range 3 {
+			if handsOverAfter(slowMemory - time.Minute) {
+				t.Fatal("it has handed over, although it was slow within every hour")
+			}
+		}
+		_, done, err := leader.lockMembers(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if handsOverAfter(slowMemory) {
+			t.Error("it has handed over during a membership change")
+		}
+		done()
+		if !handsOverAfter(0) {
+			t.Error("it still leads")
+		}
+		leader.slowDisk.warned = time.Time{}
+		g.judgeDisk() // for the write that the transfer has waited for
+		if !leader.slowDisk.warned.IsZero() {
+			t.Error("it has logged that it remains the leader")
+		}
+	})
+}

@@ -1,0 +1,49 @@
+package replica
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestOnlyALastingDifferenceProvesAMemberFaster(t *testing.T) {
+	const ms = time.Millisecond
+	entries := map[rune]writeTimes{
+		'.': {2 * ms, 2 * ms},
+		'm': {80 * ms, ms},        // a mediocre disk
+		's': {400 * ms, 55 * ms},  // a slow disk, and a distant member
+		'S': {4000 * ms, 2 * ms},  // a stall
+		'=': {400 * ms, 150 * ms}, // a busy machine
+	}
+	for name, c := range map[string]struct {
+		pattern string
+		want    bool
+	}{
+		"a slow disk":                {"s", true},
+		"with a few fast writes":     {"sssss.", true},
+		"with hiccups of the member": {"sssss=", true},
+		"a mediocre disk":            {"m", false},
+		"a busy machine":             {"=s=.ss=", false},
+		"long stalls":                {"SSS..", false},
+		"six slow seconds":           {strings.Repeat("s", 15) + strings.Repeat(".", 10), false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			race := writeRace{proven: make(chan struct{}, 1)}
+			for _, kind := range strings.Repeat(c.pattern, 200) {
+				time.Sleep(entries[kind].own)
+				race.record(1, "b", entries[kind])
+			}
+			if got := len(race.proven) > 0; got != c.want || len(race.faster(1)) != len(race.proven) {
+				t.Errorf("%s: got %t and %v", name, got, race.faster(1))
+			}
+			if len(race.faster(2)) > 0 {
+				t.Errorf("%s: the proof outlasts the term", name)
+			}
+			race.forget("b")
+			if len(race.faster(1)) > 0 {
+				t.Errorf("%s: the proof outlasts the member's restart", name)
+			}
+		})
+	}
+}
