@@ -22,7 +22,9 @@ func (s *simulated) inspect() {
 	need.Tool(s.t, "curl")
 	s.must(callAPI+"echo 0.7.0.20270102030405 > ticketing-build; api appliances", `"built":"2027-01-02T03:04:05Z"`, `"free_bytes":`)
 	s.must(callAPI+`api actions/download-support --data '{"reason":"ticket 7"}' > archive; tar -tzf archive
-		if tar -xzOf archive | grep -F "$(cat locks/admins/ops/admin-token)"; then exit 1; fi`, "/status.txt", "/log.txt", "/config-file.txt")
+		grep -h . locks/admins/*/admin-token locks/clients/*/token locks/nodes/a/tls/*-key.pem > lines; grep -E '.{20}' lines > secrets
+		if tar -xzOf archive | grep -F -f secrets; then exit 1; fi`, "/status.txt", "/log.txt", "/config-file.txt")
+	s.must("tar -xzOf archive --wildcards '*/machine.txt'", "appliance build: 0.7.0.20270102030405")
 	s.must("grep 'ticket 7' var/lib/ticketing/audit.jsonl", "download-support", `"ops"`, `"done"`)
 	s.must(callAPI+"api session/code --request POST", "only for the screen")
 }
