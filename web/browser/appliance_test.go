@@ -10,6 +10,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
@@ -78,4 +79,24 @@ func TestManageAnAppliance(t *testing.T) {
 		return string(data) == "locks"
 	})
 	b.awaitText("The state of node n2 is unknown")
+}
+
+func TestATrialLeadsToTheDeployPage(t *testing.T) {
+	t.Parallel()
+	needBrowser(t)
+	root := t.TempDir()
+	if err := os.MkdirAll(root+"/var/lib/ticketing-update", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	file, tokens := makeCredentials(t)
+	s := testcluster.NewServer(t, testenv.Program(t), "--admin-credentials-file", file)
+	s.Variables = []string{"DESTDIR=" + root}
+	s.Start()
+	s.AwaitReady()
+
+	b := openTab(t)
+	b.signIn(s, tokens["admin"])
+	b.awaitText("This appliance is an open trial.")
+	b.do(evaluate(`document.querySelector('.banner.trial a').click()`))
+	b.await(`document.querySelector('[name=target]')?.value === 'appliance'`)
 }
