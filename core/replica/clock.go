@@ -35,19 +35,26 @@ const (
 type tokenClock struct {
 	started time.Time
 	gained  uint64 // tokens
+	highest uint64 // the token up to which steps are counted in gained
 	warned  bool
 }
 
 func microseconds(d time.Duration) uint64 { return uint64(d.Microseconds()) }
 
-// step returns by how much to raise a counter that is lag tokens behind, or 0.
-func (c *tokenClock) step(lag uint64) (step uint64, limited bool) {
-	allowed := microseconds(maxClockGain+time.Since(c.started)) - c.gained
+// step returns by how much to raise a counter from its last token towards a higher target, or 0. A step that is repeated counts
+// only once, because raft refuses many entries in a row during a leadership transfer.
+func (c *tokenClock) step(last, target uint64) (step uint64, limited bool) {
+	lag := target - last
+	counted := max(c.highest, last) - last
+	allowed := microseconds(maxClockGain+time.Since(c.started)) - c.gained + counted
 	step = min(lag, allowed)
 	if step < microseconds(maxTokenLag) {
 		step = 0
 	}
-	c.gained += step
+	if step > counted {
+		c.gained += step - counted
+		c.highest = last + step
+	}
 	return step, lag > allowed+microseconds(maxTokenLag)
 }
 
@@ -78,7 +85,7 @@ func (r *Replica) takeStep(now uint64) counterStep {
 	if target <= last {
 		return counterStep{}
 	}
-	length, limited := r.tokenClock.step(target - last)
+	length, limited := r.tokenClock.step(last, target)
 	if limited && !r.tokenClock.warned {
 		r.tokenClock.warned = true
 		r.log.Warn("the clock is more than a year ahead of the fencing tokens; check it. If it is right, restart this server until this warning stops", "clock", r.wallClock())

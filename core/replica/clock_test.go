@@ -56,6 +56,43 @@ func TestClockThatIsFastOnlyBetweenGrantsLeavesNoLead(t *testing.T) {
 	})
 }
 
+func TestStepsPauseWhenAFastClockIsCorrected(t *testing.T) {
+	onFastSite(t, 1, func(s fastSite) {
+		s.ahead.Store(int64(clockError))
+		s.lockOnce()
+		s.ahead.Store(0)
+		if got := s.entriesDuring(func() { time.Sleep(3 * stepInterval) }); got != 0 {
+			s.t.Errorf("%d entries have kept the counter ahead of the clock", got)
+		}
+	})
+}
+
+func TestRefusedStepsDoNotUseUpTheAllowedGain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := tokenClock{started: time.Now()}
+		week, year := microseconds(7*24*time.Hour), microseconds(maxClockGain)
+		for attempt := range 100 {
+			if step, limited := c.step(0, week); step != week || limited {
+				t.Fatalf("attempt %d: got a step of %d, limited: %t", attempt, step, limited)
+			}
+		}
+		if step, limited := c.step(week, 2*year); step != year-week || !limited {
+			t.Errorf("under a fast clock: got a step of %d, limited: %t", step, limited)
+		}
+	})
+}
+
+// The start of an epoch can move the counter by any amount, for example after a restore.
+func TestRequestEndsAfterTheStartOfAnEpoch(t *testing.T) {
+	f := newFSM(nil, func(err error) { t.Error(err) }, func() {})
+	start := &raft.Log{Index: 5, Term: 2, Data: lock.AppendEntry(nil, &lock.Entry{First: 100})}
+	f.Apply(start)
+	request := &raft.AppendEntriesRequest{Term: 2, Entries: []*raft.Log{start, {Index: 6, Term: 2}}}
+	if got := (catchUpTransport{lastStep: &f.lastStep}).upToLastStep(request); len(got) != 1 {
+		t.Errorf("got %d entries in the first request", len(got))
+	}
+}
+
 func TestCounterStandsStillUntilTheFirstGrantOfAnEpoch(t *testing.T) {
 	onSite(t, 1, func(s *site) {
 		s.lockOnce()
