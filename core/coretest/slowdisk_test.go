@@ -2,10 +2,13 @@ package coretest
 
 import (
 	"fmt"
+	"slices"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 const (
@@ -79,6 +82,93 @@ func TestALeaderWithASlowDiskHandsOver(t *testing.T) {
 			})
 		}
 	}
+}
+
+// lockWhileServing keeps a slow leader busy until it has handed over.
+func lockWhileServing(t *testing.T, c *Cluster, slow *Node, lockOnce func() time.Duration) {
+	t.Helper()
+	for start := time.Now(); slow.Serves(); c.Run(retryPause) {
+		if time.Since(start) > backToNormal {
+			t.Fatal("the slow node still leads")
+		}
+		lockOnce()
+	}
+}
+
+// The successor needs more than an election timeout to store its candidacy.
+func TestAHandOverToAMediocreDiskKeepsItsReasonUntilTheNodeLeadsAgain(t *testing.T) {
+	withLocker(t, Config{Nodes: 3}, func(t *testing.T, c *Cluster, lockOnce func() time.Duration) {
+		slow, _, _ := roles(c)
+		slowAll(c, 200*time.Millisecond)
+		slow.Disk.Slow(time.Second)
+		lockWhileServing(t, c, slow, lockOnce)
+		if !slow.Replica().Status().SlowDiskHandOver {
+			t.Error("the leader has given up its transfer, and was deposed")
+		}
+
+		slowAll(c, 0)
+		c.Run(settleTime)
+		err := c.AwaitLeader(settleTime).TransferTo(slow.Name, settleTime)
+		c.Run(time.Second)
+		if st := slow.Replica().Status(); !slow.Serves() || st.SlowDiskHandOver {
+			t.Errorf("after the transfer back: got %v and %+v", err, st)
+		}
+	})
+}
+
+func TestWaitersKeepTheirOrderWhenASlowLeaderHandsOver(t *testing.T) {
+	withLocker(t, Config{Nodes: 3}, func(t *testing.T, c *Cluster, lockOnce func() time.Duration) {
+		slow, _, _ := roles(c)
+		holder := c.NewClient(1)
+		defer holder.Close()
+		grant(t, holder, "k", 0, backToNormal+10*time.Second)
+		tokens := make([]uint64, 3)
+		var waiters sync.WaitGroup
+		defer waiters.Wait()
+		for i := range tokens {
+			client, ctx := c.NewClient(10+i), within(t, 2*time.Minute)
+			attempt := func(number uint64, stamp wire.Stamp) *Operation {
+				o := &Operation{Client: client.Number, Key: "k", Wait: time.Minute, Lease: time.Second}
+				o.claim = claim{secret: wire.Claim{byte(i + 1)}, attempt: number, stamp: stamp}
+				client.do(ctx, o)
+				return o
+			}
+			waiters.Go(func() {
+				defer client.Close()
+				first := attempt(1, wire.Stamp{})
+				c.Run(time.Duration(len(tokens)-i) * 3 * time.Second) // they return in reverse order
+				for number := uint64(2); tokens[i] == 0 && ctx.Err() == nil; number++ {
+					tokens[i] = attempt(number, first.stamp).Token
+					c.Run(retryPause)
+				}
+			})
+			c.Run(time.Second)
+		}
+
+		slow.Disk.Slow(slowSync)
+		lockWhileServing(t, c, slow, lockOnce)
+		waiters.Wait()
+		if tokens[0] == 0 || !slices.IsSorted(tokens) {
+			t.Errorf("tokens in the order of arrival: %v", tokens)
+		}
+	})
+}
+
+func TestAShutdownWaitsForATransferInProgress(t *testing.T) {
+	inClusterWith(t, Config{Nodes: 3}, func(t *testing.T, c *Cluster) {
+		leader, next, _ := roles(c)
+		next.Disk.Slow(20 * time.Millisecond)
+		result := make(chan error, 1)
+		c.after(0, func() { result <- leader.TransferTo(next.Name, settleTime) })
+		c.Run(10 * time.Millisecond)
+		leader.Replica().HandOver(within(t, settleTime))
+		if got := leader.Replica().Status().Leader.ID; got != next.Name {
+			t.Errorf("it would refer its clients to %q, want %s", got, next.Name)
+		}
+		if err := <-result; err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func TestASlowLeaderHandsOverOnlyToAFastMajority(t *testing.T) {

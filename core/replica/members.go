@@ -338,14 +338,28 @@ func (r *Replica) checkSuccessor(s raft.Server) error {
 	return nil
 }
 
-// transfer transfers the leadership to a voter.
-func (g *generation) transfer(ctx context.Context, to raft.Server) error {
-	g.transferring.Store(true)
-	err := await(ctx, g.raft.LeadershipTransferToServer(to.ID, to.Address))
+// transfer transfers the leadership to a voter, which gets extra time to start its election.
+func (g *generation) transfer(ctx context.Context, to raft.Server, extra time.Duration) error {
+	wasTransferring := g.transferring.Swap(true)
+	if wasTransferring {
+		return raft.ErrLeadershipTransferInProgress
+	}
+	err := await(ctx, g.raft.TransferPatiently(to.ID, to.Address, extra))
 	if err != nil {
 		g.transferring.Store(false)
 	}
 	return err
+}
+
+// transferOrJoin is transfer, but it first waits for one that is in progress, and is content with that one's success.
+func (g *generation) transferOrJoin(ctx context.Context, to raft.Server) error {
+	for ; ctx.Err() == nil && g.isRaftLeader(); pause(ctx, leaderPoll) {
+		err := g.transfer(ctx, to, 0)
+		if !errors.Is(err, raft.ErrLeadershipTransferInProgress) {
+			return err
+		}
+	}
+	return ctx.Err()
 }
 
 // HandOver transfers the leadership to another voter, if this node is the leader. It
@@ -362,7 +376,7 @@ func (r *Replica) HandOver(ctx context.Context) {
 		return
 	}
 	for _, s := range targets {
-		if err = g.transfer(ctx, s); err == nil || ctx.Err() != nil {
+		if err = g.transferOrJoin(ctx, s); err == nil || ctx.Err() != nil {
 			break
 		}
 		r.log.Info("leadership transfer failed", "member", string(s.ID), "error", err)

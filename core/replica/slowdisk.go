@@ -14,6 +14,8 @@ const (
 	slowMemory = time.Hour
 	// slowTransferTimeout has room for the leader's last write and for an election.
 	slowTransferTimeout = 2 * outcomeTimeout
+	// candidacySyncs is how often a node syncs its disk until it has voted for itself.
+	candidacySyncs = 3 * voteWrites
 	// slowRetry is the pause after a failed transfer, because each attempt interrupts the grants.
 	slowRetry = 30 * time.Second
 )
@@ -44,7 +46,7 @@ func (g *generation) watchDisk() {
 // finish first.
 func (g *generation) judgeDisk() {
 	isBusy := !g.r.serving.Load() || g.transferring.Load() || g.r.moving.agreed.Load() != nil
-	if isBusy {
+	if isBusy || g.r.hasDisplacedMember() {
 		return
 	}
 	memory, term := &g.r.slowDisk, g.raft.CurrentTerm()
@@ -72,6 +74,11 @@ func (g *generation) judgeDisk() {
 	if moved {
 		memory.lastSlow = time.Now()
 	}
+}
+
+// hasDisplacedMember reports whether an election would take a node out of service, because it can't store a term: see displaced.go.
+func (r *Replica) hasDisplacedMember() bool {
+	return slices.ContainsFunc(r.Members(), func(m MemberState) bool { return m.Displacement != Displacement{} })
 }
 
 // fasterSuccessor returns the best of the faster voters. They must be a majority, or the next leader's commits would wait for a
@@ -123,7 +130,8 @@ func (g *generation) leaveSlowDisk(to raft.Server, times writeTimes) (moved bool
 	ctx, cancel := context.WithTimeout(r.ctx, slowTransferTimeout)
 	defer cancel()
 	r.slowDisk.handedOver.Store(true) // before the node stops serving, which is when the history asks why
-	if err := g.transfer(ctx, to); err != nil {
+	candidacy := min(candidacySyncs*times.member, maxElectionTimeout)
+	if err := g.transfer(ctx, to, candidacy); err != nil {
 		r.slowDisk.handedOver.Store(false)
 		return false, err
 	}
@@ -133,5 +141,5 @@ func (g *generation) leaveSlowDisk(to raft.Server, times writeTimes) (moved bool
 // appoint is transfer for an admin's choice, which the next leader must not undo.
 func (g *generation) appoint(ctx context.Context, to raft.Server) error {
 	g.r.slowDisk.appointed.Store(g.raft.CurrentTerm() + 1) // it stays after an error: a slow node wins only after the timeout
-	return g.transfer(ctx, to)
+	return g.transfer(ctx, to, 0)
 }

@@ -1,12 +1,54 @@
 package replica
 
 import (
+	"context"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/ticketing-io/ticketing/internal/bundle/facts"
 )
+
+// handsOverIfSlow lets a leader judge its disk after all members have proved faster.
+func (g *generation) handsOverIfSlow() bool {
+	g.log.race.mu.Lock()
+	for _, other := range g.otherMembers() {
+		g.log.race.streaks[raft.ServerID(other.ID)] = streak{last: time.Now(), losses: slowWrites, spent: slowTime}
+	}
+	g.log.race.mu.Unlock()
+	g.judgeDisk()
+	return !g.isRaftLeader()
+}
+
+func TestASlowLeaderHandsOverOnlyToMembersThatCanLead(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*Status)
+		want   bool
+	}{
+		"healthy":              {func(*Status) {}, true},
+		"displaced":            {func(st *Status) { st.Displacement.Dir = "data" }, false},
+		"with old credentials": {func(st *Status) { st.Facts = &facts.Facts{CatchingUp: true} }, false},
+	} {
+		changeAnswers := func(o *Options) {
+			ask := o.Ask
+			o.Ask = func(ctx context.Context, m Member) (Status, error) {
+				st, err := ask(ctx, m)
+				c.change(&st)
+				return st, err
+			}
+		}
+		inMesh(t, 3, changeAnswers, func(t *testing.T, m *mesh) {
+			g := m.leader(t).running(t)
+			time.Sleep(2*followerRounds*askPause + askPause/3)
+			synctest.Wait()
+			if got := g.handsOverIfSlow(); got != c.want {
+				t.Errorf("members %s: handed over: %t", name, got)
+			}
+		})
+	}
+}
 
 func TestASlowLeaderWaitsForAnHourWithoutSlownessAndForMembershipChanges(t *testing.T) {
 	inMesh(t, 3, func(*Options) {}, func(t *testing.T, m *mesh) {
@@ -17,13 +59,7 @@ func TestASlowLeaderWaitsForAnHourWithoutSlownessAndForMembershipChanges(t *test
 		// handsOverAfter ages the node's memory, which is cheaper than running a cluster for hours.
 		handsOverAfter := func(d time.Duration) bool {
 			leader.slowDisk.lastSlow = leader.slowDisk.lastSlow.Add(-d)
-			g.log.race.mu.Lock()
-			for _, other := range g.otherMembers() {
-				g.log.race.streaks[raft.ServerID(other.ID)] = streak{last: time.Now(), losses: slowWrites, spent: slowTime}
-			}
-			g.log.race.mu.Unlock()
-			g.judgeDisk()
-			return !g.isRaftLeader()
+			return g.handsOverIfSlow()
 		}
 
 		leader.slowDisk.lastSlow = time.Now()

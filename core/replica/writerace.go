@@ -14,6 +14,8 @@ const (
 	slowFactor = 4
 	// A streak lasts while it has lossesPerWin lost entries for each other one.
 	lossesPerWin = 3
+	// maxMargin limits the lost entries that a streak can save up, so that it ends soon after the disk has recovered.
+	maxMargin = 8 * lossesPerWin
 	// A streak proves that the member is faster once it has slowWrites lost entries, whose writes add up to slowTime. That is
 	// less than the ten seconds in which a holder with a lease of 15 seconds must get a renewal through.
 	slowTime   = 7 * time.Second
@@ -25,10 +27,11 @@ type writeTimes struct{ own, member time.Duration }
 
 // streak is a series of entries, most of which the leader has lost to one member.
 type streak struct {
-	spent        time.Duration // on the leader's writes of the lost entries
-	last         time.Time     // of the last loss
-	times        writeTimes    // of the last loss
-	losses, wins int
+	spent  time.Duration // on the leader's writes of the lost entries
+	last   time.Time     // of the last loss
+	times  writeTimes    // of the last loss
+	losses int
+	margin int // losses that other entries haven't made up for
 }
 
 func (s streak) isProof() bool { return s.losses >= slowWrites && s.spent >= slowTime }
@@ -67,8 +70,8 @@ func (r *writeRace) record(term uint64, id raft.ServerID, times writeTimes) {
 
 func (r *writeRace) addWin(id raft.ServerID) {
 	s := r.streaks[id]
-	s.wins++
-	if s.losses < lossesPerWin*s.wins {
+	s.margin -= lossesPerWin
+	if s.margin < 0 {
 		delete(r.streaks, id)
 		return
 	}
@@ -80,6 +83,7 @@ func (r *writeRace) addLoss(id raft.ServerID, times writeTimes) {
 	s.last, s.times = time.Now(), times
 	s.spent += times.own
 	s.losses++
+	s.margin = min(s.margin+1, maxMargin)
 	r.streaks[id] = s
 	if !s.isProof() {
 		return

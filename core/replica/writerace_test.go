@@ -47,3 +47,18 @@ func TestOnlyALastingDifferenceProvesAMemberFaster(t *testing.T) {
 		})
 	}
 }
+
+func TestOneSlowWriteOfARepairedDiskProvesNothing(t *testing.T) {
+	slow, fast := writeTimes{time.Second, time.Millisecond}, writeTimes{time.Millisecond, time.Millisecond}
+	var race writeRace
+	for range 1000 {
+		race.record(1, "b", slow)
+	}
+	for range 10 {
+		race.record(1, "b", fast)
+	}
+	race.record(1, "b", slow)
+	if got := race.faster(1); len(got) > 0 {
+		t.Errorf("got %v", got)
+	}
+}
