@@ -5,7 +5,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 
 # Without one of these, a part would fail after the others have run.
-for tool in redis-server flock cargo mvn npm python3; do
+for tool in redis-server flock cargo mvn npm python3 strace pg_config; do
   if ! command -v "$tool" >/dev/null; then
     echo "bench: $tool is not installed" >&2
     exit 1
@@ -31,6 +31,8 @@ echo "# Benchmarks of $(git describe --always --dirty)"
 echo
 echo "$(date -u +%F), $(uname -sr), $(awk '/^MemTotal/ { printf "%.0f", $2 / 2^20 }' /proc/meminfo) GiB, $(findmnt -n -o FSTYPE -T "${BENCH_DIR:-.}")"
 
+part latency.sh "Latency at a light load"
+part postgres.sh "One node and PostgreSQL's advisory locks"
 part libraries.sh "One node, through the libraries"
 part cluster.sh "Cluster of three nodes; Failures and restarts; the idle rows of Memory and processor"
 part python.sh "A busy key: Python"

@@ -2,7 +2,7 @@
 # shellcheck disable=SC2034,SC2154 # the variables are shared with measure.sh and the scripts
 # Functions that run a default bundle, and Redis with its certificate. The scripts source this file after measure.sh.
 
-declare -A client http # the addresses of each node, by its number
+declare -A client raft http # the addresses of each node, by its number
 
 # render_bundle NUMBER...: generate a new bundle with these nodes, and make it the one that all clients use.
 render_bundle() {
@@ -21,7 +21,7 @@ role = 'admin'
 END
   mapfile -t ports < <("$peers" ports $((4 * $#)))
   for n in "$@"; do
-    client[$n]=${ports[0]} http[$n]=${ports[2]}
+    client[$n]=${ports[0]} raft[$n]=${ports[1]} http[$n]=${ports[2]}
     cat >>"$bundle.toml" <<END
 [[node]]
 id = 'n$n'

@@ -24,13 +24,9 @@ log_seconds=${BENCH_LOG:-25}
 source cmd/peers/measure.sh
 # shellcheck source=cmd/peers/bundle.sh
 source cmd/peers/bundle.sh
+# shellcheck source=cmd/peers/clusters.sh
+source cmd/peers/clusters.sh
 limit=$((limit * (rounds + 1)))
-
-# The name of a node's process consists of the system and this number, such as etcd-1.
-nodes=(1 2 3)
-declare -A etcd_client etcd_peer
-
-addresses() { echo "${client[1]},${client[2]},${client[3]}"; }
 
 pids_of() { echo "${pids[$1-1]},${pids[$1-2]},${pids[$1-3]}"; }
 
@@ -41,28 +37,6 @@ start_nodes() {
     start_node "$n" "$@"
   done
   bounded "$peers" ready "$(addresses)"
-}
-
-start_etcd_node() {
-  local n=$1
-  launch "etcd-$n" "$work/etcd-server" --name "e$n" --data-dir "$work/e$n" --log-level error \
-    --listen-client-urls "https://${etcd_client[$n]}" --advertise-client-urls "https://${etcd_client[$n]}" \
-    --listen-peer-urls "https://${etcd_peer[$n]}" --initial-advertise-peer-urls "https://${etcd_peer[$n]}" \
-    --cert-file "$cert" --key-file "$key" --peer-auto-tls \
-    --initial-cluster "e1=https://${etcd_peer[1]},e2=https://${etcd_peer[2]},e3=https://${etcd_peer[3]}"
-}
-
-start_etcd() {
-  local n ports
-  mapfile -t ports < <("$peers" ports 6)
-  for n in "${nodes[@]}"; do
-    etcd_client[$n]=${ports[n - 1]} etcd_peer[$n]=${ports[n + 2]}
-  done
-  for n in "${nodes[@]}"; do
-    start_etcd_node "$n"
-  done
-  export ETCD_ADDRS=${etcd_client[1]},${etcd_client[2]},${etcd_client[3]} ETCD_CA=$ca
-  bounded "$peers" etcd-leader "$ETCD_ADDRS"
 }
 
 # ticks PID: print the CPU time of a process in hundredths of a second.
@@ -118,22 +92,6 @@ compare_http() {
   done
 }
 
-# kill_leader SYSTEM PEER ADDRS LEADER START: measure the stall of a busy key. Then the function START starts
-# the killed node again.
-kill_leader() {
-  local n
-  for n in "${nodes[@]}"; do
-    [[ $4 == "${client[$n]}" || $4 == "${etcd_client[$n]}" ]] || continue
-    disown "${pids[$1-$n]}" # or bash would report its end
-    bounded "$peers" stall "$2" "$3" "${pids[$1-$n]}"
-    say "$1, kill $round: $(<"$work/out") s"
-    figure "stall-$1" "$(<"$work/out")"
-    "$5" "$n"
-    await_port "$1-$n" "$4"
-    sleep 1 # to catch up
-  done
-}
-
 # restart: measure a restart of a new cluster with held_keys keys in its snapshot, and the log of log_seconds
 # of load after it.
 restart() {
@@ -153,11 +111,12 @@ restart() {
 }
 
 build . ./libraries ./godriver
-go -C cmd/peers/etcd build -o "$work/etcd-server" go.etcd.io/etcd/server/v3
+build_etcd
 install_redis_py "$work/python" # the driver imports it
 use_redis_py "$work/python"
 render_bundle "${nodes[@]}"
 start_nodes
+plan_etcd
 start_etcd
 
 if ((rest_seconds > 0)); then
@@ -180,10 +139,7 @@ for ((round = 1; round <= http_rounds; round++)); do
 done
 
 for ((round = 1; round <= kills; round++)); do
-  leader=$("$peers" leader "$(addresses)")
-  kill_leader ticketing hold "$(addresses)" "$leader" start_node
-  leader=$("$peers" etcd-leader "$ETCD_ADDRS")
-  kill_leader etcd etcd "$ETCD_ADDRS" "$leader" start_etcd_node
+  kill_leaders start_node
 done
 stop KILL "${!pids[@]}" 2>/dev/null
 ((held_keys == 0)) || restart

@@ -13,6 +13,7 @@ import (
 
 // figureTable is a table of docs/reference/performance.md whose figures are not rates. In a row, {NAME} stands for the median of
 // a figure, {NAME range} for its lowest and highest value, and {NAME count} for the number of its values.
+// {NAME spread} is the median and the range with two decimals, and {NAME p99} is the 99th percentile.
 type figureTable struct {
 	heading string
 	rows    []string
@@ -40,6 +41,27 @@ var figureTables = []figureTable{
 	{"| server | memory under load | memory for the restart | disk |\n| --- | ---: | ---: | ---: |", []string{
 		sizeRow("empty"), sizeRow("full"),
 	}},
+	{"| load | round trip between nodes | Ticketing | p99 | etcd | p99 | ratio |\n| --- | ---: | ---: | ---: | ---: | ---: | ---: |", []string{
+		"| 200 random arrivals a second | loopback " + arrivalCells("nearby"),
+		"| 60 random arrivals a second | {distance} ms " + arrivalCells("distant"),
+		"| an acquire after a pause | {distance} ms | {quiet-ticketing} ms | | {quiet-etcd} ms | | {quiet-ratio spread} |",
+	}},
+	{"| client | round trips to the first lock |\n| --- | ---: |", []string{
+		"| Ticketing in Python | {first-python spread} |",
+		"| Ticketing in Go | {first-go spread} |",
+		"| etcd in Go | {first-etcd spread} |",
+	}},
+	{"| with a slow disk at the leader | Ticketing | etcd |\n| --- | ---: | ---: |", []string{
+		"| an acquire at first | {slow-disk-first-ticketing} ms | {slow-disk-first-etcd} ms |",
+		"| time until acquires are fast again, or {slow-disk-limit} s if they stay slow | " +
+			"{slow-disk-recovery} s ({slow-disk-recovery range}) | |",
+		"| an acquire after that time | {slow-disk-last-ticketing} ms | {slow-disk-last-etcd} ms |",
+	}},
+}
+
+func arrivalCells(name string) string {
+	const cells = "| {X-ticketing} ms | {X-all-ticketing p99} ms | {X-etcd} ms | {X-all-etcd p99} ms | {X-ratio spread} |"
+	return strings.ReplaceAll(cells, "X", name)
 }
 
 func sizeRow(server string) string {
@@ -91,6 +113,10 @@ func (f figures) fill(placeholder string) string {
 		return placeholder
 	case form == "range":
 		return short(slices.Min(values)) + " to " + short(slices.Max(values))
+	case form == "spread":
+		return stats.Spread(values)
+	case form == "p99":
+		return short(slices.Sorted(slices.Values(values))[len(values)*99/100])
 	case form == "count":
 		return strconv.Itoa(len(values))
 	}

@@ -1,4 +1,4 @@
-// Command peers benchmarks Ticketing and other lock services (Redis and etcd) with the same
+// Command peers benchmarks Ticketing and other lock services (Redis, etcd and PostgreSQL) with the same
 // loop. The scripts in this directory run it, and README.md explains the results. Start reading at
 // measure.
 //
@@ -33,6 +33,11 @@ const usage = `Usage:
                          the longest time without a grant in seconds
   peers ready ADDRS      print the seconds until a client has acquired and released a lock
   peers hold ADDRS N     acquire N keys with the longest lease, and don't release them
+  peers latency quiet|arrivals|slow-disk [flags]
+                         measure one round of latency.sh, and print its figures as JSON
+  peers first PEER ADDRS print the milliseconds until a new client has its first lock
+  peers relay ROUND-TRIP ADDR...
+                         forward each address to its port at 127.0.0.2, with a delay
   peers table FILE       print recorded measurements as Markdown tables
 
 With TICKETING_CLIENT_FILE, all clients use TLS and trust the CA in that file.
@@ -74,6 +79,12 @@ func command(args []string, out io.Writer) error {
 		return printReady(split(args[0]), out)
 	case name == "hold" && len(args) == 2:
 		return holdKeys(split(args[0]), args[1])
+	case name == "latency" && len(args) >= 1:
+		return latencyCommand(args[0], args[1:], out)
+	case name == "first" && len(args) == 2:
+		return printFirstLock(args[0], split(args[1]), out)
+	case name == "relay" && len(args) >= 2:
+		return relayCommand(args[0], args[1:])
 	case name == "table" && len(args) == 1:
 		return tableCommand(args[0], out)
 	}
@@ -90,6 +101,9 @@ var peers = map[string]opener{
 	"http":      openHTTP,
 	"redis":     openRedis,
 	"etcd":      openEtcd,
+
+	"postgres":       openPostgres(advisoryLock),
+	"postgres-token": openPostgres(advisoryLockWithToken),
 }
 
 // timeout is the limit for everything but the measured time itself, such as connecting and the last
@@ -98,7 +112,7 @@ const timeout = 30 * time.Second
 
 func runCommand(args []string, out io.Writer) error {
 	flags := flag.NewFlagSet("run", flag.ContinueOnError)
-	peer := flags.String("peer", "ticketing", "ticketing, http, redis, etcd, or the Go library's acquire or hold")
+	peer := flags.String("peer", "ticketing", "ticketing, http, redis, etcd, postgres, postgres-token, or the Go library's acquire or hold")
 	addr := flags.String("addr", "127.0.0.1:5225", "comma-separated addresses")
 	workers := flags.Int("workers", 16, "concurrent workers, each with a connection of its own")
 	share := flags.Bool("shared", false, "with acquire or hold: all workers share one broker")

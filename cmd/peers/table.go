@@ -28,6 +28,15 @@ var withEtcd = []comparison{
 	{"16, over HTTP, spread over all nodes", "cluster-spread", "cluster-etcd"},
 }
 
+var withPostgres = []comparison{
+	{"1, in memory; advisory lock", "hold-memory-1", "postgres-1"},
+	{"32, in memory; advisory lock", "hold-memory-32", "postgres-32"},
+	{"1, on disk; advisory lock", "hold-disk-1", "postgres-1"},
+	{"32, on disk; advisory lock", "hold-disk-32", "postgres-32"},
+	{"1, on disk; advisory lock and fencing token", "hold-disk-1", "postgres-token-1"},
+	{"32, on disk; advisory lock and fencing token", "hold-disk-32", "postgres-token-32"},
+}
+
 // figure selects a number of a measurement.
 type figure struct {
 	workload string
@@ -69,6 +78,7 @@ func tableCommand(path string, out io.Writer) error {
 	}
 	writeComparisons(out, run, "Redis", withRedis)
 	writeComparisons(out, run, "etcd", withEtcd)
+	writeComparisons(out, run, "PostgreSQL", withPostgres)
 	writeRelease(out, run)
 	figures.write(out)
 	return nil
