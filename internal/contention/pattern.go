@@ -32,23 +32,27 @@ func patternOf(key, namespace, likely string) string {
 	return string(pattern)
 }
 
-// AppendPattern appends the Pattern of a key. It runs twice for every lock.
+// AppendPattern appends the Pattern of a key. It runs for every lock.
 func AppendPattern(pattern []byte, key, namespace string) []byte {
 	rest, _ := strings.CutPrefix(key, namespace)
-	pattern = append(pattern, key[:len(key)-len(rest)]...)
-	for startsWord := true; rest != ""; {
-		c, n := rest[0], 0
-		mayVary := isDigit(c) || startsWord && isHex(c)
-		if mayVary {
-			n = variableLength(rest, startsWord)
+	start, copied := len(key)-len(rest), 0
+	for i := start; i < len(key); i++ {
+		if !isHex(key[i]) {
+			continue
 		}
+		startsWord := i == start || !isWordByte(key[i-1])
+		mayVary := startsWord || isDigit(key[i])
+		if !mayVary {
+			continue
+		}
+		n := variableLength(key[i:], startsWord)
 		if n > 0 {
-			pattern, rest, startsWord = append(pattern, '*'), rest[n:], false
-		} else {
-			pattern, rest, startsWord = append(pattern, c), rest[1:], !isWordByte(c)
+			pattern = append(append(pattern, key[copied:i]...), '*')
+			copied = i + n
+			i = copied - 1
 		}
 	}
-	return pattern
+	return append(pattern, key[copied:]...)
 }
 
 // variableLength returns the length of the number or ID at the start of a text, or 0.

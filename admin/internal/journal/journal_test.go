@@ -71,7 +71,7 @@ func TestEveryFieldIsStored(t *testing.T) {
 			t.Errorf("got %+v from %s", got, part)
 		}
 	}
-	for _, address := range []string{"", "@", "h:", "h:0", "h:01", "h:65536", "[::1]:80"} {
+	for _, address := range []string{"", "@", "h:", "h:0", "h:01", "h:+1", "h:-1", "h:65536", "[::1]:80"} {
 		var r Record
 		r.SetAddress(address)
 		if r.Address() != address {

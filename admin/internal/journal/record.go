@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"math"
 	"strconv"
 	"strings"
 )
@@ -69,8 +70,9 @@ func (r *Record) SetAddress(address string) {
 		return
 	}
 	digits := address[colon+1:]
-	port, err := strconv.ParseUint(digits, 10, 16)
-	if err == nil && digits[0] != '0' {
+	port, err := strconv.Atoi(digits) // it is faster than ParseUint, but accepts a sign
+	isUsual := err == nil && digits[0] >= '1' && port <= math.MaxUint16
+	if isUsual {
 		r.Host, r.Port = address[:colon], uint16(port)
 	}
 }
