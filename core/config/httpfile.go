@@ -25,5 +25,18 @@ func (c *checker) loadHTTPFile(configFile string) {
 	}
 	c.sources[name] = source{place: file}
 	address, _ := c.readFile(name, file) // it reports its own errors
-	c.HTTP.Listen = strings.TrimSpace(string(address))
+	listen := strings.TrimSpace(string(address))
+	if c.listensOn(listen) { // a configuration that was written without this file must still start
+		c.warn(name, "the HTTP API is off, because listen or admin.listen uses the port of %s; choose another port, or delete this file", listen)
+		return
+	}
+	c.HTTP.Listen = listen
+}
+
+// listensOn reports whether the lock port or the console occupies an address.
+func (c *checker) listensOn(text string) bool {
+	wanted, _ := parseAddress(text) // an invalid address overlaps with nothing
+	locks, _ := parseAddress(c.Listen)
+	console, _ := parseAddress(c.Admin.Listen)
+	return wanted.overlaps(locks) || wanted.overlaps(console)
 }

@@ -29,6 +29,13 @@ func TestHTTPFileIsOnlyADefaultOfItsSingleServer(t *testing.T) {
 		}
 	}
 
+	for _, text := range []string{"listen = '127.0.0.1:5227'", "admin.listen = '127.0.0.1:5227'"} {
+		got, err := load("127.0.0.1:5227", "ticketing.toml", text)
+		if err != nil || got.HTTP.Listen != "" {
+			t.Errorf("%s must keep its port: got %q, %v", text, got.HTTP.Listen, err)
+		}
+	}
+
 	_, err := load(":5227", "ticketing.toml", "")
 	if err == nil || !strings.Contains(err.Error(), "ticketing.http-listen") {
 		t.Errorf("an open port without tokens: got %v, want an error that names the file", err)

@@ -12,6 +12,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -244,23 +245,34 @@ func startFault(cfg config.Config, err error) error {
 		a.Todo = "Check the data directory (--data-dir, TICKETING_DATA_DIR): it must be writable for this user."
 	}
 	if errors.Is(err, syscall.EADDRINUSE) {
-		on, flag := cfg.Listen, "--listen"
+		on, key := cfg.Listen, "listen"
 		if op, ok := errors.AsType[*net.OpError](err); ok && op.Addr != nil {
 			on = op.Addr.String()
 		}
 		switch {
 		case cfg.Clustered() && samePort(on, cfg.Cluster.Listen):
-			flag = "--cluster-listen"
+			key = "cluster.listen"
 		case samePort(on, cfg.Admin.Listen):
-			flag = "--admin-listen"
+			key = "admin.listen"
 		case samePort(on, cfg.HTTP.Listen):
-			flag = "--http-listen"
+			key = "http.listen"
 		}
 		a = cli.Advice{
 			Means: fmt.Sprintf("The server was not started. Another process already listens on %s.", on),
-			Todo:  "Stop that process, or choose another address with " + flag + "."}
+			Todo:  takenPortAdvice(cfg, key)}
 	}
 	return &cli.Fault{Exit: exitcode.Error, Err: err, Advice: a}
+}
+
+// takenPortAdvice says how to change the address in a setting. It names the source, which may be a file that the admin hasn't written.
+func takenPortAdvice(cfg config.Config, key string) string {
+	advice := "Stop that process, or choose another address with --" + strings.ReplaceAll(key, ".", "-") + "."
+	for _, s := range cfg.Settings() {
+		if s.Key == key && s.Source != "default" {
+			advice += " The current address comes from " + s.Source + "."
+		}
+	}
+	return advice
 }
 
 // samePort reports whether two addresses have the same port. It ignores the hosts, because one host can
