@@ -45,9 +45,19 @@ func (n *Node) subnet() netip.Prefix {
 	return subnet
 }
 
-// sharesAddress reports whether two nodes have the same static address.
+// ip returns the address of an appliance: its static one, or else the host that DHCP must assign. It is invalid for a name.
+func (n *Node) ip() netip.Addr {
+	if n.Address != "" {
+		return n.subnet().Addr()
+	}
+	ip, _ := netip.ParseAddr(n.host())
+	return ip
+}
+
+// sharesAddress reports whether one of two nodes has the other's address as its static address.
 func (n *Node) sharesAddress(other Node) bool {
-	return n.subnet().IsValid() && n.subnet().Addr() == other.subnet().Addr()
+	hasStatic := n.subnet().IsValid() || other.subnet().IsValid()
+	return hasStatic && n.ip() == other.ip()
 }
 
 // inheritNetwork gives a new node the gateway and the DNS servers of a node in the same subnet.
@@ -141,14 +151,14 @@ func (s *Spec) networkConflicts() (list Faults) {
 	}
 	for i := range s.Nodes {
 		n := &s.Nodes[i]
+		if slices.ContainsFunc(s.Nodes[:i], n.sharesAddress) {
+			list = append(list, s.duplicateAddress(i))
+		}
 		if !n.subnet().IsValid() {
 			continue
 		}
 		at := fmt.Sprintf("node[%d].", i)
 		add(at+"address", volume.CheckAddress(n.Address))
-		if slices.ContainsFunc(s.Nodes[:i], n.sharesAddress) {
-			list = append(list, s.duplicateAddress(i))
-		}
 		if n.Gateway != "" {
 			add(at+"gateway", volume.CheckGateway(n.Gateway, n.Address))
 		} else if s.Gateway != "" {
@@ -158,10 +168,10 @@ func (s *Spec) networkConflicts() (list Faults) {
 	return list
 }
 
-// duplicateAddress returns the fault of node i, whose static address an earlier node has too.
+// duplicateAddress returns the fault of node i, whose address an earlier node has too.
 func (s *Spec) duplicateAddress(i int) Fault {
 	n := &s.Nodes[i]
-	text := fmt.Sprintf("duplicate address %s: give node %.80s an address of its own", n.subnet().Addr(), n.ID)
+	text := fmt.Sprintf("duplicate address %s: give node %.80s an address of its own", n.ip(), n.ID)
 	return Fault{fmt.Sprintf("node[%d].address", i), text}
 }
 
@@ -178,7 +188,9 @@ func (c *checker) noteNetwork() {
 		}
 
 		network, ip := c.s.network(n), n.subnet().Addr()
-		if network.Gateway == "" && ip.Is4() { // IPv6 routers announce themselves
+		gateway, _ := netip.ParseAddr(network.Gateway)
+		lacksIPv4Route := network.Gateway == "" || gateway.Is6()
+		if ip.Is4() && lacksIPv4Route { // IPv6 routers announce themselves
 			withoutGateway = append(withoutGateway, n.ID)
 		}
 		if len(network.DNS) == 0 {
@@ -195,7 +207,7 @@ func (c *checker) noteNetwork() {
 		c.note("address", text, strings.Join(withDHCP, ", "))
 	}
 	if withoutGateway != nil {
-		c.note("gateway", "without a gateway, %s can reach only the local subnet", nodeList(withoutGateway))
+		c.note("gateway", "without an IPv4 gateway, %s can reach only the local subnet", nodeList(withoutGateway))
 	}
 	if withoutDNS != nil {
 		c.note("dns", "without a DNS server, %s can't find %s", nodeList(withoutDNS), c.s.needsDNS())

@@ -32,7 +32,11 @@ func TestEachNetworkMistakeIsReportedOnce(t *testing.T) {
 		"you need a DHCP reservation for b.example":  func(s *Spec) { s.Nodes[1].Address = "" },
 		"a, b, c can't find other nodes":             func(s *Spec) { s.DNS = nil },
 		"a, b, c can reach only the local subnet":    func(s *Spec) { s.Gateway = "" },
-		"other nodes connect to 10.0.0.9":            func(s *Spec) { s.Nodes[0].Hosts = []string{"10.0.0.9"} },
+		"IPv4 gateway, node a can":                   func(s *Spec) { s.Nodes[0].Gateway = "fe80::1" },
+		"duplicate address 10.0.0.9": func(s *Spec) {
+			s.Nodes[0].Address, s.Nodes[1].Address, s.Nodes[1].Hosts = "10.0.0.9/24", "", []string{"10.0.0.9"}
+		},
+		"other nodes connect to 10.0.0.9": func(s *Spec) { s.Nodes[0].Hosts = []string{"10.0.0.9"} },
 	} {
 		s := staticSpec()
 		change(&s)
@@ -101,5 +105,55 @@ func TestOnlyNewConflictsBlockABundle(t *testing.T) {
 	}
 	if !strings.Contains(fmt.Sprint(change.Bundle.Notes), "outside the subnet") {
 		t.Errorf("an old conflict: got the notes %v", change.Bundle.Notes)
+	}
+}
+
+// Version 0.6.0 reads format 4, and knows only the network settings of single nodes.
+func TestOnlySharedNetworkSettingsRaiseTheFormat(t *testing.T) {
+	all := staticSpec()
+	for name, c := range map[string]struct {
+		shared Spec
+		want   int
+	}{
+		"none":           {Spec{}, 4},
+		"gateway":        {Spec{Gateway: all.Gateway}, 5},
+		"dns":            {Spec{DNS: all.DNS}, 5},
+		"search_domains": {Spec{SearchDomains: all.SearchDomains}, 5},
+	} {
+		s := staticSpec()
+		s.Nodes = s.Nodes[:1]
+		s.Gateway, s.DNS, s.SearchDomains = c.shared.Gateway, c.shared.DNS, c.shared.SearchDomains
+		m, err := parseManifest(render(t, s, Options{}).File(manifestFile))
+		if err != nil || m.Format != c.want {
+			t.Errorf("%s: got format %d and %v, want %d", name, m.Format, err, c.want)
+		}
+	}
+}
+
+func TestAReplacementKeepsItsSubnetsNetworkSettings(t *testing.T) {
+	s := staticSpec()
+	s.Nodes[1].Gateway, s.Nodes[1].DNS, s.Nodes[1].Address = "10.1.0.1", []string{"10.1.0.53"}, "10.1.0.2/24"
+	b := render(t, s, Options{})
+	for address, n := range map[string]Node{
+		"10.1.0.2/24": {ID: "d"},
+		"10.1.0.4/24": {ID: "d", Hosts: []string{"d"}, Address: "10.1.0.4/24"},
+	} {
+		change, err := ReplaceNode(b, "b", n, Options{Now: testTime})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := string(change.Bundle.File("nodes/d/appliance.network"))
+		if !strings.Contains(got, address+"\nGateway=10.1.0.1\nDNS=10.1.0.53\n") {
+			t.Errorf("%s: got\n%s", address, got)
+		}
+	}
+}
+
+func TestSearchDomainsAloneKeepTheDNSServersFromDHCP(t *testing.T) {
+	s := specOf("a", TargetAppliance)
+	s.SearchDomains = []string{"corp.local"}
+	got := string(render(t, s, Options{}).File("nodes/a/appliance.network"))
+	if !strings.Contains(got, "DHCP=yes\nDomains=corp.local\n") || strings.Contains(got, "UseDNS") {
+		t.Errorf("got\n%s", got)
 	}
 }

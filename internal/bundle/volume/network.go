@@ -104,6 +104,8 @@ func CheckGateway(gateway, address string) error {
 	switch {
 	case err != nil:
 		return fmt.Errorf("gateway %s needs a static address, such as 10.0.0.5/24", ip)
+	case ip.Zone() != "": // systemd-networkd would ignore the line
+		return fmt.Errorf("gateway %.80q names an interface: use %s", gateway, ip.WithZone(""))
 	case ip.Is6() && ip.IsLinkLocalUnicast(): // reachable from any subnet
 		return nil
 	case !subnet.Contains(ip):

@@ -13,6 +13,7 @@ func TestNetworkCheck(t *testing.T) {
 		{"10.0.0.255/23", "10.0.1.0", valid},
 		{"10.0.0.0/31", "10.0.0.1", valid},
 		{"fd00::5/64", "fe80::1", valid},
+		{"fd00::5/64", "fe80::1%eth0", "names an interface"},
 		{"10.0.0.5", "", "prefix length"},
 		{"10.0.0.0/24", "", "reserved"},
 		{"127.0.0.2/8", "", "reserved"},
