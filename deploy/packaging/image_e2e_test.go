@@ -184,6 +184,9 @@ func documentedOptions(t *testing.T) (args []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if inherited := regexp.MustCompile(` -e \w+\s`).Find(page); inherited != nil {
+		t.Errorf("sudo drops the value of %q, and an insecure server starts without it", inherited)
+	}
 	for _, setting := range regexp.MustCompile(` -e (\w+=\S+)`).FindAllStringSubmatch(string(page), -1) {
 		args = append(args, "--env", setting[1])
 	}
