@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -158,6 +159,9 @@ func screenProblem(err error) string {
 	rejectedByTLS := answered && p.Status == http.StatusBadRequest && p.Code == ""
 	if rejectedByTLS {
 		return "the server is starting: its local socket is not open yet"
+	}
+	if errors.Is(err, syscall.ECONNREFUSED) {
+		return "the server is not running yet: it waits up to 30 seconds for the network"
 	}
 	return err.Error()
 }

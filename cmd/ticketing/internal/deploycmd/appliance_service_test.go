@@ -29,6 +29,11 @@ func TestTheScreenSaysThatTheServerIsStarting(t *testing.T) {
 	if got := screenProblem(err); !strings.HasPrefix(got, "the server is starting") {
 		t.Errorf("got %q", got)
 	}
+	console.Close()
+	_, err = admincli.Overview(t.Context(), r)
+	if got := screenProblem(err); !strings.HasPrefix(got, "the server is not running yet") {
+		t.Errorf("before the port is open: got %q", got)
+	}
 	if got := screenProblem(errors.New("disk failed")); got != "disk failed" {
 		t.Errorf("another error: got %q", got)
 	}
