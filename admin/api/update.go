@@ -74,7 +74,7 @@ func (a *API) receiveUpdate(w http.ResponseWriter, r *http.Request, of *action) 
 			return answer.Problem{
 				Status: http.StatusBadRequest, Code: answer.BadRequest,
 				Message: err.Error(),
-			}.WithHint(answer.NothingChanged, "Use the complete update file that was signed for this appliance.")
+			}.WithHint(answer.NothingChanged, "Use the complete update file of a newer build, signed for this appliance.")
 		}
 		return nil
 	})
