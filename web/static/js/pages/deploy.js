@@ -46,6 +46,7 @@ function useCheck(request, allowed) {
         if (newest.current === request) setState({ preview, problem: null, of: request });
       } catch (err) {
         if (!(err instanceof Problem)) throw err;
+        if (err.code === 'unanswered') err.hint = 'The form wasn’t checked. Change a field to try again.';
         if (newest.current === request) setState((s) => ({ ...s, problem: /** @type {Problem} */ (err), of: request }));
       }
     }, pause);
