@@ -52,9 +52,16 @@ crons-test: ## test wrapped lines under cronie, supercronic and Ansible, as root
 appliance: ## build the appliance's disk image in build/appliance, as root on Debian; SIGNING_KEY=FILE signs updates
 	SIGNING_KEY=$(SIGNING_KEY) deploy/appliance/build.sh build/appliance
 
-appliance-test: build ## boot the appliance's disk image in qemu, as root, for up to an hour
-	APPLIANCE=$(abspath build/appliance) TICKETING=$(abspath $(BIN)) go test -tags appliance -count=1 -timeout 3h \
-		-exec "unshare --net sh -c 'ip link set lo up && exec \"\$$@\"' sh" ./deploy/appliance $(ARGS)
+appliance-test: build build/appliance-0.6.0/ticketing ## boot the appliance's disks in qemu, as root, for up to an hour
+	go test -C web/browser -tags appliance -c -o $(abspath build/appliance-test/browser.test)
+	BUILD=$(abspath build) SIGNING_KEY=$(APPLIANCE_KEY) TICKETING=$(abspath $(BIN)) go test -C deploy/appliance -tags appliance -count=1 \
+		-timeout 3h -v -exec testdata/isolate.sh $(ARGS)
+
+# appliance-test updates an appliance of 0.6.0, which its own sources build with the same key as "make appliance".
+APPLIANCE_KEY = $(abspath $(or $(SIGNING_KEY),build/appliance/test-signing-key.pem))
+build/appliance-0.6.0/ticketing: $(APPLIANCE_KEY)
+	source=$$(mktemp -d) && trap 'rm -rf "$$source"' EXIT && git archive 05853055 | tar -x -C "$$source" && cd "$$source" && \
+		SIGNING_KEY=$< deploy/appliance/build.sh $(abspath $(@D)) && CGO_ENABLED=0 go build -trimpath -o $(abspath $@) ./cmd/ticketing
 
 kubernetes-test: build/kubernetes/guest/disk.raw build/kubernetes/0.4.0/SHA256SUMS ## run bundles on a kubelet in qemu, as root, for up to an hour
 	cd deploy/packaging && go run . ../../build/kubernetes/today image

@@ -3,98 +3,51 @@
 package appliance_test
 
 import (
-	"encoding/binary"
-	"io"
-	"net"
-	"path/filepath"
-	"strings"
-	"testing"
+	"fmt"
 	"time"
 )
 
-// One machine starts three times: alone, with its first bundle, and with that bundle after it is out of date.
-func TestManageWithoutReboot(t *testing.T) {
-	m := newMachine(t, "4G")
-	m.start()
-	m.acquire("order-1")
-	m.pullPower()
+const applyBundle = "ticketing apply locks --timeout 3m"
 
-	connect(t, []*machine{m})
-	m.must("ip", "address", "add", "10.0.77.2/32", "dev", "lo")
-	serveUDP(t, "10.0.77.1:123", tellTime)
-	serveUDP(t, "10.0.77.2:123", tellTime)
-	var udp, tcp screen
-	serveUDP(t, "10.0.77.1:514", func(line []byte) []byte { udp.Write(line); return nil })
-	logged := func(log *screen, text string) {
-		t.Helper()
-		m.await("syslog to receive "+text, func() bool { return strings.Contains(log.text(), text) })
-	}
-	o := &operator{t, t.TempDir(), env(t, "TICKETING"), "10.0.77.11", bootTime}
-	o.render("time_servers = ['10.0.77.1']\nsyslog_server = 'udp://10.0.77.1'", `address = "10.0.77.11/24"`)
-	m.args = []string{"-cdrom", filepath.Join(o.dir, "first/nodes/a/appliance.iso")}
-	m.start()
-	o.await("as ops status | grep 'grace period'")
-	o.must("! locks/clients/app/acquire.sh order-1 --try -- true")
-	logged(&udp, "Contacted time server 10.0.77.1")
-
-	// The new syslog server is down at first, and gets the messages of that time later.
-	o.must("edit '/_server/s/77.1/77.2/; s/udp:/tcp:/'; configure", "applied: appliance.json")
-	o.await(unpackSupport + "grep 'Linux version' support/kernel.txt; grep 'Contacted time server 10.0.77.2' support/log.txt")
-	o.must("head -n 2 support/machine.txt", "clock: synchronized")
-	o.await("as ops appliance download backup --reason while-syslog-is-down")
-	collectTCP(t, "10.0.77.2:514", &tcp)
-	o.await("locks/clients/app/acquire.sh order-1 --try -- true")
-	o.rotateDuringJob(30 * time.Second)
-	logged(&tcp, "while-syslog-is-down")
-
-	m.pullPower()
-	m.start()
-	o.checkRotated()
-	logged(&tcp, "has superseded it")
-	o.await(unpackSupport + "sed -n '/has superseded it/,$p' support/log.txt | grep 'Contacted time server 10.0.77.2'")
-	o.must("as ops appliance download backup")
+// manage changes a one-node cluster over the network. The changes survive a power failure, although the first ISO is still attached.
+func (s *story) manage(m *machine) {
+	var overTCP transcript
+	contacted := "grep 'Contacted time server " + s.server(2) + "'"
+	s.check("an upload changes the time server", answerTime, func() {
+		s.awaitText(s.syslog.text, "Contacted time server "+s.server(1))
+		s.must(fmt.Sprintf(`edit 's/time.corp.example/%[1]s/; s|udp://[0-9.]*|tcp://%[1]s|'; configure`, s.server(2)), "appliance.json")
+		s.await(unpackSupport + "grep 'Linux version' support/kernel.txt; " + contacted + " support/log.txt")
+		s.must("head -n 2 support/machine.txt", "clock: synchronized")
+	})
+	s.check("uploads rotate secrets during a job", answerTime, func() { s.rotateDuringJob(30 * time.Second) })
+	s.check("apply takes effect at once", answerTime, s.applyChanges)
+	s.check("syslog catches up after an outage", bootTime, func() {
+		s.await("sleep 3; as ops appliance download backup --reason while-syslog-is-down")
+		collectTCP(s.whole, s.server(2)+":514", &overTCP)
+		s.awaitText(overTCP.text, "while-syslog-is-down")
+	})
+	s.check("the changes survive a power failure", bootTime, func() {
+		m.pullPower()
+		m.start()
+		m.awaitScreen("leader of a cluster")
+		s.checkRotated()
+		s.must(applyBundle + " --dry-run; as ops appliance download backup")
+		s.awaitText(overTCP.text, "has superseded it")
+		s.await(unpackSupport + "sed -n '/has superseded it/,$p' support/log.txt | " + contacted)
+	})
 }
 
-// serveUDP answers datagrams until the test ends.
-func serveUDP(t *testing.T, address string, answer func([]byte) []byte) {
-	conn, err := net.ListenPacket("udp", address)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { conn.Close() })
-	go func() {
-		data := make([]byte, 64<<10)
-		for n, from, err := conn.ReadFrom(data); err == nil; n, from, err = conn.ReadFrom(data) {
-			if reply := answer(data[:n]); reply != nil {
-				conn.WriteTo(reply, from)
-			}
-		}
-	}()
-}
+func (s *story) applyChanges() {
+	const asBilling = "TICKETING_CLIENT_FILE=locks/clients/billing/client.json ticketing "
+	s.must("ticketing generate add-client locks billing --prefix billing/; "+applyBundle, "billing")
+	s.must(asBilling + "acquire billing/report --lease 250s > fence")
 
-// tellTime answers an NTP request as a server of stratum 1.
-func tellTime(request []byte) []byte {
-	const from1900To1970 = 2208988800
-	reply, now := make([]byte, 48), time.Now()
-	reply[0], reply[1] = 4<<3|4, 1
-	copy(reply[24:], request[40:48])
-	for _, at := range []int{16, 32, 40} {
-		binary.BigEndian.PutUint64(reply[at:], uint64(now.Unix()+from1900To1970)<<32|uint64(now.Nanosecond())<<32/1e9)
-	}
-	return reply
-}
+	s.must(`printf '[settings.cluster]\nelection_timeout = "900ms"\n' >> locks/cluster.toml; ticketing generate render locks`)
+	s.must(applyBundle, "cluster.election_timeout")
+	s.must(asBilling + `renew billing/report "$(cat fence)" --lease 250s`) // the restart has kept the lock
 
-// collectTCP copies what all connections send, until the test ends.
-func collectTCP(t *testing.T, address string, to io.Writer) {
-	ln, err := net.Listen("tcp", address)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { ln.Close() })
-	go func() {
-		for conn, err := ln.Accept(); err == nil; conn, err = ln.Accept() {
-			t.Cleanup(func() { conn.Close() })
-			go io.Copy(to, conn)
-		}
-	}()
+	s.must("ticketing generate rotate-token locks app; " + applyBundle)
+	s.must("ticketing generate rotate-token locks app --finish; ticketing generate renew locks; "+applyBundle, "app")
+	s.checkRotated()
+	s.must("! ticketing apply first", "revision")
 }
