@@ -31,9 +31,8 @@ const (
 	// supportTimeout is the timeout of a request for a support archive. It is short, so that there is time to
 	// ask another node.
 	supportTimeout = 5 * time.Second
-	// machineTimeout is the timeout of a request for a file about the server's machine. Searching a large
-	// journal takes longer.
-	machineTimeout = 15 * time.Second
+	// onlyServerTimeout replaces it if no other node can answer. A server that needs support is often slow.
+	onlyServerTimeout = 15 * time.Second
 )
 
 // writeFunc writes a file of the archive.
@@ -110,12 +109,12 @@ func (s *supportSource) files() []support.File {
 		file("charts.json", "rates and waiting times of the last 24 hours", s.answer("/history", url.Values{"span": {"24h"}, "local": {"1"}})),
 		file("traces.json", "the slowest acquires of each outcome", s.traces),
 		file("audit.json", "the last actions of operators", s.answer("/audit", url.Values{"limit": {"200"}})),
-		file("metrics.txt", "the metrics of this server", s.text("/metrics", nil, supportTimeout)),
-		file("goroutines.txt", "the stacks of the server's goroutines", s.text("/debug/pprof/goroutine", url.Values{"debug": {"1"}}, supportTimeout)),
+		file("metrics.txt", "the metrics of this server", s.text("/metrics", nil)),
+		file("goroutines.txt", "the stacks of the server's goroutines", s.text("/debug/pprof/goroutine", url.Values{"debug": {"1"}})),
 	}
 	for _, f := range support.MachineFiles(s.dataDir) {
 		if !s.here {
-			f.Write = s.text(support.Path+f.Name, nil, machineTimeout)
+			f.Write = s.text(support.Path+f.Name, nil)
 		}
 		list = append(list, f)
 	}
@@ -147,6 +146,9 @@ func (s *supportSource) remote(own bool) (*admincli.Remote, error) {
 	r.Once, r.Timeout, r.Servers = true, supportTimeout, slices.Clone(r.Servers)
 	if own && r.KeepNamedServer() != nil {
 		r.Servers = r.Servers[:1]
+	}
+	if len(r.Servers) == 1 {
+		r.Timeout = onlyServerTimeout
 	}
 	return &r, nil
 }
@@ -190,13 +192,13 @@ func writeIndented(to io.Writer, data []byte) error {
 }
 
 // text returns a function that writes a text that the selected server has outside of its API.
-func (s *supportSource) text(path string, query url.Values, timeout time.Duration) writeFunc {
+func (s *supportSource) text(path string, query url.Values) writeFunc {
 	return func(ctx context.Context, to io.Writer) error {
 		r, err := s.remote(true)
 		if err != nil {
 			return err
 		}
-		return r.Ask(ctx, &adminclient.Request{Path: path, Outside: true, Query: query, Timeout: timeout}, func(body io.Reader) error {
+		return r.Ask(ctx, &adminclient.Request{Path: path, Outside: true, Query: query, Timeout: onlyServerTimeout}, func(body io.Reader) error {
 			_, err := io.Copy(to, body)
 			return err
 		})

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net"
+	"net/http"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,6 +14,28 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 )
+
+func TestSupportWaitsForASlowServerIfNoOtherCanAnswer(t *testing.T) {
+	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
+		node := &clitest.FakeNode{Answers: map[string]any{"/overview": clitest.ExampleOverview()}}
+		recovers := time.Now().Add(10 * time.Second)
+		slow := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			<-time.After(time.Until(recovers))
+			node.ServeHTTP(w, r)
+		})}
+		listener := &clitest.MemListener{Conns: make(chan net.Conn), Closed: make(chan struct{})}
+		f.Nodes["a.example:5226"] = listener
+		go slow.Serve(listener)
+		defer slow.Close()
+
+		r := f.Run("support", "--node", "a.example:5226", "--output", filepath.Join(t.TempDir(), "x"))
+		for _, name := range []string{"status.txt", "goroutines.txt"} {
+			if !strings.Contains(r.Stdout, name) {
+				t.Errorf("%s is missing: %v", name, r)
+			}
+		}
+	})
+}
 
 // A node that hangs doesn't prevent the archive: the other nodes answer for the cluster.
 func TestSupportWhileANodeHangs(t *testing.T) {
