@@ -2,7 +2,7 @@
 import { html, Badge, Key, Who } from './ui.js';
 import { count } from './format.js';
 import { Gauge, hardLimit, isNear, limitName } from './gauge.js';
-import { rejectionOf } from './rejections.js';
+import { countedReasons, rejectionOf } from './rejections.js';
 import { href } from './state.js';
 import { mineParameter } from './team.js';
 import { useApi } from './parts/data.js';
@@ -69,7 +69,7 @@ function stateOf({ health, node }, gates, limits) {
 
 /** Explains recent rejections, because a burst is usually over when somebody looks. @param {{of: Api.Admission}} props */
 function Rejections({ of: { rejected, totals_since: since } }) {
-  const total = Object.values(rejected).reduce((sum, n) => sum + n, 0);
+  const total = countedReasons(rejected).reduce((sum, reason) => sum + rejected[reason], 0);
   const query = { kind: 'rejection', since: recent, limit: searchedEntries, ...mineParameter() };
   const polled = useApi('/activity', total > 0 ? query : null, historyInterval, String(total));
   const isAnswered = polled.data !== null || polled.problem !== null;

@@ -2,7 +2,7 @@
 import { html, Empty } from './ui.js';
 import { Gauge } from './gauge.js';
 import { count } from './format.js';
-import { rejectionOf } from './rejections.js';
+import { countedReasons, rejectionOf } from './rejections.js';
 import { answered, useApi } from './parts/data.js';
 import { Facts } from './parts/facts.js';
 import { PartHeading } from './parts/heading.js';
@@ -48,7 +48,7 @@ function Usage({ of: { in_flight, capacity } }) {
 function Rejected({ of: { rejected, totals_since: since } }) {
   const rows = table({
     label: 'Rejected acquires',
-    rows: Object.keys(rejected).filter((id) => rejected[id]),
+    rows: countedReasons(rejected),
     empty: html`<${Empty} title="None"/>`,
     columns: [
       { name: 'Reason', cell: (id) => rejectionOf(id).name },

@@ -56,3 +56,11 @@ export function rejectionOf(reason) {
     : [reason.replaceAll('_', ' ')];
   return { name, why, advice };
 }
+
+/**
+ * Returns the reasons for which acquires were rejected. The API repeats grace_period under its former name, quiet.
+ * @param {Api.Admission['rejected']} rejected
+ */
+export function countedReasons(rejected) {
+  return Object.keys(rejected).filter((reason) => rejected[reason] > 0 && reason !== 'quiet');
+}
