@@ -52,10 +52,10 @@ crons-test: ## test wrapped lines under cronie, supercronic and Ansible, as root
 appliance: ## build the appliance's disk image in build/appliance, as root on Debian; SIGNING_KEY=FILE signs updates
 	SIGNING_KEY=$(SIGNING_KEY) deploy/appliance/build.sh build/appliance
 
-appliance-test: build build/appliance-0.6.0/ticketing ## boot the appliance's disks in qemu, as root, for up to an hour
+appliance-test: build build/appliance-0.6.0/ticketing ## boot the appliance's disks in qemu, as root; with four cores, add ARGS=-parallel=2
 	go test -C web/browser -tags appliance -c -o $(abspath build/appliance-test/browser.test)
 	BUILD=$(abspath build) SIGNING_KEY=$(APPLIANCE_KEY) TICKETING=$(abspath $(BIN)) go test -C deploy/appliance -tags appliance -count=1 \
-		-timeout 3h -v -exec testdata/isolate.sh $(ARGS)
+		-parallel 1 -timeout 3h -v -exec testdata/isolate.sh $(ARGS)
 
 # appliance-test updates an appliance of 0.6.0, which its own sources build with the same key as "make appliance".
 APPLIANCE_KEY = $(abspath $(or $(SIGNING_KEY),build/appliance/test-signing-key.pem))

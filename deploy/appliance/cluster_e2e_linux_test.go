@@ -90,8 +90,11 @@ func (s *story) checkAgent(m *machine) {
 // checkSupportArchive checks the archive that the browser has saved, and moves it to the results.
 func (s *story) checkSupportArchive() {
 	s.must(fmt.Sprintf(`archive=%q; mv ticketing-support*.tar.gz "$archive"
-		tar -xzOf "$archive" --wildcards '*/status.txt' '*/log.txt' '*/kernel.txt'`, s.picturePrefix()+"support.tar.gz"),
-		"locks are granted", "Started ticketing.service", "Linux version")
+		show() { tar -xzOf "$archive" --wildcards "*/$1"; }
+		show README.txt
+		show status.txt | grep 'locks are granted'
+		show log.txt | grep 'Started ticketing.service'
+		show kernel.txt | grep 'Linux version'`, s.picturePrefix()+"support.tar.gz"))
 }
 
 func (s *story) formCluster(a *machine) {
@@ -152,7 +155,7 @@ func (s *story) patchCluster() {
 	})
 	s.step("all three install a rebuild", updateTime, func() {
 		s.browse("TestBootedUpdate", s.adminToken())
-		s.must(`update() { host=$1; as ops appliance update rebuild/update --wait 19m; }
+		s.must(`update() { host=$1; as ops appliance update rebuild/update --wait 25m; }
 			update locks-b & update locks-c.corp.local; wait $!`, "the appliance runs "+newer)
 		s.awaitFacts(newer)
 	})

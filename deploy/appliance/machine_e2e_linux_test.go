@@ -22,7 +22,6 @@ type machine struct {
 	s       *story
 	name    string
 	devices string    // see hardware
-	iso     string    // in the CD drive
 	qemu    *exec.Cmd // nil while it is off
 	earlier int       // how much it wrote to the serial port before it was last switched on
 }
@@ -42,30 +41,31 @@ func (s *story) newMachine(name string, h hardware) *machine {
 }
 
 // start switches the machine on. Its serial port, if it has one, writes to its log.
+//
+// Each boot gets a new qemu process. Otherwise the firmware can take many minutes to overwrite the code that qemu has translated.
 func (m *machine) start() {
 	m.s.t.Helper()
 	m.earlier += len(m.serial())
-	m.qemu = m.s.background(m.name, fmt.Sprintf(`name=%s; exec qemu-system-x86_64 -accel tcg -cpu %s -machine q35,smm=off \
+	m.qemu = m.s.background(m.name, fmt.Sprintf(`name=%s; while qemu-system-x86_64 -no-reboot -accel tcg -cpu %s -machine q35,smm=off \
 		-nodefaults -vga std -display none -qmp unix:$name.monitor,server=on,wait=off \
 		-drive if=pflash,format=raw,readonly=on,file=/usr/share/OVMF/OVMF_CODE_4M.fd -drive if=pflash,format=raw,file=$name.vars \
-		-drive if=none,id=disk,file=$name.disk -drive if=none,id=cd,media=cdrom,file=%s %s`, m.name, processor, m.iso, m.devices))
+		-drive if=none,id=disk,file=$name.disk -drive if=none,id=cd,media=cdrom,file=$(readlink $name.iso) %s
+		do :; done`, m.name, processor, m.devices))
 	m.s.must(fmt.Sprintf("sleep 2; cat %q; test -S %s.monitor", m.log(), m.name)) // qemu rejects wrong options at once
 }
 
 // pullPower stops the machine at once.
 func (m *machine) pullPower() {
-	m.qemu.Process.Kill()
+	m.qemu.Cancel()
 	m.qemu.Wait()
+	time.Sleep(3 * time.Second) // qemu outlives its shell for a moment, and still has the disk and the network port
 	m.qemu = nil
 }
 
-// attach puts the machine's ISO file from a bundle into its CD drive.
+// attach puts the machine's ISO file from a bundle into its CD drive, from the next boot on.
 func (m *machine) attach(bundle string) {
 	m.s.t.Helper()
-	m.iso = filepath.Join(bundle, "nodes", m.name, "appliance.iso")
-	if m.qemu != nil {
-		m.monitor("blockdev-change-medium", fmt.Sprintf(`{"device":"cd","filename":%q,"format":"raw","force":true}`, m.iso))
-	}
+	m.s.must(fmt.Sprintf("ln -sf %s/nodes/%[2]s/appliance.iso %[2]s.iso", bundle, m.name))
 }
 
 func (m *machine) log() string { return filepath.Join(m.s.results, m.name+".log") }

@@ -17,7 +17,7 @@ func (s *story) manage(m *machine) {
 		s.awaitText(s.syslog.text, "Contacted time server "+s.server(1))
 		s.must(fmt.Sprintf(`edit 's/time.corp.example/%[1]s/; s|udp://[0-9.]*|tcp://%[1]s|'; configure`, s.server(2)), "appliance.json")
 		s.await(unpackSupport + "grep 'Linux version' support/kernel.txt; " + contacted + " support/log.txt")
-		s.must("head -n 2 support/machine.txt", "clock: synchronized")
+		s.must("grep ^clock support/machine.txt", "clock: synchronized")
 	})
 	s.check("uploads rotate secrets during a job", answerTime, func() { s.rotateDuringJob(30 * time.Second) })
 	s.check("apply takes effect at once", answerTime, s.applyChanges)

@@ -23,7 +23,7 @@ import (
 const (
 	answerTime = 3 * time.Minute  // for a running machine
 	bootTime   = 9 * time.Minute  // for a boot, a grace period or the first backup
-	updateTime = 20 * time.Minute // for several boots in a row
+	updateTime = 30 * time.Minute // for several boots in a row
 )
 
 var pause = flag.Bool("pause", false, "keep the machines running after a failed step, until you delete a file")

@@ -100,7 +100,7 @@ func updateTrial(t *testing.T) {
 		s.awaitFacts(s.build(0))
 	})
 	s.check("a factory reset brings back the trial", bootTime, func() {
-		m.monitor("eject", `{"device":"cd","force":true}`)
+		s.must("rm a.iso")
 		m.typeLine("factory reset")
 		m.awaitScreen("This is an open trial")
 		m.code()
@@ -125,7 +125,7 @@ func updateNode(t *testing.T) {
 		s.checkPorts(5225, 5226, 5280)
 	})
 	s.step("the update keeps the locks", updateTime, func() {
-		s.keepsLock(appClient, func() { s.must("as ops appliance update "+today+".update --wait 10m", s.build(0)) })
+		s.keepsLock(appClient, func() { s.must("as ops appliance update "+today+".update --wait 15m", s.build(0)) })
 	})
 	s.check("the update keeps the network settings", answerTime, func() {
 		s.awaitFacts(s.build(0)) // to reach its time server, the machine needs the gateway and the DNS server
