@@ -155,8 +155,12 @@ func (s *story) patchCluster() {
 	})
 	s.step("all three install a rebuild", updateTime, func() {
 		s.browse("TestBootedUpdate", s.adminToken())
-		s.must(`update() { host=$1; as ops appliance update rebuild/update --wait 25m; }
-			update locks-b & update locks-c.corp.local; wait $!`, "the appliance runs "+newer)
+		s.awaitText(s.machines[0].serial, "reboot: Restarting system")
+		// An emulated node that installs an update can stall for longer than an election, so the other two must be idle.
+		for _, host := range []string{"locks-b", "locks-c.corp.local"} {
+			s.await("sleep 5; as ops status | grep 'healthy voters: 3 of 3'")
+			s.must("host="+host+"; as ops appliance update rebuild/update --wait 25m", "the appliance runs "+newer)
+		}
 		s.awaitFacts(newer)
 	})
 	s.check("Python has kept its lock", answerTime, func() {
