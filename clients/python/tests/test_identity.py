@@ -1,6 +1,7 @@
 """Which cluster a client follows. Proxies announce identities in front of one server, which ignores the header."""
 
 import asyncio
+import gc
 import json
 import os
 import socket
@@ -139,11 +140,42 @@ def test_a_connection_to_another_cluster_is_not_kept(proxy, second, both, key):
     become(second, "B1")
     eventually(lambda: fails(tl.Unavailable, both.hold(key, wait=0.1)).code == "other_cluster")
     eventually(has_no_threads)
+    assert not both._transport()._nodes[f"http://{second.address}"].has_idle()
     before = [operations.copy() for operations in second.connections]
 
     become(second, "A1")
     use(both, key)
     assert second.connections[: len(before)] == before
+
+
+def test_a_connection_from_before_the_choice_of_a_cluster_is_not_used_for_another(proxy, second, both, key):
+    become(proxy, "A1")
+    become(second, "B1")
+    fails(tl.Rejected, both.hold(key), "different clusters")
+
+    become(proxy, None)
+    become(second, "A1")  # as if its name led to another host now
+    use(both, key)
+    assert second.connections[0] == ["ready"]
+
+
+def test_probes_leave_one_connection_to_a_node_until_the_client_is_gone(proxy, second, both):
+    locks = tl.Locks([proxy.address, second.address])  # pytest would keep `both` alive
+    for _ in range(3):
+        locks._transport().scout.find_followed()
+    eventually(has_no_threads)
+    sockets = [connection.socket for node in locks._transport()._nodes.values() for connection, _, _ in node._idle]
+    assert len(sockets) == 2
+
+    del locks
+    gc.collect()
+    eventually(lambda: all(sock.fileno() == -1 for sock in sockets))
+
+
+def test_a_probe_through_a_single_address_leaves_no_connection(proxy, key):
+    proxy.locks._transport().scout.find_followed()
+    use(proxy.locks, key)
+    assert proxy.connections[0] == ["ready"]
 
 
 def test_a_holder_stays_with_its_cluster_when_a_second_one_appears(proxy, second, both, key):

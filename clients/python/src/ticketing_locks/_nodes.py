@@ -8,6 +8,7 @@ from enum import Enum, auto
 from urllib.parse import SplitResult, urlsplit
 
 from ._http import Connection
+from ._identity import Identity
 from ._outage import Outage
 from ._threads import PerProcess
 from ._values import now
@@ -38,6 +39,7 @@ class Node:
         self.failures = 0  # a host name can have several addresses, and each failure moves on to the next
         self.not_leader = -math.inf  # when it last forwarded a request or failed
         self.outage = Outage()
+        self._identity: Identity | None = None  # see expect
         self._listed_in = 0  # the process whose Pools have this node
         self._idle: list[tuple[Connection, float, int]] = []  # with time and process ID; the oldest first
 
@@ -71,6 +73,12 @@ class Node:
             pools.get().nodes.add(weakref.ref(self))
             self._listed_in = pid
         self._idle.append((connection, since, pid))
+
+    def expect(self, identity: Identity) -> None:
+        """Close the idle connections if they were kept for another identity, before the client had chosen one."""
+        earlier, self._identity = self._identity, identity
+        if earlier not in (None, identity):
+            self.close_idle(0, math.inf)
 
     def _idle_limit(self) -> int:
         return MAX_IDLE if self.outage.is_long() else pools.get().limit

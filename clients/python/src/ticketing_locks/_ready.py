@@ -37,8 +37,9 @@ def probe_node(
         node.outage.note(body.get("code"))
         is_ready = head.status == 200 and body.get("ready") is True
         sighting = parse_sighting(head.identity, head.age) if is_ready else None
-        if sighting:  # repeated probes must not fill the pool
-            is_useful = wants_connection(sighting.identity) and not node.has_idle()
+        if sighting and wants_connection(sighting.identity):
+            node.expect(sighting.identity)
+            is_useful = not node.has_idle()  # repeated probes must not fill the pool
         else:
             is_useful = keeps_alive and node.keeps_connections_after(body.get("code"))
         if is_useful and head.reusable:
