@@ -39,12 +39,13 @@ plan_etcd() {
   export ETCD_ADDRS=${etcd_client[1]},${etcd_client[2]},${etcd_client[3]} ETCD_CA=$ca
 }
 
+# start_etcd_node NUMBER: start a node. It avoids --peer-auto-tls, whose P-521 keys make each handshake much slower.
 start_etcd_node() {
   local n=$1
-  launch "etcd-$n" "$work/etcd-server" --name "e$n" --data-dir "$work/e$n" --log-level error \
+  launch "etcd-$n" env "SSL_CERT_FILE=$ca" "$work/etcd-server" --name "e$n" --data-dir "$work/e$n" --log-level error \
     --listen-client-urls "https://$(behind "${etcd_client[$n]}")" --advertise-client-urls "https://${etcd_client[$n]}" \
     --listen-peer-urls "https://$(behind "${etcd_peer[$n]}")" --initial-advertise-peer-urls "https://${etcd_peer[$n]}" \
-    --cert-file "$cert" --key-file "$key" --peer-auto-tls \
+    --cert-file "$cert" --key-file "$key" --peer-cert-file "$cert" --peer-key-file "$key" \
     --initial-cluster "e1=https://${etcd_peer[1]},e2=https://${etcd_peer[2]},e3=https://${etcd_peer[3]}"
 }
 

@@ -96,10 +96,16 @@ slow_down() {
 
 # Each round has new clusters, because a cluster remembers its last hand-over.
 case_slow-disk() {
+  local leader
+  rm -f "$work"/ticketing-*.log
   start_clusters
   slow_down "etcd-$(node_at "$etcd_leader")"
-  slow_down "ticketing-$(node_at "$("$peers" leader "$(addresses)")")"
+  leader=ticketing-$(node_at "$("$peers" leader "$(addresses)")")
+  slow_down "$leader"
   compare slow-disk -time 40s
+  if ! grep -q 'transfers the leadership to a faster member' "$work/$leader.log"; then
+    echo "In round $round, the slow leader didn't hand over. If acquires became fast, an ordinary election was the reason."
+  fi
 }
 
 case_failover() {
