@@ -164,7 +164,7 @@ func (s *story) patchCluster() {
 		s.awaitFacts(newer)
 	})
 	s.check("Python has kept its lock", answerTime, func() {
-		s.await(`as ops locks show import --json | grep "\"$(cat fence)\""`)
+		s.must(appClient + `renew import "$(cat fence)" --lease 60s`)
 		s.await(fmt.Sprintf("touch updated; cd %q; cat python.log; grep -x 'kept the lock' python.log", s.results))
 	})
 	s.check("the cluster is healthy", bootTime, func() {
