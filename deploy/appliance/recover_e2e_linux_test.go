@@ -43,6 +43,7 @@ func (s *simulated) regainAccess() {
 		s.attach("locks")
 		s.boot()
 		s.await(`as ops locks show kept --json | grep "\"$(cat fence)\""`)
+		s.await(`TICKETING_CLIENT_FILE=locks/clients/app/client.json ticketing renew kept "$(cat fence)" --lease 250s`) // still held
 		s.must("if as ../../lost status; then exit 1; fi; rm -r lost", "admin token not accepted")
 	}
 	s.must("ticketing apply locks", "up to date")
