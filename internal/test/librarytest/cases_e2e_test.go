@@ -112,6 +112,13 @@ func (w *world) playLane(t *testing.T, driver *libraryDriver, ln *lane, prepared
 
 // playCase plays a case, and repeats it with new keys if it was late.
 func (w *world) playCase(t *testing.T, driver *libraryDriver, ln *lane, db *database, c laneCase) {
+	// The lanes share their tables, so PostgreSQL may abort serializable transactions that overlap, even with different keys.
+	isSerializable := slices.ContainsFunc(c.steps, func(s step) bool { return strings.Contains(s.command, "SERIALIZABLE") })
+	if isSerializable {
+		w.serializing.Lock()
+		defer w.serializing.Unlock()
+	}
+
 	name := c.name
 	for attempt := 1; attempt <= timedAttempts; attempt++ {
 		late := w.newPlay(t, driver, ln, db, name).run(c)

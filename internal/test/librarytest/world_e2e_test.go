@@ -31,6 +31,7 @@ type world struct {
 
 	preparing      sync.WaitGroup
 	databasePlaces chan struct{}
+	serializing    sync.Mutex // held by a case with serializable transactions
 	spreading      sync.Mutex // one "burst spread" is enough to keep the processors busy
 
 	openingDatabase     sync.Mutex
