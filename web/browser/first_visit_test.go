@@ -66,7 +66,7 @@ func TestFirstVisitAfterABurst(t *testing.T) {
 		w.await("document.querySelector('.rail.open')")
 		w.do(chromedp.Focus(fmt.Sprintf(".rail a[href='#%s']", page.path), chromedp.ByQuery))
 		w.press(enter)
-		w.await("document.querySelector('h1').textContent === " + js(page.title))
+		w.await("document.querySelector('h1')?.textContent === " + js(page.title))
 	}
 
 	t.Log("a trace leaves its attributes to the raw JSON")
