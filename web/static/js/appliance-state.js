@@ -1,4 +1,4 @@
-// What every user sees of appliances: the notice about a trial, and the state of each machine.
+// Shows the trial notice and each appliance's state to users of all roles.
 import { html, Badge } from './ui.js';
 import { bytes, clock, day } from './format.js';
 import { answered, useApi } from './parts/data.js';

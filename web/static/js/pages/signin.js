@@ -10,7 +10,7 @@ import { goToProvider, progress, signInAutomatically, stopAutomaticSignIn } from
 /** How long the page waits before it asks an unreachable server again, in ms. */
 const retryTime = 2000;
 
-/** Returns the ways to sign in. The issuer is '' while there is no provider. With a provider, it starts the automatic sign-in. */
+/** Returns the sign-in methods. If a provider is known, it starts the automatic sign-in. Otherwise, the issuer is ''. */
 function useOffer() {
   const [offer, setOffer] = useState({ issuer: '', wantsCode: false });
   const [failures, setFailures] = useState(0);
