@@ -80,7 +80,8 @@ func newLocks(f factory) *Locks {
 
 func (l *Locks) makeAcquires(f factory) {
 	acquires := f.counters("ticketing_acquires_total",
-		"Total number of lock requests that have ended, by outcome. A request counts once on each leader that it reaches, however often its client polls or retries.", "outcome")
+		"Total number of lock requests that have ended, by outcome. "+
+			"A request counts once on each leader that it reaches, however often its client polls or retries.", "outcome")
 	for result := service.AcquireGranted; result <= service.AcquirePaused; result++ {
 		l.acquires[result] = acquires.WithLabelValues(result.String())
 	}
