@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	appliancesTime = 3 * time.Second // to get the states of the other nodes
-	supportTime    = time.Minute     // to create a support archive
+	appliancesTime = 3 * time.Second  // to get the states of the other nodes
+	supportTime    = 90 * time.Second // to create a support archive
 )
 
 // inspectable is an Appliance that reports on itself. It is separate because a released interface can't gain methods.

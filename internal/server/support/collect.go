@@ -13,7 +13,7 @@ import (
 
 const (
 	// timeout is the time for all files together. They are collected at the same time.
-	timeout = 20 * time.Second
+	timeout = time.Minute
 	// maxFile is the largest size of a file in bytes. So an archive needs little memory, even if the log is
 	// huge.
 	maxFile = 4 << 20
@@ -58,7 +58,7 @@ func collect(ctx context.Context, f File) Collected {
 	select {
 	case err = <-done:
 	case <-ctx.Done(): // don't wait for the function: it may be in a system call that never returns
-		err = fmt.Errorf("not complete within %s", timeout)
+		err = fmt.Errorf("not complete within %.0fs", timeout.Seconds())
 	}
 	data, cut := content.close()
 	if cut {

@@ -48,7 +48,7 @@ func TestCollectNeverWaitsForever(t *testing.T) {
 			data, err string
 			size      int
 		}{
-			{"all", "", 3}, {"part", "not complete within 20s", 4}, {"", "disk failed", 0},
+			{"all", "", 3}, {"part", "not complete within 60s", 4}, {"", "disk failed", 0},
 			{"start", "too large: only 4 MiB are included", maxFile}, {"end", "too large: only 4 MiB are included", maxFile},
 		} {
 			got, reason := files[i], ""

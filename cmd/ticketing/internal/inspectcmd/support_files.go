@@ -30,9 +30,9 @@ import (
 const (
 	// supportTimeout is the timeout of a request for a support archive. It is short, so that there is time to
 	// ask another node.
-	supportTimeout = 5 * time.Second
+	supportTimeout = 15 * time.Second
 	// onlyServerTimeout replaces it if no other node can answer. A server that needs support is often slow.
-	onlyServerTimeout = 15 * time.Second
+	onlyServerTimeout = 50 * time.Second
 )
 
 // writeFunc writes a file of the archive.

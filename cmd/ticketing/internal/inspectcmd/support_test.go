@@ -15,26 +15,44 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 )
 
-func TestSupportWaitsForASlowServerIfNoOtherCanAnswer(t *testing.T) {
-	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
-		node := &clitest.FakeNode{Answers: map[string]any{"/overview": clitest.ExampleOverview()}}
-		recovers := time.Now().Add(10 * time.Second)
-		slow := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			<-time.After(time.Until(recovers))
+// addSlowNode adds a node that delays each answer.
+func addSlowNode(t *testing.T, f *clitest.FakeCluster, address string, delay time.Duration) {
+	node := &clitest.FakeNode{Answers: map[string]any{"/overview": clitest.ExampleOverview()}}
+	slow := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		select {
+		case <-time.After(delay):
 			node.ServeHTTP(w, r)
-		})}
-		listener := &clitest.MemListener{Conns: make(chan net.Conn), Closed: make(chan struct{})}
-		f.Nodes["a.example:5226"] = listener
-		go slow.Serve(listener)
-		defer slow.Close()
-
-		r := f.Run("support", "--node", "a.example:5226", "--output", filepath.Join(t.TempDir(), "x"))
-		for _, name := range []string{"status.txt", "goroutines.txt"} {
-			if !strings.Contains(r.Stdout, name) {
-				t.Errorf("%s is missing: %v", name, r)
-			}
+		case <-t.Context().Done():
 		}
-	})
+	})}
+	listener := &clitest.MemListener{Conns: make(chan net.Conn), Closed: make(chan struct{})}
+	f.Nodes[address] = listener
+	go slow.Serve(listener)
+	t.Cleanup(func() { slow.Close() })
+}
+
+func TestSupportWaitsForSlowServers(t *testing.T) {
+	for _, c := range []struct {
+		nodes []string
+		delay time.Duration
+	}{
+		{[]string{"a.example:5226"}, 40 * time.Second},
+		{[]string{"a.example:5226", "b.example:5226", "c.example:5226"}, 12 * time.Second},
+	} {
+		clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
+			args := []string{"support", "--output", filepath.Join(t.TempDir(), "x")}
+			for _, address := range c.nodes {
+				addSlowNode(t, f, address, c.delay)
+				args = append(args, "--node", address)
+			}
+			r := f.Run(args...)
+			for _, name := range []string{"status.txt", "goroutines.txt"} {
+				if !strings.Contains(r.Stdout, "\n  "+name) {
+					t.Errorf("%d nodes: %s is missing: %v", len(c.nodes), name, r)
+				}
+			}
+		})
+	}
 }
 
 // A node that hangs doesn't prevent the archive: the other nodes answer for the cluster.
@@ -51,7 +69,7 @@ func TestSupportWhileANodeHangs(t *testing.T) {
 		f.Node("b").Answers["/overview"] = clitest.ExampleOverview()
 		start := time.Now()
 		r := f.Run("support", "--node", "a.example:5226", "--node", "b.example:5226", "--output", filepath.Join(t.TempDir(), "x"), "--json")
-		if r.Code != exitcode.OK || time.Since(start) > 20*time.Second {
+		if r.Code != exitcode.OK || time.Since(start) > time.Minute {
 			t.Fatalf("after %v: %v", time.Since(start), r)
 		}
 		var got archiveJSON
