@@ -14,6 +14,8 @@ import (
 const (
 	// timeout is the time for all files together. They are collected at the same time.
 	timeout = time.Minute
+	// handlerTimeout is the time for a file that Handler serves. It ends before the write deadlines of the admin API.
+	handlerTimeout = 15 * time.Second
 	// maxFile is the largest size of a file in bytes. So an archive needs little memory, even if the log is
 	// huge.
 	maxFile = 4 << 20
@@ -39,18 +41,18 @@ type Collected struct {
 // Collect returns the content of all files. It returns within a limited time, even if a disk or a server
 // hangs.
 func Collect(ctx context.Context, files []File) []Collected {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
 	all := make([]Collected, len(files))
 	var running sync.WaitGroup
 	for i, f := range files {
-		running.Go(func() { all[i] = collect(ctx, f) })
+		running.Go(func() { all[i] = collect(ctx, f, timeout) })
 	}
 	running.Wait()
 	return all
 }
 
-func collect(ctx context.Context, f File) Collected {
+func collect(ctx context.Context, f File, limit time.Duration) Collected {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
 	content := buffer{keepEnd: f.KeepEnd}
 	done := make(chan error, 1)
 	go func() { done <- f.Write(ctx, &content) }()
@@ -58,7 +60,7 @@ func collect(ctx context.Context, f File) Collected {
 	select {
 	case err = <-done:
 	case <-ctx.Done(): // don't wait for the function: it may be in a system call that never returns
-		err = fmt.Errorf("not complete within %.0fs", timeout.Seconds())
+		err = fmt.Errorf("not complete within %.0fs", limit.Seconds())
 	}
 	data, cut := content.close()
 	if cut {

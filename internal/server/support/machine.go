@@ -51,7 +51,7 @@ func Handler(current func() *config.Config) http.Handler {
 	mux := http.NewServeMux()
 	for _, f := range MachineFiles(func(context.Context) string { return DataDir(current()) }) {
 		mux.HandleFunc("GET "+Path+f.Name, func(w http.ResponseWriter, r *http.Request) {
-			file, filter := Collect(r.Context(), []File{f})[0], NewFilter(current())
+			file, filter := collect(r.Context(), f, handlerTimeout), NewFilter(current())
 			if file.Err != nil && len(file.Data) == 0 {
 				reason := string(filter.Apply([]byte(file.Err.Error())))
 				answer.Refuse(w, &answer.Problem{Status: http.StatusServiceUnavailable, Code: answer.Rejected, Message: reason})

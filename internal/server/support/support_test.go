@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -188,4 +189,26 @@ func TestHandler(t *testing.T) {
 	if status, _ := get("other.txt"); status != http.StatusNotFound {
 		t.Errorf("other.txt: got status %d", status)
 	}
+}
+
+// The admin API can drop a response after 20 seconds, and the reason for the missing file would be lost with it.
+func TestHandlerReportsAHangingFileInTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var calls atomic.Int32
+		handler := Handler(func() *config.Config {
+			isCollecting := calls.Add(1) == 1
+			if isCollecting {
+				<-t.Context().Done()
+			}
+			return &config.Config{}
+		})
+		start, got := time.Now(), httptest.NewRecorder()
+		handler.ServeHTTP(got, httptest.NewRequest(http.MethodGet, Path+"data.txt", nil))
+		if took := time.Since(start); took >= 20*time.Second {
+			t.Errorf("took %v", took)
+		}
+		if !strings.Contains(got.Body.String(), "not complete within 15s") {
+			t.Errorf("got %s", got.Body)
+		}
+	})
 }

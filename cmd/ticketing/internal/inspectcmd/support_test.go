@@ -48,11 +48,24 @@ func TestSupportWaitsForSlowServers(t *testing.T) {
 			r := f.Run(args...)
 			for _, name := range []string{"status.txt", "goroutines.txt"} {
 				if !strings.Contains(r.Stdout, "\n  "+name) {
-					t.Errorf("%d nodes: %s is missing: %v", len(c.nodes), name, r)
+					t.Errorf("%v: %s is missing: %v", c.nodes, name, r)
 				}
 			}
 		})
 	}
+}
+
+func TestSupportHasTimeToAskTheThirdNode(t *testing.T) {
+	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
+		addSlowNode(t, f, "a.example:5226", time.Hour)
+		addSlowNode(t, f, "b.example:5226", time.Hour)
+		addSlowNode(t, f, "c.example:5226", time.Second)
+		output := filepath.Join(t.TempDir(), "x")
+		r := f.Run("support", "--node", "a.example:5226", "--node", "b.example:5226", "--node", "c.example:5226", "--output", output)
+		if !strings.Contains(r.Stdout, "\n  status.txt") {
+			t.Errorf("the status is missing: %v", r)
+		}
+	})
 }
 
 // A node that hangs doesn't prevent the archive: the other nodes answer for the cluster.
