@@ -291,9 +291,35 @@ func TestDropClosesTheStreamsOfOneNode(t *testing.T) {
 		in := accept(t, raft1)
 		other := dial(t, n1, Raft, "n3:1", "n3")
 		otherFar := accept(t, raft3)
+		start := time.Now()
 		n1.Drop("n2")
 		checkClosed(t, out)
 		checkClosed(t, in)
+		if took := time.Since(start); took != 0 {
+			t.Errorf("closed after %v, want at once", took)
+		}
+		ping(t, other, otherFar)
+	})
+}
+
+func TestDropLeavesTimeForALastAdminAnswer(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		n := newNetwork()
+		n1, n2, n3 := n.node(t, "n1"), n.node(t, "n2"), n.node(t, "n3")
+		admin := n1.Admin()
+		far := dial(t, n2, Admin, "n1:1", "n1")
+		near := accept(t, admin)
+		otherFar := dial(t, n3, Admin, "n1:1", "n1")
+		other := accept(t, admin)
+
+		start := time.Now()
+		n1.Drop("n2")
+		ping(t, near, far)
+		checkClosed(t, far)
+		if took := time.Since(start); took != lastAnswerTime {
+			t.Errorf("closed after %v, want %v", took, lastAnswerTime)
+		}
 		ping(t, other, otherFar)
 	})
 }

@@ -47,6 +47,8 @@ const (
 	// HandshakeTimeout is how long TLS and the hello may take. It counts from the start of the
 	// dial, and on the listening side from when the connection was accepted.
 	HandshakeTimeout = 5 * time.Second
+	// lastAnswerTime is how long a node's admin streams stay open after Drop.
+	lastAnswerTime = 2 * time.Second
 	// MaxStreams is the maximum number of incoming streams, including those in their handshake.
 	// Streams that are set apart don't count.
 	MaxStreams = 48 + MaxControl + MaxAdmin
@@ -97,7 +99,7 @@ type Link struct {
 
 	ctx  context.Context // canceled by Close
 	stop context.CancelFunc
-	wg   sync.WaitGroup // the accept loop, handshakes and dials
+	wg   sync.WaitGroup // the accept loop, handshakes, dials and Drop
 
 	mu        sync.Mutex
 	open      map[*Conn]struct{} // all streams, dialed and incoming
@@ -217,11 +219,26 @@ func (l *Link) Restore() {
 }
 
 // Drop closes all streams to and from a node. A removed node then has to connect again, and learns
-// that it was removed.
+// that it was removed. Admin streams close only after lastAnswerTime, because the request to remove
+// the node may have come through one of them. Drop does not block.
 func (l *Link) Drop(id string) {
+	peer := Identity{ID: id}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.dropAll(func(c *Conn) bool { return c.peer == Identity{ID: id} })
+	if l.closed {
+		return
+	}
+	l.dropAll(func(c *Conn) bool { return c.peer == peer && c.kind != Admin })
+
+	l.wg.Go(func() {
+		select {
+		case <-time.After(lastAnswerTime):
+		case <-l.ctx.Done():
+		}
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.dropAll(func(c *Conn) bool { return c.peer == peer })
+	})
 }
 
 // Close closes the port, all streams and the link's listeners, and cancels dials in progress. It

@@ -104,6 +104,16 @@ func TestRemovalThatWouldLoseTheMajorityIsRejected(t *testing.T) {
 	c.Acquire("another", clitest.LongLease)
 }
 
+// On Kubernetes, kubectl chooses the pod that runs the command, so it can be the one to remove.
+func TestAFollowerCanRequestItsOwnRemoval(t *testing.T) {
+	t.Parallel()
+	c := clitest.StartCluster(t, 3, 0)
+	follower := c.Running(c.Serving())[0]
+	c.MustOperate(follower, "members", "remove", follower.ID)
+	follower.AwaitLog("this node was removed from the cluster")
+	c.Acquire("k", clitest.LongLease)
+}
+
 // If a node was removed while it was down, its restart causes no election and no client errors.
 func TestRestartOfARemovedNodeIsHarmless(t *testing.T) {
 	t.Parallel()
