@@ -291,10 +291,14 @@ func TestDropClosesTheStreamsOfOneNode(t *testing.T) {
 		in := accept(t, raft1)
 		other := dial(t, n1, Raft, "n3:1", "n3")
 		otherFar := accept(t, raft3)
+		control1 := n1.Control()
+		dial(t, n2, Control, "n1:1", "n1")
+		control := accept(t, control1)
 		start := time.Now()
 		n1.Drop("n2")
 		checkClosed(t, out)
 		checkClosed(t, in)
+		checkClosed(t, control)
 		if took := time.Since(start); took != 0 {
 			t.Errorf("closed after %v, want at once", took)
 		}
@@ -317,8 +321,8 @@ func TestDropLeavesTimeForALastAdminAnswer(t *testing.T) {
 		n1.Drop("n2")
 		ping(t, near, far)
 		checkClosed(t, far)
-		if took := time.Since(start); took != lastAnswerTime {
-			t.Errorf("closed after %v, want %v", took, lastAnswerTime)
+		if took := time.Since(start); took != LastAnswerTime {
+			t.Errorf("closed after %v, want %v", took, LastAnswerTime)
 		}
 		ping(t, other, otherFar)
 	})

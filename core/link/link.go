@@ -47,8 +47,8 @@ const (
 	// HandshakeTimeout is how long TLS and the hello may take. It counts from the start of the
 	// dial, and on the listening side from when the connection was accepted.
 	HandshakeTimeout = 5 * time.Second
-	// lastAnswerTime is how long a node's admin streams stay open after Drop.
-	lastAnswerTime = 2 * time.Second
+	// LastAnswerTime is how long a node's admin streams stay open after Drop.
+	LastAnswerTime = 2 * time.Second
 	// MaxStreams is the maximum number of incoming streams, including those in their handshake.
 	// Streams that are set apart don't count.
 	MaxStreams = 48 + MaxControl + MaxAdmin
@@ -219,7 +219,7 @@ func (l *Link) Restore() {
 }
 
 // Drop closes all streams to and from a node. A removed node then has to connect again, and learns
-// that it was removed. Admin streams close only after lastAnswerTime, because the request to remove
+// that it was removed. Admin streams close only after LastAnswerTime, because the request to remove
 // the node may have come through one of them. Drop does not block.
 func (l *Link) Drop(id string) {
 	peer := Identity{ID: id}
@@ -232,7 +232,7 @@ func (l *Link) Drop(id string) {
 
 	l.wg.Go(func() {
 		select {
-		case <-time.After(lastAnswerTime):
+		case <-time.After(LastAnswerTime):
 		case <-l.ctx.Done():
 		}
 		l.mu.Lock()

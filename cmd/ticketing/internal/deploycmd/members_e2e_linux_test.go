@@ -104,14 +104,23 @@ func TestRemovalThatWouldLoseTheMajorityIsRejected(t *testing.T) {
 	c.Acquire("another", clitest.LongLease)
 }
 
-// On Kubernetes, kubectl chooses the pod that runs the command, so it can be the one to remove.
-func TestAFollowerCanRequestItsOwnRemoval(t *testing.T) {
+// On Kubernetes, kubectl may run the command in the pod that is being removed.
+func TestANodeCanRequestItsOwnRemoval(t *testing.T) {
 	t.Parallel()
-	c := clitest.StartCluster(t, 3, 0)
-	follower := c.Running(c.Serving())[0]
-	c.MustOperate(follower, "members", "remove", follower.ID)
-	follower.AwaitLog("this node was removed from the cluster")
-	c.Acquire("k", clitest.LongLease)
+	for _, role := range []string{"leader", "follower"} {
+		t.Run(role, func(t *testing.T) {
+			t.Parallel()
+			c := clitest.StartCluster(t, 3, 0)
+			node := c.Serving()
+			if role == "follower" {
+				node = c.Running(node)[0]
+			}
+
+			c.MustOperate(node, "members", "remove", node.ID) // if the answer is lost, all retries fail
+			node.AwaitLog("server failed; shutting down")
+			c.Of(c.Running(node)...).Leader()
+		})
+	}
 }
 
 // If a node was removed while it was down, its restart causes no election and no client errors.

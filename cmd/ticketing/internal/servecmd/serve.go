@@ -25,6 +25,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/settings"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/server/appliance"
 	"github.com/ticketing-io/ticketing/internal/server/instance"
@@ -182,6 +183,9 @@ func (s *serving) run(ctx context.Context) (restart bool, err error) {
 		case err := <-s.server.Served():
 			s.log.Error("server failed; shutting down", "error", err)
 			s.server.SetFailed()
+			if errors.Is(err, replica.ErrRemoved) {
+				awaitLastAnswer(ctx)
+			}
 			drain(s.log, s.server, s.received, nil)
 			a, ok := clusterAdvice(s.server.Node, err)
 			if !ok {
@@ -189,6 +193,15 @@ func (s *serving) run(ctx context.Context) (restart bool, err error) {
 			}
 			return false, &cli.Fault{Exit: exitcode.Error, Err: err, Advice: a}
 		}
+	}
+}
+
+// awaitLastAnswer delays the shutdown of a removed node, which may still have to forward the leader's answer to the
+// command that removed it.
+func awaitLastAnswer(ctx context.Context) {
+	select {
+	case <-time.After(link.LastAnswerTime):
+	case <-ctx.Done():
 	}
 }
 
