@@ -362,6 +362,9 @@ func (l *lab) hold(m *model, b *Broker, ticket *Ticket, rand *rand.Rand) {
 		return
 	case 1:
 		err = ticket.Close()
+		if ticket.currentState() == ticketNotCurrent {
+			err = ErrNotCurrent // Close hides it. After a late renewal, the release may still be on its way.
+		}
 	case 2:
 		key, token := ticket.Detach()
 		err = b.Release(context.Background(), key, token)

@@ -115,6 +115,23 @@ func TestLateRenewalDoesNotReviveTicket(t *testing.T) {
 	})
 }
 
+func TestCloseDoesNotWaitForTheReleaseAfterALateRenewal(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, _, p := l.open()
+		ticket := l.acquireTicket(b, p, "k", 3*time.Second, 7)
+		a := l.renew(ticket, 60*time.Second)
+		renewal := p.renewal("k", 7)
+		a.wantError("indeterminate")
+		p.send(answer(wire.OpRenew, renewal))
+		release := p.release("k", 7)
+
+		wantKinds(l, ticket.Close())
+		wantKinds(l, ticket.Release(context.Background()), "not current")
+		p.send(answer(wire.OpRelease, release))
+		p.wantNoRequests()
+	})
+}
+
 func TestNoRenewalIsSentAfterRelease(t *testing.T) {
 	inLab(t, func(l *lab) {
 		b, _, p := l.open()
