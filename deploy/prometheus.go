@@ -59,7 +59,8 @@ func limitRules(rules []byte, job string) string {
 	tidy := strings.NewReplacer(`job=~"ticketing.*"`, matcher, matcher+",}", matcher+"}")
 	var limited strings.Builder
 	for line := range strings.Lines(string(rules)) {
-		if !ruleText.MatchString(line) {
+		mayHaveSelector := strings.Contains(line, "ticketing") && !ruleText.MatchString(line)
+		if mayHaveSelector {
 			line = tidy.Replace(ruleSelector.ReplaceAllString(line, "${1}{"+matcher+",${2}}"))
 		}
 		limited.WriteString(line)

@@ -72,6 +72,9 @@ func (c Config) Settings() []Setting {
 // settings returns all settings, with pointers to the fields of c.
 func (c *Config) settings() []Key { return keysOf(reflect.ValueOf(c).Elem(), "") }
 
+// toFlag turns the name of a setting into that of its flag.
+var toFlag = strings.NewReplacer(".", "-", "_", "-")
+
 // keysOf returns the keys of a section, which has a prefix such as "tls.".
 func keysOf(section reflect.Value, prefix string) (keys []Key) {
 	for i := range section.NumField() {
@@ -86,7 +89,7 @@ func keysOf(section reflect.Value, prefix string) (keys []Key) {
 			keys = append(keys, Key{
 				Name:     name,
 				Env:      "TICKETING_" + strings.ToUpper(strings.ReplaceAll(name, ".", "_")),
-				Flag:     strings.NewReplacer(".", "-", "_", "-").Replace(name),
+				Flag:     toFlag.Replace(name),
 				Value:    tag.Get("value"),
 				Help:     tag.Get("help"),
 				Reload:   tag.Get("reload") == "true",

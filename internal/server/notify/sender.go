@@ -35,6 +35,7 @@ type sender struct {
 	notifier *Notifier
 	name     string
 	target   config.Target
+	address  string // addressOf(target)
 	format   format
 	saver    *saver
 
@@ -141,13 +142,14 @@ func (s *sender) noteBlocked(journals []*journal) {
 
 // retarget applies the receiver's settings. A corrected address is tried at once.
 func (s *sender) retarget(t config.Target) {
-	if addressOf(t) != addressOf(s.target) {
+	address := addressOf(t)
+	if address != s.address {
 		s.own.attempts, s.own.retryAt = 0, time.Time{}
 		s.cluster.attempts, s.cluster.retryAt = 0, time.Time{}
 		s.quietUntil, s.deferred = time.Time{}, nil
 		s.last.Store(nil)
 	}
-	s.target, s.format = t, formats[t.Format]
+	s.target, s.address, s.format = t, address, formats[t.Format]
 }
 
 // addressOf changes if other people may get the messages. Its values are stored.
@@ -174,7 +176,7 @@ func (s *sender) followLeadership(ctx context.Context, v *view) {
 // find adds the events that are due to the outboxes.
 func (s *sender) find(v *view) {
 	finderOf := func(j *journal) *finder {
-		j.prepare(s.target.Format, addressOf(s.target), v.now)
+		j.prepare(s.target.Format, s.address, v.now)
 		return newFinder(j, v, s.format.pages, &s.events)
 	}
 	getsHealth := s.target.Namespaces == nil
