@@ -204,6 +204,9 @@ func (c *Cluster) AwaitLeader(timeout time.Duration) *Node {
 // AwaitReady waits until a node serves and all running nodes are ready. It returns false after the timeout.
 func (c *Cluster) AwaitReady(timeout time.Duration) bool {
 	ready := func() bool {
+		if c.Leader() == nil {
+			return false // without asking for the nodes' status, which costs far more
+		}
 		for _, n := range c.Nodes() {
 			if r := n.Replica(); r != nil && !r.Status().Ready {
 				return false

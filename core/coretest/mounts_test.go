@@ -188,7 +188,12 @@ func TestEmptyStartAfterARestoreKeepsTheTokensRising(t *testing.T) {
 func TestStaleOrMissingMarkerStopsNoHealthyNode(t *testing.T) {
 	foreign := map[string][]byte{}
 	inScene(t, func(s scene) {
+		for _, n := range s.existing() {
+			n.stop() // simulating an hour of heartbeats would take seconds
+		}
 		s.Run(time.Hour) // later than any life of the other cluster
+		restartAll(s.existing())
+		s.settle()
 		s.restore(s.backup())
 		for _, n := range s.existing() {
 			foreign[n.Name] = *n.marker.Load()
