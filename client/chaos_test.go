@@ -361,9 +361,10 @@ func (l *lab) hold(m *model, b *Broker, ticket *Ticket, rand *rand.Rand) {
 	case 0: // not released: the lease expires
 		return
 	case 1:
+		hadEnded := ticket.left(b.clock.now()) <= 0
 		err = ticket.Close()
-		if ticket.currentState() == ticketNotCurrent {
-			err = ErrNotCurrent // Close hides it. After a late renewal, the release may still be on its way.
+		if hadEnded && ticket.currentState() == ticketNotCurrent {
+			err = ErrNotCurrent // Close returns nil for a lost ticket, even if the release after a late renewal is still on its way
 		}
 	case 2:
 		key, token := ticket.Detach()
