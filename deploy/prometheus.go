@@ -59,6 +59,7 @@ func limitRules(rules []byte, job string) string {
 	tidy := strings.NewReplacer(`job=~"ticketing.*"`, matcher, matcher+",}", matcher+"}")
 	var limited strings.Builder
 	for line := range strings.Lines(string(rules)) {
+		// The patterns are slow, and everything that is replaced here contains "ticketing".
 		mayHaveSelector := strings.Contains(line, "ticketing") && !ruleText.MatchString(line)
 		if mayHaveSelector {
 			line = tidy.Replace(ruleSelector.ReplaceAllString(line, "${1}{"+matcher+",${2}}"))

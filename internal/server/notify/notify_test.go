@@ -361,6 +361,21 @@ func TestEachReceiverGetsItsNamespacesAndWaitsForNoOther(t *testing.T) {
 	})
 }
 
+func TestACorrectedAddressIsTriedAtOnce(t *testing.T) {
+	inWorld(t, []config.Target{receiver("chat", config.FormatSlack)}, func(w *world) {
+		w.status["chat"] = http.StatusServiceUnavailable
+		w.run("backup", lock.Failed)
+		w.during(10 * time.Minute)
+
+		delete(w.status, "chat")
+		corrected := receiver("chat", config.FormatSlack)
+		corrected.URL += "-new"
+		w.settings.Receivers = []config.Target{corrected}
+		w.reload()
+		w.want(3*time.Second, `job "backup": failed`, "sends notifications from now on")
+	})
+}
+
 func TestTheHeartbeatComesOnlyWhileLocksCanBeGranted(t *testing.T) {
 	inWorld(t, nil, func(w *world) {
 		want := func(d time.Duration, n int) {
