@@ -35,7 +35,7 @@ func lintSuites(packages []goPackage) (suites []suite) {
 			}
 			s.canYield = language == "go" || language == "workflows"
 			if s.canYield {
-				s.command = append(s.command, "-timeout=90m") // it may last as long as all other suites
+				s.command = append(s.command, yieldingTimeout)
 			}
 			suites = append(suites, s)
 		}

@@ -40,10 +40,11 @@ func run(out io.Writer, names []string) error {
 	// Beside other parts, it is cheaper to share their build cache, which has Go's default flags.
 	isOnlyQuick := len(selected) == 1 && selected[0].part == quickPart
 	if isOnlyQuick && os.Getenv("CI") == "" {
-		selected[0].env, err = quickEnv()
+		env, err := quickEnv()
 		if err != nil {
 			return err
 		}
+		selected[0].env = append(selected[0].env, env...)
 	}
 
 	r := &report{out: out, start: time.Now()}

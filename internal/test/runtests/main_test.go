@@ -84,7 +84,7 @@ func TestQuickTestsCompileLikeMakeBuild(t *testing.T) {
 
 	t.Setenv("GOFLAGS", "-mod=readonly")
 	env, err := buildEnv()
-	want := []string{"CGO_ENABLED=0", "GOFLAGS=" + buildFlags + " -mod=readonly", "GOGC=400"}
+	want := []string{"CGO_ENABLED=0", "GOFLAGS=" + buildFlags + " -mod=readonly"}
 	if err != nil || !slices.Equal(env, want) {
 		t.Errorf("got %q and %v, want %q", env, err, want)
 	}
@@ -93,9 +93,10 @@ func TestQuickTestsCompileLikeMakeBuild(t *testing.T) {
 func TestQuickTestsKeepTheDefaultFlagsInCI(t *testing.T) {
 	const source = `package p
 import ("os"; "testing")
-func TestFlags(t *testing.T) { t.Skip("flags:", os.Getenv("SAMPLE_FLAGS")) }`
+func TestFlags(t *testing.T) { t.Skip("flags:", os.Getenv("SAMPLE_FLAGS"), os.Getenv("GOGC")) }`
 	project(t, fstest.MapFS{"a/a_test.go": {Data: []byte(source)}})
-	check(t, "quick", false, map[string]int{"flags: those of build": 1})
+	t.Setenv("GOGC", "100")
+	check(t, "quick", false, map[string]int{"flags: those of build 400": 1})
 	t.Setenv("CI", "true")
 	check(t, "quick", false, map[string]int{"flags:": 1, "those of build": 0})
 }
@@ -130,7 +131,7 @@ func TestListsNameSlowSuites(t *testing.T) {
 			t.Errorf("%s is not a slow suite", name)
 		}
 	}
-	for _, dir := range longestQuick {
+	for _, dir := range slices.Concat(longestQuick, atAnySpeed) {
 		if !slices.Contains(namesOf(all), "quick:"+dir) {
 			t.Errorf("%s is not a package", dir)
 		}
@@ -247,6 +248,30 @@ func TestRaceCoversEachPackageThatIsNotExcluded(t *testing.T) {
 	}
 	if want := []string{".: -cpu=1 cmd/ticketing fake", ".: new web/new", "other: other"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestOnlyRaceTestsThatPassAtAnySpeedRunInTheBackground(t *testing.T) {
+	t.Chdir("../../..")
+	all, err := allSuites()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, s := range inParts(all, racePart) {
+		if !s.canYield {
+			continue
+		}
+		got = append(got, s.subjects...)
+		for _, flag := range []string{"-race", "-cpu=1", yieldingTimeout} {
+			if !slices.Contains(s.command, flag) {
+				t.Errorf("%s lacks %s", s.label, flag)
+			}
+		}
+	}
+	slices.Sort(got)
+	if !slices.Equal(got, atAnySpeed) {
+		t.Errorf("got %q, want %q", got, atAnySpeed)
 	}
 }
 

@@ -24,6 +24,10 @@ var withoutRace = map[string]string{
 	"web/browser":        "drives Chromium against a separate program",
 }
 
+// atAnySpeed are packages with expensive tests in fake time that also pass if they get hardly any CPU time. They can run in the background.
+// A package with a short timeout in real time, as for a TLS handshake, doesn't belong here.
+var atAnySpeed = []string{"core/service", "internal/jobs/board", "internal/server/nodeconfig", "internal/server/notify"}
+
 // arithmetic are the packages of the standard library that the race detector slows down most, in every TLS handshake and every
 // bundle. The detector leaves them alone, but still watches their callers, such as crypto/tls and compress/gzip.
 var arithmetic = []string{
@@ -41,9 +45,12 @@ func raceSuites(packages []goPackage) (suites []suite, err error) {
 		return nil, err
 	}
 	fakeTime, realTime := map[string][]string{}, map[string][]string{} // directories by module
+	anySpeed := map[string][]string{}
 	for _, p := range packages {
 		switch {
 		case len(p.quickTests) == 0, withoutRace[p.dir] != "":
+		case slices.Contains(atAnySpeed, p.dir):
+			anySpeed[p.module] = append(anySpeed[p.module], p.dir)
 		case slices.ContainsFunc(p.testImports, usesFakeTime):
 			fakeTime[p.module] = append(fakeTime[p.module], p.dir)
 		default:
@@ -55,9 +62,11 @@ func raceSuites(packages []goPackage) (suites []suite, err error) {
 			s := packageSuite(racePart, module, dirs[module], flags...)
 			s.label = fmt.Sprintf("race in %s, %s", "./"+path.Join(module, "..."), kind)
 			s.env = slices.Concat(s.env, env)
+			s.canYield = slices.Contains(flags, yieldingTimeout)
 			suites = append(suites, s)
 		}
 	}
+	add(anySpeed, "at any speed", "-race", "-cpu=1", yieldingTimeout)
 	add(fakeTime, "fake time", "-race", "-cpu=1")
 	add(realTime, "real time", "-race")
 	return suites, nil

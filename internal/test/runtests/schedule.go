@@ -11,10 +11,13 @@ import (
 	"time"
 )
 
+// yieldingTimeout is the flag of go test for a suite that can yield, which may last as long as all other suites.
+const yieldingTimeout = "-timeout=90m"
+
 // runParts runs suites part by part, and continues after a failure.
 //
 // The slow suites leave the CPUs idle whenever they wait for a lease or an election, but running more of them at once would disturb
-// their timing. So the race detector's builds and the linters that can yield run beside them, at the lowest priority.
+// their timing. So the race detector's builds and the suites that can yield run beside them, at the lowest priority.
 func (r *report) runParts(suites []suite) {
 	slow := inParts(suites, slowParts...)
 	if len(slow) > 0 {

@@ -57,13 +57,13 @@ const commands = "cmd/ticketing/internal/"
 // longest are the slow suites that start first, in this order. So none runs alone at the end.
 var longest = []string{
 	"internal/test/librarytest", commands + "deploycmd", "web/browser", commands + "runcmd", commands + "servecmd",
-	"internal/test/pythontest", "client/fence/fencetest", recipeSuite, "dashboards", "core/node", "internal/test/released", "internal/test/compat",
+	"internal/test/pythontest", "client/fence/fencetest", recipeSuite, "core/node", "internal/test/released", "internal/test/compat",
 }
 
-// waiting are the slow suites that mostly wait for leases and elections, so two can share a processor.
+// waiting are the slow suites that mostly wait for leases, elections or scrapes, so two can share a processor.
 // They start next, the longest first.
 var waiting = []string{
-	"internal/test/mistakes", commands + "crontabcmd", "internal/server/notify", "internal/calendar/schedule", "core/internal/httpapi",
+	"dashboards", "internal/test/mistakes", "internal/server/notify", commands + "crontabcmd", "internal/calendar/schedule", "core/internal/httpapi",
 	"internal/test/causes", commands + "inspectcmd", commands + "repaircmd", "cmd/ticketing", "deploy/appliance", "cmd/devcluster", "core/replica",
 }
 

@@ -52,7 +52,9 @@ func allSuites() ([]suite, error) {
 var atOnce = max(4, runtime.GOMAXPROCS(0))
 
 // longestQuick are the packages whose quick tests take longest. They start first, so that none runs alone at the end.
-var longestQuick = []string{"deploy", "core/replica", "core/node", "core/coretest", "core/server", "core/service"}
+var longestQuick = []string{
+	"deploy", "core/replica", "core/node", "core/coretest", "internal/server/notify", "internal/server/nodeconfig", "core/server", "core/service",
+}
 
 // placeIn returns the position of a directory in a list. All that aren't listed share the last position.
 func placeIn(list []string, dir string) int {
@@ -62,11 +64,16 @@ func placeIn(list []string, dir string) int {
 // rareCollections saves time, because the compiler and the simulations make much garbage, but keep little.
 const rareCollections = "GOGC=400"
 
+// sharedMemory is the file system that Linux keeps in memory. The quick tests create and sync thousands of files, which is faster there.
+// The slow suites use the disk.
+const sharedMemory = "/dev/shm"
+
 // packageSuite returns a suite that runs the quick tests of these packages, which belong to one module.
 func packageSuite(part, module string, dirs []string, flags ...string) suite {
 	slices.SortStableFunc(dirs, func(a, b string) int { return placeIn(longestQuick, a) - placeIn(longestQuick, b) })
 	command := append(goTest(flags...), fmt.Sprint("-parallel=", atOnce))
-	return suite{part: part, subjects: dirs, label: part, dir: module, command: command, env: []string{rareCollections}, takesPackages: true}
+	env := append(tempEnv(sharedMemory), rareCollections)
+	return suite{part: part, subjects: dirs, label: part, dir: module, command: command, env: env, takesPackages: true}
 }
 
 // quickSuite has all packages of the main module. Those without tests only have to compile.
@@ -94,7 +101,7 @@ func buildEnv() ([]string, error) {
 		return nil, err
 	}
 	flags := strings.TrimSpace(buildFlags + " " + own)
-	return []string{"CGO_ENABLED=0", "GOFLAGS=" + flags, rareCollections}, nil
+	return []string{"CGO_ENABLED=0", "GOFLAGS=" + flags}, nil
 }
 
 // ownGoFlags returns the flags that the user or .ci/run has set for Go.
