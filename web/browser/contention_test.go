@@ -99,7 +99,7 @@ func TestKeyPageLeadsToItsContention(t *testing.T) {
 	w.await(`/waiting [\d.]+\ss/.test(document.querySelector('[data-waiter]')?.textContent)`)
 	ticket.Close()
 	<-next
-	w.click(".timeline a[href^='#/contention']")
+	w.clickMoving(".timeline a[href^='#/contention']")
 	w.await(blameSentence + "?.startsWith('checkout on api-0 caused ') && " + namesIn(".busiest") + " === 'stock/42'")
 
 	t.Log("one click leads from a program to its pods, and to the holder that made their tries fail")
@@ -111,7 +111,7 @@ func TestKeyPageLeadsToItsContention(t *testing.T) {
 		}
 	}
 	w.click(".selection a")
-	w.click(".request-rows a[href*='program=web-']")
+	w.clickMoving(".request-rows a[href*='program=web-']")
 	w.await(namesIn(".request-rows") + " === 'web-7d9f8b6c5d-qj7wb shop,web-7d9f8b6c5d-x2k9p shop'")
 	w.await(namesIn(".blockers") + " === 'api-0 checkout' && " + namesIn(".busiest") + " === 'cart:7'")
 }

@@ -161,6 +161,14 @@ func (b *tab) click(selector string) {
 	b.do(chromedp.Click(selector, chromedp.ByQuery, chromedp.NodeVisible))
 }
 
+// clickMoving is click for an element that new rows may push aside. It uses a script, because the mouse would hit the old position.
+func (b *tab) clickMoving(selector string) {
+	b.t.Helper()
+	find := fmt.Sprintf("document.querySelector(%q)", selector)
+	b.await(find + "?.checkVisibility()")
+	b.do(chromedp.Evaluate(find+".click()", nil))
+}
+
 // leaveBy runs a script that leads to another document, and waits until a JavaScript expression is true there. It uses neither
 // await nor a selector of chromedp: the navigation ends a poll, and chromedp can keep the nodes of the previous document.
 func (b *tab) leaveBy(script, expression string) {
