@@ -108,27 +108,19 @@ func TestLateRenewalDoesNotReviveTicket(t *testing.T) {
 		a.wantTook(3 * time.Second)
 		l.sleep(time.Second)
 		p.send(answer(wire.OpRenew, r))
-		p.send(answer(wire.OpRelease, p.release("k", 7)))
+		release := p.release("k", 7)
 		if ticket.Remaining() != 0 {
 			l.Fatal("the ticket has time left")
 		}
-	})
-}
 
-func TestCloseDoesNotWaitForTheReleaseAfterALateRenewal(t *testing.T) {
-	inLab(t, func(l *lab) {
-		b, _, p := l.open()
-		ticket := l.acquireTicket(b, p, "k", 3*time.Second, 7)
-		a := l.renew(ticket, 60*time.Second)
-		renewal := p.renewal("k", 7)
-		a.wantError("indeterminate")
-		p.send(answer(wire.OpRenew, renewal))
-		release := p.release("k", 7)
-
+		// Close and Release don't wait for the release in the background, and don't send another.
 		wantKinds(l, ticket.Close())
 		wantKinds(l, ticket.Release(context.Background()), "not current")
 		p.send(answer(wire.OpRelease, release))
 		p.wantNoRequests()
+		if ticket.Remaining() != 0 {
+			l.Fatal("the ticket has time left after the release")
+		}
 	})
 }
 
