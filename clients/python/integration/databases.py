@@ -30,7 +30,10 @@ def start(install, serve, stop, connect):
         shutil.chown(home, USER)
     with open(f"{home}/log", "w+") as log:
         options = {"cwd": home, "user": USER, "stdout": log, "stderr": log}
-        subprocess.run([word.format(home) for word in install], timeout=START_TIMEOUT, **options)
+        installed = subprocess.run([word.format(home) for word in install], timeout=START_TIMEOUT, **options)
+        if installed.returncode != 0:
+            log.seek(0)
+            pytest.fail(f"{install[0]} failed:\n{log.read()}")
         process = subprocess.Popen([word.format(home) for word in serve], **options)
         atexit.register(process.wait)
         atexit.register(process.send_signal, stop)
@@ -67,6 +70,7 @@ def mariadb():
     if not mariadbd:
         pytest.skip("needs MariaDB")
     common = ["--no-defaults", "--datadir={}/data", "--innodb-flush-log-at-trx-commit=0", "--innodb-log-file-size=4M"]
+    common.append("--tmpdir={}")  # at its start, a server deletes all temporary tables there, even those of others
     home = start(
         ["mariadb-install-db", *common, "--auth-root-authentication-method=normal"],
         [mariadbd, *common, "--socket={}/socket", "--skip-networking", "--debug-no-sync"],
