@@ -84,6 +84,16 @@ func (p podman) awaitHealth(t *testing.T, r *release, name string) {
 	})
 }
 
+// stop stops a container, and checks that its server shuts down cleanly.
+func (p podman) stop(t *testing.T, name string) {
+	t.Helper()
+	p.run(t, "stop", "--time", "30", name)
+	code := p.run(t, "inspect", "--format", "{{.State.ExitCode}}", name)
+	if code != "0" {
+		t.Errorf("exit code %s\n%s", code, p.run(t, "logs", name))
+	}
+}
+
 func TestContainers(t *testing.T) {
 	p := newPodman(t)
 	r := imageRelease(t, func(path string) error {
@@ -113,10 +123,7 @@ func TestContainers(t *testing.T) {
 				t.Errorf("HTTP with %s: got %d, want %d", bearer, got, want)
 			}
 		}
-		p.run(t, "stop", "--time", "30", "server")
-		if code := p.run(t, "inspect", "--format", "{{.State.ExitCode}}", "server"); code != "0" {
-			t.Errorf("exit code %s\n%s", code, p.run(t, "logs", "server"))
-		}
+		p.stop(t, "server")
 		p.run(t, "start", "server")
 		p.awaitHealth(t, r, "server")
 		if out := p.run(t, "exec", "server", "ticketing", "locks", "list"); !strings.Contains(out, strings.TrimSpace(string(fence))) {
@@ -168,6 +175,8 @@ func TestContainers(t *testing.T) {
 			args = append(args, "--publish", entry)
 		}
 		p.run(t, container(append(args, image)...)...)
+		// The node would exit when the test deletes its data directory, and "podman rm" fails on a container that is just exiting.
+		defer p.stop(t, "a")
 		p.awaitHealth(t, r, "a")
 		p.run(t, "exec", "a", "ticketing", "reload")
 		if out, err := p.try("exec", "a", "ticketing", "status"); err == nil || !strings.Contains(out, "UNAVAILABLE") {
