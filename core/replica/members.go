@@ -244,13 +244,7 @@ func (r *Replica) RemoveMember(ctx context.Context, id string) error {
 	if id == r.opts.NodeID {
 		return nil // the next leader marks it as removed (syncMembers)
 	}
-	if err := r.order(ctx, lock.Command{Kind: lock.KindMember, Member: &lock.Member{ID: id, Removed: true}}); err != nil {
-		return err
-	}
-	if r.opts.Link != nil {
-		r.opts.Link.Drop(id)
-	}
-	return nil
+	return r.order(ctx, lock.Command{Kind: lock.KindMember, Member: &lock.Member{ID: id, Removed: true}})
 }
 
 // PromoteMember makes a non-voter a voter. It rejects one that isn't healthy.
@@ -465,6 +459,18 @@ func (r *Replica) order(ctx context.Context, cmd lock.Command) error {
 	return r.orderAtAnyLevel(ctx, cmd)
 }
 
+// proposeCommand works like Service.ProposeCommand. If the command marks a node as removed, it then closes that node's streams,
+// because a node learns of its removal only when it connects again.
+func (r *Replica) proposeCommand(cmd lock.Command, done func(lock.Result, error)) {
+	isRemoval := cmd.Kind == lock.KindMember && cmd.Member.Removed
+	r.service.ProposeCommand(cmd, func(result lock.Result, err error) {
+		if isRemoval && r.opts.Link != nil {
+			r.opts.Link.Drop(cmd.Member.ID)
+		}
+		done(result, err)
+	})
+}
+
 // orderAtAnyLevel is order for a command that may raise the level.
 func (r *Replica) orderAtAnyLevel(ctx context.Context, cmd lock.Command) error {
 	type outcome struct {
@@ -472,7 +478,7 @@ func (r *Replica) orderAtAnyLevel(ctx context.Context, cmd lock.Command) error {
 		err    error
 	}
 	done := make(chan outcome, 1)
-	r.service.ProposeCommand(cmd, func(res lock.Result, err error) { done <- outcome{res, err} })
+	r.proposeCommand(cmd, func(res lock.Result, err error) { done <- outcome{res, err} })
 	select {
 	case o := <-done:
 		switch {

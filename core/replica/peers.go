@@ -248,7 +248,7 @@ func (g *generation) syncMembers() {
 	defer decided()
 	for _, c := range commands {
 		// The next round repeats a failed command.
-		g.r.service.ProposeCommand(c, func(lock.Result, error) { decided() })
+		g.r.proposeCommand(c, func(lock.Result, error) { decided() })
 	}
 }
 
