@@ -237,7 +237,7 @@ func (l *Link) Drop(id string) {
 		}
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		l.dropAll(func(c *Conn) bool { return c.peer == peer })
+		l.dropAll(func(c *Conn) bool { return c.peer == peer }) // of all kinds, because a handshake may have finished since
 	})
 }
 

@@ -459,8 +459,8 @@ func (r *Replica) order(ctx context.Context, cmd lock.Command) error {
 	return r.orderAtAnyLevel(ctx, cmd)
 }
 
-// proposeCommand works like Service.ProposeCommand. If the command marks a node as removed, it then closes that node's streams,
-// because a node learns of its removal only when it connects again.
+// proposeCommand works like Service.ProposeCommand. After a command that marks a node as removed, it closes that node's streams,
+// because a node learns of its removal only when it connects again. It also closes them after an error, as the command may still be applied.
 func (r *Replica) proposeCommand(cmd lock.Command, done func(lock.Result, error)) {
 	isRemoval := cmd.Kind == lock.KindMember && cmd.Member.Removed
 	r.service.ProposeCommand(cmd, func(result lock.Result, err error) {

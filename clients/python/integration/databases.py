@@ -70,7 +70,7 @@ def mariadb():
     if not mariadbd:
         pytest.skip("needs MariaDB")
     common = ["--no-defaults", "--datadir={}/data", "--innodb-flush-log-at-trx-commit=0", "--innodb-log-file-size=4M"]
-    common.append("--tmpdir={}")  # at its start, a server deletes all temporary tables there, even those of others
+    common.append("--tmpdir={}")  # in a shared directory, a starting server deletes other servers' temporary tables
     home = start(
         ["mariadb-install-db", *common, "--auth-root-authentication-method=normal"],
         [mariadbd, *common, "--socket={}/socket", "--skip-networking", "--debug-no-sync"],
