@@ -14,6 +14,10 @@ import (
 // declareTime is how long each request of a declaration is repeated while no server takes it. An election takes less.
 const declareTime = 10 * time.Second
 
+// declareGap separates a declaration from the previous one. The server doesn't withdraw jobs that were declared after
+// a declaration began, but the wire's rounding and the server's clock can each make that moment a millisecond too early.
+const declareGap = 10 * time.Millisecond
+
 // declaredJob is a job that a file starts.
 type declaredJob struct {
 	Key, Schedule, Zone string
@@ -25,6 +29,7 @@ type declaredJob struct {
 // declareJobs replaces what this machine has declared for a file, and returns the keys that the file no longer has.
 // It withdraws those last, so the server expects too much after an error, never too little.
 func declareJobs(ctx context.Context, broker *client.Broker, file string, jobs []declaredJob) (withdrawn []string, err error) {
+	lockcli.Sleep(ctx, declareGap)
 	version, began := lockcli.RandomID(), time.Now()
 	ask := func(j declaredJob) (*wire.Fields, error) {
 		x := &wire.Fields{Declaration: wire.Declaration{File: file, Watched: j.Watched, Caveat: j.Caveat}}
