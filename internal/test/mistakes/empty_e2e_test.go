@@ -27,6 +27,18 @@ func putBesideConfig(t *testing.T, n *testcluster.Node, name string, data []byte
 	}
 }
 
+// awaitMarkers waits until the nodes have written has-served. A leader does that before it grants a lock, but a follower
+// only when it has applied the leader's first entry.
+func awaitMarkers(t *testing.T, nodes ...*testcluster.Node) {
+	t.Helper()
+	for _, n := range nodes {
+		testenv.Await(t, "the marker file of "+n.ID, func() bool {
+			info, err := os.Stat(filepath.Join(n.Dir, revision.ServedFile))
+			return err == nil && info.Size() > 0
+		})
+	}
+}
+
 func ageFiles(t *testing.T, n *testcluster.Node) {
 	putBesideConfig(t, n, revision.MadeFile, revision.EncodeMade(time.Now().Add(-48*time.Hour)))
 }
@@ -58,7 +70,7 @@ func TestEmptiedServerWaits(t *testing.T) {
 			putBesideConfig(t, installed, revision.ServedFile, nil) // as a package or install.sh does
 			c.Start()
 			first := grantOf(t, c, "job")
-			testenv.Await(t, "the client port", func() bool { return strings.Contains(installed.Log(), "max_connections") })
+			awaitMarkers(t, installed)
 
 			c.Kill()
 			for _, n := range c.Nodes {

@@ -48,6 +48,7 @@ func loseAllData(t *testing.T, o testcluster.Options) *emptied {
 	files, _ := filepath.Glob(filepath.Join(dir, "*day.snapshot"))
 	e.backup = files[0]
 
+	awaitMarkers(t, e.Nodes...)
 	e.Kill()
 	for _, n := range e.Nodes {
 		n.EmptyData()

@@ -27,6 +27,7 @@ func onEachSize(t *testing.T, test func(t *testing.T, c *testcluster.Cluster)) {
 				putBesideConfig(t, n, revision.ServedFile, nil)
 			}
 			c.Start()
+			awaitMarkers(t, c.Nodes...)
 			test(t, c)
 		})
 	}
