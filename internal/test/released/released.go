@@ -27,10 +27,11 @@ const (
 	V0_4    = "a8a341c8"
 	V0_5    = "3926be2b"
 	V0_6    = "05853055"
+	V0_7    = "a3fa30f8"
 )
 
 // Latest is the newest release. Its library tests run against today's libraries, and exported names that it lacks count as new.
-const Latest = V0_6
+const Latest = V0_7
 
 // Recording names the files that a release wrote at a feature level.
 type Recording struct {
