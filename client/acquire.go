@@ -44,6 +44,7 @@ type request struct {
 	key                  string
 	wait, lease, minWork time.Duration
 	limit                time.Duration // on the broker's clock: when it ends at the latest, or 0
+	patience             time.Duration // without a wait: replaces immediateTimeout if it is longer
 	invalid              *fault        // why the request is invalid, or nil
 	claim                *claim        // nil for Acquire
 	trace                *traceParent
@@ -73,7 +74,7 @@ func (b *Broker) acquire(ctx context.Context, began time.Duration, trail *timeli
 	c.op, c.key, c.wait, c.lease, c.minWork = wire.OpAcquire, r.key, uint32(seconds(r.wait)), uint8(seconds(r.lease)), r.minWork
 	c.began, c.deadline, c.timeline = began, began+r.wait, trail
 	if c.wait == 0 {
-		c.deadline = began + immediateTimeout
+		c.deadline = began + max(immediateTimeout, r.patience)
 	}
 	if r.limit != 0 {
 		c.deadline = min(c.deadline, r.limit)

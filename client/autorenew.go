@@ -117,11 +117,11 @@ func (b *Broker) afterHoldRenewal(c *call, now time.Duration) {
 }
 
 // replaceSilent opens another session to the same node if the answer to the renewal c is overdue
-// and nothing else arrives. Waiting until s is closed for its silence could cost the lock. If
-// only the connection is dead, the new session takes over. If the server hangs, s stays in use.
+// and nothing else arrives. Waiting until s is closed for its silence could cost the lock. If the
+// server hangs, s stays in use. Otherwise, the new session takes over, and an answer on either one counts.
 func (b *Broker) replaceSilent(s *session, c *call, now time.Duration) {
 	k := c.ticket.renewal
-	if k == nil || s != b.serving || len(s.node.slots) >= maxSessions {
+	if k == nil || s != b.serving || !s.node.hasRoom() {
 		return
 	}
 	if s.node.opening() {

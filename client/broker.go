@@ -24,6 +24,7 @@ type Broker struct {
 	brokerHook
 
 	sites         siteBudget
+	patience      patience
 	hookOfTickets ticketHook
 
 	cfg         Config

@@ -13,7 +13,7 @@ const (
 	// maxPlainWait is the longest wait of an acquire without a claim.
 	maxPlainWait = wire.MaxWait * time.Second
 	// immediateTimeout is the I/O deadline of an acquire with wait 0, so that a stalled
-	// connection can't block it.
+	// connection can't block it. Hold allows a slow leader more time.
 	immediateTimeout = 5 * time.Second
 	// cancelTimeout is how long a cancelled call waits for the server's answer. It allows
 	// for a round trip and a short pause on either side.
@@ -60,6 +60,7 @@ const (
 	forCompensation                // releases a grant that no ticket holds
 	forClose                       // releases a ticket because the broker closes
 	forHold                        // renews a lock for Hold
+	forLateAnswer                  // an attempt of a renewal whose call has moved on; it has no permit
 )
 
 // call is one acquire, release, renewal or request for the holders. Its caller owns it before admit and after it
@@ -99,16 +100,17 @@ type call struct {
 	list          *callList
 	prev          *call
 	next          *call
-	inLine        *list.Element // an acquire that waits for a permit: in its keyLine
-	sess          *session      // queued or sent: its session; otherwise the last one
-	nextSameToken *call         // sent: the next request in flight with the same token
-	sentAt        instant       // sent: the moment before the write
-	answerDueAt   time.Duration // sent: when the server's answer is due
-	notBefore     time.Duration // parked: no retry before
-	attempts      int           // attempts that ended without an answer
-	maybeSent     bool          // in any attempt
-	mayBeReleased bool          // release: an earlier attempt may have released the lock, so N is ambiguous
-	timeline      *timeline     // for tracing; nil if the call is not traced
+	inLine        *list.Element  // an acquire that waits for a permit: in its keyLine
+	sess          *session       // queued or sent: its session; otherwise the last one
+	nextSameToken *call          // sent: the next request in flight with the same token
+	sentAt        instant        // sent: the moment before the write
+	answerDueAt   time.Duration  // sent: when the server's answer is due
+	notBefore     time.Duration  // parked: no retry before
+	attempts      int            // attempts that ended without an answer
+	maybeSent     bool           // in any attempt
+	mayBeReleased bool           // release: an earlier attempt may have released the lock, so N is ambiguous
+	timeline      *timeline      // for tracing; nil if the call is not traced
+	resent        *resentRenewal // renew: nil until it has two attempts at once
 
 	// The client cancels an acquire on the server when its wait is over or its caller gives up.
 	cancelAt  time.Duration // sent: when its wait is over
@@ -127,6 +129,9 @@ func (c *call) nodeAddr() string {
 }
 
 func (c *call) isQuery() bool { return isQuery(c.op) }
+
+// isAwaited reports whether anybody waits for the outcome of c. Otherwise, it has no deadline and is never retried.
+func (c *call) isAwaited() bool { return c.purpose != forAbandoned && c.purpose != forLateAnswer }
 
 // byOwner reports whether a session keeps c with its acquires, whose answers come in any order.
 func (c *call) byOwner() bool { return c.op == wire.OpAcquire || c.isQuery() }

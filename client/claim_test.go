@@ -282,3 +282,19 @@ func (l *lab) answerProbes(p *peer, d time.Duration) {
 		p.pendingRequests()
 	}
 }
+
+// Otherwise, a lock whose work never started would stay held for its minimum.
+func TestGivingUpFreesAGrantThatArrivedAfterItsLease(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, _, p := l.openExtended(wire.ClaimLevel)
+		h := l.holdKeys(b, HoldOptions{Try: true, Lease: time.Second, Minimum: time.Hour}, "k")
+		r := p.acquire("k")
+		l.sleep(2 * time.Second)
+		p.send(replyTo(wire.OpAcquire, r))
+		h.wantPending()
+		h.cancel()
+		if got := p.next(); got.Op != wire.OpCancel || got.Ext == nil || got.Ext.Claim != r.Ext.Claim {
+			l.Fatalf("got %+v, want the cancel of the claim", got)
+		}
+	})
+}

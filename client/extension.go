@@ -145,9 +145,7 @@ func (s *session) handleFailure(r wire.Reply, now time.Duration) {
 		c = s.sentRelease(r.Owner)
 	}
 	if c == nil {
-		if s.state != sessionRetiring { // otherwise, the renewal was transferred to another session
-			s.unexpectedReply(r, now)
-		}
+		s.unexpectedReply(r, now)
 		return
 	}
 	f := &fault{kind: ErrProtocol, detail: fmt.Sprintf("%q", r.Ext.Code+": "+r.Ext.Message)}

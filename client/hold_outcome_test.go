@@ -147,3 +147,14 @@ func TestHoldErrorHasTheTimeOfAllAttempts(t *testing.T) {
 		}
 	})
 }
+
+func TestWorkWithoutAScheduleMayReleaseItsOwnLock(t *testing.T) {
+	inCluster(t, func(l *lab, _ *cluster, b *Broker) {
+		for _, o := range []HoldOptions{{}, {Cooldown: time.Minute}} {
+			err := b.Hold(l.Context(), []string{"k"}, o, func(ctx context.Context, locks []*Ticket) error {
+				return locks[0].ReleaseWith(context.WithoutCancel(ctx), ReleaseOptions{Cooldown: o.Cooldown})
+			})
+			wantKinds(l, err)
+		}
+	})
+}

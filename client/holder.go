@@ -243,7 +243,9 @@ func (h *holder) attempt(ctx context.Context, key string, k *claim) (*Ticket, er
 		}
 		h.setReason(key, "")
 		k.sentOn = nil
-		t, err := b.acquireOnce(ctx, began, k.span, request{key: key, lease: h.lease, wait: wait, limit: h.attemptLimit(), claim: k, site: h.site})
+		r := request{key: key, lease: h.lease, wait: wait, limit: h.attemptLimit(), claim: k, site: h.site}
+		r.patience = min(b.patience.limit(), h.deadline-began)
+		t, err := b.acquireOnce(ctx, began, k.span, r)
 		h.learn(k)
 		if err == nil {
 			return t, nil

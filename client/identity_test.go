@@ -540,3 +540,21 @@ func TestTheFirstIdentityCountsAlsoFromALeaderThatHasJustSteppedDown(t *testing.
 		a.wantTicket()
 	})
 }
+
+func TestAnUnsentAcquireOutlastsAShortConflict(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, first, second := l.list()
+		ours, other := first.join(production, "a:1"), second.join(production, "a:1")
+		ours.c.in.setCapacity(1)
+		l.release(b, "stuck", 7) // keeps the writer busy
+		a := l.acquire(b, "k", time.Minute)
+		other.announce(stranger, false)
+		ours.c.in.setCapacity(1 << 16)
+		ours.send(replyTo(wire.OpRelease, ours.release("stuck", 7)))
+		ours.wantNoRequests()
+
+		other.announce(production, false)
+		ours.send(grant(ours.acquire("k"), 8))
+		a.wantTicket()
+	})
+}

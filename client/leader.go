@@ -51,10 +51,13 @@ func (b *Broker) chooseServing(s *session, now time.Duration) {
 	// Two addresses of one leader would replace each other forever.
 	secondRoute := b.serving != nil && b.serving.node != s.node && b.serving.leader == s.leader
 	s.heldBack = s.leads && s.state == sessionStandby && !b.admits(s)
+	mayServe := s.leads && s.state == sessionStandby && !secondRoute
 	switch {
 	case s.heldBack:
 		s.askIdentity()
-	case s.leads && s.state == sessionStandby && !secondRoute:
+	case mayServe && b.reachesSilentLeader(s):
+		b.replaceUnlessSlow(s, now)
+	case mayServe:
 		b.startServing(s, now)
 	case !s.leads && s.state == sessionServing:
 		b.retireOthers(nil, now)

@@ -100,7 +100,7 @@ func (b *Broker) retry(c *call, now time.Duration) {
 
 // finish completes c with the outcome f; nil means success. It frees the permit of c.
 func (b *Broker) finish(c *call, f *fault, now time.Duration) {
-	l, hadPermit := b.limiter(c), c.state != callWaiting
+	l, hadPermit := b.limiter(c), c.state != callWaiting && c.purpose != forLateAnswer
 	b.unlink(c)
 	b.setOutcome(c, f, now)
 	if hadPermit {
@@ -114,6 +114,9 @@ func (b *Broker) finish(c *call, f *fault, now time.Duration) {
 // setOutcome stores the outcome of c. unlock delivers it.
 func (b *Broker) setOutcome(c *call, f *fault, now time.Duration) {
 	c.state, c.fault = callDone, f
+	if c.resent != nil && c.resent.pending == c {
+		c.resent.pending = nil
+	}
 	if b.finished.tail == nil {
 		b.finished.head = c
 	} else {
@@ -144,19 +147,24 @@ func (b *Broker) abandon(c *call, f *fault, now time.Duration) {
 		b.finish(c, f, now)
 		return
 	}
-	substitute := b.calls.Get().(*call)
-	done := substitute.done
-	*substitute = *c
-	substitute.done, substitute.purpose, substitute.timeline = done, forAbandoned, nil
-	if substitute.op == wire.OpAcquire {
-		substitute.ticket = nil
-	}
-	c.sess.replaceSent(c, substitute)
+	b.substitute(c, forAbandoned)
 	b.limiter(c).abandoned++
 	b.setOutcome(c, f, now)
 	if b.closing {
 		b.drain()
 	}
+}
+
+// substitute lets a new call wait for the answer in the place of c, which was sent.
+func (b *Broker) substitute(c *call, p purpose) {
+	substitute := b.calls.Get().(*call)
+	done := substitute.done
+	*substitute = *c
+	substitute.done, substitute.purpose, substitute.timeline = done, p, nil
+	if substitute.op == wire.OpAcquire {
+		substitute.ticket = nil
+	}
+	c.sess.replaceSent(c, substitute)
 }
 
 // afterOutcome does the follow-up work for calls without a caller.

@@ -94,3 +94,17 @@ func TestObserverPollsACrowdedServer(t *testing.T) {
 		}
 	})
 }
+
+func TestAnUnansweredObserverIsCutOffOnTime(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, _, _ := l.openExtended(wire.ShareLevel)
+		began := time.Now()
+		var first error
+		b.Observe(l.Context(), "k")(func(_ Observation, err error) bool {
+			first = err
+			return false
+		})
+		wantKinds(l, first, "cut off", "timeout")
+		wantBetween(l, "time until the error", time.Since(began), immediateTimeout, immediateTimeout)
+	})
+}

@@ -132,6 +132,10 @@ func (s *session) handleAcquireReply(r wire.Reply, now instant) {
 		if c.claimed && r.Ext != nil {
 			s.b.noteStop(c.ticket, r.Ext.Intervention)
 		}
+		mayHaveQueued := c.inQueue || c.blocking() && !c.claimed
+		if !mayHaveQueued {
+			s.b.patience.noteAnswer(now.mono - c.sentAt.mono)
+		}
 		s.b.granted(c, r.Token, now)
 	case wire.OpQueued:
 		c.inQueue = true
@@ -207,15 +211,22 @@ func (s *session) handleTokenReply(r wire.Reply, now instant) {
 		c = s.sentRelease(r.Owner)
 	}
 	if c == nil || r.Op != c.op && r.Op != wire.OpNotCurrent && c.op != wire.OpCancel {
-		if s.state != sessionRetiring { // otherwise, the renewal was transferred to another session
-			s.unexpectedReply(r, now.mono)
-		}
+		s.unexpectedReply(r, now.mono)
 		return
+	}
+	if c.purpose == forLateAnswer {
+		if s.b.isForeign(s) { // it says nothing about the lock in the cluster that the client follows now
+			s.b.finish(c, nil, now.mono)
+			return
+		}
+		c = s.b.returnToAttempt(c)
 	}
 	c.timeline.answer(now.mono)
 	var f *fault
 	if r.Op == wire.OpNotCurrent {
 		f = notCurrent(s.saysLost(r.Ext), c.mayBeReleased)
+	} else {
+		s.b.patience.noteAnswer(now.mono - c.sentAt.mono)
 	}
 	switch {
 	case c.op == wire.OpCancel:

@@ -288,3 +288,16 @@ func TestCompensationIsRetried(t *testing.T) {
 		}
 	})
 }
+
+func TestAReleaseReportsTheExitCodeOrSignal(t *testing.T) {
+	for _, outcome := range []Outcome{Failed, Signalled, Interrupted} {
+		inLab(t, func(l *lab) {
+			b, _, p := l.openExtended(wire.ScheduleLevel)
+			options := ReleaseOptions{Outcome: outcome, Code: 9}
+			l.begin(func(ctx context.Context, a *attempt) { a.err = b.ReleaseWith(ctx, "k", 7, options) }).wantPending()
+			if x := p.release("k", 7).Ext; x.Outcome != uint64(outcome) || x.Exit != 9 {
+				l.Errorf("got %+v, want %+v", x, options)
+			}
+		})
+	}
+}

@@ -45,7 +45,7 @@ func (b *Broker) searchLeader(now time.Duration) {
 		if s.leader == "" || s.silentSince == never {
 			return
 		}
-		if at := s.silentSince + searchSilence; now < at {
+		if at := max(s.silentSince, s.confirmedAt) + searchSilence; now < at {
 			b.sweepBy(at)
 			return
 		}
@@ -90,7 +90,7 @@ func (b *Broker) searchAt(n *node, now time.Duration) {
 		b.sweepBy(at)
 	case len(handshakes) > 1:
 		b.end(handshakes[1], errReplaced, now) // the first stays, because the server may only be slow
-	case len(n.slots) < maxSessions:
+	case n.hasRoom():
 		n.search = search{dials: n.search.dials + 1}
 		b.addSlot(n)
 		b.sweepBy(now + n.search.handshakeDelay())

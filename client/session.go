@@ -116,7 +116,8 @@ type session struct {
 
 	probe probe
 
-	replacedAt time.Duration // when a second session was opened because this one was silent
+	replacedAt  time.Duration // when a second session was opened because this one was silent
+	confirmedAt time.Duration // when a second session last showed that its node still leads
 }
 
 // cancel is a request to cancel an acquire that may have been sent.
@@ -285,10 +286,10 @@ func (b *Broker) end(s *session, why error, now time.Duration) {
 		b.finish(c, indeterminate(why), now)
 	}
 	for c := s.sentReleases.head; c != nil; c = s.sentReleases.head {
-		if c.purpose == forAbandoned {
-			b.finish(c, indeterminate(why), now)
-		} else {
+		if c.isAwaited() {
 			b.retry(c, now)
+		} else {
+			b.finish(c, indeterminate(why), now)
 		}
 	}
 	s.retryUnsent(now)
@@ -329,14 +330,15 @@ func (s *session) transferCalls(now time.Duration) {
 	}
 	s.sentReleases.each(func(c *call) {
 		switch {
-		case c.op != wire.OpRenew:
+		case c.op != wire.OpRenew, c.purpose == forLateAnswer:
 		case c.purpose == forAbandoned:
-			c.ticket = nil // the answer to one of the transferred renewals may arrive for this one
+			b.leaveAttempt(c)
+			b.finish(c, nil, now) // frees its permit
 		default:
-			b.unlink(c)
-			b.dispatch(c, now)
+			b.resend(c, now)
 		}
 	})
+	b.limitLateSessions(s.node, now)
 }
 
 // retire stops sending new requests to s. It ends s with the error why when all its requests

@@ -180,9 +180,9 @@ func (b *Broker) sweepSent(s *session, now time.Duration) (owed time.Duration) {
 		if c.purpose == forHold {
 			b.replaceSilent(s, c, now)
 		}
-		if c.purpose != forAbandoned && now >= c.deadline {
+		if c.isAwaited() && now >= c.deadline {
 			b.abandon(c, b.unansweredFault(c, nil), now)
-		} else if c.purpose != forAbandoned {
+		} else if c.isAwaited() {
 			b.sweepBy(c.deadline)
 		}
 	})
@@ -210,6 +210,9 @@ func (b *Broker) expireAcquire(c *call, now time.Duration) {
 	case c.isQuery():
 		b.abandon(c, &fault{kind: ErrTimeout, cause: errSilent}, now)
 	case c.cancelled == nil && (now >= c.cancelAt || b.mustYieldPermit(c, now)):
+		if !c.blocking() {
+			b.patience.noteSilence(now - c.sentAt.mono)
+		}
 		b.cancelOnServer(c, replyFaults[wire.OpTimeout], now)
 	case c.cancelled == nil:
 		b.sweepBy(c.cancelAt)

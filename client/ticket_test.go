@@ -513,3 +513,16 @@ func TestContextsEndBeforeCallersLearnWhy(t *testing.T) {
 		<-c.done
 	})
 }
+
+func TestWorkEndsBeforeItsLeaseAfterTheMachineSleptIntoTheMargin(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, p, sleep := l.openWithSleep()
+		h := l.holdKeys(b, HoldOptions{Lease: 200 * time.Second}, "k")
+		p.send(grant(p.acquire("k"), 7))
+		h.wantWorking(true)
+		sleep(191 * time.Second)
+		woke := time.Now()
+		<-h.ctx.Done()
+		wantBetween(l, "time until the work was told", time.Since(woke), 0, leaseCheckInterval)
+	})
+}
