@@ -36,6 +36,8 @@ pub(crate) struct Attempt<'a> {
     pub wait: Duration,
     /// When it ends although its own timeout is longer.
     pub latest: Option<Instant>,
+    /// Without a wait, it replaces [`IMMEDIATE_TIME`] if it is longer.
+    pub patience: Duration,
     pub lease: u8,
     pub min_work: Duration,
     pub claim: Option<&'a Arc<Claim>>,
@@ -105,7 +107,16 @@ impl TicketBroker {
             return Err(Error::new(ErrorKind::InsufficientLease, why));
         }
         let wait = Duration::from_secs(seconds(wait));
-        let mut attempt = Attempt { key: &key, wait, latest: None, lease, min_work, claim: None, session: None };
+        let mut attempt = Attempt {
+            key: &key,
+            wait,
+            latest: None,
+            patience: Duration::ZERO,
+            lease,
+            min_work,
+            claim: None,
+            session: None,
+        };
         self.acquire_once(&mut attempt).await
     }
 
@@ -127,7 +138,7 @@ impl TicketBroker {
         let broker = &*self.0;
         let immediate = wait.is_zero();
         let began = Instant::now();
-        let deadline = began + if immediate { IMMEDIATE_TIME } else { wait };
+        let deadline = began + if immediate { IMMEDIATE_TIME.max(attempt.patience) } else { wait };
         let deadline = latest.map_or(deadline, |latest| latest.min(deadline));
         let owner = self.next_id()?;
         let mut pause = FIRST_PAUSE;
@@ -168,7 +179,13 @@ impl TicketBroker {
             };
             session.acquire(owner, call);
             let pending = Pending { session: &session, places: &self.0.acquires, owner, answered, decided: false };
-            match pending.wait(wait, deadline).await {
+            let handed_over = Instant::now();
+            let outcome = pending.wait(wait, deadline).await;
+            let was_too_slow = immediate && Instant::now() >= deadline;
+            if was_too_slow {
+                self.cluster().patience.note_silence(handed_over.elapsed());
+            }
+            match outcome {
                 Ok(Granted::Plain(ticket)) => return check_left(ticket.remaining(), min_work).map(|()| ticket),
                 Ok(Granted::Claimed(grant)) => {
                     check_left(grant.lease_end.remaining(), min_work)?;

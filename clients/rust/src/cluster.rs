@@ -23,6 +23,7 @@ use crate::{
     config::{Config, MAX_NODES, parse_address},
     connect::{self, Connection, REDIAL_PAUSE, Ready},
     error::CROWDED,
+    patience::Patience,
     requests::Role,
     session::{Route, Router, Session},
 };
@@ -54,6 +55,7 @@ pub(crate) trait Leases: Send + Sync {
 
 pub(crate) struct Cluster {
     pub config: Config,
+    pub patience: Patience,
     runtime: Handle,
     broker: Weak<dyn Leases>,
     nodes: Mutex<Vec<Node>>,
@@ -191,6 +193,7 @@ impl Cluster {
     pub fn new(config: Config, runtime: Handle, broker: Weak<dyn Leases>) -> Arc<Self> {
         let cluster = Arc::new(Self {
             config,
+            patience: Patience::default(),
             runtime,
             broker,
             nodes: Mutex::default(),
@@ -223,7 +226,7 @@ impl Cluster {
     }
 
     /// Runs a task until the broker is closed.
-    fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
+    pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         let mut tasks = self.tasks.lock().unwrap_or_else(PoisonError::into_inner);
         while tasks.try_join_next().is_some() {}
         if !self.serving.borrow().stopped {
@@ -400,7 +403,8 @@ impl Cluster {
         self.review();
     }
 
-    /// Sends all requests to this session from now on, unless its node already serves at another address.
+    /// Sends all requests to this session from now on, unless its node already serves at another address, or may
+    /// only be slow to answer on the serving session.
     fn serve(&self, session: &Arc<Session>) {
         let leader = |session: &Session| session.role().map(|role| role.leader);
         let same_node = |other: &Session| leader(other) == leader(session);
@@ -415,8 +419,16 @@ impl Cluster {
             {
                 return false;
             }
-            before = serving.session.replace(session.clone());
+            let was_searched = serving.silent && session.role().is_some_and(|role| role.leader != session.route.addr);
             (serving.silent, serving.round) = (false, serving.round + 1);
+            if let Some(silent) = serving.session.as_deref().filter(|other| was_searched && same_node(other)) {
+                if silent.may_be_slow(&self.patience) {
+                    silent.confirm();
+                    return true;
+                }
+                self.patience.note_silence(silent.silence());
+            }
+            before = serving.session.replace(session.clone());
             serving.set_refusal(None);
             true
         });
@@ -564,7 +576,7 @@ impl Cluster {
             if let Some(session) = &self.serving.borrow().session
                 && session.is_silent_for(time)
             {
-                session.route.suspect.notify_one();
+                session.suspect();
             }
         }
     }
@@ -587,6 +599,10 @@ impl Cluster {
 impl Router for Cluster {
     fn name(&self) -> &str {
         &self.config.name
+    }
+
+    fn patience(&self) -> &Patience {
+        &self.patience
     }
 
     fn leader_named(self: &Arc<Self>, session: &Arc<Session>, role: &Role) {

@@ -2,8 +2,6 @@
 
 use std::{mem, sync::Arc, time::Duration};
 
-use tokio::sync::oneshot;
-
 use crate::{
     Error, ErrorKind,
     clock::Moment,
@@ -66,7 +64,7 @@ impl State {
     fn fill_changes(&mut self, out: &mut Vec<u8>, now: Moment, answers: &mut Vec<Answer>) {
         let mut deferred = Vec::new();
         while let Some(mut change) = self.unsent.pop_front_if(|_| out.len() < MAX_WRITE) {
-            if change.answer.as_ref().is_some_and(oneshot::Sender::is_closed) {
+            if change.answer.is_closed() {
                 answers.push(Answer::Changed(change, Changed::Lost { sent: false })); // its caller gave up
             } else if !self.server.known {
                 deferred.push(change);

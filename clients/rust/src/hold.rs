@@ -391,7 +391,9 @@ impl Hold {
             waiting.attempt_begins(key);
             let (began, attempts) = (Instant::now(), claim.attempts());
             let (min_work, latest) = (Duration::ZERO, limit.of_attempt());
-            let mut attempt = Attempt { key, wait, latest, lease, min_work, claim: Some(&claim), session: None };
+            let patience = self.broker.cluster().patience.limit().min(limit.wait_left());
+            let mut attempt =
+                Attempt { key, wait, latest, patience, lease, min_work, claim: Some(&claim), session: None };
             let mut err = match self.broker.acquire_once(&mut attempt).await {
                 Ok(ticket) => return Ok(ticket),
                 Err(err) => err,

@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use tokio::{
-    sync::{OwnedSemaphorePermit, oneshot},
+    sync::{OwnedSemaphorePermit, Semaphore, oneshot},
     time::{Instant, sleep, timeout_at},
 };
 use tracing::{Instrument, debug_span, field::Empty};
@@ -12,8 +12,10 @@ use crate::{
     Error, ErrorKind, Lock, TicketBroker, Token,
     broker::{Background, FIRST_PAUSE, LONGEST_PAUSE, RELEASE_TIME, check_cooldown, check_lease, place},
     clock::Moment,
+    cluster::Cluster,
     key::check_key,
     requests::{Action, Change, Changed, Confirmed},
+    unanswered::{Sent, Unanswered},
     wire::extension::Outcome,
 };
 
@@ -83,7 +85,11 @@ impl TicketBroker {
         }
         let renewal =
             Action::Renew { token, lease, stoppable: lock.is_stoppable(), trace: lock.trace(), source: lock.source() };
-        let answer = self.change(key, &renewal, lock.end().timer).await;
+        let mut others = Unanswered::default();
+        let answer = self.first_answer(key, &renewal, lock.end().timer, &mut others).await;
+        if !others.is_empty() {
+            self.cluster().spawn(apply_late_answers(self.cluster().clone(), others, lock.clone(), lease));
+        }
         if let Ok(Confirmed { stop: Some(stop), .. }) = &answer {
             lock.ask_to_stop(stop.clone());
         }
@@ -105,6 +111,17 @@ impl TicketBroker {
 
     /// Sends a request, with retries until the deadline.
     async fn change(&self, key: &Arc<str>, action: &Action, deadline: Instant) -> Result<Confirmed, Error> {
+        self.first_answer(key, action, deadline, &mut Unanswered::default()).await
+    }
+
+    /// Like [`change`](Self::change), but leaves the attempts whose answers may still come in `others`.
+    async fn first_answer(
+        &self,
+        key: &Arc<str>,
+        action: &Action,
+        deadline: Instant,
+        others: &mut Unanswered,
+    ) -> Result<Confirmed, Error> {
         let broker = &*self.0;
         let (operation, places) = match action {
             Action::Release { .. } => ("release", &broker.releases),
@@ -115,18 +132,27 @@ impl TicketBroker {
         let began = Instant::now();
         let (mut node, mut maybe_sent) = (None, false);
         let attempts = async {
-            let mut pause = FIRST_PAUSE;
+            let mut pause = Duration::ZERO;
             loop {
-                let place = place(places, deadline).await?;
-                let session = broker.cluster.session(deadline, false).await?;
+                let mut current = None;
+                let attempt = async {
+                    let sent = current.insert(self.send_after(pause, key, action, places, deadline).await?);
+                    let outcome = timeout_at(deadline, &mut sent.answered).await.ok().and_then(Result::ok);
+                    Ok::<_, Error>((sent.session.clone(), outcome.unwrap_or(Changed::Lost { sent: true })))
+                };
+                let (session, outcome) = tokio::select! { biased;
+                    Some(late) = others.next(&broker.cluster) => {
+                        if let Some(overtaken) = current {
+                            others.add(overtaken);
+                        }
+                        late
+                    }
+                    answer = attempt => answer?,
+                };
                 node = Some(session.route.addr.clone());
-                let (answer, answered) = oneshot::channel();
-                let (key, answer) = (key.clone(), Some(answer));
-                let id = self.next_id()?;
-                session.change(Change { action: action.clone(), id, extended: false, key, answer, place, sent: None });
-                match timeout_at(deadline, answered).await {
-                    Ok(Ok(Changed::Done(confirmed))) => return Ok(confirmed),
-                    Ok(Ok(Changed::NotCurrent { data_lost })) => {
+                match outcome {
+                    Changed::Done(confirmed) => return Ok(confirmed),
+                    Changed::NotCurrent { data_lost } => {
                         // Another cluster may be too old to say so.
                         let is_stand_in = !broker.cluster.accepts(session.report().granting);
                         if data_lost || is_stand_in {
@@ -136,14 +162,14 @@ impl TicketBroker {
                         let retried = !action.is_renewal() && maybe_sent;
                         return Err(if retried { err.because(ErrorKind::Indeterminate) } else { err });
                     }
-                    Ok(Ok(Changed::Rejected(err))) => return Err(err),
-                    Ok(Ok(Changed::Lost { sent })) => maybe_sent |= sent,
-                    Ok(Err(_)) | Err(_) => maybe_sent = true,
+                    Changed::Rejected(err) => return Err(err),
+                    Changed::Lost { sent } => maybe_sent |= sent,
+                    Changed::Replaced(answered) => {
+                        maybe_sent = true;
+                        others.add(Sent { session, answered });
+                    }
                 }
-                if timeout_at(deadline, sleep(pause)).await.is_err() {
-                    return Err(Error::new(ErrorKind::Timeout, "the request could not be sent in time"));
-                }
-                pause = (2 * pause).min(LONGEST_PAUSE);
+                pause = (2 * pause).clamp(FIRST_PAUSE, LONGEST_PAUSE);
             }
         };
         let result = attempts.instrument(span.clone()).await.map_err(|err: Error| {
@@ -155,6 +181,27 @@ impl TicketBroker {
             span.record("error", err.kind().to_string());
         }
         result
+    }
+
+    /// Hands one attempt to the serving session, after a pause.
+    async fn send_after(
+        &self,
+        pause: Duration,
+        key: &Arc<str>,
+        action: &Action,
+        places: &Arc<Semaphore>,
+        deadline: Instant,
+    ) -> Result<Sent, Error> {
+        if !pause.is_zero() {
+            let too_late = |_| Error::new(ErrorKind::Timeout, "the request could not be sent in time");
+            timeout_at(deadline, sleep(pause)).await.map_err(too_late)?;
+        }
+        let place = Some(place(places, deadline).await?);
+        let session = self.cluster().session(deadline, false).await?;
+        let (answer, answered) = oneshot::channel();
+        let (key, id) = (key.clone(), self.next_id()?);
+        session.change(Change { action: action.clone(), id, extended: false, key, answer, place, sent: None });
+        Ok(Sent { session, answered })
     }
 
     /// Releases a lock that no ticket holds. If too many of these releases are pending, the key is free
@@ -188,5 +235,19 @@ impl TicketBroker {
                 tracing::warn!(error = %err, "the key may stay locked until its lease ends");
             }
         });
+    }
+}
+
+/// Applies the answers to a renewal's other attempts, after its call has returned. A stop request can wait, because the
+/// next renewal brings it again.
+async fn apply_late_answers(cluster: Arc<Cluster>, mut others: Unanswered, lock: Lock, lease: u8) {
+    while let Some((_, outcome)) = others.next(&cluster).await {
+        match outcome {
+            Changed::Done(confirmed) => {
+                lock.extend(confirmed.sent.after(Duration::from_secs(lease.into())));
+            }
+            Changed::NotCurrent { data_lost: true } => lock.finish_with_data_lost(),
+            _ => lock.finish(),
+        }
     }
 }

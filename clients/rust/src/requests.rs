@@ -42,6 +42,10 @@ pub(crate) struct State {
     /// Nothing came after the ready frame yet.
     pub fresh: bool,
     pub last_read: Instant,
+    /// A renewal is overdue, and nothing has arrived since.
+    pub is_suspect: bool,
+    /// When this session or a second one last had a handshake with the node.
+    pub reached: Instant,
     /// Since when another node names this one as the leader, while no session serves.
     pub named: Option<Instant>,
 
@@ -175,6 +179,10 @@ impl Acquire {
     pub fn is_claimed(&self) -> bool {
         self.attempt > 0
     }
+
+    fn may_have_queued(&self) -> bool {
+        self.queued || !self.immediate && !self.is_claimed()
+    }
 }
 
 /// The receiver of an acquire's outcome.
@@ -280,10 +288,9 @@ pub(crate) struct Change {
     /// It was sent as an extended request, so its reply has the ID.
     pub extended: bool,
     pub key: Arc<str>,
-    /// `None` once nobody waits for the answer.
-    pub answer: Option<oneshot::Sender<Changed>>,
-    #[expect(dead_code, reason = "it is held until the answer")]
-    pub place: OwnedSemaphorePermit,
+    pub answer: oneshot::Sender<Changed>,
+    /// It is held until the answer, or until a renewal's next attempt needs it.
+    pub place: Option<OwnedSemaphorePermit>,
     pub sent: Option<Moment>,
 }
 
@@ -303,6 +310,8 @@ pub(crate) enum Changed {
     },
     /// An `F`, or the server lacks a feature.
     Rejected(Error),
+    /// The session no longer serves, so the renewal must be sent again. This attempt's answer may still come.
+    Replaced(oneshot::Receiver<Changed>),
     /// The session takes or answers no more requests. This one may have been sent.
     Lost {
         sent: bool,
@@ -332,6 +341,16 @@ pub(crate) enum Answer {
 }
 
 impl Answer {
+    /// How long the server took, if the request needed a commit and didn't wait for a lock.
+    pub fn lateness(&self) -> Option<Duration> {
+        let sent = match self {
+            Self::Acquired(call, Ok(_)) if !call.may_have_queued() => call.sent,
+            Self::Changed(change, Changed::Done(_)) => change.sent,
+            _ => None,
+        };
+        sent.map(|sent| sent.timer.elapsed())
+    }
+
     pub fn deliver(self) {
         match self {
             Self::Acquired(call, outcome) => {
@@ -340,11 +359,7 @@ impl Answer {
                 }
             }
             Self::Observed(call, outcome) => drop(call.answer.map(|answer| answer.send(outcome))),
-            Self::Changed(change, outcome) => {
-                if let Some(answer) = change.answer {
-                    drop(answer.send(outcome));
-                }
-            }
+            Self::Changed(change, outcome) => drop(change.answer.send(outcome)),
         }
     }
 }
@@ -358,6 +373,8 @@ impl State {
             sent_claims: false,
             fresh: true,
             last_read: Instant::now(),
+            is_suspect: false,
+            reached: Instant::now(),
             named: None,
             acquires: HashMap::new(),
             queue: VecDeque::new(),

@@ -12,7 +12,7 @@ use std::{
 
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
-    sync::Notify,
+    sync::{Notify, oneshot},
     task::yield_now,
     time::{Instant, MissedTickBehavior, interval},
 };
@@ -22,6 +22,7 @@ use crate::{
     config::Stream,
     connect::malformed,
     encode::MAX_WRITE,
+    patience::{Patience, SILENT_TIME},
     requests::{Acquire, Answer, Change, Changed, Event, Failed, Observe, Phase, Report, Role, State},
     wire::{self, Request, extension::HELLO},
 };
@@ -30,8 +31,6 @@ use crate::{
 const READ_BUFFER: usize = 32 << 10;
 /// How often a session checks what is late, while it has requests: the shortest pause between probes.
 const TICK: Duration = Duration::from_millis(100);
-/// How long a server may owe an answer, or accept no data, before the session is closed.
-const SILENT_TIME: Duration = Duration::from_secs(10);
 /// How long the serving session may owe an answer before the search for another leader starts. With the
 /// default timers, the followers start an election after this time.
 const SEARCH_TIME: Duration = Duration::from_millis(500);
@@ -42,6 +41,8 @@ const PROBE_KEY: &str = "ticketing";
 pub(crate) trait Router {
     /// The client's name.
     fn name(&self) -> &str;
+    /// What the client has learned about slow answers.
+    fn patience(&self) -> &Patience;
     /// Reports whether any session serves.
     fn is_serving(&self) -> bool;
     /// Sends no more requests to a session that ends.
@@ -188,9 +189,7 @@ impl Session {
             self.wake.notify_one();
         } else {
             drop(state);
-            if let Some(answer) = change.answer {
-                drop(answer.send(Changed::Lost { sent: false }));
-            }
+            drop(change.answer.send(Changed::Lost { sent: false }));
         }
     }
 
@@ -216,15 +215,18 @@ impl Session {
         state.observes.values_mut().for_each(|call| call.answer = None);
         let mut renewals = Vec::new();
         for renewal in state.sent.iter_mut().filter(|change| change.action.is_renewal()) {
-            renewals.extend(renewal.answer.take());
+            let (answer, late) = oneshot::channel();
+            let caller = mem::replace(&mut renewal.answer, answer);
+            renewals.push((caller, late, renewal.place.take()));
         }
         drop(state);
         answers.into_iter().for_each(Answer::deliver);
         for caller in claims {
             caller.deliver(Err(Failed::Lost(Error::new(ErrorKind::NotConnected, "it no longer serves"))));
         }
-        for answer in renewals {
-            drop(answer.send(Changed::Lost { sent: true }));
+        for (caller, late, place) in renewals {
+            drop(place);
+            drop(caller.send(Changed::Replaced(late)));
         }
         self.wake.notify_one();
     }
@@ -244,6 +246,28 @@ impl Session {
         self.state().last_read.elapsed() >= time
     }
 
+    /// For how long the server has owed an answer and sent nothing.
+    pub fn silence(&self) -> Duration {
+        self.state().silence().unwrap_or_default()
+    }
+
+    /// Asks for another session to the same node, because a renewal is overdue.
+    pub fn suspect(&self) {
+        self.state().is_suspect = true;
+        self.route.suspect.notify_one();
+    }
+
+    /// Reports whether the missing answer is still worth waiting for.
+    pub fn may_be_slow(&self, patience: &Patience) -> bool {
+        let is_suspect = self.state().is_suspect;
+        !is_suspect && self.silence() < patience.limit()
+    }
+
+    /// Postpones the search for another leader, because a second session has shown that this node still leads.
+    pub fn confirm(&self) {
+        self.state().reached = Instant::now();
+    }
+
     /// Reads and writes until the session ends. Returns the reason.
     pub async fn run(self: Arc<Self>, router: Arc<impl Router>, stream: Box<dyn Stream>, mut input: Vec<u8>) -> Error {
         let (mut reader, mut writer) = tokio::io::split(stream);
@@ -261,7 +285,12 @@ impl Session {
         loop {
             for event in events.drain(..) {
                 match event {
-                    Event::Answer(answer) => answer.deliver(),
+                    Event::Answer(answer) => {
+                        if let Some(took) = answer.lateness() {
+                            router.patience().note_answer(took);
+                        }
+                        answer.deliver();
+                    }
                     Event::Stray(key, token) => router.release_stray(key, token),
                     Event::Leader(role) => router.leader_named(&self, &role),
                     Event::Role(role) => router.role_changed(&self, &role),
@@ -304,8 +333,9 @@ impl Session {
                 }
                 _ = ticks.tick(), if busy || writing => {
                     (busy, end) = self.check(router.is_serving());
-                    let silence = self.state().silence();
-                    router.set_silent(&self, silence >= Some(SEARCH_TIME));
+                    let reached = self.state().reached;
+                    let silence = self.silence().min(reached.elapsed());
+                    router.set_silent(&self, silence >= SEARCH_TIME);
                     if writing && write_began.elapsed() > SILENT_TIME {
                         end = Some(Error::new(ErrorKind::NotConnected, "the server does not accept data"));
                     }
@@ -318,6 +348,7 @@ impl Session {
     fn receive(&self, input: &mut Vec<u8>, events: &mut Vec<Event>) -> Option<Error> {
         let mut state = self.state();
         state.last_read = Instant::now();
+        state.is_suspect = false;
         let (known, extended) = (state.server.known, state.server.is_extended());
         let (mut used, mut end) = (0, None);
         loop {

@@ -25,6 +25,7 @@ mod schedules;
 mod server;
 mod sessions;
 mod sharing;
+mod slow;
 mod source;
 mod stops;
 mod testing;
@@ -58,10 +59,12 @@ fn modules_import_only_those_before_them() {
         "holders Holder Holders",
         "claim",
         "places",
+        "patience",
         "requests",
         "encode",
         "session",
         "cluster",
+        "unanswered",
         "broker TicketBroker",
         "release",
         "ticket Ticket",
