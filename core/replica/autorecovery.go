@@ -129,8 +129,8 @@ func (r *Replica) logRecovery(e recoveryEvidence, d recoveryDecision) {
 	case d.cause == interruptedWrite:
 		r.log.Warn("a power cut interrupted a write that was never acknowledged; no lock is lost, and the fencing tokens were raised")
 	case d.cause == lostEntries && e.undoneRank != 0:
-		r.log.Warn("a restore, a recovery or a start on empty data directories was undone, because the older data is back " +
-			"or was copied here after a trial start; " +
+		r.log.Warn("the data is older than what was served before, because a mount is back, a disk was rolled back, " +
+			"or the data was copied here after a trial start; " +
 			"raised the fencing tokens and started the grace period")
 	case d.cause == lostEntries:
 		r.log.Warn("the last grants may be lost with the end of the log; raised the fencing tokens and started the grace period")

@@ -71,7 +71,10 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 		if err := r.recordState(); err != nil {
 			return err
 		}
-		return r.doubtOlderData()
+		if err := r.doubtOlderData(); err != nil {
+			return err
+		}
+		return r.outrankCopies()
 	}
 	if r.hadState() && len(r.opts.Members) == 1 { // no node may be left that could remove it
 		return ErrEmptied
@@ -332,7 +335,7 @@ func (r *Replica) prepare() error {
 	if err := r.storeFounding(); err != nil {
 		return err
 	}
-	rank := r.rankOfNewData()
+	rank := r.nextRank()
 	r.markNewData(rank)
 	err := r.updateNote(func(n *note) {
 		n.Prepared, n.Directory, n.Rank = listDigest(r.opts.Members), cmp.Or(n.Directory, drawID()), rank
@@ -352,7 +355,7 @@ func (r *Replica) unprepare() error {
 	r.mu.Lock()
 	r.founding = Founding{}
 	r.mu.Unlock()
-	rank := r.rankOfNewData()
+	rank := r.nextRank()
 	return r.updateNote(func(n *note) { n.Prepared, n.Founding, n.Rank = "", Founding{}, rank })
 }
 

@@ -130,7 +130,12 @@ func (r *Replica) runGeneration() error {
 	r.generation, r.outage = nil, g.err
 	r.mu.Unlock()
 	r.leaderNews.announce()
-	return errors.Join(g.err, g.close())
+	err = g.close()
+	isCleanStop := err == nil && errors.Is(g.err, errStopped)
+	if isCleanStop {
+		err = r.outrankCopies()
+	}
+	return errors.Join(g.err, err)
 }
 
 // open opens the stores, waits until this node may join the cluster, and starts raft.

@@ -45,7 +45,7 @@ type note struct {
 	Directory uint64 `json:"directory,omitempty"`
 	// Lineage is that of this node's cluster, or nil before it has one. See life.go.
 	Lineage *lock.Lineage `json:"lineage,omitempty"`
-	// Rank is set if this data is later than its lineage shows. See olderdata.go.
+	// Rank tells this data from its older copies, and from the data of earlier clusters. See olderdata.go.
 	Rank uint64 `json:"rank,omitempty"`
 	// Undone is set when this node has gone back to this data after it had served later data.
 	Undone *Undone `json:"undone,omitempty"`

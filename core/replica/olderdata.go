@@ -4,12 +4,11 @@ import (
 	"fmt"
 	"slices"
 	"time"
-
-	"github.com/ticketing-io/ticketing/core/lock"
 )
 
 // A node's data can be older than its marker (marker.go). For example, a mount was missing, an admin restored a backup
 // into the empty directory, and after a reboot the mount is back. That data lacks the grants of the restored cluster.
+// The same holds if a copy of the data has served in between, or if the data is an outdated copy itself.
 //
 // Such a node counts as torn (torntail.go), so it doesn't vote. It still follows a leader of its own life, and then it is intact
 // again. That is why a stale marker can't keep a node out of a healthy cluster.
@@ -26,20 +25,24 @@ type Undone struct {
 	// Restore is true if the newer data continued the older data, as after a restore or a recovery. Otherwise it was
 	// that of another cluster, as after a start on empty data directories.
 	Restore bool `json:"restore,omitempty"`
+	// Copy is true if, besides that, no restore or recovery lies between them: one began as a copy of the other.
+	Copy bool `json:"copy,omitempty"`
 }
 
 // Recent reports whether u is still to be reported. u may be nil.
 func (u *Undone) Recent() bool { return u != nil && time.Since(u.At) < undoneTime }
 
-// rank orders the data directories that one node has used. A restore raises the generation, so that is usually the rank.
-// But every new cluster starts at generation 1, so a new directory also gets a Rank from the clock.
+// rank orders the data directories that one node has used, and their copies. It rises with the generation at a
+// restore, and with Rank whenever the node starts or stops.
 func (n note) rank() uint64 { return max(n.lineage().Generation, n.Rank) }
 
 // predates reports whether the node has served later data than that of this note.
 func (n note) predates(m marker) bool {
-	isSameLife := m.Life != 0 && m.Life == n.lineage().Life
-	return n.HadState && !isSameLife && n.rank() < m.Rank
+	rankWasDropped := n.Rank == 0 && n.hasLifeOf(m) // as versions before 0.6.0 do
+	return n.HadState && !rankWasDropped && n.rank() < m.Rank
 }
+
+func (n note) hasLifeOf(m marker) bool { return m.Life != 0 && m.Life == n.lineage().Life }
 
 // outrank records that this data is later than that of the marker.
 func (n *note) outrank(m marker) {
@@ -51,17 +54,40 @@ func (n *note) outrank(m marker) {
 // noteUndone records that the node is about to serve data that predates its marker, if it does.
 func (n *note) noteUndone(m marker) {
 	if n.predates(m) && !n.Undone.Recent() {
-		n.Undone = &Undone{At: time.Now().UTC(), Restore: m.Origin == n.lineage().Origin}
+		n.Undone = &Undone{At: time.Now().UTC(), Restore: m.Origin == n.lineage().Origin, Copy: n.hasLifeOf(m)}
 	}
 }
 
-// rankOfNewData returns the rank of a data directory that is empty now. It follows the clock, because the marker may
-// not know the rank of the earlier data, for example on a machine that was installed again.
-func (r *Replica) rankOfNewData() uint64 {
+// nextRank returns a rank above that of all data that this node has used. It follows the clock, because the marker may
+// not know all those ranks, for example on a machine that was installed again.
+func (r *Replica) nextRank() uint64 {
 	if r.opts.Marker == nil {
 		return 0
 	}
 	return max(r.currentMarker().Rank+1, r.clockGeneration())
+}
+
+// outrankCopies gives this data a new rank, so that all copies that exist now predate the marker. It writes the note
+// first, because data that is ahead of its marker after a crash is still in order.
+//
+// Data without an identity keeps its rank. Otherwise it would look older after a version before 0.6.0 has used it.
+func (r *Replica) outrankCopies() error {
+	own, old := r.currentNote(), r.currentMarker()
+	isCurrent := own.HadState && !own.predates(old)
+	if r.opts.Marker == nil || own.Lineage == nil || !isCurrent {
+		return nil
+	}
+
+	rank := max(r.nextRank(), own.rank()+1)
+	if err := r.updateNote(func(n *note) { n.Rank = rank }); err != nil {
+		return err
+	}
+	next := marker{Origin: own.Lineage.Origin, Life: own.Lineage.Life, Rank: rank, Skipped: old.Skipped}
+	if own.hasLifeOf(old) {
+		next.Members = old.Members
+	}
+	r.writeMarker(next)
+	return nil
 }
 
 // undoneRank returns the rank of the data that this node would undo by serving its data, or 0. The caller holds r.mu.
@@ -78,7 +104,7 @@ func (r *Replica) doubtOlderData() error {
 	if !r.currentNote().predates(m) {
 		return nil
 	}
-	r.log.Warn("this node has served newer data than its data directory has now, for example after a restore: check its mount. "+
+	r.log.Warn("this node has served newer data than its data directory has now, for example after a restore or from a copy: check its mount. "+
 		"This is harmless if the data was copied here after a trial start that no client used. "+
 		"The older data is served only if all voters have it, and after a grace period", "dir", r.opts.DataDir)
 	return r.updateNote(func(n *note) { n.Tail, n.LongTail, n.Lossless = TailTorn, true, false })
@@ -127,8 +153,13 @@ func (g *generation) yieldToLaterMember() error {
 	if later == nil {
 		return nil
 	}
-	m := g.r.currentMarker()
-	return g.yieldTo(&Successor{*later, lock.Identity{Origin: m.Origin, Life: m.Life, Generation: m.Rank}})
+	// The other members stop if they hear of a generation above theirs, so this claims the lowest that they can have.
+	theirs := g.r.Identity()
+	if life := g.r.currentMarker().Life; life != theirs.Life {
+		theirs.Life = life
+		theirs.Generation++
+	}
+	return g.yieldTo(&Successor{*later, theirs})
 }
 
 // olderDataReason returns the Status.Reason of a node with older data that waits for another node.

@@ -7,7 +7,7 @@ import (
 )
 
 // Several servers can share a marker file, such as production and a restore drill. Its third line has a record for
-// each configuration file. Its second line is a summary of those records, and is all that version 0.6.0 reads.
+// each markerfile.Server. Its second line is a summary of those records, and is all that version 0.6.0 reads.
 //
 // Invariant: the records count only while they match the summary. Otherwise the summary applies to every server.
 // So damage to the records, or a write by 0.6.0, can cost a grace period, but leaves the protection that 0.6.0 gives.
@@ -80,9 +80,10 @@ func (rs markerRecords) markerOf(server markerfile.Server, node string) marker {
 	return strictestMarker(node, rs.Unowned, marker{Format: others.Format, Skipped: others.Skipped})
 }
 
-// put replaces the record of a configuration file. If the file gets too large, the oldest records become unowned.
+// put replaces the record with exactly the same settings. One with other settings stays, because it may be all that
+// another server knows about its address or data directory. If the file gets too large, the oldest records become unowned.
 func (rs *markerRecords) put(record markerRecord) {
-	rs.Servers = slices.DeleteFunc(rs.Servers, func(old markerRecord) bool { return old.Config == record.Config })
+	rs.Servers = slices.DeleteFunc(rs.Servers, func(old markerRecord) bool { return old.Server == record.Server })
 	rs.Servers = append(rs.Servers, record)
 	for len(rs.Servers) > 1 && len(rs.encode()) > markerfile.MaxSize {
 		oldest := rs.Servers[0].Marker

@@ -40,7 +40,7 @@ func wantMarker(t *testing.T, data []byte, server markerfile.Server, want marker
 	}
 }
 
-func TestEachConfigurationFileHasOneRecord(t *testing.T) {
+func TestEachServerHasOneRecord(t *testing.T) {
 	data := afterDrill()
 	wantMarker(t, data, productionServer, markerAt(1))
 	data = withRecord(data, productionServer, markerAt(3))
@@ -66,6 +66,18 @@ func TestServerWithChangedSettingsKeepsItsMarkerBothWays(t *testing.T) {
 	} {
 		wantMarker(t, afterDrill(), changed, markerAt(1))
 		wantMarker(t, withRecord(afterDrill(), changed, markerAt(3)), productionServer, markerAt(3))
+	}
+}
+
+func TestReusingTheConfigurationOfARestoreKeepsItsRecord(t *testing.T) {
+	for _, restore := range []markerfile.Server{
+		{Config: drillServer.Config, DataDir: drillServer.DataDir, Listen: productionServer.Listen},
+		{Config: drillServer.Config, DataDir: productionServer.DataDir, Listen: drillServer.Listen},
+	} {
+		data := withRecord(nil, productionServer, markerAt(1))
+		data = withRecord(data, restore, markerAt(2))
+		data = withRecord(data, drillServer, markerAt(3))
+		wantMarker(t, data, productionServer, markerAt(2))
 	}
 }
 

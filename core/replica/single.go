@@ -31,7 +31,9 @@ func (o *Options) asSingle() {
 	o.NodeID = singleID
 	o.Self = Member{ID: singleID, Raft: singleAddress}
 	o.Members = []Member{o.Self}
+	grace := o.Timers.Grace
 	o.Timers = DefaultTimers()
+	o.Timers.Grace = grace
 	o.Timers.Heartbeat, o.Timers.Election, o.Timers.LeaderLease = singleTimeout, singleTimeout, singleTimeout
 }
 

@@ -8,7 +8,7 @@ import (
 
 // Server names the owner of a record in the file. It has only settings, because the data is what the record must check.
 type Server struct {
-	Config  string `json:"config"`   // the path of the configuration file; each has one record
+	Config  string `json:"config"`   // the path of the configuration file
 	DataDir string `json:"data_dir"` // the path of the data directory
 	Listen  string `json:"listen"`   // the address for clients
 }
