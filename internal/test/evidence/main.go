@@ -32,6 +32,8 @@ type part struct {
 var parts = []part{
 	{"simulations", "RUNS", 5000, simulations.campaign},
 	{"damage", "DAMAGES", 1000, suite{"core/replica", "TestRandomDamage", 50}.campaign},
+	{"single-steps", "DEPTH", 3, suite{"core/replica", "TestEverySequenceOfAdminStepsOnASingleServer", 0}.campaign},
+	{"cluster-steps", "DEPTH", 3, suite{"core/replica", "TestEverySequenceOfAdminStepsOnThreeNodes", 0}.campaign},
 	{"processes", "FAULTS", 30, suite{"cmd/ticketing/internal/servecmd", "TestLocksStayCorrectUnderRandomFaults", 0}.campaign},
 	{"power", "CUTS", 300, suite{"cmd/ticketing/internal/servecmd", "TestPowerCutsUnderLoadNeedNoOperator", 0}.campaign},
 	{"postgres", "PAUSES", 10, suite{"client/fence/fencetest", "TestPausedHoldersLoseMoneyOnlyWithoutTheFence", 0}.campaign},

@@ -19,7 +19,7 @@ import (
 
 // Limits for one process of a test. A planted bug can make any test hang.
 const (
-	campaignTimeout = 20 * time.Minute
+	campaignTimeout = 90 * time.Minute
 	directedTimeout = time.Minute
 	// runTimeout is added to directedTimeout for each simulation with a planted bug.
 	runTimeout = 2 * time.Second
