@@ -100,6 +100,24 @@ func (w *testServer) signedIn(cookie *http.Cookie) bool {
 	return w.ask("GET", "/who", "", withCookie(cookie)).Code == http.StatusOK
 }
 
+func hasEnded(ended <-chan struct{}) bool {
+	select {
+	case <-ended:
+		return true
+	default:
+		return false
+	}
+}
+
+// wantEnded checks whether the last WebSocket has ended. It doesn't wait, because fake time would jump to whichever
+// timer ends it later.
+func (w *testServer) wantEnded(want bool) {
+	w.t.Helper()
+	if got := hasEnded(w.ended); got != want {
+		w.t.Errorf("the WebSocket has ended: got %t, want %t", got, want)
+	}
+}
+
 func TestBearerTokens(t *testing.T) {
 	w := newTestServer(t, Config{})
 	for name, test := range map[string]struct {
@@ -180,16 +198,13 @@ func TestOpenWebSocketKeepsSessionActive(t *testing.T) {
 		w.ask("GET", "/watch", "", withCookie(cookie))
 		time.Sleep(3 * time.Hour)
 		synctest.Wait()
-		select {
-		case <-w.ended:
-			t.Error("the WebSocket was closed after 3 hours")
-		default:
-		}
+		w.wantEnded(false)
 		if !w.signedIn(cookie) {
 			t.Error("the session expired despite an open WebSocket")
 		}
-		time.Sleep(9*time.Hour + time.Minute)
-		<-w.ended
+		time.Sleep(9 * time.Hour)
+		synctest.Wait()
+		w.wantEnded(true)
 		w.leave()
 		if w.signedIn(cookie) {
 			t.Error("the session is valid after 12 hours")
@@ -206,7 +221,7 @@ func TestSignOutEndsOnlyThatSession(t *testing.T) {
 	if answer.Code != http.StatusOK || answer.Result().Cookies()[0].MaxAge >= 0 {
 		t.Errorf("%d %+v", answer.Code, answer.Result().Cookies())
 	}
-	<-w.ended
+	w.wantEnded(true)
 	w.leave()
 	if w.signedIn(cookie) || !w.signedIn(other) {
 		t.Error("the wrong session has ended")
@@ -229,7 +244,7 @@ func TestChangedCredentialsEndTheirSessions(t *testing.T) {
 	}
 	list = list[:len(list)-1] // the admin's
 	w.access.SetCredentials(list)
-	<-w.ended
+	w.wantEnded(true)
 	if !w.signedIn(cookies[Viewer]) || w.signedIn(cookies[Operator]) || w.signedIn(cookies[Admin]) {
 		t.Error("the wrong sessions have ended")
 	}
@@ -251,9 +266,18 @@ func TestCredentialsExpire(t *testing.T) {
 		w := newTestServer(t, Config{Credentials: []Credential{c}})
 		w.tokens = map[Role]string{Viewer: token}
 		cookie := w.signIn(Viewer)
+		w.ask("GET", "/watch", "", withToken(token))
+		bearerEnded := w.ended
 		w.ask("GET", "/watch", "", withCookie(cookie))
-		time.Sleep(time.Minute)
-		<-w.ended
+		time.Sleep(time.Minute - time.Second)
+		w.wantEnded(false)
+
+		time.Sleep(time.Second)
+		synctest.Wait()
+		w.wantEnded(true)
+		if !hasEnded(bearerEnded) {
+			t.Error("the WebSocket of the bearer token is still open")
+		}
 		w.leave()
 		if w.signedIn(cookie) || w.ask("GET", "/who", "", withToken(token)).Code != http.StatusUnauthorized {
 			t.Error("the credential is valid after it expired")
@@ -402,5 +426,17 @@ func TestOldestSessionEndsAtTheLimit(t *testing.T) {
 			t.Error("sessions of one credential ended a session of another")
 		}
 		w.access.Close()
+	})
+}
+
+func TestFailuresFromManyAddressesNeedBoundedMemoryAndStillCount(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLimiter()
+		for i := range 3 * maxAddresses {
+			tooMany := l.failed(fmt.Sprint("host-", i))
+			if tooMany != (i >= allBurst) || len(l.of) > maxAddresses {
+				t.Fatalf("failure %d: limited %t, with %d addresses in memory", i+1, tooMany, len(l.of))
+			}
+		}
 	})
 }

@@ -2,7 +2,11 @@ package access
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
@@ -103,4 +107,31 @@ func FuzzParse(f *testing.F) {
 			t.Error("the output contains a token that the input doesn't have")
 		}
 	})
+}
+
+// A missing or invalid file must not count as one without credentials.
+func TestReadFileReturnsTheCredentialsOrSaysWhyNot(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "credentials.toml")
+	if _, err := ReadFile(name); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("a missing file: got %v", err)
+	}
+
+	read := func(content []byte) ([]Credential, error) {
+		if err := os.WriteFile(name, content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return ReadFile(name)
+	}
+	if _, err := read([]byte("[[credential")); err == nil || !strings.HasPrefix(err.Error(), name+": line 1") {
+		t.Errorf("an invalid file: got %v, want its name and line", err)
+	}
+
+	want, _ := credentials(t)
+	data, err := Format(want)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := read(data); err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("a valid file: got %+v and %v, want %+v", got, err, want)
+	}
 }

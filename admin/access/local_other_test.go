@@ -61,3 +61,18 @@ func TestRootIsToldAboutAnotherUsersServer(t *testing.T) {
 		expect(listen(root.own, 0), false)
 	}
 }
+
+// A container can return with another user ID, and find the socket of its last run on a volume that is open to the group.
+func TestAnExposedSocketDirectoryOfAnotherUserIsRemoved(t *testing.T) {
+	dir := socketDir{path: t.TempDir(), owner: os.Getuid() + 1}
+	stale := filepath.Join(dir.path, socketName("1"))
+	if err := errors.Join(os.Chmod(dir.path, 0o770), os.WriteFile(stale, nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	if err := dir.repair(); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := os.Lstat(dir.path); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("got %v, want the directory gone", err)
+	}
+}

@@ -64,14 +64,8 @@ func TestChangedManagesEndTheSessionsOfACredential(t *testing.T) {
 	}{{[]string{"b/", "a/", "a/"}, false}, {[]string{"a/"}, true}} {
 		c.Manages, _ = NewManages(step.prefixes...)
 		a.SetCredentials([]Credential{c})
-		hasEnded := false
-		select {
-		case <-ended:
-			hasEnded = true
-		default:
-		}
-		if hasEnded != step.ends {
-			t.Errorf("after %q, ended is %t", step.prefixes, hasEnded)
+		if got := hasEnded(ended); got != step.ends {
+			t.Errorf("after %q, ended is %t", step.prefixes, got)
 		}
 	}
 }

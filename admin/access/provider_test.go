@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"io"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -62,8 +63,9 @@ func (w *testServer) visit(p *openidtest.Provider, token claims) trip {
 }
 
 // finish returns the answer, and the session's cookie or nil.
-func (w *testServer) finish(t trip) (string, *http.Cookie) {
-	answer := w.ask("POST", "/api/v1/session/provider/finish", fmt.Sprintf(`{"answer":%q}`, t.answer.Encode()), withCookie(t.cookie))
+func (w *testServer) finish(t trip, change ...func(*http.Request)) (string, *http.Cookie) {
+	change = append(change, withCookie(t.cookie))
+	answer := w.ask("POST", "/api/v1/session/provider/finish", fmt.Sprintf(`{"answer":%q}`, t.answer.Encode()), change...)
 	for _, cookie := range answer.Result().Cookies() {
 		if cookie.Name == w.access.cookie && cookie.Value != "" {
 			return answer.Body.String(), cookie
@@ -107,7 +109,11 @@ func TestGrantsDecideTheRights(t *testing.T) {
 		{claims{"preferred_username": "root"}, "none"},
 	} {
 		answer, cookie := w.finish(w.visit(p, test.token))
-		if got := w.rights(cookie); got != test.want || strings.Contains(answer, outcomeNoGrant) != (got == "none") {
+		outcome := `"outcome":"signed_in"`
+		if test.want == "none" {
+			outcome = `"outcome":"no_grant"`
+		}
+		if got := w.rights(cookie); got != test.want || !strings.Contains(answer, outcome) {
 			t.Errorf("%v: got %s and %s, want %s", test.token, got, answer, test.want)
 		}
 	}
@@ -209,8 +215,9 @@ func TestCredentialsAndSessionsDoNotNeedTheProvider(t *testing.T) {
 
 func TestASessionEndsWithItsGrant(t *testing.T) {
 	p := openidtest.Start(t)
-	otherClient := p.Config()
-	otherClient.Issuer += "other"
+	otherIssuer, otherClient := p.Config(), p.Config()
+	otherIssuer.Issuer += "other"
+	otherClient.ClientID += "other"
 	for name, test := range map[string]struct {
 		next *Provider
 		ends bool
@@ -218,7 +225,8 @@ func TestASessionEndsWithItsGrant(t *testing.T) {
 		"another grant is removed": {&Provider{openid.New(p.Config()), grants[:1]}, false},
 		"its grant is removed":     {&Provider{openid.New(p.Config()), grants[1:]}, true},
 		"its namespaces change":    {&Provider{openid.New(p.Config()), []Grant{grant(ByGroup, "billing", Viewer)}}, true},
-		"the issuer changes":       {&Provider{openid.New(otherClient), grants}, true},
+		"the issuer changes":       {&Provider{openid.New(otherIssuer), grants}, true},
+		"the client ID changes":    {&Provider{openid.New(otherClient), grants}, true},
 		"the provider is removed":  {nil, true},
 	} {
 		w := nodeOf(t, p, Config{})
@@ -229,15 +237,6 @@ func TestASessionEndsWithItsGrant(t *testing.T) {
 		if w.signedIn(session) == test.ends || hasEnded(w.ended) != test.ends || !w.signedIn(local) {
 			t.Errorf("%s: signed in: %v, socket ended: %v", name, w.signedIn(session), hasEnded(w.ended))
 		}
-	}
-}
-
-func hasEnded(ended <-chan struct{}) bool {
-	select {
-	case <-ended:
-		return true
-	default:
-		return false
 	}
 }
 
@@ -280,6 +279,40 @@ func TestALargeSignInRequestNamesTheLimit(t *testing.T) {
 		got := w.ask("POST", path, `{"token":"`+strings.Repeat("x", limit)+`"}`).Body.String()
 		if want := fmt.Sprintf("too large: the limit is %d bytes", limit); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want %s", path, got, want)
+		}
+	}
+}
+
+// slowBody is a request body during whose arrival something else happens.
+type slowBody struct {
+	io.ReadCloser
+	meanwhile func()
+}
+
+func (b slowBody) Read(p []byte) (int, error) {
+	b.meanwhile()
+	return b.ReadCloser.Read(p)
+}
+
+func TestAGrantThatIsRemovedDuringASignInStartsNoSession(t *testing.T) {
+	p := openidtest.Start(t)
+	w := nodeOf(t, p, Config{})
+	removeGrant := func() { w.access.SetProvider(&Provider{openid.New(p.Config()), grants[:1]}) }
+	answer, session := w.finish(w.visit(p, claims{"sub": "root"}), func(r *http.Request) { r.Body = slowBody{r.Body, removeGrant} })
+	if session != nil || !strings.Contains(answer, "configuration has just changed") {
+		t.Errorf("got %s, with the rights %s", answer, w.rights(session))
+	}
+}
+
+func TestALinkCannotPutItsOwnTextOnTheSignInPage(t *testing.T) {
+	p := openidtest.Start(t)
+	w := nodeOf(t, p, Config{})
+	for _, text := range []string{"Please call this number", strings.Repeat("x", 41)} {
+		link := w.visit(p, nil)
+		link.answer = url.Values{"error": {text}}
+		answer, _ := w.finish(link)
+		if strings.Contains(answer, text) || !strings.Contains(answer, "began in another browser") {
+			t.Errorf("%q: got %s", text, answer)
 		}
 	}
 }
