@@ -22,3 +22,18 @@ func TestKeyCoolsDownUntilTheLaterEndOfMinimumAndCooldown(t *testing.T) {
 		}
 	}
 }
+
+// Otherwise, observers would still see the holder that has released the lock.
+func TestAKeyInCooldownHasTheVersionOfAFreeKey(t *testing.T) {
+	m := startedMachine(t, 1)
+	free, _ := m.Version("a")
+	wantStatus(t, m, Granted, claimOf("a", 1))
+	if version, holders := m.Version("a"); version == free || holders != 1 {
+		t.Errorf("while it is held: got version %d and %d holders", version, holders)
+	}
+	statuses(m, Command{Kind: KindCool, Key: "a", Token: 1, Cooldown: time.Hour})
+	wantStatus(t, m, Held, Command{Kind: KindGrant, Key: "a", Lease: time.Second})
+	if version, holders := m.Version("a"); version != free || holders != 0 {
+		t.Errorf("in its cooldown: got version %d and %d holders, want %d and 0", version, holders, free)
+	}
+}

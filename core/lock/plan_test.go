@@ -439,3 +439,30 @@ func TestRuleForEarlyStartsIsFrozenAndShared(t *testing.T) {
 		}
 	}
 }
+
+// The answer to a request warns of the conflict that this request causes.
+func TestAConflictShowsBeforeTheRecordHasAdoptedItsRequest(t *testing.T) {
+	m := machineAt(t, Level)
+	wantRun(t, m, ticking("a", time.Hour, day-time.Hour), Succeeded)
+	wantRun(t, m, ticking("a", day, day), Succeeded)
+
+	j, returning := m.Job("a"), &ticking("a", time.Hour, day).Options.Schedule
+	if rival := j.Adopted(returning).Rival(day); rival == nil || rival.ID != uint64(day) {
+		t.Errorf("got the rival %+v, want the daily schedule", rival)
+	}
+	if j.Plan.ID != uint64(day) || j.Rival(day) != nil {
+		t.Errorf("the record has changed to %+v", j)
+	}
+}
+
+// Below that level, old logs must replay with their old result.
+func TestAMinuteWithoutAStartIsNoticedFromWatchLevelOn(t *testing.T) {
+	for level, want := range map[uint32]time.Duration{WatchLevel - 1: 0, WatchLevel: day + time.Minute, Level: day + time.Minute} {
+		m := machineAt(t, level)
+		wantRun(t, m, ticking("a", time.Minute, day), Succeeded)
+		wantRun(t, m, ticking("a", time.Minute, day+2*time.Minute), Succeeded)
+		if got := m.Job("a").Unasked; got != want {
+			t.Errorf("level %d: got %v, want %v", level, got, want)
+		}
+	}
+}

@@ -161,3 +161,46 @@ func TestReplicasAgreeAboutWatchedRunsAndDeclarations(t *testing.T) {
 		}
 	}
 }
+
+func TestRunsInProgressAreListedWithAndWithoutTheLock(t *testing.T) {
+	m := machineAt(t, Level)
+	statuses(m, watchOf(1, time.Hour, 0), advisory("k", time.Hour+time.Second), watchOf(2, time.Hour+2*time.Second, 0))
+	var got []uint64
+	for _, r := range m.Job("k").Current() {
+		got = append(got, r.Watch)
+	}
+	if want := []uint64{1, 0, 2}; !slices.Equal(got, want) {
+		t.Errorf("got the run IDs %v, want %v", got, want)
+	}
+}
+
+func TestOneQuickRunDoesNotLowerTheUsualDuration(t *testing.T) {
+	m := machineAt(t, Level)
+	for i, took := range []time.Duration{20 * time.Second, 30 * time.Second, time.Second} {
+		run := watchOf(uint64(i+1), time.Duration(i+1)*time.Hour, Succeeded)
+		run.Notice.Ran = took
+		run.Wall += took
+		wantStatus(t, m, Done, run)
+	}
+	if got := m.Job("k").UsualDuration(); got != 30*time.Second {
+		t.Errorf("got %v, want 30s", got)
+	}
+}
+
+func TestALateSuccessCompletesOnlyAPeriodOfThePresentSchedule(t *testing.T) {
+	const tick = 30 * day
+	for gap, want := range map[time.Duration]Status{day: Skipped, 30 * day: Granted} {
+		m, daily := machineAt(t, Level), ticking("k", day, tick)
+		daily.Wall += time.Hour
+		wantRun(t, m, daily, Failed)
+
+		late := watchOf(1, tick+2*time.Hour, Succeeded)
+		late.Kind, late.Options, late.Notice.Ago = KindReport, ticking("k", gap, tick).Options, 2*time.Hour
+		wantStatus(t, m, Done, late)
+		if plan := m.Job("k").Plan; plan.ID != uint64(day) {
+			t.Errorf("the late result has changed the schedule to %+v", plan)
+		}
+		daily.Wall = late.Wall
+		wantStatus(t, m, want, daily)
+	}
+}

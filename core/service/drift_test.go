@@ -375,3 +375,17 @@ func TestAWatchedStartIsNeedlessAlsoWhileTheFirstRunWorks(t *testing.T) {
 		w.wantJob(jobs.Conflict, "*")
 	})
 }
+
+func TestAStartOnADayThatOnlyKubernetesSchedulesIsADriftOnlyIfItIsSkipped(t *testing.T) {
+	const schedule = "0 0 */2 * 1" // Mondays with an odd date in cron, but all Mondays and all odd dates in Kubernetes
+	withMachines(t, func(w *world, a, b *machine) {
+		a.succeed(unattended(schedule))
+		if j := w.s.Job("k"); j.Drifts() {
+			t.Errorf("after a start that ran: got %+v", j.Drifted)
+		}
+		b.ask(unattended(schedule), Skipped)
+		if !w.s.Job("k").Drifts() {
+			t.Error("the skipped start went unnoticed")
+		}
+	})
+}

@@ -263,3 +263,25 @@ func TestEachKeyReportsEveryKeyOnce(t *testing.T) {
 		}
 	})
 }
+
+func TestTheWaitsOfAClientShowItsPlaceAndHowLongItHasWaited(t *testing.T) {
+	withMachines(t, func(w *world, a, b *machine) {
+		for owner, m := range []*machine{a, a, b, b} {
+			m.acquire(uint64(owner+1), "k", time.Minute, time.Minute)
+			w.commitAll()
+		}
+		w.sleep(3 * time.Second)
+		isB := func(h lock.Holder) bool { return h.Name == "web-2" }
+		var got []string
+		for _, l := range w.s.WaitsOf(isB, 9) {
+			got = append(got, fmt.Sprint(l.Key, " ", l.Position, " ", l.Waited))
+		}
+		slices.Sort(got)
+		if want := []string{"k 2 3s", "k 3 3s"}; !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+		if limited := w.s.WaitsOf(isB, 1); len(limited) != 1 {
+			t.Errorf("with a limit of 1: got %+v", limited)
+		}
+	})
+}

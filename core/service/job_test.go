@@ -207,3 +207,38 @@ func TestALateMachineTakesNobodysTurnAndNeedsNoQuota(t *testing.T) {
 		c.wantBrief("R0 A4 D5")
 	})
 }
+
+func TestARunWithoutAPeriodCountsAsAJobsWaiter(t *testing.T) {
+	withMachines(t, func(w *world, a, b *machine) {
+		run := wire.Fields{Wait: time.Minute, Options: wire.Options{Job: true}}
+		a.ask(run, Granted)
+		b.ask(run, Queued)
+		if !w.s.JobWaiters().Keys["k"] {
+			t.Error("the job has no waiter")
+		}
+	})
+}
+
+func TestAForcedReleaseIsRecordedInTheJobsHistory(t *testing.T) {
+	withMachines(t, func(w *world, a, _ *machine) {
+		w.forceKey(a.ask(cron("@daily"), Granted).Token)
+		w.commitAll()
+		if runs := w.s.Job("k").Runs; len(runs) != 1 || runs[0].Ending != lock.Revoked {
+			t.Errorf("got %+v, want one revoked run", runs)
+		}
+	})
+}
+
+func TestEachChangeOfAJobIsReportedOnce(t *testing.T) {
+	withMachines(t, func(w *world, a, _ *machine) {
+		before := w.s.JobsSince(lock.JobMark{})
+		a.succeed(cron("@daily"))
+		after := w.s.JobsSince(before.Mark)
+		if !slices.Equal(after.Records, []*lock.Job{w.s.Job("k")}) {
+			t.Errorf("after a run: got %+v", after)
+		}
+		if got := w.s.JobsSince(after.Mark); len(got.Records) != 0 {
+			t.Errorf("without another run: got %+v", got)
+		}
+	})
+}

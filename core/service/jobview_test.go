@@ -261,3 +261,21 @@ func TestASecondTryForATickIsANewRequestOfItsMachine(t *testing.T) {
 		}
 	})
 }
+
+// Its later reports find an earlier run of the same host for that tick, as those of an early start would.
+func TestTheSecondWatchedProcessOfADelayedStartKeepsItsTick(t *testing.T) {
+	withMachines(t, func(w *world, a, _ *machine) {
+		w.pass(275 * time.Second)
+		a.begin(unattended(fiveMinutes)).tell(wire.OutcomeSucceeded)
+		w.pass(time.Second)
+		second := a.begin(unattended(fiveMinutes))
+		for _, outcome := range []uint64{0, 0, wire.OutcomeSucceeded} {
+			got := second.tell(outcome).Ext
+			if got.Tick != at(0) || got.SucceededFor != at(0) {
+				t.Errorf("after %v: got %+v", time.Since(second.began), got.JobInfo)
+			}
+			w.pass(10 * time.Second)
+		}
+		w.wantAskedFor("web-1", 0)
+	})
+}

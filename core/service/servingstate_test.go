@@ -497,3 +497,19 @@ func TestGrantIncludesHolder(t *testing.T) {
 		}
 	})
 }
+
+func TestANodeKnowsItsIdentityAlsoAfterItHasSteppedDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newLeader(t, DefaultLimits(), nil)
+		want := lock.Identity{Origin: 1, Life: 2, Generation: 3}
+		w.s.ProposeCommand(lock.Command{Kind: lock.KindLife, Lineage: &lock.Lineage{Identity: want}}, func(lock.Result, error) {})
+		w.commitAll()
+		if got := w.s.Identity(); got != want {
+			t.Errorf("as the leader: got %v, want %v", got, want)
+		}
+		w.s.Follow("")
+		if got := w.s.Identity(); got != want {
+			t.Errorf("as a follower: got %v, want %v", got, want)
+		}
+	})
+}
