@@ -13,6 +13,8 @@ func TestAgeOutlastsARollingRestartButIsNotStored(t *testing.T) {
 		}
 		before, measured := age(), time.Now()
 		for _, n := range s.Nodes() {
+			n.stop()
+			s.Run(settleTime)
 			n.restart()
 			s.settle()
 		}

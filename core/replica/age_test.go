@@ -57,8 +57,10 @@ func TestAgeLacksTheWaitForOtherFounders(t *testing.T) {
 func TestAgeStartsAnewWithTheOriginOfABackup(t *testing.T) {
 	inEmptyMesh(t, func(t *testing.T, m *mesh) {
 		source := m.start(t, meshMember("a"), nil, singleIn(t.TempDir()))
-		target := m.start(t, meshMember("b"), nil, singleIn(t.TempDir()))
-		time.Sleep(GracePeriod)
+		target := m.start(t, meshMember("b"), nil, func(o *Options) { singleIn(t.TempDir())(o); withSign(o) })
+		time.Sleep(GracePeriod + time.Minute)
+		wantAge(t, target, GracePeriod, GracePeriod+time.Minute) // mostly the wait of its first start
+
 		var backup bytes.Buffer
 		if err := source.SaveSnapshot(t.Context(), &backup); err != nil {
 			t.Fatal(err)

@@ -214,3 +214,23 @@ func TestRestoreReplacesWhatWasGrantedAfterALoss(t *testing.T) {
 		m.wantLoss(t, false)
 	})
 }
+
+// A leader of an older version knows nothing of the loss, and so accepts a restore below lock.LossLevel.
+func TestARestoreByAnOlderLeaderEndsTheReportOfALoss(t *testing.T) {
+	founding, state := Founding{LostAt: time.Hour}, lock.New()
+	state.Apply(&lock.Entry{First: 1}, new(lock.Outcome))
+	if founding.lostAt(state).IsZero() {
+		t.Fatal("no loss is reported before the restore")
+	}
+
+	state.Apply(&lock.Entry{Epoch: state.Epoch(), Commands: []lock.Command{
+		{Kind: lock.KindStage, Part: backupOf(t, 1).String()},
+		{Kind: lock.KindRestore, Recovery: &lock.Recovery{Jump: lock.TokenJump}},
+	}}, new(lock.Outcome))
+	if state.Level() >= lock.LossLevel {
+		t.Fatalf("the restore has raised the level to %d", state.Level())
+	}
+	if at := founding.lostAt(state); !at.IsZero() {
+		t.Errorf("the loss at %v is still reported", at)
+	}
+}
