@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/replica"
@@ -254,6 +255,8 @@ func notReady(n *nodeForm, healthy, voters int) (message, hint string) {
 		return n.Why, "If the server is starting, wait. Otherwise fix the reason: the server then continues by itself."
 	case n.Leader.ID != "":
 		return n.Why, "Wait. If this lasts longer than a minute, read the log of this node."
+	case healthy >= quorum && strings.HasPrefix(n.Why, replica.ReasonSlowElection):
+		return n.Why, "Wait, because a restart would begin the election again. It can take a minute. Start any node that is down, and find out what slows the disk."
 	case healthy >= quorum:
 		return n.Why, "Wait. The nodes elect a new leader within seconds."
 	}

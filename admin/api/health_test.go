@@ -57,6 +57,13 @@ func TestHealth(t *testing.T) {
 	}
 }
 
+func TestASlowElectionIsNotPromisedWithinSeconds(t *testing.T) {
+	message, hint := notReady(&nodeForm{Clustered: true, Why: replica.ReasonSlowElection + "b"}, 2, 3)
+	if !strings.HasSuffix(message, "slow disk on b") || !strings.Contains(hint, "a minute") {
+		t.Errorf("got %q with the hint %q", message, hint)
+	}
+}
+
 type failedPost struct{ error }
 
 func (failedPost) Answer() string { return "invalid job payroll" }

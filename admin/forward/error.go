@@ -2,6 +2,7 @@ package forward
 
 import (
 	"net/http"
+	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/core/node"
@@ -28,6 +29,10 @@ func noLeader(st node.State) *answer.Problem {
 		Status: http.StatusServiceUnavailable, Code: answer.NoLeader,
 		Message: "no leader known to node " + st.ID,
 		Hint:    "An election takes about a second. If there is still no leader, most voters are down or cannot reach each other: start them, or check the network.",
+	}
+	if strings.HasPrefix(st.Reason, replica.ReasonSlowElection) {
+		p.Hint = `The election is waiting for a slow disk, and can take a minute. "ticketing status" names the node.`
+		return p
 	}
 	if st.Reason != "" && st.Reason != replica.ReasonNoLeader { // the others may have a leader
 		p.Code, p.Message = answer.Unavailable, st.Outage().Error()

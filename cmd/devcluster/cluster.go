@@ -21,8 +21,8 @@ import (
 )
 
 const (
-	// stopTimeout is longer than the 10 s that a node allows for its own shutdown.
-	stopTimeout = 12 * time.Second
+	// stopTimeout is longer than the 15 s that a node allows for its own shutdown.
+	stopTimeout = 17 * time.Second
 	// commandTimeout is the time for one admin command.
 	commandTimeout = 20 * time.Second
 	// maxLine is the longest line of a log in bytes.

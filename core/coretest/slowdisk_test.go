@@ -99,7 +99,7 @@ func lockWhileServing(t *testing.T, c *Cluster, slow *Node, lockOnce func() time
 func TestAHandOverToAMediocreDiskKeepsItsReasonUntilTheNodeLeadsAgain(t *testing.T) {
 	withLocker(t, Config{Nodes: 3}, func(t *testing.T, c *Cluster, lockOnce func() time.Duration) {
 		slow, _, _ := roles(c)
-		slowAll(c, 200*time.Millisecond)
+		slowAll(c, 90*time.Millisecond)
 		slow.Disk.Slow(time.Second)
 		lockWhileServing(t, c, slow, lockOnce)
 		if !slow.Replica().Status().SlowDiskHandOver {
@@ -252,4 +252,73 @@ func TestSlowLeadersBreakNoRule(t *testing.T) {
 		simulate(t, s, total)
 	}
 	t.Log(total)
+}
+
+// Their election would take so long that holders lose their locks.
+func TestASlowLeaderStaysIfItsFollowersAreOnlyLessSlow(t *testing.T) {
+	withLocker(t, defaults(3), func(t *testing.T, c *Cluster, lockOnce func() time.Duration) {
+		leader, _, _ := roles(c)
+		slowAll(c, slowSync)
+		leader.Disk.Slow(1700 * time.Millisecond)
+		for start := time.Now(); time.Since(start) < backToNormal; {
+			took := lockOnce()
+			if took > 5*time.Second || !leader.Serves() {
+				t.Fatalf("an acquire took %v, and the leader is now a %s", took, leader.Replica().Status().Role)
+			}
+		}
+	})
+}
+
+func TestASlowLeaderStaysInServiceAfterItHandsOver(t *testing.T) {
+	for _, sync := range []time.Duration{1700 * time.Millisecond, 4 * time.Second} {
+		withLocker(t, defaults(3), func(t *testing.T, c *Cluster, lockOnce func() time.Duration) {
+			slow, _, _ := roles(c)
+			process := slow.Replica()
+			slow.Disk.Slow(sync)
+			lockWhileServing(t, c, slow, lockOnce)
+			for start := time.Now(); time.Since(start) < (voteSyncs+2)*sync; c.Run(retryPause) {
+				if st := process.Status(); st.Role != replica.Follower {
+					t.Fatalf("%v per sync: it is %s: %s", sync, st.Role, st.Reason)
+				}
+			}
+		})
+	}
+}
+
+// A write that begins a new log segment takes seven syncs.
+func TestALeaderSurvivesAWriteThatCostsItTheLeadership(t *testing.T) {
+	withLocker(t, defaults(3), func(t *testing.T, c *Cluster, lockOnce func() time.Duration) {
+		const write = 7 * slowestSync
+		slow, _, _ := roles(c)
+		process := slow.Replica()
+		slow.Disk.Slow(write)
+		lockWhileServing(t, c, slow, lockOnce)
+		slow.Disk.Slow(0)
+		c.Run(write)
+		if st := process.Status(); !st.Ready {
+			t.Errorf("it is %s: %s", st.Role, st.Reason)
+		}
+	})
+}
+
+// It wouldn't hand over again within the hour.
+func TestAFormerSlowLeaderIsTheLastChoiceAsASuccessor(t *testing.T) {
+	withLocker(t, defaults(3), func(t *testing.T, c *Cluster, lockOnce func() time.Duration) {
+		leader, _, _ := roles(c)
+		slow := c.Nodes()[0] // the first choice among equals
+		if err := leader.TransferTo(slow.Name, settleTime); err != nil {
+			t.Fatal(err)
+		}
+		c.Run(time.Second)
+		slow.Disk.Slow(slowSync)
+		lockWhileServing(t, c, slow, lockOnce)
+		slow.Disk.Slow(0)
+		c.Run(5 * time.Second)
+
+		leader, _, _ = roles(c)
+		leader.Replica().HandOver(within(t, settleTime))
+		if next := c.AwaitOther(leader, settleTime); next == nil || next == slow {
+			t.Error("the third node has not taken over")
+		}
+	})
 }

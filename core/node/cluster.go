@@ -23,6 +23,8 @@ const (
 	// handOverTimeout limits a leadership transfer: two elections fit into it. A stopping
 	// node needs the rest of its time for its clients.
 	handOverTimeout = 3 * time.Second
+	// successionTimeout is how long after the start of its shutdown a leader may wait for the others to take over.
+	successionTimeout = 10 * time.Second
 	// drainPoll is how often a draining node checks whether it was elected. While it is
 	// the leader, the cluster doesn't serve. The time doubles after each transfer, up to
 	// maxDrainPoll, in case no other voter can take over.
@@ -240,6 +242,18 @@ func (c *cluster) handOver(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, handOverTimeout)
 	defer cancel()
 	c.replica.HandOver(ctx)
+}
+
+// awaitSuccession keeps a leader in the cluster while the others need it. Its shutdown began at start. It leaves a third of
+// ctx's time for closing the data directory.
+func (c *cluster) awaitSuccession(ctx context.Context, start time.Time) {
+	timeout := successionTimeout
+	if deadline, ok := ctx.Deadline(); ok {
+		timeout = min(timeout, deadline.Sub(start)/3*2)
+	}
+	ctx, cancel := context.WithDeadline(ctx, start.Add(timeout))
+	defer cancel()
+	c.replica.AwaitSuccession(ctx)
 }
 
 // close leaves the cluster.

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -92,6 +94,22 @@ func TestALeaderDrains(t *testing.T) {
 	c.stop(old)
 	if got := c.leader(); got != next {
 		t.Errorf("leader after the drained node stopped: got n%d, want n%d", got+1, next+1)
+	}
+}
+
+func TestNodesThatStopTogetherDoNotWaitForEachOther(t *testing.T) {
+	c := newTestCluster(t, 3)
+	c.startAll()
+	c.leader()
+	var stopping sync.WaitGroup
+	for i := range c.nodes {
+		stopping.Go(func() { c.stop(i) })
+	}
+	stopping.Wait()
+	for _, log := range c.logs {
+		if strings.Contains(log.String(), "before the other voters have taken over") {
+			t.Errorf("a node has waited until its timeout:\n%s", log)
+		}
 	}
 }
 

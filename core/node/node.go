@@ -394,6 +394,7 @@ func (n *Node) close(ctx context.Context) error {
 		n.log.Info("stopped", "duration", time.Since(start).Round(time.Millisecond), "locks_lost", held)
 		return err
 	}
+	n.cluster.awaitSuccession(ctx, start)
 	err = errors.Join(err, n.cluster.close(ctx))
 	n.service.Close()
 	n.log.Info("stopped", "duration", time.Since(start).Round(time.Millisecond))

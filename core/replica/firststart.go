@@ -315,12 +315,15 @@ func hasMember(members []Member, id string) bool {
 }
 
 // askAll requests the status of all given members concurrently.
-func (r *Replica) askAll(members []Member) []answer {
+func (r *Replica) askAll(members []Member) []answer { return r.askAllWithin(r.ctx, members) }
+
+// askAllWithin is askAll, but it gives up when ctx ends.
+func (r *Replica) askAllWithin(ctx context.Context, members []Member) []answer {
 	answers := make([]answer, len(members))
 	var wg sync.WaitGroup
 	for i, m := range members {
 		wg.Go(func() {
-			ctx, cancel := context.WithTimeout(r.ctx, askTimeout)
+			ctx, cancel := context.WithTimeout(ctx, askTimeout)
 			defer cancel()
 			p, err := r.ask(ctx, m)
 			answers[i] = answer{m, p, err}

@@ -16,8 +16,10 @@ import (
 )
 
 const (
-	// raftShutdownTimeout is how long the loops and raft may take to stop. If the disk
-	// hangs, they never do, and the process must exit.
+	// hungTimeout is how long the loops and raft may take to stop after a failure. If the disk hangs, they never do, and the
+	// process must exit. A disk that is only slow must first finish a vote or a snapshot, which takes up to a dozen syncs.
+	hungTimeout = 12 * outcomeTimeout
+	// raftShutdownTimeout replaces hungTimeout when the process is stopping anyway.
 	raftShutdownTimeout = 5 * time.Second
 	// loopsTimeout is the part of raftShutdownTimeout for the loops. They wait for raft,
 	// which answers them when it has lost the leadership. Unless the disk hangs, that takes
@@ -307,7 +309,7 @@ func (r *Replica) raftConfig() *raft.Config {
 //     hangs.
 //  3. The loops stop, then raft, then the stores close.
 func (g *generation) close() error {
-	timeout := time.After(raftShutdownTimeout)
+	start := time.Now()
 	g.r.follow("", g.err.Error())
 	err := g.transport.Close()
 	loops := make(chan struct{})
@@ -315,26 +317,37 @@ func (g *generation) close() error {
 	// The loops stop before raft. At its shutdown, raft forgets entries that are committed
 	// but not applied. A loop that waits for such an entry would never stop.
 	waitClosed(loops, loopsTimeout)
-	ended := make(chan error, 1)
+	var shutdownErr error // set before down is closed
 	go func() {
-		err := g.raft.Shutdown().Error()
+		defer close(g.down)
+		shutdownErr = g.raft.Shutdown().Error()
 		g.log.finish()
-		ended <- err
 	}()
-	select {
-	case down := <-ended:
-		err = errors.Join(err, down)
-	case <-timeout:
-		// Leave the stores open: raft may be writing.
-		go func() { <-ended; close(g.down) }()
-		return errors.Join(err, fmt.Errorf("%w: no result after %v", errHung, outcomeTimeout+raftShutdownTimeout))
+	if late := g.awaitShutdown(start); late != nil {
+		return errors.Join(err, late) // leave the stores open: raft may be writing
 	}
-	close(g.down)
 	// If the disk hung until now, a loop may still wait for a forgotten entry. It does
 	// nothing any more, so don't wait for it longer than this.
 	waitClosed(loops, loopsTimeout)
 	g.r.follow("", g.err.Error()) // again: the leading loop may have called serve since
-	return errors.Join(err, g.closeStores())
+	return errors.Join(err, shutdownErr, g.closeStores())
+}
+
+// awaitShutdown waits until raft has stopped. Its timeouts count from start.
+func (g *generation) awaitShutdown(start time.Time) error {
+	select {
+	case <-g.down:
+		return nil
+	case <-time.After(hungTimeout - time.Since(start)):
+		return fmt.Errorf("%w: no result after %v", errHung, hungTimeout)
+	case <-g.r.stop:
+	}
+	select {
+	case <-g.down:
+		return nil
+	case <-time.After(raftShutdownTimeout - time.Since(start)):
+		return errStopped
+	}
 }
 
 // waitClosed waits until a channel is closed, or until the timeout.

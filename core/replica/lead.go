@@ -14,16 +14,23 @@ import (
 // leadRetry is the pause before an elected node that failed to serve tries again.
 const leadRetry = 50 * time.Millisecond
 
+// termTimeout is how long a deposed leader may take to store the new term. Each sync gets as long as that of an entry.
+const termTimeout = syncsPerVoteWrite * outcomeTimeout
+
 // leadership records whether raft has elected this node.
 type leadership struct {
 	mu      sync.Mutex
 	leads   bool
+	ended   time.Time     // when leads last became false
 	changes uint64        // detects a leadership that was lost and regained in between
 	changed chan struct{} // capacity 1: wakes the leading loop
 }
 
 func (l *leadership) set(leads bool) {
 	l.mu.Lock()
+	if l.leads && !leads {
+		l.ended = time.Now()
+	}
 	l.leads = leads
 	l.changes++
 	l.mu.Unlock()
@@ -52,6 +59,13 @@ func (l *leadership) get() (leads bool, change uint64) {
 	return l.leads, l.changes
 }
 
+// ledWithin reports whether this node is the leader, or was less than d ago.
+func (l *leadership) ledWithin(d time.Duration) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.leads || time.Since(l.ended) < d
+}
+
 // forward records raft's leadership changes. Raft's main loop blocks until a change is
 // received. So the leading loop can't receive them itself: it may be waiting for raft.
 func (g *generation) forward(notify <-chan bool) {
@@ -77,8 +91,14 @@ func (g *generation) enterTerm(term uint64, write func() error) error {
 	g.enteredTerm.Store(term)
 	g.leadership.set(false)
 
+	// Raft stores its term again when a candidate hears from the leader. On a slow disk, that leader would step down before
+	// it gets its answer.
+	isStored := g.started() && g.raft.CurrentTerm() == term
+	if isStored {
+		return nil
+	}
 	if wasLeader {
-		stalled := time.AfterFunc(outcomeTimeout, func() { g.fail(errStalled) })
+		stalled := time.AfterFunc(termTimeout, func() { g.fail(errStalled) })
 		defer stalled.Stop()
 	}
 	return write()

@@ -95,7 +95,7 @@ func TestADeposedLeaderReportsThatTheWriteOfItsTermHangs(t *testing.T) {
 		if err := old.TransferLeadership(t.Context(), ""); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(outcomeTimeout + raftShutdownTimeout + time.Second)
+		time.Sleep(termTimeout + hungTimeout + time.Second)
 
 		fatal := old.fatal.Load()
 		if fatal == nil {

@@ -338,7 +338,8 @@ func (g *generation) transfer(ctx context.Context, to raft.Server, extra time.Du
 	if wasTransferring {
 		return raft.ErrLeadershipTransferInProgress
 	}
-	err := await(ctx, g.raft.TransferPatiently(to.ID, to.Address, extra))
+	timeout := g.pace.transferTimeout(g.r.opts.Timers.Election) + extra
+	err := await(ctx, g.raft.TransferPatiently(to.ID, to.Address, timeout))
 	if err != nil {
 		g.transferring.Store(false)
 	}
@@ -384,8 +385,8 @@ func (r *Replica) HandOver(ctx context.Context) {
 }
 
 // transferTargets returns the other voters that respond and aren't draining: the healthy ones that can
-// lead without this node first, then those with the newest credentials, and then by their log. Raft's own choice
-// considers only the log index, and may be a node that is down.
+// lead without this node first, then those with the newest credentials, then those that haven't handed over for a slow disk,
+// and then by their log. Raft's own choice considers only the log index, and may be a node that is down.
 func (g *generation) transferTargets() []raft.Server {
 	var list []raft.Server
 	applied := func(s raft.Server) uint64 {
@@ -398,6 +399,13 @@ func (g *generation) transferTargets() []raft.Server {
 		}
 		p, _ := g.r.lastSeen(string(s.ID))
 		return p.status.Facts.CredentialRevision().Number
+	}
+	speed := func(s raft.Server) int {
+		p, _ := g.r.lastSeen(string(s.ID))
+		if p.status.SlowDiskHandOver {
+			return 0
+		}
+		return 1
 	}
 	rest := g.reach().without(g.r.opts.NodeID)
 	connections := func(s raft.Server) connectivity {
@@ -421,6 +429,7 @@ func (g *generation) transferTargets() []raft.Server {
 		return cmp.Or(
 			cmp.Compare(connections(b), connections(a)),
 			cmp.Compare(credentials(b), credentials(a)),
+			cmp.Compare(speed(b), speed(a)),
 			cmp.Compare(applied(b), applied(a)),
 		)
 	})

@@ -1,7 +1,7 @@
 package replica
 
 import (
-	"sync/atomic"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -10,8 +10,16 @@ import (
 const (
 	// voteWrites is how often a node writes for one vote: the term, the candidate, and the term of the vote.
 	voteWrites = 3
-	// maxElectionTimeout limits the adapted timeout. Raft adds up to 100 %.
-	maxElectionTimeout = 5 * time.Second
+	// syncsPerVoteWrite is how many syncs each of those writes takes.
+	syncsPerVoteWrite = 3
+	// voteTimeout is how long a candidate repeats its request to one voter. A vote takes 18 seconds at two seconds per sync.
+	voteTimeout = 30 * time.Second
+	// maxElectionTimeout has room for the candidate's own vote, and then for those of the others.
+	maxElectionTimeout = 2 * voteTimeout
+	// quickFailure is the time within which a failed request counts as rejected, rather than as timed out.
+	quickFailure = time.Second
+	// maxTransferStep limits the adapted timeout for each step of a leadership transfer, during which no locks are granted.
+	maxTransferStep = 5 * time.Second
 	// adoptPause lets raft adopt a new timeout before it sees a granted pre-vote. If both are waiting, it picks
 	// one at random.
 	adoptPause = 2 * time.Millisecond
@@ -24,57 +32,108 @@ const (
 // An election has two rounds, and raft has one timeout for both. The pre-vote writes nothing, so it keeps the
 // configured timeout. The vote includes the candidate's own writes, and then those of its voters. If they take
 // longer than the timeout, every election fails.
-//
-// Raft sets its timer before the candidate's writes. So a vote starts with the longest timeout, and each
-// write replaces that by what the disks need. On fast disks, that is the configured timeout again.
 type pace struct {
-	voting atomic.Bool  // this node has written since its last pre-vote
-	write  atomic.Int64 // duration of the last write of the term or a part of the vote
-	answer atomic.Int64 // duration of the last vote request that was answered
-
-	// writing is true during such a write. The node refuses pre-votes meanwhile. Raft would grant them right
-	// after the write, and the next election would spoil the one that it has just paid for.
-	writing atomic.Bool
+	mu           sync.Mutex
+	preVotes     int           // granted within the last voteStart
+	writingSince time.Time     // zero unless the node is writing the term or a part of the vote
+	write        time.Duration // of the last such write
+	answer       time.Duration // of the last vote request that was answered
+	round        voteRound     // zero during a pre-vote
 }
 
-// timeout returns the timeout of the current round.
-func (p *pace) timeout(configured time.Duration) time.Duration {
-	if !p.voting.Load() {
+// voteRound counts a candidate's vote requests in one term.
+type voteRound struct {
+	term    uint64
+	open    int // requests that may still be answered
+	missing int // answers until a majority has voted, for whichever candidate
+}
+
+// electionTimeout returns the timeout that raft must have now.
+func (p *pace) electionTimeout(configured time.Duration) time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	switch {
+	case p.preVotes > 0, !p.writingSince.IsZero(): // raft sets its timer before the candidate's writes
+		return max(configured, maxElectionTimeout)
+	case p.round.open == 0:
 		return configured
+	case p.round.missing > 0:
+		return max(configured, maxElectionTimeout)
 	}
-	own := voteWrites * time.Duration(p.write.Load())
-	others := max(own, time.Duration(p.answer.Load()))
-	needed := own + others
-	withMargin := needed + needed/2
-	return max(configured, min(withMargin, maxElectionTimeout))
+	// The vote is split. Waiting for the remaining voters pays only while it's faster than another election.
+	return max(configured, min(2*voteWrites*p.write, voteTimeout))
+}
+
+// transferTimeout returns how long each step of a leadership transfer may take, judging by this node's own election.
+func (p *pace) transferTimeout(configured time.Duration) time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	own := voteWrites * p.write
+	election := own + max(own, p.answer)
+	withMargin := election + election/2
+	return max(configured, min(withMargin, maxTransferStep))
+}
+
+// isWriting reports whether the node is storing a term or a vote. It refuses pre-votes meanwhile. Raft would grant them right
+// after the write, and the next election would spoil the one that it has just paid for.
+func (p *pace) isWriting() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return !p.writingSince.IsZero()
+}
+
+// isWritingSlowly reports whether the node is storing a term or a vote, and this write or the previous one was slow.
+func (p *pace) isWritingSlowly() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.writingSince.IsZero() {
+		return false
+	}
+	return max(p.write, time.Since(p.writingSince)) >= syncsPerVoteWrite*slowWrite
+}
+
+// isInRound reports whether this node's latest requests were for votes in the given term.
+func (p *pace) isInRound(term uint64) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.round.term == term
+}
+
+// updatePace applies a change, and gives raft the resulting timeout. If that differs, a candidate starts its timer again.
+func (g *generation) updatePace(change func(*pace)) {
+	g.pace.mu.Lock()
+	change(&g.pace)
+	g.pace.mu.Unlock()
+	if !g.started() {
+		return
+	}
+	changed := g.reconfigure(func(c *raft.ReloadableConfig) { c.ElectionTimeout = g.pace.electionTimeout(g.r.opts.Timers.Election) })
+	if changed && g.raft.State() == raft.Candidate {
+		g.checkTimeouts()
+	}
 }
 
 // timeWrite calls write, which stores the term or a part of the vote, and measures it.
 func (g *generation) timeWrite(write func() error) error {
-	g.pace.writing.Store(true)
-	defer g.pace.writing.Store(false)
 	start := time.Now()
-	if err := write(); err != nil {
-		return err
-	}
-	g.pace.write.Store(int64(time.Since(start)))
-	g.pace.voting.Store(true)
-	g.adaptElection()
-	return nil
+	g.updatePace(func(p *pace) { p.writingSince = start })
+	defer g.updatePace(func(p *pace) { p.writingSince, p.write = time.Time{}, time.Since(start) })
+	return write()
 }
 
-// adaptElection gives raft the timeout of the current round.
-func (g *generation) adaptElection() { g.setElectionTimeout(g.pace.timeout(g.r.opts.Timers.Election)) }
-
-// setElectionTimeout sets raft's timeout. If that changes it, a candidate starts its timer again.
-func (g *generation) setElectionTimeout(timeout time.Duration) {
-	if !g.started() {
-		return
+// slowVoters returns the IDs of the voters that are known to be storing a vote on a slow disk.
+func (g *generation) slowVoters() (ids []string) {
+	for _, m := range g.voters() {
+		p, _ := g.r.lastSeen(m.ID)
+		isSlow := p.err == nil && p.status.SlowVote
+		if m.ID == g.r.opts.NodeID {
+			isSlow = g.pace.isWritingSlowly()
+		}
+		if isSlow {
+			ids = append(ids, m.ID)
+		}
 	}
-	changed := g.reconfigure(func(c *raft.ReloadableConfig) { c.ElectionTimeout = timeout })
-	if changed && g.raft.State() == raft.Candidate {
-		g.checkTimeouts()
-	}
+	return ids
 }
 
 // pacedTransport is a transport that follows the rounds of this node's elections.
@@ -86,29 +145,62 @@ type pacedTransport struct {
 // RequestPreVote asks whether the node would vote for this one.
 func (t pacedTransport) RequestPreVote(id raft.ServerID, a raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	g := t.g
-	g.pace.voting.Store(false)
-	g.adaptElection()
-	err := t.Transport.RequestPreVote(id, a, args, resp)
-	if err != nil || !resp.Granted || g.pace.voting.Load() {
-		return err
-	}
-	g.setElectionTimeout(max(maxElectionTimeout, g.r.opts.Timers.Election))
-	time.Sleep(adoptPause)
-	time.AfterFunc(voteStart, func() { // without a majority, no write follows
-		if !g.pace.writing.Load() {
-			g.adaptElection()
+	g.updatePace(func(p *pace) {
+		if p.round.term < args.Term {
+			p.round = voteRound{}
 		}
 	})
+	err := t.Transport.RequestPreVote(id, a, args, resp)
+	if err != nil || !resp.Granted {
+		return err
+	}
+	g.updatePace(func(p *pace) { p.preVotes++ })
+	time.Sleep(adoptPause)
+	time.AfterFunc(voteStart, func() { g.updatePace(func(p *pace) { p.preVotes-- }) })
 	return nil
 }
 
-// RequestVote asks for a vote. An answer that comes too late for its election is measured too.
+// RequestVote asks for a vote, and keeps the election open while it waits.
 func (t pacedTransport) RequestVote(id raft.ServerID, a raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+	othersNeeded := len(t.g.voters()) / 2
+	t.g.updatePace(func(p *pace) {
+		if p.round.term < args.Term {
+			p.round = voteRound{term: args.Term, missing: othersNeeded}
+		}
+		if p.round.term == args.Term {
+			p.round.open++
+		}
+	})
 	start := time.Now()
-	if err := t.Transport.RequestVote(id, a, args, resp); err != nil {
-		return err
+	err := t.awaitVote(id, a, args, resp)
+	t.g.updatePace(func(p *pace) {
+		if p.round.term != args.Term {
+			return
+		}
+		p.round.open--
+		if err == nil {
+			p.round.missing--
+			p.answer = time.Since(start)
+		}
+	})
+	return err
+}
+
+// awaitVote repeats a request that has timed out, as long as the voter is reachable. A voter answers a repeated request
+// like the first one, without writing again.
+func (t pacedTransport) awaitVote(id raft.ServerID, a raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+	g, start := t.g, time.Now()
+	for {
+		sent := time.Now()
+		err := t.Transport.RequestVote(id, a, args, resp)
+		timedOut := err != nil && time.Since(sent) >= quickFailure
+		isNeeded := g.raft.State() == raft.Candidate && g.pace.isInRound(args.Term)
+		if !timedOut || !isNeeded || time.Since(start) >= voteTimeout {
+			return err
+		}
+		voter := g.r.askAll([]Member{{ID: string(id), Raft: string(a)}})[0]
+		if voter.err != nil {
+			return err
+		}
 	}
-	t.g.pace.answer.Store(int64(time.Since(start)))
-	t.g.adaptElection()
-	return nil
 }

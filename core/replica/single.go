@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -22,7 +23,7 @@ const singleAddress = "local"
 
 // singleTimeout replaces raft's timeouts, because raft wakes up once per leader lease. No promise rests on them here:
 // a sole voter is always its own majority, and singleTransport starts its election.
-const singleTimeout = maxElectionTimeout
+const singleTimeout = 5 * time.Second
 
 func singleServers() []raft.Server { return []raft.Server{{ID: singleID, Address: singleAddress}} }
 

@@ -14,8 +14,8 @@ const (
 	slowMemory = time.Hour
 	// slowTransferTimeout has room for the leader's last write and for an election.
 	slowTransferTimeout = 2 * outcomeTimeout
-	// candidacySyncs is how often a node syncs its disk until it has voted for itself.
-	candidacySyncs = 3 * voteWrites
+	// fastCandidacy is the longest time that a fast successor needs to vote for itself.
+	fastCandidacy = voteWrites * syncsPerVoteWrite * slowWrite
 	// slowRetry is the pause after a failed transfer, because each attempt interrupts the grants.
 	slowRetry = 30 * time.Second
 )
@@ -130,8 +130,7 @@ func (g *generation) leaveSlowDisk(to raft.Server, times writeTimes) (moved bool
 	ctx, cancel := context.WithTimeout(r.ctx, slowTransferTimeout)
 	defer cancel()
 	r.slowDisk.handedOver.Store(true) // before the node stops serving, which is when the history asks why
-	candidacy := min(candidacySyncs*times.member, maxElectionTimeout)
-	if err := g.transfer(ctx, to, candidacy); err != nil {
+	if err := g.transfer(ctx, to, fastCandidacy); err != nil {
 		r.slowDisk.handedOver.Store(false)
 		return false, err
 	}

@@ -29,6 +29,9 @@ const (
 // ReasonNoLeader is the Status.Reason of a node that lacks nothing but a leader.
 const ReasonNoLeader = "no leader"
 
+// ReasonSlowElection replaces ReasonNoLeader while voters are storing their votes on slow disks. Their IDs follow it.
+const ReasonSlowElection = ReasonNoLeader + "; the election is waiting for a slow disk on "
+
 // reasonStarting is the Status.Reason with Status.Starting.
 const reasonStarting = "the node is opening its data directory"
 
@@ -108,8 +111,10 @@ type Status struct {
 
 	// AppointedTerm is the last term whose leader it has chosen in TransferLeadership. Versions before 0.7.0 don't send it.
 	AppointedTerm uint64 `json:"appointed_term,omitempty"`
-	// SlowDiskHandOver means that it gave up its last leadership because its disk was slow. Other nodes don't need that.
-	SlowDiskHandOver bool `json:"-"`
+	// SlowDiskHandOver means that it gave up its last leadership because its disk was slow. Versions before 0.8.0 don't send it.
+	SlowDiskHandOver bool `json:"slow_disk_hand_over,omitempty"`
+	// SlowVote means that it is storing a term or a vote on a slow disk. Versions before 0.8.0 don't send it.
+	SlowVote bool `json:"slow_vote,omitempty"`
 
 	Facts      *facts.Facts `json:"facts,omitempty"`       // set by core/node
 	LostGrants *LostGrants  `json:"lost_grants,omitempty"` // set by core/node
@@ -188,6 +193,7 @@ func (g *generation) describe(st *Status) {
 	st.Term, st.Last, st.Commit, st.Applied = g.raft.CurrentTerm(), g.raft.LastIndex(), g.raft.CommitIndex(), g.raft.AppliedIndex()
 	st.LastTerm = g.raft.LastTerm()
 	st.Unreachable, st.AgreesToMove = g.unreachable(), g.r.moving.agrees.Load()
+	st.SlowVote = g.pace.isWritingSlowly()
 	voter := false
 	addr, id := g.raft.LeaderWithID()
 	for _, s := range g.servers() {
@@ -235,6 +241,9 @@ func (g *generation) describe(st *Status) {
 		st.Reason = "no leader; this node withholds its vote, because the end of its log was torn"
 	case id == "":
 		st.Reason = ReasonNoLeader
+		if slow := g.slowVoters(); len(slow) > 0 {
+			st.Reason = ReasonSlowElection + strings.Join(slow, ", ")
+		}
 	case g.fsm.restoring.Load():
 		st.Reason = "a restore is in progress"
 	case st.Leader.Client == "":

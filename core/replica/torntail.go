@@ -97,7 +97,7 @@ func MayVote(guard Guard, rpc raft.RPC) bool {
 	switch request := rpc.Command.(type) {
 	case *raft.RequestPreVoteRequest:
 		g.noteCandidate(request.RPCHeader)
-		if g.pace.writing.Load() {
+		if g.pace.isWriting() {
 			return false
 		}
 		return recovering || g.MayVote()

@@ -9,7 +9,7 @@ import (
 
 const (
 	// The leader loses an entry to a member if its own write takes at least slowWrite, and slowFactor times as long as the
-	// member's round trip and write.
+	// member's round trip and write. The member must take less than slowWrite, or its election would cost holders their locks.
 	slowWrite  = 100 * time.Millisecond
 	slowFactor = 4
 	// A streak lasts while it has lossesPerWin lost entries for each other one.
@@ -60,7 +60,7 @@ func (r *writeRace) record(term uint64, id raft.ServerID, times writeTimes) {
 	if times.own < slowWrite {
 		r.fastTerm = term
 	}
-	isLoss := times.own >= max(slowWrite, slowFactor*times.member)
+	isLoss := times.member < slowWrite && times.own >= max(slowWrite, slowFactor*times.member)
 	if isLoss {
 		r.addLoss(id, times)
 	} else {

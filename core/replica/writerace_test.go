@@ -11,10 +11,11 @@ func TestOnlyALastingDifferenceProvesAMemberFaster(t *testing.T) {
 	const ms = time.Millisecond
 	entries := map[rune]writeTimes{
 		'.': {2 * ms, 2 * ms},
-		'm': {80 * ms, ms},        // a mediocre disk
-		's': {400 * ms, 55 * ms},  // a slow disk, and a distant member
-		'S': {4000 * ms, 2 * ms},  // a stall
-		'=': {400 * ms, 150 * ms}, // a busy machine
+		'm': {80 * ms, ms},         // a mediocre disk
+		's': {400 * ms, 55 * ms},   // a slow disk, and a distant member
+		'S': {4000 * ms, 2 * ms},   // a stall
+		'=': {400 * ms, 150 * ms},  // a busy machine
+		'w': {1700 * ms, 400 * ms}, // a slow member, and a worse leader
 	}
 	for name, c := range map[string]struct {
 		pattern string
@@ -23,6 +24,7 @@ func TestOnlyALastingDifferenceProvesAMemberFaster(t *testing.T) {
 		"a slow disk":                {"s", true},
 		"with a few fast writes":     {"sssss.", true},
 		"with hiccups of the member": {"sssss=", true},
+		"a member that is slow too":  {"w", false},
 		"a mediocre disk":            {"m", false},
 		"a busy machine":             {"=s=.ss=", false},
 		"long stalls":                {"SSS..", false},
@@ -61,4 +63,20 @@ func TestOneSlowWriteOfARepairedDiskProvesNothing(t *testing.T) {
 	if got := race.faster(1); len(got) > 0 {
 		t.Errorf("got %v", got)
 	}
+}
+
+func TestEachTermNeedsItsOwnProof(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		slow := writeTimes{slowTime, time.Millisecond}
+		var race writeRace
+		for _, term := range []uint64{1, 3} {
+			for writes := 1; writes <= slowWrites; writes++ {
+				race.record(term, "b", slow)
+				isProven := len(race.faster(term)) > 0
+				if isProven != (writes == slowWrites) {
+					t.Errorf("term %d, after %d slow writes: proven is %t", term, writes, isProven)
+				}
+			}
+		}
+	})
 }

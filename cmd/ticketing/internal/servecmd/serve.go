@@ -36,8 +36,9 @@ import (
 )
 
 // drainTime is the timeout for a graceful shutdown. Requests without an answer by then have an unknown
-// result for their clients.
-const drainTime = 10 * time.Second
+// result for their clients. A leader may spend ten seconds of it waiting for the others to take over. The generated
+// systemd units and Compose files allow 20 seconds.
+const drainTime = 15 * time.Second
 
 func newServe(p *cli.Program) *cobra.Command {
 	var file string

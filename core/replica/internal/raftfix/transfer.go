@@ -67,19 +67,19 @@ func (r *Raft) AwaitOwnWrites(storing func() bool) { r.transfer.storing = storin
 // LeadershipTransferToServer waits until a voter has all entries, and makes it start an election. It succeeds
 // when this node is no longer the leader. Each of the two steps may take one election timeout.
 func (r *Raft) LeadershipTransferToServer(id raft.ServerID, a raft.ServerAddress) raft.Future {
-	return r.TransferPatiently(id, a, 0)
+	return r.TransferPatiently(id, a, r.ReloadableConfig().ElectionTimeout)
 }
 
-// TransferPatiently is LeadershipTransferToServer with extra time for the voter to store its candidacy. A leader that gives up
-// meanwhile appends entries again, so the voter loses its election, and the cluster needs another one.
-func (r *Raft) TransferPatiently(id raft.ServerID, a raft.ServerAddress, extra time.Duration) raft.Future {
+// TransferPatiently is LeadershipTransferToServer with another timeout for each step. A leader that gives up while the voter stores
+// its candidacy appends entries again, so the voter loses its election, and the cluster needs another one.
+func (r *Raft) TransferPatiently(id raft.ServerID, a raft.ServerAddress, timeout time.Duration) raft.Future {
 	var err error
 	done := make(chan struct{})
-	go func() { err = r.transferTo(id, a, extra); close(done) }()
+	go func() { err = r.transferTo(id, a, timeout); close(done) }()
 	return future(func() error { <-done; return err })
 }
 
-func (r *Raft) transferTo(id raft.ServerID, a raft.ServerAddress, extra time.Duration) error {
+func (r *Raft) transferTo(id raft.ServerID, a raft.ServerAddress, timeout time.Duration) error {
 	t, term := &r.transfer, r.CurrentTerm()
 	if r.State() != raft.Leader {
 		return raft.ErrNotLeader
@@ -88,7 +88,6 @@ func (r *Raft) transferTo(id raft.ServerID, a raft.ServerAddress, extra time.Dur
 		return raft.ErrLeadershipTransferInProgress
 	}
 	defer t.active.Store(false)
-	timeout := r.ReloadableConfig().ElectionTimeout
 	deadline, asked, answer := time.Now().Add(timeout), false, make(chan error, 1)
 	for r.State() == raft.Leader && r.CurrentTerm() == term {
 		if t.storing != nil && t.storing() {
@@ -98,7 +97,7 @@ func (r *Raft) transferTo(id raft.ServerID, a raft.ServerAddress, extra time.Dur
 			return errTransferTimeout
 		}
 		if !asked && t.entering.Load() == 0 && r.idle() && t.has(id, r.LastIndex(), term) {
-			deadline, asked = time.Now().Add(timeout+extra), true
+			deadline, asked = time.Now().Add(timeout), true
 			go func() {
 				answer <- r.transport.TimeoutNow(id, a, &raft.TimeoutNowRequest{RPCHeader: r.header}, &raft.TimeoutNowResponse{})
 			}()

@@ -1,0 +1,140 @@
+package coretest
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/replica"
+)
+
+const (
+	// slowestSync is the slowest disk with which a majority must elect a leader.
+	slowestSync = 2 * time.Second
+	// voteSyncs is how many syncs a vote costs each node.
+	voteSyncs = 9
+	// stopTime is how long a stopping leader may wait for the others.
+	stopTime = 10 * time.Second
+)
+
+// defaults configures a cluster with the timers of a real one.
+func defaults(nodes int) Config { return Config{Nodes: nodes, Timers: replica.DefaultTimers()} }
+
+// lagBehind slows a follower's disk, and commits entries until it lacks some. It then can't win an election.
+func lagBehind(n *Node, sync time.Duration, lockOnce func() time.Duration) {
+	n.Disk.Slow(sync)
+	lockOnce()
+	lockOnce()
+}
+
+// stopGracefully stops a node as SIGTERM does, and returns how long that took.
+func stopGracefully(t *testing.T, n *Node) time.Duration {
+	ctx, start := within(t, stopTime), time.Now()
+	n.Replica().HandOver(within(t, 3*time.Second))
+	n.Replica().AwaitSuccession(ctx)
+	n.stop()
+	return time.Since(start)
+}
+
+func TestOneElectionIsEnoughWithASlowVoter(t *testing.T) {
+	for _, sync := range []time.Duration{700 * time.Millisecond, slowestSync} {
+		withLocker(t, defaults(3), func(t *testing.T, c *Cluster, lockOnce func() time.Duration) {
+			leader, slow, fast := roles(c)
+			term := leader.Replica().Status().Term
+			lagBehind(slow, sync, lockOnce)
+			leader.stop()
+
+			c.Run(voteSyncs * sync)
+			for _, n := range []*Node{slow, fast} {
+				if got := n.Replica().Status().Reason; got != replica.ReasonSlowElection+slow.Name {
+					t.Errorf("%v per sync: %s says %q", sync, n.Name, got)
+				}
+			}
+			if c.AwaitLeader(settleTime) != fast {
+				t.Fatalf("%v per sync: no leader", sync)
+			}
+			if got := fast.Replica().Status().Term - term; got != 1 {
+				t.Errorf("%v per sync: got %d elections", sync, got)
+			}
+		})
+	}
+}
+
+func TestAMajorityElectsALeaderOnTheSlowestDisks(t *testing.T) {
+	for name, depose := range map[string]func(t *testing.T, c *Cluster, leader *Node){
+		"crashes":    func(_ *testing.T, _ *Cluster, leader *Node) { leader.stop() },
+		"stops":      func(t *testing.T, _ *Cluster, leader *Node) { stopGracefully(t, leader) },
+		"is cut off": func(_ *testing.T, c *Cluster, leader *Node) { c.Isolate(leader) },
+		"stalls":     func(_ *testing.T, c *Cluster, leader *Node) { c.isolateFor(leader, time.Second) },
+	} {
+		for _, nodes := range []int{3, 5} {
+			t.Run(fmt.Sprint("the leader of ", nodes, " ", name), func(t *testing.T) {
+				withLocker(t, defaults(nodes), func(t *testing.T, c *Cluster, lockOnce func() time.Duration) {
+					leader, _, _ := roles(c)
+					slowAll(c, slowestSync)
+					start := time.Now()
+					depose(t, c, leader)
+					c.Run(time.Second)
+					if c.AwaitLeader(10*time.Minute) == nil { // each split vote costs another election
+						t.Fatal("no leader")
+					}
+					t.Log("elected after", time.Since(start).Round(time.Second))
+				})
+			})
+		}
+	}
+}
+
+// The voter gives up on the candidate, which is still storing its own vote, and becomes a candidate itself.
+func TestASlowVoterFollowsAnEvenSlowerCandidate(t *testing.T) {
+	withLocker(t, defaults(3), func(t *testing.T, c *Cluster, lockOnce func() time.Duration) {
+		leader, voter, candidate := roles(c)
+		term := leader.Replica().Status().Term
+		lagBehind(voter, slowSync, lockOnce)
+		candidate.Disk.Slow(slowestSync)
+		leader.stop()
+		if c.AwaitLeader(time.Minute) != candidate {
+			t.Fatal("no leader")
+		}
+		if got := candidate.Replica().Status().Term - term; got != 1 {
+			t.Errorf("got %d elections", got)
+		}
+	})
+}
+
+func TestAStoppingLeaderStaysUntilTheOthersCanCommit(t *testing.T) {
+	withLocker(t, defaults(3), func(t *testing.T, c *Cluster, lockOnce func() time.Duration) {
+		leader, fast, slow := roles(c)
+		lagBehind(slow, 700*time.Millisecond, lockOnce)
+		if took := stopGracefully(t, leader); took >= stopTime {
+			t.Errorf("it stayed for %v", took)
+		}
+		for range 3 {
+			took := lockOnce()
+			if took > 3*time.Second || !fast.Serves() {
+				t.Fatalf("an acquire took %v, and the successor is a %s", took, fast.Replica().Status().Role)
+			}
+		}
+	})
+}
+
+func TestAStoppingLeaderStaysNoLongerThanItHelps(t *testing.T) {
+	for name, s := range map[string]struct {
+		harm  func(c *Cluster, follower *Node)
+		limit time.Duration
+	}{
+		"is healthy":     {func(*Cluster, *Node) {}, 100 * time.Millisecond},
+		"has just ended": {func(_ *Cluster, n *Node) { n.stop() }, 100 * time.Millisecond},
+		"is cut off":     {func(c *Cluster, n *Node) { c.Isolate(n); c.Run(5 * time.Second) }, 100 * time.Millisecond},
+		"ends meanwhile": {func(c *Cluster, n *Node) { n.Disk.Slow(slowestSync); c.after(time.Second, n.stop) }, 2 * time.Second},
+		"is too slow":    {func(_ *Cluster, n *Node) { n.Disk.Slow(slowestSync) }, stopTime},
+	} {
+		inClusterWith(t, defaults(3), func(t *testing.T, c *Cluster) {
+			leader, _, follower := roles(c)
+			s.harm(c, follower)
+			if took := stopGracefully(t, leader); took > s.limit {
+				t.Errorf("a follower %s: the leader stayed for %v, want at most %v", name, took, s.limit)
+			}
+		})
+	}
+}
