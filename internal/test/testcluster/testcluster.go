@@ -47,6 +47,9 @@ type Options struct {
 	// the test is skipped.
 	Hosts bool
 
+	// Prebuilt is a program that takes the place of today's, so that nothing is built.
+	Prebuilt string
+
 	// Each Node begins with these.
 	Program          string // today's by default
 	Flags, Variables []string
@@ -79,7 +82,10 @@ func Start(t testing.TB, o Options) *Cluster {
 // New returns a cluster whose nodes have their files, but are not started.
 func New(t testing.TB, o Options) *Cluster {
 	t.Helper()
-	c := &Cluster{t: t, Program: testenv.Program(t), bare: o.Bare}
+	c := &Cluster{t: t, Program: o.Prebuilt, bare: o.Bare}
+	if c.Program == "" {
+		c.Program = testenv.Program(t)
+	}
 	if o.Hosts {
 		c.hub = newHub(t)
 	}

@@ -1,0 +1,119 @@
+//go:build e2e
+
+package slowdisks
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/released"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
+)
+
+// casesAtOnce is how many cases run side by side, each with one cluster per program. More would starve two cores.
+const casesAtOnce = 4
+
+// program is a version of the server.
+type program struct{ name, path string }
+
+// programs returns the versions to compare, beginning with today's.
+func programs(b *testing.B) (list []program) {
+	for _, given := range strings.Fields(os.Getenv("PROGRAMS")) {
+		name, path, ok := strings.Cut(given, "=")
+		if !ok {
+			b.Fatalf("PROGRAMS: got %q, want NAME=PATH", given)
+		}
+		list = append(list, program{name, path})
+	}
+	if len(list) > 0 {
+		return list
+	}
+	return []program{
+		{"today", testenv.Program(b)},
+		{"0.7.0", released.Program(b, released.V0_7)},
+		{"0.6.0", released.Program(b, released.V0_6)},
+	}
+}
+
+// scenarios returns the cases that CASES selects. The longest come first, so that none of them runs alone at the end.
+func scenarios(b *testing.B) (list []scenario) {
+	wanted, err := regexp.Compile(os.Getenv("CASES"))
+	if err != nil {
+		b.Fatal("CASES: ", err)
+	}
+	for _, sync := range []time.Duration{2 * time.Second, time.Second, 400 * time.Millisecond, 0} {
+		for _, slow := range []string{onAll, onFollower, onLeader} {
+			for _, fate := range []string{stays, killed, stopped} {
+				s := scenario{sync, slow, fate}
+				isDuplicate := sync == 0 && slow != onAll
+				if !isDuplicate && wanted.MatchString(s.String()) {
+					list = append(list, s)
+				}
+			}
+		}
+	}
+	return list
+}
+
+// BenchmarkSlowDisks slows the disks of three-node clusters, and prints a table with the longest time without a grant and the locks
+// that holders have lost. All versions get today's Go client. It fails if today's program doesn't grant locks again, or if one of
+// its nodes exits. Run it with -benchtime 1x. It reads these variables:
+//
+//   - CASES is a regular expression for names such as 400ms/follower/killed.
+//   - PROGRAMS lists programs that are already built, as in "today=PATH 0.7.0=PATH".
+//   - LOGS is a directory for the nodes' logs.
+func BenchmarkSlowDisks(b *testing.B) {
+	versions, cases := programs(b), scenarios(b)
+	results := make([][]result, len(cases))
+	slots := make(chan struct{}, casesAtOnce)
+	var running sync.WaitGroup
+	for i, s := range cases {
+		slots <- struct{}{}
+		running.Go(func() {
+			results[i] = compare(b, s, versions)
+			<-slots
+		})
+	}
+	running.Wait()
+
+	printTable(versions, cases, results)
+	for i, s := range cases {
+		today := results[i][0]
+		if !today.grantsAgain || today.exits > 0 {
+			b.Errorf("%v: %v", s, today)
+		}
+	}
+	b.ReportMetric(0, "ns/op")
+}
+
+// compare runs a case with all versions at the same time. So they share the machine's load, and the write of .granted that
+// is due every 4.5 minutes.
+func compare(b *testing.B, s scenario, versions []program) []result {
+	results := make([]result, len(versions))
+	var running sync.WaitGroup
+	for i, p := range versions {
+		running.Go(func() { results[i] = s.run(b, p) })
+	}
+	running.Wait()
+	return results
+}
+
+func printTable(versions []program, cases []scenario, results [][]result) {
+	fmt.Printf("\nThe longest time without a grant, and how many of %d holders lost their lock:\n\n| sync | slow disk | leader |", holders)
+	for _, p := range versions {
+		fmt.Printf(" %s |", p.name)
+	}
+	fmt.Printf("\n| ---: | --- | --- |%s\n", strings.Repeat(" ---: |", len(versions)))
+	for i, s := range cases {
+		fmt.Printf("| %g s | %s | %s |", s.sync.Seconds(), s.slow, s.fate)
+		for _, r := range results[i] {
+			fmt.Printf(" %v |", r)
+		}
+		fmt.Println()
+	}
+}
