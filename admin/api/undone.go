@@ -12,7 +12,7 @@ const kindUndone = "restore_undone"
 const hintUndone = "If you copied this data here after a trial start that no client used, nothing is missing, and you don't need to act. " +
 	"Otherwise, the job records, pauses and cooldowns since then are missing, so jobs can run again. " +
 	"If you want this data, save a new backup. To return to the newer data, stop all nodes, " +
-	"unmount the older data on each, and start them. This warning ends after 24 hours."
+	"unmount or replace the older data on each, and start them. This warning ends after 24 hours."
 
 // addUndone adds a warning if any member has recently gone back to older data.
 func (a *API) addUndone(h *Health) {
@@ -30,7 +30,7 @@ func (a *API) addUndone(h *Health) {
 	message := "a start on an empty data directory was undone at " + at + ": the data from before it is in use again"
 	switch {
 	case undone.Copy:
-		message = "the data was rolled back at " + at + ": another copy of the data directory was used more recently"
+		message = "the data was rolled back at " + at + ": the data directory is older than what was served before"
 	case undone.Restore:
 		message = "a restore or recovery was undone at " + at + ": the data from before it is in use again"
 	}

@@ -71,10 +71,8 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 		if err := r.recordState(); err != nil {
 			return err
 		}
-		if err := r.doubtOlderData(); err != nil {
-			return err
-		}
-		return r.outrankCopies()
+		r.outrankCopies()
+		return r.doubtOlderData()
 	}
 	if r.hadState() && len(r.opts.Members) == 1 { // no node may be left that could remove it
 		return ErrEmptied

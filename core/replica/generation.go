@@ -59,6 +59,7 @@ type generation struct {
 	configuring sync.Mutex // held while raft's configuration changes
 
 	reachedFailed time.Time // when recordReached last failed; zero after a success
+	hasStored     bool      // checkEntries has seen a batch; logStore's mutex guards it
 
 	awaitedReturn atomic.Pointer[string] // the last result of firstAbsentNode, for Status
 
@@ -135,7 +136,7 @@ func (r *Replica) runGeneration() error {
 	err = g.close()
 	isCleanStop := err == nil && errors.Is(g.err, errStopped)
 	if isCleanStop {
-		err = r.outrankCopies()
+		r.outrankCopies()
 	}
 	return errors.Join(g.err, err)
 }
@@ -255,6 +256,10 @@ func (g *generation) servers() []raft.Server {
 func (g *generation) checkEntries(first *raft.Log) error {
 	if err := g.checkReservedTerm(first); err != nil {
 		return err
+	}
+	if !g.hasStored {
+		g.hasStored = true
+		g.r.outrankNewerData()
 	}
 	return g.checkReplaced(first.Index)
 }

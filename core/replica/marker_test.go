@@ -127,14 +127,6 @@ func TestMarkerOfAnOlderVersionStillRevealsAReturningMount(t *testing.T) {
 	}, oneSegment)
 }
 
-// A version before 0.6.0 drops the rank when it rewrites the note.
-func TestRollbackAndUpgradeDoNotLookLikeOlderData(t *testing.T) {
-	n := note{HadState: true, Lineage: &lock.Lineage{Identity: lock.Identity{Origin: 1 << 63, Life: 7, Generation: 1}}}
-	if n.predates(sampleMarker) {
-		t.Error("the data predates the marker of its own life")
-	}
-}
-
 // slowMarker is a marker file whose writes take a while.
 type slowMarker struct {
 	memoryNotes

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
 )
 
 // A node's data can be older than its marker (marker.go). For example, a mount was missing, an admin restored a backup
@@ -25,7 +27,7 @@ type Undone struct {
 	// Restore is true if the newer data continued the older data, as after a restore or a recovery. Otherwise it was
 	// that of another cluster, as after a start on empty data directories.
 	Restore bool `json:"restore,omitempty"`
-	// Copy is true if, besides that, no restore or recovery lies between them: one began as a copy of the other.
+	// Copy is true if the newer data had the same life, as after a rollback to a snapshot. Restore is then true as well.
 	Copy bool `json:"copy,omitempty"`
 }
 
@@ -37,17 +39,14 @@ func (u *Undone) Recent() bool { return u != nil && time.Since(u.At) < undoneTim
 func (n note) rank() uint64 { return max(n.lineage().Generation, n.Rank) }
 
 // predates reports whether the node has served later data than that of this note.
-func (n note) predates(m marker) bool {
-	rankWasDropped := n.Rank == 0 && n.hasLifeOf(m) // as versions before 0.6.0 do
-	return n.HadState && !rankWasDropped && n.rank() < m.Rank
-}
+func (n note) predates(m marker) bool { return n.HadState && n.rank() < m.Rank }
 
 func (n note) hasLifeOf(m marker) bool { return m.Life != 0 && m.Life == n.lineage().Life }
 
-// outrank records that this data is later than that of the marker.
-func (n *note) outrank(m marker) {
+// outrank records that this data is later than that of the marker. rank is a result of nextRank.
+func (n *note) outrank(m marker, rank uint64) {
 	if n.predates(m) {
-		n.Rank = m.Rank + 1
+		n.Rank = rank
 	}
 }
 
@@ -68,26 +67,37 @@ func (r *Replica) nextRank() uint64 {
 }
 
 // outrankCopies gives this data a new rank, so that all copies that exist now predate the marker. It writes the note
-// first, because data that is ahead of its marker after a crash is still in order.
-//
-// Data without an identity keeps its rank. Otherwise it would look older after a version before 0.6.0 has used it.
-func (r *Replica) outrankCopies() error {
+// first, because data that is ahead of its marker after a crash is still in order. A failure is only logged, because the
+// log may still work on a full disk.
+func (r *Replica) outrankCopies() {
 	own, old := r.currentNote(), r.currentMarker()
 	isCurrent := own.HadState && !own.predates(old)
-	if r.opts.Marker == nil || own.Lineage == nil || !isCurrent {
-		return nil
+	level := r.hints.level.value.Load()
+	mayLoseRank := own.Lineage == nil || level != nil && *level < lock.CorrectionLevel // to a rollback to 0.5.0, which drops it
+	if r.opts.Marker == nil || !isCurrent || mayLoseRank {
+		return
 	}
 
 	rank := max(r.nextRank(), own.rank()+1)
 	if err := r.updateNote(func(n *note) { n.Rank = rank }); err != nil {
-		return err
+		r.log.Warn("cannot write to the data directory, so this server may not notice if an older copy replaces it", "error", err)
+		return
 	}
 	next := marker{Origin: own.Lineage.Origin, Life: own.Lineage.Life, Rank: rank, Skipped: old.Skipped}
 	if own.hasLifeOf(old) {
 		next.Members = old.Members
 	}
 	r.writeMarker(next)
-	return nil
+}
+
+// outrankNewerData raises the marker before older data stores its first entry. The newer data lacks that entry, so from
+// then on both predate the marker, until one of them has caught up.
+func (r *Replica) outrankNewerData() {
+	m := r.currentMarker()
+	if r.currentNote().predates(m) {
+		m.Rank = r.nextRank()
+		r.writeMarker(m)
+	}
 }
 
 // undoneRank returns the rank of the data that this node would undo by serving its data, or 0. The caller holds r.mu.
@@ -153,7 +163,7 @@ func (g *generation) yieldToLaterMember() error {
 	if later == nil {
 		return nil
 	}
-	// The other members stop if they hear of a generation above theirs, so this claims the lowest that they can have.
+	// The marker's rank can exceed the other members' generation. They would stop too if this node reported it as a generation.
 	theirs := g.r.Identity()
 	if life := g.r.currentMarker().Life; life != theirs.Life {
 		theirs.Life = life

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"context"
 	"io/fs"
 	"os"
 	"testing"
@@ -114,13 +115,69 @@ func TestCopyFromBeforeAClusterGrewStopsOnlyItself(t *testing.T) {
 	}, oneSegment, withMarker)
 }
 
-func TestDataWithoutAnIdentityKeepsItsRank(t *testing.T) {
+// dropRank makes the note of a stopped node look like that of a version before 0.6.0.
+func (s *site) dropRank(i int) {
+	file := noteInDir{s.path(i, noteFile)}
+	n, err := readNote(file)
+	n.Rank = 0
+	s.must(err, n.write(file))
+}
+
+func TestRollbackToAVersionWithoutRanksCausesNoGracePeriod(t *testing.T) {
 	onSite(t, 1, func(s *site) {
-		before := s.nodes[0].currentMarker().Rank
-		s.halt(0)
-		s.boot(0)
-		if got := s.leader(s.t).currentMarker().Rank; got != before {
-			s.t.Errorf("the rank rose from %d to %d", before, got)
+		withMarker(&s.options[0])
+		for range 3 {
+			s.halt(0)
+			s.dropRank(0)
+			s.boot(0)
+			s.hold(1)
 		}
-	}, oneSegment, withMarker, func(o *Options) { o.Level = lock.IdentityLevel - 1 })
+	}, oneSegment, func(o *Options) { o.Level = lock.CorrectionLevel - 1 })
+}
+
+func TestCopyWithoutARankIsOutdatedToo(t *testing.T) {
+	onSite(t, 1, func(s *site) {
+		s.halt(0)
+		s.dropRank(0)
+		copied := s.copyData(0)
+		withMarker(&s.options[0])
+		s.boot(0)
+		s.hold(1)
+		s.halt(0)
+		s.options[0].DataDir = copied
+		s.boot(0)
+		s.wantRolledBack()
+	}, oneSegment)
+}
+
+func TestServerWithAMarkerStartsOnAFullDisk(t *testing.T) {
+	onSite(t, 1, func(s *site) {
+		s.halt(0)
+		s.options[0].Notes = &failingNotes{Notes: noteInDir{s.path(0, noteFile)}, fails: true}
+		s.boot(0)
+		s.hold(1)
+	}, oneSegment, withMarker)
+}
+
+func TestVolumeIsOutdatedOnceAnOlderCopyHasAcknowledgedAGrant(t *testing.T) {
+	onSite(t, 3, func(s *site) {
+		_, one, other := s.roles()
+		copied := s.copyData(one)
+		s.halt(one)
+		original := s.options[one]
+
+		s.options[one].DataDir = copied
+		s.options[one].Ask = func(context.Context, Member) (Status, error) { return Status{}, errStopped } // so it never learns that it has caught up
+		s.boot(one)
+		time.Sleep(3 * time.Second)
+		s.halt(other)
+		s.hold(1)
+		s.halt(s.all()...)
+
+		s.options[one] = original
+		s.boot(one)
+		if s.nodes[one].tail() == TailIntact {
+			s.t.Error("the node votes, although it lacks a grant that it has acknowledged")
+		}
+	}, oneSegment, withMarker)
 }

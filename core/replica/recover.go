@@ -313,10 +313,10 @@ func (r *Replica) finishPlan(rec *recovery, entries []*raft.Log, lineage *lock.L
 		return fmt.Errorf("recover: %w", err)
 	}
 	r.log.Warn("recovery: continuing with the nodes of the peers file", "nodes", len(rec.Servers))
-	marker := r.currentMarker()
+	marker, rank := r.currentMarker(), r.nextRank()
 	return r.updateNote(func(n *note) {
 		n.noteUndone(marker)
-		n.outrank(marker)
+		n.outrank(marker, rank)
 		last := recovered{Omitted: rec.omitted, Replaces: n.lastRecovery().Replaces}
 		if n.Successor != nil {
 			last.Replaces = n.Successor.Identity.Life

@@ -36,7 +36,7 @@ type mistake string
 const (
 	noSign        mistake = "It starts on an empty directory, and finds"
 	copyOfLastRun mistake = "A node crashes, and you roll its data back to a copy that was made since its last start."
-	noMarker      mistake = "Older data comes back, and `has-served` is missing, or was emptied or rolled back"
+	noMarker      mistake = "Older data comes back, and `has-served` is missing or damaged, or was emptied or rolled back"
 )
 
 func TestEverySequenceOfAdminStepsOnASingleServer(t *testing.T) {
@@ -140,20 +140,22 @@ func (s *search) try(t *testing.T, dir string, w *world, run plannedRun) (goesOn
 		return false
 	}
 	admitted := w.admittedMistake()
+	mayLowerTokens := w.mayLowerTokens(admitted)
 	got := w.run(t, dir, run)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.counts["sequences"]++
 	isHarm := got == twoHolders || got == lowerToken
-	isStuck := got == noGrant && !run.isBrief && w.mustGrant()
+	isAdmitted := admitted != "" && (got == twoHolders || mayLowerTokens)
+	isStuck := (got == noGrant && !run.isBrief || got == refused && len(w.changes) == 1) && w.mustGrant()
 	switch {
-	case isHarm && w.excuses(admitted, got):
+	case isHarm && isAdmitted:
 		s.harmful[admitted] = s.harmful[admitted] || got == twoHolders
 		s.counts[string(got)+", as admitted"]++
 	case isHarm, isStuck:
 		t.Errorf("%s: SEQUENCE=%q", got, w.steps)
-	case w.hasPaused && w.changed == "":
+	case w.hasPaused && w.changedOnlyAMinority():
 		t.Errorf("a needless grace period: SEQUENCE=%q", w.steps)
 	default:
 		s.counts[string(got)]++
@@ -179,13 +181,22 @@ func (w *world) admittedMistake() mistake {
 	return ""
 }
 
-// excuses reports whether Guarantees admits a harm. Tokens keep rising after a mistake, unless some were skipped, or only some
-// nodes were rolled back.
-func (w *world) excuses(m mistake, harm outcome) bool {
-	hasSkipped := w.highest > uint64(w.now.UnixMicro())
+// mayLowerTokens reports whether Guarantees admits lower tokens after a mistake: if a jump was lost, or only some nodes
+// were rolled back.
+func (w *world) mayLowerTokens(m mistake) bool {
+	knowsJumps := slices.ContainsFunc(w.hosts, func(h host) bool { return !h.isRetired && decodeMarker(h.marker).Skipped >= w.skipped })
 	isPartial := m != noSign && slices.ContainsFunc(w.hosts, func(h host) bool { return h.mistake == "" })
-	return m != "" && (harm == twoHolders || hasSkipped || isPartial)
+	return !knowsJumps || isPartial
 }
 
-// mustGrant reports whether the steps have changed only a single server or a minority. In other cases, a cluster may wait for an admin.
-func (w *world) mustGrant() bool { return strings.Trim(w.changed, "a") == "" }
+// changedOnlyAMinority reports whether the steps have left most hosts alone. A recovery concerns all hosts.
+func (w *world) changedOnlyAMinority() bool {
+	return !slices.ContainsFunc(w.changes, func(c change) bool { return 2*len(c.ids) > len(w.hosts) || c.step == recoverStep })
+}
+
+// mustGrant is false if a cluster may wait for an admin, because most of its nodes have lost their logs or differ.
+func (w *world) mustGrant() bool {
+	areAlike := !slices.ContainsFunc(w.changes, func(c change) bool { return len(c.ids) < len(w.hosts) })
+	onlyRecovered := !slices.ContainsFunc(w.changes, func(c change) bool { return c.step != recoverStep })
+	return len(w.hosts) == 1 || w.changedOnlyAMinority() || areAlike && !w.hasLostLog || onlyRecovered
+}

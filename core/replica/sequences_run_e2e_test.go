@@ -5,6 +5,7 @@ package replica
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
@@ -190,7 +191,7 @@ func (l *liveWorld) stop(ids ...string) {
 		}
 		delete(l.running, h)
 		l.guards.Delete(h.id)
-		h.hasCrashed = !l.plan.isClean || n.fatal.Load() != nil
+		h.hasCrashed = !l.plan.isClean
 		h.disks = l.readDisks(h)
 		h.wasReinstalled = h.wasReinstalled && len(h.marker) == 0
 		wg.Go(func() {
@@ -206,9 +207,11 @@ func (l *liveWorld) stop(ids ...string) {
 // handleExits leaves a node down that has exited. It salvages a single server, as its message advises.
 func (l *liveWorld) handleExits() {
 	for h, n := range l.running {
-		if n.fatal.Load() == nil {
+		reason := n.fatal.Load()
+		if reason == nil {
 			continue
 		}
+		l.hasLostLog = l.hasLostLog || errors.Is(*reason, ErrDamaged) || errors.Is(*reason, ErrEmptied)
 		l.stop(h.id)
 		if n.opts.Single {
 			_, err := Salvage(l.options(h), false)
@@ -238,7 +241,6 @@ func (l *liveWorld) planRecovery() bool {
 		h := &l.hosts[i]
 		h.isRetired, h.recovers = !h.recovers, false
 		if h.isRetired {
-			l.changed += h.id
 			continue
 		}
 		if _, err := Recover(l.options(h), file, false); err != nil {
@@ -305,6 +307,9 @@ func (l *liveWorld) grantNewKeys() outcome {
 		h.liveCopy = l.readDisks(h)
 	}
 	got := l.grantNewKey(leaders[0])
+	if len(l.leaders()) > 1 && l.grantsAHeldKey() {
+		return twoHolders
+	}
 	if got == granted && l.backup == nil {
 		var backup bytes.Buffer
 		noError(l.t, leaders[0].SaveSnapshot(l.t.Context(), &backup))
@@ -338,6 +343,7 @@ func (l *liveWorld) grantNewKey(leader *meshNode) outcome {
 		return lowerToken
 	}
 	l.highest = got.Token
+	leader.Read(func(m *lock.Machine) { l.skipped = m.Skipped() })
 	l.holders = append(l.holders, leaseHolder{key, got.Token, sent.Add(shortLease)})
 	return granted
 }

@@ -39,16 +39,22 @@ type host struct {
 	mistake        mistake
 }
 
+// change is the name of a step, and the IDs of the hosts to which it was applied.
+type change struct{ step, ids string }
+
 // world is everything that outlasts a run.
 type world struct {
 	steps   string
-	changed string // the IDs of the hosts that the steps have changed, with repetitions
+	changes []change // the steps, except for restarts
 	now     time.Time
 	hosts   []host
 	backup  []byte
 
+	hasLostLog bool // a node has exited because its log was damaged or gone
+
 	// What clients have seen.
-	highest   uint64
+	highest   uint64 // token
+	skipped   uint64 // the jumps in it
 	holders   []leaseHolder
 	hasPaused bool
 }
@@ -68,6 +74,8 @@ type adminStep struct {
 	hosts  int // the size of the installations to which it applies; 0 for all
 	change func(*host)
 }
+
+const recoverStep = "recover"
 
 var rescueServer = markerfile.Server{Config: "/etc/rescue.toml", DataDir: "/srv/rescue", Listen: productionServer.Listen}
 
@@ -106,7 +114,7 @@ var adminSteps = []adminStep{
 		h.data = h.data.without(func(name string) bool { return strings.HasPrefix(name, "log/") })
 	}},
 	{name: "tear the log", change: (*host).tearLog},
-	{name: "recover", hosts: 3, change: func(h *host) { h.recovers = true }},
+	{name: recoverStep, hosts: 3, change: func(h *host) { h.recovers = true }},
 	{name: "switch the configuration", hosts: 1, change: (*host).switchConfiguration},
 	{name: "drill and switch the configuration", hosts: 1, change: func(h *host) {
 		drill := drillServer
@@ -124,7 +132,7 @@ func (w world) after(step adminStep, ids string) (next world, isPossible bool) {
 	if step.change == nil {
 		return next, len(ids) == len(w.hosts)
 	}
-	next.changed += ids
+	next.changes = append(slices.Clone(w.changes), change{step.name, ids})
 	for i, h := range w.hosts {
 		if !strings.Contains(ids, h.id) {
 			continue

@@ -246,14 +246,14 @@ func (g *generation) mendTail(term uint64) error {
 	}
 	g.r.log.Info("this node has caught up and votes again")
 	defer g.leadership.poke() // for updateMarker
-	marker := g.r.currentMarker()
+	marker, rank := g.r.currentMarker(), g.r.nextRank()
 	if n := g.r.currentNote(); n.predates(marker) && !n.Undone.Recent() {
-		g.r.log.Warn("the other voters serve data that is older than this node's marker file: " +
-			"either that file was stale, or a mount has come back and has undone a restore")
+		g.r.log.Warn("this node has caught up with the other voters, although its marker file knew of newer data: " +
+			"either that file was stale, or this node's data was replaced by older data")
 	}
 	return g.r.updateNote(func(n *note) {
 		n.mend()
-		n.outrank(marker)
+		n.outrank(marker, rank)
 	})
 }
 
