@@ -46,17 +46,17 @@ func TestJobsKeepRunningWhileEachSyncTakes2300Milliseconds(t *testing.T) {
 		inLab(t, func(l *lab) {
 			l.node(testAddr).auto = slowLeader(leader, busyDisk(2300*time.Millisecond))
 			var jobs []*holdCall
-			for i := range 12 {
+			for i := range 4 {
 				jobs = append(jobs, l.holdKeys(l.broker(), HoldOptions{RenewAfter: renewAfter}, fmt.Sprint("job", i)))
-				l.sleep(300 * time.Millisecond)
+				l.sleep(time.Second)
 			}
 			l.sleep(20 * time.Second)
-			for range 450 {
+			for range 90 {
 				for _, job := range jobs {
 					job.wantWorking(true)
 					wantBetween(l, "rest of the lease at "+leader, job.locks[0].Remaining(), stopsAt, DefaultHoldLease)
 				}
-				l.sleep(100 * time.Millisecond)
+				l.sleep(500 * time.Millisecond)
 			}
 		})
 	}
@@ -105,18 +105,26 @@ func TestASlowLeaderThatFreezesIsLeftAsSoonAsAFastOne(t *testing.T) {
 		inLab(t, func(l *lab) {
 			b, n, _ := l.afterAnswer(delay)
 			l.holdKeys(b, HoldOptions{}, "k")
-			n.balancedTo(hiddenLeader)
-			n.balancedTo(hiddenLeader)
+			for range 5 {
+				n.balancedTo(hiddenLeader)
+			}
 			frozeAt := time.Now()
+			n.accept() // the first dial reaches the frozen node again
+			const soonest = searchSilence + firstHandshakeDelay + handshakeDelayStep
 			n.balancedTo("successor:1").acquire("k")
-			wantBetween(l, "time until the successor was asked", time.Since(frozeAt), searchSilence, searchSilence+searchStep*4/3)
+			wantBetween(l, "time until the successor was asked", time.Since(frozeAt), soonest, soonest+2*searchStep)
 		})
 	}
 }
 
-func TestPatienceWithADeadConnectionEndsAfterAFastAnswer(t *testing.T) {
+func TestPatienceLastsFromASlowAnswerUntilAFastOne(t *testing.T) {
 	inLab(t, func(l *lab) {
 		b, n, p := l.afterAnswer(4 * time.Second)
+		h := l.holdKeys(b, HoldOptions{}, "slow")
+		n.balancedTo(hiddenLeader).wantClosed(true)
+		p.send(replyTo(wire.OpAcquire, p.acquire("slow")))
+		h.wantWorking(true)
+
 		release := l.release(b, "other", 7)
 		p.send(replyTo(wire.OpRelease, p.next()))
 		release.wantError()

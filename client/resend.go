@@ -1,6 +1,10 @@
 package client
 
-import "time"
+import (
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/wire"
+)
 
 // A renewal can have attempts on several sessions, and the first answer ends its call. The call itself stands for only
 // one attempt. Each other one is a call with the purpose forLateAnswer, which keeps that attempt's sending time and its
@@ -50,8 +54,14 @@ func (b *Broker) returnToAttempt(attempt *call) *call {
 
 // awaitsOnlyLateAnswers reports whether s was replaced, and no call depends on it.
 func (s *session) awaitsOnlyLateAnswers() bool {
-	if s.state != sessionRetiring || s.sentAcquires.n > 0 {
+	if s.state != sessionRetiring {
 		return false
+	}
+	for c := s.sentAcquires.head; c != nil; c = c.next {
+		mustReleaseGrant := c.op == wire.OpAcquire && !c.claimed // Hold resends or cancels a claim
+		if c.isAwaited() || mustReleaseGrant {
+			return false
+		}
 	}
 	for c := s.sentReleases.head; c != nil; c = c.next {
 		if c.purpose != forLateAnswer {

@@ -20,16 +20,16 @@ type resentLock struct {
 	first, second wire.Request
 }
 
-// resendAfter lets b:1 take over after d. The nodes have the identities from and to.
-func (l *lab) resendAfter(d time.Duration, from, to follow.Identity) resentLock {
+// resendAfter lets b:1 take over after d. Both nodes have the identity id.
+func (l *lab) resendAfter(d time.Duration, id follow.Identity) resentLock {
 	b, first, second := l.list()
-	r := resentLock{l: l, old: first.join(from, "a:1"), next: second.join(from, "a:1")}
+	r := resentLock{l: l, old: first.join(id, "a:1"), next: second.join(id, "a:1")}
 	r.Ticket = l.acquireTicket(b, r.old, "k", 10*time.Second, 7)
 	r.call = l.renew(r.Ticket, time.Minute)
 	r.first = r.old.renewal("k", 7)
 	l.sleep(d)
 	r.next.send(leaderIs("b:1"))
-	r.next.announce(to, true)
+	r.next.announce(id, true)
 	r.next.send(leaderIs("b:1"))
 	r.second = r.next.renewal("k", 7)
 	return r
@@ -53,7 +53,7 @@ func (l *lab) wantLeft(t *Ticket, want time.Duration) {
 
 func TestEachAnswerToAResentRenewalCountsFromItsOwnAttempt(t *testing.T) {
 	inLab(t, func(l *lab) {
-		r := l.resendAfter(2*time.Second, production, production)
+		r := l.resendAfter(2*time.Second, production)
 		r.old.send(replyTo(wire.OpRenew, r.first))
 		l.wantLeft(r.Ticket, 58*time.Second)
 		r.call.wantError()
@@ -71,7 +71,7 @@ func TestEachAnswerToAResentRenewalCountsFromItsOwnAttempt(t *testing.T) {
 
 func TestAnOvertakenAnswerConfirmsNoLaterRenewal(t *testing.T) {
 	inLab(t, func(l *lab) {
-		r := l.resendAfter(2*time.Second, production, production)
+		r := l.resendAfter(2*time.Second, production)
 		r.next.send(replyTo(wire.OpRenew, r.second))
 		r.call.wantError()
 		longer := l.renew(r.Ticket, 200*time.Second)
@@ -120,7 +120,7 @@ func TestNoAnswerToAResentRenewalRevivesALock(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inLab(t, func(l *lab) {
-				r := l.resendAfter(9500*time.Millisecond, production, production)
+				r := l.resendAfter(9500*time.Millisecond, production)
 				end(r)
 				synctest.Wait()
 				r.old.send(replyTo(wire.OpRenew, r.first))
@@ -135,7 +135,8 @@ func TestALateAnswerOfAnEarlierIdentityChangesNothing(t *testing.T) {
 	for _, from := range []follow.Identity{production, {}} {
 		for _, op := range []wire.Op{wire.OpRenew, wire.OpNotCurrent} {
 			inLab(t, func(l *lab) {
-				r := l.resendAfter(2*time.Second, from, restored)
+				r := l.resendAfter(2*time.Second, from)
+				r.next.announce(restored, true)
 				before := r.Remaining()
 				r.old.send(replyTo(op, r.first))
 				l.wantLeft(r.Ticket, before)
@@ -178,4 +179,37 @@ func TestSessionsThatWaitForLateAnswersAreLimitedAndBlockNoDial(t *testing.T) {
 			l.Errorf("got %d sessions, want %d", got, maxLateSessions)
 		}
 	})
+}
+
+func TestALateAnswerEndsARenewalThatWaitsForAConnection(t *testing.T) {
+	inLab(t, func(l *lab) {
+		r := l.resendAfter(2*time.Second, production)
+		r.next.c.Close()
+		r.call.wantPending()
+		r.old.send(replyTo(wire.OpRenew, r.first))
+		r.call.wantError()
+		l.wantLeft(r.Ticket, 58*time.Second)
+		l.nodes["b:1"].join(production, "b:1").wantNoRequests()
+		l.sleep(time.Minute) // past the deadline of anything that was left behind
+	})
+}
+
+func TestTheLimitOnLateSessionsEndsNoOtherCall(t *testing.T) {
+	for _, begin := range []func(*lab, *Broker) *attempt{
+		func(l *lab, b *Broker) *attempt { return l.acquire(b, "other", 0) },
+		func(l *lab, b *Broker) *attempt { return l.release(b, "other", 8) },
+	} {
+		inLab(t, func(l *lab) {
+			b, n, p := l.open()
+			l.holdKeys(b, HoldOptions{Lease: 20 * time.Second, RenewAfter: time.Second}, "k")
+			p.send(grant(p.acquire("k"), 7))
+			for range maxLateSessions {
+				p = n.session(singleReady)
+				p.renewal("k", 7)
+			}
+			begin(l, b)
+			n.session(singleReady).renewal("k", 7)
+			p.wantClosed(false)
+		})
+	}
 }
