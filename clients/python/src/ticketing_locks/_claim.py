@@ -232,10 +232,12 @@ class Claim(Driver):
         return min(self._caller.limit.seconds or TRY_TIMEOUT, max(self._options.period, TRY_TIMEOUT))
 
     def _attempt_limit(self) -> float:
-        """Return how late an answer may be, so that the caller has time left for another node."""
+        """Return how late an answer may be. The first silent attempt leaves the caller time for another node."""
         if self._caller.gives_up_at == math.inf:
             return ANSWER_TIMEOUT
-        return min(ANSWER_TIMEOUT, max((self._caller.gives_up_at - now()) / 2, MIN_TIMEOUT))
+        left = self._caller.gives_up_at - now()
+        share = left if self._acquiring.new_silences else left / 2
+        return min(ANSWER_TIMEOUT, max(share, MIN_TIMEOUT))
 
     def _acquire_in_turn(self) -> Grant:
         try:

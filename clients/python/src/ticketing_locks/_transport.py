@@ -21,6 +21,7 @@ from ._config import Config, FromClientFile
 from ._errors import Error, Rejected, Unavailable
 from ._http import Connection, Head, NotHTTP, Response, header_lines, wait_readable
 from ._identity import NO_IDENTITY, Identity, Route, Sighting, parse_sighting
+from ._lateness import Lateness
 from ._lease import Lease
 from ._newcomers import Vetting
 from ._nodes import Node, Nodes, Reuse
@@ -35,11 +36,12 @@ from ._values import now
 FIRST_TIMEOUT = 0.5  # an answer that is this late gets a second attempt
 ANSWER_TIMEOUT = 10  # a working server answers within this time after the poll
 TAKE_BACK_TIMEOUT = 1  # for cancelling a claim at a server that this client doesn't follow
-MAX_LATENCY = 1  # the most that one slow answer counts for in later timeouts
+MAX_LATENCY = 1  # the most that one slow answer counts for in Transport.latency
 JUST_RELOADED = 0.002  # files that were read this recently count as unchanged
 AVOID_FAILED = 60  # for how long other nodes are preferred
 
 MAX_PENDING = 4  # unanswered attempts of one request
+MAX_DOUBLINGS = 10  # of a timeout
 MAX_HEADER_SETS = 4  # that a client keeps encoded
 MIN_ROUND = 3  # attempts that count as trying every node; one address can be a load balancer
 
@@ -95,6 +97,7 @@ class Transport:
     def __init__(self, config: Config) -> None:
         self.config = config
         self.latency = 0.0  # of the last answer that didn't wait for a lock
+        self.lateness = Lateness()
         self.old_server_until = 0.0  # until then, acquires leave out the fields that a server has rejected
         self.headers = functools.lru_cache(MAX_HEADER_SETS)(_common_headers)
         self.reloaded_at = -math.inf  # by a post
@@ -189,6 +192,8 @@ class Request:
         self._token = ""
         self._keeps_alive = False  # the last attempt
         self.silences = 0
+        self.new_silences = 0  # since the last prompt answer
+        self._hold = 0.0  # how long the server may keep the latest attempt
         self.began = 0.0  # the latest attempt
         self._timed_out = False
         self._latest: list[Answer] = []  # the last failures, one for each address
@@ -221,7 +226,7 @@ class Request:
             return
         self._url, self._token = node.url, self._config.source.credentials(node.url).token
         self._keeps_alive = node.outage.is_long()
-        self.began, self.posted = clock, INTERRUPTED
+        self.began, self._hold, self.posted = clock, hold, INTERRUPTED
         self.posted = self._write(node, connection, route, body, clock, hold + self._timeout(limit))
 
     def peek(self) -> Answer | None:
@@ -244,16 +249,20 @@ class Request:
         self._timed_out = False
         attempt, self.posted = self.posted, None
         if not attempt:
-            self.began = now()
+            self.began, self._hold = now(), hold
             attempt = self._attempt(body, hold, self._timeout(limit), limit)
         answer = attempt if isinstance(attempt, Answer) else self._await(attempt)
         self.silences += self._timed_out
+        self.new_silences += self._timed_out
 
         if answer.code in TEMPORARY:
             self.failures += 1
             self._latest = [*self._latest, answer][-len(self._config.urls) :]
         else:
             self.failures, self._latest = 0, []
+            is_prompt = now() - self.began < self._hold + FIRST_TIMEOUT
+            if is_prompt and self._op != "holders":  # a change ends an observer's poll early, even on a slow network
+                self.new_silences = 0
         if answer.code not in TEMPORARY or self._op == "acquire":
             self._close_pending(keep=0)
         if answer.code == "ok" and self._op == "renew" and self._config.client_file:
@@ -279,10 +288,13 @@ class Request:
         )
 
     def _timeout(self, limit: float) -> float:
+        """Return how late an answer may be. An acquire closes a silent attempt, so its retries need more time."""
         usual = max(FIRST_TIMEOUT, 3 * self._transport.latency)
-        if self.silences:
-            usual *= 1 << min(self.silences // MIN_ROUND, 10)
-        return min(usual, limit)
+        is_patient = self._op == "acquire" and self.new_silences > 0
+        if not is_patient:
+            return min(_doubled(usual, self.new_silences // MIN_ROUND), limit)
+        expected = 2 * self._transport.lateness.recent(self.began)
+        return min(max(usual, expected, _doubled(FIRST_TIMEOUT, self.new_silences)), limit)
 
     def _attempt(self, body: dict[str, Any], hold: float, timeout: float, limit: float) -> _Attempt | Answer:
         """Return the attempt that was sent, or the answer if none could be."""
@@ -388,6 +400,8 @@ class Request:
             attempt.connection.close()
         if answer.code == "ok" and self._op in ("renew", "release"):
             self._transport.latency = min(clock - attempt.sent, MAX_LATENCY)
+        if answer.code not in NODE_FAILURES:
+            self._transport.lateness.note(clock - attempt.sent - self._hold, clock)
         return self._judge(node, answer)
 
     def _check_identity(self, attempt: _Attempt, head: Head, sighting: Sighting, answer: Answer) -> Answer:
@@ -432,6 +446,10 @@ class Request:
     def _close_pending(self, keep: int) -> None:
         while len(self._pending) > keep:
             self._pending.pop().connection.close()  # a slow server answers the oldest attempt first
+
+
+def _doubled(timeout: float, times: int) -> float:
+    return timeout * (1 << min(times, MAX_DOUBLINGS))
 
 
 def _common_headers(token: str, needs_cluster: bool, followed: Identity) -> bytes:
