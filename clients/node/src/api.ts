@@ -1,6 +1,7 @@
 // The HTTP API (docs/reference/http-api.md), as the rest of the library sees it.
 
 import type { Signal } from './abort';
+import type { Lateness } from './lateness';
 import { now } from './time';
 
 export type Operation = 'acquire' | 'renew' | 'release' | 'cancel' | 'holders';
@@ -42,6 +43,8 @@ export interface Answer {
   /** A time before the request was sent. */
   sent: number;
   cause?: Error;
+  /** The attempt has timed out but is still open, and `onAnswer` will get its result. */
+  isPending?: boolean;
   /** A server that the client doesn't follow has taken the acquire, and got a cancel of its claim. */
   isTakenBack?: boolean;
   /** Two clusters have served only briefly. A call that can't wait any longer fails with "not_cluster". */
@@ -83,6 +86,7 @@ export interface Attempt {
 export interface Servers {
   readonly urls: string[];
   readonly isFake?: boolean;
+  readonly lateness?: Lateness;
   /** Makes one attempt. It never rejects. */
   send(attempt: Attempt): Promise<Answer>;
 }

@@ -5,6 +5,7 @@ import type { Answer, Attempt, Fields, Headers, Operation, Servers } from './api
 import { NODE_FAILURES, failure, isExclusive } from './api';
 import type { Endpoint, Reply } from './endpoint';
 import { Choice, type Identity, NONE, type Route, type Sighting, originOf } from './identity';
+import { Lateness } from './lateness';
 import { CLUSTER_REQUIRED, Roster } from './roster';
 import type { Settings } from './settings';
 import { MINUTE, SECOND, now, within } from './time';
@@ -22,6 +23,7 @@ const DECISIONS = ['ok', 'waiting', 'held', 'done', 'period_over', 'not_current'
 const LOST_DATA = 'the server has lost its data, or was restored or replaced, and no longer knows this grant';
 
 export class Cluster implements Servers {
+  readonly lateness = new Lateness();
   readonly #choice: Choice;
   readonly #roster: Roster;
   readonly #probes = new Map<Endpoint, Promise<Sighting | undefined>>(); // those under way
@@ -66,14 +68,15 @@ export class Cluster implements Servers {
     if (answer) return answer;
     void answered.then(onAnswer);
     const overdue = { ...failure('unknown', `no answer within ${Math.round(timeout)} ms`), isOverdue: true };
-    return this.#note(attempt, endpoint, overdue);
+    return { ...this.#note(attempt, endpoint, overdue), isPending: true };
   }
 
   async #ask(endpoint: Endpoint, route: Route, attempt: Attempt): Promise<Answer> {
     const { operation, fields, signal, poll } = attempt;
     const headers: Headers = Object.assign({}, attempt.headers, this.urls.length > 1 && CLUSTER_REQUIRED);
     if (isExclusive(operation) && this.followed !== NONE) headers['Ticketing-Identity'] = this.followed;
-    const timeout = attempt.onAnswer ? ANSWER_TIMEOUT : attempt.timeout;
+    const openFor = operation === 'renew' ? Infinity : ANSWER_TIMEOUT; // the end of the lock closes a renewal
+    const timeout = attempt.onAnswer ? openFor : attempt.timeout;
     const { token } = this.#roster;
 
     const received = await endpoint.send({ operation, fields, headers, signal, poll, timeout });
@@ -126,7 +129,9 @@ export class Cluster implements Servers {
 
   #probe(endpoint: Endpoint): Promise<Sighting | undefined> {
     const ask = async () => {
+      const began = now();
       const sighting = await endpoint.identify(PROBE_TIMEOUT);
+      if (sighting) this.lateness.noteRoundTrip(now() - began);
       this.#probes.delete(endpoint);
       if (sighting) this.#see(endpoint, sighting);
       else this.#choice.forget(endpoint.url);
@@ -181,11 +186,12 @@ export class Cluster implements Servers {
   }
 
   /** Notes what a reply says about its node, and names the node in the message. */
-  #note({ operation, signal, timeout }: Attempt, endpoint: Endpoint, reply: Reply): Answer {
+  #note({ operation, signal, timeout, poll = 0 }: Attempt, endpoint: Endpoint, reply: Reply): Answer {
     const recently = Math.min(timeout / 2, MAX_SLOW_GAP);
     const isOnlySlow = reply.isOverdue && now() - endpoint.succeeded < recently;
     if (!NODE_FAILURES.includes(reply.code)) {
       endpoint.succeeded = now();
+      this.lateness.note(endpoint.succeeded - reply.sent, poll);
       endpoint.failed = -Infinity;
       endpoint.notLeader = reply.isForwarded ? now() : -Infinity;
     } else if (isOnlySlow) {

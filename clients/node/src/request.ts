@@ -6,6 +6,7 @@ import { SECOND, now, sleep } from './time';
 
 const FIRST_TIMEOUT = SECOND; // an answer that is this late gets another attempt
 const MAX_TIMEOUT = 10 * SECOND;
+const MAX_OPEN = 8; // unanswered attempts of one request
 const MIN_ROUND = 3; // attempts that count as trying every node; one URL can be a load balancer
 const PAUSE_STEP = 50; // the pause grows by this after each round
 const CROWDED_PAUSE = 2 * SECOND; // after the server had no room for a waiter
@@ -21,6 +22,7 @@ export class Request {
   failures = 0;
   readonly #closer = new Aborter();
   readonly #ignoreSignal: () => void;
+  readonly #open = new Set<Aborter>(); // closes each unanswered attempt, the oldest first
   #latest: Answer[] = []; // the last failures, one for each URL
   #timeouts = 0;
   #final?: Answer;
@@ -46,17 +48,23 @@ export class Request {
     if (this.#final) return this.#final;
     const { operation, headers } = this;
     const began = now();
-    const timeout = Math.min(FIRST_TIMEOUT * 2 ** Math.floor(this.#timeouts / MIN_ROUND), limit);
-    const onAnswer = isExclusive(operation) ? undefined : (late: Answer) => this.#offer(late);
+    const timeout = Math.min(this.#timeout(), limit);
+    const signal = this.#openAttempt();
+    const onAnswer = isExclusive(operation) ? undefined : (late: Answer) => this.#offer(late, signal);
     const isRepeat = this.failures > 0;
-    const attempt = { operation, fields, headers, poll, timeout, signal: this.#closer, onAnswer, isRepeat };
+    const attempt = { operation, fields, headers, poll, timeout, signal, onAnswer, isRepeat };
     const answer = await new Promise<Answer>((resolve, reject) => {
       this.#onFinal = resolve;
       this.servers.send(attempt).then(resolve, reject);
     });
 
+    const staysOpen = answer.isPending || answer === this.#final; // the latter belongs to an earlier attempt
+    if (!staysOpen) this.#open.delete(signal);
+
     const hasFailed = isTemporary(answer);
     if (hasFailed && now() - began >= timeout) this.#timeouts++;
+    const isPrompt = !hasFailed && now() - began < poll + FIRST_TIMEOUT;
+    if (isPrompt && operation === 'acquire') this.#timeouts = 0;
     this.failures = hasFailed ? this.failures + 1 : 0;
     this.#latest = hasFailed ? [...this.#latest, answer].slice(-this.servers.urls.length) : [];
     return answer;
@@ -82,9 +90,31 @@ export class Request {
   close(): void {
     this.#ignoreSignal();
     this.#closer.abort();
+    for (const attempt of this.#open) attempt.abort();
   }
 
-  #offer(answer: Answer): void {
+  /** Returns how late an answer may be. An acquire closes a silent attempt, so its retries need more time. */
+  #timeout(): number {
+    if (this.operation !== 'acquire') return FIRST_TIMEOUT * 2 ** Math.floor(this.#timeouts / MIN_ROUND);
+    const { lateness } = this.servers;
+    const expected = this.#timeouts > 0 ? lateness?.recent : lateness?.unavoidable;
+    return Math.max(FIRST_TIMEOUT * 2 ** this.#timeouts, 2 * (expected ?? 0));
+  }
+
+  /** Returns an attempt's signal. At the limit it replaces the newest, since a slow server answers the oldest first. */
+  #openAttempt(): Aborter {
+    for (const surplus of [...this.#open].slice(MAX_OPEN - 1)) {
+      this.#open.delete(surplus);
+      surplus.abort();
+    }
+    const attempt = new Aborter();
+    if (this.#closer.aborted) attempt.abort();
+    this.#open.add(attempt);
+    return attempt;
+  }
+
+  #offer(answer: Answer, attempt: Aborter): void {
+    this.#open.delete(attempt);
     if (isTemporary(answer)) return;
     this.#final ??= answer;
     this.#onFinal?.(answer);

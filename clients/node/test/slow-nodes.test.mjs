@@ -1,0 +1,121 @@
+// A client gets through to a slow node, and still leaves a frozen one. The connections and the time are fake.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { LockLostError, Locks } from 'ticketing-locks';
+import { Pool } from '../dist/pool.js';
+
+const FROZEN = 1e9;
+const STEP = 50;
+const FIRST_POLL = 250;
+
+const sleep = (time) => new Promise((resolve) => setTimeout(resolve, time));
+
+function assertAbout(time, expected) {
+  assert.ok(Math.abs(time - expected) <= 4 * STEP, `got ${time} ms, want ${expected} ms`);
+}
+
+class Network {
+  clock = 0;
+  /** Each attempt of an operation gets the next delay, and the last delay repeats. */
+  delays = { acquire: [0], renew: [0], release: [0], cancel: [0] };
+  sent = { acquire: [], renew: [], release: [], cancel: [] };
+  open = new Set();
+  mostOpen = 0;
+  locks = new Locks({ urls: 'http://locks.invalid', logger: { warn() {} } });
+
+  constructor(t) {
+    this.timers = t.mock.timers;
+    this.timers.enable({ apis: ['setTimeout'] });
+    t.mock.method(performance, 'now', () => this.clock);
+    t.mock.method(Date, 'now', () => this.clock);
+    t.mock.method(Pool.prototype, 'takeIdle', () => this.#connect());
+  }
+
+  #connect() {
+    let onResult;
+    const close = (result) => {
+      const wasOpen = this.open.delete(onResult);
+      if (wasOpen) onResult(result);
+    };
+    const send = (request, callback) => {
+      const [, operation] = /v1\/(\w+)/.exec(request);
+      const { lease } = JSON.parse(request.split('\r\n\r\n')[1]);
+      const text = JSON.stringify({ token: '1', valid_ms: parseInt(lease), released: true });
+      onResult = callback;
+      this.open.add(onResult);
+      this.mostOpen = Math.max(this.mostOpen, this.open.size);
+      this.sent[operation].push(this.clock);
+      const delays = this.delays[operation];
+      setTimeout(() => close({ status: 200, headers: new Map(), text }), delays[0]);
+      if (delays.length > 1) delays.shift();
+    };
+    return { send, close };
+  }
+
+  /** Lets time pass until a promise has settled. */
+  async run(promise) {
+    let isSettled = false;
+    void Promise.allSettled([promise]).then(() => (isSettled = true));
+    for (await nextTurn(); !isSettled; await nextTurn()) {
+      assert.ok(this.clock < 300_000, 'the call never ends');
+      this.clock += STEP;
+      this.timers.tick(STEP);
+    }
+    return promise;
+  }
+
+  timeToAcquire(delays, options = {}) {
+    const began = this.clock;
+    this.delays.acquire = delays;
+    return this.run(this.locks.hold('k', options, () => this.clock - began));
+  }
+}
+
+test('acquires adapt to a slow node, and have one attempt open', async (t) => {
+  const network = new Network(t);
+  assertAbout(await network.timeToAcquire([3000], { wait: 5000 }), 2 * FIRST_POLL + 1000 + 2000 + 3000);
+  assertAbout(await network.timeToAcquire([5000]), FIRST_POLL + 1000 + 5000);
+  assert.equal(network.mostOpen, 1);
+});
+
+test('an acquire leaves a frozen node after a second although its disk was slow, and forgets that later', async (t) => {
+  const network = new Network(t);
+  await network.timeToAcquire([4000]);
+  assertAbout(await network.timeToAcquire([FROZEN, 0]), FIRST_POLL + 1000);
+  await network.run(sleep(10_000));
+  assertAbout(await network.timeToAcquire([FROZEN, FROZEN, 0]), 2 * FIRST_POLL + 1000 + 2000);
+});
+
+test('on a slow network, the second lock takes one round trip', async (t) => {
+  const network = new Network(t);
+  network.delays.release = [1500];
+  await network.timeToAcquire([1500]);
+  assertAbout(await network.timeToAcquire([1500]), 1500);
+});
+
+test('a renewal leaves a frozen node after a second although acquires have adapted', async (t) => {
+  const network = new Network(t);
+  network.delays.acquire = [4000];
+  network.delays.renew = [FROZEN, 0];
+  await network.run(network.locks.hold('k', () => sleep(5000)));
+  const [first, second] = network.sent.renew;
+  assertAbout(second - first, 1000);
+});
+
+for (const answered of [0, 1]) {
+  test(`the late answer to renewal attempt ${answered + 1} counts from its own sending`, async (t) => {
+    const network = new Network(t);
+    network.delays.renew = [FROZEN, FROZEN, FROZEN].with(answered, 18_000);
+    let lostAt;
+    const work = async ({ signal }) => {
+      await new Promise((resolve) => signal.addEventListener('abort', resolve));
+      lostAt = network.clock;
+      await sleep(1000);
+    };
+    await assert.rejects(network.run(network.locks.hold('k', { lease: 30_000 }, work)), LockLostError);
+    assertAbout(lostAt - network.sent.renew[answered], 30_000 * 0.95);
+    assert.deepEqual([network.mostOpen, network.open.size], [8, 0]);
+  });
+}
