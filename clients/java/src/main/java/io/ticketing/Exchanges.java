@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -14,20 +15,37 @@ import java.util.concurrent.TimeoutException;
 
 /**
  * Copies of one request that are under way at the same time. A copy that timed out stays open until the close, and its
- * late success counts for the next one. So a short timeout finds a way around a frozen node, and spares a slow one.
+ * late decision counts for the next one. So a short timeout finds a way around a frozen node, and spares a slow one.
  *
  * <p>The first copy runs in the caller's thread, where an interrupt closes it. Later ones have a thread each.
  */
 final class Exchanges implements AutoCloseable {
-    private static final int MAX_OPEN = 4;
+    /** The limit of unanswered copies. */
+    static final int MAX_OPEN = 4;
 
+    /** The codes that decide the request, whichever copy gets them. */
+    private final Set<String> decisive;
     private final Deque<Future<?>> open = new ArrayDeque<>();
-    private final CompletableFuture<Answer> success = new CompletableFuture<>();
+    private final CompletableFuture<Answer> decision = new CompletableFuture<>();
     /** The result of the latest copy. */
     private volatile CompletableFuture<Answer> latest = new CompletableFuture<>();
     private boolean hasBegun;
     /** The first copy from its timeout until {@link #resume}, or null. */
     private Exchange suspended;
+
+    /** Only a success decides, because one copy of a release can make another one fail. */
+    Exchanges() {
+        this(Set.of(Answer.OK));
+    }
+
+    private Exchanges(Set<String> decisive) {
+        this.decisive = decisive;
+    }
+
+    /** Returns the copies of a renewal, any of which can also show that the lock has ended. */
+    static Exchanges ofRenewal() {
+        return new Exchanges(Set.of(Answer.OK, "not_current"));
+    }
 
     /** Returns the answer to a request without further copies, or silence. */
     static Answer once(Exchange exchange, Duration timeout) throws InterruptedException {
@@ -36,7 +54,7 @@ final class Exchanges implements AutoCloseable {
         }
     }
 
-    /** Starts a copy. Returns its answer, the success of an earlier copy, or silence. */
+    /** Starts a copy. Returns its answer, the decision of an earlier copy, or silence. */
     Answer add(Exchange exchange, Duration timeout) throws InterruptedException {
         if (!hasBegun) {
             hasBegun = true;
@@ -45,8 +63,8 @@ final class Exchanges implements AutoCloseable {
 
         CompletableFuture<Answer> result = new CompletableFuture<>();
         latest = result;
-        if (success.isDone()) {
-            return success.join();
+        if (decision.isDone()) {
+            return decision.join();
         }
         start(exchange, result);
         try {
@@ -58,9 +76,9 @@ final class Exchanges implements AutoCloseable {
         }
     }
 
-    /** Returns the success of a copy, if one has had it. */
-    Optional<Answer> success() {
-        return Optional.ofNullable(success.getNow(null));
+    /** Returns the answer that has decided the request, if a copy has had one. */
+    Optional<Answer> decision() {
+        return Optional.ofNullable(decision.getNow(null));
     }
 
     /** Lets the first copy go on in the background, if it has timed out. */
@@ -84,8 +102,9 @@ final class Exchanges implements AutoCloseable {
     }
 
     private void start(Exchange exchange, CompletableFuture<Answer> result) {
+        open.removeIf(Future::isDone);
         if (open.size() == MAX_OPEN) {
-            open.remove().cancel(true);
+            open.removeLast().cancel(true); // a slow server answers the oldest copy first
         }
         FutureTask<Answer> copy = new FutureTask<>(() -> run(exchange, result));
         open.add(copy);
@@ -98,8 +117,8 @@ final class Exchanges implements AutoCloseable {
 
     private Answer run(Exchange exchange, CompletableFuture<Answer> result) throws InterruptedException {
         Answer answer = await(exchange, Deadline.after(Deadline.FOREVER)).orElseThrow();
-        if (answer.is(Answer.OK)) {
-            success.complete(answer);
+        if (decisive.contains(answer.code())) {
+            decision.complete(answer);
             latest.complete(answer);
         }
         result.complete(answer);

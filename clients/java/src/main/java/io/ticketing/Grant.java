@@ -64,7 +64,9 @@ final class Grant {
     void count(Answer latest) {
         if (latest.is(Answer.OK)) {
             leaseEnd = latest.leaseEnd();
-            nextRenewal = Deadline.after(usable().dividedBy(3));
+            // Two thirds of the lease are left for the next renewal, also if this answer took long.
+            Duration whole = Deadline.min(usable().plus(latest.sent().elapsed()), terms.lease());
+            nextRenewal = Deadline.after(usable().minus(whole.multipliedBy(2).dividedBy(3)));
             failedRenewal = null;
             isStale = false;
         } else if (failedRenewal == null || !latest.is(Answer.UNKNOWN)) { // a rejection says more than a later timeout

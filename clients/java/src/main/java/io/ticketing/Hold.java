@@ -281,7 +281,7 @@ final class Hold {
     private void keep(Grant grant) {
         try {
             while (awaitRenewal(grant)) {
-                try (Exchanges copies = new Exchanges()) {
+                try (Exchanges copies = Exchanges.ofRenewal()) {
                     renew(grant, copies);
                 }
             }

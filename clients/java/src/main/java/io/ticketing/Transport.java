@@ -102,7 +102,7 @@ final class Transport {
     Answer send(Exchanges copies, Route route, String operation, JsonObject body, Diagnosis diagnosis, Duration timeout)
             throws InterruptedException {
         if (route.isRefused()) {
-            return copies.success().orElse(Answer.refusal(route));
+            return copies.decision().orElse(Answer.refusal(route));
         }
         String address = rotation.choose(scout.addresses(), route);
         Endpoint endpoint = scout.endpoint(address);

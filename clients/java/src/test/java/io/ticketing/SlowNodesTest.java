@@ -1,0 +1,120 @@
+package io.ticketing;
+
+import static java.time.Duration.ZERO;
+import static java.time.Duration.ofHours;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A client gets through to a slow node, and still leaves a frozen one. */
+@Timeout(120)
+class SlowNodesTest {
+    private static final String GRANT = "{\"token\": \"1\", \"valid_ms\": 240000}";
+
+    /** A request whose answer the test gives. */
+    private static final class Pending implements Exchange {
+        private final BlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
+        private volatile boolean isClosed;
+
+        @Override
+        public Optional<Answer> await(Deadline end) throws InterruptedException {
+            return Optional.ofNullable(answers.poll(end.left().toNanos(), TimeUnit.NANOSECONDS));
+        }
+
+        @Override
+        public void close() {
+            isClosed = true;
+        }
+    }
+
+    /** Records each timeout, and lets it pass at once. */
+    private record Frozen(List<Duration> timeouts) implements Exchange {
+        @Override
+        public Optional<Answer> await(Deadline end) {
+            timeouts.add(end.left());
+            return Optional.empty();
+        }
+
+        @Override
+        public void close() {
+        }
+    }
+
+    @Test
+    void firstCopyOfARenewalCountsHoweverManyFollow() throws Exception {
+        List<Pending> sent = Stream.generate(Pending::new).limit(2 * Exchanges.MAX_OPEN).toList();
+        try (Exchanges copies = Exchanges.ofRenewal()) {
+            for (Pending copy : sent) {
+                copies.add(copy, ZERO);
+                copies.resume();
+            }
+            Server.await(() -> sent.stream().filter(copy -> !copy.isClosed).count() == Exchanges.MAX_OPEN);
+
+            Answer late = Answer.parse("renew", 200, GRANT, Deadline.now());
+            sent.get(0).answers.add(late);
+            assertThat(copies.add(new Pending(), Server.TIMEOUT)).isSameAs(late);
+        }
+        Server.await(() -> sent.stream().allMatch(copy -> copy.isClosed));
+    }
+
+    @Test
+    void lateRejectionOfARenewalEndsTheLock() throws Exception {
+        FakeServer server = new FakeServer();
+        BlockingQueue<Pending> renewals = new LinkedBlockingQueue<>();
+        Endpoint slow = (operation, json, trace, required) -> {
+            if (!operation.equals("renew")) {
+                return server.exchange(operation, json, trace, required);
+            }
+            Pending renewal = new Pending();
+            renewals.add(renewal);
+            return renewal;
+        };
+        Hold hold = Locks.builder().build(List.of(slow)).request("k").lease(ofSeconds(240)).hold().hold;
+        hold.extend(ofHours(1));
+        Pending first = renewals.take();
+        renewals.take();
+
+        first.answers.add(Answer.parse("renew", 410, "{\"code\": \"not_current\"}", Deadline.now()));
+        assertThat(hold.awaitEnd(Server.TIMEOUT)).isTrue();
+        hold.abandon();
+    }
+
+    @Test
+    void leaseAndNextRenewalCountFromTheSending() {
+        var terms = new Terms(List.of("k"), null, ofSeconds(240), ZERO, Deadline.FOREVER, ZERO, null, false, false);
+        var grant = new Grant(null, terms, null, Answer.parse("acquire", 200, GRANT, Deadline.now()));
+        assertThat(grant.untilRenewal()).isBetween(ofSeconds(60), ofSeconds(80));
+
+        grant.count(Answer.parse("renew", 200, GRANT, Deadline.after(ofSeconds(-90))));
+        assertThat(grant.usable()).isBetween(ofSeconds(120), ofSeconds(150));
+        assertThat(grant.untilRenewal()).isZero();
+    }
+
+    @Test
+    void renewalLeavesAFrozenNodeInTimeAlsoAfterLateAnswers() throws Exception {
+        assertThat(firstTimeoutOfARenewal(ZERO, ofSeconds(9))).isLessThanOrEqualTo(ofSeconds(1));
+        assertThat(firstTimeoutOfARenewal(ofSeconds(5), ofSeconds(9))).isLessThanOrEqualTo(Duration.ofMillis(3250));
+    }
+
+    private static Duration firstTimeoutOfARenewal(Duration lateness, Duration leaseLeft) throws InterruptedException {
+        List<Duration> timeouts = new CopyOnWriteArrayList<>();
+        Endpoint frozen = (operation, json, trace, required) -> new Frozen(timeouts);
+        Transport transport = Locks.builder().build(List.of(frozen)).transport;
+        transport.noteLateness(lateness);
+        try (Exchanges copies = Exchanges.ofRenewal()) {
+            transport.attempts(Attempts.URGENT).hedge(copies, "renew", new JsonObject(), null, leaseLeft);
+        }
+        return timeouts.get(0);
+    }
+}
