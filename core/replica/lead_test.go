@@ -107,6 +107,27 @@ func TestADeposedLeaderReportsThatTheWriteOfItsTermHangs(t *testing.T) {
 	})
 }
 
+// On a slow disk, the leader would step down before it gets the answer.
+func TestACandidateFollowsTheLeaderOfItsTermWithoutAWrite(t *testing.T) {
+	inMesh(t, 3, nil, func(t *testing.T, m *mesh) {
+		leader := m.leader(t)
+		n := m.others(leader)[0]
+		n.disk.blocksTerm.Store(true)
+		addr, fromLeader := n.opts.Self.Raft, m.transports[leader.opts.Self.Raft]
+		fromLeader.Disconnect(raft.ServerAddress(addr))
+		time.Sleep(2 * time.Second)
+		if role := n.Status().Role; role != Candidate {
+			t.Fatalf("without heartbeats, it is a %s", role)
+		}
+
+		fromLeader.Connect(raft.ServerAddress(addr), m.transports[addr])
+		time.Sleep(time.Second)
+		if st := n.Status(); !st.Ready {
+			t.Errorf("it is not ready: %s", st.Reason)
+		}
+	})
+}
+
 // lockedWriter lets a test read the log while nodes write to it.
 type lockedWriter struct {
 	mu *sync.Mutex
