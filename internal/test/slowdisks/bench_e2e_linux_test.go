@@ -15,8 +15,8 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-// casesAtOnce is how many cases run side by side, each with one cluster per program. More would starve two cores.
-const casesAtOnce = 4
+// casesAtOnce is how many cases run side by side, each with one cluster per program. Two cores must have time to spare.
+const casesAtOnce = 6
 
 // program is a version of the server.
 type program struct{ name, path string }
