@@ -87,7 +87,12 @@ func (h *hint) raiseBoth(n, reached uint64) error {
 	if reached > 0 {
 		text += reachedLabel + strconv.FormatUint(reached, 10)
 	}
-	if err := durable.WriteFile(h.path, fmt.Appendln(nil, text)); err != nil {
+	write := durable.WriteFile
+	onlyTimeRises := oldReached > 0 && *old == n
+	if onlyTimeRises { // a commit waits for that every few minutes, and would time out on a slow disk
+		write = durable.Overwrite
+	}
+	if err := write(h.path, fmt.Appendln(nil, text)); err != nil {
 		return fmt.Errorf("write %s: %w", h.path, err)
 	}
 	h.reached.Store(reached)
@@ -106,7 +111,8 @@ func (h *hints) load(dir string) error {
 
 // record updates the files after the machine has changed.
 func (h *hints) record(m *lock.Machine) error {
-	if err := h.level.raise(uint64(m.Level())); err != nil || !m.HasGranted() {
+	hasGranted := m.HasGranted() || h.granted.value.Load() != nil // if only with earlier data
+	if err := h.level.raise(uint64(m.Level())); err != nil || !hasGranted {
 		return err
 	}
 	return h.granted.raise(m.Skipped())

@@ -144,3 +144,32 @@ func TestADamagedGrantedFileLowersNoToken(t *testing.T) {
 		}
 	}
 }
+
+// Replacing the file takes two syncs. With the entry's own, they would exceed outcomeTimeout at two seconds each.
+func TestTheReachedTimeIsRecordedInPlace(t *testing.T) {
+	var h hints
+	noError(t, h.load(t.TempDir()))
+	noError(t, h.granted.raiseBoth(0, 100*reachedStep))
+	before, err := os.Stat(h.granted.path)
+	noError(t, err)
+	noError(t, h.granted.raiseBoth(0, 101*reachedStep))
+	after, err := os.Stat(h.granted.path)
+	noError(t, err)
+	noError(t, h.load(filepath.Dir(h.granted.path)))
+	if got := h.granted.reached.Load(); got != 101*reachedStep || !os.SameFile(before, after) {
+		t.Errorf("got %d, or a new file", got)
+	}
+}
+
+// The jump may cover tokens that only the marker knew, and a reset of the host keeps only grantedFile.
+func TestAnExistingGrantedFileRecordsAJumpBeforeTheNextGrant(t *testing.T) {
+	onSite(t, 1, func(s *site) {
+		s.halt(0)
+		s.must(os.WriteFile(filepath.Join(s.options[0].DataDir, grantedFile), []byte("0\n"), 0o600))
+		s.options[0].Marker = &memoryNotes{data: sampleMarker.encode()}
+		s.boot(0)
+		if got := *s.leader(s.t).Status().Skipped; got < sampleMarker.Skipped {
+			s.t.Errorf("it has %d skipped tokens", got)
+		}
+	}, oneSegment)
+}

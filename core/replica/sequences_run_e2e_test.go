@@ -191,6 +191,7 @@ func (l *liveWorld) stop(ids ...string) {
 		}
 		delete(l.running, h)
 		l.guards.Delete(h.id)
+		h.mayBeOlder = h.mayBeOlder && !n.Status().Ready
 		h.hasCrashed = !l.plan.isClean
 		h.disks = l.readDisks(h)
 		h.wasReinstalled = h.wasReinstalled && len(h.marker) == 0

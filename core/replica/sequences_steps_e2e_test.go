@@ -34,6 +34,7 @@ type host struct {
 
 	hasCrashed     bool // at the end of the last run
 	wasReinstalled bool // and has not served since
+	mayBeOlder     bool // its data has come back, and has had no leader since
 	recovers       bool // "ticketing recover" precedes the next run
 	isRetired      bool // a recovery has left it out
 	mistake        mistake
@@ -106,6 +107,9 @@ var adminSteps = []adminStep{
 	{name: "reset", change: func(h *host) {
 		h.disks = disks{data: h.data.without(func(name string) bool { return name != grantedFile })}
 		h.wasReinstalled = true
+		if h.mayBeOlder {
+			h.mistake = noMarker
+		}
 	}},
 	{name: "discard", hosts: 1, change: func(h *host) {
 		h.data = h.data.without(func(name string) bool { return name != grantedFile })
@@ -154,7 +158,7 @@ func (h *host) remount() {
 }
 
 func (h *host) returnTo(v volume) {
-	h.data = v
+	h.data, h.mayBeOlder = v, v != nil
 	if h.wasReinstalled && v != nil {
 		h.mistake = noMarker
 	}

@@ -20,6 +20,25 @@ func WriteFile(name string, data []byte) error {
 	return finish(temp, name, err)
 }
 
+// sectorSize is how many bytes a disk writes completely or not at all.
+const sectorSize = 512
+
+// Overwrite is WriteFile with one sync instead of two, if the file keeps its size and fits into a sector. It then writes in
+// place, so a reader can see a mix of both contents during the call.
+func Overwrite(name string, data []byte) error {
+	info, err := os.Lstat(name)
+	keepsSize := err == nil && info.Mode().IsRegular() && info.Size() == int64(len(data))
+	if !keepsSize || len(data) > sectorSize {
+		return WriteFile(name, data)
+	}
+	file, err := os.OpenFile(name, os.O_WRONLY, 0)
+	if err != nil { // it may belong to another user
+		return WriteFile(name, data)
+	}
+	_, err = file.Write(data)
+	return errors.Join(err, file.Sync(), file.Close())
+}
+
 // Replace replaces a file with a new temporary file that write fills and leaves open. Only its owner can
 // read it, unless write changes that. If write fails, Replace returns its error and changes nothing.
 // Several writers may replace the same file at once.

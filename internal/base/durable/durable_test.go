@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -24,6 +25,23 @@ func TestWriteFileRemovesWhatACrashLeft(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantOnly(t, name, "new")
+}
+
+func TestOverwriteWorksInPlaceOnlyIfAPowerCutCannotTearIt(t *testing.T) {
+	for _, c := range []struct {
+		from, to int
+		inPlace  bool
+	}{{3, 3, true}, {3, 2, false}, {3, 4, false}, {sectorSize + 1, sectorSize + 1, false}} {
+		name, want := filepath.Join(t.TempDir(), "file"), strings.Repeat("n", c.to)
+		errCreate := Overwrite(name, make([]byte, c.from))
+		before, errBefore := os.Stat(name)
+		errWrite := Overwrite(name, []byte(want))
+		after, errAfter := os.Stat(name)
+		if err := errors.Join(errCreate, errBefore, errWrite, errAfter); err != nil || os.SameFile(before, after) != c.inPlace {
+			t.Errorf("%+v: the wrong kind of write, or %v", c, err)
+		}
+		wantOnly(t, name, want)
+	}
 }
 
 func TestReplaceChangesAllOrNothing(t *testing.T) {
