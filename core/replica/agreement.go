@@ -60,11 +60,11 @@ func (f *fsm) compare(other Checkpoint) (same, known bool) {
 
 // compareStates compares the last status of each member with this node's state. If most voters
 // differ, it takes this node out of service for good: it could send its state to others.
-func (g *generation) compareStates() {
+func (ri *raftInstance) compareStates() {
 	voters, differing := 0, 0
-	for _, m := range membersOf(g.servers()) {
-		differs := g.compareWith(m.ID)
-		if g.votes(m.ID) {
+	for _, m := range membersOf(ri.servers()) {
+		differs := ri.compareWith(m.ID)
+		if ri.votes(m.ID) {
 			voters++
 			if differs {
 				differing++
@@ -74,20 +74,20 @@ func (g *generation) compareStates() {
 	if 2*differing <= voters {
 		return
 	}
-	g.fail(errDiverged)
-	if err := g.r.updateNote(func(n *note) { n.Diverged = true }); err != nil {
-		g.r.log.Warn("cannot record that this node has diverged", "error", err)
+	ri.fail(errDiverged)
+	if err := ri.r.updateNote(func(n *note) { n.Diverged = true }); err != nil {
+		ri.r.log.Warn("cannot record that this node has diverged", "error", err)
 	}
 }
 
 // compareWith reports whether a member's state differed at the last comparison that was possible.
-func (g *generation) compareWith(id string) (differs bool) {
-	r := g.r
+func (ri *raftInstance) compareWith(id string) (differs bool) {
+	r := ri.r
 	p, _ := r.lastSeen(id)
 	if p.status.State == nil {
 		return false
 	}
-	same, known := g.fsm.compare(*p.status.State)
+	same, known := ri.fsm.compare(*p.status.State)
 	if !known {
 		return p.differs
 	}
@@ -106,11 +106,11 @@ func (g *generation) compareWith(id string) (differs bool) {
 
 // provokeCheckpoints proposes an entry without effect if a member has everything from a snapshot.
 // In an idle cluster, it would have no checkpoint otherwise.
-func (g *generation) provokeCheckpoints() {
-	for _, m := range g.otherMembers() {
-		p, fresh := g.r.lastSeen(m.ID)
-		if st := p.status; fresh && st.State != nil && st.State.Index == 0 && st.Applied >= g.fsm.checkpoint().Index {
-			g.r.service.ProposeCommand(lock.Command{Kind: lock.KindLevel}, func(lock.Result, error) {})
+func (ri *raftInstance) provokeCheckpoints() {
+	for _, m := range ri.otherMembers() {
+		p, fresh := ri.r.lastSeen(m.ID)
+		if st := p.status; fresh && st.State != nil && st.State.Index == 0 && st.Applied >= ri.fsm.checkpoint().Index {
+			ri.r.service.ProposeCommand(lock.Command{Kind: lock.KindLevel}, func(lock.Result, error) {})
 			return
 		}
 	}
@@ -119,23 +119,23 @@ func (g *generation) provokeCheckpoints() {
 var errUnconfirmed = errors.New("no majority of the voters has confirmed this node's state")
 
 // confirmState waits until a majority of the voters has the state of this new leader.
-func (g *generation) confirmState() error {
-	voters := slices.DeleteFunc(g.otherMembers(), func(m Member) bool { return !g.votes(m.ID) })
+func (ri *raftInstance) confirmState() error {
+	voters := slices.DeleteFunc(ri.otherMembers(), func(m Member) bool { return !ri.votes(m.ID) })
 	if len(voters) == 0 {
 		return nil
 	}
-	index := g.fsm.checkpoint().Index
-	if err := g.barrier(); err != nil { // tells the followers that the entry is committed
+	index := ri.fsm.checkpoint().Index
+	if err := ri.barrier(); err != nil { // tells the followers that the entry is committed
 		return err
 	}
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	ctx, cancel := context.WithTimeout(g.r.ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ri.r.ctx, askTimeout)
 	defer cancel()
 	confirmed := make(chan struct{}, len(voters))
 	for _, m := range voters {
 		wg.Go(func() {
-			if g.confirms(ctx, m, index) {
+			if ri.confirms(ctx, m, index) {
 				confirmed <- struct{}{}
 			}
 		})
@@ -144,13 +144,13 @@ func (g *generation) confirmState() error {
 		select {
 		case <-confirmed:
 			missing--
-		case <-g.leadership.changed:
-			if leads, _ := g.leadership.get(); !leads {
+		case <-ri.leadership.changed:
+			if leads, _ := ri.leadership.get(); !leads {
 				return errLeadershipChanged
 			}
 		case <-ctx.Done():
 			return fmt.Errorf("%w at index %d", errUnconfirmed, index)
-		case <-g.stop:
+		case <-ri.stop:
 			return errStopped
 		}
 	}
@@ -161,17 +161,17 @@ func (g *generation) confirmState() error {
 // node's state. An older version can't tell, and counts as a confirmation.
 //
 // This node does not give way for a member that still replays its log when ctx ends: any leader would wait for it.
-func (g *generation) confirms(ctx context.Context, m Member, index uint64) bool {
+func (ri *raftInstance) confirms(ctx context.Context, m Member, index uint64) bool {
 	var behind []uint64 // its progress in each status that lacked the entry
 	for wait := confirmPause; ctx.Err() == nil; wait *= 2 {
-		switch st, err := g.r.ask(ctx, m); {
+		switch st, err := ri.r.ask(ctx, m); {
 		case err != nil:
 		case st.State == nil:
 			return true
 		case st.State.Index >= index:
-			same, _ := g.fsm.compare(*st.State)
+			same, _ := ri.fsm.compare(*st.State)
 			if !same {
-				g.r.recordAnswer(answer{member: m, status: st}, 0) // for compareStates
+				ri.r.recordAnswer(answer{member: m, status: st}, 0) // for compareStates
 			}
 			return same
 		default:
@@ -180,7 +180,7 @@ func (g *generation) confirms(ctx context.Context, m Member, index uint64) bool 
 		pause(ctx, wait)
 	}
 	if len(behind) > 1 && behind[0] != behind[len(behind)-1] {
-		g.progressed()
+		ri.progressed()
 	}
 	return false
 }

@@ -116,9 +116,9 @@ func TestOnlyStatesAfterTheSameEntryAreCompared(t *testing.T) {
 }
 
 // hasState returns a peer whose state is a node's, with a change.
-func hasState(g *generation, change func(*Checkpoint)) peer {
+func hasState(ri *raftInstance, change func(*Checkpoint)) peer {
 	return func(st *Status) {
-		st.State = new(g.fsm.checkpoint())
+		st.State = new(ri.fsm.checkpoint())
 		change(st.State)
 	}
 }
@@ -126,9 +126,9 @@ func hasState(g *generation, change func(*Checkpoint)) peer {
 func TestANodeDivergesOnlyFromMostVoters(t *testing.T) {
 	for voters, most := range map[int]int{4: 3, 5: 3} {
 		alone(t, voters, nil, func(t *testing.T, l lonely) {
-			same := hasState(l.generation, func(*Checkpoint) {})
-			differs := hasState(l.generation, func(c *Checkpoint) { c.Hash++ })
-			ahead := hasState(l.generation, func(c *Checkpoint) { c.Index++ })
+			same := hasState(l.raftInstance, func(*Checkpoint) {})
+			differs := hasState(l.raftInstance, func(c *Checkpoint) { c.Hash++ })
+			ahead := hasState(l.raftInstance, func(c *Checkpoint) { c.Index++ })
 			divergesAfter := func(id string, p peer) bool {
 				var st Status
 				p(&st)
@@ -157,8 +157,8 @@ func TestANewLeaderNeedsAMajorityWithItsNewestState(t *testing.T) {
 		s := new(script)
 		inMesh(t, voters, s.install, func(t *testing.T, m *mesh) {
 			leader := m.leader(t)
-			g := leader.running(t)
-			if err := g.raft.AddNonvoter(nonVoter, "x:1", 0, 0).Error(); err != nil {
+			ri := leader.running(t)
+			if err := ri.raft.AddNonvoter(nonVoter, "x:1", 0, 0).Error(); err != nil {
 				t.Fatal(err)
 			}
 			m.commitGrant(t, "x")
@@ -166,7 +166,7 @@ func TestANewLeaderNeedsAMajorityWithItsNewestState(t *testing.T) {
 			for _, n := range m.others(leader)[:needed] {
 				agreeing = append(agreeing, n.opts.NodeID)
 			}
-			same := hasState(g, func(*Checkpoint) {})
+			same := hasState(ri, func(*Checkpoint) {})
 			confirm := func(last peer) error {
 				s.set(func(id string, _ Status, _ error) (st Status, _ error) {
 					switch {
@@ -180,21 +180,21 @@ func TestANewLeaderNeedsAMajorityWithItsNewestState(t *testing.T) {
 					st.Introduction = leader.Introduction()
 					return st, nil
 				})
-				return g.confirmState()
+				return ri.confirmState()
 			}
 			if err := confirm(same); err != nil {
 				t.Errorf("%d voters: %v", voters, err)
 			}
 			m.commitGrant(t, "y")
-			older := g.fsm.checkpoint()
+			older := ri.fsm.checkpoint()
 			m.commitGrant(t, "z")
-			if err := confirm(hasState(g, func(c *Checkpoint) { *c = older })); !errors.Is(err, errUnconfirmed) {
+			if err := confirm(hasState(ri, func(c *Checkpoint) { *c = older })); !errors.Is(err, errUnconfirmed) {
 				t.Errorf("%d voters, one of the majority is behind: got %v", voters, err)
 			}
 			for name, last := range map[string]peer{
 				"is absent":         nil,
-				"has another entry": hasState(g, func(c *Checkpoint) { c.Term++ }),
-				"differs":           hasState(g, func(c *Checkpoint) { c.Hash++ }),
+				"has another entry": hasState(ri, func(c *Checkpoint) { c.Term++ }),
+				"differs":           hasState(ri, func(c *Checkpoint) { c.Hash++ }),
 			} {
 				if err := confirm(last); !errors.Is(err, errUnconfirmed) {
 					t.Errorf("%d voters, one of the majority %s: got %v", voters, name, err)
@@ -209,32 +209,32 @@ func TestAMemberThatIsBehindConfirmsNothing(t *testing.T) {
 	for _, step := range []uint64{0, 1} {
 		synctest.Test(t, func(t *testing.T) {
 			var progress uint64
-			g := &generation{r: &Replica{opts: Options{Ask: func(context.Context, Member) (Status, error) {
+			ri := &raftInstance{r: &Replica{opts: Options{Ask: func(context.Context, Member) (Status, error) {
 				progress += step
 				return Status{State: new(Checkpoint), Progress: progress}, nil
 			}}}}
 			ctx, cancel := context.WithTimeout(t.Context(), askTimeout)
 			defer cancel()
-			if g.confirms(ctx, Member{}, 1) || g.progress.Load() != (step > 0) {
-				t.Errorf("with steps of %d: confirmed, or got progress %t", step, g.progress.Load())
+			if ri.confirms(ctx, Member{}, 1) || ri.progress.Load() != (step > 0) {
+				t.Errorf("with steps of %d: confirmed, or got progress %t", step, ri.progress.Load())
 			}
 		})
 	}
 }
 
 func TestAConfirmationEndsWithTheLeadership(t *testing.T) {
-	for want, end := range map[error]func(g *generation){
-		errLeadershipChanged: func(g *generation) { g.leadership.set(false) },
-		errStopped:           func(g *generation) { g.fail(errStalled) },
+	for want, end := range map[error]func(ri *raftInstance){
+		errLeadershipChanged: func(ri *raftInstance) { ri.leadership.set(false) },
+		errStopped:           func(ri *raftInstance) { ri.fail(errStalled) },
 	} {
 		s := new(script)
 		inMesh(t, 3, s.install, func(t *testing.T, m *mesh) {
-			g := m.leader(t).running(t)
+			ri := m.leader(t).running(t)
 			s.set(func(string, Status, error) (Status, error) { return Status{}, errNoRoute })
 			result := make(chan error, 1)
-			g.tasks <- func() { result <- g.confirmState() }
+			ri.tasks <- func() { result <- ri.confirmState() }
 			time.Sleep(askTimeout / 2)
-			end(g)
+			end(ri)
 			if err := <-result; !errors.Is(err, want) {
 				t.Errorf("got %v, want %v", err, want)
 			}

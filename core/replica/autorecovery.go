@@ -21,8 +21,8 @@ var errRecoveryStillDue = errors.New("another recovery is due")
 
 // firstEpochRecovery returns the recovery that belongs into the entry of a cluster's first epoch, if any. It can't have an
 // entry of its own, because after that epoch, grantedFile no longer shows a loss. level has the commands that precede it.
-func (g *generation) firstEpochRecovery(level []lock.Command) []lock.Command {
-	e := g.collectEvidence()
+func (ri *raftInstance) firstEpochRecovery(level []lock.Command) []lock.Command {
+	e := ri.collectEvidence()
 	if !e.isFirstEpoch {
 		return nil
 	}
@@ -34,8 +34,8 @@ func (g *generation) firstEpochRecovery(level []lock.Command) []lock.Command {
 	if d.cause == noRecovery {
 		return nil
 	}
-	g.r.logRecovery(e, d)
-	return g.r.recoveryCommands(d)
+	ri.r.logRecovery(e, d)
+	return ri.r.recoveryCommands(d)
 }
 
 // recoverAutomatically commits everything that is due after a leader has begun its epoch. Each recovery starts another
@@ -43,48 +43,48 @@ func (g *generation) firstEpochRecovery(level []lock.Command) []lock.Command {
 //
 // It recovers the tail only once. After a rival's vote request for a later term, mendTail leaves the tail as it is, although
 // raft may have rejected that request and kept this leader. No further recovery in this term would change that.
-func (g *generation) recoverAutomatically(epoch uint64) (uint64, error) {
+func (ri *raftInstance) recoverAutomatically(epoch uint64) (uint64, error) {
 	hasRecoveredTail := false
 	for range maxRecoveryRounds {
-		e := g.collectEvidence()
+		e := ri.collectEvidence()
 		e.isTorn = e.isTorn && !hasRecoveredTail
 		d := decideRecovery(e)
 		if d.cause == noRecovery {
-			return epoch, g.raiseCounter(d.counter)
+			return epoch, ri.raiseCounter(d.counter)
 		}
 
 		var err error
-		epoch, err = g.commitRecovery(d)
+		epoch, err = ri.commitRecovery(d)
 		if err != nil {
 			return 0, err
 		}
-		g.r.logRecovery(e, d)
+		ri.r.logRecovery(e, d)
 		hasRecoveredTail = hasRecoveredTail || d.cause.concernsTail()
 	}
 	return 0, errRecoveryStillDue
 }
 
 // commitRecovery commits a recovery, and returns the epoch that it starts.
-func (g *generation) commitRecovery(d recoveryDecision) (uint64, error) {
+func (ri *raftInstance) commitRecovery(d recoveryDecision) (uint64, error) {
 	if d.padsLog {
-		if err := g.padLog(); err != nil {
+		if err := ri.padLog(); err != nil {
 			return 0, err
 		}
 	}
 	if d.cause.concernsTail() { // in a new life, the data no longer looks older
-		marker := g.r.currentMarker()
-		if err := g.r.updateNote(func(n *note) { n.noteUndone(marker) }); err != nil {
-			return 0, g.failOn(err)
+		marker := ri.r.currentMarker()
+		if err := ri.r.updateNote(func(n *note) { n.noteUndone(marker) }); err != nil {
+			return 0, ri.failOn(err)
 		}
 	}
 
-	entry := g.epochEntry(g.r.recoveryCommands(d)...)
-	out, err := g.apply(lock.AppendEntry(nil, &entry), func() {})
+	entry := ri.epochEntry(ri.r.recoveryCommands(d)...)
+	out, err := ri.apply(lock.AppendEntry(nil, &entry), func() {})
 	if err != nil {
 		return 0, fmt.Errorf("commit a recovery: %w", err)
 	}
 	if d.cause.concernsTail() {
-		err = g.failOn(g.mendTail(out.Term))
+		err = ri.failOn(ri.mendTail(out.Term))
 	}
 	return out.Epoch, err
 }
@@ -100,25 +100,25 @@ func (r *Replica) recoveryCommands(d recoveryDecision) []lock.Command {
 }
 
 // padLog commits as many empty entries as a lost batch can have had.
-func (g *generation) padLog() error {
+func (ri *raftInstance) padLog() error {
 	for range raft.DefaultConfig().MaxAppendEntries {
-		if err := g.barrier(); err != nil {
+		if err := ri.barrier(); err != nil {
 			return err
 		}
-		g.progressed()
+		ri.progressed()
 	}
 	return nil
 }
 
 // raiseCounter raises the token counter, unless token is 0.
-func (g *generation) raiseCounter(token uint64) error {
+func (ri *raftInstance) raiseCounter(token uint64) error {
 	if token == 0 {
 		return nil
 	}
-	if _, err := g.apply(counterEntry(token), func() {}); err != nil {
+	if _, err := ri.apply(counterEntry(token), func() {}); err != nil {
 		return fmt.Errorf("raise the fencing tokens: %w", err)
 	}
-	g.r.log.Warn("raised the fencing tokens to those that this data directory had before", "file", g.r.hints.granted.path)
+	ri.r.log.Warn("raised the fencing tokens to those that this data directory had before", "file", ri.r.hints.granted.path)
 	return nil
 }
 

@@ -42,11 +42,11 @@ type recoveryEvidence struct {
 }
 
 // collectEvidence reads the evidence from memory. The node must have applied all committed entries.
-func (g *generation) collectEvidence() recoveryEvidence {
-	own := g.r.Status()
+func (ri *raftInstance) collectEvidence() recoveryEvidence {
+	own := ri.r.Status()
 	e := recoveryEvidence{
 		now:               time.Now(),
-		fullGrace:         g.r.opts.Timers.gracePeriod(false),
+		fullGrace:         ri.r.opts.Timers.gracePeriod(false),
 		isFirstEpoch:      own.Epoch == 0,
 		level:             own.Level,
 		graceLeft:         own.GracePeriod,
@@ -56,12 +56,12 @@ func (g *generation) collectEvidence() recoveryEvidence {
 		leasesEnded:       own.LeasesEnded,
 		isTorn:            own.Tail != TailIntact,
 		isLossless:        own.Lossless,
-		generation:        g.r.Identity().Generation,
+		generation:        ri.r.Identity().Generation,
 		lostSeveralWrites: own.LongTail,
 		undoneRank:        own.Undoes,
 		markerSkipped:     max(own.MarkerSkipped, own.Founding.Skipped),
 	}
-	g.r.view(func(m *lock.Machine) {
+	ri.r.view(func(m *lock.Machine) {
 		e.skipped = m.Skipped()
 		e.reached = reachedBy(m)
 	})
@@ -69,12 +69,12 @@ func (g *generation) collectEvidence() recoveryEvidence {
 		e.hasGrantedFile = true
 		e.grantedSkipped = *own.Skipped
 	}
-	if served := g.r.currentNote().Skipped; served != nil {
+	if served := ri.r.currentNote().Skipped; served != nil {
 		e.servedSkipped = *served
 	}
 
-	for _, m := range g.otherMembers() {
-		p, _ := g.r.lastSeen(m.ID) // an old status counts too, because the member may have failed since it voted
+	for _, m := range ri.otherMembers() {
+		p, _ := ri.r.lastSeen(m.ID) // an old status counts too, because the member may have failed since it voted
 		e.markerSkipped = max(e.markerSkipped, p.status.MarkerSkipped)
 		if slices.Contains(own.Voters, m.ID) {
 			e.lostSeveralWrites = e.lostSeveralWrites || p.status.LongTail

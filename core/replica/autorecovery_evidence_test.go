@@ -8,10 +8,10 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-func wantEvidence(t *testing.T, g *generation, want recoveryEvidence) {
+func wantEvidence(t *testing.T, ri *raftInstance, want recoveryEvidence) {
 	t.Helper()
 	want.now = time.Now()
-	if got := g.collectEvidence(); got != want {
+	if got := ri.collectEvidence(); got != want {
 		t.Fatalf("\n got %+v\nwant %+v", got, want)
 	}
 }
@@ -24,25 +24,25 @@ func (r *Replica) setMarker(m marker) {
 
 func TestEvidenceHasTheStateAndTheGrantedFile(t *testing.T) {
 	onSite(t, 1, func(s *site) {
-		g := s.nodes[0].running(s.t)
-		want := recoveryEvidence{fullGrace: GracePeriod, level: lock.Level, generation: 1, reached: g.r.Status().Next - 1}
-		wantEvidence(s.t, g, want)
+		ri := s.nodes[0].running(s.t)
+		want := recoveryEvidence{fullGrace: GracePeriod, level: lock.Level, generation: 1, reached: ri.r.Status().Next - 1}
+		wantEvidence(s.t, ri, want)
 
-		s.must(g.r.hints.granted.raise(0))
+		s.must(ri.r.hints.granted.raise(0))
 		want.hasGrantedFile = true
-		wantEvidence(s.t, g, want)
+		wantEvidence(s.t, ri, want)
 
-		s.must(g.r.hints.granted.raiseBoth(lock.TokenJump, reachedStep))
+		s.must(ri.r.hints.granted.raiseBoth(lock.TokenJump, reachedStep))
 		want.grantedSkipped = lock.TokenJump
 		want.grantedReached = reachedStep
-		wantEvidence(s.t, g, want)
+		wantEvidence(s.t, ri, want)
 
 		entry := lock.Entry{Commands: []lock.Command{{Kind: lock.KindRecover, Recovery: &lock.Recovery{Grace: time.Minute, Jump: lock.TailJump}}}}
-		_, err := g.apply(lock.AppendEntry(nil, &entry), func() {})
+		_, err := ri.apply(lock.AppendEntry(nil, &entry), func() {})
 		s.must(err)
 		want.skipped = lock.TailJump
 		want.graceLeft = time.Minute
-		wantEvidence(s.t, g, want)
+		wantEvidence(s.t, ri, want)
 	}, oneSegment)
 }
 
@@ -55,30 +55,30 @@ func TestEvidenceHasWhatTheNodeRemembers(t *testing.T) {
 			l.r.setTail(t, state)
 			want.isTorn = state != intactTail
 			want.isLossless = state.lossless
-			wantEvidence(t, l.generation, want)
+			wantEvidence(t, l.raftInstance, want)
 		}
 
 		noError(t, l.r.updateNote(func(n *note) { n.LongTail = true }))
 		want.lostSeveralWrites = true
-		wantEvidence(t, l.generation, want)
+		wantEvidence(t, l.raftInstance, want)
 
 		noError(t, l.r.updateNote(func(n *note) { n.Skipped = new(uint64(9)) }))
 		want.servedSkipped = 9
-		wantEvidence(t, l.generation, want)
+		wantEvidence(t, l.raftInstance, want)
 
 		l.r.learnFounding(Founding{LostAt: 1, OwesWait: true, Skipped: 3})
 		want.owesWait = true
 		want.markerSkipped = 3
-		wantEvidence(t, l.generation, want)
+		wantEvidence(t, l.raftInstance, want)
 
 		l.r.leasesEnded.Store(true)
 		want.leasesEnded = true
-		wantEvidence(t, l.generation, want)
+		wantEvidence(t, l.raftInstance, want)
 
 		l.r.setMarker(marker{Rank: 7, Skipped: 4})
 		want.undoneRank = 7
 		want.markerSkipped = 4
-		wantEvidence(t, l.generation, want)
+		wantEvidence(t, l.raftInstance, want)
 	})
 }
 
@@ -92,11 +92,11 @@ func TestEvidenceHasTheLastStatusOfEachMember(t *testing.T) {
 				want.undoneRank = 7
 				want.lostSeveralWrites = true
 			}
-			wantEvidence(t, l.generation, want)
+			wantEvidence(t, l.raftInstance, want)
 
 			time.Sleep(2 * peerFresh)
 			synctest.Wait()
-			wantEvidence(t, l.generation, want)
+			wantEvidence(t, l.raftInstance, want)
 			l.r.recordAnswer(answer{member: Member{ID: id}}, 0)
 		}
 	})

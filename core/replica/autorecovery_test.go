@@ -145,18 +145,18 @@ func TestRecoveryThatCannotCommitStaysDue(t *testing.T) {
 func TestLeaderRecoversOnceAndServesDespiteALaterCandidate(t *testing.T) {
 	inMesh(t, 1, nil, func(t *testing.T, m *mesh) {
 		n := m.leader(t)
-		g := n.running(t)
+		ri := n.running(t)
 		n.setServing(false)
 		n.setTail(t, recoveringWithLoss)
-		rival := raft.RequestVoteRequest{Term: g.raft.CurrentTerm() + 1}
+		rival := raft.RequestVoteRequest{Term: ri.raft.CurrentTerm() + 1}
 		rival.Candidate = []byte(recoveringCandidate) //lint:ignore SA1019 see recoveringCandidate
-		admitted := MayVote(g, raft.RPC{Command: &rival})
+		admitted := MayVote(ri, raft.RPC{Command: &rival})
 		if !admitted {
 			t.Fatal("the rival's request was withheld")
 		}
 
-		_, change := g.leadership.get()
-		noError(t, g.begin(change))
+		_, change := ri.leadership.get()
+		noError(t, ri.begin(change))
 		wantOneRecovery(t, n.disk, lock.Recovery{Grace: GracePeriod, Jump: lock.TailJump})
 		if st := n.Status(); !st.Ready || st.Tail != TailRecovering {
 			t.Errorf("got %+v, want a leader that serves, and still owes the later term a recovery", st)
@@ -179,11 +179,11 @@ func TestRecoveryBeginsALifeAfterTheOneThatAnotherVoterUndoes(t *testing.T) {
 
 func TestPaddedRecoveryComesAfterEveryIndexOfALostBatch(t *testing.T) {
 	inMesh(t, 1, nil, func(t *testing.T, m *mesh) {
-		g := m.leader(t).running(t)
-		lastLost := g.raft.LastIndex() + uint64(raft.DefaultConfig().MaxAppendEntries)
-		_, err := g.commitRecovery(recoveryDecision{cause: lostEntries, padsLog: true})
+		ri := m.leader(t).running(t)
+		lastLost := ri.raft.LastIndex() + uint64(raft.DefaultConfig().MaxAppendEntries)
+		_, err := ri.commitRecovery(recoveryDecision{cause: lostEntries, padsLog: true})
 		noError(t, err)
-		if index := g.fsm.checkpoint().Index; index <= lastLost {
+		if index := ri.fsm.checkpoint().Index; index <= lastLost {
 			t.Errorf("the recovery has index %d, but the batch may reach %d", index, lastLost)
 		}
 	})
@@ -191,14 +191,14 @@ func TestPaddedRecoveryComesAfterEveryIndexOfALostBatch(t *testing.T) {
 
 func TestCounterRegainsItsTimeAfterARecovery(t *testing.T) {
 	inMesh(t, 1, nil, func(t *testing.T, m *mesh) {
-		g := m.leader(t).running(t)
+		ri := m.leader(t).running(t)
 		ahead := uint64(time.Now().Add(clockError).UnixMicro())
-		g.r.hints.granted.reached.Store(ahead)
-		g.r.setMarker(marker{Skipped: lock.TokenJump})
+		ri.r.hints.granted.reached.Store(ahead)
+		ri.r.setMarker(marker{Skipped: lock.TokenJump})
 
-		epoch, err := g.recoverAutomatically(g.r.Status().Epoch)
+		epoch, err := ri.recoverAutomatically(ri.r.Status().Epoch)
 		noError(t, err)
-		if st := g.r.Status(); st.Epoch != epoch || st.Next != ahead+lock.TokenJump+lock.TailJump+1 {
+		if st := ri.r.Status(); st.Epoch != epoch || st.Next != ahead+lock.TokenJump+lock.TailJump+1 {
 			t.Errorf("got epoch %d and %+v", epoch, st)
 		}
 	})

@@ -44,11 +44,11 @@ func (r *Replica) awaitNewestState(ctx context.Context) error {
 	if r.Displacement().Stranded {
 		return r.checkLastCopy()
 	}
-	g, err := r.leading()
+	ri, err := r.leading()
 	if err != nil {
 		return err
 	}
-	if err := await(ctx, g.raft.Barrier(enqueueTimeout)); err != nil {
+	if err := await(ctx, ri.raft.Barrier(enqueueTimeout)); err != nil {
 		return fmt.Errorf("save snapshot: %w", err)
 	}
 	return nil

@@ -36,30 +36,30 @@ func (v *yesVoter) RequestPreVote(_ raft.ServerID, _ raft.ServerAddress, _ *raft
 }
 
 // canvass asks a node for its pre-vote and its vote, after it has reported the state of its tail.
-func (g *generation) canvass(term uint64, state tailState) (voter *yesVoter, preVote, vote bool) {
+func (ri *raftInstance) canvass(term uint64, state tailState) (voter *yesVoter, preVote, vote bool) {
 	voter = new(yesVoter)
-	g.r.recordAnswer(answer{member: Member{ID: "x"}, status: Status{Tail: state.tail, Lossless: state.lossless}}, 0)
+	ri.r.recordAnswer(answer{member: Member{ID: "x"}, status: Status{Tail: state.tail, Lossless: state.lossless}}, 0)
 	var preVoted raft.RequestPreVoteResponse
 	var voted raft.RequestVoteResponse
-	_ = campaign{voter, g}.RequestPreVote("x", "x:1", &raft.RequestPreVoteRequest{Term: term}, &preVoted)
-	_ = campaign{voter, g}.RequestVote("x", "x:1", &raft.RequestVoteRequest{Term: term}, &voted)
+	_ = campaign{voter, ri}.RequestPreVote("x", "x:1", &raft.RequestPreVoteRequest{Term: term}, &preVoted)
+	_ = campaign{voter, ri}.RequestVote("x", "x:1", &raft.RequestVoteRequest{Term: term}, &voted)
 	return voter, preVoted.Granted, voted.Granted
 }
 
 func TestANodeVotesOnlyForCandidatesWithItsOwnDuty(t *testing.T) {
 	onSite(t, 1, func(s *site) {
-		g := s.nodes[0].running(s.t)
+		ri := s.nodes[0].running(s.t)
 		for _, own := range tailStates {
-			g.r.setTail(s.t, own)
+			ri.r.setTail(s.t, own)
 			for candidate, candidacy := range candidacies {
-				if got := MayVote(g, voteRequest(9, candidacy)); got != (own == candidate) {
+				if got := MayVote(ri, voteRequest(9, candidacy)); got != (own == candidate) {
 					s.t.Errorf("%+v votes for %+v: got %t", own, candidate, got)
 				}
 			}
-			if got := MayVote(g, raft.RPC{Command: &raft.RequestPreVoteRequest{Term: g.raft.CurrentTerm()}}); got != (own.tail != TailTorn) {
+			if got := MayVote(ri, raft.RPC{Command: &raft.RequestPreVoteRequest{Term: ri.raft.CurrentTerm()}}); got != (own.tail != TailTorn) {
 				s.t.Errorf("%+v gives a pre-vote: got %t", own, got)
 			}
-			if got := MayVote(g, raft.RPC{Command: new(raft.TimeoutNowRequest)}); got != (own == intactTail) {
+			if got := MayVote(ri, raft.RPC{Command: new(raft.TimeoutNowRequest)}); got != (own == intactTail) {
 				s.t.Errorf("%+v takes over the leadership: got %t", own, got)
 			}
 		}
@@ -69,13 +69,13 @@ func TestANodeVotesOnlyForCandidatesWithItsOwnDuty(t *testing.T) {
 // An older version would grant any request.
 func TestACandidateAsksOnlyNodesWithItsOwnDuty(t *testing.T) {
 	onSite(t, 1, func(s *site) {
-		g, term := s.nodes[0].running(s.t), uint64(9)
+		ri, term := s.nodes[0].running(s.t), uint64(9)
 		for _, own := range tailStates {
-			g.r.setTail(s.t, own)
+			ri.r.setTail(s.t, own)
 			for _, other := range tailStates {
 				term++
 				want := own == intactTail || own.tail == TailRecovering && own == other
-				voter, preVote, vote := g.canvass(term, other)
+				voter, preVote, vote := ri.canvass(term, other)
 				if preVote != want || vote != want || vote && voter.candidacy != candidacies[own] {
 					s.t.Errorf("%+v asks %+v: got pre-vote %t, vote %t, mark %q", own, other, preVote, vote, voter.candidacy)
 				}
@@ -90,7 +90,7 @@ func TestACandidateAsksOnlyNodesWithItsOwnDuty(t *testing.T) {
 // Otherwise, the winner's duty would be on the disks of less than a majority.
 func TestACandidateWhoseDutyChangesNeedsANewTerm(t *testing.T) {
 	onSite(t, 1, func(s *site) {
-		g, term := s.nodes[0].running(s.t), uint64(9)
+		ri, term := s.nodes[0].running(s.t), uint64(9)
 		for _, c := range []struct{ before, after tailState }{
 			{intactTail, recoveringWithLoss},
 			{intactTail, recoveringLossless},
@@ -99,11 +99,11 @@ func TestACandidateWhoseDutyChangesNeedsANewTerm(t *testing.T) {
 			{recoveringWithLoss, intactTail},
 		} {
 			term += 2
-			g.r.setTail(s.t, c.before)
-			_, _, first := g.canvass(term, c.before)
-			g.r.setTail(s.t, c.after)
-			_, _, sameTerm := g.canvass(term, c.after)
-			_, _, nextTerm := g.canvass(term+1, c.after)
+			ri.r.setTail(s.t, c.before)
+			_, _, first := ri.canvass(term, c.before)
+			ri.r.setTail(s.t, c.after)
+			_, _, sameTerm := ri.canvass(term, c.after)
+			_, _, nextTerm := ri.canvass(term+1, c.after)
 			if !first || sameTerm || !nextTerm {
 				s.t.Errorf("%+v: got votes %t, %t in the same term, and %t in the next", c, first, sameTerm, nextTerm)
 			}
@@ -113,21 +113,21 @@ func TestACandidateWhoseDutyChangesNeedsANewTerm(t *testing.T) {
 
 // The winner of that election may have replaced entries, and not yet committed its recovery.
 func TestALeaderFromBeforeAnElectionDoesNotEndItsDuty(t *testing.T) {
-	for name, takePart := range map[string]func(g *generation){
-		"as a voter":     func(g *generation) { MayVote(g, voteRequest(9, recoveringCandidate)) },
-		"as a candidate": func(g *generation) { g.canvass(9, recoveringWithLoss) },
+	for name, takePart := range map[string]func(ri *raftInstance){
+		"as a voter":     func(ri *raftInstance) { MayVote(ri, voteRequest(9, recoveringCandidate)) },
+		"as a candidate": func(ri *raftInstance) { ri.canvass(9, recoveringWithLoss) },
 	} {
 		onSite(t, 1, func(s *site) {
-			g := s.nodes[0].running(s.t)
-			g.r.setTail(s.t, recoveringWithLoss)
-			takePart(g)
-			MayVote(g, voteRequest(7, recoveringCandidate)) // arrives late
-			s.must(g.mendTail(8))
-			if got := g.r.tailState(); got != recoveringWithLoss {
+			ri := s.nodes[0].running(s.t)
+			ri.r.setTail(s.t, recoveringWithLoss)
+			takePart(ri)
+			MayVote(ri, voteRequest(7, recoveringCandidate)) // arrives late
+			s.must(ri.mendTail(8))
+			if got := ri.r.tailState(); got != recoveringWithLoss {
 				s.t.Errorf("%s: got %+v", name, got)
 			}
-			s.must(g.mendTail(9))
-			if got := g.r.tailState(); got != intactTail {
+			s.must(ri.mendTail(9))
+			if got := ri.r.tailState(); got != intactTail {
 				s.t.Errorf("%s: got %+v under the winner", name, got)
 			}
 		})
@@ -137,9 +137,9 @@ func TestALeaderFromBeforeAnElectionDoesNotEndItsDuty(t *testing.T) {
 // The next election would spoil the one that the node is writing for.
 func TestANodeGivesNoPreVoteWhileItWritesAVote(t *testing.T) {
 	onSite(t, 1, func(s *site) {
-		g := s.nodes[0].running(s.t)
-		s.must(g.timeWrite(func() error {
-			if MayVote(g, raft.RPC{Command: new(raft.RequestPreVoteRequest)}) {
+		ri := s.nodes[0].running(s.t)
+		s.must(ri.timeWrite(func() error {
+			if MayVote(ri, raft.RPC{Command: new(raft.RequestPreVoteRequest)}) {
 				s.t.Error("got a pre-vote")
 			}
 			return nil

@@ -107,13 +107,13 @@ func movesCounter(e *lock.Entry) bool {
 
 // followClock adds a short step to a proposal with grants, or commits a long one. It reports whether the proposal may follow.
 // Otherwise it has told the service, or the service has given the proposal up.
-func (g *generation) followClock(next *proposal) (proceed bool) {
+func (ri *raftInstance) followClock(next *proposal) (proceed bool) {
 	if !next.grants {
 		return true
 	}
-	now := g.r.readClock()
-	g.lastGrant = clockReading{epoch: next.epoch, wall: now, at: time.Now()}
-	step := g.r.takeStep(now)
+	now := ri.r.readClock()
+	ri.lastGrant = clockReading{epoch: next.epoch, wall: now, at: time.Now()}
+	step := ri.r.takeStep(now)
 	if step.length == 0 {
 		return true
 	}
@@ -122,10 +122,10 @@ func (g *generation) followClock(next *proposal) (proceed bool) {
 		return true
 	}
 
-	p := &g.r.proposing
-	_, err := g.apply(counterEntry(step.token), func() { p.settle(next, g.r.service.Refused) })
+	p := &ri.r.proposing
+	_, err := ri.apply(counterEntry(step.token), func() { p.settle(next, ri.r.service.Refused) })
 	if err != nil {
-		g.refuse(next)
+		ri.refuse(next)
 		return false
 	}
 	return p.isInFlight(next)
@@ -162,17 +162,17 @@ type clockReading struct {
 
 // stepBetweenGrants commits a step if one is due, so that the step of the next grant is short. It doesn't follow a clock that
 // has jumped forward since the last grant.
-func (g *generation) stepBetweenGrants() {
-	last := g.lastGrant
+func (ri *raftInstance) stepBetweenGrants() {
+	last := ri.lastGrant
 	quiet := time.Since(last.at)
-	isInUse := g.r.proposing.serves(last.epoch) && quiet <= maxSteppedQuiet
+	isInUse := ri.r.proposing.serves(last.epoch) && quiet <= maxSteppedQuiet
 	if !isInUse {
 		return
 	}
 	expected := last.wall + microseconds(quiet)
-	step := g.r.takeStep(min(g.r.readClock(), expected))
+	step := ri.r.takeStep(min(ri.r.readClock(), expected))
 	if step.length == 0 {
 		return
 	}
-	_, _ = g.apply(counterEntry(step.token), func() {}) // after a failure, the next step is longer
+	_, _ = ri.apply(counterEntry(step.token), func() {}) // after a failure, the next step is longer
 }

@@ -96,9 +96,9 @@ func TestRequestEndsAfterTheStartOfAnEpoch(t *testing.T) {
 func TestCounterStandsStillUntilTheFirstGrantOfAnEpoch(t *testing.T) {
 	onSite(t, 1, func(s *site) {
 		s.lockOnce()
-		g, err := s.leader(s.t).current()
+		ri, err := s.leader(s.t).current()
 		s.must(err)
-		g.leadership.endEpoch()
+		ri.leadership.endEpoch()
 		time.Sleep(time.Second)
 		if got := s.entriesDuring(func() { time.Sleep(3 * stepInterval) }); got != 0 {
 			s.t.Errorf("got %d entries", got)

@@ -397,12 +397,12 @@ func TestRaftKeepsRunningOnARemovedLeader(t *testing.T) {
 			t.Fatal(err)
 		}
 		next := m.leader(t, old)
-		g, err := old.current()
+		ri, err := old.current()
 		if err != nil {
 			t.Fatal(err)
 		}
-		if st := g.raft.State(); st == raft.Shutdown {
-			t.Errorf("raft state: got %v before the generation ended", st)
+		if st := ri.raft.State(); st == raft.Shutdown {
+			t.Errorf("raft state: got %v before the raft instance ended", st)
 		}
 		time.Sleep(2 * time.Second)
 		if old.serving.Load() || !next.IsRemoved(old.opts.NodeID) {
@@ -417,26 +417,26 @@ func TestCloseWithACommittedButUnappliedEntry(t *testing.T) {
 	for range 8 { // raft forgets the entry only sometimes
 		inMesh(t, 1, nil, func(t *testing.T, m *mesh) {
 			node := m.leader(t)
-			g, err := node.current()
+			ri, err := node.current()
 			if err != nil {
 				t.Fatal(err)
 			}
 			pending := func(entries string) {
-				for g.raft.Stats()["fsm_pending"] != entries {
+				for ri.raft.Stats()["fsm_pending"] != entries {
 					runtime.Gosched()
 				}
 			}
 			ended := make(chan struct{})
-			node.ignoreFollow.Store(true)    // Follow would read the machine, which is locked
-			g.fsm.view(func(*lock.Machine) { // locks the machine, so that nothing is applied
+			node.ignoreFollow.Store(true)     // Follow would read the machine, which is locked
+			ri.fsm.view(func(*lock.Machine) { // locks the machine, so that nothing is applied
 				entry := lock.AppendEntry(nil, &lock.Entry{Commands: []lock.Command{{Kind: lock.KindLevel, Level: lock.Level}}})
-				before := g.raft.AppliedIndex()
-				g.raft.Apply(entry, 0)
-				for g.raft.AppliedIndex() == before {
+				before := ri.raft.AppliedIndex()
+				ri.raft.Apply(entry, 0)
+				for ri.raft.AppliedIndex() == before {
 					runtime.Gosched()
 				}
 				pending("0")
-				g.wg.Go(func() { _, _ = g.apply(entry, func() {}) }) // like the loops
+				ri.wg.Go(func() { _, _ = ri.apply(entry, func() {}) }) // like the loops
 				pending("1")
 				go func() { defer close(ended); node.end(t) }()
 				for range 10_000 { // give raft time to shut down
@@ -556,7 +556,7 @@ func TestClosedTransportSendsNothing(t *testing.T) {
 	}
 	again := newTransport(a.link, string(a.addr), a.guard, a.identity, a.logger)
 	if err := again.AppendEntries("b", b.addr, beat, &raft.AppendEntriesResponse{}); err != nil {
-		t.Errorf("the transport of the next generation does not work: %v", err)
+		t.Errorf("the transport of the next instance does not work: %v", err)
 	}
 	if err := again.Close(); err != nil {
 		t.Error(err)

@@ -180,11 +180,11 @@ func (s *site) hold(n int) {
 func (s *site) snapshot(i int, trailing uint64) {
 	s.t.Helper()
 	time.Sleep(3 * commitTimeout)
-	g, err := s.nodes[i].current()
+	ri, err := s.nodes[i].current()
 	s.must(err)
-	c := g.raft.ReloadableConfig()
+	c := ri.raft.ReloadableConfig()
 	c.TrailingLogs = trailing
-	s.must(g.raft.ReloadConfig(c), g.raft.Snapshot().Error())
+	s.must(ri.raft.ReloadConfig(c), ri.raft.Snapshot().Error())
 }
 
 // safe checks that no held key is granted again and no token falls. It reports a grace period.
@@ -206,9 +206,9 @@ func (s *site) safe() (grace bool) {
 // write for each second.
 func (s *site) expire() {
 	n := s.leader(s.t)
-	g, err := n.current()
+	ri, err := n.current()
 	s.must(err)
-	_, err = g.apply(lock.AppendEntry(nil, &lock.Entry{Epoch: n.Status().Epoch, Elapsed: n.service.Now() + GracePeriod}), func() {})
+	_, err = ri.apply(lock.AppendEntry(nil, &lock.Entry{Epoch: n.Status().Epoch, Elapsed: n.service.Now() + GracePeriod}), func() {})
 	s.must(err)
 	s.halt(0)
 	time.Sleep(GracePeriod)
@@ -367,8 +367,8 @@ func TestANodeWithAGapAfterItsSnapshotStops(t *testing.T) {
 		s.snapshot(one, 0)
 		s.hold(5)
 		time.Sleep(time.Second)
-		g, _ := s.nodes[one].current()
-		s.must(g.log.DeleteRange(1, g.raft.LastIndex()-2))
+		ri, _ := s.nodes[one].current()
+		s.must(ri.log.DeleteRange(1, ri.raft.LastIndex()-2))
 		s.halt(one)
 		if err := s.try(one); !errors.Is(err, ErrDamaged) {
 			s.t.Errorf("got %v", err)

@@ -45,11 +45,11 @@ func (r *Replica) checkCanRecover(answers []answer) error {
 }
 
 // outwaitDiscarded returns when all leases have ended that this directory had before the given time.
-func (g *generation) outwaitDiscarded(since time.Time) error {
-	r := g.r
+func (ri *raftInstance) outwaitDiscarded(since time.Time) error {
+	r := ri.r
 	hasExpired := time.Since(since) >= r.opts.Timers.gracePeriod(r.leasesEnded.Load())
 	if r.hints.granted.value.Load() == nil || hasExpired {
 		return nil
 	}
-	return g.outwait(r.beginDelay(signDiscarded, since))
+	return ri.outwait(r.beginDelay(signDiscarded, since))
 }

@@ -52,10 +52,10 @@ func (r *Replica) Displacement() Displacement {
 	if !r.displaced.Load() {
 		return Displacement{}
 	}
-	g, outage := r.current()
+	ri, outage := r.current()
 	lacksLeader := errors.Is(outage, store.ErrDisplaced)
-	if g != nil {
-		_, leader := g.raft.LeaderWithID()
+	if ri != nil {
+		_, leader := ri.raft.LeaderWithID()
 		lacksLeader = leader == ""
 	}
 	return Displacement{Dir: r.opts.DataDir, Stranded: lacksLeader, Covered: r.covered.Load()}
@@ -168,7 +168,7 @@ func (r *Replica) forgetDisplacement() error {
 	return os.Remove(filepath.Join(r.opts.DataDir, displacedFile))
 }
 
-// blameDisplacement returns why a generation has ended. Missing files of a displaced directory do not end the process.
+// blameDisplacement returns why a raft instance has ended. Missing files of a displaced directory do not end the process.
 func (r *Replica) blameDisplacement(err error) error {
 	// A disk that hangs would also hang the check.
 	for _, own := range []error{errStopped, errHung, errDiverged, errSuperseded, ErrRemoved, ErrTooNew} {

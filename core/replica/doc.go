@@ -9,6 +9,6 @@
 //	   └── Elected, Lead, Follow ── leading loop <── raft's leadership
 //
 // A Replica opens its files and starts Raft, runs until one of them fails or the node stops, and then closes them. The code calls
-// each such cycle a generation. A full disk therefore doesn't end the process, because a new generation starts when the disk
+// each such cycle a raft instance. A full disk therefore doesn't end the process, because a new instance starts when the disk
 // works again.
 package replica

@@ -110,13 +110,13 @@ func TestATornNodeIsMendedOnlyWhenItHasAppliedTheLeadersLastEntry(t *testing.T) 
 func TestALeaderKeepsItsDutyUntilTheRecoveryIsCommitted(t *testing.T) {
 	inMesh(t, 3, nil, func(t *testing.T, m *mesh) {
 		leader := m.leader(t)
-		g := leader.running(t)
+		ri := leader.running(t)
 		leader.disk.blocks.Store(int32(raft.LogCommand))
 		leader.setServing(false)
 		leader.setTail(t, recoveringWithLoss)
 		failed := make(chan error)
 		go func() {
-			_, err := g.recoverAutomatically(0)
+			_, err := ri.recoverAutomatically(0)
 			failed <- err
 		}()
 		time.Sleep(askPause + tailCheck)
@@ -134,18 +134,18 @@ func TestALeaderKeepsItsDutyUntilTheRecoveryIsCommitted(t *testing.T) {
 // Replaying the log undoes an entry, unless it is in a snapshot.
 func TestANodeNeverContinuesFromAReplacedEntry(t *testing.T) {
 	onSite(t, 1, func(s *site) {
-		g := s.nodes[0].running(s.t)
+		ri := s.nodes[0].running(s.t)
 		s.snapshot(0, 100)
-		inSnapshot := g.raft.AppliedIndex()
+		inSnapshot := ri.raft.AppliedIndex()
 		s.hold(1)
-		applied := g.raft.AppliedIndex()
+		applied := ri.raft.AppliedIndex()
 		for _, c := range []struct {
 			index uint64
 			want  error
 		}{{applied + 1, nil}, {applied, errReplaced}, {inSnapshot + 1, errReplaced}, {inSnapshot, errDiverged}} {
-			err := g.checkReplaced(c.index)
-			if !errors.Is(err, c.want) || g.r.currentNote().Diverged != (c.want == errDiverged) {
-				s.t.Errorf("entry %d of %d: got %v and %+v, want %v", c.index, applied, err, g.r.currentNote(), c.want)
+			err := ri.checkReplaced(c.index)
+			if !errors.Is(err, c.want) || ri.r.currentNote().Diverged != (c.want == errDiverged) {
+				s.t.Errorf("entry %d of %d: got %v and %+v, want %v", c.index, applied, err, ri.r.currentNote(), c.want)
 			}
 		}
 	})

@@ -36,7 +36,7 @@ var (
 
 	errDiverged = errors.New("this node's state differs from that of the majority")
 	errStopped  = errors.New("node is stopping")
-	errStalled  = errors.New("disk is not responding") // the generation ends
+	errStalled  = errors.New("disk is not responding") // the raft instance ends
 	errHung     = errors.New("disk is not responding") // raft didn't stop either: the process must exit
 )
 

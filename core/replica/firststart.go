@@ -53,13 +53,13 @@ const waitingToBeAdded = "waiting to be added to the cluster (ticketing members 
 //
 // It returns ErrEmptied if the node has lost its data. DESIGN.md explains
 // the steps.
-func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) error {
-	has, err := raft.HasExistingState(log, stable, g.stores.Snapshots)
+func (ri *raftInstance) firstStart(log raft.LogStore, stable raft.StableStore) error {
+	has, err := raft.HasExistingState(log, stable, ri.stores.Snapshots)
 	if err != nil {
 		return fmt.Errorf("check for existing data: %w", err)
 	}
-	r := g.r
-	if has && g.bootstrapInterrupted(log) {
+	r := ri.r
+	if has && ri.bootstrapInterrupted(log) {
 		// Without a configuration, this node has given no vote (MayVote). So it is safe to
 		// bootstrap again.
 		if err := stable.SetUint64(raftTermKey, 0); err != nil {
@@ -97,7 +97,7 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 	for {
 		var caller *Member
 		if len(r.opts.Members) == 0 {
-			if caller, err = g.awaitCaller(); err != nil {
+			if caller, err = ri.awaitCaller(); err != nil {
 				return err
 			}
 		}
@@ -112,7 +112,7 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 		case errors.Is(err, ErrEmptied), errors.Is(err, ErrRemoved):
 			return err
 		case step == stepPrepare:
-			err := g.listenForCluster()
+			err := ri.listenForCluster()
 			if errors.Is(err, errMembersChanged) {
 				break
 			}
@@ -131,7 +131,7 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 			if err := r.storeFounding(); err != nil {
 				return err
 			}
-			if err := g.bootstrap(log, stable); err != nil {
+			if err := ri.bootstrap(log, stable); err != nil {
 				return err
 			}
 			return r.recordState()
@@ -140,7 +140,7 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 				return err
 			}
 			r.log.Info(waitingToBeAdded)
-			return g.outwaitDiscarded(began)
+			return ri.outwaitDiscarded(began)
 		}
 		if time.Since(reminded) >= askReminder {
 			reminded = time.Now()
@@ -148,7 +148,7 @@ func (g *generation) firstStart(log raft.LogStore, stable raft.StableStore) erro
 		}
 		select {
 		case <-time.After(askPause):
-		case <-g.stop:
+		case <-ri.stop:
 			return errStopped
 		}
 	}
@@ -384,12 +384,12 @@ var raftTermKey = []byte("CurrentTerm")
 
 // bootstrapInterrupted reports whether the node crashed while it bootstrapped the cluster:
 // it is prepared and has a term, but neither log entries nor snapshots.
-func (g *generation) bootstrapInterrupted(log raft.LogStore) bool {
+func (ri *raftInstance) bootstrapInterrupted(log raft.LogStore) bool {
 	last, err := log.LastIndex()
-	if err != nil || last > 0 || g.r.prepared() == "" || g.r.hadState() {
+	if err != nil || last > 0 || ri.r.prepared() == "" || ri.r.hadState() {
 		return false
 	}
-	list, err := g.stores.Snapshots.List()
+	list, err := ri.stores.Snapshots.List()
 	return err == nil && len(list) == 0
 }
 
@@ -428,15 +428,15 @@ func (r *Replica) setStorage(s Storage) {
 }
 
 // bootstrap writes the first configuration of the cluster. All members write the same one.
-func (g *generation) bootstrap(log raft.LogStore, stable raft.StableStore) error {
+func (ri *raftInstance) bootstrap(log raft.LogStore, stable raft.StableStore) error {
 	var c raft.Configuration
-	for _, m := range sorted(g.r.opts.Members) {
+	for _, m := range sorted(ri.r.opts.Members) {
 		c.Servers = append(c.Servers, raft.Server{Suffrage: raft.Voter, ID: raft.ServerID(m.ID), Address: raft.ServerAddress(m.Raft)})
 	}
-	if err := raft.BootstrapCluster(g.r.raftConfig(), log, stable, g.stores.Snapshots, nil, c); err != nil {
+	if err := raft.BootstrapCluster(ri.r.raftConfig(), log, stable, ri.stores.Snapshots, nil, c); err != nil {
 		return fmt.Errorf("bootstrap the cluster: %w", err)
 	}
-	g.r.log.Info("cluster bootstrapped", "members", len(c.Servers))
+	ri.r.log.Info("cluster bootstrapped", "members", len(c.Servers))
 	return nil
 }
 

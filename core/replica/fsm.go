@@ -194,7 +194,7 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 	}
 	f.mu.Unlock()
 	f.changed()
-	_ = f.passLineage() // after an error, the generation ends
+	_ = f.passLineage() // after an error, the raft instance ends
 	f.passRestoring()
 	return nil
 }

@@ -38,17 +38,17 @@ type Polled interface{ Polled() bool }
 // until the next entry is worth a commit.
 //
 // Invariant: a poll follows each takeover. Otherwise, entries in quick succession would keep the connections unread.
-func (g *generation) answer(conns []flusher, commands int, start time.Time) {
-	queued := g.r.service.QueuedCommands
+func (ri *raftInstance) answer(conns []flusher, commands int, start time.Time) {
+	queued := ri.r.service.QueuedCommands
 	enough := queued() + commands
-	g.setPolling(hasManyPolled(conns))
-	nextIsDue := g.replies.send(conns, commands, time.Since(start), queued)
+	ri.setPolling(hasManyPolled(conns))
+	nextIsDue := ri.replies.send(conns, commands, time.Since(start), queued)
 	hasOtherCallers := commands > 1
 	switch {
 	case hasOtherCallers && !nextIsDue:
-		g.gather(enough, time.Since(start))
-	case g.polling:
-		g.r.opts.Poller.Poll()
+		ri.gather(enough, time.Since(start))
+	case ri.polling:
+		ri.r.opts.Poller.Poll()
 	}
 }
 
@@ -67,17 +67,17 @@ func hasManyPolled(conns []flusher) bool {
 
 // setPolling decides who reads the next requests: the proposing loop, or the poller in the background. The loop must
 // take over before it writes replies, because the first clients answer at once.
-func (g *generation) setPolling(byLoop bool) {
-	poller := g.r.opts.Poller
+func (ri *raftInstance) setPolling(byLoop bool) {
+	poller := ri.r.opts.Poller
 	switch {
 	case poller == nil:
 		return
 	case byLoop:
 		poller.TakeOver()
-	case g.polling:
+	case ri.polling:
 		poller.HandBack()
 	}
-	g.polling = byLoop
+	ri.polling = byLoop
 }
 
 // gatherTimes returns how long to wait after an entry that took this long: in total, for the next request, and in one nap.
@@ -92,21 +92,21 @@ func gatherTimes(took time.Duration) (most, gap, step time.Duration) {
 
 // gather waits for new requests from the callers that the last entry answered, so that they share the next entry.
 // It returns early if that entry has enough commands. took is how long the last entry took.
-func (g *generation) gather(enough int, took time.Duration) {
+func (ri *raftInstance) gather(enough int, took time.Duration) {
 	start := time.Now()
 	most, gap, step := gatherTimes(took)
 	yields := gatherYields
-	if g.polling { // the loop reads most requests itself, and its naps let other goroutines run
+	if ri.polling { // the loop reads most requests itself, and its naps let other goroutines run
 		yields = 0
 	}
 	gathered := 0
 	last := start // when the last request arrived
 	for i := range yields + gatherNaps {
-		if g.polling {
-			g.r.opts.Poller.Poll()
+		if ri.polling {
+			ri.r.opts.Poller.Poll()
 		}
 		now := time.Now()
-		if n := g.r.service.QueuedCommands(); n > gathered {
+		if n := ri.r.service.QueuedCommands(); n > gathered {
 			gathered, last = n, now
 		}
 		if gathered >= enough || now.Sub(last) >= gap || now.Sub(start) >= most {

@@ -45,8 +45,8 @@ func (c *callers) connections(n int, polled bool) []flusher {
 	return slices.Repeat([]flusher{caller{c, polled}}, n)
 }
 
-func (c *callers) generation() *generation {
-	return &generation{r: &Replica{service: c, opts: Options{Poller: c}}}
+func (c *callers) instance() *raftInstance {
+	return &raftInstance{r: &Replica{service: c, opts: Options{Poller: c}}}
 }
 
 // aWhileAgo is the start of a commit that has just ended.
@@ -68,7 +68,7 @@ func TestLoopReadsTheRequestsOfManyCallersItself(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := new(callers)
-				c.generation().answer(c.connections(test.conns, test.polled), test.commands, aWhileAgo())
+				c.instance().answer(c.connections(test.conns, test.polled), test.commands, aWhileAgo())
 				if !slices.Equal(c.events, test.want) || c.queued != test.queued {
 					t.Errorf("got %q and %d commands, want %q and %d", c.events, c.queued, test.want, test.queued)
 				}
@@ -80,10 +80,10 @@ func TestLoopReadsTheRequestsOfManyCallersItself(t *testing.T) {
 func TestLoopHandsBackWhenFewCallersAreLeft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := new(callers)
-		g := c.generation()
-		g.answer(c.connections(minPolled, true), minPolled, aWhileAgo())
+		ri := c.instance()
+		ri.answer(c.connections(minPolled, true), minPolled, aWhileAgo())
 		c.events = nil
-		g.answer(c.connections(1, true), 1, aWhileAgo())
+		ri.answer(c.connections(1, true), 1, aWhileAgo())
 		if want := []string{"hand back", "reply"}; !slices.Equal(c.events, want) {
 			t.Errorf("got %q, want %q", c.events, want)
 		}

@@ -35,8 +35,8 @@ const commitTimeout = 250 * time.Millisecond
 // and to apply it. Large entries have a few hundred KiB.
 const recentEntries = 16
 
-// generation is one run of the stores and raft, from opening to closing them.
-type generation struct {
+// raftInstance is one run of the stores and raft, from opening to closing them.
+type raftInstance struct {
 	r          *Replica
 	stores     *Stores
 	log        *parallelLog
@@ -51,7 +51,7 @@ type generation struct {
 	polling    bool          // the proposing loop has taken over Options.Poller; only that loop uses it
 	lastGrant  clockReading  // of the proposing loop
 	tasks      chan func()   // run by the leading loop
-	stop       chan struct{} // closed when the generation must end
+	stop       chan struct{} // closed when the raft instance must end
 	ready      chan struct{} // closed when raft has started or failed to start
 	looked     chan struct{} // closed when lookForSuccessor has ended
 	down       chan struct{} // closed when raft has stopped
@@ -68,29 +68,29 @@ type generation struct {
 	progress        atomic.Bool   // see progressed
 	enqueueTimeouts atomic.Int32  // in a row
 	failing         sync.Once
-	err             error // why the generation ends; set before stop is closed
+	err             error // why the raft instance ends; set before stop is closed
 	wg              sync.WaitGroup
 }
 
-// fail ends the generation. Only the first error counts.
-func (g *generation) fail(err error) {
-	g.failing.Do(func() {
-		g.err = err
-		close(g.stop)
+// fail ends the raft instance. Only the first error counts.
+func (ri *raftInstance) fail(err error) {
+	ri.failing.Do(func() {
+		ri.err = err
+		close(ri.stop)
 	})
 }
 
-// failOn ends the generation if err is not nil, and returns err.
-func (g *generation) failOn(err error) error {
+// failOn ends the raft instance if err is not nil, and returns err.
+func (ri *raftInstance) failOn(err error) error {
 	if err != nil {
-		g.fail(err)
+		ri.fail(err)
 	}
 	return err
 }
 
-// runGeneration runs one generation and returns why it ended.
-func (r *Replica) runGeneration() error {
-	g := &generation{
+// runInstance runs one raft instance and returns why it ended.
+func (r *Replica) runInstance() error {
+	ri := &raftInstance{
 		r: r, leadership: leadership{changed: make(chan struct{}, 1)},
 		tasks: make(chan func()), stop: make(chan struct{}), ready: make(chan struct{}), down: make(chan struct{}),
 		looked: make(chan struct{}),
@@ -98,195 +98,195 @@ func (r *Replica) runGeneration() error {
 	go func() {
 		select {
 		case <-r.stop:
-			g.fail(errStopped)
-		case <-g.stop:
+			ri.fail(errStopped)
+		case <-ri.stop:
 		}
 	}()
-	err := g.open()
+	err := ri.open()
 	if err != nil {
-		g.fail(err)
-		return errors.Join(g.err, g.closeStores())
+		ri.fail(err)
+		return errors.Join(ri.err, ri.closeStores())
 	}
 	r.mu.Lock()
 	again := r.outage != nil
-	r.generation, r.outage = g, nil
+	r.instance, r.outage = ri, nil
 	r.mu.Unlock()
 	if again {
 		r.log.Info("the data directory is open again")
 	}
-	g.wg.Go(g.lookForSuccessor)
-	g.wg.Go(g.watchOmitted)
-	g.wg.Go(g.lead)
-	g.wg.Go(g.giveWay)
-	g.wg.Go(g.watchDisk)
-	g.wg.Go(g.propose)
-	g.wg.Go(g.watchPeers)
-	g.wg.Go(g.followMove)
-	g.wg.Go(g.watchSilence)
-	g.wg.Go(g.watchTail)
-	g.wg.Go(g.boundLog)
-	unobserve := g.observe()
+	ri.wg.Go(ri.lookForSuccessor)
+	ri.wg.Go(ri.watchOmitted)
+	ri.wg.Go(ri.lead)
+	ri.wg.Go(ri.giveWay)
+	ri.wg.Go(ri.watchDisk)
+	ri.wg.Go(ri.propose)
+	ri.wg.Go(ri.watchPeers)
+	ri.wg.Go(ri.followMove)
+	ri.wg.Go(ri.watchSilence)
+	ri.wg.Go(ri.watchTail)
+	ri.wg.Go(ri.boundLog)
+	unobserve := ri.observe()
 	r.leaderNews.announce() // raft may have found a leader already
-	<-g.stop
+	<-ri.stop
 	unobserve()
 	r.mu.Lock()
-	r.generation, r.outage = nil, g.err
+	r.instance, r.outage = nil, ri.err
 	r.mu.Unlock()
 	r.leaderNews.announce()
-	err = g.close()
-	isCleanStop := err == nil && errors.Is(g.err, errStopped)
+	err = ri.close()
+	isCleanStop := err == nil && errors.Is(ri.err, errStopped)
 	if isCleanStop {
 		r.outrankCopies()
 	}
-	return errors.Join(g.err, err)
+	return errors.Join(ri.err, err)
 }
 
 // open opens the stores, waits until this node may join the cluster, and starts raft.
-func (g *generation) open() error {
-	r := g.r
+func (ri *raftInstance) open() error {
+	r := ri.r
 	if err := r.currentNote().retirement(); err != nil {
 		return err
 	}
-	stores, err := g.openStores()
+	stores, err := ri.openStores()
 	if err != nil {
 		return err
 	}
-	g.stores = stores
+	ri.stores = stores
 	if err := stores.convertLegacy(); err != nil {
 		return err
 	}
 	r.hints.watch(stores)
-	log := &logStore{LogStore: stores.Log, check: g.checkEntries, onError: g.fail, observer: r.opts.Observer, progress: &r.progress}
-	stable := stableStore{stores.Stable, g.timeWrite, g.stableFailed, g.enterTerm}
+	log := &logStore{LogStore: stores.Log, check: ri.checkEntries, onError: ri.fail, observer: r.opts.Observer, progress: &r.progress}
+	stable := stableStore{stores.Stable, ri.timeWrite, ri.stableFailed, ri.enterTerm}
 	if err := r.relearnLineage(stores); err != nil {
 		return err
 	}
-	if err := g.takeOver(log, stable); err != nil {
+	if err := ri.takeOver(log, stable); err != nil {
 		return err
 	}
-	if err := g.firstStart(log, stable); err != nil {
+	if err := ri.firstStart(log, stable); err != nil {
 		return err
 	}
 	if err := r.forgetDisplacement(); err != nil {
 		return err
 	}
-	if err := g.followPlan(log, stable); err != nil {
+	if err := ri.followPlan(log, stable); err != nil {
 		return err
 	}
 	recent, err := raft.NewLogCache(recentEntries, log)
 	if err != nil {
 		return err // can't happen
 	}
-	g.log = &parallelLog{
-		LogStore: recent, leads: g.leadsOthers, stalled: func() { g.fail(errStalled) }, stop: g.stop,
+	ri.log = &parallelLog{
+		LogStore: recent, leads: ri.leadsOthers, stalled: func() { ri.fail(errStalled) }, stop: ri.stop,
 		race: writeRace{proven: make(chan struct{}, 1)},
 	}
-	if g.transport, err = g.openTransport(g); err != nil {
+	if ri.transport, err = ri.openTransport(ri); err != nil {
 		return fmt.Errorf("open raft transport: %w", err)
 	}
-	g.fsm = newFSM(r.opts.Observer, g.fail, g.leadership.poke)
-	g.fsm.hints, g.fsm.progress, g.fsm.learned = &r.hints, &r.progress, r.learnLineage
-	g.fsm.batched = g.recordReached
+	ri.fsm = newFSM(r.opts.Observer, ri.fail, ri.leadership.poke)
+	ri.fsm.hints, ri.fsm.progress, ri.fsm.learned = &r.hints, &r.progress, r.learnLineage
+	ri.fsm.batched = ri.recordReached
 	notify := make(chan bool)
 	cfg := r.raftConfig()
 	cfg.NotifyCh = notify
-	go g.forward(notify)
-	snapshots := watchedSnapshots{interruptibleSnapshots{stores.Snapshots, g}, r.snapshotStored}
-	elections := pacedTransport{campaign{routedTransport{g.transport, &r.moving}, g}, g}
-	transport := &parallelTransport{catchUpTransport{elections, &r.progress, &g.fsm.lastStep}, g.log}
-	g.began = time.Now()
-	g.raft, err = raftfix.New(cfg, g.fsm, &replayLog{LogStore: g.log, g: g}, stable, snapshots, transport, g.raftFailed)
-	close(g.ready)
+	go ri.forward(notify)
+	snapshots := watchedSnapshots{interruptibleSnapshots{stores.Snapshots, ri}, r.snapshotStored}
+	elections := pacedTransport{campaign{routedTransport{ri.transport, &r.moving}, ri}, ri}
+	transport := &parallelTransport{catchUpTransport{elections, &r.progress, &ri.fsm.lastStep}, ri.log}
+	ri.began = time.Now()
+	ri.raft, err = raftfix.New(cfg, ri.fsm, &replayLog{LogStore: ri.log, ri: ri}, stable, snapshots, transport, ri.raftFailed)
+	close(ri.ready)
 	if err != nil {
-		close(g.down)
-		return fmt.Errorf("start raft: %w", errors.Join(err, g.transport.Close()))
+		close(ri.down)
+		return fmt.Errorf("start raft: %w", errors.Join(err, ri.transport.Close()))
 	}
-	g.raft.AwaitOwnWrites(g.log.isStoring)
-	r.fsm.Store(g.fsm)
+	ri.raft.AwaitOwnWrites(ri.log.isStoring)
+	r.fsm.Store(ri.fsm)
 	return nil
 }
 
 // started reports whether raft has started.
-func (g *generation) started() bool {
+func (ri *raftInstance) started() bool {
 	select {
-	case <-g.ready:
-		return g.raft != nil
+	case <-ri.ready:
+		return ri.raft != nil
 	default:
 		return false
 	}
 }
 
-// stableFailed ends the generation because raft can't write its term or vote. If no further attempt can
+// stableFailed ends the raft instance because raft can't write its term or vote. If no further attempt can
 // succeed, it also ends raft's main loop, which calls it. Raft cleans up in deferred calls.
-func (g *generation) stableFailed(err error) {
-	if g.fail(err); errors.Is(err, ErrDamaged) && g.started() {
+func (ri *raftInstance) stableFailed(err error) {
+	if ri.fail(err); errors.Is(err, ErrDamaged) && ri.started() {
 		runtime.Goexit()
 	}
 }
 
-func (g *generation) openTransport(guard Guard) (Transport, error) {
-	if g.r.opts.Transport != nil {
-		return g.r.opts.Transport(guard)
+func (ri *raftInstance) openTransport(guard Guard) (Transport, error) {
+	if ri.r.opts.Transport != nil {
+		return ri.r.opts.Transport(guard)
 	}
-	if g.r.opts.Single {
+	if ri.r.opts.Single {
 		return newSingleTransport(), nil
 	}
-	return newTransport(g.r.opts.Link, g.r.opts.Self.Raft, guard, g.r.Identity, newRaftLogger(g.r.log)), nil
+	return newTransport(ri.r.opts.Link, ri.r.opts.Self.Raft, guard, ri.r.Identity, newRaftLogger(ri.r.log)), nil
 }
 
 // MayVote implements Guard: a node without a configuration or an intact tail may not vote.
-func (g *generation) MayVote() bool {
-	return len(g.servers()) > 0 && g.r.tail() == TailIntact
+func (ri *raftInstance) MayVote() bool {
+	return len(ri.servers()) > 0 && ri.r.tail() == TailIntact
 }
 
 // servers returns the members in raft's newest configuration.
-func (g *generation) servers() []raft.Server {
-	<-g.ready
-	if g.raft == nil {
+func (ri *raftInstance) servers() []raft.Server {
+	<-ri.ready
+	if ri.raft == nil {
 		return nil
 	}
-	f := g.raft.GetConfiguration()
+	f := ri.raft.GetConfiguration()
 	if f.Error() != nil {
 		return nil
 	}
 	return f.Configuration().Servers
 }
 
-// checkEntries is called before a batch is stored, with its first entry. An error ends the generation.
-func (g *generation) checkEntries(first *raft.Log) error {
-	if err := g.checkReservedTerm(first); err != nil {
+// checkEntries is called before a batch is stored, with its first entry. An error ends the raft instance.
+func (ri *raftInstance) checkEntries(first *raft.Log) error {
+	if err := ri.checkReservedTerm(first); err != nil {
 		return err
 	}
-	if !g.hasStored {
-		g.hasStored = true
-		g.r.outrankNewerData()
+	if !ri.hasStored {
+		ri.hasStored = true
+		ri.r.outrankNewerData()
 	}
-	return g.checkReplaced(first.Index)
+	return ri.checkReplaced(first.Index)
 }
 
 // isRaftLeader reports whether raft has elected this node. It waits until raft has started, or has failed to.
-func (g *generation) isRaftLeader() bool {
-	<-g.ready
-	return g.raft != nil && g.raft.State() == raft.Leader
+func (ri *raftInstance) isRaftLeader() bool {
+	<-ri.ready
+	return ri.raft != nil && ri.raft.State() == raft.Leader
 }
 
 // leadsOthers reports whether this node is the leader and not the only voter.
-func (g *generation) leadsOthers() bool {
-	if !g.isRaftLeader() {
+func (ri *raftInstance) leadsOthers() bool {
+	if !ri.isRaftLeader() {
 		return false
 	}
-	return slices.ContainsFunc(g.servers(), func(s raft.Server) bool {
-		return s.Suffrage == raft.Voter && s.ID != raft.ServerID(g.r.opts.NodeID)
+	return slices.ContainsFunc(ri.servers(), func(s raft.Server) bool {
+		return s.Suffrage == raft.Voter && s.ID != raft.ServerID(ri.r.opts.NodeID)
 	})
 }
 
 // Removed implements Guard: it records that this node was removed, and ends the
-// generation.
-func (g *generation) Removed() {
-	if err := g.r.updateNote(func(n *note) { n.Removed = true }); err != nil {
-		g.r.log.Warn("cannot record that this node was removed from the cluster", "error", err)
+// raft instance.
+func (ri *raftInstance) Removed() {
+	if err := ri.r.updateNote(func(n *note) { n.Removed = true }); err != nil {
+		ri.r.log.Warn("cannot record that this node was removed from the cluster", "error", err)
 	}
-	g.fail(fmt.Errorf("%w: to add it again, use a new ID and an empty data directory", ErrRemoved))
+	ri.fail(fmt.Errorf("%w: to add it again, use a new ID and an empty data directory", ErrRemoved))
 }
 
 func (r *Replica) raftConfig() *raft.Config {
@@ -307,48 +307,48 @@ func (r *Replica) raftConfig() *raft.Config {
 	return cfg
 }
 
-// close ends the generation in this order:
+// close ends the raft instance in this order:
 //
 //  1. The service stops serving.
 //  2. The transport closes, so that the others elect a leader even if this node's disk
 //     hangs.
 //  3. The loops stop, then raft, then the stores close.
-func (g *generation) close() error {
+func (ri *raftInstance) close() error {
 	start := time.Now()
-	g.r.follow("", g.err.Error())
-	err := g.transport.Close()
+	ri.r.follow("", ri.err.Error())
+	err := ri.transport.Close()
 	loops := make(chan struct{})
-	go func() { g.wg.Wait(); close(loops) }()
+	go func() { ri.wg.Wait(); close(loops) }()
 	// The loops stop before raft. At its shutdown, raft forgets entries that are committed
 	// but not applied. A loop that waits for such an entry would never stop.
 	waitClosed(loops, loopsTimeout)
 	var shutdownErr error // set before down is closed
 	go func() {
-		defer close(g.down)
-		shutdownErr = g.raft.Shutdown().Error()
-		g.log.finish()
+		defer close(ri.down)
+		shutdownErr = ri.raft.Shutdown().Error()
+		ri.log.finish()
 	}()
-	if late := g.awaitShutdown(start); late != nil {
+	if late := ri.awaitShutdown(start); late != nil {
 		return errors.Join(err, late) // leave the stores open: raft may be writing
 	}
 	// If the disk hung until now, a loop may still wait for a forgotten entry. It does
 	// nothing any more, so don't wait for it longer than this.
 	waitClosed(loops, loopsTimeout)
-	g.r.follow("", g.err.Error()) // again: the leading loop may have called serve since
-	return errors.Join(err, shutdownErr, g.closeStores())
+	ri.r.follow("", ri.err.Error()) // again: the leading loop may have called serve since
+	return errors.Join(err, shutdownErr, ri.closeStores())
 }
 
 // awaitShutdown waits until raft has stopped. Its timeouts count from start.
-func (g *generation) awaitShutdown(start time.Time) error {
+func (ri *raftInstance) awaitShutdown(start time.Time) error {
 	select {
-	case <-g.down:
+	case <-ri.down:
 		return nil
 	case <-time.After(hungTimeout - time.Since(start)):
 		return fmt.Errorf("%w: no result after %v", errHung, hungTimeout)
-	case <-g.r.stop:
+	case <-ri.r.stop:
 	}
 	select {
-	case <-g.down:
+	case <-ri.down:
 		return nil
 	case <-time.After(raftShutdownTimeout - time.Since(start)):
 		return errStopped
@@ -363,11 +363,11 @@ func waitClosed(closed <-chan struct{}, timeout time.Duration) {
 	}
 }
 
-func (g *generation) closeStores() error {
-	if g.stores == nil {
+func (ri *raftInstance) closeStores() error {
+	if ri.stores == nil {
 		return nil
 	}
-	if err := g.stores.Close(); err != nil {
+	if err := ri.stores.Close(); err != nil {
 		return fmt.Errorf("close the log: %w", err)
 	}
 	return nil

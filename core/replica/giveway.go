@@ -17,10 +17,10 @@ const (
 
 var errNotServing = fmt.Errorf("%w: this node was elected, but did not serve as a voter within %v", raftfix.ErrRestart, serveTimeout)
 
-// giveWay ends the generation of a leader that doesn't serve, whatever the cause. Its heartbeats would keep
+// giveWay ends the raft instance of a leader that doesn't serve, whatever the cause. Its heartbeats would keep
 // the other nodes from electing one that does. A removed leader gives way too: see raftfix.Raft.Campaign.
-func (g *generation) giveWay() {
-	if g.r.opts.Single {
+func (ri *raftInstance) giveWay() {
+	if ri.r.opts.Single {
 		return
 	}
 	check := wakeup.NewTicker(serveCheck)
@@ -29,19 +29,19 @@ func (g *generation) giveWay() {
 	for idle := time.Duration(0); idle < serveTimeout; {
 		select {
 		case <-check.C:
-		case <-g.stop:
+		case <-ri.stop:
 			return
 		}
-		if now := g.raft.CurrentTerm(); now != term {
+		if now := ri.raft.CurrentTerm(); now != term {
 			term, idle = now, 0
 		}
 		idle += serveCheck
-		if leads, _ := g.leadership.get(); g.progress.Swap(false) || !leads || g.r.serving.Load() && g.votes(g.r.opts.NodeID) {
+		if leads, _ := ri.leadership.get(); ri.progress.Swap(false) || !leads || ri.r.serving.Load() && ri.votes(ri.r.opts.NodeID) {
 			idle = 0
 		}
 	}
-	g.fail(errNotServing)
+	ri.fail(errNotServing)
 }
 
 // progressed gives a leader that doesn't serve another serveTimeout.
-func (g *generation) progressed() { g.progress.Store(true) }
+func (ri *raftInstance) progressed() { ri.progress.Store(true) }

@@ -22,7 +22,7 @@ const (
 	growthStep = 1 << 20
 )
 
-// growth measures the entries that a generation has applied.
+// growth measures the entries that a raft instance has applied.
 type growth struct {
 	grown chan struct{} // capacity 1: another step is complete
 
@@ -76,7 +76,7 @@ func (g *growth) snapshotDue() bool {
 }
 
 // oldestToKeep returns the index of the oldest entry that may stay in the log. Entries from before this
-// generation have an unknown size, so they may not. It returns false until a step is complete.
+// raft instance have an unknown size, so they may not. It returns false until a step is complete.
 func (g *growth) oldestToKeep() (index uint64, ok bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -87,8 +87,8 @@ func (g *growth) oldestToKeep() (index uint64, ok bool) {
 }
 
 // boundLog is the loop that makes raft take snapshots and shorten the log, by size.
-func (g *generation) boundLog() {
-	growth, timers := &g.fsm.growth, g.r.opts.Timers
+func (ri *raftInstance) boundLog() {
+	growth, timers := &ri.fsm.growth, ri.r.opts.Timers
 	check := time.NewTicker(timers.SnapshotInterval)
 	defer check.Stop()
 	grown := growth.grown
@@ -96,20 +96,20 @@ func (g *generation) boundLog() {
 		select {
 		case <-grown:
 		case <-check.C:
-		case <-g.stop:
+		case <-ri.stop:
 			return
 		}
 		grown = growth.grown
 		if oldest, ok := growth.oldestToKeep(); ok {
-			fitting := g.fsm.applied.Load() - oldest
-			g.reconfigure(func(c *raft.ReloadableConfig) {
+			fitting := ri.fsm.applied.Load() - oldest
+			ri.reconfigure(func(c *raft.ReloadableConfig) {
 				c.TrailingLogs = min(fitting, cmp.Or(timers.TrailingLogs, trailingLogs))
 			})
 		}
 		if !growth.snapshotDue() {
 			continue
 		}
-		if err := g.raft.Snapshot().Error(); err != nil { // snapshotStored has logged it
+		if err := ri.raft.Snapshot().Error(); err != nil { // snapshotStored has logged it
 			grown = nil // try again only after the interval
 		}
 	}

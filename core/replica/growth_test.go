@@ -23,16 +23,16 @@ func largeEntry() []byte {
 func TestTheLogIsBoundedInBytes(t *testing.T) {
 	inMesh(t, 1, nil, func(t *testing.T, m *mesh) {
 		n, entry := m.leader(t), largeEntry()
-		g, _ := n.current()
-		bytes := func(from uint64) int { return int(g.raft.LastIndex()-from) * len(entry) }
+		ri, _ := n.current()
+		bytes := func(from uint64) int { return int(ri.raft.LastIndex()-from) * len(entry) }
 		for range (trailingBytes + 2*snapshotBytes) / len(entry) {
-			if _, err := g.apply(entry, func() {}); err != nil {
+			if _, err := ri.apply(entry, func() {}); err != nil {
 				t.Fatal(err)
 			}
 			synctest.Wait()
 			first, _ := n.disk.FirstIndex()
 			replayFrom := first
-			if list, _ := g.stores.Snapshots.List(); len(list) > 0 {
+			if list, _ := ri.stores.Snapshots.List(); len(list) > 0 {
 				replayFrom = list[0].Index
 			}
 			const slack = 3 * growthStep
@@ -149,13 +149,13 @@ func TestLargeEntriesAreSentInSeveralRequests(t *testing.T) {
 	}
 }
 
-func TestALongSnapshotDoesNotHoldUpTheEndOfAGeneration(t *testing.T) {
-	g := &generation{r: new(Replica), stop: make(chan struct{})}
-	sink := interruptibleSink{failingSnapshots{}, g}
-	if n, err := sink.Write(make([]byte, 3*snapshotPart)); n != 3*snapshotPart || err != nil || g.r.progress.Load() != 3 {
-		t.Errorf("got %d bytes in %d steps, %v", n, g.r.progress.Load(), err)
+func TestALongSnapshotDoesNotHoldUpTheEndOfARaftInstance(t *testing.T) {
+	ri := &raftInstance{r: new(Replica), stop: make(chan struct{})}
+	sink := interruptibleSink{failingSnapshots{}, ri}
+	if n, err := sink.Write(make([]byte, 3*snapshotPart)); n != 3*snapshotPart || err != nil || ri.r.progress.Load() != 3 {
+		t.Errorf("got %d bytes in %d steps, %v", n, ri.r.progress.Load(), err)
 	}
-	g.fail(errStopped)
+	ri.fail(errStopped)
 	if _, err := sink.Write([]byte("more")); !errors.Is(err, errInterrupted) {
 		t.Errorf("got %v, want %v", err, errInterrupted)
 	}

@@ -10,7 +10,7 @@ import (
 func IsHeartbeat(a *raft.AppendEntriesRequest) bool { return raftfix.IsHeartbeat(a) }
 
 // Heartbeat implements Guard.
-func (g *generation) Heartbeat(rpc raft.RPC) bool {
-	<-g.ready
-	return g.raft != nil && g.raft.AnswerHeartbeat(rpc)
+func (ri *raftInstance) Heartbeat(rpc raft.RPC) bool {
+	<-ri.ready
+	return ri.raft != nil && ri.raft.AnswerHeartbeat(rpc)
 }

@@ -68,12 +68,12 @@ func (l *leadership) ledWithin(d time.Duration) bool {
 
 // forward records raft's leadership changes. Raft's main loop blocks until a change is
 // received. So the leading loop can't receive them itself: it may be waiting for raft.
-func (g *generation) forward(notify <-chan bool) {
+func (ri *raftInstance) forward(notify <-chan bool) {
 	for {
 		select {
 		case leads := <-notify:
-			g.leadership.set(leads)
-		case <-g.down:
+			ri.leadership.set(leads)
+		case <-ri.down:
 			return
 		}
 	}
@@ -81,32 +81,32 @@ func (g *generation) forward(notify <-chan bool) {
 
 // enterTerm ends the leadership, and calls write, which stores a term. Raft itself reports the loss only after it has
 // stored the term, and the vote or entries that came with it. On a slow disk, the next leader serves by then, and
-// clients would choose between two. Like every write of a leader, this last one ends the generation if it hangs.
+// clients would choose between two. Like every write of a leader, this last one ends the raft instance if it hangs.
 //
 // Invariant: raft's main loop writes a term only while it doesn't lead, and reports an election only after that write.
 // No other goroutine of raft writes one, because raftfix passes heartbeats to that loop. So this never ends a leadership
 // that raft still has.
-func (g *generation) enterTerm(term uint64, write func() error) error {
-	wasLeader, _ := g.leadership.get()
-	g.enteredTerm.Store(term)
-	g.leadership.set(false)
+func (ri *raftInstance) enterTerm(term uint64, write func() error) error {
+	wasLeader, _ := ri.leadership.get()
+	ri.enteredTerm.Store(term)
+	ri.leadership.set(false)
 
 	// Raft stores its term again when a candidate hears from the leader. On a slow disk, that leader would step down before
 	// it gets its answer.
-	isStored := g.started() && g.raft.CurrentTerm() == term
+	isStored := ri.started() && ri.raft.CurrentTerm() == term
 	if isStored {
 		return nil
 	}
 	if wasLeader {
-		stalled := time.AfterFunc(termTimeout, func() { g.fail(errStalled) })
+		stalled := time.AfterFunc(termTimeout, func() { ri.fail(errStalled) })
 		defer stalled.Stop()
 	}
 	return write()
 }
 
-// lead is the leading loop of a generation. It updates the service's serving state when
+// lead is the leading loop of a raft instance. It updates the service's serving state when
 // raft's leadership changes.
-func (g *generation) lead() {
+func (ri *raftInstance) lead() {
 	retry := time.NewTimer(0)
 	defer retry.Stop()
 	var serving uint64 // the leadership change since which this node serves, or 0
@@ -114,50 +114,50 @@ func (g *generation) lead() {
 	var known string   // the leader's client address that the service has
 	for {
 		select {
-		case <-g.leadership.changed:
+		case <-ri.leadership.changed:
 		case <-retry.C:
-		case task := <-g.tasks:
+		case task := <-ri.tasks:
 			serving = 0 // start a new epoch after each task
 			task()
-		case <-g.stop:
+		case <-ri.stop:
 			return
 		}
-		leads, change := g.leadership.get()
+		leads, change := ri.leadership.get()
 		switch {
 		case !leads:
 			serving = 0
-			leader := g.otherLeader()
+			leader := ri.otherLeader()
 			if leader.Client != known && leader.Client != "" {
-				g.r.log.Info("following leader", "leader", leader.ID, "address", leader.Client)
+				ri.r.log.Info("following leader", "leader", leader.ID, "address", leader.Client)
 			}
 			known = leader.Client
-			if g.fsm.restoring.Load() {
+			if ri.fsm.restoring.Load() {
 				leader = Member{} // so that the node announces no identity; see switchover.go
 			}
-			g.r.follow(leader.Client, g.whyNotLeader(term))
+			ri.r.follow(leader.Client, ri.whyNotLeader(term))
 		case serving != change:
-			g.r.elected()
-			g.r.slowDisk.handedOver.Store(false)
+			ri.r.elected()
+			ri.r.slowDisk.handedOver.Store(false)
 			serving = 0
-			if err := g.begin(change); err != nil {
-				g.r.log.Debug("elected leader, but not serving yet", "error", err)
+			if err := ri.begin(change); err != nil {
+				ri.r.log.Debug("elected leader, but not serving yet", "error", err)
 				retry.Reset(leadRetry)
 				continue
 			}
-			serving, term = change, g.raft.CurrentTerm()
+			serving, term = change, ri.raft.CurrentTerm()
 		}
-		g.updateMarker()
+		ri.updateMarker()
 	}
 }
 
 // whyNotLeader returns why this node lost the leadership that it had in the given term.
-func (g *generation) whyNotLeader(term uint64) string {
+func (ri *raftInstance) whyNotLeader(term uint64) string {
 	switch {
-	case g.transferring.Load():
+	case ri.transferring.Load():
 		return "leadership was transferred"
-	case g.enteredTerm.Load() > term:
+	case ri.enteredTerm.Load() > term:
 		return "another member called an election"
-	case !hasServer(g.servers(), g.r.opts.NodeID):
+	case !hasServer(ri.servers(), ri.r.opts.NodeID):
 		return "this node was removed from the cluster"
 	}
 	return "lost contact with the majority of the voters"
@@ -166,65 +166,65 @@ func (g *generation) whyNotLeader(term uint64) string {
 // begin makes this node serve in a new epoch. First it applies everything that was
 // committed before, then the entry that starts the epoch. It fails if the leadership
 // has changed since change.
-func (g *generation) begin(change uint64) error {
+func (ri *raftInstance) begin(change uint64) error {
 	select {
-	case <-g.looked:
-	case <-g.stop:
+	case <-ri.looked:
+	case <-ri.stop:
 		return errStopped
 	}
-	if err := g.yieldToLaterMember(); err != nil {
+	if err := ri.yieldToLaterMember(); err != nil {
 		return err
 	}
-	if err := g.barrier(); err != nil {
+	if err := ri.barrier(); err != nil {
 		return err
 	}
-	epoch, err := g.beginEpoch()
+	epoch, err := ri.beginEpoch()
 	if err != nil {
 		return err
 	}
-	if epoch, err = g.recoverAutomatically(epoch); err != nil {
+	if epoch, err = ri.recoverAutomatically(epoch); err != nil {
 		return err
 	}
-	if err := g.recordSkipped(); err != nil {
+	if err := ri.recordSkipped(); err != nil {
 		return err
 	}
-	if err := g.confirmState(); err != nil {
+	if err := ri.confirmState(); err != nil {
 		return err
 	}
-	g.updateMarker()
-	self := g.r.opts.Self.Client
-	g.r.view(func(m *lock.Machine) {
-		if me, ok := memberOf(m, g.r.opts.NodeID); ok && me.Client != "" {
+	ri.updateMarker()
+	self := ri.r.opts.Self.Client
+	ri.r.view(func(m *lock.Machine) {
+		if me, ok := memberOf(m, ri.r.opts.NodeID); ok && me.Client != "" {
 			self = me.Client
 		}
 	})
-	if leads, now := g.leadership.get(); !leads || now != change {
+	if leads, now := ri.leadership.get(); !leads || now != change {
 		return errLeadershipChanged
 	}
 	select {
-	case <-g.stop:
+	case <-ri.stop:
 		return errStopped
 	default:
 	}
-	g.transferring.Store(false)
-	g.r.log.Info("this node is now the leader", "term", g.raft.CurrentTerm(), "epoch", epoch)
-	if grace := g.r.Status().GracePeriod; grace > 0 {
-		g.r.log.Warn("grace period after a restore or recovery: no locks are granted yet", "remaining", grace.Round(time.Second))
+	ri.transferring.Store(false)
+	ri.r.log.Info("this node is now the leader", "term", ri.raft.CurrentTerm(), "epoch", epoch)
+	if grace := ri.r.Status().GracePeriod; grace > 0 {
+		ri.r.log.Warn("grace period after a restore or recovery: no locks are granted yet", "remaining", grace.Round(time.Second))
 	}
-	if since := g.r.Status().LostAt; !since.IsZero() {
-		g.r.log.Error("the earlier job records, pauses and cooldowns are lost; \"ticketing status\" says how to restore them", "since", since)
+	if since := ri.r.Status().LostAt; !since.IsZero() {
+		ri.r.log.Error("the earlier job records, pauses and cooldowns are lost; \"ticketing status\" says how to restore them", "since", since)
 	}
-	g.r.serve(epoch, self)
+	ri.r.serve(epoch, self)
 	return nil
 }
 
 var errLeadershipChanged = fmt.Errorf("%w any more", ErrNotLeader)
 
 // barrier waits until this node has applied everything that was committed before.
-func (g *generation) barrier() error {
-	defer g.watch(func() {})()
+func (ri *raftInstance) barrier() error {
+	defer ri.watch(func() {})()
 	const noTimeout = 0 // raft accepts nothing during a replay
-	if err := g.raft.Barrier(noTimeout).Error(); err != nil {
+	if err := ri.raft.Barrier(noTimeout).Error(); err != nil {
 		return fmt.Errorf("wait for committed entries: %w", err)
 	}
 	return nil
@@ -232,11 +232,11 @@ func (g *generation) barrier() error {
 
 // beginEpoch applies the entry that starts an epoch. The entry also adds members that are
 // missing in the replicated state.
-func (g *generation) beginEpoch() (uint64, error) {
-	level := g.initialLevel()
-	e := g.epochEntry(slices.Concat(level, g.firstEpochRecovery(level), g.r.recoveredLife(), g.movedLife())...)
-	g.r.view(func(m *lock.Machine) { e.Commands = append(e.Commands, g.missingMembers(m)...) })
-	out, err := g.apply(lock.AppendEntry(nil, &e), func() {})
+func (ri *raftInstance) beginEpoch() (uint64, error) {
+	level := ri.initialLevel()
+	e := ri.epochEntry(slices.Concat(level, ri.firstEpochRecovery(level), ri.r.recoveredLife(), ri.movedLife())...)
+	ri.r.view(func(m *lock.Machine) { e.Commands = append(e.Commands, ri.missingMembers(m)...) })
+	out, err := ri.apply(lock.AppendEntry(nil, &e), func() {})
 	if err != nil {
 		return 0, fmt.Errorf("start serving: %w", err)
 	}
@@ -244,35 +244,35 @@ func (g *generation) beginEpoch() (uint64, error) {
 }
 
 // epochEntry returns an entry that starts an epoch.
-func (g *generation) epochEntry(commands ...lock.Command) lock.Entry {
-	return lock.Entry{First: uint64(time.Now().UnixMicro()), Elapsed: g.r.service.Now(), Commands: commands}
+func (ri *raftInstance) epochEntry(commands ...lock.Command) lock.Entry {
+	return lock.Entry{First: uint64(time.Now().UnixMicro()), Elapsed: ri.r.service.Now(), Commands: commands}
 }
 
 // otherLeader returns the leader if it is another node, and otherwise a zero Member. Its
 // client address may still be unknown.
-func (g *generation) otherLeader() Member {
-	_, id := g.raft.LeaderWithID()
-	if id == "" || string(id) == g.r.opts.NodeID {
+func (ri *raftInstance) otherLeader() Member {
+	_, id := ri.raft.LeaderWithID()
+	if id == "" || string(id) == ri.r.opts.NodeID {
 		return Member{}
 	}
-	return g.r.member(string(id))
+	return ri.r.member(string(id))
 }
 
 // observe wakes the leading loop and the callers of LeaderChanged when raft learns of another leader, and counts
 // these changes.
-func (g *generation) observe() (stop func()) {
+func (ri *raftInstance) observe() (stop func()) {
 	o := raft.NewObserver(nil, false, func(o *raft.Observation) bool {
 		if news, ok := o.Data.(raft.LeaderObservation); ok {
 			if news.LeaderID != "" {
-				g.r.leaderChanges.Add(1)
+				ri.r.leaderChanges.Add(1)
 			}
-			g.leadership.poke()
-			g.r.leaderNews.announce()
+			ri.leadership.poke()
+			ri.r.leaderNews.announce()
 		}
 		return false
 	})
-	g.raft.RegisterObserver(o)
-	return func() { g.raft.DeregisterObserver(o) }
+	ri.raft.RegisterObserver(o)
+	return func() { ri.raft.DeregisterObserver(o) }
 }
 
 // follow makes the service stop serving and refer clients to leader, which may be empty.

@@ -22,8 +22,8 @@ func TestALeaderLogsWhyItStepsDown(t *testing.T) {
 			old.RemoveMember(t.Context(), old.opts.NodeID)
 		},
 		"disk full": func(t *testing.T, m *mesh, old *meshNode) {
-			g, _ := old.current()
-			g.fail(errors.New("disk full"))
+			ri, _ := old.current()
+			ri.fail(errors.New("disk full"))
 		},
 	} {
 		var mu sync.Mutex

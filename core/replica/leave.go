@@ -18,17 +18,17 @@ const (
 // because the next leader depends on this node while a slow voter is still storing its vote. It waits only if this node has just
 // been the leader, and only while the others are a majority.
 func (r *Replica) AwaitSuccession(ctx context.Context) {
-	g, err := r.current()
-	if err != nil || !g.leadership.ledWithin(recentLeadership) {
+	ri, err := r.current()
+	if err != nil || !ri.leadership.ledWithin(recentLeadership) {
 		return
 	}
 	for ; ctx.Err() == nil; pause(ctx, successionPoll) {
-		failedToHandOver := g.isRaftLeader() && !g.transferring.Load()
+		failedToHandOver := ri.isRaftLeader() && !ri.transferring.Load()
 		if failedToHandOver { // its heartbeats would only delay the election
 			return
 		}
-		quorum := len(g.voters())/2 + 1
-		rest := g.askRemainingVoters(ctx)
+		quorum := len(ri.voters())/2 + 1
+		rest := ri.askRemainingVoters(ctx)
 		if ctx.Err() != nil {
 			break
 		}
@@ -42,10 +42,10 @@ func (r *Replica) AwaitSuccession(ctx context.Context) {
 }
 
 // askRemainingVoters returns the current status of the other voters that run raft. It doesn't wait for those that are known to be down.
-func (g *generation) askRemainingVoters(ctx context.Context) (rest []Status) {
-	down := g.unreachable()
-	voters := slices.DeleteFunc(others(g.voters(), g.r.opts.NodeID), func(m Member) bool { return slices.Contains(down, m.ID) })
-	for _, a := range g.r.askAllWithin(ctx, voters) {
+func (ri *raftInstance) askRemainingVoters(ctx context.Context) (rest []Status) {
+	down := ri.unreachable()
+	voters := slices.DeleteFunc(others(ri.voters(), ri.r.opts.NodeID), func(m Member) bool { return slices.Contains(down, m.ID) })
+	for _, a := range ri.r.askAllWithin(ctx, voters) {
 		runsRaft := a.err == nil && slices.Contains([]Role{Leader, Follower, Candidate}, a.status.Role)
 		if runsRaft {
 			rest = append(rest, a.status)

@@ -381,7 +381,7 @@ func TestWritersReproduceTheFilesOfReleases(t *testing.T) {
 		r, err := New(Options{NodeID: "b", DataDir: dir})
 		noError(t, err)
 		defer r.Close(t.Context())
-		stores, err := (&generation{r: r}).openStores()
+		stores, err := (&raftInstance{r: r}).openStores()
 		noError(t, err)
 		defer stores.Close()
 		if rec.Name == released.Preview {

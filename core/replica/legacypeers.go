@@ -21,16 +21,16 @@ func (r *Replica) checkRelease(ctx context.Context, id, addr string) error {
 		return err
 	}
 	var members []Member
-	g, _ := r.current()
-	if g != nil {
-		members = g.otherMembers()
+	ri, _ := r.current()
+	if ri != nil {
+		members = ri.otherMembers()
 	}
 	for _, m := range others(r.opts.Members, r.opts.NodeID) {
 		if !slices.ContainsFunc(members, func(known Member) bool { return known.Raft == m.Raft && known.ID == m.ID }) {
 			members = append(members, m)
 		}
 	}
-	if g != nil && len(members) == 0 && len(g.servers()) == 0 {
+	if ri != nil && len(members) == 0 && len(ri.servers()) == 0 {
 		// This node is being added, and knows nobody to ask. It has no vote, and a leader of 98929e1 can't
 		// give it one, because that leader can't read its status.
 		return nil

@@ -18,7 +18,7 @@ func (r *Replica) Finalize(ctx context.Context) error { return r.raiseLevel(ctx,
 
 // raiseLevel raises the feature level if it is lower. No member is added meanwhile.
 func (r *Replica) raiseLevel(ctx context.Context, level uint32) error {
-	g, done, err := r.lockMembers(ctx)
+	ri, done, err := r.lockMembers(ctx)
 	if err != nil {
 		return err
 	}
@@ -30,7 +30,7 @@ func (r *Replica) raiseLevel(ctx context.Context, level uint32) error {
 		return err
 	}
 	// An earlier status won't do: the member may have been rolled back since.
-	answers := r.askAll(g.otherMembers())
+	answers := r.askAll(ri.otherMembers())
 	for _, a := range answers {
 		if a.err != nil {
 			return refuse("%q must confirm that it supports feature level %d, but is unreachable: start it, or remove it from the cluster", a.member.ID, level)
@@ -88,22 +88,22 @@ func (r *Replica) checkLevel(needs uint32) error {
 
 // initialLevel returns the commands that give a new cluster the newest level that all its members
 // support. It returns none if the cluster has served before, or if a member has never answered.
-func (g *generation) initialLevel() []lock.Command {
-	if g.r.Status().Epoch > 0 {
+func (ri *raftInstance) initialLevel() []lock.Command {
+	if ri.r.Status().Epoch > 0 {
 		return nil
 	}
-	level := g.r.opts.Level
+	level := ri.r.opts.Level
 	var members []answer
-	for _, a := range g.r.askAll(g.otherMembers()) {
-		g.r.recordAnswer(a, 0)
-		p, _ := g.r.lastSeen(a.member.ID) // the first start has asked, too
+	for _, a := range ri.r.askAll(ri.otherMembers()) {
+		ri.r.recordAnswer(a, 0)
+		p, _ := ri.r.lastSeen(a.member.ID) // the first start has asked, too
 		members = append(members, answer{member: a.member, status: p.status})
 		level = min(level, p.status.Supports)
 	}
-	if level <= g.r.level() {
+	if level <= ri.r.level() {
 		return nil
 	}
-	commands, err := g.r.levelCommands(level, members)
+	commands, err := ri.r.levelCommands(level, members)
 	if err != nil { // a member has not answered since it prepared
 		return []lock.Command{{Kind: lock.KindLevel, Level: lock.IdentityLevel - 1}}
 	}

@@ -41,8 +41,8 @@ func (o *Options) listenTime() time.Duration {
 //
 // A caller whose handshake fails may be its cluster too, with a new CA or a successor at this address. But it
 // is not authenticated, so it only makes the node wait.
-func (g *generation) listenForCluster() (err error) {
-	r := g.r
+func (ri *raftInstance) listenForCluster() (err error) {
+	r := ri.r
 	quietSince := time.Now() // all members are empty, and no other cluster has called
 	defer func() {
 		if err == nil {
@@ -55,9 +55,9 @@ func (g *generation) listenForCluster() (err error) {
 		wait = r.beginDelay(sign, time.Now())
 	}
 	if r.opts.Single {
-		return g.outwait(wait)
+		return ri.outwait(wait)
 	}
-	transport, err := g.openTransport(listener{})
+	transport, err := ri.openTransport(listener{})
 	if err != nil {
 		return fmt.Errorf("open raft transport: %w", err)
 	}
@@ -65,7 +65,7 @@ func (g *generation) listenForCluster() (err error) {
 
 	for warned := false; ; {
 		refused := r.refusedCalls()
-		caller, err := g.nextCaller(transport, ErrEmptied)
+		caller, err := ri.nextCaller(transport, ErrEmptied)
 		if err != nil {
 			return err
 		}
@@ -124,37 +124,37 @@ func (r *Replica) checkDelay(wait *delay) error {
 
 // outwait returns when a wait is over, without listening. The wait may be nil. A single server can defer it, but a
 // node that joins a running cluster has no first epoch to leave it to.
-func (g *generation) outwait(wait *delay) error {
+func (ri *raftInstance) outwait(wait *delay) error {
 	if wait == nil {
 		return nil
 	}
-	for !g.r.isOver(wait) {
-		if g.r.opts.Single && g.r.mayDeferWait(nil) {
-			g.r.learnFounding(Founding{OwesWait: true})
-			g.r.setWaiting(nil)
+	for !ri.r.isOver(wait) {
+		if ri.r.opts.Single && ri.r.mayDeferWait(nil) {
+			ri.r.learnFounding(Founding{OwesWait: true})
+			ri.r.setWaiting(nil)
 			return nil
 		}
 		select {
 		case <-time.After(min(time.Until(wait.end), askPause)):
-		case <-g.stop:
+		case <-ri.stop:
 			return errStopped
 		}
 	}
-	g.r.leasesEnded.Store(true)
-	g.r.setWaiting(nil)
+	ri.r.leasesEnded.Store(true)
+	ri.r.setWaiting(nil)
 	return nil
 }
 
 // nextCaller rejects the next raft request with an error, and returns its sender. It returns nil after listenTime.
-func (g *generation) nextCaller(transport Transport, rejection error) (*Member, error) {
+func (ri *raftInstance) nextCaller(transport Transport, rejection error) (*Member, error) {
 	select {
 	case rpc := <-transport.Consumer():
 		rpc.Respond(nil, rejection)
 		header := rpc.Command.(raft.WithRPCHeader).GetRPCHeader()
 		return &Member{ID: string(header.ID), Raft: string(header.Addr)}, nil
-	case <-g.stop:
+	case <-ri.stop:
 		return nil, errStopped
-	case <-time.After(g.r.opts.listenTime()):
+	case <-time.After(ri.r.opts.listenTime()):
 		return nil, nil
 	}
 }
@@ -163,15 +163,15 @@ var errNotCalled = errors.New("cluster.members is empty, so this node waits to b
 
 // awaitCaller returns the first node that sends a raft request. A node without a list of members has nobody else
 // to ask whether it is being added, or is a voter that has lost its data.
-func (g *generation) awaitCaller() (caller *Member, err error) {
-	transport, err := g.openTransport(listener{})
+func (ri *raftInstance) awaitCaller() (caller *Member, err error) {
+	transport, err := ri.openTransport(listener{})
 	if err != nil {
 		return nil, fmt.Errorf("open raft transport: %w", err)
 	}
 	defer func() { err = errors.Join(err, transport.Close()) }()
 
 	for caller == nil && err == nil {
-		caller, err = g.nextCaller(transport, errNotStarted)
+		caller, err = ri.nextCaller(transport, errNotStarted)
 	}
 	return caller, err
 }

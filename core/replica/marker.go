@@ -108,8 +108,8 @@ func (r *Replica) currentMarker() marker {
 
 // updateMarker writes the marker if the node's life, members or skipped tokens have changed. Only the leading loop calls it.
 // After a failure, the next call tries again.
-func (g *generation) updateMarker() {
-	r := g.r
+func (ri *raftInstance) updateMarker() {
+	r := ri.r
 	old, own := r.currentMarker(), r.currentNote()
 	var epoch, skipped uint64
 	r.view(func(m *lock.Machine) { epoch, skipped = m.Epoch(), m.Skipped() })
@@ -120,7 +120,7 @@ func (g *generation) updateMarker() {
 
 	r.writeMarker(marker{
 		Origin: own.lineage().Origin, Life: own.lineage().Life, Rank: max(old.Rank, own.rank()),
-		Skipped: max(old.Skipped, skipped), Members: g.otherMembers(),
+		Skipped: max(old.Skipped, skipped), Members: ri.otherMembers(),
 	})
 }
 

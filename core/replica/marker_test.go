@@ -180,17 +180,17 @@ func TestSkippingAMarkersTokensKeepsTheGracePeriod(t *testing.T) {
 func TestMarkerIsNotRewrittenByOlderOrUnchangedData(t *testing.T) {
 	file := new(memoryNotes)
 	inMesh(t, 1, func(o *Options) { o.Marker = file }, func(t *testing.T, m *mesh) {
-		g := m.leader(t).running(t)
-		unchanged := g.r.currentMarker()
+		ri := m.leader(t).running(t)
+		unchanged := ri.r.currentMarker()
 		moreSkipped := unchanged
 		moreSkipped.Skipped += lock.TokenJump
 		laterLife := unchanged
 		laterLife.Life++
 		laterLife.Rank++
 		for _, known := range []marker{unchanged, moreSkipped, laterLife} {
-			g.r.setMarker(known)
+			ri.r.setMarker(known)
 			noError(t, file.Write(nil))
-			g.updateMarker()
+			ri.updateMarker()
 			if data, _ := file.Read(); len(data) > 0 {
 				t.Errorf("%+v was replaced by %s", known, data)
 			}

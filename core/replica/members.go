@@ -46,16 +46,16 @@ type MemberState struct {
 	Undone        *Undone      // from its last status; may be nil
 }
 
-// leading returns the current generation if this node serves, and otherwise ErrNotLeader.
-func (r *Replica) leading() (*generation, error) {
-	g, err := r.current()
+// leading returns the current raft instance if this node serves, and otherwise ErrNotLeader.
+func (r *Replica) leading() (*raftInstance, error) {
+	ri, err := r.current()
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotLeader, err)
 	}
 	if !r.serving.Load() {
 		return nil, ErrNotLeader
 	}
-	return g, nil
+	return ri, nil
 }
 
 // Members returns the members as this node sees them, ordered by ID. Before the first start
@@ -63,9 +63,9 @@ func (r *Replica) leading() (*generation, error) {
 func (r *Replica) Members() []MemberState {
 	self := r.Status()
 	var list []MemberState
-	if g, err := r.current(); err == nil {
-		reach := g.reach()
-		for _, s := range g.servers() {
+	if ri, err := r.current(); err == nil {
+		reach := ri.reach()
+		for _, s := range ri.servers() {
 			st := r.memberState(r.member(string(s.ID)), &self)
 			st.Raft, st.Voter = string(s.Address), s.Suffrage == raft.Voter
 			st.Needed = reach.whyNeeded(st.ID)
@@ -119,7 +119,7 @@ func (r *Replica) memberState(m Member, self *Status) MemberState {
 // AddMember adds a node as a non-voter, or changes the addresses of a member. It rejects
 // the ID of a removed member. PromoteMember makes the node a voter when it has caught up.
 func (r *Replica) AddMember(ctx context.Context, who Member) error {
-	g, done, err := r.beginChange(ctx)
+	ri, done, err := r.beginChange(ctx)
 	if err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ func (r *Replica) AddMember(ctx context.Context, who Member) error {
 	if err := checkMember(record); err != nil {
 		return err
 	}
-	servers := g.servers()
+	servers := ri.servers()
 	known := hasServer(servers, who.ID)
 	for _, s := range servers {
 		if string(s.Address) == who.Raft && string(s.ID) != who.ID {
@@ -152,10 +152,10 @@ func (r *Replica) AddMember(ctx context.Context, who Member) error {
 		}
 	}
 	var f raft.IndexFuture
-	if known && g.votes(who.ID) {
-		f = g.raft.AddVoter(raft.ServerID(who.ID), raft.ServerAddress(who.Raft), 0, changeTimeout)
+	if known && ri.votes(who.ID) {
+		f = ri.raft.AddVoter(raft.ServerID(who.ID), raft.ServerAddress(who.Raft), 0, changeTimeout)
 	} else {
-		f = g.raft.AddNonvoter(raft.ServerID(who.ID), raft.ServerAddress(who.Raft), 0, changeTimeout)
+		f = ri.raft.AddNonvoter(raft.ServerID(who.ID), raft.ServerAddress(who.Raft), 0, changeTimeout)
 	}
 	if err := await(ctx, f); err != nil {
 		return fmt.Errorf("add %q: %w", who.ID, err)
@@ -177,7 +177,7 @@ func checkMember(m lock.Member) error {
 
 // beginChange waits until no other membership change is in progress. Concurrent changes
 // would not see each other in their checks. The caller must call done at the end.
-func (r *Replica) beginChange(ctx context.Context) (g *generation, done func(), err error) {
+func (r *Replica) beginChange(ctx context.Context) (ri *raftInstance, done func(), err error) {
 	if r.opts.Single {
 		return nil, nil, refuse("a single server cannot have other members; to move to a cluster, save a snapshot and restore it there")
 	}
@@ -185,13 +185,13 @@ func (r *Replica) beginChange(ctx context.Context) (g *generation, done func(), 
 }
 
 // lockMembers keeps the members as they are until the caller calls done.
-func (r *Replica) lockMembers(ctx context.Context) (g *generation, done func(), err error) {
-	if g, err = r.leading(); err != nil {
+func (r *Replica) lockMembers(ctx context.Context) (ri *raftInstance, done func(), err error) {
+	if ri, err = r.leading(); err != nil {
 		return nil, nil, err
 	}
 	select {
 	case r.changing <- struct{}{}:
-		return g, r.endChange, nil
+		return ri, r.endChange, nil
 	case <-ctx.Done():
 		return nil, nil, refuse("another membership change is in progress")
 	}
@@ -200,8 +200,8 @@ func (r *Replica) lockMembers(ctx context.Context) (g *generation, done func(), 
 func (r *Replica) endChange() { <-r.changing }
 
 // votes reports whether a member is a voter.
-func (g *generation) votes(id string) bool {
-	for _, s := range g.servers() {
+func (ri *raftInstance) votes(id string) bool {
+	for _, s := range ri.servers() {
 		if string(s.ID) == id {
 			return s.Suffrage == raft.Voter
 		}
@@ -212,16 +212,16 @@ func (g *generation) votes(id string) bool {
 // RemoveMember removes a member permanently. It rejects the removal of a voter if the
 // remaining voters would have no healthy majority.
 func (r *Replica) RemoveMember(ctx context.Context, id string) error {
-	g, done, err := r.beginChange(ctx)
+	ri, done, err := r.beginChange(ctx)
 	if err != nil {
 		return err
 	}
 	defer done()
-	servers := g.servers()
+	servers := ri.servers()
 	if !hasServer(servers, id) {
 		return refuse("%q is not a member", id)
 	}
-	if g.votes(id) {
+	if ri.votes(id) {
 		voters, healthy := 0, 0
 		for _, s := range servers {
 			if s.Suffrage == raft.Voter && string(s.ID) != id {
@@ -238,7 +238,7 @@ func (r *Replica) RemoveMember(ctx context.Context, id string) error {
 			return refuse("without %q, only %d of %d voters would be healthy, but the cluster needs %d to serve", id, healthy, voters, voters/2+1)
 		}
 	}
-	if err := await(ctx, g.raft.RemoveServer(raft.ServerID(id), 0, changeTimeout)); err != nil {
+	if err := await(ctx, ri.raft.RemoveServer(raft.ServerID(id), 0, changeTimeout)); err != nil {
 		return fmt.Errorf("remove %q: %w", id, err)
 	}
 	if id == r.opts.NodeID {
@@ -249,12 +249,12 @@ func (r *Replica) RemoveMember(ctx context.Context, id string) error {
 
 // PromoteMember makes a non-voter a voter. It rejects one that isn't healthy.
 func (r *Replica) PromoteMember(ctx context.Context, id string) error {
-	g, done, err := r.beginChange(ctx)
+	ri, done, err := r.beginChange(ctx)
 	if err != nil {
 		return err
 	}
 	defer done()
-	for _, s := range g.servers() {
+	for _, s := range ri.servers() {
 		if string(s.ID) != id {
 			continue
 		}
@@ -269,7 +269,7 @@ func (r *Replica) PromoteMember(ctx context.Context, id string) error {
 		if !r.isHealthy(id) || !r.knowsVoters(s) {
 			return refuse("%q is unreachable or has not caught up yet: as a voter it would slow down the cluster", id)
 		}
-		if err := await(ctx, g.raft.AddVoter(s.ID, s.Address, 0, changeTimeout)); err != nil {
+		if err := await(ctx, ri.raft.AddVoter(s.ID, s.Address, 0, changeTimeout)); err != nil {
 			return fmt.Errorf("promote %q: %w", id, err)
 		}
 		return nil
@@ -287,7 +287,7 @@ func (r *Replica) knowsVoters(s raft.Server) bool {
 // TransferLeadership transfers the leadership to the given voter. If id is empty, it
 // chooses the most up-to-date one.
 func (r *Replica) TransferLeadership(ctx context.Context, id string) error {
-	g, err := r.leading()
+	ri, err := r.leading()
 	if err != nil {
 		return err
 	}
@@ -295,20 +295,20 @@ func (r *Replica) TransferLeadership(ctx context.Context, id string) error {
 		return nil
 	}
 	if id == "" {
-		targets := g.transferTargets()
+		targets := ri.transferTargets()
 		if len(targets) == 0 {
 			return refuse("no other voter is available")
 		}
-		return g.appoint(ctx, targets[0])
+		return ri.appoint(ctx, targets[0])
 	}
-	for _, s := range g.servers() {
+	for _, s := range ri.servers() {
 		if string(s.ID) != id {
 			continue
 		}
 		if err := r.checkSuccessor(s); err != nil {
 			return err
 		}
-		return g.appoint(ctx, s)
+		return ri.appoint(ctx, s)
 	}
 	return refuse("%q is not a member", id)
 }
@@ -333,23 +333,23 @@ func (r *Replica) checkSuccessor(s raft.Server) error {
 }
 
 // transfer transfers the leadership to a voter, which gets extra time to start its election.
-func (g *generation) transfer(ctx context.Context, to raft.Server, extra time.Duration) error {
-	wasTransferring := g.transferring.Swap(true)
+func (ri *raftInstance) transfer(ctx context.Context, to raft.Server, extra time.Duration) error {
+	wasTransferring := ri.transferring.Swap(true)
 	if wasTransferring {
 		return raft.ErrLeadershipTransferInProgress
 	}
-	timeout := g.pace.transferTimeout(g.r.opts.Timers.Election) + extra
-	err := await(ctx, g.raft.TransferPatiently(to.ID, to.Address, timeout))
+	timeout := ri.pace.transferTimeout(ri.r.opts.Timers.Election) + extra
+	err := await(ctx, ri.raft.TransferPatiently(to.ID, to.Address, timeout))
 	if err != nil {
-		g.transferring.Store(false)
+		ri.transferring.Store(false)
 	}
 	return err
 }
 
 // transferOrJoin is transfer, but it first waits for one that is in progress, and is content with that one's success.
-func (g *generation) transferOrJoin(ctx context.Context, to raft.Server) error {
-	for ; ctx.Err() == nil && g.isRaftLeader(); pause(ctx, leaderPoll) {
-		err := g.transfer(ctx, to, 0)
+func (ri *raftInstance) transferOrJoin(ctx context.Context, to raft.Server) error {
+	for ; ctx.Err() == nil && ri.isRaftLeader(); pause(ctx, leaderPoll) {
+		err := ri.transfer(ctx, to, 0)
 		if !errors.Is(err, raft.ErrLeadershipTransferInProgress) {
 			return err
 		}
@@ -361,22 +361,22 @@ func (g *generation) transferOrJoin(ctx context.Context, to raft.Server) error {
 // returns when this node knows the client address of the new leader, when no voter
 // can take over, or when ctx ends.
 func (r *Replica) HandOver(ctx context.Context) {
-	g, err := r.leading()
+	ri, err := r.leading()
 	if err != nil {
 		return
 	}
-	targets := g.transferTargets()
+	targets := ri.transferTargets()
 	if len(targets) == 0 {
 		r.log.Info("leadership not transferred: no other voter is available")
 		return
 	}
 	for _, s := range targets {
-		if err = g.transferOrJoin(ctx, s); err == nil || ctx.Err() != nil {
+		if err = ri.transferOrJoin(ctx, s); err == nil || ctx.Err() != nil {
 			break
 		}
 		r.log.Info("leadership transfer failed", "member", string(s.ID), "error", err)
 	}
-	for err == nil && ctx.Err() == nil && g.otherLeader().Client == "" {
+	for err == nil && ctx.Err() == nil && ri.otherLeader().Client == "" {
 		select {
 		case <-time.After(leaderPoll):
 		case <-ctx.Done():
@@ -387,41 +387,41 @@ func (r *Replica) HandOver(ctx context.Context) {
 // transferTargets returns the other voters that respond and aren't draining: the healthy ones that can
 // lead without this node first, then those with the newest credentials, then those that haven't handed over for a slow disk,
 // and then by their log. Raft's own choice considers only the log index, and may be a node that is down.
-func (g *generation) transferTargets() []raft.Server {
+func (ri *raftInstance) transferTargets() []raft.Server {
 	var list []raft.Server
 	applied := func(s raft.Server) uint64 {
-		p, _ := g.r.lastSeen(string(s.ID))
+		p, _ := ri.r.lastSeen(string(s.ID))
 		return p.status.Applied
 	}
 	credentials := func(s raft.Server) int {
-		if !g.r.isHealthy(string(s.ID)) { // raft would accept no entries while it waits for the member
+		if !ri.r.isHealthy(string(s.ID)) { // raft would accept no entries while it waits for the member
 			return 0
 		}
-		p, _ := g.r.lastSeen(string(s.ID))
+		p, _ := ri.r.lastSeen(string(s.ID))
 		return p.status.Facts.CredentialRevision().Number
 	}
 	speed := func(s raft.Server) int {
-		p, _ := g.r.lastSeen(string(s.ID))
+		p, _ := ri.r.lastSeen(string(s.ID))
 		if p.status.SlowDiskHandOver {
 			return 0
 		}
 		return 1
 	}
-	rest := g.reach().without(g.r.opts.NodeID)
+	rest := ri.reach().without(ri.r.opts.NodeID)
 	connections := func(s raft.Server) connectivity {
-		if !g.r.isHealthy(string(s.ID)) {
+		if !ri.r.isHealthy(string(s.ID)) {
 			return cutOff
 		}
 		return rest.connectivityOf(string(s.ID))
 	}
-	anyFresh := slices.ContainsFunc(g.servers(), func(s raft.Server) bool {
-		_, fresh := g.r.lastSeen(string(s.ID))
+	anyFresh := slices.ContainsFunc(ri.servers(), func(s raft.Server) bool {
+		_, fresh := ri.r.lastSeen(string(s.ID))
 		return fresh
 	})
-	for _, s := range g.servers() {
-		p, fresh := g.r.lastSeen(string(s.ID))
+	for _, s := range ri.servers() {
+		p, fresh := ri.r.lastSeen(string(s.ID))
 		answers := fresh && p.err == nil && !p.status.Draining && p.health != Diverged || !anyFresh // a new leader has no fresh answers yet
-		if s.Suffrage == raft.Voter && string(s.ID) != g.r.opts.NodeID && answers {
+		if s.Suffrage == raft.Voter && string(s.ID) != ri.r.opts.NodeID && answers {
 			list = append(list, s)
 		}
 	}

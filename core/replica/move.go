@@ -43,7 +43,7 @@ func (m move) interim() string {
 // moving is a node's part in a move.
 type moving struct {
 	agrees   atomic.Bool
-	veto     atomic.Pointer[error]  // an old address has answered; it outlasts the generation
+	veto     atomic.Pointer[error]  // an old address has answered; it outlasts the raft instance
 	obstacle atomic.Pointer[error]  // why the move doesn't begin, for Status
 	agreed   atomic.Pointer[[]move] // by all voters; nil before that, and when the log has them
 }
@@ -63,13 +63,13 @@ func (s *moving) route(id, address string) string {
 }
 
 // moves returns the voters that cluster.members has at another address. A sole voter dials nobody.
-func (g *generation) moves() (list []move) {
-	voters := g.voters()
+func (ri *raftInstance) moves() (list []move) {
+	voters := ri.voters()
 	if len(voters) < 2 {
 		return nil
 	}
 	for _, voter := range voters {
-		configured := g.r.member(voter.ID).Raft
+		configured := ri.r.member(voter.ID).Raft
 		if configured != "" && configured != voter.Raft {
 			list = append(list, move{voter.ID, voter.Raft, configured})
 		}
@@ -78,28 +78,28 @@ func (g *generation) moves() (list []move) {
 }
 
 // followMove brings the configured addresses into the log, if all voters agree. It returns at once if the log has them.
-func (g *generation) followMove() {
-	state := &g.r.moving
+func (ri *raftInstance) followMove() {
+	state := &ri.r.moving
 	defer state.agrees.Store(false)
-	agreed := g.awaitAgreement()
+	agreed := ri.awaitAgreement()
 	if agreed == nil {
 		return
 	}
 
-	g.r.log.Warn("all voters agree to the new addresses in cluster.members: using them. If these nodes are copies, their originals must never run again")
+	ri.r.log.Warn("all voters agree to the new addresses in cluster.members: using them. If these nodes are copies, their originals must never run again")
 	state.agreed.Store(&agreed)
 	defer state.agreed.Store(nil)
-	if g.owesMovedLife() {
-		g.leadership.endEpoch() // it may lead already, with the votes of nodes that kept their addresses
+	if ri.owesMovedLife() {
+		ri.leadership.endEpoch() // it may lead already, with the votes of nodes that kept their addresses
 	}
-	for len(g.unstored(agreed)) > 0 {
-		err := g.storeMoves(agreed)
+	for len(ri.unstored(agreed)) > 0 {
+		err := ri.storeMoves(agreed)
 		if err != nil && !errors.Is(err, ErrNotLeader) {
-			g.r.log.Warn("cannot store the new addresses yet", "error", err)
+			ri.r.log.Warn("cannot store the new addresses yet", "error", err)
 		}
 		select {
 		case <-time.After(askPause):
-		case <-g.stop:
+		case <-ri.stop:
 			return
 		}
 	}
@@ -107,20 +107,20 @@ func (g *generation) followMove() {
 
 // awaitAgreement returns the moves when all voters agree. It returns nil if there are none, or if the cluster works
 // with the old addresses.
-func (g *generation) awaitAgreement() []move {
-	state := &g.r.moving
+func (ri *raftInstance) awaitAgreement() []move {
+	state := &ri.r.moving
 	defer state.obstacle.Store(nil)
-	for moves := g.moves(); moves != nil; moves = g.moves() {
-		err := g.checkVacated(moves)
+	for moves := ri.moves(); moves != nil; moves = ri.moves() {
+		err := ri.checkVacated(moves)
 		state.agrees.Store(err == nil)
-		_, leader := g.raft.LeaderWithID()
+		_, leader := ri.raft.LeaderWithID()
 		if err != nil && leader != "" {
-			g.r.log.Info("cluster.members has other addresses than the cluster, which keeps its own: " +
+			ri.r.log.Info("cluster.members has other addresses than the cluster, which keeps its own: " +
 				"correct the list, or run ticketing apply or ticketing members add")
 			return nil
 		}
 		if err == nil {
-			err = g.checkAllAgree()
+			err = ri.checkAllAgree()
 		}
 		if err == nil {
 			return moves
@@ -129,7 +129,7 @@ func (g *generation) awaitAgreement() []move {
 		state.obstacle.Store(&err)
 		select {
 		case <-time.After(askPause):
-		case <-g.stop:
+		case <-ri.stop:
 			return nil
 		}
 	}
@@ -138,8 +138,8 @@ func (g *generation) awaitAgreement() []move {
 
 // checkVacated returns an error if a voter answers at its old address, or ever has. That includes this node's own address,
 // unless that still leads to this very process, as an old name in /etc/hosts does.
-func (g *generation) checkVacated(moves []move) error {
-	if veto := g.r.moving.veto.Load(); veto != nil {
+func (ri *raftInstance) checkVacated(moves []move) error {
+	if veto := ri.r.moving.veto.Load(); veto != nil {
 		return *veto
 	}
 	var old []Member
@@ -148,14 +148,14 @@ func (g *generation) checkVacated(moves []move) error {
 			old = append(old, Member{ID: m.id, Raft: m.from})
 		}
 	}
-	for _, a := range g.r.askAll(old) {
+	for _, a := range ri.r.askAll(old) {
 		_, isStranger := errors.AsType[*strangerError](a.err)
 		isThere := a.err == nil || isStranger || errors.Is(a.err, link.ErrRemoved) || errors.Is(a.err, link.ErrRefused)
-		isSelf := a.err == nil && a.status.Process == g.r.process
+		isSelf := a.err == nil && a.status.Process == ri.r.process
 		if isThere && !isSelf {
 			err := fmt.Errorf("node %s has answered at its old address %s. If this node is a copy, stop it for good; "+
 				"otherwise stop all nodes, and then start them", a.member.ID, a.member.Raft)
-			g.r.moving.veto.Store(&err)
+			ri.r.moving.veto.Store(&err)
 			return err
 		}
 	}
@@ -163,16 +163,16 @@ func (g *generation) checkVacated(moves []move) error {
 }
 
 // checkAllAgree asks the other voters at their configured addresses.
-func (g *generation) checkAllAgree() error {
+func (ri *raftInstance) checkAllAgree() error {
 	var configured []Member
-	for _, voter := range others(g.voters(), g.r.opts.NodeID) {
-		if !hasMember(g.r.opts.Members, voter.ID) {
+	for _, voter := range others(ri.voters(), ri.r.opts.NodeID) {
+		if !hasMember(ri.r.opts.Members, voter.ID) {
 			return fmt.Errorf("the list lacks node %s", voter.ID)
 		}
-		configured = append(configured, g.r.member(voter.ID))
+		configured = append(configured, ri.r.member(voter.ID))
 	}
-	answers := g.r.askAll(configured)
-	own := g.r.Status() // afterwards, or a leader would seem to be behind its followers
+	answers := ri.r.askAll(configured)
+	own := ri.r.Status() // afterwards, or a leader would seem to be behind its followers
 	for _, a := range answers {
 		switch {
 		case a.err != nil:
@@ -200,32 +200,32 @@ func checkNewest(own Status, answers []answer) error {
 }
 
 // unstored returns what remains of the agreed moves. It leaves out a member that an admin has moved elsewhere since.
-func (g *generation) unstored(agreed []move) []move {
-	return slices.DeleteFunc(g.moves(), func(m move) bool { return m.from != m.interim() && !slices.Contains(agreed, m) })
+func (ri *raftInstance) unstored(agreed []move) []move {
+	return slices.DeleteFunc(ri.moves(), func(m move) bool { return m.from != m.interim() && !slices.Contains(agreed, m) })
 }
 
 // storeMoves writes the new addresses to the log, or their interim spelling. It returns ErrNotLeader on a follower.
-func (g *generation) storeMoves(agreed []move) error {
-	ctx, cancel := context.WithTimeout(g.r.ctx, changeTimeout)
+func (ri *raftInstance) storeMoves(agreed []move) error {
+	ctx, cancel := context.WithTimeout(ri.r.ctx, changeTimeout)
 	defer cancel()
-	_, done, err := g.r.lockMembers(ctx)
+	_, done, err := ri.r.lockMembers(ctx)
 	if err != nil {
 		return err
 	}
 	defer done()
-	if g.owesMovedLife() {
+	if ri.owesMovedLife() {
 		return nil // the new life comes first, because after a crash only the old addresses in the log show that the cluster has moved
 	}
 
-	for _, m := range g.unstored(agreed) {
+	for _, m := range ri.unstored(agreed) {
 		address := m.to
-		if slices.ContainsFunc(g.servers(), func(s raft.Server) bool { return string(s.Address) == m.to }) {
+		if slices.ContainsFunc(ri.servers(), func(s raft.Server) bool { return string(s.Address) == m.to }) {
 			address = m.interim()
 		}
 		if address == m.from {
 			continue
 		}
-		if err := await(ctx, g.raft.AddVoter(raft.ServerID(m.id), raft.ServerAddress(address), 0, changeTimeout)); err != nil {
+		if err := await(ctx, ri.raft.AddVoter(raft.ServerID(m.id), raft.ServerAddress(address), 0, changeTimeout)); err != nil {
 			return fmt.Errorf("move %q: %w", m.id, err)
 		}
 	}

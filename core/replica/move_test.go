@@ -23,8 +23,8 @@ func TestAnyAnswerAtAnOldAddressPreventsAMove(t *testing.T) {
 	} {
 		r := &Replica{ctx: t.Context(), process: 1, note: note{Lineage: &own.Lineage}, strangers: map[string]meeting{}}
 		r.opts.Ask = func(context.Context, Member) (Status, error) { return Status{Introduction: c.answer}, c.err }
-		g := &generation{r: r}
-		err := g.checkVacated([]move{{id: "b", from: "old:1", to: "new:1"}})
+		ri := &raftInstance{r: r}
+		err := ri.checkVacated([]move{{id: "b", from: "old:1", to: "new:1"}})
 		if (err == nil) != c.isVacated {
 			t.Errorf("%s: got %v", name, err)
 		}

@@ -29,37 +29,37 @@ func listedID(life, list uint64) uint64 {
 }
 
 // isMajorityMoved reports whether the voters that are moving could elect a leader at their old addresses.
-func (g *generation) isMajorityMoved() bool {
-	voters := g.voters()
+func (ri *raftInstance) isMajorityMoved() bool {
+	voters := ri.voters()
 	if len(voters) == 1 { // it has nobody to agree with
-		configured := g.r.member(voters[0].ID).Raft
+		configured := ri.r.member(voters[0].ID).Raft
 		return configured != "" && configured != voters[0].Raft
 	}
-	agreed := g.r.moving.agreed.Load()
+	agreed := ri.r.moving.agreed.Load()
 	return agreed != nil && 2*len(*agreed) > len(voters)
 }
 
 // owesMovedLife reports whether the cluster is moving, and has not begun its new life yet.
-func (g *generation) owesMovedLife() bool {
-	own := g.r.Introduction()
+func (ri *raftInstance) owesMovedLife() bool {
+	own := ri.r.Introduction()
 	hasBegun := slices.Contains(own.Continues, own.Listed)
-	return own.Life != 0 && !hasBegun && g.isMajorityMoved()
+	return own.Life != 0 && !hasBegun && ri.isMajorityMoved()
 }
 
 // movedLife returns the command that begins the life after a move, if it is due.
-func (g *generation) movedLife() []lock.Command {
-	if !g.owesMovedLife() {
+func (ri *raftInstance) movedLife() []lock.Command {
+	if !ri.owesMovedLife() {
 		return nil
 	}
-	g.r.log.Warn("the cluster is moving to new addresses: if its addresses for clients change too, " +
+	ri.r.log.Warn("the cluster is moving to new addresses: if its addresses for clients change too, " +
 		"restart the programs that use a library or a ticketing command older than 0.6.0, because they ignore the new ones")
-	n := g.r.currentNote()
+	n := ri.r.currentNote()
 	own := n.introduction()
 	continues := []uint64{own.Listed}
-	if !g.allSendListed() {
+	if !ri.allSendListed() {
 		continues = append(continues, own.Life)
 	}
-	life := g.r.nextLife(own.Identity, continues)
+	life := ri.r.nextLife(own.Identity, continues)
 	life.Life = life.Life&^keptInMove | own.Life&keptInMove
 	life.Continues = append(life.Continues, listedID(life.Life, n.list)) // tells a later leader that this move has its life
 	return []lock.Command{{Kind: lock.KindLife, Lineage: life}}
@@ -67,10 +67,10 @@ func (g *generation) movedLife() []lock.Command {
 
 // allSendListed reports whether every member can prove with Introduction.Listed that it takes part in the move. An older
 // version can't, and neither can a member without a vote, whose list nobody has checked.
-func (g *generation) allSendListed() bool {
-	return !slices.ContainsFunc(g.r.askAll(g.otherMembers()), func(a answer) bool {
-		p, _ := g.r.lastSeen(a.member.ID)
+func (ri *raftInstance) allSendListed() bool {
+	return !slices.ContainsFunc(ri.r.askAll(ri.otherMembers()), func(a answer) bool {
+		p, _ := ri.r.lastSeen(a.member.ID)
 		supports := max(a.status.Supports, p.status.Supports)
-		return supports < movedLifeLevel || !g.votes(a.member.ID)
+		return supports < movedLifeLevel || !ri.votes(a.member.ID)
 	})
 }

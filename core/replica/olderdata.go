@@ -125,12 +125,12 @@ func (r *Replica) doubtOlderData() error {
 //
 // A marker of another origin is not used for this. It could be left over from a cluster that was deliberately replaced
 // under an older version, and the node would then wait forever for members that no longer exist.
-func (g *generation) laterMember() *Member {
-	m, own := g.r.currentMarker(), g.r.currentNote()
+func (ri *raftInstance) laterMember() *Member {
+	m, own := ri.r.currentMarker(), ri.r.currentNote()
 	if !own.predates(m) || m.Origin != own.lineage().Origin {
 		return nil
 	}
-	servers := g.servers()
+	servers := ri.servers()
 	i := slices.IndexFunc(m.Members, func(later Member) bool { return !hasServer(servers, later.ID) })
 	if i < 0 {
 		return nil
@@ -140,16 +140,16 @@ func (g *generation) laterMember() *Member {
 
 // firstAbsentNode returns the ID of a node that may still serve the life in this node's marker, or "".
 // answers are those of all other members.
-func (g *generation) firstAbsentNode(answers []answer) string {
-	if !g.r.currentNote().predates(g.r.currentMarker()) {
+func (ri *raftInstance) firstAbsentNode(answers []answer) string {
+	if !ri.r.currentNote().predates(ri.r.currentMarker()) {
 		return ""
 	}
-	if later := g.laterMember(); later != nil {
+	if later := ri.laterMember(); later != nil {
 		return later.ID
 	}
 	for _, a := range answers {
 		hasReturned := a.err == nil && len(a.status.Voters) > 0 // a node of another life is refused
-		if g.votes(a.member.ID) && !hasReturned {
+		if ri.votes(a.member.ID) && !hasReturned {
 			return a.member.ID
 		}
 	}
@@ -158,18 +158,18 @@ func (g *generation) firstAbsentNode(answers []answer) string {
 
 // yieldToLaterMember stops a leader whose cluster has grown in the marker's life. Only a sole voter gets this far,
 // because it elects itself without asking firstAbsentNode.
-func (g *generation) yieldToLaterMember() error {
-	later := g.laterMember()
+func (ri *raftInstance) yieldToLaterMember() error {
+	later := ri.laterMember()
 	if later == nil {
 		return nil
 	}
 	// The marker's rank can exceed the other members' generation. They would stop too if this node reported it as a generation.
-	theirs := g.r.Identity()
-	if life := g.r.currentMarker().Life; life != theirs.Life {
+	theirs := ri.r.Identity()
+	if life := ri.r.currentMarker().Life; life != theirs.Life {
 		theirs.Life = life
 		theirs.Generation++
 	}
-	return g.yieldTo(&Successor{*later, theirs})
+	return ri.yieldTo(&Successor{*later, theirs})
 }
 
 // olderDataReason returns the Status.Reason of a node with older data that waits for another node.

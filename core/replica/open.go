@@ -13,10 +13,10 @@ import (
 )
 
 // openStores opens the stores, and checks that they fit together.
-func (g *generation) openStores() (*Stores, error) {
-	open := g.r.opts.Stores
+func (ri *raftInstance) openStores() (*Stores, error) {
+	open := ri.r.opts.Stores
 	if open == nil {
-		open = g.openFiles
+		open = ri.openFiles
 	}
 	stores, err := open()
 	if err != nil {
@@ -27,15 +27,15 @@ func (g *generation) openStores() (*Stores, error) {
 		if stores.Unsynced {
 			loss = store.UnsyncedBatch
 		}
-		if err = g.r.recordTorn(loss); err == nil {
+		if err = ri.r.recordTorn(loss); err == nil {
 			err = stores.Repair()
 		}
 	}
 	if err == nil {
-		err = g.r.checkStores(stores)
+		err = ri.r.checkStores(stores)
 	}
 	if err == nil {
-		err = g.r.doubtReplacement()
+		err = ri.r.doubtReplacement()
 	}
 	if err != nil {
 		return nil, errors.Join(err, stores.Close())
@@ -43,9 +43,9 @@ func (g *generation) openStores() (*Stores, error) {
 	return stores, nil
 }
 
-func (g *generation) openFiles() (*Stores, error) {
-	o := g.r.storeOptions(g.fail)
-	o.Place = &g.r.place
+func (ri *raftInstance) openFiles() (*Stores, error) {
+	o := ri.r.storeOptions(ri.fail)
+	o.Place = &ri.r.place
 	s, err := store.Open(o)
 	if err != nil {
 		return nil, fmt.Errorf("open the data directory: %w", err)

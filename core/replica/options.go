@@ -64,7 +64,7 @@ type Options struct {
 	Logger *slog.Logger
 	// Link carries raft's streams.
 	Link *link.Link
-	// Transport opens the raft transport of a generation; nil for one over Link.
+	// Transport opens the raft transport of a raft instance; nil for one over Link.
 	Transport func(Guard) (Transport, error)
 	// Stores opens the log and the snapshots; nil for those in DataDir.
 	Stores func() (*Stores, error)

@@ -15,33 +15,33 @@ func newerLog(a, than Status) bool {
 }
 
 // halfRemoved reports whether this node has its own removal, and most of the remaining voters lack it.
-func (g *generation) halfRemoved(own Status, answers []answer) bool {
-	self, lacking := g.r.opts.NodeID, 0
+func (ri *raftInstance) halfRemoved(own Status, answers []answer) bool {
+	self, lacking := ri.r.opts.NodeID, 0
 	for _, a := range answers {
-		if a.err == nil && g.votes(a.member.ID) && newerLog(own, a.status) && slices.Contains(a.status.Voters, self) {
+		if a.err == nil && ri.votes(a.member.ID) && newerLog(own, a.status) && slices.Contains(a.status.Voters, self) {
 			lacking++
 		}
 	}
-	return !hasServer(g.servers(), self) && 2*lacking > len(own.Voters)
+	return !hasServer(ri.servers(), self) && 2*lacking > len(own.Voters)
 }
 
 // noteCandidate remembers who has last asked for a pre-vote. This node's configuration may not have it.
-func (g *generation) noteCandidate(h raft.RPCHeader) {
-	g.ballots.candidate.Store(&Member{ID: string(h.ID), Raft: string(h.Addr)})
+func (ri *raftInstance) noteCandidate(h raft.RPCHeader) {
+	ri.ballots.candidate.Store(&Member{ID: string(h.ID), Raft: string(h.Addr)})
 }
 
 // neededForRecovery reports whether the last candidate is recovering, and has a newer configuration in which
 // this node votes. With its outdated one, this node can't tell whether the intact voters are a quorum.
-func (g *generation) neededForRecovery() (candidate Status, needed bool) {
-	member := g.ballots.candidate.Swap(nil)
+func (ri *raftInstance) neededForRecovery() (candidate Status, needed bool) {
+	member := ri.ballots.candidate.Swap(nil)
 	if member == nil {
 		return Status{}, false
 	}
-	a, own := g.r.askAll([]Member{*member})[0], g.r.Status()
+	a, own := ri.r.askAll([]Member{*member})[0], ri.r.Status()
 	if a.err != nil || a.status.Tail != TailRecovering {
 		return Status{}, false
 	}
 	leaderless := a.status.Leader.ID == "" && own.Leader.ID == ""
 	outdated := len(own.Voters) > 0 && newerLog(a.status, own) && !slices.Equal(a.status.Voters, own.Voters)
-	return a.status, leaderless && outdated && slices.Contains(a.status.Voters, g.r.opts.NodeID)
+	return a.status, leaderless && outdated && slices.Contains(a.status.Voters, ri.r.opts.NodeID)
 }

@@ -100,34 +100,34 @@ func (p *pace) isInRound(term uint64) bool {
 }
 
 // updatePace applies a change, and gives raft the resulting timeout. If that differs, a candidate starts its timer again.
-func (g *generation) updatePace(change func(*pace)) {
-	g.pace.mu.Lock()
-	change(&g.pace)
-	g.pace.mu.Unlock()
-	if !g.started() {
+func (ri *raftInstance) updatePace(change func(*pace)) {
+	ri.pace.mu.Lock()
+	change(&ri.pace)
+	ri.pace.mu.Unlock()
+	if !ri.started() {
 		return
 	}
-	changed := g.reconfigure(func(c *raft.ReloadableConfig) { c.ElectionTimeout = g.pace.electionTimeout(g.r.opts.Timers.Election) })
-	if changed && g.raft.State() == raft.Candidate {
-		g.checkTimeouts()
+	changed := ri.reconfigure(func(c *raft.ReloadableConfig) { c.ElectionTimeout = ri.pace.electionTimeout(ri.r.opts.Timers.Election) })
+	if changed && ri.raft.State() == raft.Candidate {
+		ri.checkTimeouts()
 	}
 }
 
 // timeWrite calls write, which stores the term or a part of the vote, and measures it.
-func (g *generation) timeWrite(write func() error) error {
+func (ri *raftInstance) timeWrite(write func() error) error {
 	start := time.Now()
-	g.updatePace(func(p *pace) { p.writingSince = start })
-	defer g.updatePace(func(p *pace) { p.writingSince, p.write = time.Time{}, time.Since(start) })
+	ri.updatePace(func(p *pace) { p.writingSince = start })
+	defer ri.updatePace(func(p *pace) { p.writingSince, p.write = time.Time{}, time.Since(start) })
 	return write()
 }
 
 // slowVoters returns the IDs of the voters that are known to be storing a vote on a slow disk.
-func (g *generation) slowVoters() (ids []string) {
-	for _, m := range g.voters() {
-		p, _ := g.r.lastSeen(m.ID)
+func (ri *raftInstance) slowVoters() (ids []string) {
+	for _, m := range ri.voters() {
+		p, _ := ri.r.lastSeen(m.ID)
 		isSlow := p.err == nil && p.status.SlowVote
-		if m.ID == g.r.opts.NodeID {
-			isSlow = g.pace.isWritingSlowly()
+		if m.ID == ri.r.opts.NodeID {
+			isSlow = ri.pace.isWritingSlowly()
 		}
 		if isSlow {
 			ids = append(ids, m.ID)
@@ -139,13 +139,13 @@ func (g *generation) slowVoters() (ids []string) {
 // pacedTransport is a transport that follows the rounds of this node's elections.
 type pacedTransport struct {
 	Transport
-	g *generation
+	ri *raftInstance
 }
 
 // RequestPreVote asks whether the node would vote for this one.
 func (t pacedTransport) RequestPreVote(id raft.ServerID, a raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	g := t.g
-	g.updatePace(func(p *pace) {
+	ri := t.ri
+	ri.updatePace(func(p *pace) {
 		if p.round.term < args.Term {
 			p.round = voteRound{}
 		}
@@ -154,16 +154,16 @@ func (t pacedTransport) RequestPreVote(id raft.ServerID, a raft.ServerAddress, a
 	if err != nil || !resp.Granted {
 		return err
 	}
-	g.updatePace(func(p *pace) { p.preVotes++ })
+	ri.updatePace(func(p *pace) { p.preVotes++ })
 	time.Sleep(adoptPause)
-	time.AfterFunc(voteStart, func() { g.updatePace(func(p *pace) { p.preVotes-- }) })
+	time.AfterFunc(voteStart, func() { ri.updatePace(func(p *pace) { p.preVotes-- }) })
 	return nil
 }
 
 // RequestVote asks for a vote, and keeps the election open while it waits.
 func (t pacedTransport) RequestVote(id raft.ServerID, a raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	othersNeeded := len(t.g.voters()) / 2
-	t.g.updatePace(func(p *pace) {
+	othersNeeded := len(t.ri.voters()) / 2
+	t.ri.updatePace(func(p *pace) {
 		if p.round.term < args.Term {
 			p.round = voteRound{term: args.Term, missing: othersNeeded}
 		}
@@ -173,7 +173,7 @@ func (t pacedTransport) RequestVote(id raft.ServerID, a raft.ServerAddress, args
 	})
 	start := time.Now()
 	err := t.awaitVote(id, a, args, resp)
-	t.g.updatePace(func(p *pace) {
+	t.ri.updatePace(func(p *pace) {
 		if p.round.term != args.Term {
 			return
 		}
@@ -189,16 +189,16 @@ func (t pacedTransport) RequestVote(id raft.ServerID, a raft.ServerAddress, args
 // awaitVote repeats a request that has timed out, as long as the voter is reachable. A voter answers a repeated request
 // like the first one, without writing again.
 func (t pacedTransport) awaitVote(id raft.ServerID, a raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	g, start := t.g, time.Now()
+	ri, start := t.ri, time.Now()
 	for {
 		sent := time.Now()
 		err := t.Transport.RequestVote(id, a, args, resp)
 		timedOut := err != nil && time.Since(sent) >= quickFailure
-		isNeeded := g.raft.State() == raft.Candidate && g.pace.isInRound(args.Term)
+		isNeeded := ri.raft.State() == raft.Candidate && ri.pace.isInRound(args.Term)
 		if !timedOut || !isNeeded || time.Since(start) >= voteTimeout {
 			return err
 		}
-		voter := g.r.askAll([]Member{{ID: string(id), Raft: string(a)}})[0]
+		voter := ri.r.askAll([]Member{{ID: string(id), Raft: string(a)}})[0]
 		if voter.err != nil {
 			return err
 		}

@@ -24,7 +24,7 @@ type parallelLog struct {
 	raft.LogStore
 	leads   func() bool                   // whether this node leads other voters
 	stalled func()                        // called if a write takes longer than outcomeTimeout
-	stop    <-chan struct{}               // closed when the generation ends
+	stop    <-chan struct{}               // closed when the raft instance ends
 	newest  atomic.Pointer[parallelWrite] // earlier writes have finished; nil before the first
 	race    writeRace
 }
@@ -111,7 +111,7 @@ func (l *parallelLog) writeOf(request *raft.AppendEntriesRequest) *parallelWrite
 }
 
 // stored waits until this node has stored the entries of a request. It returns false if that fails, or
-// if the generation ends first.
+// if the raft instance ends first.
 func (l *parallelLog) stored(request *raft.AppendEntriesRequest) bool {
 	w, n := l.newest.Load(), len(request.Entries)
 	if w == nil || n == 0 || request.Entries[n-1].Index < w.logs[0].Index {

@@ -191,7 +191,7 @@ func TestNothingCountsAfterAFailedWrite(t *testing.T) {
 func TestFormerLeaderNoticesThatItsDiskHangs(t *testing.T) {
 	inMesh(t, 3, nil, func(t *testing.T, m *mesh) {
 		old := m.leader(t)
-		g, err := old.current()
+		ri, err := old.current()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -199,9 +199,9 @@ func TestFormerLeaderNoticesThatItsDiskHangs(t *testing.T) {
 		old.service.ProposeCommand(lock.Command{Kind: lock.KindLevel, Level: lock.Level}, func(lock.Result, error) {})
 		m.isolate(old)
 		select {
-		case <-g.stop:
+		case <-ri.stop:
 		case <-time.After(outcomeTimeout + time.Second):
-			t.Error("the generation has not ended")
+			t.Error("the raft instance has not ended")
 		}
 	})
 }
@@ -238,11 +238,11 @@ func TestOnlyLeadersOfOtherVotersWriteInParallel(t *testing.T) {
 		leader := m.leader(t)
 		follower := m.others(leader)[0]
 		parallel := func(n *meshNode) bool {
-			g, err := n.current()
+			ri, err := n.current()
 			if err != nil {
 				t.Fatal(err)
 			}
-			return g.leadsOthers()
+			return ri.leadsOthers()
 		}
 		if !parallel(leader) || parallel(follower) {
 			t.Errorf("two voters: got %t for the leader and %t for the follower", parallel(leader), parallel(follower))

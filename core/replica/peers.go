@@ -76,7 +76,7 @@ func healthOf(a answer, minApplied uint64) Health {
 // doesn't report how far they are. Promotions, removals, addresses and the comparison of
 // states depend on it. The leader asks once a second, the others less often. No wait is longer
 // than askPause, which peerFresh relies on.
-func (g *generation) watchPeers() {
+func (ri *raftInstance) watchPeers() {
 	rounds := wakeup.NewTicker(askPause)
 	defer rounds.Stop()
 	var minApplied uint64 // what this node had applied a round ago
@@ -84,47 +84,49 @@ func (g *generation) watchPeers() {
 	for round := 0; ; round++ {
 		select {
 		case <-rounds.C:
-		case <-g.stop:
+		case <-ri.stop:
 			return
 		}
-		g.compareStates() // again: a member may have been ahead of this node
-		servers := g.servers()
+		ri.compareStates() // again: a member may have been ahead of this node
+		servers := ri.servers()
 		if len(servers) > 0 {
-			if err := g.r.recordState(); err != nil { // for a node that was added
-				g.fail(err)
+			if err := ri.r.recordState(); err != nil { // for a node that was added
+				ri.fail(err)
 			}
 		}
-		if !g.r.serving.Load() {
-			leaderless = g.logMissingLeader(leaderless)
-			isUrgent := g.reachMayHaveChanged()
-			if len(servers) > 0 && !hasServer(servers, g.r.opts.NodeID) {
-				g.askWhetherRemoved(servers)
+		if !ri.r.serving.Load() {
+			leaderless = ri.logMissingLeader(leaderless)
+			isUrgent := ri.reachMayHaveChanged()
+			if len(servers) > 0 && !hasServer(servers, ri.r.opts.NodeID) {
+				ri.askWhetherRemoved(servers)
 			} else if isUrgent || round%followerRounds == 0 {
-				minApplied = g.ask(servers, minApplied)
+				minApplied = ri.ask(servers, minApplied)
 			}
 			continue
 		}
-		minApplied = g.ask(servers, minApplied)
-		g.syncMembers()
-		g.provokeCheckpoints()
+		minApplied = ri.ask(servers, minApplied)
+		ri.syncMembers()
+		ri.provokeCheckpoints()
 	}
 }
 
 // ask requests the status of the other members. It returns this node's applied index,
 // which is minApplied for the next round.
-func (g *generation) ask(servers []raft.Server, minApplied uint64) uint64 {
-	applied := g.raft.AppliedIndex()
-	answers := g.r.askAll(others(membersOf(servers), g.r.opts.NodeID))
+func (ri *raftInstance) ask(servers []raft.Server, minApplied uint64) uint64 {
+	applied := ri.raft.AppliedIndex()
+	answers := ri.r.askAll(others(membersOf(servers), ri.r.opts.NodeID))
 	for _, a := range answers {
-		g.r.recordAnswer(a, minApplied)
+		ri.r.recordAnswer(a, minApplied)
 	}
-	g.yieldToSuccessor(answers)
-	g.compareStates()
+	ri.yieldToSuccessor(answers)
+	ri.compareStates()
 	return applied
 }
 
 // otherMembers returns the IDs and raft addresses of the other members.
-func (g *generation) otherMembers() []Member { return others(membersOf(g.servers()), g.r.opts.NodeID) }
+func (ri *raftInstance) otherMembers() []Member {
+	return others(membersOf(ri.servers()), ri.r.opts.NodeID)
+}
 
 func membersOf(servers []raft.Server) (members []Member) {
 	for _, s := range servers {
@@ -135,13 +137,13 @@ func membersOf(servers []raft.Server) (members []Member) {
 
 // logMissingLeader logs from time to time that there is no leader. It takes and returns the
 // number of rounds without one.
-func (g *generation) logMissingLeader(rounds int) int {
-	_, id := g.raft.LeaderWithID()
-	if id != "" || g.r.Status().Role == Waiting {
+func (ri *raftInstance) logMissingLeader(rounds int) int {
+	_, id := ri.raft.LeaderWithID()
+	if id != "" || ri.r.Status().Role == Waiting {
 		return 0
 	}
 	if rounds%leaderReminder == leaderReminder/6 {
-		g.r.log.Warn("no leader: waiting for a majority of the voters")
+		ri.r.log.Warn("no leader: waiting for a majority of the voters")
 	}
 	return rounds + 1
 }
@@ -149,10 +151,10 @@ func (g *generation) logMissingLeader(rounds int) int {
 // askWhetherRemoved asks the members whether this node was removed. That it is missing in
 // its own configuration doesn't prove it: while a new node catches up, it sees older
 // configurations. Raft can't find out either, because such a node starts no election.
-func (g *generation) askWhetherRemoved(servers []raft.Server) {
-	for _, a := range g.r.askAll(membersOf(servers)) {
+func (ri *raftInstance) askWhetherRemoved(servers []raft.Server) {
+	for _, a := range ri.r.askAll(membersOf(servers)) {
 		if errors.Is(a.err, link.ErrRemoved) {
-			g.Removed()
+			ri.Removed()
 			return
 		}
 	}
@@ -211,18 +213,18 @@ func (r *Replica) isHealthy(id string) bool {
 // that members report, and marks members as removed that raft's configuration no longer
 // has: a leader may have failed in the middle of RemoveMember. It does nothing while
 // another membership change is in progress.
-func (g *generation) syncMembers() {
+func (ri *raftInstance) syncMembers() {
 	select {
-	case g.r.changing <- struct{}{}:
+	case ri.r.changing <- struct{}{}:
 	default:
 		return
 	}
-	servers := g.servers() // the current ones: they may have changed since the last round
+	servers := ri.servers() // the current ones: they may have changed since the last round
 	var commands []lock.Command
-	g.r.view(func(m *lock.Machine) {
-		commands = g.missingMembers(m)
+	ri.r.view(func(m *lock.Machine) {
+		commands = ri.missingMembers(m)
 		for _, s := range servers {
-			p, fresh := g.r.lastSeen(string(s.ID))
+			p, fresh := ri.r.lastSeen(string(s.ID))
 			want := lock.Member{ID: string(s.ID), Client: p.status.Self.Client, Admin: p.status.Self.Admin}
 			if !fresh || want.Client == "" || checkMember(want) != nil {
 				continue
@@ -242,31 +244,31 @@ func (g *generation) syncMembers() {
 	undecided.Store(int32(len(commands)) + 1)
 	decided := func() {
 		if undecided.Add(-1) == 0 {
-			g.r.endChange()
+			ri.r.endChange()
 		}
 	}
 	defer decided()
 	for _, c := range commands {
 		// The next round repeats a failed command.
-		g.r.proposeCommand(c, func(lock.Result, error) { decided() })
+		ri.r.proposeCommand(c, func(lock.Result, error) { decided() })
 	}
 }
 
 // missingMembers returns commands that add configured members to the machine if it doesn't
 // have them, and update this node's own addresses.
-func (g *generation) missingMembers(m *lock.Machine) []lock.Command {
+func (ri *raftInstance) missingMembers(m *lock.Machine) []lock.Command {
 	var commands []lock.Command
-	servers := g.servers()
+	servers := ri.servers()
 	add := func(who Member) {
 		want := lock.Member{ID: who.ID, Client: who.Client, Admin: who.Admin}
 		commands = append(commands, lock.Command{Kind: lock.KindMember, Member: &want})
 	}
-	for _, who := range sorted(g.r.opts.Members) {
-		if _, known := memberOf(m, who.ID); !known && who.ID != g.r.opts.NodeID && hasServer(servers, who.ID) {
+	for _, who := range sorted(ri.r.opts.Members) {
+		if _, known := memberOf(m, who.ID); !known && who.ID != ri.r.opts.NodeID && hasServer(servers, who.ID) {
 			add(who)
 		}
 	}
-	self := g.r.opts.Self
+	self := ri.r.opts.Self
 	if have, known := memberOf(m, self.ID); self.Client != "" && hasServer(servers, self.ID) && (!known || have.Client != self.Client || have.Admin != self.Admin) {
 		add(self)
 	}

@@ -165,25 +165,25 @@ func (s *site) read(i int, pattern string) []byte {
 // A node that has voted for a leader with lost entries owes the grace period, whoever leads next.
 func TestElectionsWithAndWithoutLossAreSeparate(t *testing.T) {
 	onSite(t, 1, func(s *site) {
-		g, _ := s.nodes[0].current()
+		ri, _ := s.nodes[0].current()
 		admits := func(candidacy string) bool {
 			//lint:ignore SA1019 see recoveringCandidate
-			return MayVote(g, raft.RPC{Command: &raft.RequestVoteRequest{Term: 9, Candidate: []byte(candidacy)}})
+			return MayVote(ri, raft.RPC{Command: &raft.RequestVoteRequest{Term: 9, Candidate: []byte(candidacy)}})
 		}
 		asks := func(term uint64, other Status) bool {
-			g.r.recordAnswer(answer{member: Member{ID: "x"}, status: other}, 0)
-			_, allowed := campaign{g: g}.recordBallot("x", term)
+			ri.r.recordAnswer(answer{member: Member{ID: "x"}, status: other}, 0)
+			_, allowed := campaign{ri: ri}.recordBallot("x", term)
 			return allowed
 		}
 		lossless, lossy := Status{Tail: TailRecovering, Lossless: true}, Status{Tail: TailRecovering}
 		if admits(losslessCandidate) {
 			s.t.Error("an intact node votes without the duty to raise the tokens")
 		}
-		s.must(g.joinRecovery(true))
+		s.must(ri.joinRecovery(true))
 		if !admits(losslessCandidate) || admits(recoveringCandidate) || admits("") || !asks(10, lossless) || asks(10, lossy) {
 			s.t.Error("wrong votes without a loss")
 		}
-		s.must(g.joinRecovery(false), g.joinRecovery(true))
+		s.must(ri.joinRecovery(false), ri.joinRecovery(true))
 		if admits(losslessCandidate) || !admits(recoveringCandidate) || asks(10, lossy) || asks(11, lossless) || !asks(11, lossy) {
 			s.t.Error("wrong votes after joining a loss")
 		}

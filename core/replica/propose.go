@@ -14,14 +14,14 @@ import (
 
 const (
 	// outcomeTimeout is how long raft may take to commit and apply an entry. After that,
-	// the outcome counts as unknown. After as long without progress, the generation ends.
+	// the outcome counts as unknown. After as long without progress, the raft instance ends.
 	// Otherwise, a leader whose disk hangs would never step down.
 	outcomeTimeout = 5 * time.Second
 	// enqueueTimeout is how long raft may take to accept an entry. It is shorter than
 	// outcomeTimeout, so that an entry that was certainly not proposed doesn't count as
 	// unknown.
 	enqueueTimeout = 2 * time.Second
-	// maxEnqueueTimeouts is how many enqueue timeouts in a row end the generation.
+	// maxEnqueueTimeouts is how many enqueue timeouts in a row end the raft instance.
 	maxEnqueueTimeouts = 3
 	// refusedPause is the pause after an entry that raft rejected at once, for example
 	// during a leadership transfer. It keeps the proposing loop from spinning.
@@ -144,44 +144,44 @@ func (p *proposing) setEpoch(epoch uint64, tell func()) {
 	tell()
 }
 
-// propose is the proposing loop of a generation. It commits one entry after the other.
-func (g *generation) propose() {
-	defer g.replies.wait()
-	p := &g.r.proposing
+// propose is the proposing loop of a raft instance. It commits one entry after the other.
+func (ri *raftInstance) propose() {
+	defer ri.replies.wait()
+	p := &ri.r.proposing
 	steps := time.NewTicker(stepInterval) // aligned with the clock, it would delay the jobs that start on the minute
 	defer steps.Stop()
 	for {
 		select {
 		case <-p.kick:
 		case <-steps.C:
-			g.stepBetweenGrants()
-		case <-g.stop:
+			ri.stepBetweenGrants()
+		case <-ri.stop:
 			return
 		}
 		for next := p.take(); next != nil; next = p.take() {
-			g.commit(next)
+			ri.commit(next)
 			select {
-			case <-g.stop: // the next generation proposes the rest
+			case <-ri.stop: // the next instance proposes the rest
 				return
 			case <-steps.C:
-				g.stepBetweenGrants()
+				ri.stepBetweenGrants()
 			default:
 			}
 		}
-		g.setPolling(false)
+		ri.setPolling(false)
 	}
 }
 
 // commit proposes an entry, waits for its outcome and passes that to the service. Then it
 // lets the service create the next entry.
-func (g *generation) commit(next *proposal) {
-	proceed := g.followClock(next)
+func (ri *raftInstance) commit(next *proposal) {
+	proceed := ri.followClock(next)
 	if !proceed {
 		return
 	}
 	start := time.Now()
-	p, service := &g.r.proposing, g.r.service
-	out, err := g.apply(next.data, func() { p.settle(next, service.Lost) })
+	p, service := &ri.r.proposing, ri.r.service
+	out, err := ri.apply(next.data, func() { p.settle(next, service.Lost) })
 	switch {
 	case err == nil:
 		next.hideStep(out)
@@ -189,12 +189,12 @@ func (g *generation) commit(next *proposal) {
 		if !p.settle(next, func() { unflushed = queueAnswers(service, out) }) {
 			return
 		}
-		if o := g.r.opts.Observer; o != nil {
+		if o := ri.r.opts.Observer; o != nil {
 			o.Committed(next.commands, time.Since(start))
 		}
-		g.answer(unflushed, next.commands, start)
+		ri.answer(unflushed, next.commands, start)
 	case notProposed(err):
-		g.refuse(next)
+		ri.refuse(next)
 		return
 	default:
 		if !p.settle(next, service.Lost) {
@@ -205,30 +205,30 @@ func (g *generation) commit(next *proposal) {
 }
 
 // refuse tells the service that an entry was not proposed, and lets it create the next one after a pause.
-func (g *generation) refuse(next *proposal) {
-	p, service := &g.r.proposing, g.r.service
+func (ri *raftInstance) refuse(next *proposal) {
+	p, service := &ri.r.proposing, ri.r.service
 	if !p.settle(next, service.Refused) {
 		return
 	}
-	g.sleep(refusedPause)
+	ri.sleep(refusedPause)
 	p.ifCurrent(next.epoch, service.Next)
 }
 
-// sleep waits for d, or until the generation ends.
-func (g *generation) sleep(d time.Duration) {
+// sleep waits for d, or until the raft instance ends.
+func (ri *raftInstance) sleep(d time.Duration) {
 	select {
 	case <-time.After(d):
-	case <-g.stop:
+	case <-ri.stop:
 	}
 }
 
 // apply commits an encoded entry and returns its outcome on this node. After
 // outcomeTimeout, it calls late.
-func (g *generation) apply(data []byte, late func()) (*lock.Outcome, error) {
-	defer g.watch(late)()
-	f := g.raft.Apply(data, enqueueTimeout)
+func (ri *raftInstance) apply(data []byte, late func()) (*lock.Outcome, error) {
+	defer ri.watch(late)()
+	f := ri.raft.Apply(data, enqueueTimeout)
 	err := f.Error()
-	g.countEnqueueTimeout(err)
+	ri.countEnqueueTimeout(err)
 	if err != nil {
 		return nil, err
 	}
@@ -241,13 +241,13 @@ func (g *generation) apply(data []byte, late func()) (*lock.Outcome, error) {
 	return nil, errors.New("raft returned no result")
 }
 
-// countEnqueueTimeout ends the generation after maxEnqueueTimeouts in a row. Raft's main
+// countEnqueueTimeout ends the raft instance after maxEnqueueTimeouts in a row. Raft's main
 // loop then hangs in a write without a timeout.
-func (g *generation) countEnqueueTimeout(err error) {
+func (ri *raftInstance) countEnqueueTimeout(err error) {
 	if !errors.Is(err, raft.ErrEnqueueTimeout) {
-		g.enqueueTimeouts.Store(0)
-	} else if g.enqueueTimeouts.Add(1) == maxEnqueueTimeouts {
-		g.fail(errStalled)
+		ri.enqueueTimeouts.Store(0)
+	} else if ri.enqueueTimeouts.Add(1) == maxEnqueueTimeouts {
+		ri.fail(errStalled)
 	}
 }
 
@@ -323,7 +323,7 @@ func (r *Replica) NextDeadline() (at time.Duration, ok bool) {
 	return at, ok
 }
 
-// view calls do with the machine, or not at all before the first generation. The function
+// view calls do with the machine, or not at all before the first raft instance. The function
 // must not change or keep the machine.
 func (r *Replica) view(do func(m *lock.Machine)) {
 	if f := r.fsm.Load(); f != nil {

@@ -37,9 +37,9 @@ func (c census) quorum() int { return c.voters/2 + 1 }
 // whole reports whether the node has everything that it acknowledged, and owes no grace period.
 func (st Status) whole() bool { return st.Tail == TailIntact || st.Lossless }
 
-func (g *generation) takeCensus(own Status, answers []answer) (c census) {
-	for _, a := range append(answers, answer{member: g.r.Self(), status: own}) {
-		if !g.votes(a.member.ID) {
+func (ri *raftInstance) takeCensus(own Status, answers []answer) (c census) {
+	for _, a := range append(answers, answer{member: ri.r.Self(), status: own}) {
+		if !ri.votes(a.member.ID) {
 			continue
 		}
 		c.voters++
@@ -70,34 +70,34 @@ func (g *generation) takeCensus(own Status, answers []answer) (c census) {
 
 // seekQuorum makes this node recovering if the voters have a quorum only together with torn ones. It takes
 // and returns since when that is so. It also makes a half-removed node campaign.
-func (g *generation) seekQuorum(since time.Time) (time.Time, error) {
-	term, follows := g.raft.CurrentTerm(), g.raft.State() == raft.Follower
-	answers, own := g.r.askAll(g.otherMembers()), g.r.Status()
-	g.noteOutdone(own, answers)
+func (ri *raftInstance) seekQuorum(since time.Time) (time.Time, error) {
+	term, follows := ri.raft.CurrentTerm(), ri.raft.State() == raft.Follower
+	answers, own := ri.r.askAll(ri.otherMembers()), ri.r.Status()
+	ri.noteOutdone(own, answers)
 	leaderKnown := own.Leader.ID != ""
 	for _, a := range answers {
 		if a.err == nil {
-			g.r.recordAnswer(a, 0) // for mayAsk
+			ri.r.recordAnswer(a, 0) // for mayAsk
 			leaderKnown = leaderKnown || a.status.Leader.ID != ""
 		}
 	}
-	awaited := g.firstAbsentNode(answers)
-	g.awaitedReturn.Store(&awaited)
+	awaited := ri.firstAbsentNode(answers)
+	ri.awaitedReturn.Store(&awaited)
 	if leaderKnown || awaited != "" {
 		return time.Time{}, nil
 	}
-	halfRemoved := g.halfRemoved(own, answers)
-	if halfRemoved && own.Tail != TailTorn && follows && g.raft.CurrentTerm() == term { // so it hasn't led since the answers
-		g.raft.Campaign()
+	halfRemoved := ri.halfRemoved(own, answers)
+	if halfRemoved && own.Tail != TailTorn && follows && ri.raft.CurrentTerm() == term { // so it hasn't led since the answers
+		ri.raft.Campaign()
 	}
-	if g.r.opts.Level < lock.RecoveryLevel {
+	if ri.r.opts.Level < lock.RecoveryLevel {
 		return time.Time{}, nil
 	}
-	if candidate, needed := g.neededForRecovery(); needed {
-		return time.Time{}, g.joinRecovery(candidate.Lossless)
+	if candidate, needed := ri.neededForRecovery(); needed {
+		return time.Time{}, ri.joinRecovery(candidate.Lossless)
 	}
 
-	c := g.takeCensus(own, answers)
+	c := ri.takeCensus(own, answers)
 	mustCampaign := halfRemoved && own.Tail != TailIntact // nobody else has its entry
 	if c.able < c.quorum() || c.intact >= c.quorum() && !mustCampaign {
 		return time.Time{}, nil
@@ -113,16 +113,16 @@ func (g *generation) seekQuorum(since time.Time) (time.Time, error) {
 	if since.IsZero() {
 		since = time.Now()
 	}
-	if time.Since(since) < g.waitForAbsent(c) {
+	if time.Since(since) < ri.waitForAbsent(c) {
 		return since, nil
 	}
-	return time.Time{}, g.joinRecovery(lossless)
+	return time.Time{}, ri.joinRecovery(lossless)
 }
 
 // waitForAbsent returns how long to wait for absent voters with which the election would cost less. That is
 // never longer than the grace period.
-func (g *generation) waitForAbsent(c census) time.Duration {
-	grace := g.r.opts.Timers.gracePeriod(false)
+func (ri *raftInstance) waitForAbsent(c census) time.Duration {
+	grace := ri.r.opts.Timers.gracePeriod(false)
 	switch {
 	case c.whole < c.quorum() && c.voters-c.lossy >= c.quorum():
 		return min(bootTimeout, grace)
@@ -133,36 +133,36 @@ func (g *generation) waitForAbsent(c census) time.Duration {
 }
 
 // joinRecovery makes this node recovering. It stays lossless only if the election is.
-func (g *generation) joinRecovery(lossless bool) error {
-	before, marker := g.r.currentNote(), g.r.currentMarker()
-	err := g.r.updateNote(func(n *note) {
+func (ri *raftInstance) joinRecovery(lossless bool) error {
+	before, marker := ri.r.currentNote(), ri.r.currentMarker()
+	err := ri.r.updateNote(func(n *note) {
 		n.noteUndone(marker)
 		n.Lossless = lossless && n.whole()
 		n.Tail = TailRecovering
 	})
-	switch after := g.r.currentNote(); {
+	switch after := ri.r.currentNote(); {
 	case after == before:
 	case after.Lossless:
-		g.r.log.Warn("a power cut interrupted the last write of too many voters; electing a leader that raises the fencing tokens")
+		ri.r.log.Warn("a power cut interrupted the last write of too many voters; electing a leader that raises the fencing tokens")
 	default:
-		g.r.log.Warn("too few voters have an intact log; electing a leader that starts with a grace period")
+		ri.r.log.Warn("too few voters have an intact log; electing a leader that starts with a grace period")
 	}
 	return err
 }
 
 // noteOutdone records whether a voter with a newer log could win the election of this recovering node.
-func (g *generation) noteOutdone(own Status, answers []answer) {
+func (ri *raftInstance) noteOutdone(own Status, answers []answer) {
 	outdone := slices.ContainsFunc(answers, func(a answer) bool {
-		eligible := a.err == nil && g.votes(a.member.ID) && a.status.Supports >= lock.RecoveryLevel
+		eligible := a.err == nil && ri.votes(a.member.ID) && a.status.Supports >= lock.RecoveryLevel
 		sameKind := a.status.whole() || !own.Lossless
 		return eligible && sameKind && newerLog(a.status, own)
 	})
 	switch {
 	case !outdone:
-		g.ballots.outdone.Store(nil)
+		ri.ballots.outdone.Store(nil)
 	case own.Tail == TailRecovering:
-		g.ballots.outdone.CompareAndSwap(nil, new(time.Now()))
+		ri.ballots.outdone.CompareAndSwap(nil, new(time.Now()))
 	default: // the time counts from when this node joins
-		g.ballots.outdone.Store(new(time.Now()))
+		ri.ballots.outdone.Store(new(time.Now()))
 	}
 }

@@ -44,14 +44,14 @@ func (s *script) install(o *Options) {
 
 var errNoRoute = errors.New("no route")
 
-// running returns the generation of a node.
-func (n *meshNode) running(t *testing.T) *generation {
+// running returns the raft instance of a node.
+func (n *meshNode) running(t *testing.T) *raftInstance {
 	t.Helper()
-	g, err := n.current()
+	ri, err := n.current()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return g
+	return ri
 }
 
 // tailState is the part of a note that decides in which elections a node takes part.
@@ -103,7 +103,7 @@ var (
 
 // lonely is the only running node of a cluster. It has no leader, and the test plays the other members.
 type lonely struct {
-	*generation
+	*raftInstance
 	mesh   *mesh
 	script *script
 	others []string // IDs of the other voters
@@ -132,7 +132,7 @@ func deserted(t *testing.T, voters int, change func(*Options), do func(t *testin
 		}
 	}, func(t *testing.T, m *mesh) {
 		last := m.leader(t)
-		l := lonely{generation: last.running(t), mesh: m, script: s}
+		l := lonely{raftInstance: last.running(t), mesh: m, script: s}
 		if err := l.raft.AddNonvoter(nonVoter, "x:1", 0, 0).Error(); err != nil {
 			t.Fatal(err)
 		}
@@ -270,7 +270,7 @@ func TestANodeWithOutdatedMembersJoinsTheElectionOfItsCandidate(t *testing.T) {
 			promoted := func(st *Status) { st.Voters = []string{l.r.opts.NodeID, nonVoter} }
 			l.r.setTail(t, c.own)
 			l.meet(nil, nil, newerPeer.and(promoted).and(c.candidate.peer))
-			MayVote(l.generation, raft.RPC{Command: &raft.RequestPreVoteRequest{RPCHeader: raft.RPCHeader{ID: []byte(nonVoter)}}})
+			MayVote(l.raftInstance, raft.RPC{Command: &raft.RequestPreVoteRequest{RPCHeader: raft.RPCHeader{ID: []byte(nonVoter)}}})
 			time.Sleep(2 * askPause)
 			if got := l.r.tailState(); got != c.want {
 				t.Errorf("%+v: got %+v", c, got)
@@ -282,7 +282,7 @@ func TestANodeWithOutdatedMembersJoinsTheElectionOfItsCandidate(t *testing.T) {
 // The newer log has lost less. But its node may never win, so the others don't wait forever.
 func TestARecoveringNodeLetsANewerLogCampaignFirst(t *testing.T) {
 	alone(t, 7, nil, func(t *testing.T, l lonely) { // three nodes are no quorum, so only the test changes the tail
-		asks := func() bool { return campaign{g: l.generation}.mayAsk(raft.ServerID(l.others[0]), l.r.currentNote()) }
+		asks := func() bool { return campaign{ri: l.raftInstance}.mayAsk(raft.ServerID(l.others[0]), l.r.currentNote()) }
 		for name, c := range map[string]struct {
 			own             tailState
 			voter, nonVoter peer

@@ -27,17 +27,17 @@ type reach struct {
 
 // Cuts returns the failed connections that the other voters report.
 func (r *Replica) Cuts() []Cut {
-	g, err := r.current()
+	ri, err := r.current()
 	if err != nil {
 		return nil
 	}
-	return g.reach().cuts
+	return ri.reach().cuts
 }
 
 // unreachable returns the members whose last status request has failed.
-func (g *generation) unreachable() (ids []string) {
-	for _, s := range g.servers() {
-		if p, _ := g.r.lastSeen(string(s.ID)); p.err != nil {
+func (ri *raftInstance) unreachable() (ids []string) {
+	for _, s := range ri.servers() {
+		if p, _ := ri.r.lastSeen(string(s.ID)); p.err != nil {
 			ids = append(ids, string(s.ID))
 		}
 	}
@@ -45,16 +45,16 @@ func (g *generation) unreachable() (ids []string) {
 }
 
 // voters returns the IDs and raft addresses of the voters, ordered by ID.
-func (g *generation) voters() []Member {
+func (ri *raftInstance) voters() []Member {
 	lacksVote := func(s raft.Server) bool { return s.Suffrage != raft.Voter }
-	return sorted(membersOf(slices.DeleteFunc(slices.Clone(g.servers()), lacksVote)))
+	return sorted(membersOf(slices.DeleteFunc(slices.Clone(ri.servers()), lacksVote)))
 }
 
-func (g *generation) reach() reach {
-	voters := g.voters()
+func (ri *raftInstance) reach() reach {
+	voters := ri.voters()
 	known := reach{quorum: len(voters)/2 + 1}
 	for _, m := range voters {
-		p, _ := g.r.lastSeen(m.ID)
+		p, _ := ri.r.lastSeen(m.ID)
 		switch p.health {
 		case Unreachable, OutOfService, Diverged, NotJoined:
 			continue
@@ -124,8 +124,8 @@ func (r reach) whyNeeded(id string) string {
 
 // reachMayHaveChanged reports whether a follower should ask the others before its next regular round, because a
 // restart may depend on its report. It takes the news of a connection. Neither reason applies in an idle, healthy cluster.
-func (g *generation) reachMayHaveChanged() bool {
-	greeted := g.r.greeted.Swap(false)
-	_, leader := g.raft.LeaderWithID()
-	return leader != "" && (greeted || len(g.unreachable()) > 0)
+func (ri *raftInstance) reachMayHaveChanged() bool {
+	greeted := ri.r.greeted.Swap(false)
+	_, leader := ri.raft.LeaderWithID()
+	return leader != "" && (greeted || len(ri.unreachable()) > 0)
 }

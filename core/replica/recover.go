@@ -70,7 +70,7 @@ func Recover(o Options, peersFile string, waive bool) (voters int, err error) {
 	case r.note.Diverged && len(servers) > 1:
 		return 0, refuse("the state of %q differs from that of the other nodes: list either them, or only this node", o.NodeID)
 	}
-	stores, err := (&generation{r: r, stop: make(chan struct{})}).openStores()
+	stores, err := (&raftInstance{r: r, stop: make(chan struct{})}).openStores()
 	if err != nil {
 		return 0, err
 	}
@@ -110,7 +110,7 @@ func WithdrawRecovery(o Options) (withdrawn bool, err error) {
 	if r.note.Plan == nil {
 		return false, nil
 	}
-	stores, err := (&generation{r: r, stop: make(chan struct{})}).openStores()
+	stores, err := (&raftInstance{r: r, stop: make(chan struct{})}).openStores()
 	if err != nil {
 		return false, err
 	}
@@ -136,9 +136,9 @@ var errReservedTerm = fmt.Errorf("%w: this node was elected in a term that is re
 
 // checkReservedTerm rejects the first entry of a leader in a recovery's term, which follows the term of a placeholder.
 // The next election has the next term. Refusing the votes would not be enough, because a sole voter needs none.
-func (g *generation) checkReservedTerm(entry *raft.Log) error {
+func (ri *raftInstance) checkReservedTerm(entry *raft.Log) error {
 	beginsReservedTerm := entry.Type == raft.LogNoop && isRecoveryTerm(entry.Term)
-	if beginsReservedTerm && g.isRaftLeader() {
+	if beginsReservedTerm && ri.isRaftLeader() {
 		return errReservedTerm
 	}
 	return nil
@@ -211,13 +211,13 @@ type recovery struct {
 
 // followPlan waits until this node has done its part of a planned recovery, if there is one.
 // DESIGN.md explains the steps.
-func (g *generation) followPlan(log raft.LogStore, stable raft.StableStore) error {
-	r := g.r
+func (ri *raftInstance) followPlan(log raft.LogStore, stable raft.StableStore) error {
+	r := ri.r
 	rec := recovery{plan: r.currentNote().Plan, self: r.opts.NodeID, timers: r.opts.Timers, log: log, stable: stable}
 	if rec.plan == nil {
 		return nil
 	}
-	if err := rec.readPosition(g.stores.Snapshots); err != nil {
+	if err := rec.readPosition(ri.stores.Snapshots); err != nil {
 		return fmt.Errorf("recover: %w", err)
 	}
 	if rec.own.Last > rec.plan.Last && !isRecoveryTerm(rec.own.LastTerm) { // a leader has written these entries
@@ -226,8 +226,8 @@ func (g *generation) followPlan(log raft.LogStore, stable raft.StableStore) erro
 		return cmp.Or(err, r.currentNote().retirement())
 	}
 	var errOmitted error
-	rec.omitted, errOmitted = r.omittedMembers(g.stores, rec.Servers)
-	logged, errLogged := storedLineage(g.stores)
+	rec.omitted, errOmitted = r.omittedMembers(ri.stores, rec.Servers)
+	logged, errLogged := storedLineage(ri.stores)
 	if err := errors.Join(errOmitted, errLogged); err != nil {
 		return fmt.Errorf("recover: %w", err)
 	}
@@ -258,7 +258,7 @@ func (g *generation) followPlan(log raft.LogStore, stable raft.StableStore) erro
 		}
 		select {
 		case <-time.After(askPause):
-		case <-g.stop:
+		case <-ri.stop:
 			return errStopped
 		}
 	}

@@ -92,11 +92,11 @@ func planRecovery(t *testing.T, voters []*meshNode, waive bool, on ...*meshNode)
 }
 
 func (n *meshNode) takeSnapshot() error {
-	g, err := n.current()
+	ri, err := n.current()
 	if err != nil {
 		return err
 	}
-	return g.raft.Snapshot().Error()
+	return ri.raft.Snapshot().Error()
 }
 
 func TestRepeatedRecoverSkipsTokensOnce(t *testing.T) {
@@ -177,9 +177,9 @@ func TestASoleVoterLeadsAfterTheTermOfAnInterruptedRecovery(t *testing.T) {
 	for _, term := range []uint64{termJump, termJump - 1} { // of a recovery, and of a placeholder
 		inMesh(t, 1, nil, func(t *testing.T, m *mesh) {
 			m.commitGrant(t, "x")
-			g, _ := m.leader(t).current()
+			ri, _ := m.leader(t).current()
 			other := m.start(t, meshMember("d"), nil, nil)
-			if err := g.raft.AddNonvoter("d", "d:1", 0, 0).Error(); err != nil {
+			if err := ri.raft.AddNonvoter("d", "d:1", 0, 0).Error(); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(300 * time.Millisecond)
@@ -223,8 +223,8 @@ func TestVotersLeaveOutTheTermOfAnInterruptedRecovery(t *testing.T) {
 				t.Errorf("%d voters: got token %d after %d", voters, next, first)
 			}
 			for _, n := range m.nodes {
-				g, _ := n.current()
-				searchBackward(g.stores.Log, func(e *raft.Log) bool {
+				ri, _ := n.current()
+				searchBackward(ri.stores.Log, func(e *raft.Log) bool {
 					if isRecoveryTerm(e.Term) {
 						t.Errorf("%d voters: entry %d has term %d", voters, e.Index, e.Term)
 					}

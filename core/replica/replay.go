@@ -19,7 +19,7 @@ const (
 // to 8,192 entries, which is the whole log of an older version, or of a node whose snapshots have failed.
 type replayLog struct {
 	raft.LogStore
-	g       *generation
+	ri      *raftInstance
 	highest atomic.Uint64 // index of the newest committed entry that was read
 }
 
@@ -28,21 +28,21 @@ func (l *replayLog) GetLog(index uint64, entry *raft.Log) error {
 	if err := l.LogStore.GetLog(index, entry); err != nil {
 		return err
 	}
-	g := l.g
-	if !g.started() { // raft looks for configurations
-		g.r.progress.Add(1)
+	ri := l.ri
+	if !ri.started() { // raft looks for configurations
+		ri.r.progress.Add(1)
 		return nil
 	}
-	if index > g.raft.CommitIndex() {
+	if index > ri.raft.CommitIndex() {
 		return nil
 	}
 	if index > l.highest.Load() {
 		l.highest.Store(index)
-		g.r.progress.Add(1)
+		ri.r.progress.Add(1)
 	}
 	// Raft passes entries on in batches. With an empty queue, the machine may be waiting for this one.
-	for l.farAhead(entry) && g.raft.Stats()["fsm_pending"] != "0" {
-		if g.raft.State() == raft.Shutdown {
+	for l.farAhead(entry) && ri.raft.Stats()["fsm_pending"] != "0" {
+		if ri.raft.State() == raft.Shutdown {
 			return raft.ErrRaftShutdown // raftfix ends the replay
 		}
 		time.Sleep(readAheadPause)
@@ -52,7 +52,7 @@ func (l *replayLog) GetLog(index uint64, entry *raft.Log) error {
 
 // farAhead reports whether the entries between the machine and this one exceed maxReadAhead, if all have its size.
 func (l *replayLog) farAhead(entry *raft.Log) bool {
-	ahead := entry.Index - min(entry.Index, l.g.fsm.applied.Load())
+	ahead := entry.Index - min(entry.Index, l.ri.fsm.applied.Load())
 	return ahead*uint64(len(entry.Data)) > maxReadAhead
 }
 

@@ -24,7 +24,7 @@ type Replica struct {
 	service    Service
 	proposing  proposing
 	serving    atomic.Bool
-	fsm        atomic.Pointer[fsm] // of the current or the last generation; nil before the first
+	fsm        atomic.Pointer[fsm] // of the current or the last raft instance; nil before the first
 	lock       *os.File            // locks the data directory; nil with Options.Stores
 	hints      hints
 	moving     moving
@@ -59,17 +59,17 @@ type Replica struct {
 	changing  chan struct{} // semaphore: one membership change at a time
 	noteWrite diskMutex     // held while the note is written
 
-	mu         sync.Mutex
-	generation *generation // nil while raft is not running
-	outage     error       // why generation is nil
-	waiting    error       // what the first start of the cluster waits for
-	note       note
-	storage    Storage
-	founding   Founding
-	marker     marker
-	replaced   string               // see Status.Replaced
-	peers      map[string]peerState // by ID
-	strangers  map[string]meeting   // by ID
+	mu        sync.Mutex
+	instance  *raftInstance // nil while raft is not running
+	outage    error         // why instance is nil
+	waiting   error         // what the first start of the cluster waits for
+	note      note
+	storage   Storage
+	founding  Founding
+	marker    marker
+	replaced  string               // see Status.Replaced
+	peers     map[string]peerState // by ID
+	strangers map[string]meeting   // by ID
 
 	stop   chan struct{}
 	done   chan struct{}
@@ -177,12 +177,12 @@ const (
 	outageReminder = 60
 )
 
-// run starts a new generation whenever one has failed, until Close or a fatal error.
+// run starts a new instance whenever one has failed, until Close or a fatal error.
 func (r *Replica) run() {
 	for tries := 0; ; tries++ {
 		start := time.Now()
 		previous := r.fsm.Load()
-		err := r.blameDisplacement(r.runGeneration())
+		err := r.blameDisplacement(r.runInstance())
 		r.setOutage(err)
 		switch {
 		case errors.Is(err, errStopped):
@@ -227,7 +227,7 @@ func (r *Replica) run() {
 func (r *Replica) setOutage(err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.generation, r.outage = nil, err
+	r.instance, r.outage = nil, err
 }
 
 func (r *Replica) fatal(err error) {
@@ -236,12 +236,12 @@ func (r *Replica) fatal(err error) {
 	}
 }
 
-// current returns the running generation, or why there is none.
-func (r *Replica) current() (*generation, error) {
+// current returns the running raft instance, or why there is none.
+func (r *Replica) current() (*raftInstance, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.generation != nil {
-		return r.generation, nil
+	if r.instance != nil {
+		return r.instance, nil
 	}
 	if r.outage != nil {
 		return nil, r.outage
@@ -256,7 +256,7 @@ var errNotStarted = errors.New("this node has not joined the cluster yet")
 func (r *Replica) Opened() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.generation != nil || r.waiting != nil || errors.Is(r.outage, errSuperseded)
+	return r.instance != nil || r.waiting != nil || errors.Is(r.outage, errSuperseded)
 }
 
 // Close stops the replica. It returns ctx's error if ctx ends first. To transfer the

@@ -40,7 +40,7 @@ func (r *Replica) RestoreSnapshot(ctx context.Context, from io.Reader, waive boo
 			return err
 		}
 	}
-	g, err := r.leading()
+	ri, err := r.leading()
 	if err != nil {
 		return err
 	}
@@ -58,12 +58,12 @@ func (r *Replica) RestoreSnapshot(ctx context.Context, from io.Reader, waive boo
 	done := make(chan error, 1)
 	task := func() {
 		r.elected()
-		done <- g.restore(file, waive)
-		g.leadership.poke()
+		done <- ri.restore(file, waive)
+		ri.leadership.poke()
 	}
 	select {
-	case g.tasks <- task:
-	case <-g.stop:
+	case ri.tasks <- task:
+	case <-ri.stop:
 		return ErrNotLeader
 	case <-ctx.Done():
 		return ctx.Err()
@@ -72,7 +72,7 @@ func (r *Replica) RestoreSnapshot(ctx context.Context, from io.Reader, waive boo
 	if err != nil {
 		return err
 	}
-	g.awaitRestoredMembers()
+	ri.awaitRestoredMembers()
 	return nil
 }
 
@@ -114,45 +114,45 @@ func (b *backup) Write(data []byte) (int, error) {
 }
 
 // restore commits a backup in parts, and then the entry that makes all nodes adopt it.
-func (g *generation) restore(file *backup, waive bool) error {
-	term := g.raft.CurrentTerm()
+func (ri *raftInstance) restore(file *backup, waive bool) error {
+	term := ri.raft.CurrentTerm()
 	for _, part := range file.parts {
 		e := lock.Entry{Commands: []lock.Command{{Kind: lock.KindStage, Part: part}}}
-		if _, err := g.apply(lock.AppendEntry(nil, &e), func() {}); err != nil || g.raft.CurrentTerm() != term {
+		if _, err := ri.apply(lock.AppendEntry(nil, &e), func() {}); err != nil || ri.raft.CurrentTerm() != term {
 			return errRestoreInterrupted
 		}
-		g.progressed()
+		ri.progressed()
 	}
 	file.parts = nil
-	err := g.awaitSilentMembers()
-	isInterrupted := err != nil || g.raft.CurrentTerm() != term
+	err := ri.awaitSilentMembers()
+	isInterrupted := err != nil || ri.raft.CurrentTerm() != term
 	if isInterrupted {
 		return errRestoreInterrupted
 	}
-	g.progressed()
+	ri.progressed()
 
 	// The parts are applied, and so is everything that this node acknowledged before it stopped serving. Another leader
 	// could add more, but its first entry discards the parts.
-	replaced, err := g.r.saveReplaced()
+	replaced, err := ri.r.saveReplaced()
 	if err != nil {
 		return err
 	}
-	g.progressed()
+	ri.progressed()
 
-	e := g.epochEntry(lock.Command{Kind: lock.KindRestore, Recovery: g.r.opts.Timers.operatorRecovery(waive)})
-	if g.r.Identity() != (lock.Identity{}) {
-		e.Commands = append(e.Commands, lock.Command{Kind: lock.KindLife, Lineage: g.r.restoredLife(file.identity)})
+	e := ri.epochEntry(lock.Command{Kind: lock.KindRestore, Recovery: ri.r.opts.Timers.operatorRecovery(waive)})
+	if ri.r.Identity() != (lock.Identity{}) {
+		e.Commands = append(e.Commands, lock.Command{Kind: lock.KindLife, Lineage: ri.r.restoredLife(file.identity)})
 	}
-	switch out, err := g.apply(lock.AppendEntry(nil, &e), func() {}); {
+	switch out, err := ri.apply(lock.AppendEntry(nil, &e), func() {}); {
 	case err != nil:
 		return fmt.Errorf("%w: restore: %w", ErrUnknown, err)
 	case out.Results[0].Status != lock.Done:
-		return cmp.Or(g.r.checkRestorable(waive), errRestoreInterrupted)
+		return cmp.Or(ri.r.checkRestorable(waive), errRestoreInterrupted)
 	}
-	g.r.mu.Lock()
-	g.r.replaced = replaced
-	g.r.mu.Unlock()
-	g.r.log.Warn("snapshot restored", "locks", file.held, "grace_period", g.r.opts.Timers.gracePeriod(waive))
+	ri.r.mu.Lock()
+	ri.r.replaced = replaced
+	ri.r.mu.Unlock()
+	ri.r.log.Warn("snapshot restored", "locks", file.held, "grace_period", ri.r.opts.Timers.gracePeriod(waive))
 	return nil
 }
 

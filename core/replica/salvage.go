@@ -75,11 +75,11 @@ func (r *Replica) findDamage() (err error) {
 	if r.note, err = r.opts.loadNote(); err != nil {
 		return err
 	}
-	g := &generation{r: r, stop: make(chan struct{})}
-	if g.stores, err = g.openStores(); err != nil {
+	ri := &raftInstance{r: r, stop: make(chan struct{})}
+	if ri.stores, err = ri.openStores(); err != nil {
 		return err
 	}
-	return g.closeStores()
+	return ri.closeStores()
 }
 
 // replay returns the state after the remaining entries.
@@ -146,11 +146,11 @@ func (r *Replica) skippedBefore(remains store.Remains) uint64 {
 }
 
 // recordSkipped records the number of skipped tokens, before a new leader grants any above them.
-func (g *generation) recordSkipped() error {
+func (ri *raftInstance) recordSkipped() error {
 	var skipped uint64
-	g.r.view(func(m *lock.Machine) { skipped = m.Skipped() })
-	if old := g.r.currentNote().Skipped; old != nil && *old >= skipped || skipped == 0 && !g.r.opts.Single {
+	ri.r.view(func(m *lock.Machine) { skipped = m.Skipped() })
+	if old := ri.r.currentNote().Skipped; old != nil && *old >= skipped || skipped == 0 && !ri.r.opts.Single {
 		return nil
 	}
-	return g.failOn(g.r.updateNote(func(n *note) { n.Skipped = &skipped }))
+	return ri.failOn(ri.r.updateNote(func(n *note) { n.Skipped = &skipped }))
 }

@@ -158,22 +158,22 @@ func (r *Replica) ask(ctx context.Context, m Member) (Status, error) {
 // Screen returns an error if a transport must not pass a request to raft, because of the sender's cluster. Transports
 // call it first, for every request.
 func Screen(guard Guard, rpc raft.RPC, sender Introduction) error {
-	g, ok := guard.(*generation)
+	ri, ok := guard.(*raftInstance)
 	if !ok {
 		return nil
 	}
-	if joins(g.r.currentNote(), rpc, sender) {
-		err := g.r.updateNote(func(n *note) {
+	if joins(ri.r.currentNote(), rpc, sender) {
+		err := ri.r.updateNote(func(n *note) {
 			if joins(*n, rpc, sender) { // another sender may have been faster
 				n.Lineage = new(sender.Lineage)
 			}
 		})
 		if err != nil {
-			return g.failOn(err)
+			return ri.failOn(err)
 		}
-		g.leadership.poke() // the service announces the identity
+		ri.leadership.poke() // the service announces the identity
 	}
-	return g.r.Admit(string(rpc.Command.(raft.WithRPCHeader).GetRPCHeader().ID), sender)
+	return ri.r.Admit(string(rpc.Command.(raft.WithRPCHeader).GetRPCHeader().ID), sender)
 }
 
 // joins reports whether a request makes a node take the sender's lineage. A blank node takes only that of a leader,

@@ -56,16 +56,16 @@ func TestNewNodeJoinsOnlyALeader(t *testing.T) {
 func TestNewNodeJoinsOnlyOneOfTwoLeadersThatCallAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		notes := &blockingNotes{free: make(chan struct{})}
-		g := &generation{r: &Replica{opts: Options{Notes: notes}, strangers: map[string]meeting{}}}
+		ri := &raftInstance{r: &Replica{opts: Options{Notes: notes}, strangers: map[string]meeting{}}}
 		leaders := []Introduction{inLife(1, 10, 1), inLife(2, 20, 1)}
 		errs := make([]error, len(leaders))
 		for i, leader := range leaders {
-			go func() { errs[i] = Screen(g, raft.RPC{Command: &raft.AppendEntriesRequest{}}, leader) }()
+			go func() { errs[i] = Screen(ri, raft.RPC{Command: &raft.AppendEntriesRequest{}}, leader) }()
 			synctest.Wait()
 		}
 		close(notes.free)
 		synctest.Wait()
-		if got := g.r.Identity(); got != leaders[0].Identity || errs[0] != nil || errs[1] == nil {
+		if got := ri.r.Identity(); got != leaders[0].Identity || errs[0] != nil || errs[1] == nil {
 			t.Errorf("got %v and the errors %v, want only the first leader admitted", got, errs)
 		}
 	})

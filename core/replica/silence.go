@@ -15,27 +15,27 @@ const silenceJitter = 4
 //
 // The time in which a dead leader is noticed rests on this timer. It is not a shared tick, which would also make the
 // followers split the vote. A node that follows nobody needs no timer.
-func (g *generation) watchSilence() {
-	timeout := g.r.opts.Timers.Heartbeat
+func (ri *raftInstance) watchSilence() {
+	timeout := ri.r.opts.Timers.Heartbeat
 	for {
-		changed := g.r.LeaderChanged()
+		changed := ri.r.LeaderChanged()
 		left := timeout
-		if _, leader := g.raft.LeaderWithID(); leader != "" && g.raft.State() == raft.Follower {
-			left -= time.Since(g.raft.LastContact())
+		if _, leader := ri.raft.LeaderWithID(); leader != "" && ri.raft.State() == raft.Follower {
+			left -= time.Since(ri.raft.LastContact())
 		} else {
 			select {
 			case <-changed: // a new leader has just called, so it has the whole timeout
-			case <-g.stop:
+			case <-ri.stop:
 				return
 			}
 		}
 		if left <= 0 {
-			g.checkTimeouts()
+			ri.checkTimeouts()
 			left = timeout
 		}
 		select {
 		case <-time.After(left + rand.N(timeout/silenceJitter)):
-		case <-g.stop:
+		case <-ri.stop:
 			return
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// The outcome is unknown after outcomeTimeout, so the epoch must end. The generation ends only without progress.
+// The outcome is unknown after outcomeTimeout, so the epoch must end. The raft instance ends only without progress.
 func TestASlowCommitEndsTheEpoch(t *testing.T) {
 	for _, step := range []uint64{0, 1} {
 		var slow sync.Map
@@ -22,7 +22,7 @@ func TestASlowCommitEndsTheEpoch(t *testing.T) {
 		}, func(t *testing.T, m *mesh) {
 			leader := m.leader(t)
 			m.commitGrant(t, "first") // so that the next grant needs no entry for the clock
-			g, epoch := leader.running(t), leader.Status().Epoch
+			ri, epoch := leader.running(t), leader.Status().Epoch
 			var progress atomic.Uint64
 			s.set(func(_ string, st Status, err error) (Status, error) {
 				st.Progress = progress.Add(step)
@@ -39,8 +39,8 @@ func TestASlowCommitEndsTheEpoch(t *testing.T) {
 				t.Fatalf("with steps of %d: the leader still serves, or the caller has no error", step)
 			}
 			time.Sleep(2 * serveTimeout)
-			if now, _ := leader.current(); (now == g) != (step > 0) {
-				t.Errorf("with steps of %d: the generation still runs: got %t", step, now == g)
+			if now, _ := leader.current(); (now == ri) != (step > 0) {
+				t.Errorf("with steps of %d: the raft instance still runs: got %t", step, now == ri)
 			}
 			slow.Clear()
 			if st := m.leader(t).Status(); st.Epoch <= epoch {

@@ -31,12 +31,12 @@ type slowDisk struct {
 }
 
 // watchDisk transfers the leadership if this node's disk delays the commits, and the other voters would be faster without it.
-func (g *generation) watchDisk() {
+func (ri *raftInstance) watchDisk() {
 	for {
 		select {
-		case <-g.log.race.proven:
-			g.judgeDisk()
-		case <-g.stop:
+		case <-ri.log.race.proven:
+			ri.judgeDisk()
+		case <-ri.stop:
 			return
 		}
 	}
@@ -44,32 +44,32 @@ func (g *generation) watchDisk() {
 
 // judgeDisk hands over, unless that wouldn't help or the node has a reason to stay. It lets a restore, another transfer or a move
 // finish first.
-func (g *generation) judgeDisk() {
-	isBusy := !g.r.serving.Load() || g.transferring.Load() || g.r.moving.agreed.Load() != nil
-	if isBusy || g.r.hasDisplacedMember() {
+func (ri *raftInstance) judgeDisk() {
+	isBusy := !ri.r.serving.Load() || ri.transferring.Load() || ri.r.moving.agreed.Load() != nil
+	if isBusy || ri.r.hasDisplacedMember() {
 		return
 	}
-	memory, term := &g.r.slowDisk, g.raft.CurrentTerm()
-	faster := g.log.race.faster(term)
-	to, found := g.fasterSuccessor(faster)
+	memory, term := &ri.r.slowDisk, ri.raft.CurrentTerm()
+	faster := ri.log.race.faster(term)
+	to, found := ri.fasterSuccessor(faster)
 	if !found {
 		return
 	}
-	if why := g.whyStay(term); why != "" {
+	if why := ri.whyStay(term); why != "" {
 		memory.lastSlow = time.Now()
 		if time.Since(memory.warned) >= slowMemory {
 			memory.warned = time.Now()
-			g.r.log.Warn("this node's disk is slow, but it remains the leader; fix the disk, or run \"ticketing members transfer-leader\"",
+			ri.r.log.Warn("this node's disk is slow, but it remains the leader; fix the disk, or run \"ticketing members transfer-leader\"",
 				"reason", why)
 		}
 		return
 	}
 
-	moved, err := g.leaveSlowDisk(to, faster[to.ID])
+	moved, err := ri.leaveSlowDisk(to, faster[to.ID])
 	if err != nil {
-		g.r.log.Warn("leadership transfer failed", "member", string(to.ID), "error", err)
-		g.sleep(slowRetry)
-		moved = g.raft.CurrentTerm() != term // the election may only have been late
+		ri.r.log.Warn("leadership transfer failed", "member", string(to.ID), "error", err)
+		ri.sleep(slowRetry)
+		moved = ri.raft.CurrentTerm() != term // the election may only have been late
 	}
 	if moved {
 		memory.lastSlow = time.Now()
@@ -83,17 +83,17 @@ func (r *Replica) hasDisplacedMember() bool {
 
 // fasterSuccessor returns the best of the faster voters. They must be a majority, or the next leader's commits would wait for a
 // slow disk too.
-func (g *generation) fasterSuccessor(faster map[raft.ServerID]writeTimes) (_ raft.Server, found bool) {
-	rest := g.reach().without(g.r.opts.NodeID)
+func (ri *raftInstance) fasterSuccessor(faster map[raft.ServerID]writeTimes) (_ raft.Server, found bool) {
+	rest := ri.reach().without(ri.r.opts.NodeID)
 	for _, id := range rest.running {
 		if _, isFaster := faster[raft.ServerID(id)]; !isFaster {
 			rest = rest.without(id)
 		}
 	}
-	for _, s := range g.transferTargets() {
+	for _, s := range ri.transferTargets() {
 		id := string(s.ID)
 		hasFastMajority := slices.Contains(rest.running, id) && rest.connectivityOf(id) == connected
-		if hasFastMajority && g.r.checkSuccessor(s) == nil {
+		if hasFastMajority && ri.r.checkSuccessor(s) == nil {
 			return s, true
 		}
 	}
@@ -101,23 +101,23 @@ func (g *generation) fasterSuccessor(faster map[raft.ServerID]writeTimes) (_ raf
 }
 
 // whyStay returns why the slow leader of a term must not hand over, or "".
-func (g *generation) whyStay(term uint64) string {
-	isAppointed := slices.ContainsFunc(g.otherMembers(), func(m Member) bool {
-		p, _ := g.r.lastSeen(m.ID)
+func (ri *raftInstance) whyStay(term uint64) string {
+	isAppointed := slices.ContainsFunc(ri.otherMembers(), func(m Member) bool {
+		p, _ := ri.r.lastSeen(m.ID)
 		return p.status.AppointedTerm == term
 	})
 	switch {
-	case isAppointed && !g.log.race.wasFastIn(term):
+	case isAppointed && !ri.log.race.wasFastIn(term):
 		return "it was chosen as the leader when its disk was already slow"
-	case time.Since(g.r.slowDisk.lastSlow) < slowMemory:
+	case time.Since(ri.r.slowDisk.lastSlow) < slowMemory:
 		return "it was already a slow leader within the last hour"
 	}
 	return ""
 }
 
 // leaveSlowDisk transfers the leadership. It does nothing during a membership change, or while an upgrade is finalized.
-func (g *generation) leaveSlowDisk(to raft.Server, times writeTimes) (moved bool, err error) {
-	r := g.r
+func (ri *raftInstance) leaveSlowDisk(to raft.Server, times writeTimes) (moved bool, err error) {
+	r := ri.r
 	select {
 	case r.changing <- struct{}{}:
 		defer r.endChange()
@@ -130,7 +130,7 @@ func (g *generation) leaveSlowDisk(to raft.Server, times writeTimes) (moved bool
 	ctx, cancel := context.WithTimeout(r.ctx, slowTransferTimeout)
 	defer cancel()
 	r.slowDisk.handedOver.Store(true) // before the node stops serving, which is when the history asks why
-	if err := g.transfer(ctx, to, fastCandidacy); err != nil {
+	if err := ri.transfer(ctx, to, fastCandidacy); err != nil {
 		r.slowDisk.handedOver.Store(false)
 		return false, err
 	}
@@ -138,7 +138,7 @@ func (g *generation) leaveSlowDisk(to raft.Server, times writeTimes) (moved bool
 }
 
 // appoint is transfer for an admin's choice, which the next leader must not undo.
-func (g *generation) appoint(ctx context.Context, to raft.Server) error {
-	g.r.slowDisk.appointed.Store(g.raft.CurrentTerm() + 1) // it stays after an error: a slow node wins only after the timeout
-	return g.transfer(ctx, to, 0)
+func (ri *raftInstance) appoint(ctx context.Context, to raft.Server) error {
+	ri.r.slowDisk.appointed.Store(ri.raft.CurrentTerm() + 1) // it stays after an error: a slow node wins only after the timeout
+	return ri.transfer(ctx, to, 0)
 }

@@ -12,14 +12,14 @@ import (
 )
 
 // handsOverIfSlow lets a leader judge its disk after all members have proved faster.
-func (g *generation) handsOverIfSlow() bool {
-	g.log.race.mu.Lock()
-	for _, other := range g.otherMembers() {
-		g.log.race.streaks[raft.ServerID(other.ID)] = streak{last: time.Now(), losses: slowWrites, spent: slowTime}
+func (ri *raftInstance) handsOverIfSlow() bool {
+	ri.log.race.mu.Lock()
+	for _, other := range ri.otherMembers() {
+		ri.log.race.streaks[raft.ServerID(other.ID)] = streak{last: time.Now(), losses: slowWrites, spent: slowTime}
 	}
-	g.log.race.mu.Unlock()
-	g.judgeDisk()
-	return !g.isRaftLeader()
+	ri.log.race.mu.Unlock()
+	ri.judgeDisk()
+	return !ri.isRaftLeader()
 }
 
 func TestASlowLeaderHandsOverOnlyToMembersThatCanLead(t *testing.T) {
@@ -40,10 +40,10 @@ func TestASlowLeaderHandsOverOnlyToMembersThatCanLead(t *testing.T) {
 			}
 		}
 		inMesh(t, 3, changeAnswers, func(t *testing.T, m *mesh) {
-			g := m.leader(t).running(t)
+			ri := m.leader(t).running(t)
 			time.Sleep(2*followerRounds*askPause + askPause/3)
 			synctest.Wait()
-			if got := g.handsOverIfSlow(); got != c.want {
+			if got := ri.handsOverIfSlow(); got != c.want {
 				t.Errorf("members %s: handed over: %t", name, got)
 			}
 		})
@@ -55,11 +55,11 @@ func TestASlowLeaderWaitsForAnHourWithoutSlownessAndForMembershipChanges(t *test
 		leader := m.leader(t)
 		time.Sleep(2*followerRounds*askPause + askPause/3) // between two rounds of syncMembers
 		synctest.Wait()
-		g, _ := leader.current()
+		ri, _ := leader.current()
 		// handsOverAfter ages the node's memory, which is cheaper than running a cluster for hours.
 		handsOverAfter := func(d time.Duration) bool {
 			leader.slowDisk.lastSlow = leader.slowDisk.lastSlow.Add(-d)
-			return g.handsOverIfSlow()
+			return ri.handsOverIfSlow()
 		}
 
 		leader.slowDisk.lastSlow = time.Now()
@@ -80,7 +80,7 @@ func TestASlowLeaderWaitsForAnHourWithoutSlownessAndForMembershipChanges(t *test
 			t.Error("it still leads")
 		}
 		leader.slowDisk.warned = time.Time{}
-		g.judgeDisk() // for the write that the transfer has waited for
+		ri.judgeDisk() // for the write that the transfer has waited for
 		if !leader.slowDisk.warned.IsZero() {
 			t.Error("it has logged that it remains the leader")
 		}

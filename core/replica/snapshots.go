@@ -80,11 +80,11 @@ func (r *Replica) snapshotStored(took time.Duration, err error) {
 // snapshotPart is how many bytes of a snapshot are written at once.
 const snapshotPart = 256 << 10
 
-// interruptibleSnapshots is a snapshot store whose writes count as progress, and end with the generation.
+// interruptibleSnapshots is a snapshot store whose writes count as progress, and end with the raft instance.
 // Otherwise, raft would wait for a long snapshot at its shutdown, which would look like a hanging disk.
 type interruptibleSnapshots struct {
 	raft.SnapshotStore
-	g *generation
+	ri *raftInstance
 }
 
 // Create starts a snapshot.
@@ -93,19 +93,19 @@ func (s interruptibleSnapshots) Create(version raft.SnapshotVersion, index, term
 	if err != nil {
 		return nil, err
 	}
-	return interruptibleSink{sink, s.g}, nil
+	return interruptibleSink{sink, s.ri}, nil
 }
 
 type interruptibleSink struct {
 	raft.SnapshotSink
-	g *generation
+	ri *raftInstance
 }
 
-// Write writes a part of the snapshot. It returns errInterrupted if the generation has ended.
+// Write writes a part of the snapshot. It returns errInterrupted if the raft instance has ended.
 func (s interruptibleSink) Write(p []byte) (written int, err error) {
 	for part := range slices.Chunk(p, snapshotPart) {
 		select {
-		case <-s.g.stop:
+		case <-s.ri.stop:
 			return written, errInterrupted
 		default:
 		}
@@ -114,7 +114,7 @@ func (s interruptibleSink) Write(p []byte) (written int, err error) {
 		if err != nil {
 			return written, err
 		}
-		s.g.r.progress.Add(1)
+		s.ri.r.progress.Add(1)
 	}
 	return written, nil
 }

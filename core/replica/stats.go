@@ -41,47 +41,47 @@ type PeerLag struct {
 func (r *Replica) Stats() Stats {
 	st := Stats{State: Stopped, LeaderChanges: r.leaderChanges.Load(), SavedAt: r.saved.Load()}
 	r.mu.Lock()
-	g := r.generation
+	ri := r.instance
 	f := r.fsm.Load()
 	st.RecordsLost = r.hasLostData() || f != nil && f.lost.Load()
 	if errors.Is(r.outage, errDiverged) {
 		st.Diverged = 1
 	}
 	r.mu.Unlock()
-	if g == nil {
+	if ri == nil {
 		return st
 	}
-	g.count(&st)
+	ri.count(&st)
 	return st
 }
 
-func (g *generation) count(st *Stats) {
-	_, leader := g.raft.LeaderWithID()
+func (ri *raftInstance) count(st *Stats) {
+	_, leader := ri.raft.LeaderWithID()
 	st.HasLeader = leader != ""
-	st.Term, st.Last, st.Commit, st.Applied = g.raft.CurrentTerm(), g.raft.LastIndex(), g.raft.CommitIndex(), g.raft.AppliedIndex()
-	st.State = roles[g.raft.State()]
-	st.Serving = st.State == Leader && g.r.serving.Load()
-	st.HeardLeader = g.raft.LastContact()
+	st.Term, st.Last, st.Commit, st.Applied = ri.raft.CurrentTerm(), ri.raft.LastIndex(), ri.raft.CommitIndex(), ri.raft.AppliedIndex()
+	st.State = roles[ri.raft.State()]
+	st.Serving = st.State == Leader && ri.r.serving.Load()
+	st.HeardLeader = ri.raft.LastContact()
 	if st.State == Follower || st.State == Candidate {
 		last := st.HeardLeader
 		if last.IsZero() {
-			last = g.began
+			last = ri.began
 		}
 		st.LastContact = time.Since(last)
 	}
-	for _, s := range g.servers() {
+	for _, s := range ri.servers() {
 		st.Members++
-		if p, _ := g.r.lastSeen(string(s.ID)); p.health == Diverged {
+		if p, _ := ri.r.lastSeen(string(s.ID)); p.health == Diverged {
 			st.Diverged++
 		}
 		if s.Suffrage == raft.Voter {
 			st.Voters++
-			if st.Serving && g.r.isHealthy(string(s.ID)) {
+			if st.Serving && ri.r.isHealthy(string(s.ID)) {
 				st.HealthyVoters++
 			}
 		}
 		if st.Serving {
-			g.addLag(st, string(s.ID))
+			ri.addLag(st, string(s.ID))
 		}
 	}
 	if st.Voters > 0 {
@@ -90,8 +90,8 @@ func (g *generation) count(st *Stats) {
 }
 
 // addLag adds a member to st.Peers if its position in the log is known.
-func (g *generation) addLag(st *Stats, id string) {
-	s, _ := g.r.lastSeen(id)
+func (ri *raftInstance) addLag(st *Stats, id string) {
+	s, _ := ri.r.lastSeen(id)
 	if lag, isKnown := s.lagBehind(st.Applied); isKnown {
 		st.Peers = append(st.Peers, PeerLag{ID: id, Lag: lag})
 	}

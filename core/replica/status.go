@@ -126,7 +126,7 @@ type Status struct {
 // Status returns the node's status. It doesn't contact other nodes.
 func (r *Replica) Status() Status {
 	r.mu.Lock()
-	g, why, waiting := r.generation, r.outage, r.waiting
+	ri, why, waiting := r.instance, r.outage, r.waiting
 	st := Status{Self: r.Self(), Role: Waiting, Storage: r.storage, List: listDigest(r.opts.Members), Supports: r.opts.Level}
 	st.Tail, st.LongTail, st.Lossless = r.note.Tail, r.note.LongTail, r.note.Lossless
 	st.Progress, st.Process = r.progress.Load(), r.process
@@ -160,7 +160,7 @@ func (r *Replica) Status() Status {
 			st.GracePeriod = until - m.Now()
 		}
 	})
-	if g == nil {
+	if ri == nil {
 		st.Reason = errNotStarted.Error()
 		st.Starting = st.Storage == HasState && waiting == nil && why == nil
 		st.Delayed, st.Wait = isDelay(waiting), waitOf(waiting)
@@ -184,30 +184,30 @@ func (r *Replica) Status() Status {
 		}
 		return st
 	}
-	g.describe(&st)
+	ri.describe(&st)
 	return st
 }
 
-func (g *generation) describe(st *Status) {
-	st.Configuration = configurationDigest(g.servers()) // first, so that LastTerm is at least as new
-	st.Term, st.Last, st.Commit, st.Applied = g.raft.CurrentTerm(), g.raft.LastIndex(), g.raft.CommitIndex(), g.raft.AppliedIndex()
-	st.LastTerm = g.raft.LastTerm()
-	st.Unreachable, st.AgreesToMove = g.unreachable(), g.r.moving.agrees.Load()
-	st.SlowVote = g.pace.isWritingSlowly()
+func (ri *raftInstance) describe(st *Status) {
+	st.Configuration = configurationDigest(ri.servers()) // first, so that LastTerm is at least as new
+	st.Term, st.Last, st.Commit, st.Applied = ri.raft.CurrentTerm(), ri.raft.LastIndex(), ri.raft.CommitIndex(), ri.raft.AppliedIndex()
+	st.LastTerm = ri.raft.LastTerm()
+	st.Unreachable, st.AgreesToMove = ri.unreachable(), ri.r.moving.agrees.Load()
+	st.SlowVote = ri.pace.isWritingSlowly()
 	voter := false
-	addr, id := g.raft.LeaderWithID()
-	for _, s := range g.servers() {
+	addr, id := ri.raft.LeaderWithID()
+	for _, s := range ri.servers() {
 		if s.ID == id {
 			addr = s.Address // raft may only know the address on which the leader listens
 		}
 		if s.Suffrage == raft.Voter {
 			st.Voters = append(st.Voters, string(s.ID))
 			st.VoterAddresses = append(st.VoterAddresses, Member{ID: string(s.ID), Raft: string(s.Address)})
-			voter = voter || string(s.ID) == g.r.opts.NodeID
+			voter = voter || string(s.ID) == ri.r.opts.NodeID
 		}
 	}
 	slices.Sort(st.Voters)
-	switch state := g.raft.State(); {
+	switch state := ri.raft.State(); {
 	case state == raft.Leader:
 		st.Role = Leader
 	case state == raft.Candidate:
@@ -223,14 +223,14 @@ func (g *generation) describe(st *Status) {
 		st.Role = NonVoter
 	}
 	if id != "" {
-		st.Leader = g.r.member(string(id))
+		st.Leader = ri.r.member(string(id))
 		st.Leader.Raft = string(addr)
 	}
-	obstacle, awaited := g.r.moving.obstacle.Load(), g.awaitedReturn.Load()
+	obstacle, awaited := ri.r.moving.obstacle.Load(), ri.awaitedReturn.Load()
 	awaitsReturn := st.Undoes != 0 && awaited != nil && *awaited != ""
 	switch {
 	case st.Role == Leader:
-		if st.Ready = g.r.serving.Load(); !st.Ready {
+		if st.Ready = ri.r.serving.Load(); !st.Ready {
 			st.Reason = "elected leader, but not serving yet"
 		}
 	case id == "" && obstacle != nil:
@@ -241,10 +241,10 @@ func (g *generation) describe(st *Status) {
 		st.Reason = "no leader; this node withholds its vote, because the end of its log was torn"
 	case id == "":
 		st.Reason = ReasonNoLeader
-		if slow := g.slowVoters(); len(slow) > 0 {
+		if slow := ri.slowVoters(); len(slow) > 0 {
 			st.Reason = ReasonSlowElection + strings.Join(slow, ", ")
 		}
-	case g.fsm.restoring.Load():
+	case ri.fsm.restoring.Load():
 		st.Reason = "a restore is in progress"
 	case st.Leader.Client == "":
 		st.Reason = "the leader's client address is not known yet"

@@ -26,7 +26,7 @@ type Stores struct {
 	Unsynced bool
 }
 
-// logStore is the log of a generation. The first failed write ends the generation, and every later one
+// logStore is the log of a raft instance. The first failed write ends the raft instance, and every later one
 // fails with the same error: raft-wal stays broken after a failure, and a shorter batch would overwrite
 // a torn one only in part. Opening the log anew repairs it.
 type logStore struct {

@@ -49,8 +49,8 @@ func (s *Successor) err() error {
 }
 
 // successorIn returns the other life that an answer shows, if this node may stop for it.
-func (g *generation) successorIn(a answer) *Successor {
-	isVoter := g.votes(a.member.ID)
+func (ri *raftInstance) successorIn(a answer) *Successor {
+	isVoter := ri.votes(a.member.ID)
 	stranger, refused := errors.AsType[*strangerError](a.err)
 	switch {
 	case refused && (isVoter || stranger.replacesOwn):
@@ -62,61 +62,61 @@ func (g *generation) successorIn(a answer) *Successor {
 }
 
 // yieldToSuccessor takes this node out of service if an answer shows a later life.
-func (g *generation) yieldToSuccessor(answers []answer) {
+func (ri *raftInstance) yieldToSuccessor(answers []answer) {
 	for _, a := range answers {
-		s := g.successorIn(a)
-		isLater := s != nil && s.Identity.Supersedes(g.r.Identity())
+		s := ri.successorIn(a)
+		isLater := s != nil && s.Identity.Supersedes(ri.r.Identity())
 		if !isLater {
 			continue
 		}
-		_ = g.yieldTo(s) // the generation ends with it
+		_ = ri.yieldTo(s) // the raft instance ends with it
 		return
 	}
 }
 
 // yieldTo takes this node out of service for good, and returns the reason.
-func (g *generation) yieldTo(s *Successor) error {
-	g.fail(s.err())
-	if err := g.r.updateNote(func(n *note) { n.Successor = s }); err != nil {
-		g.r.log.Warn("cannot record that a restore or recovery has replaced this node", "error", err)
+func (ri *raftInstance) yieldTo(s *Successor) error {
+	ri.fail(s.err())
+	if err := ri.r.updateNote(func(n *note) { n.Successor = s }); err != nil {
+		ri.r.log.Warn("cannot record that a restore or recovery has replaced this node", "error", err)
 	}
 	return s.err()
 }
 
 // lookForSuccessor asks the voters and the omitted members once, at the start. A leader waits for that, because the cluster may have been
 // replaced while this node was down.
-func (g *generation) lookForSuccessor() {
-	defer close(g.looked)
-	if g.r.Identity() == (lock.Identity{}) {
+func (ri *raftInstance) lookForSuccessor() {
+	defer close(ri.looked)
+	if ri.r.Identity() == (lock.Identity{}) {
 		return
 	}
-	voters := slices.DeleteFunc(g.otherMembers(), func(m Member) bool { return !g.votes(m.ID) })
-	answers := g.r.askAll(slices.Concat(voters, g.omitted()))
-	g.yieldToSuccessor(answers)
+	voters := slices.DeleteFunc(ri.otherMembers(), func(m Member) bool { return !ri.votes(m.ID) })
+	answers := ri.r.askAll(slices.Concat(voters, ri.omitted()))
+	ri.yieldToSuccessor(answers)
 	for _, a := range answers {
-		if a.err == nil && g.votes(a.member.ID) {
-			g.r.recordAnswer(a, 0) // for knownSkipped
+		if a.err == nil && ri.votes(a.member.ID) {
+			ri.r.recordAnswer(a, 0) // for knownSkipped
 		}
 	}
 }
 
 // omitted returns the members that this node's last recovery has left out, unless a member has taken their address.
-func (g *generation) omitted() []Member {
-	servers := g.servers()
-	return slices.DeleteFunc(slices.Clone(g.r.currentNote().lastRecovery().Omitted), func(m Member) bool {
+func (ri *raftInstance) omitted() []Member {
+	servers := ri.servers()
+	return slices.DeleteFunc(slices.Clone(ri.r.currentNote().lastRecovery().Omitted), func(m Member) bool {
 		return slices.ContainsFunc(servers, func(s raft.Server) bool { return string(s.Address) == m.Raft })
 	})
 }
 
 // watchOmitted keeps asking the omitted members. watchPeers asks the voters.
-func (g *generation) watchOmitted() {
-	for len(g.omitted()) > 0 {
+func (ri *raftInstance) watchOmitted() {
+	for len(ri.omitted()) > 0 {
 		select {
 		case <-time.After(successorPause):
-		case <-g.stop:
+		case <-ri.stop:
 			return
 		}
-		g.yieldToSuccessor(g.r.askAll(g.omitted()))
+		ri.yieldToSuccessor(ri.r.askAll(ri.omitted()))
 	}
 }
 

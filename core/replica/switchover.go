@@ -21,27 +21,27 @@ const (
 
 // awaitSilentMembers waits until no reachable member announces an identity. The parts of the backup must be committed.
 // It returns an error if this node stops or loses the leadership.
-func (g *generation) awaitSilentMembers() error {
-	if len(g.otherMembers()) == 0 {
+func (ri *raftInstance) awaitSilentMembers() error {
+	if len(ri.otherMembers()) == 0 {
 		return nil
 	}
-	err := g.barrier() // tells the followers that the parts are committed
+	err := ri.barrier() // tells the followers that the parts are committed
 	if err != nil {
 		return err
 	}
-	g.progressed()
-	g.awaitMembers(func(st Status) bool {
+	ri.progressed()
+	ri.awaitMembers(func(st Status) bool {
 		isSilent := !st.Ready
-		isDeposed := !g.isRaftLeader() // the leading loop must then refer clients to the next leader
+		isDeposed := !ri.isRaftLeader() // the leading loop must then refer clients to the next leader
 		return isSilent || isDeposed
 	})
-	if !g.isRaftLeader() {
+	if !ri.isRaftLeader() {
 		return errLeadershipChanged
 	}
 	select {
-	case <-g.r.stop: // it ends the wait before g.stop is closed
+	case <-ri.r.stop: // it ends the wait before ri.stop is closed
 		return errStopped
-	case <-g.stop:
+	case <-ri.stop:
 		return errStopped
 	default:
 		return nil
@@ -49,29 +49,29 @@ func (g *generation) awaitSilentMembers() error {
 }
 
 // awaitRestoredMembers waits until all reachable members announce this node's identity.
-func (g *generation) awaitRestoredMembers() {
-	restored := g.r.Identity()
-	g.awaitMembers(func(st Status) bool {
+func (ri *raftInstance) awaitRestoredMembers() {
+	restored := ri.r.Identity()
+	ri.awaitMembers(func(st Status) bool {
 		hasIdentity := st.Introduction.Identity == restored
 		return st.Ready && hasIdentity
 	})
 }
 
 // awaitMembers waits until each other member has a wanted status or is unreachable, for at most switchoverTimeout.
-func (g *generation) awaitMembers(isWanted func(Status) bool) {
-	ctx, cancel := context.WithTimeout(g.r.ctx, switchoverTimeout)
+func (ri *raftInstance) awaitMembers(isWanted func(Status) bool) {
+	ctx, cancel := context.WithTimeout(ri.r.ctx, switchoverTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
-	for _, m := range g.otherMembers() {
-		wg.Go(func() { g.awaitMember(ctx, m, isWanted) })
+	for _, m := range ri.otherMembers() {
+		wg.Go(func() { ri.awaitMember(ctx, m, isWanted) })
 	}
 	wg.Wait()
 }
 
-func (g *generation) awaitMember(ctx context.Context, m Member, isWanted func(Status) bool) {
+func (ri *raftInstance) awaitMember(ctx context.Context, m Member, isWanted func(Status) bool) {
 	for {
 		askCtx, cancel := context.WithTimeout(ctx, askTimeout)
-		st, err := g.r.ask(askCtx, m)
+		st, err := ri.r.ask(askCtx, m)
 		cancel()
 		isUnreachable := err != nil
 		isDone := isUnreachable || isWanted(st)
@@ -82,7 +82,7 @@ func (g *generation) awaitMember(ctx context.Context, m Member, isWanted func(St
 		case <-time.After(switchoverPoll):
 		case <-ctx.Done():
 			return
-		case <-g.stop:
+		case <-ri.stop:
 			return
 		}
 	}

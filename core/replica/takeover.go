@@ -34,17 +34,17 @@ func (o *Options) checkTakeover(single note) error {
 func (r *Replica) isTakingOver() bool { return !r.opts.Single && r.currentNote().NodeID == singleID }
 
 // takeOver makes the data of a single server that of this node. It does nothing with other data.
-func (g *generation) takeOver(log raft.LogStore, stable raft.StableStore) error {
-	r := g.r
+func (ri *raftInstance) takeOver(log raft.LogStore, stable raft.StableStore) error {
+	r := ri.r
 	if !r.isTakingOver() {
 		return nil
 	}
 
 	self := raft.Server{ID: raft.ServerID(r.opts.NodeID), Address: raft.ServerAddress(r.opts.Self.Raft)}
 	change := recovery{plan: &plan{Servers: []raft.Server{self}}, log: log, stable: stable}
-	err := change.readPosition(g.stores.Snapshots)
+	err := change.readPosition(ri.stores.Snapshots)
 	if err == nil && change.own.Last > 0 { // otherwise, the single server has never served, and a first start follows
-		err = g.replaceVoter(&change)
+		err = ri.replaceVoter(&change)
 	}
 	if err != nil {
 		return fmt.Errorf("take over the data of a single server: %w", err)
@@ -54,9 +54,9 @@ func (g *generation) takeOver(log raft.LogStore, stable raft.StableStore) error 
 
 // replaceVoter appends the configuration of the new cluster. Like any founder, the node first makes sure that
 // its cluster doesn't exist already: the single server's data says nothing about the leases of that one.
-func (g *generation) replaceVoter(change *recovery) error {
-	r := g.r
-	err := g.listenForCluster()
+func (ri *raftInstance) replaceVoter(change *recovery) error {
+	r := ri.r
+	err := ri.listenForCluster()
 	if errors.Is(err, ErrEmptied) { // the calls end when an admin removes this node, and it must not start then either
 		return errors.Join(err, r.updateNote(func(n *note) { n.Removed = true }))
 	}

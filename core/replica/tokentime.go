@@ -39,19 +39,19 @@ func (r *Replica) TokenTime() time.Time {
 
 // recordReached keeps the time in grantedFile up to date. Only the goroutine that applies entries calls it.
 //
-// A failure doesn't end the generation. The log has the counter too, and may still work without free space, descriptors
+// A failure doesn't end the raft instance. The log has the counter too, and may still work without free space, descriptors
 // or its directory.
-func (g *generation) recordReached(m *lock.Machine) {
-	if !m.HasGranted() || time.Since(g.reachedFailed) < reachedRetry {
+func (ri *raftInstance) recordReached(m *lock.Machine) {
+	if !m.HasGranted() || time.Since(ri.reachedFailed) < reachedRetry {
 		return
 	}
-	err := g.r.hints.granted.raiseBoth(m.Skipped(), reachedBy(m)/reachedStep*reachedStep)
+	err := ri.r.hints.granted.raiseBoth(m.Skipped(), reachedBy(m)/reachedStep*reachedStep)
 	if err == nil {
-		g.reachedFailed = time.Time{}
+		ri.reachedFailed = time.Time{}
 		return
 	}
-	if g.reachedFailed.IsZero() {
-		g.r.log.Warn("cannot record the fencing tokens outside the log; until that works, discarding the data under a wrong clock can lower them", "error", err)
+	if ri.reachedFailed.IsZero() {
+		ri.r.log.Warn("cannot record the fencing tokens outside the log; until that works, discarding the data under a wrong clock can lower them", "error", err)
 	}
-	g.reachedFailed = time.Now()
+	ri.reachedFailed = time.Now()
 }

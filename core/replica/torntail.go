@@ -86,21 +86,21 @@ func (r *Replica) recordTorn(loss store.Loss) error {
 // MayVote reports whether a transport may pass a RequestVote, RequestPreVote or TimeoutNow request to
 // raft. Unlike Guard.MayVote, it lets nodes with torn logs elect a leader.
 func MayVote(guard Guard, rpc raft.RPC) bool {
-	g, ok := guard.(*generation)
+	ri, ok := guard.(*raftInstance)
 	if !ok {
 		return guard.MayVote()
 	}
-	g.ballots.mu.Lock()
-	defer g.ballots.mu.Unlock()
-	n := g.r.currentNote()
+	ri.ballots.mu.Lock()
+	defer ri.ballots.mu.Unlock()
+	n := ri.r.currentNote()
 	recovering := n.Tail == TailRecovering
 	switch request := rpc.Command.(type) {
 	case *raft.RequestPreVoteRequest:
-		g.noteCandidate(request.RPCHeader)
-		if g.pace.isWriting() {
+		ri.noteCandidate(request.RPCHeader)
+		if ri.pace.isWriting() {
 			return false
 		}
-		return recovering || g.MayVote()
+		return recovering || ri.MayVote()
 	case *raft.RequestVoteRequest:
 		candidacy := string(request.Candidate) //lint:ignore SA1019 see recoveringCandidate
 		if candidacy != recoveringCandidate && candidacy != losslessCandidate {
@@ -109,16 +109,16 @@ func MayVote(guard Guard, rpc raft.RPC) bool {
 		if !recovering || candidacy != n.candidacy() {
 			return false
 		}
-		g.ballots.recovering = max(g.ballots.recovering, request.Term)
+		ri.ballots.recovering = max(ri.ballots.recovering, request.Term)
 		return true
 	}
-	return g.MayVote()
+	return ri.MayVote()
 }
 
 // campaign is a transport that asks only for the votes that the node's tail allows.
 type campaign struct {
 	Transport
-	g *generation
+	ri *raftInstance
 }
 
 // mayAsk reports whether this node may ask another one. An older version would vote for a recovering node
@@ -127,16 +127,16 @@ func (c campaign) mayAsk(id raft.ServerID, n note) bool {
 	if n.Tail != TailRecovering {
 		return n.Tail == TailIntact
 	}
-	if since := c.g.ballots.outdone.Load(); since != nil && time.Since(*since) < outdoneTimeout {
+	if since := c.ri.ballots.outdone.Load(); since != nil && time.Since(*since) < outdoneTimeout {
 		return false // with the newer log, less is lost
 	}
-	p, _ := c.g.r.lastSeen(string(id))
+	p, _ := c.ri.r.lastSeen(string(id))
 	return p.status.Tail == TailRecovering && p.status.Lossless == n.Lossless
 }
 
 // RequestPreVote asks whether the node would vote for this one.
 func (c campaign) RequestPreVote(id raft.ServerID, a raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	if n := c.g.r.currentNote(); !c.mayAsk(id, n) {
+	if n := c.ri.r.currentNote(); !c.mayAsk(id, n) {
 		if n.Tail == TailRecovering { // only for the other node's noteCandidate
 			_ = c.Transport.RequestPreVote(id, a, args, new(raft.RequestPreVoteResponse))
 		}
@@ -162,10 +162,10 @@ func (c campaign) RequestVote(id raft.ServerID, a raft.ServerAddress, args *raft
 // election, and whether a node may be asked. All votes of one term must be of one kind. Otherwise, the
 // winner's duty would be on the disks of less than a majority.
 func (c campaign) recordBallot(id raft.ServerID, term uint64) (n note, allowed bool) {
-	b := &c.g.ballots
+	b := &c.ri.ballots
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	n = c.g.r.currentNote()
+	n = c.ri.r.currentNote()
 	if n.Tail == TailIntact {
 		b.ordinary = max(b.ordinary, term)
 		return n, term > b.recovering
@@ -181,38 +181,38 @@ func (c campaign) recordBallot(id raft.ServerID, term uint64) (n note, allowed b
 }
 
 // watchTail changes the state of the tail when this node has caught up, or when no leader can be elected.
-func (g *generation) watchTail() {
-	if g.r.opts.Single {
+func (ri *raftInstance) watchTail() {
+	if ri.r.opts.Single {
 		return
 	}
-	if g.r.tail() != TailIntact {
-		g.r.log.Warn("this node may have lost its last write; it withholds its vote until it has caught up")
+	if ri.r.tail() != TailIntact {
+		ri.r.log.Warn("this node may have lost its last write; it withholds its vote until it has caught up")
 	}
 	var goal Status     // of a leader that served after this node's tail last changed
 	var since time.Time // since when only a recovery could give a quorum
 	for {
 		pause := tailCheck
-		if g.r.tail() == TailIntact {
+		if ri.r.tail() == TailIntact {
 			pause = wakeup.Until(askPause) // the waits for a quorum are measured by the clock, and are never shorter
 		}
 		select {
 		case <-time.After(pause):
-		case <-g.stop:
+		case <-ri.stop:
 			return
 		}
 		var err error
-		switch _, leader := g.raft.LeaderWithID(); {
+		switch _, leader := ri.raft.LeaderWithID(); {
 		case leader == "":
 			goal = Status{}
-			since, err = g.seekQuorum(since)
-		case g.r.tail() != TailIntact:
+			since, err = ri.seekQuorum(since)
+		case ri.r.tail() != TailIntact:
 			since = time.Time{}
-			goal, err = g.catchUp(string(leader), goal)
+			goal, err = ri.catchUp(string(leader), goal)
 		default:
 			since = time.Time{}
 		}
 		if err != nil {
-			g.fail(err)
+			ri.fail(err)
 		}
 	}
 }
@@ -220,63 +220,63 @@ func (g *generation) watchTail() {
 // catchUp makes the tail intact if this node has applied the whole log that its leader had at some time.
 // The commit index isn't enough: the leader may still count an acknowledgement of a lost entry. catchUp takes
 // and returns the leader's status at that time.
-func (g *generation) catchUp(leader string, goal Status) (Status, error) {
-	valid := func() bool { return goal.Role == Leader && goal.Ready && goal.Term == g.raft.CurrentTerm() }
-	if leader == g.r.opts.NodeID {
+func (ri *raftInstance) catchUp(leader string, goal Status) (Status, error) {
+	valid := func() bool { return goal.Role == Leader && goal.Ready && goal.Term == ri.raft.CurrentTerm() }
+	if leader == ri.r.opts.NodeID {
 		if !valid() {
-			goal = g.r.Status()
+			goal = ri.r.Status()
 		}
 	} else if !valid() {
-		for _, a := range g.r.askAll(slices.DeleteFunc(g.otherMembers(), func(m Member) bool { return m.ID != leader })) {
+		for _, a := range ri.r.askAll(slices.DeleteFunc(ri.otherMembers(), func(m Member) bool { return m.ID != leader })) {
 			goal = a.status
 		}
 	}
-	if !valid() || g.raft.AppliedIndex() < goal.Last {
+	if !valid() || ri.raft.AppliedIndex() < goal.Last {
 		return goal, nil
 	}
-	return goal, g.mendTail(goal.Term)
+	return goal, ri.mendTail(goal.Term)
 }
 
 // mendTail makes the tail intact, unless this node has taken part in a recovery after the given term.
-func (g *generation) mendTail(term uint64) error {
-	g.ballots.mu.Lock()
-	defer g.ballots.mu.Unlock()
-	if term < g.ballots.recovering {
+func (ri *raftInstance) mendTail(term uint64) error {
+	ri.ballots.mu.Lock()
+	defer ri.ballots.mu.Unlock()
+	if term < ri.ballots.recovering {
 		return nil
 	}
-	g.r.log.Info("this node has caught up and votes again")
-	defer g.leadership.poke() // for updateMarker
-	marker, rank := g.r.currentMarker(), g.r.nextRank()
-	if n := g.r.currentNote(); n.predates(marker) && !n.Undone.Recent() {
-		g.r.log.Warn("this node has caught up with the other voters, although its marker file knew of newer data: " +
+	ri.r.log.Info("this node has caught up and votes again")
+	defer ri.leadership.poke() // for updateMarker
+	marker, rank := ri.r.currentMarker(), ri.r.nextRank()
+	if n := ri.r.currentNote(); n.predates(marker) && !n.Undone.Recent() {
+		ri.r.log.Warn("this node has caught up with the other voters, although its marker file knew of newer data: " +
 			"either that file was stale, or this node's data was replaced by older data")
 	}
-	return g.r.updateNote(func(n *note) {
+	return ri.r.updateNote(func(n *note) {
 		n.mend()
 		n.outrank(marker, rank)
 	})
 }
 
 // checkReplaced is called before raft stores entries from an index on. After a recovery without this node,
-// they can replace entries that it has applied. The next generation then builds the state anew, unless a
+// they can replace entries that it has applied. The next instance then builds the state anew, unless a
 // snapshot has them too.
-func (g *generation) checkReplaced(index uint64) error {
-	if !g.started() || index > g.raft.AppliedIndex() {
+func (ri *raftInstance) checkReplaced(index uint64) error {
+	if !ri.started() || index > ri.raft.AppliedIndex() {
 		return nil
 	}
-	list, err := g.stores.Snapshots.List()
+	list, err := ri.stores.Snapshots.List()
 	if err == nil && len(list) > 0 && index <= list[0].Index {
-		return g.r.recordDiverged()
+		return ri.r.recordDiverged()
 	}
 	return errors.Join(errReplaced, err)
 }
 
-// raftFailed ends the generation. If replaced entries are only in the snapshot, raft never gets to checkReplaced.
-func (g *generation) raftFailed(err error) {
+// raftFailed ends the raft instance. If replaced entries are only in the snapshot, raft never gets to checkReplaced.
+func (ri *raftInstance) raftFailed(err error) {
 	if errors.Is(err, raftfix.ErrContradicted) {
-		err = fmt.Errorf("%w: %w", g.r.recordDiverged(), err)
+		err = fmt.Errorf("%w: %w", ri.r.recordDiverged(), err)
 	}
-	g.fail(err)
+	ri.fail(err)
 }
 
 // recordDiverged keeps this node out of service for good, and returns errDiverged.

@@ -102,7 +102,7 @@ func TestATornNodeWithAFarHigherTermCausesNoOutage(t *testing.T) {
 			time.Sleep(time.Second)
 			s.halt(one)
 			s.tear(one)
-			stores, err := (&generation{r: s.nodes[one].Replica}).openStores()
+			stores, err := (&raftInstance{r: s.nodes[one].Replica}).openStores()
 			s.must(err)
 			s.must(stores.Stable.SetUint64(raftTermKey, c.term))
 			s.must(stores.Close())
@@ -228,17 +228,17 @@ func TestARecoveryWaitsForAQuorumOfNewVersions(t *testing.T) {
 // If a recovering leader fails early, its voters must not elect a node that knows nothing of the recovery.
 func TestElectionsOfRecoveringNodesAreSeparate(t *testing.T) {
 	onSite(t, 1, func(s *site) {
-		g, _ := s.nodes[0].current()
+		ri, _ := s.nodes[0].current()
 		ordinary := raft.RPC{Command: &raft.RequestVoteRequest{Term: 9}}
 		//lint:ignore SA1019 see recoveringCandidate
 		recovering := raft.RPC{Command: &raft.RequestVoteRequest{Term: 9, Candidate: []byte(recoveringCandidate)}}
 		for _, tail := range []Tail{TailIntact, TailTorn, TailRecovering} {
-			s.must(g.r.updateNote(func(n *note) { n.Tail = tail }))
-			if MayVote(g, ordinary) != (tail == TailIntact) || MayVote(g, recovering) != (tail == TailRecovering) {
+			s.must(ri.r.updateNote(func(n *note) { n.Tail = tail }))
+			if MayVote(ri, ordinary) != (tail == TailIntact) || MayVote(ri, recovering) != (tail == TailRecovering) {
 				s.t.Errorf("tail %q: wrong votes", tail)
 			}
 		}
-		if s.must(g.mendTail(8)); g.r.tail() != TailRecovering {
+		if s.must(ri.mendTail(8)); ri.r.tail() != TailRecovering {
 			s.t.Error("a leader from before the vote has ended the recovery")
 		}
 	})
@@ -299,12 +299,12 @@ func TestStatusesFromBeforeARecoveryProveNoDivergence(t *testing.T) {
 		s.tear(s.all()...)
 		s.boot(s.all()...)
 		s.mended()
-		g, err := s.nodes[0].current()
+		ri, err := s.nodes[0].current()
 		s.must(err)
-		for _, m := range g.otherMembers() {
-			g.r.recordAnswer(answer{member: m, status: old}, 0)
+		for _, m := range ri.otherMembers() {
+			ri.r.recordAnswer(answer{member: m, status: old}, 0)
 		}
-		g.compareStates()
+		ri.compareStates()
 		s.mended()
 	}, oneSegment)
 }
@@ -315,8 +315,8 @@ func TestANodeThatLostAChangeOfMembersStops(t *testing.T) {
 		onSite(t, 3, func(s *site) {
 			leader, one, other := s.roles()
 			s.halt(other)
-			g, err := s.nodes[leader].current()
-			s.must(err, g.raft.AddNonvoter("x", "x:1", 0, 0).Error())
+			ri, err := s.nodes[leader].current()
+			s.must(err, ri.raft.AddNonvoter("x", "x:1", 0, 0).Error())
 			if s.halt(leader, one); restart {
 				s.boot(one)
 				s.halt(one)

@@ -24,7 +24,7 @@ const (
 	rpcTimeout = 5 * time.Second
 	// pooledStreams is how many idle streams to a node are kept open.
 	pooledStreams = 3
-	// maxPeers is how many different senders one generation may have: all members in each of their lives,
+	// maxPeers is how many different senders one raft instance may have: all members in each of their lives,
 	// and some former ones.
 	maxPeers = 128
 )

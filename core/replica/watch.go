@@ -13,11 +13,11 @@ const progressCheck = time.Second
 // the epoch ends.
 //
 // The wait can be long for good reasons: this node replays its log, or a voter that the majority needs is
-// catching up. So the generation ends only when no voter has made progress for outcomeTimeout. The next
-// generation would start the same work from the beginning.
-func (g *generation) watch(late func()) (ended func()) {
+// catching up. So the raft instance ends only when no voter has made progress for outcomeTimeout. The next
+// raft instance would start the same work from the beginning.
+func (ri *raftInstance) watch(late func()) (ended func()) {
 	start, done := time.Now(), make(chan struct{})
-	slow := time.AfterFunc(progressCheck, func() { g.requireProgress(start, late, done) })
+	slow := time.AfterFunc(progressCheck, func() { ri.requireProgress(start, late, done) })
 	return func() {
 		slow.Stop()
 		close(done)
@@ -25,15 +25,15 @@ func (g *generation) watch(late func()) (ended func()) {
 }
 
 // requireProgress is the part of watch for an entry that is slow.
-func (g *generation) requireProgress(start time.Time, late func(), done <-chan struct{}) {
+func (ri *raftInstance) requireProgress(start time.Time, late func(), done <-chan struct{}) {
 	var samplers sync.WaitGroup
 	defer samplers.Wait()
-	ctx, cancel := context.WithCancel(g.r.ctx)
+	ctx, cancel := context.WithCancel(ri.r.ctx)
 	defer cancel()
 	advanced := make(chan struct{})
-	for _, m := range membersOf(g.servers()) {
-		if m.ID == g.r.opts.NodeID || g.votes(m.ID) {
-			samplers.Go(func() { g.sampleProgress(ctx, m, advanced) })
+	for _, m := range membersOf(ri.servers()) {
+		if m.ID == ri.r.opts.NodeID || ri.votes(m.ID) {
+			samplers.Go(func() { ri.sampleProgress(ctx, m, advanced) })
 		}
 	}
 	overdue, lastProgress := false, start
@@ -43,12 +43,12 @@ func (g *generation) requireProgress(start time.Time, late func(), done <-chan s
 		select {
 		case <-advanced:
 			lastProgress = time.Now()
-			g.progressed()
+			ri.progressed()
 			continue
 		case <-timeout.C:
 		case <-done:
 			return
-		case <-g.stop:
+		case <-ri.stop:
 			return
 		}
 		if !overdue {
@@ -56,12 +56,12 @@ func (g *generation) requireProgress(start time.Time, late func(), done <-chan s
 		}
 		left := outcomeTimeout - time.Since(lastProgress)
 		if left <= 0 {
-			g.fail(errStalled)
+			ri.fail(errStalled)
 			return
 		}
-		if !overdue && g.r.serving.Load() {
-			g.r.log.Warn("no locks are granted until a majority of the voters has caught up")
-			g.leadership.endEpoch()
+		if !overdue && ri.r.serving.Load() {
+			ri.r.log.Warn("no locks are granted until a majority of the voters has caught up")
+			ri.leadership.endEpoch()
 		}
 		overdue = true
 		timeout.Reset(left)
@@ -69,11 +69,11 @@ func (g *generation) requireProgress(start time.Time, late func(), done <-chan s
 }
 
 // sampleProgress sends to advanced whenever a member has made progress, until ctx ends.
-func (g *generation) sampleProgress(ctx context.Context, m Member, advanced chan<- struct{}) {
+func (ri *raftInstance) sampleProgress(ctx context.Context, m Member, advanced chan<- struct{}) {
 	var last uint64
 	known := false
 	for ; ctx.Err() == nil; pause(ctx, progressCheck) {
-		now, err := g.progressOf(ctx, m)
+		now, err := ri.progressOf(ctx, m)
 		if err != nil {
 			continue
 		}
@@ -88,13 +88,13 @@ func (g *generation) sampleProgress(ctx context.Context, m Member, advanced chan
 }
 
 // progressOf returns a number that changes when a member makes progress.
-func (g *generation) progressOf(ctx context.Context, m Member) (uint64, error) {
-	if m.ID == g.r.opts.NodeID {
-		return g.r.progress.Load(), nil
+func (ri *raftInstance) progressOf(ctx context.Context, m Member) (uint64, error) {
+	if m.ID == ri.r.opts.NodeID {
+		return ri.r.progress.Load(), nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	st, err := g.r.ask(ctx, m)
+	st, err := ri.r.ask(ctx, m)
 	return st.progress(), err
 }
 
