@@ -6,7 +6,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// This file checks the second invariant of core/replica/clock.go at every grant that a leader answers. Tearing the log wouldn't
+// This file checks the second invariant of core/replica/token_clock.go at every grant that a leader answers. Tearing the log wouldn't
 // be enough, because a right clock hides a jump that is too short.
 
 func hasGrants(out *lock.Outcome) bool {

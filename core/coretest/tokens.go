@@ -9,7 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 )
 
-// This file checks the first invariant of core/replica/clock.go at every grant. It compares the token with what the leader
+// This file checks the first invariant of core/replica/token_clock.go at every grant. It compares the token with what the leader
 // knew when it proposed the entry. So it needs no single history, and no allowance for slow commits or wrong clocks.
 
 // maxTokenLag is the age from which docs/reference/guarantees.md lets a copy return.

@@ -16,7 +16,7 @@ type recoveryEvidence struct {
 	isFirstEpoch   bool          // no epoch has begun yet
 	level          uint32        // the feature level
 	skipped        uint64        // the number of skipped tokens
-	reached        uint64        // the time that the counter has reached; see tokentime.go
+	reached        uint64        // the time that the counter has reached; see token_time.go
 	graceLeft      time.Duration // the rest of a running grace period
 	hasOtherVoters bool
 

@@ -11,4 +11,6 @@
 // A Replica opens its files and starts Raft, runs until one of them fails or the node stops, and then closes them. The code calls
 // each such cycle a raft instance. A full disk therefore doesn't end the process, because a new instance starts when the disk
 // works again.
+//
+// A file's prefix names its subject, such as disk_, election_, identity_, marker_ or membership_.
 package replica

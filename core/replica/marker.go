@@ -11,7 +11,7 @@ import (
 
 // When a mount is missing or comes back, the data directory changes as a whole, so nothing inside it can tell. A node
 // therefore keeps a marker outside that directory (Options.Marker), with the life that it served last and its skipped
-// tokens. olderdata.go has what a node does if its data is older than its marker.
+// tokens. marker_olderdata.go has what a node does if its data is older than its marker.
 //
 // Invariant: a marker's Rank and Skipped only rise, and a leader writes its marker before it serves. A marker
 // that is missing, damaged or can't be written is ignored, because the data directory is complete without it.
@@ -31,7 +31,7 @@ type marker struct {
 	Format int `json:"format"`
 	// Node is the ID of the node that wrote it. A machine can be used again for another node.
 	Node string `json:"node_id"`
-	// Origin and Life are those of the cluster that the node served last, and Rank is the rank of that data: see olderdata.go.
+	// Origin and Life are those of the cluster that the node served last, and Rank is the rank of that data: see marker_olderdata.go.
 	Origin uint64 `json:"origin,omitempty"`
 	Life   uint64 `json:"life,omitempty"`
 	Rank   uint64 `json:"rank"`

@@ -56,7 +56,7 @@ type Options struct {
 	NodeID  string
 	DataDir string
 	// Members are the initial voters of the cluster. A node that is added to a running
-	// cluster doesn't have to be among them. Later, their addresses count if all voters agree (move.go).
+	// cluster doesn't have to be among them. Later, their addresses count if all voters agree (membership_move.go).
 	Members []Member
 	// Self has this node's own addresses.
 	Self   Member

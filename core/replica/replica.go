@@ -33,8 +33,8 @@ type Replica struct {
 	process    uint64 // see Status.Process
 	age        originAge
 
-	leasesEnded atomic.Bool // no lease of an earlier life is live; see earlierlife.go
-	restoring   atomic.Bool // a valid backup waits for the first start; see founding.go
+	leasesEnded atomic.Bool // no lease of an earlier life is live; see firststart_earlierlife.go
+	restoring   atomic.Bool // a valid backup waits for the first start; see firststart_founding.go
 
 	markerWriting atomic.Bool // a write of the marker is in progress
 	markerStored  atomic.Bool // this process has written the marker
@@ -42,7 +42,7 @@ type Replica struct {
 
 	greeted atomic.Bool // another node has connected, as it does after its start; see reachMayHaveChanged
 
-	place     store.Place // see displaced.go
+	place     store.Place // see disk_displaced.go
 	displaced atomic.Bool // at the last check
 	covered   atomic.Bool // at that check, the path had the data of a server
 

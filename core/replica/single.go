@@ -15,7 +15,7 @@ import (
 )
 
 // singleID is the node ID of a durable single server. The IDs of cluster nodes can't
-// contain a space. So neither kind of server takes the data directory of the other for its own. See also takeover.go.
+// contain a space. So neither kind of server takes the data directory of the other for its own. See also firststart_takeover.go.
 const singleID = "single server"
 
 // singleAddress is its raft address. Raft needs one, but never dials it.

@@ -90,8 +90,8 @@ type Status struct {
 	// Versions before 0.5.0 send none of these.
 	Starting     bool     `json:"starting,omitempty"`       // it is opening its data directory
 	Wait         *Wait    `json:"wait,omitempty"`           // set with Delayed
-	Unreachable  []string `json:"unreachable,omitempty"`    // the members that it can't reach; see reach.go
-	AgreesToMove bool     `json:"agrees_to_move,omitempty"` // to the addresses of List; see move.go
+	Unreachable  []string `json:"unreachable,omitempty"`    // the members that it can't reach; see membership_reach.go
+	AgreesToMove bool     `json:"agrees_to_move,omitempty"` // to the addresses of List; see membership_move.go
 	Process      uint64   `json:"process,omitempty"`        // random for each start, so that a node can tell itself from its copy
 
 	// For lost records. Versions before 0.5.0 send none of them.

@@ -19,8 +19,8 @@ var ownLimits = map[string]string{
 	"cmd/ticketing/internal/runcmd/supervisor/guard_linux.go": "it reads a pipe from its own parent",
 	"internal/server/support/filter.go":                       "it decodes one string",
 	"core/internal/httpapi/value.go":                          "a body has 32 KiB at most and flat fields, and each pass costs throughput",
-	"core/replica/note.go":                                    "a note has 64 KiB and a checksum",
-	"core/replica/recover.go":                                 "a peers file has 64 KiB and flat fields",
+	"core/replica/disk_note.go":                               "a note has 64 KiB and a checksum",
+	"core/replica/recovery_plan.go":                           "a peers file has 64 KiB and flat fields",
 	"core/replica/internal/store":                             "it reads its own metadata, and reports anything else as damage",
 
 	"cmd/peers":                      "not part of the product",

@@ -12,7 +12,7 @@ import (
 // into the empty directory, and after a reboot the mount is back. That data lacks the grants of the restored cluster.
 // The same holds if a copy of the data has served in between, or if the data is an outdated copy itself.
 //
-// Such a node counts as torn (torntail.go), so it doesn't vote. It still follows a leader of its own life, and then it is intact
+// Such a node counts as torn (disk_torntail.go), so it doesn't vote. It still follows a leader of its own life, and then it is intact
 // again. That is why a stale marker can't keep a node out of a healthy cluster.
 //
 // Invariant: the node helps to elect a leader only when all voters have the older data, because any other voter may still

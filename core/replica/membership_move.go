@@ -189,7 +189,7 @@ func (ri *raftInstance) checkAllAgree() error {
 }
 
 // checkNewest returns an error if another voter has a newer log. With a torn log, all nodes must reach each other
-// to decide who campaigns (quorum.go).
+// to decide who campaigns (election_quorum.go).
 func checkNewest(own Status, answers []answer) error {
 	anyTorn := own.Tail != TailIntact || slices.ContainsFunc(answers, func(a answer) bool { return a.status.Tail != TailIntact })
 	newer := slices.IndexFunc(answers, func(a answer) bool { return newerLog(a.status, own) })

@@ -13,7 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// This file gives a cluster its identity, and each node a copy. screen.go compares the copies.
+// This file gives a cluster its identity, and each node a copy. identity_admission.go compares the copies.
 //
 // Invariant: the lineage in a node's note is that of a committed entry or of an operator's recovery, and its generation
 // only rises. It is at least as new as the node's state. It can be newer: a node needs it before raft runs, and a

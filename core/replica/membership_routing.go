@@ -6,7 +6,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// routedTransport sends requests to the addresses of an agreed move (move.go). Leaders use no pipeline.
+// routedTransport sends requests to the addresses of an agreed move (membership_move.go). Leaders use no pipeline.
 type routedTransport struct {
 	Transport
 	moving *moving

@@ -12,7 +12,7 @@ import (
 )
 
 // A node of 0.3.0 can't introduce itself, so a cluster with an identity refuses it. But it may be a voter that has lost
-// its data and booted an old image. It would start a second cluster unless it receives a raft request (listen.go).
+// its data and booted an old image. It would start a second cluster unless it receives a raft request (firststart_listen.go).
 //
 // So it gets one request of term 0, which a node with data rejects without any effect. Its answer is ignored.
 

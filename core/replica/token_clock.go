@@ -12,7 +12,7 @@ import (
 //
 // Invariant: while the clock is right, no token exceeds its time in microseconds plus the skipped tokens, and each is
 // less than maxTokenLag below that. So a later grant has a higher token, in whichever copy. After a grant under a fast
-// clock, that holds again when the right time has caught up: see tokentime.go.
+// clock, that holds again when the right time has caught up: see token_time.go.
 //
 // Invariant: on a majority of the voters, the write with a grant moves the counter by less than lock.TailJump. So the tokens
 // rise after that write is torn, however the next leader's clock is set. DESIGN.md has the argument.

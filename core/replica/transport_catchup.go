@@ -38,7 +38,7 @@ func (t catchUpTransport) AppendEntries(id raft.ServerID, a raft.ServerAddress, 
 }
 
 // upToLastStep returns the entries up to this leader's last step, or all if that step isn't among them. A follower stores
-// a request in one write, and must not lose that step together with a later grant: see clock.go.
+// a request in one write, and must not lose that step together with a later grant: see token_clock.go.
 func (t catchUpTransport) upToLastStep(args *raft.AppendEntriesRequest) []*raft.Log {
 	step := t.lastStep.Load()
 	for i, e := range args.Entries {

@@ -32,7 +32,7 @@ type note struct {
 	// Prepared is the listDigest of the members with which this node prepared the first
 	// start of the cluster. It is empty before that.
 	Prepared string `json:"prepared,omitempty"`
-	// Founding is what this node knew at that start. See founding.go.
+	// Founding is what this node knew at that start. See firststart_founding.go.
 	Founding Founding `json:"founding,omitzero"`
 	// HadState is true once the node has had a log or a snapshot. If both are missing
 	// later, they were lost.
@@ -43,9 +43,9 @@ type note struct {
 	Diverged bool `json:"diverged,omitempty"`
 	// Directory is a random ID. With it, a member that has missed the beginning of a life proves that it belongs to it.
 	Directory uint64 `json:"directory,omitempty"`
-	// Lineage is that of this node's cluster, or nil before it has one. See life.go.
+	// Lineage is that of this node's cluster, or nil before it has one. See identity_life.go.
 	Lineage *lock.Lineage `json:"lineage,omitempty"`
-	// Rank tells this data from its older copies, and from the data of earlier clusters. See olderdata.go.
+	// Rank tells this data from its older copies, and from the data of earlier clusters. See marker_olderdata.go.
 	Rank uint64 `json:"rank,omitempty"`
 	// Undone is set when this node has gone back to this data after it had served later data.
 	Undone *Undone `json:"undone,omitempty"`

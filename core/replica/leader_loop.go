@@ -132,7 +132,7 @@ func (ri *raftInstance) lead() {
 			}
 			known = leader.Client
 			if ri.fsm.restoring.Load() {
-				leader = Member{} // so that the node announces no identity; see switchover.go
+				leader = Member{} // so that the node announces no identity; see identity_restore.go
 			}
 			ri.r.follow(leader.Client, ri.whyNotLeader(term))
 		case serving != change:

@@ -19,7 +19,7 @@ const restoreStartTimeout = 2 * time.Minute
 // the cluster grants no locks for GracePeriod, unless waive is true. If necessary, it first
 // raises the feature level like Finalize.
 //
-// An empty node first starts its cluster: see founding.go. A cluster that reports lost records may have
+// An empty node first starts its cluster: see firststart_founding.go. A cluster that reports lost records may have
 // granted locks. Its state is then saved in the data directory, and waive is refused.
 //
 // From feature level 11 on, another restore can correct a wrong one until the cluster grants a lock. It can't
@@ -29,7 +29,7 @@ const restoreStartTimeout = 2 * time.Minute
 // granted a lock, and ErrNotLeader if this node does not serve.
 //
 // Once its parts are being committed, ctx no longer ends a restore. It fails if they make no progress.
-// It returns when the reachable members announce the new identity: see switchover.go.
+// It returns when the reachable members announce the new identity: see identity_restore.go.
 func (r *Replica) RestoreSnapshot(ctx context.Context, from io.Reader, waive bool) error {
 	file, err := readBackup(from)
 	if err != nil {

@@ -23,11 +23,11 @@ const (
 	// first entry or snapshot of that level is stored.
 	levelFile = ".level"
 	// grantedFile exists before the first grant is acknowledged, and has the number of skipped tokens.
-	// Whatever discards the locks keeps it: see discardeddata.go.
+	// Whatever discards the locks keeps it: see firststart_discarded.go.
 	grantedFile = ".granted"
 )
 
-// reachedLabel precedes the second number in grantedFile: see tokentime.go. Versions before 0.5.0 take such a file for
+// reachedLabel precedes the second number in grantedFile: see token_time.go. Versions before 0.5.0 take such a file for
 // one with unknownSkipped.
 const reachedLabel = " reached="
 

@@ -76,7 +76,7 @@ func (ri *raftInstance) judgeDisk() {
 	}
 }
 
-// hasDisplacedMember reports whether an election would take a node out of service, because it can't store a term: see displaced.go.
+// hasDisplacedMember reports whether an election would take a node out of service, because it can't store a term: see disk_displaced.go.
 func (r *Replica) hasDisplacedMember() bool {
 	return slices.ContainsFunc(r.Members(), func(m MemberState) bool { return m.Displacement != Displacement{} })
 }
