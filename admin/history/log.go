@@ -52,7 +52,7 @@ func (e *Event) isBackground() bool {
 	return e.stoodBy() || e.Kind == kindHold || e.Tally != nil || e.wentWell()
 }
 
-// stoodBy reports whether the event is the wait of a standby. A rejection is trouble for a standby too.
+// stoodBy reports whether the event is the wait of a standby. A rejection is a problem for a standby too.
 func (e *Event) stoodBy() bool { return e.Standby && e.Topic() == TopicWait }
 
 // eventLog has the unusual events. They never change, so a query can read them without the store's lock.

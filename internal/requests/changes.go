@@ -233,12 +233,12 @@ func (f *finding) change() Change {
 	return c
 }
 
-// caveat says if the server was in trouble for much of the finding's time, so that its program doesn't get the blame.
+// caveat says if the server was slow or down for much of the finding's time, so that its program doesn't get the blame.
 func (f *finding) caveat(gaps []Span, all []*finding, step int64) string {
-	explains := func(trouble Span) bool {
-		trouble.From = floor(trouble.From, step)
-		trouble.To += 2 * step // for the clients to return, and their leases to end
-		common := min(f.To, trouble.To) - max(f.From, trouble.From)
+	explains := func(disruption Span) bool {
+		disruption.From = floor(disruption.From, step)
+		disruption.To += 2 * step // for the clients to return, and their leases to end
+		common := min(f.To, disruption.To) - max(f.From, disruption.From)
 		return 2*common >= f.To-f.From
 	}
 	isSlowServer := func(other *finding) bool {

@@ -62,12 +62,12 @@ func (s *Store) collect(forReader bool) (now int64) {
 	// Another node may have led while this process was frozen.
 	unbroken := serves && last <= now && now-last < contention.Frozen.Milliseconds()
 	if s.term == nil && (serves || hasCounts) {
-		s.term, unbroken = newTerm(&s.shelf, now), serves
+		s.term, unbroken = newTerm(&s.bucketStore, now), serves
 	}
 	if s.term == nil {
 		return now
 	}
-	s.term.open[0].sheet.add(&counted)
+	s.term.open[0].counted.add(&counted)
 	if !unbroken {
 		s.term.end()
 		s.term = nil
@@ -81,7 +81,7 @@ func (s *Store) collect(forReader bool) (now int64) {
 }
 
 // takeTally returns the counts since its last call. The service only waits while two pointers are swapped.
-func (s *Store) takeTally() sheet {
+func (s *Store) takeTally() tableSet {
 	s.counting.Lock()
 	s.tally, s.spare = s.spare, s.tally
 	s.swaps++
@@ -114,7 +114,7 @@ func (s *Store) learnWildcards(counted table) {
 	s.counting.Unlock()
 	if s.term != nil {
 		for i := range s.term.open {
-			s.term.open[i].sheet.regroup(all)
+			s.term.open[i].counted.regroup(all)
 		}
 	}
 }
@@ -124,7 +124,7 @@ func (s *Store) learnWildcards(counted table) {
 // Invariant: a bucket is added to that of the next level when it ends, which is stored after it. So a stored bucket contains exactly
 // those finer ones of its term and time that have a lower version.
 type term struct {
-	shelf   *shelf
+	store   *bucketStore
 	version int64
 	open    [len(levels)]openBucket
 }
@@ -132,11 +132,11 @@ type term struct {
 // openBucket is a bucket that still grows.
 type openBucket struct {
 	bucket
-	sheet sheet
+	counted tableSet
 }
 
-func newTerm(s *shelf, now int64) *term {
-	t := &term{shelf: s}
+func newTerm(s *bucketStore, now int64) *term {
+	t := &term{store: s}
 	for level := range t.open {
 		t.begin(level, now, now)
 	}
@@ -145,7 +145,7 @@ func newTerm(s *shelf, now int64) *term {
 
 func (t *term) begin(level int, id, from int64) {
 	b := bucket{bucketID: bucketID{level, floor(from, levels[level].step), id}, Span: Span{from, from}}
-	t.open[level] = openBucket{b, newSheet()}
+	t.open[level] = openBucket{b, newTableSet()}
 }
 
 // advance extends the counted time by less than a step.
@@ -171,7 +171,7 @@ func (t *term) finish(level int) {
 	t.publish(level)
 	if level < hours {
 		b, next := &t.open[level], &t.open[level+1]
-		next.sheet.add(&b.sheet)
+		next.counted.add(&b.counted)
 		next.To = b.To
 	}
 }
@@ -187,7 +187,7 @@ func (t *term) publish(level int) {
 	b := t.open[level].bucket
 	b.version = t.version
 	for i := range b.tables {
-		b.tables[i] = t.open[level].sheet.notable(i).pack(tableLimits[i].names, tableLimits[i].bytes)
+		b.tables[i] = t.open[level].counted.notable(i).pack(tableLimits[i].names, tableLimits[i].bytes)
 	}
-	t.shelf.put(&b)
+	t.store.put(&b)
 }

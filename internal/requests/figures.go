@@ -59,7 +59,7 @@ func (c *counts) weight() int64 {
 // sums are the values of a table's row.
 type sums struct {
 	counts
-	times *timings // only in a sheet's clients
+	times *timings // only in a tableSet's clients
 }
 
 // timings are the durations of a row.

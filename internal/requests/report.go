@@ -204,7 +204,7 @@ func (r *Report) noteMerged(b *bucket, l labels) {
 }
 
 // windowBefore returns the previous period. It is longer or earlier if only coarser buckets are left of it.
-func (s *shelf) windowBefore(w window) window {
+func (s *bucketStore) windowBefore(w window) window {
 	before := s.window(Span{2*w.From - w.To, w.From})
 	if length := levels[before.level].step; before.To > w.From {
 		before.To -= length

@@ -54,7 +54,7 @@ type Store struct {
 	collector
 
 	reading sync.Mutex // one report at a time bounds their memory
-	shelf
+	bucketStore
 }
 
 // New returns an empty Store. Call Run.
@@ -94,22 +94,22 @@ func (b *bucket) size() int {
 // each calls f for the rows of a table that this node has written or checked.
 func (b *bucket) each(which int, f func(labels, *sums)) { _ = unpackTable(which, b.tables[which], f) }
 
-// shelf has the highest version of each bucket, by level and in the order of time.
-type shelf struct {
+// bucketStore has the highest version of each bucket, by level and in the order of time.
+type bucketStore struct {
 	mu      sync.Mutex
 	buckets [len(levels)][]*bucket
 	bytes   [len(levels)]int
 	stamp   int64
 }
 
-func (s *shelf) find(id bucketID) (index int, found bool) {
+func (s *bucketStore) find(id bucketID) (index int, found bool) {
 	return slices.BinarySearchFunc(s.buckets[id.level], id, func(b *bucket, id bucketID) int {
 		return cmp.Or(cmp.Compare(b.start, id.start), cmp.Compare(b.term, id.term))
 	})
 }
 
 // put adds a bucket or replaces an earlier version, and removes the oldest ones beyond the limits.
-func (s *shelf) put(b *bucket) {
+func (s *bucketStore) put(b *bucket) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	list, size := s.buckets[b.level], s.bytes[b.level]+b.size()
@@ -136,13 +136,13 @@ func (s *shelf) put(b *bucket) {
 }
 
 // Stamp implements statefile.Table.
-func (s *shelf) Stamp() int64 {
+func (s *bucketStore) Stamp() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.stamp
 }
 
-func (s *shelf) changedAfter(stamp int64) (changed []*bucket) {
+func (s *bucketStore) changedAfter(stamp int64) (changed []*bucket) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if stamp >= s.stamp {
@@ -159,7 +159,7 @@ func (s *shelf) changedAfter(stamp int64) (changed []*bucket) {
 }
 
 // Changes implements statefile.Table. Its rows are bytes, which JSON turns into a string in base64.
-func (s *shelf) Changes(after int64) (rows any, next int64, more bool) {
+func (s *bucketStore) Changes(after int64) (rows any, next int64, more bool) {
 	changed := s.changedAfter(after)
 	if len(changed) == 0 {
 		return nil, after, false
@@ -178,7 +178,7 @@ func (s *shelf) Changes(after int64) (rows any, next int64, more bool) {
 }
 
 // Merge implements statefile.Table. It stops at a damaged bucket, whose time then remains a gap.
-func (s *shelf) Merge(rows json.RawMessage) error {
+func (s *bucketStore) Merge(rows json.RawMessage) error {
 	data, err := base64.StdEncoding.AppendDecode(nil, bytes.Trim(rows, `"`))
 	if err != nil {
 		return packed.ErrDamaged

@@ -122,7 +122,7 @@ func (t table) surplus(label, limit int) map[labels]bool {
 	return surplus
 }
 
-// The tables of a sheet. Each has the labels namespace and pattern. Their numbers are stored.
+// The tables of a tableSet. Each has the labels namespace and pattern. Their numbers are stored.
 const (
 	clientsTable  = iota // everything, by program and client
 	keysTable            // the busiest keys
@@ -135,12 +135,12 @@ var tableLimits = [tableCount]struct{ names, bytes int }{{256, 24 << 10}, {64, 4
 
 const openFactor = 4
 
-// sheet has the counts of some time.
-type sheet [tableCount]table
+// tableSet has the counts of some time.
+type tableSet [tableCount]table
 
-func newSheet() sheet { return sheet{{}, {}, {}} }
+func newTableSet() tableSet { return tableSet{{}, {}, {}} }
 
-func (s *sheet) add(other *sheet) {
+func (s *tableSet) add(other *tableSet) {
 	for i, t := range other {
 		for l, row := range t {
 			s[i].add(l, row)
@@ -153,7 +153,7 @@ func (s *sheet) add(other *sheet) {
 
 // notable returns a table without the keys that were only granted once, unless such a key is a pattern of its own. With a new key
 // for each lock, sorting and storing those would be most of the work.
-func (s *sheet) notable(which int) table {
+func (s *tableSet) notable(which int) table {
 	if which != keysTable {
 		return s[which]
 	}
@@ -167,7 +167,7 @@ func (s *sheet) notable(which int) table {
 }
 
 // regroup applies new wildcards.
-func (s *sheet) regroup(w wildcards) {
+func (s *tableSet) regroup(w wildcards) {
 	for i, t := range *s {
 		s[i] = table{}
 		for l, row := range t {

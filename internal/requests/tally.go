@@ -12,14 +12,14 @@ import (
 
 // The limits of a tally, which lasts for one collection. Beyond them, a request is counted without that name.
 const (
-	maxPatterns      = 384
-	maxClients       = 1024 // of all patterns, beyond freeClients each
-	freeClients      = 4
-	maxTroubles      = 1024 // of all patterns, beyond freeTroubles each
-	freeTroubles     = 16
-	keySlots         = 16 // of one pattern
-	idleCollections  = 10 // after which an unused row is removed
-	rememberedGrants = 4096
+	maxPatterns       = 384
+	maxClients        = 1024 // of all patterns, beyond freeClients each
+	freeClients       = 4
+	maxContendedKeys  = 1024 // of all patterns, beyond freeContendedKeys each
+	freeContendedKeys = 16
+	keySlots          = 16 // of one pattern
+	idleCollections   = 10 // after which an unused row is removed
+	rememberedGrants  = 4096
 )
 
 // The obstacles that aren't clients. A client's name has no control characters.
@@ -31,24 +31,24 @@ const (
 
 // tally has the counts since the last collection. It keeps its rows, so counting allocates nothing for a known pattern and client.
 type tally struct {
-	patterns map[string]*patternTally
-	other    map[string]*patternTally // by namespace
-	last     *patternTally
-	clients  int
-	troubles map[trouble]counts
+	patterns      map[string]*patternTally
+	other         map[string]*patternTally // by namespace
+	last          *patternTally
+	clients       int
+	contendedKeys map[contendedKey]counts
 }
 
 func newTally() *tally {
-	return &tally{patterns: map[string]*patternTally{}, other: map[string]*patternTally{}, troubles: map[trouble]counts{}}
+	return &tally{patterns: map[string]*patternTally{}, other: map[string]*patternTally{}, contendedKeys: map[contendedKey]counts{}}
 }
 
 type patternTally struct {
 	patternID
-	clients  map[string]*clientTally
-	last     *clientTally
-	lastName string // with its process ID
-	troubles int
-	keys     [keySlots]keySlot
+	clients       map[string]*clientTally
+	last          *clientTally
+	lastName      string // with its process ID
+	contendedKeys int
+	keys          [keySlots]keySlot
 }
 
 type clientTally struct {
@@ -59,8 +59,8 @@ type clientTally struct {
 	idle    int
 }
 
-// trouble identifies the calls of one client that have failed or waited for one key, and its expired locks.
-type trouble struct {
+// contendedKey identifies the calls of one client that have failed or waited for one key, and its expired locks.
+type contendedKey struct {
 	client      *clientTally
 	key, holder string
 }
@@ -108,9 +108,9 @@ func (s *Store) Acquired(e *service.AcquireEvent) {
 	case call.Granted > 0 && call.waited == 0:
 		c.pattern.vote(e.Key)
 	case call.FailedTries+call.Timeouts > 0:
-		s.tally.addTrouble(trouble{c, e.Key, obstacleOf(e)}, &call)
+		s.tally.addContendedKey(contendedKey{c, e.Key, obstacleOf(e)}, &call)
 	default:
-		s.tally.addTrouble(trouble{client: c, key: e.Key}, &call)
+		s.tally.addContendedKey(contendedKey{client: c, key: e.Key}, &call)
 	}
 }
 
@@ -188,7 +188,7 @@ func (s *Store) Expired(e *service.LeaseEvent) {
 	c := s.clientTally(e.Key, e.Namespace, &e.Holder)
 	c.Expired++
 	c.hold.observe((e.Held - e.Lag).Microseconds(), e.Key)
-	s.tally.addTrouble(trouble{client: c, key: e.Key}, &counts{Outcomes: Outcomes{Expired: 1}})
+	s.tally.addContendedKey(contendedKey{client: c, key: e.Key}, &counts{Outcomes: Outcomes{Expired: 1}})
 }
 
 func (s *Store) clientTally(key string, space *service.Namespace, who *lock.Holder) *clientTally {
@@ -261,28 +261,28 @@ func (p *patternTally) vote(key string) {
 	}
 }
 
-func (t *tally) addTrouble(id trouble, c *counts) {
+func (t *tally) addContendedKey(id contendedKey, c *counts) {
 	p := id.client.pattern
-	sum, known := t.troubles[id]
-	if !known && len(t.troubles) >= maxTroubles && p.troubles >= freeTroubles {
+	sum, known := t.contendedKeys[id]
+	if !known && len(t.contendedKeys) >= maxContendedKeys && p.contendedKeys >= freeContendedKeys {
 		id.key = ""
-		sum, known = t.troubles[id]
-		if !known && len(t.troubles) >= 2*maxTroubles {
+		sum, known = t.contendedKeys[id]
+		if !known && len(t.contendedKeys) >= 2*maxContendedKeys {
 			id.holder = ""
-			sum = t.troubles[id]
+			sum = t.contendedKeys[id]
 		}
 	}
 	if !known {
-		p.troubles++
+		p.contendedKeys++
 	}
 	sum.add(c)
-	t.troubles[id] = sum
+	t.contendedKeys[id] = sum
 }
 
-// drain moves the counts into a sheet.
-func (t *tally) drain(names programs, w wildcards) sheet {
-	s := newSheet()
-	for id, c := range t.troubles {
+// drain moves the counts into a tableSet.
+func (t *tally) drain(names programs, w wildcards) tableSet {
+	s := newTableSet()
+	for id, c := range t.contendedKeys {
 		l := id.client.pattern.labels()
 		l[keyLabel] = id.key
 		s[keysTable].add(l, &sums{counts: c})
@@ -291,7 +291,7 @@ func (t *tally) drain(names programs, w wildcards) sheet {
 			s[blockersTable].add(l, &sums{counts: counts{Outcomes: Outcomes{FailedTries: c.FailedTries, Timeouts: c.Timeouts}}})
 		}
 	}
-	clear(t.troubles)
+	clear(t.contendedKeys)
 
 	t.last, t.clients = nil, 0
 	for _, group := range []map[string]*patternTally{t.patterns, t.other} {
@@ -310,7 +310,7 @@ func (p *patternTally) labels() labels {
 	return labels{namespaceLabel: p.namespace, patternLabel: p.pattern}
 }
 
-func (p *patternTally) drain(s *sheet, names programs) {
+func (p *patternTally) drain(s *tableSet, names programs) {
 	for _, slot := range &p.keys {
 		if n := int64(slot.grants); n > 0 {
 			l := p.labels()

@@ -19,7 +19,7 @@ type window struct {
 }
 
 // window widens a range to the finest buckets that are left of it.
-func (s *shelf) window(asked Span) window {
+func (s *bucketStore) window(asked Span) window {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var w window
@@ -38,7 +38,7 @@ func (s *shelf) window(asked Span) window {
 }
 
 // hasDropped reports whether a coarser level knows a part of a range that is before the oldest bucket of this level.
-func (s *shelf) hasDropped(level int, asked Span) bool {
+func (s *bucketStore) hasDropped(level int, asked Span) bool {
 	for _, list := range s.buckets[:level+1] {
 		if len(list) > 0 {
 			asked.To = min(asked.To, list[0].From)
@@ -51,7 +51,7 @@ func (s *shelf) hasDropped(level int, asked Span) bool {
 }
 
 // read returns the buckets that have each count of a window once, the oldest first. Finer ones fill in for those that aren't complete.
-func (s *shelf) read(w window) (list []*bucket) {
+func (s *bucketStore) read(w window) (list []*bucket) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, all := range s.buckets[:w.level+1] {
@@ -66,7 +66,7 @@ func (s *shelf) read(w window) (list []*bucket) {
 }
 
 // isContained reports whether a coarser bucket up to a level has the counts of b.
-func (s *shelf) isContained(b *bucket, upTo int) bool {
+func (s *bucketStore) isContained(b *bucket, upTo int) bool {
 	for level := b.level + 1; level <= upTo; level++ {
 		i, found := s.find(bucketID{level, floor(b.start, levels[level].step), b.term})
 		if found && s.buckets[level][i].version > b.version {
@@ -77,7 +77,7 @@ func (s *shelf) isContained(b *bucket, upTo int) bool {
 }
 
 // knownSince returns when the oldest counts begin, or now.
-func (s *shelf) knownSince(now int64) int64 {
+func (s *bucketStore) knownSince(now int64) int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, list := range s.buckets {
