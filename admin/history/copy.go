@@ -71,7 +71,7 @@ func (s *Store) Part(from Cursor) Part {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p := s.header()
-	p.Next, p.Terms = from, s.termsAfter(from.Keys)
+	p.Next, p.Terms = from, s.leadershipsAfter(from.Keys)
 	var changed []*Event
 	changed, p.More = s.log.after(from.Events, partEvents)
 	for _, e := range changed {
@@ -225,7 +225,7 @@ func (s *Store) snapshot() (iter.Seq[any], Cursor) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	first := new(s.header())
-	first.Minutes, first.Terms = slices.Clone(s.all), slices.Clone(s.terms)
+	first.Minutes, first.Terms = slices.Clone(s.all), slices.Clone(s.leaderships)
 	log, names := s.log.clone(), make([]string, 0, len(s.keys))
 	for entry := s.recent.Back(); entry != nil; entry = entry.Prev() {
 		names = append(names, entry.Value.(*key).name)
@@ -272,7 +272,7 @@ func (s *Store) Merge(p *Part) {
 		s.mergeKey(s.keyIn(&s.watched, part.Key), &counts)
 	}
 	for _, t := range p.Terms {
-		s.mergeTerm(t)
+		s.mergeLeadership(t)
 	}
 	for i := range p.Minutes {
 		s.all.at(p.Minutes[i].row(), dayMinutes).merge(&p.Minutes[i])

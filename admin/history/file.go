@@ -12,7 +12,7 @@ import (
 
 const (
 	// fileFormat is the number of the file's format. Format 2 only adds to format 1: the writers and outcomes of minutes,
-	// the counts of clients, terms, and further kinds and fields of events. Format 3 adds the causes of waits,
+	// the counts of clients, leaderships, and further kinds and fields of events. Format 3 adds the causes of waits,
 	// tallies, the holds that made others wait, and what each room has lost. Format 4 adds the failures and the counts of watched runs.
 	fileFormat = 4
 	// heartbeat is how often an idle server saves that it still serves, in µs. After kill -9, an outage seems to begin up
@@ -32,10 +32,10 @@ func Open(s *Store, dir string, log *slog.Logger) *File {
 
 // saver is the statefile.Content of a Store.
 type saver struct {
-	store   *Store
-	saved   Cursor
-	minutes minutes // the counts of all keys, as saved
-	terms   []Term  // as saved last
+	store       *Store
+	saved       Cursor
+	minutes     minutes // the counts of all keys, as saved
+	leaderships []Term  // as saved last
 }
 
 // Merge implements statefile.Content.
@@ -63,14 +63,14 @@ func (s *saver) Unsaved() (part any, more bool) {
 	if idle && !slices.ContainsFunc(p.Terms, s.isDue) {
 		return nil, false
 	}
-	s.terms = p.Terms
+	s.leaderships = p.Terms
 	return &p, p.More
 }
 
-// isDue reports whether the change of a term is worth a write of its own.
+// isDue reports whether the change of a leadership is worth a write of its own.
 func (s *saver) isDue(t Term) bool {
-	at := slices.IndexFunc(s.terms, t.same)
-	return at < 0 || t.Ended != s.terms[at].Ended || t.Until-s.terms[at].Until >= heartbeat
+	at := slices.IndexFunc(s.leaderships, t.same)
+	return at < 0 || t.Ended != s.leaderships[at].Ended || t.Until-s.leaderships[at].Until >= heartbeat
 }
 
 // Snapshot implements statefile.Content.

@@ -31,12 +31,12 @@ func (s *Store) journalGaps(of journal.Series) (gaps []Gap) {
 func (s *Store) firstServed() (at int64, hasServed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.terms) == 0 {
+	if len(s.leaderships) == 0 {
 		return 0, false
 	}
-	first := s.terms[0].From
-	lacksTerms := len(s.terms) == termsMax || s.earlierReleaseServed(s.began, first)
-	if lacksTerms {
+	first := s.leaderships[0].From
+	lacksLeaderships := len(s.leaderships) == leadershipsMax || s.earlierReleaseServed(s.began, first)
+	if lacksLeaderships {
 		return s.began, true
 	}
 	return first, true
@@ -45,8 +45,8 @@ func (s *Store) firstServed() (at int64, hasServed bool) {
 // crashGaps returns the times after the last that is known of a node that stopped without notice. Its events from then on were neither
 // copied nor saved. The caller must hold the lock.
 func (s *Store) crashGaps() (gaps []Gap) {
-	for i := 1; i < len(s.terms); i++ {
-		last, next := s.terms[i-1], s.terms[i]
+	for i := 1; i < len(s.leaderships); i++ {
+		last, next := s.leaderships[i-1], s.leaderships[i]
 		if !last.Ended {
 			gaps = append(gaps, Gap{From: min(last.Until, next.From), To: next.From})
 		}

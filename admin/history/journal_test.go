@@ -30,15 +30,15 @@ func copyJournal(t *testing.T, from, to *Store) {
 	}
 }
 
-func (l *locks) beginTerm(node string) Term {
-	term := Term{Node: node, From: ago(0)}
-	l.extend(&term)
-	return term
+func (l *locks) beginLeadership(node string) Term {
+	leadership := Term{Node: node, From: ago(0)}
+	l.extend(&leadership)
+	return leadership
 }
 
-func (l *locks) extend(term *Term) {
-	term.Until = ago(0)
-	l.Served(*term)
+func (l *locks) extend(leadership *Term) {
+	leadership.Until = ago(0)
+	l.Served(*leadership)
 }
 
 // hold adds a hold that nobody has watched, so only its end is recorded.
@@ -51,7 +51,7 @@ func (l *locks) hold(key, name string, held time.Duration) {
 func TestAKeyWithoutAnEntryIsListedCountedAndFound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := locks{Store: New(mib)}
-		l.beginTerm("a")
+		l.beginLeadership("a")
 		others := func(n int) {
 			for range n {
 				l.hold(fmt.Sprintf("user:%0100d", l.token), "web", time.Millisecond)
@@ -145,17 +145,17 @@ func TestAQueryTellsTheConnectionsOfAHostApart(t *testing.T) {
 func TestAFullRingAndAnOlderLeaderLeaveGaps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := locks{Store: New(mib)}
-		term := l.beginTerm("new")
+		leadership := l.beginLeadership("new")
 		time.Sleep(time.Minute)
-		l.extend(&term)
+		l.extend(&leadership)
 		l.Add(nil, 5)
 		overflow := Gap{From: ago(time.Second), To: ago(0)}
 		time.Sleep(time.Minute)
-		term.Ended = true
-		l.extend(&term)
+		leadership.Ended = true
+		l.extend(&leadership)
 		time.Sleep(time.Minute)
 		l.Merge(&Part{Began: l.began, Terms: []Term{{Node: "old", From: ago(time.Minute), Until: ago(0), Ended: true}}})
-		l.beginTerm("new")
+		l.beginLeadership("new")
 		older := Gap{From: ago(61 * time.Second), To: ago(0)}
 		time.Sleep(time.Minute)
 		if got := l.Timeline(Query{Key: "k"}); !slices.Equal(got.Gaps, []Gap{overflow, older}) || got.TriesSince != 0 {
@@ -167,7 +167,7 @@ func TestAFullRingAndAnOlderLeaderLeaveGaps(t *testing.T) {
 func TestAStormOfFailedTriesIsCountedAndEvictsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := locks{Store: New(mib)}
-		l.beginTerm("a")
+		l.beginLeadership("a")
 		for range 40 {
 			l.hold("order", "web", time.Second)
 		}

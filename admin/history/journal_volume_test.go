@@ -76,9 +76,9 @@ func TestTheDefaultJournalLastsFourHoursWithinItsMemory(t *testing.T) {
 		const limit = 64 * mib
 		before := liveHeap()
 		l := locks{Store: New(limit), token: 1798723832468471}
-		term := l.beginTerm("a")
+		leadership := l.beginLeadership("a")
 		l.shop(rand.New(rand.NewPCG(1, 2)), 4*time.Hour+40*time.Minute)
-		l.extend(&term)
+		l.extend(&leadership)
 		gaps := l.Timeline(Query{Key: "order:1"}).Gaps
 		if len(gaps) != 1 || gaps[0].To > ago(4*time.Hour) {
 			t.Fatalf("got the gaps %v at %d", gaps, ago(0))

@@ -121,16 +121,16 @@ func TestALateReleaseAfterAFailoverStaysUncertain(t *testing.T) {
 	for _, copied := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
 			old, next := locks{Store: New(mib)}, locks{Store: New(mib)}
-			term := old.beginTerm("a")
+			leadership := old.beginLeadership("a")
 			copyAll(old.Store, next.Store, Cursor{})
 			old.expire(0)
-			old.extend(&term)
+			old.extend(&leadership)
 			if copied {
 				copyAll(old.Store, next.Store, Cursor{})
 				copyJournal(t, old.Store, next.Store)
 			}
 			time.Sleep(4 * time.Second)
-			next.beginTerm("b")
+			next.beginLeadership("b")
 			time.Sleep(2 * time.Second)
 			next.add(events.Event{
 				Kind: events.NotCurrent, Key: "k", Token: 100, Holder: client("frozen"), Text: release, Unusual: true,

@@ -13,19 +13,19 @@ import (
 )
 
 const (
-	// termsMax is how many terms are kept.
-	termsMax = 500
-	// shortestOutage is the shortest gap between two terms that counts as an outage, in µs. Terms are less exact.
+	// leadershipsMax is how many leaderships are kept.
+	leadershipsMax = 500
+	// shortestOutage is the shortest gap between two leaderships that counts as an outage, in µs. Leaderships are less exact.
 	shortestOutage = 1e6
 	// maxCorrection is how far the beginning of an outage may have moved since its ID was issued, in µs.
 	maxCorrection = 2 * heartbeat
 	outagePrefix  = "outage-"
 )
 
-// Term is a time in which one node served without a break.
+// Term is a leadership: a time in which one node served without a break. It is not a Raft term.
 //
-// Outages are the gaps between terms. Nobody may be running to record an outage when it begins, and the node that ends it
-// may learn only later who served before. A gap corrects itself when the other terms arrive.
+// Outages are the gaps between leaderships. Nobody may be running to record an outage when it begins, and the node that ends it
+// may learn only later who served before. A gap corrects itself when the other leaderships arrive.
 type Term struct {
 	Node  string `json:"node,omitempty"` // empty on a single server
 	From  int64  `json:"from"`           // Unix time in µs
@@ -52,7 +52,7 @@ type Outage struct {
 func (o Outage) ID() string { return outagePrefix + strconv.FormatInt(o.From, 10) }
 
 // FindOutage returns the outage with an ID, or nil. The beginning of an outage moves if the node that served before it
-// returns with a later end of its term, so an ID can be older than its outage.
+// returns with a later end of its leadership, so an ID can be older than its outage.
 func FindOutage(outages []Outage, id string) *Outage {
 	digits, isOutage := strings.CutPrefix(id, outagePrefix)
 	from, err := strconv.ParseInt(digits, 10, 64)
@@ -93,31 +93,31 @@ func (o *Outage) recorded() (id string, times lock.Outage) {
 	return o.ID(), lock.Outage{From: time.Duration(o.From) * time.Microsecond, To: time.Duration(o.To) * time.Microsecond}
 }
 
-// Served stores a term, or its latest state.
+// Served stores a leadership, or its latest state.
 func (s *Store) Served(t Term) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.tick(time.Now())
-	s.mergeTerm(t)
+	s.mergeLeadership(t)
 	s.journal.Served(journal.Span{From: t.From, To: t.Until}, t.Ended)
 }
 
-func (s *Store) mergeTerm(t Term) {
+func (s *Store) mergeLeadership(t Term) {
 	t.stamp = s.stamp
-	at, found := slices.BinarySearchFunc(s.terms, t, func(a, b Term) int {
+	at, found := slices.BinarySearchFunc(s.leaderships, t, func(a, b Term) int {
 		return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.Node, b.Node))
 	})
 	switch {
 	case !found:
-		s.terms = slices.Insert(s.terms, at, t)
-		s.terms = slices.Delete(s.terms, 0, max(0, len(s.terms)-termsMax))
-	case !s.terms[at].Ended && (t.Ended || t.Until > s.terms[at].Until):
-		s.terms[at] = t
+		s.leaderships = slices.Insert(s.leaderships, at, t)
+		s.leaderships = slices.Delete(s.leaderships, 0, max(0, len(s.leaderships)-leadershipsMax))
+	case !s.leaderships[at].Ended && (t.Ended || t.Until > s.leaderships[at].Until):
+		s.leaderships[at] = t
 	}
 }
 
-func (s *Store) termsAfter(stamp int64) (changed []Term) {
-	for _, t := range s.terms {
+func (s *Store) leadershipsAfter(stamp int64) (changed []Term) {
+	for _, t := range s.leaderships {
 		if t.stamp > stamp {
 			changed = append(changed, t)
 		}
@@ -133,11 +133,11 @@ func (s *Store) Outages(since int64) []Outage {
 }
 
 func (s *Store) outages(since int64) (list []Outage) {
-	if len(s.terms) == 0 {
+	if len(s.leaderships) == 0 {
 		return nil
 	}
-	last := s.terms[0]
-	for _, next := range s.terms[1:] {
+	last := s.leaderships[0]
+	for _, next := range s.leaderships[1:] {
 		isGap := next.From-last.Until >= shortestOutage
 		if isGap && next.From >= since && !s.earlierReleaseServed(last.Until, next.From) {
 			sameProcess := next.Node == last.Node && !next.First
@@ -150,27 +150,27 @@ func (s *Store) outages(since int64) (list []Outage) {
 	return list
 }
 
-// OutageUntil returns the outage from the end of the last term until now. Only the node's state can tell whether there
-// is one, because the copy of a term is always a little old.
+// OutageUntil returns the outage from the end of the last leadership until now. Only the node's state can tell whether there
+// is one, because the copy of a leadership is always a little old.
 func (s *Store) OutageUntil(now time.Time) (_ Outage, found bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.terms) == 0 {
+	if len(s.leaderships) == 0 {
 		return Outage{}, false
 	}
-	last := slices.MaxFunc(s.terms, func(a, b Term) int { return cmp.Compare(a.Until, b.Until) })
+	last := slices.MaxFunc(s.leaderships, func(a, b Term) int { return cmp.Compare(a.Until, b.Until) })
 	o := Outage{From: last.Until, To: now.UnixMicro(), Ongoing: true, Text: last.end()}
 	return o, o.To-o.From >= shortestOutage && !s.earlierReleaseServed(o.From, o.To)
 }
 
-// earlierReleaseServed reports whether a release without terms has counted between two Unix times in µs.
+// earlierReleaseServed reports whether a release without leaderships has counted between two Unix times in µs.
 func (s *Store) earlierReleaseServed(from, to int64) bool {
 	return slices.ContainsFunc(s.all, func(m Minute) bool {
 		return m.Writer == 0 && m.Minute >= minuteOf(from) && m.Minute <= minuteOf(to)
 	})
 }
 
-// end begins the text of the outage after a term.
+// end begins the text of the outage after a leadership.
 func (t Term) end() string {
 	who := cmp.Or(t.Node, "the server")
 	if t.Why == "" {
@@ -179,7 +179,7 @@ func (t Term) end() string {
 	return who + " stopped serving (" + t.Why + ")"
 }
 
-// beginning completes the text of the outage before a term.
+// beginning completes the text of the outage before a leadership.
 func (t Term) beginning(last Term) string {
 	switch {
 	case t.Node != last.Node:

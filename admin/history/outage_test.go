@@ -11,11 +11,11 @@ import (
 
 // serve lets a node serve for some time, and then die.
 func (l *locks) serve(node string, d time.Duration) {
-	term := Term{Node: node, From: ago(0), First: true}
+	leadership := Term{Node: node, From: ago(0), First: true}
 	for range d / time.Second {
 		time.Sleep(time.Second)
-		term.Until = ago(0)
-		l.Served(term)
+		leadership.Until = ago(0)
+		l.Served(leadership)
 	}
 }
 
@@ -26,7 +26,7 @@ func outageLines(s *Store) (list []string) {
 	return list
 }
 
-func TestOutageCorrectsItselfWhenTermsArrive(t *testing.T) {
+func TestOutageCorrectsItselfWhenLeadershipsArrive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := locks{Store: New(mib)}, locks{Store: New(mib)}
 		a.serve("a", time.Minute)

@@ -26,11 +26,11 @@ func (s *Store) realStart(token uint64, start, end int64) int64 {
 	return max(issued, earliest)
 }
 
-// unserved adds up the outages that ended between two Unix times in µs. A new leader's first events arrive before its term, so the
-// time after the last term counts too.
+// unserved adds up the outages that ended between two Unix times in µs. A new leader's first events arrive before its leadership, so the
+// time after the last leadership counts too.
 func (s *Store) unserved(from, to int64) (sum int64) {
-	for i := len(s.terms) - 1; i >= 0 && to > from; i-- {
-		t := &s.terms[i]
+	for i := len(s.leaderships) - 1; i >= 0 && to > from; i-- {
+		t := &s.leaderships[i]
 		if pause := to - t.Until; pause >= shortestOutage {
 			sum += pause
 		}

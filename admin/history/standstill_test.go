@@ -36,12 +36,12 @@ func TestAHoldKeepsItsStartThroughAnOutage(t *testing.T) {
 func TestALaterOutageDoesNotHideAnOverlap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := locks{Store: New(mib)}
-		term := l.beginTerm("a")
+		leadership := l.beginLeadership("a")
 		l.expire(0)
 		next := Holder{Token: uint64(ago(0)), Client: "next"}
 		time.Sleep(5 * time.Second)
 		l.stale("k", 100, release)
-		l.extend(&term)
+		l.extend(&leadership)
 		time.Sleep(time.Minute)
 
 		holders := func(string) []Holding { return []Holding{{Holder: next, Granted: ago(5 * time.Second)}} }

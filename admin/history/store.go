@@ -71,20 +71,20 @@ type Store struct {
 	writer  uint32           // see Minute
 	journal *journal.Journal // has its own lock, which is taken after mu
 
-	mu     sync.Mutex
-	stamp  int64 // of the last change: Unix time in µs, strictly increasing
-	began  int64 // Unix time in µs of the first possible event
-	missed int64 // Unix time in µs of the last event that was not even counted
-	log    eventLog
-	intake intake
-	keys   map[string]*key    // also the counts of clients; see clientName
-	recent list.List          // of *key, the last changed one first
-	inKeys int                // bytes
-	pushed int64              // Unix time in µs of the last change of an evicted key
-	all    minutes            // counts of all keys together
-	terms  []Term             // by their start
-	states map[subject]*Event // the last event in log about each node and deadlock
-	name   []byte             // a buffer for clientName
+	mu          sync.Mutex
+	stamp       int64 // of the last change: Unix time in µs, strictly increasing
+	began       int64 // Unix time in µs of the first possible event
+	missed      int64 // Unix time in µs of the last event that was not even counted
+	log         eventLog
+	intake      intake
+	keys        map[string]*key    // also the counts of clients; see clientName
+	recent      list.List          // of *key, the last changed one first
+	inKeys      int                // bytes
+	pushed      int64              // Unix time in µs of the last change of an evicted key
+	all         minutes            // counts of all keys together
+	leaderships []Term             // by their start
+	states      map[subject]*Event // the last event in log about each node and deadlock
+	name        []byte             // a buffer for clientName
 
 	clients      share // the entries of recent that count for clients
 	watched      share // and those that only count watched runs

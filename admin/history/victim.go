@@ -11,7 +11,7 @@ import (
 
 // These times are in µs.
 const (
-	// renewalSlack is how long after an outage a renewal may arrive that was sent during it. It also covers the inexact ends of terms.
+	// renewalSlack is how long after an outage a renewal may arrive that was sent during it. It also covers the inexact ends of leaderships.
 	renewalSlack = 2e6
 	// stopTime is how long after an outage a run may end that was interrupted during it. If a late renewal succeeds,
 	// "ticketing run" keeps the lock while its command ends, by default for up to 10 s.
@@ -51,7 +51,7 @@ func (e *Event) lostIn(outages []Outage) *Outage {
 		return nil
 	}
 
-	// Leases stand still between two leaders, but not while the process of one is stalled. The terms don't say whether
+	// Leases stand still between two leaders, but not while the process of one is stalled. The leaderships don't say whether
 	// a stalled leader was elected again.
 	for _, leasesRan := range []bool{false, true} {
 		s := e.silenceBeforeEnd(outages, leasesRan)

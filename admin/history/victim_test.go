@@ -10,14 +10,14 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// term is a time in which a node served, in seconds from the start of a test.
-type term struct {
+// leadership is a time in which a node served, in seconds from the start of a test.
+type leadership struct {
 	node        string
 	from, until int64
 }
 
-func (s *Store) served(start time.Time, terms []term) {
-	for _, t := range terms {
+func (s *Store) served(start time.Time, leaderships []leadership) {
+	for _, t := range leaderships {
 		s.Served(Term{Node: t.node, From: start.UnixMicro() + t.from*1e6, Until: start.UnixMicro() + t.until*1e6})
 	}
 }
@@ -25,14 +25,14 @@ func (s *Store) served(start time.Time, terms []term) {
 func TestOnlyAGrantThatAnOutageEndedIsItsVictim(t *testing.T) {
 	const s = time.Second
 	var (
-		failOver = []term{{"a", 0, 100}, {"b", 140, 200}}
-		stall    = []term{{"a", 0, 100}, {"a", 140, 200}}
-		brief    = []term{{"a", 0, 100}, {"b", 104, 200}}
-		twelve   = []term{{"a", 0, 100}, {"b", 112, 200}}
-		long     = []term{{"a", 0, 100}, {"b", 122, 200}}
-		stalled  = []term{{"a", 0, 100}, {"a", 122, 200}}
-		flapping = []term{{"a", 0, 100}, {"b", 140, 143}, {"c", 149, 200}}
-		many     = []term{{"a", 0, 100}, {"b", 107, 108}, {"c", 114, 200}}
+		failOver = []leadership{{"a", 0, 100}, {"b", 140, 200}}
+		stall    = []leadership{{"a", 0, 100}, {"a", 140, 200}}
+		brief    = []leadership{{"a", 0, 100}, {"b", 104, 200}}
+		twelve   = []leadership{{"a", 0, 100}, {"b", 112, 200}}
+		long     = []leadership{{"a", 0, 100}, {"b", 122, 200}}
+		stalled  = []leadership{{"a", 0, 100}, {"a", 122, 200}}
+		flapping = []leadership{{"a", 0, 100}, {"b", 140, 143}, {"c", 149, 200}}
+		many     = []leadership{{"a", 0, 100}, {"b", 107, 108}, {"c", 114, 200}}
 	)
 	expiry := func(held, unrenewed time.Duration) events.Event {
 		return events.Event{Kind: events.Expired, Held: held, Unrenewed: unrenewed}
@@ -46,10 +46,10 @@ func TestOnlyAGrantThatAnOutageEndedIsItsVictim(t *testing.T) {
 
 	// All leases are 30 s. The outage that is to blame always begins at 100 s.
 	for name, c := range map[string]struct {
-		terms  []term
-		at     time.Duration
-		end    events.Event
-		victim bool
+		leaderships []leadership
+		at          time.Duration
+		end         events.Event
+		victim      bool
 	}{
 		"expired after a fail-over":          {failOver, 165 * s, expiry(60*s, 30*s), true},
 		"as 0.3.0 has stored it":             {failOver, 165 * s, expiry(60*s, 0), true},
@@ -83,7 +83,7 @@ func TestOnlyAGrantThatAnOutageEndedIsItsVictim(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			l := locks{Store: New(mib)}
-			l.served(time.Now(), c.terms)
+			l.served(time.Now(), c.leaderships)
 			time.Sleep(c.at)
 			c.end.Key, c.end.Token, c.end.Lease, c.end.Unusual = "k", 7, 30*s, true
 			l.add(c.end)
@@ -105,7 +105,7 @@ func TestOnlyAGrantThatAnOutageEndedIsItsVictim(t *testing.T) {
 func TestAGrantIsThreatenedUntilItHasClearlySurvived(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := New(mib)
-		s.served(time.Now(), []term{{"a", 0, 100}, {"b", 140, 200}})
+		s.served(time.Now(), []leadership{{"a", 0, 100}, {"b", 140, 200}})
 		threatened := func(left time.Duration) bool {
 			return s.Causes().Threatens(s.Outages(0)[0], time.Minute, 30*time.Second, left)
 		}
@@ -123,7 +123,7 @@ func TestAGrantIsThreatenedUntilItHasClearlySurvived(t *testing.T) {
 func TestAWatchedRunIsAVictimIfItReportedUntilTheOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, now := New(mib), time.Duration(time.Now().UnixNano())
-		s.served(time.Now(), []term{{"a", 0, 100}, {"b", 140, 200}})
+		s.served(time.Now(), []leadership{{"a", 0, 100}, {"b", 140, 200}})
 		run := func(token uint64, e lock.Ending, lastReport time.Duration) lock.Run {
 			return lock.Run{Report: lock.Report{Ending: e}, Token: token, Watch: token, End: now + lastReport*time.Second}
 		}
@@ -137,9 +137,9 @@ func TestAWatchedRunIsAVictimIfItReportedUntilTheOutage(t *testing.T) {
 
 func TestTheIDOfAnOutageOutlastsItsCorrection(t *testing.T) {
 	s, start := New(mib), time.Now()
-	s.served(start, []term{{"a", 0, 100}, {"b", 140, 200}, {"c", 203, 300}})
+	s.served(start, []leadership{{"a", 0, 100}, {"b", 140, 200}, {"c", 203, 300}})
 	first, second := s.Outages(0)[0].ID(), s.Outages(0)[1].ID()
-	s.served(start, []term{{"a", 0, 104}})
+	s.served(start, []leadership{{"a", 0, 104}})
 	all := s.Outages(0)
 	if all[0].ID() == first || FindOutage(all, first) != &all[0] || FindOutage(all, second) != &all[1] {
 		t.Errorf("%s and %s are not found in %+v", first, second, all)

@@ -32,8 +32,8 @@ const (
 	askTime = 5 * time.Second
 	// retryTime is when a leader asks a node again that did not answer.
 	retryTime = 10 * time.Second
-	// termEndTime is how long a former leader may take to record the end of its term.
-	termEndTime = time.Second
+	// leadershipEndTime is how long a former leader may take to record the end of its leadership.
+	leadershipEndTime = time.Second
 	// overlap is how far a copy goes back when it continues from another node, because the clocks
 	// may differ.
 	overlap = time.Minute
@@ -143,8 +143,8 @@ func (c *copier) step(ctx context.Context) time.Duration {
 	case more:
 		delete(c.lastAsked, from.ID)
 		return max(rest, morePause)
-	case leads && c.awaitsEndOfTerm(from.ID, began):
-		c.lastAsked[from.ID] = began.Add(termEndTime - retryTime) // so source asks again after termEndTime
+	case leads && c.awaitsEndOfLeadership(from.ID, began):
+		c.lastAsked[from.ID] = began.Add(leadershipEndTime - retryTime) // so source asks again after leadershipEndTime
 	case leads:
 		c.copied[from.ID] = true
 	default:
@@ -156,10 +156,10 @@ func (c *copier) step(ctx context.Context) time.Duration {
 	return wakeup.Until(pause)
 }
 
-// awaitsEndOfTerm reports whether a new leader has asked its predecessor too early to learn why that node stopped serving.
-func (c *copier) awaitsEndOfTerm(id string, asked time.Time) bool {
+// awaitsEndOfLeadership reports whether a new leader has asked its predecessor too early to learn why that node stopped serving.
+func (c *copier) awaitsEndOfLeadership(id string, asked time.Time) bool {
 	isOpen := func(t history.Term) bool { return t.Node == id && !t.Ended }
-	return asked.Sub(c.since) < termEndTime && slices.ContainsFunc(c.History.Terms(), isOpen)
+	return asked.Sub(c.since) < leadershipEndTime && slices.ContainsFunc(c.History.Terms(), isOpen)
 }
 
 // setLeads handles a change between leader and follower.

@@ -195,20 +195,20 @@ func TestHistorySurvivesElectionsAndRestarts(t *testing.T) {
 func TestANewLeaderLearnsThatItsPredecessorHadASlowDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNodes(t, "a", "b", "c")
-		term := history.Term{Node: "a", From: time.Now().UnixMicro()}
+		leadership := history.Term{Node: "a", From: time.Now().UnixMicro()}
 		time.Sleep(time.Minute)
 		synctest.Wait()
-		term.Until = time.Now().UnixMicro()
-		n.node("a").History.Served(term)
+		leadership.Until = time.Now().UnixMicro()
+		n.node("a").History.Served(leadership)
 		n.elect("b")
 		time.Sleep(pause + time.Millisecond) // b has copied from a
-		term.Ended, term.Why = true, recent.SlowDisk
-		n.node("a").History.Served(term)
+		leadership.Ended, leadership.Why = true, recent.SlowDisk
+		n.node("a").History.Served(leadership)
 		time.Sleep(time.Minute)
 		n.elect("c") // for another reason
 		time.Sleep(time.Minute)
 
-		query := history.ActivityQuery{From: term.From, To: time.Now().UnixMicro(), Text: "because the disk of a was slow", Limit: 10}
+		query := history.ActivityQuery{From: leadership.From, To: time.Now().UnixMicro(), Text: "because the disk of a was slow", Limit: 10}
 		if got := n.node("c").History.Activity(query).Events; len(got) != 1 || got[0].Client != "b" {
 			t.Errorf("got %+v, want the election of b", got)
 		}

@@ -22,8 +22,8 @@ const (
 type stretch uint8
 
 const (
-	// inTerm: the leader saw the waiting.
-	inTerm stretch = iota
+	// inLeadership: the leader saw the waiting.
+	inLeadership stretch = iota
 	// beforeOutage: waiters that returned had waited at the earlier leader, whose counts never arrived.
 	beforeOutage
 	// inOutage: waiters that returned had no leader.

@@ -16,12 +16,12 @@ const (
 	maxSpares = 256
 	// maxPrograms limits the clients that ProgramOf remembers.
 	maxPrograms = 1024
-	// ReturnTime is how long after the start of a term a waiter can return to it.
+	// ReturnTime is how long after the start of a leadership a waiter can return to it.
 	ReturnTime = 30 * time.Second
-	// maxReturns limits the returning waiters of a term.
+	// maxReturns limits the returning waiters of a leadership.
 	maxReturns = 1 << 14
-	// maxEndedTerms limits the terms that have ended between two collections.
-	maxEndedTerms = 16
+	// maxEndedLeaderships limits the leaderships that have ended between two collections.
+	maxEndedLeaderships = 16
 	// keepTime is how long an account stays open for a waiter that may return.
 	keepTime = 10 * time.Second
 	// Frozen is how long a process must not have run for that time to count as an outage.
@@ -31,7 +31,7 @@ const (
 // Ledger charges the waiting on all keys. It is not safe for concurrent use, and its times are those of the service.
 //
 // Invariant: a key has an account while it has a waiter or a meter, or is kept for a waiter that may return. That is
-// only during a term: the time in which this node serves without a break. Each charge is in one account, in closed, or in one Batch.
+// only during a leadership: the time in which this node serves without a break. Each charge is in one account, in closed, or in one Batch.
 type Ledger struct {
 	accounts map[string]*Account
 	list     []*Account
@@ -39,17 +39,17 @@ type Ledger struct {
 	samples  []sample // for their meters
 	closed   table    // the charges of closed accounts
 
-	serving   bool
-	term      time.Duration // its start
-	collected time.Duration // the end of the last batch
-	unvisited int           // the current collection has yet to drain list[:unvisited]
-	ended     []*Batch
+	serving    bool
+	leadership time.Duration // its start
+	collected  time.Duration // the end of the last batch
+	unvisited  int           // the current collection has yet to drain list[:unvisited]
+	ended      []*Batch
 
 	attended        bool          // a Profile runs, so a long time without a call is a stall
 	seen            time.Duration // the time of the last call
 	stall           struct{ from, to time.Duration }
 	knowsLastServed bool
-	lastServed      time.Duration // when the leader before this term was last seen serving
+	lastServed      time.Duration // when the leader before this leadership was last seen serving
 	openings        uint64
 
 	returns  []Return
@@ -63,7 +63,7 @@ type Ledger struct {
 	spareDebtors  spares[debtor]
 }
 
-// Batch is a part of what a Ledger has charged between two times of one term.
+// Batch is a part of what a Ledger has charged between two times of one leadership.
 type Batch struct {
 	Term, From, To time.Duration
 	Rows           []Row
@@ -71,9 +71,9 @@ type Batch struct {
 	Returns        []Return
 }
 
-// Return is a waiter that began to wait before the term, and has reached this node.
+// Return is a waiter that began to wait before the leadership, and has reached this node.
 type Return struct {
-	Labels    // with the holder that it finds, if that is from an earlier term
+	Labels    // with the holder that it finds, if that is from an earlier leadership
 	Began, At time.Duration
 }
 
@@ -143,16 +143,16 @@ func (l *Ledger) recycleDebtor(d *debtor) {
 	l.spareDebtors.put(d)
 }
 
-// Begin starts a term.
+// Begin starts a leadership.
 func (l *Ledger) Begin(now time.Duration) {
 	l.accounts, l.closed = make(map[string]*Account), table{}
 	l.programs = make(map[lock.Holder]Program)
-	l.serving, l.term, l.collected = true, now, now
+	l.serving, l.leadership, l.collected = true, now, now
 	l.seen, l.knowsLastServed = now, false
 }
 
 // Attend promises that Collect is called more often than Frozen from now on. If known, lastServed is when the leader
-// before this term was last seen serving.
+// before this leadership was last seen serving.
 func (l *Ledger) Attend(now, lastServed time.Duration, known bool) {
 	l.see(now)
 	l.attended, l.lastServed, l.knowsLastServed = true, lastServed, known
@@ -166,7 +166,7 @@ func (l *Ledger) see(now time.Duration) {
 	l.seen = now
 }
 
-// End ends the term, if there is one. All waiters must have left.
+// End ends the leadership, if there is one. All waiters must have left.
 func (l *Ledger) End(now time.Duration) {
 	if !l.serving {
 		return
@@ -182,14 +182,14 @@ func (l *Ledger) End(now time.Duration) {
 	}
 	l.complete(now, b)
 	l.serving, l.returned, l.unvisited = false, nil, 0
-	if len(l.ended) < maxEndedTerms {
+	if len(l.ended) < maxEndedLeaderships {
 		l.ended = append(l.ended, b)
 	}
 }
 
 // Expects reports whether a wait that began at this time can be a Return.
 func (l *Ledger) Expects(now, began time.Duration) bool {
-	return l != nil && began < l.term && now < l.term+ReturnTime
+	return l != nil && began < l.leadership && now < l.leadership+ReturnTime
 }
 
 // Returner describes an acquire for Ledger.Return.
@@ -222,7 +222,7 @@ func (l *Ledger) Return(now time.Duration, r *Returner) {
 	case g == nil:
 	case g.Cooling:
 		behind.cause = Cooldown
-	case g.Since <= l.term && g.Holders <= 1:
+	case g.Since <= l.leadership && g.Holders <= 1:
 		behind.program = ProgramOf(g.Holder)
 		behind.leads = g.Slots <= 1 && now-g.Since >= leaderHold
 	}
@@ -253,7 +253,7 @@ func (l *Ledger) Collect(now time.Duration) (b *Batch, more bool) {
 		l.collectAccount(now, l.list[l.unvisited], b)
 	}
 	if l.unvisited > 0 {
-		b.Term, b.From, b.To = l.term, l.collected, now
+		b.Term, b.From, b.To = l.leadership, l.collected, now
 		return b, true
 	}
 
@@ -287,10 +287,10 @@ func (l *Ledger) complete(now time.Duration, b *Batch) {
 	clear(l.closed)
 	clear(l.programs)
 	b.Returns, l.returns = l.returns, nil
-	if now >= l.term+ReturnTime {
+	if now >= l.leadership+ReturnTime {
 		l.returned = nil
 	}
-	b.Term, b.From, b.To = l.term, l.collected, now
+	b.Term, b.From, b.To = l.leadership, l.collected, now
 	l.collected = now
 }
 

@@ -3,7 +3,7 @@ package contention
 import "time"
 
 const (
-	// settleTime is how long no bucket must have arrived before a leader charges the time before its term.
+	// settleTime is how long no bucket must have arrived before a leader charges the time before its leadership.
 	settleTime = time.Second
 	// loadTime is how long a leader that knows no earlier one waits for buckets from its file.
 	loadTime = 5 * time.Second
@@ -32,7 +32,7 @@ func (o *outage) add(l Labels, began int64) {
 }
 
 // findOutage finds out when the time without a leader began. Files and copies can still add to that while waiters return.
-func (t *term) findOutage(lastLeader func(term time.Time) time.Time) {
+func (t *leadership) findOutage(lastLeader func(leadership time.Time) time.Time) {
 	o, began := &t.outage, time.UnixMicro(t.id)
 	if time.Since(began) > ReturnTime {
 		return
@@ -51,9 +51,9 @@ func (l Labels) inElection() Labels {
 }
 
 // chargeOutage stores what the returned waiters have waited between the last counts of the earlier leaders and the
-// start of this term. Unless it is the last chance, it first lets those counts arrive. If more of them arrive later,
+// start of this leadership. Unless it is the last chance, it first lets those counts arrive. If more of them arrive later,
 // reports leave out the overlap.
-func (t *term) chargeOutage(lastChance bool) {
+func (t *leadership) chargeOutage(lastChance bool) {
 	o := &t.outage
 	if o.charged == len(o.waiters) {
 		return
@@ -78,7 +78,7 @@ func (t *term) chargeOutage(lastChance bool) {
 	t.chargeStretch(inOutage, max(counted, o.lastLeader), t.id)
 }
 
-func (t *term) chargeStretch(which stretch, from, to int64) {
+func (t *leadership) chargeStretch(which stretch, from, to int64) {
 	first := to
 	for _, w := range t.outage.waiters {
 		first = min(first, w.began)
@@ -114,7 +114,7 @@ func (o *outage) rows(b *bucket) table {
 // newPart returns the part of a bucket's time that no earlier leader has counted, if those have counted until then.
 func (b *bucket) newPart(counted int64) float64 {
 	switch {
-	case b.Stretch == inTerm || counted <= b.From:
+	case b.Stretch == inLeadership || counted <= b.From:
 		return 1
 	case counted >= b.To:
 		return 0

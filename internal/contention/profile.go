@@ -26,24 +26,24 @@ type Source interface {
 	CollectContention(each func(b *Batch, unix time.Duration))
 	// MeasureKey measures the use of a key from now on, even if nobody waits for it.
 	MeasureKey(key string)
-	// AttendContention calls Ledger.Attend. lastServed is zero if it is unknown. The result receives when a term begins.
-	AttendContention(lastServed time.Time) (termBegan <-chan struct{})
+	// AttendContention calls Ledger.Attend. lastServed is zero if it is unknown. The result receives when a leadership begins.
+	AttendContention(lastServed time.Time) (leadershipBegan <-chan struct{})
 }
 
 // Profile moves the charges of a Source into a Store, and reports on them. It is safe for concurrent use.
 type Profile struct {
 	store      *Store
 	source     Source
-	lastLeader func(term time.Time) time.Time
+	lastLeader func(leadership time.Time) time.Time
 	started    time.Time
 
 	mu          sync.Mutex
-	term        *term // nil until the node has served
+	leadership  *leadership // nil until the node has served
 	collectedAt time.Time
 }
 
-// New returns a Profile. lastLeader returns when a leader was last seen serving before a term, or zero. Call Run.
-func New(store *Store, source Source, lastLeader func(term time.Time) time.Time) *Profile {
+// New returns a Profile. lastLeader returns when a leader was last seen serving before a leadership, or zero. Call Run.
+func New(store *Store, source Source, lastLeader func(leadership time.Time) time.Time) *Profile {
 	return &Profile{store: store, source: source, lastLeader: lastLeader, started: time.Now()}
 }
 
@@ -52,7 +52,7 @@ func (p *Profile) Run(ctx context.Context) {
 	for {
 		began := time.Now()
 		p.collect(0)
-		termBegan := p.source.AttendContention(p.lastServed())
+		leadershipBegan := p.source.AttendContention(p.lastServed())
 		now := time.Now()
 		rest := min(restFactor*now.Sub(began), restMax)
 		toMinute := now.Truncate(time.Minute).Add(time.Minute).Sub(now)
@@ -62,7 +62,7 @@ func (p *Profile) Run(ctx context.Context) {
 		}
 		select {
 		case <-time.After(min(toNext, toMinute)):
-		case <-termBegan:
+		case <-leadershipBegan:
 		case <-ctx.Done():
 			p.collect(0)
 			return
@@ -70,14 +70,14 @@ func (p *Profile) Run(ctx context.Context) {
 	}
 }
 
-// lastServed returns when the leader before the current term was last seen serving, or zero.
+// lastServed returns when the leader before the current leadership was last seen serving, or zero.
 func (p *Profile) lastServed() time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.term == nil || p.term.outage.lastServed == 0 {
+	if p.leadership == nil || p.leadership.outage.lastServed == 0 {
 		return time.Time{}
 	}
-	return time.UnixMicro(p.term.outage.lastServed)
+	return time.UnixMicro(p.leadership.outage.lastServed)
 }
 
 // collect updates the store, unless that was done within the given time.
@@ -89,29 +89,29 @@ func (p *Profile) collect(unless time.Duration) {
 	}
 	p.source.CollectContention(p.add)
 	p.collectedAt = time.Now()
-	if p.term != nil {
-		p.term.publish()
-		p.term.findOutage(p.lastLeader)
-		p.term.chargeOutage(false)
+	if p.leadership != nil {
+		p.leadership.publish()
+		p.leadership.findOutage(p.lastLeader)
+		p.leadership.chargeOutage(false)
 	}
 }
 
 func (p *Profile) add(b *Batch, unix time.Duration) {
 	to := (b.To + unix).Microseconds()
 	switch {
-	case p.term == nil || p.term.began != b.Term:
-		p.startTerm(b.Term, (b.Term + unix).Microseconds())
-	case to < p.term.minute.Start: // the clock was set back, and a finished bucket must not be written again
-		p.startTerm(b.Term, to)
+	case p.leadership == nil || p.leadership.began != b.Term:
+		p.startLeadership(b.Term, (b.Term + unix).Microseconds())
+	case to < p.leadership.minute.Start: // the clock was set back, and a finished bucket must not be written again
+		p.startLeadership(b.Term, to)
 	}
-	p.term.add(b, unix)
+	p.leadership.add(b, unix)
 }
 
-func (p *Profile) startTerm(began time.Duration, id int64) {
-	if p.term != nil {
-		p.term.publish()
-		p.term.chargeOutage(true)
+func (p *Profile) startLeadership(began time.Duration, id int64) {
+	if p.leadership != nil {
+		p.leadership.publish()
+		p.leadership.chargeOutage(true)
 	}
-	p.term = &term{store: p.store, began: began, id: id}
-	p.term.findOutage(p.lastLeader)
+	p.leadership = &leadership{store: p.store, began: began, id: id}
+	p.leadership.findOutage(p.lastLeader)
 }

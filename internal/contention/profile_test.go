@@ -240,7 +240,7 @@ func TestAClockThatIsSetBackLosesNothing(t *testing.T) {
 		for _, ago := range []time.Duration{5 * time.Minute, 4 * time.Minute, 5 * time.Minute, 4 * time.Minute} {
 			b := &Batch{From: time.Second, To: 2 * time.Second, Rows: []Row{{Counts: Counts{Wait: 1e6}}}}
 			p.add(b, time.Duration(now.Add(-ago).UnixNano()))
-			p.term.publish()
+			p.leadership.publish()
 		}
 		wantCauses(t, p.store.report(now.Add(-time.Hour), now, now, scope.Scope{}), map[Cause]time.Duration{Held: 4 * time.Second})
 	})
@@ -290,8 +290,8 @@ func TestAMillionKeysStayBelowTheCap(t *testing.T) {
 	})
 }
 
-// fullStore returns a store in which each minute and hour has as many different rows as fit, for each of some terms.
-func fullStore(now time.Time, terms int64) (s *Store, waitPerBucket int64) {
+// fullStore returns a store in which each minute and hour has as many different rows as fit, for each of some leaderships.
+func fullStore(now time.Time, leaderships int64) (s *Store, waitPerBucket int64) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	variants := make([][]byte, 48)
 	for v := range variants {
@@ -305,8 +305,8 @@ func fullStore(now time.Time, terms int64) (s *Store, waitPerBucket int64) {
 	s = new(Store)
 	for _, step := range []int64{minute, hour} {
 		for start := oldest(step, now); start < now.UnixMicro(); start += step {
-			for term := range terms {
-				id := bucketID{Step: step, Start: start, Term: term}
+			for leadership := range leaderships {
+				id := bucketID{Step: step, Start: start, Term: leadership}
 				s.put(bucket{bucketID: id, From: start, To: start + step, Version: 1, Rows: slices.Clone(variants[rng.IntN(48)])}, now)
 			}
 		}

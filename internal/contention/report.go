@@ -135,7 +135,7 @@ func seriesStep(w window) int64 {
 // The list is in the order of the IDs.
 func eachBucket(list []bucket, each func(*bucket, []Row)) {
 	var rows []Row
-	var byEarlier, byAll int64 // until when the earlier terms, and all so far, have counted in this step
+	var byEarlier, byAll int64 // until when the earlier leaderships, and all so far, have counted in this step
 	for i := range list {
 		b := &list[i]
 		switch {

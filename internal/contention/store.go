@@ -155,12 +155,12 @@ func (s *Store) matching(match func(*bucket) bool) (list []bucket) {
 	return list
 }
 
-// countedUntil returns until when the leaders before a term have counted, or 0. settled is false while buckets arrive.
-func (s *Store) countedUntil(term int64) (until int64, settled bool) {
+// countedUntil returns until when the leaders before a leadership have counted, or 0. settled is false while buckets arrive.
+func (s *Store) countedUntil(leadership int64) (until int64, settled bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, b := range s.buckets {
-		if b.Term < term {
+		if b.Term < leadership {
 			until = max(until, b.To)
 		}
 	}

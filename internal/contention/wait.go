@@ -65,11 +65,11 @@ type Mark struct {
 	sums
 	opening uint64 // of the account; 0 for a wait that has met none
 
-	// The part of the wait before the term. It is divided only when the wait is explained, because the first waiters return
+	// The part of the wait before the leadership. It is divided only when the wait is explained, because the first waiters return
 	// before the ledger knows the outage.
-	beforeTerm time.Duration
-	age        time.Duration // at the start of the term, of the grant or the cooldown that the waiter found
-	cooling    bool
+	beforeLeadership time.Duration
+	age              time.Duration // at the start of the leadership, of the grant or the cooldown that the waiter found
+	cooling          bool
 }
 
 // pastGrant is an ended grant that may yet explain a wait.
@@ -116,24 +116,24 @@ func (a *Account) Mark(now time.Duration, earlier Mark) (m Mark, continued bool)
 // Backdate adds what a returning waiter has waited before it reached this node, like Ledger.Return does for the profile.
 // began is the start of its wait. behind is the grant or the cooldown that it finds, or nil.
 func (l *Ledger) Backdate(now time.Duration, m *Mark, began time.Duration, behind *lock.Grant) {
-	m.election -= now - l.term
-	m.beforeTerm = l.term - began
+	m.election -= now - l.leadership
+	m.beforeLeadership = l.leadership - began
 	if behind != nil && behind.Holders <= 1 {
 		// The table's clock stands still between two leaders.
-		m.age, m.cooling = max(0, l.term-behind.Since), behind.Cooling
+		m.age, m.cooling = max(0, l.leadership-behind.Since), behind.Cooling
 	}
 }
 
-// start returns the sums at the start of a wait. While the outage is unknown, the time before the term counts as unseen.
+// start returns the sums at the start of a wait. While the outage is unknown, the time before the leadership counts as unseen.
 func (l *Ledger) start(m *Mark) sums {
 	start := m.sums
 	if !l.knowsLastServed {
 		return start
 	}
-	inOutage := min(m.beforeTerm, max(0, l.term-l.lastServed))
+	inOutage := min(m.beforeLeadership, max(0, l.leadership-l.lastServed))
 	start.election -= inOutage
 
-	before := min(m.beforeTerm-inOutage, m.age)
+	before := min(m.beforeLeadership-inOutage, m.age)
 	if m.cooling {
 		start.cooldown -= before
 		return start

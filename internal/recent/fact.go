@@ -26,8 +26,8 @@ const (
 
 // These texts are stored in the history, and tell how to judge an event.
 const (
-	ShutDown        = "it was shut down"  // why a term ended
-	SlowDisk        = "its disk was slow" // why a term ended
+	ShutDown        = "it was shut down"  // why a leadership ended
+	SlowDisk        = "its disk was slow" // why a leadership ended
 	UnreachableFrom = "unreachable from " // why a node was down, before the ID of the node that noticed it
 )
 

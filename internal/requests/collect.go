@@ -18,11 +18,11 @@ const (
 
 // collector is the state of Store.collect.
 type collector struct {
-	serves   func() bool // nil before Run
-	spare    *tally
-	programs programs
-	at       int64 // of the last collection
-	term     *term // nil while the node doesn't serve
+	serves     func() bool // nil before Run
+	spare      *tally
+	programs   programs
+	at         int64       // of the last collection
+	leadership *leadership // nil while the node doesn't serve
 
 	seen      map[patternID]int64
 	seenSince time.Time
@@ -61,21 +61,21 @@ func (s *Store) collect(forReader bool) (now int64) {
 
 	// Another node may have led while this process was frozen.
 	unbroken := serves && last <= now && now-last < contention.Frozen.Milliseconds()
-	if s.term == nil && (serves || hasCounts) {
-		s.term, unbroken = newTerm(&s.bucketStore, now), serves
+	if s.leadership == nil && (serves || hasCounts) {
+		s.leadership, unbroken = newLeadership(&s.bucketStore, now), serves
 	}
-	if s.term == nil {
+	if s.leadership == nil {
 		return now
 	}
-	s.term.open[0].counted.add(&counted)
+	s.leadership.open[0].counted.add(&counted)
 	if !unbroken {
-		s.term.end()
-		s.term = nil
+		s.leadership.end()
+		s.leadership = nil
 		return now
 	}
-	s.term.advance(now)
+	s.leadership.advance(now)
 	if hasCounts || forReader {
-		s.term.publish(0)
+		s.leadership.publish(0)
 	}
 	return now
 }
@@ -112,18 +112,18 @@ func (s *Store) learnWildcards(counted table) {
 	s.counting.Lock()
 	s.wildcards = all
 	s.counting.Unlock()
-	if s.term != nil {
-		for i := range s.term.open {
-			s.term.open[i].counted.regroup(all)
+	if s.leadership != nil {
+		for i := range s.leadership.open {
+			s.leadership.open[i].counted.regroup(all)
 		}
 	}
 }
 
-// term writes the buckets of a time in which this node serves without a break.
+// leadership writes the buckets of a time in which this node serves without a break.
 //
 // Invariant: a bucket is added to that of the next level when it ends, which is stored after it. So a stored bucket contains exactly
-// those finer ones of its term and time that have a lower version.
-type term struct {
+// those finer ones of its leadership and time that have a lower version.
+type leadership struct {
 	store   *bucketStore
 	version int64
 	open    [len(levels)]openBucket
@@ -135,21 +135,21 @@ type openBucket struct {
 	counted tableSet
 }
 
-func newTerm(s *bucketStore, now int64) *term {
-	t := &term{store: s}
+func newLeadership(s *bucketStore, now int64) *leadership {
+	t := &leadership{store: s}
 	for level := range t.open {
 		t.begin(level, now, now)
 	}
 	return t
 }
 
-func (t *term) begin(level int, id, from int64) {
+func (t *leadership) begin(level int, id, from int64) {
 	b := bucket{bucketID: bucketID{level, floor(from, levels[level].step), id}, Span: Span{from, from}}
 	t.open[level] = openBucket{b, newTableSet()}
 }
 
 // advance extends the counted time by less than a step.
-func (t *term) advance(now int64) {
+func (t *leadership) advance(now int64) {
 	for level := range t.open {
 		b := &t.open[level]
 		end := b.start + levels[level].step
@@ -161,13 +161,13 @@ func (t *term) advance(now int64) {
 		}
 		b.To = end
 		t.finish(level)
-		t.begin(level, b.term, end)
+		t.begin(level, b.leadership, end)
 	}
 	t.open[0].To = now
 }
 
 // finish stores a bucket for the last time, and adds it to the next level.
-func (t *term) finish(level int) {
+func (t *leadership) finish(level int) {
 	t.publish(level)
 	if level < hours {
 		b, next := &t.open[level], &t.open[level+1]
@@ -176,13 +176,13 @@ func (t *term) finish(level int) {
 	}
 }
 
-func (t *term) end() {
+func (t *leadership) end() {
 	for level := range t.open {
 		t.finish(level)
 	}
 }
 
-func (t *term) publish(level int) {
+func (t *leadership) publish(level int) {
 	t.version++
 	b := t.open[level].bucket
 	b.version = t.version

@@ -354,7 +354,7 @@ func TestAnExplosionLosesOnlyItsOwnNames(t *testing.T) {
 		full := *l.buckets[0][0]
 		for i := range int64(1000) {
 			b := full
-			b.term += i
+			b.leadership += i
 			l.put(&b)
 		}
 		size := 0

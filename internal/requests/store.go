@@ -73,9 +73,9 @@ func (s Span) has(t int64) bool         { return s.From <= t && t < s.To }
 
 // bucketID identifies a bucket in the whole cluster. Only one leader ever writes it.
 type bucketID struct {
-	level int
-	start int64
-	term  int64 // when its leader began to serve
+	level      int
+	start      int64
+	leadership int64 // when its leader began to serve
 }
 
 // bucket is what one leader has counted in one step. It never changes once it is stored.
@@ -104,7 +104,7 @@ type bucketStore struct {
 
 func (s *bucketStore) find(id bucketID) (index int, found bool) {
 	return slices.BinarySearchFunc(s.buckets[id.level], id, func(b *bucket, id bucketID) int {
-		return cmp.Or(cmp.Compare(b.start, id.start), cmp.Compare(b.term, id.term))
+		return cmp.Or(cmp.Compare(b.start, id.start), cmp.Compare(b.leadership, id.leadership))
 	})
 }
 
@@ -168,7 +168,7 @@ func (s *bucketStore) Changes(after int64) (rows any, next int64, more bool) {
 	var w packed.Writer
 	for ; len(changed) > 0 && len(w.Data) < partBytes; changed = changed[1:] {
 		b := changed[0]
-		w.Number(int64(b.level), b.start, b.term, b.From, b.To, b.version)
+		w.Number(int64(b.level), b.start, b.leadership, b.From, b.To, b.version)
 		for _, data := range b.tables {
 			w.Bytes(data)
 		}

@@ -68,7 +68,7 @@ func (s *bucketStore) read(w window) (list []*bucket) {
 // isContained reports whether a coarser bucket up to a level has the counts of b.
 func (s *bucketStore) isContained(b *bucket, upTo int) bool {
 	for level := b.level + 1; level <= upTo; level++ {
-		i, found := s.find(bucketID{level, floor(b.start, levels[level].step), b.term})
+		i, found := s.find(bucketID{level, floor(b.start, levels[level].step), b.leadership})
 		if found && s.buckets[level][i].version > b.version {
 			return true
 		}

@@ -15,22 +15,22 @@ var delays = [seriesCount]int64{OfHolds: 1e6, OfTries: 2e6}
 type Span struct{ From, To int64 }
 
 // Served notes that this node has served without a break for a time, and whether that has ended.
-func (j *Journal) Served(term Span, ended bool) {
+func (j *Journal) Served(leadership Span, ended bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for i := range j.series {
 		s := &j.series[i]
-		if term.From != j.term || s.open == nil {
-			j.beginRun(s, term.From)
+		if leadership.From != j.leadership || s.open == nil {
+			j.beginRun(s, leadership.From)
 		}
-		s.until = term.To - delays[i]
+		s.until = leadership.To - delays[i]
 		if ended {
 			j.publish(s)
 		}
 	}
-	j.term = term.From
+	j.leadership = leadership.From
 	if ended {
-		j.term = 0
+		j.leadership = 0
 	}
 }
 
@@ -38,7 +38,7 @@ func (j *Journal) Served(term Span, ended bool) {
 func (j *Journal) Missed(of Series, at int64) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.term != 0 {
+	if j.leadership != 0 {
 		j.beginRun(&j.series[of], at)
 	}
 }
@@ -75,7 +75,7 @@ func (j *Journal) covered(of Series, now int64) (chains []Span) {
 		}
 		chain := &chains[len(chains)-1]
 		chain.To = max(chain.To, b.until)
-		if b == s.open && j.term != 0 {
+		if b == s.open && j.leadership != 0 {
 			chain.To = max(chain.To, now)
 		}
 	}

@@ -27,10 +27,10 @@ const (
 type Journal struct {
 	limit int
 
-	mu     sync.Mutex
-	stamp  int64
-	term   int64 // Unix time in µs since which this node serves; 0 if it doesn't
-	series [seriesCount]series
+	mu         sync.Mutex
+	stamp      int64
+	leadership int64 // Unix time in µs since which this node serves; 0 if it doesn't
+	series     [seriesCount]series
 }
 
 // series has the blocks of all nodes, and the state of the one that this process writes.

@@ -21,7 +21,7 @@ const lookPause = time.Second
 func (i *Instance) startBoard() {
 	s := i.node.Service()
 	leader := func() jobs.Leader {
-		follows := !s.Serves() // first, so that Since is not that of an earlier term
+		follows := !s.Serves() // first, so that Since is not that of an earlier leadership
 		waiters := s.JobWaiters()
 		l := jobs.Leader{Waiting: waiters.Keys, Since: waiters.Since, Follows: follows}
 		for _, o := range i.history.Outages(0) {

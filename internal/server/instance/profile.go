@@ -25,13 +25,13 @@ func (i *Instance) startProfile() {
 	p.running.Go(func() { i.requests.Run(ctx, func() bool { return i.node.State().Outage() == nil }) })
 }
 
-// lastLeader returns when a leader was last seen serving before a term of this node, or zero.
+// lastLeader returns when a leader was last seen serving before a leadership of this node, or zero.
 //
 // The history owns the outages. Raft's last contact is more exact, but unknown after a restart, and a vote renews it too.
-func (i *Instance) lastLeader(term time.Time) time.Time {
+func (i *Instance) lastLeader(leadership time.Time) time.Time {
 	heard := i.node.ReplicaStats().HeardLeader
-	outage, found := i.history.OutageUntil(term)
-	if ended := i.history.Outages(term.Add(-time.Second).UnixMicro()); len(ended) > 0 {
+	outage, found := i.history.OutageUntil(leadership)
+	if ended := i.history.Outages(leadership.Add(-time.Second).UnixMicro()); len(ended) > 0 {
 		outage, found = ended[0], true
 	}
 	began := time.UnixMicro(outage.From)

@@ -17,7 +17,7 @@ import (
 const (
 	// outageTime is how long an outage must last to be reported. An election normally takes about a second.
 	outageTime = 10 * time.Second
-	// recordTime is how long after an outage the nodes have exchanged their terms.
+	// recordTime is how long after an outage the nodes have exchanged their leaderships.
 	recordTime = 5 * time.Second
 	// maxHandOver is how long a node leaves the end of its report to the leader, which may lack the receiver.
 	maxHandOver = 2 * pageTime

@@ -43,9 +43,9 @@ type watcher struct {
 	Config
 	started time.Time
 
-	term     history.Term // the current or last one
-	serving  time.Time    // when the current term began; zero without one
-	lastTick time.Time
+	leadership history.Term // the current or last one
+	serving    time.Time    // when the current leadership began; zero without one
+	lastTick   time.Time
 
 	reported map[string]bool      // the nodes that this node has recorded as down
 	absent   map[uint64]time.Time // since when a recorded deadlock was not found, by its token
@@ -59,7 +59,7 @@ func Run(ctx context.Context, c Config) {
 	defer ticker.Stop()
 	for n := 1; ; n++ {
 		st, now := w.State(), time.Now()
-		w.followTerm(st, now)
+		w.followLeadership(st, now)
 		if n%lookTicks == 0 {
 			states := w.History.States()
 			w.lookAtNodes(st, states, now)
@@ -68,28 +68,28 @@ func Run(ctx context.Context, c Config) {
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
-			w.endTerm(recent.ShutDown)
+			w.endLeadership(recent.ShutDown)
 			return
 		}
 	}
 }
 
-// followTerm begins, extends or ends this node's term.
-func (w *watcher) followTerm(st node.State, now time.Time) {
+// followLeadership begins, extends or ends this node's leadership.
+func (w *watcher) followLeadership(st node.State, now time.Time) {
 	if now.Sub(w.lastTick) >= frozen {
-		w.endTerm("its process did not run")
+		w.endLeadership("its process did not run")
 	}
 	w.lastTick = now
 	if st.Outage() != nil {
-		w.endTerm(whyNotServing(st))
+		w.endLeadership(whyNotServing(st))
 		return
 	}
 	if w.serving.IsZero() {
 		w.serving = now
-		w.term = history.Term{Node: st.ID, From: now.UnixMicro(), First: w.term.From == 0}
+		w.leadership = history.Term{Node: st.ID, From: now.UnixMicro(), First: w.leadership.From == 0}
 	}
-	w.term.Until = now.UnixMicro()
-	w.History.Served(w.term)
+	w.leadership.Until = now.UnixMicro()
+	w.History.Served(w.leadership)
 }
 
 func whyNotServing(st node.State) string {
@@ -102,13 +102,13 @@ func whyNotServing(st node.State) string {
 	return st.Reason
 }
 
-func (w *watcher) endTerm(why string) {
+func (w *watcher) endLeadership(why string) {
 	if w.serving.IsZero() {
 		return
 	}
 	w.serving = time.Time{}
-	w.term.Ended, w.term.Why = true, why
-	w.History.Served(w.term)
+	w.leadership.Ended, w.leadership.Why = true, why
+	w.History.Served(w.leadership)
 }
 
 // servedFor reports whether this node has served for some time.

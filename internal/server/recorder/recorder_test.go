@@ -154,10 +154,10 @@ func TestDeadlockIsOneEntryAcrossAChangeOfLeader(t *testing.T) {
 }
 
 // A slow node learns of its successor late, so its state says only that it has no leader.
-func TestATermEndsWithTheSlowDiskAsItsReason(t *testing.T) {
+func TestALeadershipEndsWithTheSlowDiskAsItsReason(t *testing.T) {
 	w, now := &watcher{Config: Config{History: history.New(1 << 20)}}, time.Now()
-	w.followTerm(node.State{Clustered: true, ID: "a", Serving: true}, now)
-	w.followTerm(node.State{Clustered: true, ID: "a", Reason: replica.ReasonNoLeader, SlowDiskHandOver: true}, now.Add(tickTime))
+	w.followLeadership(node.State{Clustered: true, ID: "a", Serving: true}, now)
+	w.followLeadership(node.State{Clustered: true, ID: "a", Reason: replica.ReasonNoLeader, SlowDiskHandOver: true}, now.Add(tickTime))
 	if got := w.History.Terms(); len(got) != 1 || got[0].Why != recent.SlowDisk {
 		t.Errorf("got %+v", got)
 	}

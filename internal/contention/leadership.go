@@ -8,11 +8,11 @@ import (
 // maxOpenRows limits the rows of the current minute, and those of the current hour.
 const maxOpenRows = 4096
 
-// term writes the buckets of one leadership of this node.
+// leadership writes the buckets of a time in which this node serves without a break.
 //
 // Invariant: hour has the rows of the earlier minutes of its hour, and minute the rest. So the stored hour is always
 // the sum of its minutes. Adding whole minutes lets a new row compete with those that have grown for an hour.
-type term struct {
+type leadership struct {
 	store   *Store
 	began   time.Duration // by the clock of the service
 	id      int64         // the same as Unix time in µs
@@ -32,7 +32,7 @@ type openBucket struct {
 }
 
 // add adds a batch. If that crosses the end of a minute, each minute gets its share of the waiting.
-func (t *term) add(b *Batch, unix time.Duration) {
+func (t *leadership) add(b *Batch, unix time.Duration) {
 	rows := b.Rows
 	for _, r := range b.Returns {
 		if r.At > b.Term {
@@ -67,7 +67,7 @@ func takeShare(rows []Row, part float64) []Row {
 }
 
 // addToMinute adds rows of a time within one minute.
-func (t *term) addToMinute(from, to int64, rows []Row) {
+func (t *leadership) addToMinute(from, to int64, rows []Row) {
 	if floor(from, minute) != t.minute.Start {
 		t.publish()
 		t.hour.rows.addRows(t.minute.rows.rows(), maxOpenRows)
@@ -82,13 +82,13 @@ func (t *term) addToMinute(from, to int64, rows []Row) {
 	t.changed = true
 }
 
-func (t *term) open(step, from int64) openBucket {
+func (t *leadership) open(step, from int64) openBucket {
 	id := bucketID{Step: step, Start: floor(from, step), Term: t.id}
 	return openBucket{bucket{bucketID: id, From: from}, table{}}
 }
 
 // addKey adds the use of a key. With too many different keys in a minute, those without much waiting are forgotten.
-func (t *term) addKey(use *KeyUse) {
+func (t *leadership) addKey(use *KeyUse) {
 	if t.keys[use.Key] == nil {
 		if len(t.keys) >= 4*maxMeters {
 			t.forgetKeys()
@@ -99,7 +99,7 @@ func (t *term) addKey(use *KeyUse) {
 }
 
 // publish stores the current minute and hour.
-func (t *term) publish() {
+func (t *leadership) publish() {
 	if !t.changed {
 		return
 	}
@@ -120,7 +120,7 @@ func (t *term) publish() {
 }
 
 // forgetKeys halves the keys of the minute.
-func (t *term) forgetKeys() {
+func (t *leadership) forgetKeys() {
 	for _, k := range rankKeys(t.keys)[len(t.keys)/2:] {
 		delete(t.keys, k.Key)
 	}
