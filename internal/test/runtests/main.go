@@ -37,6 +37,7 @@ func run(out io.Writer, names []string) error {
 		return err
 	}
 
+	r := &report{out: out, start: time.Now()}
 	// Beside other parts, it is cheaper to share their build cache, which has Go's default flags.
 	isOnlyQuick := len(selected) == 1 && selected[0].part == quickPart
 	if isOnlyQuick && os.Getenv("CI") == "" {
@@ -45,10 +46,15 @@ func run(out io.Writer, names []string) error {
 			return err
 		}
 		selected[0].env = append(selected[0].env, env...)
+		err = r.runChanged(selected[0])
+		if err != nil {
+			r.fail("cache the results: " + err.Error())
+		}
+	} else {
+		r.runParts(selected)
+		r.rerunAlone(rerunLimit)
 	}
 
-	r := &report{out: out, start: time.Now()}
-	r.runParts(selected)
 	var skipped []suite
 	if slices.Equal(names, []string{quickPart}) {
 		skipped = inParts(all, slowParts...)

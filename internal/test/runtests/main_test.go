@@ -110,6 +110,7 @@ func TestEveryKindOfFailureIsShown(t *testing.T) {
 	check(t, "quick", true, map[string]int{
 		"wrong value": 2, " a: TestFails": 1, "ONLY='quick:a quick:b quick:c'": 1, "panic: crashed": 1, "undefined: misspelled": 1,
 	})
+	check(t, "quick:a", true, map[string]int{"wrong value": 2}) // a failure is never cached
 }
 
 func TestTheSummaryRepeatsAFailureWithoutTheLogsAfterIt(t *testing.T) {
@@ -163,7 +164,7 @@ func TestTheLastLineRepeatsOnlyWhatFailed(t *testing.T) {
 		t.Errorf("got %v, want a command for %s", err, failed)
 	}
 	t.Setenv("RUNTESTS_SCRIPT", ".ci/run")
-	check(t, failed, true, map[string]int{"apples": 2, "pears": 0, "plums": 2, ".ci/run " + failed: 1})
+	check(t, failed, true, map[string]int{"apples": 2, "pears": 0, "plums": 3, ".ci/run " + failed: 1})
 }
 
 func TestAnUnknownNameRunsNothing(t *testing.T) {

@@ -14,6 +14,8 @@ import (
 // goPackage describes the tests in a directory with Go files. Paths are relative to the repository's root.
 type goPackage struct {
 	dir, module string
+	name        string
+	quickFiles  []string // the Go files that need no build tag, with the tests
 	isOnlySlow  bool     // all its files need the tag e2e
 	quickTests  []string // the names of the tests that need no build tag
 	slowTests   []string // those that the tag e2e adds
@@ -57,9 +59,10 @@ func readPackage(dir string) (p goPackage, found bool, err error) {
 	if err != nil {
 		return p, false, err
 	}
-	p = goPackage{dir: dir, module: moduleOf(dir), isOnlySlow: !hasQuickFiles}
+	p = goPackage{dir: dir, name: all.Name, module: moduleOf(dir), isOnlySlow: !hasQuickFiles}
 	p.testImports = slices.Concat(quick.TestImports, quick.XTestImports)
 	quickFiles := slices.Concat(quick.TestGoFiles, quick.XTestGoFiles)
+	p.quickFiles = slices.Concat(quick.GoFiles, quick.CgoFiles, quickFiles)
 	for _, file := range slices.Concat(all.TestGoFiles, all.XTestGoFiles) {
 		tests, err := testsIn(path.Join(dir, file))
 		if err != nil {

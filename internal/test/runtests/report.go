@@ -25,6 +25,9 @@ type report struct {
 	repeat  []suite // those that failed, each with only its failed subjects
 	start   time.Time
 	times   []timing // of the suites, in the order in which they ended
+
+	passed     map[string][]skippedTest // by the package's directory
+	failedSlow []failedTest
 }
 
 func (r *report) print(text string) {
@@ -47,6 +50,15 @@ func (r *report) skip(suite, reason, test string) {
 	}
 	line := fmt.Sprintf("%-24s %s", suite, reason)
 	r.skipped[line] = append(r.skipped[line], test)
+}
+
+func (r *report) pass(dir string, skipped []skippedTest) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.passed == nil {
+		r.passed = map[string][]skippedTest{}
+	}
+	r.passed[dir] = skipped
 }
 
 // failSuite records that a suite has failed. If it tests several packages and only some are to blame, only those need to be repeated.
@@ -73,9 +85,10 @@ func (r *report) repeatCommand() string {
 
 // readEvents reads the output of go test -json, and prints about as much as go test does without that flag.
 // It returns the directories of the packages that failed.
-func (r *report) readEvents(from io.Reader) (failedPackages []string) {
+func (r *report) readEvents(s suite, from io.Reader) (failedPackages []string) {
 	type test struct{ suite, name string }
 	output := map[test][]byte{} // of unfinished tests
+	skipped := map[string][]skippedTest{}
 	for lines := bufio.NewReader(from); ; {
 		line, err := lines.ReadBytes('\n')
 		if err != nil {
@@ -95,6 +108,8 @@ func (r *report) readEvents(from io.Reader) (failedPackages []string) {
 			}
 			r.fail(t.suite)
 			failedPackages = append(failedPackages, t.suite)
+		case e.Test == "" && e.Action == "pass":
+			r.pass(t.suite, skipped[t.suite])
 		case e.Test == "":
 			if e.Output != "PASS\n" && !strings.HasSuffix(e.Output, "[no test files]\n") {
 				r.print(e.Output)
@@ -104,9 +119,12 @@ func (r *report) readEvents(from io.Reader) (failedPackages []string) {
 		case e.Action == "fail":
 			r.print(string(output[t]))
 			r.fail(t.suite + ": " + t.name + excerpt(output[t]))
+			r.planRerun(s, t.name)
 			delete(output, t)
 		case e.Action == "skip":
-			r.skip(t.suite, skipReason(output[t]), t.name)
+			reason := skipReason(output[t])
+			r.skip(t.suite, reason, t.name)
+			skipped[t.suite] = append(skipped[t.suite], skippedTest{t.name, reason})
 			delete(output, t)
 		case e.Action == "pass":
 			delete(output, t)

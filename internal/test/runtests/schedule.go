@@ -100,6 +100,6 @@ func (r *report) runSuite(s suite) (failedPackages []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	failedPackages = r.readEvents(events)
+	failedPackages = r.readEvents(s, events)
 	return failedPackages, cmd.Wait()
 }

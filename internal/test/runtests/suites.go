@@ -113,10 +113,9 @@ func ownGoFlags() (string, error) {
 	return strings.TrimSpace(string(flags)), nil
 }
 
-// goTest returns a command line. It uses no cached results, because the cache doesn't know what a test's child
-// processes read. The part lint runs vet.
+// goTest returns a command line. It uses no cached results. The part lint runs vet.
 func goTest(args ...string) []string {
-	return append([]string{"go", "test", "-json", "-count=1", "-vet=off", "-timeout=30m"}, args...)
+	return append([]string{"go", "test", "-json", afresh, "-vet=off", "-timeout=30m"}, args...)
 }
 
 // runFlag returns the flag of go test that selects exactly these tests.
