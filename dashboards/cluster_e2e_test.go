@@ -27,9 +27,9 @@ func startCluster(t *testing.T) *cluster {
 	t.Helper()
 	variables := []string{
 		"TICKETING_TRACE_SAMPLE_RATIO=1", "OTEL_TRACES_EXPORTER=none", "TICKETING_METRICS_MAX_JOB_KEYS=10",
-		"TICKETING_CLUSTER_HEARTBEAT_TIMEOUT=3s", "TICKETING_CLUSTER_ELECTION_TIMEOUT=3s", "TICKETING_CLUSTER_LEADER_LEASE_TIMEOUT=3s",
 	}
-	c := testcluster.Start(t, testcluster.Options{Variables: variables})
+	timers := []string{"--cluster-heartbeat-timeout=3s", "--cluster-election-timeout=3s", "--cluster-leader-lease-timeout=3s"}
+	c := testcluster.Start(t, testcluster.Options{Flags: timers, Variables: variables})
 	return &cluster{t, c.Nodes, c.TokenFile}
 }
 

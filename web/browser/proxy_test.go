@@ -82,7 +82,7 @@ func runNginx(t *testing.T, upstream, listen, server string) string {
 func TestTheRecipeWorksWithTheTLSOfABundle(t *testing.T) {
 	t.Parallel()
 	need.Tool(t, "/usr/sbin/nginx")
-	c := testcluster.Start(t, testcluster.Options{TLS: true, Flags: testcluster.SlowTimers})
+	c := testcluster.Start(t, testcluster.Options{TLS: true})
 	upstream := documented(t, "nginx", "upstream")
 	for i, n := range c.Nodes {
 		upstream = strings.Replace(upstream, fmt.Sprintf("%c.example.com:5280", 'a'+i), n.Admin, 1)

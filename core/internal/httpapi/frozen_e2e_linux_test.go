@@ -23,7 +23,7 @@ var answeredAcquires = regexp.MustCompile(`(?m)^ticketing_http_requests_total\{.
 func TestThawedFollowerDropsTheAcquiresOfCallersThatHaveLeft(t *testing.T) {
 	t.Parallel()
 	const callers = 200 // package http notices most of them in time
-	c := testcluster.Start(t, testcluster.Options{Flags: testcluster.SlowTimers})
+	c := testcluster.Start(t, testcluster.Options{})
 	leader, follower := c.Leader(), c.Follower()
 	p := &proxied{Cluster: c, t: t, url: leader.URL, web: &http.Client{}}
 

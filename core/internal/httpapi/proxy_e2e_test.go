@@ -35,7 +35,7 @@ type answered struct {
 }
 
 func startProxied(t *testing.T) *proxied {
-	c := testcluster.Start(t, testcluster.Options{TLS: true, Flags: testcluster.SlowTimers})
+	c := testcluster.Start(t, testcluster.Options{TLS: true})
 	return &proxied{Cluster: c, t: t, web: &http.Client{Transport: &http.Transport{TLSClientConfig: c.TLSConfig()}}}
 }
 

@@ -33,7 +33,7 @@ func TestTheSurvivorReportsAnOutageAndClosesTheOldLeadersProblem(t *testing.T) {
 		}
 	}))
 	t.Cleanup(receiver.Close)
-	c := testcluster.Start(t, testcluster.Options{})
+	c := testcluster.Start(t, testcluster.Options{ProductionTimers: true})
 	for _, n := range c.Nodes {
 		addReceiver(t, n, "alertmanager", receiver.URL)
 	}

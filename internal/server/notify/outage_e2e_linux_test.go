@@ -42,7 +42,7 @@ func TestTheLeaderPostsAnOutageOfAllNodesAfterTheirRestart(t *testing.T) {
 			}
 		}
 	}
-	c := testcluster.Start(t, testcluster.Options{})
+	c := testcluster.Start(t, testcluster.Options{ProductionTimers: true})
 	for _, n := range c.Nodes {
 		addReceiver(t, n, "slack", receiver.URL)
 	}

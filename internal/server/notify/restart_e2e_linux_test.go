@@ -35,7 +35,7 @@ func TestANodeThatRestartsIsNeitherPostedNorDeclaredLost(t *testing.T) {
 			}
 		}
 	}
-	c := testcluster.Start(t, testcluster.Options{TLS: true, Flags: testcluster.SlowTimers})
+	c := testcluster.Start(t, testcluster.Options{TLS: true})
 	for _, n := range c.Nodes {
 		addReceiver(t, n, "slack", receiver.URL)
 	}

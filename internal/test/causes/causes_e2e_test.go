@@ -127,7 +127,7 @@ func (log *truth) awaitRecords(c console, key string) {
 }
 
 func TestAllViewsNameTheTrueCauseOfEachWait(t *testing.T) {
-	log := &truth{t: t, cluster: testcluster.Start(t, testcluster.Options{Flags: testcluster.SlowTimers})}
+	log := &truth{t: t, cluster: testcluster.Start(t, testcluster.Options{})}
 	c, earlierTraces := log.play()
 
 	log.awaitRecords(c, failOver)

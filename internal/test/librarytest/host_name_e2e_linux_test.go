@@ -54,7 +54,7 @@ func (p *play) prepareName(steps string) string {
 	}
 	c, nodes := p.cluster, slices.Repeat(p.cluster.Nodes, len(sharedNameIPs))
 	if needsCluster {
-		c = testcluster.Start(p.t, testcluster.Options{TLS: true, Flags: testcluster.SlowTimers})
+		c = testcluster.Start(p.t, testcluster.Options{TLS: true})
 		leader := c.Leader()
 		nodes = append(c.Running(leader), leader)
 	}

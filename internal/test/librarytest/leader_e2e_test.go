@@ -27,7 +27,7 @@ func TestLibrariesFindTheLeaderWithOneConnectionToEachNode(t *testing.T) {
 			passTo(conn, to)
 		})
 	}
-	c := testcluster.New(t, testcluster.Options{Flags: testcluster.SlowTimers})
+	c := testcluster.New(t, testcluster.Options{})
 	for _, n := range c.Nodes {
 		direct := testenv.FreeAddr(t)
 		n.Set("listen", direct)

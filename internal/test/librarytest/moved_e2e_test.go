@@ -35,7 +35,7 @@ func moveAllNodes(t *testing.T, c *testcluster.Cluster) {
 func TestHoldersInEveryLibraryKeepTheirLocksInAMove(t *testing.T) {
 	t.Parallel()
 	libraries := buildLibraries(t)
-	c := testcluster.Start(t, testcluster.Options{TLS: true})
+	c := testcluster.Start(t, testcluster.Options{TLS: true, ProductionTimers: true})
 	env, path := clientFileEnv(t, clientFileOf(t, c, c.Nodes...))
 	var drivers []*libraryDriver
 	for _, l := range libraries {

@@ -51,7 +51,7 @@ func passTo(conn net.Conn, addr string) {
 func TestHTTPLibrariesOpenFewConnectionsInAnOutageAndStillFindAnotherNode(t *testing.T) {
 	t.Parallel()
 	// The stranded node has the credentials of the working one, but its own peers never start.
-	c := testcluster.New(t, testcluster.Options{})
+	c := testcluster.New(t, testcluster.Options{ProductionTimers: true})
 	working, stranded := c.Nodes[0], c.Nodes[1]
 	working.SetMembers(working)
 	stranded.SetMembers(c.Nodes[1:]...)

@@ -20,7 +20,7 @@ func TestLibrariesThroughProxies(t *testing.T) {
 	for _, program := range testcluster.Proxies {
 		t.Run(program, func(t *testing.T) {
 			t.Parallel()
-			c := testcluster.Start(t, testcluster.Options{TLS: true})
+			c := testcluster.Start(t, testcluster.Options{TLS: true, ProductionTimers: true})
 			env := append(os.Environ(), c.StartProxy(program).Env...)
 			s := startRivalry(t, libraries, env, env)
 			s.ask("plain", scenarioLongLease)

@@ -41,7 +41,7 @@ type relayedCluster struct {
 
 func startRelayedCluster(t *testing.T) *relayedCluster {
 	t.Helper()
-	c := &relayedCluster{Cluster: testcluster.New(t, testcluster.Options{TLS: true})}
+	c := &relayedCluster{Cluster: testcluster.New(t, testcluster.Options{TLS: true, ProductionTimers: true})}
 	c.trust = c.TLSConfig()
 	c.swallowing, c.stopSwallowing = context.WithCancel(t.Context())
 	revocable := rand.Text()

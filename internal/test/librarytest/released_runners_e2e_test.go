@@ -85,7 +85,7 @@ func runReleasedGoDatabases(r *releasedRun) {
 func runReleasedJava(r *releasedRun) { r.runJUnit(startJavaServers(r.t).env) }
 
 func runReleasedJavaFence(r *releasedRun) {
-	cluster := testcluster.Start(r.t, testcluster.Options{Flags: testcluster.SlowTimers})
+	cluster := testcluster.Start(r.t, testcluster.Options{})
 	r.runJUnit(append(cluster.Env(), "TEST_POSTGRES="+testdb.PostgreSQL(r.t), "TEST_MARIADB="+testdb.MariaDB(r.t)))
 }
 
@@ -163,7 +163,7 @@ func runReleasedPython(r *releasedRun) {
 func runReleasedPythonIntegration(r *releasedRun) {
 	bin := r.venv("integration/requirements.txt")
 	r.takeFromLibrary("clients/python/src")
-	cluster := testcluster.Start(r.t, testcluster.Options{TLS: true, Flags: testcluster.SlowTimers})
+	cluster := testcluster.Start(r.t, testcluster.Options{TLS: true})
 	env := append(cluster.Env(), "PYTHONPATH="+r.tree+"/clients/python/src")
 	r.runPytest(bin, append(env, "TEST_CONSOLE="+cluster.Nodes[0].AdminURL, "TEST_ADMIN_TOKEN_FILE="+cluster.AdminTokenFile))
 }

@@ -42,7 +42,7 @@ func TestReplacedClientFileInEveryLibrary(t *testing.T) {
 func testReplacedFile(t *testing.T, server string) {
 	t.Parallel()
 	libraries := buildLibraries(t)
-	c := testcluster.Start(t, testcluster.Options{TLS: true, Size: 1, Spares: 2, Program: server})
+	c := testcluster.Start(t, testcluster.Options{TLS: true, Size: 1, Spares: 2, Program: server, ProductionTimers: true})
 	staging := testcluster.Start(t, testcluster.Options{TLS: true, Size: 1})
 	first := c.Nodes[0]
 	env, path := clientFileEnv(t, clientFileOf(t, c, first))

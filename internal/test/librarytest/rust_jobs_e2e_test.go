@@ -63,7 +63,7 @@ func startBalancer(t *testing.T, nodes []*testcluster.Node) string {
 func TestRustJobsKeepTheirOrderThroughALeaderKillBehindALoadBalancer(t *testing.T) {
 	t.Parallel()
 	program := testenv.RustExample(t, "job")
-	c := testcluster.New(t, testcluster.Options{Bare: true, Flags: testcluster.SlowTimers})
+	c := testcluster.New(t, testcluster.Options{Bare: true})
 	advertised := map[*testcluster.Node]string{} // nothing listens there
 	var members []map[string]string
 	for _, n := range c.Nodes {

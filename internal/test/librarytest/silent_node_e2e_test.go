@@ -27,7 +27,7 @@ func TestOneSilentNodeFailsNoCall(t *testing.T) {
 			libraries = append(libraries, buildLibrary(t, l))
 		}
 	}
-	c := testcluster.Start(t, testcluster.Options{TLS: true})
+	c := testcluster.Start(t, testcluster.Options{TLS: true, ProductionTimers: true})
 	var calls []silentCall
 	for _, l := range libraries {
 		driver := startLibraryDriver(t, l, append(os.Environ(), c.Env()...))

@@ -26,7 +26,7 @@ const (
 
 func TestJDBCFenceAndSpringBoot(t *testing.T) {
 	t.Parallel()
-	cluster := testcluster.Start(t, testcluster.Options{Flags: testcluster.SlowTimers})
+	cluster := testcluster.Start(t, testcluster.Options{})
 	env := append(cluster.Env(), "TEST_POSTGRES="+testdb.PostgreSQL(t), "TEST_MARIADB="+testdb.MariaDB(t))
 
 	target := testenv.Maven(t, env, "-Dtest=FenceIT", "test")

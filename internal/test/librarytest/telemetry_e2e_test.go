@@ -73,7 +73,7 @@ func newObservatory(t *testing.T) *observatory {
 	endpoint := httptest.NewServer(&o.collector)
 	t.Cleanup(endpoint.Close)
 	variables := []string{"OTEL_EXPORTER_OTLP_ENDPOINT=" + endpoint.URL, "OTEL_BSP_SCHEDULE_DELAY=100"}
-	c := testcluster.New(t, testcluster.Options{TLS: true, Flags: testcluster.SlowTimers, Variables: variables})
+	c := testcluster.New(t, testcluster.Options{TLS: true, Variables: variables})
 	var namespaces []object
 	for prefix := range driverCalls {
 		namespaces = append(namespaces, object{"prefix": prefix})

@@ -26,7 +26,7 @@ import (
 // onOneNodeAndOnThree runs a test for both sizes. It gets a cluster that has not started yet.
 func onOneNodeAndOnThree(t *testing.T, test func(*testing.T, *testcluster.Cluster)) {
 	t.Parallel()
-	for name, o := range map[string]testcluster.Options{"one": {Size: 1}, "three": {Flags: testcluster.SlowTimers}} {
+	for name, o := range map[string]testcluster.Options{"one": {Size: 1}, "three": {}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			test(t, testcluster.New(t, o))

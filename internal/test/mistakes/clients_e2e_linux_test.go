@@ -21,7 +21,7 @@ import (
 
 // twoClusters returns a running cluster and one that is not started, with the same credentials. both has all nodes.
 func twoClusters(t *testing.T) (first, second, both *testcluster.Cluster) {
-	first = testcluster.Start(t, testcluster.Options{Spares: 1})
+	first = testcluster.Start(t, testcluster.Options{Spares: 1, ProductionTimers: true})
 	spare := first.Spares[0]
 	spare.SetMembers(spare)
 	return first, first.Of(spare), first.Of(slices.Concat(first.Nodes, first.Spares)...)
@@ -207,7 +207,7 @@ func TestRunSaysThatTheServerHasLostItsData(t *testing.T) {
 // A frozen follower keeps its connections, so it seems to serve the emptied cluster beside the restored one.
 func TestWaitingClientsOutlastARestoreBesideAFrozenFollower(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, testcluster.Options{Flags: testcluster.SlowTimers})
+	c := testcluster.Start(t, testcluster.Options{})
 	backup := saveBackup(t, c)
 	broker := brokerFor(t, c)
 	ticketFrom(t, c, broker, "key")
@@ -238,7 +238,7 @@ func TestWaitingClientsOutlastARestoreBesideAFrozenFollower(t *testing.T) {
 // The empty cluster has an origin of its own, and its nodes change to that of the backup one after the other.
 func TestWaitingClientOutlastsARestoreIntoThreeNodes(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, testcluster.Options{})
+	c := testcluster.Start(t, testcluster.Options{ProductionTimers: true})
 	backup := saveBackup(t, c)
 	grantOf(t, c, "key")
 	waiter := startInBackground(t, c, "run", "key", "--", "echo", "the work has begun")

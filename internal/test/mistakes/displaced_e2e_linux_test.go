@@ -80,7 +80,7 @@ func TestAdviceSavesTheStateOfADisplacedDirectory(t *testing.T) {
 		"single deleted": {single, deleteDir},
 		"one emptied":    {one, emptyDir},
 		"one replaced":   {one, copyOverDir},
-		"three deleted":  {testcluster.Options{}, deleteDir},
+		"three deleted":  {testcluster.Options{ProductionTimers: true}, deleteDir},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -109,7 +109,7 @@ func TestAdviceSavesTheStateOfADisplacedDirectory(t *testing.T) {
 // No node can store its vote, so the two that remain never get a leader.
 func TestDisplacedNodesWithoutALeaderSaveTheirState(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, testcluster.Options{})
+	c := testcluster.Start(t, testcluster.Options{ProductionTimers: true})
 	grantOf(t, c, "job")
 	runDaily(t, c)
 	leader := c.Leader()
@@ -210,7 +210,7 @@ func TestOnlyNodeWithoutItsLogIsToldToRestore(t *testing.T) {
 
 func TestDisplacedNodeOfThreeIsReplaced(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, testcluster.Options{Spares: 1})
+	c := testcluster.Start(t, testcluster.Options{Spares: 1, ProductionTimers: true})
 	token := grantOf(t, c, "job")
 	lost, spare := c.Follower(), c.Spares[0]
 	rest := c.Running(lost)

@@ -62,7 +62,7 @@ func wantWaitForSign(t *testing.T, c *testcluster.Cluster, sign, key string) {
 
 func TestEmptiedServerWaits(t *testing.T) {
 	t.Parallel()
-	for name, o := range map[string]testcluster.Options{"single": {Single: true}, "one": {Size: 1}, "three": {}} {
+	for name, o := range map[string]testcluster.Options{"single": {Single: true}, "one": {Size: 1}, "three": {ProductionTimers: true}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := testcluster.New(t, o)
@@ -134,7 +134,7 @@ func TestOldImageStartsNoSecondCluster(t *testing.T) {
 
 // growFromOne returns a cluster whose first node lists only itself. The other two are its Spares.
 func growFromOne(t *testing.T) *testcluster.Cluster {
-	c := testcluster.Start(t, testcluster.Options{Size: 1, Spares: 2})
+	c := testcluster.Start(t, testcluster.Options{Size: 1, Spares: 2, ProductionTimers: true})
 	for _, n := range c.Spares {
 		ageFiles(t, n) // that delays no node that joins
 		n.Start()

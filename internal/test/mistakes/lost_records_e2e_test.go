@@ -86,7 +86,7 @@ func (e *emptied) restore(t *testing.T, n *testcluster.Node) string {
 func TestLossIsPostedAndUndoneDuringTheWait(t *testing.T) {
 	t.Parallel()
 	for name, o := range map[string]testcluster.Options{
-		"single": {Single: true}, "one": {Size: 1, TLS: true}, "three": {TLS: true, Flags: testcluster.SlowTimers},
+		"single": {Single: true}, "one": {Size: 1, TLS: true}, "three": {TLS: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -100,7 +100,7 @@ func TestLossIsPostedAndUndoneDuringTheWait(t *testing.T) {
 
 // Nobody reacts during the wait, which takes its real time. Two clusters share it.
 func TestLossOutlastsTheWaitAndDestroysNoBackup(t *testing.T) {
-	o := testcluster.Options{TLS: true, Flags: testcluster.SlowTimers}
+	o := testcluster.Options{TLS: true}
 	restored, waived := loseAllData(t, o), loseAllData(t, o)
 	t.Parallel() // only now, so that the other tests run during the wait
 	good := map[*emptied][]byte{}

@@ -18,7 +18,7 @@ import (
 func onEachSize(t *testing.T, test func(t *testing.T, c *testcluster.Cluster)) {
 	t.Parallel()
 	for name, o := range map[string]testcluster.Options{
-		"single": {Single: true}, "one": {Size: 1, TLS: true}, "three": {TLS: true, Flags: testcluster.SlowTimers},
+		"single": {Single: true}, "one": {Size: 1, TLS: true}, "three": {TLS: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

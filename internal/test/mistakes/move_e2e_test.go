@@ -43,7 +43,7 @@ func wantNoLeader(t *testing.T, nodes ...*testcluster.Node) {
 
 func TestNodesThatSwapAddressesKeepTheirLocks(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, testcluster.Options{TLS: true})
+	c := testcluster.Start(t, testcluster.Options{TLS: true, ProductionTimers: true})
 	token := grantOf(t, c, "held")
 	n := c.Nodes
 	swaps := []func(){
@@ -71,8 +71,8 @@ func TestNodesThatSwapAddressesKeepTheirLocks(t *testing.T) {
 // Bare nodes have no TLS, so only the IDs and the data tell them apart.
 func TestCopiesOnNewAddressesElectNoLeaderBesideTheirOriginals(t *testing.T) {
 	t.Parallel()
-	originals := testcluster.Start(t, testcluster.Options{Bare: true})
-	copies := testcluster.New(t, testcluster.Options{Bare: true})
+	originals := testcluster.Start(t, testcluster.Options{Bare: true, ProductionTimers: true})
+	copies := testcluster.New(t, testcluster.Options{Bare: true, ProductionTimers: true})
 	originals.Kill()
 	for i, n := range copies.Nodes {
 		n.RevertData(originals.Nodes[i].DataDir)
@@ -97,7 +97,7 @@ func TestCopiesOnNewAddressesElectNoLeaderBesideTheirOriginals(t *testing.T) {
 
 func TestAnOutdatedListDoesNotBringBackANodeThatStayedBehind(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, testcluster.Options{Flags: testcluster.SlowTimers})
+	c := testcluster.Start(t, testcluster.Options{})
 	moved := c.Follower()
 	moved.Kill()
 	rest := c.Of(c.Running()...)
@@ -111,7 +111,7 @@ func TestAnOutdatedListDoesNotBringBackANodeThatStayedBehind(t *testing.T) {
 
 func TestAMoveWaitsForAVoterWithoutData(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, testcluster.Options{})
+	c := testcluster.Start(t, testcluster.Options{ProductionTimers: true})
 	c.Kill()
 	for _, n := range c.Nodes {
 		n.Raft = testenv.FreeAddr(t)
@@ -127,7 +127,7 @@ func TestAMoveWaitsForAVoterWithoutData(t *testing.T) {
 
 func TestDisksThatWereCopiedTooEarlyLoseNoGrantInAMove(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, testcluster.Options{Flags: testcluster.SlowTimers})
+	c := testcluster.Start(t, testcluster.Options{})
 	c.Kill()
 	early := map[*testcluster.Node]string{}
 	for _, n := range c.Nodes {

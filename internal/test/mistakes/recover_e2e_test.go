@@ -45,7 +45,7 @@ func wantRejoin(t *testing.T, lone *testcluster.Node, majority *testcluster.Clus
 
 func TestRecoverIsRefusedBesideAMajority(t *testing.T) {
 	t.Parallel()
-	lone, majority, held := besideMajority(t, testcluster.Options{})
+	lone, majority, held := besideMajority(t, testcluster.Options{ProductionTimers: true})
 	if r := recoverAlone(t, lone); r.Code != exitRefused || !strings.Contains(r.Output, "still run") {
 		t.Fatalf("recover: got %+v, want a refusal", r)
 	}
@@ -54,7 +54,7 @@ func TestRecoverIsRefusedBesideAMajority(t *testing.T) {
 
 func TestRecoveryIsRefusedIfTheMajorityReturnsAndCanBeWithdrawn(t *testing.T) {
 	t.Parallel()
-	lone, majority, held := besideMajority(t, testcluster.Options{})
+	lone, majority, held := besideMajority(t, testcluster.Options{ProductionTimers: true})
 	majority.Kill()
 	if r := recoverAlone(t, lone); r.Code != 0 {
 		t.Fatalf("recover: %+v", r)
@@ -82,7 +82,7 @@ func TestRecoveryIsRefusedIfTheMajorityReturnsAndCanBeWithdrawn(t *testing.T) {
 // In a partition, nothing shows that the majority lives, so both sides grant. That ends when they meet.
 func TestMajorityStopsWhenItMeetsTheNodeThatWasRecoveredInAPartition(t *testing.T) {
 	t.Parallel()
-	lone, majority, _ := besideMajority(t, testcluster.Options{Hosts: true, TLS: true})
+	lone, majority, _ := besideMajority(t, testcluster.Options{Hosts: true, TLS: true, ProductionTimers: true})
 	lone.Cut(majority.Nodes...)
 	if r := recoverAlone(t, lone); r.Code != 0 {
 		t.Fatalf("recover: %+v", r)

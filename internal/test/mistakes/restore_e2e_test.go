@@ -49,7 +49,7 @@ func TestForgottenNodeDoesNotUndoARestore(t *testing.T) {
 	for name, program := range map[string]string{"today's": testenv.Program(t), "0.3.0": released.Program(t, released.V0_3)} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			old := testcluster.Start(t, testcluster.Options{Spares: 1, Program: program})
+			old := testcluster.Start(t, testcluster.Options{Spares: 1, Program: program, ProductionTimers: true})
 			a, b, forgotten := old.Nodes[0], old.Nodes[1], old.Nodes[2]
 			for _, n := range []*testcluster.Node{a, b, forgotten, a, b, forgotten} { // the elections of some months
 				makeLeader(t, old, n)
@@ -94,7 +94,7 @@ func TestForgottenNodeDoesNotUndoARestore(t *testing.T) {
 // The drill has production's CA, and its backup has production's members.
 func TestRestoreDrillDoesNotStopProduction(t *testing.T) {
 	t.Parallel()
-	production := testcluster.Start(t, testcluster.Options{Spares: 1})
+	production := testcluster.Start(t, testcluster.Options{Spares: 1, ProductionTimers: true})
 	held := grantOf(t, production, "held")
 	drill := production.Of(production.Spares...)
 	restoreInto(t, drill, saveBackup(t, production))

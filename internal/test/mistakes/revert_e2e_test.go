@@ -15,7 +15,7 @@ import (
 // All machines return to a snapshot of their disks. A grant is lost, but its token is not repeated, and its holder is told.
 func TestTokensRiseAfterAReturnToAnOlderCopy(t *testing.T) {
 	t.Parallel()
-	for name, o := range map[string]testcluster.Options{"single server": {Single: true}, "cluster": {}} {
+	for name, o := range map[string]testcluster.Options{"single server": {Single: true}, "cluster": {ProductionTimers: true}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := testcluster.Start(t, o)

@@ -29,7 +29,7 @@ func runTrial(t *testing.T, c *testcluster.Cluster, n *testcluster.Node) uint64 
 // The first node's files still list only itself. On a new machine with another trial, they must start no second cluster.
 func TestTrialGrowsIntoAClusterButNotIntoASecondOne(t *testing.T) {
 	t.Parallel()
-	c := testcluster.New(t, testcluster.Options{Size: 1, Spares: 2, TLS: true})
+	c := testcluster.New(t, testcluster.Options{Size: 1, Spares: 2, TLS: true, ProductionTimers: true})
 	first := c.Nodes[0]
 	held := runTrial(t, c, first)
 	c.Start()

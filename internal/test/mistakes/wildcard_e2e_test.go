@@ -28,7 +28,7 @@ func TestNodesWithTheSameWildcardAddressGetOneVote(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c := testcluster.Start(t, testcluster.Options{Size: 1, Spares: 2, Hosts: true, TLS: true, Program: programs.first})
+			c := testcluster.Start(t, testcluster.Options{Size: 1, Spares: 2, Hosts: true, TLS: true, Program: programs.first, ProductionTimers: true})
 			voter, one, other := c.Nodes[0], c.Spares[0], c.Spares[1]
 			for _, n := range c.Spares {
 				n.Program = programs.candidates

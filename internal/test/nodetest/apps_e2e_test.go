@@ -33,7 +33,7 @@ const (
 // The handler fails its request after an overlap, or after any error of the library.
 func TestExpressServesThroughAKilledLeader(t *testing.T) {
 	project := testenv.NodeProject(t, apps)
-	c := testcluster.Start(t, testcluster.Options{TLS: true, Flags: testcluster.SlowTimers})
+	c := testcluster.Start(t, testcluster.Options{TLS: true})
 	for range expressStarts {
 		warnings := serveThroughKill(t, c, project)
 		if warnings == "" {

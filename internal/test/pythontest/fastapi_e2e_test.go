@@ -37,7 +37,7 @@ type turn struct {
 // killed among them, and the library logs nothing while the cluster is healthy.
 func TestFastAPIThroughKilledLeader(t *testing.T) {
 	bin := integrationVenv(t)
-	cluster := testcluster.Start(t, testcluster.Options{TLS: true, Flags: testcluster.SlowTimers})
+	cluster := testcluster.Start(t, testcluster.Options{TLS: true})
 	app, url := startFastAPI(t, bin, cluster)
 	leader := cluster.Leader()
 

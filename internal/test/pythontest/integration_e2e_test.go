@@ -23,7 +23,7 @@ func TestPythonIntegration(t *testing.T) {
 	bin := integrationVenv(t)
 
 	// The applications keep the machine busy, which must not cause elections.
-	cluster := testcluster.Start(t, testcluster.Options{TLS: true, Flags: testcluster.SlowTimers})
+	cluster := testcluster.Start(t, testcluster.Options{TLS: true})
 	// Without bytecode, each process would compile its framework again.
 	env := append(cluster.Env(), "PYTHONPATH="+library+"/src", "PYTHONDONTWRITEBYTECODE=")
 	env = append(env, "TEST_CONSOLE="+cluster.Nodes[0].AdminURL, "TEST_ADMIN_TOKEN_FILE="+cluster.AdminTokenFile)

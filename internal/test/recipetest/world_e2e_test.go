@@ -51,7 +51,7 @@ func newWorld(t *testing.T) *world {
 	receiver := httptest.NewServer(http.HandlerFunc(w.receive))
 	t.Cleanup(receiver.Close)
 	urlFile := secretFile(t, []byte(receiver.URL))
-	w.cluster = testcluster.New(t, testcluster.Options{TLS: true, Flags: testcluster.SlowTimers})
+	w.cluster = testcluster.New(t, testcluster.Options{TLS: true})
 	for _, n := range w.cluster.Nodes {
 		n.Set("webhook.url_file", urlFile)
 	}

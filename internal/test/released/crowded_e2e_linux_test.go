@@ -35,7 +35,7 @@ func TestLocksComeBeforeTheWatchedRunsOfTheLastRelease(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			flags := []string{"--max-connections", fmt.Sprint(places)}
-			c := testcluster.Start(t, testcluster.Options{Bare: true, Single: single, Flags: flags})
+			c := testcluster.Start(t, testcluster.Options{Bare: true, Single: single, Flags: flags, ProductionTimers: true})
 			all := servers(c.Nodes)
 			route, disrupt := all.args("run"), func() { c.Leader().Kill() }
 			if single {

@@ -75,7 +75,7 @@ func (r result) String() string {
 
 // run measures the case on a new cluster.
 func (s scenario) run(b *testing.B, p program) (r result) {
-	c := testcluster.New(b, testcluster.Options{Bare: true, Prebuilt: p.path})
+	c := testcluster.New(b, testcluster.Options{Bare: true, Prebuilt: p.path, ProductionTimers: true})
 	defer c.Kill()
 	disks := map[*testcluster.Node]*disk{}
 	for _, n := range c.Nodes {

@@ -29,9 +29,10 @@ const lookLimit = 2 * time.Second
 const Client = "app"
 
 // SlowTimers are Flags with which a busy machine causes no election. The first one takes longer too.
+// They come first in the Flags of each Node, unless it is alone or the test asks for ProductionTimers.
 var SlowTimers = []string{"--cluster-heartbeat-timeout=2s", "--cluster-election-timeout=2s", "--cluster-leader-lease-timeout=2s"}
 
-// Options configure a cluster. The zero value has three nodes on loopback, plain connections and the default timers.
+// Options configure a cluster. The zero value has three nodes on loopback, plain connections and SlowTimers.
 type Options struct {
 	TLS                bool
 	ClientCertificates bool // needs TLS
@@ -46,6 +47,10 @@ type Options struct {
 	// Such nodes have Cut and Heal, and only the methods of this package reach them. It needs TLS. Without root on Linux,
 	// the test is skipped.
 	Hosts bool
+
+	// ProductionTimers leaves out SlowTimers, for a test of failover or timing. A test also needs it to set timers in a file or
+	// a variable, or to run a version that lacks these flags.
+	ProductionTimers bool
 
 	// Prebuilt is a program that takes the place of today's, so that nothing is built.
 	Prebuilt string
@@ -92,6 +97,10 @@ func New(t testing.TB, o Options) *Cluster {
 	size := cmp.Or(o.Size, 3)
 	if o.Single {
 		size = 1
+	}
+	hasElections := !o.Single && size+o.Spares > 1
+	if hasElections && !o.ProductionTimers {
+		o.Flags = slices.Concat(SlowTimers, o.Flags)
 	}
 
 	dir := shortTempDir(t)

@@ -13,7 +13,7 @@ import (
 
 func TestClusterOutlivesItsLeaders(t *testing.T) {
 	t.Parallel()
-	c := Start(t, Options{TLS: true, ClientCertificates: true})
+	c := Start(t, Options{TLS: true, ClientCertificates: true, ProductionTimers: true})
 	first := c.Leader()
 	first.Freeze()
 	second := c.Leader()
@@ -32,7 +32,7 @@ func TestClusterOutlivesItsLeaders(t *testing.T) {
 
 func TestCutLeaderIsReplacedAndReturns(t *testing.T) {
 	t.Parallel()
-	c := Start(t, Options{TLS: true, Hosts: true})
+	c := Start(t, Options{TLS: true, Hosts: true, ProductionTimers: true})
 	first := c.Leader()
 	others := slices.DeleteFunc(slices.Clone(c.Nodes), func(n *Node) bool { return n == first })
 	first.Cut(others...)
@@ -67,7 +67,7 @@ func TestSingleServerReturnsToACopyOfItsData(t *testing.T) {
 
 func TestBareClusterGrowsAndOutlivesItsLeader(t *testing.T) {
 	t.Parallel()
-	c := Start(t, Options{Bare: true, Spares: 1})
+	c := Start(t, Options{Bare: true, Spares: 1, ProductionTimers: true})
 	first, spare := c.Leader(), c.Spares[0]
 	if code := first.Stop(); code != 0 {
 		t.Errorf("exit code %d", code)
@@ -87,7 +87,7 @@ func TestBareClusterGrowsAndOutlivesItsLeader(t *testing.T) {
 
 func TestOldestReleaseRunsBare(t *testing.T) {
 	t.Parallel()
-	c := Start(t, Options{Bare: true, Program: released.Program(t, released.Preview)})
+	c := Start(t, Options{Bare: true, Program: released.Program(t, released.Preview), ProductionTimers: true})
 	c.Leader().AwaitReady()
 }
 

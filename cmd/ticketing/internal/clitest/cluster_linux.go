@@ -32,9 +32,6 @@ var DefaultTimers = []string{"--cluster-heartbeat-timeout", "500ms", "--cluster-
 // nodes, and override the timers.
 func NewCluster(t *testing.T, size, spares int, flags ...string) *Cluster {
 	t.Helper()
-	if size+spares > 1 { // a node that is alone can't lose an election
-		flags = slices.Concat(testcluster.SlowTimers, flags)
-	}
 	c := testcluster.New(t, testcluster.Options{Bare: true, Size: size, Spares: spares, Program: Binary, Variables: ServerVariables(), Flags: flags})
 	for _, n := range c.Spares {
 		n.Set("cluster.members", nil)

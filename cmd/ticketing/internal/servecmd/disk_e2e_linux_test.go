@@ -27,7 +27,9 @@ import (
 // onDisks returns a cluster whose nodes have not started. A cluster of one is a single server.
 func onDisks(t *testing.T, disks ...*clitest.Ext4Disk) *clitest.Cluster {
 	single := len(disks) == 1
-	c := testcluster.New(t, testcluster.Options{Bare: true, Size: len(disks), Single: single, Program: clitest.Binary, Variables: clitest.ServerVariables()})
+	c := testcluster.New(t, testcluster.Options{
+		Bare: true, Size: len(disks), Single: single, Program: clitest.Binary, Variables: clitest.ServerVariables(), ProductionTimers: true,
+	})
 	setting := "cluster.data_dir"
 	if single {
 		setting = "data_dir"

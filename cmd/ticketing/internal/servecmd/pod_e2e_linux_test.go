@@ -33,7 +33,7 @@ type pods struct {
 }
 
 func startPods(t *testing.T) pods {
-	c := testcluster.New(t, testcluster.Options{TLS: true, Spares: 1})
+	c := testcluster.New(t, testcluster.Options{TLS: true, Spares: 1, ProductionTimers: true})
 	p := pods{Cluster: c, t: t, bundle: filepath.Join(c.Nodes[0].Dir, "../.."), all: slices.Concat(c.Nodes, c.Spares)}
 	for _, n := range p.all {
 		n.Set("cluster.allow_apply", nil)
