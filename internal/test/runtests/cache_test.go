@@ -1,6 +1,8 @@
 package main
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -97,6 +99,26 @@ func Read() error { _, err := os.ReadFile("x"); return err }`)}
 	for dir, c := range cases {
 		if got := refs.hasHiddenInputs(dir); got != c.isHidden {
 			t.Errorf("%s: got %v, want %v", c.source, got, c.isHidden)
+		}
+	}
+}
+
+func TestHarmlessFunctionsAreUnchanged(t *testing.T) {
+	checked := map[string]struct{ file, hash string }{
+		"internal/test/neutral.ignoredMask": {"../neutral/process_unix.go", "922f801dd8b3"},
+		"internal/test/released.extract":    {"../released/released.go", "200b9ec86e5a"},
+	}
+	for _, name := range harmless {
+		source, err := os.ReadFile(checked[name].file)
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		_, function, _ := strings.Cut(name, ".")
+		_, rest, _ := strings.Cut(string(source), "func "+function+"(")
+		body, _, _ := strings.Cut(rest, "\n}\n")
+		hash := fmt.Sprintf("%.6x", sha256.Sum256([]byte(body)))
+		if hash != checked[name].hash {
+			t.Errorf("%s has changed: check that it still reads no file of the repository, and set its hash to %s", name, hash)
 		}
 	}
 }

@@ -17,6 +17,12 @@ var (
 	readsFile     = regexp.MustCompile(`^(os|path/filepath|go/parser|\w+/template|crypto/tls)\.(Open|Read|Stat|Lstat|DirFS|Glob|Walk|Load|Parse(File|Dir|Glob))`)
 )
 
+// harmless are widely used functions that match those patterns, but read no file of the repository. A test fails if they change.
+var harmless = []string{
+	"internal/test/neutral.ignoredMask", // reads /proc
+	"internal/test/released.extract",    // passes bytes to tar
+}
+
 // references maps each declaration, as "IMPORTPATH.NAME", to those that it mentions. Methods count as part of their type, and
 // local scopes are ignored, so it may have more references than the program.
 type references map[string][]string
@@ -76,6 +82,9 @@ func readReferences(packages []goPackage) references {
 	for name, mentioned := range refs {
 		slices.Sort(mentioned)
 		refs[name] = slices.Compact(mentioned)
+	}
+	for _, name := range harmless {
+		delete(refs, modulePrefix+name)
 	}
 	return refs
 }
