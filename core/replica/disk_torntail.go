@@ -246,14 +246,14 @@ func (ri *raftInstance) mendTail(term uint64) error {
 	}
 	ri.r.log.Info("this node has caught up and votes again")
 	defer ri.leadership.poke() // for updateMarker
-	marker, rank := ri.r.currentMarker(), ri.r.nextRank()
+	marker := ri.r.currentMarker()
 	if n := ri.r.currentNote(); n.predates(marker) && !n.Undone.Recent() {
 		ri.r.log.Warn("this node has caught up with the other voters, although its marker file knew of newer data: " +
 			"either that file was stale, or this node's data was replaced by older data")
 	}
 	return ri.r.updateNote(func(n *note) {
 		n.mend()
-		n.outrank(marker, rank)
+		n.outrank(ri.r.currentMarker(), ri.r.nextRank())
 	})
 }
 

@@ -90,9 +90,11 @@ func (r *Replica) outrankCopies() {
 	r.writeMarker(next)
 }
 
-// outrankNewerData raises the marker before older data stores its first entry. The newer data lacks that entry, so from
+// outdateNewerData raises the marker before older data stores its first entry. The newer data lacks that entry, so from
 // then on both predate the marker, until one of them has caught up.
-func (r *Replica) outrankNewerData() {
+func (r *Replica) outdateNewerData() {
+	r.noteWrite.Lock() // or the marker could overtake a note that mendTail is writing
+	defer r.noteWrite.Unlock()
 	m := r.currentMarker()
 	if r.currentNote().predates(m) {
 		m.Rank = r.nextRank()

@@ -259,7 +259,7 @@ func (ri *raftInstance) checkEntries(first *raft.Log) error {
 	}
 	if !ri.hasStored {
 		ri.hasStored = true
-		ri.r.outrankNewerData()
+		ri.r.outdateNewerData()
 	}
 	return ri.checkReplaced(first.Index)
 }
