@@ -2,6 +2,7 @@ package coretest
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -75,13 +76,47 @@ func TestAMajorityElectsALeaderOnTheSlowestDisks(t *testing.T) {
 					start := time.Now()
 					depose(t, c, leader)
 					c.Run(time.Second)
-					if c.AwaitLeader(10*time.Minute) == nil { // each split vote costs another election
+					if c.AwaitLeader(5*time.Minute) == nil { // each split vote costs another election
 						t.Fatal("no leader")
 					}
 					t.Log("elected after", time.Since(start).Round(time.Second))
+					if took := lockOnce(); took > time.Minute {
+						t.Error("the new leader grants no lock")
+					}
 				})
 			})
 		}
+	}
+}
+
+// The followers that are down fail the first election at once, and are back for the second one.
+func TestACandidateDoesNotWaitForAnElectionThatItCannotWin(t *testing.T) {
+	for _, nodes := range []int{3, 5} {
+		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
+			withLocker(t, defaults(nodes), func(t *testing.T, c *Cluster, lockOnce func() time.Duration) {
+				leader, candidate, _ := roles(c)
+				rest := slices.DeleteFunc(c.existing(), func(n *Node) bool { return n == leader || n == candidate })
+				down, slow := rest[:nodes/2], rest[nodes/2:]
+				for _, n := range down {
+					n.stop()
+				}
+				lockOnce() // so that they can't win
+				for _, n := range slow {
+					n.Disk.Slow(slowestSync)
+				}
+				c.Isolate(leader)
+				c.Network.Elect(candidate.raftAddr())
+				c.Run(100 * time.Millisecond)
+				for _, n := range down {
+					n.restart()
+				}
+				start := time.Now()
+				c.AwaitOther(leader, time.Minute)
+				if took := time.Since(start); took > 3*time.Second {
+					t.Errorf("the failover took %v", took)
+				}
+			})
+		})
 	}
 }
 
@@ -114,6 +149,40 @@ func TestAStoppingLeaderStaysUntilTheOthersCanCommit(t *testing.T) {
 			if took > 3*time.Second || !fast.Serves() {
 				t.Fatalf("an acquire took %v, and the successor is a %s", took, fast.Replica().Status().Role)
 			}
+		}
+	})
+}
+
+func TestAStoppingLeaderStaysForAnElectionThatOutlastsTheHandOver(t *testing.T) {
+	inClusterWith(t, defaults(3), func(t *testing.T, c *Cluster) {
+		leader, successor, _ := roles(c)
+		successor.Disk.Slow(300 * time.Millisecond)
+		err := leader.Replica().TransferLeadership(within(t, 400*time.Millisecond), successor.Name)
+		if err == nil {
+			t.Fatal("the transfer ended in time")
+		}
+		leader.Replica().AwaitSuccession(within(t, stopTime))
+		if leader.Replica().Status().Role == replica.Leader {
+			t.Error("it left before the successor asked for its vote")
+		}
+	})
+}
+
+func TestAStoppingLeaderStartsNoElection(t *testing.T) {
+	withLocker(t, defaults(3), func(t *testing.T, c *Cluster, lockOnce func() time.Duration) {
+		leader, successor, lagging := roles(c)
+		lagging.stop()
+		lockOnce()
+		leader.Replica().HandOver(within(t, stopTime))
+		leader.Replica().AwaitSuccession(within(t, stopTime))
+		term := leader.Replica().Status().Term
+
+		successor.stop()
+		lagging.restart()
+		c.Network.Elect(leader.raftAddr())
+		c.Run(stopTime)
+		if got := leader.Replica().Status().Term - term; got != 0 {
+			t.Errorf("got %d elections", got)
 		}
 	})
 }

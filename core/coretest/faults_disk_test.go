@@ -53,9 +53,9 @@ func TestLeaderRecoversFromFullDisk(t *testing.T) {
 }
 
 // A leader whose disk hangs must be replaced within 8 s: its writes time out after 5 s, and then
-// there is an election. Meanwhile it must not be ready. After that, its process ends or recovers.
+// there is an election. Meanwhile it must not be ready. It recovers from a short hang, and exits during a long one.
 func TestLeaderWithHangingDiskIsReplaced(t *testing.T) {
-	for _, hang := range []time.Duration{7 * time.Second, 30 * time.Second} {
+	for hang, wantExit := range map[time.Duration]bool{7 * time.Second: false, 65 * time.Second: true} {
 		t.Run(hang.String(), func(t *testing.T) {
 			inCluster(t, 3, func(t *testing.T, c *Cluster) {
 				withLoad(c, busyWork, func() {
@@ -66,6 +66,9 @@ func TestLeaderWithHangingDiskIsReplaced(t *testing.T) {
 					}
 					checkNotReady(t, leader)
 					c.Run(hang)
+					if exited := !leader.Runs(); exited != wantExit {
+						t.Errorf("exited: got %v, want %v", exited, wantExit)
+					}
 					leader.Disk.Resume()
 					c.Run(2 * time.Second)
 					leader.Start()

@@ -101,6 +101,10 @@ func MayVote(guard Guard, rpc raft.RPC) bool {
 			return false
 		}
 		return recovering || ri.MayVote()
+	case *raft.TimeoutNowRequest:
+		if ri.leaving.Load() {
+			return false
+		}
 	case *raft.RequestVoteRequest:
 		candidacy := string(request.Candidate) //lint:ignore SA1019 see recoveringCandidate
 		if candidacy != recoveringCandidate && candidacy != losslessCandidate {

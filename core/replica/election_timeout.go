@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -25,7 +27,11 @@ const (
 	adoptPause = 2 * time.Millisecond
 	// voteStart is how soon after a granted pre-vote raft begins to write, if it has a majority.
 	voteStart = 20 * time.Millisecond
+	// probeDivisor sets the part of the election timeout after which a candidate asks a silent voter for its status.
+	probeDivisor = 10
 )
+
+var errLeaving = errors.New("this node is stopping, so it doesn't campaign")
 
 // pace adapts elections to slow disks.
 //
@@ -44,7 +50,7 @@ type pace struct {
 // voteRound counts a candidate's vote requests in one term.
 type voteRound struct {
 	term    uint64
-	open    int // requests that may still be answered
+	open    int // unanswered requests to voters that have answered a status request
 	missing int // answers until a majority has voted, for whichever candidate
 }
 
@@ -55,7 +61,7 @@ func (p *pace) electionTimeout(configured time.Duration) time.Duration {
 	switch {
 	case p.preVotes > 0, !p.writingSince.IsZero(): // raft sets its timer before the candidate's writes
 		return max(configured, maxElectionTimeout)
-	case p.round.open == 0:
+	case p.round.open == 0, p.round.open < p.round.missing:
 		return configured
 	case p.round.missing > 0:
 		return max(configured, maxElectionTimeout)
@@ -145,6 +151,9 @@ type pacedTransport struct {
 // RequestPreVote asks whether the node would vote for this one.
 func (t pacedTransport) RequestPreVote(id raft.ServerID, a raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	ri := t.ri
+	if ri.leaving.Load() {
+		return errLeaving
+	}
 	ri.updatePace(func(p *pace) {
 		if p.round.term < args.Term {
 			p.round = voteRound{}
@@ -167,23 +176,45 @@ func (t pacedTransport) RequestVote(id raft.ServerID, a raft.ServerAddress, args
 		if p.round.term < args.Term {
 			p.round = voteRound{term: args.Term, missing: othersNeeded}
 		}
-		if p.round.term == args.Term {
-			p.round.open++
-		}
 	})
+	ctx, cancel := context.WithCancel(t.ri.r.ctx)
+	var probe sync.WaitGroup
+	defer probe.Wait()
+	defer cancel()
+	probe.Go(func() { t.ri.holdElectionOpen(ctx, Member{ID: string(id), Raft: string(a)}, args.Term) })
+
 	start := time.Now()
 	err := t.awaitVote(id, a, args, resp)
 	t.ri.updatePace(func(p *pace) {
-		if p.round.term != args.Term {
-			return
-		}
-		p.round.open--
-		if err == nil {
+		if err == nil && p.round.term == args.Term {
 			p.round.missing--
 			p.answer = time.Since(start)
 		}
 	})
 	return err
+}
+
+// holdElectionOpen counts a vote request as open until ctx ends, if the voter answers a status request. That tells a slow disk
+// from a frozen or unreachable node.
+func (ri *raftInstance) holdElectionOpen(ctx context.Context, voter Member, term uint64) {
+	pause(ctx, ri.r.opts.Timers.Election/probeDivisor)
+	if ctx.Err() != nil {
+		return
+	}
+	reply := ri.r.askAllWithin(ctx, []Member{voter})[0]
+	if reply.err != nil {
+		return
+	}
+	addOpen := func(n int) {
+		ri.updatePace(func(p *pace) {
+			if p.round.term == term {
+				p.round.open += n
+			}
+		})
+	}
+	addOpen(1)
+	<-ctx.Done()
+	addOpen(-1)
 }
 
 // awaitVote repeats a request that has timed out, as long as the voter is reachable. A voter answers a repeated request

@@ -16,21 +16,23 @@ const (
 
 // AwaitSuccession waits until the other voters can commit without this node, or until ctx ends. Call it between HandOver and Close,
 // because the next leader depends on this node while a slow voter is still storing its vote. It waits only if this node has just
-// been the leader, and only while the others are a majority.
+// been the leader, and only while the others are a majority. From then on, the node still votes, but starts no elections.
 func (r *Replica) AwaitSuccession(ctx context.Context) {
 	ri, err := r.current()
 	if err != nil || !ri.leadership.ledWithin(recentLeadership) {
 		return
 	}
+	ri.leaving.Store(true)
 	for ; ctx.Err() == nil; pause(ctx, successionPoll) {
-		failedToHandOver := ri.isRaftLeader() && !ri.transferring.Load()
-		if failedToHandOver { // its heartbeats would only delay the election
-			return
-		}
 		quorum := len(ri.voters())/2 + 1
 		rest := ri.askRemainingVoters(ctx)
 		if ctx.Err() != nil {
 			break
+		}
+		isElecting := slices.ContainsFunc(rest, func(st Status) bool { return st.Role == Candidate || st.SlowVote })
+		failedToHandOver := ri.isRaftLeader() && !ri.transferring.Load() && !isElecting
+		if failedToHandOver { // its heartbeats would only delay the election
+			return
 		}
 		hasCandidate := slices.ContainsFunc(rest, func(st Status) bool { return !st.Draining })
 		canTakeOver := hasCandidate && len(rest) >= quorum

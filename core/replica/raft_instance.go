@@ -65,6 +65,7 @@ type raftInstance struct {
 
 	enteredTerm     atomic.Uint64 // ahead of raft's term while that is being written
 	transferring    atomic.Bool   // a leadership transfer is in progress or has succeeded
+	leaving         atomic.Bool   // the node is about to stop, and starts no more elections
 	progress        atomic.Bool   // see progressed
 	enqueueTimeouts atomic.Int32  // in a row
 	failing         sync.Once
