@@ -89,6 +89,7 @@ func (a *API) health(s *Stats, members []Member) Health {
 	a.addDeadlocks(&h)
 	a.addFailedReloads(&h)
 	a.addBackupWarnings(&h)
+	h.Warnings = append(h.Warnings, lowSpaceWarnings(a.knownFacts())...)
 	h.Warnings = append(h.Warnings, behindWarnings(a.knownFacts())...)
 	return h
 }

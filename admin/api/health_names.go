@@ -16,6 +16,7 @@ const (
 	causeNetwork     = "network"
 	causeDisplaced   = "data_directory"
 	causeDataIsBack  = "data_returned"
+	causeDiskSpace   = "disk_space"
 	causeLimit       = "limit"
 	causeNamespaces  = "namespaces_differ"
 	causeCredentials = "credentials_differ"

@@ -338,6 +338,17 @@ groups:
           runbook: /manual/RUNBOOK#ticketingslowfsync in the console, or monitoring/RUNBOOK.md in the bundle
           runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingslowfsync
 
+      - alert: TicketingDiskSpaceLow
+        expr: max by (job, instance) (ticketing_disk_space_low) == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is low on disk space"
+          description: "If the disk of {{ $labels.instance }} ({{ $labels.job }}) keeps filling up, the node deletes its history files, and then stops serving."
+          runbook: /manual/RUNBOOK#ticketingdiskspacelow in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingdiskspacelow
+
       - alert: TicketingSnapshotFailing
         # A failed snapshot is retried within seconds.
         expr: max by (job, instance) (ticketing_raft_snapshot_failing) == 1

@@ -728,3 +728,21 @@ tests:
               description: "In the last 10 minutes, locks expired while their holders were still using them, so two clients may have worked at the same time. The leader's log names the keys and the clients."
               runbook: /manual/RUNBOOK#ticketinglockslost in the console, or monitoring/RUNBOOK.md in the bundle
               runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketinglockslost
+
+  - name: disk space is low for a moment, and then for minutes
+    interval: 1m
+    input_series:
+      - {series: 'ticketing_disk_space_low{job="ticketing", instance="a"}', values: 0 1 0 1 1 1 0}
+      - {series: 'ticketing_disk_space_low{job="ticketing", instance="b"}', values: 0x6}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: TicketingDiskSpaceLow, exp_alerts: []}
+      - {eval_time: 6m, alertname: TicketingDiskSpaceLow, exp_alerts: []}
+      - eval_time: 5m
+        alertname: TicketingDiskSpaceLow
+        exp_alerts:
+          - exp_labels: {severity: warning, job: ticketing, instance: a}
+            exp_annotations:
+              summary: "a is low on disk space"
+              description: "If the disk of a (ticketing) keeps filling up, the node deletes its history files, and then stops serving."
+              runbook: /manual/RUNBOOK#ticketingdiskspacelow in the console, or monitoring/RUNBOOK.md in the bundle
+              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingdiskspacelow

@@ -17,6 +17,7 @@ func newClusterMetrics() *Metrics {
 	m := New(Config{Clustered: true, Version: "1.2.3", Revision: "abc", NodeID: "a"})
 	m.Watch(Sources{
 		ConsoleURL: func() string { return "https://a.example.com:5280" },
+		DiskSpace:  func() (int64, bool, bool) { return 0, false, true },
 		Replica:    func() replica.Stats { return replica.Stats{Peers: []replica.PeerLag{{ID: "b"}}} },
 		Certificates: func() []Certificate {
 			var list []Certificate

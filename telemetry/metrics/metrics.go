@@ -73,6 +73,8 @@ type Sources struct {
 	LongestWaits func() map[string]time.Duration // without standbys, by prefix
 	// OutOfService makes a scrape leave out the gauges of locks, waiters and jobs, which are unknown then.
 	OutOfService func() bool
+	// DiskSpace returns the free bytes for the node's data, and whether the node warns about them.
+	DiskSpace func() (free int64, low, known bool)
 }
 
 // knowsLocks reports whether the gauges of locks, waiters and jobs would be true.

@@ -42,6 +42,7 @@ func TestSingleServerHasAllButRaftMetrics(t *testing.T) {
 	single.Watch(Sources{
 		Certificates: func() []Certificate { return []Certificate{{Use: "admin", NotAfter: time.Now()}} },
 		ConsoleURL:   func() string { return "http://127.0.0.1:5280" },
+		DiskSpace:    func() (int64, bool, bool) { return 0, false, true },
 	})
 	var want []string
 	for name := range families(t, newClusterMetrics()) {

@@ -17,6 +17,7 @@ type nodeState struct {
 	build, config, ready, notAfter, lifetime sendFunc
 	recorded, limited, dropped, failures     sendFunc
 	disagreeing, refusals, console, node     sendFunc
+	diskFree, diskLow                        sendFunc
 }
 
 func newNodeState(m *Metrics, c Config) *nodeState {
@@ -32,6 +33,9 @@ func newNodeState(m *Metrics, c Config) *nodeState {
 	s.refusals = s.counter("ticketing_limit_refusals_total",
 		"Total number of connections and requests that the node refused because it had reached a limit, by limit.", "limit")
 	s.ready = s.gauge("ticketing_ready", "1 if the node is ready to serve clients, otherwise 0.")
+	s.diskFree = s.gauge("ticketing_disk_free_bytes",
+		"Free space for the node's data, in bytes. With several disks, it is the lowest value. Absent without a data directory.")
+	s.diskLow = s.gauge("ticketing_disk_space_low", "1 while the node warns about low disk space, otherwise 0. Absent without a data directory.")
 	s.notAfter = s.gauge("ticketing_certificate_expiration_timestamp_seconds",
 		"Unix time at which a configured certificate expires.", "use")
 	s.lifetime = s.gauge("ticketing_certificate_lifetime_seconds", "Total validity period of a configured certificate, in seconds.", "use")
@@ -85,6 +89,12 @@ func (s *nodeState) Collect(ch chan<- prometheus.Metric) {
 		for _, c := range from.Certificates() {
 			s.notAfter(ch, float64(c.NotAfter.Unix()), c.Use)
 			s.lifetime(ch, float64(c.NotAfter.Unix()-c.NotBefore.Unix()), c.Use)
+		}
+	}
+	if from.DiskSpace != nil {
+		if free, low, known := from.DiskSpace(); known {
+			s.diskFree(ch, float64(free))
+			s.diskLow(ch, boolValue(low))
 		}
 	}
 	var t Tracing

@@ -47,6 +47,7 @@ func TestScrapeReadsTheCurrentState(t *testing.T) {
 			return []Certificate{{Use: "admin", NotBefore: time.Unix(4, 0), NotAfter: time.Unix(34, 0)}}
 		},
 		ConfigHash:  func() string { return "f00" },
+		DiskSpace:   func() (int64, bool, bool) { return 300 << 20, true, true },
 		Disagreeing: func() int { return 2 },
 	})
 	for _, want := range []struct {
@@ -103,6 +104,8 @@ func TestScrapeReadsTheCurrentState(t *testing.T) {
 		{"ticketing_telemetry_export_failures_total", nil, 33},
 		{"ticketing_certificate_expiration_timestamp_seconds", []string{"admin"}, 34},
 		{"ticketing_certificate_lifetime_seconds", []string{"admin"}, 30},
+		{"ticketing_disk_free_bytes", nil, 300 << 20},
+		{"ticketing_disk_space_low", nil, 1},
 		{"ticketing_credentials_differing_members", nil, 2},
 		{"ticketing_config_info", []string{"f00"}, 1},
 		{"ticketing_ready", nil, 0},
@@ -155,6 +158,16 @@ func TestScrapesAndEventsCanBeConcurrent(t *testing.T) {
 	} {
 		if got := value(t, m, name); got != want {
 			t.Errorf("%s: got %v, want %v", name, got, want)
+		}
+	}
+}
+
+func TestUnknownDiskSpaceIsAbsentInsteadOfZero(t *testing.T) {
+	m := New(Config{})
+	m.Watch(Sources{DiskSpace: func() (int64, bool, bool) { return 0, false, false }})
+	for _, name := range []string{"ticketing_disk_free_bytes", "ticketing_disk_space_low"} {
+		if f := families(t, m)[name]; f != nil {
+			t.Errorf("got %v", f)
 		}
 	}
 }

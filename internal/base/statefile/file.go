@@ -12,6 +12,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/base/diskspace"
 )
 
 const (
@@ -23,14 +25,12 @@ const (
 	restMax    = 5 * time.Second
 	// failurePause is the time until the next attempt after an error.
 	failurePause = 30 * time.Second
-	// spaceReserve is the free space that is left to the raft log and its snapshots, in bytes.
-	spaceReserve = 256 << 20
 	// growthMin is how many bytes are at least appended between two rewrites.
 	growthMin = 256 << 10
 )
 
 var (
-	errLowSpace = fmt.Errorf("less than %d MiB of disk space is free", spaceReserve>>20)
+	errLowSpace = fmt.Errorf("less than %d MiB of disk space is free", diskspace.Reserve>>20)
 	errTooLarge = errors.New("the file has reached its size limit")
 )
 
@@ -80,7 +80,7 @@ type output struct {
 // Open starts to load a file in a directory into c, and then to save its changes. The caller must have
 // locked the directory, and must call Close.
 func Open(c Content, spec Spec, dir string, log *slog.Logger) *File {
-	return open(c, spec, dir, log, freeSpace)
+	return open(c, spec, dir, log, diskspace.Free)
 }
 
 func open(c Content, spec Spec, dir string, log *slog.Logger, free func(string) (int64, bool)) *File {
@@ -214,7 +214,7 @@ func (f *File) closeOutput() {
 }
 
 func (f *File) checkSpace() error {
-	if free, known := f.free(filepath.Dir(f.name)); known && free < spaceReserve {
+	if free, known := f.free(filepath.Dir(f.name)); known && free < diskspace.Reserve {
 		return errLowSpace
 	}
 	return nil

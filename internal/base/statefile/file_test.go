@@ -15,6 +15,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/base/diskspace"
 )
 
 var spec = Spec{Name: "words", Format: 2, Limit: 1 << 20}
@@ -73,7 +75,7 @@ func startWith(t *testing.T, content []byte) *saved {
 	if err := os.WriteFile(filepath.Join(dir, ".words"), content, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	free := func(string) (int64, bool) { return spaceReserve - 1, s.full.Load() }
+	free := func(string) (int64, bool) { return diskspace.Reserve - 1, s.full.Load() }
 	s.file = open(&tableContent{Table: s}, spec, dir, slog.New(slog.NewTextHandler(&s.log, nil)), free)
 	t.Cleanup(func() { s.file.Close(context.Background()) })
 	synctest.Wait()

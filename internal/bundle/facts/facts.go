@@ -1,5 +1,5 @@
-// Package facts defines what a node tells the other nodes about its configuration files, so that any node can report on the
-// health of the whole cluster.
+// Package facts defines what a node tells the other nodes about its configuration files and its disk, so that any node can report
+// on the health of the whole cluster.
 package facts
 
 import (
@@ -40,6 +40,9 @@ type Facts struct {
 	NeedRestart []string `json:"need_restart,omitempty"`
 	// ClusterIDs means that the node can close incidents that have a cluster's ID, which 0.3.0 can't.
 	ClusterIDs bool `json:"cluster_ids,omitempty"`
+	// LowSpaceDir is a directory whose disk is low on space, and LowSpaceMiB is what is free there. Versions before 0.8.0 send neither.
+	LowSpaceDir string `json:"low_space_dir,omitempty"`
+	LowSpaceMiB int64  `json:"low_space_mib,omitempty"`
 }
 
 // CredentialRevision returns the revision of the node's credentials. It is zero if that is unknown, also for nil.

@@ -20,6 +20,7 @@ const (
 	Connections   = "connections"
 	Credentials   = "credentials"
 	Deadlock      = "deadlock"
+	DiskSpace     = "disk-space"
 	Displaced     = "displaced"
 	Diverged      = "diverged"
 	FirstStart    = "first-start"
@@ -66,6 +67,7 @@ var Sections = [...]struct{ Topic, Section string }{
 	{Connections, cures + "#connection-limit-reached"},
 	{Credentials, runbook + "#ticketingcredentialsdiffer"},
 	{Deadlock, runbook + "#ticketingdeadlock"},
+	{DiskSpace, runbook + "#ticketingdiskspacelow"},
 	{Displaced, cures + "#the-data-directory-was-deleted"},
 	{Diverged, runbook + "#ticketingstatediverged"},
 	{FirstStart, cures + "#a-new-cluster-doesnt-start"},

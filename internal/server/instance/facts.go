@@ -4,7 +4,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/bundle/facts"
 )
 
-// PublishFacts tells the health report of all nodes about the configuration in effect.
+// PublishFacts tells the health report of all nodes about the configuration in effect, and about low disk space.
 func (i *Instance) PublishFacts() {
 	i.publishing.Lock()
 	defer i.publishing.Unlock()
@@ -13,5 +13,8 @@ func (i *Instance) PublishFacts() {
 		i.Files.Describe(own)
 	}
 	own.CatchingUp = i.catchUp != nil && i.catchUp.CatchingUp()
+	if space := i.space.Load(); space.IsLow {
+		own.LowSpaceDir, own.LowSpaceMiB = space.Dir, space.Free>>20
+	}
 	i.node.SetFacts(own)
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/backups"
+	"github.com/ticketing-io/ticketing/internal/base/diskspace"
 	"github.com/ticketing-io/ticketing/internal/base/statefile"
 	"github.com/ticketing-io/ticketing/internal/bundle/facts"
 	"github.com/ticketing-io/ticketing/internal/jobs/board"
@@ -101,7 +102,10 @@ type Instance struct {
 
 	catchUp     *catchup.CatchUp // nil outside a cluster
 	stopCatchUp func()
-	publishing  sync.Mutex // keeps the facts of a reload and of the catch-up in order
+	publishing  sync.Mutex // keeps the facts of a reload, the catch-up and the space checks in order
+
+	space           atomic.Pointer[diskspace.Reading]
+	stopSpaceChecks func()
 }
 
 // Start starts a server. It fails with an EnvironmentError, or as node.Start does.
@@ -117,6 +121,7 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 	i.incidents = incidents.New()
 	i.requests = requests.New()
 	i.config.Store(&c.Node)
+	i.space.Store(new(diskspace.Reading))
 	signs := &node.Signs{EarlierLife: c.EarlierLife, HasServed: c.HasServed, Marker: c.Marker}
 	options := node.Options{Logger: c.Logger, Level: c.Level, Signs: signs}
 	i.node, err = node.Start(ctx, c.Node, i.observe(i.withCatchUp(options)))
@@ -124,6 +129,7 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 		i.stopWatching(ctx)
 		return nil, err
 	}
+	i.stopSpaceChecks = i.startSpaceChecks()
 	i.PublishFacts()
 	i.stopCatchUp = i.startCatchUp()
 	i.startProfile()
@@ -156,6 +162,7 @@ func (i *Instance) watch(ctx context.Context) error {
 		ConsoleURL:   i.notifier.consoleURL,
 		Refusals:     n.Refusals,
 		Disagreeing:  i.countDisagreeing,
+		DiskSpace:    i.spaceMetrics,
 	}
 	if i.backups != nil {
 		sources.Replica = i.replicaMetrics
@@ -222,6 +229,7 @@ func (i *Instance) SetReloadFailed(failed bool) { i.node.SetReloadFailed(failed)
 // Close stops the server. The context limits how long that takes.
 func (i *Instance) Close(ctx context.Context) error {
 	i.stopCatchUp()
+	i.stopSpaceChecks()
 	i.notifier.stop()
 	i.stopBoard()
 	i.announceShutdown(ctx)

@@ -15,7 +15,7 @@ import (
 var constantPackages = []string{
 	"admin/access", "admin/feed", "admin/history", "client", "deploy", "core/config", "core/internal/httpapi", "core/link",
 	"core/lock", "core/replica", "core/replica/internal/store", "core/service", "core/wire", "internal/contention",
-	"internal/jobs/incidents", "internal/base/statefile", "cmd/internal/runreport",
+	"internal/jobs/incidents", "internal/base/diskspace", "cmd/internal/runreport",
 }
 
 var timeUnits = map[string]time.Duration{

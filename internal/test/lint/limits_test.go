@@ -69,7 +69,8 @@ var limitSentences = map[string]string{
 	"By default, the history gets": "config.defaultHistory<<20",
 	"| the contention profile":     "24*time.Hour, 30*24*time.Hour, 3*contention.MaxMemory",
 	"In a burst":                   "history.minuteMax, history.keyMinuteMax",
-	"If the disk has less than":    "statefile.spaceReserve",
+	"If the disk has less than":    "diskspace.Reserve",
+	"A node warns you":             "diskspace.Low, diskspace.Enough",
 }
 
 var (

@@ -1,8 +1,9 @@
-package statefile
+package diskspace
 
 import "golang.org/x/sys/windows"
 
-func freeSpace(dir string) (bytes int64, known bool) {
+// Free returns how many bytes this process may still write in a directory, if that is known.
+func Free(dir string) (bytes int64, known bool) {
 	var free uint64
 	name, err := windows.UTF16PtrFromString(dir)
 	if err == nil {
