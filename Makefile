@@ -15,7 +15,7 @@ BIN ?= bin/ticketing
 # Like a release, the program has no debug information. The quick tests use the same flags, and so share its compiled packages.
 BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false -ldflags=-w
 
-.PHONY: help run demo cluster devcluster build dist dist-test crons-test appliance appliance-test kubernetes-test test test-all race suites runtests sim evidence fuzz lint bench bench-cluster
+.PHONY: help run demo cluster devcluster build dist dist-test crons-test releases-test appliance appliance-test kubernetes-test test test-all race suites runtests sim evidence fuzz lint bench bench-cluster
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -48,6 +48,10 @@ build/debian.tar:
 
 crons-test: ## test wrapped lines under cronie, supercronic and Ansible, as root; CRONIE=FILE names cronie's crond
 	CI=1 go test -tags e2e,crons -count=1 -run '^TestOthers' ./cmd/ticketing/internal/crontabcmd
+
+releases-test: ## test upgrades, rollbacks and clients with every earlier version; CI runs only the first and the last two
+	CI=1 RELEASES=all go test -tags e2e -count=1 -timeout 1h ./internal/test/released
+	CI=1 RELEASES=all go test -tags e2e -count=1 -timeout 1h -run Upgrade ./internal/server/notify
 
 appliance: ## build the appliance's disk image in build/appliance, as root on Debian; SIGNING_KEY=FILE signs updates
 	SIGNING_KEY=$(SIGNING_KEY) deploy/appliance/build.sh build/appliance

@@ -37,7 +37,7 @@ func TestMarkersOfReleasesOpenWhole(t *testing.T) {
 	sinceMarkers(t, []string{ofCluster, afterRestore}, func(t *testing.T, dir string) {
 		open := func(name string) marker {
 			data := contentOf(t, dir, name)
-			_, written, _ := bytes.Cut(data, []byte("\n"))
+			written := bytes.Split(data, []byte("\n"))[1]
 			m := decodeMarker(data)
 			wantFieldsOf(t, written, m)
 			return m
@@ -49,6 +49,18 @@ func TestMarkersOfReleasesOpenWhole(t *testing.T) {
 			t.Errorf("got %+v, want the tokens that the restore has skipped", m)
 		}
 	})
+}
+
+func TestSharedMarkersOfReleasesOpenWhole(t *testing.T) {
+	const name = "shared/has-served"
+	for _, rec := range released.Newest(released.V0_7) {
+		data := contentOf(t, released.Files(t, rec.Name, name), name)
+		records := decodeMarkerRecords(data)
+		wantFieldsOf(t, bytes.Split(data, []byte("\n"))[2], records)
+		if len(records.Servers) != 2 || records.Unowned.Skipped < lock.TokenJump {
+			t.Errorf("%s: got %+v, want two servers, and the marker of 0.6.0", rec.Name, records)
+		}
+	}
 }
 
 func TestMarkerOfAReleaseRevealsDataFromBeforeItsRestore(t *testing.T) {

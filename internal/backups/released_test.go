@@ -3,6 +3,7 @@ package backups
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -26,6 +27,16 @@ func TestLogsOfReleasesOpenWhole(t *testing.T) {
 			if len(want.Backups) == 0 || !released.Includes(got, want.Backups) {
 				t.Errorf("%s, %s: got %s, want %s", rec.Name, server, loaded, written)
 			}
+		}
+	}
+}
+
+func TestBackupsThatEndedUnderAReleaseStayEnded(t *testing.T) {
+	for _, rec := range released.Newest(released.V0_7) {
+		dir := filepath.Join(released.Files(t, rec.Name, "shared/data/.backups", "shared/data/.backups-ended"), "shared/data")
+		written, err := os.ReadFile(filepath.Join(dir, ".backups-ended"))
+		if got := fmt.Sprintln(openLog(dir).series.Ended); err != nil || got != string(written) {
+			t.Errorf("%s: got %q, want %q: %v", rec.Name, got, written, err)
 		}
 	}
 }

@@ -58,13 +58,16 @@ func (p *pagerDuty) await(t *testing.T, texts ...string) {
 
 func TestOpenIncidentsSurviveAnUpgradeAndARollback(t *testing.T) {
 	t.Parallel()
-	for _, release := range []string{released.V0_5, released.V0_6} {
-		t.Run(release, func(t *testing.T) { testUpgradeWithOpenIncidents(t, release) })
+	var cases sync.WaitGroup // they wait for the same minute, so they don't take turns for the processors
+	for _, release := range released.ToRun(released.V0_5) {
+		cases.Go(func() {
+			t.Run(release, func(t *testing.T) { testUpgradeWithOpenIncidents(t, release) })
+		})
 	}
+	cases.Wait()
 }
 
 func testUpgradeWithOpenIncidents(t *testing.T, release string) {
-	t.Parallel()
 	pager := &pagerDuty{open: map[string]string{}}
 	receiver := httptest.NewServer(pager)
 	t.Cleanup(receiver.Close)

@@ -28,7 +28,7 @@ var removal = regexp.MustCompile(`^package (\S+): removed$`)
 var valueChange = regexp.MustCompile(`^(\S+): value changed from (\d+) to (\d+)$`)
 
 // since returns a release and all later ones.
-func since(release string) []string { return releases[slices.Index(releases, release):] }
+func since(release string) []string { return released.All[slices.Index(released.All, release):] }
 
 // moduleAPI is a copy of the module, and the file to which apidiff has written its API.
 type moduleAPI struct{ dir, export string }

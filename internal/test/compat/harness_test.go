@@ -7,17 +7,10 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
-
-	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
 // root is the project's root, relative to this package.
 const root = "../../.."
-
-// releases are the released commits, the oldest first.
-var releases = []string{
-	released.Preview, released.V0_1, released.V0_2, released.V0_3, released.V0_4, released.V0_5, released.V0_6,
-}
 
 // frozen has the SHA-256 of each file that stands for a release. Add lines, but never change one.
 var frozen = map[string]string{
@@ -38,6 +31,9 @@ var frozen = map[string]string{
 	"../released/testdata/6972cd6/client.py":    "fb661f09bf231b2a5d793c86ee557ec09ee49c42a8fe29326428930f1f9dbd4c",
 	"../released/testdata/9031919/Client.java":  "a91201a79aaad1fb426c408f9a8cf8a540500860382fe5d899b0c1e8fcfd13df",
 	"../released/testdata/9031919/client.py":    "4f8ce00da384cac8672457ddc0705eee522a85925ed3cd4b823c81cf54eb2bd3",
+	"../released/testdata/a3fa30f8/Client.java": "498d211dca4b28879d0612f24195eeb841f6ccd9eb53c34e39f48ac0813d01f9",
+	"../released/testdata/a3fa30f8/client.cjs":  "227a1fb01f6f999bcb46e982cb6500e5e72f695a080eac6214b796d211485bb0",
+	"../released/testdata/a3fa30f8/client.py":   "ea84a5307e920e69b74b41c9d898a3ad9416385951b25b92af53415f52b050f2",
 	"../released/testdata/a8a341c8/Client.java": "321bdf3a7bdca155608e304ef15fac06253d695516d0894242099220697ae526",
 	"../released/testdata/a8a341c8/client.cjs":  "c98217142e49bd09f2be8eb9b1ecc62f01b356f12fca118e7f8c4ed7f91b8d3e",
 	"../released/testdata/a8a341c8/client.py":   "37b7d023a2dd8bb84a204a11627ee2a6e765274fffa68efb7a3642eef1fa49d3",
@@ -65,6 +61,11 @@ var frozen = map[string]string{
 	"testdata/98929e1/client.go":      "7ca1d7a3b3cdd6231e4dd50058c0e8064dd543d00965d21c5cc5f24bc3d345b7",
 	"testdata/98929e1/names.txt":      "eb81fd0513451b9dfeab9ef9df6b3785d3a1f41ccd3eabb7cf259bc58a213229",
 	"testdata/98929e1/stored.tar.gz":  "724694bcba0a6249484cbc70da2b1b07b546c009e16fafbf8a8d31d038a3dd16",
+	"testdata/a3fa30f8/java.txt":      "20c92d574fabcdb630c73222bd6d27d5763148ae21ed102bffb829fce1ebae56",
+	"testdata/a3fa30f8/names.txt":     "522f8a8cb47cf2182d55574960a930af54919846e56b41e918f0adb99305350f",
+	"testdata/a3fa30f8/node.txt":      "8341dc3bae34d9b60aa50ad0ddd5b9cc76686c0afaec39713bf0e7444ad2c4be",
+	"testdata/a3fa30f8/python.txt":    "4ef0f60fc000fc17620e8a63bdff085415725622f26730ddad51a78dab3e182e",
+	"testdata/a3fa30f8/stored.tar.gz": "f2c95d6c4dc078c4b6185cad148625eaa31e41bf1325756245948c182009092e",
 	"testdata/a8a341c8/java.txt":      "20c92d574fabcdb630c73222bd6d27d5763148ae21ed102bffb829fce1ebae56",
 	"testdata/a8a341c8/names.txt":     "6af0a78f390c6d1aab6a02148bb6a4489aaec2236ccfe471936448402f626881",
 	"testdata/a8a341c8/node.txt":      "2f0650aeb3b2bdafda14a43f781d345f583f3d8b42a673c469574931acc0def6",

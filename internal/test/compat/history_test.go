@@ -22,6 +22,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/contention"
 	"github.com/ticketing-io/ticketing/internal/jobs/incidents"
 	"github.com/ticketing-io/ticketing/internal/jobs/runs"
+	"github.com/ticketing-io/ticketing/internal/requests"
 	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
@@ -110,9 +111,9 @@ func (h savedHistory) addCounts(to map[string]object) {
 			to[fmt.Sprint("client ", client.Key, minute["minute"], minute["writer"])] = minute
 		}
 	}
-	for _, key := range h.WatchedKeys {
+	for _, key := range slices.Concat(h.WatchedKeys, h.Keys) { // an admin's action moves a key to the second list
 		for _, minute := range key.Minutes {
-			to[fmt.Sprint("watched key ", key.Key, minute["minute"], minute["writer"])] = minute
+			to[fmt.Sprint("key ", key.Key, minute["minute"], minute["writer"])] = minute
 		}
 	}
 	for _, term := range h.Terms {
@@ -234,6 +235,28 @@ func TestProfilesOpen(t *testing.T) {
 		}
 		if !slices.ContainsFunc(rows, waitedInVain) {
 			t.Errorf("got %+v", rows)
+		}
+	})
+}
+
+func TestRequestCountsOpen(t *testing.T) {
+	withKeptFile(t, released.V0_7+"-level11", requests.Name, func(t *testing.T, _ released.Recording, dir string) {
+		parts, _ := savedRecords[json.RawMessage](t, dir, requests.Name)
+		for _, part := range parts {
+			check(t, requests.New().Merge(part))
+		}
+		store := requests.New()
+		statefile.OpenTable(store, statefile.Spec{Name: requests.Name, Format: requests.Format, Limit: 1 << 20}, dir, logTo(t)).Close(t.Context())
+
+		for pattern, want := range map[string]requests.Outcomes{
+			"errored":  {Requests: 4, Granted: 1, FailedTries: 3},
+			"outlived": {Requests: 1, Granted: 1, Expired: 1},
+			"held-1":   {Requests: 4, Granted: 1, Timeouts: 3},
+		} {
+			report := store.Report(requests.Query{From: time.Now().Add(-time.Hour), To: time.Now(), Pattern: pattern})
+			if report.Total.Outcomes != want {
+				t.Errorf("%s: got %+v, want %+v", pattern, report.Total.Outcomes, want)
+			}
 		}
 	})
 }

@@ -43,7 +43,7 @@ func TestReleasedNamesStillWork(t *testing.T) {
 		return
 	}
 	o := observe(t, testenv.Program(t), root)
-	for _, release := range releases {
+	for _, release := range released.All {
 		for _, name := range recorded(t, release, "names.txt") {
 			if !o.has(name) && (release != released.Preview || !contradicted.MatchString(name)) {
 				t.Errorf("release %s has this, but today's program doesn't: %s", release, name)

@@ -40,6 +40,10 @@ sed -i 's/a\.example\.com/b.example.com/' stale/cluster.toml
 bundle overlaid "$quiet" '' --nodes 1 --target kubernetes
 echo 'labels: [{pairs: {team: storage}}]' >>overlaid/kustomization.yaml
 "$program" generate render overlaid
+bundle networked "$quiet\nsearch_domains = ['corp.example.com']" '' --host 192.0.2.11/24 --gateway 192.0.2.1 --dns 192.0.2.2 --target appliance
+bundle traced "$quiet\notlp_endpoint = 'https://collector.example.com:4318'" '' --host a.example.com --target systemd
+(umask 077 && echo x-api-key=only-for-this-test >traced/otlp-headers)
+"$program" generate render traced
 "$program" generate add-node shrunk --id b --host b.example.com
 "$program" generate remove-node shrunk b
 "$program" generate add-node changing --id b --host b.example.com

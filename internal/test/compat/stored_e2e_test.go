@@ -40,7 +40,7 @@ func withFiles(t *testing.T, release string, test func(t *testing.T)) {
 	})
 }
 
-func eachRelease(t *testing.T, test func(t *testing.T)) { eachOf(t, releases, test) }
+func eachRelease(t *testing.T, test func(t *testing.T)) { eachOf(t, released.All, test) }
 
 // beforeApply are the releases whose bundles have no revision, and don't remember a copy of cluster.toml.
 var beforeApply = []string{released.Preview, released.V0_1, released.V0_2}
@@ -371,6 +371,21 @@ func TestBundlesOfFormat4KeepWhatItAdds(t *testing.T) {
 			t.Errorf("got the warnings %v, and the overlay:\n%s", renewed.Warnings, got)
 		}
 		contains(t, "overlaid/kustomization.yaml", "team: storage", true)
+	})
+}
+
+func TestBundlesOfFormat5KeepWhatItAdds(t *testing.T) {
+	eachOf(t, since(released.V0_7), func(t *testing.T) {
+		for _, dir := range []string{"networked", "traced"} {
+			contains(t, dir+"/MANIFEST.json", `"format": 5`, true)
+			change(t, dir, render)
+			change(t, dir, deploy.Renew)
+		}
+		for _, text := range []string{"Gateway=192.0.2.1", "DNS=192.0.2.2", "corp.example.com"} {
+			contains(t, "networked/nodes/a/appliance.iso", text, true)
+		}
+		contains(t, "traced/otlp-headers", "x-api-key=only-for-this-test", true)
+		contains(t, "traced/nodes/a/otlp-headers", "x-api-key=only-for-this-test", true)
 	})
 }
 

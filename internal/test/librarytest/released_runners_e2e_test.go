@@ -42,9 +42,6 @@ func runReleasedGo(r *releasedRun) {
 	olds, _ := filepath.Glob(filepath.Join(r.tree, r.dir(), "*_test.go"))
 	for _, name := range olds {
 		text := goInternalImport.ReplaceAllStringFunc(load(t, name), r.followMove)
-		if r.library == testenv.Root(t) {
-			text = strings.ReplaceAll(text, "released.Sixth", "released.V0_5") // the tests of 0.6.0 use this helper's old name
-		}
 		overlay[filepath.Join(dir, filepath.Base(name))] = save(t, filepath.Dir(name), filepath.Base(name), text)
 	}
 	encoded, err := json.Marshal(object{"Replace": overlay})

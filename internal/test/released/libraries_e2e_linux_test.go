@@ -16,18 +16,13 @@ import (
 func TestLibrariesAndServersOfDifferentVersions(t *testing.T) {
 	t.Parallel()
 	current := testenv.Program(t)
-	for name, c := range map[string]struct{ release, server, source string }{
-		"libraries of 0.2.0": {released.V0_2, current, released.Source(t, released.V0_2)},
-		"server of 0.2.0":    {released.V0_2, released.Program(t, released.V0_2), testenv.Root(t)},
-		"libraries of 0.3.0": {released.V0_3, current, released.Source(t, released.V0_3)},
-		"server of 0.3.0":    {released.V0_3, released.Program(t, released.V0_3), testenv.Root(t)},
-		"libraries of 0.4.0": {released.V0_4, current, released.Source(t, released.V0_4)},
-		"server of 0.4.0":    {released.V0_4, released.Program(t, released.V0_4), testenv.Root(t)},
-		"libraries of 0.5.0": {released.V0_5, current, released.Source(t, released.V0_5)},
-		"server of 0.5.0":    {released.V0_5, released.Program(t, released.V0_5), testenv.Root(t)},
-		"libraries of 0.6.0": {released.V0_6, current, released.Source(t, released.V0_6)},
-		"server of 0.6.0":    {released.V0_6, released.Program(t, released.V0_6), testenv.Root(t)},
-	} {
+	type pairing struct{ release, server, source string }
+	pairings := map[string]pairing{}
+	for _, release := range released.ToRun(released.V0_2) {
+		pairings["libraries of "+release] = pairing{release, current, released.Source(t, release)}
+		pairings["server of "+release] = pairing{release, released.Program(t, release), testenv.Root(t)}
+	}
+	for name, c := range pairings {
 		t.Run(name, func(t *testing.T) {
 			programs := filepath.Join("testdata", c.release)
 			single, api := newSingle(t, t.TempDir()), testenv.FreeAddr(t)

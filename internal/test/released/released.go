@@ -33,6 +33,19 @@ const (
 // Latest is the newest release. Its library tests run against today's libraries, and exported names that it lacks count as new.
 const Latest = V0_7
 
+// All has every release, the oldest first.
+var All = []string{Preview, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7}
+
+// ToRun returns the releases whose programs a test should run, starting with first. So that the tests don't get slower with each
+// release, those are only first and the last two, unless RELEASES is "all".
+func ToRun(first string) []string {
+	later := All[slices.Index(All, first)+1:]
+	if os.Getenv("RELEASES") != "all" {
+		later = later[max(len(later)-2, 0):]
+	}
+	return append([]string{first}, later...)
+}
+
 // Recording names the files that a release wrote at a feature level.
 type Recording struct {
 	Name  string // for Files
@@ -85,6 +98,17 @@ var Recordings = []Recording{
 	{V0_6 + "-level9", 9},
 	{V0_6 + "-level10", 10},
 	{V0_6 + "-level11", 11},
+	{V0_7 + "-level1", 1},
+	{V0_7 + "-level2", 2},
+	{V0_7 + "-level3", 3},
+	{V0_7 + "-level4", 4},
+	{V0_7 + "-level5", 5},
+	{V0_7 + "-level6", 6},
+	{V0_7 + "-level7", 7},
+	{V0_7 + "-level8", 8},
+	{V0_7 + "-level9", 9},
+	{V0_7 + "-level10", 10},
+	{V0_7 + "-level11", 11},
 }
 
 // Since returns the recordings of a release and of all later ones. For the name of a recording, it leaves out the lower levels.
@@ -205,6 +229,18 @@ var sums = map[string]string{
 	V0_6 + "-level9":  "e98dd9b39d39d767aecb02b2cce70017747305265e2b54731f154d330cbf8141",
 	V0_6 + "-level10": "c26bf9612b5da7641e7537b8bde392e1300f6939268fca3828c048a439a1c242",
 	V0_6 + "-level11": "c4812166a9b97a5458b879e3dfa0920c3209b9fc2f4f800c1299df785944f4d6",
+
+	V0_7 + "-level1":  "eb5294b8436be88e59868cff32e49b1187f2a50a43d36a314c74d265148b7763",
+	V0_7 + "-level2":  "0cf01010f983be6956957126dbf84b88f81e552a15a8c45530372ae2f9da9977",
+	V0_7 + "-level3":  "ef6a844b7e45ccffe8c33f1f01ed5e01058d8e6d136b861fd89138eff2bd6b96",
+	V0_7 + "-level4":  "c57a50d256f3f4f6f7523b103c89e6d482bca4203aa29e5a2f288f8102ab3926",
+	V0_7 + "-level5":  "98b115bc719842aedfc71786086b3e3aa6baf76c9820f29009c8427975e143d1",
+	V0_7 + "-level6":  "bbbc83398cf6a9436fe8c5086c9ce53f12af4e53eafa801a6fda7e3d9ea51dd7",
+	V0_7 + "-level7":  "b35c5b5c3ade59039580fdc4bdddd8e1dff4a6ddaedb2f9fb358f705e6e5c2ba",
+	V0_7 + "-level8":  "d536bb6dd8cb05e7b2ac95bda6d759c675ff38354871b3766a2de747e00328a3",
+	V0_7 + "-level9":  "8c9e1d3e19dda38d24be02e628efcc786a141e0a78772e883cd03329268a98b5",
+	V0_7 + "-level10": "b43edf4b2e59452ac3a5f42756b1641d959a2206659273b459b423ba48a4aaa0",
+	V0_7 + "-level11": "60378699d4b30c1578025c0e88ad47681ab929ca0647742ba50da86e449a9987",
 }
 
 // Files returns a new directory with files of a recording. testdata/record.sh lists their names.

@@ -152,10 +152,8 @@ func (all servers) checkBackupsBy(t *testing.T, old string) {
 func TestUpgradeRollBackAndFinalize(t *testing.T) {
 	t.Parallel()
 	var cases sync.WaitGroup // they mostly wait, so they don't take turns for the processors
-	newestLevels := map[string]uint32{
-		released.V0_1: 1, released.V0_2: 5, released.V0_3: 7, released.V0_4: 9, released.V0_5: 10, released.V0_6: 11,
-	}
-	for commit, level := range newestLevels {
+	for _, commit := range released.ToRun(released.V0_1) {
+		level := released.Newest(commit)[0].Level
 		for name, create := range map[string]func(*testing.T, string) servers{"cluster": newCluster, "single": newSingle} {
 			cases.Go(func() {
 				t.Run(commit+"/"+name, func(t *testing.T) {
@@ -341,7 +339,7 @@ func TestClientsAndServersOfDifferentVersions(t *testing.T) {
 	preview := released.Program(t, released.Preview)
 	v010 := released.Program(t, released.V0_1)
 	clientsOf := map[string][]string{current: {preview}}
-	for _, commit := range []string{released.V0_1, released.V0_2, released.V0_3, released.V0_4, released.V0_5, released.V0_6} {
+	for _, commit := range released.ToRun(released.V0_1) {
 		old := released.Program(t, commit)
 		clientsOf[current] = append(clientsOf[current], old)
 		clientsOf[old] = []string{current}

@@ -23,6 +23,7 @@
 #   results  a user's ticketing-results, with the result of a failed run that no server has received
 #   restored the server "lost" after a restore and before its next grant, with restored.backup; since 05853055, like the next
 #   undone   the same server after its data from before the loss has come back
+#   shared   the server "restored" of 05853055 after an upgrade and the end of its backups, and a drill beside it; since a3fa30f8
 #
 # The preview and 0.1.0 have only level 1, in COMMIT.tar.gz.
 set -euo pipefail
@@ -108,9 +109,9 @@ begin() {
   fi
 }
 
-# post PATH FIELDS sends a request to the HTTP API.
+# post PATH FIELDS [CURL_FLAG...] sends a request to the HTTP API.
 post() {
-  curl -sS --fail-with-body -H "Authorization: Bearer $TICKETING_TOKEN" "$http/v1/$1" --json "{\"name\": \"recorder\", $2}"
+  curl -sS --fail-with-body -H "Authorization: Bearer $TICKETING_TOKEN" "$http/v1/$1" --json "{\"name\": \"recorder\", $2}" "${@:3}"
 }
 
 # grant KEY FIELDS prints the token of a new lock.
@@ -247,6 +248,22 @@ pile_up() {
     waiters+=($!)
   done
   wait "${waiters[@]}" || (($? == 3))
+}
+
+# fill_journal leaves the kinds of records in the journal that the other functions don't cause.
+fill_journal() {
+  local token
+  token=$(grant errored '"lease": "30s"')
+  post renew "\"key\": \"errored\", \"token\": \"$token\", \"lease\": \"30s\"" -H 'Ticketing-Source: orders.py:42' >&2
+  for _ in 1 2 3; do "$program" acquire errored --try >&2 || (($? == 3)); done
+  post release "\"key\": \"errored\", \"token\": \"$token\"" -H 'Ticketing-Errored: true' >&2
+
+  token=$("$program" acquire outlived --lease 1s)
+  sleep 3
+  "$program" renew outlived "$token" >&2 || true # both come too late
+  "$program" release outlived "$token" >&2 || true
+
+  "$program" locks release-all --prefix forced --up-to-token "$("$program" acquire forced)" --reason hangs >&2
 }
 
 # hold N acquires a lock for good, one that expires, and one that it releases.
@@ -410,6 +427,22 @@ restore_and_undo() {
   grep -q '"undone"' undone/data/node.json
 }
 
+# share_marker upgrades a server of 0.6.0, and starts a second one whose configuration file is in the same directory.
+share_marker() {
+  mkdir shared
+  tar -xzf "${archive%/*}/05853055-level11.tar.gz" -C shared --strip-components 1 restored
+  pids=()
+  serve_node shared
+  curl -fs --retry 300 --retry-delay 1 --retry-all-errors "$TICKETING_ADMIN/readyz" >&2
+  "$program" snapshot stop-expecting --reason 'weekly now' >&2
+
+  sed 's/"data"/"drill"/; s/:273/:274/' shared/ticketing.toml > shared/drill.toml
+  "$program" serve --config shared/drill.toml >&2 &
+  pids+=($!)
+  timeout 300 sh -c 'until grep -q drill shared/has-served; do sleep 1; done'
+  stop
+}
+
 if [[ ! $old ]]; then
   apply_bundle
   miss_apply
@@ -439,6 +472,8 @@ pids=()
 begin 3
 { use_level; hold 1; } > single.held
 pile_up
+[[ $old ]] || fill_journal
+((level < 4)) || timeout 120 sh -c 'until zgrep -q "incident.:{[^}]*failing" single/.incidents; do sleep 1; done' # its incident is open
 sleep 20 # until the history and the profile are saved
 kill -9 "${pids[3]}"
 
@@ -447,6 +482,7 @@ if [[ ! $old ]]; then
   mv "$work/ticketing-results" results
   lose_records
   restore_and_undo
+  share_marker
 fi
 
 for dir in a b c single; do
