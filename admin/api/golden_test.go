@@ -1,0 +1,127 @@
+package api
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"testing/synctest"
+)
+
+var updateGolden = flag.Bool("update", false, "update the golden files")
+
+// goldenAnswers has all that the API says about one situation.
+type goldenAnswers struct {
+	Health        json.RawMessage `json:"health"`
+	Attention     json.RawMessage `json:"attention"`
+	TeamAttention json.RawMessage `json:"team_attention"`
+	Recent        json.RawMessage `json:"recent"`
+	TeamRecent    json.RawMessage `json:"team_recent"`
+	Notified      []string        `json:"notified"` // from API.Health, with the fields that JSON omits
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func (w *world) goldenAnswers() (g goldenAnswers) {
+	w.get("/overview", &g)
+	w.get("/recent?local=1", &g.Recent)
+	var overview struct{ Team goldenAnswers }
+	err := json.Unmarshal(w.asTeam(billing, "/overview", "").Body.Bytes(), &overview)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	g.TeamAttention = overview.Team.Attention
+	g.TeamRecent = w.asTeam(billing, "/recent?local=1&mine=1", "").Body.Bytes()
+
+	h := w.api.Health()
+	g.Notified = []string{fmt.Sprintf("%s, allows a restart: %t", h.State, h.AllowsRestart())}
+	for rank, notices := range [][]Notice{h.Problems, h.Warnings, h.Advisories} {
+		for _, n := range notices {
+			g.Notified = append(g.Notified, fmt.Sprintf("%d %s node=%s away=%t: %s", rank, n.Name, n.Node, n.Away, n.Message))
+		}
+	}
+	return g
+}
+
+func goldenFile(situation string) string { return "testdata/diagnosis/" + situation + ".json" }
+
+func TestGoldenAnswers(t *testing.T) {
+	for name, arrange := range situations {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := newSituation(t)
+				arrange(s)
+				synctest.Wait()
+				got := string(must(json.MarshalIndent(s.goldenAnswers(), "", " "))) + "\n"
+				if *updateGolden {
+					err := os.WriteFile(goldenFile(name), []byte(got), 0o644)
+					if err != nil {
+						t.Fatal(err)
+					}
+				}
+				if got != string(must(os.ReadFile(goldenFile(name)))) {
+					t.Errorf("the answers differ from %s: to see how, run the test with -update, and then git diff", goldenFile(name))
+				}
+			})
+		})
+	}
+}
+
+// kindsInSource returns what the first group of a pattern matches in the product's files.
+func kindsInSource(t *testing.T, pattern string, globs ...string) (kinds []string) {
+	for _, glob := range globs {
+		before := len(kinds)
+		for _, file := range must(filepath.Glob(glob)) {
+			if strings.HasSuffix(file, "_test.go") {
+				continue
+			}
+			for _, match := range regexp.MustCompile(pattern).FindAllSubmatch(must(os.ReadFile(file)), -1) {
+				kinds = append(kinds, string(match[1]))
+			}
+		}
+		if len(kinds) == before {
+			t.Errorf("found no kinds in %s", glob)
+		}
+	}
+	return kinds
+}
+
+func TestGoldenAnswersHaveEveryKindOfProblem(t *testing.T) {
+	recorded := map[string]string{}
+	for name := range situations {
+		var answers map[string]json.RawMessage
+		err := json.Unmarshal(must(os.ReadFile(goldenFile(name))), &answers)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for part, text := range answers {
+			recorded[part] += string(text)
+		}
+	}
+
+	const (
+		rules    = "./"
+		constant = `\b(?:[cC]ause|[kK]ind)[A-Z]\w* += "(\w+)"`
+		literal  = `(?:\bKind: +|\.Kind(?:, [\w.]+)* = |\b(?:fact|factOf|addNotices|addRest)\()"(\w+)"`
+	)
+	for part, kinds := range map[string][]string{
+		"health":    kindsInSource(t, constant, rules+"*.go", "../../internal/backups/*.go"),
+		"attention": kindsInSource(t, literal, rules+"attention*.go"),
+		"recent":    kindsInSource(t, literal, rules+"recent*.go", "../../internal/recent/*.go"),
+	} {
+		for _, kind := range kinds {
+			if !regexp.MustCompile(`"(kind|name)": "` + kind + `["/]`).MatchString(recorded[part]) {
+				t.Errorf("no golden answer has the kind %q in its %s: add a situation", kind, part)
+			}
+		}
+	}
+}
