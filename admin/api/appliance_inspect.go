@@ -45,8 +45,8 @@ type appliancesForm struct {
 
 // appliances answers with the state of each member's machine. It asks the members itself, so it needs no leader.
 func (a *API) appliances(w http.ResponseWriter, r *http.Request) error {
-	machine, ok := a.Appliance.(inspectable)
-	if !ok {
+	machine := a.optional.inspectable
+	if machine == nil {
 		return noAppliance("Use ticketing status instead.")
 	}
 	own := machine.State()
@@ -102,8 +102,8 @@ func (a *API) downloadSupport(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	machine, ok := a.Appliance.(inspectable)
-	if !ok {
+	machine := a.optional.inspectable
+	if machine == nil {
 		return noAppliance("Use ticketing support instead.")
 	}
 	t, r := transfer.Begin(w, r)

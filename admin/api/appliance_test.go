@@ -38,6 +38,7 @@ func TestConfigureNeedsAnApplianceAndTheAuditLog(t *testing.T) {
 	}
 	send("image", http.StatusConflict)
 	w.api.Appliance = machine
+	w.rewire()
 	send("image", http.StatusOK)
 	send(strings.Repeat("x", volume.MaxSize+1), http.StatusRequestEntityTooLarge)
 	w.api.Audit = nil
@@ -50,6 +51,7 @@ func TestConfigureNeedsAnApplianceAndTheAuditLog(t *testing.T) {
 func TestOnlyCompleteBackupsAreOffered(t *testing.T) {
 	w := newWorld(t)
 	w.api.Appliance = &fakeAppliance{}
+	w.rewire()
 	var all Backups
 	if w.get("/backups", &all); len(all.Backups) != 2 || all.Backups[0].ID != "sunday" {
 		t.Errorf("got %v, want sunday and friday", all)

@@ -26,6 +26,7 @@ func (b *fixedBoard) Past(string) jobs.Past { return b.past }
 func (w *world) fixBoard() *fixedBoard {
 	b := &fixedBoard{storedJobs: storedJobs{Locks: w.api.Locks}}
 	w.api.Locks = b
+	w.rewire()
 	return b
 }
 

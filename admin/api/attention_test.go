@@ -10,11 +10,20 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+)
+
+// The bounds that the attention promises.
+const (
+	maxConcerns   = 5
+	maxIncidents  = 100
+	itemsPerTurn  = 3
+	longQueueWait = 10 * time.Second
 )
 
 // inCalmWorld runs a test in fake time, with a server that has no problem.
@@ -185,6 +194,7 @@ func TestAttentionWarnsBeforeALimitRejects(t *testing.T) {
 		{Name: "waiters", Limit: 100, Use: 74, AcceptBelow: 75, RejectAt: 90},
 		{Name: "acquires", Limit: 100, Use: 95, AcceptBelow: 75, RejectAt: 90, Rejecting: true},
 	}
-	o.Health = w.api.health(&o.Stats, nil)
-	w.wantItems(w.api.attentionOf(&o, scope.Scope{}, "fine"), "limit reached", "near a limit")
+	collected := w.api.collectServer(&o.Stats, nil)
+	present := w.api.collectPresent(&o.Stats, collected, diagnosis.HealthOf(collected), nil)
+	w.wantItems(encodeAttention(diagnosis.AttentionOf(present, scope.Scope{}, "fine")), "limit reached", "near a limit")
 }

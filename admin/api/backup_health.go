@@ -2,24 +2,10 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"net/http"
-	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/internal/backups"
-	"github.com/ticketing-io/ticketing/internal/manual/explain"
-)
-
-// kindAuditFailing is the Notice.Kind for an audit log that rejects actions, and with them the backups.
-const kindAuditFailing = "audit_failing"
-
-const (
-	hintBackupsStopped = `Find out why "ticketing snapshot save" fails or no longer runs: ` +
-		`see "systemctl status ticketing-backup.timer ticketing-backup" on a node, or the backup CronJob in Kubernetes. ` +
-		`If you have ended the daily backups on purpose, run "ticketing snapshot stop-expecting".`
-	hintAuditFailing = "Check the file in admin.audit_file: its directory, its owner and the free disk space. " +
-		"If it is damaged, move it away, and don't let logrotate use copytruncate on it. Then save a backup, which also ends this warning."
 )
 
 // backupLog is the part of backups.Log that the API uses.
@@ -58,37 +44,9 @@ func (a *API) stopExpectingBackups(w http.ResponseWriter, r *http.Request) error
 		return err
 	}
 	return a.do(w, r, backups.StopExpectingAction, body, func(context.Context) error {
-		// backupLog is part of the released Go API, so it can't gain a method.
-		if log, ok := a.BackupLog.(*backups.Log); ok {
+		if log := a.optional.backupLog; log != nil {
 			log.StopExpecting()
 		}
 		return nil
-	})
-}
-
-// addBackupWarnings reports what keeps backups from being saved. These are warnings, because locks still work and a restart is safe.
-func (a *API) addBackupWarnings(h *Health) {
-	st := a.backupStatus()
-	if st == nil {
-		return
-	}
-	if st.Stopped {
-		message := backups.StoppedText + ": the last one was stored at " + st.StoredAt.Format(time.RFC3339)
-		h.Warnings = append(h.Warnings, Notice{
-			Name: backups.KindStopped, Kind: backups.KindStopped, Topic: explain.Backups, Message: message, Hint: hintBackupsStopped,
-		})
-	}
-
-	failure := a.auditFailure.Load()
-	if failure == nil {
-		return
-	}
-	who := "the server"
-	if own := a.Node.State(); own.Clustered {
-		who = "node " + own.ID
-	}
-	message := fmt.Sprintf("%s rejects backups and all other admin actions, because it cannot write to its audit log: %v", who, *failure)
-	h.Warnings = append(h.Warnings, Notice{
-		Name: kindAuditFailing, Kind: kindAuditFailing, Topic: explain.Backups, Message: message, Hint: hintAuditFailing,
 	})
 }

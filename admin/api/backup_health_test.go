@@ -32,6 +32,7 @@ func TestBackupCountsWhenItIsConfirmedOrNoConfirmationIsAnnounced(t *testing.T) 
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.api.BackupLog = new(backups.Log)
+		w.rewire()
 		w.requestSnapshot(backups.WillConfirm)
 		if got := w.lastBackup(); !got.StoredAt.IsZero() || got.UnconfirmedAt.IsZero() {
 			t.Errorf("before the confirmation: got %+v", got)
@@ -55,6 +56,7 @@ func TestDamagedAuditLogIsReportedUntilABackupSucceeds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.api.BackupLog = new(backups.Log)
+		w.rewire()
 		w.requestSnapshot("")
 		name, before := w.api.Audit.Name(), w.api.Health()
 		if err := os.Truncate(name, 0); err != nil {
@@ -62,7 +64,7 @@ func TestDamagedAuditLogIsReportedUntilABackupSucceeds(t *testing.T) {
 		}
 		code := w.requestSnapshot("")
 		h := w.api.Health()
-		if code == http.StatusOK || len(h.Warnings) != 1 || h.Warnings[0].Kind != kindAuditFailing || h.State != before.State {
+		if code == http.StatusOK || len(h.Warnings) != 1 || h.Warnings[0].Kind != "audit_failing" || h.State != before.State {
 			t.Errorf("got the status %d and %+v", code, h)
 		}
 
@@ -80,6 +82,7 @@ func TestOnlyAnAdminEndsTheBackupWarningAndThatIsAudited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.api.BackupLog = stoppedBackups(t)
+		w.rewire()
 		for _, role := range []access.Role{access.Operator, access.Admin} {
 			if !w.lastBackup().Stopped {
 				t.Fatalf("no warning before the request of the %s", role)

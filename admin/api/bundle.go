@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
+	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
@@ -233,7 +235,7 @@ func (a *API) restartNode(w http.ResponseWriter, r *http.Request) error {
 		if _, err := a.operatorOf(r); err != nil {
 			return err
 		}
-		if err := checkSpare(a.Node.State().ID, a.members()); err != nil {
+		if err := checkSpare(a.Node.State().ID, a.Node.Members()); err != nil {
 			return err
 		}
 		if err := a.checkInPlace(); err != nil {
@@ -249,13 +251,13 @@ func (a *API) restartNode(w http.ResponseWriter, r *http.Request) error {
 
 // checkSpare returns an error if this node knows that the cluster has a majority only with it. A cluster of one
 // voter restarts like a single server.
-func checkSpare(self string, members []Member) error {
-	if slices.ContainsFunc(members, func(m Member) bool { return m.Health == Unheard }) {
+func checkSpare(self string, members []replica.MemberState) error {
+	if slices.ContainsFunc(members, func(m replica.MemberState) bool { return m.Health == replica.HealthUnknown }) {
 		return nil // the sender has asked the leader, who knows more
 	}
-	healthy, voters := healthyVoters(members)
-	others := slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return m.ID == self })
-	healthyOthers, _ := healthyVoters(others)
+	healthy, voters := diagnosis.HealthyVoters(members)
+	others := slices.DeleteFunc(slices.Clone(members), func(m replica.MemberState) bool { return m.ID == self })
+	healthyOthers, _ := diagnosis.HealthyVoters(others)
 	quorum := voters/2 + 1
 
 	needed := voters > 1 && healthy >= quorum && healthyOthers < quorum

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 )
@@ -14,10 +15,9 @@ type nodeA struct{ Node }
 func (nodeA) State() node.State { return node.State{ID: "a"} }
 
 func TestDifferentCredentialsDegradeButAllowARestart(t *testing.T) {
-	for lasted, want := range map[time.Duration]string{maxDisagreement - time.Second: StateHealthy, maxDisagreement: StateDegraded} {
-		a := API{Config: Config{Node: nodeA{}, Disagreement: func() ([]string, time.Duration) { return []string{"c"}, lasted }}}
-		h := Health{State: StateHealthy}
-		a.addDisagreement(&h)
+	for lasted, want := range map[time.Duration]string{3*time.Minute - time.Second: StateHealthy, 3 * time.Minute: StateDegraded} {
+		a := New(Config{Node: nodeA{}, Disagreement: func() ([]string, time.Duration) { return []string{"c"}, lasted }})
+		h := diagnose(*a.collectServer(&Stats{}, nil))
 		if h.State != want || !h.AllowsRestart() {
 			t.Errorf("after %v: got %+v, want %s", lasted, h, want)
 		}
@@ -26,8 +26,8 @@ func TestDifferentCredentialsDegradeButAllowARestart(t *testing.T) {
 		}
 	}
 
-	h := Health{State: StateHealthy}
-	addDifferentRules(&h, "a", []replica.MemberState{{Member: replica.Member{ID: "a"}, Leader: true}, {Namespaces: "other"}})
+	members := []replica.MemberState{{Member: replica.Member{ID: "a"}, Leader: true}, {Namespaces: "other"}}
+	h := diagnose(diagnosis.Server{State: node.State{ID: "a"}, Members: members})
 	if h.State != StateDegraded || !h.AllowsRestart() {
 		t.Errorf("with other namespaces: got %+v", h)
 	}

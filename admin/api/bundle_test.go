@@ -81,7 +81,7 @@ func TestRestartKeepsTheMajority(t *testing.T) {
 		for i, health := range strings.Fields(healths) {
 			members = append(members, Member{ID: string(rune('a' + i)), Role: "voter", Health: health})
 		}
-		if err := checkSpare("a", members); (err == nil) != allowed {
+		if err := checkSpare("a", convertAll(members, stateOf)); (err == nil) != allowed {
 			t.Errorf("%s: got %v", healths, err)
 		}
 	}
@@ -90,8 +90,7 @@ func TestRestartKeepsTheMajority(t *testing.T) {
 func TestBundleProblemsDegradeHealthButAllowRestarts(t *testing.T) {
 	w := newWorld(t)
 	w.node.state.Facts = &facts.Facts{Returned: "port in use", Unconfirmed: "no data"}
-	h := Health{State: StateHealthy}
-	w.api.addBundleProblems(&h)
+	h := w.ownHealth()
 	if h.State != StateDegraded || len(h.Problems) != 2 || !h.AllowsRestart() {
 		t.Errorf("got %+v", h)
 	}

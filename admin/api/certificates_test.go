@@ -39,12 +39,11 @@ func TestCertificatesOfAllNodesAreWatched(t *testing.T) {
 		{ends(certs.UseCluster, 14), StateDegraded, "a certificate of node b expires at", true},
 		{ends(certs.UseCluster, 0), StateDegraded, "a certificate of node b expired at", false},
 	} {
-		a := &API{Config: Config{Node: factsNode{
+		a := New(Config{Node: factsNode{
 			state:   node.State{ID: "a", Facts: ends(certs.UseCluster, 1000)},
 			members: []replica.MemberState{{Member: replica.Member{ID: "b"}, Facts: c.follower}},
-		}}}
-		h := Health{State: StateHealthy}
-		a.addCertificates(&h)
+		}})
+		h := diagnose(*a.collectServer(&Stats{}, a.Node.Members()))
 		notices := append(h.Problems, h.Warnings...)
 		if h.State != c.state || h.AllowsRestart() != c.restart || len(notices) != min(len(c.message), 1) {
 			t.Errorf("%q: got %+v, allows a restart: %t", c.message, h, h.AllowsRestart())

@@ -63,7 +63,7 @@ func (c clientLocks) awaiting(key string, age time.Duration) clientLocks {
 }
 
 func (a *API) clients(w http.ResponseWriter, r *http.Request) error {
-	nodes, slots, now := a.allConnections(r, connectionFilter{countsOnly: true}).Nodes, a.slots(), time.Now()
+	nodes, slots, now := a.allConnections(r, connectionFilter{countsOnly: true}).Nodes, a.optional.measurements.Slots(), time.Now()
 	locks, knowsLocks := a.locksByClient()
 	rows, failures := clientRows(nodes, locks, slots.Peaks()), slots.Failures()
 	since := a.recordedSince(now.Add(-recent.Kept))
@@ -125,18 +125,6 @@ func withoutClients(nodes []nodeConnections) []nodeConnections {
 		nodes[i].Clients = nil
 	}
 	return nodes
-}
-
-// slots returns what the nodes have measured in the last hour.
-func (a *API) slots() recent.Slots {
-	if a.Memory.Tables == nil {
-		return nil
-	}
-	store, found := (*a.Memory.Tables)[recent.TableName].(*recent.Store)
-	if !found {
-		return nil
-	}
-	return store.Slots()
 }
 
 // recordedSince returns a time, or the beginning of the history if that is later, as a Unix time in ms.

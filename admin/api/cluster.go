@@ -2,7 +2,6 @@ package api
 
 import (
 	"net/http"
-	"slices"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/core/replica"
@@ -84,9 +83,11 @@ func (a *API) cluster(w http.ResponseWriter, r *http.Request) error {
 
 // members returns the members of the cluster from the point of view of this node. It is empty on a
 // single server.
-func (a *API) members() []Member {
+func (a *API) members() []Member { return memberForms(a.Node.Members()) }
+
+func memberForms(members []replica.MemberState) []Member {
 	list := []Member{}
-	for _, m := range a.Node.Members() {
+	for _, m := range members {
 		role := RoleNonvoter
 		switch {
 		case m.Leader:
@@ -100,17 +101,4 @@ func (a *API) members() []Member {
 		})
 	}
 	return list
-}
-
-// healthyVoters counts the voters, and those of them that are healthy or draining.
-func healthyVoters(members []Member) (healthy, voters int) {
-	for m := range slices.Values(members) {
-		if m.Votes() {
-			voters++
-			if m.Health == Healthy || m.Health == Draining {
-				healthy++
-			}
-		}
-	}
-	return healthy, voters
 }

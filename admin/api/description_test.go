@@ -88,6 +88,7 @@ func TestDescriptionMatchesRoutes(t *testing.T) {
 func TestAnswersMatchTheDescription(t *testing.T) {
 	w := newWorld(t)
 	w.api.Appliance = &fakeAppliance{}
+	w.rewire()
 	w.api.Namespaces = func() []Namespace {
 		return []Namespace{{}, {Clients: []string{"a"}, Observers: []string{"b"}, Wait: &Times{}, Hold: &Times{}, LastDenial: &Denial{}}}
 	}

@@ -16,8 +16,7 @@ func TestDisplacedServerIsDegradedAndIsNotRestarted(t *testing.T) {
 	w.api.Bundles, w.api.Operator = bundles, func(context.Context) []*x509.Certificate { return []*x509.Certificate{{}} }
 	w.node.state.Clustered, w.node.state.Displacement.Dir = false, "/var/lib/ticketing"
 
-	h := Health{State: StateHealthy}
-	w.api.addDisplaced(&h)
+	h := w.ownHealth()
 	if h.State != StateDegraded || h.AllowsRestart() {
 		t.Errorf("got %+v", h)
 	}
@@ -32,9 +31,8 @@ func TestServerWithLostRecordsIsToldToRestartWhenItsMountIsBack(t *testing.T) {
 	w.node.state.Clustered, w.node.state.Records.LostAt = false, time.Now()
 	for covered, want := range map[bool]string{true: "stop them all, and then start them", false: "Don't stop it yet"} {
 		w.node.state.Displacement = replica.Displacement{Dir: "/var/lib/ticketing", Covered: covered}
-		h := Health{State: StateHealthy}
-		w.api.addDisplaced(&h)
-		if len(h.Problems) != 1 || !strings.Contains(h.Problems[0].Hint, want) {
+		h := w.ownHealth()
+		if len(h.Problems) != 2 || !strings.Contains(h.Problems[0].Hint, want) { // the second is about the lost records
 			t.Errorf("the path has data: %t: got %+v", covered, h)
 		}
 	}

@@ -52,6 +52,7 @@ func newSituation(t *testing.T) *situation {
 	w.api.backupDir = "no-backups"
 	(*w.api.Memory.Tables)[recent.TableName] = &s.vitals
 	w.api.Node = s
+	w.rewire()
 	return s
 }
 
@@ -106,6 +107,7 @@ func (s *situation) addOwnProblems() {
 	s.api.WebhookError = func() error { return errors.Join(errDisk, failedPost{errors.New("receiver chat: 410")}) }
 	s.api.auditFailure.Store(&errDisk)
 	s.api.BackupLog = stoppedBackups(s.test)
+	s.rewire()
 }
 
 // fullLocks is a service whose admission limits are nearly or fully used.
@@ -209,6 +211,7 @@ var situations = map[string]func(s *situation){
 		s.acquire(s.client("web"), "shop/1", time.Minute)
 		s.members[1].LimitsReached = strings.Join(limits.All(), " ")
 		s.api.Locks = fullLocks{s.service, 95}
+		s.rewire()
 	},
 	"limits-near": func(s *situation) {
 		list := []Namespace{{Prefix: "billing/", Waiters: Quota{Use: 10, Limit: 10}}}
@@ -218,6 +221,7 @@ var situations = map[string]func(s *situation){
 		s.api.Namespaces = func() []Namespace { return list }
 		s.api.Connections = fullConnections{s.conns}
 		s.api.Locks = fullLocks{s.service, 80}
+		s.rewire()
 	},
 	"deadlock": func(s *situation) {
 		s.deadlock("shop/a", "shop/b")

@@ -109,7 +109,7 @@ func TestGoldenAnswersHaveEveryKindOfProblem(t *testing.T) {
 	}
 
 	const (
-		rules    = "./"
+		rules    = "../internal/diagnosis/"
 		constant = `\b(?:[cC]ause|[kK]ind)[A-Z]\w* += "(\w+)"`
 		literal  = `(?:\bKind: +|\.Kind(?:, [\w.]+)* = |\b(?:fact|factOf|addNotices|addRest)\()"(\w+)"`
 	)

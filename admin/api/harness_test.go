@@ -82,6 +82,7 @@ func newWorld(t testing.TB) *world {
 		Feed:     http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "the feed") }),
 	})
 	w.api.Memory.Tables = &share.ByName[statefile.Table]{requests.Name: counts}
+	w.rewire()
 	w.mux = http.NewServeMux()
 	w.api.Routes(w.mux)
 	t.Cleanup(func() {
@@ -93,6 +94,9 @@ func newWorld(t testing.TB) *world {
 	})
 	return w
 }
+
+// rewire must follow when a test replaces a dependency that has optional parts.
+func (w *world) rewire() { w.api.optional = optionalPartsOf(&w.api.Config) }
 
 // askOther is Config.Ask. Only node n2 exists.
 func (w *world) askOther(_ context.Context, to replica.Member, path string, query url.Values, into any) error {

@@ -7,8 +7,34 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
+	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 )
+
+// diagnose returns the health of a ready server.
+func diagnose(s diagnosis.Server) Health {
+	s.Ready = true
+	return encodeHealth(diagnosis.ShownHealthOf(&s))
+}
+
+// ownHealth returns the health without the fake node's members.
+func (w *world) ownHealth() Health { return diagnose(*w.api.collectServer(&Stats{}, nil)) }
+
+// stateOf reverses memberForms.
+func stateOf(m Member) replica.MemberState {
+	return replica.MemberState{
+		Member: replica.Member{ID: m.ID}, Voter: m.Votes(), Leader: m.Role == RoleLeader, Health: replica.Health(m.Health),
+		For: time.Duration(m.For) * time.Millisecond, Why: m.Reason, Starting: m.Starting, Empty: m.Empty, Needed: m.Needed,
+	}
+}
+
+// healthOf returns the health that an overview shows beside this node and these members.
+func healthOf(s *Stats, members []Member, gracePeriod time.Duration) Health {
+	n := s.Node
+	state := node.State{ID: n.ID, Role: replica.Role(n.Role), Clustered: n.Clustered, GracePeriod: gracePeriod}
+	return encodeHealth(diagnosis.HealthOf(&diagnosis.Server{State: state, Ready: n.Ready, Why: n.Why, Members: convertAll(members, stateOf)}))
+}
 
 func TestHealth(t *testing.T) {
 	a, b, c := Member{ID: "a", Role: RoleLeader, Health: Healthy}, Member{ID: "b", Role: RoleVoter, Health: Healthy}, Member{ID: "c", Role: RoleVoter, Health: Healthy}
@@ -58,9 +84,10 @@ func TestHealth(t *testing.T) {
 }
 
 func TestASlowElectionIsNotPromisedWithinSeconds(t *testing.T) {
-	message, hint := notReady(&nodeForm{Clustered: true, Why: replica.ReasonSlowElection + "b"}, 2, 3)
-	if !strings.HasSuffix(message, "slow disk on b") || !strings.Contains(hint, "a minute") {
-		t.Errorf("got %q with the hint %q", message, hint)
+	s := Stats{Node: nodeForm{Clustered: true, Why: replica.ReasonSlowElection + "b"}}
+	got := healthOf(&s, []Member{{Health: Healthy}, {Health: Healthy}, {Health: Unreachable}}, 0).Problems[0]
+	if !strings.HasSuffix(got.Message, "slow disk on b") || !strings.Contains(got.Hint, "a minute") {
+		t.Errorf("got %q with the hint %q", got.Message, got.Hint)
 	}
 }
 
@@ -70,11 +97,8 @@ func (failedPost) Answer() string { return "invalid job payroll" }
 func (failedPost) Advice() string { return "Repair it." }
 
 func TestEachFailingReceiverIsAWarning(t *testing.T) {
-	a := API{Config: Config{WebhookError: func() error {
-		return errors.Join(failedPost{errors.New("receiver chat: 410")}, failedPost{errors.New("receiver pager: 400")})
-	}}}
-	var h Health
-	a.addFailedWebhook(&h)
+	err := errors.Join(failedPost{errors.New("receiver chat: 410")}, failedPost{errors.New("receiver pager: 400")})
+	h := diagnose(diagnosis.Server{WebhookError: err})
 	if len(h.Warnings) != 2 {
 		t.Fatalf("got %+v", h.Warnings)
 	}
@@ -136,8 +160,8 @@ func TestACutDegradesTheHealthOnlyIfTheMajorityDependsOnOneNode(t *testing.T) {
 		"any node may stop":    {"", time.Minute, 0, 1},
 		"c has just restarted": {"why", time.Second, 0, 0},
 	} {
-		h := Health{State: StateHealthy}
-		h.addCuts([]replica.Cut{{From: "b", To: "c"}}, []Member{{ID: "a", Needed: test.needed}, {ID: "b"}, {ID: "c", For: test.back.Milliseconds()}})
+		members := []Member{{ID: "a", Needed: test.needed}, {ID: "b"}, {ID: "c", For: test.back.Milliseconds()}}
+		h := diagnose(diagnosis.Server{Cuts: []replica.Cut{{From: "b", To: "c"}}, Members: convertAll(members, stateOf)})
 		if len(h.Problems) != test.problems || len(h.Warnings) != test.warnings || h.AllowsRestart() != (test.problems == 0) {
 			t.Errorf("%s: got %+v", name, h)
 		}

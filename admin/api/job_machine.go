@@ -39,9 +39,9 @@ func notOwnJob(body *action) error {
 
 // forgetMachine removes a machine's own job, or takes the machine out of any other.
 func (a *API) forgetMachine(ctx context.Context, body *action) error {
-	records, ok := a.Locks.(machineRecords)
+	records := a.optional.machineRecords
 	record := a.jobOf(body.Key)
-	if !ok || record == nil {
+	if records == nil || record == nil {
 		return noJob(body.Key)
 	}
 	isOwn := jobs.IsOwn(record, body.Machine)

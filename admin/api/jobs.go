@@ -27,7 +27,7 @@ type jobRecords interface {
 var _ jobRecords = (*service.Service)(nil)
 
 func (a *API) allJobs() []*lock.Job {
-	if records, ok := a.Locks.(jobRecords); ok {
+	if records := a.optional.jobRecords; records != nil {
 		return records.Jobs()
 	}
 	return nil
@@ -43,8 +43,8 @@ var _ jobBoard = (*board.Board)(nil)
 
 // jobStatuses returns the status of all jobs. The caller must not change the list.
 func (a *API) jobStatuses() []*jobs.Status {
-	b, hasBoard := a.Locks.(jobBoard)
-	if hasBoard {
+	b := a.optional.jobBoard
+	if b != nil {
 		return b.Look()
 	}
 	return board.Of(a.allJobs(), jobs.Leader{})
@@ -116,8 +116,8 @@ func (a *API) job(w http.ResponseWriter, r *http.Request) error {
 
 // addIncidentsOf adds the incidents of a job. Only a board has any.
 func (a *API) addIncidentsOf(j *jobs.Job, record *lock.Job) {
-	b, hasBoard := a.Locks.(jobBoard)
-	if !hasBoard {
+	b := a.optional.jobBoard
+	if b == nil {
 		return
 	}
 	isKept := func(token uint64) bool {
@@ -153,7 +153,7 @@ func (a *API) adviseOfUncountedRun(j *jobs.Job, record *lock.Job) {
 
 // jobOf returns the record of a key, or nil.
 func (a *API) jobOf(key string) *lock.Job {
-	if records, ok := a.Locks.(jobRecords); ok {
+	if records := a.optional.jobRecords; records != nil {
 		return records.Job(key)
 	}
 	return nil
@@ -207,8 +207,8 @@ func (a *API) changeJob(w http.ResponseWriter, r *http.Request, name string, for
 		if body.Machine != "" {
 			return a.forgetMachine(ctx, body)
 		}
-		records, ok := a.Locks.(jobRecords)
-		if !ok {
+		records := a.optional.jobRecords
+		if records == nil {
 			return noJob(body.Key)
 		}
 		err := awaitCommit(ctx, func(done func(error)) { records.ResetJob(body.Key, forget, done) })

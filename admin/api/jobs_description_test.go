@@ -83,6 +83,7 @@ func TestJobsWithSchedulesMatchTheDescription(t *testing.T) {
 	w, d := newWorld(t), readDescription(t)
 	records := eventfulJobs(time.Duration(time.Now().UnixNano()))
 	w.api.Locks = storedJobs{Locks: w.api.Locks, records: records}
+	w.rewire()
 	outage := records[0].Outages[0]
 	w.api.Memory.History.Served(history.Term{From: 1, Until: outage.From.Microseconds()})
 	w.api.Memory.History.Served(history.Term{From: outage.To.Microseconds(), Until: time.Now().UnixMicro()})

@@ -6,6 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
+	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 )
 
@@ -40,13 +42,19 @@ func TestLostGrantsAreShownButLeaveTheHealthAlone(t *testing.T) {
 
 func TestLostGrantsOfAllMembersAddUp(t *testing.T) {
 	now := time.Now()
-	got := sumOfLostGrants([]*replica.LostGrants{
+	var members []replica.MemberState
+	for _, report := range []*replica.LostGrants{
 		nil,
 		{Count: 1, First: now, Last: now, Key: "last", Client: "b"},
 		{Count: 2, First: now.Add(-time.Hour), Last: now.Add(-time.Minute), Key: "earlier", Client: "a"},
 		{Count: 4, First: now.Add(-30 * time.Hour), Last: now.Add(-25 * time.Hour), Key: "old"},
-	})
-	if want := (replica.LostGrants{Count: 3, First: now.Add(-time.Hour), Last: now, Key: "last", Client: "b"}); got != want {
-		t.Errorf("got %+v, want %+v", got, want)
+	} {
+		members = append(members, replica.MemberState{LostGrants: report})
+	}
+	got := diagnose(diagnosis.Server{LostGrants: recentLostGrants(&node.State{ID: "a"}, members)}).Advisories[0].Message
+	first := "3 requests since " + now.Add(-time.Hour).UTC().Format(time.DateTime)
+	last := now.UTC().Format(time.DateTime) + ` UTC, for the key "last", from "b"`
+	if !strings.Contains(got, first) || !strings.HasSuffix(got, last) {
+		t.Errorf("got %q, want %q and %q", got, first, last)
 	}
 }

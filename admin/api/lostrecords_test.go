@@ -16,8 +16,7 @@ func TestLostRecordsDegradeTheHealthAndNameTheBackup(t *testing.T) {
 		w.node.state.Records.LostAt = time.Now()
 		want := func(text string) {
 			t.Helper()
-			h := Health{State: StateHealthy}
-			w.api.addLostRecords(&h)
+			h := w.ownHealth()
 			if h.State != StateDegraded || !h.AllowsRestart() || !strings.Contains(h.Problems[0].Message, text) {
 				t.Errorf("want %q in a problem that allows restarts, got %+v", text, h)
 			}

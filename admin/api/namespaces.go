@@ -7,8 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/internal/manual/explain"
+	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 )
 
 // Namespace is a namespace with its rules, its use, and its totals since Config.TotalsSince.
@@ -34,12 +33,9 @@ type Quota struct {
 }
 
 // Ratio returns the part of the quota that is in use, or 0 without a quota.
-func (q Quota) Ratio() float64 {
-	if q.Limit == 0 {
-		return 0
-	}
-	return float64(q.Use) / float64(q.Limit)
-}
+func (q Quota) Ratio() float64 { return q.collected().Ratio() }
+
+func (q Quota) collected() diagnosis.Quota { return diagnosis.Quota{Use: q.Use, Limit: q.Limit} }
 
 // Times describes durations in milliseconds.
 type Times struct {
@@ -83,24 +79,4 @@ func (a *API) fullestNamespaces() []Namespace {
 		return cmp.Compare(max(y.Locks.Ratio(), y.Waiters.Ratio()), max(x.Locks.Ratio(), x.Waiters.Ratio()))
 	})
 	return list[:min(len(list), hottestRows)]
-}
-
-// addDifferentRules adds a problem for each member that answers and has other namespaces than this leader.
-func addDifferentRules(h *Health, self string, members []replica.MemberState) {
-	i := slices.IndexFunc(members, func(m replica.MemberState) bool { return m.Leader && m.ID == self })
-	if i < 0 {
-		return
-	}
-	for _, m := range members {
-		if m.Health != replica.Unreachable && m.Health != replica.HealthUnknown && m.Namespaces != members[i].Namespaces {
-			h.addNotice(StateDegraded, Notice{
-				Name:  causeNamespaces,
-				Kind:  KindUnconfirmed, // it must not stop the restarts that bring the new rules
-				Topic: explain.Rules,
-				Message: "node " + m.ID + " has different namespace settings from the leader " + self +
-					": a failover would change the rules",
-				Hint: "Give all nodes the same [[namespace]] sections, and reload each: ticketing reload",
-			})
-		}
-	}
 }

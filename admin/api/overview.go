@@ -8,6 +8,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/charts"
+	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
@@ -163,8 +164,8 @@ func (o Overview) MarshalJSON() ([]byte, error) {
 }
 
 func (a *API) overview(w http.ResponseWriter, r *http.Request) error {
-	members := a.members()
-	f := Overview{Stats: a.Stats(), Members: members, Contended: []table.Form{}, LongestWaits: []longWaitForm{}, LongestHeld: []table.Form{}}
+	members := a.Node.Members()
+	f := Overview{Stats: a.Stats(), Members: memberForms(members), Contended: []table.Form{}, LongestWaits: []longWaitForm{}, LongestHeld: []table.Form{}}
 	user := access.Of(r.Context())
 	var err error
 	f.Team, err = a.teamOf(user, f.Node.Outage != "")
@@ -177,13 +178,12 @@ func (a *API) overview(w http.ResponseWriter, r *http.Request) error {
 			return err
 		}
 	}
-	st := a.Node.State()
-	f.Health, f.Upgrade = a.health(&f.Stats, members), upgradeOf(&st, members)
-	a.addFailedWebhook(&f.Health)
+	collected := a.collectShownServer(&f.Stats, members)
+	health := diagnosis.ShownHealthOf(collected)
+	f.Health = encodeHealth(health)
+	f.Upgrade = upgradeOf(&collected.State, f.Members)
+	f.Backup = collected.Backup
 	a.addReceivers(&f)
-	f.Backup = a.backupStatus()
-	a.addLostGrants(&f.Health)
-	a.addTokensAhead(&f.Health)
 	all := a.jobStatuses()
 	if len(all) > 0 {
 		f.Jobs, f.Health.Jobs = jobs.Survey(all)
@@ -195,9 +195,10 @@ func (a *API) overview(w http.ResponseWriter, r *http.Request) error {
 	for _, k := range a.Locks.LongestHeld(longestRows) {
 		f.LongestHeld = append(f.LongestHeld, table.FormOf(&k))
 	}
-	f.Attention = a.attentionOf(&f, scope.Scope{}, "Nothing is wrong.")
+	present := a.collectPresent(&f.Stats, collected, health, all)
+	f.Attention = encodeAttention(diagnosis.AttentionOf(present, scope.Scope{}, "Nothing is wrong."))
 	if f.Team != nil {
-		f.Team.Attention = a.attentionOf(&f, a.Mine(user), "Nothing is wrong in your namespaces.")
+		f.Team.Attention = encodeAttention(diagnosis.AttentionOf(present, a.Mine(user), "Nothing is wrong in your namespaces."))
 	}
 	answer.JSON(w, f)
 	return nil

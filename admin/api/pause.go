@@ -90,8 +90,8 @@ func (a *API) intervene(
 		return badRequest(messageInvalidKey)
 	}
 	return a.do(w, r, name, body, func(ctx context.Context) error {
-		locks, ok := a.Locks.(interventions)
-		if !ok {
+		locks := a.optional.interventions
+		if locks == nil {
 			return noJob(body.Key)
 		}
 		err := a.checkMachine(body)

@@ -48,8 +48,7 @@ func TestTheHealthNamesTheMembersThatRefuseWork(t *testing.T) {
 			{Member: replica.Member{ID: "b"}},
 			{Member: replica.Member{ID: "c"}},
 		}}
-		var h Health
-		w.api.addRefusals(&h, nil)
+		h := w.api.Health()
 		if len(h.Problems) != 1 || !strings.HasPrefix(h.Problems[0].Message, "connection limit reached on node a, b in the last 5 minutes") {
 			t.Errorf("got %+v", h.Problems)
 		}

@@ -100,7 +100,7 @@ func (a *API) releasePreview(w http.ResponseWriter, r *http.Request) error {
 		highest uint64
 	)
 	p.Excluded = a.eachSelected(s, func(k *service.Key) {
-		tally.Add(k.Key, clientOf(k.Holder))
+		tally.Add(k.Key, usage.ClientOf(k.Holder))
 		highest = max(highest, k.Token)
 		if !k.Held {
 			p.Cooling++

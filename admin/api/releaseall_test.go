@@ -11,7 +11,6 @@ import (
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/core/local"
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
 )
@@ -31,6 +30,7 @@ func (w *world) withLimits(keys, waiters int) *world {
 	limits.Keys, limits.Waiters = keys, waiters
 	w.service = service.New(local.New(100), service.Config{Limits: limits})
 	w.api.Locks = w.service
+	w.rewire()
 	w.t.Cleanup(w.service.Close)
 	return w
 }
@@ -111,29 +111,17 @@ func TestAnInterruptedReleaseContinuesAndSparesNewerGrants(t *testing.T) {
 		w.get("/release-preview?prefix=a/", &p)
 		w.leak("old", "a/later", 1)
 		w.api.Locks = &slowLocks{w.service, releaseBatch + 2}
+		w.rewire()
 		wantAll(t, w.releaseAll(`"prefix":"a/"`, p.UpToToken), `"remaining":5`)
 		wantAll(t, w.releaseAll(`"prefix":"a/"`, p.UpToToken), "at least 2 of 5 locks")
 		wantAll(t, w.api.Audit.Last(1), "released:2", "unknown")
 		w.api.Locks = w.service
+		w.rewire()
 		wantAll(t, w.releaseAll(`"prefix":"a/"`, p.UpToToken), `{"released":3,"remaining":0}`)
 		wantAll(t, w.releaseAll(`"prefix":""`, "999999"), "prefix or client must be set")
 		wantAll(t, w.releaseAll(`"prefix":"a/"`, ""), "up_to_token must be")
 		wantAll(t, w.api.currentUsage().Locks.Clients, "[{waiter 3} {old 1}]")
 	})
-}
-
-func TestOnlyMembersThatAnswerCanHaveOtherRules(t *testing.T) {
-	var h Health
-	addDifferentRules(&h, "a", []replica.MemberState{
-		{Member: replica.Member{ID: "a"}, Health: replica.Healthy, Namespaces: "1", Leader: true},
-		{Member: replica.Member{ID: "b"}, Health: replica.Healthy, Namespaces: "1"},
-		{Member: replica.Member{ID: "c"}, Health: replica.Healthy},
-		{Member: replica.Member{ID: "d"}, Health: replica.Unreachable},
-	})
-	if len(h.Problems) != 1 {
-		t.Errorf("got %v", h)
-	}
-	wantAll(t, h, StateDegraded, "node c has different namespace settings from the leader a")
 }
 
 func TestReleaseAllSelectsEachSharedHolderAndCooldownsOnRequest(t *testing.T) {

@@ -8,16 +8,6 @@ import (
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
-// requests returns the request counts among the node's tables. Without that table, all times are unknown.
-func (a *API) requests() *requests.Store {
-	if a.Memory.Tables != nil {
-		if store, found := (*a.Memory.Tables)[requests.Name].(*requests.Store); found {
-			return store
-		}
-	}
-	return requests.New()
-}
-
 // requestReport answers GET /contention/requests.
 func (a *API) requestReport(w http.ResponseWriter, r *http.Request) (err error) {
 	v := r.URL.Query()
@@ -37,6 +27,6 @@ func (a *API) requestReport(w http.ResponseWriter, r *http.Request) (err error) 
 	if q.Trim, err = boolParameter(v, "trim"); err != nil {
 		return err
 	}
-	answer.JSON(w, a.requests().Report(q))
+	answer.JSON(w, a.optional.requests.Report(q))
 	return nil
 }

@@ -25,7 +25,7 @@ func TestTokensAheadOfTheClockAreShownUntilItCatchesUp(t *testing.T) {
 			}
 		}
 
-		time.Sleep(9*time.Hour - maxQuietLead)
+		time.Sleep(9*time.Hour - time.Minute)
 		w.get("/overview", &after)
 		if got := after.Health.Advisories; got != nil {
 			t.Errorf("at its end: got %+v", got)

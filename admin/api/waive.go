@@ -4,12 +4,13 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/core/node"
 )
 
 // Waiver is what an operator types to go without a grace period. It makes users confirm the precondition,
 // where a flag without a value could be copied without reading.
-const Waiver = "no-lease-is-live"
+const Waiver = diagnosis.Waiver
 
 // waiveGracePeriod ends the wait of this node's first start, or the report of lost records after it.
 func (a *API) waiveGracePeriod(w http.ResponseWriter, r *http.Request) error {

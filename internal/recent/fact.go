@@ -1,6 +1,6 @@
 // Package recent has the dated facts that Overview and "ticketing status" list for the last 15 minutes.
 //
-// Package admin/api finds the facts about locks in the history. This package finds those that only a node itself can see, such as
+// Package diagnosis finds the facts about locks in the history. This package finds those that only a node itself can see, such as
 // a slow disk or a rejected client: a Meter measures them in slots, and the nodes copy each other's slots into their Store.
 // All times are Unix times in milliseconds.
 package recent

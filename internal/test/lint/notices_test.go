@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// noticeFunc is what one function of admin/api does with notices.
+// noticeFunc is what one function of package diagnosis does with notices.
 type noticeFunc struct {
 	name     string
 	unnamed  []finding // its Notice literals without a Name
@@ -94,13 +94,13 @@ func TestEachHealthNoticeHasAName(t *testing.T) {
 	t.Parallel()
 	var files []parsed
 	for _, f := range goTree(t) {
-		if f.folder() == "admin/api" && !f.isTest() && !strings.HasPrefix(f.base(), "attention") {
+		if f.folder() == "admin/internal/diagnosis" && !f.isTest() && !strings.HasPrefix(f.base(), "attention") {
 			files = append(files, parse(t, f))
 		}
 	}
 	report(t, checkNoticeNames(files))
 
-	sample := file{"admin/api/a.go", []byte(`package api
+	sample := file{"admin/internal/diagnosis/a.go", []byte(`package diagnosis
 		func a(h *Health) { h.addNotice("", b()); h.Problems = []Notice{{Hint: "x"}} }
 		func b() Notice { return Notice{Hint: "y"} }`)}
 	found := checkNoticeNames([]parsed{parse(t, sample)})

@@ -12,8 +12,8 @@ import (
 )
 
 // pure are the packages whose results depend only on their input: the wire protocol, the lock
-// machine that must be identical on all replicas, and the queue that it uses.
-var pure = []string{"core/wire", "core/lock", "core/internal/due"}
+// machine that must be identical on all replicas, the queue that it uses, and the diagnosis.
+var pure = []string{"core/wire", "core/lock", "core/internal/due", "admin/internal/diagnosis"}
 
 // clock are the functions of package time that read the real time or wait for it.
 var clock = []string{"Now", "Since", "Until", "After", "AfterFunc", "NewTimer", "NewTicker", "Tick", "Sleep"}
@@ -37,7 +37,8 @@ func checkPure(p parsed) (found []finding) {
 		return found
 	}
 	for _, imported := range p.imports() {
-		if withinAny(imported, outside) {
+		onlyHandlesText := imported == "net/url"
+		if withinAny(imported, outside) && !onlyHandlesText {
 			found = append(found, p.at(p.Name, "imports "+imported+", which gives it other input"))
 		}
 	}

@@ -1,0 +1,139 @@
+package api
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
+	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/backups"
+	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/recent"
+)
+
+// collectServer reads what the health depends on. It counts the lock table and looks for backups only if a problem will name them.
+func (a *API) collectServer(stats *Stats, members []replica.MemberState) *diagnosis.Server {
+	s := &diagnosis.Server{
+		Now:             time.Now(),
+		State:           a.Node.State(),
+		Ready:           stats.Node.Ready,
+		Why:             stats.Node.Why,
+		Draining:        stats.Node.Draining,
+		Members:         members,
+		Strangers:       a.optional.strangers(),
+		Limits:          convertAll(stats.Limits, func(l limitForm) diagnosis.Limit { return diagnosis.Limit(l) }),
+		Deadlocks:       a.optional.deadlocks(),
+		CertificateTime: certs.Now(),
+		Expiring:        a.Expiring(),
+		Backup:          a.backupStatus(),
+		BackupDir:       a.backupDir,
+		IsAppliance:     a.Appliance != nil,
+	}
+	s.Undone = recentUndone(&s.State, members)
+	if s.State.Role == replica.Leader { // only the leader asks the voters often enough to know
+		s.Cuts = a.optional.cuts()
+	}
+	if a.Disagreement != nil {
+		s.Disagreeing, s.DisagreedFor = a.Disagreement()
+	}
+	if failure := a.auditFailure.Load(); failure != nil {
+		s.AuditFailure = *failure
+	}
+	if slices.ContainsFunc(s.Limits, diagnosis.Limit.NeedsUsage) {
+		s.Usage = diagnosis.Usage(a.currentUsage())
+	}
+	if s.HasLostRecords() {
+		newest, err := backups.Newest(a.backupDir)
+		if err == nil {
+			s.NewestBackup = &newest[0]
+		}
+	}
+	return s
+}
+
+// collectShownServer also reads what only diagnosis.ShownHealthOf needs.
+func (a *API) collectShownServer(stats *Stats, members []replica.MemberState) *diagnosis.Server {
+	s := a.collectServer(stats, members)
+	s.LostGrants = recentLostGrants(&s.State, members)
+	if a.WebhookError != nil {
+		s.WebhookError = a.WebhookError()
+	}
+	return s
+}
+
+// recentUndone returns the first recent report of a return to older data, or nil.
+func recentUndone(own *node.State, members []replica.MemberState) *replica.Undone {
+	if own.Records.Undone.Recent() {
+		return own.Records.Undone
+	}
+	for _, m := range members {
+		if m.Undone.Recent() {
+			return m.Undone
+		}
+	}
+	return nil
+}
+
+// recentLostGrants leaves out old reports, because the last status of an unreachable member never changes.
+func recentLostGrants(own *node.State, members []replica.MemberState) (reports []*replica.LostGrants) {
+	if own.LostGrants.Recent() {
+		reports = append(reports, own.LostGrants)
+	}
+	for _, m := range members {
+		if m.ID != own.ID && m.LostGrants.Recent() {
+			reports = append(reports, m.LostGrants)
+		}
+	}
+	return reports
+}
+
+// collectPresent completes what an overview has already read. The result serves all scopes.
+func (a *API) collectPresent(stats *Stats, s *diagnosis.Server, h diagnosis.Health, statuses []*jobs.Status) *diagnosis.Present {
+	p := &diagnosis.Present{
+		Now:         time.Now(),
+		Health:      h,
+		Clustered:   stats.Node.Clustered,
+		KnowsLocks:  stats.Node.Outage == "",
+		Deadlocks:   s.Deadlocks,
+		Jobs:        statuses,
+		Limits:      s.Limits,
+		Connections: diagnosis.Quota{Use: stats.Connections.Open, Limit: stats.Connections.Limit},
+		Key:         a.Locks.Key,
+		IsJob:       a.isJob,
+		Causes:      a.Memory.History.Causes(),
+	}
+	if p.KnowsLocks {
+		p.Waits = a.longestWaits(maxExamined, mayNeedAttention)
+		p.Namespaces = convertAll(a.allNamespaces(), func(n Namespace) diagnosis.Namespace {
+			return diagnosis.Namespace{Prefix: n.Prefix, Locks: n.Locks.collected(), Waiters: n.Waiters.collected()}
+		})
+	}
+	return p
+}
+
+// collectPast reads the records of the last minutes.
+func (a *API) collectPast(within scope.Scope, now time.Time) *diagnosis.Past {
+	store := a.Memory.History
+	p := &diagnosis.Past{
+		From:        a.recordedSince(now.Add(-recent.Window)),
+		To:          now.UnixMilli(),
+		Nodes:       a.nodeIDs(),
+		Slots:       a.optional.measurements.Slots(),
+		Leaderships: store.Terms(),
+		IsJob:       a.isJob,
+	}
+	from := time.UnixMilli(p.From)
+	lost, others := p.HistoryQueries(history.ActivityQuery{Within: within, Holders: a.holdingsOf})
+	p.Lost = store.Activity(lost)
+	p.Others = store.Activity(others)
+	p.Outages = store.Outages(from.UnixMicro())
+	p.HistoryBegan, _ = store.Reach()
+	p.Changes, p.CountGaps = a.optional.requests.Recent(from, within)
+	return p
+}
+
+func (a *API) isJob(key string) bool { return a.jobOf(key) != nil }

@@ -1,0 +1,72 @@
+package api
+
+import (
+	"cmp"
+
+	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/backups"
+	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/requests"
+)
+
+// deadlockFinder is the optional part of Locks that finds deadlocks.
+type deadlockFinder interface{ Deadlocks() []service.Deadlock }
+
+var _ deadlockFinder = (*service.Service)(nil)
+
+// optionalParts has what the dependencies offer beyond their interfaces in Config, which are released and can't gain methods.
+type optionalParts struct {
+	// These are nil if the dependency lacks them.
+	jobRecords        jobRecords
+	jobBoard          jobBoard
+	machineRecords    machineRecords
+	holderPages       holderPages
+	interventions     interventions
+	exempter          exempter
+	scanner           scanner
+	connectionLimiter connectionLimiter
+	inspectable       inspectable
+	backupLog         *backups.Log
+
+	// These have empty substitutes. An empty store reports all times as unknown.
+	deadlocks    func() []service.Deadlock
+	cuts         func() []replica.Cut
+	strangers    func() []replica.Stranger
+	requests     *requests.Store
+	measurements *recent.Store
+}
+
+func optionalPartsOf(c *Config) optionalParts {
+	p := optionalParts{deadlocks: emptyList[service.Deadlock], cuts: emptyList[replica.Cut], strangers: emptyList[replica.Stranger]}
+	p.jobRecords, _ = c.Locks.(jobRecords)
+	p.jobBoard, _ = c.Locks.(jobBoard)
+	p.machineRecords, _ = c.Locks.(machineRecords)
+	p.holderPages, _ = c.Locks.(holderPages)
+	p.interventions, _ = c.Locks.(interventions)
+	p.exempter, _ = c.Locks.(exempter)
+	p.scanner, _ = c.Locks.(scanner)
+	p.connectionLimiter, _ = c.Connections.(connectionLimiter)
+	p.inspectable, _ = c.Appliance.(inspectable)
+	p.backupLog, _ = c.BackupLog.(*backups.Log)
+
+	if finder, ok := c.Locks.(deadlockFinder); ok {
+		p.deadlocks = finder.Deadlocks
+	}
+	if n, ok := c.Node.(interface{ Cuts() []replica.Cut }); ok {
+		p.cuts = n.Cuts
+	}
+	if n, ok := c.Node.(interface{ Strangers() []replica.Stranger }); ok {
+		p.strangers = n.Strangers
+	}
+
+	if tables := c.Memory.Tables; tables != nil {
+		p.requests, _ = (*tables)[requests.Name].(*requests.Store)
+		p.measurements, _ = (*tables)[recent.TableName].(*recent.Store)
+	}
+	p.requests = cmp.Or(p.requests, requests.New())
+	p.measurements = cmp.Or(p.measurements, new(recent.Store))
+	return p
+}
+
+func emptyList[T any]() []T { return nil }

@@ -1,0 +1,60 @@
+package diagnosis
+
+import (
+	"fmt"
+
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
+	"github.com/ticketing-io/ticketing/internal/manual/explain"
+)
+
+// KindBehind marks the warning about a node that lacks the newest revision of the cluster's bundle.
+const KindBehind = "behind"
+
+// behindWarnings returns a warning for each node that lacks the newest revision among the nodes. They are not
+// problems, because nodes differ during every installation, and scripts that restart nodes wait for health.
+func behindWarnings(nodes []nodeFacts) (warnings []Notice) {
+	var newest revision.Revision
+	var newestNode string
+	var inPods bool // a pod of 0.4.0 doesn't say so itself
+	for _, n := range nodes {
+		if n.Revision != nil && n.Revision.Number > newest.Number {
+			newest, newestNode, inPods = *n.Revision, n.id, n.InPod
+		}
+	}
+	if newest.IsZero() {
+		return nil
+	}
+
+	for _, n := range nodes {
+		var has revision.Revision
+		if n.Revision != nil {
+			has = *n.Revision
+		}
+		if has.ID == newest.ID {
+			continue
+		}
+
+		w := Notice{
+			Name:    KindBehind,
+			Kind:    KindBehind,
+			Topic:   explain.Bundle,
+			Message: fmt.Sprintf("node %s is behind: it has revision %s of the bundle, and node %s has %s", n.id, has, newestNode, newest),
+			Hint: "It may reject new tokens and accept revoked ones. Run: ticketing apply BUNDLE. " +
+				"If that finds a node with files from another copy of the bundle, install that node again from the right one.",
+		}
+		if n.CredentialRevision().ID == newest.ID {
+			w.Hint = "It has taken the newest credentials from another node, but lacks the other changes. Run: ticketing apply BUNDLE"
+		}
+		if has.Number == newest.Number {
+			w.Message = fmt.Sprintf("nodes %s and %s have files from different copies of the bundle: revisions %s and %s",
+				newestNode, n.id, newest, has)
+			w.Hint = "They may accept different tokens. Choose one copy, and install it on the nodes that lack it, because apply refuses them: " +
+				"ticketing generate installer BUNDLE ID | ssh root@HOST sh -s -- --replace"
+		}
+		if inPods {
+			w.Hint = "They may accept different tokens. If this lasts, run kubectl apply -k and restart.sh with the newest copy of the bundle."
+		}
+		warnings = append(warnings, w)
+	}
+	return warnings
+}

@@ -1,0 +1,51 @@
+package diagnosis
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/bundle/facts"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
+)
+
+func TestNodesThatAreBehind(t *testing.T) {
+	first, second := &revision.Revision{Number: 1, ID: "one"}, &revision.Revision{Number: 2, ID: "two"}
+	diverged := &revision.Revision{Number: 2, ID: "other"}
+	const behind = "node %s is behind: it has revision %s of the bundle, and node b has 2 (two)"
+	for name, test := range map[string]struct {
+		revisions []*revision.Revision // of the nodes a, b and c
+		want      []string
+	}{
+		"no bundle":    {[]*revision.Revision{nil, nil}, nil},
+		"all the same": {[]*revision.Revision{second, second, second}, nil},
+		"older or none": {[]*revision.Revision{first, second, nil},
+			[]string{fmt.Sprintf(behind, "a", "1 (one)"), fmt.Sprintf(behind, "c", "none")}},
+		"two copies": {[]*revision.Revision{second, diverged},
+			[]string{"nodes a and b have files from different copies of the bundle: revisions 2 (two) and 2 (other)"}},
+	} {
+		var nodes []nodeFacts
+		for i, r := range test.revisions {
+			nodes = append(nodes, nodeFacts{string(rune('a' + i)), &facts.Facts{Revision: r}})
+		}
+		var got []string
+		for _, w := range behindWarnings(nodes) {
+			got = append(got, w.Message)
+		}
+		if !slices.Equal(got, test.want) {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
+}
+
+// Pods refuse "ticketing apply". One with the image of 0.4.0 stays behind until its restart.
+func TestAPodThatIsBehindNeedsKubectl(t *testing.T) {
+	warnings := behindWarnings([]nodeFacts{
+		{"a", &facts.Facts{Revision: &revision.Revision{Number: 1, ID: "one"}}},
+		{"b", &facts.Facts{Revision: &revision.Revision{Number: 2, ID: "two"}, InPod: true}},
+	})
+	if len(warnings) != 1 || !strings.Contains(warnings[0].Hint, "kubectl apply -k and restart.sh") {
+		t.Errorf("got %+v", warnings)
+	}
+}

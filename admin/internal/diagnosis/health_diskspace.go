@@ -1,0 +1,31 @@
+package diagnosis
+
+import (
+	"fmt"
+
+	"github.com/ticketing-io/ticketing/internal/base/diskspace"
+	"github.com/ticketing-io/ticketing/internal/manual/explain"
+)
+
+// lowSpaceWarnings returns a warning for each node that is low on disk space. An unreachable node keeps its last warning, so that
+// an outage doesn't look like a fix.
+func lowSpaceWarnings(nodes []nodeFacts) (warnings []Notice) {
+	for _, n := range nodes {
+		if n.LowSpaceDir == "" {
+			continue
+		}
+		who := "the server"
+		if n.id != "" {
+			who = "node " + n.id
+		}
+		warnings = append(warnings, Notice{
+			Name:    noticeName(causeDiskSpace, n.id),
+			Topic:   explain.DiskSpace,
+			Message: fmt.Sprintf("%s is low on disk space: %d MiB free in %s", who, n.LowSpaceMiB, n.LowSpaceDir),
+			Hint: fmt.Sprintf("Enlarge the disk, or delete files outside the data directory, until %d MiB are free. "+
+				"With less than %d MiB in its data directory, a server deletes its history files, and with a full disk it stops serving.",
+				diskspace.Enough>>20, diskspace.Reserve>>20),
+		})
+	}
+	return warnings
+}

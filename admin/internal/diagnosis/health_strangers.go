@@ -1,0 +1,41 @@
+package diagnosis
+
+import (
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/manual/explain"
+)
+
+// KindStranger is the Notice.Kind of the warning about a node that belongs to another cluster, or to another life of this one.
+const KindStranger = "stranger"
+
+// supersededHint is for a node that has stopped because of a later life of its cluster.
+const supersededHint = "Stop this node, and use the restored or recovered cluster. If that was a mistake, stop the other cluster for good. " +
+	`Then run "ticketing recover" on all nodes that show this message, and list only those in the peers file. They have kept their data.`
+
+// addStrangers adds what this node knows about other clusters, and other lives of its own.
+func (s *Server) addStrangers(h *Health) {
+	st := &s.State
+	if st.Superseded { // its view of the members is outdated, and would blame them
+		h.State = StateUnavailable
+		h.Problems = []Notice{{Name: causeSuperseded, Kind: KindStranger, Topic: explain.Stranger, Message: st.Reason, Hint: supersededHint}}
+		return
+	}
+	h.Warnings = append(h.Warnings, strangerWarnings(st.Identity, s.Strangers)...)
+}
+
+// strangerWarnings returns a warning for each node that the cluster with this identity refuses. It leaves the
+// health alone, because the stranger changes nothing here. If it has a member's address, that member is unreachable too.
+func strangerWarnings(own lock.Identity, strangers []replica.Stranger) (warnings []Notice) {
+	for _, s := range strangers {
+		hint := "Find out which of the two clusters the clients should use, and stop the other one: both may grant locks. " +
+			"Stop a member before you remove it."
+		if own.Supersedes(s.Identity) {
+			hint = "Stop that node. To use its machine here, add it with a new ID and an empty data directory."
+		}
+		message := "node " + s.ID + " is refused: it " + s.Relation(own)
+		name := noticeName(KindStranger, s.ID)
+		warnings = append(warnings, Notice{Name: name, Kind: KindStranger, Topic: explain.Stranger, Message: message, Hint: hint})
+	}
+	return warnings
+}

@@ -1,0 +1,168 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/internal/recent"
+)
+
+const (
+	// plannedWithin is how close to an admin's action a leader change counts as its result.
+	plannedWithin = 5 * time.Second
+	// maxHandOver is how long a planned interruption may last without being listed.
+	maxHandOver = 5 * time.Second
+)
+
+// handOverActions can end a leadership.
+var handOverActions = []string{"transfer", "drain", "remove-member", "restart-node", "restore-snapshot"}
+
+// addInterruptions adds one fact for all unplanned leader changes and outages.
+func (v *review) addInterruptions() {
+	if len(v.past.Leaderships) == 0 {
+		return
+	}
+	f := recent.Fact{Kind: "outage"}
+	outages := v.past.Outages
+	var count, changes int
+	var lost time.Duration
+	var story string
+	var hadCrash bool
+	latest := v.past.Leaderships[0]
+	for _, next := range v.past.Leaderships[1:] {
+		last := latest
+		if next.Until > latest.Until {
+			latest = next
+		}
+		at := slices.IndexFunc(outages, func(o history.Outage) bool { return o.To == next.From })
+		pause := time.Duration(next.From-last.Until) * time.Microsecond
+		isHandOver := pause < maxHandOver && v.wasPlanned(last)
+		isNoticeable := at >= 0 || next.Node != last.Node
+		if next.From/1000 < v.From || isHandOver || !isNoticeable {
+			continue
+		}
+
+		count++
+		hadCrash = hadCrash || !last.Ended
+		f.Cover(min(last.Until, next.From)/1000, next.From/1000)
+		if next.Node != last.Node {
+			changes++
+			story = next.Node + " took over from " + last.Node
+			if last.Why == recent.SlowDisk {
+				story += ", whose disk was slow"
+			}
+		}
+		if at >= 0 {
+			lost += pause
+			story = outages[at].Text
+		}
+	}
+	if count == 0 {
+		return
+	}
+
+	f.Headline = "The server stopped granting locks" + recent.Repeatedly(count)
+	if changes == count {
+		f.Headline = "The leader changed unexpectedly" + recent.Repeatedly(count)
+	}
+	f.Severe, f.Detail = lost > 0, interruptionDetail(story, count, lost)
+	if hadCrash {
+		f.Detail += " Events from the last moments before that may be missing."
+	}
+	f.LinkTo("Show the history", "history", "kind", "outage,leader,node")
+	v.Facts = append(v.Facts, f)
+}
+
+// interruptionDetail tells the story of the last interruption, which begins with a node's ID or with "the server".
+func interruptionDetail(story string, count int, lost time.Duration) string {
+	if !strings.HasPrefix(story, "the server") {
+		story = "node " + story
+	}
+	total := recent.Spoken(lost)
+	if count > 1 {
+		story, total = "the last time, "+story, total+" in total"
+	}
+	text := strings.ToUpper(story[:1]) + story[1:] + "."
+	if lost > 0 {
+		text += " No locks were granted for " + total + "."
+	}
+	return text
+}
+
+// wasPlanned reports whether an admin has ended a leadership.
+func (v *review) wasPlanned(t history.Term) bool {
+	if t.Why == node.ErrDraining.Error() || t.Why == recent.ShutDown {
+		return true
+	}
+	return slices.ContainsFunc(v.events, func(e history.Event) bool {
+		isNear := time.UnixMicro(e.At).Sub(time.UnixMicro(t.Until)).Abs() <= plannedWithin
+		return isNear && e.Kind == events.Action && slices.Contains(handOverActions, e.Operator.Complete(e.Text).Action)
+	})
+}
+
+// addNodesDown adds one fact for each node that was down, except for a planned restart.
+func (v *review) addNodesDown(slots recent.Slots) {
+	byNode := map[string][]history.Event{}
+	for _, e := range v.eventsOf(events.NodeDown) {
+		isPlanned := wasStopped(&e, slots) && e.Held < recent.MaxRestart.Milliseconds()
+		if !isPlanned && v.isCredible(&e) {
+			byNode[e.Client] = append(byNode[e.Client], e)
+		}
+	}
+	for id, list := range byNode {
+		f, last := factOf("node", list), list[0]
+		longest := slices.MaxFunc(list, func(x, y history.Event) int { return cmp.Compare(x.Held, y.Held) })
+		length := spokenMillis(longest.Held)
+		if len(list) > 1 {
+			length = "up to " + length
+		}
+		f.Headline = "Node " + id + " went down" + recent.Repeatedly(len(list))
+		f.Detail = fmt.Sprintf("For %s, it was %s.", length, last.Text)
+		if wasStopped(&last, slots) {
+			f.Detail += " It had been stopped on purpose."
+		}
+		isRestart := func(e history.Event) bool { return e.Client == id && e.At/1000 >= f.From }
+		switch {
+		case last.Ongoing:
+			f.Detail += " It isn't back yet."
+		case slices.ContainsFunc(v.eventsOf(events.Started), isRestart):
+			f.Detail += " Its process was restarted."
+		}
+		f.LinkTo("Show the history", "history", "kind", "outage,leader,node")
+		v.Facts = append(v.Facts, f)
+	}
+}
+
+// wasStopped reports whether a node was down because an admin had drained it or shut it down.
+func wasStopped(down *history.Event, slots recent.Slots) bool {
+	return strings.HasSuffix(down.Text, node.ErrDraining.Error()) || slots.WasShutDown(down.Client, down.At/1000)
+}
+
+// isCredible reports whether a node was really down. A node that is cut off records all others as unreachable, although one
+// of them keeps serving. And the nodes of a new cluster miss each other until they have all started.
+func (v *review) isCredible(down *history.Event) bool {
+	isNewCluster := v.past.HistoryBegan/1000 >= v.From && len(v.past.Leaderships) > 0
+	if isNewCluster && down.At < v.past.Leaderships[0].From {
+		return false
+	}
+	witness, isUnreachable := strings.CutPrefix(down.Text, recent.UnreachableFrom)
+	if !isUnreachable {
+		return true
+	}
+	middle := down.At + 1000*down.Held/2
+	witnessWasDown := slices.ContainsFunc(v.events, func(e history.Event) bool {
+		return e.Kind == events.NodeDown && e.Client == witness && e.At <= middle && middle/1000 <= endOf(&e)
+	})
+	anotherServed := slices.ContainsFunc(v.past.Leaderships, func(t history.Term) bool { return t.Node != witness && t.From <= middle && middle <= t.Until })
+	witnessWasLeader := slices.ContainsFunc(v.past.Leaderships, func(t history.Term) bool {
+		return t.Node == witness && t.From <= down.At && down.At+maxHandOver.Microseconds() <= t.Until
+	})
+	wasCutOff := witnessWasDown && anotherServed && !witnessWasLeader
+	return !wasCutOff
+}

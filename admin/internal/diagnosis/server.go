@@ -1,0 +1,65 @@
+package diagnosis
+
+import (
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/backups"
+	"github.com/ticketing-io/ticketing/internal/bundle/facts"
+)
+
+// Server is what a node knows about itself and its cluster at one moment.
+type Server struct {
+	Now      time.Time
+	State    node.State
+	Ready    bool
+	Why      string // why it isn't ready
+	Draining bool
+
+	Members      []replica.MemberState // empty on a single server
+	Cuts         []replica.Cut         // only on the leader
+	Strangers    []replica.Stranger
+	Disagreeing  []string // the members whose credentials differ from this node's
+	DisagreedFor time.Duration
+
+	Limits    []Limit
+	Usage     Usage // only if a limit NeedsUsage
+	Deadlocks []service.Deadlock
+
+	CertificateTime time.Time // certs.Now
+	Expiring        time.Time // the end of a certificate that is due and not in State.Facts, or zero
+
+	Undone       *replica.Undone // nil unless a member has recently gone back to older data
+	Backup       *backups.Status // nil if the locks are only in memory
+	AuditFailure error
+	BackupDir    string
+	NewestBackup *backups.Backup // only if the server HasLostRecords; nil if none was found
+	IsAppliance  bool
+
+	// Only ShownHealthOf reads these.
+	WebhookError error
+	LostGrants   []*replica.LostGrants // the members' recent reports
+}
+
+// nodeFacts are the facts of one node.
+type nodeFacts struct {
+	id string // empty for a single server
+	*facts.Facts
+}
+
+// knownFacts returns the facts of this node, and then the last known facts of the other members. It leaves out members
+// that have sent none: those of earlier releases, and those that this node has not reached since its start.
+func (s *Server) knownFacts() (list []nodeFacts) {
+	own := &s.State
+	if own.Facts != nil {
+		list = append(list, nodeFacts{own.ID, own.Facts})
+	}
+	for _, m := range s.Members {
+		if m.Facts != nil && m.ID != own.ID {
+			list = append(list, nodeFacts{m.ID, m.Facts})
+		}
+	}
+	return list
+}
