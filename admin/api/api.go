@@ -150,8 +150,8 @@ type Config struct {
 // API handles the requests below /api/v1. Call Stop to end its streams.
 type API struct {
 	Config
-	optional optionalParts
-	run      string // random for each start of the server; part of the ids from idOf
+	parts    atomic.Pointer[optionalParts] // see optional
+	run      string                        // random for each start of the server; part of the ids from idOf
 	started  time.Time
 	counted  usageCache
 	reviewed reviewCache
@@ -162,7 +162,7 @@ type API struct {
 	auditFailure atomic.Pointer[error] // nil if the last write to the audit log has succeeded
 }
 
-// New returns an API. It looks up the optional methods and the tables of its dependencies once, so don't replace those afterwards.
+// New returns an API. It looks up the optional methods and the tables of its dependencies once, so don't replace those after its first use.
 func New(c Config) *API {
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
@@ -170,10 +170,7 @@ func New(c Config) *API {
 	if c.Expiring == nil {
 		c.Expiring = func() time.Time { return time.Time{} }
 	}
-	return &API{
-		Config: c, optional: optionalPartsOf(&c),
-		run: rand.Text()[:runLetters], started: time.Now(), stop: make(chan struct{}), backupDir: backups.Dir,
-	}
+	return &API{Config: c, run: rand.Text()[:runLetters], started: time.Now(), stop: make(chan struct{}), backupDir: backups.Dir}
 }
 
 // Stop ends all event streams. Call it only once.

@@ -45,7 +45,7 @@ type appliancesForm struct {
 
 // appliances answers with the state of each member's machine. It asks the members itself, so it needs no leader.
 func (a *API) appliances(w http.ResponseWriter, r *http.Request) error {
-	machine := a.optional.inspectable
+	machine := a.optional().inspectable
 	if machine == nil {
 		return noAppliance("Use ticketing status instead.")
 	}
@@ -102,7 +102,7 @@ func (a *API) downloadSupport(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	machine := a.optional.inspectable
+	machine := a.optional().inspectable
 	if machine == nil {
 		return noAppliance("Use ticketing support instead.")
 	}

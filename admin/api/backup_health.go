@@ -44,7 +44,7 @@ func (a *API) stopExpectingBackups(w http.ResponseWriter, r *http.Request) error
 		return err
 	}
 	return a.do(w, r, backups.StopExpectingAction, body, func(context.Context) error {
-		if log := a.optional.backupLog; log != nil {
+		if log := a.optional().backupLog; log != nil {
 			log.StopExpecting()
 		}
 		return nil

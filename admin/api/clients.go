@@ -63,7 +63,7 @@ func (c clientLocks) awaiting(key string, age time.Duration) clientLocks {
 }
 
 func (a *API) clients(w http.ResponseWriter, r *http.Request) error {
-	nodes, slots, now := a.allConnections(r, connectionFilter{countsOnly: true}).Nodes, a.optional.measurements.Slots(), time.Now()
+	nodes, slots, now := a.allConnections(r, connectionFilter{countsOnly: true}).Nodes, a.optional().measurements.Slots(), time.Now()
 	locks, knowsLocks := a.locksByClient()
 	rows, failures := clientRows(nodes, locks, slots.Peaks()), slots.Failures()
 	since := a.recordedSince(now.Add(-recent.Kept))

@@ -73,7 +73,7 @@ var _ connectionLimiter = node.Clients{}
 
 // connectionLimit returns the sum of the limits of the lock port and the HTTP API.
 func (a *API) connectionLimit() int {
-	if all := a.optional.connectionLimiter; all != nil {
+	if all := a.optional().connectionLimiter; all != nil {
 		return all.ConnectionLimit()
 	}
 	return a.Connections.Stats().Limit

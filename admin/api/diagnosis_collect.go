@@ -24,18 +24,21 @@ func (a *API) collectServer(stats *Stats, members []replica.MemberState) *diagno
 		Why:             stats.Node.Why,
 		Draining:        stats.Node.Draining,
 		Members:         members,
-		Strangers:       a.optional.strangers(),
+		Strangers:       a.optional().strangers(),
 		Limits:          convertAll(stats.Limits, func(l limitForm) diagnosis.Limit { return diagnosis.Limit(l) }),
-		Deadlocks:       a.optional.deadlocks(),
+		Deadlocks:       a.optional().deadlocks(),
 		CertificateTime: certs.Now(),
-		Expiring:        a.Expiring(),
 		Backup:          a.backupStatus(),
 		BackupDir:       a.backupDir,
 		IsAppliance:     a.Appliance != nil,
 	}
+	s.State.Role, s.State.Leader.ID = replica.Role(stats.Node.Role), stats.Node.Leader.ID // of the same moment as Why
+	if a.Expiring != nil {
+		s.Expiring = a.Expiring()
+	}
 	s.Undone = recentUndone(&s.State, members)
 	if s.State.Role == replica.Leader { // only the leader asks the voters often enough to know
-		s.Cuts = a.optional.cuts()
+		s.Cuts = a.optional().cuts()
 	}
 	if a.Disagreement != nil {
 		s.Disagreeing, s.DisagreedFor = a.Disagreement()
@@ -122,7 +125,7 @@ func (a *API) collectPast(within scope.Scope, now time.Time) *diagnosis.Past {
 		From:        a.recordedSince(now.Add(-recent.Window)),
 		To:          now.UnixMilli(),
 		Nodes:       a.nodeIDs(),
-		Slots:       a.optional.measurements.Slots(),
+		Slots:       a.optional().measurements.Slots(),
 		Leaderships: store.Terms(),
 		IsJob:       a.isJob,
 	}
@@ -132,7 +135,7 @@ func (a *API) collectPast(within scope.Scope, now time.Time) *diagnosis.Past {
 	p.Others = store.Activity(others)
 	p.Outages = store.Outages(from.UnixMicro())
 	p.HistoryBegan, _ = store.Reach()
-	p.Changes, p.CountGaps = a.optional.requests.Recent(from, within)
+	p.Changes, p.CountGaps = a.optional().requests.Recent(from, within)
 	return p
 }
 

@@ -96,7 +96,7 @@ func newWorld(t testing.TB) *world {
 }
 
 // rewire must follow when a test replaces a dependency that has optional parts.
-func (w *world) rewire() { w.api.optional = optionalPartsOf(&w.api.Config) }
+func (w *world) rewire() { w.api.parts.Store(nil) }
 
 // askOther is Config.Ask. Only node n2 exists.
 func (w *world) askOther(_ context.Context, to replica.Member, path string, query url.Values, into any) error {

@@ -39,7 +39,7 @@ func notOwnJob(body *action) error {
 
 // forgetMachine removes a machine's own job, or takes the machine out of any other.
 func (a *API) forgetMachine(ctx context.Context, body *action) error {
-	records := a.optional.machineRecords
+	records := a.optional().machineRecords
 	record := a.jobOf(body.Key)
 	if records == nil || record == nil {
 		return noJob(body.Key)

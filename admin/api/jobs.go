@@ -27,7 +27,7 @@ type jobRecords interface {
 var _ jobRecords = (*service.Service)(nil)
 
 func (a *API) allJobs() []*lock.Job {
-	if records := a.optional.jobRecords; records != nil {
+	if records := a.optional().jobRecords; records != nil {
 		return records.Jobs()
 	}
 	return nil
@@ -43,7 +43,7 @@ var _ jobBoard = (*board.Board)(nil)
 
 // jobStatuses returns the status of all jobs. The caller must not change the list.
 func (a *API) jobStatuses() []*jobs.Status {
-	b := a.optional.jobBoard
+	b := a.optional().jobBoard
 	if b != nil {
 		return b.Look()
 	}
@@ -116,7 +116,7 @@ func (a *API) job(w http.ResponseWriter, r *http.Request) error {
 
 // addIncidentsOf adds the incidents of a job. Only a board has any.
 func (a *API) addIncidentsOf(j *jobs.Job, record *lock.Job) {
-	b := a.optional.jobBoard
+	b := a.optional().jobBoard
 	if b == nil {
 		return
 	}
@@ -153,7 +153,7 @@ func (a *API) adviseOfUncountedRun(j *jobs.Job, record *lock.Job) {
 
 // jobOf returns the record of a key, or nil.
 func (a *API) jobOf(key string) *lock.Job {
-	if records := a.optional.jobRecords; records != nil {
+	if records := a.optional().jobRecords; records != nil {
 		return records.Job(key)
 	}
 	return nil
@@ -207,7 +207,7 @@ func (a *API) changeJob(w http.ResponseWriter, r *http.Request, name string, for
 		if body.Machine != "" {
 			return a.forgetMachine(ctx, body)
 		}
-		records := a.optional.jobRecords
+		records := a.optional().jobRecords
 		if records == nil {
 			return noJob(body.Key)
 		}

@@ -146,7 +146,7 @@ func (a *API) grantsOf(k *service.Key, skip int) []service.Key {
 
 // grantsAfter returns the current grants of a key that have a higher token.
 func (a *API) grantsAfter(k *service.Key, after uint64, skip, limit int) (list []service.Key) {
-	if l := a.optional.holderPages; l != nil && k.Holders > 1 {
+	if l := a.optional().holderPages; l != nil && k.Holders > 1 {
 		list, _ = l.HoldersAfter(k.Key, after, skip, limit)
 	} else if k.Held && skip == 0 && k.Token > after {
 		list = []service.Key{*k}

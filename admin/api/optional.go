@@ -37,6 +37,14 @@ type optionalParts struct {
 	measurements *recent.Store
 }
 
+// optional resolves the parts at the first call. New would be too early, because a program may complete Config afterwards.
+func (a *API) optional() *optionalParts {
+	if a.parts.Load() == nil {
+		a.parts.CompareAndSwap(nil, new(optionalPartsOf(&a.Config)))
+	}
+	return a.parts.Load()
+}
+
 func optionalPartsOf(c *Config) optionalParts {
 	p := optionalParts{deadlocks: emptyList[service.Deadlock], cuts: emptyList[replica.Cut], strangers: emptyList[replica.Stranger]}
 	p.jobRecords, _ = c.Locks.(jobRecords)

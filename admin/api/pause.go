@@ -90,7 +90,7 @@ func (a *API) intervene(
 		return badRequest(messageInvalidKey)
 	}
 	return a.do(w, r, name, body, func(ctx context.Context) error {
-		locks := a.optional.interventions
+		locks := a.optional().interventions
 		if locks == nil {
 			return noJob(body.Key)
 		}

@@ -143,7 +143,7 @@ func TestPossibleOverlapIsNotHiddenAmongOtherExpiries(t *testing.T) {
 func TestFailedTriesAreAFactOnlyIfTheyAreNew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
-		go w.api.optional.requests.Run(t.Context(), func() bool { return true })
+		go w.api.optional().requests.Run(t.Context(), func() bool { return true })
 		holder := w.service.Open(&sink{}, lock.Holder{Name: "syncd"})
 		for _, key := range []string{"poll:1", "cart:1"} {
 			w.service.Acquire(holder, service.Acquire{Key: key, Lease: time.Hour})

@@ -27,6 +27,6 @@ func (a *API) requestReport(w http.ResponseWriter, r *http.Request) (err error) 
 	if q.Trim, err = boolParameter(v, "trim"); err != nil {
 		return err
 	}
-	answer.JSON(w, a.optional.requests.Report(q))
+	answer.JSON(w, a.optional().requests.Report(q))
 	return nil
 }

@@ -41,7 +41,7 @@ func (a *API) takeRestartTurn(w http.ResponseWriter, r *http.Request) error {
 		answers := make(turnSink, 2) // an answer, and the end of the session
 		session := a.Locks.Open(answers, lock.Holder{Name: "restart of " + of.ID})
 		defer a.Locks.Leave(session)
-		if s := a.optional.exempter; s != nil {
+		if s := a.optional().exempter; s != nil {
 			s.Exempt(session)
 		}
 		a.Locks.Acquire(session, service.Acquire{Key: restartKey, Wait: restartWait, Lease: restartLease})

@@ -48,7 +48,7 @@ var _ scanner = (*service.Service)(nil)
 
 // scan calls each for the active keys with a prefix, with their grants or their cooldown.
 func (a *API) scan(prefix string, each func(k *service.Key, locks []service.Key)) {
-	s := a.optional.scanner
+	s := a.optional().scanner
 	if s == nil {
 		return
 	}

@@ -1,7 +1,9 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/ticketing-io/ticketing/internal/base/diskspace"
 	"github.com/ticketing-io/ticketing/internal/manual/explain"
@@ -27,5 +29,7 @@ func lowSpaceWarnings(nodes []nodeFacts) (warnings []Notice) {
 				diskspace.Enough>>20, diskspace.Reserve>>20),
 		})
 	}
+	// Each leader lists itself first, and another order would be sent as a new notification.
+	slices.SortFunc(warnings, func(a, b Notice) int { return cmp.Compare(a.Name, b.Name) })
 	return warnings
 }

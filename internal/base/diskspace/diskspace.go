@@ -39,5 +39,8 @@ func measure(dataDir string, last Reading, freeIn func(dir string) (int64, bool)
 			least = Reading{Dir: dir, Free: free, IsLow: free < needed}
 		}
 	}
+	if !least.IsKnown() && last.IsLow { // a failing disk must not look like a fix
+		return last
+	}
 	return least
 }

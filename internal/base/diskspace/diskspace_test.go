@@ -45,3 +45,10 @@ func TestSpaceOfAMissingDirectoryIsUnknown(t *testing.T) {
 		t.Errorf("got %+v", r)
 	}
 }
+
+func TestAFailedMeasurementDoesNotEndTheWarning(t *testing.T) {
+	low := measure("data", Reading{}, disks{"data": 100}.free)
+	if got := measure("data", low, disks{}.free); !got.IsLow {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -8,5 +8,6 @@ import "golang.org/x/sys/unix"
 func Free(dir string) (bytes int64, known bool) {
 	var fs unix.Statfs_t
 	err := unix.Statfs(dir, &fs)
-	return int64(fs.Bavail) * int64(fs.Bsize), err == nil
+	known = err == nil && fs.Blocks > 0 // some FUSE file systems report no size
+	return int64(fs.Bavail) * int64(fs.Bsize), known
 }

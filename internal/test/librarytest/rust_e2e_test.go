@@ -26,7 +26,7 @@ func TestRustLibraryWithClientCertificates(t *testing.T) {
 
 func TestRustLibraryRefusesAListOfTwoClusters(t *testing.T) {
 	t.Parallel()
-	c := testcluster.New(t, testcluster.Options{Size: 2, ProductionTimers: true})
+	c := testcluster.New(t, testcluster.Options{Size: 2})
 	for _, n := range c.Nodes {
 		n.SetMembers(n)
 		c.Of(n).Start()
