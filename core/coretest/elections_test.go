@@ -61,6 +61,26 @@ func TestOneElectionIsEnoughWithASlowVoter(t *testing.T) {
 	}
 }
 
+func TestACandidateWithAFastVoteWaitsForTheSlowOneThatItStillNeeds(t *testing.T) {
+	withLocker(t, defaults(5), func(t *testing.T, c *Cluster, lockOnce func() time.Duration) {
+		leader, slow, candidate := roles(c)
+		rest := slices.DeleteFunc(c.existing(), func(n *Node) bool { return n == leader || n == slow || n == candidate })
+		fast, lost := rest[0], rest[1]
+		term := leader.Replica().Status().Term
+		fast.stop() // so that it can't win
+		lagBehind(slow, slowestSync, lockOnce)
+		stopAll([]*Node{leader, lost})
+		fast.restart()
+
+		if c.AwaitLeader(2*voteSyncs*slowestSync+settleTime) != candidate {
+			t.Fatal("no leader")
+		}
+		if got := candidate.Replica().Status().Term - term; got != 1 {
+			t.Errorf("got %d elections", got)
+		}
+	})
+}
+
 func TestAMajorityElectsALeaderOnTheSlowestDisks(t *testing.T) {
 	for name, depose := range map[string]func(t *testing.T, c *Cluster, leader *Node){
 		"crashes":    func(_ *testing.T, _ *Cluster, leader *Node) { leader.stop() },

@@ -52,3 +52,11 @@ func TestAFailedMeasurementDoesNotEndTheWarning(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestOnlyAFileSystemWithASizeIsMeasured(t *testing.T) {
+	for dir, want := range map[string]bool{t.TempDir(): true, "/proc": false} {
+		if _, known := Free(dir); known != want {
+			t.Errorf("%s: known is %t", dir, known)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 )
@@ -63,5 +64,16 @@ func TestReplaceChangesAllOrNothing(t *testing.T) {
 			t.Errorf("got %v, want %v", err, result)
 		}
 		wantOnly(t, name, want)
+	}
+}
+
+func TestAFailedSyncIsReported(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "file")
+	err := Replace(name, (*os.File).Close)
+	if failure, ok := errors.AsType[*os.PathError](err); !ok || failure.Op != "sync" {
+		t.Errorf("a closed file: got %v", err)
+	}
+	if err := SyncDir(name); !errors.Is(err, os.ErrNotExist) && runtime.GOOS != "windows" {
+		t.Errorf("a missing directory: got %v", err)
 	}
 }
