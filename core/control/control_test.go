@@ -55,7 +55,7 @@ func TestClientReceivesTheWholeStatus(t *testing.T) {
 			Starting: true, Process: 9, AgreesToMove: true, Wait: &replica.Wait{Reason: "why", Remaining: time.Minute}, Unreachable: []string{"c"},
 			Founding: replica.Founding{LostAt: time.Hour, Waived: true, OwesWait: true}, Restoring: true, LostData: true, LostAt: time.Unix(1e9, 0).UTC(),
 			Replaced: "replaced.snapshot", Reached: 1<<63 + 2, Displacement: replica.Displacement{Dir: "data", Stranded: true},
-			LimitsReached: "connections", Emptied: true, AppointedTerm: 8, SlowDiskHandOver: true,
+			LimitsReached: "connections", Emptied: true, AppointedTerm: 8, SlowDiskHandOver: true, SlowVote: true,
 			MarkerSkipped: 1 << 46, Undoes: 7, Undone: &replica.Undone{At: time.Unix(1e9, 0).UTC(), Restore: true},
 			LostGrants: &replica.LostGrants{Count: 2, First: time.Unix(1e9, 0).UTC(), Last: time.Unix(2e9, 0).UTC(), Key: "k", Client: "web"},
 			Facts:      &facts.Facts{Certificates: []certs.Term{{Use: certs.UseCluster, NotAfter: time.Unix(1e9, 0).UTC()}}},
@@ -66,8 +66,6 @@ func TestClientReceivesTheWholeStatus(t *testing.T) {
 				t.Errorf("the example has no %s", v.Type().Field(i).Name)
 			}
 		}
-		want := said
-		want.SlowDiskHandOver = false // only the node's own history uses it
 		l := &memListener{conns: make(chan net.Conn), closed: make(chan struct{})}
 		server := NewServer(func() replica.Status { return said }, slog.New(slog.DiscardHandler))
 		served := make(chan error, 1)
@@ -83,8 +81,8 @@ func TestClientReceivesTheWholeStatus(t *testing.T) {
 			return near, nil
 		})
 		for range 2 {
-			if got, err := client.Status(t.Context(), b); err != nil || !reflect.DeepEqual(got, want) {
-				t.Errorf("status of b: got %+v, %v; want %+v", got, err, want)
+			if got, err := client.Status(t.Context(), b); err != nil || !reflect.DeepEqual(got, said) {
+				t.Errorf("status of b: got %+v, %v; want %+v", got, err, said)
 			}
 		}
 		if _, err := client.Status(t.Context(), replica.Member{ID: "c", Raft: "c:1"}); !errors.Is(err, errDown) {
