@@ -93,6 +93,9 @@ func (r *Replica) outrankCopies() {
 // outdateNewerData raises the marker before older data stores its first entry. The newer data lacks that entry, so from
 // then on both predate the marker, until one of them has caught up.
 func (r *Replica) outdateNewerData() {
+	r.replacesNewerData.Store(false)
+	r.outrankCopies() // if this data has learned of a later life, its rank may now equal that of the newer data
+
 	r.noteWrite.Lock() // or the marker could overtake a note that mendTail is writing
 	defer r.noteWrite.Unlock()
 	m := r.currentMarker()
@@ -116,6 +119,7 @@ func (r *Replica) doubtOlderData() error {
 	if !r.currentNote().predates(m) {
 		return nil
 	}
+	r.replacesNewerData.Store(true)
 	r.log.Warn("this node has served newer data than its data directory has now, for example after a restore or from a copy: check its mount. "+
 		"This is harmless if the data was copied here after a trial start that no client used. "+
 		"The older data is served only if all voters have it, and after a grace period", "dir", r.opts.DataDir)

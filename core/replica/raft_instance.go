@@ -59,7 +59,6 @@ type raftInstance struct {
 	configuring sync.Mutex // held while raft's configuration changes
 
 	reachedFailed time.Time // when recordReached last failed; zero after a success
-	hasStored     bool      // checkEntries has seen a batch; logStore's mutex guards it
 
 	awaitedReturn atomic.Pointer[string] // the last result of firstAbsentNode, for Status
 
@@ -258,8 +257,7 @@ func (ri *raftInstance) checkEntries(first *raft.Log) error {
 	if err := ri.checkReservedTerm(first); err != nil {
 		return err
 	}
-	if !ri.hasStored {
-		ri.hasStored = true
+	if ri.r.replacesNewerData.Load() {
 		ri.r.outdateNewerData()
 	}
 	return ri.checkReplaced(first.Index)

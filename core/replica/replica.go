@@ -40,6 +40,8 @@ type Replica struct {
 	markerStored  atomic.Bool // this process has written the marker
 	markerFailed  atomic.Bool // the last write of the marker has failed
 
+	replacesNewerData atomic.Bool // the data predated the marker at the start, and has stored no entry since
+
 	greeted atomic.Bool // another node has connected, as it does after its start; see reachMayHaveChanged
 
 	place     store.Place // see disk_displaced.go

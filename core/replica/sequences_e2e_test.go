@@ -48,6 +48,18 @@ func TestEverySequenceOfAdminStepsOnThreeNodes(t *testing.T) {
 	trySequences(t, []string{"a", "ac", "abc"}, []plannedRun{{}, {isClean: true}, {isBrief: true}, {restores: true}})
 }
 
+// The copy adopts the recovery's generation, which is also the rank of the volume. That takes more steps than CI enumerates.
+func TestVolumeIsOutdatedAfterACopyFromBeforeARecoveryHasServed(t *testing.T) {
+	w, dir := firstWorld(t, "abc"), quickDir(t)
+	for _, c := range []change{{recoverStep, "abc"}, {"stand in a copy", "a"}, {"remount", "a"}} {
+		i := slices.IndexFunc(adminSteps, func(s adminStep) bool { return s.name == c.step })
+		w, _ = w.after(adminSteps[i], c.ids)
+		if got := w.run(t, dir, plannedRun{}); got != granted {
+			t.Fatalf("%s: %s", w.steps, got)
+		}
+	}
+}
+
 // search is the state of one of these tests.
 type search struct {
 	targets []string // the sets of hosts that a step can change; the last has all
