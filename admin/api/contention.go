@@ -9,6 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/internal/base/input"
 	"github.com/ticketing-io/ticketing/internal/contention"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 )
 
 // Contention is the answer to GET /contention. Its times of day are Unix milliseconds.
@@ -20,6 +21,8 @@ type Contention struct {
 	Standbys   Waiting         `json:"standbys"`
 	Top        *TopCause       `json:"top,omitempty"`
 	Causes     []ProgramCause  `json:"causes"`
+	Programs   []ProgramCause  `json:"programs"`        // like Causes, but over all patterns
+	Wider      []string        `json:"wider,omitempty"` // patterns that may have further matching keys, which aren't included
 	Rows       []ContentionRow `json:"rows"`
 	Step       int64           `json:"step_ms"`
 	Series     []float64       `json:"series_ms"`
@@ -138,6 +141,7 @@ func contentionOf(r *contention.Report) Contention {
 	waiting, standbys := r.Totals()
 	c.Waiting, c.Standbys = waitingOf(waiting), waitingOf(standbys)
 	c.Causes = programCauses(r.Rows, waiting)
+	c.Programs = c.Causes
 	if top := r.Top(); top.Wait > 0 {
 		c.Top = &TopCause{Blame: blameOf(top.Labels), Share: ratio(top.Wait, waiting.Wait)}
 		c.Top.MeanHold = meanHold(top.Counts, waiting.Waits)
@@ -188,7 +192,7 @@ func (a *API) keyUse(w http.ResponseWriter, r *http.Request) error {
 
 func keyUseOf(k *contention.KeyUse) KeyUse {
 	return KeyUse{
-		Key: k.Key, Namespace: k.Namespace, Pattern: contention.Pattern(k.Key, k.Namespace),
+		Key: k.Key, Namespace: k.Namespace, Pattern: grouping.Pattern(k.Key, k.Namespace),
 		Measured: fromMicroseconds(k.Measured), Utilization: ratio(k.Busy, k.Measured), MeanHolders: ratio(k.Held, k.Measured),
 		Wait: fromMicroseconds(k.Wait), Grants: k.Grants, Timeouts: k.Timeouts,
 		Waits: percentilesOf(&k.Waits), Holds: percentilesOf(&k.Holds),

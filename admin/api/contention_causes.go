@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/internal/contention"
-	"github.com/ticketing-io/ticketing/internal/requests"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 )
 
 // standOutFactor is how many times as much waiting as any other copy of its program a client must cause to be named.
@@ -34,7 +34,7 @@ func sumCauses(rows []contention.Row) *causeSum {
 		s.Add(row.Counts)
 		s.holders[row.Holder] += row.Wait
 		if row.Waiter != "" {
-			s.waiters[requests.Program(row.Waiter)] += row.Wait
+			s.waiters[grouping.Program(row.Waiter)] += row.Wait
 		}
 	}
 	return s
@@ -63,7 +63,7 @@ func programCauses(rows []contention.Row, all contention.Counts) []ProgramCause 
 	for _, row := range rows {
 		if !row.Standby {
 			program := blameOf(row.Labels)
-			program.Holder = requests.Program(row.Holder)
+			program.Holder = grouping.Program(row.Holder)
 			groups[program] = append(groups[program], row)
 		}
 	}

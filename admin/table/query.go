@@ -10,6 +10,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 )
 
 // Match says how a query compares its text with keys. All ways are case-sensitive.
@@ -134,7 +135,7 @@ func (q *Query) MatchesKey(key string) bool {
 	case q.Match == Prefix:
 		return strings.HasPrefix(key, q.Q)
 	case q.Match == Glob:
-		return glob(q.Q, key)
+		return grouping.Match(q.Q, key)
 	}
 	return strings.Contains(key, q.Q)
 }
@@ -147,31 +148,6 @@ func (q *Query) expiresFrom(r *Row) int64 {
 		return r.Deadline - min(q.Expiring, r.Lease/2)
 	}
 	return r.Deadline - q.Expiring
-}
-
-// glob reports whether a text matches a pattern. It takes at most len(pattern) * len(text) steps.
-func glob(pattern, text string) bool {
-	star, retry := -1, 0 // the last * of the pattern, and the end of its match in the text
-	p, t := 0, 0
-	for t < len(text) {
-		_, size := utf8.DecodeRuneInString(text[t:])
-		switch {
-		case p < len(pattern) && pattern[p] == '*':
-			star, retry = p, t
-			p++
-		case p < len(pattern) && pattern[p] == '?':
-			p, t = p+1, t+size
-		case p < len(pattern) && pattern[p] == text[t]:
-			p, t = p+1, t+1
-		case star >= 0:
-			_, size := utf8.DecodeRuneInString(text[retry:])
-			retry += size
-			p, t = star+1, retry
-		default:
-			return false
-		}
-	}
-	return strings.Trim(pattern[p:], "*") == ""
 }
 
 // less reports whether row a is before row b.

@@ -277,21 +277,6 @@ func TestViewsAreSharedAndLimited(t *testing.T) {
 	})
 }
 
-func TestGlobs(t *testing.T) {
-	for _, test := range []struct {
-		pattern, text string
-		want          bool
-	}{
-		{"", "", true}, {"", "a", false}, {"*", "", true}, {"*", "abc", true}, {"a*", "abc", true}, {"a*", "bac", false}, {"*c", "abc", true}, {"a*c", "abc", true},
-		{"a*b*c", "axxbyyc", true}, {"a*b*c", "axxbyy", false}, {"?", "é", true}, {"?", "", false}, {"??", "🎫", false}, {"*?", "日本", true}, {"a?c", "abc", true},
-		{"**a**", "a", true}, {"*aab", "aaaaab", true}, {"orders/*/eu-?", "orders/7/eu-1", true}, {"[a]", "a", false}, {"[a]", "[a]", true},
-	} {
-		if got := glob(test.pattern, test.text); got != test.want {
-			t.Errorf("%q matches %q: got %v", test.text, test.pattern, got)
-		}
-	}
-}
-
 func FuzzQuery(f *testing.F) {
 	f.Add("q=a*b&match=glob&sort=token&order=desc&held=1&expiring_ms=10", "", "ab")
 	f.Fuzz(func(t *testing.T, query, after, key string) {

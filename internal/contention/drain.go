@@ -1,6 +1,10 @@
 package contention
 
-import "time"
+import (
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/grouping"
+)
 
 // drain calls each with all that was charged since the last call, and forgets the programs that have left.
 func (a *Account) drain(each func(Labels, Counts)) {
@@ -17,8 +21,7 @@ func (a *Account) drain(each func(Labels, Counts)) {
 func (a *Account) drainDebtor(d *debtor, labels *Labels, each func(Labels, Counts)) {
 	emit := func(waiter Program, standby bool, c Counts) {
 		if labels.Pattern == "" {
-			labels.Pattern = patternOf(a.key, a.namespace, a.ledger.lastPattern)
-			a.ledger.lastPattern = labels.Pattern
+			labels.Pattern = a.pattern()
 		}
 		labels.Cause, labels.Holder, labels.Waiter, labels.Standby = d.cause, d.program.name(), waiter.name(), standby
 		each(*labels, c)
@@ -37,6 +40,19 @@ func (a *Account) drainDebtor(d *debtor, labels *Labels, each func(Labels, Count
 		emit(Program{}, standbys && !others, Counts{Hold: microseconds(d.hold), Holds: d.holds})
 	}
 	d.debts, d.hold, d.holds = d.debts[:0], 0, 0
+}
+
+// pattern returns the key's pattern. It allocates nothing if the previous account had the same one.
+func (a *Account) pattern() string {
+	var buffer [128]byte
+	pattern := grouping.AppendPattern(buffer[:0], a.key, a.namespace)
+	if string(pattern) == a.key {
+		return a.key
+	}
+	if string(pattern) != a.ledger.lastPattern {
+		a.ledger.lastPattern = string(pattern)
+	}
+	return a.ledger.lastPattern
 }
 
 func (a *Account) dropIdleLanes() {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 )
 
 const (
@@ -215,7 +216,7 @@ func (l *Ledger) Return(now time.Duration, r *Returner) {
 		l.returned[r.Claim] = struct{}{}
 	}
 	labels := Labels{
-		Namespace: r.Namespace, Pattern: Pattern(r.Key, r.Namespace), Waiter: r.Program.name(),
+		Namespace: r.Namespace, Pattern: grouping.Pattern(r.Key, r.Namespace), Waiter: r.Program.name(),
 	}
 	var behind debtorID
 	switch g := r.Behind; {

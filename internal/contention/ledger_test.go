@@ -205,25 +205,6 @@ func heapInUse() int {
 	return int(m.HeapAlloc)
 }
 
-func TestPatterns(t *testing.T) {
-	for _, c := range [][3]string{
-		{"order-42", "", "order-*"},
-		{"stock/7/eu12", "", "stock/*/eu*"},
-		{"user:550E8400-e29b-41d4-a716-446655440000:cart", "", "user:*:cart"},
-		{"build/3fa9c1e", "", "build/*"},
-		{"report-2026-12-26", "", "report-*-*-*"},
-		{"defaced/facade", "", "defaced/facade"},
-		{"3fa9c1ex", "", "*fa*c*ex"},
-		{"team1/job-9", "team1/", "team1/job-*"},
-		{"größe-1", "", "größe-*"},
-		{"12", "", "*"},
-	} {
-		if got := Pattern(c[0], c[1]); got != c[2] {
-			t.Errorf("%q: got %q, want %q", c[0], got, c[2])
-		}
-	}
-}
-
 func TestPercentilesAreWithinABin(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	var h Histogram

@@ -7,13 +7,15 @@ type Report struct {
 	Merged     []Span   `json:"merged"` // in which some requests have lost their pattern, program or client
 	Previous   Period   `json:"previous"`
 	Total      Figures  `json:"total"`
+	Programs []ProgramRow `json:"programs"`
 	Rows       []Row    `json:"rows"`
 	Changes    []Change `json:"changes"`
 	Step       int64    `json:"step_ms"`
 	Series     []Point  `json:"series"`
 
-	// Only for a selected pattern.
+	// Only for a selected pattern or program.
 	Pattern  string    `json:"pattern,omitempty"`
+	Wider []string `json:"wider"` // patterns that may have further matching keys, which aren't included
 	Clients  []Row     `json:"clients"`
 	Keys     []Key     `json:"keys"`
 	Blockers []Blocker `json:"blockers"`
@@ -35,6 +37,17 @@ type Row struct {
 	Clients   int     `json:"clients"`
 	Current   Figures `json:"current"`
 	Previous  Figures `json:"previous"`
+	Selected bool `json:"selected,omitempty"`
+}
+
+// ProgramRow has the selected requests of one program. An empty name means "other".
+type ProgramRow struct {
+	Program string `json:"program"`
+	Client string `json:"client,omitempty"` // if there is only one
+	Clients int `json:"clients"`
+	Patterns []string `json:"patterns"` // the busiest first
+	Current Figures `json:"current"`
+	Previous Figures `json:"previous"`
 }
 
 // Figures describe some requests.
@@ -87,6 +100,7 @@ type Blocker struct {
 // the whole server.
 type Change struct {
 	Span
+	Selected bool `json:"selected,omitempty"`
 	Ongoing   bool   `json:"ongoing"`
 	Kind      string `json:"kind"`
 	Namespace string `json:"namespace"`

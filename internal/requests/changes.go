@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 )
 
 const (
@@ -156,11 +157,7 @@ func episodesOf(f figure, values []ratio) []episode {
 
 // watchedRows returns an empty series for the heaviest pairs of a pattern and a program.
 func (r *reading) watchedRows() map[labels]series {
-	weights := map[labels]int64{}
-	for l, weight := range r.weights {
-		l[patternLabel] = r.patternOf(l.patternID())
-		weights[l] += weight
-	}
+	weights := maps.Clone(r.weights)
 	maps.DeleteFunc(weights, func(l labels, _ int64) bool {
 		return l[patternLabel] == "" || l[programLabel] == ""
 	})
@@ -226,7 +223,7 @@ func (f *finding) change() Change {
 		var programs shares
 		maps.DeleteFunc(f.holders, func(holder string, _ int64) bool { return strings.HasPrefix(holder, "\t") })
 		for holder, n := range f.holders {
-			programs = programs.with(Program(holder), n)
+			programs = programs.with(grouping.Program(holder), n)
 		}
 		c.Key, c.Holder = f.keys.above(sum/2), cmp.Or(f.holders.above(nearlyAll), programs.above(sum/2))
 	}

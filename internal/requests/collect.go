@@ -20,7 +20,6 @@ const (
 type collector struct {
 	serves     func() bool // nil before Run
 	spare      *tally
-	programs   programs
 	at         int64       // of the last collection
 	leadership *leadership // nil while the node doesn't serve
 
@@ -86,7 +85,7 @@ func (s *Store) takeTally() tableSet {
 	s.tally, s.spare = s.spare, s.tally
 	s.swaps++
 	s.counting.Unlock()
-	counted := s.spare.drain(s.programs, s.wildcards)
+	counted := s.spare.drain(s.wildcards)
 	s.learnWildcards(counted[clientsTable])
 	if len(s.wildcards) > 0 {
 		counted.regroup(s.wildcards)

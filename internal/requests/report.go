@@ -85,6 +85,12 @@ func (r *reading) learnWildcards() {
 	if r.Pattern != "" {
 		r.resolvePattern(uses)
 	}
+	stored := r.weights
+	r.weights = map[labels]int64{}
+	for l, weight := range stored {
+		l[patternLabel] = r.patternOf(l.patternID())
+		r.weights[l] += weight
+	}
 }
 
 // resolvePattern handles a selected pattern that no row has. It may be a key, or from a range whose names were grouped differently.
@@ -164,7 +170,7 @@ func (s *Store) Report(q Query) *Report {
 	r := s.newReading(q)
 	report := &Report{
 		Period: r.period(), Pattern: r.Pattern, KnownSince: r.knownSince, Step: r.step, Changes: r.changes(),
-		Merged: []Span{}, Clients: []Row{}, Keys: []Key{}, Blockers: []Blocker{},
+		Programs: []ProgramRow{}, Wider: []string{}, Merged: []Span{}, Clients: []Row{}, Keys: []Key{}, Blockers: []Blocker{},
 	}
 	before := s.windowBefore(r.window)
 	earlier := s.read(before)
@@ -244,7 +250,7 @@ func rowsOf(current, previous table, n int) []Row {
 	for _, l := range now.ranked() {
 		slices.Sort(clients[l])
 		names := slices.Compact(clients[l])
-		row := Row{l[namespaceLabel], l[patternLabel], l[programLabel], l[clientLabel], len(names), figuresOf(now[l]), figuresOf(before[l])}
+		row := Row{l[namespaceLabel], l[patternLabel], l[programLabel], l[clientLabel], len(names), figuresOf(now[l]), figuresOf(before[l]), false}
 		if len(names) == 1 {
 			row.Client = names[0]
 		}

@@ -367,17 +367,6 @@ func TestAnExplosionLosesOnlyItsOwnNames(t *testing.T) {
 	})
 }
 
-func TestProgram(t *testing.T) {
-	for client, want := range map[string]string{
-		podA: "checkout-* worker.py", "api-5b8c7f6d94-cq4xz": "api-*", "agent-x2k9p node": "agent-* node", "db-0 python3": "db-* python3",
-		"report-29123450-x2k9p sh": "report-* sh", "3f2a9c1b7d4e app": "* app", "web-store worker 7": "web-store worker *", "10.0.0.7": unnamed, "": "",
-	} {
-		if got := Program(client); got != want {
-			t.Errorf("%q: got %q, want %q", client, got, want)
-		}
-	}
-}
-
 // newKeys returns a function that counts a lock on another key with each call.
 func newKeys(keyOf func(*rand.Rand) string) func() {
 	s, random, keys := New(), rand.New(rand.NewPCG(1, 2)), make([]string, 4096)

@@ -59,7 +59,7 @@ type Store struct {
 
 // New returns an empty Store. Call Run.
 func New() *Store {
-	return &Store{tally: newTally(), collector: collector{spare: newTally(), programs: programs{}}}
+	return &Store{tally: newTally(), collector: collector{spare: newTally()}}
 }
 
 // Span is a range of time.

@@ -30,6 +30,15 @@ func (l labels) first(n int) labels {
 
 func (l labels) patternID() patternID { return patternID{l[namespaceLabel], l[patternLabel]} }
 
+// isRest reports whether a row collects what has no row of its own. Its counts can change although the traffic doesn't.
+func (l labels) isRest() bool { return l[programLabel] == "" || l[patternLabel] == "" }
+
+// mayHold reports whether a row for which isRest is true may have counted requests that belong to another row.
+func (l labels) mayHold(row labels) bool {
+	fits := func(label int) bool { return l[label] == "" || l[label] == row[label] }
+	return fits(programLabel) && fits(patternLabel)
+}
+
 // table sums rows by their labels.
 type table map[labels]*sums
 

@@ -1,13 +1,12 @@
 package requests
 
 import (
-	"cmp"
 	"hash/maphash"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/contention"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 )
 
 // The limits of a tally, which lasts for one collection. Beyond them, a request is counted without that name.
@@ -198,14 +197,14 @@ func (s *Store) clientTally(key string, space *service.Namespace, who *lock.Hold
 	}
 	p := s.patternTally(key, namespace)
 	if who.Name == "" || who.Name != p.lastName {
-		p.last, p.lastName = s.tally.client(p, cmp.Or(who.Program(), unnamed)), who.Name
+		p.last, p.lastName = s.tally.client(p, grouping.Client(*who)), who.Name
 	}
 	return p.last
 }
 
 func (s *Store) patternTally(key, namespace string) *patternTally {
 	t := s.tally
-	s.plain = contention.AppendPattern(s.plain[:0], key, namespace)
+	s.plain = grouping.AppendPattern(s.plain[:0], key, namespace)
 	p := t.last
 	if p == nil || p.pattern != string(s.plain) {
 		p = t.patterns[string(s.plain)]
@@ -280,14 +279,14 @@ func (t *tally) addContendedKey(id contendedKey, c *counts) {
 }
 
 // drain moves the counts into a tableSet.
-func (t *tally) drain(names programs, w wildcards) tableSet {
+func (t *tally) drain(w wildcards) tableSet {
 	s := newTableSet()
 	for id, c := range t.contendedKeys {
 		l := id.client.pattern.labels()
 		l[keyLabel] = id.key
 		s[keysTable].add(l, &sums{counts: c})
 		if c.FailedTries+c.Timeouts > 0 {
-			l[programLabel], l[holderLabel], l[clientLabel] = names.of(id.client.name), id.holder, id.client.name
+			l[programLabel], l[holderLabel], l[clientLabel] = grouping.Program(id.client.name), id.holder, id.client.name
 			s[blockersTable].add(l, &sums{counts: counts{Outcomes: Outcomes{FailedTries: c.FailedTries, Timeouts: c.Timeouts}}})
 		}
 	}
@@ -296,7 +295,7 @@ func (t *tally) drain(names programs, w wildcards) tableSet {
 	t.last, t.clients = nil, 0
 	for _, group := range []map[string]*patternTally{t.patterns, t.other} {
 		for name, p := range group {
-			p.drain(&s, names)
+			p.drain(&s)
 			t.clients += len(p.clients)
 			if len(p.clients) == 0 || w.patternOf(p.patternID) != p.pattern {
 				delete(group, name)
@@ -310,7 +309,7 @@ func (p *patternTally) labels() labels {
 	return labels{namespaceLabel: p.namespace, patternLabel: p.pattern}
 }
 
-func (p *patternTally) drain(s *tableSet, names programs) {
+func (p *patternTally) drain(s *tableSet) {
 	for _, slot := range &p.keys {
 		if n := int64(slot.grants); n > 0 {
 			l := p.labels()
@@ -329,7 +328,7 @@ func (p *patternTally) drain(s *tableSet, names programs) {
 			continue
 		}
 		l := p.labels()
-		l[programLabel], l[clientLabel] = names.of(name), name
+		l[programLabel], l[clientLabel] = grouping.Program(name), name
 		s[clientsTable].add(l, &sums{c.counts, &c.timings})
 		c.counts, c.idle = counts{}, 0
 		for _, h := range c.all() {

@@ -11,7 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/internal/usage"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/contention"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
@@ -23,7 +23,7 @@ func keysOf(list []history.Event) string {
 	keys, patterns := map[string]int{}, map[string]int{}
 	for i := range list {
 		keys[list[i].Key]++
-		patterns[contention.Pattern(list[i].Key, "")]++
+		patterns[grouping.Pattern(list[i].Key, "")]++
 	}
 	if len(keys) <= maxNamedKeys {
 		return recent.List(recent.ByCount(keys))

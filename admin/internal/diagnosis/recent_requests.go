@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/recent"
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
@@ -161,7 +162,7 @@ func byProgram(group []requests.Change) (programs [][]requests.Change) {
 // isHolder reports whether a program's locks made any of a group's requests fail.
 func isHolder(program string, group []requests.Change) bool {
 	return slices.ContainsFunc(group, func(c requests.Change) bool {
-		return c.Holder == program || requests.Program(c.Holder) == program
+		return c.Holder == program || grouping.Program(c.Holder) == program
 	})
 }
 

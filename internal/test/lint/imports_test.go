@@ -27,7 +27,7 @@ var goLibrary = []string{"client", "core/wire", "internal/clientlib", "internal/
 
 // belowTheLog is what the packages that handle requests may import besides each other. None of it links Raft or connects nodes.
 var belowTheLog = []string{
-	"core/lock", "core/wire", "core/loopback", "core/internal", "internal/contention", "internal/calendar", "internal/base",
+	"core/lock", "core/wire", "core/loopback", "core/internal", "internal/contention", "internal/grouping", "internal/calendar", "internal/base",
 }
 
 // narrowed lists the packages that may import less than their place in the tree of docs/internals/architecture.md would allow, with all

@@ -1,0 +1,67 @@
+package grouping
+
+import (
+	"cmp"
+	"net/netip"
+	"strings"
+	"sync"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
+)
+
+// unnamed is the program of the clients that have only an address.
+const unnamed = "unnamed"
+
+var (
+	// podSuffix matches what Kubernetes appends to a workload's name: the hash of a ReplicaSet or the number of a Job, and five
+	// random characters. Its alphabet has no vowels, so that it never forms words.
+	podSuffix = lazy.MustCompile(`-(?:[0-9a-f]{8,10}-[0-9a-z]{5}|(?:[` + podAlphabet + `]{6,10}-)?[` + podAlphabet + `]{5})$`)
+	// ownNumber matches a number that isn't a part of a word such as "python3".
+	ownNumber = lazy.MustCompile(`\b[0-9]+\b`)
+)
+
+const podAlphabet = "bcdfghjklmnpqrstvwxz2456789"
+
+// Client returns a holder's name without its process ID, or else its IP address.
+func Client(h lock.Holder) string { return cmp.Or(h.Program(), unnamed) }
+
+// ProgramOf returns the Program of a holder.
+func ProgramOf(h lock.Holder) string { return Program(Client(h)) }
+
+// maxKnownClients limits the results that Program remembers.
+const maxKnownClients = 4096
+
+var known = struct {
+	sync.Mutex
+	programs map[string]string
+}{programs: map[string]string{}}
+
+// Program returns the name that all copies of a client share, such as "checkout-* worker.py" for
+// "checkout-7d9f8b6c5d-x2k9p worker.py[7]". The host remains a part of it, because many services run a "main.py".
+func Program(name string) string {
+	client := lock.Holder{Name: name}.Program()
+	known.Lock()
+	defer known.Unlock()
+	if program, isKnown := known.programs[client]; isKnown {
+		return program
+	}
+	if len(known.programs) >= maxKnownClients {
+		clear(known.programs)
+	}
+	client = strings.Clone(client) // it can be a part of a large block
+	known.programs[client] = deriveProgram(client)
+	return known.programs[client]
+}
+
+func deriveProgram(client string) string {
+	if _, err := netip.ParseAddr(client); err == nil {
+		return unnamed
+	}
+	host, command, hasCommand := strings.Cut(client, " ")
+	host = Pattern(string(podSuffix.ReplaceAll([]byte(host), []byte("-*"))), "")
+	if !hasCommand {
+		return host
+	}
+	return host + " " + string(ownNumber.ReplaceAll([]byte(command), []byte("*")))
+}
