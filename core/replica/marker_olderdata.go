@@ -72,9 +72,8 @@ func (r *Replica) nextRank() uint64 {
 func (r *Replica) outrankCopies() {
 	own, old := r.currentNote(), r.currentMarker()
 	isCurrent := own.HadState && !own.predates(old)
-	level := r.hints.level.value.Load()
-	mayLoseRank := own.Lineage == nil || level != nil && *level < lock.CorrectionLevel // to a rollback to 0.5.0, which drops it
-	if r.opts.Marker == nil || !isCurrent || mayLoseRank {
+	hasServed := own.Lineage != nil || old.Format != 0
+	if r.opts.Marker == nil || !isCurrent || !hasServed || r.mustStayUnranked(own) {
 		return
 	}
 
@@ -83,11 +82,19 @@ func (r *Replica) outrankCopies() {
 		r.log.Warn("cannot write to the data directory, so this server may not notice if an older copy replaces it", "error", err)
 		return
 	}
-	next := marker{Origin: own.Lineage.Origin, Life: own.Lineage.Life, Rank: rank, Skipped: old.Skipped}
+	next := marker{Origin: own.lineage().Origin, Life: own.lineage().Life, Rank: rank, Skipped: old.Skipped}
 	if own.hasLifeOf(old) {
 		next.Members = old.Members
 	}
 	r.writeMarker(next)
+}
+
+// mustStayUnranked reports whether the data comes from a version before 0.6.0, and may still return to it. That version
+// would drop the rank, so the data would look outdated after the next upgrade.
+func (r *Replica) mustStayUnranked(own note) bool {
+	level := r.hints.level.value.Load()
+	hasOldLevel := own.Lineage == nil || level != nil && *level < lock.CorrectionLevel
+	return own.Rank == 0 && hasOldLevel
 }
 
 // outdateNewerData raises the marker before older data stores its first entry. The newer data lacks that entry, so from

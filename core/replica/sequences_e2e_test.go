@@ -48,13 +48,32 @@ func TestEverySequenceOfAdminStepsOnThreeNodes(t *testing.T) {
 	trySequences(t, []string{"a", "ac", "abc"}, []plannedRun{{}, {isClean: true}, {isBrief: true}, {restores: true}})
 }
 
-// The copy adopts the recovery's generation, which is also the rank of the volume. That takes more steps than CI enumerates.
+// The copy adopts the recovery's generation, which is also the rank of the volume.
 func TestVolumeIsOutdatedAfterACopyFromBeforeARecoveryHasServed(t *testing.T) {
+	play(t, turn{step: recoverStep, ids: "abc"}, turn{step: "stand in a copy", ids: "a"}, turn{step: "remount", ids: "a"})
+}
+
+// Without node b at its first election, the new cluster stays at the lowest feature level.
+func TestRollbackIsNoticedInAClusterThatWasFoundedWithoutOneNode(t *testing.T) {
+	play(t, turn{"reset", "abc", plannedRun{isBrief: true}}, turn{"restart", "abc", plannedRun{isClean: true}},
+		turn{step: "roll back the data", ids: "abc"})
+}
+
+// turn is a step on some hosts, and the run after it.
+type turn struct {
+	step, ids string
+	run       plannedRun
+}
+
+// play checks one sequence on three nodes that is longer than those that CI enumerates.
+func play(t *testing.T, turns ...turn) {
 	w, dir := firstWorld(t, "abc"), quickDir(t)
-	for _, c := range []change{{recoverStep, "abc"}, {"stand in a copy", "a"}, {"remount", "a"}} {
-		i := slices.IndexFunc(adminSteps, func(s adminStep) bool { return s.name == c.step })
-		w, _ = w.after(adminSteps[i], c.ids)
-		if got := w.run(t, dir, plannedRun{}); got != granted {
+	for _, next := range turns {
+		i := slices.IndexFunc(adminSteps, func(s adminStep) bool { return s.name == next.step })
+		w, _ = w.after(adminSteps[i], next.ids)
+		got := w.run(t, dir, next.run)
+		endedEarly := next.run.isBrief && got == noGrant
+		if got != granted && !endedEarly {
 			t.Fatalf("%s: %s", w.steps, got)
 		}
 	}
