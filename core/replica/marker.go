@@ -134,26 +134,55 @@ func (r *Replica) markNewData(rank uint64) {
 	}
 }
 
-// writeMarker stores a marker if it differs from the last one. It waits for at most markerTimeout, and starts no
-// second write while one hangs.
+// writeMarker stores a marker if it differs from the last one. It never lowers Rank or Skipped. It waits for at most
+// markerTimeout per write, and starts no second write while one hangs.
 func (r *Replica) writeMarker(next marker) {
 	next.Format, next.Node = markerFormat, r.opts.NodeID
 	hasOwnRecord := r.markerStored.Load() // the marker that was read may be unowned, or from other settings
 	if hasOwnRecord && next.equal(r.currentMarker()) {
 		return
 	}
-	wasWriting := r.markerWriting.Swap(true)
-	if wasWriting {
+	write := r.beginMarkerWrite()
+	if write == nil {
 		return
 	}
 
-	written := make(chan struct{})
+	last := r.currentMarker()
+	next.Rank = max(next.Rank, last.Rank)
+	next.Skipped = max(next.Skipped, last.Skipped)
 	go func() {
-		defer close(written)
-		defer r.markerWriting.Store(false)
+		defer close(write.done)
+		defer r.markerWriting.Store(nil)
 		r.storeMarker(next)
 	}()
-	waitClosed(written, markerTimeout)
+	write.wait()
+}
+
+// markerWrite is a write of the marker that is in progress.
+type markerWrite struct {
+	done     chan struct{}
+	deadline time.Time
+}
+
+func (w *markerWrite) wait() { waitClosed(w.done, time.Until(w.deadline)) }
+
+// beginMarkerWrite waits until no other write is in progress. It returns nil if one has missed its deadline.
+func (r *Replica) beginMarkerWrite() *markerWrite {
+	for {
+		own := &markerWrite{make(chan struct{}), time.Now().Add(markerTimeout)}
+		hasBegun := r.markerWriting.CompareAndSwap(nil, own)
+		if hasBegun {
+			return own
+		}
+		other := r.markerWriting.Load()
+		if other == nil {
+			continue
+		}
+		if time.Until(other.deadline) <= 0 {
+			return nil
+		}
+		other.wait()
+	}
 }
 
 // storeMarker logs the first of several failures in a row.

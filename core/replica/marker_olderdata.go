@@ -72,8 +72,7 @@ func (r *Replica) nextRank() uint64 {
 func (r *Replica) outrankCopies() {
 	own, old := r.currentNote(), r.currentMarker()
 	isCurrent := own.HadState && !own.predates(old)
-	hasServed := own.Lineage != nil || old.Format != 0
-	if r.opts.Marker == nil || !isCurrent || !hasServed || r.mustStayUnranked(own) {
+	if r.opts.Marker == nil || !isCurrent || r.mustStayUnranked(own) {
 		return
 	}
 
@@ -82,8 +81,12 @@ func (r *Replica) outrankCopies() {
 		r.log.Warn("cannot write to the data directory, so this server may not notice if an older copy replaces it", "error", err)
 		return
 	}
+	hasServed := own.Lineage != nil || old.Format != 0
+	if !hasServed { // any marker would say that it has, so updateMarker stores the rank later
+		return
+	}
 	next := marker{Origin: own.lineage().Origin, Life: own.lineage().Life, Rank: rank, Skipped: old.Skipped}
-	if own.hasLifeOf(old) {
+	if next.Life == old.Life {
 		next.Members = old.Members
 	}
 	r.writeMarker(next)

@@ -197,3 +197,49 @@ func TestMarkerIsNotRewrittenByOlderOrUnchangedData(t *testing.T) {
 		}
 	})
 }
+
+// stoppedNode returns a replica that only has a note and a marker.
+func stoppedNode(own note, file Notes) *Replica {
+	return &Replica{note: own, opts: Options{NodeID: "a", Notes: new(memoryNotes), Marker: file, WallClock: time.Now}}
+}
+
+func TestOverlappingWritesOfTheMarkerKeepTheHighestNumbers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := stoppedNode(note{}, &slowMarker{delay: time.Second})
+		go r.writeMarker(marker{Rank: 1, Skipped: 9})
+		synctest.Wait()
+		r.writeMarker(marker{Rank: 5})
+		r.writeMarker(marker{Rank: 2})
+		if got := r.currentMarker(); got.Rank != 5 || got.Skipped != 9 {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
+
+func TestFounderThatHasNotServedOutranksItsCopiesWithoutAMarker(t *testing.T) {
+	r := stoppedNode(note{HadState: true, Rank: 7}, new(memoryNotes))
+	r.outrankCopies()
+	if r.currentNote().Rank <= 7 || r.currentMarker().Format != 0 {
+		t.Errorf("got %+v and %+v", r.currentNote(), r.currentMarker())
+	}
+}
+
+func TestMarkerKeepsTheMembersOfAClusterWithoutAnIdentity(t *testing.T) {
+	r := stoppedNode(note{HadState: true, Rank: 7}, new(memoryNotes))
+	r.writeMarker(marker{Rank: 7, Members: []Member{{ID: "b"}}})
+	r.outrankCopies()
+	if got := r.currentMarker(); got.Rank <= 7 || len(got.Members) != 1 {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestDataOfAnOldVersionGetsNoRankBeforeItsUpgradeIsFinal(t *testing.T) {
+	for level, wantsRank := range map[uint64]bool{lock.CorrectionLevel - 1: false, lock.CorrectionLevel: true} {
+		r := stoppedNode(note{HadState: true, Lineage: firstLife(nil)}, new(memoryNotes))
+		r.hints.level.value.Store(&level)
+		r.outrankCopies()
+		if got := r.currentNote().Rank; (got != 0) != wantsRank {
+			t.Errorf("at level %d, the rank is %d", level, got)
+		}
+	}
+}

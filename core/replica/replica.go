@@ -36,7 +36,7 @@ type Replica struct {
 	leasesEnded atomic.Bool // no lease of an earlier life is live; see firststart_earlierlife.go
 	restoring   atomic.Bool // a valid backup waits for the first start; see firststart_founding.go
 
-	markerWriting atomic.Bool // a write of the marker is in progress
+	markerWriting atomic.Pointer[markerWrite]
 	markerStored  atomic.Bool // this process has written the marker
 	markerFailed  atomic.Bool // the last write of the marker has failed
 

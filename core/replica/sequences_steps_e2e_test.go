@@ -53,7 +53,7 @@ type world struct {
 
 	hasLostLog bool // a node has exited because its log was damaged or gone
 
-	// The clients have seen these.
+	// These fields record what clients have seen.
 	highest   uint64 // token
 	skipped   uint64 // the jumps in it
 	holders   []leaseHolder
