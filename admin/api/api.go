@@ -238,7 +238,7 @@ func (a *API) routes() []route {
 		get("/admission", a.admission),
 		get("/namespaces", a.namespaces),
 		get("/usage", a.usage),
-		get("/contention", a.contention, "since", "from", "to", "mine", "trim").with(needsHistory),
+		get("/contention", a.contention, "since", "from", "to", "mine", "trim", "pattern").with(needsHistory),
 		get("/contention/requests", a.requestReport, "since", "from", "to", "mine", "trim", "pattern", "program").with(needsHistory),
 		get("/contention/key", a.keyUse, "key"),
 		get("/release-preview", a.releasePreview, "prefix", "client", "cooldowns"),

@@ -100,13 +100,29 @@ func (a *API) contention(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	report := a.Contention.Report(from, to, within)
+	pattern, err := patternParameter(r.URL.Query())
+	if err != nil {
+		return err
+	}
+	filter := &grouping.Filter{Text: pattern, Wildcards: a.optional().requests.Wildcards(from, to)}
+	report := contention.Select(a.Contention, from, to, within, filter)
 	beginsInRange := report.KnownSince.After(from) && report.KnownSince.Before(to)
 	if trim && beginsInRange { // a shorter range also has finer steps
-		report = a.Contention.Report(report.KnownSince, to, within)
+		report = contention.Select(a.Contention, report.KnownSince, to, within, filter)
 	}
-	answer.JSON(w, contentionOf(&report))
+	c := contentionOf(&report)
+	c.Wider = filter.Wider()
+	answer.JSON(w, c)
 	return nil
+}
+
+// patternParameter reads the optional parameter pattern.
+func patternParameter(v url.Values) (string, error) {
+	pattern := v.Get("pattern")
+	if pattern != "" && !validKey(pattern) {
+		return "", badRequest("pattern must look like a key, such as order:*")
+	}
+	return pattern, nil
 }
 
 // contentionRange reads the parameter since, or from and to.
@@ -140,8 +156,8 @@ func contentionOf(r *contention.Report) Contention {
 	}
 	waiting, standbys := r.Totals()
 	c.Waiting, c.Standbys = waitingOf(waiting), waitingOf(standbys)
-	c.Causes = programCauses(r.Rows, waiting)
-	c.Programs = c.Causes
+	c.Causes = programCauses(r.Rows, waiting, 0)
+	c.Programs = programCauses(withCommonPatterns(r.Rows), waiting, waiting.Wait/2)
 	if top := r.Top(); top.Wait > 0 {
 		c.Top = &TopCause{Blame: blameOf(top.Labels), Share: ratio(top.Wait, waiting.Wait)}
 		c.Top.MeanHold = meanHold(top.Counts, waiting.Waits)

@@ -40,10 +40,11 @@ func sumCauses(rows []contention.Row) *causeSum {
 	return s
 }
 
-// split separates the holder that stands out, if one does.
-func (s *causeSum) split() []*causeSum {
+// split separates the holder that stands out, if one does and has caused at least some waiting, in µs.
+func (s *causeSum) split(least int64) []*causeSum {
 	names := longestFirst(s.holders)
-	if len(names) < 2 || s.holders[names[0]] < standOutFactor*s.holders[names[1]] {
+	isMerged := names[0] == grouping.Program(names[0]) // the copies that a full table has no rows for
+	if len(names) < 2 || isMerged || s.holders[names[0]] < max(least, standOutFactor*s.holders[names[1]]) {
 		return []*causeSum{s}
 	}
 	own := slices.DeleteFunc(slices.Clone(s.rows), func(r contention.Row) bool { return r.Holder != names[0] })
@@ -57,8 +58,34 @@ func longestFirst(waits map[string]int64) []string {
 	return names
 }
 
+// withCommonPatterns returns the rows without standbys, with one pattern for all those of a holding program or another cause.
+func withCommonPatterns(all []contention.Row) (rows []contention.Row) {
+	groups := map[Blame][]contention.Row{}
+	for _, row := range all {
+		if !row.Standby {
+			program := Blame{Cause: row.Cause.String(), Holder: grouping.Program(row.Holder)}
+			groups[program] = append(groups[program], row)
+		}
+	}
+	for _, group := range groups {
+		namespace, patterns := group[0].Namespace, map[string]int64{}
+		for _, row := range group {
+			patterns[row.Pattern] += row.Wait
+			if row.Namespace != namespace {
+				namespace = ""
+			}
+		}
+		common := grouping.Common(longestFirst(patterns))
+		for _, row := range group {
+			row.Namespace, row.Pattern = namespace, common
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}
+
 // programCauses groups the rows without standbys by program, the largest first. all is their sum.
-func programCauses(rows []contention.Row, all contention.Counts) []ProgramCause {
+func programCauses(rows []contention.Row, all contention.Counts, leastOfClient int64) []ProgramCause {
 	groups := map[Blame][]contention.Row{}
 	for _, row := range rows {
 		if !row.Standby {
@@ -69,7 +96,7 @@ func programCauses(rows []contention.Row, all contention.Counts) []ProgramCause 
 	}
 	causes := []ProgramCause{}
 	for program, group := range groups {
-		for _, s := range sumCauses(group).split() {
+		for _, s := range sumCauses(group).split(leastOfClient) {
 			top := TopCause{program, ratio(s.Wait, all.Wait), meanHold(s.Counts, all.Waits)}
 			if len(s.holders) == 1 {
 				top.Holder = s.rows[0].Holder

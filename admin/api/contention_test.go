@@ -80,7 +80,7 @@ func TestContentionRejectsBadRanges(t *testing.T) {
 	for _, query := range []string{
 		"?since=", "?since=31d", "?since=-1h", "?since=soon", "?from=5", "?from=5&to=5", "?from=-1&to=5",
 		"?from=1&to=9223372036854775807", "?since=1h&from=1&to=2", "/key", "/key?key=a%20b",
-		"/requests?since=31d", "/requests?program=a", "/requests?pattern=a%20b",
+		"/requests?since=31d", "?pattern=a%20b", "/requests?pattern=a%20b",
 	} {
 		if got := w.as(access.Viewer, http.MethodGet, "/contention"+query, ""); got.Code != http.StatusBadRequest {
 			t.Errorf("%s: got %d %s", query, got.Code, got.Body)
@@ -111,7 +111,7 @@ func TestOnePodIsBlamedOnlyIfItStandsOut(t *testing.T) {
 	}
 	for wait, want := range map[int64]string{55: "sync-* syncd 1", 80: "sync-66d5f7c9b4-x2k9p syncd 0.8"} {
 		rows := []contention.Row{row("sync-66d5f7c9b4-x2k9p syncd", wait), row("sync-66d5f7c9b4-qj7wb syncd", 100-wait)}
-		top := programCauses(rows, contention.Counts{Wait: 100})[0]
+		top := programCauses(rows, contention.Counts{Wait: 100}, 0)[0]
 		if got := fmt.Sprint(top.Holder, " ", top.Share); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}

@@ -811,6 +811,11 @@ paths:
           required: false
           schema: {type: integer}
           description: "end of the time range, in Unix milliseconds"
+        - name: pattern
+          in: query
+          required: false
+          schema: {type: string}
+          description: "limits the answer to the matching keys. `*` stands for any text"
         - name: mine
           in: query
           required: false
@@ -866,12 +871,14 @@ paths:
           in: query
           required: false
           schema: {type: string}
-          description: "a row's pattern. It limits `total` and `series`, and fills `clients`, `keys` and `blockers`"
+          description: >-
+            a key, or a pattern in which `*` stands for any text. It limits `total`, `series` and `programs` to the matching rows, and
+            fills `clients`, `keys` and `blockers`
         - name: program
           in: query
           required: false
           schema: {type: string}
-          description: "a row's program, to select only its requests for the pattern"
+          description: "a row's program, to select only its requests"
         - name: mine
           in: query
           required: false
@@ -3937,6 +3944,16 @@ components:
           type: array
           items: {$ref: "#/components/schemas/ProgramCause"}
           description: "the largest first, without standbys"
+        programs:
+          type: array
+          items: {$ref: "#/components/schemas/ProgramCause"}
+          description: >-
+            like `causes`, but summed over all patterns, so `pattern` is what those have in common. A client has its own entry only if it
+            caused most of all waiting
+        wider:
+          type: array
+          items: {type: string}
+          description: "up to 8 patterns that may have further matching keys, which aren't included. An empty one means the other keys"
         rows:
           type: array
           items: {$ref: "#/components/schemas/ContentionRow"}
@@ -4081,9 +4098,17 @@ components:
         merged:
           type: array
           items: {$ref: "#/components/schemas/RequestSpan"}
-          description: "the times in both periods in which small rows were merged, so that named rows are lower bounds"
+          description: "the times in both periods in which small rows were merged, so that the rows of patterns and clients are lower bounds"
         previous: {$ref: "#/components/schemas/RequestPeriod"}
         total: {$ref: "#/components/schemas/RequestFigures"}
+        programs:
+          type: array
+          items: {$ref: "#/components/schemas/RequestProgram"}
+          description: "the selected requests by program, the busiest first. The totals of up to 64 programs are exact"
+        wider:
+          type: array
+          items: {type: string}
+          description: "up to 8 patterns that may have further matching keys, which aren't included. An empty one means the other keys"
         rows:
           type: array
           items: {$ref: "#/components/schemas/RequestRow"}
@@ -4139,6 +4164,9 @@ components:
       additionalProperties: false
       required: [namespace, pattern, program, clients, current, previous]
       properties:
+        selected:
+          type: boolean
+          description: "whether the parameters `pattern` and `program` select it"
         namespace: {type: string}
         pattern:
           type: string
@@ -4150,6 +4178,25 @@ components:
           type: string
           description: "set if the row has only one"
         clients: {type: integer}
+        current: {$ref: "#/components/schemas/RequestFigures"}
+        previous: {$ref: "#/components/schemas/RequestFigures"}
+    RequestProgram:
+      description: "the requests of a program. An empty name sums up the rest"
+      type: object
+      additionalProperties: false
+      required: [program, clients, patterns, current, previous]
+      properties:
+        program: {type: string}
+        client:
+          type: string
+          description: "set if there is only one"
+        clients:
+          type: integer
+          description: "a lower bound if rows were merged"
+        patterns:
+          type: array
+          items: {type: string}
+          description: "the busiest first"
         current: {$ref: "#/components/schemas/RequestFigures"}
         previous: {$ref: "#/components/schemas/RequestFigures"}
     RequestFigures:
@@ -4178,7 +4225,7 @@ components:
         hold: {$ref: "#/components/schemas/RequestTimes"}
         commit: {$ref: "#/components/schemas/RequestTimes"}
     RequestTimes:
-      description: "durations. The percentiles are accurate to 12.5 %"
+      description: "durations. The percentiles are accurate to 12.5 %, unless the totals of dozens of programs needed the room"
       type: object
       additionalProperties: false
       required: [count, p50_ms, p99_ms, max_ms]
@@ -4241,6 +4288,9 @@ components:
       additionalProperties: false
       required: [from, to, ongoing, kind, namespace, pattern, program, text, count]
       properties:
+        selected:
+          type: boolean
+          description: "whether it may concern the requests that `pattern` and `program` select"
         from: {type: integer}
         to: {type: integer}
         ongoing: {type: boolean}

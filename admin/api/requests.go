@@ -11,12 +11,9 @@ import (
 // requestReport answers GET /contention/requests.
 func (a *API) requestReport(w http.ResponseWriter, r *http.Request) (err error) {
 	v := r.URL.Query()
-	q := requests.Query{Pattern: v.Get("pattern"), Program: v.Get("program")}
-	switch {
-	case q.Pattern == "" && q.Program != "":
-		return badRequest("program needs a pattern")
-	case q.Pattern != "" && !validKey(q.Pattern):
-		return badRequest("pattern must look like a key, such as order:*")
+	q := requests.Query{Program: v.Get("program")}
+	if q.Pattern, err = patternParameter(v); err != nil {
+		return err
 	}
 	if q.From, q.To, err = contentionRange(v, time.Now()); err != nil {
 		return err

@@ -204,7 +204,7 @@ func (a *Account) settle(d *debtor, change int) {
 	d.shares += change
 }
 
-// debtor finds or adds a debtor. Beyond the limits, a holder loses its name.
+// debtor finds or adds a debtor. Near the limits, a holder is merged with the other copies of its program. Beyond them, it loses its name.
 func (a *Account) debtor(id debtorID) *debtor {
 	for _, d := range a.debtors[:min(len(a.debtors), freeDebtors)] {
 		if d.debtorID == id {
@@ -214,6 +214,11 @@ func (a *Account) debtor(id debtorID) *debtor {
 	if len(a.debtors) >= freeDebtors {
 		if d := a.byID[id]; d != nil {
 			return d
+		}
+		isCrowded := len(a.debtors) >= maxDebtors*3/4 || a.ledger.extraDebtors >= maxExtraDebtors*3/4
+		if isCrowded && id.program != id.program.allCopies() {
+			id.program = id.program.allCopies()
+			return a.debtor(id)
 		}
 		full := len(a.debtors) >= maxDebtors || a.ledger.extraDebtors >= maxExtraDebtors
 		if full && id.program != (Program{}) {
@@ -253,6 +258,8 @@ func (a *Account) lane(program Program, patience Patience) int {
 	case unused >= 0:
 		a.lanes[unused] = lane{program: program, patience: patience}
 		return unused
+	case len(a.lanes) >= maxLanes*3/4 && program != program.allCopies():
+		return a.lane(program.allCopies(), patience)
 	case len(a.lanes) >= maxLanes && program != (Program{}):
 		return a.lane(Program{}, patience)
 	}

@@ -3,6 +3,8 @@ package contention
 import (
 	"maps"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/grouping"
 )
 
 // maxOpenRows limits the rows of the current minute, and those of the current hour.
@@ -22,7 +24,8 @@ type leadership struct {
 	keys         map[string]*KeyUse // of the minute
 	changed      bool               // since publish
 
-	outage outage
+	learner grouping.Learner
+	outage  outage
 }
 
 // openBucket is a bucket that still grows.
@@ -42,6 +45,13 @@ func (t *leadership) add(b *Batch, unix time.Duration) {
 	}
 	if len(rows) == 0 && len(b.Keys) == 0 {
 		return
+	}
+
+	for i := range rows {
+		g := rows[i].group()
+		g.Pattern = t.learner.Wildcards.Apply(g)
+		rows[i].Pattern = g.Pattern
+		t.learner.See(g, rows[i].Waits)
 	}
 
 	to := (b.To + unix).Microseconds()
@@ -105,6 +115,11 @@ func (t *leadership) publish() {
 	}
 	t.changed = false
 	t.version++
+	learned := t.learner.Learn()
+	if learned {
+		t.minute.rows = t.minute.rows.regrouped(t.learner.Wildcards)
+		t.hour.rows = t.hour.rows.regrouped(t.learner.Wildcards)
+	}
 
 	b := t.minute.bucket
 	b.Version, b.Rows, b.Keys = t.version, packRows(t.minute.rows, maxRowBytes), packKeys(t.keys)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 )
 
 // node is a Profile with a ledger of its own. Its service time begins when it starts.
@@ -206,8 +207,8 @@ func TestAFailOverCountsEachMomentOnce(t *testing.T) {
 			copyStore(t, next.store, old.store)
 		}
 		for _, s := range []*Store{old.store, next.store} {
-			wantCauses(t, s.report(start, time.Now(), time.Now(), scope.Scope{}), want)
-			wantCauses(t, s.report(start.Add(-HourSpan), time.Now(), time.Now(), scope.Scope{}), want)
+			wantCauses(t, s.report(start, time.Now(), time.Now(), scope.Scope{}, new(grouping.Filter)), want)
+			wantCauses(t, s.report(start.Add(-HourSpan), time.Now(), time.Now(), scope.Scope{}, new(grouping.Filter)), want)
 		}
 	})
 }
@@ -242,7 +243,7 @@ func TestAClockThatIsSetBackLosesNothing(t *testing.T) {
 			p.add(b, time.Duration(now.Add(-ago).UnixNano()))
 			p.leadership.publish()
 		}
-		wantCauses(t, p.store.report(now.Add(-time.Hour), now, now, scope.Scope{}), map[Cause]time.Duration{Held: 4 * time.Second})
+		wantCauses(t, p.store.report(now.Add(-time.Hour), now, now, scope.Scope{}, new(grouping.Filter)), map[Cause]time.Duration{Held: 4 * time.Second})
 	})
 }
 
@@ -322,7 +323,7 @@ func TestAFullStoreKeepsItsCapAndItsTotals(t *testing.T) {
 			t.Errorf("the store has %d bytes, and the heap has grown by %d", s.bytes, grown)
 		}
 		for _, from := range []time.Time{now.Add(-MinuteSpan), now.Add(-HourSpan)} {
-			r := s.report(from, from.Add(2*time.Hour), now, scope.Scope{})
+			r := s.report(from, from.Add(2*time.Hour), now, scope.Scope{}, new(grouping.Filter))
 			if want := 2 * perBucket * int64(len(r.Series)); waitOf(r.Rows) != want || want == 0 {
 				t.Errorf("from %v: got %d µs, want %d", from, waitOf(r.Rows), want)
 			}
@@ -336,7 +337,7 @@ func BenchmarkReportOfAFullStore(b *testing.B) {
 	for _, span := range []time.Duration{time.Hour, MinuteSpan, HourSpan} {
 		b.Run(span.String(), func(b *testing.B) {
 			for b.Loop() {
-				s.report(now.Add(-span), now, now, scope.Scope{})
+				s.report(now.Add(-span), now, now, scope.Scope{}, new(grouping.Filter))
 			}
 		})
 	}
@@ -376,7 +377,7 @@ func FuzzMerge(f *testing.F) {
 		if err := s.Merge(data); (err == nil) != (len(s.buckets) == 1) {
 			t.Fatalf("got %v and %d buckets", err, len(s.buckets))
 		}
-		s.report(now.Add(-time.Hour), now, now, scope.Scope{})
+		s.report(now.Add(-time.Hour), now, now, scope.Scope{}, new(grouping.Filter))
 		_, _ = unpackBuckets(keys) // it must not panic
 	})
 }

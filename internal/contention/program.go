@@ -23,6 +23,14 @@ func (p Program) name() string {
 	return p.handle.Value()
 }
 
+// allCopies returns the name that all copies of the client share.
+func (p Program) allCopies() Program {
+	if p == (Program{}) {
+		return p
+	}
+	return Program{unique.Make(grouping.Program(p.name()))}
+}
+
 // sameCommand reports whether two programs differ only in their hosts, or in numbers.
 func sameCommand(a, b Program) bool {
 	command := func(p Program) string {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 )
 
 const (
@@ -64,8 +65,14 @@ func (w window) hasHourOf(b *bucket) bool {
 // Report returns the waiting between two times, for the keys in a scope. A row that has lost its namespace in a full
 // table counts as one of the keys without a namespace.
 func (p *Profile) Report(from, to time.Time, within scope.Scope) Report {
+	return Select(p, from, to, within, new(grouping.Filter))
+}
+
+// Select is like Profile.Report, but only for the keys that a filter selects. It groups them with the filter's wildcards. The request counts
+// know those better than the profile, which sees only the keys that somebody waited for.
+func Select(p *Profile, from, to time.Time, within scope.Scope, filter *grouping.Filter) Report {
 	p.collect(freshTime)
-	r := p.store.report(from, to, time.Now(), within)
+	r := p.store.report(from, to, time.Now(), within, filter)
 	r.KnownSince = time.UnixMicro(min(p.store.first(), p.started.UnixMicro()))
 	return r
 }
@@ -97,7 +104,7 @@ func (r *Report) Top() (top Row) {
 	return top
 }
 
-func (s *Store) report(from, to, now time.Time, within scope.Scope) Report {
+func (s *Store) report(from, to, now time.Time, within scope.Scope, filter *grouping.Filter) Report {
 	w := newWindow(from, to, now)
 	step := seriesStep(w)
 	r := Report{
@@ -108,19 +115,38 @@ func (s *Store) report(from, to, now time.Time, within scope.Scope) Report {
 	wanted := func(b *bucket) bool { return w.has(b) || b.Step == hour && w.hasHourOf(b) }
 	eachBucket(s.matching(wanted), func(b *bucket, rows []Row) {
 		rows = slices.DeleteFunc(rows, func(row Row) bool { return !within.Contains(row.Namespace) })
+		isSummed := b.Step == hour || !w.hasHourOf(b)
+		if isSummed || filter.Text != "" {
+			rows = selectRows(rows, filter)
+		}
 		if w.has(b) {
 			r.Series[(b.Start-w.from)/step] += waitOf(rows)
 		}
-		if b.Step == hour || !w.hasHourOf(b) {
+		if isSummed {
 			sum.addRows(rows, maxSumRows)
 		}
 	})
 	r.Rows = sum.folded(MaxReportRows).ranked()
 
-	keys, keysFrom := s.keys(w.from, w.to, now, func(k *KeyUse) bool { return within.Contains(k.Key) })
+	keys, keysFrom := s.keys(w.from, w.to, now, func(k *KeyUse) bool { return within.Contains(k.Key) && filter.Selects(k.Key) })
 	r.Keys = slices.DeleteFunc(rankKeys(keys), func(k *KeyUse) bool { return k.Wait == 0 })
 	r.Keys, r.KeysFrom = r.Keys[:min(len(r.Keys), maxReportKeys)], keysFrom
 	return r
+}
+
+// selectRows gives the rows their learned patterns, and removes those that the filter doesn't select.
+func selectRows(rows []Row, filter *grouping.Filter) []Row {
+	selected := rows[:0]
+	for _, row := range rows {
+		g := row.group()
+		g.Pattern = filter.Wildcards.Apply(g)
+		filter.See(g)
+		if filter.Selects(g.Pattern) {
+			row.Pattern = g.Pattern
+			selected = append(selected, row)
+		}
+	}
+	return selected
 }
 
 // seriesSteps are the lengths of a step of a Series.

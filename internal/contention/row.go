@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/grouping"
 )
 
 // Cause is why a waiter didn't have its key. The numbers are stored, so they never change.
@@ -24,7 +26,8 @@ var causeNames = [causes]string{"holder", "cooldown", "pause", "election", "hand
 // String returns the cause's name in the admin API.
 func (c Cause) String() string { return causeNames[c] }
 
-// Labels identify a row. An empty Pattern, Holder or Waiter means "other": all that have no row of their own.
+// Labels identify a row. An empty Pattern, Holder or Waiter means "other": all that have no row of their own. Holder and Waiter are
+// clients, or their programs in a full table.
 type Labels struct {
 	Namespace string // its prefix; empty for none
 	Pattern   string
@@ -40,6 +43,17 @@ func (l *Labels) compare(other *Labels) int {
 		strings.Compare(l.Holder, other.Holder), strings.Compare(l.Waiter, other.Waiter),
 		cmp.Compare(l.kind(), other.kind()),
 	)
+}
+
+// group returns the row's keys as those of the holder's program, or without a holder, of the waiter's.
+func (l *Labels) group() grouping.Group {
+	owner := grouping.Owner{Namespace: l.Namespace, Program: grouping.Program(cmp.Or(l.Holder, l.Waiter))}
+	return grouping.Group{Owner: owner, Pattern: l.Pattern}
+}
+
+// ofProgram returns the labels of all waiting for the holder's program on a pattern.
+func (l *Labels) ofProgram(pattern string) Labels {
+	return Labels{Namespace: l.Namespace, Pattern: pattern, Holder: grouping.Program(l.Holder), Cause: l.Cause, Standby: l.Standby}
 }
 
 // kind combines Cause and Standby, which no folding removes.

@@ -3,6 +3,8 @@ package contention
 import (
 	"cmp"
 	"slices"
+
+	"github.com/ticketing-io/ticketing/internal/grouping"
 )
 
 // table sums rows by their labels.
@@ -17,18 +19,27 @@ func (t table) add(l Labels, c Counts) {
 	t[l] = sum
 }
 
-// levels are the ways to label a row, from the most exact to the least. eighths is the part of a folded table that
-// a level may use. Each level sees only the rows that those before it have left.
+// levels are the ways to label a row, from the most exact to the least. parts says how much of a folded table a level may use, beyond
+// what those before it have left. Each level sees only the rows that they haven't taken.
 var levels = [...]struct {
-	keep    func(Labels) Labels
-	eighths int
+	keep  func(Labels) Labels
+	parts int
 }{
-	{func(l Labels) Labels { return l }, 3},
-	{func(l Labels) Labels { l.Waiter = ""; return l }, 2},
+	{func(l Labels) Labels { return l }, 4},
+	{func(l Labels) Labels { l.Waiter = grouping.Program(l.Waiter); return l }, 2},
+	{func(l Labels) Labels {
+		l.Waiter, l.Holder = grouping.Program(l.Waiter), grouping.Program(l.Holder)
+		return l
+	}, 2},
+	{func(l Labels) Labels { return l.ofProgram(l.Pattern) }, 1},
+	{func(l Labels) Labels { return l.ofProgram(l.group().Prefix()) }, 1},
+	{func(l Labels) Labels { return l.ofProgram("") }, 4},
 	{func(l Labels) Labels { l.Waiter, l.Holder = "", ""; return l }, 1},
-	{func(l Labels) Labels { l.Waiter, l.Pattern = "", ""; return l }, 1},
 	{func(l Labels) Labels { l.Waiter, l.Pattern, l.Holder = "", "", ""; return l }, 1},
 }
+
+// allParts is the sum of the levels' parts.
+const allParts = 16
 
 // totalRows is how many rows can remain after all levels.
 const totalRows = 2 * int(causes)
@@ -39,7 +50,7 @@ func totalOf(l Labels) Labels { return Labels{Cause: l.Cause, Standby: l.Standby
 func (t table) addBounded(l Labels, c Counts, limit int) {
 	room := 0
 	for _, level := range levels {
-		room += (limit - totalRows) * level.eighths / 8
+		room += (limit - totalRows) * level.parts / allParts
 		kept := level.keep(l)
 		sum, known := t[kept]
 		if known || len(t) < room {
@@ -68,8 +79,10 @@ func (t table) folded(limit int) table {
 		return t
 	}
 	result, rest := make(table, limit), t.rows()
+	parts := 0
 	for _, level := range levels {
-		largest := largestGroups(rest, level.keep, max(0, limit-totalRows)*level.eighths/8)
+		parts += level.parts
+		largest := largestGroups(rest, level.keep, max(0, limit-totalRows)*parts/allParts-len(result))
 		for l, c := range largest {
 			result.add(l, c)
 		}
@@ -98,6 +111,16 @@ func largestGroups(rows []Row, keep func(Labels) Labels, n int) table {
 		largest[r.Labels] = r.Counts
 	}
 	return largest
+}
+
+// regrouped returns the table with learned patterns.
+func (t table) regrouped(w grouping.Wildcards) table {
+	result := make(table, len(t))
+	for l, c := range t {
+		l.Pattern = w.Apply(l.group())
+		result.add(l, c)
+	}
+	return result
 }
 
 func (t table) rows() []Row {

@@ -125,6 +125,9 @@ func figuresOf(s *sums) Figures {
 }
 
 func timesOf(h *histogram) Times {
+	if h.max == 0 {
+		return Times{Count: h.count}
+	}
 	return Times{h.count, millis(h.quantile(0.5)), millis(h.quantile(0.99)), millis(h.max), h.maxKey}
 }
 

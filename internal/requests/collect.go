@@ -6,14 +6,12 @@ import (
 
 	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 	"github.com/ticketing-io/ticketing/internal/contention"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 )
 
 const (
 	// collectPause is the time between two collections. A leader that dies loses that much, and what wasn't copied yet.
 	collectPause = time.Second
-	// maxSeen limits the patterns that wildcards are learned from, and seenTime how long they are remembered.
-	maxSeen  = 1024
-	seenTime = 10 * time.Minute
 )
 
 // collector is the state of Store.collect.
@@ -22,9 +20,7 @@ type collector struct {
 	spare      *tally
 	at         int64       // of the last collection
 	leadership *leadership // nil while the node doesn't serve
-
-	seen      map[patternID]int64
-	seenSince time.Time
+	learner    grouping.Learner
 }
 
 // Run collects the counts until the context ends. serves reports whether this node grants locks.
@@ -86,34 +82,26 @@ func (s *Store) takeTally() tableSet {
 	s.swaps++
 	s.counting.Unlock()
 	counted := s.spare.drain(s.wildcards)
-	s.learnWildcards(counted[clientsTable])
-	if len(s.wildcards) > 0 {
+	for l, row := range counted[clientsTable] {
+		s.learner.See(l.group(), row.Requests)
+	}
+	learned := s.learner.Learn()
+	if learned {
+		s.setWildcards(s.learner.Wildcards)
 		counted.regroup(s.wildcards)
 	}
+	s.spare.setWildcards(s.wildcards)
 	return counted
 }
 
-func (s *Store) learnWildcards(counted table) {
-	if len(s.seen) > maxSeen || time.Since(s.seenSince) > seenTime {
-		s.seen, s.seenSince = map[patternID]int64{}, time.Now()
-	}
-	known := len(s.seen)
-	for l, row := range counted {
-		s.seen[l.patternID()] += row.Requests
-	}
-	if len(s.seen) == known {
-		return
-	}
-	all, learned := s.wildcards.learn(s.seen)
-	if !learned {
-		return
-	}
+func (s *Store) setWildcards(w grouping.Wildcards) {
 	s.counting.Lock()
-	s.wildcards = all
+	s.wildcards = w
+	s.tally.setWildcards(w)
 	s.counting.Unlock()
 	if s.leadership != nil {
 		for i := range s.leadership.open {
-			s.leadership.open[i].counted.regroup(all)
+			s.leadership.open[i].counted.regroup(w)
 		}
 	}
 }
@@ -186,7 +174,7 @@ func (t *leadership) publish(level int) {
 	b := t.open[level].bucket
 	b.version = t.version
 	for i := range b.tables {
-		b.tables[i] = t.open[level].counted.notable(i).pack(tableLimits[i].names, tableLimits[i].bytes)
+		b.tables[i] = t.open[level].counted.notable(i).pack(tableLimits[i])
 	}
 	t.store.put(&b)
 }

@@ -117,7 +117,7 @@ const (
 // histogram counts durations in µs. It has only the bins between its least and its largest value, and none for zeros.
 type histogram struct {
 	count, sum, max int64
-	maxKey          string // the key with the longest duration
+	maxKey          string // the key with the longest duration; without one, it can be any key of the row
 	first           int    // the number of bins[0]
 	bins            []int64
 }
@@ -169,12 +169,24 @@ func (h *histogram) extend(bin int) {
 func (h *histogram) add(other *histogram) {
 	h.count += other.count
 	h.sum += other.sum
-	if other.max > h.max {
+	if other.max > h.max || h.max == 0 && h.maxKey == "" {
 		h.max, h.maxKey = other.max, other.maxKey
 	}
 	for i, n := range other.bins {
 		if n > 0 {
 			h.addToBin(other.first+i, n)
+		}
+	}
+}
+
+// coarsen moves the counts of each run of width bins into its middle, and forgets the key.
+func (h *histogram) coarsen(width int) {
+	first, bins := h.first, h.bins
+	h.bins, h.maxKey = nil, ""
+	for i, n := range bins {
+		if n > 0 {
+			middle := (first+i)/width*width + width/2
+			h.addToBin(min(middle, binOf(h.max)), n)
 		}
 	}
 }

@@ -1,16 +1,17 @@
 package requests
 
 import (
-	"maps"
+	"cmp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 )
 
 const (
-	// maxRows limits the names of a Report's rows and clients, and maxDetails its keys and blockers.
+	// maxRows limits a Report's rows and clients, and maxDetails its keys and blockers.
 	maxRows    = 200
 	maxDetails = 20
 	// maxSumRows limits a table while a report is summed.
@@ -24,7 +25,8 @@ type Query struct {
 	From, To time.Time
 	Trim     bool // leaves out the time before the oldest counts
 	Within   scope.Scope
-	// Pattern, and Program within it, select the series, the total and the details. The rows and the changes are always complete.
+	// Pattern and Program select the series, the total, the programs and the details. The rows and the changes are always complete.
+	// A Pattern without a "*" is a key.
 	Pattern, Program string
 }
 
@@ -38,13 +40,13 @@ type reading struct {
 	context         []*bucket // of around
 
 	weights   map[labels]int64 // of each pattern and program in context
-	wildcards wildcards
-	patterns  map[patternID]string
-	adopts    bool // no row has the selected pattern, so it stands for those that it covers
+	wildcards grouping.Wildcards
+	filter    grouping.Filter
+	standIn   string // the pattern that has counted the selected key
 }
 
 func (s *Store) newReading(q Query) *reading {
-	r := &reading{Query: q, now: s.collect(true), patterns: map[patternID]string{}, weights: map[labels]int64{}}
+	r := &reading{Query: q, now: s.collect(true), weights: map[labels]int64{}}
 	asked := Span{max(q.From.UnixMilli(), r.now-levels[hours].kept), q.To.UnixMilli()}
 	r.knownSince = s.knownSince(r.now)
 	if q.Trim && r.knownSince <= asked.To {
@@ -64,82 +66,86 @@ func (s *Store) newReading(q Query) *reading {
 	r.context = s.read(r.around)
 	r.buckets = slices.DeleteFunc(slices.Clone(r.context), func(b *bucket) bool { return !r.has(b.start) })
 	r.learnWildcards()
+	r.resolvePattern()
 	return r
 }
 
-// learnWildcards groups the names that were stored before a leader recognized them, or that came too slowly for that.
+// Wildcards returns the learned patterns with which a report on a range of time groups its keys.
+func (s *Store) Wildcards(from, to time.Time) grouping.Wildcards {
+	s.reading.Lock()
+	defer s.reading.Unlock()
+	return s.newReading(Query{From: from, To: to}).wildcards
+}
+
+// learnWildcards applies what any leader has learned to the whole context, so that no request seems to move from one pattern to another.
+// It also groups the names that no single leader saw enough of.
 func (r *reading) learnWildcards() {
-	uses := map[patternID]int64{}
+	var learner grouping.Learner
 	for _, b := range r.context {
 		b.each(clientsTable, func(l labels, s *sums) {
-			row := l.first(programLabel + 1)
-			_, known := r.weights[row]
-			fits := known || len(r.weights) < maxSumRows
-			if fits && r.Within.Contains(l[namespaceLabel]) {
-				r.weights[row] += s.weight()
-				uses[l.patternID()] += s.Requests
+			g := l.group()
+			learner.See(g, s.Requests)
+			if g.IsLearnedFrom(s.times.hold.maxKey) {
+				learner.Adopt(g)
 			}
 		})
 	}
-	r.wildcards, _ = r.wildcards.learn(uses)
-	if r.Pattern != "" {
-		r.resolvePattern(uses)
-	}
-	stored := r.weights
-	r.weights = map[labels]int64{}
-	for l, weight := range stored {
-		l[patternLabel] = r.patternOf(l.patternID())
-		r.weights[l] += weight
+	learner.Learn()
+	r.wildcards = learner.Wildcards
+	for _, b := range r.context { //WEIGHTS
+		r.each(b, clientsTable, func(l labels, s *sums) { r.weights[l.first(programLabel+1)] += s.weight() })
 	}
 }
 
-// resolvePattern handles a selected pattern that no row has. It may be a key, or from a range whose names were grouped differently.
-func (r *reading) resolvePattern(uses map[patternID]int64) {
-	wider, hasNarrower := "", false
-	for id := range uses {
-		pattern := r.wildcards.patternOf(id)
-		switch {
-		case pattern == r.Pattern:
-			return
-		case covers(pattern, r.Pattern) && len(pattern) > len(wider):
-			wider = pattern
-		case covers(r.Pattern, pattern):
-			hasNarrower = true
-		}
+// resolvePattern finds the rows that may have some of the selected keys.
+func (r *reading) resolvePattern() {
+	r.filter = grouping.Filter{Text: r.Pattern, Wildcards: r.wildcards}
+	if r.Pattern == "" {
+		return
 	}
-	r.adopts = hasNarrower
-	if !hasNarrower && wider != "" {
-		r.Pattern = wider
+	for _, b := range r.buckets {
+		r.each(b, clientsTable, func(l labels, _ *sums) {
+			if r.selectsProgram(l) {
+				r.filter.See(l.group())
+			}
+		})
 	}
-}
-
-func (r *reading) patternOf(id patternID) string {
-	pattern, known := r.patterns[id]
-	if known {
-		return pattern
-	}
-	pattern = r.wildcards.patternOf(id)
-	if r.adopts && covers(r.Pattern, id.pattern) {
-		pattern = r.Pattern
-	}
-	if len(r.patterns) < maxSumRows {
-		r.patterns[id] = pattern
-	}
-	return pattern
+	r.standIn = r.filter.StandIn()
 }
 
 // each calls f for the rows of a bucket's table that are in the scope.
 func (r *reading) each(b *bucket, which int, f func(labels, *sums)) {
 	b.each(which, func(l labels, s *sums) {
 		if r.Within.Contains(l[namespaceLabel]) {
-			l[patternLabel] = r.patternOf(l.patternID())
+			l[patternLabel] = r.wildcards.Apply(l.group())
 			f(l, s)
 		}
 	})
 }
 
-func (r *reading) selects(l labels) bool {
-	return r.Pattern == "" || l[patternLabel] == r.Pattern && (r.Program == "" || l[programLabel] == r.Program)
+func (r *reading) hasSelection() bool { return r.Pattern != "" || r.Program != "" }
+
+func (r *reading) selects(l labels) bool { return r.selectsProgram(l) && r.selectsPattern(l) }
+
+func (r *reading) selectsProgram(l labels) bool {
+	return r.Program == "" || l[programLabel] == r.Program
+}
+
+func (r *reading) selectsPattern(l labels) bool {
+	if r.standIn != "" {
+		return l[patternLabel] == r.standIn
+	}
+	return r.filter.Selects(l[patternLabel])
+}
+
+// concerns reports whether a change may be about some of the selected requests.
+func (r *reading) concerns(c *Change, selected []ProgramRow) bool {
+	isSelected := func(p ProgramRow) bool {
+		isCovered := func(pattern string) bool { return grouping.Match(c.Pattern, pattern) }
+		return p.Program == c.Program && slices.ContainsFunc(p.Patterns, isCovered)
+	}
+	isOfServer := c.Program == ""
+	return isOfServer || r.selects(labels{patternLabel: c.Pattern, programLabel: c.Program}) || slices.ContainsFunc(selected, isSelected)
 }
 
 // sum adds up those rows of a table for which keep is true.
@@ -152,7 +158,7 @@ func (r *reading) sum(list []*bucket, which int, keep func(*bucket, labels, *sum
 			}
 		})
 		if len(sum) > maxSumRows {
-			sum = sum.folded(maxSumRows / openFactor)
+			sum = sum.folded(maxSumRows/2, MaxPrograms)
 		}
 	}
 	return sum
@@ -169,42 +175,57 @@ func (s *Store) Report(q Query) *Report {
 	defer s.reading.Unlock()
 	r := s.newReading(q)
 	report := &Report{
-		Period: r.period(), Pattern: r.Pattern, KnownSince: r.knownSince, Step: r.step, Changes: r.changes(),
-		Programs: []ProgramRow{}, Wider: []string{}, Merged: []Span{}, Clients: []Row{}, Keys: []Key{}, Blockers: []Blocker{},
+		Period: r.period(), Pattern: cmp.Or(r.standIn, r.Pattern), KnownSince: r.knownSince, Step: r.step, Changes: r.changes(),
+		Wider: []string{}, Merged: []Span{}, Clients: []Row{}, Keys: []Key{}, Blockers: []Blocker{},
 	}
 	before := s.windowBefore(r.window)
 	earlier := s.read(before)
-	previous := r.sum(earlier, clientsTable, func(b *bucket, l labels, _ *sums) bool {
+	var chosen comparison
+	chosen.previous = r.sum(earlier, clientsTable, func(b *bucket, l labels, _ *sums) bool {
 		report.noteMerged(b, l)
-		return true
+		return r.selects(l)
 	})
 	report.Previous = periodOf(before.Span, earlier)
 
 	var total sums
 	selected := newSeries(r.window)
-	current := r.sum(r.buckets, clientsTable, func(b *bucket, l labels, s *sums) bool {
+	chosen.current = r.sum(r.buckets, clientsTable, func(b *bucket, l labels, s *sums) bool {
 		report.noteMerged(b, l)
 		if r.selects(l) {
 			total.add(s)
 			selected[r.index(b)].add(s)
 		}
-		return true
+		return r.selects(l)
 	})
 	report.Total, report.Series = figuresOf(&total), selected.points(r.counted(r.buckets))
 
-	report.Rows = rowsOf(current, previous, programLabel+1)
-	if q.Pattern != "" {
-		isOther := func(l labels, _ *sums) bool { return !r.selects(l) }
-		maps.DeleteFunc(current, isOther)
-		maps.DeleteFunc(previous, isOther)
-		report.Clients, report.Keys, report.Blockers = rowsOf(current, previous, labelCount), r.keys(), r.blockers()
+	report.Rows = chosen.rows(programLabel + 1)
+	report.Programs = chosen.programs(report.Rows)
+	if r.hasSelection() {
+		r.addDetails(report, chosen, earlier)
 	}
+	report.Rows = byPattern(report.Rows)
 	return report
+}
+
+// addDetails completes a report that has the rows of a selection.
+func (r *reading) addDetails(report *Report, chosen comparison, earlier []*bucket) {
+	report.Clients, report.Keys, report.Blockers = chosen.clients(), r.keys(), r.blockers()
+	report.Wider = slices.DeleteFunc(r.filter.Wider(), func(pattern string) bool { return pattern == report.Pattern })
+	for i := range report.Changes {
+		report.Changes[i].Selected = r.concerns(&report.Changes[i], report.Programs)
+	}
+	for i := range report.Rows {
+		report.Rows[i].Selected = true
+	}
+	isOther := func(_ *bucket, l labels, _ *sums) bool { return !r.selects(l) }
+	others := comparison{r.sum(r.buckets, clientsTable, isOther), r.sum(earlier, clientsTable, isOther)}
+	report.Rows = append(report.Rows, others.rows(programLabel+1)...)
 }
 
 // noteMerged adds the time of a bucket to Merged if its row has lost a name. Buckets must come in the order of time.
 func (r *Report) noteMerged(b *bucket, l labels) {
-	if l[patternLabel] == "" || l[clientLabel] == "" {
+	if l.group().IsRest() || l[clientLabel] == "" {
 		r.Merged = appendSpan(r.Merged, b.Span)
 	}
 }
@@ -219,59 +240,18 @@ func (s *bucketStore) windowBefore(w window) window {
 	return before
 }
 
-// rowsOf groups two periods by their first n labels. Both lose the same names, so that they can be compared.
-func rowsOf(current, previous table, n int) []Row {
-	both := table{}
-	for _, t := range []table{current, previous} {
-		for l, s := range t {
-			both.add(l.first(n), &sums{counts: s.counts})
-		}
-	}
-	both = both.folded(maxRows)
-	groupOf := func(l labels) labels {
-		kept := n
-		for kept > 0 && both[l.first(kept)] == nil {
-			kept--
-		}
-		return l.first(kept)
-	}
-
-	now, before, clients := table{}, table{}, map[labels][]string{}
-	for l, s := range previous {
-		before.add(groupOf(l), s)
-		now.add(groupOf(l), &sums{})
-	}
-	for l, s := range current {
-		group := groupOf(l)
-		now.add(group, s)
-		clients[group] = append(clients[group], l[clientLabel])
-	}
-	rows := []Row{}
-	for _, l := range now.ranked() {
-		slices.Sort(clients[l])
-		names := slices.Compact(clients[l])
-		row := Row{l[namespaceLabel], l[patternLabel], l[programLabel], l[clientLabel], len(names), figuresOf(now[l]), figuresOf(before[l]), false}
-		if len(names) == 1 {
-			row.Client = names[0]
-		}
-		rows = append(rows, row)
-	}
-	return byPattern(rows)
-}
-
-// byPattern moves the rows of each pattern up to its first one.
-func byPattern(rows []Row) []Row {
-	first := map[string]int{}
-	for i := range slices.Backward(rows) {
-		first[rows[i].Pattern] = i
-	}
-	slices.SortStableFunc(rows, func(a, b Row) int { return first[a.Pattern] - first[b.Pattern] })
-	return rows
-}
-
-// keys returns the busiest keys of the selected pattern.
+// keys returns the busiest keys of the selected pattern, with the requests of all programs, or else those of the selected program.
 func (r *reading) keys() []Key {
-	sum := r.sum(r.buckets, keysTable, func(_ *bucket, l labels, _ *sums) bool { return l[patternLabel] == r.Pattern })
+	isSelected := func(_ *bucket, l labels, _ *sums) bool {
+		if r.Pattern == "" {
+			return r.selectsProgram(l)
+		}
+		return r.selectsPattern(l) || r.filter.Selects(l[keyLabel])
+	}
+	sum := table{}
+	for l, s := range r.sum(r.buckets, keysTable, isSelected) {
+		sum.add(labels{keyLabel: l[keyLabel]}, s)
+	}
 	keys := []Key{}
 	for _, l := range sum.ranked() {
 		s := sum[l]
@@ -290,7 +270,7 @@ func (r *reading) blockers() []Blocker {
 		holders.add(labels{holderLabel: holder}, s)
 		keys[holder] = keys[holder].with(l[keyLabel], s.Failed())
 	}
-	holders = holders.folded(maxDetails)
+	holders = holders.folded(maxDetails, 0)
 	blockers := []Blocker{}
 	for _, l := range holders.ranked() {
 		s, holder := holders[l], l[holderLabel]

@@ -383,7 +383,7 @@ func newKeys(keyOf func(*rand.Rand) string) func() {
 		s.Acquired(acquire)
 		s.Released(release)
 	}
-	for range manyKinds {
+	for range 100 {
 		count()
 	}
 	s.collect(false)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/internal/base/packed"
 	"github.com/ticketing-io/ticketing/internal/contention"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 )
 
 const (
@@ -43,12 +44,12 @@ func floor(t, step int64) int64 { return t - t%step }
 // Store counts the requests that this node serves, and has the counts of the other leaders too. It is a statefile.Table, and safe
 // for concurrent use.
 type Store struct {
-	counting       sync.Mutex
-	tally          *tally
-	wildcards      wildcards // changing them needs both mutexes
-	plain, general []byte    // buffers for a pattern
-	swaps          int       // of the tally
-	grants         [rememberedGrants]grant
+	counting  sync.Mutex
+	tally     *tally
+	wildcards grouping.Wildcards // changing them needs both mutexes
+	plain     []byte             // a buffer for a key's pattern
+	swaps     int                // of the tally
+	grants    [rememberedGrants]grant
 
 	collecting sync.Mutex
 	collector

@@ -2,13 +2,13 @@ package requests
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/internal/base/packed"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 )
 
-// The labels of a row, in the order in which a full table keeps them.
+// The labels of a row, in the order in which they are stored.
 const (
 	namespaceLabel = iota
 	patternLabel
@@ -28,15 +28,16 @@ func (l labels) first(n int) labels {
 	return l
 }
 
-func (l labels) patternID() patternID { return patternID{l[namespaceLabel], l[patternLabel]} }
+// patternID returns only the namespace and the pattern.
+func (l labels) patternID() labels { return l.first(patternLabel + 1) }
 
-// isRest reports whether a row collects what has no row of its own. Its counts can change although the traffic doesn't.
-func (l labels) isRest() bool { return l[programLabel] == "" || l[patternLabel] == "" }
+// owner returns only the namespace and the program.
+func (l labels) owner() labels {
+	return labels{namespaceLabel: l[namespaceLabel], programLabel: l[programLabel]}
+}
 
-// mayHold reports whether a row for which isRest is true may have counted requests that belong to another row.
-func (l labels) mayHold(row labels) bool {
-	fits := func(label int) bool { return l[label] == "" || l[label] == row[label] }
-	return fits(programLabel) && fits(patternLabel)
+func (l labels) group() grouping.Group {
+	return grouping.Group{Owner: grouping.Owner{Namespace: l[namespaceLabel], Program: l[programLabel]}, Pattern: l[patternLabel]}
 }
 
 // table sums rows by their labels.
@@ -51,16 +52,23 @@ func (t table) add(l labels, s *sums) {
 	sum.add(s)
 }
 
-// ranked returns the labels, those of the heaviest row first.
-func (t table) ranked() []labels { return heaviestFirst(t.weights(labelCount)) }
-
-// weights sums the weights by the first n labels.
-func (t table) weights(n int) map[labels]int64 {
-	weights := map[labels]int64{}
+// withPatterns returns the table with other patterns.
+func (t table) withPatterns(patternOf func(labels) string) table {
+	result := table{}
 	for l, s := range t {
-		weights[l.first(n)] += s.weight()
+		l[patternLabel] = patternOf(l)
+		result.add(l, s)
 	}
-	return weights
+	return result
+}
+
+// ranked returns the labels, those of the heaviest row first.
+func (t table) ranked() []labels {
+	weights := make(map[labels]int64, len(t))
+	for l, s := range t {
+		weights[l] = s.weight()
+	}
+	return heaviestFirst(weights)
 }
 
 func heaviestFirst(weights map[labels]int64) []labels {
@@ -85,62 +93,19 @@ func heaviestFirst(weights map[labels]int64) []labels {
 	return list
 }
 
-// folded returns a table with the same totals, in which each label has at most limit names. The result can be t itself.
-//
-// The room is shared fairly. Each pattern keeps its heaviest program before any keeps a second one, and so on for the other
-// labels. So a pattern with thousands of pods or keys loses only its own names.
-func (t table) folded(limit int) table {
-	for label := 0; label < labelCount && len(t) > limit; label++ {
-		surplus := t.surplus(label, limit)
-		if len(surplus) == 0 {
-			continue
-		}
-		smaller := table{}
-		for l, s := range t {
-			if surplus[l.first(label+1)] {
-				l = l.first(label)
-			}
-			smaller.add(l, s)
-		}
-		t = smaller
-	}
-	return t
-}
-
-// surplus returns the groups of rows that must lose a label.
-func (t table) surplus(label, limit int) map[labels]bool {
-	weights := t.weights(label + 1)
-	maps.DeleteFunc(weights, func(l labels, _ int64) bool { return l[label] == "" })
-	if len(weights) <= limit {
-		return nil
-	}
-	var rounds [][]labels
-	siblings := map[labels]int{}
-	for _, l := range heaviestFirst(weights) {
-		round := siblings[l.first(label)]
-		siblings[l.first(label)]++
-		if round == len(rounds) {
-			rounds = append(rounds, nil)
-		}
-		rounds[round] = append(rounds[round], l)
-	}
-	surplus := map[labels]bool{}
-	for _, l := range slices.Concat(rounds...)[limit:] {
-		surplus[l] = true
-	}
-	return surplus
-}
-
-// The tables of a tableSet. Each has the labels namespace and pattern. Their numbers are stored.
+// The tables of a tableSet. Each has the labels namespace, pattern and program, but version 0.7.0 stored keys without a
+// program. Their numbers are stored.
 const (
-	clientsTable  = iota // everything, by program and client
+	clientsTable  = iota // everything, by client
 	keysTable            // the busiest keys
 	blockersTable        // failed tries and timeouts, with all labels
 	tableCount
 )
 
-// tableLimits are the limits of the tables in a bucket. One that still grows can have openFactor times as many names.
-var tableLimits = [tableCount]struct{ names, bytes int }{{256, 24 << 10}, {64, 4 << 10}, {128, 6 << 10}}
+// tableLimits are the limits of the tables in a bucket. One that still grows can have openFactor times as many rows.
+var tableLimits = [tableCount]tableLimit{{320, MaxPrograms, 24 << 10}, {96, 0, 4 << 10}, {160, 0, 6 << 10}}
+
+type tableLimit struct{ rows, programs, bytes int }
 
 const openFactor = 4
 
@@ -154,8 +119,8 @@ func (s *tableSet) add(other *tableSet) {
 		for l, row := range t {
 			s[i].add(l, row)
 		}
-		if names := tableLimits[i].names; len(s[i]) > openFactor*names {
-			s[i] = s.notable(i).folded(names)
+		if limit := tableLimits[i]; len(s[i]) > openFactor*limit.rows {
+			s[i] = s.notable(i).folded(limit.rows, limit.programs)
 		}
 	}
 }
@@ -176,29 +141,58 @@ func (s *tableSet) notable(which int) table {
 }
 
 // regroup applies new wildcards.
-func (s *tableSet) regroup(w wildcards) {
+func (s *tableSet) regroup(w grouping.Wildcards) {
 	for i, t := range *s {
-		s[i] = table{}
-		for l, row := range t {
-			l[patternLabel] = w.patternOf(l.patternID())
-			s[i].add(l, row)
+		s[i] = t.withPatterns(func(l labels) string { return w.Apply(l.group()) })
+	}
+}
+
+// pack encodes a table within its limits. If hardly more than the programs' totals fit, their percentiles become less exact.
+func (t table) pack(limit tableLimit) []byte {
+	binWidth := 1
+	for {
+		t = t.folded(limit.rows, limit.programs)
+		data := t.encode()
+		if len(data) <= limit.bytes {
+			return slices.Clone(data)
+		}
+		if limit.rows == 0 {
+			limit.programs = limit.programs * 2 / 3
+		}
+		fitting := len(t) * limit.bytes / len(data)
+		limit.rows = min(limit.rows, fitting) * 4 / 5
+		if limit.rows < min(limit.programs, t.programs()) {
+			binWidth = min(2*binWidth, maxBins)
+			t = t.coarsened(binWidth, limit.rows == 0)
 		}
 	}
 }
 
-// pack encodes a table within its limits. A row is its labels and its sums.
-func (t table) pack(names, bytes int) []byte {
-	for ; ; names = names * 2 / 3 {
-		t = t.folded(names)
-		var w packed.Writer
-		for l, s := range t {
-			w.Names(l[:]...)
-			s.pack(&w)
+func (t table) programs() int { return len(t.folding().weights(labels.owner)) }
+
+// coarsened returns a table of clients with wider bins, and optionally without any names but those of the programs.
+func (t table) coarsened(binWidth int, onlyPrograms bool) table {
+	result := table{}
+	for l, s := range t {
+		if onlyPrograms {
+			l = l.owner()
 		}
-		if len(w.Data) <= bytes || names == 0 {
-			return slices.Clone(w.Data)
+		result.add(l, s)
+		for _, h := range result[l].times.all() {
+			h.coarsen(binWidth)
 		}
 	}
+	return result
+}
+
+// encode writes each row as its labels and its sums.
+func (t table) encode() []byte {
+	var w packed.Writer
+	for l, s := range t {
+		w.Names(l[:]...)
+		s.pack(&w)
+	}
+	return w.Data
 }
 
 // unpackTable calls each for every row. Its sums are only valid during the call.

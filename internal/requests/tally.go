@@ -1,6 +1,7 @@
 package requests
 
 import (
+	"cmp"
 	"hash/maphash"
 	"time"
 
@@ -11,7 +12,10 @@ import (
 
 // The limits of a tally, which lasts for one collection. Beyond them, a request is counted without that name.
 const (
-	maxPatterns       = 384
+	maxTallyPrograms  = 512
+	maxPatterns       = 512 // of all programs, beyond freePatterns each; as many prefixes can follow
+	freePatterns      = 4
+	maxSenders        = 4096
 	maxClients        = 1024 // of all patterns, beyond freeClients each
 	freeClients       = 4
 	maxContendedKeys  = 1024 // of all patterns, beyond freeContendedKeys each
@@ -30,22 +34,33 @@ const (
 
 // tally has the counts since the last collection. It keeps its rows, so counting allocates nothing for a known pattern and client.
 type tally struct {
-	patterns      map[string]*patternTally
-	other         map[string]*patternTally // by namespace
-	last          *patternTally
-	clients       int
-	contendedKeys map[contendedKey]counts
+	programs          map[grouping.Owner]*programTally
+	senders           map[string]*sender
+	last              *sender
+	patterns, clients int
+	contendedKeys     map[contendedKey]counts
 }
 
 func newTally() *tally {
-	return &tally{patterns: map[string]*patternTally{}, other: map[string]*patternTally{}, contendedKeys: map[contendedKey]counts{}}
+	return &tally{programs: map[grouping.Owner]*programTally{}, senders: map[string]*sender{}, contendedKeys: map[contendedKey]counts{}}
+}
+
+// sender is a process with the row of its last request, which is usually that of its next one too.
+type sender struct {
+	name, client string
+	program      *programTally
+	row          *clientTally
+}
+
+type programTally struct {
+	grouping.Owner
+	rules    grouping.Rules
+	patterns map[string]*patternTally
 }
 
 type patternTally struct {
-	patternID
+	grouping.Group
 	clients       map[string]*clientTally
-	last          *clientTally
-	lastName      string // with its process ID
 	contendedKeys int
 	keys          [keySlots]keySlot
 }
@@ -55,6 +70,7 @@ type clientTally struct {
 	timings
 	pattern *patternTally
 	name    string
+	key     string // of its last request
 	idle    int
 }
 
@@ -195,46 +211,82 @@ func (s *Store) clientTally(key string, space *service.Namespace, who *lock.Hold
 	if space != nil {
 		namespace = space.Prefix
 	}
-	p := s.patternTally(key, namespace)
-	if who.Name == "" || who.Name != p.lastName {
-		p.last, p.lastName = s.tally.client(p, grouping.Client(*who)), who.Name
+	from := s.tally.sender(who)
+	if from.program == nil || from.program.Namespace != namespace {
+		owner := grouping.Owner{Namespace: namespace, Program: grouping.Program(from.client)}
+		from.program, from.row = s.tally.program(owner, s.wildcards), nil
 	}
-	return p.last
-}
-
-func (s *Store) patternTally(key, namespace string) *patternTally {
-	t := s.tally
 	s.plain = grouping.AppendPattern(s.plain[:0], key, namespace)
-	p := t.last
-	if p == nil || p.pattern != string(s.plain) {
-		p = t.patterns[string(s.plain)]
+	if learned := from.program.rules.Find(s.plain); learned != "" {
+		s.plain = append(s.plain[:0], learned...)
 	}
-	if p == nil {
-		s.general = s.wildcards.apply(s.general[:0], s.plain, len(namespace), nil)
-		p = t.pattern(s.general, namespace)
+	if from.row == nil || from.row.pattern.Pattern != string(s.plain) {
+		from.row = s.tally.client(s.tally.pattern(from.program, s.plain), from.client)
 	}
-	t.last, p.namespace = p, namespace // a reload can change the namespaces
-	return p
+	from.row.key = key
+	return from.row
 }
 
-// pattern finds or adds a pattern.
-func (t *tally) pattern(text []byte, namespace string) *patternTally {
-	if p := t.patterns[string(text)]; p != nil {
+// sender finds or adds a sender.
+func (t *tally) sender(who *lock.Holder) *sender {
+	name := who.Name
+	if name == "" {
+		name = grouping.Client(*who)
+	}
+	if t.last != nil && t.last.name == name {
+		return t.last
+	}
+	t.last = t.senders[name]
+	if t.last == nil {
+		t.last = &sender{name: name, client: grouping.Client(*who)}
+		if len(t.senders) < maxSenders {
+			t.senders[name] = t.last
+		}
+	}
+	return t.last
+}
+
+// program finds or adds a program.
+func (t *tally) program(o grouping.Owner, w grouping.Wildcards) *programTally {
+	if t.programs[o] == nil && len(t.programs) >= maxTallyPrograms {
+		o.Program = ""
+	}
+	if t.programs[o] == nil {
+		t.programs[o] = &programTally{o, w[o], map[string]*patternTally{}}
+	}
+	return t.programs[o]
+}
+
+func (t *tally) setWildcards(w grouping.Wildcards) {
+	for o, program := range t.programs {
+		program.rules = w[o]
+	}
+}
+
+// pattern finds or adds a pattern of a program.
+func (t *tally) pattern(program *programTally, text []byte) *patternTally {
+	if p := program.patterns[string(text)]; p != nil {
 		return p
 	}
-	if len(t.patterns) < maxPatterns {
-		p := &patternTally{patternID: patternID{pattern: string(text)}, clients: map[string]*clientTally{}}
-		t.patterns[p.pattern] = p
-		return p
+	g := grouping.Group{Owner: program.Owner, Pattern: string(text)}
+	if t.patterns >= maxPatterns && len(program.patterns) >= freePatterns {
+		g.Pattern = g.Prefix()
+		if program.patterns[g.Pattern] == nil && t.patterns >= 2*maxPatterns {
+			g.Pattern = ""
+		}
 	}
-	if t.other[namespace] == nil {
-		t.other[namespace] = &patternTally{clients: map[string]*clientTally{}}
+	if program.patterns[g.Pattern] == nil {
+		t.patterns++
+		program.patterns[g.Pattern] = &patternTally{Group: g, clients: map[string]*clientTally{}}
 	}
-	return t.other[namespace]
+	return program.patterns[g.Pattern]
 }
 
 // client finds or adds a client of a pattern.
 func (t *tally) client(p *patternTally, name string) *clientTally {
+	if p.Program == "" {
+		name = ""
+	}
 	if c := p.clients[name]; c != nil {
 		return c
 	}
@@ -279,45 +331,53 @@ func (t *tally) addContendedKey(id contendedKey, c *counts) {
 }
 
 // drain moves the counts into a tableSet.
-func (t *tally) drain(w wildcards) tableSet {
+func (t *tally) drain(w grouping.Wildcards) tableSet {
 	s := newTableSet()
 	for id, c := range t.contendedKeys {
-		l := id.client.pattern.labels()
+		l := id.client.pattern.labels(w)
 		l[keyLabel] = id.key
 		s[keysTable].add(l, &sums{counts: c})
 		if c.FailedTries+c.Timeouts > 0 {
-			l[programLabel], l[holderLabel], l[clientLabel] = grouping.Program(id.client.name), id.holder, id.client.name
+			l[holderLabel], l[clientLabel] = id.holder, id.client.name
 			s[blockersTable].add(l, &sums{counts: counts{Outcomes: Outcomes{FailedTries: c.FailedTries, Timeouts: c.Timeouts}}})
 		}
 	}
 	clear(t.contendedKeys)
+	clear(t.senders)
 
-	t.last, t.clients = nil, 0
-	for _, group := range []map[string]*patternTally{t.patterns, t.other} {
-		for name, p := range group {
-			p.drain(&s)
-			t.clients += len(p.clients)
-			if len(p.clients) == 0 || w.patternOf(p.patternID) != p.pattern {
-				delete(group, name)
+	wasFull := t.patterns >= maxPatterns
+	t.last, t.patterns, t.clients = nil, 0, 0
+	for o, program := range t.programs {
+		for name, p := range program.patterns {
+			requests := p.drain(&s, p.labels(w))
+			mustMakeRoom := wasFull && requests <= 1
+			if len(p.clients) == 0 || mustMakeRoom {
+				delete(program.patterns, name)
+				continue
 			}
+			t.patterns++
+			t.clients += len(p.clients)
+		}
+		if len(program.patterns) == 0 {
+			delete(t.programs, o)
 		}
 	}
 	return s
 }
 
-func (p *patternTally) labels() labels {
-	return labels{namespaceLabel: p.namespace, patternLabel: p.pattern}
+func (p *patternTally) labels(w grouping.Wildcards) labels {
+	return labels{namespaceLabel: p.Namespace, patternLabel: w.Apply(p.Group), programLabel: p.Program}
 }
 
-func (p *patternTally) drain(s *tableSet) {
+func (p *patternTally) drain(s *tableSet, row labels) (requests int64) {
 	for _, slot := range &p.keys {
 		if n := int64(slot.grants); n > 0 {
-			l := p.labels()
+			l := row
 			l[keyLabel] = slot.key
 			s[keysTable].add(l, &sums{counts: counts{Outcomes: Outcomes{Requests: n, Granted: n}}})
 		}
 	}
-	*p = patternTally{patternID: p.patternID, clients: p.clients}
+	*p = patternTally{Group: p.Group, clients: p.clients}
 
 	for name, c := range p.clients {
 		if c.Requests+c.hold.count == 0 {
@@ -327,12 +387,14 @@ func (p *patternTally) drain(s *tableSet) {
 			}
 			continue
 		}
-		l := p.labels()
-		l[programLabel], l[clientLabel] = grouping.Program(name), name
-		s[clientsTable].add(l, &sums{c.counts, &c.timings})
+		c.hold.maxKey = cmp.Or(c.hold.maxKey, c.key) // a report needs a key to see whether the pattern was learned
+		row[clientLabel] = name
+		s[clientsTable].add(row, &sums{c.counts, &c.timings})
+		requests += c.Requests
 		c.counts, c.idle = counts{}, 0
 		for _, h := range c.all() {
 			h.reset()
 		}
 	}
+	return requests
 }
