@@ -81,19 +81,30 @@ func (s *Store) Wildcards(from, to time.Time) grouping.Wildcards {
 // It also groups the names that no single leader saw enough of.
 func (r *reading) learnWildcards() {
 	var learner grouping.Learner
+	stored := map[labels]int64{}
 	for _, b := range r.context {
 		b.each(clientsTable, func(l labels, s *sums) {
+			if !r.Within.Contains(l[namespaceLabel]) {
+				return
+			}
+			stored[l.first(programLabel+1)] += s.weight()
 			g := l.group()
 			learner.See(g, s.Requests)
 			if g.IsLearnedFrom(s.times.hold.maxKey) {
 				learner.Adopt(g)
 			}
 		})
+		if len(stored) > maxSumRows {
+			for _, l := range heaviestFirst(stored)[maxSumRows/2:] {
+				delete(stored, l)
+			}
+		}
 	}
 	learner.Learn()
 	r.wildcards = learner.Wildcards
-	for _, b := range r.context { //WEIGHTS
-		r.each(b, clientsTable, func(l labels, s *sums) { r.weights[l.first(programLabel+1)] += s.weight() })
+	for l, weight := range stored {
+		l[patternLabel] = r.wildcards.Apply(l.group())
+		r.weights[l] += weight
 	}
 }
 
