@@ -1,15 +1,16 @@
-// The console: navigation, status bar and the current page.
+// The console: navigation, header and the current page.
 import { render } from '../vendor/preact.mjs';
 import { useEffect, useState } from '../vendor/hooks.mjs';
 import '../vendor/signals.mjs';
 import { html, Loading, Title, Toasts } from './ui.js';
 import { Dialog } from './dialog.js';
-import { Announcer, Strip } from './header.js';
+import { Announcer, NodeFacts, Strip } from './header.js';
 import { Notices, Outage } from './health.js';
 import { session, feedState, outage, stale, currentPage, loadSession, forgetSession } from './state.js';
 import { signOut } from './api.js';
 import { onHelp } from './keyboard.js';
 import { Rail, currentPlace } from './navigation.js';
+import { PageFilter } from './search.js';
 import { TeamFilter, awaitsTeam } from './team.js';
 import { returnFromProvider, stopAutomaticSignIn } from './signin/provider.js';
 import { SignIn } from './pages/signin.js';
@@ -54,10 +55,11 @@ function ThemeButton() {
 
 function Help({ onClose = () => {} }) {
   const keys = [
-    ['/', 'Search'],
+    ['/', 'Search. Enter opens the best result, and Shift+Enter filters the page'],
+    ['t', 'Choose the time range'],
     ['j  k', 'Next and previous row'],
     ['Enter', 'Open the selected row'],
-    ['←  →', 'In a chart: choose a time, or a range with Shift. Enter opens it in History'],
+    ['←  →', 'In a chart: choose a time, or a range with Shift. Enter zooms in'],
     ['←  →  ↑  ↓', 'In a key’s chart: select a wait or a hold. Enter opens its trace, and z zooms in'],
     ['p', 'In History, Traces and a key’s page: pause or resume live updates'],
     ['Esc', 'Go back, or close'],
@@ -81,7 +83,8 @@ function Page() {
   if (awaitsTeam()) return html`<${Loading}/>`;
   // Each item gets a new component, so that no state is left from the previous one.
   const subject = page.subject?.map((name) => currentPage().query.get(name));
-  return html`${page.filtered && html`<${TeamFilter}/>`}<${page.show} key=${`${page.path} ${subject}`}/>`;
+  return html`${page.filtered && html`<${TeamFilter}/>`}${page.searched && html`<${PageFilter}/>`}
+    <${page.show} key=${`${page.path} ${subject}`}/>`;
 }
 
 /** @param {Event} event */
@@ -100,7 +103,7 @@ function App() {
   if (session.value === null) return html`<${SignIn}/>`;
   return html`<div class="frame ${stale.value ? 'stale' : ''}" data-feed=${feedState.value}>
     <a class="skip" href="#main" onClick=${skipToContent}>Skip to content</a>
-    <${Rail}><${Account}/></${Rail}><${Strip}/>
+    <${Rail}><${NodeFacts}/><${Account}/></${Rail}><${Strip}/>
     <main id="main" tabindex="-1">
       <${Notices}/>
       <${Page}/></main>

@@ -6,9 +6,9 @@ import { notify } from './state.js';
 
 /**
  * A modal dialog. Escape closes it.
- * @param {{title: string, onClose: () => void, children?: Content}} props
+ * @param {{title: string, onClose: () => void, closedby?: 'any', children?: Content}} props closedby: so does a click beside it
  */
-export function Dialog({ title, onClose, children }) {
+export function Dialog({ title, onClose, closedby, children }) {
   const element = useRef(/** @type {HTMLDialogElement | null} */ (null));
   useEffect(() => {
     const dialog = element.current;
@@ -25,7 +25,7 @@ export function Dialog({ title, onClose, children }) {
     e.preventDefault();
     onClose();
   };
-  return html`<dialog ref=${element} aria-labelledby="dialog-title" onCancel=${cancel}>
+  return html`<dialog ref=${element} aria-labelledby="dialog-title" closedby=${closedby} onCancel=${cancel}>
     ${html`<div class="body"><h2 id="dialog-title">${title}</h2>${children}</div>`}
   </dialog>`;
 }

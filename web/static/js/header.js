@@ -1,11 +1,12 @@
-// The status bar above every page, and the same state for screen readers.
+// The header of every page, and the server's state for screen readers.
 import { useEffect, useState } from '../vendor/hooks.mjs';
-import { html, Badge } from './ui.js';
+import { html, Badge, Name } from './ui.js';
 import { incidentSummary } from './attention.js';
 import { clock, count, duration } from './format.js';
-import { lastUpdate, outage, overview, serverProblem, stale, thisNode } from './state.js';
+import { href, lastUpdate, outage, overview, serverProblem, stale, thisNode } from './state.js';
 import { chosenTeam } from './team.js';
-import { showUTC, utc, zoneName } from './zone.js';
+import { SearchBox } from './search.js';
+import { pageRange, RangePicker, setPageRange } from './parts/range-picker.js';
 
 /** How often screen readers get the state, in milliseconds. */
 const announceInterval = 5000;
@@ -50,34 +51,45 @@ function jobAlerts() {
 function JobAlerts() {
   const alerts = jobAlerts();
   if (!alerts || stale.value) return null;
-  return html`<a class="job-alerts" href="#/" title=${alerts.message}>
+  return html`<a class="job-alerts" href=${href('/')} title=${alerts.message}>
     <${Badge} kind=${alerts.tone}><span>${alerts.short}<span class="wide">${alerts.rest}</span></span></${Badge}>
   </a>`;
 }
 
-/** @param {{of: Api.Node}} props */
-function ClusterFacts({ of: node }) {
+/** Describes the node that serves this console. In a cluster, the data comes from the leader. */
+export function NodeFacts() {
+  const node = thisNode.value;
+  if (!node) return null;
   const leader = serverProblem.value?.code !== 'no_leader' && node.leader.id;
-  return html`<dl class="wide"><dt>Leader</dt><dd>${leader || html`<${Badge} kind="bad">none</${Badge}>`}</dd></dl>
-    <dl class=${node.draining ? '' : 'wide'} title="The node that serves this console. The data comes from the leader.">
-      <dt>This node</dt>
-      <dd>${node.id} ${node.draining && html`<${Badge} kind="warn">draining</${Badge}>`}</dd>
-    </dl>`;
+  const ofCluster = html`<dt>Leader</dt><dd>${leader || 'none'}</dd><dt>This node</dt><dd>${node.id}</dd>`;
+  const ofSingle = html`<dt>Locks</dt><dd>${node.durable ? 'on disk' : 'in memory'}</dd>`;
+  return html`<dl class="facts node-facts wide">
+    ${node.clustered ? ofCluster : ofSingle}<dt>Uptime</dt><dd>${duration(node.uptime_ms)}</dd>
+  </dl>`;
+}
+
+/** Shows that the range follows the present, or leads back there. */
+function Live() {
+  if (!pageRange().since) {
+    return html`<button type="button" class="quiet to-now wide" onClick=${() => setPageRange({ incident: '' })}>Back to now</button>`;
+  }
+  if (stale.value || !lastUpdate.value) return null;
+  return html`<span class="live wider" title="Updated at ${clock(lastUpdate.value)}">Live</span>`;
+}
+
+function Identity() {
+  const node = thisNode.value;
+  const { tone, text } = serverState();
+  return html`<div class="identity">
+    <a class="cluster-name" href=${href('/cluster')}>
+      <${Name} of=${node?.cluster_name || location.hostname} /><${Badge} kind=${tone}>${text}</${Badge}>
+    </a>
+    ${node?.draining && html`<${Badge} kind="warn">draining</${Badge}>`}<${JobAlerts} />
+  </div>`;
 }
 
 export function Strip() {
-  const node = thisNode.value;
-  const { tone, text } = serverState();
-  const storage = html`<dl class="wide"><dt>Locks</dt><dd>${node?.durable ? 'on disk' : 'in memory'}</dd></dl>`;
-  return html`<header class="strip">
-    <dl><dt>${node?.clustered ? 'Cluster' : 'Server'}</dt><dd><${Badge} kind=${tone}>${text}</${Badge}></dd></dl>
-    <${JobAlerts} />
-    ${node && (node.clustered ? html`<${ClusterFacts} of=${node} />` : storage)}
-    ${node && html`<dl class="wider"><dt>Uptime</dt><dd>${duration(node.uptime_ms)}</dd></dl>`}
-    <dl class="last"><dt>Updated</dt><dd>${lastUpdate.value ? clock(lastUpdate.value) : '–'}</dd></dl>
-    <button type="button" class="small zone" aria-pressed=${utc.value} onClick=${() => showUTC(!utc.value)}
-      title="Times are in ${zoneName()}. Switch to ${utc.value ? 'local time' : 'UTC'}.">UTC</button>
-  </header>`;
+  return html`<header class="strip"><${Identity} /><${SearchBox} /><${RangePicker} /><${Live} /></header>`;
 }
 
 function announcement() {

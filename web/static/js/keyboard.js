@@ -1,4 +1,4 @@
-// Keyboard shortcuts: common ones for lists and search, and those of the current page.
+// Keyboard shortcuts: common ones for lists, and those of the current page.
 import { useLayoutEffect } from '../vendor/hooks.mjs';
 
 /** @type {Map<string, () => void>} */
@@ -27,20 +27,8 @@ export function useKeys(map) {
   });
 }
 
-/** Focuses the search field. @returns {boolean} whether the page has one */
-function search() {
-  const field = /** @type {HTMLInputElement | null} */ (document.querySelector('main input[type=search]'));
-  field?.focus();
-  return field !== null;
-}
-
 /** Shortcuts that a page can override. @type {Record<string, () => void>} */
 const common = {
-  '/': () => {
-    if (search()) return;
-    addEventListener('hashchange', () => setTimeout(search), { once: true }); // after the page was rendered
-    location.hash = '#/keys';
-  },
   j: () => step(1),
   k: () => step(-1),
 };
@@ -66,15 +54,19 @@ new MutationObserver(keepFocus).observe(document.body, { childList: true, subtre
 
 const top = (/** @type {Element | null | undefined} */ e) => e?.getBoundingClientRect().top ?? 0;
 
+const rowSelector = 'tbody tr, [data-row]';
+
 /** Focuses the link of the next or previous row. The focus stays on it when rows move. @param {number} by */
 export function step(by) {
-  const links = [...document.querySelectorAll('main tbody tr')].flatMap((row) => row.querySelector('a') ?? []);
+  const rows = [...document.querySelectorAll(`main :is(${rowSelector})`)];
+  const controls = rows.flatMap((row) => /** @type {HTMLElement | null} */ (row.querySelector('a, button, summary')) ?? []);
+  const links = controls.filter((control) => control.checkVisibility());
   let at = links.findIndex((link) => link === document.activeElement);
   if (at >= 0) at += by;
   else at = links.findIndex((link) => top(link) >= Math.max(height, top(links[0].closest('.scroll'))));
   const next = links[Math.max(0, Math.min(links.length - 1, at))];
   next?.focus({ preventScroll: true });
-  next?.closest('tr')?.scrollIntoView({ block: 'nearest' });
+  next?.closest(rowSelector)?.scrollIntoView({ block: 'nearest' });
   height = top(next);
 }
 

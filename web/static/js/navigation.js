@@ -1,7 +1,8 @@
 // The console's pages, in the sections of the main navigation.
 import { useState } from '../vendor/hooks.mjs';
 import { html } from './ui.js';
-import { currentPage, href, replaceParams, route } from './state.js';
+import { changeParams, currentPage, href, replaceParams, route } from './state.js';
+import { chosenRange, incidentParams, parseIncident } from './parts/range.js';
 import { ClientPage } from './pages/client.js';
 import { Clients } from './pages/clients.js';
 import { Cluster } from './pages/cluster.js';
@@ -23,6 +24,7 @@ import { Traces } from './pages/traces.js';
  * @property {(props: {}) => Content} show
  * @property {string[]} [subject] on the page of one item: the parameters that name the item
  * @property {boolean} [filtered] it can show only the user's namespaces
+ * @property {boolean} [searched] the search box can filter it, with the parameter q
  * @property {boolean} [inOutage] it works without a serving node. Other pages show the outage instead
  */
 
@@ -36,46 +38,46 @@ export const sections = [
     pages: [{ path: '/', show: Overview, filtered: true, inOutage: true }],
   },
   {
-    name: 'Jobs',
-    icon: 'M2 3h12v11H2zM5 1v3M11 1v3M5.5 9l2 2 3-4',
-    pages: [
-      { path: '/jobs', show: Jobs, filtered: true },
-      { path: '/job', show: JobPage, subject: ['key'] },
-      { path: '/run', show: RunPage, subject: ['key', 'token'] },
-    ],
+    name: 'Requests',
+    icon: 'M2 3h12M2 8h7M2 13h3',
+    pages: [{ path: '/requests', show: Contention, searched: true, filtered: true }],
   },
   {
     name: 'Keys',
     icon: 'M2 3h12M2 8h12M2 13h12',
     pages: [
-      { path: '/keys', show: Keys, filtered: true },
+      { path: '/keys', show: Keys, searched: true, filtered: true },
       { path: '/key', show: KeyPage, subject: ['key'] },
     ],
   },
   {
-    name: 'History',
-    icon: 'M8 4.5V8l2.5 1.5M1.5 8a6.5 6.5 0 1013 0 6.5 6.5 0 00-13 0',
-    pages: [{ path: '/history', show: History, filtered: true, inOutage: true }],
-  },
-  {
-    name: 'Traces',
-    icon: 'M2 3h7M5 8h6M9 13h5',
+    name: 'Jobs',
+    icon: 'M2 3h12v11H2zM5 1v3M11 1v3M5.5 9l2 2 3-4',
     pages: [
-      { path: '/traces', show: Traces, filtered: true },
-      { path: '/trace', show: TracePage, subject: ['id', 'span'], inOutage: true },
+      { path: '/jobs', show: Jobs, searched: true, filtered: true },
+      { path: '/job', show: JobPage, subject: ['key'] },
+      { path: '/run', show: RunPage, subject: ['key', 'token'] },
     ],
-  },
-  {
-    name: 'Contention',
-    icon: 'M2 3h12M2 8h7M2 13h3',
-    pages: [{ path: '/contention', show: Contention, filtered: true }],
   },
   {
     name: 'Clients',
     icon: 'M5 2v4M11 2v4M3 6h10v2a5 5 0 01-10 0zM8 13v2',
     pages: [
-      { path: '/clients', show: Clients, inOutage: true },
+      { path: '/clients', show: Clients, searched: true, inOutage: true },
       { path: '/client', show: ClientPage, subject: ['name'] },
+    ],
+  },
+  {
+    name: 'History',
+    icon: 'M8 4.5V8l2.5 1.5M1.5 8a6.5 6.5 0 1013 0 6.5 6.5 0 00-13 0',
+    pages: [{ path: '/history', show: History, searched: true, filtered: true, inOutage: true }],
+  },
+  {
+    name: 'Traces',
+    icon: 'M2 3h7M5 8h6M9 13h5',
+    pages: [
+      { path: '/traces', show: Traces, searched: true, filtered: true },
+      { path: '/trace', show: TracePage, subject: ['id', 'span'], inOutage: true },
     ],
   },
   {
@@ -98,6 +100,7 @@ export const sections = [
  * @type {Map<string, (params: Params) => [string, Params] | null>}
  */
 const formerPages = new Map();
+formerPages.set('/contention', (params) => ['/requests', params]);
 formerPages.set('/connections', (params) => ['/clients', params]);
 formerPages.set('/namespaces', (params) => ['/clients', { ...params, show: 'namespaces' }]);
 formerPages.set('/admission', (params) => ['/cluster', { ...params, show: 'limits' }]);
@@ -118,6 +121,15 @@ function followOldLink() {
   if (successor) replaceParams(...successor);
 }
 route.subscribe(followOldLink);
+
+/** Gives a link that names only an incident the range around it. */
+function frameIncident() {
+  const { path, query } = currentPage();
+  const incident = parseIncident(query);
+  const hasRange = Object.keys(chosenRange(query)).length > 0;
+  if (incident && !hasRange) changeParams(incidentParams(path, incident.from, incident.to));
+}
+route.subscribe(frameIncident);
 
 /** How many sections the navigation of a phone always shows. The others are below "More". */
 const phoneSections = 4;

@@ -2,6 +2,7 @@
 import { html, Name, Who } from './ui.js';
 import { duration, keyText } from './format.js';
 import { at, setting, words } from './jobs.js';
+import { incidentParams } from './parts/range.js';
 import { Scrub } from './parts/scrub.js';
 import { href } from './state.js';
 
@@ -138,8 +139,12 @@ export function Durations({ of: job }) {
   const limit = html`<div class="slow-line" style=${{ bottom: `${(100 * slowAfter) / scale}%` }}>
     <span>slow after ${setting(slowAfter)}</span>
   </div>`;
-  return html`<${Scrub} class="durations" label="Durations" timeAt=${timeAt} steps=${places}
-    query=${{ key: job.key }}>
+  /** @param {number} from @param {number} to */
+  const showHistory = (from, to) => {
+    const range = to > from ? incidentParams('/history', from, to) : { at: String(from) };
+    location.hash = href('/history', { key: job.key, ...range });
+  };
+  return html`<${Scrub} class="durations" label="Durations" timeAt=${timeAt} steps=${places} uneven onChoose=${showHistory}>
     <div class="scale" aria-hidden="true"><span>${setting(scale)}</span><span>${setting(scale / 2)}</span><span>0</span></div>
     <div class="bars" aria-hidden="true">${bars}${showsLimit && limit}</div>
     <div class="ends">${runs.length > 1 && `${at(job, runs[0].start)} to `}${at(job, runs[runs.length - 1].start)}</div>

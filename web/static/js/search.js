@@ -1,89 +1,154 @@
-// What a search finds beside the active keys.
-import { useEffect, useState } from '../vendor/hooks.mjs';
-import { html, Key, Name, Result, Who } from './ui.js';
-import { useAllNodes } from './connections.js';
-import { count, duration, programOf } from './format.js';
-import { href } from './state.js';
+// The header's search box, which opens a result or filters the current page.
+import { useEffect, useRef, useState } from '../vendor/hooks.mjs';
+import { html, Key, Name } from './ui.js';
+import { duration } from './format.js';
+import { useKeys } from './keyboard.js';
+import { currentPlace } from './navigation.js';
+import { changeParams, currentPage, href, outage, traceLink } from './state.js';
 import { useApi } from './parts/data.js';
-import { table } from './parts/table.js';
+import { chosenRange, presetFor } from './parts/range.js';
+import { pageRange } from './parts/range-picker.js';
 
-/** How long after the last keystroke the history is searched, in ms. */
-const typingPause = 200;
-const keyRows = 20;
-const clientBadges = 5;
+/** @typedef {NonNullable<Api.Search['results']>[number]} Found */
+/** @typedef {{kind: string, link: string, name: Content, note?: Content}} Choice */
 
-const noPastKey =
-  'No key in the history matches. The history forgets old holds, so such a key may still have been used.';
+/** How long after the last keystroke the server is asked, in ms. */
+const typingPause = 150;
 
-/** @param {{q: string, match: string}} props */
-export function Found({ q, match }) {
-  const [asked, setAsked] = useState({ q, match });
+const mostResults = 8;
+
+/** The page of each kind of result, and the parameter for its name. */
+const targets = {
+  key: ['/key', 'key'],
+  job: ['/job', 'key'],
+  pattern: ['/requests', 'pattern'],
+  program: ['/requests', 'program'],
+  client: ['/client', 'name'],
+};
+
+/** Returns the results of a search. A leader up to 0.7.0 doesn't rank them. @param {Api.Search} answer @returns {Found[]} */
+function resultsOf({ results, traces = [], keys, programs }) {
+  if (results) return results;
+  return /** @type {Found[]} */ ([
+    ...traces.map((trace) => ({ kind: 'trace', name: trace.id, trace })),
+    ...keys.map(({ key, job, label }) => ({ kind: job ? 'job' : 'key', name: key, label })),
+    ...programs.map(({ name }) => ({ kind: 'client', name })),
+  ]);
+}
+
+/** A result opens in the range that the user chose, or else in one that includes its last use. @param {Found} found */
+function linkOf({ kind, name, trace, live, at_ms: used }) {
+  if (trace?.run) return href('/run', { key: trace.key, token: trace.token ?? '' });
+  if (kind === 'trace') return traceLink(name, trace ?? {});
+
+  const [path, parameter] = targets[kind];
+  const isChosen = Object.keys(chosenRange(currentPage().query)).length > 0;
+  const needsMore = used && !live && !isChosen && used < pageRange().from;
+  return href(path, { [parameter]: name, ...(needsMore && { since: presetFor(Date.now() - used) }) });
+}
+
+/** @param {Found} found @returns {Choice} */
+function choiceOf(found) {
+  const { kind, name, label, trace, live, at_ms: used } = found;
+  const isName = kind === 'program' || kind === 'client';
+  const shown = isName ? html`<${Name} of=${name} />` : html`<${Key} of=${trace?.key ?? name} link=${false} />`;
+  const age = used ? `${duration(Date.now() - used)} ago` : '';
+  return { kind, link: linkOf(found), name: [shown, label && html`<${Name} of=${label} />`], note: live ? 'now' : age };
+}
+
+/** Returns the lists that a text can filter, beginning with the current page. @param {string} q @returns {Choice[]} */
+function filtersFor(q) {
+  const { path, query } = currentPage();
+  const here = { kind: 'filter', name: 'Filter this page', link: href(path, { ...Object.fromEntries(query), after: '', q }) };
+  const [first, ...others] = [
+    currentPlace().page?.searched === true && here,
+    path !== '/history' && { kind: 'filter', name: 'Matching events in History', link: href('/history', { q }) },
+    path !== '/keys' && { kind: 'filter', name: 'All matching keys', link: href('/keys', { q }) },
+  ].filter((choice) => choice !== false);
+  return [{ ...first, note: html`<span class="wide"><kbd>Shift</kbd> <kbd>Enter</kbd></span>` }, ...others];
+}
+
+/** Searches once the user pauses. The status explains an empty list. @param {string} q */
+function useResults(q) {
+  const [asked, ask] = useState('');
   useEffect(() => {
-    const timer = setTimeout(() => setAsked({ q, match }), typingPause);
+    const timer = setTimeout(() => ask(q), typingPause);
     return () => clearTimeout(timer);
-  }, [q, match]);
-  const { data } = useApi('/search', { ...asked, limit: keyRows }, 10000);
-  return html`${data?.traces?.map(foundTrace)}
-    <${Clients} q=${q} past=${data?.programs ?? []} />
-    ${data?.matched === 0 && !data.traces && html`<p class="muted">${noPastKey}</p>`}
-    ${data && data.matched > 0 && html`<${PastKeys} of=${data} />`}`;
+  }, [q]);
+  const { data, problem } = useApi('/search', asked && !outage.value ? { q: asked, limit: mostResults } : null, 0);
+  if (outage.value) return { results: [], status: 'Only History can be searched during an outage.' };
+  if (asked === q && problem) return { results: [], status: `The search failed: ${problem.message}.` };
+  if (asked !== q || !data) return { results: [], status: 'Searching…', isPending: true };
+  return { results: resultsOf(data), status: 'No known name matches. The server may have forgotten older ones.' };
 }
 
-/** What is known of the trace whose ID was typed. @param {NonNullable<Api.Search['traces']>[number]} trace */
-function foundTrace({ id, key, token = '', run, in_memory }) {
-  return html`<p class="clients found-trace">
-    <span class="muted">In this trace:</span><${Key} of=${key} whole />
-    ${run && html`<a class="badge" href=${href('/run', { key, token })}>its run</a>`}
-    ${in_memory && html`<a class="badge" href=${href('/trace', { id })}>its spans</a>`}
+export function SearchBox() {
+  const field = useRef(/** @type {HTMLInputElement | null} */ (null));
+  const [text, setText] = useState('');
+  const [hasFocus, setFocus] = useState(false);
+  const [selected, select] = useState(0);
+  const [isSubmitted, setSubmitted] = useState(false); // Enter can come before the results
+  const q = text.trim();
+  const { results, status, isPending } = useResults(q);
+  const filters = filtersFor(q);
+  const choices = [...results.map(choiceOf), ...filters];
+  const isOpen = hasFocus && q !== '';
+  useKeys({ '/': () => field.current?.focus() });
+
+  /** @param {string} typed */
+  const edit = (typed) => {
+    setText(typed);
+    select(0);
+    setSubmitted(false);
+  };
+  /** @param {Choice} choice */
+  const open = ({ link }) => {
+    edit('');
+    location.hash = link;
+    document.getElementById('main')?.focus({ preventScroll: true });
+  };
+  useEffect(() => {
+    if (isSubmitted && !isPending) open(choices[selected] ?? choices[0]);
+  }, [isSubmitted, isPending]);
+
+  /** @param {KeyboardEvent} event */
+  const type = (event) => {
+    if (!q || event.isComposing) return;
+    if (event.key === 'Escape') edit('');
+    if (event.key === 'Enter' && event.shiftKey) open(filters[0]);
+    if (event.key === 'Enter' && !event.shiftKey) setSubmitted(true);
+    const move = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    if (!move) return;
+    event.preventDefault();
+    select((selected + move + choices.length) % choices.length);
+  };
+  const options = choices.map(
+    (choice, i) => html`<li id="result-${i}" role="option" aria-selected=${i === selected && !isPending}
+      data-kind=${choice.kind} onClick=${() => open(choice)}>
+      <small>${choice.kind}</small><span class="who">${choice.name}</span><small>${choice.note}</small>
+    </li>`,
+  );
+  const keepFocus = (/** @type {Event} */ event) => event.preventDefault();
+  return html`<div class="search" role="search">
+    <input id="search" type="search" role="combobox" ref=${field} value=${text} maxlength="128" spellcheck=${false}
+      autocomplete="off" autocapitalize="off" aria-label="Search" placeholder="Search keys, programs, jobs or a trace ID"
+      aria-expanded=${isOpen} aria-controls="results" aria-activedescendant=${isOpen ? `result-${selected}` : undefined}
+      onInput=${(/** @type {Typed} */ event) => edit(event.currentTarget.value)} onKeyDown=${type}
+      onFocus=${() => setFocus(true)} onBlur=${() => setFocus(false)} />
+    <div class="results" hidden=${!isOpen} onMouseDown=${keepFocus}>
+      <p class="muted" role="status">${isOpen && results.length === 0 && status}</p>
+      <ul id="results" role="listbox" aria-label="Results">${isOpen && options}</ul>
+    </div>
+  </div>`;
+}
+
+/** Names the text that filters the current page. */
+export function PageFilter() {
+  const q = currentPage().query.get('q');
+  if (!q) return null;
+  return html`<p class="page-filter">
+    <span class="muted">Filtered by</span>
+    <button type="button" class="small" aria-pressed="true" title="Remove this filter"
+      onClick=${() => changeParams({ q: '', after: '' })}><${Name} of=${q} />✕</button>
   </p>`;
-}
-
-/**
- * Programs whose names match, because many users look for a job instead of a key.
- * @param {{q: string, past: Api.Search['programs']}} props
- */
-function Clients({ q, past }) {
-  const { data } = useAllNodes('/connections', {}, 10000);
-  const connected = data
-    ? [...data.open, ...data.closed].flatMap((c) => [c.client, c.client_token]).filter((name) => name.includes(q))
-    : [];
-  const names = [...new Set([...connected.map(programOf), ...past.map((p) => p.name)])];
-  if (names.length === 0) return null;
-  const badges = names
-    .slice(0, clientBadges)
-    .map((name) => html`<a key=${name} class="badge" href=${href('/client', { name })}><${Name} of=${name} /></a> `);
-  return html`<p class="clients">
-    <span class="muted">Clients:</span> ${badges}
-    ${names.length > clientBadges && html`<a href=${href('/clients', { q })}>more</a>`}
-  </p>`;
-}
-
-/** @param {{of: Api.Search}} props */
-function PastKeys({ of: { keys, matched } }) {
-  const list = table({
-    label: 'Past keys and jobs',
-    rows: keys,
-    rowKey: (k) => k.key,
-    keyAttribute: 'data-past',
-    columns: [
-      {
-        name: 'Key',
-        kind: 'key',
-        cell: ({ key, job, label }) => html`<div class="who">
-          <${Key} of=${key} />${job && html`<a class="badge" href=${href('/job', { key })}>job</a>`}
-          ${label && html`<${Name} of=${label} />`}
-        </div>`,
-      },
-      { name: 'Last holder', kind: 'name', from: 'tablet', cell: (k) => html`<${Who} of=${k.last ?? {}} brief />` },
-      { name: 'Last result', cell: ({ last }) => (last ? html`<${Result} of=${{ ...last, kind: last.end }} />` : '–') },
-      { name: 'Last used', kind: 'num', cell: (k) => `${duration(k.ago_ms)} ago` },
-    ],
-  });
-  return html`<section class="card flush found">
-    <header>
-      <h2>Past keys and jobs</h2>
-      <span class="muted">${matched > keys.length && `${count(keys.length)} of `}${count(matched)}</span>
-    </header>
-    ${list}
-  </section>`;
 }

@@ -2,7 +2,7 @@
 import { signal, computed } from '../vendor/signals.mjs';
 import { Feed, protocols } from './feed.js';
 import { get, probeFeed, Problem } from './api.js';
-import { chosenRange, rangeNames } from './parts/range.js';
+import { chosenRange, incidentParams, rangeNames } from './parts/range.js';
 
 /** @typedef {{user: string, role: string, manages?: string[], identity?: string, via: string, expires_in_ms: number}} Session */
 
@@ -183,16 +183,30 @@ export function currentPage() {
   return { path, query: new URLSearchParams(query ?? '') };
 }
 
-/** The pages that can show any time range. */
-const timedPages = ['/history', '/key', '/client', '/contention'];
-
 /**
  * Returns the link to a page. Empty parameters are omitted. A link that names no time keeps the range that the user chose.
  * @param {string} path @param {Record<string, string>} [query]
  */
 export function href(path, query = {}) {
-  const keepsRange = timedPages.includes(path) && !rangeNames.some((name) => name in query);
-  return address(path, keepsRange ? { ...query, ...chosenRange(currentPage().query) } : query);
+  if (rangeNames.some((name) => name in query)) return address(path, query);
+  const current = currentPage().query;
+  return address(path, { ...query, ...chosenRange(current), incident: current.get('incident') ?? '' });
+}
+
+/**
+ * Returns the link that opens a page at the time of an incident, and shades that time in its charts.
+ * @param {string} path @param {Record<string, string>} query @param {number} from Unix milliseconds @param {number} [to]
+ */
+export function evidenceLink(path, query, from, to = from) {
+  return address(path, { ...query, ...incidentParams(path, from, to) });
+}
+
+/**
+ * Returns the link to a trace. What it says about the request lets the page show the hold once the trace is gone.
+ * @param {string} id @param {{span?: string, key?: string, token?: string, at?: number}} request at: Unix milliseconds
+ */
+export function traceLink(id, { span = '', key = '', token = '', at }) {
+  return href('/trace', { id, span, key, token, time: at ? String(Math.round(at)) : '' });
 }
 
 /** @param {string} path @param {Record<string, string>} query */

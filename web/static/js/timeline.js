@@ -1,9 +1,10 @@
 // The timeline of a key or client: holders, waits and their causes.
+import { useEffect } from '../vendor/hooks.mjs';
 import { html, Badge, Empty, Key, Name, Result, Who } from './ui.js';
 import { duration, keyText } from './format.js';
 import { modeOf } from './outcome.js';
 import { isEnd, rowsOf } from './past.js';
-import { currentPage, href } from './state.js';
+import { changeParams, currentPage, href } from './state.js';
 import { PatternLink } from './contention/pattern-link.js';
 import { WaitChart } from './history/chart.js';
 import { rememberClicked } from './history/chosen.js';
@@ -13,8 +14,8 @@ import { Totals } from './history/totals.js';
 import { longWait, repeatsText, triesText, waitText } from './history/words.js';
 import { answered } from './parts/data.js';
 import { usePaged } from './parts/paged.js';
-import { presets, rangeParams } from './parts/range.js';
-import { pageRange, RangePicker } from './parts/range-picker.js';
+import { chosenRange, presetFor, rangeParams } from './parts/range.js';
+import { pageRange } from './parts/range-picker.js';
 import { table } from './parts/table.js';
 import { Time } from './parts/time.js';
 
@@ -28,9 +29,16 @@ export function whyLink(key, token) {
   return href('/key', { key, id: `granted-${token}` });
 }
 
-/** Returns the page's range. By default, it includes the last grant. @param {number} idle ms since then */
+/** Returns the page's range. It widens the default range if that would miss the last grant. @param {number} idle ms since then */
 export function timelineRange(idle) {
-  return pageRange(['1h', '24h', '7d'].find((since) => idle < presets[since].ms) ?? '30d');
+  const range = pageRange();
+  const { query } = currentPage();
+  const isDefault = Object.keys(chosenRange(query)).length === 0 && !query.has('id');
+  const missesGrant = isDefault && Number.isFinite(idle) && idle > range.to - range.from;
+  useEffect(() => {
+    if (missesGrant) changeParams({ since: presetFor(idle) });
+  }, [missesGrant]);
+  return range;
 }
 
 /** @typedef {ReturnType<typeof useTimeline>} Loaded */
@@ -55,7 +63,7 @@ function boundsOf({ range, paged }) {
 /** The timeline of a client, with its chart. @param {{of: {client: string}, range: import('./parts/range.js').Range}} props */
 export function Timeline({ of, range }) {
   const timeline = useTimeline(of, range);
-  return html`<${TimelineList} of=${timeline} tools=${html`<${RangePicker} range=${range} />`}>
+  return html`<${TimelineList} of=${timeline}>
     <${TimelineChart} of=${timeline} hidesIfEmpty />
   <//>`;
 }

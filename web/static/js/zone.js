@@ -26,7 +26,19 @@ export function showUTC(on) {
 
 /** Returns the name of the zone, such as UTC or Europe/Berlin. */
 export function zoneName() {
-  return utc.value ? 'UTC' : new Intl.DateTimeFormat().resolvedOptions().timeZone;
+  return utc.value ? 'UTC' : localZone();
+}
+
+/** Returns the name of the browser's zone. */
+export function localZone() {
+  return new Intl.DateTimeFormat().resolvedOptions().timeZone;
+}
+
+/** Returns the short name that the zone has at a time, such as CET or GMT+5:30. @param {Date} at */
+export function zoneLabel(at) {
+  if (utc.value) return 'UTC';
+  const parts = new Intl.DateTimeFormat('en-GB', { timeZoneName: 'short' }).formatToParts(at);
+  return parts.find(({ type }) => type === 'timeZoneName')?.value ?? localZone();
 }
 
 /** Returns what a clock in the zone shows at a time, as in 2031-05-20T03:04:05. @param {Date} at */

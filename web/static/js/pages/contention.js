@@ -4,7 +4,7 @@ import { currentPage } from '../state.js';
 import { mineParameter } from '../team.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { rangeParams } from '../parts/range.js';
-import { pageRange, RangePicker } from '../parts/range-picker.js';
+import { pageRange } from '../parts/range-picker.js';
 import { Changes } from '../contention/changes.js';
 import { Charts } from '../contention/chart.js';
 import { Blockers, BusiestKeys } from '../contention/details.js';
@@ -16,7 +16,7 @@ const hour = 3600000;
 
 export function Contention() {
   useNoFeed();
-  const range = pageRange('1h');
+  const range = pageRange();
   const asked = currentPage().query.get('pattern') ?? '';
   const program = asked && (currentPage().query.get('program') ?? '');
   const pause = range.to - range.from <= hour ? 5000 : 30000;
@@ -31,7 +31,7 @@ export function Contention() {
     ? html`<${Unknown}>The leader’s version of Ticketing doesn’t count requests.<//>`
     : answered(requests, (report) => html`<${Requests} of=${report} pattern=${pattern} program=${program} />`);
   const isLoaded = requests.data || requests.problem; // or the next card would jump
-  return html`<${Title} title="Contention" question="How each program uses its locks"><${RangePicker} range=${range} /><//>
+  return html`<${Title} title="Contention" question="How each program uses its locks" />
     <div class="stack contention">
       ${pattern && html`<${Path} pattern=${pattern} program=${program} />`}
       ${counts}

@@ -7,7 +7,7 @@ import { changeParams, currentPage, outage } from '../state.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { usePaged } from '../parts/paged.js';
 import { fixedParams, rangeParams } from '../parts/range.js';
-import { pageRange, RangePicker } from '../parts/range-picker.js';
+import { pageRange } from '../parts/range-picker.js';
 import { Time } from '../parts/time.js';
 import { mineParameter } from '../team.js';
 import { EventChart } from '../history/chart.js';
@@ -32,7 +32,7 @@ const reach = 60000;
 export function History() {
   const params = currentPage().query;
   const id = params.get('id') ?? '';
-  const range = pageRange('24h');
+  const range = pageRange();
   const filters = pageFilters();
   const isStored = filters.kind !== 'live';
   const kind = isStored ? filters.kind : '';
@@ -80,7 +80,6 @@ export function History() {
     <div class="toolbar history-tools">
       <${Search} of=${filters} label="Search the history" />
       <${Follow} following=${following} onClick=${toggleFollow} />
-      <${RangePicker} range=${range} />
     </div>
     ${isStored && html`<${NoFeed} />`}
     <${SpansLink} q=${filters.q} />

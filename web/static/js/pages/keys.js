@@ -1,10 +1,14 @@
 import { useEffect, useRef, useState } from '../../vendor/hooks.mjs';
-import { html, Title, Key, KeyState, Empty, Loading, TimeLeft, Elapsed } from '../ui.js';
-import { count } from '../format.js';
-import { feed, rows, currentPage, replaceParams, feedState } from '../state.js';
+import { html, Title, Key, KeyState, Loading, Name, Result, Who, Elapsed } from '../ui.js';
+import { count, duration } from '../format.js';
+import { feed, rows, changeParams, currentPage, feedState, href, overview } from '../state.js';
 import { step, useKeys } from '../keyboard.js';
 import { table } from '../parts/table.js';
-import { Found } from '../search.js';
+import { answered } from '../parts/data.js';
+import { patternFor } from '../parts/match.js';
+import { pageRange } from '../parts/range-picker.js';
+import { ageOf, LeaseLeft, NoLocks, usePastKeys } from '../locks.js';
+import { TimelineList, useTimeline } from '../timeline.js';
 import { onlyMine } from '../team.js';
 
 // Same width as in css/pages.css: on a phone, the holder is below its key.
@@ -17,7 +21,6 @@ const renderedRows = 90;
 /** @type {Record<string, string>} */
 const defaults = {
   q: '',
-  match: 'substring',
   held: '',
   cooling: '',
   contended: '',
@@ -36,7 +39,7 @@ function view() {
 function queryOf(v) {
   return {
     q: v.q,
-    match: v.match,
+    match: v.q.includes('*') ? 'glob' : 'substring',
     held: v.held === '1',
     contended: v.contended === '1',
     expiring_ms: Number(v.expiring || 0) * 1000,
@@ -76,8 +79,8 @@ export function Keys() {
 
   /** @param {Record<string, string>} change */
   const change = (change) => {
-    const changed = Object.entries({ ...v, ...change }).filter(([name, value]) => value !== defaults[name]);
-    replaceParams('/keys', Object.fromEntries(changed));
+    const changed = Object.entries(change).map(([name, value]) => [name, value === defaults[name] ? '' : value]);
+    changeParams(Object.fromEntries(changed));
   };
   /**
    * @param {string} by
@@ -99,46 +102,86 @@ export function Keys() {
   };
   useKeys({ ArrowDown: () => step(1), ArrowUp: () => step(-1) });
 
+  const past = usePastKeys(v.q ? { q: v.q, match: query.match } : {});
+  const isUnused = past.polled.data !== null && past.keys.length === 0;
   const filtered = Boolean(v.q || v.held || v.cooling || v.contended || v.expiring || query.mine);
   const content = () => {
     const isLoading = seq === 0 || (loaded.query !== queryText && list.length === 0);
     if (isLoading) return html`<${Loading} />`;
-    if (matched === 0) return html`<${NoKeys} filtered=${filtered} />`;
+    if (matched === 0) return html`<${NoKeys} filtered=${filtered} isUnused=${isUnused} />`;
     const from = Math.max(0, Math.min(top - 15, matched - renderedRows) - first);
     return keyTable(list.slice(from, from + renderedRows), { first: first + from, total: matched, rowHeight }, sortBy);
   };
   const counted = filtered ? `${count(matched)} of ${count(total)} keys` : `${count(total)} active keys`;
-  return html`<${Title} title="Keys" question="Keys that are held, cooling down or waited for" />
-    <div class="toolbar" role="search">
-      ${filters(v, change)}
-      <span class="count" role="status" aria-live="off">${seq > 0 && counted}</span>
-    </div>
-    <div class="card flush data fill ${v.q && matched < 10 ? 'few' : ''}">
-      <div class="scroll keys" ref=${scroll} onScroll=${onScroll} tabindex="0" role="region" aria-label="Keys">${content()}</div>
-    </div>
-    ${v.q && html`<${Found} q=${v.q} match=${v.match} />`}
-    <p class="muted wide" style=${{ marginTop: '8px' }}>
-      <kbd>/</kbd> search <kbd>j</kbd> <kbd>k</kbd> move <kbd>Enter</kbd> open <kbd>?</kbd> help
-    </p>`;
+  const showsPast = !pageRange().since && !query.mine;
+  return html`<${Title} title="Keys" question=${html`<${Conclusion} />`} />
+    <div class="stack">
+      ${showsPast && html`<${HoldsThen} q=${v.q} />`}
+      <section class="card flush data">
+        <header class="toolbar">
+          <h2>Active now</h2>${filters(v, change)}
+          <span class="count" role="status" aria-live="off">${seq > 0 && counted}</span>
+        </header>
+        <div class="scroll keys" ref=${scroll} onScroll=${onScroll} tabindex="0" role="region" aria-label="Keys">${content()}</div>
+      </section>
+      ${!showsPast && (v.q || !isUnused) && html`<${PastKeys} of=${past} />`}
+    </div>`;
+}
+
+function Conclusion() {
+  const { locks, contended: [busiest] = [] } = overview.value?.data ?? {};
+  if (onlyMine() || !locks) return 'Current and recent locks';
+  if (locks.held === 0 && !busiest) return 'No lock is held right now.';
+  const held = locks.held === 1 ? '1 lock is held' : `${count(locks.held)} locks are held`;
+  if (!busiest) return `${held}, and no client is waiting.`;
+  return html`${held}. The longest queue is for <${Key} of=${busiest.key} whole link=${false} />.`;
+}
+
+/** The holds of a range in the past. @param {{q: string}} props */
+function HoldsThen({ q }) {
+  const timeline = useTimeline({ match: patternFor(q || '*') }, pageRange());
+  return html`<${TimelineList} of=${timeline} />`;
+}
+
+/** @param {{of: ReturnType<typeof usePastKeys>}} props */
+function PastKeys({ of: { polled, keys } }) {
+  const list = table({
+    label: 'Recently used keys',
+    rows: keys,
+    rowKey: (k) => k.key,
+    keyAttribute: 'data-past',
+    empty: html`<p class="muted none">No key in the history matches. The history forgets old holds.</p>`,
+    columns: [
+      {
+        name: 'Key',
+        kind: 'key',
+        cell: ({ key, job, label }) => html`<div class="who">
+          <${Key} of=${key} />${job && html`<a class="badge" href=${href('/job', { key })}>job</a>`}
+          ${label && html`<${Name} of=${label} />`}
+        </div>`,
+      },
+      { name: 'Last holder', kind: 'name', from: 'tablet', cell: (k) => html`<${Who} of=${k.last ?? {}} brief />` },
+      { name: 'Held for', kind: 'num', from: 'desktop', cell: ({ last }) => (last ? duration(last.held_for_ms) : '–') },
+      { name: 'Result', cell: ({ last }) => (last ? html`<${Result} of=${{ ...last, kind: last.end }} />` : '–') },
+      { name: 'When', kind: 'num', cell: (k) => `${duration(ageOf(k))} ago` },
+    ],
+  });
+  const hasMore = polled.data && polled.data.matched > polled.data.keys.length;
+  return html`<section class="card flush past-keys">
+    <header><h2>Recently used</h2><span class="muted">${hasMore && 'Search to find older keys.'}</span></header>
+    ${answered(polled, () => list)}
+  </section>`;
 }
 
 /** @param {Record<string, string>} v @param {(change: Record<string, string>) => void} change */
 function filters(v, change) {
-  const setting = (/** @type {string} */ name) => (/** @type {Typed} */ e) => change({ [name]: e.currentTarget.value });
   /** @param {string} name @param {string} text @param {string} [value] @param {string} [help] */
   const toggle = (name, text, value = '1', help) => {
     const on = v[name] === value;
-    return html`<button type="button" aria-pressed=${on ? 'true' : 'false'} title=${help}
+    return html`<button type="button" class="small" aria-pressed=${on ? 'true' : 'false'} title=${help}
       onClick=${() => change({ [name]: on ? '' : value })}>${text}</button>`;
   };
-  return html`<input type="search" aria-label="Search keys, clients and trace IDs" placeholder="Key, client or trace ID   /"
-      value=${v.q} maxlength="128" spellcheck=${false} onInput=${setting('q')} />
-    <select class="wide" aria-label="Match" value=${v.match} onChange=${setting('match')}>
-      <option value="substring">contains</option>
-      <option value="prefix">starts with</option>
-      <option value="glob">pattern (* and ?)</option>
-    </select>
-    ${toggle('held', 'Held')}
+  return html`${toggle('held', 'Held')}
     ${toggle('contended', 'Contended')}
     ${toggle('cooling', 'Cooling down')}
     ${toggle('expiring', 'Expiring within 10 s', '10', 'Leaves out locks that are renewed in time')}`;
@@ -184,19 +227,15 @@ function keyTable(shown, excerpt, sortBy) {
         kind: 'num',
         help: 'Each renewal restarts the countdown. It is highlighted after half of the lease.',
         sort: sortBy('expires_in'),
-        cell: (r) => html`<${TimeLeft} of=${r} />`,
+        cell: (r) => html`<${LeaseLeft} of=${r} />`,
       },
     ],
   });
 }
 
-/** @param {{filtered: boolean}} props */
-function NoKeys({ filtered }) {
-  if (filtered) {
-    return html`<${Empty} title=${onlyMine() ? 'No active key in your namespaces matches' : 'No active key matches'} />`;
-  }
-  return html`<${Empty} title="No active keys">
-    <p>To acquire a lock, run this in the directory that contains the program:</p>
-    <code class="command">./ticketing run nightly-report -- sleep 30</code>
-  </${Empty}>`;
+/** @param {{filtered: boolean, isUnused: boolean}} props */
+function NoKeys({ filtered, isUnused }) {
+  if (isUnused && !filtered) return html`<${NoLocks} />`;
+  const noMatch = onlyMine() ? 'No active key in your namespaces matches.' : 'No active key matches.';
+  return html`<p class="muted none">${filtered ? noMatch : 'No key is held, awaited or cooling down.'}</p>`;
 }

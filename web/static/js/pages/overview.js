@@ -11,7 +11,7 @@ import { Outage } from '../health.js';
 import { JobsCard } from '../jobs.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { presets } from '../parts/range.js';
-import { RangePicker, pageRange } from '../parts/range-picker.js';
+import { pageRange } from '../parts/range-picker.js';
 import { table } from '../parts/table.js';
 import { Time } from '../parts/time.js';
 import { Recent, useRecent } from '../recent.js';
@@ -129,7 +129,7 @@ function usePoints(isShort) {
 }
 
 function Charts() {
-  const range = pageRange('15m');
+  const range = pageRange();
   const startsWithin = (/** @type {string} */ preset) => Date.now() - range.from <= presets[preset].ms + 1000;
   const polled = usePoints(startsWithin('15m'));
   const newest = useMemo(() => Date.now() - (polled.data?.age_ms ?? 0), [polled.data]);
@@ -153,7 +153,6 @@ function Charts() {
   </p>`;
   return html`<div class="toolbar over-charts">
       <h2>${chosenTeam() ? 'Load of all namespaces' : 'Load'}</h2>
-      <${RangePicker} range=${range} offered=${['15m', '1h', '24h']} />
       <span class="count">Click or drag on a chart to see what happened then.</span>
     </div>
     ${!startsWithin('24h') && older}

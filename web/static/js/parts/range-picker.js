@@ -1,44 +1,39 @@
-// The choice of a page's time range. The address holds the range, so a link shows the same one.
+// The header's choice of the time range. The address holds the range, so a link shows the same one.
 import { useState } from '../../vendor/hooks.mjs';
 import { html } from '../ui.js';
 import { Dialog } from '../dialog.js';
-import { currentPage, replaceParams } from '../state.js';
-import { parseWallTime, wallTime, zoneName } from '../zone.js';
-import { fixedParams, parseRange, presets, rangeNames, rangeText, shifted } from './range.js';
+import { useKeys } from '../keyboard.js';
+import { currentPage, href } from '../state.js';
+import { localZone, showUTC, utc, zoneLabel } from '../zone.js';
+import { parseRange, presets, rangeText, shifted } from './range.js';
+import { parseTyped, typedText } from './range-input.js';
 
 /** @typedef {import('./range.js').Range} Range */
 
-/** Returns the range of the current page. @param {string} [fallback] a preset */
-export function pageRange(fallback) {
-  return parseRange(currentPage().query, Date.now(), fallback);
+/** Returns the range that every page shows. */
+export function pageRange() {
+  return parseRange(currentPage().query, Date.now());
 }
 
-/** Replaces the range of the current page, and keeps its other parameters. @param {import('./range.js').RangeParams} params */
+/** Shows the current page for another range. The browser's Back button undoes that. @param {Record<string, string>} params */
 export function setPageRange(params) {
   const { path, query } = currentPage();
-  for (const name of rangeNames) query.delete(name);
-  replaceParams(path, { ...Object.fromEntries(query), ...params });
+  location.hash = href(path, { ...Object.fromEntries(query), since: '', from: '', to: '', at: '', ...params });
 }
 
-/** @param {{range: Range, offered?: string[], children?: Content}} props offered: the presets to show; children: shorter ones */
-export function RangePicker({ range, offered = Object.keys(presets), children }) {
+export function RangePicker() {
+  const range = pageRange();
   const [editing, setEditing] = useState(false);
-  const move = (/** @type {-1 | 1} */ direction) => setPageRange(shifted(range, direction, Date.now()));
+  useKeys({ t: () => setEditing(true) });
+  const move = (/** @type {-1 | 1} */ direction) => setPageRange(shifted(pageRange(), direction, Date.now()));
   const endsNow = range.to >= Date.now() || range.since !== '';
-  const buttons = offered.map(
-    (
-      since,
-    ) => html`<button type="button" aria-pressed=${since === range.since} onClick=${() => setPageRange({ since })}>
-      ${presets[since].label}
-    </button>`,
-  );
+  const text = range.since ? `Last ${presets[range.since].label}` : rangeText(range, Date.now());
   return html`<div class="range" role="group" aria-label="Time range">
-    ${children && html`<div class="segment">${children}</div>`}
-    <div class="segment">${buttons}</div>
     <div class="segment">
       <button type="button" aria-label="Earlier" title="Earlier" onClick=${() => move(-1)}>‹</button>
-      <button type="button" aria-pressed=${!range.since} onClick=${() => setEditing(true)}>
-        ${range.since ? 'Other time…' : rangeText(range, Date.now())}
+      <button type="button" class="current ${range.since ? '' : 'fixed'}" aria-haspopup="dialog"
+        title="Choose the time range (t)" onClick=${() => setEditing(true)}>
+        <span>${text}</span> <span class="zone">${zoneLabel(new Date(range.to))}</span>
       </button>
       <button type="button" aria-label="Later" title="Later" disabled=${endsNow} onClick=${() => move(1)}>›</button>
     </div>
@@ -48,35 +43,44 @@ export function RangePicker({ range, offered = Object.keys(presets), children })
 
 /** @param {{range: Range, onClose: () => void}} props */
 function RangeDialog({ range, onClose }) {
-  const toMinute = (/** @type {number} */ time) => wallTime(new Date(time)).slice(0, 16);
-  const [texts, setTexts] = useState({ from: toMinute(range.from), to: toMinute(range.to + 59999) });
-  const from = parseWallTime(texts.from);
-  const to = parseWallTime(texts.to);
-  const valid = from > 0 && to > from;
+  const [edited, setEdited] = useState(/** @type {string | null} */ (null));
+  const [isRejected, setRejected] = useState(false);
+  const text = edited ?? (range.since ? '' : typedText(range));
+  const typed = parseTyped(text, Date.now());
 
+  /** @param {Record<string, string>} params */
+  const choose = (params) => {
+    setPageRange({ incident: '', ...params });
+    onClose();
+  };
   /** @param {Event} event */
   const submit = (event) => {
     event.preventDefault();
-    setPageRange(fixedParams(from, to));
-    onClose();
+    if (typed) choose(typed);
+    else setRejected(true);
   };
-  /** @param {string} label @param {'from' | 'to'} name */
-  const field = (label, name) => {
-    const edit = (/** @type {Typed} */ event) => setTexts({ ...texts, [name]: event.currentTarget.value });
-    return html`<label class="field">
-      ${label}<input type="datetime-local" name=${name} value=${texts[name]} onInput=${edit} />
-    </label>`;
-  };
-  return html`<${Dialog} title="Time range" onClose=${onClose}>
-    <form class="plain" onSubmit=${submit}>
-      ${field('From', 'from')}${field('To', 'to')}
-      <p class=${valid ? 'muted' : 'wrong'} role="status">
-        ${valid ? `Times are in ${zoneName()}.` : 'Enter a start, and an end after it.'}
-      </p>
-      <div class="buttons">
-        <button type="button" onClick=${onClose}>Cancel</button>
-        <button type="submit" class="primary" disabled=${!valid}>Show</button>
-      </div>
+  const reading = typed
+    ? `This shows ${rangeText(parseRange(new URLSearchParams(typed), Date.now()), Date.now())}.`
+    : 'Enter a past time or range, such as “yesterday 9:30” or “2h”.';
+  const buttons = Object.entries(presets).map(
+    ([since, { label }]) =>
+      html`<button type="button" aria-pressed=${since === range.since} onClick=${() => choose({ since })}>Last ${label}</button>`,
+  );
+  return html`<${Dialog} title="Time range" onClose=${onClose} closedby="any">
+    <form onSubmit=${submit}>
+      <input name="range" aria-label="Time or range" placeholder="21:00 to 21:03" autocomplete="off" maxlength="80" value=${text}
+        onFocus=${(/** @type {Typed} */ event) => event.currentTarget.select()}
+        onInput=${(/** @type {Typed} */ event) => setEdited(event.currentTarget.value)} />
+      <button type="submit" class="primary">Show</button>
+      <p class=${isRejected && !typed ? 'wrong' : 'muted'} role="status">${reading}</p>
     </form>
+    <div class="presets">${buttons}</div>
+    <div class="buttons">
+      <div class="segment" role="group" aria-label="Time zone">
+        <button type="button" aria-pressed=${!utc.value} onClick=${() => showUTC(false)}>Local (${localZone()})</button>
+        <button type="button" aria-pressed=${utc.value} onClick=${() => showUTC(true)}>UTC</button>
+      </div>
+      <button type="button" class="quiet" onClick=${onClose}>Close</button>
+    </div>
   </${Dialog}>`;
 }

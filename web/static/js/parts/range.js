@@ -1,5 +1,5 @@
-// The time range of a page, as its address has it. No side effects.
-import { moment } from '../format.js';
+// The console's time range, as the address has it. No side effects.
+import { clock, day as dayText } from '../format.js';
 
 /**
  * @typedef {object} Range
@@ -17,18 +17,26 @@ const day = 24 * hour;
 
 /** The ranges that end now. @type {Record<string, {label: string, ms: number}>} */
 export const presets = {
-  '15m': { label: '15 min', ms: 15 * minute },
-  '1h': { label: '1 h', ms: hour },
-  '24h': { label: '24 h', ms: day },
-  '7d': { label: '7 d', ms: 7 * day },
-  '30d': { label: '30 d', ms: 30 * day },
+  '1m': { label: 'minute', ms: minute },
+  '5m': { label: '5 minutes', ms: 5 * minute },
+  '15m': { label: '15 minutes', ms: 15 * minute },
+  '1h': { label: 'hour', ms: hour },
+  '6h': { label: '6 hours', ms: 6 * hour },
+  '24h': { label: '24 hours', ms: day },
+  '7d': { label: '7 days', ms: 7 * day },
+  '30d': { label: '30 days', ms: 30 * day },
 };
 
+const defaultPreset = '1h';
+
 /** The parameters of an address that name its range. */
-export const rangeNames = ['since', 'from', 'to', 'at'];
+export const rangeNames = ['since', 'from', 'to', 'at', 'incident'];
 
 /** How much a range shows on each side of the time in a link. */
 const margin = 15 * minute;
+
+/** The least time on each side of an incident. A key's page draws single holds, and the other pages count by the minute. */
+const leastMargins = { ofKey: 2000, other: 5 * minute };
 
 /** The latest time that an address may have: the end of the year 9999. */
 const latestTime = Date.UTC(10000, 0) - day;
@@ -37,17 +45,37 @@ const latestTime = Date.UTC(10000, 0) - day;
  * Reads a range from the parameters from and to, at, or since, in this order. It ignores invalid ones.
  * @param {URLSearchParams} query
  * @param {number} now Unix milliseconds
- * @param {string} [fallback] a preset
  * @returns {Range}
  */
-export function parseRange(query, now, fallback = '1h') {
+export function parseRange(query, now) {
   const [from, to, at] = ['from', 'to', 'at'].map((name) => parseTime(query.get(name)));
   if (from && to > from) return { since: '', from, to, at };
   if (at) return { since: '', from: at - margin, to: at + margin, at };
 
   const asked = query.get('since') ?? '';
-  const since = Object.hasOwn(presets, asked) ? asked : fallback;
+  const since = Object.hasOwn(presets, asked) ? asked : defaultPreset;
   return { since, from: now - presets[since].ms, to: now, at: 0 };
+}
+
+/** Returns the time that the charts shade. @param {URLSearchParams} query */
+export function parseIncident(query) {
+  const [from, to = from] = (query.get('incident') ?? '').split('-').map(parseTime);
+  return from && to >= from ? { from, to } : undefined;
+}
+
+/**
+ * Returns the parameters that show an incident on a page, with as much ordinary time on each side as it lasted.
+ * @param {string} path @param {number} from @param {number} to
+ */
+export function incidentParams(path, from, to) {
+  const around = Math.max(to - from, path === '/key' ? leastMargins.ofKey : leastMargins.other);
+  return { ...fixedParams(Math.max(1, from - around), Math.min(to + around, latestTime - 1)), incident: `${Math.round(from)}-${Math.round(to)}` };
+}
+
+/** Returns the shortest preset from the default on that reaches back far enough. @param {number} age in ms */
+export function presetFor(age) {
+  const needed = Math.max(age, presets[defaultPreset].ms);
+  return Object.keys(presets).find((name) => presets[name].ms >= needed) ?? '30d';
 }
 
 /** Returns Unix milliseconds, or 0. @param {string | null} text */
@@ -67,7 +95,7 @@ export function rangeParams(range) {
 }
 
 /**
- * Returns the parameters of the range that an address names, or none if it leaves the range to its page.
+ * Returns the parameters of the range that an address names, or none if it has the default range.
  * @param {URLSearchParams} query
  * @returns {Record<string, string>}
  */
@@ -93,8 +121,17 @@ export function shifted(range, direction, now) {
   return since ? { since } : fixedParams(Math.min(to, now) - length, Math.min(to, now));
 }
 
-/** Describes a range, as in "the last 1 h" or "03:00:00 to 03:20:00". @param {Range} range @param {number} now */
+/** Describes a range, as in "the last hour" or "3 Feb, 03:00 to 03:20". @param {Range} range @param {number} now */
 export function rangeText(range, now) {
   if (range.since) return `the last ${presets[range.since].label}`;
-  return [range.from, range.to].map((time) => moment(new Date(time), new Date(now))).join(' to ');
+  const [from, to, today] = [range.from, range.to, now].map((time) => new Date(time));
+  const isRound = range.from % minute === 0 && range.to % minute === 0;
+  const needsSeconds = !isRound && range.to - range.from < 10 * minute;
+  /** @param {Date} at @param {Date} known a time whose date goes without saying */
+  const text = (at, known) => {
+    const time = clock(at).slice(0, needsSeconds ? 8 : 5);
+    if (dayText(at, true) === dayText(known, true)) return time;
+    return `${dayText(at, Math.abs(now - at.getTime()) > 300 * day)}, ${time}`;
+  };
+  return `${text(from, today)} to ${text(to, from)}`;
 }

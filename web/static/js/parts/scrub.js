@@ -1,12 +1,17 @@
-// Opens History from a chart: at the time of a click, or for the range of a drag.
+// Narrows the time range from a chart: to the time around a click, or to the range of a drag.
 import { useRef, useState } from '../../vendor/hooks.mjs';
 import { html } from '../ui.js';
 import { moment } from '../format.js';
-import { href } from '../state.js';
+import { Marks } from './marks.js';
 import { fixedParams } from './range.js';
+import { setPageRange } from './range-picker.js';
 
 /** A pointer that moves less than this has clicked, in px. */
 const leastDrag = 6;
+
+/** A click selects this part of the chart on each side, but at least leastMargin ms. */
+const clickPart = 0.05;
+const leastMargin = 1000;
 
 /** A part of the chart, from 0 at its left edge to 1 at its right edge. @typedef {{start: number, end: number}} Selection */
 
@@ -14,17 +19,18 @@ const leastDrag = 6;
  * Wraps a chart. The element .scrub-area covers its plot: a chart with axes sets that element's inset in its CSS.
  * A click on an element with data-mark is left to that element.
  *
- * With the keyboard, the arrow keys move a cursor, Shift selects a range, and Enter opens History.
+ * With the keyboard, the arrow keys move a cursor, Shift selects a range, and Enter zooms in.
  * @param {object} props
  * @param {string} props.label
  * @param {(part: number) => number} props.timeAt returns the Unix milliseconds at a part of the width
  * @param {number} [props.steps] how many key presses cross the chart
- * @param {Record<string, string>} [props.query] more parameters for History
- * @param {(from: number, to: number) => void} [props.onChoose] replaces opening History
+ * @param {import('./marks.js').Rollout[]} [props.rollouts]
+ * @param {boolean} [props.uneven] the axis is not proportional to time, so it gets no marks
+ * @param {(from: number, to: number) => void} [props.onChoose] replaces zooming in
  * @param {string} [props.class]
  * @param {Content} props.children
  */
-export function Scrub({ label, timeAt, steps = 30, query = {}, onChoose, class: css = '', children }) {
+export function Scrub({ label, timeAt, steps = 30, rollouts, uneven, onChoose, class: css = '', children }) {
   const area = useRef(/** @type {HTMLElement | null} */ (null));
   const pressed = useRef(/** @type {{x: number, part: number} | null} */ (null));
   const [selection, select] = useState(/** @type {Selection | null} */ (null));
@@ -33,9 +39,9 @@ export function Scrub({ label, timeAt, steps = 30, query = {}, onChoose, class: 
   const open = ({ start, end }) => {
     const from = timeAt(Math.min(start, end));
     const to = timeAt(Math.max(start, end));
-    const range = to > from ? fixedParams(from, to) : { at: String(Math.round(from)) };
+    const margin = to > from ? 0 : Math.max(leastMargin, clickPart * (timeAt(1) - timeAt(0)));
     if (onChoose) onChoose(from, to);
-    else location.hash = href('/history', { ...query, ...range });
+    else setPageRange(fixedParams(from - margin, to + margin));
   };
   /** @param {PointerEvent} event */
   const locate = ({ clientX, clientY }) => {
@@ -87,8 +93,9 @@ export function Scrub({ label, timeAt, steps = 30, query = {}, onChoose, class: 
     onPointerCancel=${cancel}>
     ${children}
     <div class="scrub-area" ref=${area} tabindex="0" role="slider"
-      aria-label="${label}: time to ${onChoose ? 'show' : 'open in History'}"
+      aria-label="${label}: time to show"
       aria-valuenow=${Math.round(100 * cursor.end)} aria-valuetext=${text} onKeyDown=${type} onBlur=${() => select(null)}>
+      ${!uneven && html`<${Marks} from=${timeAt(0)} to=${timeAt(1)} rollouts=${rollouts} />`}
       <i class=${selection ? 'shown' : ''} style=${{ left: `${100 * left}%`, right: `${100 - 100 * right}%` }}>
         <b class=${left > 0.5 ? 'before' : ''}>${text}</b>
       </i>
