@@ -3,7 +3,7 @@ import { html, Empty, Key, KeyState, Name, Result, TimeLeft, Who } from './ui.js
 import { count, duration } from './format.js';
 import { renewalNote, timed } from './feed-rows.js';
 import { feed, href, outage, overview, serverNow, tick } from './state.js';
-import { chosenTeam, managesKey, onlyMine } from './team.js';
+import { chosenTeam, managesKey, mineParameter, onlyMine } from './team.js';
 import { useApi } from './parts/data.js';
 import { table } from './parts/table.js';
 
@@ -20,7 +20,7 @@ const pastInterval = 5000;
 
 /** Polls the keys that were used last, the newest first. @param {{q?: string, match?: string}} search */
 export function usePastKeys(search) {
-  const polled = useApi('/search', outage.value ? null : { ...search, limit: pastRows }, pastInterval);
+  const polled = useApi('/search', outage.value ? null : { ...search, ...mineParameter(), limit: pastRows }, pastInterval);
   const keys = (polled.data?.keys ?? []).filter(({ key }) => !onlyMine() || managesKey(key));
   return { polled, keys: keys.sort((a, b) => ageOf(a) - ageOf(b)) };
 }

@@ -1,6 +1,6 @@
 // The timeline of a key or client: holders, waits and their causes.
 import { useEffect } from '../vendor/hooks.mjs';
-import { html, Badge, Empty, Key, Name, Result, Who } from './ui.js';
+import { html, Badge, Empty, Name, Result, Who } from './ui.js';
 import { duration, keyText } from './format.js';
 import { modeOf } from './outcome.js';
 import { isEnd, rowsOf } from './past.js';
@@ -9,7 +9,7 @@ import { PatternLink } from './contention/pattern-link.js';
 import { WaitChart } from './history/chart.js';
 import { rememberClicked } from './history/chosen.js';
 import { Gap, Gaps, ListEnd, Omitted } from './history/gaps.js';
-import { Lateness, openLink, openRow } from './history/list.js';
+import { keyLink, KeyThen, Lateness, openLink, openRow } from './history/list.js';
 import { Totals } from './history/totals.js';
 import { longWait, repeatsText, triesText, waitText } from './history/words.js';
 import { answered } from './parts/data.js';
@@ -26,7 +26,7 @@ const interval = 3000;
 
 /** Returns the link that explains the wait before a grant. @param {string} key @param {string} token */
 export function whyLink(key, token) {
-  return href('/key', { key, id: `granted-${token}` });
+  return href('/key', { key, id: `granted-${token}`, since: '' });
 }
 
 /** Returns the page's range. It widens the default range if that would miss the last grant. @param {number} idle ms since then */
@@ -45,11 +45,13 @@ export function timelineRange(idle) {
 
 /**
  * Polls the past events of a key or a client.
- * @param {{key: string} | {client: string}} subject @param {import('./parts/range.js').Range} range
+ * @param {{key: string} | {client: string} | {match: string}} subject @param {import('./parts/range.js').Range} range
  */
 export function useTimeline(subject, range) {
   const isCurrent = range.since !== '' || range.to > Date.now() - interval;
-  const paged = usePaged('/timeline', { ...subject, ...rangeParams(range), group: '1' }, isCurrent ? interval : 0);
+  const result = currentPage().query.get('result');
+  const view = result ? { result } : { group: '1' };
+  const paged = usePaged('/timeline', { ...subject, ...rangeParams(range), ...view }, isCurrent ? interval : 0);
   return { subject, range, isCurrent, paged, events: paged.pages.flatMap((page) => page.events) };
 }
 
@@ -69,7 +71,7 @@ export function Timeline({ of, range }) {
 }
 
 /**
- * @param {{of: Loaded, held?: Api.PastEvent[], tools: Content, children?: Content}} props
+ * @param {{of: Loaded, held?: Api.PastEvent[], tools?: Content, children?: Content}} props
  * held: the grants that have not ended; tools: shown in the header; children: shown above the list
  */
 export function TimelineList({ of: timeline, held = [], tools, children }) {
@@ -79,7 +81,7 @@ export function TimelineList({ of: timeline, held = [], tools, children }) {
   const content = answered(paged.polled, () => {
     const [data] = paged.pages;
     const { now, known, from } = boundsOf(timeline);
-    const begun = paged.frozen ? [] : held.filter((grant) => grant.at_ms <= range.to);
+    const begun = paged.frozen || currentPage().query.has('result') ? [] : held.filter((grant) => grant.at_ms <= range.to);
     const rows = rowsOf(events, begun);
     const newest = html`<button type="button" class="small" onClick=${paged.showNewest}>Update</button>`;
     const nothing = known >= range.to ? 'Nothing is known about this time' : 'Nothing is listed for this time';
@@ -113,9 +115,9 @@ function Missing({ of: { journal, gaps, tries_missing_until_ms: triesKnown }, fr
 }
 
 /** Returns the link that opens an event: on its key's page, or in History if it has no key. @param {Api.PastEvent} event */
-function linkTo({ id, key }) {
-  if (currentPage().path === '/key') return openLink(id);
-  return key ? href('/key', { key, id }) : href('/history', { id });
+function linkTo(event) {
+  if (currentPage().path === '/key') return openLink(event.id);
+  return event.key ? keyLink(event) : href('/history', { id: event.id });
 }
 
 /**
@@ -123,7 +125,7 @@ function linkTo({ id, key }) {
  * @param {{of: Loaded, hidesIfEmpty?: boolean}} props
  */
 export function TimelineChart({ of: timeline, hidesIfEmpty = false }) {
-  const { subject, range, paged, events } = timeline;
+  const { range, paged, events } = timeline;
   const [data] = paged.pages;
   if (!data) return null;
   const waits = events.filter((event) => event.waited_ms >= longWait && !event.standby);
@@ -138,7 +140,6 @@ export function TimelineChart({ of: timeline, hidesIfEmpty = false }) {
     until: now,
     outages,
     at: range.at,
-    query: 'key' in subject ? subject : { q: subject.client },
   };
   const open = (/** @type {Api.PastEvent} */ event) => location.assign(linkTo(event));
   return html`<${WaitChart} of=${ground} waits=${waits} chosen=${currentPage().query.get('id')} onOpen=${open} />`;
@@ -156,6 +157,7 @@ function Rows({ of: rows, ofClient }) {
     columns: [
       { name: 'Time', cell: timeCell },
       { name: ofClient ? 'Key' : 'Client', kind: 'prose', cell: (row) => subjectCell(row, ofClient) },
+      currentPage().path === '/keys' && { name: 'Client', kind: 'name', from: 'tablet', cell: ({ first }) => html`<${Who} of=${first} brief />` },
       { name: 'Held for', kind: 'num', from: 'tablet', cell: heldCell },
       { name: 'Result', cell: resultCell },
     ],
@@ -180,7 +182,7 @@ function subjectCell({ first, last, overlapped }, ofClient) {
   const note = first.note ?? last.note;
   const piledFor = first.pile_up_wait_ms && `${duration(first.pile_up_wait_ms)} `;
   const tone = first.waited_ms >= longWait && !first.standby ? '' : 'muted';
-  return html`${ofClient ? html`<${Key} of=${first.key} />` : actor}
+  return html`${ofClient ? html`<${KeyThen} of=${last} />` : actor}
     ${first.waited_ms > 0 && html`<div class="waited detail ${tone}">waited ${waitText(first)}</div>`}
     ${first.tries && html`<div class="muted detail">found the lock unavailable${repeatsText(first)}</div>`}
     ${last.source && html`<div class="muted detail">acquired in <code>${keyText(last.source)}</code></div>`}

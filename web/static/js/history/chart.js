@@ -1,7 +1,8 @@
-// The charts of a time range: History's entries, and the waits of a timeline. A click or a drag opens that time in History.
+// The charts of a time range: History's entries, and the waits of a timeline.
 import { html } from '../ui.js';
 import { axisLabels, count, duration } from '../format.js';
 import { ticks } from '../past.js';
+import { across } from '../parts/marks.js';
 import { Scrub } from '../parts/scrub.js';
 import { entryOf, startOf } from './entry.js';
 import { describe, topics } from './words.js';
@@ -21,18 +22,12 @@ const mostTicks = 5;
  * @property {number} [until] nor after this one
  * @property {Api.Outage[]} outages
  * @property {number} at a time to mark, or 0
- * @property {Record<string, string>} query the filters that History keeps
+ * @property {import('../parts/marks.js').Rollout[]} [rollouts]
  */
-
-/** Returns the style of a part of a chart. @param {Ground} ground @param {number} start @param {number} end */
-function across({ from, to }, start, end) {
-  const place = (/** @type {number} */ time) => 100 * Math.max(0, Math.min(1, (time - from) / (to - from)));
-  return { left: `${place(start)}%`, width: `${place(end) - place(start)}%` };
-}
 
 /** @param {{of: Ground, label: string, scale: string, children: Content}} props scale: what the bars mean */
 function Frame({ of: ground, label, scale, children }) {
-  const { from, to, known, until = to, outages, at, query } = ground;
+  const { from, to, known, until = to, outages, at, rollouts } = ground;
   const unknown = [
     [from, known],
     [until, to],
@@ -49,7 +44,7 @@ function Frame({ of: ground, label, scale, children }) {
       ${outages.length > 0 && html`<span><b class="outage"></b>outage</span>`}
       ${unknown.length > 0 && html`<span><b class="unknown"></b>not known or not loaded</span>`}
     </p>
-    <${Scrub} label=${label} timeAt=${(/** @type {number} */ part) => from + part * (to - from)} query=${query}>
+    <${Scrub} label=${label} timeAt=${(/** @type {number} */ part) => from + part * (to - from)} rollouts=${rollouts}>
       <div class="bars" aria-hidden="true">
         ${unknown.map(([start, end]) => html`<b class="unknown" style=${across(ground, start, end)}></b>`)}
         ${outages.map((outage) => html`<b class="outage" style=${across(ground, outage.from_ms, outage.to_ms)}></b>`)}

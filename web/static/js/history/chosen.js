@@ -4,17 +4,18 @@ import { html, Key, Name, Result, Who } from '../ui.js';
 import { count, duration, keyText, times } from '../format.js';
 import { modeOf, resultOf } from '../outcome.js';
 import { isEnd } from '../past.js';
-import { changeParams, currentPage, hasRole, href, outage } from '../state.js';
+import { changeParams, currentPage, evidenceLink, hasRole, href, outage } from '../state.js';
 import { answered, useApi } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { usePaged } from '../parts/paged.js';
-import { chosenRange, fixedParams } from '../parts/range.js';
+import { chosenRange, incidentParams } from '../parts/range.js';
+import { pageRange } from '../parts/range-picker.js';
 import { table } from '../parts/table.js';
 import { Time } from '../parts/time.js';
 import { loggedAt, withAudit } from './audit.js';
-import { endOf, entryOf, startOf } from './entry.js';
+import { entryOf, incidentOf, startOf } from './entry.js';
 import { Gap, Older } from './gaps.js';
-import { Heading, openLink, openRow, runLink, Story, traceLink } from './list.js';
+import { Heading, keyLink, KeyThen, openLink, openRow, runLink, spansLink, Story } from './list.js';
 import { useAudit } from './stored.js';
 import { longWait, waitText } from './words.js';
 
@@ -22,9 +23,6 @@ import { longWait, waitText } from './words.js';
 
 /** How often an open entry is requested, in ms: a pile-up grows, and an outage ends. */
 const interval = 5000;
-
-/** How much a link to the time of an entry shows on each side of it, in ms. */
-const margin = 60000;
 
 /** The API's parameters for one entry or its waiters. Without a leader, this node's copy answers. */
 const common = () => ({ group: '1', local: outage.value ? '1' : '' });
@@ -70,11 +68,19 @@ export function closeEntry(id) {
   /** @type {HTMLElement | null} */ (row ?? document.getElementById('main'))?.focus();
 }
 
-/**
- * Give it the ID as its key. If the address names no range, and the page's own would miss the entry, it sets one.
- * @param {{id: string, lockKey?: string, from: number}} props from: the start of the page's range
- */
-export function Chosen({ id, lockKey = '', from }) {
+/** Moves the range to an event that it misses. A link to a key's page also zooms in on it. @param {Api.PastEvent} event */
+function reveal(event) {
+  const { path, query } = currentPage();
+  const range = pageRange();
+  const [from, to] = incidentOf(event);
+  const isMissed = to < range.from || (!range.since && from > range.to);
+  const hasRange = Object.keys(chosenRange(query)).length > 0;
+  const isLinked = path === '/key' && !hasRange && clicked?.id !== event.id;
+  if (isMissed || isLinked) changeParams({ since: '', at: '', ...incidentParams(path, from, to) });
+}
+
+/** Give it the ID as its key. @param {{id: string, lockKey?: string}} props */
+export function Chosen({ id, lockKey = '' }) {
   const polled = useEntry(id, lockKey);
   const last = useRef(clicked?.id === id ? entryOf(clicked) : undefined);
   last.current = polled.data?.[0] ?? last.current;
@@ -83,9 +89,8 @@ export function Chosen({ id, lockKey = '', from }) {
   const card = useRef(/** @type {HTMLElement | null} */ (null));
   useEffect(() => card.current?.focus(), []);
   useEffect(() => {
-    const hasRange = Object.keys(chosenRange(currentPage().query)).length > 0;
-    if (entry && entry.at_ms < from && !hasRange) changeParams({ at: String(entry.at_ms) });
-  }, [entry?.at_ms]);
+    if (entry) reveal(entry.event);
+  }, [Boolean(entry)]);
 
   const content = entry ? html`<${Opened} of=${entry} />` : answered(polled, () => html`<${Unknown} id=${id} />`);
   return html`<section id="chosen-entry" class="chosen-entry" ref=${card} tabindex="-1" aria-label="The chosen entry">
@@ -110,7 +115,7 @@ function Opened({ of: entry }) {
   const acquire = useApi('/timeline', grant, 0).data?.events[0] ?? event;
   return html`<div class="about">
       <div class="byline">
-        <${Heading} of=${entry} /><${Time} at=${entry.at_ms} />${event.key && html`<${Key} of=${event.key} />`}
+        <${Heading} of=${entry} /><${Time} at=${entry.at_ms} /><${KeyThen} of=${event} />
       </div>
       <${Story} of=${entry} />
       <${Facts} of=${[...factsOf(event, acquire), ...auditFacts(entry.audit)]} />
@@ -168,15 +173,16 @@ function auditFacts(line) {
 function Links({ of: entry, acquire }) {
   const { id, key, kind } = entry.event;
   const onKeyPage = currentPage().path === '/key';
-  const around = fixedParams(startOf(acquire) - margin, endOf(entry.event) + margin);
+  const [start, to] = incidentOf(entry.event);
+  const from = Math.min(start, startOf(acquire));
   const isContended = acquire.waited_ms >= longWait || kind === 'deadlock' || kind === 'failed_tries';
   const links = [
     ['Other waiters at that time', acquire.pile_up_id && openLink(acquire.pile_up_id)],
     ['Run', runLink(entry)],
-    ['Trace', traceLink(entry)],
-    ['Timeline of the key', key && !onKeyPage && !loggedAt(id) && href('/key', { key, id })],
-    ['What else happened then', href('/history', { ...around, id: entry.topic ? id : '' })],
-    ['Contention at that time', isContended && href('/contention', around)],
+    ['Trace', spansLink(entry)],
+    [onKeyPage ? 'Zoom in on it' : 'Timeline of the key', key && !loggedAt(id) && keyLink(entry.event)],
+    ['What else happened then', evidenceLink('/history', { id: entry.topic ? id : '' }, from, to)],
+    ['Requests at that time', isContended && evidenceLink('/requests', { pattern: key }, from, to)],
   ].filter(([, link]) => link);
   return (
     links.length > 0 && html`<p class="links">${links.map(([text, link]) => html`<a href=${link}>${text}</a>`)}</p>`
@@ -210,7 +216,7 @@ function Waiters({ id, of: { waiters, listed } }) {
 }
 
 /** @param {{of: Api.Outage}} props */
-function Victims({ of: { victims = [], victim_count: total = 0 } }) {
+function Victims({ of: { victims = [], victim_count: total = 0, from_ms: from, to_ms: to } }) {
   const list = table({
     label: 'Affected',
     rows: victims,
@@ -219,7 +225,8 @@ function Victims({ of: { victims = [], victim_count: total = 0 } }) {
       {
         name: 'Possibly affected',
         kind: 'key',
-        cell: (v) => html`<${Key} of=${v.key} /><div class="detail"><${Who} of=${v} brief /></div>`,
+        cell: (v) => html`<a href=${evidenceLink('/key', { key: v.key }, from, to)}><${Key} of=${v.key} link=${false} /></a>
+          <div class="detail"><${Who} of=${v} brief /></div>`,
       },
       {
         name: 'Details',

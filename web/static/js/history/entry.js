@@ -40,8 +40,22 @@ export function startOf(event) {
 }
 
 /** Returns when an event ended, or the state that it began. @param {Api.PastEvent} event */
-export function endOf(event) {
+function endOf(event) {
   return event.at_ms + (lastingKinds.includes(event.kind) ? event.held_for_ms : 0);
+}
+
+/** How much of a hold belongs to the incident of its loss, in ms. More would dwarf an overlap. */
+const beforeLoss = 60000;
+
+/**
+ * Returns the time that an event is about: its wait or hold, and a late request after it.
+ * @param {Api.PastEvent} event @returns {[from: number, to: number]}
+ */
+export function incidentOf(event) {
+  const { at_ms: at, held_for_ms: held, kind, late } = event;
+  if (lastingKinds.includes(kind)) return [at, endOf(event)];
+  if (late) return [at - Math.min(held, beforeLoss), Math.max(at, late.at_ms)];
+  return [Math.min(startOf(event), at - held), at];
 }
 
 /** Returns how far a time is from an entry, in ms. @param {Entry} entry @param {number} at */

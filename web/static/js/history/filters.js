@@ -4,6 +4,7 @@ import { count } from '../format.js';
 import { kindName } from '../outcome.js';
 import { changeParams, currentPage, hasRole, href } from '../state.js';
 import { useApi } from '../parts/data.js';
+import { matches } from '../parts/match.js';
 import { chosenTeam, managesKey, onlyMine } from '../team.js';
 import { topics } from './words.js';
 
@@ -31,15 +32,14 @@ export function passesFilters(key, texts) {
   const filters = pageFilters();
   const hasKey = (!filters.key || key === filters.key) && key.startsWith(filters.prefix);
   const isForeign = onlyMine() && key !== '' && !managesKey(key);
-  const q = filters.q.trim().toLowerCase();
-  return hasKey && !isForeign && [key, ...texts].some((text) => text?.toLowerCase().includes(q));
+  return hasKey && !isForeign && matches(filters.q, key, ...texts);
 }
 
 /** @param {string} name */
 const edit = (name) => (/** @type {Typed} */ event) => changeParams({ [name]: event.currentTarget.value });
 
-/** @param {{of: Filters, label: string}} props */
-export function Search({ of: { q, key, prefix }, label }) {
+/** The choice of a namespace, and the key that a link has chosen. @param {{of: Filters}} props */
+export function Scope({ of: { q, key, prefix } }) {
   const namespaces = useApi('/namespaces', {}, 0).data?.namespaces.map((namespace) => namespace.prefix) ?? [];
   const prefixes = [...new Set([...namespaces, prefix])].filter(Boolean);
   const choice = html`<select aria-label="Namespace" value=${prefix} onChange=${edit('prefix')}>
@@ -48,23 +48,13 @@ export function Search({ of: { q, key, prefix }, label }) {
   </select>`;
   const onlyKey = html`<button type="button" class="only-key" aria-pressed="true" title="Show all keys"
     onClick=${() => changeParams({ key: '' })}><${Key} of=${key} link=${false} />✕</button>`;
-  return html`<input type="search" aria-label=${label} placeholder="Key, client, reason or trace ID" value=${q}
-      maxlength="128" spellcheck=${false} onInput=${edit('q')} />
-    ${prefixes.length > 0 && choice}${key && onlyKey}`;
+  return html`${prefixes.length > 0 && choice}${key && onlyKey}`;
 }
 
 /** @param {{following: boolean, onClick: () => void}} props */
 export function Follow({ following, onClick }) {
   return html`<button type="button" class="follow" aria-pressed=${following} title="Show new entries as they happen (p)"
     onClick=${onClick}><i></i>Follow</button>`;
-}
-
-/** Links to the spans of a trace, if the search is for its ID and the server still has them. @param {{q: string}} props */
-export function SpansLink({ q }) {
-  const hasTraceID = /[0-9a-f]{32}/i.test(q);
-  const found = useApi('/search', hasTraceID ? { q } : null, 0).data?.traces?.find((trace) => trace.in_memory);
-  if (!found) return null;
-  return html`<p class="history-trace"><a href=${href('/trace', { id: found.id })}>Open the spans of this trace</a></p>`;
 }
 
 /** How many keys a search of the history offers. */
@@ -99,7 +89,7 @@ export function Topics({ kind, counts }) {
       return html`<button type="button" key=${name} data-topic=${name} aria-pressed=${chosen.includes(name)}
         onClick=${() => toggle(name)}><i class=${tone}></i>${label} ${number}</button>`;
     });
-  const present = { from: '', to: '', at: '', live: '' };
+  const present = { from: '', to: '', at: '', incident: '', live: '' };
   const toggleLive = () => changeParams({ ...noRefinement, ...present, kind: kind === live ? '' : live });
   return html`<div class="topics" role="group" aria-label="Kinds of events">
     ${stored}

@@ -1,9 +1,11 @@
 // The entries of History.
 import { html, Key } from '../ui.js';
 import { duration, keyText } from '../format.js';
-import { currentPage, href } from '../state.js';
+import { currentPage, evidenceLink, href, traceLink } from '../state.js';
 import { table } from '../parts/table.js';
 import { Time } from '../parts/time.js';
+import { loggedAt } from './audit.js';
+import { incidentOf } from './entry.js';
 import { describe, factsText, headingOf, joined, victimsText } from './words.js';
 
 /** @typedef {import('./entry.js').Entry} Entry */
@@ -15,8 +17,18 @@ export function openLink(id) {
 }
 
 /** Returns the link to the spans of an entry, or ''. @param {Entry} entry */
-export function traceLink({ event }) {
-  return event.trace_id ? href('/trace', { id: event.trace_id }) : '';
+export function spansLink({ event: { trace_id: id, kind, key, token, at_ms: at } }) {
+  return id ? traceLink(id, { key, token: kind === 'watched' ? '' : token, at }) : '';
+}
+
+/** Returns the link that shows an event in the chart of its key. @param {Api.PastEvent} event */
+export function keyLink(event) {
+  return evidenceLink('/key', { key: event.key, id: loggedAt(event.id) ? '' : event.id }, ...incidentOf(event));
+}
+
+/** The key of an event, which opens at the event's time. @param {{of: Api.PastEvent}} props */
+export function KeyThen({ of: event }) {
+  return event.key && html`<a href=${keyLink(event)}><${Key} of=${event.key} link=${false} /></a>`;
 }
 
 /** Returns the link to the run of an entry, or ''. @param {Entry} entry */
@@ -55,7 +67,7 @@ export function Heading({ of: entry }) {
 function timeCell(entry) {
   const { id } = entry.event;
   const time = html`<${Time} at=${entry.at_ms} fine=${Boolean(entry.seq)} />`;
-  const link = id ? openLink(id) : traceLink(entry);
+  const link = id ? openLink(id) : spansLink(entry);
   return link ? html`<a href=${link} data-entry=${id}>${time}</a>` : time;
 }
 
@@ -98,7 +110,7 @@ export function List({ entries }) {
     columns: [
       { name: 'Time', cell: timeCell },
       { name: 'Event', cell: (entry) => html`<${Heading} of=${entry} />` },
-      { name: 'Key', kind: 'name', cell: ({ event }) => event.key && html`<${Key} of=${event.key} />` },
+      { name: 'Key', kind: 'name', cell: ({ event }) => html`<${KeyThen} of=${event} />` },
       { name: 'What happened', kind: 'prose', cell: storyCell },
       { name: 'Details', kind: 'actions', cell: moreCell },
     ],

@@ -3,6 +3,7 @@ import { html } from '../ui.js';
 import { hasRole, href } from '../state.js';
 import { useApi } from '../parts/data.js';
 import { rangeParams, rangeText } from '../parts/range.js';
+import { setPageRange } from '../parts/range-picker.js';
 import { Time } from '../parts/time.js';
 import { auditReach, withAudit } from './audit.js';
 import { NoEntries, pageFilters, passesFilters } from './filters.js';
@@ -63,8 +64,10 @@ export function Stored({ entries, of: activity, paged, logs, range }) {
   const omitted = hasWaits ? activity.omitted : (activity.omitted_failures ?? 0);
   const isComplete = known <= from && omitted === 0 && !activity.gaps && !activity.failed_tries;
   const nothing = isComplete ? 'Nothing unusual happened' : 'Nothing unusual is recorded';
+  const widen = () => setPageRange({ since: '30d' });
   const empty = html`<${NoEntries} title=${known >= to ? 'Nothing is known about this time' : nothing}>
     <p>Outages, deadlocks, failed runs, long waits and admins’ actions of ${rangeText(range, Date.now())} appear here.</p>
+    ${known < from && range.since !== '30d' && html`<button type="button" onClick=${widen}>Show the last 30 days</button>`}
   <//>`;
   return html`
     ${logs && html`<${AuditGaps} of=${logs} from=${from} ofActions=${ofActions} />`}
@@ -80,7 +83,7 @@ export function Stored({ entries, of: activity, paged, logs, range }) {
 function FailedTries({ count, lockKey: key, range }) {
   const link = key
     ? html`<a href=${href('/key', { key, ...rangeParams(range) })}>the key’s page</a>`
-    : html`<a href=${href('/contention', rangeParams(range))}>Contention</a>`;
+    : html`<a href=${href('/requests', rangeParams(range))}>Requests</a>`;
   return html`<p class="unlisted muted">This list leaves out at least ${triesText(count)}. See ${link}.</p>`;
 }
 

@@ -1,24 +1,30 @@
 // The counts of a key or a program, with the time that they cover.
 import { html, Name } from '../ui.js';
 import { count, duration } from '../format.js';
+import { changeParams, currentPage } from '../state.js';
 import { Time } from '../parts/time.js';
 
-/** @param {{of: Api.Totals, now: number}} props now: when they were received */
+/** Each count filters the timeline below it. @param {{of: Api.Totals, now: number}} props now: when they were received */
 export function Totals({ of: totals, now }) {
   const unreported = totals.grants - totals.succeeded - totals.failed - totals.expired;
-  /** @type {[number, string, string][]} */
+  /** @type {[count: number, name: string, tone: string, result: string][]} */
   const counts = [
-    [totals.succeeded + (totals.watched_succeeded ?? 0), 'succeeded', 'ok'],
-    [totals.failed + (totals.watched_failed ?? 0), 'failed', 'bad'],
-    [totals.expired, 'expired', 'bad'],
-    [unreported, 'released', ''],
-    [totals.failed_tries ?? 0, totals.failed_tries === 1 ? 'failed try' : 'failed tries', 'warn'],
-    [totals.timeout, 'gave up waiting', 'warn'],
-    [totals.rejected, 'rejected', 'warn'],
+    [totals.succeeded + (totals.watched_succeeded ?? 0), 'succeeded', 'ok', 'succeeded'],
+    [totals.failed + (totals.watched_failed ?? 0), 'failed', 'bad', 'failed'],
+    [totals.expired, 'expired', 'bad', 'expired'],
+    [unreported, 'released', '', 'released'],
+    [totals.failed_tries ?? 0, totals.failed_tries === 1 ? 'failed try' : 'failed tries', 'warn', 'failed_tries'],
+    [totals.timeout, 'timed out', 'warn', 'timeout'],
+    [totals.rejected, 'rejected', 'warn', 'rejected'],
   ];
+  const chosen = currentPage().query.get('result');
   const badges = counts
-    .filter(([n]) => n > 0)
-    .map(([n, name, tone]) => html`<span class="badge ${tone}">${count(n)} ${name}</span>`);
+    .filter(([n, , , result]) => n > 0 || result === chosen)
+    .map(
+      ([n, name, tone, result]) => html`<button type="button" class="badge ${tone}" aria-pressed=${result === chosen}
+        title=${result === chosen ? 'List everything' : 'List only these'}
+        onClick=${() => changeParams({ result: result === chosen ? '' : result })}>${count(n)} ${name}</button>`,
+    );
   if (badges.length === 0) return null;
 
   const program = totals.program && html`, all processes of <${Name} of=${totals.program} whole />`;

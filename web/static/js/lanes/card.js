@@ -1,15 +1,15 @@
-// The card at the top of a key's page: the choice of a time range, and the picture of that range.
+// The card at the top of a key's page: the picture of the time range.
 import { useEffect, useMemo, useRef, useState } from '../../vendor/hooks.mjs';
 import { html } from '../ui.js';
 import { count } from '../format.js';
 import { useKeys } from '../keyboard.js';
-import { currentPage, feedState, replaceParams } from '../state.js';
+import { feedState } from '../state.js';
 import { useApi } from '../parts/data.js';
-import { chosenRange, presets, rangeNames, rangeParams } from '../parts/range.js';
-import { RangePicker } from '../parts/range-picker.js';
+import { useRollouts } from '../parts/marks.js';
+import { rangeParams } from '../parts/range.js';
+import { setPageRange } from '../parts/range-picker.js';
 import { Time } from '../parts/time.js';
-import { TimelineChart } from '../timeline.js';
-import { rangeAround } from './layout.js';
+import { Findings } from './findings.js';
 import { Picture } from './picture.js';
 import { serverTime } from './record.js';
 import { frozen, scenesOf } from './scene.js';
@@ -18,24 +18,11 @@ import { frozen, scenesOf } from './scene.js';
 /** @typedef {import('./scene.js').Scene} Scene */
 /** @typedef {import('./recording.js').Recording} Recording */
 
-/**
- * The ranges that only this picture has, by the value of the parameter "last".
- * @type {Record<string, {label: string, ms: number}>}
- */
-const closeUps = {
-  '10s': { label: '10 s', ms: 10000 },
-  '1m': { label: '1 min', ms: 60000 },
-  '5m': { label: '5 min', ms: 300000 },
-};
-
-/** The longest range that is drawn as lanes, in ms. Longer ones get a chart of the long waits. */
-const longestLanes = presets['1h'].ms;
-
 /** How often the stored events of a range are requested, in ms. They only fill the gaps between live events. */
-const storedInterval = 15000;
+const storedInterval = 30000;
 
 /** How many stored events the picture asks for. */
-const storedEvents = 1000;
+const storedEvents = 2000;
 
 /** The shortest and the longest time between two frames of the picture, in ms. */
 const quickestFrame = 66;
@@ -48,61 +35,17 @@ const restFactor = 3;
 const restPerTurn = 0.2;
 
 /**
- * Returns the name of the close-up that the page shows, or '' if it shows its whole range. If the address names neither,
- * it is the one that includes the last grant.
- * @param {number} idle ms since that grant
- */
-function closeUpOf(idle) {
-  const { query } = currentPage();
-  const hasRange = Object.keys(chosenRange(query)).length > 0;
-  if (hasRange) return '';
-  const asked = query.get('last') ?? '';
-  if (Object.hasOwn(closeUps, asked)) return asked;
-  return ['1m', '5m'].find((name) => idle < closeUps[name].ms) ?? '';
-}
-
-/**
- * Returns the range to show without a close-up. Unless the user has chosen one, it is fitted to the events of an unused key.
- * @param {import('../timeline.js').Loaded} timeline @param {Api.Key | null} state
- */
-function wholeRange({ range, events, paged }, state) {
-  const hasRange = Object.keys(chosenRange(currentPage().query)).length > 0;
-  const knowsAllEvents = events.length > 0 && !paged.next && state?.queue_total === 0;
-  if (hasRange || !knowsAllEvents) return range;
-  const fitted = rangeAround(events);
-  return fitted.to - fitted.from <= longestLanes ? fitted : range;
-}
-
-/** @param {string} last */
-function showCloseUp(last) {
-  const { path, query } = currentPage();
-  for (const name of rangeNames) query.delete(name);
-  replaceParams(path, { ...Object.fromEntries(query), last });
-}
-
-/**
  * @param {object} props
  * @param {Recording} props.recording
  * @param {Api.Key | null} props.state
  * @param {import('../timeline.js').Loaded} props.timeline the page's list, whose range is that of the page
- * @param {number} props.idle ms since the last grant
  */
-export function LanesCard({ recording, state, timeline, idle }) {
-  const closeUp = closeUpOf(idle);
-  const now = serverTime();
-  const range = closeUp
-    ? { since: closeUp, from: now - closeUps[closeUp].ms, to: now, at: 0 }
-    : wholeRange(timeline, state);
-  const buttons = Object.entries(closeUps).map(
-    ([name, { label }]) =>
-      html`<button type="button" aria-pressed=${name === closeUp} onClick=${() => showCloseUp(name)}>${label}</button>`,
-  );
-  const listed = timeline.paged.pages.at(0);
+export function LanesCard({ recording, state, timeline: { range, paged } }) {
   const isRecorded = state !== null && recording.opened > 0;
-  const lanes = isRecorded && html`<${Lanes} recording=${recording} state=${state} range=${range} listed=${listed} />`;
+  const listed = useRef(paged.pages.at(0)); // it stays while another list loads
+  listed.current = paged.pages.at(0) ?? listed.current;
   return html`<section class="card flush key-lanes">
-    <header><h2>Locks over time</h2><${RangePicker} range=${range}>${buttons}<//></header>
-    ${range.to - range.from <= longestLanes ? lanes : html`<${TimelineChart} of=${timeline} />`}
+    ${isRecorded && html`<${Lanes} recording=${recording} state=${state} range=${range} listed=${listed.current} />`}
   </section>`;
 }
 
@@ -110,8 +53,9 @@ export function LanesCard({ recording, state, timeline, idle }) {
 function Lanes({ recording, state, range, listed }) {
   const outages = listed?.outages ?? [];
   const limit = listed?.journal ? storedEvents : undefined; // older servers reject it
-  const isCloseUp = Object.hasOwn(closeUps, range.since);
-  const query = { key: recording.key, limit, ...(isCloseUp ? { since: '15m' } : rangeParams(range)) };
+  const query = { key: recording.key, limit, sample: '1', ...rangeParams(range) };
+  const rollouts = useRollouts(range, recording.key);
+  const [fits, setFits] = useState(true);
   const reachesPresent = range.since !== '' || range.to > serverTime();
   const { data: stored } = useApi(
     '/timeline',
@@ -122,25 +66,36 @@ function Lanes({ recording, state, range, listed }) {
   useMemo(() => {
     if (!stored) return;
     recording.addBeginning(stored);
-    recording.addStored(stored.events);
+    recording.addRange(stored.events);
   }, [stored]);
   // No live event has these facts, and the list is requested more often.
   useMemo(() => recording.addStored(listed?.events.filter((event) => event.late ?? event.tries) ?? []), [listed]);
 
   const sceneAt = useMemo(() => scenesOf(recording), [recording]);
   const [paused, setPaused] = useState(/** @type {Scene | null} */ (null));
-  const scene = paused ?? sceneAt({ range, stored, outages }, serverTime());
+  const scene = paused ?? sceneAt({ range, stored, outages, fits }, serverTime());
   const togglePause = () => setPaused(paused || !range.since ? null : frozen(scene));
   useKeys({ p: togglePause });
-  // Only the user's choice of a range ends a pause. The default range also changes when the key is idle.
-  const { query: params } = currentPage();
-  useEffect(() => setPaused(null), [JSON.stringify(chosenRange(params)), params.get('last')]);
-  useFrames(reachesPresent && !paused ? Math.round(range.to - range.from) : 0, recording);
+  useEffect(() => setPaused(null), [JSON.stringify(rangeParams(range)), fits]);
+  // A rounded span changes rarely, although a fitted picture grows with every frame.
+  useFrames(reachesPresent && !paused ? 2 ** Math.floor(Math.log2(scene.to - scene.from)) : 0, recording);
 
   const hasGap = scene.gaps.length > 0;
   const pause = html`<button type="button" class="small" onClick=${togglePause}>${paused ? 'Resume' : 'Pause'}</button>`;
-  return html`<div class="data">
-      <${Picture} scene=${scene}>
+  const zoom = html`<button type="button" class="small" onClick=${() => setFits(!fits)}>
+    ${fits ? 'Show the whole range' : 'Zoom to the holds'}
+  </button>`;
+  const watch = html`<button type="button" class="small" onClick=${() => setPageRange({ since: '1m', incident: '' })}>
+    Watch the last minute
+  </button>`;
+  return html`<header>
+      <h2>Locks over time</h2>
+      <span class="muted">${scene.isFitted && 'Zoomed in. Nothing is recorded in the rest of the range.'}</span>
+      ${scene.isFitted || !fits ? zoom : range.since !== '1m' && watch}
+    </header>
+    <div class="data">
+      ${stored && html`<${Findings} lanes=${scene.lanes} />`}
+      <${Picture} scene=${scene} rollouts=${rollouts}>
         ${emptyText(stored, hasGap)}
       <//>
     </div>
@@ -211,9 +166,11 @@ function Caveats({ recording, state, scene, stored }) {
     more(state.queue_total - state.queue.length, 'waiter'),
     more((state.row.holders ?? 0) - (state.holders?.length ?? 1), 'holder'),
   ].filter(Boolean);
-  const lacksPast = completeFrom > scene.from;
+  const lacksPast = completeFrom > scene.rangeFrom;
   const omitted = scene.from < recording.opened && !lacksPast ? (stored?.omitted ?? 0) : 0;
   const notes = [
+    stored?.sampled &&
+      'This range has too many holds to draw. The chart shows the failures and the longest holds first. Zoom in to see all.',
     lacksPast && html`Waits and holds before <${Time} at=${completeFrom} /> may be missing.`,
     loadedFrom > scene.from && html`Zoom in to load the stored events before <${Time} at=${loadedFrom} />.`,
     omitted > 0 &&

@@ -1,6 +1,6 @@
 // Sorts the turns of a recording into lanes, and turns times into pixels. No side effects.
-import { startOf } from '../history/entry.js';
 import { hostOf, programOf } from '../format.js';
+import { ticks } from '../past.js';
 
 /** @typedef {import('./recording.js').Turn} Turn */
 /** @typedef {[from: number, to: number]} Span */
@@ -181,7 +181,8 @@ const labelRoom = 88;
 /** Returns the round times for an axis. @param {Scale} scale */
 export function axisOf({ from, to, width }) {
   const leastSeconds = ((to - from) / 1000) * (labelRoom / width);
-  const step = 1000 * (steps.find((seconds) => seconds >= leastSeconds) ?? 3600);
+  const step = 1000 * (steps.find((seconds) => seconds >= leastSeconds) ?? 0);
+  if (step === 0) return ticks(from, to, width / labelRoom);
   const first = Math.ceil(from / step) * step;
   return Array.from({ length: Math.floor((to - first) / step) + 1 }, (_, i) => first + i * step);
 }
@@ -193,15 +194,17 @@ export function axisOf({ from, to, width }) {
  */
 export function futureOf(past, leaseSeconds) {
   const withMargin = [...leaseSeconds].map((seconds) => 1100 * seconds);
-  return Math.max(past / 5, ...withMargin.filter((needed) => needed <= past));
+  const least = Math.max(past / 25, Math.min(past / 5, 60000));
+  return Math.max(least, ...withMargin.filter((needed) => needed <= past));
 }
 
-/** Returns a range that shows some events whole, with a margin. @param {Api.PastEvent[]} events at least one */
-export function rangeAround(events) {
-  const first = Math.min(...events.map((event) => Math.min(startOf(event), event.at_ms - event.held_for_ms)));
-  const last = Math.max(...events.map((event) => event.at_ms));
-  const margin = Math.max(1000, (last - first) / 10);
-  return { since: '', from: first - margin, to: last + margin, at: 0 };
+/** Returns the time from the first wait in some lanes to the last end. @param {Lane[]} lanes @returns {Span | undefined} */
+export function extentOf(lanes) {
+  const turns = lanes.flatMap((lane) => lane.turns);
+  if (turns.length === 0) return undefined;
+  const first = turns.reduce((least, turn) => Math.min(least, turn.queued), Infinity);
+  const last = turns.reduce((most, turn) => Math.max(most, lateSpan(turn)?.[1] ?? turn.until), 0);
+  return [first, last];
 }
 
 /** Says which labels to show, so that none covers an earlier one. @param {number[]} centers @param {number} width of each */

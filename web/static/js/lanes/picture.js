@@ -3,6 +3,7 @@ import { useLayoutEffect, useRef, useState } from '../../vendor/hooks.mjs';
 import { html } from '../ui.js';
 import { axisLabels, duration } from '../format.js';
 import { currentPage } from '../state.js';
+import { Marks } from '../parts/marks.js';
 import { fixedParams } from '../parts/range.js';
 import { setPageRange } from '../parts/range-picker.js';
 import { LaneName, Track } from './lane.js';
@@ -24,8 +25,11 @@ const leastZoom = 2000;
 const hint = 'Select a bar to open its trace, or drag to zoom in.';
 const keyHint = 'The arrow keys select a bar. Enter opens its trace, and Z zooms in on it.';
 
-/** @param {{scene: Scene, children: Content}} props children: shown if there are no lanes */
-export function Picture({ scene, children }) {
+/**
+ * @param {{scene: Scene, rollouts?: import('../parts/marks.js').Rollout[], children: Content}} props
+ *   children: shown if there are no lanes
+ */
+export function Picture({ scene, rollouts, children }) {
   const { lanes, spans } = scene;
   const [ground, width] = useWidth();
   const scale = { from: scene.from, to: scene.to, width };
@@ -107,6 +111,7 @@ export function Picture({ scene, children }) {
       onKeyDown=${type} onBlur=${() => select({ id: '', byKeyboard: false })}>
       <div class="ground" ref=${ground} aria-hidden="true">
         ${width > 0 && html`<${Ground} scene=${scene} scale=${scale} />`}
+        <${Marks} from=${scene.from} to=${scene.to} rollouts=${rollouts} />
         ${dragged && html`<b class="dragged" style=${across(dragged)}></b>`}
       </div>
       ${lanes.length === 0 && html`<div class="no-lanes">${children}</div>`}

@@ -45,6 +45,8 @@ export class Recording {
     this.key = key;
     /** The turns that have been decided, by their IDs. @type {Map<string, Turn>} */
     this.turns = new Map();
+    /** The turns that the server has sent for the page's range. Live events never push them out. @type {Set<Turn>} */
+    this.ofRange = new Set();
     /** The turns that hold the key now. @type {Set<Turn>} */
     this.holding = new Set();
     /** The turns that are in the queue now. @type {Turn[]} */
@@ -111,13 +113,23 @@ export class Recording {
 
   /** Adds the events of an answer of GET /timeline. @param {Api.PastEvent[]} events */
   addStored(events) {
-    const gaps = this.gapsUntil(Infinity);
-    for (const event of events) {
-      // A refusal has no ID that the feed and the history share, so only one of them may supply it.
-      const wasSeenLive = event.at_ms >= this.opened && !gaps.some((gap) => contains(gap, event.at_ms));
-      if (event.token || event.tries || !wasSeenLive) this.add(event);
-    }
+    this.merge(events);
     this.changed();
+  }
+
+  /** Like addStored, for the answer that covers the page's range. @param {Api.PastEvent[]} events */
+  addRange(events) {
+    this.ofRange = new Set(this.merge(events));
+    this.changed();
+  }
+
+  /** Adds stored events, and returns their turns. @param {Api.PastEvent[]} events */
+  merge(events) {
+    const gaps = this.gapsUntil(Infinity);
+    // A refusal has no ID that the feed and the history share, so only one of them may supply it.
+    const wasSeenLive = (/** @type {number} */ at) => at >= this.opened && !gaps.some((gap) => contains(gap, at));
+    const wanted = events.filter((event) => event.token || event.tries || !wasSeenLive(event.at_ms));
+    return wanted.flatMap((event) => this.add(event) ?? []);
   }
 
   /** Notes when the history of an answer of GET /timeline begins. @param {Api.Timeline} timeline */
@@ -248,14 +260,15 @@ export class Recording {
   changed() {
     this.version++;
     if (this.turns.size <= mostTurns) return;
-    const ends = [...this.turns.values()].map((turn) => turn.until).sort((a, b) => a - b);
+    const ends = [...this.turns.values()].filter((turn) => !this.ofRange.has(turn)).map((turn) => turn.until).sort((a, b) => a - b);
     this.forgetUntil(ends[mostTurns / 4]);
   }
 
   /** @param {number} time */
   forgetUntil(time) {
     for (const turn of this.turns.values()) {
-      if (turn.until <= time && !this.holding.has(turn)) this.turns.delete(turn.id);
+      const isKept = this.holding.has(turn) || this.ofRange.has(turn);
+      if (turn.until <= time && !isKept) this.turns.delete(turn.id);
     }
     this.gaps = this.gaps.filter((gap) => gap.to > time);
     this.completeFrom = Math.max(this.completeFrom, time);

@@ -1,5 +1,5 @@
 // Decides what the picture of a key shows at one moment. No side effects.
-import { futureOf, lanesOf, spansOf } from './layout.js';
+import { extentOf, futureOf, lanesOf, spansOf } from './layout.js';
 
 /** @typedef {import('./layout.js').Lane} Lane */
 /** @typedef {import('./layout.js').Span} Span */
@@ -11,6 +11,8 @@ import { futureOf, lanesOf, spansOf } from './layout.js';
  * @typedef {object} Scene
  * @property {number} from
  * @property {number} to
+ * @property {number} rangeFrom where the picture would begin if it weren't fitted
+ * @property {boolean} isFitted it shows only the part of its range in which the key was used
  * @property {number} now
  * @property {number} at the time that a link points to, or 0
  * @property {number} knownUntil where the waits and holds that are ongoing end
@@ -25,7 +27,13 @@ import { futureOf, lanesOf, spansOf } from './layout.js';
  * @property {Span[]} overlaps the times in which a holder may have gone on working while another one had its lock
  */
 
-/** @typedef {{range: import('../parts/range.js').Range, stored: Api.Timeline | null, outages: Api.Outage[]}} Sources */
+/**
+ * @typedef {object} Sources
+ * @property {import('../parts/range.js').Range} range
+ * @property {Api.Timeline | null} stored
+ * @property {Api.Outage[]} outages
+ * @property {boolean} [fits] zooms in if the key was used in less than half of the range
+ */
 
 /** The least of the past that a live picture shows, in ms. */
 const leastPast = 10000;
@@ -38,17 +46,23 @@ export const stateLife = 5000;
  * @param {Recording} recording
  */
 export function scenesOf(recording) {
-  let sorted = { of: '', lanes: /** @type {Lane[]} */ ([]) };
-  return (/** @type {Sources} */ { range, stored, outages }, /** @type {number} */ now) => {
+  let sorted = { of: '', lanes: /** @type {Lane[]} */ ([]), extent: extentOf([]) };
+  return (/** @type {Sources} */ { range, stored, outages, fits }, /** @type {number} */ now) => {
     const past = Math.min(range.to - range.from, Math.max(leastPast, now - recording.beginning));
-    const from = range.since ? now - past : range.from;
-    const to = range.since ? now + futureOf(past, recording.leaseSeconds) : range.to;
+    const whole = range.since ? liveSpan(past, now, recording) : [range.from, range.to];
 
     const isCurrent = now - recording.updated <= stateLife;
     const isOngoing = (/** @type {Turn} */ turn) => isCurrent && recording.isOngoing(turn);
     const knownUntil = recording.isLive && isCurrent ? now : recording.updated;
-    const inputs = [recording.version, isCurrent, range.since || `${from}-${to}`].join();
-    if (sorted.of !== inputs) sorted = { of: inputs, lanes: lanesOf(recording.all(), isOngoing, from, to) };
+    const inputs = [recording.version, isCurrent, range.since || whole].join();
+    if (sorted.of !== inputs) {
+      const lanes = lanesOf(recording.all(), isOngoing, whole[0], whole[1]);
+      sorted = { of: inputs, lanes, extent: extentOf(lanes) };
+    }
+    const mayFit = fits && stored && !stored.next;
+    const fitted = mayFit && sorted.extent ? spanAround(sorted.extent, now, recording) : whole;
+    const isFitted = fitted[1] - fitted[0] < (whole[1] - whole[0]) / 2;
+    const [from, to] = isFitted ? [Math.max(fitted[0], whole[0]), Math.min(fitted[1], whole[1])] : whole;
 
     const completeFrom = Math.max(recording.completeFrom, Math.min(storedFrom(stored), recording.opened));
     const oldestLoaded = stored?.next ? (stored.events.at(-1)?.at_ms ?? 0) : 0;
@@ -63,6 +77,8 @@ export function scenesOf(recording) {
     const scene = {
       from,
       to,
+      rangeFrom: whole[0],
+      isFitted,
       now,
       knownUntil,
       isOngoing,
@@ -78,6 +94,21 @@ export function scenesOf(recording) {
     };
     return scene;
   };
+}
+
+/** Returns what a picture shows that follows the present. @param {number} past @param {number} now @param {Recording} recording */
+function liveSpan(past, now, recording) {
+  return [now - past, now + futureOf(past, recording.leaseSeconds)];
+}
+
+/**
+ * Adds a margin to the time in which a key was used. That reaches the present until the key has been free for as long.
+ * @param {Span} used @param {number} now @param {Recording} recording
+ */
+function spanAround([first, last], now, recording) {
+  const margin = Math.max(1000, (last - first) / 10);
+  const isInUse = now - last < Math.max(leastPast, last - first);
+  return isInUse ? liveSpan(Math.max(leastPast, now - first + margin), now, recording) : [first - margin, last + margin];
 }
 
 /** @param {{from_ms: number, to_ms: number}} time @returns {Span} */

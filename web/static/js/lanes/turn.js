@@ -2,7 +2,7 @@
 import { get, Problem } from '../api.js';
 import { clock, duration, keyText, whoText } from '../format.js';
 import { resultOf } from '../outcome.js';
-import { href, notify } from '../state.js';
+import { notify, traceLink } from '../state.js';
 import { rememberClicked } from '../history/chosen.js';
 import { entryOf } from '../history/entry.js';
 import { openLink } from '../history/list.js';
@@ -47,6 +47,7 @@ export function turnText(turn, isOngoing) {
 export async function openTurn(turn) {
   const explained = turn.end ?? turn.acquire;
   if (explained.late || explained.tries) {
+    rememberClicked(explained);
     location.hash = openLink(explained.id); // the entry says more than a trace
     return;
   }
@@ -54,7 +55,7 @@ export async function openTurn(turn) {
   const trace = await traceOf(turn);
   if (location.hash !== page) return; // the user has moved on
   if (trace) {
-    location.hash = href('/trace', trace);
+    location.hash = traceLink(trace.id, { span: trace.span, key: turn.acquire.key, token: turn.token, at: turn.decided });
     return;
   }
 

@@ -5,6 +5,7 @@ import { count } from '../format.js';
 import { useKeys } from '../keyboard.js';
 import { changeParams, currentPage, outage } from '../state.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
+import { useRollouts } from '../parts/marks.js';
 import { usePaged } from '../parts/paged.js';
 import { fixedParams, rangeParams } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
@@ -13,7 +14,7 @@ import { mineParameter } from '../team.js';
 import { EventChart } from '../history/chart.js';
 import { Chosen, closeEntry } from '../history/chosen.js';
 import { nearest } from '../history/entry.js';
-import { Follow, KeyLinks, pageFilters, Search, SpansLink, Topics } from '../history/filters.js';
+import { Follow, KeyLinks, pageFilters, Scope, Topics } from '../history/filters.js';
 import { Gap } from '../history/gaps.js';
 import { openLink } from '../history/list.js';
 import { Stored, storedEntries, useAudit } from '../history/stored.js';
@@ -37,7 +38,7 @@ export function History() {
   const isStored = filters.kind !== 'live';
   const kind = isStored ? filters.kind : '';
   const local = outage.value ? '1' : ''; // without a leader, this node's copy answers
-  const search = { ...filters, kind, ...mineParameter(), local, group: '1' };
+  const search = { ...filters, q: '', search: filters.q, kind, ...mineParameter(), local, group: '1' };
 
   const mayFollow = range.since !== '' && params.get('live') !== '0';
   const paged = usePaged('/activity', { ...search, ...rangeParams(range), trim: '1' }, mayFollow ? followInterval : 0);
@@ -46,13 +47,15 @@ export function History() {
   const hasActions = isStored && (kind === '' || kind.split(',').includes('action'));
   const logs = useAudit(hasActions ? range : null, 2 * every);
 
+  const rollouts = useRollouts(range, filters.key);
+
   const toggleFollow = () => {
     if (!following) paged.showNewest();
-    changeParams(following ? { live: '0' } : { live: '', at: '', from: '', to: '' });
+    changeParams(following ? { live: '0' } : { live: '', at: '', from: '', to: '', incident: '' });
   };
   useKeys({ p: toggleFollow, Escape: () => id && closeEntry(id) });
 
-  // The last entries stay, dimmed, while the next ones load, so that typing doesn't make the page flicker.
+  // The last entries stay, dimmed, while the next ones load, so that a new filter doesn't make the page flicker.
   const last = useRef(paged.pages);
   const loading = paged.pages.length === 0 && !paged.polled.problem;
   if (!loading) last.current = paged.pages;
@@ -64,7 +67,7 @@ export function History() {
   const chart = (shown) => {
     const { complete_since_ms: known, outages, buckets } = shown;
     const { buckets_from_ms: from = shown.from_ms, buckets_to_ms: to = shown.to_ms } = shown; // a leader of 0.5.0 doesn't trim
-    const ground = { from, to, known, outages, at: range.at, query: filters };
+    const ground = { from, to, known, outages, at: range.at, rollouts };
     return html`<${EventChart} of=${ground} buckets=${withActions(buckets, from, to, onlyLogged)} />`;
   };
   const paused =
@@ -76,21 +79,35 @@ export function History() {
   );
   const stream = html`<${Stream} following=${following} range=${range} />`;
 
-  return html`<${Title} title="History" question="What happened, when, and why" />
-    <div class="toolbar history-tools">
-      <${Search} of=${filters} label="Search the history" />
-      <${Follow} following=${following} onClick=${toggleFollow} />
-    </div>
+  return html`<${Title} title="History" question=${isStored ? activity && conclusion(counts) : 'Every event, as it happens'}>
+      <${Scope} of=${filters} /><${Follow} following=${following} onClick=${toggleFollow} />
+    <//>
     ${isStored && html`<${NoFeed} />`}
-    <${SpansLink} q=${filters.q} />
     ${isStored && !outage.value && html`<${KeyLinks} q=${filters.q} />`}
-    ${id && html`<${Chosen} key=${id} id=${id} from=${range.from} />`}
+    ${id && html`<${Chosen} key=${id} id=${id} />`}
     ${!id && range.at > 0 && html`<${Moment} at=${range.at} query=${search} listed=${loading ? [] : entries} />`}
     <section class="card history-summary" aria-busy=${isStored && loading}>
       <${Topics} kind=${filters.kind} counts=${counts} />
       ${isStored ? activity && chart(activity) : html`<div class="toolbar"><${StreamChoices} /></div>`}
     </section>
     <section class="card flush history-list" aria-busy=${isStored && loading}>${isStored ? stored : stream}</section>`;
+}
+
+/** What the title counts, the most serious first. */
+const troubles = [
+  ['outage', 'outage'],
+  ['deadlock', 'deadlock'],
+  ['failure', 'failed run'],
+  ['lost', 'expired or lost lock'],
+];
+
+/** @param {Record<string, number>} counts by topic */
+function conclusion(counts) {
+  const found = troubles
+    .filter(([topic]) => counts[topic] > 0)
+    .map(([topic, noun]) => `${count(counts[topic])} ${noun}${counts[topic] === 1 ? '' : 's'}`);
+  if (found.length > 0) return `This time had ${new Intl.ListFormat('en-GB').format(found)}.`;
+  return counts.wait > 0 ? 'Some clients waited long or gave up.' : 'No outage, failed run or expired lock is listed.';
 }
 
 function NoFeed() {

@@ -1,8 +1,10 @@
 import { useEffect, useRef, useState } from '../../vendor/hooks.mjs';
 import { html, Badge, Title, Key, Name, Empty } from '../ui.js';
 import { count, duration, keyText } from '../format.js';
-import { currentPage, href, replaceParams } from '../state.js';
+import { changeParams, currentPage, href } from '../state.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
+import { rangeParams, rangeText } from '../parts/range.js';
+import { pageRange } from '../parts/range-picker.js';
 import { table } from '../parts/table.js';
 import { Explain } from '../explain.js';
 import { JobState, states, words, at, ago, currentRuns, reason, schedule, until } from '../jobs.js';
@@ -30,7 +32,7 @@ export function Jobs() {
     .filter((s) => counts.current[s] || s === state)
     .map(
       (s) => html`<button type="button" class="small" key=${s} aria-pressed=${s === state ? 'true' : 'false'}
-        onClick=${() => replaceParams('/jobs', { ...subject, q, state: s === state ? '' : s })}>
+        onClick=${() => changeParams({ after: '', state: s === state ? '' : s })}>
         ${count(counts.current[s] ?? 0)} ${words(s)}
       </button>`,
     );
@@ -48,14 +50,11 @@ export function Jobs() {
   });
   const { data } = answer;
   const hasJobs = Object.values(counts.current).some(Boolean);
-  return html`<${Heading} of=${subject}>
+  return html`<${Heading} of=${subject} counts=${counts.current}>
       ${machine && !line && hasJobs && html`<${MachineActions} key=${machine} machine=${machine} onDone=${answer.reload} />`}
     </${Heading}>
     <div class="toolbar">
-      <input type="search" aria-label="Search jobs" placeholder=${line ? 'Search hosts' : 'Search jobs'}
-        value=${q} maxlength="128"
-        onInput=${(/** @type {Typed} */ e) => replaceParams('/jobs', { ...subject, q: e.currentTarget.value, state })} />
-      ${filters}
+      ${filters}${!machine && !line && html`<${FailedRuns} q=${q} />`}
       ${data && data.total > 0 && html`<span class="count">${shownText(data)}</span>`}
     </div>
     ${content}`;
@@ -84,14 +83,35 @@ function shownText(list) {
   return `${count(list.matched)} jobs`;
 }
 
-/** @param {{of: Subject, children?: Content}} props children: the actions */
-function Heading({ of: { machine, line }, children }) {
+/** @param {Record<string, number>} counts by state */
+function conclusion(counts) {
+  const sum = (/** @type {string[]} */ names) => names.reduce((total, name) => total + counts[name], 0);
+  const all = sum(Object.keys(counts));
+  const bad = sum(Object.keys(counts).filter((name) => states[name] === 'bad'));
+  if (all === 0) return 'Did it run, where, and did it succeed?';
+  if (bad === 0) return 'No job is failing or late now.';
+  return `${count(bad)} of ${count(all)} ${bad === 1 ? 'needs' : 'need'} attention now.`;
+}
+
+/** The list has the current states, so this says what went wrong in the time range. @param {{q: string}} props */
+function FailedRuns({ q }) {
+  const range = pageRange();
+  const query = { kind: 'failure', search: q, limit: 1, ...rangeParams(range), ...mineParameter() };
+  const failed = useApi('/activity', query, 10000).data?.counts.failure;
+  if (!failed) return null;
+  return html`<a href=${href('/history', { kind: 'failure', q })}>
+    ${count(failed)} failed ${failed === 1 ? 'run' : 'runs'} ${range.since ? 'in' : 'from'} ${rangeText(range, Date.now())}
+  </a>`;
+}
+
+/** @param {{of: Subject, counts: Record<string, number>, children?: Content}} props children: the actions */
+function Heading({ of: { machine, line }, counts, children }) {
   if (!machine && !line)
-    return html`<${Title} title="Jobs" question="Did it run, where, and did it succeed?">
+    return html`<${Title} title="Jobs" question=${conclusion(counts)}>
       <${Explain} topic="job-states">What the states mean</${Explain}>
     </${Title}>`;
   const name = line ? html`<${Key} of=${line} whole link=${false} />` : html`<${Name} of=${machine} whole />`;
-  const head = html`<a class="crumb" href="#/jobs">Jobs</a> ${name}`;
+  const head = html`<a class="crumb" href=${href('/jobs')}>Jobs</a> ${name}`;
   const question = line ? 'This crontab entry on each host' : 'The jobs on this host';
   return html`<${Title} title=${`Jobs of ${keyText(line || machine)}`} head=${head} question=${question}>${children}</${Title}>`;
 }
@@ -204,7 +224,7 @@ function toMachine({ job, machine }, host, name) {
 
 /** @param {{list: Api.Jobs, subject: Subject}} props */
 function NoJobs({ list, subject: { machine, line } }) {
-  const all = html`<a href="#/jobs">Show all jobs</a>`;
+  const all = html`<a href=${href('/jobs')}>Show all jobs</a>`;
   const isUnknown = !Object.values(list.states).some(Boolean);
   if (machine && isUnknown)
     return html`<${Empty} title="This host has no jobs"><p>It was forgotten, or has another name.</p>${all}</${Empty}>`;

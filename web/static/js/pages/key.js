@@ -26,6 +26,7 @@ const firstWaiters = 10;
 export function KeyPage() {
   const key = currentPage().query.get('key') ?? '';
   const id = currentPage().query.get('id') ?? '';
+  const goneTrace = currentPage().query.has('trace');
   const [skip, setSkip] = useState(0);
   const answer = useApi('/key', { key, skip_holders: skip || undefined }, pollInterval);
   const [dialog, openDialog] = useAction(answer.reload);
@@ -69,14 +70,15 @@ export function KeyPage() {
   const button = (text, action) =>
     html`<button type="button" class="danger" onClick=${() => openDialog(action)}>${text}</button>`;
   const head = html`<span class="name"><${Key} of=${key} whole link=${false} /></span>`;
-  return html`<${Title} title=${keyText(key)} head=${head} question="This lock’s holder, queue and history">
+  return html`<${Title} title=${keyText(key)} head=${head} question=${data && presentText(data)}>
       ${data?.job && html`<a class="button" href=${href('/job', { key })}>Show job</a>`}
       <${StopButton} of=${hasOneHolder ? stopTarget(data, data.row) : undefined} onDone=${reload} />
       ${mayRelease && button('Force release…', release(key, data))}
       ${mayEndCooldown && button('End cooldown…', endCooldown(key, data))}
     </${Title}>
-    ${id && html`<${Chosen} key=${id} id=${id} lockKey=${key} from=${range.from} />`}
-    <${LanesCard} recording=${recording} state=${data} timeline=${timeline} idle=${idle} />
+    ${goneTrace && html`<p class="banner">The server no longer has this trace, so this page shows the lock at that time.</p>`}
+    ${id && html`<${Chosen} key=${id} id=${id} lockKey=${key} />`}
+    <${LanesCard} recording=${recording} state=${data} timeline=${timeline} />
     <div class="grid aside">
       <div class="stack span-4">${content}</div>
       <div class="stack span-8">
@@ -87,9 +89,18 @@ export function KeyPage() {
     ${dialog}`;
 }
 
+/** @param {Api.Key} d */
+function presentText({ row, pause, queue_total: queued }) {
+  const queue = queued > 0 ? `, with ${count(queued)} in the queue` : '';
+  if (row.holders) return `Held now by ${row.holders === 1 ? 'one client' : `${count(row.holders)} clients`}${queue}`;
+  if (row.held || row.in_progress) return `Held now${queue}`;
+  if (pause) return 'Its job is paused';
+  return row.cooldown_ms ? `Cooling down${queue}` : 'Not held now';
+}
+
 /** Returns the time since the last grant of a key that is not held, in ms. @param {Api.Key} d */
 function idleTime({ row, grants: [last] }) {
-  return last && !row.held ? last.ago_ms + last.held_for_ms : 0;
+  return last && !row.held ? last.ago_ms : 0;
 }
 
 /**

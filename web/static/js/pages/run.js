@@ -9,7 +9,7 @@ import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { Time } from '../parts/time.js';
 import { OutageLink, RunClient, runLink, runText, toneOf } from '../runs.js';
-import { back, currentPage, href } from '../state.js';
+import { back, currentPage, href, traceLink } from '../state.js';
 import { PauseButton, PauseNote, StopButton, StopNote, targetsOf } from '../stop.js';
 import { whyLink } from '../timeline.js';
 import { JobPage } from './job.js';
@@ -118,7 +118,8 @@ function historyLink(key, run) {
 
 /** @param {{of: Api.RunDetails}} props */
 function RunFacts({ of: { key, run, address, waited_ms: waited, trace_id: trace } }) {
-  const traceLink = trace && html`<a class="mono" href=${href('/trace', { id: trace })}>${trace}</a>`;
+  const hold = { key, token: run.watched ? '' : run.token, at: Date.parse(run.start) };
+  const toTrace = trace && html`<a class="mono" href=${traceLink(trace, hold)}>${trace}</a>`;
   /** @type {import('../parts/facts.js').Fact[]} */
   const facts = [
     ['Host', run.host && html`<${Name} of=${run.host} whole />`],

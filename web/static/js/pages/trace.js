@@ -5,9 +5,10 @@ import { answered, arrival, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { Time } from '../parts/time.js';
 import { TraceResult } from '../parts/trace-result.js';
-import { back, currentPage, href } from '../state.js';
+import { back, currentPage, evidenceLink, href, traceLink } from '../state.js';
 import { useKeys } from '../keyboard.js';
-import { entryOf, pastEvent } from '../history/entry.js';
+import { GoneTrace } from '../gone-trace.js';
+import { entryOf, incidentOf, pastEvent } from '../history/entry.js';
 import { Story } from '../history/list.js';
 import { grantResults, traceFacts } from '../trace-facts.js';
 import { whyLink } from '../timeline.js';
@@ -22,12 +23,12 @@ export function TracePage() {
     return html`<div class="grid">
       <section class="card span-8">
         <header>
-          <h2><${Key} of=${t.key} /></h2>
+          <h2><a href=${evidenceLink('/key', { key: t.key }, at - t.duration_ms, at)}><${Key} of=${t.key} link=${false} /></a></h2>
           <${TraceResult} outcome=${t.outcome} name=${t.spans[0]?.name} />
           <span class="muted">${fine(t.duration_ms)}, until <${Time} at=${at} /></span>
         </header>
         ${t.outcome && html`<${Why} of=${eventOf(t, at)} />`}
-        <div class="waterfall">${t.spans.map((s) => spanRow(s, t))}</div>
+        <div class="waterfall">${t.spans.map((s) => spanRow(s, t, at))}</div>
         <${WholeLock} of=${t} />
       </section>
       <section class="card span-4 trace-facts"><header><h2>Details</h2></header><${Facts} of=${factsOf(t, at)} /></section>
@@ -37,7 +38,7 @@ export function TracePage() {
   return html`<${Title} title="Trace" question="Where this request spent its time">
       <a class="button" href=${href('/traces')}>All traces</a>
     </${Title}>
-    ${content}`;
+    ${answer.problem?.status === 404 ? html`<${GoneTrace} problem=${answer.problem} />` : content}`;
 }
 
 /** @param {Api.Trace} t @param {number} at when it ended @returns {import('../parts/facts.js').Fact[]} */
@@ -77,8 +78,8 @@ function causeOf(about) {
 
 /** Only a grant has an ID that its trace knows. @param {{of: Api.PastEvent}} props */
 function Why({ of: event }) {
-  const { key, token, at_ms: at } = event;
-  const link = token ? whyLink(key, token) : href('/key', { key, at: String(at) });
+  const { key, token } = event;
+  const link = token ? whyLink(key, token) : evidenceLink('/key', { key }, ...incidentOf(event));
   return html`<div class="chosen-entry">
     <${Story} of=${entryOf(event)} /><p class="links"><a href=${link}>Show it in the timeline</a></p>
   </div>`;
@@ -96,12 +97,12 @@ const means = {
 /** What the links of a span lead to, if not to an acquire. @type {Record<string, string>} */
 const linkNames = { queue: 'Show what ended the wait', acquire: 'Show the holder’s trace' };
 
-/** @param {Api.Span} s @param {Api.Trace} trace */
-function spanRow(s, trace) {
+/** @param {Api.Span} s @param {Api.Trace} trace @param {number} at when it ended */
+function spanRow(s, trace, at) {
   const isChild = s !== trace.spans[0];
   const links = s.links.map(
     ({ trace: id, span }) =>
-      html`<a href=${href('/trace', { id, span })}>${linkNames[s.name] ?? 'Show the acquire'}</a>`,
+      html`<a href=${traceLink(id, { span, key: trace.key, at })}>${linkNames[s.name] ?? 'Show the acquire'}</a>`,
   );
   return html`${spanBar(s, trace.duration_ms, html`${isChild && html`<span aria-hidden="true">└ </span>`}<b>${s.name}</b>`)}
     <div class="meaning">
@@ -134,7 +135,7 @@ function WholeLock({ of: trace }) {
   const name = (s) =>
     s.id === trace.spans[0].id
       ? html`<b>${s.name}</b>`
-      : html`<a href=${href('/trace', { id: s.trace ?? '', span: s.id })}>${s.name}</a>`;
+      : html`<a href=${traceLink(s.trace ?? '', { span: s.id, key: trace.key, token: s.attributes['ticketing.token'] })}>${s.name}</a>`;
   return html`<div class="waterfall whole-lock">
     <h3>All spans of this lock</h3>
     ${spans.map((s) => spanBar(s, total, name(s)))}

@@ -1,15 +1,17 @@
 // The traces that the leader has in memory.
 import { useRef, useState } from '../../vendor/hooks.mjs';
 import { html, Empty, Key, Title, Who } from '../ui.js';
-import { duration, keyText } from '../format.js';
+import { count, duration, keyText } from '../format.js';
 import { useKeys } from '../keyboard.js';
-import { changeParams, currentPage, href } from '../state.js';
+import { changeParams, currentPage, evidenceLink, traceLink } from '../state.js';
 import { answered, arrival, useApi, useNoFeed } from '../parts/data.js';
+import { rangeParams } from '../parts/range.js';
+import { pageRange } from '../parts/range-picker.js';
 import { table } from '../parts/table.js';
 import { Time } from '../parts/time.js';
 import { TraceResult } from '../parts/trace-result.js';
 import { grantResults } from '../trace-facts.js';
-import { Follow, NoEntries, pageFilters, passesFilters, ResultChoice, Search, SpansLink } from '../history/filters.js';
+import { Follow, NoEntries, pageFilters, passesFilters, ResultChoice, Scope } from '../history/filters.js';
 import { openRow } from '../history/list.js';
 
 /** How many traces a response has at most. */
@@ -23,51 +25,57 @@ const results =
     ' ',
   );
 
-/** These are not results of acquires, so they have no list of the slowest. */
+/** These are not results of acquires. */
 const endResults = ['expired', 'lost'];
+
+/** The orders of the list, by their names in the API. */
+const orders = { failures: 'Failures first', slowest: 'Slowest', newest: 'Newest' };
 
 export function Traces() {
   useNoFeed();
   const { query } = currentPage();
+  const range = pageRange();
   const filters = pageFilters();
-  const showsEnds = endResults.includes(query.get('result') ?? '');
-  const slowest = query.get('slowest') === '1' && !showsEnds;
-  // The server knows the slowest traces of each result, but not of all together.
-  const result = query.get('result') || (slowest ? 'granted' : '');
+  const order = query.get('slowest') === '1' ? 'slowest' : query.get('order') || 'failures';
+  const result = query.get('result') ?? '';
   const following = query.get('live') !== '0';
-  const request = { limit: mostTraces, key: filters.key, outcome: result, slowest: slowest ? '1' : '' };
+  const request = { limit: mostTraces, key: filters.key, search: filters.q, outcome: result, order, ...rangeParams(range) };
   const polled = useApi('/traces', request, following ? followInterval : 0);
 
   const toggleFollow = () => changeParams({ live: following ? '0' : '' });
   useKeys({ p: toggleFollow });
-  /** @param {string} text @param {boolean} isSlowest */
-  const order = (text, isSlowest) => html`<button type="button" aria-pressed=${slowest === isSlowest}
-    disabled=${isSlowest && showsEnds}
-    onClick=${() => changeParams({ slowest: isSlowest ? '1' : '' })}>${text}</button>`;
-  const list = answered(polled, ({ tracing, traces, oldest_ago_ms: reach }) => {
+  const buttons = Object.entries(orders).map(
+    ([name, text]) =>
+      html`<button type="button" aria-pressed=${name === order} onClick=${() => changeParams({ order: name, slowest: '' })}>${text}</button>`,
+  );
+  const traces = polled.data?.traces.filter(isListed) ?? [];
+  const list = answered(polled, ({ tracing, traces: all }) => {
     if (!tracing) return html`<${Empty} title="Tracing is disabled"><p>OTEL_SDK_DISABLED is set.</p><//>`;
-    const received = arrival(polled.at);
-    return html`<${Coverage} slowest=${slowest} since=${reach && received - reach} />
-      <${List} key=${JSON.stringify(filters)} traces=${traces.filter(isListed)} received=${received} />`;
+    return html`<${List} key=${JSON.stringify(filters)} traces=${traces} received=${arrival(polled.at)} />
+      <p class="muted coverage">
+        ${all.length === mostTraces && `Only the first ${mostTraces} traces are listed. `}
+        The leader keeps its latest traces of failures, of slow requests and of a sample of the rest. To keep all, send them to a collector.
+      </p>`;
   });
-  return html`<${Title} title="Traces" question="Where a sample of the requests spent its time" />
-    <div class="toolbar history-tools">
-      <${Search} of=${filters} label="Search the traces" />
-      <${Follow} following=${following} onClick=${toggleFollow} />
+  return html`<${Title} title="Traces" question=${conclusion(traces)} />
+    <div class="toolbar">
+      <div class="segment" role="group" aria-label="Order">${buttons}</div>
       <${ResultChoice} of=${[...results, ...endResults]} value=${result} />
-      <div class="segment" role="group" aria-label="Order">${order('Newest', false)}${order('Slowest', true)}</div>
+      <${Scope} of=${filters} />
+      <${Follow} following=${following} onClick=${toggleFollow} />
     </div>
-    <${SpansLink} q=${filters.q} />
     <section class="card flush traces">${list}</section>`;
 }
 
-/** Says what the list leaves out. @param {{slowest: boolean, since?: number}} props since: the end of the oldest trace */
-function Coverage({ slowest, since }) {
-  const contents = slowest
-    ? 'These are the slowest traces that the current leader has recorded, without standbys.'
-    : 'The leader traces slow requests, expired locks and a sample of the rest.';
-  const reach = since && html`This list reaches back to <${Time} at=${since} />.`;
-  return html`<p class="muted coverage">${contents} ${reach} To keep all traces, send them to a collector.</p>`;
+/** @param {Api.TraceRow[]} traces */
+function conclusion(traces) {
+  const failed = traces.filter((trace) => trace.failure).length;
+  const acquires = traces.filter((trace) => trace.name === 'acquire' && !trace.standby);
+  const sentences = [
+    failed > 0 && `${count(failed)} of these ${count(traces.length)} ${failed === 1 ? 'shows' : 'show'} a failure.`,
+    acquires.length > 0 && `The slowest request took ${duration(Math.max(...acquires.map((trace) => trace.duration_ms)))}.`,
+  ];
+  return sentences.filter(Boolean).join(' ') || 'Where a sample of the requests spent its time';
 }
 
 /** @param {Api.TraceRow} trace */
@@ -91,8 +99,8 @@ function List(props) {
   const { traces, received } = shown.current;
   const longest = Math.max(1, ...traces.filter((trace) => !trace.standby).map((trace) => trace.duration_ms));
   /** @param {Api.TraceRow} trace */
-  const time = ({ id, span = '', ago_ms: ago }) =>
-    html`<a href=${href('/trace', { id, span })} data-entry=""><${Time} at=${received - ago} /></a>`;
+  const time = ({ id, span, key, token, ago_ms: ago }) =>
+    html`<a href=${traceLink(id, { span, key, token, at: received - ago })} data-entry=""><${Time} at=${received - ago} /></a>`;
   /** @param {Api.TraceRow} trace */
   const result = ({ outcome, name, standby }) =>
     html`<${TraceResult} outcome=${outcome} name=${name} />${standby && html`<span class="muted">, standby</span>`}`;
@@ -103,11 +111,14 @@ function List(props) {
   </div>`;
   /** @param {Api.TraceRow} trace */
   const cause = (trace) => keyText(trace.wait_cause_text ?? grantResults[trace.name ?? '']?.means ?? '');
+  /** @param {Api.TraceRow} trace */
+  const keyThen = ({ key, ago_ms: ago, duration_ms: ms }) =>
+    html`<a href=${evidenceLink('/key', { key }, received - ago - ms, received - ago)}><${Key} of=${key} link=${false} /></a>`;
   const rows = table({
     label: 'Traces',
     rows: traces,
     rowKey: ({ id, span }) => `${id} ${span}`,
-    empty: html`<${NoEntries} title="No traces yet" noun="trace">
+    empty: html`<${NoEntries} title="No trace of this time is kept" noun="trace">
       <p>The server traces each acquire that takes longer than trace.slow_threshold, and a sample of the others.</p>
     <//>`,
     columns: [
@@ -115,7 +126,7 @@ function List(props) {
       {
         name: 'Key',
         kind: 'key',
-        cell: (trace) => html`<${Key} of=${trace.key} /><div class="narrow early">${result(trace)}</div>`,
+        cell: (trace) => html`${keyThen(trace)}<div class="narrow early">${result(trace)}</div>`,
       },
       { name: 'Client', kind: 'name', from: 'tablet', cell: (trace) => html`<${Who} of=${trace} brief />` },
       { name: 'Result', from: 'desktop', cell: result },

@@ -1,10 +1,24 @@
 // What every chart over time shows beside its data: the incident that a link points to, and rollouts.
 import { html } from '../ui.js';
 import { keyText, moment } from '../format.js';
-import { currentPage } from '../state.js';
-import { parseIncident } from './range.js';
+import { currentPage, outage } from '../state.js';
+import { useApi } from './data.js';
+import { parseIncident, rangeParams } from './range.js';
 
 /** @typedef {{at: number, program: string}} Rollout */
+
+/** How often rollouts are requested, in ms. */
+const rolloutInterval = 60000;
+
+/**
+ * Polls the rollouts for a page that doesn't show the request counts.
+ * @param {import('./range.js').Range} range @param {string} key only of the programs that use it, unless it is empty
+ * @returns {Rollout[] | undefined}
+ */
+export function useRollouts(range, key) {
+  const query = outage.value ? null : { ...rangeParams(range), pattern: key };
+  return useApi('/contention/requests', query, range.since ? rolloutInterval : 0).data?.rollouts;
+}
 
 /** Returns the style of a part of a chart. @param {{from: number, to: number}} chart @param {number} start @param {number} end */
 export function across({ from, to }, start, end) {

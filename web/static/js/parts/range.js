@@ -36,7 +36,7 @@ export const rangeNames = ['since', 'from', 'to', 'at', 'incident'];
 const margin = 15 * minute;
 
 /** The least time on each side of an incident. A key's page draws single holds, and the other pages count by the minute. */
-const leastMargins = { ofKey: 2000, other: 5 * minute };
+const leastMargins = { ofKey: 10000, other: 5 * minute };
 
 /** The latest time that an address may have: the end of the year 9999. */
 const latestTime = Date.UTC(10000, 0) - day;

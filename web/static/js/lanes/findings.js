@@ -1,0 +1,68 @@
+// The conclusion above a key's picture: what went wrong in its range, and the longest hold and wait. Each zooms in on its time.
+import { useMemo } from '../../vendor/hooks.mjs';
+import { html, Name } from '../ui.js';
+import { count, duration, moment } from '../format.js';
+import { evidenceLink } from '../state.js';
+import { incidentOf } from '../history/entry.js';
+
+/** @typedef {import('./recording.js').Turn} Turn */
+/** @typedef {{title: string, tone?: string, turns: Turn[], span: import('./layout.js').Span}} Finding */
+
+/** The history doesn't record shorter waits, in ms. */
+const leastWait = 100;
+
+/** @type {[title: string, tone: string, applies: (turn: Turn) => unknown][]} */
+const troubles = [
+  ['Possible overlap', 'bad', ({ end }) => end?.late?.overlap],
+  ['Lease expired', 'bad', ({ end }) => end?.kind === 'expired' && !end.late?.overlap],
+  ['Lock lost', 'bad', ({ end }) => end?.gave_up && !end.late?.overlap],
+  ['Timeouts', 'warn', ({ acquire }) => acquire.kind === 'timeout' && !acquire.standby],
+  ['Rejections', 'warn', ({ acquire }) => acquire.kind === 'busy' || acquire.kind === 'rejected'],
+  ['Failed tries', '', ({ acquire }) => acquire.tries],
+];
+
+/** @param {Turn[]} turns @returns {Finding[]} */
+function troublesOf(turns) {
+  return troubles.flatMap(([title, tone, applies]) => {
+    const affected = turns.filter(applies);
+    const times = affected.flatMap(({ end, acquire }) => incidentOf(end ?? acquire));
+    return affected.length > 0 ? { title, tone, turns: affected, span: [Math.min(...times), Math.max(...times)] } : [];
+  });
+}
+
+/** @param {string} noun @param {Turn[]} turns @param {(turn: Turn) => Finding['span']} spanOf @returns {Finding[]} */
+function longestOf(noun, turns, spanOf) {
+  if (turns.length === 0) return [];
+  const lengthOf = (/** @type {Turn} */ turn) => spanOf(turn)[1] - spanOf(turn)[0];
+  const longest = turns.reduce((a, b) => (lengthOf(b) > lengthOf(a) ? b : a));
+  return [{ title: `Longest ${noun} ${duration(lengthOf(longest))}`, turns: [longest], span: spanOf(longest) }];
+}
+
+/** @param {Finding} finding */
+function tile({ title, tone = '', turns, span }) {
+  const clients = [...new Set(turns.map(({ client, address }) => client || address))];
+  const times = new Set(span.map((time) => moment(new Date(time), new Date())));
+  return html`<a class=${tone} href=${evidenceLink('/key', { key: turns[0].acquire.key }, ...span)}>
+    <b>${title}</b>
+    <${Name} of=${clients.length === 1 ? clients[0] : `${count(clients.length)} clients`} />
+    <span>${[...times].join(' to ')}</span>
+  </a>`;
+}
+
+/** @param {{lanes: import('./layout.js').Lane[]}} props */
+export function Findings({ lanes }) {
+  const findings = useMemo(() => {
+    const turns = lanes.flatMap((lane) => lane.turns);
+    const holds = turns.filter((turn) => turn.token);
+    const waits = turns.filter(({ acquire }) => acquire.waited_ms >= leastWait && !acquire.standby);
+    return [
+      ...troublesOf(turns),
+      ...longestOf('hold', holds, (turn) => [turn.decided, turn.until]),
+      ...longestOf('wait', waits, (turn) => [turn.queued, turn.decided]),
+    ];
+  }, [lanes]);
+  if (findings.length === 0) return null;
+  const hasOnlyHolds = findings.length === 1 && findings[0].turns[0].token !== '';
+  const calm = html`<div><b>No contention</b>No failed request or wait of ${duration(leastWait)} is recorded.</div>`;
+  return html`<div class="key-findings">${findings.map(tile)}${hasOnlyHolds && calm}</div>`;
+}
