@@ -17,16 +17,16 @@ const maxCertificateFile = 1 << 20
 // serviceOf describes this process to a collector. OpenTelemetry requires a globally unique instance ID, and most
 // clusters have the same node IDs, so the instance ID ends in a random text.
 func serviceOf(c *Config) trace.Service {
-	s := trace.Service{Name: "ticketing", Version: c.Version, Cluster: clusterName(&c.Node), Instance: rand.Text()}
+	s := trace.Service{Name: "ticketing", Version: c.Version, Cluster: ClusterName(&c.Node), Instance: rand.Text()}
 	if id := c.Node.Cluster.NodeID; id != "" {
 		s.Instance = id + "-" + s.Instance
 	}
 	return s
 }
 
-// clusterName returns a name that is the same on all nodes of a cluster. Without a setting or a bundle, it is the name
+// ClusterName returns a name that is the same on all nodes of a cluster. Without a setting or a bundle, it is the name
 // that notifications use: the first member's address, or a single server's host name.
-func clusterName(c *config.Config) string {
+func ClusterName(c *config.Config) string {
 	if c.Webhook.ClusterName != "" {
 		return c.Webhook.ClusterName
 	}

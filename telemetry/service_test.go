@@ -21,16 +21,16 @@ func TestNodesWithTheSameIDAreDifferentInstances(t *testing.T) {
 func TestClusterNameWithoutABundle(t *testing.T) {
 	c := config.Default()
 	host, _ := os.Hostname()
-	if got := clusterName(&c); got != host {
+	if got := ClusterName(&c); got != host {
 		t.Errorf("single server: got %q, want the host name", got)
 	}
 	c.Cluster.NodeID = "b"
 	c.Cluster.Members = []config.Member{{ID: "a", Raft: "a.example.com:5226"}, {ID: "b", Raft: "b.example.com:5226"}}
-	if got := clusterName(&c); got != "a.example.com:5226" {
+	if got := ClusterName(&c); got != "a.example.com:5226" {
 		t.Errorf("cluster: got %q, want the first member's address", got)
 	}
 	c.Webhook.ClusterName = "orders"
-	if got := clusterName(&c); got != "orders" {
+	if got := ClusterName(&c); got != "orders" {
 		t.Errorf("with webhook.cluster_name: got %q", got)
 	}
 }

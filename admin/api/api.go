@@ -103,6 +103,7 @@ type Config struct {
 	Ready       func() error
 	Expiring    func() time.Time // for a Node without facts: the end of a certificate that is due, or zero; may be nil
 	Version     string
+	ClusterName func() string // for the console's header; may be nil
 	// Ask sends a GET request to another node and decodes its answer. It is only called in a
 	// cluster.
 	Ask func(ctx context.Context, to replica.Member, path string, query url.Values, into any) error
@@ -227,7 +228,8 @@ func (a *API) routes() []route {
 		get("/job", a.job, "key").with(needsCopy),
 		get("/run", a.runDetails, "key", "token").with(needsCopy),
 		only(access.Operator, get("/run/output", a.runOutput, "key", "token")).with(needsHistory).forTeams(),
-		get("/timeline", a.timeline, "key", "client", "since", "from", "to", "group", "id", "in", "before", "limit").with(needsHistory),
+		get("/timeline", a.timeline, "key", "client", "since", "from", "to", "group", "id", "in", "before", "limit",
+			"sample", "result").with(needsHistory),
 		get("/activity", a.activity, "kind", "key", "prefix", "q", "since", "from", "to", "group", "id", "in", "before", "limit", "mine",
 			"trim").with(needsHistory),
 		get("/client", a.client, "name", "all_nodes"),
@@ -243,7 +245,8 @@ func (a *API) routes() []route {
 		get("/contention/key", a.keyUse, "key"),
 		get("/release-preview", a.releasePreview, "prefix", "client", "cooldowns"),
 		get("/cluster", a.cluster).with(needsNothing),
-		get("/traces", a.traces, "outcome", "slowest", "key", "token", "limit").with(needsNothing),
+		get("/traces", a.traces, "outcome", "slowest", "key", "token", "limit",
+			"since", "from", "to", "search", "order").with(needsNothing),
 		get("/traces/{id}", a.trace, "span").with(needsNothing),
 		get("/events", a.events, "key", "renewals").with(needsStream),
 		only(access.Operator, get("/audit", a.audit, "limit", "from", "to")).with(needsNothing),

@@ -505,9 +505,8 @@ paths:
           required: false
           schema:
             type: string
-            enum: [15m, 1h, 24h, 7d, 30d]
             default: 1h
-          description: "time range"
+          description: "time range that ends now, such as 15m or 7d, up to 30d"
         - name: from
           in: query
           required: false
@@ -561,6 +560,18 @@ paths:
             maximum: 2000
             default: 200
           description: "page size; versions up to 0.6.0 reject this parameter"
+        - name: sample
+          in: query
+          required: false
+          schema: {type: string, enum: ["0", "1"]}
+          description: >-
+            set to 1 to get about `limit` events from the whole range instead of a page: first the failures, and then each
+            client's longest holds and waits, spread over the range
+        - name: result
+          in: query
+          required: false
+          schema: {type: string, enum: [released, succeeded, failed, expired, timeout, rejected, failed_tries]}
+          description: "only the events with this result"
         - name: local
           in: query
           required: false
@@ -627,9 +638,8 @@ paths:
           required: false
           schema:
             type: string
-            enum: [15m, 1h, 24h, 7d, 30d]
             default: 1h
-          description: "length of the time range, which ends now"
+          description: "time range that ends now, such as 15m or 7d, up to 30d"
         - name: from
           in: query
           required: false
@@ -1186,6 +1196,31 @@ paths:
             maximum: 100
             default: 50
           description: "maximum number of traces"
+        - name: since
+          in: query
+          required: false
+          schema: {type: string}
+          description: "only this time before now, such as 15m"
+        - name: from
+          in: query
+          required: false
+          schema: {type: integer}
+          description: "start of a time range, in Unix milliseconds"
+        - name: to
+          in: query
+          required: false
+          schema: {type: integer}
+          description: "its end, which defaults to now"
+        - name: search
+          in: query
+          required: false
+          schema: {type: string, maxLength: 512}
+          description: "a part of the key, client, result, reason or ID; `*` matches any text"
+        - name: order
+          in: query
+          required: false
+          schema: {type: string, enum: [newest, slowest, failures]}
+          description: "list both the newest and the slowest traces, with these first"
         - name: local
           in: query
           required: false
@@ -2919,6 +2954,9 @@ components:
         - uptime_ms
         - appliance
       properties:
+        cluster_name:
+          type: string
+          description: "the name that traces also have; only in GET /node"
         id: {type: string}
         version: {type: string}
         role:
@@ -4363,6 +4401,9 @@ components:
       additionalProperties: false
       required: [now_ms, from_ms, complete_since_ms, failures_complete_since_ms, omitted, events, minutes, next]
       properties:
+        sampled:
+          type: boolean
+          description: "sample=1 has left events out"
         now_ms:
           type: integer
           description: "the Unix time that the other times count back from"
@@ -5649,6 +5690,10 @@ components:
       additionalProperties: false
       required: [id, key, outcome, owner, ago_ms, duration_ms, sampling_reason]
       properties:
+        token: {type: string}
+        failure:
+          type: boolean
+          description: "a timeout, a rejection, failed work, or an expired or lost lock"
         id: {type: string}
         key: {type: string}
         outcome: {type: string}

@@ -44,6 +44,8 @@ type nodeForm struct {
 	Uptime    int64       `json:"uptime_ms"`
 	Appliance bool        `json:"appliance"`
 	Outage    string      `json:"outage,omitempty"` // why it can't show locks; see node.State.Outage
+
+	ClusterName string `json:"cluster_name,omitempty"` // only in GET /node
 }
 
 func (a *API) nodeForm() nodeForm {
@@ -63,7 +65,11 @@ func (a *API) nodeForm() nodeForm {
 }
 
 func (a *API) node(w http.ResponseWriter, _ *http.Request) error {
-	answer.JSON(w, a.nodeForm())
+	f := a.nodeForm()
+	if a.ClusterName != nil {
+		f.ClusterName = a.ClusterName()
+	}
+	answer.JSON(w, f)
 	return nil
 }
 

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
@@ -14,6 +16,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/admin/share"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/input"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 )
@@ -108,6 +111,7 @@ type Timeline struct {
 	Events        []TimelineEvent `json:"events"`
 	Minutes       []Minute        `json:"minutes"`
 	Next          string          `json:"next"`
+	Sampled       bool            `json:"sampled,omitempty"` // sample=1 has left events out
 	Totals        *Totals         `json:"totals,omitempty"`
 	Outages       []Outage        `json:"outages,omitempty"`
 
@@ -127,18 +131,33 @@ type Timeline struct {
 // timelineRowsMax is the largest page of a timeline.
 const timelineRowsMax = 2000
 
-// timelineSpans are the valid values of the parameter since.
-var timelineSpans = map[string]time.Duration{
-	"15m": 15 * time.Minute, "1h": time.Hour, "24h": 24 * time.Hour, "7d": 7 * 24 * time.Hour, "30d": 30 * 24 * time.Hour,
-}
+// timelineSpanMax is the largest value of the parameter since.
+const timelineSpanMax = 30 * 24 * time.Hour
 
 // timelineSpan returns the range of the parameter since.
 func timelineSpan(v url.Values) (time.Duration, error) {
-	span, ok := timelineSpans[cmp.Or(v.Get("since"), "1h")]
-	if !ok {
-		return 0, badRequest("since must be 15m, 1h, 24h, 7d or 30d")
+	span, err := input.Duration(cmp.Or(v.Get("since"), "1h"))
+	if err != nil || span <= 0 || span > timelineSpanMax {
+		return 0, badRequest("since must be a duration such as 15m, up to 30d")
 	}
 	return span, nil
+}
+
+// timelineResults are the valid values of the parameter result.
+var timelineResults = []string{"released", "succeeded", "failed", "expired", "timeout", "rejected", "failed_tries"}
+
+// selectionOf returns the parameters sample and result.
+func selectionOf(v url.Values) (sample bool, result string, err error) {
+	sample, result = v.Get("sample") == "1", v.Get("result")
+	switch {
+	case !sample && cmp.Or(v.Get("sample"), "0") != "0":
+		err = badRequest("sample must be 0 or 1")
+	case sample && v.Has("before"):
+		err = badRequest("use either sample or before")
+	case result != "" && !slices.Contains(timelineResults, result):
+		err = badRequest("result must be one of " + strings.Join(timelineResults, ", "))
+	}
+	return sample, result, err
 }
 
 // pageCursor returns the parameter before, or 0.
@@ -185,6 +204,10 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 	if v.Has("to") {
 		q.Until = to
 	}
+	q.Sample, q.Result, err = selectionOf(v)
+	if err != nil {
+		return err
+	}
 	q.View, err = viewOf(v)
 	if err != nil {
 		return err
@@ -207,7 +230,7 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 		Now: now.UnixMilli(), From: ageOf(from, now), To: ageOf(to, now), Events: timelineOf(t.Events, now), Minutes: []Minute{},
 		CompleteSince: ageOf(t.Since, now), FailuresCompleteSince: ageOf(t.FailuresSince, now),
 		Omitted: t.Omitted, OmittedFailures: t.OmittedFailures, Journal: true, Gaps: gapsOf(t.Gaps), TriesMissingUntil: t.TriesSince / 1000,
-		NothingLost: t.Since == t.Began && len(t.Gaps) == 0 && t.TriesSince == 0,
+		NothingLost: t.Since == t.Began && len(t.Gaps) == 0 && t.TriesSince == 0, Sampled: t.Sampled,
 	}
 	f.Events = a.withVictims(f.Events, scope.Scope{})
 	if access.Of(r.Context()).Role >= access.Operator {

@@ -22,7 +22,7 @@ func TestTimelineNamesTheHolderOfAWait(t *testing.T) {
 		w.acquire(web, "report", 20*time.Millisecond)
 		time.Sleep(time.Second)
 		synctest.Wait()
-		for _, query := range []string{"key=report", "client=web", "client=10.0.0.9&since=15m", "key=report&client=web&since=24h"} {
+		for _, query := range []string{"key=report", "client=web", "client=10.0.0.9&since=15m", "key=report&client=web&since=1d&sample=1"} {
 			var f Timeline
 			w.get("/timeline?"+query, &f)
 			if len(f.Events) == 0 {
@@ -38,7 +38,7 @@ func TestTimelineNamesTheHolderOfAWait(t *testing.T) {
 		if last := f.Events[len(f.Events)-1]; len(f.Events) != 2 || last.Kind != "granted" || last.Client != "nightly" {
 			t.Errorf("the current grant is missing: got %+v", f.Events)
 		}
-		for _, query := range []string{"since=1w", "key=a+b", "before=x", "before=-1"} {
+		for _, query := range []string{"since=31d", "sample=2", "sample=1&before=5", "result=x", "key=a+b", "before=x", "before=-1"} {
 			if code := w.as(access.Viewer, http.MethodGet, "/timeline?"+query, "").Code; code != http.StatusBadRequest {
 				t.Errorf("%s: status %d", query, code)
 			}

@@ -99,6 +99,8 @@ type traceRow struct {
 	Cause   string `json:"wait_cause_text,omitempty"`
 	Name    string `json:"name,omitempty"`
 	Standby bool   `json:"standby,omitempty"`
+	Token   string `json:"token,omitempty"`
+	Failure bool   `json:"failure,omitempty"`
 }
 
 type tracesForm struct {
@@ -134,6 +136,10 @@ func (a *API) traces(w http.ResponseWriter, r *http.Request) error {
 		list = a.tracesOfGrant(v.Get("token"))
 	}
 	now := time.Now()
+	list, err = a.selectTraces(list, v, now)
+	if err != nil {
+		return err
+	}
 	for i := range list {
 		t := &list[i]
 		if len(f.Traces) == limit {
@@ -148,7 +154,8 @@ func (a *API) traces(w http.ResponseWriter, r *http.Request) error {
 		}
 		f.Traces = append(f.Traces, traceRow{
 			t.ID, t.Key, t.Outcome, t.Owner, ago, t.Took.Milliseconds(), t.KeptFor, t.root(),
-			t.attribute("ticketing.client"), t.attribute("ticketing.wait_cause_text"), t.name(), t.attribute("ticketing.standby") == "true",
+			t.attribute("ticketing.client"), t.attribute("ticketing.wait_cause_text"), t.name(), t.isStandby(),
+			t.attribute(tokenAttribute), t.severity() > 0,
 		})
 	}
 	answer.JSON(w, f)

@@ -177,6 +177,11 @@ func (s *Store) addJournal(to *reading, q *Query) {
 		Key: q.Key, Hint: q.ClientText, Span: journal.Span{From: q.Since, To: q.endOfPage()},
 		Where: func(r *journal.Record) bool { return isHold(r) && ofClient(r) },
 	}
+	f = q.withResult(f)
+	if q.Sample {
+		s.sampleJournal(to, f, q.Limit)
+		return
+	}
 	onPage, oldest := 0, f.To
 	for r := range s.journal.Newest(f) {
 		to.addRecord(r)

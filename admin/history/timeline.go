@@ -25,6 +25,10 @@ type Query struct {
 	Sharing []Holding // like Current, for any number of grants
 	Before  int64     // only events before this Unix time in µs; 0 for all
 	Limit   int
+	// Sample chooses Limit events from the whole range instead of a page: first failures, then each client's longest requests.
+	Sample bool
+	// Result selects the events that one count includes: released, succeeded, failed, expired, timeout, rejected or failed_tries.
+	Result string
 	// Job returns the record of a job, or nil. Without it, the only watched runs are the failures.
 	Job func(key string) *lock.Job
 	// Holders returns the current grants of any key, which a late holder may have overlapped with. It may be nil.
@@ -43,6 +47,7 @@ type Timeline struct {
 	Since   int64    // Unix time in µs from which on all unusual events are known
 	Began   int64    // Unix time in µs at which recording began; Since is later if events were dropped
 	More    int64    // Query.Before for the next page; 0 if this is the last one
+	Sampled bool     // Query.Sample has left events out
 
 	FailuresSince int64 // like Since, for all but waits, rejections and the topic "other"
 	Omissions           // of the key, or else of the program, or else of all keys
@@ -92,7 +97,13 @@ func (s *Store) Timeline(q Query) Timeline {
 	}
 
 	matches := func(e *Event) bool { return !(ofServer && e.isBackground()) && q.isOfClient(e) }
-	t.Events, t.More = page(r.entries(q.inRange, matches), q.Before, q.Limit)
+	entries := r.entries(q.inRange, func(e *Event) bool { return matches(e) && q.hasResult(e) })
+	if q.Sample {
+		t.Events = r.sample(entries, q.Limit)
+		t.Sampled = r.sampled
+	} else {
+		t.Events, t.More = page(entries, q.Before, q.Limit)
+	}
 	nameOutages(t.Events, outages)
 	s.explainLosses(t.Events, q.Holders)
 

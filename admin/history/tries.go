@@ -78,11 +78,15 @@ func (s *Store) addTriesTo(to *reading, q *Query) {
 		f.Where = func(r *journal.Record) bool { return triesEvent(r).triesID() == q.ID }
 	}
 
+	limit := q.Limit
+	if q.Sample {
+		limit = sampledTriesMax
+	}
 	entries := map[triesEntry]*Event{}
 	onPage, oldest := 0, f.To
 	for r := range s.journal.Newest(f) {
 		id := triesEntry{keyMinute{r.Key, minuteOf(r.To)}, r.Client}
-		isFull := onPage > q.Limit
+		isFull := onPage > limit
 		if isFull && id.minute < minuteOf(oldest) {
 			break
 		}

@@ -74,6 +74,7 @@ type reading struct {
 	grants     map[grantEvent]int // the indexes in all
 	holds      map[uint64]*Event  // by token
 	named      *Event             // the stored event whose time is in the view's target; nil if there is none
+	sampled    bool               // a sample has left something out
 }
 
 type grantEvent struct {

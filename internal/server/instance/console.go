@@ -152,7 +152,8 @@ func (c *console) build(i *Instance) {
 		Finalize: n.Finalize, Waive: n.WaiveGracePeriod, Generator: i.Generator, Update: i.Update, Appliance: i.Appliance,
 		Version: i.fullVersion(), Attend: c.access.Attend, Logger: i.Logger, ConfigFile: i.File,
 		WebhookError: i.notifier.LastError, Notified: i.notifier.Ledger, Receivers: i.receivers,
-		Bundles: i.Files, Operator: forward.Operator, RemovedMembers: n.RemovedMembers, Disagreement: i.disagreement,
+		ClusterName: i.clusterName,
+		Bundles:     i.Files, Operator: forward.Operator, RemovedMembers: n.RemovedMembers, Disagreement: i.disagreement,
 	}
 	if i.backups != nil {
 		config.BackupLog = i.backups

@@ -128,3 +128,5 @@ func (o observers) GateChanged(g service.Gate, closed bool) {
 	o.events.GateChanged(g, closed)
 	o.telemetry.Service().GateChanged(g, closed)
 }
+
+func (i *Instance) clusterName() string { return telemetry.ClusterName(i.config.Load()) }

@@ -23,6 +23,7 @@ import { Machines, SilenceNote } from '../machines.js';
 import { Output } from '../output.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
+import { pageRange } from '../parts/range-picker.js';
 import { table } from '../parts/table.js';
 import { Durations, Mark, OutageLink, RunClient, RunLegend, markOf, runLink, runText } from '../runs.js';
 import { back, currentPage, href } from '../state.js';
@@ -115,6 +116,7 @@ function RecentRuns({ of: job }) {
   const rows = table({
     label: 'Recent runs',
     rows: job.runs.toReversed(),
+    current: isInFixedRange,
     rowKey: (run) => run.token ?? `${run.outcome} ${run.start}`,
     columns: [
       { name: 'Started', cell: started },
@@ -247,4 +249,11 @@ function RecordActions({ of: job, onChanged }) {
     ${obstacle && html`<small class="muted">Not available while ${running ? 'running' : 'paused'}</small>`}
     ${dialog && html`<${ActionDialog} ...${dialog} body=${{ key: job.key }} onClose=${() => setDialog(null)} />`}
   </div>`;
+}
+
+/** Whether a run reaches into a past range that the user has chosen. @param {Api.JobRun} run */
+function isInFixedRange(run) {
+  const { since, from, to } = pageRange();
+  const start = Date.parse(run.start);
+  return !since && start <= to && start + run.duration_ms >= from;
 }

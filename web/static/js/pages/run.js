@@ -131,7 +131,7 @@ function RunFacts({ of: { key, run, address, waited_ms: waited, trace_id: trace 
     ['Started', html`<${Time} at=${run.start} />`],
     ['Ended', run.end && html`<${Time} at=${run.end} />`],
     ['Duration', `${duration(run.duration_ms)}${run.end ? '' : ' so far'}`],
-    ['Trace', traceLink || muted('none recorded')],
+    ['Trace', toTrace || muted('none recorded')],
   ];
   return html`<section class="card run-facts">
     <header><h2>This run</h2><a class="more" href=${historyLink(key, run)}>Show it in History</a></header>

@@ -100,9 +100,11 @@ const linkNames = { queue: 'Show what ended the wait', acquire: 'Show the holder
 /** @param {Api.Span} s @param {Api.Trace} trace @param {number} at when it ended */
 function spanRow(s, trace, at) {
   const isChild = s !== trace.spans[0];
+  const about = trace.spans[0].attributes;
+  const token = about[trace.outcome ? 'ticketing.holder_token' : 'ticketing.token']; // of the hold that the links lead to
   const links = s.links.map(
     ({ trace: id, span }) =>
-      html`<a href=${traceLink(id, { span, key: trace.key, at })}>${linkNames[s.name] ?? 'Show the acquire'}</a>`,
+      html`<a href=${traceLink(id, { span, key: trace.key, token, at })}>${linkNames[s.name] ?? 'Show the acquire'}</a>`,
   );
   return html`${spanBar(s, trace.duration_ms, html`${isChild && html`<span aria-hidden="true">└ </span>`}<b>${s.name}</b>`)}
     <div class="meaning">

@@ -1,0 +1,39 @@
+package history
+
+import (
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/internal/journal"
+)
+
+// result returns the name of the count that includes an event, or else its kind.
+func (e *Event) result() string {
+	isEnd := e.Kind == events.Released || e.Kind == events.Watched
+	hasOutcome := isEnd && e.Details != nil && e.Details.Outcome != ""
+	switch {
+	case hasOutcome && isFailure(e.Details):
+		return "failed"
+	case hasOutcome && !isGivenUp(e.Details):
+		return "succeeded"
+	case e.Kind == events.Forced:
+		return "released"
+	case e.Kind == events.Busy:
+		return "rejected"
+	case e.Kind == events.Timeout && e.Standby:
+		return ""
+	}
+	return string(e.Kind)
+}
+
+func (q *Query) hasResult(e *Event) bool { return q.Result == "" || e.result() == q.Result }
+
+// withResult narrows a filter of holds to the query's result.
+func (q *Query) withResult(f journal.Filter) journal.Filter {
+	if q.Result == "" {
+		return f
+	}
+	where := f.Where
+	f.Where = func(r *journal.Record) bool {
+		return where(r) && q.hasResult(&Event{Kind: endKinds[r.Kind], Details: &events.Details{Outcome: r.Outcome}})
+	}
+	return f
+}

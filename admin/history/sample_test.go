@@ -1,0 +1,73 @@
+package history
+
+import (
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+)
+
+// buriedIncident returns a history in which ordinary holds surround a long hold, a rare client, an expiry and 20 timeouts.
+func buriedIncident() *locks {
+	l := &locks{Store: New(8 * mib)}
+	l.beginLeadership("a")
+	ordinary := func() {
+		for i := range 1000 {
+			l.hold("k", fmt.Sprintf("web[%d]", i), 50*time.Millisecond)
+		}
+	}
+	ordinary()
+	l.hold("k", "web[1]", 400*time.Millisecond)
+	l.hold("k", "preview", time.Millisecond)
+	for i := range 20 {
+		time.Sleep(10 * time.Millisecond)
+		l.timeout("k", fmt.Sprintf("web[%d]", i), 5*time.Millisecond)
+	}
+	l.token++
+	l.end(events.Expired, "k", "web[1]", l.token, time.Millisecond)
+	ordinary()
+	return l
+}
+
+func TestASampleHasTheFailuresLongHoldsAndRareClientsOfTheWholeRange(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := buriedIncident()
+		got := l.Timeline(Query{Key: "k", Limit: 100, Sample: true})
+		if !got.Sampled || got.More != 0 || len(got.Events) > 100 {
+			t.Errorf("got %d events, sampled %t, next page %d", len(got.Events), got.Sampled, got.More)
+		}
+		kinds := map[events.Kind]int{}
+		var hasLong, hasRare, hasEarly bool
+		for _, e := range got.Events {
+			kinds[e.Kind]++
+			hasLong = hasLong || e.Held == 400
+			hasRare = hasRare || e.Client == "preview"
+			hasEarly = hasEarly || e.At < ago(90*time.Second)
+		}
+		if !hasLong || !hasRare || !hasEarly {
+			t.Errorf("long hold %t, rare client %t, early hold %t", hasLong, hasRare, hasEarly)
+		}
+		if kinds[events.Timeout] != 20 || kinds[events.Expired] != 1 || kinds[events.Granted] != kinds[events.Released]+1 {
+			t.Errorf("got %v, want all failures, and each grant with its end", kinds)
+		}
+
+		short := l.Timeline(Query{Key: "k", Since: ago(975 * time.Millisecond), Limit: 100, Sample: true})
+		if short.Sampled || len(short.Events) < 39 {
+			t.Errorf("a range that fits: got %d events, sampled %t", len(short.Events), short.Sampled)
+		}
+	})
+}
+
+func TestAResultIsListedHoweverManyHoldsFollowedIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := buriedIncident()
+		for result, want := range map[string]int{"timeout": 20, "expired": 1, "released": 30, "failed": 0} {
+			got := l.Timeline(Query{Key: "k", Limit: 30, Result: result})
+			if len(got.Events) != want || (got.More != 0) != (want == 30) {
+				t.Errorf("%s: got %d events and next page %d, want %d", result, len(got.Events), got.More, want)
+			}
+		}
+	})
+}
