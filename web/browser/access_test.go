@@ -32,7 +32,7 @@ func TestViewerHasNoActions(t *testing.T) {
 	w.signIn(s, tokens["viewer"])
 	w.to("/key?key=held")
 	w.await("document.querySelector('[data-left]')")
-	if n := eval[int](w, "[...document.querySelectorAll('main button')].filter((b) => b.textContent.includes('…') && !b.closest('.range')).length"); n != 0 {
+	if n := eval[int](w, "[...document.querySelectorAll('main button')].filter((b) => b.textContent.includes('…')).length"); n != 0 {
 		t.Errorf("got %d actions, want none", n)
 	}
 	w.to("/audit")

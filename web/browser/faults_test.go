@@ -30,7 +30,7 @@ func TestPageRecoversAfterLeaderWasKilled(t *testing.T) {
 	leads = c.Leader()
 	w.await("!document.querySelector('.stale') && document.querySelector('.frame[data-feed=open]')")
 	w.await(`document.querySelector('tr[data-key="held-through"] [role=timer]')?.textContent.includes('min')`)
-	w.await("[...document.querySelectorAll('.strip dl')].some((d) => d.textContent === 'Leader" + leads.ID + "')")
+	w.await("document.querySelector('.node-facts dd')?.textContent === " + js(leads.ID))
 	if !eval[bool](w, "window.neverLoadedAgain === true") {
 		t.Error("the page was reloaded")
 	}

@@ -19,13 +19,13 @@ func TestKeyAppearsCountsDownAndExpires(t *testing.T) {
 	w := openTab(t)
 	w.signIn(s, tokens["viewer"])
 	w.to("/keys")
-	w.awaitText("No active keys")
+	w.awaitText("No locks yet")
 	w.do(evaluate("window.neverLoadedAgain = true"))
 	acquire(t, b, "short-lived", 5*time.Second)
 	const left = `document.querySelector('tr[data-key="short-lived"] [role=timer]')?.textContent`
 	w.await(left + `?.match(/^[34]\.\d s$/)`)
 	w.await(left + `?.match(/^[12]\.\d s$/) && document.querySelector('.late[title^="No renewal in the last"]')`)
-	w.awaitText("No active keys")
+	w.await(`!document.querySelector('tr[data-key]') && document.querySelector('tr[data-past="short-lived"]')`)
 	if !eval[bool](w, "window.neverLoadedAgain === true") {
 		t.Error("the page was reloaded")
 	}
@@ -263,13 +263,13 @@ func TestManyKeys(t *testing.T) {
 			t.Errorf("got %d rows in the page, want at most 100", rows)
 		}
 	}
-	w.fill(`input[type="search"]`, "99")
+	w.filter("99")
 	w.awaitText("of 20,000 keys")
 	w.await("document.querySelectorAll('tr[data-key]').length > 0 && [...document.querySelectorAll('tr[data-key]')].every((r) => r.dataset.key.includes('99'))")
 	// The address contains the filter, so another tab shows the same list.
 	other := w.another()
 	other.open(eval[string](w, "location.href"))
-	other.await(`document.querySelector('input[type="search"]')?.value === '99' && document.querySelector('tr[data-key]')?.dataset.key === 'key-00099'`)
+	other.await(`document.querySelector('.page-filter .client')?.textContent === '99' && document.querySelector('tr[data-key]')?.dataset.key === 'key-00099'`)
 }
 
 // The selected key stays selected and focused when the list changes.
@@ -326,19 +326,10 @@ func TestKeyboardShortcuts(t *testing.T) {
 	w.await("document.querySelectorAll('tr[data-key]').length === 3")
 	w.press("/")
 	w.await("document.activeElement?.matches('input[type=search]')")
-	w.press("c")
+	w.filter("c")
 	w.await("document.querySelectorAll('tr[data-key]').length === 2") // "a-first" contains no c
-	w.press(escape)
 	w.to("/")
-	w.awaitText("Show what causes the waiting")
-	w.press("/") // the overview has no search field
-	w.await("location.hash === '#/keys' && document.activeElement?.matches('input[type=search]')")
-	w.press(escape)
-	w.to("/")
-	wait(t, b, "b-second", 20*time.Second)
-	w.await(`document.querySelector('.waiting tbody .key')?.textContent === 'b-second'`)
-	w.press("j")
-	w.press(enter)
+	w.search("second")
 	w.await("document.querySelector('.name .key')?.textContent === 'b-second'")
 	w.press("?")
 	w.awaitText("Keyboard shortcuts")

@@ -43,7 +43,7 @@ func TestLanesOfAKey(t *testing.T) {
 	w := openTab(t)
 	w.setTheme(themes[0])
 	w.signIn(s, tokens["admin"])
-	w.to("/key?last=5m&key=" + key)
+	w.to("/key?since=5m&key=" + key)
 	w.await(inLane(dead, "path.hold") + " && " + inLane(dead, "path.expired"))
 	w.await(inLane(stuck, "path.wait") + " && " + inLane(stuck, "path.lease") + " && " + inLane(stuck, ".holding"))
 	w.await("/[1-3] min/.test(" + inLane(stuck, ".on-lease") + "?.textContent)")
@@ -70,7 +70,7 @@ func TestLanesOfAKey(t *testing.T) {
 	})
 	w.await(inLane(leader, "path.wait") + " && " + inLane(leader, ".queued"))
 	forceRelease(w, key, "it hangs")
-	w.to("/key?last=5m&key=" + key) // the default range is a minute, which a slow machine exceeds
+	w.to("/key?since=5m&key=" + key)
 	w.await(inLane(stuck, "path.forced") + " && !" + inLane(stuck, "path.lease"))
 
 	// The lease shrinks, and a renewal makes it longer again.
@@ -111,9 +111,9 @@ func TestLanesOfAKey(t *testing.T) {
 	w.to(fmt.Sprintf("/key?at=%d&key=%s", time.Now().UnixMilli(), key))
 	w.await("document.querySelector('.lanes .at') && " + inLane(dead, "path.expired"))
 
-	// Long ranges keep the chart of the long waits.
+	// A long range has lanes too.
 	w.to("/key?since=24h&key=" + key)
-	w.await("document.querySelector('.key-lanes .history-chart') && !document.querySelector('.lanes')")
+	w.await("!document.querySelector('.lanes .at') && " + inLane(dead, "path.expired"))
 }
 
 // With more events than the feed carries, the page counts the dropped ones and marks their time. A bar without a trace says so.
@@ -127,7 +127,7 @@ func TestLanesOfAHotKey(t *testing.T) {
 	w := openTab(t)
 	w.setTheme(themes[0])
 	w.signIn(s, tokens["viewer"])
-	w.to("/key?last=5m&key=" + key)
+	w.to("/key?since=5m&key=" + key)
 	w.await(inLane(name, "path.hold"))
 	w.button("Pause")
 	w.clickAtCenter(inLane(name, "path.hold"))
@@ -176,7 +176,7 @@ func TestLanesWithAWrongClockAndASilentServer(t *testing.T) {
 	w.expects("WebSocket", "Failed to load resource")
 	w.signIn(s, tokens["viewer"])
 	w.do(evaluate(olderLeader))
-	w.to("/key?last=5m&key=" + key)
+	w.to("/key?since=5m&key=" + key)
 	w.await(inLane(holder, ".holding") + " && " + inLane(hasty, "path.refused"))
 
 	s.Freeze()

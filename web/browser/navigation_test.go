@@ -38,7 +38,7 @@ func (b *tab) drag(from, to float64) {
 // awaitHistory waits for the History page, and returns the parameters of its address.
 func (b *tab) awaitHistory() url.Values {
 	b.t.Helper()
-	b.await("location.hash.startsWith('#/history?') && !document.querySelector('.plot, .durations')")
+	b.await("location.hash.startsWith('#/history?') && !document.querySelector('.durations')")
 	query, err := url.ParseQuery(strings.TrimPrefix(eval[string](b, "location.hash"), "#/history?"))
 	if err != nil {
 		b.t.Fatal(err)
@@ -89,7 +89,7 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 		for _, link := range []struct{ old, section, shows string }{
 			{"/admission", "Cluster", "document.activeElement.id === 'limits' && document.querySelector('.gauge')"},
 			{"/namespaces", "Clients", "document.activeElement.id === 'namespaces'"},
-			{"/connections?q=web-1", "Clients", "document.querySelector('input[type=search]')?.value === 'web-1'"},
+			{"/connections?q=web-1", "Clients", "document.querySelector('.page-filter .client')?.textContent === 'web-1'"},
 		} {
 			w.to("/none")
 			w.awaitText("Page not found")
@@ -98,6 +98,8 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 		}
 		for old, now := range map[string]string{
 			"/live?key=etl&kind=expired":            "#/history?key=etl&kind=live&result=expired",
+			"/contention?pattern=etl":               "#/requests?pattern=etl",
+			"/key?key=etl&last=5m":                  "#/key?since=5m&key=etl",
 			"/audit?q=alice":                        "#/history?since=30d&q=alice&kind=action",
 			"/traces?outcome=timeout&slowest=1":     "#/traces?slowest=1&result=timeout",
 			"/history?kind=trace&key=etl&since=30d": "#/traces?key=etl",
@@ -113,7 +115,7 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 	subtest("a chosen range stays from page to page", func(t *testing.T) {
 		w.to("/key?key=etl&from=60000&to=120000")
 		w.awaitText("Nothing is known about this time")
-		for _, path := range []string{"/contention", "/history"} {
+		for _, path := range []string{"/requests", "/history"} {
 			w.click(fmt.Sprintf(".rail a[href^='#%s']", path))
 			w.await(fmt.Sprintf("location.hash === '#%s?from=60000&to=120000' && document.title.toLowerCase().startsWith(%q)", path, path[1:]))
 			w.awaitText("Nothing is known about this time")
@@ -121,7 +123,8 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 	})
 
 	subtest("the header leads to a failing job, whose bars are durations", func(t *testing.T) {
-		w.click(".strip .job-alerts")
+		w.button("Back to now")
+		w.click(".strip .job-alerts[href='#/']")
 		w.await(concern("etl"))
 		w.to("/jobs")
 		w.await("document.querySelector('[data-job=etl]')")
@@ -141,7 +144,7 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 		w.await(fmt.Sprintf("location.hash === '#/run?key=etl&token=%s'", runs[19].Token))
 	})
 
-	subtest("a click, a drag and the keyboard open History", func(t *testing.T) {
+	subtest("a click, a drag and the keyboard choose a time", func(t *testing.T) {
 		w.to("/job?key=etl")
 		w.drag(0.125, 0.125)
 		if query := w.awaitHistory(); !timeOf(query, "at").Equal(runs[2].Start) || query.Get("key") != "etl" {
@@ -149,7 +152,7 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 		}
 		w.to("/job?key=etl")
 		w.drag(0.475, 0.125)
-		if query := w.awaitHistory(); !timeOf(query, "from").Equal(runs[2].Start) || !timeOf(query, "to").Equal(runs[9].Start) {
+		if query := w.awaitHistory(); query.Get("incident") != fmt.Sprintf("%d-%d", runs[2].Start.UnixMilli(), runs[9].Start.UnixMilli()) {
 			t.Errorf("drag: got %v, want the third to the tenth run", query)
 		}
 		w.to("/job?key=etl")
@@ -162,8 +165,10 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 		}
 		// The parts of a page load one by one, and move the chart until the last is there.
 		w.to("/")
-		w.await("document.querySelector('.plot')")
+		w.await("document.querySelector('.trend')")
 		w.drag(0.5, 0.999)
+		w.await("location.hash.startsWith('#/?from=')")
+		w.click(".rail a[href^='#/history?from=']")
 		query := w.awaitHistory()
 		if from, to := timeOf(query, "from"), timeOf(query, "to"); !from.Before(to) || time.Since(to).Abs() > timeout {
 			t.Errorf("overview: got %v to %v, want a range up to now", from, to)
@@ -174,7 +179,10 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 		const oldest = "document.querySelector('.job-runs tbody tr:last-child td')?.textContent"
 		w.to("/job?key=etl")
 		w.await(oldest + "?.endsWith('05:45')")
+		w.await("document.querySelector('.range .zone').textContent === 'GMT+5:45'")
+		w.click(".range .current")
 		w.button("UTC")
+		w.await("document.querySelector('.range .zone').textContent === 'UTC'")
 		w.await(oldest + "?.endsWith('00:00')")
 		w.do(chromedp.Reload())
 		w.await(oldest + "?.endsWith('00:00')")

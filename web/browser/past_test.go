@@ -78,7 +78,7 @@ func TestReasonForWait(t *testing.T) {
 	w.click(".members tbody tr:first-child [data-entry]") // the last in the queue
 	w.await(ofOne)
 	w.click(".chosen-entry .links a[href^='#/key?']")
-	w.await("location.hash.startsWith('#/key?') && location.hash.includes('since=15m') && " + ofOne)
+	w.await("location.hash.startsWith('#/key?') && document.querySelector('.lanes .incident-mark') && " + ofOne)
 	w.await("document.querySelector('.lanes path.wait') && document.querySelectorAll('.entries .piled').length === 18")
 	w.review(t, "key-wait")
 	w.setTheme(themes[0])
@@ -93,11 +93,11 @@ func TestReasonForWait(t *testing.T) {
 	w.click(".timeline tr:has(.badge.warn) [data-entry]")
 	w.await("location.hash.startsWith('#/key?') && " + ofAll)
 
-	// A link finds its entry on another leader, and outside the range.
+	// A link finds its entry on another leader, and moves a range that misses it.
 	leads.Kill()
 	c.Leader()
 	w.to(link)
-	w.await(ofAll + " && document.querySelector('.history-list').innerText.includes('There is no record of what happened before')")
+	w.await(ofAll + " && document.querySelector('.history-list tr[aria-current]')")
 	w.to("/key?key=shop/stock&id=granted-1")
 	w.await(headline + " === 'This entry was not found'")
 }
@@ -108,9 +108,7 @@ func TestSearchFindsClientByName(t *testing.T) {
 	acquire(t, b, "stock/berlin", 200*time.Second)
 	w := openTab(t)
 	w.signIn(s, tokens["viewer"])
-	w.to("/keys")
-	w.fill("main input[type=search]", "web-1")
-	w.click(".clients a")
+	w.search("web-1")
 	w.await("location.hash.startsWith('#/client?') && document.querySelector('td .key')?.textContent === 'stock/berlin'")
 	w.awaitText("1 connection")
 }

@@ -160,10 +160,9 @@ func TestANotificationLeadsToTheReasonOfAFailure(t *testing.T) {
 	w.await("location.hash.startsWith('#/job?') && document.querySelector('.job-runs')")
 	w.awaitOnFirstScreen(reason)
 	w.click(".job-runs tbody a")
-	w.click(`.run-facts a[href$="` + exampleTrace + `"]`)
+	w.click(`.run-facts a[href*="` + exampleTrace + `"]`)
 	w.await("document.querySelector('.waterfall')")
-	w.to("/keys?q=" + exampleTrace)
-	w.click(".found-trace a[href^='#/run']")
+	w.search(exampleTrace)
 	w.awaitOnFirstScreen(reason)
 }
 

@@ -201,6 +201,20 @@ func (b *tab) fill(selector, text string) {
 	b.do(chromedp.SendKeys(selector, text, chromedp.ByQuery))
 }
 
+// search opens the best result for a text.
+func (b *tab) search(text string) {
+	b.t.Helper()
+	b.fill("#search", text+enter)
+}
+
+// filter filters the current page with the search box.
+func (b *tab) filter(text string) {
+	b.t.Helper()
+	b.fill("#search", text)
+	b.do(chromedp.KeyEvent(enter, chromedp.KeyModifiers(input.ModifierShift)))
+	b.await("document.querySelector('.page-filter .client')?.textContent === " + js(text))
+}
+
 // press presses a key.
 func (b *tab) press(key string) {
 	b.t.Helper()

@@ -8,7 +8,6 @@ import {
   labelsThatFit,
   lanesOf,
   mostLanes,
-  rangeAround,
   spansOf,
   turnAt,
 } from '../static/js/lanes/layout.js';
@@ -320,10 +319,25 @@ test('a range has the lanes of the clients that still hold or wait, and not of t
   );
 });
 
-test('a fitted range includes the first wait or hold, and the last event', () => {
-  const around = (...events) => [rangeAround(events).from, rangeAround(events).to];
-  assert.deepEqual(around(event('released', 9000, { held_for_ms: 500 })), [7500, 10000]);
-  assert.deepEqual(around(event('not_current', 60000), event('granted', 20000, { waited_ms: 10000 })), [5000, 65000]);
+test('the picture zooms to the holds of a free key, and follows the present while the key is in use', () => {
+  const recording = new Recording('k');
+  const events = [event('released', 5009000, { token: '1', held_for_ms: 500 })];
+  recording.addRange(events);
+  const shown = (now, fits) => {
+    const range = { since: '1h', from: now - 3600000, to: now, at: 0 };
+    const { from, to } = scenesOf(recording)({ range, stored: { events, next: '' }, outages: [], fits }, now);
+    return [from, to];
+  };
+  assert.deepEqual(shown(5250000, true), [5007500, 5010000]);
+  assert.deepEqual(shown(5010000, true), [5000000, 5012000]);
+  assert.equal(shown(5250000, false)[0], 1650000);
+});
+
+test('live events never push out the stored events of the range', () => {
+  const recording = new Recording('k');
+  recording.addRange([event('expired', 1000, { token: '1' })]);
+  for (let i = 2; i < mostTurns + 10; i++) recording.addLive(event('released', 1000 + i, { token: String(i) }));
+  assert.ok(recording.turns.has('granted-1') && !recording.turns.has('granted-2'));
 });
 
 test('a label gives way only to an earlier one that is shown', () => {

@@ -61,7 +61,11 @@ async function ask(method, path, read, body, { headers, signal } = {}) {
 const copied = /^\/(overview|jobs?|run|cluster|history|timeline|activity|audit)\b/;
 
 /** The parameters that a leader up to 0.7.0 rejects, and that a page can do without. @type {Record<string, string[]>} */
-const dispensable = { '/timeline': ['sample'], '/traces': ['since', 'from', 'to', 'search', 'order'], '/search': ['mine'] };
+const dispensable = {
+  '/timeline': ['sample'],
+  '/traces': ['since', 'from', 'to', 'search', 'order'],
+  '/search': ['mine', 'recent'],
+};
 
 /** @typedef {Record<string, string | number | undefined>} Query empty parameters are left out */
 

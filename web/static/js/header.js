@@ -71,7 +71,8 @@ export function NodeFacts() {
 /** Shows that the range follows the present, or leads back there. */
 function Live() {
   if (!pageRange().since) {
-    return html`<button type="button" class="quiet to-now wide" onClick=${() => setPageRange({ incident: '' })}>Back to now</button>`;
+    const reset = () => setPageRange({ incident: '' });
+    return html`<button type="button" class="quiet to-now wide" onClick=${reset}>Back to now</button>`;
   }
   if (stale.value || !lastUpdate.value) return null;
   return html`<span class="live wider" title="Updated at ${clock(lastUpdate.value)}">Live</span>`;

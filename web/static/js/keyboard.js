@@ -59,7 +59,9 @@ const rowSelector = 'tbody tr, [data-row]';
 /** Focuses the link of the next or previous row. The focus stays on it when rows move. @param {number} by */
 export function step(by) {
   const rows = [...document.querySelectorAll(`main :is(${rowSelector})`)];
-  const controls = rows.flatMap((row) => /** @type {HTMLElement | null} */ (row.querySelector('a, button, summary')) ?? []);
+  const controls = rows.flatMap(
+    (row) => /** @type {HTMLElement | null} */ (row.querySelector('a, button, summary')) ?? [],
+  );
   const links = controls.filter((control) => control.checkVisibility());
   let at = links.findIndex((link) => link === document.activeElement);
   if (at >= 0) at += by;

@@ -18,9 +18,13 @@ const cardRows = 9;
 const pastRows = 30;
 const pastInterval = 5000;
 
-/** Polls the keys that were used last, the newest first. @param {{q?: string, match?: string}} search */
-export function usePastKeys(search) {
-  const polled = useApi('/search', outage.value ? null : { ...search, ...mineParameter(), limit: pastRows }, pastInterval);
+/** Polls the keys that were used last, the newest first. @param {import('./api.js').Query} [search] */
+export function usePastKeys(search = { recent: '1' }) {
+  const polled = useApi(
+    '/search',
+    outage.value ? null : { ...search, ...mineParameter(), limit: pastRows },
+    pastInterval,
+  );
   const keys = (polled.data?.keys ?? []).filter(({ key }) => !onlyMine() || managesKey(key));
   return { polled, keys: keys.sort((a, b) => ageOf(a) - ageOf(b)) };
 }
@@ -85,7 +89,7 @@ function releasedCells(key, last) {
 
 /** Lists the keys with the most waiters, then the longest holds, then the last releases. */
 export function Locks() {
-  const past = usePastKeys({});
+  const past = usePastKeys();
   if (!overview.value || outage.value) return null;
   const { data, at } = overview.value;
   const team = chosenTeam();
@@ -94,7 +98,9 @@ export function Locks() {
   const active = new Map([...contended, ...standbys, ...held].map((row) => [row.key, row]));
   const withStandbys = new Set(standbys.map(({ key }) => key));
   const rows = [
-    ...[...active.values()].slice(0, activeRows).map((row) => activeCells(timed(row, at - feed.offset), withStandbys.has(row.key))),
+    ...[...active.values()]
+      .slice(0, activeRows)
+      .map((row) => activeCells(timed(row, at - feed.offset), withStandbys.has(row.key))),
     ...past.keys.flatMap(({ key, last }) => (last && !active.has(key) ? releasedCells(key, last) : [])),
   ];
   const list = table({
@@ -104,7 +110,11 @@ export function Locks() {
     keyAttribute: 'data-lock',
     empty: past.polled.data && html`<${NoLocks} />`,
     columns: [
-      { name: 'Key', kind: 'key', cell: (row) => html`<${Key} of=${row.key} /><div class="narrow">${row.holder}</div>` },
+      {
+        name: 'Key',
+        kind: 'key',
+        cell: (row) => html`<${Key} of=${row.key} /><div class="narrow">${row.holder}</div>`,
+      },
       { name: 'Holder', kind: 'key', from: 'tablet', cell: (row) => row.holder },
       { name: 'Held for', kind: 'num', from: 'desktop', cell: (row) => row.heldFor },
       { name: 'Lease', cell: (row) => row.lease },

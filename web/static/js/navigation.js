@@ -101,7 +101,10 @@ export const sections = [
  */
 const formerPages = new Map();
 formerPages.set('/contention', (params) => ['/requests', params]);
-formerPages.set('/key', ({ last, ...params }) => (last ? ['/key', { since: last.replace('10s', '1m'), ...params }] : null));
+formerPages.set('/key', ({ last, ...params }) =>
+  last ? ['/key', { since: last.replace('10s', '1m'), ...params }] : null,
+);
+formerPages.set('/keys', ({ match, q = '', ...params }) => (match === 'prefix' ? ['/keys', { ...params, q: `${q}*` }] : null));
 formerPages.set('/connections', (params) => ['/clients', params]);
 formerPages.set('/namespaces', (params) => ['/clients', { ...params, show: 'namespaces' }]);
 formerPages.set('/admission', (params) => ['/cluster', { ...params, show: 'limits' }]);

@@ -59,7 +59,11 @@ function choiceOf(found) {
 /** Returns the lists that a text can filter, beginning with the current page. @param {string} q @returns {Choice[]} */
 function filtersFor(q) {
   const { path, query } = currentPage();
-  const here = { kind: 'filter', name: 'Filter this page', link: href(path, { ...Object.fromEntries(query), after: '', q }) };
+  const here = {
+    kind: 'filter',
+    name: 'Filter this page',
+    link: href(path, { ...Object.fromEntries(query), after: '', q }),
+  };
   const [first, ...others] = [
     currentPlace().page?.searched === true && here,
     path !== '/history' && { kind: 'filter', name: 'Matching events in History', link: href('/history', { q }) },

@@ -81,7 +81,8 @@ export function TimelineList({ of: timeline, held = [], tools, children }) {
   const content = answered(paged.polled, () => {
     const [data] = paged.pages;
     const { now, known, from } = boundsOf(timeline);
-    const begun = paged.frozen || currentPage().query.has('result') ? [] : held.filter((grant) => grant.at_ms <= range.to);
+    const begun =
+      paged.frozen || currentPage().query.has('result') ? [] : held.filter((grant) => grant.at_ms <= range.to);
     const rows = rowsOf(events, begun);
     const newest = html`<button type="button" class="small" onClick=${paged.showNewest}>Update</button>`;
     const nothing = known >= range.to ? 'Nothing is known about this time' : 'Nothing is listed for this time';
@@ -157,7 +158,12 @@ function Rows({ of: rows, ofClient }) {
     columns: [
       { name: 'Time', cell: timeCell },
       { name: ofClient ? 'Key' : 'Client', kind: 'prose', cell: (row) => subjectCell(row, ofClient) },
-      currentPage().path === '/keys' && { name: 'Client', kind: 'name', from: 'tablet', cell: ({ first }) => html`<${Who} of=${first} brief />` },
+      currentPage().path === '/keys' && {
+        name: 'Client',
+        kind: 'name',
+        from: 'tablet',
+        cell: ({ first }) => html`<${Who} of=${first} brief />`,
+      },
       { name: 'Held for', kind: 'num', from: 'tablet', cell: heldCell },
       { name: 'Result', cell: resultCell },
     ],

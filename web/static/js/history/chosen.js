@@ -225,7 +225,9 @@ function Victims({ of: { victims = [], victim_count: total = 0, from_ms: from, t
       {
         name: 'Possibly affected',
         kind: 'key',
-        cell: (v) => html`<a href=${evidenceLink('/key', { key: v.key }, from, to)}><${Key} of=${v.key} link=${false} /></a>
+        cell: (
+          v,
+        ) => html`<a href=${evidenceLink('/key', { key: v.key }, from, to)}><${Key} of=${v.key} link=${false} /></a>
           <div class="detail"><${Who} of=${v} brief /></div>`,
       },
       {

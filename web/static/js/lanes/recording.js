@@ -260,7 +260,10 @@ export class Recording {
   changed() {
     this.version++;
     if (this.turns.size <= mostTurns) return;
-    const ends = [...this.turns.values()].filter((turn) => !this.ofRange.has(turn)).map((turn) => turn.until).sort((a, b) => a - b);
+    const ends = [...this.turns.values()]
+      .filter((turn) => !this.ofRange.has(turn))
+      .map((turn) => turn.until)
+      .sort((a, b) => a - b);
     this.forgetUntil(ends[mostTurns / 4]);
   }
 

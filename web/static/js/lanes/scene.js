@@ -96,7 +96,7 @@ export function scenesOf(recording) {
   };
 }
 
-/** Returns what a picture shows that follows the present. @param {number} past @param {number} now @param {Recording} recording */
+/** Returns the span of a live picture. @param {number} past @param {number} now @param {Recording} recording */
 function liveSpan(past, now, recording) {
   return [now - past, now + futureOf(past, recording.leaseSeconds)];
 }
@@ -108,7 +108,9 @@ function liveSpan(past, now, recording) {
 function spanAround([first, last], now, recording) {
   const margin = Math.max(1000, (last - first) / 10);
   const isInUse = now - last < Math.max(leastPast, last - first);
-  return isInUse ? liveSpan(Math.max(leastPast, now - first + margin), now, recording) : [first - margin, last + margin];
+  return isInUse
+    ? liveSpan(Math.max(leastPast, now - first + margin), now, recording)
+    : [first - margin, last + margin];
 }
 
 /** @param {{from_ms: number, to_ms: number}} time @returns {Span} */

@@ -55,7 +55,12 @@ export async function openTurn(turn) {
   const trace = await traceOf(turn);
   if (location.hash !== page) return; // the user has moved on
   if (trace) {
-    location.hash = traceLink(trace.id, { span: trace.span, key: turn.acquire.key, token: turn.token, at: turn.decided });
+    location.hash = traceLink(trace.id, {
+      span: trace.span,
+      key: turn.acquire.key,
+      token: turn.token,
+      at: turn.decided,
+    });
     return;
   }
 

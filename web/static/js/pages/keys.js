@@ -102,7 +102,7 @@ export function Keys() {
   };
   useKeys({ ArrowDown: () => step(1), ArrowUp: () => step(-1) });
 
-  const past = usePastKeys(v.q ? { q: v.q, match: query.match } : {});
+  const past = usePastKeys(v.q ? { q: v.q, match: query.match } : undefined);
   const isUnused = past.polled.data !== null && past.keys.length === 0;
   const filtered = Boolean(v.q || v.held || v.cooling || v.contended || v.expiring || query.mine);
   const content = () => {
@@ -122,7 +122,8 @@ export function Keys() {
           <h2>Active now</h2>${filters(v, change)}
           <span class="count" role="status" aria-live="off">${seq > 0 && counted}</span>
         </header>
-        <div class="scroll keys" ref=${scroll} onScroll=${onScroll} tabindex="0" role="region" aria-label="Keys">${content()}</div>
+        <div class="scroll keys" ref=${scroll} onScroll=${onScroll} tabindex="0"
+          role="region" aria-label="Keys">${content()}</div>
       </section>
       ${!showsPast && (v.q || !isUnused) && html`<${PastKeys} of=${past} />`}
     </div>`;

@@ -20,10 +20,11 @@ export function TracePage() {
   useKeys({ Escape: () => back('/traces') });
   const content = answered(answer, (t) => {
     const at = Math.round(arrival(answer.at) - t.ago_ms);
+    const toKey = evidenceLink('/key', { key: t.key }, at - t.duration_ms, at);
     return html`<div class="grid">
       <section class="card span-8">
         <header>
-          <h2><a href=${evidenceLink('/key', { key: t.key }, at - t.duration_ms, at)}><${Key} of=${t.key} link=${false} /></a></h2>
+          <h2><a href=${toKey}><${Key} of=${t.key} link=${false} /></a></h2>
           <${TraceResult} outcome=${t.outcome} name=${t.spans[0]?.name} />
           <span class="muted">${fine(t.duration_ms)}, until <${Time} at=${at} /></span>
         </header>
@@ -132,12 +133,13 @@ function spanBar(s, total, name) {
 function WholeLock({ of: trace }) {
   const spans = trace.grant_spans ?? [];
   if (spans.length < 2) return null;
+  const token = spans[0].attributes['ticketing.token'];
   const total = Math.max(...spans.map((s) => s.start_ms + s.duration_ms));
   /** @param {Api.Span} s */
   const name = (s) =>
     s.id === trace.spans[0].id
       ? html`<b>${s.name}</b>`
-      : html`<a href=${traceLink(s.trace ?? '', { span: s.id, key: trace.key, token: s.attributes['ticketing.token'] })}>${s.name}</a>`;
+      : html`<a href=${traceLink(s.trace ?? '', { span: s.id, key: trace.key, token })}>${s.name}</a>`;
   return html`<div class="waterfall whole-lock">
     <h3>All spans of this lock</h3>
     ${spans.map((s) => spanBar(s, total, name(s)))}

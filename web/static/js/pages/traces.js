@@ -39,14 +39,22 @@ export function Traces() {
   const order = query.get('slowest') === '1' ? 'slowest' : query.get('order') || 'failures';
   const result = query.get('result') ?? '';
   const following = query.get('live') !== '0';
-  const request = { limit: mostTraces, key: filters.key, search: filters.q, outcome: result, order, ...rangeParams(range) };
+  const request = {
+    limit: mostTraces,
+    key: filters.key,
+    search: filters.q,
+    outcome: result,
+    order,
+    ...rangeParams(range),
+  };
   const polled = useApi('/traces', request, following ? followInterval : 0);
 
   const toggleFollow = () => changeParams({ live: following ? '0' : '' });
   useKeys({ p: toggleFollow });
   const buttons = Object.entries(orders).map(
     ([name, text]) =>
-      html`<button type="button" aria-pressed=${name === order} onClick=${() => changeParams({ order: name, slowest: '' })}>${text}</button>`,
+      html`<button type="button" aria-pressed=${name === order}
+        onClick=${() => changeParams({ order: name, slowest: '' })}>${text}</button>`,
   );
   const traces = polled.data?.traces.filter(isListed) ?? [];
   const list = answered(polled, ({ tracing, traces: all }) => {
@@ -54,7 +62,7 @@ export function Traces() {
     return html`<${List} key=${JSON.stringify(filters)} traces=${traces} received=${arrival(polled.at)} />
       <p class="muted coverage">
         ${all.length === mostTraces && `Only the first ${mostTraces} traces are listed. `}
-        The leader keeps its latest traces of failures, of slow requests and of a sample of the rest. To keep all, send them to a collector.
+        The leader keeps its latest traces of failures, of slow requests and of a sample of the rest. A collector keeps all.
       </p>`;
   });
   return html`<${Title} title="Traces" question=${conclusion(traces)} />
@@ -73,7 +81,8 @@ function conclusion(traces) {
   const acquires = traces.filter((trace) => trace.name === 'acquire' && !trace.standby);
   const sentences = [
     failed > 0 && `${count(failed)} of these ${count(traces.length)} ${failed === 1 ? 'shows' : 'show'} a failure.`,
-    acquires.length > 0 && `The slowest request took ${duration(Math.max(...acquires.map((trace) => trace.duration_ms)))}.`,
+    acquires.length > 0 &&
+      `The slowest request took ${duration(Math.max(...acquires.map((trace) => trace.duration_ms)))}.`,
   ];
   return sentences.filter(Boolean).join(' ') || 'Where a sample of the requests spent its time';
 }

@@ -41,6 +41,6 @@ export function Marks({ from, to, rollouts = [] }) {
       <small title=${title}>rollout: ${keyText(program)}</small>
     </div>`;
   });
-  return html`${showsIncident && html`<div class="incident-mark" style=${across({ from, to }, incident.from, incident.to)}></div>`}
-    ${markers}`;
+  const shaded = showsIncident && across({ from, to }, incident.from, incident.to);
+  return html`${shaded && html`<div class="incident-mark" style=${shaded}></div>`}${markers}`;
 }

@@ -66,8 +66,14 @@ function candidates({ date, time, zone }, now, near, direction) {
     return new Date(Date.parse(wall?.slice(0, 10)) + days * units.d).toJSON()?.slice(0, 10);
   };
   /** @type {Record<string, string[]>} */
-  const dates = { '': [dateOf(near, 0), dateOf(near, direction)], today: [dateOf(now, 0)], yesterday: [dateOf(now, -1)] };
-  return (dates[date] ?? [date]).map((day) => (zone ? Date.parse(`${day}T${time}${zone}`) : parseWallTime(`${day}T${time}`)));
+  const dates = {
+    '': [dateOf(near, 0), dateOf(near, direction)],
+    today: [dateOf(now, 0)],
+    yesterday: [dateOf(now, -1)],
+  };
+  return (dates[date] ?? [date]).map((day) =>
+    zone ? Date.parse(`${day}T${time}${zone}`) : parseWallTime(`${day}T${time}`),
+  );
 }
 
 /** Returns a text that parseTyped reads as a fixed range. @param {{from: number, to: number}} range */

@@ -69,7 +69,10 @@ export function parseIncident(query) {
  */
 export function incidentParams(path, from, to) {
   const around = Math.max(to - from, path === '/key' ? leastMargins.ofKey : leastMargins.other);
-  return { ...fixedParams(Math.max(1, from - around), Math.min(to + around, latestTime - 1)), incident: `${Math.round(from)}-${Math.round(to)}` };
+  return {
+    ...fixedParams(Math.max(1, from - around), Math.min(to + around, latestTime - 1)),
+    incident: `${Math.round(from)}-${Math.round(to)}`,
+  };
 }
 
 /** Returns the shortest preset from the default on that reaches back far enough. @param {number} age in ms */

@@ -29,7 +29,19 @@ function runsOf(values) {
  * @param {import('./marks.js').Rollout[]} [props.rollouts]
  * @param {Api.Outage[]} [props.outages]
  */
-export function Trend({ label, from, to, step, start = from, values, text, tone = '', least = 0, rollouts, outages = [] }) {
+export function Trend({
+  label,
+  from,
+  to,
+  step,
+  start = from,
+  values,
+  text,
+  tone = '',
+  least = 0,
+  rollouts,
+  outages = [],
+}) {
   const [pointed, point] = useState(-1);
   const most = Math.max(0, ...values.map((value) => value ?? 0));
   const top = Math.max(most, least) || 1;
