@@ -99,6 +99,8 @@ paths:
         - {$ref: "#/components/parameters/Trace"}
         - {$ref: "#/components/parameters/TraceState"}
         - {$ref: "#/components/parameters/Errored"}
+        - {$ref: "#/components/parameters/GaveUp"}
+        - {$ref: "#/components/parameters/Idle"}
       requestBody:
         required: true
         content:
@@ -228,6 +230,20 @@ components:
       description: >-
         `true` says that the work ended with an error. Unlike `outcome`, it only marks the hold in the history,
         and doesn't trigger an alert. An invalid value is ignored.
+      schema: {type: string}
+    GaveUp:
+      name: Ticketing-Gave-Up
+      in: header
+      description: >-
+        `true` says that the client had counted the lock as lost before the work ended. The server then records a lost lock, even
+        if the release succeeds. An invalid value is ignored.
+      schema: {type: string}
+    Idle:
+      name: Ticketing-Idle-Ms
+      in: header
+      description: >-
+        How many milliseconds ago the work ended, rounded down but at least 1. It keeps a delayed release from being reported as a
+        possible overlap. Leave it out if the work may still be running. An invalid value is ignored.
       schema: {type: string}
     Trace:
       name: traceparent

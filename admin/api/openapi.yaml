@@ -3509,6 +3509,21 @@ components:
         slots:
           type: integer
           description: "with `queue`: the semaphore's slots, if all were in use"
+        writer:
+          type: string
+          description: "the exclusive waiter that was queued ahead, and kept this one from joining the holders"
+    GaveUp:
+      type: boolean
+      description: "of a release: its library had counted the lock as lost, usually because it couldn't renew it"
+    StillRunning:
+      type: boolean
+      description: "with `gave_up`: the holder's work may not have ended when the release was sent"
+    Idle:
+      type: integer
+      description: "of a late release: the holder's work had ended at least this long before the release arrived"
+    WaitLimit:
+      type: integer
+      description: "of a timeout: how long the client had asked to wait"
     Standby:
       type: boolean
       description: "true if the client waits on purpose, to take over if the holder fails"
@@ -3623,6 +3638,10 @@ components:
             client: {type: string}
             address: {type: string}
             token: {type: string}
+        in_time:
+          type: boolean
+          description: "the holder's work had ended before its lease did, so nothing overlapped"
+        running: {$ref: "#/components/schemas/StillRunning"}
         maybe_delayed:
           type: boolean
           description: "there was an outage, so the request may have been sent in time"
@@ -3645,6 +3664,10 @@ components:
         errored:
           type: boolean
           description: "the holder's block ended with an error. Its absence doesn't mean success"
+        gave_up: {$ref: "#/components/schemas/GaveUp"}
+        still_running: {$ref: "#/components/schemas/StillRunning"}
+        idle_ms: {$ref: "#/components/schemas/Idle"}
+        wait_limit_ms: {$ref: "#/components/schemas/WaitLimit"}
         slots: {$ref: "#/components/schemas/Slots"}
         note: {type: string}
         trace_id:
@@ -3708,6 +3731,12 @@ components:
           description: >-
             the ID of the pile-up that this wait belongs to. With group=1, the event that ends the resulting grant also
             has this ID
+        silence_ms:
+          type: integer
+          description: "of an expiry: the time since its holder's last renewal, or else since the grant"
+        last_heard:
+          type: string
+          description: "`silence_ms` as a whole sentence"
         pile_up_wait_ms:
           type: integer
           description: "with `pile_up_id` on the end of a grant: how long its client had waited"
@@ -4801,6 +4830,10 @@ components:
         errored:
           type: boolean
           description: "the holder's block ended with an error. Its absence doesn't mean success"
+        gave_up: {$ref: "#/components/schemas/GaveUp"}
+        still_running: {$ref: "#/components/schemas/StillRunning"}
+        idle_ms: {$ref: "#/components/schemas/Idle"}
+        wait_limit_ms: {$ref: "#/components/schemas/WaitLimit"}
         slots: {$ref: "#/components/schemas/Slots"}
         note: {type: string}
         trace_id: {type: string}
@@ -5816,6 +5849,10 @@ components:
         errored:
           type: boolean
           description: "the holder's block ended with an error. Its absence doesn't mean success"
+        gave_up: {$ref: "#/components/schemas/GaveUp"}
+        still_running: {$ref: "#/components/schemas/StillRunning"}
+        idle_ms: {$ref: "#/components/schemas/Idle"}
+        wait_limit_ms: {$ref: "#/components/schemas/WaitLimit"}
         slots: {$ref: "#/components/schemas/Slots"}
         note: {type: string}
         trace_id: {type: string}

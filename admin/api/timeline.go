@@ -54,6 +54,9 @@ type TimelineEvent struct {
 
 	Lease      int64 `json:"lease_ms,omitempty"`        // of an expired grant
 	PileUpWait int64 `json:"pile_up_wait_ms,omitempty"` // of the end of a grant whose wait a pile-up replaces
+
+	Silence   int64  `json:"silence_ms,omitempty"` // of an expired grant: since its holder was last heard from
+	LastHeard string `json:"last_heard,omitempty"` // the same as a sentence
 }
 
 // Gap is a time for which the history may lack something, in Unix ms.
@@ -277,6 +280,9 @@ func (a *API) holdingsOf(key string) (list []history.Holding) {
 	return list
 }
 
+// Holdings returns the current grants of a key, for queries of the history.
+func (a *API) Holdings(key string) []history.Holding { return a.holdingsOf(key) }
+
 // ageOf returns how many ms ago a Unix time in µs was. It is 0 if the clock of another node is
 // ahead.
 func ageOf(at int64, now time.Time) int64 { return max(0, now.UnixMicro()-at) / 1000 }
@@ -294,7 +300,7 @@ func timelineOf(list []history.Event, now time.Time) []TimelineEvent {
 			f.Token = decimal(e.Token)
 		}
 		if e.Kind == events.Expired {
-			f.Lease = e.Lease
+			f.Lease, f.Silence, f.LastHeard = e.Lease, e.Silence, e.LastHeard()
 		}
 		f.setHolder(e)
 		f.setPileUp(e)

@@ -28,6 +28,7 @@ type Cause struct {
 	Token    uint64    `json:"token,omitempty,string"`
 	Held     int64     `json:"held_ms,omitempty"`
 	Slots    uint32    `json:"slots,omitempty"`
+	Writer   string    `json:"writer,omitempty"`
 }
 
 // ShownCause is a cause in the admin API.
@@ -42,7 +43,7 @@ func CauseOf(c *service.WaitCause) *Cause {
 		return nil
 	}
 	return &Cause{
-		Kind: c.Kind, Explains: c.Explains.Milliseconds(),
+		Kind: c.Kind, Explains: c.Explains.Milliseconds(), Writer: c.Writer,
 		Client: c.Holder.Name, Address: c.Holder.Addr, Token: c.Token, Held: c.Held.Milliseconds(), Slots: c.Slots,
 	}
 }
@@ -51,7 +52,7 @@ func (c *Cause) holder() lock.Holder { return lock.Holder{Name: c.Client, Addr: 
 
 // Text returns a clause that can follow "because".
 func (c *Cause) Text() string {
-	return service.WaitCause{Kind: c.Kind, Holder: c.holder(), Slots: c.Slots}.String()
+	return service.WaitCause{Kind: c.Kind, Holder: c.holder(), Slots: c.Slots, Writer: c.Writer}.String()
 }
 
 // Shown adds the text. It returns nil for nil.

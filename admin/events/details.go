@@ -1,7 +1,9 @@
 package events
 
 import (
+	"math"
 	"strings"
+	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
@@ -20,6 +22,11 @@ type Details struct {
 
 	Source  string `json:"source,omitempty"`  // the file and line that acquired the lock; only for the console and the admin API
 	Errored bool   `json:"errored,omitempty"` // the holder's block ended with an error; false doesn't mean that it succeeded
+
+	GaveUp       bool   `json:"gave_up,omitempty"`       // the holder had counted the lock as lost when it sent its release
+	StillRunning bool   `json:"still_running,omitempty"` // with GaveUp: its work may not have ended by then
+	Idle         uint32 `json:"idle_ms,omitempty"`       // of a late release: its work had ended at least this long before
+	WaitLimit    int64  `json:"wait_limit_ms,omitempty"` // of a timeout: the wait that the client had asked for
 }
 
 // Client is the JSON form of a lock.Holder.
@@ -61,6 +68,26 @@ func (d *Details) withRemarks(e *service.End) *Details {
 	}
 	d.Source, d.Errored = e.Source, e.Errored
 	return d
+}
+
+// withLoss adds what a release says about a lost lock to new details, which may be nil.
+func (d *Details) withLoss(e *service.ReleaseEvent) *Details {
+	all := d.For("")
+	all.GaveUp, all.StillRunning = e.GaveUp, e.GaveUp && e.Idle == 0
+	if e.Late != nil {
+		all.Idle = uint32(min(e.Late.Idle.Milliseconds(), math.MaxUint32))
+	}
+	if all == (Details{}) {
+		return nil
+	}
+	return new(all)
+}
+
+// withWaitLimit adds the limit of a wait to details, which may be nil.
+func (d *Details) withWaitLimit(limit time.Duration) *Details {
+	all := d.For("")
+	all.WaitLimit = limit.Milliseconds()
+	return &all
 }
 
 // shareDetails returns nil for an exclusive lock without a note.

@@ -296,3 +296,19 @@ func BenchmarkPair(b *testing.B) {
 		r.ReleaseDecided(end)
 	}
 }
+
+func TestEventsKeepWhatExplainsALossOrATimeout(t *testing.T) {
+	var stored []Event
+	r := New(func(list []Event, _ uint64) { stored = append(stored, list...) })
+	gaveUp := service.End{Token: 1, GaveUp: true}
+	r.ReleaseDecided(&service.ReleaseEvent{Key: "k", Current: true, End: gaveUp, Idle: time.Second})
+	r.ReleaseDecided(&service.ReleaseEvent{Key: "k", End: gaveUp})
+	r.ReleaseDecided(&service.ReleaseEvent{Key: "k", Idle: time.Hour, Late: &service.LateRequest{Idle: time.Second}})
+	r.AcquireDecided(&service.AcquireEvent{Key: "k", Result: service.AcquireTimedOut, Wait: 5 * time.Millisecond})
+	r.Close()
+	for i, want := range []Details{{GaveUp: true}, {GaveUp: true, StillRunning: true}, {Idle: 1000}, {WaitLimit: 5}} {
+		if got := stored[i].Details.For(""); got != want || !stored[i].Unusual {
+			t.Errorf("event %d: got %+v, want %+v in an unusual event", i, got, want)
+		}
+	}
+}

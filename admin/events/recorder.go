@@ -135,6 +135,10 @@ func (r *Recorder) Acquired(e *service.AcquireEvent, trace string) {
 	if note.Unusual {
 		note.Details = note.Details.traced(trace)
 	}
+	reachedLimit := note.Unusual && e.Result == service.AcquireTimedOut && !e.Standby()
+	if reachedLimit {
+		note.Details = note.Details.withWaitLimit(e.Wait)
+	}
 	r.add(&note)
 }
 
@@ -168,13 +172,18 @@ func (r *Recorder) addRelease(e *service.ReleaseEvent, trace string) {
 		r.add(new(ended(Forced, e.Key, &e.End, shareDetails(lock.Share{Slots: e.Slots}).traced(trace), true)))
 	case e.Current:
 		details, unusual := releaseDetails(e)
+		if e.GaveUp {
+			details, unusual = details.withLoss(e), true
+		}
 		note := ended(Released, e.Key, &e.End, details.traced(trace), unusual)
-		if e.Report.Ending > lock.Succeeded {
+		if e.GaveUp || e.Report.Ending > lock.Succeeded {
 			note.Lease, note.Unrenewed, note.Stopped = e.Lease, e.Unrenewed, e.Stopped
 		}
 		r.add(&note)
 	default:
-		r.addStale(&Event{At: e.At.Add(-e.Took), Key: e.Key, Token: e.Token, Holder: e.By, Text: "release"}, e.Late)
+		note := Event{At: e.At.Add(-e.Took), Key: e.Key, Token: e.Token, Holder: e.By, Text: "release"}
+		note.Details = note.Details.withLoss(e)
+		r.addStale(&note, e.Late)
 	}
 }
 

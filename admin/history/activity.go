@@ -61,6 +61,9 @@ func (e *Event) Topic() Topic {
 	if isFailure(e.Details) && !lacksResult {
 		return TopicFailure
 	}
+	if e.GaveUp() {
+		return TopicLost
+	}
 	return TopicOther
 }
 

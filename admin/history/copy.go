@@ -160,7 +160,8 @@ func (e *Event) improves(known *Event) bool {
 	if e.Tally != nil && known.Tally != nil {
 		return e.Tally.Version > known.Tally.Version
 	}
-	return e.Cause != nil && known.Cause == nil
+	addsCause, addsLoss := e.Cause != nil && known.Cause == nil, e.GaveUp() && !known.GaveUp()
+	return addsCause || addsLoss
 }
 
 func (s *Store) addKey(p *Part, k *key, part KeyPart) {

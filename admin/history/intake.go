@@ -39,8 +39,9 @@ type intake struct {
 
 	unsaved  []*counter
 	followed follower
-	blamed   recent[uint64, bool]       // by token: whether the hold is kept
-	stale    recent[staleRequest, bool] // those that the journal has
+	blamed   recent[uint64, bool]              // by token: whether the hold is kept
+	stale    recent[staleRequest, staleCopies] // those that the journal has
+	lastLate int64                             // see Store.LastLateRequest
 }
 
 // usage is what has been kept in one minute.
@@ -238,6 +239,7 @@ func (in *intake) continueWait(e *Event) (waiterIsKept bool) {
 			return false
 		}
 		e.Waited, e.Cause = (e.At-a.began)/1000, cause
+		e.forgetWaitLimit()
 	}
 	if a.counter == nil {
 		return true

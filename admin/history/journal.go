@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 
@@ -53,8 +54,22 @@ func (s *Store) journalHold(e *events.Event, at int64, k *key) {
 		r.Outcome, r.ExitCode, r.Signal = d.Outcome, uint64(d.ExitCode), uint64(d.Signal)
 		r.Slots, r.Note, r.Source, r.Errored = uint64(d.Slots), d.Note, d.Source, d.Errored
 		r.ReleaserName, r.ReleaserAddress = d.ReleasedBy.Client, d.ReleasedBy.Address
+		s.markLoss(&r, d)
 	}
 	s.journal.Add(&r)
+}
+
+// markLoss adds to a record what its release has said about a lost lock.
+func (s *Store) markLoss(r *journal.Record, d *events.Details) {
+	if d.GaveUp {
+		r.Mark(journal.GaveUp)
+	}
+	if d.StillRunning {
+		r.Mark(journal.StillRunning)
+	}
+	if mayRevealOverlap(r) {
+		s.intake.lastLate = max(s.intake.lastLate, r.To)
+	}
 }
 
 // holdingOf undoes journalHold.
@@ -66,6 +81,7 @@ func holdingOf(r *journal.Record) Holding {
 	d := events.Details{
 		Outcome: r.Outcome, ExitCode: uint32(r.ExitCode), Signal: uint32(r.Signal), Slots: uint32(r.Slots), Note: r.Note,
 		Source: r.Source, Errored: r.Errored, ReleasedBy: events.Client{Client: r.ReleaserName, Address: r.ReleaserAddress},
+		GaveUp: r.Has(journal.GaveUp), StillRunning: r.Has(journal.StillRunning),
 	}
 	if d != (events.Details{}) {
 		h.Details = new(d)
@@ -217,11 +233,16 @@ func (r *reading) addRecord(hold *journal.Record) {
 	r.add(&grant)
 	r.add(new(h.end(hold.Key)))
 
-	// The other copy lacks these two if it has passed through a version up to 0.6.0.
+	// The other copy lacks these if it has passed through an earlier version.
 	i, isListed := r.grants[grantEvent{h.End, h.Token}]
-	if isListed && (hold.Source != "" || hold.Errored) {
+	if isListed && hold.Kind == journal.Expired {
+		r.all[i].Lease = cmp.Or(r.all[i].Lease, int64(hold.Lease))
+	}
+	hasRemarks := hold.Source != "" || hold.Errored || hold.Has(journal.GaveUp)
+	if isListed && hasRemarks {
 		d := r.all[i].Details.For("")
 		d.Source, d.Errored = hold.Source, hold.Errored
+		d.GaveUp, d.StillRunning = h.Details.GaveUp, h.Details.StillRunning
 		r.all[i].Details = &d
 	}
 }

@@ -151,6 +151,7 @@ func (k *key) complete(known, h *Holding) (changed bool) {
 		Outcome: cmp.Or(had.Outcome, h.Details.Outcome), ExitCode: cmp.Or(had.ExitCode, h.Details.ExitCode), Signal: cmp.Or(had.Signal, h.Details.Signal),
 		Slots: cmp.Or(had.Slots, h.Details.Slots), Note: cmp.Or(had.Note, h.Details.Note), ReleasedBy: cmp.Or(had.ReleasedBy, h.Details.ReleasedBy),
 		Trace: cmp.Or(had.Trace, h.Details.Trace), Source: cmp.Or(had.Source, h.Details.Source), Errored: had.Errored || h.Details.Errored,
+		GaveUp: had.GaveUp || h.Details.GaveUp, StillRunning: had.StillRunning || h.Details.StillRunning,
 	}
 	if all == had {
 		return ends

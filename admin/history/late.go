@@ -22,6 +22,10 @@ const (
 	handOver = 5e3
 	// reconnectTime is how long after an outage a client may need to deliver a request that it sent before, in µs.
 	reconnectTime = 15e6
+	// runOnTime is how long work is assumed to go on that was still running at its release, in µs.
+	runOnTime = 15e6
+	// copiesMax is how many copies of a stale release the journal takes.
+	copiesMax = 4
 )
 
 // The texts of the events of the kind events.NotCurrent.
@@ -30,8 +34,8 @@ const (
 	renewal = "renewal"
 )
 
-// Late describes a request that arrived after its grant had expired, or had been released by force. It shows that the holder was
-// still alive, but not how long it had gone on working.
+// Late describes a request that arrived after its grant had expired, or had been released by force. It also describes the release
+// of a lock that was given up while its work was still running.
 type Late struct {
 	Request      string   `json:"request"` // "release", or "renewal" if no release has followed
 	By           int64    `json:"by_ms"`
@@ -39,6 +43,9 @@ type Late struct {
 	Overlap      *Overlap `json:"overlap,omitempty"`       // nil if none is known
 	MaybeDelayed bool     `json:"maybe_delayed,omitempty"` // by an outage, so it may have been sent in time
 	Text         string   `json:"text"`                    // whole sentences, without the key
+
+	InTime  bool `json:"in_time,omitempty"` // the holder's work had ended before its lock did
+	Running bool `json:"running,omitempty"` // the work may still have been running when the release was sent
 }
 
 // Overlap is the first holder that could not have had the lock if the late one had still held it.
@@ -55,68 +62,116 @@ type staleRequest struct {
 	request string
 }
 
-// journalStale adds a client's first stale release and renewal to the journal, because the log drops them in a burst.
+// staleCopies describes the copies of a stale request that the journal has.
+type staleCopies struct {
+	count     int
+	workEnded int64 // as in a loss
+}
+
+// journalStale adds a client's first stale release and renewal to the journal, because the log drops them in a burst. It adds a
+// resend only if that proves an earlier end of the work, as it does if the network has held up the first copy.
 func (s *Store) journalStale(e *events.Event, at int64) {
-	id := staleRequest{e.Key, e.Token, e.Text}
-	_, isRepeat := s.intake.stale.get(id)
+	id, d := staleRequest{e.Key, e.Token, e.Text}, e.Details.For(e.Kind)
+	known, isRepeat := s.intake.stale.get(id)
+	workEnded := earliest(known.workEnded, endOfWork(at, uint64(d.Idle)))
+	provesMore := workEnded != known.workEnded && known.count < copiesMax
 	isOfAdmin := e.Holder == lock.Holder{}
-	if isRepeat || isOfAdmin {
+	if isRepeat && !provesMore || isOfAdmin {
 		return
 	}
-	s.intake.stale.set(id, true, staleMax)
+	s.intake.stale.set(id, staleCopies{known.count + 1, workEnded}, staleMax)
 	r := recordOf(journal.StaleRenewal, e, at)
 	if e.Text == release {
-		r.Kind = journal.StaleRelease
+		r.Kind, r.Waited = journal.StaleRelease, uint64(d.Idle)
 	}
+	s.markLoss(&r, &d)
 	s.journal.Add(&r)
 }
 
-// loss is what is known about a grant that ended without a release. Its times are Unix times in µs, or 0 if they are unknown.
+// endOfWork returns the latest Unix time in µs at which a release's work can have ended, or 0 if its idle time in ms is unknown.
+func endOfWork(arrived int64, idle uint64) int64 {
+	if idle == 0 {
+		return 0
+	}
+	return arrived - 1000*int64(idle)
+}
+
+// earliest returns the earlier of two times, of which 0 is an unknown one.
+func earliest(a, b int64) int64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
+
+// loss is what is known about a grant that may have ended before its work. Its times are Unix times in µs, or 0 if they are unknown.
 type loss struct {
 	key    string
 	token  uint64
 	slots  uint32
-	forced bool
+	end    events.Kind
+	holder lock.Holder // zero if it is unknown
 
-	ended    int64
-	arrivals map[string]int64 // of the first stale release and renewal; a later one is a resend, and proves nothing more
+	ended      int64
+	arrivals   map[string]int64 // of the first stale release and renewal
+	workEnded  int64            // at the latest, according to the releases that say so
+	wasRunning bool             // a release has said that the work may not have ended
 }
 
-func isLoss(k events.Kind) bool { return k == events.Expired || k == events.Forced }
+// GaveUp reports whether the event is the successful release of a lock that its holder had counted as lost.
+func (e *Event) GaveUp() bool {
+	return e.Kind == events.Released && e.Details != nil && e.Details.GaveUp
+}
 
-// tellsOfLoss reports whether an event is a lost lock, or a client's request that may have come too late for one. An admin's
+// mayPrecedeWork reports whether the event is the end of a grant whose work may have gone on.
+func (e *Event) mayPrecedeWork() bool {
+	return e.Kind == events.Expired || e.Kind == events.Forced || e.GaveUp() && e.Details.StillRunning
+}
+
+// tellsOfLoss reports whether an event is such an end, or a client's request that may have come too late for one. An admin's
 // request says nothing about the holder.
 func (e *Event) tellsOfLoss() bool {
 	isStaleRequest := e.Kind == events.NotCurrent && e.Client+e.Address != ""
-	return e.Token != 0 && (isLoss(e.Kind) || isStaleRequest)
+	return e.Token != 0 && (e.mayPrecedeWork() || isStaleRequest)
 }
 
-func (l *loss) addArrival(request string, at int64) {
-	l.arrivals[request] = min(at, cmp.Or(l.arrivals[request], at))
+// addArrival adds a request. idle is in ms.
+func (l *loss) addArrival(request string, at int64, idle uint64, running bool) {
+	l.arrivals[request] = earliest(l.arrivals[request], at)
+	l.workEnded = earliest(l.workEnded, endOfWork(at, idle))
+	l.wasRunning = l.wasRunning || running
+}
+
+func (l *loss) addEnd(kind events.Kind, at int64, slots uint32) {
+	l.end, l.ended, l.slots = kind, at, slots
+	if kind == events.Released {
+		l.addArrival(release, at, 0, true)
+	}
 }
 
 func (l *loss) addEvent(e *Event) {
+	d := e.Details.For(e.Kind)
 	switch {
-	case isLoss(e.Kind):
-		l.ended, l.forced, l.slots = e.At, e.Kind == events.Forced, e.Details.For(e.Kind).Slots
+	case e.mayPrecedeWork():
+		l.addEnd(e.Kind, e.At, d.Slots)
+		l.holder = lock.Holder{Name: e.Client, Addr: e.Address}
 	case e.Kind == events.NotCurrent:
-		l.addArrival(e.Text, e.At)
+		l.addArrival(e.Text, e.At, uint64(d.Idle), d.StillRunning)
 		if l.ended == 0 && e.Lease != 0 { // the lock table remembers an expiry whose event was lost with a leader
-			l.ended, l.slots = e.At-1000*(e.Unrenewed-e.Lease), lock.Unlimited
+			l.addEnd(events.Expired, e.At-1000*(e.Unrenewed-e.Lease), lock.Unlimited)
 		}
 	}
 }
 
 func (l *loss) addRecord(r *journal.Record) {
-	switch r.Kind {
-	case journal.Expired, journal.Forced:
-		l.ended, l.forced, l.slots = r.To, r.Kind == journal.Forced, uint32(r.Slots)
-	case journal.StaleRelease:
-		l.addArrival(release, r.To)
-	case journal.StaleRenewal:
-		l.addArrival(renewal, r.To)
+	switch {
+	case r.Kind == journal.StaleRelease:
+		l.addArrival(release, r.To, r.Waited, r.Has(journal.StillRunning))
+	case r.Kind == journal.StaleRenewal:
+		l.addArrival(renewal, r.To, 0, false)
+	case r.Kind == journal.Expired, r.Kind == journal.Forced, r.Has(journal.StillRunning):
+		l.addEnd(endKinds[r.Kind], r.To, uint32(r.Slots))
+		l.holder = lock.Holder{Name: r.Name, Addr: r.Address()}
 	}
 }
+
+// isLate reports whether both the end of the grant and a later sign of its holder are known.
+func (l *loss) isLate() bool { return l.ended != 0 && len(l.arrivals) > 0 }
 
 // explainLosses sets Late for the lost locks and the stale requests in a list. It joins them only now, because the two can come from
 // different leaders, in any order. current returns the grants of a key that have not ended, and may be nil.
@@ -128,7 +183,7 @@ func (s *Store) explainLosses(list []Event, current func(key string) []Holding) 
 			continue
 		}
 		l := s.lossOf(e, log()[e.Token])
-		if l.ended == 0 || len(l.arrivals) == 0 {
+		if !l.isLate() {
 			continue
 		}
 		var holding []Holding
@@ -171,14 +226,26 @@ func (s *Store) lateOf(l *loss, current []Holding) *Late {
 	}
 	arrived := max(l.ended, l.arrivals[request])
 	late := &Late{Request: request, By: (arrived - l.ended) / 1000, At: arrived / 1000}
-	late.MaybeDelayed = explainDelay(s.Outages(l.ended-reconnectTime), l.ended, arrived)
+	workedUntil := arrived
+	switch {
+	case l.workEnded != 0:
+		workedUntil, late.InTime = l.workEnded, l.workEnded <= l.ended
+	case l.wasRunning:
+		workedUntil, late.Running = arrived+runOnTime, true
+	default:
+		late.MaybeDelayed = explainDelay(s.Outages(l.ended-reconnectTime), l.ended, arrived)
+	}
+	late.Text = l.describe(late)
+	if late.InTime {
+		return late
+	}
 
-	others, isComplete := s.holdsDuring(l.key, l.ended, arrived, current)
+	others, isComplete := s.holdsDuring(l.key, l.ended, workedUntil, current)
 	late.Overlap = l.firstConflict(others)
 	if late.Overlap == nil && isComplete {
-		isComplete = len(gapsIn(s.journalGaps(journal.OfHolds), l.ended, arrived)) == 0
+		isComplete = len(gapsIn(s.journalGaps(journal.OfHolds), l.ended, min(arrived, workedUntil))) == 0
 	}
-	late.Text = late.describe(l.forced, isComplete)
+	late.Text += " " + late.describeOverlap(isComplete)
 	return late
 }
 
@@ -240,24 +307,40 @@ func (l *loss) firstConflict(holds []Holding) *Overlap {
 
 func (h *Holding) slots() uint32 { return h.Details.For(h.End).Slots }
 
-// describe returns the text. isComplete says whether the holders in the meantime are known.
-func (l *Late) describe(forced, isComplete bool) string {
-	when, end := "right", "the lease had expired"
-	if l.By > 0 {
-		when = spoken(l.By)
+// describe says when the late request arrived, and what it has said about the work.
+func (l *loss) describe(late *Late) string {
+	if l.end == events.Released {
+		return "Its work may still have been running when the lock was released."
 	}
-	if forced {
+	when, end := "right", "the lease had expired"
+	if late.By > 0 {
+		when = spoken(late.By)
+	}
+	if l.end == events.Forced {
 		end = "the forced release"
 	}
-	text := fmt.Sprintf("Its %s arrived %s after %s. ", l.Request, when, end)
+	text := fmt.Sprintf("Its %s arrived %s after %s", late.Request, when, end)
+	switch {
+	case late.InTime:
+		return text + ", but its work had ended in time, so nothing overlapped."
+	case late.Running:
+		return text + ", and its work may still have been running."
+	case l.workEnded != 0:
+		return text + ", and its work had gone on for up to " + spoken(max(1, (l.workEnded-l.ended)/1000)) + " without the lock."
+	}
+	return text + "."
+}
+
+// describeOverlap says who else had the lock. isComplete says whether the holders in the meantime are known.
+func (l *Late) describeOverlap(isComplete bool) (text string) {
 	switch {
 	case l.Overlap != nil:
 		who := cmp.Or(l.Overlap.Client, l.Overlap.Address, "another client")
-		text += "Meanwhile, " + who + " had the lock, so their work may have overlapped."
+		text = "Meanwhile, " + who + " had the lock, so their work may have overlapped."
 	case isComplete:
-		text += "No conflicting holder is recorded for that time."
+		text = "No conflicting holder is recorded for that time."
 	default:
-		text += "It isn't known whether a conflicting holder had the lock meanwhile."
+		text = "It isn't known whether a conflicting holder had the lock meanwhile."
 	}
 	if l.MaybeDelayed {
 		text += " An outage may have delayed the " + l.Request + ", so it may have been sent in time."

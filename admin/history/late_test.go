@@ -151,3 +151,106 @@ func TestALateReleaseAfterAFailoverStaysUncertain(t *testing.T) {
 		})
 	}
 }
+
+func TestAnOverlapEndsWhenTheWorkDid(t *testing.T) {
+	running := events.Details{GaveUp: true, StillRunning: true}
+	for name, test := range map[string]struct {
+		next     time.Duration // when the next hold begins after the expiry; the releases come after 10 s
+		releases []events.Details
+		overlaps bool
+		text     string
+	}{
+		"in time":                  {0, []events.Details{{Idle: 10_800}}, false, "its work had ended in time"},
+		"just too late":            {0, []events.Details{{Idle: 9_999}}, true, "up to 1 ms without the lock"},
+		"before the next holder":   {5 * time.Second, []events.Details{{Idle: 6000}}, false, "No conflicting holder"},
+		"copies that were held up": {0, []events.Details{{Idle: 1}, {Idle: 10_800}, {Idle: 5000}}, false, "in time"},
+		"still running":            {12 * time.Second, []events.Details{running}, true, "may still have been running"},
+		"no longer running":        {12 * time.Second, []events.Details{running, {Idle: 1}}, false, "No conflicting holder"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			l := locks{Store: New(mib)}
+			l.expire(0)
+			time.AfterFunc(test.next+time.Second, func() { l.add(events.Event{Kind: events.Released, Key: "k", Token: 101, Held: time.Second}) })
+			time.Sleep(10 * time.Second)
+			for range keyMinuteMax { // so only the journal has the releases
+				l.stale("k", 100, renewal)
+			}
+			for _, d := range test.releases {
+				l.add(events.Event{Kind: events.NotCurrent, Key: "k", Token: 100, Holder: client("frozen"), Text: release, Unusual: true, Details: &d})
+			}
+			time.Sleep(5 * time.Second)
+			got := l.late()
+			if (got.Overlap != nil) != test.overlaps || !strings.Contains(got.Text, test.text) {
+				t.Errorf("%s: got %+v", name, got)
+			}
+		})
+	}
+}
+
+func TestALockThatWasGivenUpInAnOutageIsItsVictim(t *testing.T) {
+	for _, running := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			l := locks{Store: New(mib), token: 100}
+			l.served(time.Now(), []leadership{{"a", 0, 100}, {"b", 160, 200}})
+			time.Sleep(161 * time.Second)
+			l.add(events.Event{
+				Kind: events.Released, Key: "k", Token: 100, Holder: client("shop"), Unusual: true, Held: time.Minute,
+				Lease: 15 * time.Second, Unrenewed: 4 * time.Second, Details: &events.Details{GaveUp: true, StillRunning: running},
+			})
+			l.hold("k", "next", time.Second)
+			lost := activity(l.Store, ActivityQuery{From: 1, To: ago(0), Topics: []Topic{TopicLost}}).Events
+			if len(lost) != 1 || lost[0].Outage == nil || (lost[0].Late != nil && lost[0].Late.Overlap != nil) != running {
+				t.Errorf("running %v: got %+v", running, lost)
+			}
+
+			other := New(mib)
+			copyJournal(t, l.Store, other)
+			if d := other.Past("k")[1].Details.For(""); !d.GaveUp || d.StillRunning != running {
+				t.Errorf("the journal has %+v", d)
+			}
+		})
+	}
+}
+
+func TestABurstOfOverlapsIsListedOnceInParts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := locks{Store: New(8 * mib)}
+		const burst = minuteMax + 100
+		for i := range burst {
+			key := fmt.Sprint("order:", i)
+			l.token++
+			lost := l.token
+			l.add(events.Event{Kind: events.Expired, Key: key, Token: lost, Holder: client("frozen"), Unusual: true})
+			l.hold(key, "next", time.Millisecond)
+			l.stale(key, lost, renewal)
+			time.Sleep(time.Millisecond)
+			l.stale(key, lost, release)
+		}
+		found, parts := 0, 0
+		for after := int64(1); after < ago(0); parts++ {
+			var list []Event
+			list, after = l.Overlaps(after, ago(0), func(string) []Holding { return nil })
+			found += len(list)
+		}
+		if found != burst || parts < 2 {
+			t.Errorf("got %d overlaps in %d parts, want %d in several", found, parts, burst)
+		}
+	})
+}
+
+func TestAnExpirySaysWhenItsHolderWasLastHeardFrom(t *testing.T) {
+	for want, test := range map[string]struct {
+		renewals uint64
+		outages  []Outage
+	}{
+		"when it acquired the lock, 50 s":           {},
+		"20 s after it acquired the lock, and 30 s": {1, []Outage{{From: 55e6, To: 60e6}}},
+		"15 s after it acquired the lock, and 35 s": {1, []Outage{{From: 80e6, To: 85e6}}},
+	} {
+		list := []Event{{At: 100e6, Kind: events.Expired, Held: 50_000, Lease: 30_000, Unrenewed: 30_000, Renewals: test.renewals}}
+		nameOutages(list, test.outages)
+		if got := list[0].LastHeard(); got != "Its holder was last heard from "+want+" before the expiry." {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

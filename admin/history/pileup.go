@@ -85,6 +85,7 @@ func pileOf(parts ...*Event) *pile {
 		p.Longest, p.Began = max(p.Longest, t.Longest), min(p.Began, e.began())
 		p.first, p.ended = min(p.first, e.logged), max(p.ended, e.ended())
 		p.cause.Held, p.cause.Explains = max(p.cause.Held, e.Cause.Held), max(p.cause.Explains, e.Cause.Explains)
+		p.cause.Writer = cmp.Or(p.cause.Writer, e.Cause.Writer)
 	}
 	p.ID = pileUpPrefix + strconv.FormatInt(p.first, 10)
 	return p
@@ -120,6 +121,44 @@ func pileUps(all []Event, holds map[uint64]*Event, completeSince int64) (entries
 		entries = append(entries, p.entry(ended, p.Began >= completeSince))
 	}
 	return entries
+}
+
+// explainTallied gives a cause to the long waits that only the journal lists, because their pile-up has merely counted them.
+// It leaves out a wait that may be in tallies with different causes.
+func explainTallied(all []Event) {
+	tallies := map[string][]*Event{}
+	for i := range all {
+		if e := &all[i]; e.Tally != nil && e.Cause != nil {
+			tallies[e.Key] = append(tallies[e.Key], e)
+		}
+	}
+	for i := range all {
+		e := &all[i]
+		isLongWait := e.Kind == events.Granted && !e.Standby && e.Waited >= events.SlowWait.Milliseconds()
+		if isLongWait && e.logged == 0 && e.Cause == nil {
+			e.Cause = causeInTallies(e, tallies[e.Key])
+		}
+	}
+}
+
+func causeInTallies(wait *Event, tallies []*Event) *events.Cause {
+	var found *Event
+	for _, t := range tallies {
+		mayCount := t.began() <= wait.began() && wait.At <= t.ended()
+		if !mayCount {
+			continue
+		}
+		if found != nil && culpritOf(found) != culpritOf(t) {
+			return nil
+		}
+		found = t
+	}
+	if found == nil {
+		return nil
+	}
+	cause := *found.Cause
+	cause.Explains, cause.Writer = min(cause.Explains, wait.Waited), "" // these two were another waiter's
+	return &cause
 }
 
 func pilesOf(byCulprit map[culprit][]*Event) (piles []*pile) {
@@ -183,7 +222,7 @@ func combined(series []*pile) []*pile {
 			parts = append(parts, p.parts...)
 		}
 		queue := pileOf(parts...)
-		queue.cause = events.Cause{Kind: events.CauseQueue, Explains: queue.cause.Explains}
+		queue.cause = events.Cause{Kind: events.CauseQueue, Explains: queue.cause.Explains, Writer: queue.cause.Writer}
 		return []*pile{queue}
 	}
 	if len(parts) == 0 {
@@ -200,6 +239,9 @@ func (p *pile) entry(holdEnded, complete bool) Event {
 	e.Text = p.what(e.Key, holdEnded) + ", and " + p.whoWaited(complete)
 	if p.cause.Kind != events.CauseHolder {
 		e.Text += " for up to " + spoken(p.Longest)
+	}
+	if p.cause.Writer != "" {
+		e.Text += "; readers were queued behind the writer " + p.cause.Writer
 	}
 	return e
 }

@@ -512,3 +512,25 @@ func TestWaitsOfFormat2AreFoundByTheirHolder(t *testing.T) {
 		}
 	})
 }
+
+func TestAWaitThatWasOnlyCountedKeepsItsCause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := locks{Store: New(8 * mib)}
+		full := &events.Cause{Kind: events.CauseQueue, Explains: 5000, Slots: 4}
+		const waiters = listedMax + 3*holdersMax
+		for token := uint64(1); token <= waiters; token++ {
+			l.add(events.Event{Kind: events.Granted, Key: "k", Token: token, Holder: client("pdf"), Waited: 5 * time.Second, Cause: full, Unusual: true})
+			time.Sleep(10 * time.Millisecond)
+			l.add(events.Event{Kind: events.Released, Key: "k", Token: token, Holder: client("pdf"), Held: 10 * time.Millisecond})
+		}
+		explained := 0
+		for _, e := range l.Timeline(Query{Key: "k", Limit: 2 * waiters}).Events {
+			if e.Cause != nil && e.Cause.Slots == full.Slots {
+				explained++
+			}
+		}
+		if explained != waiters {
+			t.Errorf("%d of %d waits have their cause", explained, waiters)
+		}
+	})
+}

@@ -46,6 +46,7 @@ type Event struct {
 	PileUp  *PileUp `json:"-"` // the pile-up itself, or the one that a wait is in
 	Late    *Late   `json:"-"` // of a lost lock, and of the requests that came too late for it
 	Tries   *Tries  `json:"-"` // of events.FailedTries, and of a rejection that stands for several
+	Silence int64   `json:"-"` // of an expiry: ms since its last renewal or its grant, including outages; 0 if it is unknown
 	logged  int64   // At of the event in the log, for a wait that of its first attempt; 0 if it is from elsewhere
 
 	Cause     *events.Cause    `json:"cause,omitempty"` // of a wait; nil if it is unknown
@@ -270,7 +271,7 @@ func sizeOfCause(c *events.Cause) int {
 	if c == nil {
 		return 0
 	}
-	return causeSize + len(c.Client) + len(c.Address)
+	return causeSize + len(c.Client) + len(c.Address) + len(c.Writer)
 }
 
 func (e *Event) size() int {

@@ -34,9 +34,10 @@ func (s *Store) Victims(o Outage) []Victim { return s.Causes().Victims(o, nil) }
 // CauseOfLoss returns the outage that the grant with a token fell victim to, or nil.
 func (s *Store) CauseOfLoss(token uint64) *Outage { return s.Causes().victims()[token].Outage }
 
-// nameOutages sets the outage of each grant that fell victim to one.
+// nameOutages sets the outage of each grant that fell victim to one, and the silence before each expiry.
 func nameOutages(list []Event, outages []Outage) {
 	for i := range list {
+		list[i].Silence = list[i].silenceBeforeExpiry(outages)
 		if o := list[i].lostIn(outages); o != nil {
 			list[i].Outage = o
 		}
@@ -67,7 +68,7 @@ func (e *Event) lostIn(outages []Outage) *Outage {
 // 19/20 of the lease. A late renewal hides when the holder last had an answer.
 func (e *Event) failedWithLeaseLeft(s silence) bool {
 	failed, renewedLate := e.Details.For(e.Kind).Outcome == lock.Failed.String(), s.before < 0
-	return failed && !renewedLate && s.before+s.since < 1000*e.Lease*19/20-answerSlack
+	return failed && !e.GaveUp() && !renewedLate && s.before+s.since < 1000*e.Lease*19/20-answerSlack
 }
 
 // fatalOutage returns how long an outage must last to end a grant in this way, in µs. It is 0 for an end that no outage causes,
@@ -81,7 +82,7 @@ func (e *Event) fatalOutage() int64 {
 	}
 	lease, d := 1000*e.Lease, e.Details.For(e.Kind)
 	switch {
-	case e.Kind == events.Expired:
+	case e.Kind == events.Expired, e.GaveUp():
 		return lease / 3
 	case d.Outcome == lock.Interrupted.String() && d.Signal == 0:
 		return 2 * lease / 5

@@ -146,6 +146,7 @@ func (r *reading) entries(inRange, matches func(*Event) bool) []Event {
 	slices.SortFunc(r.all, newestFirst)
 	all := joined(lastAttempts(r.all))
 	piles := pileUps(all, r.holds, r.waitsSince)
+	explainTallied(all)
 	orderGrants(all)
 
 	switch {

@@ -138,8 +138,17 @@ func joined(all []Event) []Event {
 	for i, list := range attempts {
 		result[i].Text = strconv.Itoa(len(list)) + " attempts"
 		result[i].Cause = causeOfAll(list)
+		result[i].forgetWaitLimit()
 	}
 	return result
+}
+
+// forgetWaitLimit removes the limit of a wait's last attempt, which says nothing about the whole wait.
+func (e *Event) forgetWaitLimit() {
+	if e.Details != nil {
+		e.Details = new(*e.Details)
+		e.Details.WaitLimit = 0
+	}
 }
 
 // absorb notes that an earlier attempt is listed as a part of this wait.

@@ -185,6 +185,9 @@ func (s *Service) startWaiting(w *waiter, p *prospect) {
 	w.position = q.len()
 	s.park(w)
 	s.enqueue(w)
+	if q.shared {
+		w.noteWriter(p)
+	}
 	switch {
 	case p.queue == nil && p.paused:
 		s.queues.blockForPause(q)

@@ -181,6 +181,9 @@ func (c *calls) reportDue(by time.Duration) (more bool) {
 func (w *waiter) continueCall(earlier *waiter) {
 	w.resumes = earlier.resumes || !earlier.reclaims
 	w.firstPosition = max(earlier.firstPosition, earlier.position)
+	if w.options != nil && earlier.options != nil {
+		w.options.writer = earlier.options.writer
+	}
 	untold := max(0, w.parsedAt-earlier.parsedAt)
 	w.parsedAt -= untold
 	w.waitStart -= untold

@@ -34,10 +34,23 @@ type WaitCause struct {
 	Held   time.Duration // only for CauseHolder: until its end, or until now
 
 	Slots uint32 // only for CauseQueue: those of a semaphore, if all were in use
+
+	// Writer is the name or address of the exclusive waiter that kept this one from joining the holders, or "".
+	Writer string
 }
 
 // String returns a clause that can follow "because".
 func (c WaitCause) String() string {
+	switch {
+	case c.Writer == "":
+		return c.withoutWriter()
+	case c.Kind == CauseHolder:
+		return c.withoutWriter() + ", and the writer " + c.Writer + " was queued ahead"
+	}
+	return "other clients held the lock, and the writer " + c.Writer + " was queued ahead"
+}
+
+func (c WaitCause) withoutWriter() string {
 	who := cmp.Or(c.Holder.Name, c.Holder.Addr)
 	switch c.Kind {
 	case CauseHolder:

@@ -306,3 +306,26 @@ func TestASlowCommitIsNotTheHoldersFault(t *testing.T) {
 		})
 	}
 }
+
+func TestAReadersWaitNamesTheWriterAheadOfIt(t *testing.T) {
+	for writing, want := range map[time.Duration]string{
+		time.Second:      "report held the lock, and the writer import was queued ahead",
+		30 * time.Second: "import held the lock",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var rec recorder
+			w := newWorld(t, DefaultLimits(), &rec)
+			report, writer := w.named("report"), w.named("import")
+			report.send(1, "k", slots(wire.Unlimited, 0))
+			writer.acquire(2, "k", time.Minute, time.Minute)
+			w.named("page").send(3, "k", slots(wire.Unlimited, time.Minute))
+			w.sleep(5 * time.Second)
+			report.release("k", 1)
+			w.sleep(writing)
+			writer.release("k", 2)
+			if got := rec.acquires[3].Cause.String(); got != want || rec.acquires[2].Cause.Writer != "" {
+				t.Errorf("got %q, want %q; the writer got %q", got, want, rec.acquires[2].Cause)
+			}
+		})
+	}
+}

@@ -128,7 +128,7 @@ func TestKeyAndQueueSnapshots(t *testing.T) {
 			{ID: 1, Position: 1, Owner: 2, Holder: holder, Lease: 10 * time.Second, Waited: 3 * time.Second, Left: 57 * time.Second},
 			{ID: 2, Position: 2, Owner: 3, Holder: holder, Lease: 11 * time.Second, Left: 20 * time.Second},
 		}
-		wantQueue[0].Cause = WaitCause{CauseHolder, 3 * time.Second, 1, holder, 5 * time.Second, 0}
+		wantQueue[0].Cause = WaitCause{CauseHolder, 3 * time.Second, 1, holder, 5 * time.Second, 0, ""}
 		if total != 2 || !slices.Equal(queue, wantQueue) {
 			t.Errorf("queue: got %+v of %d, want %+v", queue, total, wantQueue)
 		}

@@ -7,7 +7,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// LateRequest is a client's renewal or release of a grant whose lease has expired, under this leader or an earlier one.
+// LateRequest is a client's renewal or release of a grant whose lease has expired, under this leader or an earlier one. It is also
+// the release of a current grant that its holder has given up, as happens after an outage.
 type LateRequest struct {
 	Key       string
 	Token     uint64
@@ -24,9 +25,15 @@ type LateRequest struct {
 	First      bool          // no earlier request for the grant was late
 	Trace      wire.Trace    // the caller's; may be zero
 	TraceState string        // as in an AcquireEvent
+
+	GaveUp bool          // the grant was still current, so After is 0
+	Idle   time.Duration // the work had ended at least this long before the request arrived; 0 if that is unknown
 }
 
-// LostLock reports whether the request is the first proof that a holder went on without its lock. An expiry alone proves
+// InTime reports whether the holder's work is known to have ended before the lease did.
+func (l *LateRequest) InTime() bool { return l.Idle > l.After }
+
+// LostLock reports whether the request is the first proof that a holder has lost its lock. An expiry alone proves
 // nothing, because some programs let a lease run out on purpose. A job's loss is a RunEvent instead. l may be nil.
 func (l *LateRequest) LostLock() bool { return l != nil && l.First && !l.Job }
 
@@ -83,6 +90,30 @@ func (r *reporter) lateRequest(request *tokenRequest, result *lock.Result) *Late
 	late.First = r.lateGrants.add(token, &grant)
 	if request.ext != nil {
 		late.Trace, late.TraceState = request.ext.trace, request.ext.traceState
+		late.Idle = r.lateGrants.certainIdle(request.ext.idle, &grant, now)
 	}
 	return late
+}
+
+// driftPart is the divisor for how much faster than the server's clock a client's may run. NTP slews each by up to 1/2000.
+const driftPart = 1000
+
+// certainIdle returns the part of a release's idle time that may clear its holder of an overlap. now is the machine time.
+func (l *lateGrants) certainIdle(idle time.Duration, grant *lock.Expiry, now time.Duration) time.Duration {
+	idle -= time.Millisecond + idle/driftPart // clients send 1 ms instead of 0
+	renewed := grant.Deadline - grant.Lease
+	expiredOnOtherClock := grant.Deadline <= l.termStart
+	endedBeforeRenewal := renewed > l.termStart && now-idle < renewed // so one of the two clocks has jumped or stood still
+	if expiredOnOtherClock || endedBeforeRenewal {
+		return 0
+	}
+	return max(0, idle)
+}
+
+// givenUp describes the successful release of a lock that its holder had counted as lost.
+func givenUp(e *ReleaseEvent) *LateRequest {
+	return &LateRequest{
+		Key: e.Key, Token: e.Token, Owner: e.Owner, Holder: e.Holder, Job: e.Job, Namespace: e.Namespace, Lease: e.Lease, Held: e.Held,
+		At: e.At, First: true, Trace: e.Trace, TraceState: e.TraceState, GaveUp: true,
+	}
 }

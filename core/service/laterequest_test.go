@@ -150,3 +150,53 @@ func TestLateRenewalNamesItsNamespaceAndItsCaller(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyACredibleIdleTimeClearsALateHolder(t *testing.T) {
+	const lease, late = 10 * time.Second, 100 * time.Second
+	for idle, want := range map[time.Duration]bool{
+		0:                          false,
+		late - time.Second:         false,
+		late + 50*time.Millisecond: false, // the client's clock may be fast
+		late + time.Second:         true,
+		late + lease + time.Second: false, // before the grant
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var rec recorder
+			w := newWorld(t, DefaultLimits(), &rec)
+			w.sleep(time.Second)
+			c := w.named("shop")
+			c.acquire(1, "k", 0, lease)
+			w.sleep(lease + late)
+			w.s.ReleaseWith(c.session, 2, "k", 1, &wire.Fields{Idle: idle})
+			if got := rec.releases[0].Late; got.InTime() != want {
+				t.Errorf("idle for %v: got %+v", idle, got)
+			}
+		})
+	}
+}
+
+func TestIdleTimeIsNotComparedWithAnEarlierLeadersClock(t *testing.T) {
+	leader := lateGrants{termStart: time.Minute}
+	for deadline, wantTrust := range map[time.Duration]bool{59 * time.Second: false, 61 * time.Second: true} {
+		got := leader.certainIdle(time.Hour, &lock.Expiry{Deadline: deadline, Lease: 10 * time.Second}, 62*time.Second)
+		if (got > 0) != wantTrust {
+			t.Errorf("expired at %v: got %v", deadline, got)
+		}
+	}
+}
+
+func TestALockThatWasGivenUpIsLostOnceAndNotAnError(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var rec recorder
+		w := newWorld(t, DefaultLimits(), &rec)
+		c := w.named("shop")
+		c.acquire(1, "k", 0, time.Minute)
+		for range 2 {
+			w.s.ReleaseWith(c.session, 2, "k", 1, &wire.Fields{GaveUp: true, Errored: true})
+		}
+		_, lost := rec.lateRequests()
+		if first := rec.releases[0]; lost != 1 || !first.Current || first.Errored {
+			t.Errorf("got %d lost locks and %+v", lost, first)
+		}
+	})
+}

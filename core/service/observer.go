@@ -140,6 +140,7 @@ type End struct {
 
 	Source    string // as in Key
 	Errored   bool   // the release said that the holder's work ended with an error; false doesn't mean success
+	GaveUp    bool   // the release said that the holder had counted the lock as lost; Errored is then false
 	Stateless bool   // a stateless client has released it
 }
 
@@ -213,8 +214,9 @@ type ReleaseEvent struct {
 
 	Lease     time.Duration // of the grant, as requested last
 	Unrenewed time.Duration // since its last renewal, or its start
+	Idle      time.Duration // how long ago the holder's work had ended, as the release says; 0 if it doesn't
 
-	Late *LateRequest // nil unless the grant is known to have expired
+	Late *LateRequest // nil unless the grant is known to have expired, or its holder has given it up
 }
 
 // RepeatObserver is an Observer that also receives the output of releases that had already taken effect. Their first

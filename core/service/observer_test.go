@@ -82,7 +82,7 @@ func TestObserverEvents(t *testing.T) {
 		} {
 			want.Key, want.Owner, want.Holder, want.Lease = "a", owner, holder, 10*time.Second
 			if want.Waited > 0 {
-				want.Cause = WaitCause{CauseHolder, want.Waited, 1, holder, want.Behind.Held, 0}
+				want.Cause = WaitCause{CauseHolder, want.Waited, 1, holder, want.Behind.Held, 0, ""}
 			}
 			if got := rec.acquires[owner]; got != want {
 				t.Errorf("acquire of owner %d: got\n\t%+v, want\n\t%+v", owner, got, want)

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -114,6 +115,8 @@ func (p *profiler) causeOf(w *waiter, v *contention.Verdict) WaitCause {
 		if foundFree && commit > max(half, slowCommit) {
 			return WaitCause{Kind: CauseCommit, Explains: commit}
 		}
+	case contention.OneHolder:
+		c.Writer = w.writerAhead(c.Holder)
 	case contention.Queue:
 		wasNext := w.position <= 1 && w.attempt <= 1 // in a long queue, even quick hand-overs add up
 		if wasNext && v.HandOver > half {
@@ -122,9 +125,28 @@ func (p *profiler) causeOf(w *waiter, v *contention.Verdict) WaitCause {
 		slots := w.share().Slots
 		if slots > 1 && int64(v.Holders) >= int64(slots) {
 			c.Slots = slots
+		} else {
+			c.Writer = w.writerAhead(lock.Holder{})
 		}
 	}
 	return c
+}
+
+// noteWriter remembers the exclusive waiter at the head of the queue, if a parked acquire would otherwise fit beside the holders.
+func (w *waiter) noteWriter(p *prospect) {
+	first := w.queue.waiters.first()
+	couldJoin := w.slots() > 1 && p.held && w.fits(&p.current, p.held)
+	if couldJoin && first.slots() == 1 {
+		w.options.writer = new(first.session.holder)
+	}
+}
+
+// writerAhead returns WaitCause.Writer. A writer whose own hold is blamed for the wait needs no second mention.
+func (w *waiter) writerAhead(blamed lock.Holder) string {
+	if w.options == nil || w.options.writer == nil || *w.options.writer == blamed {
+		return ""
+	}
+	return cmp.Or(w.options.writer.Name, w.options.writer.Addr)
 }
 
 // commitTime returns how long the server has worked on the grant of an acquire. For a free key, that includes the wait for the

@@ -40,8 +40,11 @@ type tokenTerms struct {
 	cooldown time.Duration
 	report   lock.Report
 	source   string // of a renewal
-	errored  bool   // of a release
 	remarks
+
+	// These are as in the wire.Fields of a release.
+	errored, gaveUp bool
+	idle            time.Duration
 }
 
 // undelivered returns the release of a grant that never reached its client.
@@ -75,7 +78,8 @@ func (s *Service) Release(c *Session, key string, token uint64) {
 
 // ReleaseWith is Release for an extended request.
 func (s *Service) ReleaseWith(c *Session, id uint64, key string, token uint64, x *wire.Fields) {
-	ext := &tokenTerms{id: id, cooldown: x.Cooldown, report: reportOf(x), errored: x.Errored, remarks: remarksOf(x)}
+	ext := &tokenTerms{id: id, cooldown: x.Cooldown, report: reportOf(x), remarks: remarksOf(x)}
+	ext.errored, ext.gaveUp, ext.idle = x.Errored, x.GaveUp, x.Idle
 	if ext.report.Ending == lock.Interrupted { // another machine must be able to take over
 		ext.cooldown = 0
 	}

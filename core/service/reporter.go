@@ -140,7 +140,11 @@ func (r *reporter) release(request *tokenRequest, result *lock.Result) *End {
 		return nil
 	}
 	e := r.describeRelease(request, result)
-	e.Late = r.lateRequest(request, result)
+	if !e.Current {
+		e.Late = r.lateRequest(request, result)
+	} else if e.GaveUp {
+		e.Late = givenUp(e)
+	}
 	r.observer.ReleaseDecided(e)
 	return &e.End
 }
@@ -162,9 +166,10 @@ func (r *reporter) describeRelease(request *tokenRequest, result *lock.Result) *
 	if request.ext != nil {
 		e.Trace, e.Report = request.ext.trace, request.ext.report
 		e.TraceState, e.Output = request.ext.traceState, request.ext.output
-		e.Errored = request.ext.errored
+		e.GaveUp, e.Idle = request.ext.gaveUp, request.ext.idle
+		e.Errored = request.ext.errored && !e.GaveUp // the loss has most likely caused the error
 	}
-	if e.Current {
+	if e.Current && e.Renewals > 0 { // only a renewal brings a source
 		e.Source = r.sources[e.Token]
 	}
 	if request.session != nil {

@@ -32,6 +32,7 @@ type options struct {
 	skipPaused bool
 	arrivedAt  time.Duration // of a stateless attempt
 	run        *jobRun       // nil without a period or a schedule
+	writer     *lock.Holder  // see noteWriter; nil for most
 }
 
 func optionsOf(x *wire.Options, job jobView) *options {

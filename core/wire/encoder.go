@@ -31,7 +31,7 @@ func appendFrame(dst []byte, op Op, id, token uint64, key string, x *Fields) []b
 	e = e.flag(166, x.Unattended).flag(167, x.Needless).flag(168, x.BehindRun).flag(169, x.Watched).text(170, x.Withdrawn)
 	e = e.duration(171, x.Age).flag(172, x.Resent)
 	e = e.bytes(173, x.Span[:], x.Span != Trace{}).flag(174, x.Traced).text(175, x.Label).text(176, x.Caveat)
-	dst = e.text(177, x.Source).flag(178, x.Errored)
+	dst = e.text(177, x.Source).flag(178, x.Errored).flag(179, x.GaveUp).duration(180, x.Idle)
 	size := len(dst) - start - extendedHeader
 	if size > MaxBody && maxRequestBody(op) > MaxBody {
 		dst[start] = byte(OpLong)

@@ -150,6 +150,10 @@ type Fields struct {
 	Traced bool
 	// Errored says in a release that the work under the lock ended with an error. Unlike Outcome, it decides nothing.
 	Errored bool
+	// GaveUp says in a release that the client had counted the lock as lost before the work ended.
+	GaveUp bool
+	// Idle says in a release how long ago the work ended. It is 0 if the work may still be running, or the client doesn't say.
+	Idle time.Duration
 	// Source says in a renewal which file and line acquired the lock, such as "orders.py:42". It can have any bytes.
 	Source string
 	Options

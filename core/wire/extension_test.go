@@ -54,11 +54,14 @@ type extensionVector struct {
 		File, Withdrawn, Label, Caveat     string
 		Run, Unattended, Needless, Watched uint64
 		BehindRun                          uint64 `json:"behind_run"`
+
+		GaveUp uint64 `json:"gave_up"`
+		Idle   time.Duration
 	}
 }
 
 func extensionVectors(t testing.TB) (list []extensionVector) {
-	for _, name := range []string{"extension", "options", "schedule", "pause", "identity", "watch", "fleet", "span", "source"} {
+	for _, name := range []string{"extension", "options", "schedule", "pause", "identity", "watch", "fleet", "span", "source", "loss"} {
 		var more []extensionVector
 		data, err := os.ReadFile("testdata/" + name + ".json")
 		if err == nil {
@@ -108,6 +111,7 @@ func (v *extensionVector) body() body {
 	hex.Decode(b.Trace[:], []byte(f.Trace))
 	hex.Decode(b.Span[:], []byte(f.Span))
 	b.Traced = f.Traced == 1
+	b.GaveUp, b.Idle = f.GaveUp == 1, f.Idle*ms
 	b.Label, b.Caveat = f.Label, f.Caveat
 	b.Source, b.Errored = f.Source, f.Errored == 1
 	return b

@@ -111,6 +111,8 @@ var fields = [...]field{
 	{176, "caveat", "J", MaxCaveat},
 	{177, "source", "K", MaxBody}, // no file name may fail a renewal
 	{178, "errored", "R", 1},
+	{179, "gave_up", "R", 1},
+	{180, "idle", "R", math.MaxInt64},
 }
 
 // value returns a pointer to the value with a tag of fields.
@@ -266,6 +268,10 @@ func (b *body) value(tag byte) any {
 		return (*rawBytes)(&b.Source)
 	case 178:
 		return &b.Errored
+	case 179:
+		return &b.GaveUp
+	case 180:
+		return &b.Idle
 	}
 	panic("wire: a field has no value")
 }

@@ -16,8 +16,8 @@ type Losses struct {
 	log     *slog.Logger
 	keyName func(key string) string
 
-	mu            sync.Mutex
-	expired, lost lossList
+	mu                     sync.Mutex
+	expired, lost, givenUp lossList
 }
 
 // lossList has the lines of one kind for the next round.
@@ -33,6 +33,7 @@ type loss struct {
 	lease, held time.Duration
 	request     string // the one that came too late; "" for an expiry
 	lateBy      time.Duration
+	inTime      bool // see service.LateRequest.InTime
 }
 
 // NewLosses starts a Losses, which logs each key as keyName returns it. The caller must call Close.
@@ -51,7 +52,12 @@ func (l *Losses) Expired(e *service.LeaseEvent, trace string) {
 
 // Lost is like Expired, for a lost lock.
 func (l *Losses) Lost(e *service.LateRequest, trace string) {
-	line := loss{key: e.Key, trace: trace, token: e.Token, holder: e.Holder, lease: e.Lease, held: e.Held, request: "release", lateBy: e.After}
+	line := loss{key: e.Key, trace: trace, token: e.Token, holder: e.Holder, lease: e.Lease, held: e.Held}
+	if e.GaveUp {
+		l.add(&l.givenUp, line)
+		return
+	}
+	line.request, line.lateBy, line.inTime = "release", e.After, e.InTime()
 	if e.Renewal {
 		line.request = "renew"
 	}
@@ -71,11 +77,12 @@ func (l *Losses) add(list *lossList, line loss) {
 
 func (l *Losses) write() {
 	l.mu.Lock()
-	expired, lost := l.expired, l.lost
-	l.expired, l.lost = lossList{}, lossList{}
+	expired, lost, givenUp := l.expired, l.lost, l.givenUp
+	l.expired, l.lost, l.givenUp = lossList{}, lossList{}, lossList{}
 	l.mu.Unlock()
 	l.writeList(expired, "lease expired before the lock was released", "further leases expired")
-	l.writeList(lost, "lock lost: its holder was still using it after the lease had expired", "further locks were lost")
+	l.writeList(lost, "lock lost: its holder's request arrived after the lease had expired", "further locks were lost")
+	l.writeList(givenUp, "lock lost: its holder could not renew it in time, and gave it up", "further locks were given up")
 }
 
 func (l *Losses) writeList(list lossList, message, summary string) {
@@ -86,6 +93,9 @@ func (l *Losses) writeList(list lossList, message, summary string) {
 		}
 		if line.request != "" {
 			fields = append(fields, "request", line.request, "late_by", line.lateBy.Round(time.Millisecond))
+		}
+		if line.inTime {
+			fields = append(fields, "work_ended_in_time", true)
 		}
 		if line.trace != "" {
 			fields = append(fields, TraceID, line.trace)

@@ -180,6 +180,8 @@ func (l *Locks) Release(e *service.ReleaseEvent) {
 		l.add(event{took: e.Held, namespace: e.Namespace})
 	} else {
 		l.notCurrent.Inc()
+	}
+	if e.Late != nil {
 		l.countLoss(e.Late)
 	}
 }

@@ -79,7 +79,7 @@ func newTrafficMetrics(c *collector) (m trafficMetrics) {
 	m.expiries = c.counter("ticketing_namespace_expiries_total",
 		"Total number of locks in a namespace whose lease expired before the holder released them.", "prefix")
 	m.lost = c.counter("ticketing_namespace_lost_locks_total",
-		"Total number of expired locks in a namespace whose holder later tried to renew or release them. Excludes jobs.", "prefix")
+		"Total number of locks in a namespace that their holder gave up as lost, or tried to renew or release after they had expired. Excludes jobs.", "prefix")
 	m.waits = prometheus.NewDesc("ticketing_namespace_wait_duration_seconds",
 		"Time that clients waited before they got a lock in a namespace, in seconds. Excludes standbys.",
 		[]string{"prefix"}, nil)

@@ -22,6 +22,9 @@ func (t *Tracer) Lost(late *service.LateRequest) trace.TraceID {
 
 	spans, _ := t.expired.get(late.Token)
 	t.expired.remove(late.Token)
+	if late.GaveUp { // the end of its grant is recorded next
+		spans, _ = t.held.get(late.Token)
+	}
 	q := request{reason: ReasonLost, key: late.Key, namespace: late.Namespace, late: new(*late), state: late.TraceState}
 	t.place(&q, spans, true, &late.Trace)
 	q.anchor = anchorOf(spans, q.parent)
@@ -37,7 +40,7 @@ func (t *Tracer) lostTrace(q *request) *Trace {
 	noticed := q.clock(late.At)
 	span := Span{
 		ID: q.id.span, Parent: q.anchor.span, Name: spanLost, Start: noticed.Add(-late.After), End: noticed,
-		Error: "the lease expired while its holder was still using the lock", Links: linksTo(q.grant.acquire),
+		Error: lossText(late), Links: linksTo(q.grant.acquire),
 	}
 	operation := "release"
 	if late.Renewal {
@@ -47,4 +50,14 @@ func (t *Tracer) lostTrace(q *request) *Trace {
 		errorTypeAttr.String(lock.Lost.String()), lateAttr.Float64(late.After.Seconds()), lateRequestAttr.String(operation),
 		leaseAttr.Float64(late.Lease.Seconds()), heldAttr.Float64(late.Held.Seconds()))
 	return &Trace{ID: q.id.trace, Key: t.key(q.key), Spans: []Span{span}, hasLocalParent: !q.anchor.isCaller}
+}
+
+func lossText(late *service.LateRequest) string {
+	switch {
+	case late.GaveUp:
+		return "the holder could not renew the lock in time, and gave it up"
+	case late.InTime():
+		return "the lease expired before the release arrived, but the holder's work had ended in time"
+	}
+	return "the lease expired, and its holder may still have been using the lock"
 }

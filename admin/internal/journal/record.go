@@ -35,13 +35,29 @@ type Record struct {
 	Port             uint16
 	Errored, Standby bool
 
-	Waited, Cooldown, Lease           uint64 // ms
+	Waited, Cooldown, Lease           uint64 // ms; a StaleRelease has waited since the end of its work
 	Renewals, Slots, ExitCode, Signal uint64
-	Count                             uint64 // of Tries
+	Count                             uint64 // of Tries; the other kinds keep their Marks here
 
 	Source, Outcome, Note         string
 	ReleaserName, ReleaserAddress string
 }
+
+// Marks are what a release has said about a lost lock. They are stored in Record.Count, where version 0.7.0 keeps and ignores
+// them. It would take a new flag for damage.
+type Marks uint64
+
+// The marks. The numbers are part of the stored format.
+const (
+	GaveUp Marks = 1 << iota
+	StillRunning
+)
+
+// Mark adds marks to a record that is not of the kind Tries.
+func (r *Record) Mark(m Marks) { r.Count |= uint64(m) }
+
+// Has reports whether a record has a mark.
+func (r *Record) Has(m Marks) bool { return r.Kind != Tries && Marks(r.Count)&m != 0 }
 
 // Client identifies a client across its connections.
 type Client struct{ Name, Host string }

@@ -41,6 +41,8 @@ type call struct {
 	Follows    lock.Identity // zero unless the call depends on one
 	Source     string        // the header Ticketing-Source, decoded
 	Errored    bool          // the header Ticketing-Errored
+	GaveUp     bool          // the header Ticketing-Gave-Up
+	Idle       time.Duration // the header Ticketing-Idle-Ms
 }
 
 // task is a call while a node works on it. A connection reuses its memory after the reply.
@@ -129,6 +131,10 @@ func (s *Server) conclude(t *task, e *exchange, a service.Answer) reply {
 func (s *Server) prepare(c *call, r *request) {
 	r.Trace, r.release = traceOf(c.Trace), releaseIDOf(r)
 	r.Source, r.Errored = c.Source, c.Errored
+	r.GaveUp = c.GaveUp
+	if c.Idle > 0 {
+		r.Idle = c.Idle + c.Delay
+	}
 	if r.Trace != (wire.Trace{}) {
 		r.TraceState = c.TraceState
 	}

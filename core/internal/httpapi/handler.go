@@ -76,7 +76,13 @@ func (t *task) receive(in *incoming) bool {
 	}
 	t.Operation, t.Addr = t.operation.name, in.conn.address
 	t.Client = in.conn.bearer.digest(in.get(authorization))
-	t.Source, t.Errored = sourceOf(in.get(sourceLocation)), in.get(errored) == "true"
+	t.Errored, t.GaveUp = in.get(errored) == "true", in.get(gaveUp) == "true"
+	if in.has(sourceLocation) {
+		t.Source = sourceOf(in.get(sourceLocation))
+	}
+	if in.has(idleMillis) {
+		t.Idle = idleOf(in.get(idleMillis))
+	}
 	t.Trace = in.get(traceParent)
 	if state := in.get(traceState); len(state) <= wire.MaxTraceState { // the tracer ignores an invalid one
 		t.TraceState = strings.Clone(state) // a trace must not keep the rest of the head, with its client token

@@ -17,6 +17,8 @@ const (
 	keepAlive
 	sourceLocation
 	errored
+	gaveUp
+	idleMillis
 	headerCount
 )
 
@@ -24,6 +26,7 @@ var headerNames = [headerCount]string{
 	authorization: "Authorization", contentType: "Content-Type", traceParent: "Traceparent", traceState: "Tracestate",
 	origin: "Origin", fetchSite: "Sec-Fetch-Site", clusterRequired: "Ticketing-Cluster", followed: identityHeader,
 	keepAlive: "Ticketing-Keep-Alive", sourceLocation: "Ticketing-Source", errored: "Ticketing-Errored",
+	gaveUp: "Ticketing-Gave-Up", idleMillis: "Ticketing-Idle-Ms",
 }
 
 // head is all that the handler knows of a request's first line and headers, whichever parser has read them.

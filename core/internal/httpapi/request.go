@@ -8,6 +8,7 @@ import (
 	"math"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -246,6 +247,15 @@ func (d *draft) completeAcquire(arrived time.Time) error {
 func sourceOf(header string) string {
 	source, _ := url.PathUnescape(header)
 	return source
+}
+
+// idleOf decodes the header Ticketing-Idle-Ms. It returns 0 for an invalid one.
+func idleOf(header string) time.Duration {
+	ms, err := strconv.ParseUint(header, 10, 32)
+	if err != nil {
+		return 0
+	}
+	return time.Duration(ms) * time.Millisecond
 }
 
 // traceOf reads a traceparent header. As W3C Trace Context demands, it ignores an invalid one.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -30,6 +31,27 @@ func TestSourceAndErrorMarkReachTheLeaderButNoClient(t *testing.T) {
 			got := last.(service.ReleaseEvent)
 			if got.Source != c.want || got.Errored != (c.errored == "true") {
 				t.Errorf("case %d: got %q and %v", i, got.Source, got.Errored)
+			}
+		}
+	})
+}
+
+func TestAReleaseTellsTheLeaderThatItsLockWasGivenUp(t *testing.T) {
+	anywhere(t, func(t *testing.T, n *testNode) {
+		for i, c := range []struct {
+			gaveUp, idle string
+			want         time.Duration
+		}{
+			{"true", "2000", 2 * time.Second},
+			{"perhaps", "-2000", 0},
+			{"true", "99999999999999999999", 0},
+		} {
+			n.claim(i, longLease).want(200)
+			n.post("release", fmt.Sprintf(`{"key": "k", "token": "%d"}`, i+1), "Ticketing-Gave-Up", c.gaveUp, "Ticketing-Idle-Ms", c.idle).want(200)
+			last, _ := n.releases.Load("k")
+			got := last.(service.ReleaseEvent)
+			if got.Late.LostLock() != (c.gaveUp == "true") || got.Idle != c.want {
+				t.Errorf("case %d: got %+v", i, got)
 			}
 		}
 	})
