@@ -24,6 +24,7 @@ type optionalParts struct {
 	holderPages       holderPages
 	interventions     interventions
 	exempter          exempter
+	cooler            cooler
 	scanner           scanner
 	connectionLimiter connectionLimiter
 	inspectable       inspectable
@@ -53,6 +54,7 @@ func optionalPartsOf(c *Config) optionalParts {
 	p.holderPages, _ = c.Locks.(holderPages)
 	p.interventions, _ = c.Locks.(interventions)
 	p.exempter, _ = c.Locks.(exempter)
+	p.cooler, _ = c.Locks.(cooler)
 	p.scanner, _ = c.Locks.(scanner)
 	p.connectionLimiter, _ = c.Connections.(connectionLimiter)
 	p.inspectable, _ = c.Appliance.(inspectable)
