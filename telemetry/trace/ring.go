@@ -1,6 +1,7 @@
 package trace
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 	"time"
@@ -9,22 +10,37 @@ import (
 )
 
 const (
-	// recentMax is how many traces are kept in memory, about one megabyte.
+	// recentMax is how many traces of each class are kept in memory, which take about one megabyte.
 	recentMax = 512
 	// slowestMax is how many of the slowest acquires are kept for each outcome.
 	slowestMax = 32
 )
 
-// Ring keeps the most recent traces and the slowest acquires of each outcome in memory, so that
+// Ring keeps the most recent traces of each class and the slowest acquires of each outcome in memory, so that
 // they can be viewed without a collector. Traces are built only when they are read. Its methods
 // are safe for concurrent use.
 type Ring struct {
 	build func([]*Trace, *request) []*Trace
 
 	mu      sync.Mutex
-	recent  []request // a ring buffer once it is full
-	next    int
+	recent  [classes]lastRequests
+	added   uint64
 	slowest [service.AcquirePaused + 1][]request // by result, the slowest first
+}
+
+// lastRequests has up to recentMax requests.
+type lastRequests struct {
+	list []request // a ring buffer once it is full
+	next int
+}
+
+func (l *lastRequests) add(q *request) {
+	if len(l.list) < recentMax {
+		l.list = append(l.list, *q)
+		return
+	}
+	l.list[l.next] = *q
+	l.next = (l.next + 1) % recentMax
 }
 
 func newRing(build func([]*Trace, *request) []*Trace) *Ring { return &Ring{build: build} }
@@ -33,12 +49,9 @@ func (r *Ring) add(list []request) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for i := range list {
-		if len(r.recent) < recentMax {
-			r.recent = append(r.recent, list[i])
-		} else {
-			r.recent[r.next] = list[i]
-			r.next = (r.next + 1) % recentMax
-		}
+		r.added++
+		list[i].number = r.added
+		r.recent[list[i].class()].add(&list[i])
 		e := list[i].acquire
 		canBeSlow := e != nil && !e.StoodBy && !e.Standby()
 		if canBeSlow {
@@ -65,8 +78,12 @@ func (r *Ring) addSlow(q *request) {
 // Recent returns the most recent traces, the newest first. The caller must not modify them.
 func (r *Ring) Recent() []*Trace {
 	r.mu.Lock()
-	list := append(slices.Clone(r.recent[r.next:]), r.recent[:r.next]...)
+	var list []request
+	for _, last := range r.recent {
+		list = append(list, last.list...)
+	}
 	r.mu.Unlock()
+	slices.SortFunc(list, func(a, b request) int { return cmp.Compare(a.number, b.number) })
 	traces := r.traces(list)
 	slices.Reverse(traces)
 	return traces

@@ -21,6 +21,8 @@ const (
 	// At 100,000 acquires and as many releases per second, with a ratio of 1 %, about 40 are
 	// pending.
 	pendingMax = 4096
+	// pendingReserve is the further room that only failures can use.
+	pendingReserve = 512
 	// batchDelay is how long finished requests are collected before they are processed. Waking the
 	// goroutine for each request would cost more than its trace.
 	batchDelay = 20 * time.Millisecond
@@ -115,6 +117,7 @@ type Tracer struct {
 // request is a finished request whose trace is recorded.
 type request struct {
 	id      id
+	number  uint64 // its place in the order of the Ring
 	reason  Reason
 	acquire *service.AcquireEvent // nil for the end of a grant
 	over    time.Time             // when it was enqueued; for an acquire, after its reply was written
@@ -254,11 +257,15 @@ func (t *Tracer) enqueue(p request) {
 	if p.acquire != nil {
 		p.over = p.over.Add(-p.acquire.Delayed)
 	}
+	room := pendingMax
+	if p.class() >= failedAcquire {
+		room += pendingReserve
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
 	case t.closed:
-	case len(t.pending) == pendingMax:
+	case len(t.pending) >= room:
 		t.dropped.Add(1)
 	default:
 		t.counts[p.reason].Add(1)
