@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"math"
-	"runtime"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -30,7 +29,7 @@ func (b *Broker) Acquire(ctx context.Context, key string, wait, lease, minWork t
 	began := b.clock.mono()
 	mayUnwind := b.sites.take(began)
 	if mayUnwind {
-		runtime.Callers(userFrame, r.site[:])
+		r.site = unwind()
 	}
 	span := b.tracing.start(ctx, spanAcquire, began)
 	ticket, err := b.acquireOnce(ctx, began, span, r)

@@ -81,15 +81,16 @@ type call struct {
 	ticket  *Ticket // acquire: receives the grant; renew: is extended, may be nil
 
 	// These need the extension.
-	claim   *claim         // acquire of Hold, cancel
-	claimed bool           // acquire: it was sent with its claim
-	inQueue bool           // acquire: its Q has arrived
-	level   uint8          // the feature level that it needs, or 0
-	with    ReleaseOptions // release
-	errored bool           // release: the work of Hold has returned an error
-	isLate  bool           // release: its lock is already lost
-	fields  *wire.Fields   // query: those of the request, and then those of the answer
-	trace   *traceParent   // acquire, release; nil outside a trace
+	claim    *claim         // acquire of Hold, cancel
+	claimed  bool           // acquire: it was sent with its claim
+	inQueue  bool           // acquire: its Q has arrived
+	level    uint8          // the feature level that it needs, or 0
+	with     ReleaseOptions // release
+	errored  bool           // release: the work of Hold has returned an error
+	released *Ticket        // release: nil if the caller only has the token
+	isLate   bool           // release: its lock is already lost
+	fields   *wire.Fields   // query: those of the request, and then those of the answer
+	trace    *traceParent   // acquire, release; nil outside a trace
 
 	// All times are on the broker's monotonic clock.
 	began    time.Duration

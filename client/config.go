@@ -18,6 +18,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/input"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 // Config configures a Broker. Set ClientFile or Addrs. The zero value of every other
@@ -57,7 +58,7 @@ type Config struct {
 	MaxPending int
 
 	// Name identifies this client in the server's console, logs and traces, so that people can see who holds a lock. It
-	// has 1 to 128 bytes. The default is the [ProcessName] of this program.
+	// has 1 to 128 bytes. The default is the [ProcessName] of this program, or of OTEL_SERVICE_NAME if that is set.
 	Name string
 	// Holding lists the locks that parent processes hold until this process ends, as comma-separated fencing tokens.
 	// Hold returns ErrNested instead of waiting for one of those locks, and sends the list to the server so that the
@@ -150,7 +151,7 @@ func (cfg Config) withDefaults() (Config, error) {
 		fault("MaxPending must be 1 to %d, not %d", MaxPendingLimit, cfg.MaxPending)
 	}
 	if cfg.Name == "" {
-		cfg.Name = ProcessName(filepath.Base(os.Args[0]))
+		cfg.Name = ProcessName(cfg.program())
 	}
 	if !wire.ValidName(cfg.Name) {
 		fault("Name must be 1 to %d bytes of UTF-8 without line breaks", wire.MaxKey)
@@ -168,6 +169,22 @@ func (cfg Config) withDefaults() (Config, error) {
 		cfg.Dial = dialTCP
 	}
 	return cfg, errors.Join(faults...)
+}
+
+// program returns the program's part of the default name. Ticketing's commands often inherit the environment of a service.
+func (cfg *Config) program() string {
+	service := strings.Trim(os.Getenv("OTEL_SERVICE_NAME"), " \t\n\v\f\r")
+	if clienthook.IsCommand(cfg) || !isUsableService(service) {
+		return filepath.Base(os.Args[0])
+	}
+	return strings.ReplaceAll(service, " ", "-")
+}
+
+// isUsableService rejects OpenTelemetry's own default, and odd names such as an unexpanded variable.
+func isUsableService(name string) bool {
+	const alphanumeric = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+	isPlain := strings.IndexAny(name, alphanumeric) == 0 && strings.Trim(name, alphanumeric+"._:/@ -") == ""
+	return isPlain && len(name) <= wire.MaxKey/2 && !strings.HasPrefix(name, "unknown_service")
 }
 
 // ProcessName returns a Config.Name with the host name, the program and the process ID,

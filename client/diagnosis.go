@@ -1,55 +1,17 @@
 package client
 
 import (
-	"path"
-	"runtime"
-	"strconv"
-	"sync/atomic"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
-// The client tells the server three things that only help admins: which line acquired a lock, that its work ended with
-// an error, and when the work under a lost lock ended.
+// The client tells the server some things that only help admins: which code acquired a lock, that its work ended with an
+// error, that the lock was given up, and how long ago the work ended.
 
-// callSite is the program counter of a call in the user's code, or zero. Only a renewal pays for turning it into text.
-type callSite [1]uintptr
-
-// userFrame is the argument with which runtime.Callers fills a callSite. Each exported method calls that itself,
-// because every further frame takes time to unwind.
-const userFrame = 2
-
-// Unwinding the stack would add a tenth to the CPU time of a busy broker's locks. So after a burst of siteBurst calls,
-// only one call per siteInterval does it.
-const (
-	siteInterval = 2 * time.Millisecond
-	siteBurst    = 100
-)
-
-// siteBudget limits how often a broker unwinds the stack. Simultaneous calls can exceed it slightly.
-type siteBudget struct{ spentUntil atomic.Int64 }
-
-// take reports whether a call may unwind its stack, and counts it if so.
-func (s *siteBudget) take(now time.Duration) bool {
-	next := max(time.Duration(s.spentUntil.Load()), now) + siteInterval
-	if next > now+siteBurst*siteInterval {
-		return false
-	}
-	s.spentUntil.Store(int64(next))
-	return true
-}
-
-// source returns a text such as "orders.go:42", or "".
-func (s callSite) source() string {
-	frame, _ := runtime.CallersFrames(s[:]).Next()
-	isUsers := path.Ext(frame.File) == ".go" && frame.Function != "runtime.goexit" // as after "go broker.Hold(...)"
-	if !isUsers {
-		return ""
-	}
-	text := path.Base(frame.File) + ":" + strconv.Itoa(frame.Line)
-	return text[max(0, len(text)-wire.MaxSource):]
-}
+// notableIdle is the time after the end of the work from which a release reports that time.
+const notableIdle = 100 * time.Millisecond
 
 // mayDiagnose reports whether the server may be new enough to use these reports. s may be nil. Callers hold b.mu, as for
 // all functions below.
@@ -57,9 +19,45 @@ func (s *session) mayDiagnose() bool { return s != nil && s.level >= wire.FleetL
 
 func (c *call) renewsTicket() bool { return c.op == wire.OpRenew && c.ticket != nil }
 
+// endWork notes that the work under t has ended by now, unless that is already known. t may be nil.
+func (t *Ticket) endWork(now time.Duration) {
+	if t == nil || t.workEnded != 0 {
+		return
+	}
+	leaseIsOver := time.Duration(t.endMono.Load()) <= now
+	if leaseIsOver || clienthook.IsGivenUp(t) {
+		t.giveUp()
+	}
+	t.workEnded = now
+}
+
+// giveUp notes that the lock counts as lost, unless its work has already ended.
+func (t *Ticket) giveUp() { t.gaveUp = t.gaveUp || t.workEnded == 0 }
+
+// tellsOfLoss reports whether c, which is being sent, releases a lock that was given up, or comes long after the work.
+func (c *call) tellsOfLoss() bool {
+	t := c.released
+	if t == nil {
+		return false
+	}
+	isDelayed := t.workEnded != 0 && c.sentAt.mono-t.workEnded >= notableIdle
+	return t.gaveUp || isDelayed
+}
+
+// idle returns wire.Fields.Idle. Too long a time would hide an overlap, so it is rounded down, and leaves out any sleep.
+func (t *Ticket) idle(now time.Duration) time.Duration {
+	if t.workEnded == 0 {
+		return 0
+	}
+	return max(now-t.workEnded, time.Millisecond).Truncate(time.Millisecond)
+}
+
 // addDiagnosis adds the reports to an extended request.
 func (c *call) addDiagnosis(x *wire.Fields) {
 	x.Errored = c.errored
+	if c.tellsOfLoss() {
+		x.GaveUp, x.Idle = c.released.gaveUp, c.released.idle(c.sentAt.mono)
+	}
 	if !c.renewsTicket() {
 		return
 	}
@@ -69,15 +67,15 @@ func (c *call) addDiagnosis(x *wire.Fields) {
 	}
 }
 
-// releaseLost tells the server, once, that the work under a lost lock has ended. It doesn't outlast an outage, because
-// the server takes the release's arrival for the end of the work.
+// releaseLost tells the server, once, that the work under a lost lock has ended.
 func (b *Broker) releaseLost(t *Ticket) {
 	if !t.owesRelease || b.closed {
 		return
 	}
 	t.owesRelease = false
 	now := b.clock.mono()
-	c := b.newCompensation(t.key, releaseTimeout, now)
+	t.endWork(now)
+	c := b.newCompensation(t.key, backgroundReleaseTimeout, now)
 	if c == nil {
 		return
 	}
@@ -87,4 +85,12 @@ func (b *Broker) releaseLost(t *Ticket) {
 		b.hurry(c)
 	}
 	b.admit(c, now)
+}
+
+// releaseDuringWork is compensate for a lost lock whose work may still be running.
+func (b *Broker) releaseDuringWork(t *Ticket, now time.Duration) {
+	if c := b.newCompensation(t.key, releaseTimeout, now); c != nil {
+		c.token, c.released = t.token, t
+		b.admit(c, now)
+	}
 }

@@ -73,7 +73,7 @@ func TestALostLockIsReleasedWhenItsWorkEnds(t *testing.T) {
 			p.wantNoRequests()
 			h.finish <- errors.New("secret")
 			x := p.release("k", 7).Ext
-			if *x != (wire.Fields{Errored: true}) || !errors.Is(h.join().err, ErrLost) {
+			if *x != (wire.Fields{Errored: true, GaveUp: true, Idle: time.Millisecond}) || !errors.Is(h.join().err, ErrLost) {
 				l.Errorf("%s: got %+v and %v", name, x, h.err)
 			}
 		})
@@ -169,8 +169,8 @@ func TestALostTicketIsReleasedOnceAndReportsNoSuccess(t *testing.T) {
 			l.Errorf("got %v", a.err)
 		}
 		x := p.release("k", 7).Ext
-		if *x != (wire.Fields{Trace: r.Ext.Trace}) {
-			l.Errorf("got %+v, want only the trace", x)
+		if *x != (wire.Fields{Trace: r.Ext.Trace, GaveUp: true, Idle: time.Millisecond}) {
+			l.Errorf("got %+v, want only the trace and the loss", x)
 		}
 		p.wantNoRequests()
 	})
@@ -187,5 +187,48 @@ func TestALockIsNotReleasedOnAServerThatHasLostItsData(t *testing.T) {
 		h.finish <- nil
 		h.join()
 		p.wantNoRequests()
+	})
+}
+
+func TestEachAttemptOfAReleaseSaysHowLongAgoTheWorkEnded(t *testing.T) {
+	for work, wantGaveUp := range map[time.Duration]bool{time.Second: false, 3 * time.Second: true} {
+		inLab(t, func(l *lab) {
+			b, p := l.openAt(wire.FleetLevel)
+			const delay = 2500*time.Millisecond + 900*time.Microsecond
+			a := l.begin(func(ctx context.Context, _ *attempt) {
+				lock, _ := b.Acquire(ctx, "k", 0, 2*time.Second, 0)
+				time.Sleep(work)
+				ended, cancel := context.WithCancel(ctx)
+				cancel()
+				lock.Release(ended) // sends nothing
+				time.Sleep(delay)
+				lock.Release(ctx)
+			})
+			p.grantClaim(wire.Fields{})
+			r := p.release("k", 7)
+			if r.Ext == nil || *r.Ext != (wire.Fields{GaveUp: wantGaveUp, Idle: 2500 * time.Millisecond}) {
+				l.Errorf("after %v of work: got %+v", work, r.Ext)
+			}
+			p.send(extended(answer(wire.OpRelease, r), wire.Fields{}))
+			a.join()
+		})
+	}
+}
+
+func TestAReleaseDuringTheWorkDoesNotSayThatItHasEnded(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, p := l.openAt(wire.FleetLevel)
+		a := l.begin(func(ctx context.Context, _ *attempt) {
+			lock, _ := b.Acquire(ctx, "k", 0, time.Minute, 0)
+			lock.Renew(ctx, time.Minute)
+		})
+		p.grantClaim(wire.Fields{})
+		r := p.renewal("k", 7)
+		l.jumpAhead(b, time.Minute)
+		p.send(extended(answer(wire.OpRenew, r), wire.Fields{}))
+		if x := p.release("k", 7).Ext; x == nil || *x != (wire.Fields{GaveUp: true}) {
+			l.Errorf("got %+v", x)
+		}
+		a.join()
 	})
 }

@@ -83,7 +83,7 @@ func (s *session) unsupported(c *call) *fault {
 func (s *session) mayExtend(c *call) bool {
 	// That includes each renewal by token, which also brings the stop for a ticket of this broker with that token.
 	asksForNews := s.level >= wire.PauseLevel && s.b.mayBeLost(c)
-	hasDiagnosis := s.mayDiagnose() && (c.errored || c.renewsTicket())
+	hasDiagnosis := s.mayDiagnose() && (c.errored || c.renewsTicket() || c.tellsOfLoss())
 	return s.extended && c.wantsExtension() || asksForNews || hasDiagnosis
 }
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"runtime"
 	"slices"
 	"time"
 )
@@ -182,9 +181,9 @@ func (b *Broker) Hold(ctx context.Context, keys []string, options HoldOptions, w
 	}
 	mayUnwind := b.sites.take(b.clock.mono())
 	if mayUnwind {
-		runtime.Callers(userFrame, h.site[:])
+		h.site = unwind()
 	} else {
-		h.site = callSite{reflect.ValueOf(work).Pointer()} // a function literal usually begins in the line of the call
+		h.site = callSite{work: reflect.ValueOf(work).Pointer()} // a function literal usually begins in the line of the call
 	}
 	return h.hold(ctx, keys, work)
 }

@@ -126,9 +126,21 @@ func (h *holder) acquireAll(ctx context.Context) ([]*Ticket, error) {
 // giveBack frees locks whose work has not started. Releases that outlast the grace go on in the background.
 func (h *holder) giveBack(ctx context.Context, locks []*Ticket) {
 	h.void(locks)
+	h.markUnused(locks)
 	limited, cancel := h.withinGrace(context.WithoutCancel(ctx))
 	defer cancel()
 	h.release(ctx, limited, locks, ReleaseOptions{})
+}
+
+// markUnused keeps the releases of locks whose work never started from reporting an overlap. Any time within the lease
+// serves as the end of that work.
+func (h *holder) markUnused(locks []*Ticket) {
+	h.b.mu.Lock()
+	defer h.b.unlock()
+	for _, t := range locks {
+		midLease := time.Duration(t.endMono.Load()) - h.lease/2
+		t.gaveUp, t.workEnded = false, min(h.b.clock.mono(), midLease)
+	}
 }
 
 // void cancels the claims of unused locks with a minimum or a record. After a release, other processes
@@ -360,6 +372,9 @@ func (h *holder) release(caller, ctx context.Context, locks []*Ticket, with Rele
 	closing, away := h.b.closing, h.b.serving == nil && with.Cooldown == 0 && !h.mustRecord(with)
 	for _, t := range locks {
 		h.b.stopRenewing(t)
+		if closing { // Close sends the release
+			t.endWork(h.b.clock.mono())
+		}
 		if t.currentState() != ticketHeld {
 			h.b.releaseLost(t)
 			continue

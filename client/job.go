@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"runtime"
 	"runtime/debug"
 	"time"
 
@@ -47,8 +46,7 @@ func (b *Broker) Job(
 		return nil, err
 	}
 
-	var site callSite
-	runtime.Callers(userFrame, site[:])
+	site := unwind()
 	return func() {
 		started := false
 		err := b.callJob(ctx, site, key, options, func(ctx context.Context, locks []*Ticket) error {

@@ -57,7 +57,7 @@ func (o ReleaseOptions) check(key string, shared bool) error {
 
 // setRelease gives the release c its options. t is nil if the caller only has the token.
 func (c *call) setRelease(t *Ticket, o ReleaseOptions, trace *traceParent) {
-	c.with, c.trace = o, trace
+	c.with, c.trace, c.released = o, trace, t
 	if t != nil {
 		c.term, c.errored = t.term, t.errored.Load()
 	}
@@ -113,6 +113,7 @@ func (b *Broker) tryRelease(ctx context.Context, began time.Duration, span *span
 
 	b.mu.Lock()
 	c.timeline.restart(0)
+	ticket.endWork(began)
 	switch {
 	case b.closing:
 		bad = &fault{kind: ErrClosed}
@@ -145,6 +146,7 @@ const backgroundReleaseTimeout = 5 * time.Minute
 func (b *Broker) releaseInBackground(t *Ticket) {
 	b.endTicket(t)
 	now := b.clock.mono()
+	t.endWork(now)
 	if c := b.newCompensation(t.key, backgroundReleaseTimeout, now); c != nil {
 		c.token = t.token
 		c.setRelease(t, t.releaseOptions(), t.trace)

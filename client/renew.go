@@ -90,7 +90,7 @@ func (b *Broker) applyRenewal(c *call, refusal *fault, now instant) *fault {
 		b.markLost(t, false)
 		t.owesRelease = t.owesRelease && t.inHold // only Hold is certain to release it after the work
 		if !t.owesRelease {
-			b.compensate(t.key, t.token, now.mono)
+			b.releaseDuringWork(t, now.mono)
 		}
 		return &fault{kind: ErrNotCurrent, detail: "renewed too late; the lock is being released"}
 	}
@@ -103,6 +103,7 @@ func (b *Broker) applyRenewal(c *call, refusal *fault, now instant) *fault {
 
 // markLost ends a ticket whose lock is lost. withData says that the server has lost its data.
 func (b *Broker) markLost(t *Ticket, withData bool) {
+	t.giveUp()
 	t.dataLost.Store(withData)
 	t.owesRelease = !withData && b.serving.mayDiagnose()
 	b.untrack(t)

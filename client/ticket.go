@@ -70,8 +70,10 @@ type Ticket struct {
 	stop       error       // a StopError once an operator has asked its work to stop
 	onStop     context.CancelCauseFunc
 
-	inHold      bool // Hold has acquired it
-	owesRelease bool // it is lost, and the server has yet to learn when its work ends
+	inHold      bool          // Hold has acquired it
+	owesRelease bool          // it is lost, and the server has yet to learn when its work ends
+	gaveUp      bool          // it counted as lost before its work ended
+	workEnded   time.Duration // on the monotonic clock; 0 while the work may be running
 }
 
 // ticketState is the state of a ticket, apart from the expiry of its lease.
@@ -218,6 +220,7 @@ func (t *Ticket) checkEnd() {
 // expire cancels the context of t. If the lease is over, it also untracks t, so that a late
 // renewal can't revive it. Callers hold b.mu, as for endContext and endCause.
 func (b *Broker) expire(t *Ticket, now instant) {
+	t.giveUp()
 	cause := leaseExpiredError(t.key)
 	if t.renewal != nil {
 		cause = fmt.Errorf("%w: the lease of %q was not renewed in time", ErrNotCurrent, t.key)

@@ -71,9 +71,10 @@ type Ticket interface {
 	hook() *TicketHook
 }
 
-// TicketHook has what package fence needs from one ticket.
+// TicketHook has what package fence and "ticketing run" need from one ticket.
 type TicketHook struct {
-	logger *slog.Logger
+	logger  *slog.Logger
+	givenUp bool
 }
 
 // NewTicketHook returns a hook with the logger that the program has configured, which may be nil.
@@ -83,6 +84,12 @@ func (h *TicketHook) hook() *TicketHook { return h }
 
 // Logger returns the logger of a ticket's broker, or else slog's default.
 func Logger(t Ticket) *slog.Logger { return cmp.Or(t.hook().logger, slog.Default()) }
+
+// GiveUp makes the release of a ticket report a lost lock, although its lease isn't over. The same goroutine must release it.
+func GiveUp(t Ticket) { t.hook().givenUp = true }
+
+// IsGivenUp reports whether GiveUp was called.
+func IsGivenUp(t Ticket) bool { return t.hook().givenUp }
 
 // Start is what "ticketing run" and its Hold tell each other. Unattended, Label and Answer need a schedule.
 type Start struct {

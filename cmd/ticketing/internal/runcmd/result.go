@@ -17,6 +17,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/runflags"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/supervisor"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 // finish releases the lock after the job, and returns run's result. A non-nil err means that the
@@ -40,9 +41,10 @@ func (r *runner) finish(lock *client.Ticket, end supervisor.End, plan supervisor
 	}
 	held := lock.Remaining() > 0
 	stoppedForLease := end.Cause == supervisor.NotRenewed || end.Cause == supervisor.Forgotten || end.Cause == supervisor.Suspended
-	renewedSince := lock.Remaining() > plan.Term
 	var release error
-	if !stoppedForLease || renewedSince { // otherwise the lease is almost over
+	if stoppedForLease {
+		releaseLost(lock, end, plan, report)
+	} else {
 		release = lock.ReleaseWith(context.Background(), report) // takes at most 5 s
 	}
 	lock.Detach() // the broker must not try the release again
@@ -53,6 +55,25 @@ func (r *runner) finish(lock *client.Ticket, end supervisor.End, plan supervisor
 		r.reportInterrupt(end)
 	}
 	return r.ended(held, end.Exit, release)
+}
+
+// lateReleaseTimeout is how long run tries to tell the server that a command has outlasted its lock.
+const lateReleaseTimeout = time.Second
+
+// releaseLost releases the lock of a command that was stopped because of its lease. If the command ended in time and the lease is
+// almost over, it sends nothing: run may have been suspended since then, so its release would look like an overlap.
+func releaseLost(lock *client.Ticket, end supervisor.End, plan supervisor.Plan, report client.ReleaseOptions) {
+	clienthook.GiveUp(lock)
+	renewedSince := lock.Remaining() > plan.Term
+	outlastedLock := end.Started && (end.Late || end.Cause == supervisor.Forgotten)
+	switch {
+	case renewedSince:
+		_ = lock.ReleaseWith(context.Background(), report) // run fails anyway
+	case outlastedLock:
+		ctx, cancel := context.WithTimeout(context.Background(), lateReleaseTimeout)
+		defer cancel()
+		_ = lock.ReleaseWith(ctx, report) // the lock has ended anyway
+	}
 }
 
 // reportInterrupt says that the run of a job doesn't count, which its exit code may not show.
