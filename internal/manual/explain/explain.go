@@ -34,6 +34,7 @@ const (
 	NoLeader      = "no-leader"
 	Notifications = "notifications"
 	OutOfService  = "out-of-service"
+	Overlap       = "overlap"
 	Problems      = "problems"
 	Queue         = "queue"
 	Quorum        = "quorum"
@@ -81,6 +82,7 @@ var Sections = [...]struct{ Topic, Section string }{
 	{NoLeader, cures + "#no-leader-no_leader-not_active"},
 	{Notifications, cures + "#i-got-no-notification"},
 	{OutOfService, cures + "#out-of-service"},
+	{Overlap, "docs/observe/console.md#check-whether-work-overlapped"},
 	{Problems, cures},
 	{Queue, cures + "#why-did-this-job-wait"},
 	{Quorum, runbook + "#ticketingquorumatrisk"},

@@ -22,6 +22,7 @@ const (
 	kindSlowEnded  = "job_slow_ended"
 	kindCutShort   = "job_cut_short"
 	kindAbsent     = "job_machine_absent" // a machine has stopped asking for a job that it declares
+	kindOverlap    = "lock_overlap"
 	kindReminder   = "reminder"
 	kindTest       = "test"
 )
@@ -44,14 +45,15 @@ const (
 	topicDeadlock topic = "TicketingDeadlock"
 	topicOutage   topic = "TicketingNoLeader"
 	topicReceiver topic = "TicketingReceiverFailing"
-	topicReminder topic = "TicketingReminder" // only in chats
+	topicReminder topic = "TicketingReminder"        // only in chats
+	topicOverlap  topic = "TicketingPossibleOverlap" // only in chats
 	topicTest     topic = "TicketingTest"
 )
 
 // subject identifies a problem. A job, for example, has one problem of topicJob at most, whose state can change.
 type subject struct {
 	Topic topic `json:"topic"`
-	// Name is the label of a job, the ID of a group, an outage or a node, a receiver's name, or the name of a notice.
+	// Name is the label of a job, the ID of a group, an outage or a node, a receiver's name, a program, or the name of a notice.
 	Name string `json:"name,omitempty"`
 }
 

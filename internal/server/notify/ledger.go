@@ -28,7 +28,7 @@ type ledger struct {
 	// MemberIDs is the same for the cluster's ID.
 	MemberIDs map[string]string `json:"member_ids,omitempty"`
 
-	// Hints has the Unix time of a chat's last hint about each line, job or machine. See hints.go.
+	// Hints has the Unix time of a chat's last hint about each line, job or machine. See hints.go, and overlaps.go for its other entries.
 	Hints map[string]time.Duration `json:"hints,omitempty"`
 
 	Outages outageMarks `json:"outages,omitzero"`

@@ -19,6 +19,8 @@ func (e *event) explanation() string {
 		return explain.Notifications
 	case e.Subject.Topic == topicReminder:
 		return explain.Incidents
+	case e.Subject.Topic == topicOverlap:
+		return explain.Overlap
 	case e.Subject.Topic == topicDeadlock:
 		return explain.Deadlock
 	case e.Subject.Topic == topicOutage && isEmptyStart(e):

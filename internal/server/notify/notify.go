@@ -44,6 +44,7 @@ type Config struct {
 	Jobs       func() []*jobs.Status // see board.Board.Look
 	Past       func(key string) jobs.Past
 	History    *history.Store
+	Holders    func(key string) []history.Holding // the current ones
 	// KeepRuns gets all runs to which open problems link, when they change (runs.Store.Keep).
 	KeepRuns func([]runs.ID)
 	// Ping returns if the server works, and blocks if it hangs.
@@ -94,6 +95,7 @@ func (n *Notifier) Run(ctx context.Context, c Config) {
 	poll := wakeup.NewTicker(pollInterval)
 	defer poll.Stop()
 	links, ages := linkKeeper{keep: c.KeepRuns}, noticeAges{}
+	var overlaps overlapSearch
 	for {
 		settings := n.settings.Load()
 		senders := n.updateSenders(ctx, c, settings.Receivers, &running)
@@ -102,6 +104,7 @@ func (n *Notifier) Run(ctx context.Context, c Config) {
 			if v.leads {
 				v.settled, v.failures = ages.settle(v.health, v.now), n.failures()
 			}
+			v.overlaps = overlaps.advance(c, v)
 			for _, s := range senders {
 				s.show(v)
 			}

@@ -30,16 +30,16 @@ type lane int
 const (
 	laneHealth lane = iota
 	laneLocked      // jobs with the lock
-	laneBulk        // watched jobs and hints, of which one cause can have thousands
+	laneBulk        // watched jobs, hints and overlaps, of which one cause can have thousands
 	lanes
 )
 
 func (e *event) lane() lane {
 	switch {
-	case !e.Subject.isJob():
-		return laneHealth
 	case e.Bulk:
 		return laneBulk
+	case !e.Subject.isJob():
+		return laneHealth
 	}
 	return laneLocked
 }
@@ -92,7 +92,7 @@ func (o *outbox) size(ofJobs bool) int {
 
 // waitingHealth returns the number of events about health at the start of Waiting.
 func (o *outbox) waitingHealth() int {
-	firstJob := slices.IndexFunc(o.Waiting, func(e event) bool { return e.Subject.isJob() })
+	firstJob := slices.IndexFunc(o.Waiting, func(e event) bool { return e.lane() != laneHealth })
 	if firstJob < 0 {
 		return len(o.Waiting)
 	}

@@ -208,6 +208,7 @@ func (s *sender) find(v *view) {
 	}
 	f.ofOtherReceivers(s.target)
 	if !s.format.pages {
+		f.ofOverlaps(s.target.Namespaces)
 		s.cluster.remindAt = f.remind(s.cluster.remindAt)
 	}
 }

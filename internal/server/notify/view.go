@@ -27,6 +27,7 @@ type view struct {
 	// Only a leader has these.
 	settled  api.Health          // without the notices that are held back (planned_work.go)
 	failures map[string]*failure // by receiver
+	overlaps []overlap           // the oldest first; only in one view per overlapPoll
 }
 
 // jobView is a job's status, with what its events need.
@@ -83,10 +84,14 @@ func (v *view) ofJob(s *jobs.Status) *jobView {
 
 // routes reports whether a job is in the namespaces. Each job is if those are nil.
 func (v *view) routes(s *jobs.Status, namespaces []string) bool {
+	return v.routesKey(s.Key, namespaces)
+}
+
+func (v *view) routesKey(key string, namespaces []string) bool {
 	if namespaces == nil {
 		return true
 	}
-	prefix, _ := scope.NamespaceOf(v.Prefixes, s.Key)
+	prefix, _ := scope.NamespaceOf(v.Prefixes, key)
 	return slices.Contains(namespaces, prefix)
 }
 

@@ -45,8 +45,9 @@ type world struct {
 	isEmpty  bool          // of all nodes
 	health   api.Health
 	jobs     map[string]*lock.Job
-	fleet    *lock.Machine  // replaces jobs, unless it is nil
-	history  *history.Store // all nodes share it
+	fleet    *lock.Machine                // replaces jobs, unless it is nil
+	history  *history.Store               // all nodes share it
+	holders  map[string][]history.Holding // by key
 	waiters  service.JobWaiters
 	token    uint64
 	status   map[string]int // by receiver; the default is 200
@@ -87,7 +88,7 @@ func inWorld(t *testing.T, receivers []config.Target, test func(*world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{
 			t: t, dir: dir, leader: "a", nodes: map[string]*member{}, health: api.Health{State: api.StateHealthy},
-			jobs: map[string]*lock.Job{}, status: map[string]int{},
+			jobs: map[string]*lock.Job{}, status: map[string]int{}, holders: map[string][]history.Holding{},
 			identity: lock.Identity{Origin: 1, Life: 0xabc}, header: http.Header{"Location": {"/login"}}, history: history.New(1 << 20),
 		}
 		w.settings = Settings{
@@ -159,8 +160,11 @@ func (w *world) start(id string) {
 			return list
 		}),
 		History: w.history,
-		Health:  locked(w, func() api.Health { return w.health }),
-		Jobs:    b.Look, Past: b.Past,
+		Holders: func(key string) []history.Holding {
+			return locked(w, func() []history.Holding { return w.holders[key] })()
+		},
+		Health: locked(w, func() api.Health { return w.health }),
+		Jobs:   b.Look, Past: b.Past,
 	}
 	running.Go(func() { n.Run(ctx, c) })
 }
