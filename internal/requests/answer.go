@@ -10,6 +10,7 @@ type Report struct {
 	Programs []ProgramRow `json:"programs"`
 	Rows       []Row    `json:"rows"`
 	Changes    []Change `json:"changes"`
+	Rollouts []Rollout `json:"rollouts"`
 	Step       int64    `json:"step_ms"`
 	Series     []Point  `json:"series"`
 
@@ -108,6 +109,16 @@ type Change struct {
 	Program   string `json:"program"`
 	Text      string `json:"text"`  // has no names, because support archives must be able to hide those
 	Count     int64  `json:"count"` // of the failures, holds, etc.
+
+	Harmful bool `json:"harmful"`
+	Fell bool `json:"fell,omitempty"`
+	Sustained bool `json:"sustained,omitempty"` // timeouts that aren't compared with an earlier time
+	WholeProgram bool `json:"whole_program,omitempty"` // Pattern is then what the affected keys have in common
+	Rollout int64 `json:"rollout,omitempty"` // the time of the program's rollout with which it began
+
+	// Steps divide Count into steps of Step ms, beginning at From.
+	Steps []int64 `json:"-"`
+	Step int64 `json:"-"`
 
 	// Each is set only if it explains most of the change. Holder is a client, or else a program.
 	// The figures in Text are those of the whole program, even if Client is set.

@@ -1,6 +1,9 @@
 package requests
 
-import "math"
+import (
+"math"
+"slices"
+)
 
 // rule says when a figure has changed.
 type rule struct {
@@ -10,16 +13,16 @@ type rule struct {
 	margin float64 // only for durations: the least difference of the means, in µs
 	warmUp int     // how many steps it takes to know the usual value
 	basis  float64 // and how many durations
-	falls  bool    // a fall is a change too
+	fall float64 // the factor by which it must be lower; 0 if a fall is no change
 }
 
 var rules = [figureCount]rule{
 	expiredFigure:   {kind: "expired", factor: 3, least: 0.5, warmUp: 6},
 	failedFigure:    {kind: "failed", factor: 3, least: 5, warmUp: 6},
 	cancelledFigure: {kind: "cancelled", factor: 3, least: 10, warmUp: 6},
-	rateFigure:      {kind: "rate", factor: 1.6, least: 30, warmUp: 6, falls: true},
+	rateFigure:      {kind: "rate", factor: 1.6, least: 30, warmUp: 6, fall: 1.6},
 	commitFigure:    {kind: "commit", factor: 3, least: 2e6, margin: 50e3, warmUp: 3},
-	holdFigure:      {kind: "hold", factor: 2, least: 2e6, margin: 20e3, warmUp: 3, basis: 6},
+	holdFigure:      {kind: "hold", factor: 2, least: 2e6, margin: 20e3, warmUp: 3, basis: 6, fall: 4},
 	waitFigure:      {kind: "wait", factor: 3, least: 5e6, margin: 20e3, warmUp: 3},
 }
 
@@ -39,6 +42,12 @@ const (
 	similarFactor = 3.0
 	// calmPauses is how many of its longest pauses must fit into the calm before a habit for it to be new.
 	calmPauses = 3
+
+	// Durations have shrunk if at least minShrunk of them were shrinkFactor times shorter than usual, and if fewer than one in
+	// rarelyShort earlier steps had short ones. A program that mostly finds nothing to do has such steps all the time.
+	minShrunk = 15
+	shrinkFactor = 10
+	rarelyShort = 20
 )
 
 // episode is a run of steps, from first until before end, in which a figure was unusual.
@@ -46,9 +55,12 @@ type episode struct {
 	first, end int
 	ratio
 	usual float64
+	basis float64 // the time or the count behind usual
 }
 
 func (e *episode) excess() float64 { return e.sum - e.usual*e.per }
+
+func (e *episode) fell() bool { return e.excess() < 0 }
 
 // direction is 1 for a value far above the usual one, -1 for one far below, and otherwise 0.
 func (r *rule) direction(v ratio, usual float64) int {
@@ -57,7 +69,7 @@ func (r *rule) direction(v ratio, usual float64) int {
 		return 0
 	case v.value() > max(r.factor*usual, usual+r.margin):
 		return 1
-	case r.falls && r.factor*v.value() < usual:
+	case r.fall > 0 && r.fall*v.value() < usual:
 		return -1
 	}
 	return 0
@@ -66,23 +78,26 @@ func (r *rule) direction(v ratio, usual float64) int {
 // find returns the episodes from a step on. Each step is compared with the ordinary ones before it.
 func (r *rule) find(values []ratio, from int) (found []episode) {
 	var usual ratio
-	known := 0
+	var ordinary []ratio
 	for i := from; i < len(values); i++ {
 		if values[i].per == 0 {
 			continue
 		}
-		knowsUsual := known >= r.warmUp && usual.per >= r.basis
+		knowsUsual := len(ordinary) >= r.warmUp && usual.per >= r.basis
 		if knowsUsual && r.direction(values[i], usual.value()) != 0 {
 			e := r.follow(values, i, usual.value())
-			if r.isClear(&e, usual.per) {
+			e.basis = usual.per
+			if r.isChange(&e, ordinary) {
+				// A lasting change must not hide a later one, but the way back to normal is none.
+				later := r.find(values[:e.end-1], i+1)
 				found = append(found, e)
-				found = append(found, r.find(values[:e.end-1], i+1)...) // a lasting change must not hide a later one
+				found = append(found, slices.DeleteFunc(later, func(l episode) bool { return l.fell() != e.fell() })...)
 				i = e.end - 1
 				continue
 			}
 		}
 		usual = ratio{memory * usual.sum, memory * usual.per}.plus(values[i])
-		known++
+		ordinary = append(ordinary, values[i])
 	}
 	return found
 }
@@ -105,14 +120,32 @@ func (r *rule) follow(values []ratio, first int, usual float64) episode {
 	return e
 }
 
-// isClear reports whether an episode is too large to be chance. It assumes Poisson arrivals and exponential durations. basis is the
-// time or the count behind the usual value, which can itself be low by chance.
-func (r *rule) isClear(e *episode, basis float64) bool {
+// isChange reports whether an episode stands out from the ordinary steps before it.
+func (r *rule) isChange(e *episode, ordinary []ratio) bool {
+	if !e.fell() {
+		return r.isClear(e)
+	}
+	low := 0
+	for _, v := range ordinary {
+		if r.direction(v, e.usual) < 0 {
+			low++
+		}
+	}
+	if !r.isDuration() {
+		return 2*low < len(ordinary) && r.isClear(e) // otherwise a batch has raised the usual rate
+	}
+	hasShrunk := e.per >= minShrunk && shrinkFactor*e.value() <= e.usual && e.usual-e.value() >= r.margin
+	return hasShrunk && rarelyShort*low < len(ordinary)
+}
+
+// isClear reports whether an episode is too large to be chance. It assumes Poisson arrivals and exponential durations, and that
+// the usual value can itself be low by chance.
+func (r *rule) isClear(e *episode) bool {
 	deviation := math.Sqrt(e.usual * e.per)
 	if r.isDuration() {
 		deviation = e.usual * (math.Sqrt(e.per) + 1) // the sum of a few durations has a long tail
 	}
-	deviation *= math.Sqrt(1 + e.per/max(1, basis))
+	deviation *= math.Sqrt(1 + e.per/max(1, e.basis))
 	return math.Abs(e.excess()) >= max(r.least, r.least/2+deviations*deviation)
 }
 
@@ -137,28 +170,56 @@ func splitHabits(all []episode, steps int) (rare, habits []episode) {
 // isWithin reports whether two numbers have the same sign, and differ by less than a factor.
 func isWithin(factor, a, b float64) bool { return 1/factor < a/b && a/b < factor }
 
-// newHabit joins recurring episodes into one if a long calm came before the first. Otherwise it returns none.
-func newHabit(habits []episode, values []ratio) []episode {
-	if len(habits) == 0 {
-		return nil
-	}
-	joined := episode{first: habits[0].first, end: habits[0].end, usual: habits[0].usual}
-	longestPause := 0
-	for _, e := range habits {
+// join returns one episode that spans several, and the longest pause between them.
+func join(episodes []episode, values []ratio) (joined episode, longestPause int) {
+	joined = episodes[0]
+	for _, e := range episodes {
 		longestPause = max(longestPause, e.first-joined.end)
 		joined.end = max(joined.end, e.end)
 	}
+	joined.ratio = sumOf(values[joined.first:joined.end])
+	return joined, longestPause
+}
+
+// episodesOf returns the episodes of a figure that are worth listing. A habit is listed as one episode if it makes a program wait that
+// otherwise doesn't, or if its failures began after a long calm.
+func episodesOf(f figure, values []ratio) []episode {
+	all := rules[f].find(values, 0)
+	rare, habits := splitHabits(all, len(values))
+	alwaysMatters := f == expiredFigure || f == commitFigure
+	if alwaysMatters || len(habits) == 0 {
+		return all
+	}
+	joined, longestPause := join(habits, values)
 	calm := 0
 	for _, v := range values[:joined.first] {
 		if v.per > 0 {
 			calm++
 		}
 	}
-	if calm < max(habitSteps, calmPauses*longestPause) {
-		return nil
+	beganToFail := f == failedFigure && calm >= max(habitSteps, calmPauses*longestPause)
+	hasOtherRequests := habits[len(habits)-1].basis >= habit
+	isHeldUp := f == waitFigure && hasOtherRequests
+	if beganToFail || isHeldUp {
+		return append(rare, joined)
 	}
-	for _, v := range values[joined.first:joined.end] {
-		joined.ratio = joined.plus(v)
+	return rare
+}
+
+// sustainedTimeouts returns the episodes in which timeouts kept occurring, whatever was usual before.
+func sustainedTimeouts(timeouts []ratio) (found []episode) {
+	const leastRate = 1.0 / minute
+	failed := &rules[failedFigure]
+	for i := 0; i < len(timeouts); i++ {
+		if timeouts[i].value() <= leastRate {
+			continue
+		}
+		e := failed.follow(timeouts, i, leastRate/failed.factor)
+		e.usual = 0
+		if e.sum >= failed.least && e.end-e.first >= lastingSteps {
+			found = append(found, e)
+		}
+		i = max(i, e.end-1)
 	}
-	return []episode{joined}
+	return found
 }

@@ -186,9 +186,10 @@ func (s *Store) Report(q Query) *Report {
 	defer s.reading.Unlock()
 	r := s.newReading(q)
 	report := &Report{
-		Period: r.period(), Pattern: cmp.Or(r.standIn, r.Pattern), KnownSince: r.knownSince, Step: r.step, Changes: r.changes(),
+		Period: r.period(), Pattern: cmp.Or(r.standIn, r.Pattern), KnownSince: r.knownSince, Step: r.step,
 		Wider: []string{}, Merged: []Span{}, Clients: []Row{}, Keys: []Key{}, Blockers: []Blocker{},
 	}
+	report.Changes, report.Rollouts = s.changes(r)
 	before := s.windowBefore(r.window)
 	earlier := s.read(before)
 	var chosen comparison

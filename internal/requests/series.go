@@ -11,6 +11,7 @@ const (
 	waitFigure
 	cancelledFigure
 	rateFigure
+	timeoutFigure // only those after a long wait; it has no rule, because it isn't compared with anything
 	figureCount
 )
 
@@ -26,6 +27,13 @@ func (r ratio) value() float64 {
 	return r.sum / r.per
 }
 
+func sumOf(values []ratio) (sum ratio) {
+	for _, v := range values {
+		sum = sum.plus(v)
+	}
+	return sum
+}
+
 // cell has the figures of one step. Its rates lack their time.
 type cell [figureCount]struct{ sum, count int64 }
 
@@ -36,12 +44,31 @@ func (c *cell) add(s *sums) {
 	c[rateFigure].sum += s.Requests
 	c[waitFigure].sum += s.waited
 	if t := s.times; t != nil {
+		c[timeoutFigure].sum += longTimeouts(s)
 		c[waitFigure].count += t.wait.count
 		c[holdFigure].sum += t.hold.sum
 		c[holdFigure].count += t.hold.count
 		c[commitFigure].sum += t.commit.sum
 		c[commitFigure].count += t.commit.count
 	}
+}
+
+// longWait separates a wait of a second from the short ones that request handlers use instead of a try. It is in µs, and leaves room
+// for the time that a client needs to connect.
+const longWait = 900_000
+
+// longTimeouts returns how many of a row's timeouts can have followed a long wait.
+func longTimeouts(s *sums) int64 {
+	if s.Timeouts == 0 {
+		return 0
+	}
+	var long int64
+	for i, n := range s.times.wait.bins {
+		if s.times.wait.first+i >= binOf(longWait) {
+			long += n
+		}
+	}
+	return min(long, s.Timeouts)
 }
 
 // amountOf returns a row's part of the sum of a figure.
@@ -88,7 +115,7 @@ func (s series) ratios(f figure, counted []int64, step int64) []ratio {
 	list := make([]ratio, len(s))
 	for i := range s {
 		sum, count := float64(s[i][f].sum), float64(s[i][f].count)
-		isTooShort := rules[f].falls && counted[i] < enough
+		isTooShort := f == rateFigure && counted[i] < enough
 		switch {
 		case count > 0:
 			list[i] = ratio{sum, count}

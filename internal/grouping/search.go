@@ -1,0 +1,32 @@
+package grouping
+
+import (
+	"strings"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// Finds reports whether the text in a search box finds a name. A pattern must match the whole name, and any other text a part of it.
+// The text must be in lower case, and the name's case is ignored.
+func Finds(text, name string) bool {
+	name = strings.ToLower(name)
+	if IsPattern(text) {
+		return Match(text, name)
+	}
+	return strings.Contains(name, text)
+}
+
+// MatchClient reports whether a pattern is a holder's program, or matches its name without the process ID.
+func MatchClient(pattern string, h lock.Holder) bool {
+	return Match(pattern, Client(h)) || ProgramOf(h) == pattern
+}
+
+// Literal returns the longest text that everything which matches a pattern contains.
+func Literal(pattern string) (longest string) {
+	for part := range strings.FieldsFuncSeq(pattern, func(r rune) bool { return r == '*' || r == '?' }) {
+		if len(part) > len(longest) {
+			longest = part
+		}
+	}
+	return longest
+}

@@ -1,0 +1,147 @@
+package requests
+
+import (
+	"math"
+	"slices"
+)
+
+const (
+	// lookBack is how much earlier time shows whether a new rate or hold is really new.
+	lookBack = 6 * hour
+	// routineFactor is how much the failed tries of a scheduled task can differ from one hour to the next.
+	routineFactor = 1.5
+)
+
+// withoutOrdinary drops the batches and the returns to normal, and marks what may be such a return. The steps around the range
+// aren't enough for that, because they can begin in the middle of an incident.
+func (s *Store) withoutOrdinary(r *reading, found []*finding) (kept []*finding) {
+	found = slices.DeleteFunc(found, (*finding).isBlip)
+	past := s.window(Span{r.around.From - lookBack, r.around.From})
+	buckets := slices.DeleteFunc(s.read(past), func(b *bucket) bool { return b.To > r.around.From })
+	rows := r.earlierSeries(past, buckets, found)
+	counted := past.counted(buckets)
+	for _, f := range found {
+		if f.canReturn() {
+			earlier := rows[f.row].ratios(f.figure, counted, past.step)
+			wasUsual, wasFirst := f.compareLevel(earlier, past.step, r.step)
+			if wasUsual || f.isBatch(earlier) {
+				continue
+			}
+			f.isReturn = wasFirst
+		}
+		kept = append(kept, f)
+	}
+	return kept
+}
+
+// canReturn reports whether the finding's figure changes in both directions.
+func (f *finding) canReturn() bool { return rules[f.figure].fall > 0 }
+
+// isBlip reports whether a finding is a small burst of requests, or a moment of short holds.
+func (f *finding) isBlip() bool {
+	if f.fell() {
+		return f.figure == holdFigure && f.To-f.From < lastingTime
+	}
+	return f.figure == rateFigure && !f.isLasting() && !f.isLarge()
+}
+
+// earlierSeries reads the rows of the findings that can be a return.
+func (r *reading) earlierSeries(past window, buckets []*bucket, found []*finding) map[labels]series {
+	rows := map[labels]series{}
+	for _, f := range found {
+		if f.canReturn() && rows[f.row] == nil {
+			rows[f.row] = newSeries(past)
+		}
+	}
+	if len(rows) == 0 {
+		return nil
+	}
+	for _, b := range buckets {
+		r.each(b, clientsTable, func(l labels, s *sums) {
+			if cells := rows[totalOf(l)]; cells != nil {
+				cells[past.index(b)].add(s)
+			}
+			if cells := rows[l.first(programLabel+1)]; cells != nil && !l.isRest() {
+				cells[past.index(b)].add(s)
+			}
+		})
+	}
+	return rows
+}
+
+// compareLevel reports whether the figure had the finding's level for most of the time since its row appeared, and whether it had that
+// level first.
+func (f *finding) compareLevel(earlier []ratio, earlierStep, step int64) (wasUsual, wasFirst bool) {
+	var known, alike int64
+	for i, v := range slices.Concat(earlier, f.values[:f.first]) {
+		hasAppeared := known > 0 || v.sum > 0
+		if v.per == 0 || !hasAppeared {
+			continue
+		}
+		length := step
+		if i < len(earlier) {
+			length = earlierStep
+		}
+		known += length
+		if f.hasLevel(v) {
+			alike += length
+		}
+		if alike == known && known > minute {
+			wasFirst = true
+		}
+		if i < len(earlier) {
+			wasUsual = 2*alike > known
+		}
+	}
+	return wasUsual && 2*alike > known, wasFirst
+}
+
+// hasLevel reports whether a value is closer to the finding's than to the usual one, and the finding wouldn't stand out from it.
+func (f *finding) hasLevel(v ratio) bool {
+	isCloser := math.Abs(v.value()-f.value()) < math.Abs(v.value()-f.usual)
+	return isCloser && rules[f.figure].direction(f.ratio, v.value()) == 0
+}
+
+// isBatch reports whether a rise in requests has happened at another time too.
+func (f *finding) isBatch(earlier []ratio) bool {
+	if f.figure != rateFigure || f.fell() {
+		return false
+	}
+	rule := &rules[rateFigure]
+	others := slices.DeleteFunc(rule.find(f.values, 0), func(e episode) bool { return e.first < f.end && f.first < e.end })
+	others = append(others, rule.find(earlier, 0)...)
+	mayGrow := f.end+maxLull >= len(f.values)
+	return slices.ContainsFunc(others, func(e episode) bool {
+		return isWithin(similarFactor, e.excess(), f.excess()) || mayGrow && e.excess() > f.excess()
+	})
+}
+
+// mayBeUsualTries reports whether failed tries stand out only because the short time before them happened to have none.
+func (f *finding) mayBeUsualTries() bool {
+	onlyTries := f.figure == failedFigure && f.total.FailedTries == f.total.Failed()
+	if !onlyTries {
+		return false
+	}
+	e := f.episode
+	e.usual = max(e.usual, 1/e.basis)
+	return e.fell() || !rules[failedFigure].isClear(&e)
+}
+
+// isRoutine reports whether a program had about as many failed tries an hour before a burst of failures. Tasks that run every 10 to
+// 60 minutes are too rare to be seen as a habit.
+func (s *Store) isRoutine(r *reading, f *finding) bool {
+	isBurst := f.figure == failedFigure && !f.sustained && f.To-f.From <= max(minute, r.step)
+	if !isBurst || r.step >= hour {
+		return false
+	}
+	slack := min(r.step, minute)
+	var tries int64
+	for _, b := range s.read(s.window(Span{f.From - hour - slack, f.To - hour + slack})) {
+		r.each(b, clientsTable, func(l labels, s *sums) {
+			if f.concerns(&l) && l[programLabel] == f.row[programLabel] {
+				tries += s.FailedTries
+			}
+		})
+	}
+	return isWithin(routineFactor, float64(tries), f.sum)
+}

@@ -1,0 +1,106 @@
+package requests
+
+import (
+"fmt"
+"math"
+"strconv"
+)
+
+func (f *finding) text() string {
+	if h := f.outlier(); h != nil {
+		return fmt.Sprintf("A %s ended after %s. The average had been %s.", rules[f.figure].kind, durationText(float64(h.max)), durationText(f.usual))
+	}
+	slower := func(what string) string {
+		return fmt.Sprintf("%s took %s on average, up from %s.", what, durationText(f.value()), durationText(f.usual))
+	}
+	more := func(verb string) string {
+		return fmt.Sprintf("%.0f of %d requests %s, up from %s.", f.sum, f.total.Requests, verb, rateText(f.usual))
+	}
+	switch f.figure {
+	case commitFigure:
+		return slower("Committing a grant, including the wait for earlier commits,")
+	case holdFigure:
+		if f.fell() {
+			return fmt.Sprintf("Holds took %s on average, down from %s.", durationText(f.value()), durationText(f.usual))
+		}
+		return slower("Holds")
+	case waitFigure:
+		return slower("Waits")
+	case failedFigure:
+		if f.sustained {
+			return fmt.Sprintf("%.0f of %d requests timed out after waiting a second or more.", f.sum, f.total.Requests)
+		}
+		return more(failureVerb(&f.total.Outcomes))
+	case cancelledFigure:
+		return more("were cancelled")
+	case expiredFigure:
+		if f.sum == 1 {
+			return "A lock expired before it was released."
+		}
+		return fmt.Sprintf("%.0f locks expired before they were released.", f.sum)
+	}
+	if f.fell() {
+		return fmt.Sprintf("Requests fell from %s to %s.", rateText(f.usual), rateText(f.value()))
+	}
+	return fmt.Sprintf("Requests rose from %s to %s.", rateText(f.usual), rateText(f.value()))
+}
+
+// remark returns a further sentence about the cause, with a space before it, or "".
+func (f *finding) remark() string {
+	switch {
+	case f.duringGap:
+		return " A failover or an outage at that time may be the cause."
+	case f.duringSlowCommits:
+		return " The server's slow commits at that time may be the cause."
+	case f.isReturn:
+		return " That is a return to an earlier level."
+	case f.holdsVanished():
+		return " The work may be running without its lock, for example because an await is missing."
+	}
+	return ""
+}
+
+func failureVerb(o *Outcomes) string {
+	switch o.Failed() {
+	case o.FailedTries:
+		return "found the lock taken"
+	case o.Timeouts:
+		return "timed out"
+	case o.Rejected:
+		return "were rejected"
+	}
+	return "failed"
+}
+
+func rateText(perMilli float64) string {
+	switch {
+	case perMilli == 0:
+		return "none"
+	case perMilli*minute < 1:
+		return "almost none"
+	case perMilli*second < 1:
+		return numberText(perMilli*minute) + " a minute"
+	}
+	return numberText(perMilli*second) + " a second"
+}
+
+func durationText(micros float64) string {
+	switch ms := micros / 1000; {
+	case ms < second:
+		return numberText(ms) + " ms"
+	case ms < 2*minute:
+		return numberText(ms/second) + " s"
+	case ms < 2*hour:
+		return numberText(ms/minute) + " min"
+	default:
+		return numberText(ms/hour) + " h"
+	}
+}
+
+// numberText has a decimal only below 10.
+func numberText(n float64) string {
+	if n >= 10 {
+		n = math.Round(n)
+	}
+	return strconv.FormatFloat(math.Round(10*n)/10, 'f', -1, 64)
+}
