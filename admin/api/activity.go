@@ -122,12 +122,21 @@ func (a *API) activity(w http.ResponseWriter, r *http.Request) error {
 
 func activityQuery(v url.Values, now time.Time) (q history.ActivityQuery, err error) {
 	q.Key, q.Prefix = v.Get("key"), v.Get("prefix")
-	q.Text = cmp.Or(traceIDIn(v.Get("q")), strings.ToLower(strings.TrimSpace(v.Get("q"))))
+	q.Match, err = keyPattern(v)
+	if err != nil {
+		return q, err
+	}
+	q.Wildcards = v.Get("search") != ""
+	if q.Wildcards && v.Get("q") != "" {
+		return q, badRequest("use either q or search")
+	}
+	text := cmp.Or(v.Get("search"), v.Get("q"))
+	q.Text = cmp.Or(traceIDIn(text), strings.ToLower(strings.TrimSpace(text)))
 	if q.Key != "" && !validKey(q.Key) {
 		return q, badRequest(messageInvalidKey)
 	}
 	if len(q.Prefix) > wire.MaxKey || len(q.Text) > wire.MaxKey {
-		return q, badRequest(fmt.Sprintf("prefix and q must be at most %d bytes", wire.MaxKey))
+		return q, badRequest(fmt.Sprintf("prefix, q and search must be at most %d bytes", wire.MaxKey))
 	}
 	for name := range strings.FieldsFuncSeq(v.Get("kind"), func(r rune) bool { return r == ',' }) {
 		if !slices.Contains(history.Topics, history.Topic(name)) {

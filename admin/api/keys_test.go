@@ -83,6 +83,7 @@ func TestInvalidQueries(t *testing.T) {
 		"/keys?limit=x", "/keys?expiring_ms=-1", "/keys?expiring_ms=9999999", "/keys?after=x", "/keys?q=" + strings.Repeat("x", 129), "/keys?q=%ff", "/keys?%zz",
 		"/keys?q=" + strings.Repeat("x", maxQuery), "/key", "/key?key=", "/key?key=a+b", "/history?span=1h", "/traces?limit=101", "/traces?slowest=1",
 		"/traces?slowest=2", "/audit?limit=999", "/events?key=a+b", "/events?renewals=1", "/events?key=a&renewals=yes", "/node?x=1",
+		"/timeline?key=a&match=a*", "/timeline?client=a&program=a*", "/traces?match=a+*", "/activity?q=a&search=a", "/search?recent=2",
 	} {
 		if answer := w.as(access.Admin, http.MethodGet, path, ""); answer.Code != http.StatusBadRequest || !strings.Contains(answer.Body.String(), `"code":"bad_request"`) {
 			t.Errorf("%.60s got %d %s", path, answer.Code, answer.Body)

@@ -430,7 +430,7 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /search:
     get:
-      summary: "Search for previously used keys, jobs, programs that held locks, and trace IDs"
+      summary: "Search for keys, patterns, programs, clients, jobs and trace IDs, past and present"
       x-role: viewer
       x-node: leader
       parameters:
@@ -449,6 +449,20 @@ paths:
             enum: [substring, prefix, glob]
             default: substring
           description: "how q is matched with keys"
+        - name: recent
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to get only `keys`, namely those whose holds ended last. This is cheap enough to poll"
+        - name: mine
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to include only the namespaces that you manage. `programs` is then empty"
         - name: limit
           in: query
           required: false
@@ -551,6 +565,16 @@ paths:
           description: >-
             only events before this time, in Unix microseconds. To get the next page, pass the value of `next` from the
             previous response
+        - name: match
+          in: query
+          required: false
+          schema: {type: string}
+          description: "instead of `key`: all keys that match this pattern, in which * is any text and ? one character"
+        - name: program
+          in: query
+          required: false
+          schema: {type: string}
+          description: "instead of `client`: a program, or a pattern for clients' names without [PID]"
         - name: limit
           in: query
           required: false
@@ -682,6 +706,16 @@ paths:
           required: false
           schema: {type: string}
           description: "to get the next page, pass the value of `next` from the previous response"
+        - name: match
+          in: query
+          required: false
+          schema: {type: string}
+          description: "instead of `key`: all keys that match this pattern, in which * is any text and ? one character"
+        - name: search
+          in: query
+          required: false
+          schema: {type: string}
+          description: "like `q`, but a text with * is a pattern for a whole key, client or program"
         - name: limit
           in: query
           required: false
@@ -1187,6 +1221,11 @@ paths:
           schema: {type: string}
           description: >-
             only the traces of the grant with this fencing token, among both the newest and the slowest ones
+        - name: match
+          in: query
+          required: false
+          schema: {type: string}
+          description: "instead of `key`: all keys that match this pattern, in which * is any text and ? one character"
         - name: limit
           in: query
           required: false
@@ -3010,7 +3049,9 @@ components:
         released: {type: number}
         renewed: {type: number}
         expired: {type: number}
-        timeout: {type: number}
+        timeout:
+          type: number
+          description: "includes failed tries and standbys, unlike `timeouts` in /contention/requests"
         busy: {type: number}
         unknown: {type: number}
     Locks:
@@ -3040,7 +3081,8 @@ components:
         pending: {type: integer}
     Waits:
       description: >-
-        upper limits for percentiles of the time until a grant in the last minute, in ms; null without grants
+        upper limits for percentiles of the time until a grant in the last minute, in ms; null without grants.
+        They include standbys, unlike the waits in /contention/requests
       type: object
       additionalProperties: false
       required: [p50, p99]
@@ -3799,6 +3841,39 @@ components:
       properties:
         client: {type: string}
         address: {type: string}
+    FoundTrace:
+      type: object
+      additionalProperties: false
+      required: [id, key, run, in_memory]
+      properties:
+        id: {type: string}
+        key: {type: string}
+        token: {type: string}
+        run:
+          type: boolean
+          description: "GET /run knows the token"
+        in_memory:
+          type: boolean
+          description: "GET /traces/{id} has the spans"
+    SearchResult:
+      type: object
+      additionalProperties: false
+      required: [kind, name]
+      properties:
+        kind:
+          type: string
+          enum: [trace, job, pattern, program, key, client]
+        name: {type: string}
+        live:
+          type: boolean
+          description: "the key is held or awaited, or the client is connected or uses a lock"
+        at_ms:
+          type: integer
+          description: "the Unix time of its last known use, which can be up to an hour early"
+        label:
+          type: string
+          description: "of a job"
+        trace: {$ref: "#/components/schemas/FoundTrace"}
     Search:
       type: object
       additionalProperties: false
@@ -3829,20 +3904,13 @@ components:
         traces:
           description: "if q is a trace ID or a traceparent header: the runs and unusual events in that trace"
           type: array
-          items:
-            type: object
-            additionalProperties: false
-            required: [id, key, run, in_memory]
-            properties:
-              id: {type: string}
-              key: {type: string}
-              token: {type: string}
-              run:
-                type: boolean
-                description: "GET /run knows the token"
-              in_memory:
-                type: boolean
-                description: "GET /traces/{id} has the spans"
+          items: {$ref: "#/components/schemas/FoundTrace"}
+        results:
+          description: >-
+            everything that q finds, the best first. A text with * must match a whole name, and any other text a part of
+            it. Absent with `match`, or without q
+          type: array
+          items: {$ref: "#/components/schemas/SearchResult"}
         programs:
           description: "client names without process IDs, and how many of their grants the history has"
           type: array
@@ -4184,6 +4252,10 @@ components:
           type: array
           items: {$ref: "#/components/schemas/RequestChange"}
           description: "at most 60, the newest first"
+        rollouts:
+          type: array
+          items: {$ref: "#/components/schemas/Rollout"}
+          description: "of the selected programs, the oldest first"
         step_ms: {type: integer}
         series:
           type: array
@@ -4317,6 +4389,8 @@ components:
         failed:
           type: integer
           description: "failed tries, timeouts and rejections"
+        failed_tries: {type: integer}
+        timeouts: {type: integer}
         expired: {type: integer}
         wait_ms: {type: number}
         hold_ms: {type: number}
@@ -4349,6 +4423,17 @@ components:
           description: "set if it had more than half of these failures"
         failed_tries: {type: integer}
         timeouts: {type: integer}
+    Rollout:
+      description: "the moment at which new hosts began to replace those of a long-running program"
+      type: object
+      additionalProperties: false
+      required: [at, program, client]
+      properties:
+        at: {type: integer}
+        program: {type: string}
+        client:
+          type: string
+          description: "the first new client"
     RequestChange:
       description: "a time in which a figure was far from its earlier value. `commit` has no pattern or program"
       type: object
@@ -4371,6 +4456,19 @@ components:
         count:
           type: integer
           description: "how many locks or requests it is about"
+        harmful:
+          type: boolean
+          description: "requests failed, locks expired or were released at once, or a program was slowed down for long"
+        fell: {type: boolean}
+        sustained:
+          type: boolean
+          description: "timeouts after waits of a second or more kept occurring, whatever was usual before"
+        whole_program:
+          type: boolean
+          description: "the figures are the program's totals, and `pattern` is what the affected keys have in common"
+        rollout:
+          type: integer
+          description: "the time of the program's rollout with which the change began"
         key:
           type: string
           description: "set if it explains most of the change"

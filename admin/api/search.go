@@ -12,6 +12,8 @@ import (
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
@@ -36,28 +38,86 @@ type programForm struct {
 	Grants int    `json:"grants"`
 }
 
-// search finds keys and programs in the history, keys among the job records, and traces by their IDs.
+// search finds keys, patterns, programs, clients, jobs and traces.
 func (a *API) search(w http.ResponseWriter, r *http.Request) error {
 	q, limit, err := keyQuery(r)
 	if err != nil {
 		return err
 	}
+	q.Within, err = a.listedKeys(r)
+	if err != nil {
+		return err
+	}
+	onlyRecent, err := boolParameter(r.URL.Query(), "recent")
+	if err != nil {
+		return err
+	}
 	now := time.Now()
-	keys := a.pastKeys(&q, now)
+	if onlyRecent {
+		answer.JSON(w, a.searchOf(a.recentKeys(&q, limit, now), limit, now))
+		return nil
+	}
+
+	f := searchAnswer{Search: a.searchOf(a.pastKeys(&q, now), limit, now)}
+	if q.Within == (scope.Scope{}) {
+		f.Programs = a.pastClients(q.Q, limit)
+	}
+	f.Traces = slices.DeleteFunc(a.findInTrace(q.Q, limit), func(t foundTrace) bool { return !q.Within.Contains(t.Key) })
+	wantsResults := strings.TrimSpace(q.Q) != "" && !r.URL.Query().Has("match")
+	if wantsResults {
+		f.Results, err = a.searchResults(&q, f.Traces)
+		if err != nil {
+			return err
+		}
+		f.Results = f.Results[:min(limit, len(f.Results))]
+	}
+	answer.JSON(w, f)
+	return nil
+}
+
+// searchAnswer adds what only the console reads.
+type searchAnswer struct {
+	Search
+	Results []*searchResult `json:"results,omitzero"`
+}
+
+// searchOf returns the first keys, each with its last hold.
+func (a *API) searchOf(keys []pastKeyForm, limit int, now time.Time) Search {
 	f := Search{Keys: keys[:min(limit, len(keys))], Matched: len(keys), Programs: []programForm{}}
 	for i := range f.Keys {
 		if past := a.Memory.History.Past(f.Keys[i].Key); len(past) > 0 {
 			f.Keys[i].Last = new(pastOf(&past[0], now))
 		}
 	}
-	for name, grants := range a.Memory.History.Programs(q.Q) {
-		f.Programs = append(f.Programs, programForm{name, grants})
+	return f
+}
+
+// pastClients returns the clients whose names contain a text, those with the most grants first.
+func (a *API) pastClients(text string, limit int) []programForm {
+	list := []programForm{}
+	for name, grants := range a.Memory.History.Programs(text) {
+		list = append(list, programForm{name, grants})
 	}
-	slices.SortFunc(f.Programs, func(a, b programForm) int { return cmp.Or(b.Grants-a.Grants, cmp.Compare(a.Name, b.Name)) })
-	f.Programs = f.Programs[:min(limit, len(f.Programs))]
-	f.Traces = a.findInTrace(q.Q, limit)
-	answer.JSON(w, f)
-	return nil
+	slices.SortFunc(list, func(a, b programForm) int { return cmp.Or(b.Grants-a.Grants, cmp.Compare(a.Name, b.Name)) })
+	return list[:min(limit, len(list))]
+}
+
+// recentKeys returns the matching keys whose holds have ended last.
+func (a *API) recentKeys(q *table.Query, limit int, now time.Time) []pastKeyForm {
+	list := []pastKeyForm{}
+	for _, use := range a.Memory.History.RecentKeys(keyFilter(q), limit) {
+		k := pastKeyForm{Key: use.Key, Ago: ageOf(use.At, now)}
+		if job := a.jobOf(use.Key); job != nil {
+			k.Job = true
+			k.Label = job.Description.Label
+		}
+		list = append(list, k)
+	}
+	return list
+}
+
+func keyFilter(q *table.Query) func(key string) bool {
+	return func(key string) bool { return q.MatchesKey(key) && q.Within.Contains(key) }
 }
 
 // pastKeys returns the matching keys: an exact match, then jobs, then the others, each the last used first.
@@ -65,7 +125,8 @@ func (a *API) pastKeys(q *table.Query, now time.Time) []pastKeyForm {
 	found := map[string]pastKeyForm{}
 	add := func(key string, at int64, job *lock.Job) {
 		isMentioned := job != nil && q.Match != table.Prefix && jobs.Mentions(job, q.Q)
-		if !q.MatchesKey(key) && !isMentioned {
+		matches := q.MatchesKey(key) || isMentioned
+		if !matches || !q.Within.Contains(key) {
 			return
 		}
 		k := pastKeyForm{Key: key, Ago: ageOf(at, now), Job: job != nil}
@@ -77,7 +138,7 @@ func (a *API) pastKeys(q *table.Query, now time.Time) []pastKeyForm {
 		}
 		found[key] = k
 	}
-	for _, use := range append(a.Memory.History.Keys(), a.Memory.History.KeysInJournal(literalOf(q), q.MatchesKey)...) {
+	for _, use := range append(a.Memory.History.Keys(), a.Memory.History.KeysInJournal(literalOf(q), keyFilter(q))...) {
 		add(use.Key, use.At, nil)
 	}
 	for _, j := range a.allJobs() {
@@ -92,16 +153,11 @@ func (a *API) pastKeys(q *table.Query, now time.Time) []pastKeyForm {
 }
 
 // literalOf returns a text that all keys contain which match a query.
-func literalOf(q *table.Query) (longest string) {
+func literalOf(q *table.Query) string {
 	if q.Match != table.Glob {
 		return q.Q
 	}
-	for part := range strings.FieldsFuncSeq(q.Q, func(r rune) bool { return r == '*' || r == '?' }) {
-		if len(part) > len(longest) {
-			longest = part
-		}
-	}
-	return longest
+	return grouping.Literal(q.Q)
 }
 
 // foundTrace is a key that has a part in a trace.

@@ -19,6 +19,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/input"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 )
 
 // TimelineEvent is a past event. It has the same kinds as live events.
@@ -215,11 +216,12 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	name := v.Get("client")
-	if name != "" {
-		q.Client = func(h lock.Holder) bool { return isClient(h, name) }
-		q.ClientText = events.Program(name)
-		q.Program = func(h lock.Holder) bool { return h.Is(events.Program(name)) }
+	q.Match, err = keyPattern(v)
+	if err != nil {
+		return err
+	}
+	if err := selectClients(&q, v); err != nil {
+		return err
 	}
 	if q.Key != "" && !validKey(q.Key) {
 		return badRequest(messageInvalidKey)
@@ -257,14 +259,53 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 		}
 		f.Outages = outagesOf(t.Outages)
 	}
-	counted := q.Before == 0 && (name == "" || q.Key == "")
+	counted := q.Before == 0 && (q.Client == nil || q.Key+q.Match == "")
 	if counted {
 		f.Totals = TotalsOf(f.Minutes, f.From, ageOf(t.Counted, now))
+		name := v.Get("client")
 		if program := events.Program(name); program != name {
 			f.Totals.Program = program
 		}
 	}
 	answer.JSON(w, f)
+	return nil
+}
+
+// keyPattern returns the parameter match, or "".
+func keyPattern(v url.Values) (string, error) {
+	pattern := v.Get("match")
+	switch {
+	case pattern == "":
+	case v.Get("key") != "":
+		return "", badRequest("use either key or match")
+	case !validKey(pattern):
+		return "", badRequest("match must look like a key, such as order:*")
+	}
+	return pattern, nil
+}
+
+// programMax is the length of the longest value of the parameter program, in bytes.
+const programMax = 256
+
+// selectClients applies the parameters client and program.
+func selectClients(q *history.Query, v url.Values) error {
+	name, program := v.Get("client"), v.Get("program")
+	switch {
+	case name != "" && program != "":
+		return badRequest("use either client or program")
+	case len(program) > programMax:
+		return badRequest("program must be at most " + strconv.Itoa(programMax) + " bytes")
+	case name != "":
+		q.Client = func(h lock.Holder) bool { return isClient(h, name) }
+		q.ClientText = events.Program(name)
+		q.Program = func(h lock.Holder) bool { return h.Is(events.Program(name)) }
+	case program != "":
+		q.Client = func(h lock.Holder) bool { return grouping.MatchClient(program, h) }
+		q.Program = q.Client
+		if grouping.IsPattern(program) {
+			q.ClientText = grouping.Literal(program)
+		}
+	}
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 )
 
 // Traces gives access to the traces in memory.
@@ -115,6 +116,10 @@ func (a *API) traces(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	pattern, err := keyPattern(v)
+	if err != nil {
+		return err
+	}
 	f := tracesForm{Tracing: a.Traces != nil, Traces: []traceRow{}}
 	if a.Traces == nil {
 		answer.JSON(w, f)
@@ -149,7 +154,8 @@ func (a *API) traces(w http.ResponseWriter, r *http.Request) error {
 		if t.name() != "run" { // its result can arrive days late
 			f.Reach = max(f.Reach, ago)
 		}
-		if !t.isListed(v.Get("key"), outcome) {
+		matches := pattern == "" || grouping.Match(pattern, t.Key)
+		if !matches || !t.isListed(v.Get("key"), outcome) {
 			continue
 		}
 		f.Traces = append(f.Traces, traceRow{

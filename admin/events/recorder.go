@@ -7,6 +7,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/outcome"
 )
 
 // ringMax is how many events can wait to be passed on. They use 3 MiB and last for 50 ms at 160,000
@@ -109,21 +110,21 @@ func (r *Recorder) AcquireDecided(e *service.AcquireEvent) (answered func()) {
 
 // Acquired records the end of an acquire. trace is the ID of its trace, or "".
 func (r *Recorder) Acquired(e *service.AcquireEvent, trace string) {
-	if isFailedTry(e) {
+	kind := outcome.Of(e)
+	if kind.IsTry() {
 		hasRoom := r.countTry(e)
 		if !hasRoom {
 			return
 		}
 	}
 	// The end of a grant has neither its wait nor its note.
-	granted := e.Result == service.AcquireGranted || e.Result == service.AcquireReclaimed
-	needed := granted && (e.Waited >= shortWait || e.Note != "") || e.Result == service.AcquireSkipped || e.Result == service.AcquirePaused
-	if !needed && !unusual(e) && !r.isWatched(e.Key) {
+	needed := kind == outcome.Granted && (e.Waited >= shortWait || e.Note != "") || kind == outcome.Skipped
+	if !needed && !unusual(e, kind) && !r.isWatched(e.Key) {
 		return
 	}
 	note := Event{
 		At: e.At.Add(e.Waited), Kind: Kind(e.Result.String()), Key: e.Key, Token: e.Token, Owner: e.Owner,
-		Holder: e.Holder, Waited: e.Waited, Unusual: unusual(e), Attempt: e.Attempt, Details: shareDetails(e.Share),
+		Holder: e.Holder, Waited: e.Waited, Unusual: unusual(e, kind), Attempt: e.Attempt, Details: shareDetails(e.Share),
 		Cause: CauseOf(&e.Cause), Standby: e.StoodBy,
 	}
 	if e.Refused != 0 {
@@ -144,13 +145,11 @@ func (r *Recorder) Acquired(e *service.AcquireEvent, trace string) {
 
 // unusual reports whether people may ask about an acquire later. That excludes attempts with wait 0
 // on a locked key, skipped and paused runs, and redirected or interrupted acquires, because the leader records their end.
-func unusual(e *service.AcquireEvent) bool {
-	switch e.Result {
-	case service.AcquireTimedOut:
-		return e.Wait > 0
-	case service.AcquireRedirected, service.AcquireInterrupted, service.AcquireSkipped, service.AcquirePaused:
+func unusual(e *service.AcquireEvent, kind outcome.Kind) bool {
+	switch kind {
+	case outcome.FailedTry, outcome.JobTry, outcome.Skipped, outcome.Continued:
 		return false
-	case service.AcquireGranted, service.AcquireReclaimed, service.AcquireCancelled, service.AcquireGone:
+	case outcome.Granted, outcome.Cancelled, outcome.StoodBy:
 		return e.Waited >= SlowWait
 	}
 	return true

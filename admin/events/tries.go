@@ -23,10 +23,6 @@ type tallies struct {
 	list  []Event
 }
 
-func isFailedTry(e *service.AcquireEvent) bool {
-	return e.Result == service.AcquireTimedOut && e.Wait == 0
-}
-
 // add counts a failed try. Beyond talliesMax, it counts it without its key.
 func (t *tallies) add(e *service.AcquireEvent) {
 	who := trier{e.Key, e.Holder.Name, host(e.Holder)}

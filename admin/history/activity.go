@@ -10,6 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/internal/journal"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 )
 
 // Buckets is into how many parts an Activity divides its range.
@@ -81,6 +82,8 @@ type ActivityQuery struct {
 	Trim        bool                       // the buckets cover only the time from the first known moment until now
 	Job         func(key string) *lock.Job // as in a Query
 	Holders     func(key string) []Holding // as in a Query
+	Match       string                     // as in a Query
+	Wildcards   bool                       // a "*" in Text matches any text
 	View
 }
 
@@ -189,18 +192,25 @@ func (s *Store) activityOf(q *ActivityQuery) (a Activity, r *reading, log []*Eve
 }
 
 func (q *ActivityQuery) hasKey(key string) bool {
-	ofKey := (q.Key == "" || key == q.Key) && strings.HasPrefix(key, q.Prefix)
+	ofKey := (q.Key == "" || key == q.Key) && strings.HasPrefix(key, q.Prefix) && matchesKey(q.Match, key)
 	return ofKey && (key == "" || q.Within.Contains(key))
 }
 
-func (q *ActivityQuery) hasText(e *Event) bool {
-	has := func(texts ...string) bool {
-		return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(strings.ToLower(text), q.Text) })
+func (q *ActivityQuery) finds(text string) bool {
+	if !q.Wildcards {
+		return strings.Contains(strings.ToLower(text), q.Text)
 	}
+	withoutPID := events.Program(text)
+	return grouping.Finds(q.Text, text) || withoutPID != text && grouping.Finds(q.Text, withoutPID)
+}
+
+func (q *ActivityQuery) hasText(e *Event) bool {
+	has := func(texts ...string) bool { return slices.ContainsFunc(texts, q.finds) }
 	d := e.Details.For(e.Kind)
 	switch {
 	case has(e.Key, e.Client, e.Address, e.Text, string(e.Kind), d.Outcome, d.Note, d.ReleasedBy.Client):
 	case d.Trace == q.Text, e.Token != 0 && strconv.FormatUint(e.Token, 10) == q.Text: // parts of them would match by chance
+	case q.Wildcards && e.Address != "" && has(grouping.ProgramOf(lock.Holder{Name: e.Client, Addr: e.Address})):
 	case e.Cause != nil && has(e.Cause.Client):
 	case e.Behind != nil && has(e.Behind.Client):
 	case e.Operator != nil && q.Operators && has(e.Operator.User, e.Operator.Target):

@@ -58,19 +58,24 @@ func (s *Store) countForClient(e *events.Event, at int64, t taken) {
 	s.changed(k, before)
 }
 
-// countsOf returns the counts of a query's key, of its program, or of all keys, the newest minute first. It also returns
+// countsOf returns the counts of a query's keys, of its program, or of all keys, the newest minute first. It also returns
 // from which Unix time in µs on they count everything.
 func (s *Store) countsOf(q *Query) (list []Minute, counted int64) {
 	var rows minutes
 	known := max(s.began, s.pushed) // an entry that is missing was not used since then
 	switch {
+	case q.Client == nil && q.Match != "":
+		for _, k := range s.keysMatching(q.Match) {
+			rows = append(rows, k.minutes.since(q.Since)...)
+			known = max(known, k.since, k.minutes.completeSince(keyMinutes))
+		}
 	case q.Client == nil && q.Key == "":
 		rows, known = s.all.since(q.Since), max(s.began, s.all.completeSince(dayMinutes))
 	case q.Client == nil:
 		if k := s.keys[q.Key]; k != nil {
 			rows, known = k.minutes.since(q.Since), max(k.since, k.minutes.completeSince(keyMinutes))
 		}
-	case q.Program != nil && q.Key == "":
+	case q.Program != nil && !q.selectsKeys():
 		known = max(s.began, s.pushedClient)
 		for at := s.clients.Front(); at != nil; at = at.Next() {
 			if k := at.Value.(*key); q.Program(k.client()) {

@@ -142,8 +142,9 @@ func (s *Store) countBypassed(t *Timeline, q *Query, until int64) {
 		t.Counted = max(t.Counted, min(until, gaps[0].To))
 	}
 	var counts minutes
+	isCounted := func(r *journal.Record) bool { return isHold(r) && q.hasKey(r.Key) }
 	span := wholeMinutes(max(q.Since, t.Counted), until)
-	for r := range s.journal.Oldest(journal.Filter{Key: q.Key, Span: span, Where: isHold}) {
+	for r := range s.journal.Oldest(journal.Filter{Key: q.Key, Hint: q.hint(), Span: span, Where: isCounted}) {
 		counts.at(row{minute: minuteOf(r.From)}, dayMinutes).Granted++
 		if r.Kind != journal.Expired {
 			counts.at(row{minute: minuteOf(r.To)}, dayMinutes).Released++
@@ -164,7 +165,7 @@ func wholeMinutes(from, to int64) journal.Span {
 
 func isHold(r *journal.Record) bool { return r.Kind.IsHold() }
 
-// recordsOfClient returns the condition for the records of a query's client. It remembers its last answer for each name and host.
+// recordsOfClient returns the condition for the records of a query's keys and client. It remembers its last answer for each name and host.
 func (q *Query) recordsOfClient() func(*journal.Record) bool {
 	type answer struct {
 		port    uint16
@@ -172,6 +173,9 @@ func (q *Query) recordsOfClient() func(*journal.Record) bool {
 	}
 	answers := map[journal.Client]answer{}
 	return func(r *journal.Record) bool {
+		if !q.hasKey(r.Key) {
+			return false
+		}
 		if q.Client == nil {
 			return true
 		}
@@ -190,7 +194,7 @@ func (q *Query) recordsOfClient() func(*journal.Record) bool {
 func (s *Store) addJournal(to *reading, q *Query) {
 	ofClient := q.recordsOfClient()
 	f := journal.Filter{
-		Key: q.Key, Hint: q.ClientText, Span: journal.Span{From: q.Since, To: q.endOfPage()},
+		Key: q.Key, Hint: q.hint(), Span: journal.Span{From: q.Since, To: q.endOfPage()},
 		Where: func(r *journal.Record) bool { return isHold(r) && ofClient(r) },
 	}
 	f = q.withResult(f)

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -56,6 +57,60 @@ func (s *Store) Keys() []Use {
 		}
 	}
 	return list
+}
+
+// keysMatching returns the entries of the keys that match a pattern. The caller must hold the lock.
+func (s *Store) keysMatching(pattern string) (list []*key) {
+	for _, k := range s.keys {
+		if !k.isClient() && matchesKey(pattern, k.name) {
+			list = append(list, k)
+		}
+	}
+	return list
+}
+
+// recentMax is how many holds and how many entries RecentKeys examines.
+const recentMax = 4096
+
+// RecentKeys returns up to most of the matching keys whose holds have ended last, the newest first. Unlike a search, it is cheap
+// enough to be polled.
+func (s *Store) RecentKeys(matches func(key string) bool, most int) (list []Use) {
+	ended := s.lastEnds(matches)
+	examined := 0
+	for r := range s.journal.Newest(journal.Filter{Where: isHold}) {
+		if matches(r.Key) {
+			ended[r.Key] = max(ended[r.Key], r.To)
+		}
+		examined++
+		if examined == recentMax {
+			break
+		}
+	}
+	for key, at := range ended {
+		list = append(list, Use{key, at})
+	}
+	slices.SortFunc(list, func(a, b Use) int { return cmp.Or(cmp.Compare(b.At, a.At), cmp.Compare(a.Key, b.Key)) })
+	return list[:min(most, len(list))]
+}
+
+// lastEnds returns when the last hold of each recently changed entry ended. A busy key can fill the journal's newest blocks alone.
+func (s *Store) lastEnds(matches func(key string) bool) map[string]int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	ended := map[string]int64{}
+	at := s.recent.Front()
+	for range min(recentMax, s.recent.Len()) {
+		k := at.Value.(*key)
+		at = at.Next()
+		var last int64
+		for i := range k.holders {
+			last = max(last, k.holders[i].Ended)
+		}
+		if last > 0 && matches(k.name) {
+			ended[k.name] = last
+		}
+	}
+	return ended
 }
 
 // Use says when a key was used.

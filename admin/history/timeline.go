@@ -9,6 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/internal/journal"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 )
 
 // Query selects events.
@@ -35,6 +36,8 @@ type Query struct {
 	Holders func(key string) []Holding
 	// ClientText speeds up the search. Set it if Client and Program ignore ports, and match only names or hosts that contain it.
 	ClientText string
+	// Match selects the keys that match a pattern, instead of Key. The counts are their sums.
+	Match string
 	View
 }
 
@@ -62,9 +65,9 @@ type Timeline struct {
 // Timeline returns the unusual events that match a query, and the holds and failed tries of the key or client.
 func (s *Store) Timeline(q Query) Timeline {
 	q.Until = cmp.Or(q.Until, math.MaxInt64)
-	ofServer := q.Key == "" && q.Client == nil
+	ofServer := !q.selectsKeys() && q.Client == nil
 	t, r, log, recent := s.find(&q)
-	log = slices.DeleteFunc(log, func(e *Event) bool { return q.Key != "" && e.Key != q.Key })
+	log = slices.DeleteFunc(log, func(e *Event) bool { return !q.hasKey(e.Key) })
 	log = withRecorded(log, q.Job, q.Key, q.View)
 	if q.Group {
 		log = withStates(log, time.Now().UnixMicro())
@@ -82,7 +85,7 @@ func (s *Store) Timeline(q Query) Timeline {
 	if !ofServer && q.target() == "" {
 		s.addJournal(r, &q)
 	}
-	s.addNamedHold(r, func(key string) bool { return q.Key == "" || key == q.Key })
+	s.addNamedHold(r, q.hasKey)
 	if !ofServer || q.ID != "" {
 		r.addHolds()
 		s.addTriesTo(r, &q)
@@ -92,7 +95,7 @@ func (s *Store) Timeline(q Query) Timeline {
 		explainLeaders(r.all, s.Terms())
 		r.all = appendOutages(r.all, outages)
 	}
-	if q.Key != "" || q.Client == nil {
+	if q.selectsKeys() || q.Client == nil {
 		t.Omitted += r.unlisted(q.Since, q.Until)
 	}
 
@@ -118,18 +121,32 @@ func (s *Store) Timeline(q Query) Timeline {
 // completeCounts adds the counts that only the journal has.
 func (s *Store) completeCounts(t *Timeline, q *Query) {
 	t.TriesSince = s.triesCompleteSince(q.Since, q.Until)
-	if q.Key != "" && q.Client == nil {
+	if q.selectsKeys() && q.Client == nil {
 		s.countBypassed(t, q, t.bypassed)
 	}
 	if len(t.Minutes) == 0 {
 		return
 	}
-	program := Query{ClientText: q.ClientText}
+	program := Query{ClientText: q.ClientText, Match: q.Match}
 	if q.Program != nil {
 		program.Client = func(h lock.Holder) bool { return q.Program(lock.Holder{Name: events.Program(h.Name), Addr: h.Addr}) }
 	}
-	t.Tries = s.countTries(journal.Filter{Key: q.Key, Hint: q.ClientText, Span: wholeMinutes(q.Since, q.Until), Where: program.recordsOfClient()})
+	t.Tries = s.countTries(journal.Filter{Key: q.Key, Hint: q.hint(), Span: wholeMinutes(q.Since, q.Until), Where: program.recordsOfClient()})
 }
+
+func (q *Query) selectsKeys() bool { return q.Key != "" || q.Match != "" }
+
+func (q *Query) hasKey(key string) bool {
+	return (q.Key == "" || key == q.Key) && matchesKey(q.Match, key)
+}
+
+// matchesKey accepts everything if the pattern is empty. Otherwise it rejects the empty key of the server's own events.
+func matchesKey(pattern, key string) bool {
+	return pattern == "" || key != "" && grouping.Match(pattern, key)
+}
+
+// hint returns a text that each of the query's records in the journal contains.
+func (q *Query) hint() string { return cmp.Or(q.ClientText, grouping.Literal(q.Match)) }
 
 // endOfPage returns the Unix time in µs after which nothing begins that the query's page lists.
 func (q *Query) endOfPage() int64 { return min(q.Until, cmp.Or(q.Before, math.MaxInt64)) }
@@ -167,6 +184,14 @@ func (s *Store) find(q *Query) (t Timeline, r *reading, log []*Event, recent []E
 	switch {
 	case k != nil:
 		k.each(add)
+	case q.Match != "":
+		for _, k := range s.keysMatching(q.Match) {
+			k.each(func(e *Event) {
+				if q.inRange(e) {
+					add(e)
+				}
+			})
+		}
 	case q.Key == "" && q.Client != nil:
 		for _, k := range s.keys {
 			k.each(add)
@@ -175,7 +200,8 @@ func (s *Store) find(q *Query) (t Timeline, r *reading, log []*Event, recent []E
 
 	t.Minutes, t.Counted = s.countsOf(q)
 	t.Minutes = slices.DeleteFunc(t.Minutes, func(m Minute) bool { return startOf(m.Minute) > q.Until })
-	if q.Key == "" && q.Client != nil {
+	addsUpEntries := q.Key == "" && (q.Client != nil || q.Match != "")
+	if addsUpEntries {
 		t.addMinutes(t.Minutes, q.Since, q.Until)
 	} else {
 		t.addMinutes(s.minutesOf(q.Key), q.Since, q.Until)

@@ -68,7 +68,7 @@ func (s *Store) triesCompleteSince(from, to int64) (since int64) {
 // addTriesTo is like addJournal, for the failed tries.
 func (s *Store) addTriesTo(to *reading, q *Query) {
 	f := journal.Filter{Series: journal.OfTries, Key: q.Key, Where: q.recordsOfClient(), Span: wholeMinutes(q.Since, q.endOfPage())}
-	f.Hint = q.ClientText
+	f.Hint = q.hint()
 	if q.target() != "" {
 		minute, found := minuteOfID(q.ID)
 		if !found {

@@ -58,3 +58,15 @@ func (k Kind) HasWait(e *service.AcquireEvent) bool {
 	return !e.StoodBy && (k == Granted || k == Timeout || k == Cancelled)
 }
 
+// Wait returns how long a call has waited for anything but the server's commits.
+func Wait(e *service.AcquireEvent) time.Duration {
+	const leastUnexplained = 100 * time.Millisecond // a client also reports the time in which it connected
+	waited := e.Waited - e.Commit
+	switch {
+	case e.Cause.Kind == service.CauseCommit:
+		return max(0, e.Waited-e.Cause.Explains)
+	case e.Cause.Kind == "" && waited < leastUnexplained:
+		return 0
+	}
+	return waited
+}

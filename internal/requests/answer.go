@@ -3,20 +3,20 @@ package requests
 // Report is the answer to GET /contention/requests. admin/api/openapi.yaml describes its fields.
 type Report struct {
 	Period
-	KnownSince int64    `json:"known_since"`
-	Merged     []Span   `json:"merged"` // in which some requests have lost their pattern, program or client
-	Previous   Period   `json:"previous"`
-	Total      Figures  `json:"total"`
-	Programs []ProgramRow `json:"programs"`
-	Rows       []Row    `json:"rows"`
-	Changes    []Change `json:"changes"`
-	Rollouts []Rollout `json:"rollouts"`
-	Step       int64    `json:"step_ms"`
-	Series     []Point  `json:"series"`
+	KnownSince int64        `json:"known_since"`
+	Merged     []Span       `json:"merged"` // in which some requests have lost their pattern, program or client
+	Previous   Period       `json:"previous"`
+	Total      Figures      `json:"total"`
+	Programs   []ProgramRow `json:"programs"`
+	Rows       []Row        `json:"rows"`
+	Changes    []Change     `json:"changes"`
+	Rollouts   []Rollout    `json:"rollouts"`
+	Step       int64        `json:"step_ms"`
+	Series     []Point      `json:"series"`
 
 	// Only for a selected pattern or program.
 	Pattern  string    `json:"pattern,omitempty"`
-	Wider []string `json:"wider"` // patterns that may have further matching keys, which aren't included
+	Wider    []string  `json:"wider"` // patterns that may have further matching keys, which aren't included
 	Clients  []Row     `json:"clients"`
 	Keys     []Key     `json:"keys"`
 	Blockers []Blocker `json:"blockers"`
@@ -38,17 +38,17 @@ type Row struct {
 	Clients   int     `json:"clients"`
 	Current   Figures `json:"current"`
 	Previous  Figures `json:"previous"`
-	Selected bool `json:"selected,omitempty"`
+	Selected  bool    `json:"selected,omitempty"`
 }
 
 // ProgramRow has the selected requests of one program. An empty name means "other".
 type ProgramRow struct {
-	Program string `json:"program"`
-	Client string `json:"client,omitempty"` // if there is only one
-	Clients int `json:"clients"`
+	Program  string   `json:"program"`
+	Client   string   `json:"client,omitempty"` // if there is only one
+	Clients  int      `json:"clients"`
 	Patterns []string `json:"patterns"` // the busiest first
-	Current Figures `json:"current"`
-	Previous Figures `json:"previous"`
+	Current  Figures  `json:"current"`
+	Previous Figures  `json:"previous"`
 }
 
 // Figures describe some requests.
@@ -77,6 +77,10 @@ type Point struct {
 	Wait     float64 `json:"wait_ms"`
 	Hold     float64 `json:"hold_ms"`
 	Commit   float64 `json:"commit_ms"`
+
+	// These are parts of Failed.
+	FailedTries int64 `json:"failed_tries"`
+	Timeouts    int64 `json:"timeouts"`
 }
 
 // Key has lower bounds for the requests of all programs for one key.
@@ -101,7 +105,7 @@ type Blocker struct {
 // the whole server.
 type Change struct {
 	Span
-	Selected bool `json:"selected,omitempty"`
+	Selected  bool   `json:"selected,omitempty"`
 	Ongoing   bool   `json:"ongoing"`
 	Kind      string `json:"kind"`
 	Namespace string `json:"namespace"`
@@ -110,15 +114,15 @@ type Change struct {
 	Text      string `json:"text"`  // has no names, because support archives must be able to hide those
 	Count     int64  `json:"count"` // of the failures, holds, etc.
 
-	Harmful bool `json:"harmful"`
-	Fell bool `json:"fell,omitempty"`
-	Sustained bool `json:"sustained,omitempty"` // timeouts that aren't compared with an earlier time
-	WholeProgram bool `json:"whole_program,omitempty"` // Pattern is then what the affected keys have in common
-	Rollout int64 `json:"rollout,omitempty"` // the time of the program's rollout with which it began
+	Harmful      bool  `json:"harmful"`
+	Fell         bool  `json:"fell,omitempty"`
+	Sustained    bool  `json:"sustained,omitempty"`     // timeouts that aren't compared with an earlier time
+	WholeProgram bool  `json:"whole_program,omitempty"` // Pattern is then what the affected keys have in common
+	Rollout      int64 `json:"rollout,omitempty"`       // the time of the program's rollout with which it began
 
 	// Steps divide Count into steps of Step ms, beginning at From.
 	Steps []int64 `json:"-"`
-	Step int64 `json:"-"`
+	Step  int64   `json:"-"`
 
 	// Each is set only if it explains most of the change. Holder is a client, or else a program.
 	// The figures in Text are those of the whole program, even if Client is set.

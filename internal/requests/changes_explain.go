@@ -11,8 +11,8 @@ import (
 
 // explanation says who and what took part in a finding.
 type explanation struct {
-	total sums
-	ofAllPrograms int64 // the figure's sum for the finding's pattern
+	total                                        sums
+	ofAllPrograms                                int64 // the figure's sum for the finding's pattern
 	namespaces, patterns, clients, keys, holders shares
 
 	duringGap, duringSlowCommits bool
@@ -149,4 +149,3 @@ func (f *finding) outlier() *histogram {
 	}
 	return h
 }
-

@@ -147,7 +147,7 @@ func (w *watch) findings() []*finding {
 		}
 		failures := w.search(l, failedFigure, row.ratios(failedFigure, counted, w.step))
 		found = append(found, failures...)
-		found = append(found, w.searchTimeouts(l, row.ratios(timeoutFigure, counted, w.step), failures)...)
+		found = append(found, w.searchTimeouts(l, row.ratios(longTimeoutsFigure, counted, w.step), failures)...)
 	}
 	return slices.DeleteFunc(found, w.isOtherWork)
 }
@@ -167,7 +167,7 @@ func (w *watch) spanOf(e *episode) Span {
 
 // searchTimeouts returns the sustained timeouts within the range, unless most of them belong to a rise in failures.
 func (w *watch) searchTimeouts(row labels, values []ratio, rises []*finding) (found []*finding) {
-	for _, e := range sustainedTimeouts(values) {
+	for _, e := range sustainedTimeouts(values, w.step) {
 		e.first = max(e.first, leadSteps)
 		e.end = min(e.end, leadSteps+int(w.length()))
 		e.ratio = ratio{}

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 )
@@ -111,4 +112,180 @@ func TestSlowCommitsSayThatTheyIncludeWaiting(t *testing.T) {
 	if got := f.text(); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
+}
+
+// steady returns one second with some locks of one key.
+func (l *leader) steady(locks int, held time.Duration) func() {
+	return func() {
+		for range locks {
+			l.lock(podA, "k", held)
+		}
+	}
+}
+
+func TestChangesAreReportedInBothDirections(t *testing.T) {
+	for _, test := range []struct {
+		locks   int
+		held    time.Duration
+		want    string
+		harmful bool
+	}{
+		{4, 2 * ms, "Holds took 2 ms on average, down from 900 ms. The work may be running without its lock, for example because an await is missing.", true},
+		{4, 60 * ms, "Holds took 60 ms on average, down from 900 ms.", false},
+		{4, 3 * time.Second, "Holds took 3 s on average, up from 900 ms.", true},
+		{0, 0, "Requests fell from 4 a second to none.", false},
+		{12, 900 * ms, "Requests rose from 4 a second to 12 a second.", false},
+		{3, 150 * ms, "", false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			l := newLeader(t)
+			during(2*time.Minute, l.steady(4, 900*ms))
+			during(time.Minute, l.steady(test.locks, test.held))
+			got := l.recent()
+			if test.want == "" && len(got) == 0 {
+				return
+			}
+			if len(got) != 1 || got[0].Text != test.want || got[0].Harmful != test.harmful || got[0].Pattern != "k" {
+				t.Errorf("got %+v, want %+v", got, test)
+			}
+		})
+	}
+}
+
+func TestAReturnToNormalIsNoProblem(t *testing.T) {
+	for _, held := range [][2]time.Duration{{200 * ms, 2 * ms}, {5 * ms, 500 * ms}} {
+		for _, length := range []time.Duration{3 * time.Minute, 35 * time.Minute} {
+			synctest.Test(t, func(t *testing.T) {
+				l := newLeader(t)
+				during(10*time.Minute, l.steady(1, held[0]))
+				during(length, l.steady(1, held[1]))
+				recovered := time.Now()
+				for range 32 {
+					during(time.Minute, l.steady(1, held[0]))
+					for _, c := range l.recent() {
+						mayBeListed := !c.Harmful && length > 10*time.Minute
+						if c.From >= recovered.UnixMilli() && !mayBeListed {
+							t.Fatalf("%v after %v with holds of %v: got %+v", time.Since(recovered), length, held[1], c)
+						}
+					}
+				}
+			})
+		}
+	}
+}
+
+func TestFailuresThatStopAreNoChange(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLeader(t)
+		during(3*time.Minute, l.burstEvery(time.Second, 5))
+		during(3*time.Minute, l.steady(6, ms))
+		if got := l.recent(); len(got) > 0 {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
+
+func TestARecurringBatchCountsOnlyForTheWaitsThatItCauses(t *testing.T) {
+	for _, period := range []int{2, 60} {
+		synctest.Test(t, func(t *testing.T) {
+			l := newLeader(t)
+			during(time.Duration(period+25)*time.Minute, func() {
+				l.lock(podA, "k", ms)
+				l.lock("export", "status", ms)
+				if now := time.Now(); now.Minute()%period == 19%period && now.Second() < 40 {
+					for range 5 {
+						l.lock("export", "k", 200*ms)
+					}
+					l.waitFor(podA, "k", time.Second, service.AcquireGranted)
+				} else {
+					l.lock(podA, "k", ms)
+				}
+			})
+			if got := l.recent(); len(got) != 1 || summaries(got) != "wait in checkout-* worker.py" {
+				t.Errorf("every %d minutes: got %+v", period, got)
+			}
+		})
+	}
+}
+
+func TestSustainedTimeoutsNeedNoEarlierPeriod(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLeader(t)
+		during(2*time.Minute, func() {
+			l.waitFor(podA, "k", time.Second, service.AcquireTimedOut)
+			l.waitFor("handler", "k", 200*ms, service.AcquireTimedOut)
+			l.fail("poller", "k", podB)
+			l.Acquired(&service.AcquireEvent{Key: "k", Result: service.AcquireTimedOut, Wait: time.Minute, Waited: time.Minute, StoodBy: true})
+			if time.Now().Second()%30 == 0 {
+				l.waitFor("rare", "k", time.Second, service.AcquireTimedOut)
+			}
+		})
+		for _, age := range []time.Duration{time.Minute, time.Hour, 24 * time.Hour} {
+			got := l.since(time.Now().Add(-age), "").Changes
+			want := min(120, int64(age.Seconds()))
+			if len(got) != 1 || !got[0].Sustained || !got[0].Harmful || got[0].Count != want || got[0].Holder != "export" {
+				t.Errorf("the last %v: got %+v", age, got)
+			}
+		}
+	})
+}
+
+func TestFailuresSpreadOverNamedKeysAreOneChange(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, random := newLeader(t), rand.New(rand.NewPCG(1, 2))
+		key := func() string {
+			return "queue:" + []string{"mail", "sms", "push", "print", "post", "voice"}[random.IntN(6)]
+		}
+		during(2*time.Minute, func() { l.lock(podA, key(), ms) })
+		during(time.Minute, func() { l.fail(podA, key(), podB) })
+		if got := l.recent(); len(got) != 1 || got[0].Pattern != "queue:*" || got[0].Count != 60 || got[0].Holder != podB {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
+
+func TestMergedRowsAreNoChange(t *testing.T) {
+	own := labels{patternLabel: "crm/acme", programLabel: "crm"}
+	for _, merged := range []labels{{}, {programLabel: "crm"}, {patternLabel: "crm/acme"}, {patternLabel: "crm/*", programLabel: "crm"}} {
+		synctest.Test(t, func(t *testing.T) {
+			l := &leader{Store: New()}
+			writer := newLeadership(&l.bucketStore, time.Now().UnixMilli())
+			for _, row := range []labels{own, merged, own} {
+				during(2*time.Minute, func() {
+					writer.advance(time.Now().UnixMilli())
+					writer.open[0].counted[clientsTable].add(row, &sums{counts{Outcomes: Outcomes{Requests: 9, FailedTries: 9}}, new(timings)})
+				})
+			}
+			if r := l.since(time.Now().Add(-time.Hour), ""); len(r.Changes) > 0 || r.Total.Requests == 0 {
+				t.Errorf("merged into %q: got %+v", merged, r.Changes)
+			}
+		})
+	}
+}
+
+func TestAKeyIsNamedOnlyIfItExplainsTheProgramsWaits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLeader(t)
+		for _, wait := range []time.Duration{0, time.Second} {
+			during(2*time.Minute, func() {
+				l.waitFor("other", "order:0", 5*time.Second, service.AcquireGranted)
+				l.waitFor(podA, time.Now().Format("order:105"), wait, service.AcquireGranted)
+			})
+		}
+		if got := l.recent(); len(got) != 1 || got[0].Key != "" {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
+
+func TestEarlierFailedTriesExcuseOnlyFailures(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLeader(t)
+		during(time.Hour, l.burstEvery(time.Hour, 1))
+		l.Expired(&service.LeaseEvent{Key: "k", End: service.End{Holder: lock.Holder{Name: podA}}})
+		during(time.Minute, l.steady(1, ms))
+		if got := summaries(l.recent()); got != "expired in checkout-* worker.py" {
+			t.Errorf("got %q", got)
+		}
+	})
 }

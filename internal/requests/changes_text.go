@@ -1,9 +1,9 @@
 package requests
 
 import (
-"fmt"
-"math"
-"strconv"
+	"fmt"
+	"math"
+	"strconv"
 )
 
 func (f *finding) text() string {

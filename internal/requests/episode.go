@@ -1,8 +1,8 @@
 package requests
 
 import (
-"math"
-"slices"
+	"math"
+	"slices"
 )
 
 // rule says when a figure has changed.
@@ -13,7 +13,7 @@ type rule struct {
 	margin float64 // only for durations: the least difference of the means, in µs
 	warmUp int     // how many steps it takes to know the usual value
 	basis  float64 // and how many durations
-	fall float64 // the factor by which it must be lower; 0 if a fall is no change
+	fall   float64 // the factor by which it must be lower; 0 if a fall is no change
 }
 
 var rules = [figureCount]rule{
@@ -45,9 +45,9 @@ const (
 
 	// Durations have shrunk if at least minShrunk of them were shrinkFactor times shorter than usual, and if fewer than one in
 	// rarelyShort earlier steps had short ones. A program that mostly finds nothing to do has such steps all the time.
-	minShrunk = 15
+	minShrunk    = 15
 	shrinkFactor = 10
-	rarelyShort = 20
+	rarelyShort  = 20
 )
 
 // episode is a run of steps, from first until before end, in which a figure was unusual.
@@ -207,7 +207,7 @@ func episodesOf(f figure, values []ratio) []episode {
 }
 
 // sustainedTimeouts returns the episodes in which timeouts kept occurring, whatever was usual before.
-func sustainedTimeouts(timeouts []ratio) (found []episode) {
+func sustainedTimeouts(timeouts []ratio, step int64) (found []episode) {
 	const leastRate = 1.0 / minute
 	failed := &rules[failedFigure]
 	for i := 0; i < len(timeouts); i++ {
@@ -216,7 +216,7 @@ func sustainedTimeouts(timeouts []ratio) (found []episode) {
 		}
 		e := failed.follow(timeouts, i, leastRate/failed.factor)
 		e.usual = 0
-		if e.sum >= failed.least && e.end-e.first >= lastingSteps {
+		if e.sum >= failed.least && int64(e.end-e.first)*step >= lastingTime {
 			found = append(found, e)
 		}
 		i = max(i, e.end-1)

@@ -242,12 +242,6 @@ func TestWaitsForANewPatternAreAChangeThatAnOutageMayExplain(t *testing.T) {
 	})
 }
 
-func TestAResultThatTheServerLostIsNoCancellation(t *testing.T) {
-	if got := outcomeOf(&service.AcquireEvent{Result: service.AcquireUnknown}); got != (Outcomes{Requests: 1, Rejected: 1}) {
-		t.Errorf("got %+v", got)
-	}
-}
-
 func TestATeamGetsOnlyItsOwnPatterns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, start := newLeader(t), time.Now()

@@ -11,7 +11,11 @@ const (
 	waitFigure
 	cancelledFigure
 	rateFigure
-	timeoutFigure // only those after a long wait; it has no rule, because it isn't compared with anything
+
+	// These are parts of failedFigure, and have no rule of their own.
+	triesFigure
+	timeoutsFigure
+	longTimeoutsFigure
 	figureCount
 )
 
@@ -40,11 +44,13 @@ type cell [figureCount]struct{ sum, count int64 }
 func (c *cell) add(s *sums) {
 	c[expiredFigure].sum += s.Expired
 	c[failedFigure].sum += s.Failed()
+	c[triesFigure].sum += s.FailedTries
+	c[timeoutsFigure].sum += s.Timeouts
 	c[cancelledFigure].sum += s.Cancelled
 	c[rateFigure].sum += s.Requests
 	c[waitFigure].sum += s.waited
 	if t := s.times; t != nil {
-		c[timeoutFigure].sum += longTimeouts(s)
+		c[longTimeoutsFigure].sum += longTimeouts(s)
 		c[waitFigure].count += t.wait.count
 		c[holdFigure].sum += t.hold.sum
 		c[holdFigure].count += t.hold.count
@@ -101,7 +107,11 @@ func (s series) points(counted []int64) []Point {
 	points := make([]Point, len(s))
 	for i, c := range s {
 		mean := func(f figure) float64 { return millis(c[f].sum / max(1, c[f].count)) }
-		points[i] = Point{counted[i], c[rateFigure].sum, c[failedFigure].sum, c[expiredFigure].sum, mean(waitFigure), mean(holdFigure), mean(commitFigure)}
+		points[i] = Point{
+			Counted: counted[i], Requests: c[rateFigure].sum, Failed: c[failedFigure].sum, Expired: c[expiredFigure].sum,
+			Wait: mean(waitFigure), Hold: mean(holdFigure), Commit: mean(commitFigure),
+			FailedTries: c[triesFigure].sum, Timeouts: c[timeoutsFigure].sum,
+		}
 	}
 	return points
 }

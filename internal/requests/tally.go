@@ -8,6 +8,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/grouping"
+	"github.com/ticketing-io/ticketing/internal/outcome"
 )
 
 // The limits of a tally, which lasts for one collection. Beyond them, a request is counted without that name.
@@ -98,14 +99,14 @@ var keySeed = maphash.MakeSeed()
 
 // Acquired counts a call. Like Released and Expired, it runs under the service's lock.
 func (s *Store) Acquired(e *service.AcquireEvent) {
-	continuesElsewhere := e.Result == service.AcquireRedirected || e.Result == service.AcquireInterrupted
-	if continuesElsewhere || e.Reclaimed { // the leader that made a reclaimed grant may have counted it
+	kind := outcome.Of(e)
+	if kind == outcome.Continued || e.Reclaimed { // the leader that made a reclaimed grant may have counted it
 		return
 	}
-	call := counts{Outcomes: outcomeOf(e)}
-	hasWait := !e.StoodBy && call.Granted+call.Timeouts+call.Cancelled > 0
+	call := counts{Outcomes: oneRequest[kind]}
+	hasWait := kind.HasWait(e)
 	if hasWait {
-		call.waited = waitOf(e).Microseconds()
+		call.waited = outcome.Wait(e).Microseconds()
 	}
 
 	s.counting.Lock()
@@ -129,36 +130,16 @@ func (s *Store) Acquired(e *service.AcquireEvent) {
 	}
 }
 
-func outcomeOf(e *service.AcquireEvent) Outcomes {
-	o := Outcomes{Requests: 1}
-	switch result := e.Result; {
-	case e.Token != 0:
-		o.Granted = 1
-	case result == service.AcquireBusy, result == service.AcquireRejected, result == service.AcquireExhausted, result == service.AcquireUnknown:
-		o.Rejected = 1
-	case result == service.AcquireSkipped, result == service.AcquirePaused, e.StoodBy, e.Job && e.Wait == 0:
-		o.Skipped = 1
-	case result != service.AcquireTimedOut:
-		o.Cancelled = 1
-	case e.Wait == 0:
-		o.FailedTries = 1
-	default:
-		o.Timeouts = 1
-	}
-	return o
-}
-
-// waitOf returns how long a call has waited for anything but the server's commits.
-func waitOf(e *service.AcquireEvent) time.Duration {
-	const leastUnexplained = 100 * time.Millisecond // a client also reports the time in which it connected
-	waited := e.Waited - e.Commit
-	switch {
-	case e.Cause.Kind == service.CauseCommit:
-		return max(0, e.Waited-e.Cause.Explains)
-	case e.Cause.Kind == "" && waited < leastUnexplained:
-		return 0
-	}
-	return waited
+// oneRequest has the counts of a single request with each outcome.
+var oneRequest = [...]Outcomes{
+	outcome.Granted:   {Requests: 1, Granted: 1},
+	outcome.FailedTry: {Requests: 1, FailedTries: 1},
+	outcome.Timeout:   {Requests: 1, Timeouts: 1},
+	outcome.Rejected:  {Requests: 1, Rejected: 1},
+	outcome.Cancelled: {Requests: 1, Cancelled: 1},
+	outcome.Skipped:   {Requests: 1, Skipped: 1},
+	outcome.JobTry:    {Requests: 1, Skipped: 1},
+	outcome.StoodBy:   {Requests: 1, Skipped: 1},
 }
 
 // obstacleOf names the client that has made a call fail, or another obstacle, or nothing.

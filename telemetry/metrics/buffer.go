@@ -8,6 +8,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/outcome"
 )
 
 // bufferSize is how many requests are counted together. That takes about ten microseconds, while
@@ -30,7 +31,8 @@ type event struct {
 	result  service.AcquireResult // 0 for a release
 	refused service.Refusal
 	granted bool
-	stoodBy bool
+	kind    outcome.Kind
+	hasWait bool
 	trace   trace.TraceID // of an acquire; zero if it is not recorded
 
 	namespace *service.Namespace // may be nil

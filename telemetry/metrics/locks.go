@@ -8,6 +8,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/outcome"
 )
 
 // Locks counts acquires, grants and admission. Its methods are called under the service's lock, so
@@ -132,9 +133,10 @@ func (l *Locks) Acquire(e *service.AcquireEvent, id trace.TraceID) {
 	if abandonedLongWait(e) {
 		l.longWaitsAbandoned.Inc()
 	}
+	kind := outcome.Of(e)
 	l.add(event{
 		took: e.Waited, depth: int32(e.Position), result: e.Result, refused: e.Refused, granted: e.Token != 0 && !e.Reclaimed, trace: id,
-		namespace: e.Namespace, stoodBy: e.StoodBy,
+		namespace: e.Namespace, kind: kind, hasWait: kind.HasWait(e),
 	})
 }
 

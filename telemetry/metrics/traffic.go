@@ -6,6 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/outcome"
 )
 
 // percentileBuckets are close enough for percentiles: up to an hour, each is at most 2.5 times the one before.
@@ -40,9 +41,10 @@ func (d *distribution) metric(desc *prometheus.Desc, label string) prometheus.Me
 
 // trafficCounts has the rate, the errors and the latency of a namespace.
 type trafficCounts struct {
-	acquires       [service.AcquirePaused + 1]uint64
-	expiries, lost uint64
-	waits, holds   distribution
+	acquires                        [service.AcquirePaused + 1]uint64
+	failedTries, timeouts, rejected uint64
+	expiries, lost                  uint64
+	waits, holds                    distribution
 }
 
 func (c *trafficCounts) add(e *event) {
@@ -51,8 +53,14 @@ func (c *trafficCounts) add(e *event) {
 		return
 	}
 	c.acquires[e.result]++
-	gotLock := e.result == service.AcquireGranted || e.result == service.AcquireReclaimed
-	if gotLock && !e.stoodBy {
+	switch {
+	case e.kind == outcome.FailedTry:
+		c.failedTries++
+	case e.kind == outcome.Timeout:
+		c.timeouts++
+	case e.kind == outcome.Rejected:
+		c.rejected++
+	case e.kind == outcome.Granted && e.hasWait:
 		c.waits.add(e.took)
 	}
 }
@@ -69,13 +77,16 @@ func (l *Locks) countLoss(late *service.LateRequest) {
 
 // trafficMetrics are the metrics of trafficCounts.
 type trafficMetrics struct {
-	acquires, expiries, lost sendFunc
-	waits, holds             *prometheus.Desc
+	acquires, failures, expiries, lost sendFunc
+	waits, holds                       *prometheus.Desc
 }
 
 func newTrafficMetrics(c *collector) (m trafficMetrics) {
 	m.acquires = c.counter("ticketing_namespace_acquires_total",
 		"Total number of lock requests in a namespace that have ended, by outcome.", "prefix", "outcome")
+	m.failures = c.counter("ticketing_namespace_failures_total",
+		"Total number of lock requests in a namespace that failed, by reason. "+
+			"Unlike the outcome timeout of other metrics, the reason timeout excludes failed tries and standbys.", "prefix", "reason")
 	m.expiries = c.counter("ticketing_namespace_expiries_total",
 		"Total number of locks in a namespace whose lease expired before the holder released them.", "prefix")
 	m.lost = c.counter("ticketing_namespace_lost_locks_total",
@@ -93,6 +104,9 @@ func (m *trafficMetrics) collect(ch chan<- prometheus.Metric, c *trafficCounts, 
 	for result := service.AcquireGranted; result <= service.AcquirePaused; result++ {
 		m.acquires(ch, float64(c.acquires[result]), label, result.String())
 	}
+	m.failures(ch, float64(c.failedTries), label, "failed_try")
+	m.failures(ch, float64(c.timeouts), label, "timeout")
+	m.failures(ch, float64(c.rejected), label, "rejected")
 	m.expiries(ch, float64(c.expiries), label)
 	m.lost(ch, float64(c.lost), label)
 	ch <- c.waits.metric(m.waits, label)

@@ -21,6 +21,8 @@ func TestTeamCanGraphItsOwnLocks(t *testing.T) {
 		{Namespace: orders, Result: service.AcquireGranted, Token: 1, Waited: 200 * time.Millisecond},
 		{Namespace: orders, Result: service.AcquireGranted, Token: 2, Waited: time.Hour, StoodBy: true},
 		{Namespace: orders, Result: service.AcquireTimedOut, Waited: time.Second},
+		{Namespace: orders, Result: service.AcquireTimedOut, Wait: time.Second},
+		{Namespace: orders, Result: service.AcquireTimedOut, Wait: time.Hour, StoodBy: true},
 		{Result: service.AcquireCancelled},
 	} {
 		m.Acquire(&e, trace.TraceID{})
@@ -37,7 +39,8 @@ func TestTeamCanGraphItsOwnLocks(t *testing.T) {
 
 	text := scrape(t, m, "text/plain").Body.String()
 	for _, want := range []string{
-		`acquires_total{outcome="granted",prefix="order:*"} 2`, `acquires_total{outcome="timeout",prefix="order:*"} 1`,
+		`acquires_total{outcome="granted",prefix="order:*"} 2`, `acquires_total{outcome="timeout",prefix="order:*"} 3`,
+		`failures_total{prefix="order:*",reason="failed_try"} 1`, `failures_total{prefix="order:*",reason="timeout"} 1`,
 		`acquires_total{outcome="cancelled",prefix="*"} 1`, `acquires_total{outcome="timeout",prefix="*"} 0`,
 		`acquires_total{outcome="busy",prefix="order:*"} 0`, `rejections_total{prefix="order:*",reason="busy"} 1`,
 		`expiries_total{prefix="order:*"} 4`, `lost_locks_total{prefix="order:*"} 2`, `lost_locks_total{prefix="*"} 0`,

@@ -14,6 +14,8 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 )
 
 // maxHistory is the number of events after which history requests no more pages.
@@ -52,19 +54,32 @@ func newHistory(p *cli.Program) *cobra.Command {
 		if _, _, err := when.resolve(time.Now()); err != nil {
 			return cli.UsageFault(cmd, err)
 		}
-		filter := url.Values{}
-		if client != "" {
-			filter.Set("client", client)
-		}
-		for _, key := range c.Args {
-			filter.Set("key", key)
-		}
-		h, err := openHistory(ctx, c.Remote, filter, &when)
+		h, err := openHistory(ctx, c.Remote, historyFilter(c.Args, client), &when)
 		if err != nil {
 			return err
 		}
 		return showHistory(ctx, c, h)
 	})
+}
+
+// historyFilter returns the parameters that select the keys and clients. It uses those that older servers reject only if it must.
+func historyFilter(keys []string, client string) url.Values {
+	filter := url.Values{}
+	for _, key := range keys {
+		if grouping.IsPattern(key) {
+			filter.Set("match", key)
+		} else {
+			filter.Set("key", key)
+		}
+	}
+	unnamed := grouping.ProgramOf(lock.Holder{})
+	switch {
+	case grouping.IsPattern(client), client == unnamed:
+		filter.Set("program", client)
+	case client != "":
+		filter.Set("client", client)
+	}
+	return filter
 }
 
 func showHistory(ctx context.Context, c *admincli.Call, h *historyReader) error {
