@@ -65,7 +65,7 @@ func TestOneSearchFindsEverythingWithTheBestFirst(t *testing.T) {
 		if len(recent.Keys) != 2 || !recent.Keys[0].Job || recent.Keys[1].Key != "order:late" || recent.Keys[1].Last.End != "expired" {
 			t.Errorf("the last keys are %+v", recent.Keys)
 		}
-		w.wantAnswerDescribed("/search", "q=r")
+		w.wantAnswerDescribed("/search", "?q=r")
 	})
 }
 

@@ -10,6 +10,8 @@ const (
 	lookBack = 6 * hour
 	// routineFactor is how much the failed tries of a scheduled task can differ from one hour to the next.
 	routineFactor = 1.5
+	// unseenTries is how many more failed tries the time before a change could have had by chance.
+	unseenTries = 2
 )
 
 // withoutOrdinary drops the batches and the returns to normal, and marks what may be such a return. The steps around the range
@@ -116,14 +118,14 @@ func (f *finding) isBatch(earlier []ratio) bool {
 	})
 }
 
-// mayBeUsualTries reports whether failed tries stand out only because the short time before them happened to have none.
+// mayBeUsualTries reports whether failed tries stand out only because the time before them happened to have few.
 func (f *finding) mayBeUsualTries() bool {
 	onlyTries := f.figure == failedFigure && f.total.FailedTries == f.total.Failed()
 	if !onlyTries {
 		return false
 	}
 	e := f.episode
-	e.usual = max(e.usual, 1/e.basis)
+	e.usual += unseenTries / e.basis
 	return e.fell() || !rules[failedFigure].isClear(&e)
 }
 

@@ -186,7 +186,7 @@ func (w *watch) searchTimeouts(row labels, values []ratio, rises []*finding) (fo
 }
 
 // isOtherWork reports whether a program's mean hold has changed only because it has used other keys, as during a batch. It compares
-// the holds with what each pattern's earlier ones would predict.
+// the holds with what each pattern's earlier ones would predict, and with the typical step, which an earlier batch doesn't move.
 func (w *watch) isOtherWork(f *finding) bool {
 	if !f.isTotal() || f.figure != holdFigure {
 		return false
@@ -204,7 +204,26 @@ func (w *watch) isOtherWork(f *finding) bool {
 			expected.sum += during.sum - f.usual*during.per
 		}
 	}
-	return !f.isLasting() || rule.direction(f.ratio, expected.value()) != rule.direction(f.ratio, f.usual)
+	differsFrom := func(mean float64) bool { return rule.direction(f.ratio, mean) == rule.direction(f.ratio, f.usual) }
+	typical, isKnown := medianOf(f.values[:f.first])
+	isReal := isKnown && f.isLasting() && differsFrom(expected.value()) && differsFrom(typical)
+	return !isReal
+}
+
+// medianOf returns the value of the typical step, if enough steps have one.
+func medianOf(values []ratio) (median float64, isKnown bool) {
+	const enough = 6
+	var known []float64
+	for _, v := range values {
+		if v.per > 0 {
+			known = append(known, v.value())
+		}
+	}
+	if len(known) < enough {
+		return 0, false
+	}
+	slices.Sort(known)
+	return known[len(known)/2], true
 }
 
 func (s series) holds() (sum ratio) {
