@@ -245,6 +245,7 @@ func (a *API) routes() []route {
 		get("/contention/key", a.keyUse, "key"),
 		get("/release-preview", a.releasePreview, "prefix", "client", "cooldowns"),
 		get("/cluster", a.cluster).with(needsNothing),
+		get("/nodes", a.nodes).with(needsNothing),
 		get("/traces", a.traces, "outcome", "slowest", "key", "token", "limit",
 			"since", "from", "to", "search", "order", "match").with(needsNothing),
 		get("/traces/{id}", a.trace, "span").with(needsNothing),

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
@@ -28,6 +29,7 @@ type clientList struct {
 // clientRow is one program on one host.
 type clientRow struct {
 	Name        string      `json:"name"`
+	Program     string      `json:"program"`
 	Connections int         `json:"connections"`
 	Nodes       []string    `json:"nodes,omitempty"`
 	Peak        recent.Peak `json:"peak,omitzero"`
@@ -89,7 +91,7 @@ func clientRows(nodes []nodeConnections, locks map[string]clientLocks, peaks map
 	rows := map[string]*clientRow{}
 	include := func(name string) *clientRow {
 		if rows[name] == nil {
-			rows[name] = &clientRow{Name: name, Peak: peaks[name], clientLocks: locks[name]}
+			rows[name] = &clientRow{Name: name, Program: grouping.Program(name), Peak: peaks[name], clientLocks: locks[name]}
 		}
 		return rows[name]
 	}

@@ -1172,6 +1172,26 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/Admission"}
         default: {$ref: "#/components/responses/Problem"}
+  /nodes:
+    get:
+      summary: "List each node's version, disk latency, free space and certificate expiry"
+      x-role: viewer
+      x-node: leader
+      parameters:
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to list only this node"
+      responses:
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/NodeList"}
+        default: {$ref: "#/components/responses/Problem"}
   /cluster:
     get:
       summary: "List the cluster members with their health, as the leader sees them"
@@ -5070,6 +5090,9 @@ components:
       required: [name, connections]
       properties:
         name: {type: string}
+        program:
+          type: string
+          description: "the name that it shares with its copies on other hosts"
         connections: {type: integer}
         nodes:
           type: array
@@ -5797,6 +5820,56 @@ components:
             to_ms:
               type: integer
               description: "Unix time"
+    NodeList:
+      type: object
+      additionalProperties: false
+      required: [nodes]
+      properties:
+        nodes:
+          type: array
+          items: {$ref: "#/components/schemas/NodeVitals"}
+    NodeVitals:
+      type: object
+      description: "what is unknown is left out"
+      additionalProperties: false
+      required: [id]
+      properties:
+        id: {type: string}
+        version: {type: string}
+        writes:
+          type: object
+          description: "the writes to the Raft log in the last minute"
+          additionalProperties: false
+          required: [count, mean_ms, longest_ms, slow]
+          properties:
+            count: {type: integer}
+            mean_ms: {type: number}
+            longest_ms: {type: number}
+            slow: {type: boolean}
+        space:
+          type: object
+          description: "the fullest disk of the data directory"
+          additionalProperties: false
+          required: [free_bytes, low]
+          properties:
+            free_bytes: {type: integer}
+            low: {type: boolean}
+        certificate:
+          type: object
+          description: "the certificate or CA that needs attention most, and otherwise the first one to expire"
+          additionalProperties: false
+          required: [state]
+          properties:
+            state:
+              type: string
+              enum: [none, valid, ending, urgent, expired]
+            use: {type: string}
+            expires_ms:
+              type: integer
+              description: "a Unix time"
+        error:
+          type: string
+          description: "why something is unknown"
     Cluster:
       type: object
       additionalProperties: false

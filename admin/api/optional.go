@@ -6,6 +6,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/backups"
+	"github.com/ticketing-io/ticketing/internal/base/diskspace"
 	"github.com/ticketing-io/ticketing/internal/recent"
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
@@ -34,6 +35,7 @@ type optionalParts struct {
 	deadlocks    func() []service.Deadlock
 	cuts         func() []replica.Cut
 	strangers    func() []replica.Stranger
+	diskSpace    func() diskspace.Reading
 	requests     *requests.Store
 	measurements *recent.Store
 }
@@ -68,6 +70,10 @@ func optionalPartsOf(c *Config) optionalParts {
 	}
 	if n, ok := c.Node.(interface{ Strangers() []replica.Stranger }); ok {
 		p.strangers = n.Strangers
+	}
+	p.diskSpace = func() diskspace.Reading { return diskspace.Reading{} }
+	if n, ok := c.Node.(interface{ DiskSpace() diskspace.Reading }); ok {
+		p.diskSpace = n.DiskSpace
 	}
 
 	if tables := c.Memory.Tables; tables != nil {

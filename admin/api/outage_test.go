@@ -20,7 +20,7 @@ var trueInAnOutage = []string{
 	"/node", "/overview", "/cluster", "/history", "/memory", "/notified", "/connections", "/traces", "/traces/{id}", "/audit", "/config", "/openapi.yaml",
 	"/clients", "/actions/close-connection", "/actions/drain", "/actions/waive-grace-period", "/deploy/check", "/deploy/bundle",
 	"/actions/install-update", "/actions/configure-appliance", "/backups", "/actions/download-backup",
-	"/bundle", "/actions/apply-bundle", "/actions/restart-node", "/appliances", "/actions/download-support",
+	"/bundle", "/actions/apply-bundle", "/actions/restart-node", "/appliances", "/nodes", "/actions/download-support",
 }
 
 // aboutThePast lists the routes that answer in an outage with local=1.

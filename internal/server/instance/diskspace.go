@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/internal/base/diskspace"
 	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 	"github.com/ticketing-io/ticketing/internal/server/support"
@@ -51,6 +52,15 @@ func (i *Instance) checkSpace(dir string) {
 		i.PublishFacts()
 	}
 }
+
+// nodeWithDisk lets the admin API show the free disk space.
+type nodeWithDisk struct {
+	*node.Node
+	instance *Instance
+}
+
+// DiskSpace returns the last measurement.
+func (n nodeWithDisk) DiskSpace() diskspace.Reading { return *n.instance.space.Load() }
 
 func (i *Instance) spaceMetrics() (free int64, low, known bool) {
 	space := i.space.Load()

@@ -1,53 +1,92 @@
-// The clients of all nodes with their locks, and those that failed to connect, on the page Clients.
+// The connected programs with their clients and locks, and the clients that failed to connect.
+import { useState } from '../vendor/hooks.mjs';
 import { html, Empty, Key, Name } from './ui.js';
+import { byProgram } from './client-groups.js';
 import { portText, reasonText, UnknownNodes } from './connections.js';
+import { counted, useFirst } from './contention/text.js';
 import { count, duration, keyText } from './format.js';
-import { PartHeading } from './parts/heading.js';
+import { matches } from './parts/match.js';
+import { pageOrder } from './parts/order.js';
 import { table } from './parts/table.js';
 import { Time } from './parts/time.js';
 import { Gaps } from './recent.js';
-import { href } from './state.js';
+import { ReleaseAll } from './release.js';
+import { hasRole, href } from './state.js';
+
+/** @typedef {Api.ClientRow & {clients?: Api.ClientRow[], isNested?: boolean}} Row */
 
 /** From how many connections on an earlier peak is worth showing. */
 const minPeak = 10;
 
-/** @param {{of: Api.Clients, q: string}} props q: the filter */
-export function ClientList({ of: { clients, total, nodes, knows_locks: knowsLocks }, q }) {
+/** How many programs, or failures, a table shows at first. */
+const firstRows = 50;
+
+/** @type {Record<string, (row: Api.ClientRow) => number>} */
+const ranks = {
+  holds: (row) => row.held?.count ?? 0,
+  waits: (row) => row.waiting?.count ?? 0,
+  connections: (row) => row.connections,
+};
+
+/** @param {{of: Api.Clients, q: string, onChange: () => void}} props q: the filter */
+export function ClientList({ of: { clients, total, nodes, knows_locks: knowsLocks }, q, onChange }) {
+  const [opened, setOpened] = useState('');
+  const [releasing, setReleasing] = useState('');
+  const order = pageOrder(ranks);
+  const matching = order.sorted(clients.filter((c) => matches(q, c.name, c.program ?? '')));
+  const [programs, more] = useFirst(order.sorted(byProgram(matching)), firstRows);
+  /** @type {Row[]} */
+  const rows = programs.flatMap((program) => {
+    if (program.clients.length === 1) return program.clients;
+    const listed = program.name === opened ? program.clients : program.unusual;
+    return [program, ...listed.map((client) => ({ ...client, isNested: true }))];
+  });
+
   const use = (/** @type {Api.KeyCount | undefined} */ of) => (knowsLocks ? keyCount(of) : 'not known');
-  const name = (/** @type {Api.ClientRow} */ c) => {
-    const locks = knowsLocks && `holds ${count(c.held?.count ?? 0)}, waits for ${count(c.waiting?.count ?? 0)}`;
-    return html`<a href=${href('/client', { name: c.name })}><${Name} of=${c.name} /></a><div class="narrow">${locks}</div>`;
+  const name = (/** @type {Row} */ row) => {
+    const isOpen = row.name === opened;
+    const subject = row.clients
+      ? html`<button type="button" class="unfold" aria-expanded=${isOpen} onClick=${() => setOpened(isOpen ? '' : row.name)}>
+          <${Name} of=${row.name} /><span class="muted detail">${counted(row.clients.length, 'client')}</span>
+        </button>`
+      : html`<a href=${href('/client', { name: row.name })}><${Name} of=${row.name} /></a>`;
+    const locks = knowsLocks && `, holds ${count(ranks.holds(row))}, waits for ${count(ranks.waits(row))}`;
+    return html`${subject}<div class="narrow">${counted(row.connections, 'connection')}${peak(row)}${locks}</div>`;
   };
+  // The list doesn't say whose keys a client holds. Its own page does, and offers the release to their team.
+  const release = (/** @type {Row} */ row) =>
+    row.held &&
+    !row.clients &&
+    html`<button type="button" class="small" aria-label="Release the locks of ${keyText(row.name)}"
+      onClick=${() => setReleasing(row.name)}>Release…</button>`;
   const list = table({
     label: 'Clients',
-    box: { class: 'connections' },
-    rows: clients.filter((c) => c.name.includes(q)),
-    rowKey: (c) => c.name,
-    empty: html`<${Empty} title=${q ? 'No client’s name matches' : 'No clients'} />`,
+    rows,
+    rowKey: (row) => `${Boolean(row.clients)} ${row.name}`,
+    empty: html`<${Empty} title=${q ? 'No client’s name matches' : 'No clients'}>
+      <p>A client is listed while it is connected or holds a lock.</p>
+      <a href=${href('/requests', { q })}>Show earlier requests</a>
+    <//>`,
     columns: [
-      { name: 'Client', kind: 'key', cell: name },
-      { name: 'Holds', from: 'tablet', help: 'Its locks, and the oldest of them', cell: (c) => use(c.held) },
-      { name: 'Waits for', from: 'tablet', help: 'Its waits, and the longest of them', cell: (c) => use(c.waiting) },
-      nodes.length > 1 && { name: 'Nodes', from: 'desktop', cell: (c) => c.nodes?.join(', ') ?? '–' },
+      { name: 'Program', kind: 'key', class: (row) => (row.isNested ? 'nested' : ''), cell: name },
+      { name: 'Holds', from: 'tablet', help: 'Its locks, and the oldest of them', sort: order.by('holds'), cell: (row) => use(row.held) },
+      { name: 'Waits for', from: 'tablet', help: 'Its waits, and the longest of them', sort: order.by('waits'), cell: (row) => use(row.waiting) },
       {
         name: 'Connections',
         kind: 'num',
-        cell: (c) => html`${count(c.connections)}<div class="narrow">${peak(c)}</div>`,
-      },
-      clients.some(peak) && {
-        name: 'Peak',
-        kind: 'num',
         from: 'tablet',
-        help: 'The most connections in the last hour',
-        cell: peak,
+        sort: order.by('connections'),
+        title: (row) => row.nodes?.join(', '),
+        cell: (row) => html`${count(row.connections)}<div class="detail">${peak(row)}</div>`,
       },
+      hasRole('admin') && { name: 'Actions', kind: 'actions', cell: release },
     ],
   });
-  const shortened = total > clients.length && `, showing the ${count(clients.length)} that use the most`;
+  const shortened = html`<p class="unknown">Only the ${count(clients.length)} clients that use the most are listed.</p>`;
   return html`<section class="card flush client-list">
-    <header><h2>Programs</h2><span class="muted">${count(total)}${shortened}</span></header>
-    ${list}<${UnknownNodes} of=${nodes} />
-  </section>`;
+      ${list}${more}${total > clients.length && shortened}<${UnknownNodes} of=${nodes} />
+    </section>
+    ${releasing && html`<${ReleaseAll} of=${{ client: releasing }} onClose=${() => setReleasing('')} onDone=${onChange} />`}`;
 }
 
 /** @param {Api.KeyCount} [of] */
@@ -60,12 +99,13 @@ function keyCount(of) {
 /** @param {Api.ClientRow} client */
 function peak({ connections, peak: most }) {
   const hadMore = most && most.count >= Math.max(minPeak, 2 * connections);
-  return hadMore && html`<b>${count(most.count)}</b> <span class="muted">at <${Time} at=${most.at_ms} /></span>`;
+  return hadMore && html` <span class="late">(${count(most.count)} at <${Time} at=${most.at_ms} />)</span>`;
 }
 
 /** @param {{of: Api.Clients, q: string}} props */
 export function Failures({ of: { failures, gaps, since_ms: since, nodes }, q }) {
-  if (failures.length === 0 && gaps.length === 0) return null;
+  const matching = failures.filter((f) => matches(q, f.client, f.host, f.reason, reasonText(f.reason)));
+  const [rows, more] = useFirst(matching, firstRows);
   const who = (/** @type {Api.FailedConnections} */ f) => {
     if (!f.host) return 'other clients';
     const name = f.client ? html`<${Name} of=${f.client} whole />` : 'name not known';
@@ -73,9 +113,8 @@ export function Failures({ of: { failures, gaps, since_ms: since, nodes }, q }) 
   };
   const list = table({
     label: 'Failed connections',
-    box: { class: 'connections' },
-    rows: failures.filter((f) => `${f.client} ${f.host} ${f.reason} ${reasonText(f.reason)}`.includes(q)),
-    empty: html`<p class="muted none">None were recorded.</p>`,
+    rows,
+    empty: html`<p class="muted none">${q ? 'None matches.' : 'None were recorded.'}</p>`,
     columns: [
       { name: 'Client', kind: 'prose', help: 'The name that it claims, and its address', cell: who },
       {
@@ -89,6 +128,8 @@ export function Failures({ of: { failures, gaps, since_ms: since, nodes }, q }) 
       { name: 'Last', kind: 'num', from: 'tablet', cell: (f) => html`<${Time} at=${f.to_ms} />` },
     ],
   });
-  return html`<${PartHeading} id="failures" title="Failed connections" loaded>Since <${Time} at=${since} /><//>
-    <section class="card flush failures">${list}<${Gaps} of=${gaps} /></section>`;
+  return html`<section class="card flush failures">
+    <header><h2>Failed connections</h2><span class="muted">since <${Time} at=${since} /></span></header>
+    ${list}${more}<${Gaps} of=${gaps} />
+  </section>`;
 }

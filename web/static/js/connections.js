@@ -1,12 +1,16 @@
 // The connections on the page Clients.
 import { useEffect, useState } from '../vendor/hooks.mjs';
 import { html, ClientLink, Name, Badge, Empty } from './ui.js';
+import { useFirst } from './contention/text.js';
 import { useAction } from './dialog.js';
 import { bytes, count, duration, hostOf, keyText, programOf, times, whoText } from './format.js';
 import { answered, useApi } from './parts/data.js';
-import { PartHeading } from './parts/heading.js';
+import { matches } from './parts/match.js';
 import { table } from './parts/table.js';
-import { hasRole, overview } from './state.js';
+import { hasRole } from './state.js';
+
+/** How many connections a table shows at first. */
+const firstRows = 50;
 
 /** @type {Record<string, string>} */
 const reasons = {
@@ -65,33 +69,22 @@ export function UnknownNodes({ of: nodes = [] }) {
     );
 }
 
-/** @param {{of: import('./parts/data.js').Polled<Api.Routes['/connections']>, q: string}} props */
-export function Connections({ of: answer, q }) {
+/** The open connections of all nodes, or the closed ones. @param {{q: string, showsClosed?: boolean}} props */
+export function Connections({ q, showsClosed }) {
+  const answer = useAllNodes('/connections', {}, 4000);
   const [dialog, openDialog] = useAction(answer.reload);
   const fits = (/** @type {Api.Connection & {reason?: string}} */ c) =>
-    `${c.client} ${c.client_token} ${c.address} ${c.subject} ${c.reason ?? ''}`.includes(q);
-  const content = answered(answer, ({ open, open_total: total, limit, closed, nodes = [] }) => {
+    matches(q, c.client, c.client_token, c.address, c.subject, c.reason ?? '', c.reason ? reasonText(c.reason) : '');
+  const empty = html`<${Empty} title=${q ? 'No connection matches' : 'No open connections'} />`;
+  const content = answered(answer, ({ open, open_total: total, closed, nodes = [] }) => {
     const shortened = total > open.length && `, showing the newest ${count(open.length)}`;
-    const ofNodes = nodes.map((n) => `${n.error ? 'not known' : `${count(n.open)} of ${count(n.limit)}`} on ${n.id}`);
-    const ofLockPort = overview.value?.data.connections.limit ?? limit;
-    const ports =
-      limit > ofLockPort
-        ? ` (${count(ofLockPort)} on the lock port, ${count(limit - ofLockPort)} on the HTTP API)`
-        : '';
-    const use = nodes.length > 1 ? ofNodes.join(', ') : `${count(total)} of ${count(limit)}${ports}`;
-    return html`<${PartHeading} id="connections" title="Single connections" loaded />
-    <div class="grid">
-      <section class="card flush">
-        <header>
-          <h2>Open connections</h2><span class="muted">${use}${shortened}</span>
-        </header>
-        <${Open} list=${open.filter(fits)} empty=${html`<${Empty} title="No open connections" />`} onAct=${openDialog} />
-      </section>
-      <section class="card flush">
-        <header><h2>Recently closed</h2></header>
-        <${Closed} list=${closed.filter(fits)} />
-      </section>
-    </div>`;
+    const ofNodes = nodes.map((n) => `${n.error ? 'not known' : count(n.open)} on ${n.id || 'this server'}`);
+    const use = ofNodes.join(', ') || `${count(total)} on the leader`;
+    const list = showsClosed
+      ? html`<header><h2>Recently closed connections</h2></header><${Closed} list=${closed.filter(fits)} />`
+      : html`<header><h2>Open connections</h2><span class="muted">${use}${shortened}</span></header>
+        <${Open} list=${open.filter(fits)} empty=${empty} onAct=${openDialog} />`;
+    return html`<section class="card flush connections">${list}<${UnknownNodes} of=${nodes} /></section>`;
   });
   return html`${content}${dialog}`;
 }
@@ -121,10 +114,10 @@ const clientColumns = [
 
 /** @param {{list: Api.Connection[], empty: Content, onAct: (action: import('./dialog.js').Action) => void}} props */
 export function Open({ list, empty, onAct }) {
-  return table({
+  const [rows, more] = useFirst(list, firstRows);
+  const connections = table({
     label: 'Open connections',
-    box: { class: 'connections' },
-    rows: list,
+    rows,
     rowKey: (c) => c.id,
     empty,
     columns: [
@@ -152,6 +145,7 @@ export function Open({ list, empty, onAct }) {
       },
     ],
   });
+  return html`${connections}${more}`;
 }
 
 /** @param {Api.Connection} connection */
@@ -162,10 +156,10 @@ function stateOf({ state, http }) {
 
 /** @param {{list: Api.ClosedConnection[]}} props */
 function Closed({ list }) {
-  return table({
+  const [rows, more] = useFirst(grouped(list), firstRows);
+  const connections = table({
     label: 'Closed connections',
-    box: { class: 'connections' },
-    rows: grouped(list),
+    rows,
     rowKey: (c) => c.id,
     empty: html`<p class="muted none">No closed connections.</p>`,
     columns: [
@@ -180,6 +174,7 @@ function Closed({ list }) {
       { name: 'Closed', kind: 'num', cell: (c) => `${duration(c.ago_ms)} ago` },
     ],
   });
+  return html`${connections}${more}`;
 }
 
 /**

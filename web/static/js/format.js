@@ -49,6 +49,24 @@ export function fine(ms) {
   return duration(ms);
 }
 
+/** Formats a duration that can be very short. @param {number} ms */
+export function span(ms) {
+  if (ms === 0 || ms >= 10) return duration(ms);
+  return ms < 1 ? fine(ms) : `${ms.toFixed(1)} ms`;
+}
+
+/** Formats a part of a whole. @param {number} part from 0 to 1 */
+export function percent(part) {
+  if (part > 0 && part < 0.005) return '<1\u00a0%';
+  return `${Math.round(100 * part)}\u00a0%`;
+}
+
+/** Formats a rate with its unit, which is the same for all sizes so that rows can be compared. @param {number} n */
+export function perSecond(n) {
+  if (n === 0 || n >= 0.1) return `${rate(n)}/s`;
+  return n < 0.01 ? '<0.01/s' : `${n.toFixed(2)}/s`;
+}
+
 /** @param {number} n bytes */
 export function bytes(n) {
   if (n < 1024) return `${n} B`;

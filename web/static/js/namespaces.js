@@ -1,13 +1,13 @@
-// The namespaces on the page Clients: the quotas of each team, and who has the locks and waiters.
+// The namespaces on the page Clients: the quotas of each team, and the prefixes with the most locks and waiters.
 import { useState } from '../vendor/hooks.mjs';
-import { html, Badge, Key, Who } from './ui.js';
-import { count, duration, fine, keyText } from './format.js';
+import { html, Badge, Key } from './ui.js';
+import { count, duration, fine, keyText, whoText } from './format.js';
 import { answered, useApi } from './parts/data.js';
-import { PartHeading } from './parts/heading.js';
+import { matches } from './parts/match.js';
 import { table } from './parts/table.js';
 import { Time } from './parts/time.js';
 import { ReleaseAll } from './release.js';
-import { hasRole, href } from './state.js';
+import { href } from './state.js';
 import { mayReleaseIn } from './team.js';
 
 /** @typedef {import('./release.js').Selection} Selection */
@@ -26,7 +26,8 @@ const failures = [
   ['Denied', (n) => n.denied],
 ];
 
-export function Namespaces() {
+/** @param {{q: string}} props q: the filter */
+export function Namespaces({ q }) {
   const spaces = useApi('/namespaces', {}, 2000);
   const usage = useApi('/usage', {}, 3000);
   const [selection, select] = useState(/** @type {Selection | null} */ (null));
@@ -34,20 +35,8 @@ export function Namespaces() {
     spaces.reload();
     usage.reload();
   };
-  const largest = answered(
-    usage,
-    ({ locks, waiters }) => html`<div class="grid below">
-      <${Largest} what="Locks" by="client" of=${locks} onRelease=${select} />
-      <${Largest} what="Locks" by="prefix" of=${locks} onRelease=${select} />
-      <${Largest} what="Waiters" by="client" of=${waiters} />
-      <${Largest} what="Waiters" by="prefix" of=${waiters} />
-    </div>`,
-  );
-  return html`<${PartHeading} id="namespaces" title="Namespaces" loaded=${Boolean(spaces.data && usage.data)}>
-      Locks, waiters and quota use by namespace
-    </${PartHeading}>
-    ${answered(spaces, (d) => html`<${Quotas} of=${d} /><${Denials} list=${d.namespaces} />`)}
-    ${spaces.data && largest}
+  return html`${answered(spaces, (d) => html`<${Quotas} of=${d} q=${q} />`)}
+    ${spaces.data && answered(usage, (d) => html`<${Prefixes} of=${d} q=${q} onRelease=${select} />`)}
     ${selection && html`<${ReleaseAll} of=${selection} onClose=${() => select(null)} onDone=${reload} />`}`;
 }
 
@@ -66,8 +55,8 @@ function rank(n) {
   return n.prefix ? 2 : 3;
 }
 
-/** @param {{of: Api.NamespaceList}} props */
-function Quotas({ of: { namespaces, totals_since: since } }) {
+/** @param {{of: Api.NamespaceList, q: string}} props */
+function Quotas({ of: { namespaces, totals_since: since }, q }) {
   if (namespaces.length === 0) {
     return html`<section class="card">
       <header><h2>No namespaces</h2></header>
@@ -80,7 +69,7 @@ function Quotas({ of: { namespaces, totals_since: since } }) {
   const list = table({
     label: 'Quotas',
     box: { class: 'quotas' },
-    rows: [...namespaces].sort((a, b) => rank(a) - rank(b)),
+    rows: namespaces.filter((n) => matches(q, n.prefix, ...(n.clients ?? []))).sort((a, b) => rank(a) - rank(b)),
     rowKey: (n) => n.prefix,
     columns: [
       { name: 'Namespace', kind: 'key', cell: summary },
@@ -96,7 +85,6 @@ function Quotas({ of: { namespaces, totals_since: since } }) {
     <header>
       <h2>Quotas</h2>
       <span class="muted">totals and times since ${since ? html`<${Time} at=${since} />` : 'the leader started'}</span>
-      <a class="more" href="#/contention">Requests by key pattern</a>
     </header>
     ${list}
   </section>`;
@@ -125,7 +113,8 @@ function summary(n) {
   const failed = failures.map(([name, of]) => of(n) > 0 && `, ${count(of(n))} ${name.toLowerCase()}`);
   return html`<${Prefix} of=${n.prefix} />
     <small class="muted" title=${access}>${access}</small>
-    <div class="narrow early">${count(n.granted)} granted${failed}</div>`;
+    <div class="narrow early">${count(n.granted)} granted${failed}</div>
+    ${n.last_denial && denial(n.last_denial)}`;
 }
 
 /** @param {Api.Quota} quota */
@@ -145,63 +134,37 @@ function Bar({ part, kind = '' }) {
   return html`<div class="bar ${kind}" aria-hidden="true"><i style=${{ width: `${Math.min(100, 100 * part)}%` }}></i></div>`;
 }
 
-/** @param {{list: Api.Namespace[]}} props */
-function Denials({ list }) {
-  const denials = list.flatMap((n) => n.last_denial ?? []).sort((a, b) => a.ago_ms - b.ago_ms);
-  if (denials.length === 0) return null;
-  const rows = table({
-    label: 'Denied requests',
-    box: { class: 'some' },
-    rows: denials,
-    rowKey: (d) => d.key,
-    columns: [
-      {
-        name: 'Key',
-        kind: 'key',
-        cell: (d) =>
-          html`<${Key} of=${d.key} /><div class="narrow">${d.operation} with the client token ${d.token_name}</div>`,
-      },
-      { name: 'Request', from: 'tablet', cell: (d) => d.operation },
-      { name: 'Client token', from: 'tablet', cell: (d) => d.token_name },
-      { name: 'Client', kind: 'name', from: 'desktop', cell: (d) => html`<${Who} of=${d} brief />` },
-      { name: 'When', kind: 'num', cell: (d) => `${duration(d.ago_ms)} ago` },
-    ],
-  });
-  return html`<section class="card flush below">
-    <header><h2>Denied requests</h2><span class="muted">the last one in each namespace; the log has more</span></header>
-    ${rows}
-  </section>`;
+/** @param {NonNullable<Api.Namespace['last_denial']>} last */
+function denial(last) {
+  return html`<p class="denial detail">
+    <span class="late">Last denied ${duration(last.ago_ms)} ago:</span> ${last.operation} of <code>${keyText(last.key)}</code>
+    ${` by ${whoText(last)}, with the client token ${last.token_name}`}
+  </p>`;
 }
 
-/** @param {{what: string, by: 'client' | 'prefix', of: Api.UsageSummary, onRelease?: (s: Selection) => void}} props */
-function Largest({ what, by, of, onRelease }) {
-  const clients = by === 'client';
-  const list = clients ? of.clients : of.prefixes;
-  // The list doesn't say whose keys a client holds. Its own page does, and offers the release to their team.
-  const mayRelease = (/** @type {Api.UsagePart} */ p) => (clients ? hasRole('admin') : mayReleaseIn(p.name));
-  const hasActions = onRelease !== undefined && list.some(mayRelease);
-  const releaseButton = (/** @type {Api.UsagePart} */ { name }) =>
-    html`<button type="button" class="small" aria-label="Release the locks of ${keyText(name)}"
-      onClick=${() => onRelease?.(clients ? { client: name } : { prefix: name })}>Release…</button>`;
-  const rows = table({
-    label: `${what} by ${by}`,
-    box: false,
-    headless: true,
-    rows: list,
-    rowKey: (p) => p.name,
+/** @param {{of: Api.Routes['/usage'], q: string, onRelease: (s: Selection) => void}} props */
+function Prefixes({ of: { locks, waiters }, q, onRelease }) {
+  const names = new Set([...locks.prefixes, ...waiters.prefixes].map((part) => part.name));
+  /** @param {Api.UsageSummary} usage @param {string} name */
+  const share = ({ prefixes, total }, name) => {
+    const part = prefixes.find((each) => each.name === name);
+    return part ? html`${count(part.count)} <span class="muted wide">of ${count(total)}</span>` : '–';
+  };
+  const release = (/** @type {string} */ prefix) =>
+    mayReleaseIn(prefix) &&
+    html`<button type="button" class="small" aria-label="Release the locks of ${keyText(prefix)}"
+      onClick=${() => onRelease({ prefix })}>Release…</button>`;
+  const list = table({
+    label: 'Largest prefixes',
+    rows: [...names].filter((name) => matches(q, name)),
+    rowKey: (name) => name,
+    empty: html`<p class="muted none">${q ? 'None matches.' : 'No lock is held.'}</p>`,
     columns: [
-      {
-        name: by,
-        kind: 'key',
-        cell: (p) => (clients ? html`<${Who} of=${{ client: p.name }} />` : html`<${Prefix} of=${p.name} />`),
-      },
-      { name: 'Share', from: 'desktop', cell: (p) => html`<${Bar} part=${p.count / of.total} />` },
-      { name: what, kind: 'num', cell: (p) => count(p.count) },
-      hasActions && { name: 'Actions', kind: 'actions', cell: (p) => mayRelease(p) && releaseButton(p) },
+      { name: 'Prefix', kind: 'key', cell: (name) => html`<${Prefix} of=${name} />` },
+      { name: 'Locks', kind: 'num', cell: (name) => share(locks, name) },
+      { name: 'Waiters', kind: 'num', cell: (name) => share(waiters, name) },
+      { name: 'Actions', kind: 'actions', cell: release },
     ],
   });
-  return html`<section class="card flush span-6 largest">
-    <header><h2>${what} by ${by}</h2><span class="muted">${list.length ? `${count(of.total)} now` : 'none'}</span></header>
-    ${list.length > 0 && rows}
-  </section>`;
+  return html`<section class="card flush below"><header><h2>Largest prefixes</h2></header>${list}</section>`;
 }

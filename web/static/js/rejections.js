@@ -15,12 +15,12 @@ const reasons = {
   waiters: [
     'Too many waiters',
     'The server had reached its limit of waiters for all keys together.',
-    'Find the slow holder on the Contention page, or raise max_total_waiters.',
+    'Find the slow holder on the Requests page, or raise max_total_waiters.',
   ],
   key_waiters: [
     'Queue full',
     'The key had reached the limit of waiters for one key.',
-    'Find the slow holder on the Contention page, or raise max_waiters.',
+    'Find the slow holder on the Requests page, or raise max_waiters.',
   ],
   draining: [
     'Node draining',

@@ -1,19 +1,13 @@
 // The requests over time: one small chart for each figure, on a common axis.
 import { html } from '../ui.js';
-import { count, rate } from '../format.js';
+import { count, perSecond } from '../format.js';
 import { href } from '../state.js';
 import { fixedParams } from '../parts/range.js';
 import { Scrub } from '../parts/scrub.js';
-import { counted, linkTo, period, span, time } from './text.js';
-
-/** How many steps a click selects on each side. */
-const clickSteps = 3;
+import { counted, period, span, time } from './text.js';
 
 /** How many gaps a note names. */
 const namedSpans = 3;
-
-/** @param {number} n */
-const perSecond = (n) => `${n > 0 && n < 0.1 ? '0.1' : rate(n)}/s`;
 
 /**
  * @typedef {object} Figure
@@ -71,26 +65,21 @@ function Notes({ of: { gaps, merged, from, known_since: known } }) {
   return notes.filter(Boolean).map((note) => html`<p class="muted detail">${note}</p>`);
 }
 
-/** @param {{of: Api.Requests, selection: Record<string, string>}} props */
-export function Charts({ of: report, selection }) {
-  const { from, to, total, step_ms: step } = report;
+/** @param {{of: Api.Requests}} props */
+export function Charts({ of: report }) {
+  const { from, to } = report;
   const timeAt = (/** @type {number} */ part) => from + part * (to - from);
   const widthOf = (/** @type {number} */ ms) => `${(100 * ms) / (to - from)}%`;
-  /** @param {number} start @param {number} end */
-  const zoom = (start, end) => {
-    const margin = end > start ? 0 : clickSteps * step;
-    location.hash = linkTo({ ...selection, ...fixedParams(start - margin, end + margin) });
-  };
   const gaps = report.gaps.map(
     (gap) => html`<i style=${{ left: widthOf(gap.from - from), width: widthOf(gap.to - gap.from) }} />`,
   );
   return html`<section class="card over-time">
     <header>
-      <h2>${counted(total.requests, 'request')}</h2>
+      <h2>Over time</h2>
       <span class="muted">Drag to narrow the time range</span>
       <a class="more" href=${href('/history', fixedParams(from, to))}>History of this time</a>
     </header>
-    <${Scrub} label="Requests" timeAt=${timeAt} steps=${report.series.length} onChoose=${zoom}>
+    <${Scrub} label="Requests" timeAt=${timeAt} steps=${report.series.length} rollouts=${report.rollouts}>
       <div class="gaps">${gaps}</div>
       ${figures.map((figure) => html`<${Strip} figure=${figure} of=${report} />`)}
     <//>

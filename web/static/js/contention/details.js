@@ -28,7 +28,7 @@ export function BusiestKeys({ of }) {
       { name: 'Waiting', kind: 'num', cell: (row) => span(row.wait_ms) },
     ],
   });
-  const note = rows.length > 0 ? 'Lower bounds, for all programs' : 'No key stands out.';
+  const note = rows.length > 0 ? 'Lower bounds' : 'No key stands out.';
   return html`<section class="card flush busiest">
     <header><h2>Busiest keys</h2><span class="muted">${note}</span></header>
     ${rows.length > 0 && keys}${more}

@@ -10,5 +10,5 @@ export function PatternLink({ of: name }) {
   if (!data) return null; // the rest of the page shows errors
 
   const key = chosenTeam() ? name : ''; // a link that names a key also finds that of another team
-  return html`<a href=${href('/contention', { pattern: data.pattern, key })}>Contention</a>`;
+  return html`<a href=${href('/requests', { pattern: data.pattern, key })}>Requests</a>`;
 }

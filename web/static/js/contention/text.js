@@ -1,20 +1,10 @@
-// The words and links of the Contention page.
+// The words and links of the Requests page.
 import { useState } from '../../vendor/hooks.mjs';
 import { html, ClientLink, Key, Name } from '../ui.js';
-import { count, duration, fine, moment } from '../format.js';
+import { count, moment } from '../format.js';
 import { currentPage, href } from '../state.js';
 
-/** Formats a part of a whole. @param {number} part from 0 to 1 */
-export function percent(part) {
-  if (part > 0 && part < 0.005) return '<1\u00a0%';
-  return `${Math.round(100 * part)}\u00a0%`;
-}
-
-/** Formats a duration that can be very short. @param {number} ms */
-export function span(ms) {
-  if (ms === 0 || ms >= 10) return duration(ms);
-  return ms < 1 ? fine(ms) : `${ms.toFixed(1)} ms`;
-}
+export { percent, span } from '../format.js';
 
 /** Formats a number with its noun. @param {number} n @param {string} noun */
 export function counted(n, noun) {
@@ -29,7 +19,7 @@ export const period = ({ from, to }) => `${time(from)} to ${time(to)}`;
 
 /** Links within this page. It keeps "key", which lifts the team's filter. @param {Record<string, string>} query */
 export function linkTo(query) {
-  return href('/contention', { ...query, key: currentPage().query.get('key') ?? '' });
+  return href('/requests', { ...query, key: currentPage().query.get('key') ?? '' });
 }
 
 /** Shows what stands in the place of a name. @param {string} text @param {string} [help] */
@@ -37,10 +27,10 @@ export function special(text, help = 'These are combined, because they are too s
   return html`<i class="muted" title=${help}>${text}</i>`;
 }
 
-/** @param {{pattern: string, namespace: string}} row */
-export function patternLink({ pattern, namespace }) {
+/** @param {{pattern: string, namespace: string}} row @param {string} [program] stays selected */
+export function patternLink({ pattern, namespace }, program = '') {
   if (!pattern) return special(namespace ? `Other keys in ${namespace}` : 'Other keys');
-  return html`<a href=${linkTo({ pattern })}><${Key} of=${pattern} link=${false} /></a>`;
+  return html`<a href=${linkTo({ pattern, program })}><${Key} of=${pattern} link=${false} /></a>`;
 }
 
 /** @param {string} name */

@@ -15,16 +15,8 @@ const otherCauses = {
   handover: 'The server’s commits',
 };
 
-/** Whether a pattern, in which "*" can stand for a name, includes another. @param {string} pattern @param {string} other */
-function covers(pattern, other) {
-  const [wanted, found] = [pattern, other].map((text) => text.split(/([:/|#=])/));
-  const fits = (/** @type {string} */ part, /** @type {number} */ i) =>
-    part.endsWith('*') ? found[i].startsWith(part.slice(0, -1)) : found[i] === part;
-  return wanted.length === found.length && wanted.every(fits);
-}
-
 /** Names a program, as in "checkout on api-0". @param {string} name */
-function program(name) {
+function holderText(name) {
   if (!name) return 'Many different programs';
   const space = name.indexOf(' ');
   const command = html`<b><${Name} of=${name.slice(space + 1)} whole /></b>`;
@@ -38,7 +30,7 @@ function sentence(top, whole) {
   if (top.cause !== 'holder') return html`<b>${otherCauses[top.cause]}</b> ${caused}, for ${keys}.`;
 
   const average = top.mean_hold_ms ? ` for ${span(top.mean_hold_ms)} on average` : '';
-  return html`${program(top.holder)} ${caused}, by holding ${keys}${average}.`;
+  return html`${holderText(top.holder)} ${caused}, by holding ${keys}${average}.`;
 }
 
 /** @param {Api.ProgramCause} row */
@@ -55,19 +47,27 @@ function waitersText({ waiters }) {
   return waiters.slice(0, namedWaiters).map(keyText).join(', ') + (rest > 0 ? ` and ${rest} more` : '');
 }
 
-/** @param {{of: Api.Contention, pattern: string}} props */
-export function Waiting({ of: profile, pattern }) {
-  const all = profile.causes ?? [];
-  const isExact = all.some((cause) => cause.pattern === pattern);
-  const causes = all.filter(
-    (cause) => !pattern || (isExact ? cause.pattern === pattern : covers(pattern, cause.pattern)),
-  );
-  const [rows, more] = useFirst(causes, firstRows);
-  const top = profile.causes ? causes[0] : profile.top; // a leader before 0.7.0 has only that
-  if (!top) return null;
+/** @typedef {{of: Api.Contention, pattern: string, program: string, clients: Api.RequestRow[]}} Props clients: the program's */
 
-  const whole = pattern ? 'the waiting on all keys' : 'all waiting';
-  const shareName = pattern ? 'Share (all keys)' : 'Share';
+/** Returns the causes in which the selected program held or waited. @param {Api.ProgramCause[]} causes @param {Props} props */
+function concerning(causes, { program, clients }) {
+  const names = new Set([program, ...clients.map((row) => row.client)]);
+  return causes.filter(({ holder, waiters }) => !program || names.has(holder) || waiters.includes(program));
+}
+
+/** @param {Props} props */
+export function TopCause(props) {
+  const { programs, causes, top: ofOlderLeader } = props.of;
+  const top = causes ? concerning(programs ?? causes, props)[0] : ofOlderLeader;
+  return top && html`<p class="sentence">${sentence(top, props.pattern ? 'the waiting for these keys' : 'all waiting')}</p>`;
+}
+
+/** @param {Props} props */
+export function Waiting(props) {
+  const profile = props.of;
+  const [rows, more] = useFirst(concerning(profile.causes ?? [], props), firstRows);
+  if (rows.length === 0) return null;
+
   const list = table({
     label: 'Causes of waiting',
     rows,
@@ -76,13 +76,12 @@ export function Waiting({ of: profile, pattern }) {
       { name: 'Pattern', kind: 'name', cell: patternLink },
       { name: 'Who waited', from: 'desktop', cell: waitersText },
       { name: 'Waiting', kind: 'num', cell: (row) => span(row.wait_ms), help: 'The time of all its waiters together' },
-      { name: shareName, kind: 'num', from: 'tablet', cell: (row) => percent(row.share) },
+      { name: 'Share', kind: 'num', from: 'tablet', cell: (row) => percent(row.share) },
     ],
   });
   const known = period({ from: Math.max(profile.from, profile.known_since), to: profile.to });
   return html`<section class="card flush blame">
     <header><h2>Who caused the waiting</h2><span class="muted">${known}, without standbys</span></header>
-    <p class="sentence">${sentence(top, whole)}</p>
-    ${rows.length > 0 && list}${more}
+    ${list}${more}
   </section>`;
 }

@@ -1,27 +1,75 @@
-// Who uses the server: the programs, their connections, and the namespaces with their quotas.
-import { html, Title } from '../ui.js';
+// Who uses the server now. The programs come first, and links switch to their connections or namespaces.
+import { html, Name, Title } from '../ui.js';
+import { leastUnusual } from '../client-groups.js';
 import { ClientList, Failures } from '../clients.js';
-import { Connections, useAllNodes } from '../connections.js';
+import { Connections, reasonText } from '../connections.js';
+import { counted, time } from '../contention/text.js';
+import { count, keyText } from '../format.js';
 import { Namespaces } from '../namespaces.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
-import { changeParams, currentPage, outage } from '../state.js';
+import { currentPage, href, outage } from '../state.js';
 
 export function Clients() {
   const clients = useApi('/clients', {}, 2000);
-  const connections = useAllNodes('/connections', {}, 4000);
   useNoFeed();
-  const q = currentPage().query.get('q') ?? '';
+  const { query } = currentPage();
+  const q = query.get('q') ?? '';
   const hasOlderLeader = clients.problem?.status === 404;
-  const summary = answered(clients, (all) => html`<${ClientList} of=${all} q=${q} /><${Failures} of=${all} q=${q} />`);
-  // A list that arrived later would push away the part that a link leads to.
-  const settled = [clients, connections].every(({ data, problem }) => data ?? problem);
-  const question = hasOlderLeader ? 'The leader’s connections' : 'Connections, locks and waits on all nodes';
-  return html`<${Title} title="Clients" question=${question} />
-    <div class="toolbar">
-      <input type="search" aria-label="Filter connections" placeholder="Filter by client, address or reason" value=${q}
-        maxlength="128" onInput=${(/** @type {Typed} */ e) => changeParams({ q: e.currentTarget.value })} />
-    </div>
-    ${!hasOlderLeader && summary}
-    <${Connections} of=${connections} q=${q} />
-    ${settled && !outage.value && html`<${Namespaces} />`}`;
+  const programs = answered(clients, (all) => html`<${ClientList} of=${all} q=${q} onChange=${clients.reload} />`);
+  const failures = answered(clients, (all) => html`<${Failures} of=${all} q=${q} />`);
+  const views = [
+    { id: '', name: 'Programs', content: !hasOlderLeader && programs },
+    { id: 'connections', name: 'Connections', content: html`<${Connections} q=${q} />` },
+    { id: 'closed', name: 'Closed', content: html`<${Connections} q=${q} showsClosed />` },
+    { id: 'failures', name: 'Failed', content: !hasOlderLeader && failures },
+    { id: 'namespaces', name: 'Namespaces', content: !outage.value && html`<${Namespaces} q=${q} />` },
+  ].filter((view) => view.content);
+  const shown = views.find(({ id }) => id === query.get('show')) ?? views[0];
+  const links = views.map(
+    ({ id, name }) => html`<a href=${href('/clients', { show: id, q })} aria-current=${id === shown.id}>${name}</a>`,
+  );
+  return html`<${Title} title="Clients" question="Who is connected now" />
+    ${clients.data && html`<${Conclusion} of=${clients.data} />`}
+    <nav class="views" aria-label="Views">${links}</nav>
+    ${shown.content}`;
+}
+
+/** @param {{of: Api.Clients}} props */
+function Conclusion({ of: { clients, total, failures, nodes } }) {
+  const programs = new Set(clients.map((client) => client.program || client.name));
+  const connections = nodes.reduce((sum, node) => sum + node.open, 0);
+  const noun = nodes.some((node) => node.error) ? 'known connection' : 'connection';
+  const size = html`<b>${counted(total, 'client')}</b> of ${counted(programs.size, 'program')}
+    ${total === 1 ? ' has ' : ' have '}${counted(connections, noun)}.`;
+  return html`<div class="conclusion">
+    ${failures.length > 0 && html`<${LastFailure} of=${failures} />`}
+    <p>
+      ${total > 0 && size}
+      ${largest(clients, 'locks', (client) => client.held?.count ?? 0)}
+      ${largest(clients, 'waiters', (client) => client.waiting?.count ?? 0)}
+      ${largest(clients, 'connections', (client) => client.connections)}
+    </p>
+  </div>`;
+}
+
+/**
+ * Names the client that has the most of something, if that is a lot.
+ * @param {Api.ClientRow[]} clients @param {string} what @param {(client: Api.ClientRow) => number} use
+ */
+function largest(clients, what, use) {
+  const [top] = clients.toSorted((a, b) => use(b) - use(a));
+  if (!top || use(top) < leastUnusual) return null;
+  const name = html`<a href=${href('/client', { name: top.name })}><${Name} of=${top.name} whole /></a>`;
+  return html` ${name} has the most ${what} (${count(use(top))}).`;
+}
+
+/** @param {{of: Api.FailedConnections[]}} props */
+function LastFailure({ of: failures }) {
+  const [last] = failures.toSorted((a, b) => b.to_ms - a.to_ms);
+  const attempts = failures.reduce((sum, failure) => sum + failure.count, 0);
+  const who = last.client || last.host;
+  return html`<p>
+    <a class="late" href=${href('/clients', { show: 'failures' })}>${counted(attempts, 'connection')} failed</a>, most
+    ${` recently at ${time(last.to_ms)}`}${who && ` from ${keyText(who)}`}: ${reasonText(last.reason)}.
+  </p>`;
 }

@@ -1,4 +1,4 @@
-import { html, Title, Badge, Empty } from '../ui.js';
+import { html, Title, Badge } from '../ui.js';
 import { Appliance } from '../appliance.js';
 import { Appliances } from '../appliance-state.js';
 import { useAction } from '../dialog.js';
@@ -7,15 +7,18 @@ import { Limits } from '../limits.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { table } from '../parts/table.js';
-import { hasRole, outage, overview } from '../state.js';
+import { hasRole, href, outage, overview } from '../state.js';
 import { spareText, clusterHealth } from '../members.js';
+import { UnknownVitals, vitalColumns } from '../vitals.js';
 import { consoleLink } from '../signin/provider.js';
 
 /** @typedef {(action: import('../dialog.js').Action) => void} OnAct */
+/** @typedef {import('../vitals.js').Nodes} Nodes */
 
 export function Cluster() {
   const answer = useApi('/cluster', {}, 1500);
   const here = useApi('/node', {}, 1500);
+  const nodes = useApi('/nodes', {}, 5000);
   const [dialog, openDialog] = useAction(() => {
     answer.reload();
     here.reload();
@@ -33,9 +36,9 @@ export function Cluster() {
     ${id ? `Node ${id}` : 'This server'} is draining. It does not serve clients until it is restarted.
   </div>`;
   const content = answered(answer, (d) =>
-    d.clustered ? html`<${Members} of=${d} onAct=${openDialog} />` : html`<${Single} durable=${durable} />`,
+    d.clustered ? html`<${Members} of=${d} nodes=${nodes} onAct=${openDialog} />` : html`<${Single} nodes=${nodes} durable=${durable} />`,
   );
-  return html`<${Title} title="Cluster" question="Members, health and limits">
+  return html`<${Title} title="Cluster" question="Nodes, health and limits">
       ${hasRole('admin') && hasLeader && actions}
     </${Title}>
     ${draining && drainingNote}
@@ -54,7 +57,7 @@ export function Upgrade({ onAct }) {
   const due = u.waiting_for.length === 0;
   const action = onAct
     ? html`<button type="button" onClick=${() => onAct(finalize(u))}>Finalize…</button>`
-    : html`<a href="#/cluster">Finalize on the Cluster page</a>`;
+    : html`<a href=${href('/cluster')}>Finalize on the Cluster page</a>`;
   return html`<section class="banner upgrade" aria-label="Upgrade">
     <div>
       <b>${due ? 'The upgrade can be finalized.' : `Upgrade in progress: waiting for ${u.waiting_for.join(', ')}.`}</b>
@@ -64,45 +67,60 @@ export function Upgrade({ onAct }) {
   </section>`;
 }
 
-/** @param {{durable?: boolean}} props */
-function Single({ durable }) {
+/** @param {{nodes: Nodes, durable?: boolean}} props */
+function Single({ nodes, durable }) {
   const says = durable
-    ? html`<p>Locks are stored on disk and survive a restart. A cluster of three nodes also survives the loss of a node.</p>`
-    : html`<p>
-          Locks are kept in memory and are lost on restart. To store them on disk, start the server with a data directory:
-        </p>
-        <code class="command">ticketing serve --data-dir DIR</code>`;
-  return html`<div class="card"><${Empty} title="Single server">${says}</${Empty}></div>`;
+    ? 'Locks are stored on disk and survive a restart. A cluster of three nodes also survives the loss of a node.'
+    : html`Locks are kept in memory and are lost on restart. To store them on disk, run <code>ticketing serve --data-dir DIR</code>.`;
+  const rows = [{ id: nodes.data?.nodes[0].id ?? '' }];
+  return html`<section class="card flush members blocks">
+    <header><h2>Single server</h2><span>${says}</span></header>
+    ${table({ label: 'This server', rows, columns: vitalColumns(nodes, durable) })}
+  </section>`;
 }
 
-/** @param {{of: Api.Cluster, onAct: OnAct}} props */
-function Members({ of: d, onAct }) {
+/** @param {{of: Api.Cluster, nodes: Nodes, onAct: OnAct}} props */
+function Members({ of: d, nodes, onAct }) {
+  const { spare, ill } = clusterHealth(d);
+  const mayAct = hasRole('admin') && d.leader !== '';
+  const list = table({
+    label: 'Members',
+    rows: d.members,
+    rowKey: (m) => m.id,
+    columns: [
+      { name: 'Node', class: 'subject', title: (m) => m.reason, cell: nodeCell },
+      ...vitalColumns(nodes, true),
+      mayAct && { name: 'Actions', kind: 'actions', cell: (m) => memberActions(m, onAct) },
+    ],
+  });
+  const total = d.members.length;
+  return html`<section class="card flush members blocks">
+    <header>
+      <h2>${d.leader ? `${total - ill.length} of ${total} nodes healthy` : 'No leader'}</h2>
+      <${Badge} kind=${spareTone(spare)}>${spareText(spare)}</${Badge}>
+      <span class="muted">as seen by ${d.self}</span>
+      <a class="more" href=${href('/history', { since: '7d' })}>Show past leaders and outages</a>
+    </header>
+    ${list}
+    <${UnknownVitals} of=${nodes} />
+    <details><summary>Addresses and Raft details</summary><${Details} of=${d} /></details>
+  </section>`;
+}
+
+/** @param {{of: Api.Cluster}} props */
+function Details({ of: d }) {
   const voters = d.members.filter((m) => m.role !== 'nonvoter');
-  const { spare } = clusterHealth(d);
-  const quorum = [
-    ['Leader', d.leader || 'none'],
-    ['Needs', `${d.quorum} of ${voters.length} voters`],
-  ];
-  const raft = [
+  const addresses = (/** @type {Api.Member} */ m) => html`clients <code>${m.client}</code>, cluster <code>${m.raft}</code>
+    ${m.admin && html`, console <a href=${consoleLink(m.admin)}>${m.admin}</a>`}`;
+  const facts = [
+    ...d.members.map((m) => [m.id, addresses(m)]),
+    ['Quorum', `${d.quorum} of ${voters.length} voters`],
     ['Term', count(d.term)],
     ['Commit index', count(d.indexes.commit)],
     ['Applied index', count(d.indexes.applied)],
     ['Last index', count(d.indexes.last)],
-    ['Reported by', d.self],
   ];
-  const mayAct = hasRole('admin') && d.leader;
-  return html`<div class="grid">
-    <${MemberTable} members=${d.members} by=${d.self} onAct=${mayAct ? onAct : undefined} />
-    <section class="card span-6">
-      <header>
-        <h2>Quorum</h2>
-        <${Badge} kind=${spareTone(spare)}>${spareText(spare)}</${Badge}>
-        <a class="more" href="#/history?since=7d">Show past leaders and outages</a>
-      </header>
-      <${Facts} of=${quorum} />
-    </section>
-    <section class="card span-6 largest"><details><summary>Raft details</summary><${Facts} of=${raft} /></details></section>
-  </div>`;
+  return html`<${Facts} of=${facts} />`;
 }
 
 /** @param {number} spare */
@@ -111,38 +129,11 @@ function spareTone(spare) {
   return spare === 0 ? 'warn' : 'ok';
 }
 
-/** @param {{members: Api.Member[], by: string, onAct?: OnAct}} props by: the node that sees them so */
-function MemberTable({ members, by, onAct }) {
-  const list = table({
-    label: 'Members',
-    rows: members,
-    rowKey: (m) => m.id,
-    columns: [
-      { name: 'Node', cell: (m) => html`<b>${m.id}</b>` },
-      { name: 'Role', from: 'tablet', cell: (m) => (m.role === 'nonvoter' ? 'non-voter' : m.role) },
-      { name: 'State', title: (m) => m.reason, cell: state },
-      {
-        name: 'Lag',
-        kind: 'num',
-        from: 'desktop',
-        help: 'Log entries that the node has not applied yet, updated about once a second',
-        class: (m) => (m.health === 'healthy' ? 'muted' : ''),
-        cell: (m) => (m.role === 'leader' || down(m) ? '–' : count(m.lag)),
-      },
-      { name: 'Client address', from: 'desktop', class: 'mono', cell: (m) => m.client },
-      { name: 'Cluster address', from: 'desktop', class: 'mono', cell: (m) => m.raft },
-      {
-        name: 'Console',
-        from: 'desktop',
-        cell: (m) => (m.admin ? html`<a href=${consoleLink(m.admin)}>${m.admin}</a>` : '–'),
-      },
-      onAct !== undefined && { name: 'Actions', kind: 'actions', cell: (m) => memberActions(m, onAct) },
-    ],
-  });
-  return html`<section class="card flush">
-    <header><h2>Members</h2><span class="muted">as seen by ${by}</span></header>
-    ${list}
-  </section>`;
+/** @param {Api.Member} m */
+function nodeCell(m) {
+  const lags = m.health !== 'healthy' && !down(m) && m.lag > 0;
+  const notes = [m.role === 'nonvoter' && 'non-voter', lags && `${count(m.lag)} log entries behind`].filter(Boolean);
+  return html`<b>${m.id}</b> ${state(m)}${notes.length > 0 && html`<div class="muted detail">${notes.join(', ')}</div>`}`;
 }
 
 /** @param {Api.Member} m @param {OnAct} onAct */

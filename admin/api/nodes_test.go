@@ -1,0 +1,65 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"reflect"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/base/diskspace"
+	"github.com/ticketing-io/ticketing/internal/bundle/facts"
+	"github.com/ticketing-io/ticketing/internal/recent"
+)
+
+func TestNodesShowVersionDiskAndCertificate(t *testing.T) {
+	w, now := newLeaderWorld(t), time.Now()
+	w.other = `{"nodes": [{"id": "n2", "version": "v2", "space": {"free_bytes": 0, "low": true}}]}`
+	ending := certs.Term{Use: "cluster_ca", NotBefore: now.AddDate(-5, 0, 0), NotAfter: now.AddDate(0, 1, 0)}
+	shortLived := certs.Term{Use: "cluster", NotBefore: now, NotAfter: now.AddDate(0, 0, 1)}
+	w.node.state.Facts = &facts.Facts{Certificates: []certs.Term{shortLived, ending}}
+	parts := w.api.optional()
+	parts.diskSpace = func() diskspace.Reading { return diskspace.Reading{Dir: "/data", Free: 1 << 30} }
+	for age, longest := range map[time.Duration]time.Duration{0: 3 * time.Millisecond, 5 * time.Minute: time.Minute} {
+		end := now.Add(-age).UnixMilli()
+		syncs := recent.Timing{Count: 2, Total: longest + time.Millisecond, Longest: longest}
+		parts.measurements.Add(recent.Slot{Node: "n1", From: end - 10_000, To: end, Syncs: syncs})
+	}
+
+	var got nodeList
+	w.get("/nodes", &got)
+	want := []nodeVitals{
+		{
+			ID: "n1", Version: "v1.2.3", Writes: &writesForm{Count: 2, Mean: 2, Longest: 3}, Space: &spaceForm{Free: 1 << 30},
+			Certificate: &certificateForm{"ending", "cluster_ca", ending.NotAfter.UnixMilli()},
+		},
+		{ID: "n2", Version: "v2", Space: &spaceForm{IsLow: true}},
+	}
+	if !reflect.DeepEqual(got.Nodes, want) {
+		t.Errorf("got %+v, want %+v", got.Nodes, want)
+	}
+}
+
+func TestWhatANodeDoesNotSayIsUnknown(t *testing.T) {
+	w := newLeaderWorld(t)
+	for failure, want := range map[error]nodeVitals{
+		context.DeadlineExceeded:          {ID: "n2", Error: "it did not answer"},
+		rejectedWith(http.StatusNotFound): {ID: "n2", Version: "0.7.0", Error: "it runs an older version"},
+	} {
+		w.api.Ask = func(_ context.Context, _ replica.Member, path string, _ url.Values, into any) error {
+			if path == "/nodes" {
+				return failure
+			}
+			into.(*nodeForm).Version = "0.7.0"
+			return nil
+		}
+		var got nodeList
+		w.get("/nodes", &got)
+		if len(got.Nodes) != 2 || got.Nodes[1] != want {
+			t.Errorf("got %+v, want %+v", got.Nodes, want)
+		}
+	}
+}

@@ -1,0 +1,161 @@
+// The figures of a table of requests, and which of them are unusual. No side effects.
+import { count, percent, perSecond, span } from '../format.js';
+
+/** @typedef {{program: string, current: Api.RequestFigures, previous: Api.RequestFigures}} Counted */
+
+/**
+ * @typedef {object} Measure
+ * @property {string} id its name in the parameter sort
+ * @property {string} name
+ * @property {string} help
+ * @property {(figures: Api.RequestFigures, ms: number) => number | undefined} of ms is the counted time
+ * @property {(value: number) => string} text
+ * @property {number} least the smallest difference that matters
+ * @property {boolean} [mayFall] a fall matters as much as a rise
+ * @property {boolean} [optional] it is shown only if a row has it
+ * @property {(figures: Api.RequestFigures) => number} [samples] how many events it rests on; without it, it isn't compared
+ * @property {(row: Counted) => boolean} [isHigh] it is unusual even without a change
+ * @property {(figures: Api.RequestFigures) => string} [detail]
+ * @property {(figures: Api.RequestFigures) => string | undefined} [key] the key that it links to
+ */
+
+/** Two figures differ if one is this many times the other, and rests on this many events. */
+const factor = 2;
+const leastSamples = 3;
+
+/** From this share of failed requests, and this wait in ms, a figure is high. */
+const highShare = 0.01;
+const highWait = 1000;
+
+/** How many clients a program needs to have a typical one. */
+const leastCopies = 3;
+
+/** @param {Api.RequestFigures} f */
+export const failedOf = (f) => f.failed_tries + f.timeouts + f.rejected;
+
+/** Says how requests have failed. @param {Api.RequestFigures} f */
+export function failuresText({ failed_tries: tries, timeouts, rejected }) {
+  const parts = [
+    tries > 0 && `${count(tries)} failed ${tries === 1 ? 'try' : 'tries'}`,
+    timeouts > 0 && `${count(timeouts)} ${timeouts === 1 ? 'timeout' : 'timeouts'}`,
+    rejected > 0 && `${count(rejected)} rejected`,
+  ];
+  return parts.filter(Boolean).join(', ');
+}
+
+/** Failed tries are routine for many programs, so they count only without earlier requests to compare with. @param {Counted} row */
+function failsOften({ current, previous }) {
+  const routine = previous.requests > 0 ? current.failed_tries : 0;
+  return failedOf(current) - routine >= Math.max(leastSamples, highShare * current.requests);
+}
+
+/** @type {(field: 'wait' | 'hold', part: 'p50_ms' | 'p99_ms' | 'max_ms') => Pick<Measure, 'of' | 'text' | 'samples'>} */
+const time = (field, part) => ({
+  of: (f) => (f[field].count > 0 ? f[field][part] : undefined),
+  text: span,
+  samples: (f) => f[field].count,
+});
+
+/** @type {(part: (figures: Api.RequestFigures) => number) => Pick<Measure, 'of' | 'text' | 'samples' | 'least'>} */
+const share = (part) => ({
+  of: (f) => (f.requests > 0 ? part(f) / f.requests : undefined),
+  text: (value) => (value > 0 ? percent(value) : '0'),
+  samples: part,
+  least: highShare,
+});
+
+/** @type {Measure[]} */
+export const measures = [
+  {
+    id: 'requests',
+    name: 'Requests',
+    help: 'Requests of any outcome',
+    of: (f, ms) => (1000 * f.requests) / Math.max(1000, ms),
+    text: perSecond,
+    samples: (f) => f.requests,
+    least: 0.5,
+    mayFall: true,
+  },
+  { id: 'failed', name: 'Failed', help: 'Failed tries, timeouts and rejections', ...share(failedOf), isHigh: failsOften, detail: failuresText },
+  { id: 'cancelled', name: 'Cancelled', help: 'The client gave up or disconnected', ...share((f) => f.cancelled), optional: true },
+  {
+    id: 'expired',
+    name: 'Expired',
+    help: 'Locks whose lease ran out before they were released',
+    of: (f) => f.expired,
+    text: count,
+    least: 1,
+    optional: true,
+    isHigh: ({ current }) => current.expired > 0,
+  },
+  {
+    id: 'wait',
+    name: 'Wait, p99',
+    help: '99 % of the requests waited less. A figure links to the key with the longest wait',
+    ...time('wait', 'p99_ms'),
+    least: 100,
+    isHigh: ({ current }) => current.wait.p99_ms >= highWait,
+    key: (f) => f.wait.key,
+  },
+  {
+    id: 'hold',
+    name: 'Typical hold',
+    help: 'The median time from a grant until its release arrived, which includes the network',
+    ...time('hold', 'p50_ms'),
+    least: 20,
+    mayFall: true,
+  },
+  { id: 'longest', name: 'Longest hold', help: 'A figure links to its key', ...time('hold', 'max_ms'), least: 1000, key: (f) => f.hold.key },
+];
+
+/** @typedef {{value: number, figures: Api.RequestFigures}} Reading */
+
+/** @param {Measure} measure @param {Api.RequestFigures} figures @param {number} ms @returns {Reading | undefined} */
+function read(measure, figures, ms) {
+  const value = measure.of(figures, ms);
+  return value === undefined ? undefined : { value, figures };
+}
+
+/** @param {Measure} measure @param {Reading} now @param {Reading} usual */
+function differs({ least, mayFall, samples }, now, usual) {
+  const exceeds = (/** @type {Reading} */ a, /** @type {Reading} */ b) =>
+    a.value >= Math.max(factor * b.value, b.value + least) && (samples?.(a.figures) ?? 0) >= leastSamples;
+  return exceeds(now, usual) || (Boolean(mayFall) && exceeds(usual, now));
+}
+
+/** Returns the median of each program's clients. @param {Measure} measure @param {Counted[]} clients @param {number} ms */
+function typicalReadings(measure, clients, ms) {
+  const programs = [...new Set(clients.map((client) => client.program))];
+  const median = (/** @type {string} */ program) => {
+    const copies = clients.filter((client) => client.program === program);
+    const readings = copies.flatMap((client) => read(measure, client.current, ms) ?? []);
+    readings.sort((a, b) => a.value - b.value);
+    return readings.length >= leastCopies ? readings[Math.floor((readings.length - 1) / 2)] : undefined;
+  };
+  return new Map(programs.map((program) => [program, median(program)]));
+}
+
+/** @typedef {{value?: number, isUnusual: boolean, comparison?: string}} Verdict */
+
+/**
+ * Returns the function that judges one figure of a row. It compares with the previous period, and a client also with its copies.
+ * @param {Measure} measure
+ * @param {Pick<Api.Requests, 'counted_ms' | 'previous'>} report
+ * @param {Counted[]} [clients] the rows, if they are clients
+ * @returns {(row: Counted) => Verdict}
+ */
+export function judgeOf(measure, { counted_ms: ms, previous }, clients) {
+  const typical = typicalReadings(measure, clients ?? [], ms);
+  const isClientRate = clients && measure.id === 'requests'; // it changes whenever pods come and go
+  return (row) => {
+    const now = read(measure, row.current, ms);
+    if (!now || isClientRate) return { value: now?.value, isUnusual: false };
+
+    const { value } = now;
+    const before = row.previous.requests > 0 && read(measure, row.previous, previous.counted_ms);
+    if (before && differs(measure, now, before)) return { value, isUnusual: true, comparison: `was ${measure.text(before.value)}` };
+    const others = typical.get(row.program);
+    if (others && differs(measure, now, others)) return { value, isUnusual: true, comparison: `others ${measure.text(others.value)}` };
+    return { value, isUnusual: measure.isHigh?.(row) ?? false };
+  };
+}

@@ -1,0 +1,60 @@
+// The requests of each program, and those of the selected patterns and clients.
+import { html, Name } from '../ui.js';
+import { count } from '../format.js';
+import { matches } from '../parts/match.js';
+import { RequestRows } from './rows.js';
+import { clientLink, counted, linkTo, patternLink, special } from './text.js';
+
+/** @typedef {NonNullable<Api.Requests['programs']>[number] & {pattern?: string}} Program */
+
+/** How many patterns a program's row names. */
+const namedPatterns = 2;
+
+/** A leader before 0.8.0 has only a row for each pattern of a program. @param {Api.Requests} report @returns {Program[]} */
+export function programsOf({ programs, rows, pattern }) {
+  if (programs) return programs;
+  return rows.filter((row) => !pattern || row.pattern === pattern).map((row) => ({ ...row, patterns: [row.pattern] }));
+}
+
+/** @param {{of: Api.Requests, pattern?: string, q?: string, brief?: boolean}} props pattern: the selected one */
+export function Programs({ of: report, pattern = '', q = '', brief }) {
+  const nameCell = (/** @type {Program} */ row) => {
+    const link = linkTo({ program: row.program, pattern: row.pattern ?? pattern });
+    const name = row.program ? html`<a href=${link}><${Name} of=${row.client ?? row.program} /></a>` : special('Other programs');
+    const clients = row.clients > 1 && html`<span class="muted detail">${counted(row.clients, 'client')}</span>`;
+    return html`<div class="program">${name}${clients}</div>`;
+  };
+  const names = [
+    { name: 'Program', kind: 'key', class: 'subject', cell: nameCell },
+    { name: 'Keys', kind: 'key', class: 'subject patterns', cell: patternsCell },
+  ];
+  const rows = programsOf(report).filter((row) => matches(q, row.program, row.client, ...row.patterns));
+  return html`<${RequestRows} of=${report} title="Programs" rows=${rows} names=${names} brief=${brief} />`;
+}
+
+/** @param {Program} row */
+function patternsCell({ patterns }) {
+  const links = patterns.slice(0, namedPatterns).map((pattern) => patternLink({ pattern, namespace: '' }));
+  const rest = patterns.length - links.length;
+  return html`<div class="program">${links}${rest > 0 && html`<span class="muted detail">+${count(rest)}</span>`}</div>`;
+}
+
+/** The patterns of one program. @param {{of: Api.Requests, program: string, q: string}} props */
+export function Patterns({ of: report, program, q }) {
+  const names = [{ name: 'Pattern', kind: 'key', class: 'subject', cell: (/** @type {Api.RequestRow} */ row) => patternLink(row, program) }];
+  const rows = report.rows.filter((row) => row.program === program && matches(q, row.pattern));
+  return html`<${RequestRows} of=${report} title="Keys" rows=${rows} names=${names} />`;
+}
+
+/** @param {{of: Api.Requests, q: string}} props */
+export function ClientRows({ of: report, q }) {
+  const { clients } = report;
+  const hasPatterns = new Set(clients.map((row) => row.pattern)).size > 1;
+  const cell = (/** @type {Api.RequestRow} */ row) => html`<div class="program">
+    ${row.client ? clientLink(row.client) : special('Other clients')}${hasPatterns && patternLink(row)}
+    <span class="muted detail">${counted(row.current.requests, 'request')}</span>
+  </div>`;
+  const names = [{ name: 'Client', kind: 'key', class: 'subject', cell }];
+  const rows = clients.filter((row) => matches(q, row.client, row.program, row.pattern));
+  return html`<${RequestRows} of=${report} title="Clients" rows=${rows} names=${names} clients=${clients} />`;
+}

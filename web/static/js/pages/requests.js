@@ -1,0 +1,111 @@
+// Requests: how each program's lock requests went, and who made whom wait.
+import { html, Empty, Key, Title } from '../ui.js';
+import { count, percent, span } from '../format.js';
+import { currentPage } from '../state.js';
+import { mineParameter } from '../team.js';
+import { answered, useApi, useNoFeed } from '../parts/data.js';
+import { rangeParams } from '../parts/range.js';
+import { pageRange } from '../parts/range-picker.js';
+import { Charts } from '../contention/chart.js';
+import { Blockers, BusiestKeys } from '../contention/details.js';
+import { failedOf } from '../contention/measures.js';
+import { ClientRows, Patterns, Programs, programsOf } from '../contention/programs.js';
+import { counted, linkTo, patternLink, programName } from '../contention/text.js';
+import { TopCause, Waiting } from '../contention/waiting.js';
+
+/** @typedef {{pattern: string, program: string}} Selection */
+
+const hour = 3600000;
+
+export function Requests() {
+  useNoFeed();
+  const range = pageRange();
+  const [asked, program, q] = ['pattern', 'program', 'q'].map((name) => currentPage().query.get(name) ?? '');
+  const pause = range.to - range.from <= hour ? 5000 : 30000;
+  const every = range.to > Date.now() - hour ? pause : 0;
+  const query = { ...rangeParams(range), ...mineParameter(), trim: '1' };
+  const requests = useApi('/contention/requests', { ...query, pattern: asked, program }, every);
+  const report = requests.data;
+  const pattern = report?.pattern ?? asked;
+  const waiting = useApi('/contention', { ...query, pattern }, every);
+
+  const hasOlderLeader = requests.problem?.status === 404;
+  const counts = hasOlderLeader
+    ? html`<${Unknown}>The leader’s version of Ticketing doesn’t count requests.<//>`
+    : answered(requests, (all) => html`<${Counts} of=${all} pattern=${pattern} program=${program} q=${q} />`);
+  const isLoaded = report || requests.problem; // or the last card would jump
+  const causes = isLoaded && waiting.data && { of: waiting.data, pattern, program, clients: report?.clients ?? [] };
+  return html`<${Title} title="Requests" question="How each program uses its locks" />
+    <div class="stack contention">
+      ${(pattern || program) && html`<${Path} pattern=${pattern} program=${program} />`}
+      <div class="conclusion">
+        ${causes && html`<${TopCause} ...${causes} />`}
+        ${report && html`<${Outcomes} of=${report} /><${Coverage} of=${report} asked=${asked} />`}
+      </div>
+      ${counts}
+      ${causes && html`<${Waiting} ...${causes} />`}
+    </div>`;
+}
+
+/** @param {{children: Content}} props */
+function Unknown({ children }) {
+  return html`<section class="card">
+    <${Empty} title="Nothing is known about this time’s requests"><p>${children}</p><//>
+  </section>`;
+}
+
+/** @param {Selection} props */
+function Path({ pattern, program }) {
+  const keys = html`<${Key} of=${pattern} link=${false} whole />`;
+  const separator = html`<span class="muted" aria-hidden="true">›</span>`;
+  const both = html`<a href=${linkTo({ program })}>${programName(program)}</a>${separator}<a href=${linkTo({ pattern })}>${keys}</a>`;
+  const one = html`<b>${pattern ? keys : programName(program)}</b>`;
+  return html`<nav class="selection" aria-label="Selection">
+    <a href=${linkTo({})}>All requests</a>${separator}${pattern && program ? both : one}
+  </nav>`;
+}
+
+/** @param {{of: Api.Requests}} props */
+function Outcomes({ of: report }) {
+  const { total } = report;
+  if (total.requests + total.expired === 0) return null;
+
+  const failed = failedOf(total);
+  const programs = programsOf(report);
+  const main = programs.length > 1 && programs.find((row) => row.program && 2 * failedOf(row.current) > failed);
+  const where = main && html`, ${count(failedOf(main.current))} of them in <b>${programName(main.program)}</b>`;
+  const requests = counted(total.requests, 'request');
+  const failures = html`<b>${count(failed)}</b> of ${requests} failed (${percent(failed / total.requests)})${where}.`;
+  return html`<p>
+    ${failed > 0 ? failures : `${requests}, and none failed.`}
+    ${total.expired > 0 && html` <b>${counted(total.expired, 'lock')}</b> expired.`}
+    ${total.wait.max_ms > 0 && ` The longest wait took ${span(total.wait.max_ms)}.`}
+  </p>`;
+}
+
+/** Says so if the figures aren't about exactly the keys that were asked for. @param {{of: Api.Requests, asked: string}} props */
+function Coverage({ of: { pattern = '', wider = [] }, asked }) {
+  if (pattern && pattern !== asked) {
+    return html`<p class="muted"><${Key} of=${asked} whole /> isn’t counted separately, so these figures are for its whole pattern.</p>`;
+  }
+  if (wider.length === 0) return null;
+  const links = wider.map((other, i) => html`${i > 0 && ', '}${patternLink({ pattern: other, namespace: '' })}`);
+  return html`<p class="muted">Matching keys may be counted under ${links}. Those can’t be separated, and aren’t included here.</p>`;
+}
+
+/** @param {Selection & {of: Api.Requests, q: string}} props */
+function Counts({ of: report, pattern, program, q }) {
+  if (report.counted_ms === 0 && report.total.requests === 0) {
+    return html`<${Unknown}>No leader counted them, or its counts are gone.<//>`;
+  }
+  const programs = html`<${Programs} of=${report} pattern=${pattern} q=${q} />`;
+  if (programsOf(report).length === 0) return report.wider?.length ? null : html`${programs}<${Charts} of=${report} />`;
+
+  const charts = html`<${Charts} of=${report} />`;
+  const problems = null;
+  if (!pattern && !program) return html`${programs}${charts}${problems}`;
+  return html`${problems}${charts}
+    ${pattern ? programs : html`<${Patterns} of=${report} program=${program} q=${q} />`}
+    <${ClientRows} of=${report} q=${q} />
+    <div class="pair"><${BusiestKeys} of=${report.keys} /><${Blockers} of=${report.blockers} /></div>`;
+}
