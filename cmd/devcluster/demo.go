@@ -136,12 +136,12 @@ func (d *demo) welcome(link string) {
 
   Within two minutes, you can find out:
 
-    Who makes the checkout wait?         Contention
+    Who makes the checkout wait?         Requests
     When does the current lease expire?  Keys, then checkout
     Was order:%d processed twice?      History, then Expired or forced
     Which job failed, and why?           Jobs
     Why were clients rejected?           Overview, after the flash sale
-    What did the last deploy break?      Contention, then order:*
+    What did the last deploy break?      Requests, then order:*
     What happens when the leader dies?   History, after you press k
 
   Press %s to kill the leader, %s for a new sign-in link, or %s to quit.

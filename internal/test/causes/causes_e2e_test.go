@@ -189,7 +189,7 @@ func TestAllViewsNameTheTrueCauseOfEachWait(t *testing.T) {
 		hasSentence := false
 		for _, e := range c.entries("/timeline", "key", want.key, "group", "1") {
 			named := e.PileUp != nil && fmt.Sprint(e.Cause.Kind, " ", e.Cause.Client) == want.cause
-			hasSentence = hasSentence || named && strings.Contains(out, e.Text)
+			hasSentence = hasSentence || named && strings.Contains(strings.Join(strings.Fields(out), " "), e.Text)
 		}
 		if !hasSentence {
 			t.Errorf("ticketing history %s lacks the pile-up with the cause %q:\n%s", want.key, want.cause, out)

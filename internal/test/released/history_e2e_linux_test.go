@@ -61,7 +61,7 @@ func TestHistoryIsCopiedToAndFromANodeOf030(t *testing.T) {
 	lead(1)
 	all.pileUp(t, "old")
 	out := all.awaitAdmin(t, holder, "history", "new", "--since", "10m", "--until", "1ms")
-	if !strings.Contains(out, "older than 0.4.0") || strings.Contains(out, "pile_up") {
+	if !strings.Contains(out, "older than 0.4.0") || strings.Contains(out, "  pile-up  ") {
 		t.Errorf("from 0.3.0: %s", out)
 	}
 	all.awaitAdmin(t, "waits ended", "profile", "--since", "10m", "--until", "1ms")

@@ -17,7 +17,7 @@ const (
 	shipAfter = time.Second
 
 	// The first bad deploy comes after the minute of normal traffic that the console needs for a comparison. The next ones
-	// are rare, because Contention takes five similar changes within 75 minutes for a program's normal behavior.
+	// are rare, because the server takes five similar changes within 75 minutes for a program's normal behavior.
 	firstDeploy    = 90 * time.Second
 	rollbackAfter  = time.Minute
 	deployInterval = 20 * time.Minute

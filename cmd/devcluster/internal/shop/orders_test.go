@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-func TestContentionAlwaysHasABadDeployAndHealthyTimeBeforeIt(t *testing.T) {
-	const compared, remembered = time.Minute, time.Hour // by Contention
+func TestTheDemoAlwaysHasABadDeployAndHealthyTimeBeforeIt(t *testing.T) {
+	const compared, remembered = time.Minute, time.Hour // by the search for changes
 	longest := 2 * time.Minute                          // a visitor's wait for the first one
 	for n := 0; n < 6; n += 2 {
 		good, healthyFor := deployment(n)

@@ -84,7 +84,7 @@ func TestHistoryLeadsFromAPileUpToItsWaiters(t *testing.T) {
 		n.Answers[fmt.Sprintf("/timeline?from=%d&key=k&to=%d", at-22_000, at+1000)] = answer(50, wait)
 
 		r := f.Run("history", "--node", "a.example:5226")
-		_, command, found := strings.Cut(r.Stdout, "largest pile-up: ticketing ")
+		_, command, found := strings.Cut(r.Stdout, "largest pile-up:\n  ticketing ")
 		if !found || !strings.Contains(r.Stdout, sentence+"; 50 of them only counted") {
 			t.Fatalf("got %v", r)
 		}
@@ -136,6 +136,20 @@ func TestHistoryShowsGapsTriesAndOverlaps(t *testing.T) {
 			t.Errorf("want %q, and no source:\n%s", want, got)
 		}
 	}
+}
+
+func TestHistoryFoldsRepeatsInTheConsolesWords(t *testing.T) {
+	var all api.Timeline
+	for i := range int64(3) {
+		failed := events.Details{Outcome: "failed", ExitCode: 1}
+		rejected := api.TimelineEvent{Ago: 60_000 * i, Kind: "busy", Key: "sale", Client: "web-1 shop[7]", Text: "waiters"}
+		run := api.TimelineEvent{Ago: 60_000 * i, Kind: "released", Key: "invoices", Client: fmt.Sprintf("office cron[%d]", i), HeldFor: 3000 - 1000*i, Details: failed}
+		all.Events = append(all.Events, rejected, rejected, run)
+	}
+	longKey := strings.Repeat("long/", 25)
+	all.Events = append(all.Events, api.TimelineEvent{Ago: 200_000, Kind: "not_current", Key: longKey, Address: "10.0.0.1:99", Text: "release"})
+	now := time.Date(2030, 5, 9, 12, 0, 0, 0, time.UTC)
+	clitest.Golden(t, "history-repeats", foldedText(&all, now, foldByKey)+"---\n"+timelineText(&all, now))
 }
 
 func TestManyGapsAreSummedUp(t *testing.T) {
@@ -191,7 +205,7 @@ func TestANewServerSaysSinceWhenItRecords(t *testing.T) {
 func TestCountsThatAreGoneAreNotZero(t *testing.T) {
 	past := api.Timeline{From: 7200_000, To: 6600_000, CompleteSince: 9000_000, Totals: api.TotalsOf(nil, 7200_000, 1800_000)}
 	got := timelineText(&past, time.Date(2030, 5, 1, 14, 0, 0, 0, time.UTC))
-	if got != "no events are recorded\n\nThe server has counts only since 13:30:00, so it doesn't know how many ordinary grants this range had.\n" {
+	if got != "The server has counts only since 13:30:00, so this range's totals are unknown.\nno events are recorded\n" {
 		t.Errorf("got %q", got)
 	}
 }

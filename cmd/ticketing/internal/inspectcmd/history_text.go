@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
@@ -19,8 +18,14 @@ import (
 // datedSpan is the range above which times have their dates.
 const datedSpan = 24 * time.Hour
 
-// timelineText returns the output of history without --json. The newest event comes last, as in a log.
-func timelineText(t *api.Timeline, now time.Time) string {
+// explainedLosses is how many late holders get a paragraph.
+const explainedLosses = 3
+
+// timelineText returns the output of history without --json.
+func timelineText(t *api.Timeline, now time.Time) string { return foldedText(t, now, foldNeighbors) }
+
+// foldedText begins with the conclusion and with what is unknown. In the table, the newest event comes last, as in a log.
+func foldedText(t *api.Timeline, now time.Time, fold folding) string {
 	var b strings.Builder
 	layout := time.TimeOnly
 	if view.Millis(t.From) > datedSpan {
@@ -28,34 +33,33 @@ func timelineText(t *api.Timeline, now time.Time) string {
 	}
 	at := func(ago int64) string { return now.Add(-view.Millis(ago)).Format(layout) }
 	gaps := gapsText(t, at)
-	b.WriteString(gaps)
+	for line := range strings.Lines(countsText(t, now, at) + gaps) {
+		printParagraph(&b, "", strings.TrimSuffix(line, "\n"))
+	}
+	printLateHolders(&b, t.Events, at)
 	switch {
 	case len(t.Events) == 0 && gaps == "" && t.Journal:
 		b.WriteString("no events\n")
 	case len(t.Events) == 0:
 		b.WriteString("no events are recorded\n")
 	default:
-		w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-		fmt.Fprintln(w, "TIME\tEVENT\tKEY\tCLIENT\tADDRESS\tDETAILS")
-		for _, e := range slices.Backward(t.Events) {
-			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", at(e.Ago), cli.Printable(e.Kind), cli.Printable(cmp.Or(e.Key, "-")),
-				view.Shortened(cli.Printable(cmp.Or(e.Client, "-")), view.MaxClient), cli.Printable(cmp.Or(e.Address, "-")), cli.Printable(cmp.Or(details(&e), "-")))
-		}
-		w.Flush()
-		b.WriteString(lateText(t.Events, at))
+		b.WriteString("\n")
+		printEvents(&b, fold(t.Events), at)
 	}
+	return strings.TrimPrefix(b.String(), "\n")
+}
+
+// countsText returns the totals with the time that they cover, or "".
+func countsText(t *api.Timeline, now time.Time, at func(ago int64) string) string {
 	switch {
 	case t.Totals == nil:
+		return ""
 	case t.Totals.Since < t.To:
-		fmt.Fprintf(&b, "\nThe server has counts only since %s, so it doesn't know how many ordinary grants this range had.\n", at(t.Totals.Since))
-	default:
-		covered := at(t.Totals.Since)
-		if t.To > 0 {
-			covered += " until " + at(endOfMinute(t.To, now))
-		}
-		fmt.Fprintf(&b, "\nsince %s%s\n", covered, totalsText(t))
+		return "The server has counts only since " + at(t.Totals.Since) + ", so this range's totals are unknown.\n"
+	case t.To > 0:
+		return "From " + at(t.Totals.Since) + " to " + at(endOfMinute(t.To, now)) + totalsText(t) + ".\n"
 	}
-	return b.String()
+	return "Since " + at(t.Totals.Since) + totalsText(t) + ".\n"
 }
 
 // endOfMinute rounds a time in ms before now up to a whole minute, like the counts.
@@ -119,22 +123,34 @@ func gapTimes(t *api.Timeline, at func(ago int64) string) string {
 	return strings.Join(list, ", ")
 }
 
-// lateText explains each lost lock whose holder was heard from afterward. That is too important for the end of a long row.
-func lateText(list []api.TimelineEvent, at func(ago int64) string) string {
-	var b strings.Builder
+// printLateHolders explains the latest locks whose holders were heard from after they had ended. Possible overlaps come first.
+func printLateHolders(b *strings.Builder, list []api.TimelineEvent, at func(ago int64) string) {
+	var overlaps, others []string
 	explained := map[string]bool{}
-	for _, e := range slices.Backward(list) {
+	for _, e := range list {
 		if e.Late == nil || explained[e.Token] {
 			continue
 		}
 		explained[e.Token] = true
 		lost := at(e.Ago + e.At - (e.Late.At - e.Late.By))
-		fmt.Fprintf(&b, "\nAt %s, %s lost %s. %s\n", lost, cli.Printable(cmp.Or(e.Client, e.Address)), cli.Printable(e.Key), cli.Printable(e.Late.Text))
+		text := fmt.Sprintf("At %s, %s lost %s. %s", lost, cmp.Or(e.Client, e.Address), e.Key, e.Late.Text)
+		if e.Late.Overlap != nil {
+			overlaps = append(overlaps, text)
+		} else {
+			others = append(others, text)
+		}
 	}
-	return b.String()
+	all := slices.Concat(overlaps, others)
+	for _, text := range all[:min(len(all), explainedLosses)] {
+		b.WriteString("\n")
+		printParagraph(b, "", text)
+	}
+	if len(all) > explainedLosses {
+		fmt.Fprintf(b, "\nThe table has all %d late holders, of which %d may have overlapped with another.\n", len(all), len(overlaps))
+	}
 }
 
-// lateFacts is the short form of lateText.
+// lateFacts is the short form of what printLateHolders says.
 func lateFacts(e *api.TimelineEvent) (list []string) {
 	if e.Late == nil || events.Kind(e.Kind) == events.NotCurrent {
 		return nil
@@ -172,7 +188,7 @@ func waitersHint(list []api.TimelineEvent, now time.Time) string {
 		layout = "2006-01-02T15:04:05"
 	}
 	command := fmt.Sprintf("history --since %s --until %s", from.Format(layout), to.Format(layout))
-	return "To see the waiters of the largest pile-up: " + view.CommandFor(command, largest.Key) + "\n"
+	return "\nTo see the waiters of the largest pile-up:\n  " + view.CommandFor(command, largest.Key) + "\n"
 }
 
 // pileUpText returns the server's sentence about a pile-up, and its other counts.
@@ -222,7 +238,7 @@ func totalsText(t *api.Timeline) string {
 	if watched > 0 {
 		text += "; with a lock, "
 	}
-	text += fmt.Sprintf("%d ended (", sum.Grants)
+	text += cli.Plural(int(sum.Grants), "hold") + " ended ("
 	if sum.Succeeded+sum.Failed > 0 {
 		text += fmt.Sprintf("%d succeeded, %d failed, ", sum.Succeeded, sum.Failed)
 	}
@@ -240,7 +256,7 @@ func totalsText(t *api.Timeline) string {
 	}
 	text += fmt.Sprintf("%d timed out, %d rejected", sum.Timeout, sum.Rejected)
 	if longest > 0 {
-		text += "; the longest wait took " + view.Measured(longest)
+		text += ".\nThe longest wait took " + view.Measured(longest)
 	}
 	return text
 }
@@ -256,7 +272,7 @@ func details(e *api.TimelineEvent) string {
 	if e.Tries != nil {
 		return triesText(e.Tries.Count)
 	}
-	list := view.GrantFacts(&e.Details)
+	list := grantFacts(e)
 	if e.Errored {
 		list = append(list, "ended with an error")
 	}
@@ -268,7 +284,7 @@ func details(e *api.TimelineEvent) string {
 	case e.Ongoing:
 		list = append(list, "has lasted "+view.Measured(e.HeldFor)+" so far")
 	case kind == events.Watched:
-		list = append(list, "ran for "+view.Measured(e.HeldFor))
+		list = append(list, "ran for "+view.Measured(e.HeldFor)+" without a lock")
 	case kind.OfNode():
 		list = append(list, "was down for "+view.Measured(e.HeldFor))
 	case kind.OfDeadlock() || kind == events.Outage:
@@ -290,9 +306,18 @@ func details(e *api.TimelineEvent) string {
 		list = append(list, operatorFacts(e.Operator.Complete(e.Text))...)
 	}
 	if e.Text != "" {
-		list = append(list, e.Text)
+		list = append(list, reasonText(e))
 	}
 	return strings.Join(list, ", ")
+}
+
+// grantFacts leaves out what the event's name already says.
+func grantFacts(e *api.TimelineEvent) []string {
+	list := slices.DeleteFunc(view.GrantFacts(&e.Details), func(fact string) bool { return fact == spaced(e.Outcome) })
+	if e.ExitCode != 0 {
+		list[0] = fmt.Sprint("exit code ", e.ExitCode)
+	}
+	return list
 }
 
 // operatorFacts says who carried out an action, and how long its pause is. The texts are not escaped.

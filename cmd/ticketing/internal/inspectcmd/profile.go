@@ -48,10 +48,14 @@ func newProfile(p *cli.Program) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		text := requestsText(counts, pattern)
-		if pattern == "" {
-			text += "\n" + profileText(&all)
+		waiting := &all
+		if pattern != "" {
+			waiting, err = getWaitingFor(ctx, c, query, counts)
+			if err != nil {
+				return err
+			}
 		}
+		text := profileText(waiting, counts, pattern)
 		if file != "" {
 			if err := writePprof(file, &all); err != nil {
 				return err
@@ -66,6 +70,17 @@ func newProfile(p *cli.Program) *cobra.Command {
 type wholeProfile struct {
 	api.Contention
 	Requests *requests.Report `json:"requests,omitempty"`
+}
+
+// getWaitingFor returns the waiting for the keys of a report, or nil if the leader is older than 0.8.0 and can't select keys.
+func getWaitingFor(ctx context.Context, c *admincli.Call, query url.Values, r *requests.Report) (*api.Contention, error) {
+	if r == nil || r.Programs == nil {
+		return nil, nil
+	}
+	query.Set("pattern", r.Pattern)
+	waiting := new(api.Contention)
+	err := c.Get(ctx, "/contention", query, waiting)
+	return waiting, err
 }
 
 // getRequests returns nil if the leader's version doesn't count requests.

@@ -3,8 +3,8 @@ package inspectcmd
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
@@ -12,9 +12,10 @@ import (
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
-// The text of the requests has at most this many rows, and names this many gaps.
+// The text of the requests has at most this many rows and changes, and names this many gaps.
 const (
-	shownRequestRows = 20
+	shownRequestRows = 12
+	shownChanges     = 5
 	shownGaps        = 5
 )
 
@@ -26,32 +27,80 @@ func spanText(s requests.Span) string {
 	return from.Format(time.DateTime) + " to " + to.Format(time.DateTime)
 }
 
-// requestsText returns the first part of the output of profile. pattern is the selected one, or empty.
-func requestsText(r *requests.Report, pattern string) string {
+// printRequests prints how the requests went, and then the details. pattern is what the user asked for, or empty.
+func printRequests(b *strings.Builder, r *requests.Report, pattern string) {
 	if r == nil {
-		return "The requests are unknown, because the server is older than 0.7.0.\n"
+		b.WriteString("The requests are unknown, because the server is older than 0.7.0.\n")
+		return
 	}
-	var b strings.Builder
 	if r.Counted == 0 && len(r.Rows) == 0 {
-		return fmt.Sprintf("The requests from %s are unknown.\n", spanText(r.Span))
+		fmt.Fprintf(b, "The requests from %s are unknown.\n", spanText(r.Span))
+		return
 	}
-	fmt.Fprintf(&b, "From %s: %s, %d failed, %s expired.\n",
-		spanText(r.Span), cli.Plural(int(r.Total.Requests), "request"), r.Total.Failed(), cli.Plural(int(r.Total.Expired), "lock"))
-	printSpans(&b, "Requests are unknown", r.Gaps)
-	printSpans(&b, `Small rows were merged into "other"`, r.Merged)
-	printChanges(&b, r.Changes, r.Pattern)
+	isInseparable := len(r.Wider) > 0 && len(r.Programs) == 0
+	if !isInseparable {
+		printParagraph(b, "", outcomesText(r))
+	}
+	printCoverage(b, r, pattern)
+	printSpans(b, "Requests are unknown", r.Gaps)
+	printSpans(b, `Small rows were merged into "other"`, r.Merged)
+	printChanges(b, selectedChanges(r))
 	if pattern == "" {
-		printRequestRows(&b, r, r.Rows)
-		b.WriteString("Add a pattern to this command to see its clients, its busiest keys and who blocked them.\n")
-		return b.String()
+		printRequestRows(b, "PROGRAM", programRows(r))
+		return
 	}
-	if len(r.Clients) == 0 {
+	printRequestRows(b, "CLIENT", r.Clients)
+	printBusiestKeys(b, r.Keys)
+	printBlockers(b, r.Blockers)
+}
+
+func outcomesText(r *requests.Report) string {
+	total := &r.Total
+	text := fmt.Sprintf("From %s, %d of %s failed", spanText(r.Span), total.Failed(), cli.Plural(int(total.Requests), "request"))
+	if total.Failed() > 0 {
+		text += fmt.Sprintf(" (%s, %s, %d rejected)", triesText(uint64(total.FailedTries)), cli.Plural(int(total.Timeouts), "timeout"), total.Rejected)
+	}
+	return text + ", and " + cli.Plural(int(total.Expired), "lock") + " expired."
+}
+
+// printCoverage says so if the figures aren't about exactly the keys that the user asked for.
+func printCoverage(b *strings.Builder, r *requests.Report, pattern string) {
+	switch {
+	case len(r.Wider) > 0:
+		printParagraph(b, "", "Matching keys may be counted under "+firstOf(r.Wider, "(other keys)")+". Those can't be separated, and aren't included here.")
+	case pattern != "" && len(r.Clients) == 0:
 		b.WriteString("No request was counted for this pattern. Run the command without it to list the patterns.\n")
+	case r.Pattern != pattern:
+		printParagraph(b, "", pattern+" isn't counted separately, so these figures are for "+r.Pattern+".")
 	}
-	printRequestRows(&b, r, r.Clients)
-	printBusiestKeys(&b, r.Keys)
-	printBlockers(&b, r.Blockers)
-	return b.String()
+}
+
+// programRows returns one row for each program. A server before 0.8.0 has one for each pattern of a program instead.
+func programRows(r *requests.Report) (rows []requests.Row) {
+	if r.Programs == nil {
+		return r.Rows
+	}
+	for _, p := range r.Programs {
+		keys := firstOf(p.Patterns, "(other keys)")
+		rows = append(rows, requests.Row{Pattern: keys, Program: p.Program, Client: p.Client, Current: p.Current, Previous: p.Previous})
+	}
+	return rows
+}
+
+// selectedChanges returns the changes that concern the report's pattern, with the problems first.
+func selectedChanges(r *requests.Report) []requests.Change {
+	var problems, others []requests.Change
+	for _, c := range r.Changes {
+		isSelected := c.Selected || r.Pattern == "" || c.Pattern == "" || c.Pattern == r.Pattern // a server before 0.8.0 marks none
+		switch {
+		case !isSelected:
+		case c.Harmful:
+			problems = append(problems, c)
+		default:
+			others = append(others, c)
+		}
+	}
+	return slices.Concat(problems, others)
 }
 
 func printSpans(b *strings.Builder, what string, spans []requests.Span) {
@@ -64,13 +113,11 @@ func printSpans(b *strings.Builder, what string, spans []requests.Span) {
 	}
 }
 
-func printChanges(b *strings.Builder, changes []requests.Change, pattern string) {
-	heading := "\nWhat changed:\n"
-	for _, c := range changes {
-		isOther := pattern != "" && c.Pattern != "" && c.Pattern != pattern
-		if isOther {
-			continue
-		}
+func printChanges(b *strings.Builder, changes []requests.Change) {
+	if len(changes) > 0 {
+		b.WriteString("\n")
+	}
+	for _, c := range changes[:min(len(changes), shownChanges)] {
 		subject, text := "all keys", c.Text
 		if c.Pattern != "" {
 			subject = c.Pattern + ", " + c.Program
@@ -84,81 +131,65 @@ func printChanges(b *strings.Builder, changes []requests.Change, pattern string)
 		if c.Holder != "" {
 			text += " Held by " + c.Holder + "."
 		}
-		fmt.Fprintf(b, "%s  %s  %s\n    %s\n", heading, spanText(c.Span), cli.Printable(subject), cli.Printable(text))
-		heading = ""
+		fmt.Fprintf(b, "%s  %s\n", spanText(c.Span), cli.Printable(subject))
+		printParagraph(b, "  ", text)
+	}
+	if len(changes) > shownChanges {
+		fmt.Fprintf(b, "--json lists all %d changes.\n", len(changes))
 	}
 }
 
-// figureTable starts a table whose last column has the names.
-func figureTable(b *strings.Builder, heading string) *tabwriter.Writer {
-	t := tabwriter.NewWriter(b, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(t, "\n"+heading)
-	return t
-}
-
-func printRequestRows(b *strings.Builder, r *requests.Report, rows []requests.Row) {
-	if len(rows) == 0 {
-		return
-	}
-	t := figureTable(b, "REQUESTS\tPER SEC\tFAILED TRIES\tTIMEOUTS\tREJECTED\tEXPIRED\tWAIT\tHOLD\tCOMMIT\t  KEYS, PROGRAM")
-	line := func(f *requests.Figures, counted int64, name string) {
-		fmt.Fprintf(t, "%d\t%.2f\t%d\t%d\t%d\t%d\t%s\t%s\t%s\t  %s\n", f.Requests, 1000*float64(f.Requests)/float64(max(1000, counted)),
-			f.FailedTries, f.Timeouts, f.Rejected, f.Expired, timesText(f.Wait), timesText(f.Hold), timesText(f.Commit), cli.Printable(name))
-	}
-	for _, row := range rows[:min(len(rows), shownRequestRows)] {
-		line(&row.Current, r.Counted, cmp.Or(row.Pattern, "(other keys)")+"  "+cmp.Or(row.Client, row.Program, "(other programs)"))
-		if r.Previous.Counted > 0 {
-			line(&row.Previous, r.Previous.Counted, "  before")
+// printRequestRows puts the rows with the most expired locks, failures and the longest holds first, so that the limit doesn't hide them.
+func printRequestRows(b *strings.Builder, who string, list []requests.Row) {
+	worstFirst := slices.SortedStableFunc(slices.Values(list), func(x, y requests.Row) int {
+		f, g := &x.Current, &y.Current
+		return cmp.Or(cmp.Compare(g.Expired, f.Expired), cmp.Compare(g.Failed(), f.Failed()), cmp.Compare(g.Hold.P50, f.Hold.P50))
+	})
+	var rows [][]string
+	for _, row := range worstFirst {
+		f := &row.Current
+		wait := "-"
+		if f.Wait.Count > 0 {
+			wait = view.Measured(f.Wait.P99)
 		}
+		rows = append(rows, []string{
+			cmp.Or(row.Pattern, "(other keys)"), cmp.Or(row.Client, row.Program, "(other programs)"),
+			fmt.Sprint(f.Requests), fmt.Sprint(f.Failed()), fmt.Sprint(f.Expired), wait, holdText(f.Hold, row.Previous.Hold),
+		})
 	}
-	t.Flush()
-
-	b.WriteString("\nTimes are the median and the longest. ")
-	switch {
-	case r.Previous.Counted == 0:
-		b.WriteString("The previous period is unknown.\n")
-	case len(r.Previous.Gaps) > 0:
-		fmt.Fprintf(b, "\"before\" is %s, of which only %s is known.\n", spanText(r.Previous.Span), view.Measured(r.Previous.Counted))
-	default:
-		fmt.Fprintf(b, "\"before\" is %s.\n", spanText(r.Previous.Span))
-	}
-	if len(rows) > shownRequestRows {
-		fmt.Fprintf(b, "--json lists all %d rows.\n", len(rows))
-	}
+	printFirstRows(b, []string{"KEYS", who, "REQUESTS", "FAILED", "EXPIRED", "WAIT P99", "TYPICAL HOLD"}, rows, shownRequestRows)
 }
 
-func timesText(t requests.Times) string {
-	if t.Count == 0 {
+// holdText returns the typical hold, with that of the previous period if it differs as much as the console requires.
+func holdText(now, before requests.Times) string {
+	const factor, leastMillis = 2, 20
+	if now.Count == 0 {
 		return "-"
 	}
-	return view.Measured(t.P50) + "/" + view.Measured(t.Max)
+	low, high := min(now.P50, before.P50), max(now.P50, before.P50)
+	hasChanged := before.Count > 0 && high >= max(factor*low, low+leastMillis)
+	if hasChanged {
+		return view.Measured(now.P50) + ", was " + view.Measured(before.P50)
+	}
+	return view.Measured(now.P50)
 }
 
 func printBusiestKeys(b *strings.Builder, keys []requests.Key) {
-	if len(keys) == 0 {
-		return
-	}
-	t := figureTable(b, "REQUESTS\tFAILED\tEXPIRED\tWAITED\t  BUSIEST KEYS (AT LEAST)")
-	defer t.Flush()
+	var rows [][]string
 	for _, k := range keys {
-		fmt.Fprintf(t, "%d\t%d\t%d\t%s\t  %s\n", k.Requests, k.Failed, k.Expired, view.Measured(k.Wait), cli.Printable(k.Key))
+		rows = append(rows, []string{k.Key, fmt.Sprint(k.Requests), fmt.Sprint(k.Failed), fmt.Sprint(k.Expired), view.Measured(k.Wait)})
 	}
+	printFirstRows(b, []string{"BUSIEST KEYS (AT LEAST)", "REQUESTS", "FAILED", "EXPIRED", "WAITING"}, rows, shownCauses)
 }
 
 func printBlockers(b *strings.Builder, blockers []requests.Blocker) {
-	if len(blockers) == 0 {
-		return
-	}
-	t := figureTable(b, "FAILED TRIES\tTIMEOUTS\t  HELD BY")
-	defer t.Flush()
+	var rows [][]string
 	for _, blocker := range blockers {
 		name := cmp.Or(blocker.Holder, "(other or unknown holders)")
 		if blocker.Cause != "holder" {
-			name = "(" + strings.ReplaceAll(blocker.Cause, "_", " ") + ")"
+			name = "(" + spaced(blocker.Cause) + ")"
 		}
-		if blocker.Key != "" {
-			name += ", mostly " + blocker.Key
-		}
-		fmt.Fprintf(t, "%d\t%d\t  %s\n", blocker.FailedTries, blocker.Timeouts, cli.Printable(name))
+		rows = append(rows, []string{name, fmt.Sprint(blocker.FailedTries), fmt.Sprint(blocker.Timeouts), cmp.Or(blocker.Key, "-")})
 	}
+	printFirstRows(b, []string{"WHO MADE REQUESTS FAIL", "FAILED TRIES", "TIMEOUTS", "MOSTLY ON"}, rows, shownCauses)
 }

@@ -33,18 +33,44 @@ func exampleProfile() *api.Contention {
 }
 
 func TestProfileLeadsWithItsLargestCause(t *testing.T) {
-	text := profileText(exampleProfile())
+	c := exampleProfile()
+	const first = "checkout on api-0 caused 71 % of all waiting, by holding stock/* for 480ms on average.\n"
+	if text := profileText(c, nil, ""); !strings.HasPrefix(text, first) {
+		t.Errorf("from a server before 0.7.0: %s", text)
+	}
+
+	c.Programs = []api.ProgramCause{{TopCause: *c.Top}}
+	c.Causes = []api.ProgramCause{{TopCause: api.TopCause{Blame: api.Blame{Cause: "election"}, Share: 0.29}, Wait: 2900, Waiters: []string{"w\x1b", "v"}}}
+	r := &requests.Report{Period: requests.Period{Counted: 1000}, Programs: []requests.ProgramRow{{Program: "web-* shop", Patterns: []string{"a:*", "b"}}}}
+	text := profileText(c, r, "")
+	if !strings.HasPrefix(text, first) {
+		t.Errorf("got %s", text)
+	}
+	wantInProfile(t, text, "a:* +1 web-* shop", `(other keys) Time without a leader 2.9s 29 % w\x1b +1`, "Standbys stood by for 1m")
+}
+
+// wantInProfile ignores the layout, except for its width.
+func wantInProfile(t *testing.T, text string, parts ...string) {
+	t.Helper()
 	words := strings.Join(strings.Fields(text), " ")
-	for _, want := range []string{
-		"checkout on api-0 caused 71 % of all waiting, by holding stock/* for 480ms on average. From",
-		"7.1s 71 % 480ms stock/* 7.1s 71 % 480ms api-0 checkout 7.1s 71 % <- web-1 shop",
-		"2.9s 29 % (other keys) 2.9s 29 % (election) 1.4s 14 % <- w0",
-		"400ms 4 % <- (3 more) Standbys of elections and jobs waited another 1m",
-		"1m 100 % leader",
-	} {
-		if !strings.Contains(words, want) || strings.Contains(text, "\x1b") {
-			t.Errorf("missing %q, or not escaped:\n%s", want, text)
+	for _, want := range parts {
+		if !strings.Contains(words, want) {
+			t.Errorf("missing %q:\n%s", want, text)
 		}
+	}
+	for line := range strings.SplitSeq(text, "\n") {
+		if len(line) > pageColumns || strings.Contains(line, "\x1b") {
+			t.Errorf("too wide, or not escaped: %q", line)
+		}
+	}
+}
+
+func TestProfileShowsNoZerosForKeysThatItCannotSeparate(t *testing.T) {
+	wider := []string{"crm/**"}
+	text := profileText(&api.Contention{Wider: wider}, &requests.Report{Period: requests.Period{Counted: 1000}, Wider: wider}, "crm/a/*")
+	wantInProfile(t, text, "isn't counted separately", "may be counted under crm/**")
+	if strings.Contains(text, "0 requests") {
+		t.Errorf("got %s", text)
 	}
 }
 
@@ -72,27 +98,20 @@ func TestPprofKeepsStandbysAndHoldsApartFromWaiting(t *testing.T) {
 func TestProfileShowsChangesGapsAndThePreviousPeriod(t *testing.T) {
 	row := requests.Row{Pattern: "order:*", Program: "web-* shop\x1b[2J"}
 	row.Current.Outcomes, row.Current.Hold = requests.Outcomes{Requests: 120, FailedTries: 9}, requests.Times{Count: 1, P50: 400, Max: 900}
-	row.Previous.Requests = 60
+	row.Previous.Hold = requests.Times{Count: 60, P50: 50}
 	r := &requests.Report{
 		Period: requests.Period{Counted: 60_000, Gaps: []requests.Span{{To: 2000}}}, Previous: requests.Period{Counted: 60_000},
-		Rows: []requests.Row{row}, Clients: []requests.Row{row}, Keys: []requests.Key{{Key: "order:7", Requests: 10, Failed: 9, Wait: 5}},
+		Pattern: "order:*", Rows: []requests.Row{row}, Clients: []requests.Row{row}, Keys: []requests.Key{{Key: "order:7", Requests: 10, Failed: 9, Wait: 5}},
 		Blockers: []requests.Blocker{{Cause: "holder", Holder: "export", FailedTries: 9}},
 		Changes:  []requests.Change{{Pattern: "order:*", Program: row.Program, Text: "It failed.", Key: "order:7", Holder: "export"}},
 	}
-	words := strings.Join(strings.Fields(requestsText(r, "order:*")), " ")
-	for _, want := range []string{
-		"Requests are unknown from", "It failed. Key: order:7. Held by export.", "120 2.00 9 0 0 0 - 400ms/900ms - order:* web-* shop",
-		"60 1.00 0 0 0 0 - - - before", "10 9 0 5ms order:7", "HELD BY 9 0 export",
-	} {
-		if !strings.Contains(words, want) || strings.Contains(words, "\x1b") {
-			t.Errorf("missing %q, or not escaped:\n%s", want, words)
-		}
-	}
+	wantInProfile(t, profileText(nil, r, "order:*"), "Requests are unknown from", "It failed. Key: order:7. Held by export.",
+		`order:* web-* shop\x1b[2J 120 9 0 - 400ms, was 50ms`, "order:7 10 9 0 5ms", "export 9 0")
 }
 
 func TestProfileNamesTheGapsOfAPatternWithoutRequests(t *testing.T) {
 	r := &requests.Report{Period: requests.Period{Counted: 1000, Gaps: []requests.Span{{To: 59_000}}}}
-	text := requestsText(r, "order:*")
+	text := profileText(nil, r, "order:*")
 	if !strings.Contains(text, "Requests are unknown from") || !strings.Contains(text, "No request was counted") {
 		t.Errorf("got %q", text)
 	}
@@ -100,8 +119,8 @@ func TestProfileNamesTheGapsOfAPatternWithoutRequests(t *testing.T) {
 
 func TestProfileAttributesAChangeToTheWholeProgram(t *testing.T) {
 	var b strings.Builder
-	printChanges(&b, []requests.Change{{Pattern: "order:*", Program: "web-* shop", Client: "web-1 shop", Text: "80 failed."}}, "")
-	if want := "order:*, web-* shop\n    80 failed. This mostly affected web-1 shop.\n"; !strings.HasSuffix(b.String(), want) {
+	printChanges(&b, []requests.Change{{Pattern: "order:*", Program: "web-* shop", Client: "web-1 shop", Text: "80 failed."}})
+	if want := "order:*, web-* shop\n  80 failed. This mostly affected web-1 shop.\n"; !strings.HasSuffix(b.String(), want) {
 		t.Errorf("got %q, want %q", b.String(), want)
 	}
 }

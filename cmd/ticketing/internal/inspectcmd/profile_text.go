@@ -3,29 +3,86 @@ package inspectcmd
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
+	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
-// The text of a profile has at most this many patterns, causes of each, and waiters of each cause.
-const (
-	shownPatterns = 8
-	shownCauses   = 4
-	shownWaiters  = 3
-)
+// shownCauses is how many causes of waiting, keys or blockers a table has.
+const shownCauses = 6
 
-// otherCauses describes the causes that are not holders: in a table, and as the subject of a sentence.
+// otherCauses describes the causes that are not holders: in a pprof file, and in the console's words.
 var otherCauses = map[string]struct{ name, subject string }{
 	"cooldown": {"(cooldown)", "Cooldowns"},
 	"pause":    {"(pause)", "Pauses"},
 	"election": {"(election)", "Time without a leader"},
 	"handover": {"(hand-over)", "The server's commits"},
+}
+
+// profileText returns the output of profile without --json. pattern is what the user asked for, or empty.
+// An older server may lack the waiting of a pattern, or all requests; c or r is then nil.
+func profileText(c *api.Contention, r *requests.Report, pattern string) string {
+	var b strings.Builder
+	if c != nil {
+		printParagraph(&b, "", topSentence(c, pattern))
+	}
+	printRequests(&b, r, pattern)
+	if c != nil {
+		printCauses(&b, c, r)
+	}
+	if pattern == "" && r != nil && len(r.Rows) > 0 {
+		b.WriteString("\nAdd a pattern to this command to see its clients, its busiest keys and who blocked them.\n")
+	}
+	return b.String()
+}
+
+// printCauses prints who caused the waiting. It names its time only if that differs from the requests' by more than rounding.
+func printCauses(b *strings.Builder, c *api.Contention, r *requests.Report) {
+	if c.Waiting.Wait > 0 || c.Waiting.Waits > 0 {
+		fmt.Fprintf(b, "\nClients waited for %s in all, and %s ended.\n", view.Measured(c.Waiting.Wait), cli.Plural(int(c.Waiting.Waits), "wait"))
+	}
+	known := requests.Span{From: max(c.From, c.KnownSince), To: c.To}
+	isNear := func(x, y int64) bool { return view.Millis(max(x-y, y-x)) <= time.Minute }
+	isSameTime := r != nil && isNear(known.From, max(r.From, r.KnownSince)) && isNear(known.To, r.To)
+	if !isSameTime && known.From < known.To {
+		fmt.Fprintf(b, "The waiting is known from %s.\n", spanText(known))
+	}
+	if c.Standbys.Wait > 0 {
+		fmt.Fprintf(b, "Standbys stood by for %s, which doesn't count as waiting.\n", view.Measured(c.Standbys.Wait))
+	}
+	var rows [][]string
+	for _, cause := range c.Causes {
+		who := cmp.Or(cause.Holder, otherCauses[cause.Cause].subject, "(other holders)")
+		keys := patternName(&api.ContentionRow{Blame: cause.Blame})
+		rows = append(rows, []string{keys, who, view.Measured(cause.Wait), percent(cause.Share), firstOf(cause.Waiters, "-")})
+	}
+	printFirstRows(b, []string{"KEYS", "CAUSED BY", "WAITING", "SHARE", "WHO WAITED"}, rows, shownCauses)
+}
+
+// firstOf returns the first name of a list, and how many follow. other stands for an empty name.
+func firstOf(names []string, other string) string {
+	switch len(names) {
+	case 0:
+		return other
+	case 1:
+		return cmp.Or(names[0], other)
+	}
+	return fmt.Sprintf("%s +%d", cmp.Or(names[0], other), len(names)-1)
+}
+
+func printFirstRows(b *strings.Builder, headings []string, rows [][]string, limit int) {
+	if len(rows) == 0 {
+		return
+	}
+	b.WriteString("\n")
+	printColumns(b, append([][]string{headings}, rows[:min(len(rows), limit)]...), false)
+	if len(rows) > limit {
+		fmt.Fprintf(b, "--json lists all %d rows.\n", len(rows))
+	}
 }
 
 func patternName(r *api.ContentionRow) string {
@@ -46,96 +103,17 @@ func waiterName(r *api.ContentionRow) string {
 	return cli.Printable(cmp.Or(r.Waiter, "(other waiters)"))
 }
 
-// profileGroup is the sum of some rows.
-type profileGroup struct {
-	name string
-	rows []api.ContentionRow
-	api.ContentionRow
-}
-
-func (g *profileGroup) add(r api.ContentionRow) {
-	g.rows = append(g.rows, r)
-	g.Wait += r.Wait
-	g.Hold, g.Holds = g.Hold+r.Hold, g.Holds+r.Holds
-}
-
-// largestGroups sums rows by name. It returns the limit groups with the most waiting, and one for the rest.
-func largestGroups(rows []api.ContentionRow, nameOf func(*api.ContentionRow) string, limit int) (list []*profileGroup) {
-	byName := map[string]*profileGroup{}
-	for _, r := range rows {
-		name := nameOf(&r)
-		if byName[name] == nil {
-			byName[name] = &profileGroup{name: name}
-			list = append(list, byName[name])
-		}
-		byName[name].add(r)
-	}
-	list = slices.DeleteFunc(list, func(g *profileGroup) bool { return g.Wait == 0 })
-	slices.SortStableFunc(list, func(a, b *profileGroup) int { return cmp.Compare(b.Wait, a.Wait) })
-	if len(list) <= limit+1 {
-		return list
-	}
-	rest := &profileGroup{name: fmt.Sprintf("(%d more)", len(list)-limit)}
-	for _, g := range list[limit:] {
-		rest.add(g.ContentionRow)
-	}
-	rest.rows = nil
-	return append(list[:limit], rest)
-}
-
-// profileText returns the output of profile without --json.
-func profileText(c *api.Contention) string {
-	var b strings.Builder
-	at := func(ms int64) string { return time.UnixMilli(ms).Format(time.DateTime) }
-	fmt.Fprintf(&b, "%s\n\nFrom %s to %s: %s of waiting; %d waits ended, %d of them in a timeout.\n",
-		topSentence(c), at(c.From), at(c.To), view.Measured(c.Waiting.Wait), c.Waiting.Waits, c.Waiting.Timeouts)
-	if c.KnownSince > c.From {
-		fmt.Fprintf(&b, "Nothing is known about the time before %s.\n", at(c.KnownSince))
-	}
-	printProfile(&b, c, false)
-	if c.Standbys.Wait > 0 {
-		fmt.Fprintf(&b, "\nStandbys of elections and jobs waited another %s, on purpose:\n", view.Measured(c.Standbys.Wait))
-		printProfile(&b, c, true)
-	}
-	return b.String()
-}
-
-// printProfile prints the standbys, or all other waiting.
-func printProfile(b *strings.Builder, c *api.Contention, standbys bool) {
-	total := c.Waiting.Wait
-	if standbys {
-		total = c.Standbys.Wait
-	}
-	if total == 0 {
-		return
-	}
-	t := tabwriter.NewWriter(b, 0, 0, 2, ' ', tabwriter.AlignRight)
-	defer t.Flush()
-	fmt.Fprintln(t, "\nWAITING\tSHARE\tMEAN HOLD\t  KEYS, HOLDER, WAITER")
-	line := func(g *profileGroup, prefix string, withHold bool) {
-		hold := ""
-		if withHold && g.Holds > 0 {
-			hold = view.Measured(g.Hold / float64(g.Holds))
-		}
-		fmt.Fprintf(t, "%s\t%s\t%s\t  %s%s\n", view.Measured(g.Wait), percent(g.Wait/total), hold, prefix, g.name)
-	}
-	rows := slices.DeleteFunc(slices.Clone(c.Rows), func(r api.ContentionRow) bool { return r.Standby != standbys })
-	for _, pattern := range largestGroups(rows, patternName, shownPatterns) {
-		line(pattern, "", true)
-		for _, cause := range largestGroups(pattern.rows, causeName, shownCauses) {
-			line(cause, "  ", true)
-			for _, waiter := range largestGroups(cause.rows, waiterName, shownWaiters) {
-				line(waiter, "    <- ", false)
-			}
-		}
-	}
-}
-
 // topSentence says who caused the most waiting.
-func topSentence(c *api.Contention) string {
+func topSentence(c *api.Contention, pattern string) string {
 	top := c.Top // a server before 0.7.0 doesn't group the copies of a program
 	if len(c.Causes) > 0 {
 		top = &c.Causes[0].TopCause
+	}
+	if len(c.Programs) > 0 {
+		top = &c.Programs[0].TopCause
+	}
+	if top == nil && len(c.Wider) > 0 {
+		return "The waiting for these keys isn't counted separately."
 	}
 	if top == nil && c.KnownSince > c.To {
 		return "The waiting at that time is unknown."
@@ -144,9 +122,13 @@ func topSentence(c *api.Contention) string {
 		return "No client had to wait for a lock."
 	}
 	share, keys := percent(top.Share), cli.Printable(cmp.Or(top.Pattern, "many different keys"))
+	whole := "all waiting"
+	if pattern != "" {
+		whole = "the waiting for these keys"
+	}
 	if top.Cause != "holder" {
 		subject := cmp.Or(otherCauses[top.Cause].subject, cli.Printable(top.Cause))
-		return fmt.Sprintf("%s caused %s of all waiting, for %s.", subject, share, keys)
+		return fmt.Sprintf("%s caused %s of %s, for %s.", subject, share, whole, keys)
 	}
 	who := cli.Printable(cmp.Or(top.Holder, "Many different programs"))
 	if host, command, found := strings.Cut(top.Holder, " "); found {
@@ -155,7 +137,7 @@ func topSentence(c *api.Contention) string {
 	if top.MeanHold > 0 {
 		keys += " for " + view.Measured(top.MeanHold) + " on average"
 	}
-	return fmt.Sprintf("%s caused %s of all waiting, by holding %s.", who, share, keys)
+	return fmt.Sprintf("%s caused %s of %s, by holding %s.", who, share, whole, keys)
 }
 
 func percent(part float64) string {

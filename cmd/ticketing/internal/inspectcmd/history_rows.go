@@ -1,0 +1,137 @@
+package inspectcmd
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/grouping"
+)
+
+// eventNames are the console's words for kinds of events, where they differ from the API's.
+var eventNames = map[string]string{
+	"busy": "rejected", "not_current": "stale token", "pile_up": "pile-up", "interrupted": "still waiting", "reclaimed": "granted again",
+}
+
+// rejectionNames are the console's words for the reasons of rejections, where they differ from the API's.
+var rejectionNames = map[string]string{
+	"acquires": "too many acquires", "keys": "too many keys", "waiters": "too many waiters", "key_waiters": "queue full",
+	"draining": "node draining", "crowded": "few connections left", "not_proposed": "not replicated", "zone": "wrong time zone",
+	"clock": "wrong clock", "schedule": "invalid schedule", "jobs_full": "too many jobs", "in_memory": "no data directory",
+	"level": "feature level too low",
+}
+
+func spaced(name string) string { return strings.ReplaceAll(name, "_", " ") }
+
+// eventName returns how a hold or a run has ended, or else the kind of the event.
+func eventName(e *api.TimelineEvent) string {
+	kind := events.Kind(e.Kind)
+	hasOutcome := e.Outcome != "" && (kind == events.Released || kind == events.Watched)
+	switch {
+	case hasOutcome && e.Outcome == lock.Signalled.String():
+		return "failed"
+	case hasOutcome:
+		return spaced(e.Outcome)
+	}
+	return cmp.Or(eventNames[e.Kind], spaced(e.Kind))
+}
+
+// reasonText returns an event's text, which for some kinds is a name from the API.
+func reasonText(e *api.TimelineEvent) string {
+	switch events.Kind(e.Kind) {
+	case events.Busy, events.Rejected:
+		return cmp.Or(rejectionNames[e.Text], spaced(e.Text))
+	case events.NotCurrent:
+		return "tried to " + e.Text + " a lock that it didn't hold"
+	}
+	return e.Text
+}
+
+// repeats are the events that share a row, the oldest first.
+type repeats []*api.TimelineEvent
+
+// A folding divides events, which have the newest first, into rows, which have the oldest first.
+type folding func([]api.TimelineEvent) []repeats
+
+// foldNeighbors combines only rows that follow each other and would read the same, so the order of events stays visible.
+func foldNeighbors(list []api.TimelineEvent) (rows []repeats) {
+	var previous []string
+	for _, e := range slices.Backward(list) {
+		cells := []string{eventName(&e), e.Key, cmp.Or(e.Client, e.Address), details(&e)}
+		if !slices.Equal(cells, previous) {
+			rows = append(rows, nil)
+		}
+		rows[len(rows)-1] = append(rows[len(rows)-1], &e)
+		previous = cells
+	}
+	return rows
+}
+
+// foldByKey combines whatever happened repeatedly to one client on one key. Late holders, admins' actions and deadlocks stay apart.
+func foldByKey(list []api.TimelineEvent) (rows []repeats) {
+	places := map[[4]string]int{}
+	for _, e := range slices.Backward(list) {
+		subject := [4]string{eventName(&e), e.Key, clientOf(&e), e.Text}
+		if e.Cause != nil {
+			subject[3] = fmt.Sprint(e.Cause.Kind)
+		}
+		kind := events.Kind(e.Kind)
+		standsAlone := e.Key == "" || e.Late != nil || kind == events.Action || kind.OfDeadlock()
+		if standsAlone {
+			rows = append(rows, repeats{&e})
+			continue
+		}
+		if _, found := places[subject]; !found {
+			places[subject] = len(rows)
+			rows = append(rows, nil)
+		}
+		rows[places[subject]] = append(rows[places[subject]], &e)
+	}
+	return rows
+}
+
+func clientOf(e *api.TimelineEvent) string {
+	return grouping.Client(lock.Holder{Name: e.Client, Addr: e.Address})
+}
+
+// cells returns the row. If its events differ, it describes the one with the longest wait or hold.
+func (r repeats) cells(at func(ago int64) string) []string {
+	longest := slices.MaxFunc(r, func(a, b *api.TimelineEvent) int {
+		return cmp.Or(cmp.Compare(a.Waited, b.Waited), cmp.Compare(a.HeldFor, b.HeldFor))
+	})
+	first, last := r[0], r[len(r)-1]
+	client, text := cmp.Or(first.Client, first.Address), details(longest)
+	if slices.ContainsFunc(r, func(e *api.TimelineEvent) bool { return e.Client != first.Client }) {
+		client = clientOf(first)
+	}
+	if slices.ContainsFunc(r, func(e *api.TimelineEvent) bool { return details(e) != text }) {
+		text = "the longest: " + text
+	}
+	if len(r) > 1 {
+		text = strings.TrimSuffix(fmt.Sprintf("%d times until %s; %s", len(r), at(last.Ago), text), "; ")
+	}
+	return []string{at(first.Ago), eventName(first), cmp.Or(first.Key, "-"), cmp.Or(client, "-"), text}
+}
+
+// printEvents prints the table. A key that all rows share stands above it.
+func printEvents(b *strings.Builder, list []repeats, at func(ago int64) string) {
+	const keyColumn = 2
+	rows := [][]string{{"TIME", "EVENT", "KEY", "CLIENT", "DETAILS"}}
+	for _, r := range list {
+		rows = append(rows, r.cells(at))
+	}
+	key := list[0][0].Key
+	hasOneKey := key != "" && !slices.ContainsFunc(list, func(r repeats) bool { return r[0].Key != key })
+	if hasOneKey {
+		fmt.Fprintf(b, "Key %s\n", cli.Printable(key))
+		for i := range rows {
+			rows[i] = slices.Delete(rows[i], keyColumn, keyColumn+1)
+		}
+	}
+	printColumns(b, rows, true)
+}
