@@ -10,11 +10,17 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 var (
 	// readmeExample matches the README's line with "run", and the next block of code, which is its output.
 	readmeExample = regexp.MustCompile(`(?m)^    (.*bin/ticketing run .*)\n\n(?:\S.*\n)+\n((?:    .+\n)+)`)
+	// pythonExample matches the README's Python code, and the command that runs it.
+	pythonExample = regexp.MustCompile("(?s)```python\n(.*?)```.*?\n    ([^\n]*example.py)\n")
+	// helpExample matches the flags of the server in the help's examples, and the next command.
+	helpExample = regexp.MustCompile(`ticketing serve([^&\n]*)&?\n +ticketing (.+)`)
 	// clockFlag matches the flags with which the time of day or an earlier run decides whether a command runs.
 	clockFlag = regexp.MustCompile(`--(schedule|once-per|cooldown)`)
 )
@@ -36,5 +42,43 @@ func TestTheExampleOfTheReadmeAlwaysPrintsWhatItSays(t *testing.T) {
 	r := clitest.ResultOf(t, cmd)
 	if r.Stdout != want {
 		t.Errorf("want the output\n%sgot %v", want, r)
+	}
+}
+
+func TestThePythonExampleOfTheReadmeWorksInAClone(t *testing.T) {
+	t.Parallel()
+	need.Tool(t, "python3")
+	found := pythonExample.FindStringSubmatch(clitest.Document(t, "README.md"))
+	if found == nil {
+		t.Fatal("the README lacks a Python example with its command")
+	}
+	if !strings.Contains(clitest.Document(t, "Makefile"), "TICKETING_HTTP_LISTEN:-127.0.0.1:5227") {
+		t.Error("make run doesn't serve HTTP at the library's default address")
+	}
+
+	addr := testenv.FreeAddr(t)
+	clitest.StartServer(t, "--http-listen", addr)
+	cmd := exec.Command("sh", "-c", strings.ReplaceAll(found[2], "example.py", `"$0"`), clitest.WriteFile(t, "example.py", found[1]))
+	cmd.Dir = "../.."
+	cmd.Env = append(os.Environ(), "TICKETING_URL=http://"+addr, "PYTHONDONTWRITEBYTECODE=1")
+	r := clitest.ResultOf(t, cmd)
+	if r.Code != 0 || !strings.Contains(r.Stdout, "fencing token") {
+		t.Errorf("got %v", r)
+	}
+}
+
+func TestTheExamplesOfTheTopLevelHelpWorkTogether(t *testing.T) {
+	t.Parallel()
+	found := helpExample.FindStringSubmatch(clitest.Run(t, nil, "--help").Stdout)
+	if found == nil {
+		t.Fatal("the help lacks an example that starts a server and uses it")
+	}
+	s := clitest.StartServer(t, strings.Fields(found[1])...)
+	cmd := exec.Command("sh", "-c", `"$0" `+found[2], clitest.Binary)
+	cmd.Dir = t.TempDir()
+	cmd.Env = append(os.Environ(), s.Env()...)
+	r := clitest.ResultOf(t, cmd)
+	if r.Code != 0 || r.Stdout == "" {
+		t.Errorf("got %v", r)
 	}
 }

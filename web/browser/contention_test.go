@@ -76,7 +76,7 @@ func TestWhoCausedTheWaitingAnHourAgo(t *testing.T) {
 	s, tokens := startWithProfile(t, past)
 	w := openTab(t)
 	w.signIn(s, tokens["viewer"])
-	w.click("nav a[href='#/contention']")
+	w.click("nav a[href='#/requests']")
 	w.await(blameSentence + " === 'import on batch-1 caused 100 % of all waiting, by holding catalog.'")
 	w.to(fmt.Sprint("/contention?at=", time.Now().Add(-time.Hour).UnixMilli()))
 	w.await(blameSentence + " === 'checkout on api-0 caused 71 % of all waiting, by holding stock/* for 480 ms on average.'")
@@ -85,10 +85,10 @@ func TestWhoCausedTheWaitingAnHourAgo(t *testing.T) {
 	w.await(namesIn(".blame") + " === 'api-0 checkout,api-1 <b>restock,api-2 billing,Cooldowns,Other holders'")
 	w.click(".blame a[href*='pattern=mail']")
 	w.await(namesIn(".blame") + " === 'Cooldowns'")
-	w.await(blameSentence + "?.includes('of the waiting on all keys')")
+	w.await(blameSentence + "?.includes('100 % of the waiting for these keys')")
 }
 
-func TestKeyPageLeadsToItsContention(t *testing.T) {
+func TestKeyPageLeadsToItsRequests(t *testing.T) {
 	s, tokens := startSingle(t)
 	holder := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: "api-0 checkout[7]"})
 	ticket := acquire(t, holder, "stock/42", time.Minute)
@@ -99,7 +99,7 @@ func TestKeyPageLeadsToItsContention(t *testing.T) {
 	w.await(`/waiting [\d.]+\ss/.test(document.querySelector('[data-waiter]')?.textContent)`)
 	ticket.Close()
 	<-next
-	w.clickMoving(".timeline a[href^='#/contention']")
+	w.clickMoving(".timeline a[href^='#/requests']")
 	w.await(blameSentence + "?.startsWith('checkout on api-0 caused ') && " + namesIn(".busiest") + " === 'stock/42'")
 
 	t.Log("one click leads from a program to its pods, and to the holder that made their tries fail")
@@ -111,13 +111,16 @@ func TestKeyPageLeadsToItsContention(t *testing.T) {
 		}
 	}
 	w.click(".selection a")
+	w.awaitText("2 of them in web-* shop")
+	w.button("Failed")
+	w.await("location.hash.includes('sort=failed') && " + namesIn(".request-rows") + ".startsWith('web-* shop2 clients')")
 	w.clickMoving(".request-rows a[href*='program=web-']")
-	w.await(namesIn(".request-rows") + " === 'web-7d9f8b6c5d-qj7wb shop,web-7d9f8b6c5d-x2k9p shop'")
+	w.await("[...document.querySelectorAll('[data-rows=Clients] .client')].map((name) => name.textContent).join() === 'web-7d9f8b6c5d-qj7wb shop,web-7d9f8b6c5d-x2k9p shop'")
 	w.await(namesIn(".blockers") + " === 'api-0 checkout' && " + namesIn(".busiest") + " === 'cart:7'")
 }
 
-// BenchmarkContentionPage measures the time from a link to the causes of waiting, with more rows in each bucket than it can keep.
-func BenchmarkContentionPage(b *testing.B) {
+// BenchmarkRequestsPage measures the time from a link to the causes of waiting, with more rows in each bucket than it can keep.
+func BenchmarkRequestsPage(b *testing.B) {
 	past := &pastWaiting{rows: func(age time.Duration) (rows []contention.Row) {
 		for i := range 400 {
 			n := i*7919 + int(age/time.Minute)*31
@@ -143,7 +146,7 @@ func BenchmarkContentionPage(b *testing.B) {
 		w.to("/keys")
 		w.await("!document.querySelector('.blame')")
 		began := time.Now()
-		w.to("/contention?since=" + since)
+		w.to("/requests?since=" + since)
 		w.await("document.querySelector('.blame')")
 		b.ReportMetric(float64(time.Since(began).Milliseconds()), "ms/"+since)
 	}

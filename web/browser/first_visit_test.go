@@ -53,11 +53,9 @@ func TestFirstVisitAfterABurst(t *testing.T) {
 	w.to("/?since=24h")
 	w.await("document.querySelectorAll('.chart canvas').length === 2")
 
-	t.Log("Clients and Cluster agree on the connection limits")
-	w.to("/clients")
-	w.awaitText("of 5,120 (1,024 on the lock port, 4,096 on the HTTP API)")
+	t.Log("Cluster has both connection limits")
 	w.to("/cluster")
-	w.await(`/Lock port connections\s+1,024\s+HTTP API connections\s+4,096/.test(document.body.innerText)`)
+	w.await(`/Lock port connections\s+\d+\s+of 1,024[^]*another 4,096 connections/.test(document.body.innerText)`)
 
 	t.Log("on a phone, the keyboard opens Deploy and Traces")
 	w.setTheme(themes[2])

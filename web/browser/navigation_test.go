@@ -88,8 +88,8 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 	subtest("each address of an earlier release still arrives", func(t *testing.T) {
 		for _, link := range []struct{ old, section, shows string }{
 			{"/admission", "Cluster", "document.activeElement.id === 'limits' && document.querySelector('.gauge')"},
-			{"/namespaces", "Clients", "document.activeElement.id === 'namespaces'"},
 			{"/connections?q=web-1", "Clients", "document.querySelector('.page-filter .client')?.textContent === 'web-1'"},
+			{"/namespaces", "Clients", "document.querySelector('.views [aria-current=true]')?.textContent === 'Namespaces'"},
 		} {
 			w.to("/none")
 			w.awaitText("Page not found")

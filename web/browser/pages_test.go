@@ -26,9 +26,9 @@ var allPages = []consolePage{
 	{"history", "/history", "document.querySelectorAll('.history-list tbody tr').length > 1"},
 	{"history-live", "/history?kind=live&q=stock", "document.querySelectorAll('.history-list tbody tr').length > 10"},
 	{"traces", "/traces", "document.querySelector('.traces tbody tr')"},
-	{"contention", "/contention", "document.querySelector('.request-rows td') && document.querySelector('.blame td')"},
-	{"clients", "/clients", "document.querySelector('.connections tbody tr') && document.querySelector('.largest')"},
-	{"cluster", "/cluster", "document.querySelectorAll('tbody tr').length === 3 && document.querySelectorAll('.gauge').length === 3 && document.body.innerText.includes('tolerates 1 failure')"},
+	{"requests", "/requests", "document.querySelector('.request-rows td') && document.querySelector('.blame td')"},
+	{"clients", "/clients", "document.querySelector('.client-list tbody tr')"},
+	{"cluster", "/cluster", "document.querySelector('.members')?.innerText.match(/\\d [MGT]iB/g)?.length === 3 && document.querySelectorAll('.gauge').length === 5 && document.body.innerText.includes('tolerates 1 failure')"},
 	{"deploy", "/deploy", "document.querySelectorAll('.file').length > 50 && document.querySelectorAll('.topology circle').length === 3"},
 }
 

@@ -89,7 +89,10 @@ func TestReasonForWait(t *testing.T) {
 	w.click(".chosen-entry .links a")
 	w.await("location.hash.startsWith('#/key?') && document.querySelector('.timeline') && " + ofOne)
 
+	w.to("/client?name=batch-1 reindex")
+	w.await("document.querySelector('.client-waits .caused .wait') && !document.querySelector('.client-waits .own')")
 	w.to("/client?name=api-1 checkout")
+	w.await("document.querySelector('.client-waits .own .wait')")
 	w.click(".timeline tr:has(.badge.warn) [data-entry]")
 	w.await("location.hash.startsWith('#/key?') && " + ofAll)
 

@@ -47,7 +47,7 @@ func reasonText(e *api.TimelineEvent) string {
 	case events.Busy, events.Rejected:
 		return cmp.Or(rejectionNames[e.Text], spaced(e.Text))
 	case events.NotCurrent:
-		return "tried to " + e.Text + " a lock that it didn't hold"
+		return e.Text + " of a lock that it didn't hold"
 	}
 	return e.Text
 }

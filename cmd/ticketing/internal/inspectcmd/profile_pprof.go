@@ -2,6 +2,7 @@ package inspectcmd
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"math"
 	"os"
@@ -74,4 +75,15 @@ func pprofOf(c *api.Contention) *profile.Profile {
 		add(&r, false, 0, 0, 0, whole(r.Hold), r.Holds, 0)
 	}
 	return p.Compact() // which removes the samples that have only zeros
+}
+
+func causeName(r *api.ContentionRow) string {
+	if r.Cause == "holder" {
+		return cli.Printable(cmp.Or(r.Holder, "(other holders)"))
+	}
+	return cmp.Or(otherCauses[r.Cause].name, "("+cli.Printable(r.Cause)+")")
+}
+
+func waiterName(r *api.ContentionRow) string {
+	return cli.Printable(cmp.Or(r.Waiter, "(other waiters)"))
 }

@@ -92,17 +92,6 @@ func patternName(r *api.ContentionRow) string {
 	return cli.Printable(cmp.Or(r.Pattern, "(other keys)"))
 }
 
-func causeName(r *api.ContentionRow) string {
-	if r.Cause == "holder" {
-		return cli.Printable(cmp.Or(r.Holder, "(other holders)"))
-	}
-	return cmp.Or(otherCauses[r.Cause].name, "("+cli.Printable(r.Cause)+")")
-}
-
-func waiterName(r *api.ContentionRow) string {
-	return cli.Printable(cmp.Or(r.Waiter, "(other waiters)"))
-}
-
 // topSentence says who caused the most waiting.
 func topSentence(c *api.Contention, pattern string) string {
 	top := c.Top // a server before 0.7.0 doesn't group the copies of a program

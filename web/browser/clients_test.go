@@ -1,0 +1,35 @@
+package browser
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+)
+
+func TestOneLeakingPodStandsOutAmong200(t *testing.T) {
+	s, tokens := startSingle(t)
+	for i := range 200 {
+		pod := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: fmt.Sprintf("web-%d shop[1]", i)})
+		acquire(t, pod, fmt.Sprint("cart:", i), 250*time.Second)
+	}
+	leaking := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: "web-77 shop[2]"})
+	for i := range 20 {
+		acquire(t, leaking, fmt.Sprint("leak:", i), 250*time.Second)
+	}
+	w := openTab(t)
+	w.signIn(s, tokens["admin"])
+	w.to("/clients")
+	w.await(namesIn(".client-list") + " === 'web-* shop200 clients,web-77 shop' && document.querySelectorAll('main table').length === 1")
+	w.awaitText("web-77 shop has the most locks (21).")
+	w.button("Release…")
+	w.awaitText("This releases 21 locks of web-77 shop")
+	w.button("Cancel")
+	w.clickMoving(".unfold")
+	w.await("document.querySelectorAll('.client-list tbody tr').length === 201")
+
+	w.to("/clients?show=connections&q=web-77")
+	w.button("Close…")
+	w.awaitText("This closes the connection of web-77 shop")
+}

@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { judgeOf, measures } from '../static/js/contention/measures.js';
+import { perSecond } from '../static/js/format.js';
+
+const report = { counted_ms: 60000, previous: { counted_ms: 30000 } };
+
+function figures({ requests = 600, hold = 50, wait = 0, ...outcomes }) {
+  const times = (ms) => ({ count: requests, p50_ms: ms, p99_ms: ms, max_ms: 5000 });
+  const none = { failed_tries: 0, timeouts: 0, rejected: 0, cancelled: 0, expired: 0 };
+  return { requests, ...none, ...outcomes, hold: times(hold), wait: times(wait) };
+}
+
+const row = (now, before) => ({ program: 'web-*', current: figures(now), previous: figures({ requests: 300, ...before }) });
+
+function highlights(of, clients) {
+  const verdicts = measures.map((measure) => ({ id: measure.id, ...judgeOf(measure, report, clients)(of) }));
+  return verdicts.filter((v) => v.isUnusual).map(({ id, comparison = 'is high' }) => `${id} ${comparison}`);
+}
+
+test('a steady program has no highlight, even if its tries often fail', () => {
+  assert.deepEqual(highlights(row({ failed_tries: 200 }, { failed_tries: 100 })), []);
+});
+
+test('holds and rates are highlighted in both directions', () => {
+  assert.deepEqual(highlights(row({ hold: 500 })), ['hold was 50 ms']);
+  assert.deepEqual(highlights(row({ hold: 2 })), ['hold was 50 ms']);
+  assert.deepEqual(highlights(row({ requests: 0 })), ['requests was 10/s']);
+});
+
+test('failures, expiries and long waits need no earlier period', () => {
+  const bad = row({ failed_tries: 55, expired: 1, wait: 2000 }, { requests: 0 });
+  assert.deepEqual(highlights(bad), ['failed is high', 'expired is high', 'wait is high']);
+});
+
+test('one slow pod stands out among 200 new ones', () => {
+  const pods = Array.from({ length: 200 }, (_, i) => row({ hold: i === 7 ? 350 : 50, requests: 10 + i }, { requests: 0 }));
+  assert.deepEqual(pods.flatMap((pod) => highlights(pod, pods)), ['hold others 50 ms']);
+});
+
+test('all rates are per second', () => {
+  assert.deepEqual([0, 0.001, 0.045, 1.94, 1200].map(perSecond), ['0/s', '<0.01/s', '0.04/s', '1.9/s', '1,200/s']);
+});
