@@ -48,7 +48,7 @@ func TestFirstVisitAfterABurst(t *testing.T) {
 	t.Log("the charts of a month start with the server")
 	w.to("/history?since=30d")
 	w.await("document.querySelector('.history-summary[aria-busy=false] .bars i') && !document.querySelector('.bars .unknown')")
-	w.to("/contention?since=30d")
+	w.to("/requests?since=30d")
 	w.await("document.querySelector('.over-time svg')?.viewBox.baseVal.width < 60")
 	w.to("/?since=24h")
 	w.await("document.querySelectorAll('.chart canvas').length === 2")

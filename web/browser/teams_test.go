@@ -62,7 +62,7 @@ func TestATeamSeesAndOperatesItsOwnJobs(t *testing.T) {
 	}
 
 	const patterns = "document.querySelector('.request-rows')?.textContent"
-	w.to("/contention")
+	w.to("/requests")
 	w.await(patterns + ".includes('billing/ledger') && " + onlyOwn)
 	save(t, filepath.Join(artefacts, "team-contention.png"), w.screenshot())
 	w.button("All")

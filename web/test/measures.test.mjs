@@ -11,7 +11,11 @@ function figures({ requests = 600, hold = 50, wait = 0, ...outcomes }) {
   return { requests, ...none, ...outcomes, hold: times(hold), wait: times(wait) };
 }
 
-const row = (now, before) => ({ program: 'web-*', current: figures(now), previous: figures({ requests: 300, ...before }) });
+const row = (now, before) => ({
+  program: 'web-*',
+  current: figures(now),
+  previous: figures({ requests: 300, ...before }),
+});
 
 function highlights(of, clients) {
   const verdicts = measures.map((measure) => ({ id: measure.id, ...judgeOf(measure, report, clients)(of) }));
@@ -34,8 +38,13 @@ test('failures, expiries and long waits need no earlier period', () => {
 });
 
 test('one slow pod stands out among 200 new ones', () => {
-  const pods = Array.from({ length: 200 }, (_, i) => row({ hold: i === 7 ? 350 : 50, requests: 10 + i }, { requests: 0 }));
-  assert.deepEqual(pods.flatMap((pod) => highlights(pod, pods)), ['hold others 50 ms']);
+  const pods = Array.from({ length: 200 }, (_, i) =>
+    row({ hold: i === 7 ? 350 : 50, requests: 10 + i }, { requests: 0 }),
+  );
+  assert.deepEqual(
+    pods.flatMap((pod) => highlights(pod, pods)),
+    ['hold others 50 ms'],
+  );
 });
 
 test('all rates are per second', () => {

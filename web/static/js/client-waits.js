@@ -18,7 +18,11 @@ const longestOf = (events) => events.toSorted((a, b) => b.waited_ms - a.waited_m
  * @param {{of: import('./timeline.js').Loaded, name: string}} props
  */
 export function ClientWaits({ of: timeline, name }) {
-  const paged = usePaged('/timeline', { client: name, ...rangeParams(timeline.range) }, timeline.isCurrent ? interval : 0);
+  const paged = usePaged(
+    '/timeline',
+    { client: name, ...rangeParams(timeline.range) },
+    timeline.isCurrent ? interval : 0,
+  );
   const single = { ...timeline, paged, events: paged.pages.flatMap((page) => page.events) };
   const names = new Set([name, ...single.events.map((event) => event.client).filter(Boolean)]);
   const isCaused = (/** @type {Api.PastEvent} */ { pile_up: pileUp, client, address }) =>
@@ -29,7 +33,8 @@ export function ClientWaits({ of: timeline, name }) {
   if (!worstCaused && !worstOwn) return null;
 
   const waits = caused.reduce((sum, event) => sum + (event.pile_up?.waiters ?? 0), 0);
-  const worst = (/** @type {Api.PastEvent} */ event) => html`up to ${duration(event.waited_ms)} for <${Key} of=${event.key} whole />`;
+  const worst = (/** @type {Api.PastEvent} */ event) =>
+    html`up to ${duration(event.waited_ms)} for <${Key} of=${event.key} whole />`;
   const culprit =
     worstCaused &&
     html`<div class="caused">

@@ -69,8 +69,20 @@ export function ClientList({ of: { clients, total, nodes, knows_locks: knowsLock
     <//>`,
     columns: [
       { name: 'Program', kind: 'key', class: (row) => (row.isNested ? 'nested' : ''), cell: name },
-      { name: 'Holds', from: 'tablet', help: 'Its locks, and the oldest of them', sort: order.by('holds'), cell: (row) => use(row.held) },
-      { name: 'Waits for', from: 'tablet', help: 'Its waits, and the longest of them', sort: order.by('waits'), cell: (row) => use(row.waiting) },
+      {
+        name: 'Holds',
+        from: 'tablet',
+        help: 'Its locks, and the oldest of them',
+        sort: order.by('holds'),
+        cell: (row) => use(row.held),
+      },
+      {
+        name: 'Waits for',
+        from: 'tablet',
+        help: 'Its waits, and the longest of them',
+        sort: order.by('waits'),
+        cell: (row) => use(row.waiting),
+      },
       {
         name: 'Connections',
         kind: 'num',

@@ -6,7 +6,6 @@ import { chosenRange, incidentParams, parseIncident } from './parts/range.js';
 import { ClientPage } from './pages/client.js';
 import { Clients } from './pages/clients.js';
 import { Cluster } from './pages/cluster.js';
-import { Contention } from './pages/contention.js';
 import { Deploy } from './pages/deploy.js';
 import { History } from './pages/history.js';
 import { JobPage } from './pages/job.js';
@@ -14,6 +13,7 @@ import { Jobs } from './pages/jobs.js';
 import { KeyPage } from './pages/key.js';
 import { Keys } from './pages/keys.js';
 import { Overview } from './pages/overview.js';
+import { Requests } from './pages/requests.js';
 import { RunPage } from './pages/run.js';
 import { TracePage } from './pages/trace.js';
 import { Traces } from './pages/traces.js';
@@ -40,7 +40,7 @@ export const sections = [
   {
     name: 'Requests',
     icon: 'M2 3h12M2 8h7M2 13h3',
-    pages: [{ path: '/requests', show: Contention, searched: true, filtered: true }],
+    pages: [{ path: '/requests', show: Requests, searched: true, filtered: true }],
   },
   {
     name: 'Keys',
@@ -104,7 +104,9 @@ formerPages.set('/contention', (params) => ['/requests', params]);
 formerPages.set('/key', ({ last, ...params }) =>
   last ? ['/key', { since: last.replace('10s', '1m'), ...params }] : null,
 );
-formerPages.set('/keys', ({ match, q = '', ...params }) => (match === 'prefix' ? ['/keys', { ...params, q: `${q}*` }] : null));
+formerPages.set('/keys', ({ match, q = '', ...params }) =>
+  match === 'prefix' ? ['/keys', { ...params, q: `${q}*` }] : null,
+);
 formerPages.set('/connections', (params) => ['/clients', params]);
 formerPages.set('/namespaces', (params) => ['/clients', { ...params, show: 'namespaces' }]);
 formerPages.set('/admission', (params) => ['/cluster', { ...params, show: 'limits' }]);

@@ -62,14 +62,6 @@ function boundsOf({ range, paged }) {
   return { now, known: now - data.complete_since_ms, from: range.since ? now - data.from_ms : range.from };
 }
 
-/** The timeline of a client, with its chart. @param {{of: {client: string}, range: import('./parts/range.js').Range}} props */
-export function Timeline({ of, range }) {
-  const timeline = useTimeline(of, range);
-  return html`<${TimelineList} of=${timeline}>
-    <${TimelineChart} of=${timeline} hidesIfEmpty />
-  <//>`;
-}
-
 /**
  * @param {{of: Loaded, held?: Api.PastEvent[], tools?: Content, children?: Content}} props
  * held: the grants that have not ended; tools: shown in the header; children: shown above the list
@@ -123,15 +115,14 @@ function linkTo(event) {
 
 /**
  * The chart of the long waits. Standbys wait on purpose, so it leaves them out.
- * @param {{of: Loaded, hidesIfEmpty?: boolean}} props
+ * @param {{of: Loaded, title: string, only?: (event: Api.PastEvent) => boolean}} props
  */
-export function TimelineChart({ of: timeline, hidesIfEmpty = false }) {
+export function TimelineChart({ of: timeline, title, only = () => true }) {
   const { range, paged, events } = timeline;
   const [data] = paged.pages;
   if (!data) return null;
-  const waits = events.filter((event) => event.waited_ms >= longWait && !event.standby);
+  const waits = events.filter((event) => event.waited_ms >= longWait && !event.standby && only(event));
   const outages = data.outages ?? [];
-  if (hidesIfEmpty && waits.length === 0 && outages.length === 0) return null;
 
   const { now, known, from } = boundsOf(timeline);
   const ground = {
@@ -143,7 +134,7 @@ export function TimelineChart({ of: timeline, hidesIfEmpty = false }) {
     at: range.at,
   };
   const open = (/** @type {Api.PastEvent} */ event) => location.assign(linkTo(event));
-  return html`<${WaitChart} of=${ground} waits=${waits} chosen=${currentPage().query.get('id')} onOpen=${open} />`;
+  return html`<${WaitChart} of=${ground} title=${title} waits=${waits} chosen=${currentPage().query.get('id')} onOpen=${open} />`;
 }
 
 /** @param {{of: Row[], ofClient: boolean}} props */

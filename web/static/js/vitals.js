@@ -71,5 +71,7 @@ export function UnknownVitals({ of: { data, problem } }) {
     return html`<p class="unknown">The nodes’ figures are unknown: ${why}.</p>`;
   }
   const failed = data?.nodes.filter((node) => node.error) ?? [];
-  return failed.map(({ id, error }) => html`<p class="unknown">Figures of node ${id} are unknown, because ${error}.</p>`);
+  return failed.map(
+    ({ id, error }) => html`<p class="unknown">Figures of node ${id} are unknown, because ${error}.</p>`,
+  );
 }

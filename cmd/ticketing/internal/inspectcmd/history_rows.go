@@ -118,8 +118,8 @@ func (r repeats) cells(at func(ago int64) string) []string {
 	return []string{at(first.Ago), eventName(first), cmp.Or(first.Key, "-"), cmp.Or(client, "-"), text}
 }
 
-// printEvents prints the table. A key that all rows share stands above it.
-func printEvents(b *strings.Builder, list []repeats, at func(ago int64) string) {
+// printTimeline prints the table. A key that all rows share stands above it.
+func printTimeline(b *strings.Builder, list []repeats, at func(ago int64) string) {
 	const keyColumn = 2
 	rows := [][]string{{"TIME", "EVENT", "KEY", "CLIENT", "DETAILS"}}
 	for _, r := range list {

@@ -44,7 +44,7 @@ func foldedText(t *api.Timeline, now time.Time, fold folding) string {
 		b.WriteString("no events are recorded\n")
 	default:
 		b.WriteString("\n")
-		printEvents(&b, fold(t.Events), at)
+		printTimeline(&b, fold(t.Events), at)
 	}
 	return strings.TrimPrefix(b.String(), "\n")
 }

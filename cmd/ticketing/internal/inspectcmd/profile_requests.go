@@ -94,7 +94,7 @@ func selectedChanges(r *requests.Report) []requests.Change {
 		isSelected := c.Selected || r.Pattern == "" || c.Pattern == "" || c.Pattern == r.Pattern // a server before 0.8.0 marks none
 		switch {
 		case !isSelected:
-		case c.Harmful:
+		case c.Kind != "rate":
 			problems = append(problems, c)
 		default:
 			others = append(others, c)

@@ -76,8 +76,21 @@ export const measures = [
     least: 0.5,
     mayFall: true,
   },
-  { id: 'failed', name: 'Failed', help: 'Failed tries, timeouts and rejections', ...share(failedOf), isHigh: failsOften, detail: failuresText },
-  { id: 'cancelled', name: 'Cancelled', help: 'The client gave up or disconnected', ...share((f) => f.cancelled), optional: true },
+  {
+    id: 'failed',
+    name: 'Failed',
+    help: 'Failed tries, timeouts and rejections',
+    ...share(failedOf),
+    isHigh: failsOften,
+    detail: failuresText,
+  },
+  {
+    id: 'cancelled',
+    name: 'Cancelled',
+    help: 'The client gave up or disconnected',
+    ...share((f) => f.cancelled),
+    optional: true,
+  },
   {
     id: 'expired',
     name: 'Expired',
@@ -105,7 +118,14 @@ export const measures = [
     least: 20,
     mayFall: true,
   },
-  { id: 'longest', name: 'Longest hold', help: 'A figure links to its key', ...time('hold', 'max_ms'), least: 1000, key: (f) => f.hold.key },
+  {
+    id: 'longest',
+    name: 'Longest hold',
+    help: 'A figure links to its key',
+    ...time('hold', 'max_ms'),
+    least: 1000,
+    key: (f) => f.hold.key,
+  },
 ];
 
 /** @typedef {{value: number, figures: Api.RequestFigures}} Reading */
@@ -153,9 +173,11 @@ export function judgeOf(measure, { counted_ms: ms, previous }, clients) {
 
     const { value } = now;
     const before = row.previous.requests > 0 && read(measure, row.previous, previous.counted_ms);
-    if (before && differs(measure, now, before)) return { value, isUnusual: true, comparison: `was ${measure.text(before.value)}` };
+    if (before && differs(measure, now, before))
+      return { value, isUnusual: true, comparison: `was ${measure.text(before.value)}` };
     const others = typical.get(row.program);
-    if (others && differs(measure, now, others)) return { value, isUnusual: true, comparison: `others ${measure.text(others.value)}` };
+    if (others && differs(measure, now, others))
+      return { value, isUnusual: true, comparison: `others ${measure.text(others.value)}` };
     return { value, isUnusual: measure.isHigh?.(row) ?? false };
   };
 }

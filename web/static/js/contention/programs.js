@@ -20,7 +20,9 @@ export function programsOf({ programs, rows, pattern }) {
 export function Programs({ of: report, pattern = '', q = '', brief }) {
   const nameCell = (/** @type {Program} */ row) => {
     const link = linkTo({ program: row.program, pattern: row.pattern ?? pattern });
-    const name = row.program ? html`<a href=${link}><${Name} of=${row.client ?? row.program} /></a>` : special('Other programs');
+    const name = row.program
+      ? html`<a href=${link}><${Name} of=${row.client ?? row.program} /></a>`
+      : special('Other programs');
     const clients = row.clients > 1 && html`<span class="muted detail">${counted(row.clients, 'client')}</span>`;
     return html`<div class="program">${name}${clients}</div>`;
   };
@@ -41,7 +43,14 @@ function patternsCell({ patterns }) {
 
 /** The patterns of one program. @param {{of: Api.Requests, program: string, q: string}} props */
 export function Patterns({ of: report, program, q }) {
-  const names = [{ name: 'Pattern', kind: 'key', class: 'subject', cell: (/** @type {Api.RequestRow} */ row) => patternLink(row, program) }];
+  const names = [
+    {
+      name: 'Pattern',
+      kind: 'key',
+      class: 'subject',
+      cell: (/** @type {Api.RequestRow} */ row) => patternLink(row, program),
+    },
+  ];
   const rows = report.rows.filter((row) => row.program === program && matches(q, row.pattern));
   return html`<${RequestRows} of=${report} title="Keys" rows=${rows} names=${names} />`;
 }

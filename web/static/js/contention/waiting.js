@@ -59,7 +59,9 @@ function concerning(causes, { program, clients }) {
 export function TopCause(props) {
   const { programs, causes, top: ofOlderLeader } = props.of;
   const top = causes ? concerning(programs ?? causes, props)[0] : ofOlderLeader;
-  return top && html`<p class="sentence">${sentence(top, props.pattern ? 'the waiting for these keys' : 'all waiting')}</p>`;
+  return (
+    top && html`<p class="sentence">${sentence(top, props.pattern ? 'the waiting for these keys' : 'all waiting')}</p>`
+  );
 }
 
 /** @param {Props} props */

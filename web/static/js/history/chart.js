@@ -75,9 +75,9 @@ export function EventChart({ of: ground, buckets }) {
 
 /**
  * When did clients wait longest? A bar covers the time of a wait, and is as high as the wait was long.
- * @param {{of: Ground, waits: Api.PastEvent[], chosen: string, onOpen: (event: Api.PastEvent) => void}} props
+ * @param {{of: Ground, title: string, waits: Api.PastEvent[], chosen: string, onOpen: (event: Api.PastEvent) => void}} props
  */
-export function WaitChart({ of: whole, waits, chosen, onOpen }) {
+export function WaitChart({ of: whole, title, waits, chosen, onOpen }) {
   const firstKnown = Math.min(whole.known, ...waits.map(startOf), ...whole.outages.map((outage) => outage.from_ms));
   const ground = firstKnown > whole.from && firstKnown < whole.to ? { ...whole, from: firstKnown } : whole;
   const longestFirst = [...waits].sort((a, b) => b.waited_ms - a.waited_ms); // so that no bar hides a smaller one
@@ -87,6 +87,6 @@ export function WaitChart({ of: whole, waits, chosen, onOpen }) {
     return html`<a key=${event.id} data-mark class="wait ${event.id === chosen ? 'chosen' : ''}" onClick=${() => onOpen(event)}
       style=${{ ...place, height: `${(100 * event.waited_ms) / longest}%` }} title=${describe(entryOf(event))[0]}></a>`;
   });
-  const scale = longest > 0 ? `Long waits, up to ${duration(longest)}` : 'No long wait is listed';
-  return html`<${Frame} of=${ground} label="Waits" scale=${scale}>${bars}<//>`;
+  const scale = longest > 0 ? `${title}, up to ${duration(longest)}` : 'No long wait is listed';
+  return html`<${Frame} of=${ground} label=${title} scale=${scale}>${bars}<//>`;
 }

@@ -6,7 +6,8 @@ import { back, feed, currentPage } from '../state.js';
 import { useKeys } from '../keyboard.js';
 import { answered, useNoFeed } from '../parts/data.js';
 import { table } from '../parts/table.js';
-import { Timeline, timelineRange } from '../timeline.js';
+import { TimelineList, timelineRange, useTimeline } from '../timeline.js';
+import { ClientWaits } from '../client-waits.js';
 import { ReleaseAllButton } from '../release.js';
 import { mayOperate } from '../team.js';
 import { Open, UnknownNodes, useAllNodes } from '../connections.js';
@@ -22,13 +23,16 @@ export function ClientPage() {
     },
   });
   const { data } = answer;
+  const timeline = useTimeline({ client: name }, timelineRange(data ? idleTime(data) : 0));
+  const hasPileUps = !currentPage().query.has('result');
   const mayRelease = data?.held.some((row) => mayOperate(row.key));
   const head = html`<${Name} of=${name} whole />`;
   return html`<${Title} title=${keyText(name)} head=${head} question="Its locks, waits and connections">
       ${mayRelease && html`<${ReleaseAllButton} of=${{ client: name }} onDone=${answer.reload} />`}
     </${Title}>
+    ${hasPileUps && html`<${ClientWaits} of=${timeline} name=${name} />`}
     ${answered(answer, (d) => html`<div class="grid">${held(d.held, answer.at)}${waiting(d.waiting)}</div>`)}
-    <div class="grid below"><${Timeline} of=${{ client: name }} range=${timelineRange(data ? idleTime(data) : 0)} /></div>
+    <div class="grid below"><${TimelineList} of=${timeline} /></div>
     ${data && html`<${Connections} of=${data} onAct=${openDialog} />`}
     ${dialog}`;
 }

@@ -36,7 +36,9 @@ export function Cluster() {
     ${id ? `Node ${id}` : 'This server'} is draining. It does not serve clients until it is restarted.
   </div>`;
   const content = answered(answer, (d) =>
-    d.clustered ? html`<${Members} of=${d} nodes=${nodes} onAct=${openDialog} />` : html`<${Single} nodes=${nodes} durable=${durable} />`,
+    d.clustered
+      ? html`<${Members} of=${d} nodes=${nodes} onAct=${openDialog} />`
+      : html`<${Single} nodes=${nodes} durable=${durable} />`,
   );
   return html`<${Title} title="Cluster" question="Nodes, health and limits">
       ${hasRole('admin') && hasLeader && actions}
@@ -110,7 +112,9 @@ function Members({ of: d, nodes, onAct }) {
 /** @param {{of: Api.Cluster}} props */
 function Details({ of: d }) {
   const voters = d.members.filter((m) => m.role !== 'nonvoter');
-  const addresses = (/** @type {Api.Member} */ m) => html`clients <code>${m.client}</code>, cluster <code>${m.raft}</code>
+  const addresses = (
+    /** @type {Api.Member} */ m,
+  ) => html`clients <code>${m.client}</code>, cluster <code>${m.raft}</code>
     ${m.admin && html`, console <a href=${consoleLink(m.admin)}>${m.admin}</a>`}`;
   const facts = [
     ...d.members.map((m) => [m.id, addresses(m)]),
