@@ -12,8 +12,6 @@ list=(
   "htm 3.1.1 Apache-2.0 dist/htm.mjs htm.mjs"
   "@preact/signals-core 1.14.5 MIT dist/signals-core.mjs signals-core.mjs"
   "@preact/signals 2.11.4 MIT dist/signals.mjs signals.mjs"
-  "uplot 1.6.32 MIT dist/uPlot.iife.min.js uPlot.iife.min.js"
-  "uplot 1.6.32 MIT dist/uPlot.min.css uPlot.min.css"
 )
 
 work=$(mktemp -d)

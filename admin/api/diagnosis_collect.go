@@ -12,7 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/jobs"
-	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
 // collectServer reads what the health depends on. It counts the lock table and looks for backups only if a problem will name them.
@@ -118,25 +118,55 @@ func (a *API) collectPresent(stats *Stats, s *diagnosis.Server, h diagnosis.Heal
 	return p
 }
 
-// collectPast reads the records of the last minutes.
-func (a *API) collectPast(within scope.Scope, now time.Time) *diagnosis.Past {
+// collectPast reads the records of a time range.
+func (a *API) collectPast(within scope.Scope, from, to, now time.Time) *diagnosis.Past {
 	store := a.Memory.History
 	p := &diagnosis.Past{
-		From:        a.recordedSince(now.Add(-recent.Window)),
-		To:          now.UnixMilli(),
+		From:        a.recordedSince(from),
+		To:          min(to.UnixMilli(), now.UnixMilli()),
+		Now:         now.UnixMilli(),
 		Nodes:       a.nodeIDs(),
 		Slots:       a.optional().measurements.Slots(),
 		Leaderships: store.Terms(),
-		IsJob:       a.isJob,
+		Requests:    a.optional().requests.Report(requests.Query{From: from, To: to, Within: within, Trim: true}),
+		Jobs:        map[string]*jobs.Status{},
+		IncidentsOf: a.incidentsOf,
 	}
-	from := time.UnixMilli(p.From)
+	if p.From > p.To { // nothing is known about the range
+		p.From = min(from.UnixMilli(), p.To)
+	}
+	for _, j := range a.jobStatuses() {
+		if within.Contains(j.Key) {
+			p.Jobs[j.Key] = j
+		}
+	}
 	lost, others := p.HistoryQueries(history.ActivityQuery{Within: within, Holders: a.holdingsOf})
 	p.Lost = store.Activity(lost)
+	if p.Lost.More > 0 {
+		p.EarlierOverlaps = a.overlapsIn(within, lost.From, p.Lost.More)
+	}
 	p.Others = store.Activity(others)
-	p.Outages = store.Outages(from.UnixMicro())
+	p.Outages = store.Outages(1000 * p.From)
 	p.HistoryBegan, _ = store.Reach()
-	p.Changes, p.CountGaps = a.optional().requests.Recent(from, within)
 	return p
+}
+
+// overlapsIn returns the losses with a possible overlap between two Unix times in µs, the newest first.
+func (a *API) overlapsIn(within scope.Scope, from, to int64) []history.Event {
+	list, _ := a.Memory.History.Overlaps(from, to, a.holdingsOf)
+	for i := range list {
+		list[i].At = 1000 * (list[i].Late.At - list[i].Late.By) // when the lock ended, as in other events
+	}
+	slices.Reverse(list)
+	return slices.DeleteFunc(list, func(e history.Event) bool { return !within.Contains(e.Key) })
+}
+
+func (a *API) incidentsOf(key string) []*jobs.Incident {
+	board := a.optional().jobBoard
+	if board == nil {
+		return nil
+	}
+	return board.Past(key).Incidents
 }
 
 func (a *API) isJob(key string) bool { return a.jobOf(key) != nil }

@@ -58,3 +58,11 @@ func encodeConcern(c diagnosis.Concern) concern {
 		Incident: (*openIncident)(c.Incident),
 	}
 }
+
+func encodeProblem(p diagnosis.Problem) problemRow {
+	row := problemRow{Row: p.Row}
+	if p.Concern != nil {
+		row.Concern = new(encodeConcern(*p.Concern))
+	}
+	return row
+}

@@ -21,6 +21,7 @@ type goldenAnswers struct {
 	TeamAttention json.RawMessage `json:"team_attention"`
 	Recent        json.RawMessage `json:"recent"`
 	TeamRecent    json.RawMessage `json:"team_recent"`
+	Problems      []string        `json:"problems"`
 	Notified      []string        `json:"notified"` // from API.Health, with the fields that JSON omits
 }
 
@@ -41,6 +42,18 @@ func (w *world) goldenAnswers() (g goldenAnswers) {
 	}
 	g.TeamAttention = overview.Team.Attention
 	g.TeamRecent = w.asTeam(billing, "/recent?local=1&mine=1", "").Body.Bytes()
+
+	var list problemList
+	w.get("/problems?local=1", &list)
+	ids := map[string]bool{}
+	for _, row := range list.Rows {
+		lacksTitle := row.Title == "Problem" || row.Title == "Warning"
+		if ids[row.ID] || lacksTitle {
+			w.t.Errorf("the row %q needs a title and an ID of its own", row.ID)
+		}
+		ids[row.ID] = true
+		g.Problems = append(g.Problems, row.line())
+	}
 
 	h := w.api.Health()
 	g.Notified = []string{fmt.Sprintf("%s, allows a restart: %t", h.State, h.AllowsRestart())}
@@ -111,7 +124,7 @@ func TestGoldenAnswersHaveEveryKindOfProblem(t *testing.T) {
 	const (
 		rules    = "../internal/diagnosis/"
 		constant = `\b(?:[cC]ause|[kK]ind)[A-Z]\w* += "(\w+)"`
-		literal  = `(?:\bKind: +|\.Kind(?:, [\w.]+)* = |\b(?:fact|factOf|addNotices|addRest)\()"(\w+)"`
+		literal  = `(?:\bKind: +|\.Kind(?:, [\w.]+)* = |\b(?:fact|factOf|factAt|addNotices|addRest)\()"(\w+)"`
 	)
 	for part, kinds := range map[string][]string{
 		"health":    kindsInSource(t, constant, rules+"*.go", "../../internal/backups/*.go"),

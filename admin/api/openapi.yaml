@@ -1065,6 +1065,77 @@ paths:
           content:
             application/json: {}
         default: {$ref: "#/components/responses/Problem"}
+  /problems:
+    get:
+      summary: "List the current problems, and the problems and changes of a time range"
+      x-role: viewer
+      x-node: leader
+      parameters:
+        - name: since
+          in: query
+          required: false
+          schema:
+            type: string
+          description: "a duration such as 15m, up to 30d; the default is 1h"
+        - name: from
+          in: query
+          required: false
+          schema:
+            type: integer
+          description: "Unix time in ms; with to, instead of since"
+        - name: to
+          in: query
+          required: false
+          schema:
+            type: integer
+          description: "Unix time in ms"
+        - name: only
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: [locks, jobs, server]
+          description: "lists only the rows of this area"
+        - name: pattern
+          in: query
+          required: false
+          schema:
+            type: string
+          description: "lists only the rows about this key or pattern"
+        - name: program
+          in: query
+          required: false
+          schema:
+            type: string
+          description: "lists only the rows about this program"
+        - name: requests
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to add the request counts of the range"
+        - name: mine
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to leave out the keys outside the namespaces that you manage"
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
+      responses:
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ProblemList"}
+        default: {$ref: "#/components/responses/Problem"}
   /recent:
     get:
       summary: "List what went wrong in the last 15 minutes"
@@ -5138,6 +5209,62 @@ components:
         nodes:
           type: array
           items: {type: string}
+    ProblemList:
+      type: object
+      description: "the list on Overview. Callers share the part about the past, so to_ms can be a little before now_ms"
+      additionalProperties: false
+      required: [from_ms, to_ms, now_ms, complete, rows, gaps]
+      properties:
+        from_ms: {type: integer, description: "later than asked if the records begin later"}
+        to_ms: {type: integer}
+        now_ms: {type: integer}
+        complete: {type: boolean, description: "false if this node doesn't know the current locks and jobs"}
+        only_jobs: {type: boolean, description: "there are jobs, and nothing else seems to acquire locks"}
+        rows:
+          type: array
+          description: "the current problems whatever the range, then the earlier ones, then the neutral changes"
+          items: {$ref: "#/components/schemas/ProblemRow"}
+        gaps:
+          type: array
+          items: {$ref: "#/components/schemas/RecordGap"}
+        requests: {$ref: "#/components/schemas/Requests"}
+    ProblemRow:
+      type: object
+      description: "one kind of problem in one place; the texts are for people, and can change"
+      additionalProperties: false
+      required: [id, kind, title, where, summary]
+      properties:
+        id: {type: string, description: "stays the same while the row's figures change"}
+        kind: {type: string, description: "as in a Fact or a Concern"}
+        title: {type: string}
+        where: {type: string, description: "such as a key, a pattern or a node; empty for the whole server"}
+        who: {type: string, description: "the affected client or program, or a job's label"}
+        summary: {type: string}
+        detail: {type: string, description: "whole sentences, in one or more lines"}
+        current: {type: boolean, description: "it is still going on"}
+        severe: {type: boolean, description: "work may have overlapped, or isn't being done"}
+        neutral: {type: boolean, description: "a change that harmed nobody; it doesn't count as a problem"}
+        from_ms: {type: integer}
+        to_ms: {type: integer}
+        count: {type: integer, description: "within the list's range"}
+        unit: {type: string, description: "what count counts, in the singular"}
+        at_least: {type: boolean, description: "the count may be too low, because not every event was kept"}
+        chart:
+          type: array
+          description: "relative heights for equal parts of the list's range"
+          items: {type: integer}
+        keys:
+          type: array
+          description: "the most affected keys or patterns"
+          items: {type: string}
+        programs:
+          type: array
+          items: {type: string}
+        links:
+          type: array
+          description: "the first leads to the best evidence"
+          items: {$ref: "#/components/schemas/FactLink"}
+        concern: {$ref: "#/components/schemas/Concern"}
     Recent:
       type: object
       description: "what went wrong between two Unix times; it affects neither the health nor notifications"

@@ -132,9 +132,8 @@ func TestPossibleOverlapIsNotHiddenAmongOtherExpiries(t *testing.T) {
 		time.Sleep(69 * time.Second)
 		w.service.Release(frozen, "order:1", token)
 		time.Sleep(5 * time.Second)
-		const silent = "no later release is recorded"
-		got := w.wantFacts("", silent, silent, silent, "10 s after the lease had expired. Meanwhile, successor had the lock")
-		if !got.Facts[3].Severe || got.Facts[0].Severe {
+		got := w.wantFacts("", "20 locks expired: user:*", "10 s after the lease had expired. Meanwhile, successor had the lock")
+		if !got.Facts[1].Severe || got.Facts[0].Severe {
 			t.Errorf("got %+v, want only the overlap to be severe", got.Facts)
 		}
 	})
@@ -156,7 +155,7 @@ func TestFailedTriesAreAFactOnlyIfTheyAreNew(t *testing.T) {
 			}
 			time.Sleep(time.Second)
 		}
-		w.wantFacts("", "Requests for cart:* began to fail, mostly for cart:1")
+		w.wantFacts("", "Requests failed: cart:1")
 		w.wantFacts("?mine=1")
 	})
 }

@@ -154,13 +154,19 @@ func failureFact(headline string, group []Failure) Fact {
 	fact := Fact{Kind: "clients", Headline: headline, Link: Link{"Show the clients", "clients?show=failures"}}
 	total, clients, nodes := 0, map[string]int{}, []string{}
 	for _, f := range group {
-		fact.Cover(f.From, f.To)
+		fact.Add(Occurrence{f.From, f.To, int64(f.Count)})
 		total += f.Count
 		clients[f.who()] += f.Count
 		for _, id := range f.Nodes {
 			nodes = including(nodes, id)
 		}
 	}
+	fact.Name("Connections failed", headline, "attempt")
+	fact.Where, fact.Who, fact.Summary = group[0].Host, group[0].Client, headline+"."
+	if len(clients) > 1 {
+		fact.Where, fact.Who = Count(len(clients), "client"), ""
+	}
+	fact.Links = []Link{fact.Link}
 	fact.Detail = fmt.Sprintf("%s by %s failed", Count(total, "attempt"), List(ByCount(clients)))
 	switch {
 	case len(nodes) == 1:
@@ -227,7 +233,7 @@ func (all Slots) piledUpConnections() []Fact {
 	for client, p := range peaks {
 		keptGrowing := p.rises >= pileUpRises && p.Count >= pileUpFactor*p.first
 		if keptGrowing && p.Count >= minPileUp {
-			fact.Cover(p.began, p.At)
+			fact.Add(Occurrence{From: p.began, To: p.At})
 			counts[client] = p.Count
 		}
 	}
@@ -240,5 +246,7 @@ func (all Slots) piledUpConnections() []Fact {
 	}
 	fact.Headline = Count(len(counts), "client") + " kept opening more connections"
 	fact.Detail = "Open connections grew " + List(growths) + "."
+	fact.Title, fact.Where, fact.Summary = "Connections piled up", ByCount(counts)[0], fact.Detail
+	fact.Links = []Link{fact.Link}
 	return []Fact{fact}
 }

@@ -1,4 +1,4 @@
-// Package recent has the dated facts that Overview and "ticketing status" list for the last 15 minutes.
+// Package recent has the dated facts that Overview and "ticketing status" list.
 //
 // Package diagnosis finds the facts about locks in the history. This package finds those that only a node itself can see, such as
 // a slow disk or a rejected client: a Meter measures them in slots, and the nodes copy each other's slots into their Store.
@@ -8,6 +8,7 @@ package recent
 import (
 	"fmt"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -16,11 +17,11 @@ import (
 )
 
 const (
-	// Window is how far a Report looks back.
+	// Window is how far GET /recent looks back.
 	Window = 15 * time.Minute
 	// maxNamed is how many clients, keys or nodes a sentence names.
 	maxNamed = 3
-	// linkMargin is how much a linked page shows before and after a fact.
+	// linkMargin is how much the page of Fact.Link shows before and after a fact.
 	linkMargin = 30 * time.Second
 )
 
@@ -31,9 +32,12 @@ const (
 	UnreachableFrom = "unreachable from " // why a node was down, before the ID of the node that noticed it
 )
 
-// Report is the answer to GET /recent.
+// SlowCommits is the title of the facts about slow commits.
+const SlowCommits = "Slow commits"
+
+// Report has the facts of a time range. It is also the answer to GET /recent.
 type Report struct {
-	From  int64  `json:"from_ms"` // less than Window ago if the records begin later
+	From  int64  `json:"from_ms"` // later than asked if the records begin later
 	To    int64  `json:"to_ms"`
 	Facts []Fact `json:"facts"` // the one that ended last comes first
 	Gaps  []Gap  `json:"gaps"`
@@ -48,12 +52,24 @@ type Fact struct {
 	Headline string `json:"headline"`
 	Detail   string `json:"detail"` // whole sentences, in one or more lines
 	Link     Link   `json:"link"`
+	Brief    `json:"-"`
 }
 
 // Link leads to the page that explains a fact.
 type Link struct {
 	Text string `json:"text"`
 	Page string `json:"page"` // of the console, such as "key?key=a"
+}
+
+// NewLink returns a link. params are pairs of a name and a value, and those without a value are left out.
+func NewLink(text, page string, params ...string) Link {
+	query := url.Values{}
+	for pair := range slices.Chunk(params, 2) {
+		if pair[1] != "" {
+			query.Set(pair[0], pair[1])
+		}
+	}
+	return Link{text, page + "?" + query.Encode()}
 }
 
 // Gap is a time in which facts may be missing.
@@ -71,17 +87,35 @@ func (f *Fact) Cover(from, to int64) {
 	f.From, f.To = min(f.From, from), max(f.To, to)
 }
 
-// LinkTo links to a page at the fact's time. params are pairs of a name and a value.
+// Name says what happened where, and what the fact counts.
+func (f *Fact) Name(title, place, unit string) {
+	f.Title, f.Unit = title, unit
+	f.Place, f.Where = place, place
+}
+
+// Add adds an occurrence, and extends the fact's time.
+func (f *Fact) Add(o Occurrence) {
+	f.Occurrences = append(f.Occurrences, o)
+	f.Cover(o.From, o.To)
+}
+
+// LinkTo sets Link to a page at the fact's time, and adds that page to Links. params are as in NewLink.
 func (f *Fact) LinkTo(text, page string, params ...string) {
+	whole := Occurrence{From: f.From, To: f.To}
+	f.Links = append(f.Links, whole.Evidence(text, page, params...))
+
 	margin := linkMargin.Milliseconds()
-	if page == "contention" { // its averages would include healthy minutes
-		margin = 0
+	times := []string{"from", strconv.FormatInt(f.From-margin, 10), "to", strconv.FormatInt(f.To+margin, 10)}
+	f.Link = NewLink(text, page, append(times, params...)...)
+}
+
+// AddLinks adds the links whose text the fact doesn't have yet.
+func (f *Fact) AddLinks(links []Link) {
+	for _, l := range links {
+		if !slices.ContainsFunc(f.Links, func(own Link) bool { return own.Text == l.Text }) {
+			f.Links = append(f.Links, l)
+		}
 	}
-	query := url.Values{"from": {strconv.FormatInt(f.From-margin, 10)}, "to": {strconv.FormatInt(f.To+margin, 10)}}
-	for i := 0; i < len(params); i += 2 {
-		query.Set(params[i], params[i+1])
-	}
-	f.Link = Link{text, page + "?" + query.Encode()}
 }
 
 // Count returns a number with its noun, such as "2 locks".

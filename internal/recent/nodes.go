@@ -136,9 +136,9 @@ func (all Slots) fact(kind, headline string) Fact {
 			f.From = rounded(s.From)
 			series++
 		}
-		f.To = rounded(s.To)
+		f.Add(Occurrence{From: rounded(s.From), To: rounded(s.To)})
 	}
-	f.LinkTo("Show the effect", "contention")
+	f.LinkTo("Show the effect", "requests")
 	f.From, f.Headline = rounded(all[0].From), headline+Repeatedly(series)
 	return f
 }
@@ -147,6 +147,8 @@ func slowDisk(all, slow, slowCommits Slots) Fact {
 	node := slow[0].Node
 	f := slow.fact("disk", "The disk of "+nodeName(node)+" was slow")
 	f.Detail = "Writes took " + syncs.figures(slow, all.of(node)) + "."
+	f.Name("Slow disk", node, "")
+	f.Summary = f.Detail
 	meanwhile := slices.DeleteFunc(slices.Clone(slowCommits), func(s *Slot) bool { return !slow.touches(s) })
 	wasLeader := slices.ContainsFunc(slow, func(s *Slot) bool { return s.Commits.Count > 0 })
 	switch {
@@ -166,6 +168,8 @@ func commitText(slow, all Slots) string {
 func slowReplication(all, slow Slots) Fact {
 	last := slow[len(slow)-1]
 	f := slow.fact("commits", "Commits were slow on "+nodeName(last.Node))
+	f.Name(SlowCommits, last.Node, "")
+	f.Summary = "A commit took " + commits.figures(slow, all) + "."
 	f.Detail = commitText(slow, all) + " No slow disk was recorded, so check the CPU load"
 	if last.Node != "" {
 		f.Detail += " and the network between the nodes"
@@ -180,13 +184,15 @@ func (all Slots) stalls() []Fact {
 	var sum Timing
 	for _, s := range all {
 		if s.Stall >= minStall {
-			f.Cover(s.Resumed-s.Stall.Milliseconds(), s.Resumed)
+			f.Add(Occurrence{s.Resumed - s.Stall.Milliseconds(), s.Resumed, 1})
 			sum.add(Timing{1, s.Stall, s.Stall})
 		}
 	}
 	if sum.Count == 0 {
 		return nil
 	}
+	f.Name("Server stood still", all[0].Node, "time")
+	f.Summary = "Its process didn't run for up to " + Spoken(sum.Longest) + "."
 	f.Headline = "The process of " + nodeName(all[0].Node) + " stood still" + Repeatedly(sum.Count)
 	f.Detail = fmt.Sprintf("It didn't run for up to %s. It may have been paused, or short of CPU time or memory.", Spoken(sum.Longest))
 	f.LinkTo("Show the history", "history")

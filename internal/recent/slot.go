@@ -54,6 +54,11 @@ func (all Slots) Since(from int64) Slots {
 	return slices.DeleteFunc(slices.Clone(all), func(s *Slot) bool { return s.To <= from })
 }
 
+// Until returns the slots that began by a time.
+func (all Slots) Until(to int64) Slots {
+	return slices.DeleteFunc(slices.Clone(all), func(s *Slot) bool { return s.From > to })
+}
+
 func (all Slots) of(node string) Slots {
 	return slices.DeleteFunc(slices.Clone(all), func(s *Slot) bool { return s.Node != node })
 }

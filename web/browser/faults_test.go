@@ -40,8 +40,7 @@ func TestPageRecoversAfterLeaderWasKilled(t *testing.T) {
 	// The charts show the election as an outage, not as missing data.
 	w.await("document.querySelector('.lanes .outage')")
 	w.to("/")
-	w.await(`/began at .* and lasted \d/.test(document.querySelector('.outages')?.innerText)`)
-	w.do(evaluate("document.querySelector('.outages').scrollIntoView({block: 'center'})"))
+	w.await("document.querySelector('.vitals .down') && " + says("[data-kind=outage]", `No locks were granted for \d`))
 	save(t, filepath.Join(artefacts, "overview-outage.png"), w.screenshot())
 }
 
@@ -97,7 +96,7 @@ func TestStaleDataIsMarked(t *testing.T) {
 	w.to("/")
 	w.await("document.querySelector('.not-known') && !document.querySelector('.all-clear')")
 	s.Thaw()
-	w.await("!document.querySelector('.stale, .not-known') && document.querySelector('.recent [data-kind=stall]')")
+	w.await("!document.querySelector('.stale, .not-known') && document.querySelector('.problem-list [data-kind=stall]')")
 	w.await("!document.querySelector('.all-clear')") // never above a recent problem
 }
 
@@ -114,10 +113,10 @@ func TestLostQuorumIsShown(t *testing.T) {
 			s.Kill()
 		}
 	}
-	w.await(concern("no locks are granted") + "?.innerText.includes('Make the nodes below healthy again.')")
-	w.await("document.querySelectorAll('.concerns > li').length === 1 && !document.querySelector('.problems, .all-clear, .attention.old')")
+	w.await(concern("No locks granted") + "?.innerText.includes('Make the nodes below healthy again.')")
+	w.await("document.querySelectorAll('li.current:not([data-kind=node])').length === 1 && !document.querySelector('.problems, .all-clear, .problem-list.old')")
 	w.inspect("overview-no-quorum", "")
-	w.actOn("no locks are granted", "Show the nodes")
+	w.actOn("No locks granted", "Show the nodes")
 	w.awaitText("No locks are granted")
 	w.await("document.querySelectorAll('tbody tr').length === 3 && [...document.querySelectorAll('tbody tr')].filter((r) => /unreachable since \\d/.test(r.innerText)).length === 2")
 	if n := eval[int](w, "document.querySelectorAll('main button').length"); n != 0 {

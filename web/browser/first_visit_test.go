@@ -23,7 +23,7 @@ func TestFirstVisitAfterABurst(t *testing.T) {
 	w := openTab(t)
 	w.signIn(s, tokens["admin"])
 	awaitAdmission := func(state string) {
-		w.await("document.querySelector('.admission header .badge')?.textContent === " + js(state))
+		w.await("document.querySelector('.admission-state .badge')?.textContent === " + js("Admission "+state))
 	}
 	awaitAdmission("open")
 	w.awaitText("No notifications are set up")
@@ -39,9 +39,9 @@ func TestFirstVisitAfterABurst(t *testing.T) {
 	}
 	<-next
 	awaitAdmission("open")
-	w.await(`/Queue full: .*rejected.*max_waiters.*sale.*web-3 checkout/s.test(document.querySelector('.rejections')?.textContent)`)
+	w.await(says("[data-kind=rejected]", `sale.*web-3 checkout.*A key had too many waiters`))
 	w.review(t, "admission")
-	w.click(".rejections .button")
+	w.clickMoving("[data-kind=rejected] .where a")
 	w.awaitText("web-3 checkout was rejected")
 	w.awaitText("The key had reached the limit of waiters for one key.")
 
@@ -51,7 +51,7 @@ func TestFirstVisitAfterABurst(t *testing.T) {
 	w.to("/requests?since=30d")
 	w.await("document.querySelector('.over-time svg')?.viewBox.baseVal.width < 60")
 	w.to("/?since=24h")
-	w.await("document.querySelectorAll('.chart canvas').length === 2")
+	w.await("document.querySelectorAll('.vitals .trend').length === 4")
 
 	t.Log("Cluster has both connection limits")
 	w.to("/cluster")

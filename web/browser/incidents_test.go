@@ -76,10 +76,16 @@ func TestOverviewNamesThreeCausesAmong500Machines(t *testing.T) {
 	w.await("document.querySelector('.job-alerts')?.textContent === '3 incidents open'") // after a restore, that takes 15 s
 
 	causes := []string{`job "db/backup" is failing`, `"sync-config" fails on 490 of 500 hosts`, "host web-317 is silent: 20 jobs are late"}
-	shown := eval[[]string](w, "[...document.querySelectorAll('.concerns .headline')].map((e) => e.textContent)")
+	for _, text := range []string{"db/backup", causes[1], causes[2]} {
+		w.awaitOnFirstScreen(text)
+	}
+	w.await("document.querySelector('.overview [data-job]')") // it only runs jobs
+	for _, cause := range causes {
+		w.await(concern(cause) + "?.querySelector('.headline')")
+	}
+	shown := eval[[]string](w, "[...document.querySelectorAll('.problem-list .headline')].map((e) => e.textContent)")
 	status, _ := manage(t, s, tokens["admin"], "status").CombinedOutput()
 	for _, cause := range causes {
-		w.awaitOnFirstScreen(cause)
 		if len(shown) != len(causes) || !slices.Contains(shown, cause) || !strings.Contains(string(status), "INCIDENT: "+cause) {
 			t.Errorf("want %s, got %q and:\n%s", cause, shown, status)
 		}

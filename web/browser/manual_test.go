@@ -179,7 +179,7 @@ func TestManual(t *testing.T) {
 		w.follow(".top a:last-child")
 		w.fill(`input[name="token"]`, c.tokens["viewer"])
 		w.click(`button[type="submit"]`)
-		w.follow(".concerns .explain")
+		w.follow(".problem-list .explanation .explain")
 		w.awaitSection("A new cluster doesn't start")
 		w.follow(".top a:last-child")
 		w.button("More")

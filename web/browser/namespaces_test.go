@@ -52,7 +52,7 @@ namespace = [
 	w.signIn(s, tokens["admin"])
 	axe := loadAxe(t)
 	const release = `button[aria-label="Release the locks of shop/cart/"]`
-	w.actOn("quota reached", "Show who uses the most")
+	w.actOn("Quota reached", "Show who uses the most")
 	w.await("document.querySelector(" + js(release) + ") && /^shop.*40 of 40full/.test(document.querySelector('.quotas tbody tr').textContent)")
 	w.await("document.body.textContent.includes('billing/<b>')")
 	for _, th := range themes {

@@ -50,7 +50,7 @@ func TestLostGrantsHaveABannerButNeedNoAttention(t *testing.T) {
 	w := openTab(t)
 	w.signIn(s, tokens["admin"])
 	w.awaitText(`for the key "digest"`)
-	w.awaitText("Use --data-dir")
+	w.await(concern("Use --data-dir"))
 	if text := w.text(); strings.Contains(strings.ToLower(text), "needs attention") {
 		t.Errorf("got %s", text)
 	}

@@ -12,12 +12,21 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 )
 
-// concern returns an expression for the item of Overview that contains a text.
-func concern(text string) string {
-	return fmt.Sprintf("[...document.querySelectorAll('.concerns > li')].find((item) => item.innerText.includes(%s))", js(text))
+// currentRows selects the current problems, also in a banner.
+const currentRows = ".problem-list li.current, .concerns > li"
+
+// problemRow returns an expression for the row that contains a text. It opens the rows, so that their explanations count.
+func problemRow(rows, text string) string {
+	return fmt.Sprintf(`[...document.querySelectorAll(%s)].find((row) => {
+		row.querySelector('.what[aria-expanded=false]')?.click();
+		return row.innerText.includes(%s);
+	})`, js(rows), js(text))
 }
 
-// actOn clicks a link or a button of the item that contains a text.
+// concern is problemRow for a current problem.
+func concern(text string) string { return problemRow(currentRows, text) }
+
+// actOn clicks a link or a button of the current problem that contains a text.
 func (b *tab) actOn(text, action string) {
 	b.t.Helper()
 	find := fmt.Sprintf("[...%s?.querySelectorAll('a, button') ?? []].find((e) => e.textContent === %s)", concern(text), js(action))
@@ -42,7 +51,7 @@ func startStoppableDeadlock(t *testing.T, s *testcluster.Node) {
 	t.Cleanup(ended.Wait)
 }
 
-// On a phone, Overview names each incident with its cause, and one click leads to its details or its dialog.
+// On a phone, Overview names each incident with its cause, and its row leads to its details or its dialog.
 func TestOverviewNamesWhatIsWrong(t *testing.T) {
 	t.Parallel()
 	s, tokens := startSingle(t, "--data-dir", t.TempDir())
@@ -50,7 +59,7 @@ func TestOverviewNamesWhatIsWrong(t *testing.T) {
 	w, axe := openTab(t), loadAxe(t)
 	w.setTheme(themes[2])
 	w.signIn(s, tokens["viewer"])
-	w.await("document.querySelector('.all-clear')?.textContent.includes('No problems since') || document.querySelector('[data-kind=stall]')") // on a busy machine
+	w.await("document.querySelector('.all-clear')?.textContent.includes('No problems') || document.querySelector('[data-kind=stall]')") // on a busy machine
 
 	runJob(t, s, "exit 4", "shop/stock", "--overdue", "1h")
 	runJob(t, s, "echo no such table; exit 3", "billing/invoices", "--once-per", "24h", "--keep-output").Wait()
@@ -65,17 +74,17 @@ func TestOverviewNamesWhatIsWrong(t *testing.T) {
 	for _, text := range []string{hangs, failed} { // an incident that opens later would move the items
 		w.await(concern(text) + "?.querySelector('.headline')")
 	}
-	kinds := eval[[]string](w, "[...document.querySelectorAll('.concerns > li')].map((item) => item.dataset.kind)")
+	kinds := eval[[]string](w, "[...document.querySelectorAll('.problem-list li.current')].map((item) => item.dataset.kind)")
 	if got := strings.Join(kinds, " "); got != "deadlock job job queue" {
 		t.Errorf("got the items %s", got)
 	}
-	w.await("!document.querySelector('.banner, .all-clear, .concerns button')") // a viewer gets no actions
+	w.await("!document.querySelector('.banner, .all-clear, .explanation button')") // a viewer gets no actions
 
 	w.expects("401") // a poll can follow the sign-out
 	w.button("Sign out")
 	w.fill(`input[name="token"]`, tokens["admin"])
 	w.click(`button[type="submit"]`)
-	w.await("document.querySelector('.concerns button')")
+	w.await(concern(hangs) + "?.querySelector('.explanation button')")
 	w.inspect("overview-wrong", axe)
 	w.setTheme(themes[2])
 	w.actOn(failed, "Show the run")
@@ -101,7 +110,7 @@ func TestOverviewNamesWhatIsWrong(t *testing.T) {
 	w.await("!" + concern(failed))
 
 	// The run that has waited says why, and History opens its own entry.
-	w.click(".waiting .more")
+	w.to("/requests")
 	w.await("document.querySelector('.blame')?.textContent.includes('reindex')")
 	if err := reindex.Release(t.Context()); err != nil {
 		t.Fatal(err)
@@ -117,15 +126,29 @@ func TestOverviewNamesWhatIsWrong(t *testing.T) {
 	w.await("document.querySelector('.unknown-run') && document.querySelector('.job-runs') && document.querySelector('.pause-note')")
 }
 
+func TestAnEarlierProblemLeadsToItsEvidenceInOneClick(t *testing.T) {
+	t.Parallel()
+	s, tokens := startSingle(t)
+	acquire(t, connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: "worker-1 import[7]"}), "file:<b>7", time.Second)
+	w := openTab(t)
+	w.setTheme(themes[0])
+	w.signIn(s, tokens["viewer"])
+	for _, text := range []string{"Admission open", "Wait time", "Locks expired", "file:<b>7"} {
+		w.awaitOnFirstScreen(text)
+	}
+	w.clickMoving("[data-kind=expired]:not(.current) .where a")
+	w.await("location.hash.includes('incident=') && " + says(".key-lanes", "worker-1 import"))
+}
+
 func TestOverviewShowsTheAgeOfTheLastBackup(t *testing.T) {
 	t.Parallel()
 	s, tokens := startSingle(t, "--data-dir", t.TempDir())
 	w, axe := openTab(t), loadAxe(t)
 	w.signIn(s, tokens["viewer"])
-	w.awaitOnFirstScreen("No backup is known.")
+	w.awaitText("No backup is known.")
 	if r := s.Command("snapshot", "save", t.TempDir()); r.Code != 0 {
 		t.Fatal(r.Output)
 	}
-	w.awaitOnFirstScreen("The last backup was stored")
+	w.awaitText("The last backup was stored")
 	w.inspect("overview-backup", axe)
 }

@@ -57,7 +57,7 @@ func savePictures(d *demo) {
 	d.savePicture("contention")
 
 	d.resize(1300)
-	isHeldUp := says("main", `checkout has waited \d+ ?s because`) + " && " + says(".waiting tbody tr", `stock-recount`)
+	isHeldUp := says("main", `checkout has waited \d+ ?s because`) + " && " + says(".locks tbody tr", `stock-recount`)
 	d.visit("/", shownOn("overview")+" && "+isHeldUp)
 	d.savePicture("overview")
 	d.setTheme(themes[0])

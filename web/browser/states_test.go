@@ -33,7 +33,7 @@ func TestEndCooldown(t *testing.T) {
 	next := wait(t, b, "nightly-report", 200*time.Second)
 	w, axe := openTab(t), loadAxe(t)
 	w.signIn(s, tokens["admin"])
-	w.await("document.querySelector('.waiting .cooling')")
+	w.await("document.querySelector('.locks .cooling')")
 	w.inspect("cooling-overview", "")
 	w.click("a[href='#/keys?cooling=1']")
 	w.awaitText("1 of 2 keys")

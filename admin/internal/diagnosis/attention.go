@@ -67,7 +67,7 @@ func (s *survey) addRest(kind string, total int, severe bool, what string, link 
 		return
 	}
 	s.items = append(s.items, Concern{
-		Kind: kind, Label: fmt.Sprintf("%d more", total-maxConcerns), Severe: severe,
+		Kind: kind, Label: fmt.Sprintf("%d more", total-maxConcerns), Severe: severe, title: fmt.Sprintf("%d more", total-maxConcerns),
 		Lines: oneLine("", "only %d of %d %s are shown", maxConcerns, total, what), Links: []PageLink{link},
 	})
 }
@@ -136,6 +136,7 @@ func (s *survey) addDeadlocks() {
 // deadlockConcern advises what DeadlockOf does, with actions instead of commands: a stop if a holder allows it, and else a release.
 func (s *survey) deadlockConcern(cycle service.Deadlock) Concern {
 	c := Concern{Kind: "deadlock", Label: "deadlock", Severe: true, Lines: oneLine(explain.Deadlock, "%s", cycleText(cycle))}
+	c.title, c.where = titleDeadlock, cycle[0].Holds
 	for _, step := range cycle[:min(len(cycle), deadlockSteps)] {
 		c.addSource(s.Key(step.Holds), step.Token)
 	}
@@ -161,7 +162,8 @@ func (s *survey) addNearLimits() {
 		}
 		lines := oneLine(explain.Admission,
 			"%s: %d of %d are in use; at %d, new acquires fail as busy", l.Name, l.Use, l.Limit, l.RejectAt)
-		s.items = append(s.items, Concern{Kind: "limit", Label: "near a limit", Lines: lines, Links: []PageLink{whoFillsIt, showLimits}})
+		links := []PageLink{whoFillsIt, showLimits}
+		s.items = append(s.items, Concern{Kind: "limit", Label: "near a limit", Lines: lines, Links: links, where: l.Name})
 	}
 
 	conns := s.Connections
@@ -169,7 +171,7 @@ func (s *survey) addNearLimits() {
 		lines := oneLine(explain.Connections,
 			"connections: %d of %d are open; at the limit, new clients can't connect", conns.Use, conns.Limit)
 		links := []PageLink{{"Show the connections", "clients"}}
-		s.items = append(s.items, Concern{Kind: "limit", Label: "near a limit", Lines: lines, Links: links})
+		s.items = append(s.items, Concern{Kind: "limit", Label: "near a limit", Lines: lines, Links: links, where: "connections"})
 	}
 }
 
@@ -182,7 +184,7 @@ func (s *survey) addNearQuotas() {
 		if n.Waiters.Ratio() > n.Locks.Ratio() {
 			quota, what = n.Waiters, "waiters"
 		}
-		c := Concern{Kind: "quota", Label: "near a quota", Links: []PageLink{whoFillsIt}}
+		c := Concern{Kind: "quota", Label: "near a quota", Links: []PageLink{whoFillsIt}, where: n.Prefix}
 		c.Lines = oneLine(explain.Quota, "the namespace %q has %d of its %d %s: once the quota is reached, new ones are rejected",
 			n.Prefix, quota.Use, quota.Limit, what)
 		if quota.Use >= quota.Limit {

@@ -30,7 +30,7 @@ func (s *survey) addIncidents(list []*jobs.Status, now time.Time) {
 
 	if len(groups) > maxIncidents {
 		s.items = append(s.items, Concern{
-			Kind: "job", Label: fmt.Sprintf("%d more", len(groups)-maxIncidents), Severe: true,
+			Kind: "job", Label: fmt.Sprintf("%d more", len(groups)-maxIncidents), Severe: true, title: "More incidents",
 			Lines: oneLine("", "only %d of %d open incidents are shown", maxIncidents, len(groups)), Links: []PageLink{showJobs},
 		})
 	}

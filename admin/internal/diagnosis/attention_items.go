@@ -35,6 +35,9 @@ type Concern struct {
 	Headline string        // the cause in one line
 	Commands []Command     // the first shows the details
 	Incident *OpenIncident // nil if no pager has it
+
+	// These are for its row in the list of problems, if Kind, Label and Key don't say enough.
+	title, where, who string
 }
 
 // Command is a command line, with the case in which it helps.

@@ -83,7 +83,7 @@ func inTurns[T any](causes []T, jobsOf func(T) []*jobs.Status) []T {
 func (s *survey) jobConcern(status *jobs.Status, now time.Time) Concern {
 	record := status.Job
 	j := jobs.Explained(record, now, s.Causes)
-	c := Concern{Kind: "job", Label: j.State.Words(), Key: j.Key}
+	c := Concern{Kind: "job", Label: j.State.Words(), Key: j.Key, who: j.Label}
 	if j.Label != "" {
 		c.Headline = fmt.Sprintf("job %s is %s", jobs.Title(record), c.Label)
 	}
@@ -145,7 +145,7 @@ func (s *survey) outageBehind(j *jobs.Status, now time.Time) *jobs.Outage {
 // lineConcern returns an item that leads to a line.
 func lineConcern(line string) Concern {
 	return Concern{
-		Kind: "line", Links: []PageLink{{"Show its hosts", "jobs?line=" + url.QueryEscape(line)}},
+		Kind: "line", where: line, Links: []PageLink{{"Show its hosts", "jobs?line=" + url.QueryEscape(line)}},
 		Commands: []Command{{"Details:", "ticketing jobs --match " + display.ShellWord(line+"@")}},
 	}
 }
@@ -153,7 +153,7 @@ func lineConcern(line string) Concern {
 // machineConcern returns an item that leads to a machine.
 func machineConcern(machine string) Concern {
 	return Concern{
-		Kind: "machine", Links: []PageLink{{"Show the host", "jobs?machine=" + url.QueryEscape(machine)}},
+		Kind: "machine", where: machine, Links: []PageLink{{"Show the host", "jobs?machine=" + url.QueryEscape(machine)}},
 		Commands: []Command{{"Details:", "ticketing jobs " + machineFlag(machine)}},
 	}
 }

@@ -4,29 +4,30 @@ import (
 	"math"
 
 	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/recent"
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
-// maxReviewedLosses is how many lost locks a review looks up in the journal.
+// maxReviewedLosses is how many expired locks a review looks up in the journal.
 const maxReviewedLosses = 300
 
-// Past has the records of the last minutes about the servers, and about the keys of one scope.
+// Past has the records of a time range about the servers, and about the keys of one scope.
 type Past struct {
-	From, To int64 // Unix times in ms
-	Nodes    []string
-	Slots    recent.Slots
+	From, To, Now int64 // Unix times in ms
+	Nodes         []string
+	Slots         recent.Slots
 
-	HistoryBegan int64            // Unix time in µs
-	Lost, Others history.Activity // the results of HistoryQueries
-	Leaderships  []history.Term
-	Outages      []history.Outage // since From
+	HistoryBegan    int64            // Unix time in µs
+	Lost, Others    history.Activity // the results of HistoryQueries
+	EarlierOverlaps []history.Event  // from before the time that Lost covers, the newest first; they lack Held
+	Leaderships     []history.Term
+	Outages         []history.Outage // since From
 
-	Changes   []requests.Change
-	CountGaps []requests.Span // when request counts are missing
+	Requests *requests.Report
 
-	// IsJob is called only for the keys of long waits.
-	IsJob func(key string) bool
+	Jobs        map[string]*jobs.Status // by key
+	IncidentsOf func(key string) []*jobs.Incident
 }
 
 // HistoryQueries adds to a query the times, topics and limits for Lost and Others.
@@ -40,7 +41,21 @@ func (p *Past) HistoryQueries(q history.ActivityQuery) (lost, others history.Act
 
 	others = q
 	others.From -= (plannedWithin + maxHandOver).Microseconds()
-	others.Topics = []history.Topic{history.TopicNode, history.TopicWait, history.TopicDeadlock, history.TopicRejection, history.TopicAction}
+	others.To += plannedWithin.Microseconds()
+	others.Topics = []history.Topic{
+		history.TopicNode, history.TopicWait, history.TopicDeadlock, history.TopicRejection, history.TopicAction, history.TopicFailure,
+	}
 	others.Limit = math.MaxInt
 	return lost, others
+}
+
+// HasOnlyJobs reports whether there are jobs, and nothing else seems to acquire locks.
+func (p *Past) HasOnlyJobs() bool {
+	for i := range p.Requests.Rows {
+		key := p.Requests.Rows[i].Current.Hold.Key
+		if key != "" && p.Jobs[key] == nil {
+			return false
+		}
+	}
+	return len(p.Jobs) > 0
 }

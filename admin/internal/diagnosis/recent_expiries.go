@@ -3,95 +3,136 @@ package diagnosis
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
-// maxExpiryFacts is how many facts each kind of expiry gets. The last one has all further clients.
-const maxExpiryFacts = 3
+// lossKind is one way in which a lock can end before its holder releases it. In the texts, LOCKS and CLIENTS stand for those affected.
+type lossKind struct {
+	Kind                    string
+	title, headline, detail string
+}
 
-// expiryKind says what is known about an expiry.
-type expiryKind int
-
-const (
-	expiredWithOverlap expiryKind = iota
-	expiredInOutage
-	expiredOtherwise
+var (
+	overlapped = lossKind{
+		Kind: "overlap", title: "Work may have overlapped",
+		headline: "LOCKS ended early, and work may have overlapped", detail: "This affected CLIENTS.",
+	}
+	forced = lossKind{ // it doesn't name the admin, because that needs the role operator
+		Kind: "forced", title: "Released by force",
+		headline: "An admin released LOCKS by force", detail: "This affected CLIENTS.",
+	}
+	givenUp = lossKind{
+		Kind: "expired", title: "Locks lost",
+		headline: "Clients gave up LOCKS", detail: "No renewal succeeded in time for CLIENTS.",
+	}
+	endedInOutage = lossKind{
+		Kind: "expired", title: "Locks ended in an outage",
+		headline: "LOCKS ended in an outage", detail: "An outage may have kept CLIENTS from renewing.",
+	}
+	expired = lossKind{
+		Kind: "expired", title: "Locks expired",
+		headline: "LOCKS expired", detail: "No renewal arrived in time from CLIENTS.",
+	}
 )
 
-func expiryKindOf(e *history.Event) expiryKind {
+func lossKindOf(e *history.Event) lossKind {
 	switch {
 	case e.Late != nil && e.Late.Overlap != nil:
-		return expiredWithOverlap
+		return overlapped
+	case e.Kind == events.Forced:
+		return forced
 	case e.Outage != nil:
-		return expiredInOutage
+		return endedInOutage
+	case e.GaveUp():
+		return givenUp
 	}
-	return expiredOtherwise
+	return expired
 }
 
-// addExpiries adds a fact for each kind of expiry and client. The victims of outages share one.
-func (v *review) addExpiries() {
-	groups := map[expiryKind][][]history.Event{}
-	for _, e := range v.eventsOf(events.Expired) {
-		kind := expiryKindOf(&e)
-		list := groups[kind]
-		at := slices.IndexFunc(list, func(group []history.Event) bool {
-			return kind == expiredInOutage || events.Program(group[0].Client) == events.Program(e.Client)
-		})
-		if at < 0 && len(list) < maxExpiryFacts {
-			list = append(list, nil)
+// addLosses adds a fact for each kind of loss and key pattern.
+func (v *review) addLosses() {
+	byKind := map[lossKind][]*history.Event{}
+	seen := map[uint64]bool{}
+	for _, e := range slices.Concat(v.past.Lost.Events, v.past.EarlierOverlaps) {
+		if kind := lossKindOf(&e); !seen[e.Token] {
+			byKind[kind] = append(byKind[kind], &e)
 		}
-		if at < 0 {
-			at = len(list) - 1
-		}
-		list[at] = append(list[at], e)
-		groups[kind] = list
+		seen[e.Token] = true
 	}
-
-	for kind, list := range groups {
-		for _, group := range list {
-			v.addLosses(expiryFact(kind, group), group)
+	for kind, all := range byKind {
+		for place, list := range byPlace(all, v.patternOf) {
+			v.addLoss(kind, place, list)
 		}
 	}
 }
 
-func expiryFact(kind expiryKind, list []history.Event) recent.Fact {
-	f := factOf("expired", list)
-	f.Headline = recent.Count(len(list), "lock") + " expired: " + keysOf(list)
-	f.Detail = "No renewal arrived in time from " + clientsOf(list) + "."
-	switch kind {
-	case expiredWithOverlap:
-		f.Kind, f.Headline = "overlap", recent.Count(len(list), "lock")+" expired, and work may have overlapped: "+keysOf(list)
-	case expiredInOutage:
-		f.Detail = "An outage may have kept " + clientsOf(list) + " from renewing."
-	}
-	return f
-}
-
-// addLosses adds a fact about lost locks, with the story of the worst one.
-func (v *review) addLosses(f recent.Fact, list []history.Event) {
-	lateness := func(e history.Event) int64 {
-		if e.Late == nil {
-			return -1
-		}
-		return e.Late.By
-	}
-	worst := slices.MaxFunc(list, func(x, y history.Event) int {
-		return cmp.Or(cmp.Compare(expiryKindOf(&y), expiryKindOf(&x)), cmp.Compare(lateness(x), lateness(y)))
-	})
-	f.Severe = expiryKindOf(&worst) == expiredWithOverlap
+// addLoss tells the story of the holder that came back latest, or else of the newest loss.
+func (v *review) addLoss(kind lossKind, place string, list []*history.Event) {
+	worst := slices.MaxFunc(list, func(x, y *history.Event) int { return cmp.Compare(latenessOf(x), latenessOf(y)) })
+	f := factAt(kind.Kind, place, list)
+	f.Title, f.Summary, f.Unit = kind.title, lossSummary(worst), "lock"
+	f.Severe = kind == overlapped
+	f.AtLeast = v.past.Lost.More > 0 || v.past.Lost.OmittedFailures > 0
+	f.Headline = strings.Replace(kind.headline, "LOCKS", recent.Count(len(list), "lock"), 1) + ": " + keysOf(&f)
 
 	holder := " It"
 	if len(list) > 1 {
-		holder = " For example, " + clientsOf([]history.Event{worst})
+		holder = " For example, " + clientOf(worst)
 	}
-	f.Detail += holder + " had held " + worst.Key + " for " + spokenMillis(worst.Held)
-	if worst.Late == nil {
-		f.Detail += ", and no later release is recorded."
-	} else {
-		f.Detail += ". " + worst.Late.Text
+	f.Detail = strings.Replace(kind.detail, "CLIENTS", clientsOf(list), 1) + holder + lossStory(worst)
+
+	hold := timeOf(worst)
+	hold.From -= worst.Held
+	hold.To += max(0, latenessOf(worst))
+	f.Links = append(f.Links, hold.Evidence(showHolders, "key", "key", worst.Key))
+	v.addEvents(f, worst)
+}
+
+// latenessOf returns how many ms after a loss its holder came back, or -1 if it didn't.
+func latenessOf(e *history.Event) int64 {
+	if e.Late == nil {
+		return -1
 	}
-	v.addEvents(f, &worst)
+	return e.Late.By
+}
+
+func lossSummary(e *history.Event) string {
+	switch {
+	case lossKindOf(e) == overlapped && e.Late.Running:
+		return "The holder's code was still running when another client got the lock."
+	case lossKindOf(e) == overlapped:
+		return "A " + e.Late.Request + " arrived " + spokenMillis(e.Late.By) + " late, and another client had the lock meanwhile."
+	case e.Kind == events.Forced:
+		return "An admin released a lock that had been held for " + spokenMillis(e.Held) + "."
+	case e.GaveUp():
+		return "The holder couldn't renew its lock, and gave it up."
+	case e.Late != nil && e.Late.InTime:
+		return "The work had ended in time, but its release arrived after the expiry."
+	case e.Late != nil:
+		return "A " + e.Late.Request + " arrived " + spokenMillis(e.Late.By) + " after the expiry."
+	}
+	return cmp.Or(e.LastHeard(), "No renewal or release arrived in time.")
+}
+
+// lossStory continues a sentence that begins with the holder.
+func lossStory(e *history.Event) string {
+	story := " had held " + e.Key
+	if e.Held > 0 {
+		story += " for " + spokenMillis(e.Held)
+	}
+	story = strings.TrimSuffix(story+". "+e.LastHeard(), " ")
+	switch {
+	case e.Late != nil:
+		story += " " + e.Late.Text
+	case !e.GaveUp():
+		story += " No later release is recorded."
+	}
+	if source := e.Details.For(e.Kind).Source; source != "" {
+		story += " The lock was acquired in " + source + "."
+	}
+	return story
 }

@@ -8,37 +8,12 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
-	"github.com/ticketing-io/ticketing/admin/internal/usage"
-	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
-// maxNamedKeys is how many keys a fact names before it uses their patterns.
-const maxNamedKeys = 3
-
-// keysOf names the keys of some events, the most frequent first.
-func keysOf(list []history.Event) string {
-	keys, patterns := map[string]int{}, map[string]int{}
-	for i := range list {
-		keys[list[i].Key]++
-		patterns[grouping.Pattern(list[i].Key, "")]++
-	}
-	if len(keys) <= maxNamedKeys {
-		return recent.List(recent.ByCount(keys))
-	}
-	return recent.List(recent.ByCount(patterns))
-}
-
-// clientsOf is keysOf for the clients.
-func clientsOf(list []history.Event) string {
-	clients := map[string]int{}
-	for i := range list {
-		clients[usage.ClientOf(lock.Holder{Name: list[i].Client, Addr: list[i].Address})]++
-	}
-	return recent.List(recent.ByCount(clients))
-}
+// showHolders is the text of a link to a key's timeline.
+const showHolders = "Show who held the key"
 
 // addEvents adds a fact with a link that lists its events in History, and opens one of them.
 func (v *review) addEvents(f recent.Fact, opened *history.Event) {
@@ -50,59 +25,60 @@ func (v *review) addEvents(f recent.Fact, opened *history.Event) {
 	v.Facts = append(v.Facts, f)
 }
 
-// addForcedReleases doesn't name the admin, because that needs the role operator.
-func (v *review) addForcedReleases() {
-	list := v.eventsOf(events.Forced)
-	if len(list) == 0 {
-		return
-	}
-	f := factOf("forced", list)
-	f.Headline = "An admin released " + recent.Count(len(list), "lock") + " by force: " + keysOf(list)
-	f.Detail = "This affected " + clientsOf(list) + "."
-	v.addLosses(f, list)
-}
-
-// addDeadlocks reports the deadlocks that have ended, because Overview already lists the current ones.
+// addDeadlocks reports the deadlocks that have ended, because the attention has the current ones.
 func (v *review) addDeadlocks() {
-	list := slices.DeleteFunc(v.eventsOf(events.Deadlock), func(e history.Event) bool { return e.Ongoing })
-	if len(list) == 0 {
-		return
+	ended := slices.DeleteFunc(v.eventsOf(events.Deadlock), func(e *history.Event) bool { return e.Ongoing })
+	for place, list := range byPlace(ended, v.patternOf) {
+		f, last := factAt("deadlock", place, list), list[0]
+		f.Title, f.Unit = titleDeadlock, "time"
+		f.Summary = "Clients waited for each other for " + spokenMillis(last.Held) + "."
+		f.Headline = "Clients were in a deadlock" + recent.Repeatedly(len(list))
+		f.Detail = fmt.Sprintf("This cycle lasted %s: %s.", spokenMillis(last.Held), strings.TrimPrefix(last.Text, "deadlock: "))
+		v.addEvents(f, last)
 	}
-	f := factOf("deadlock", list)
-	f.Headline = "Clients were in a deadlock" + recent.Repeatedly(len(list))
-	f.Detail = fmt.Sprintf("This cycle lasted %s: %s.", spokenMillis(list[0].Held), strings.TrimPrefix(list[0].Text, "deadlock: "))
-	v.addEvents(f, &list[0])
 }
 
-// addLongWaits adds one fact for the waits that needed attention while they lasted. The request counts can miss them, because
+// addLongWaits adds the waits that needed attention while they lasted. The request counts can miss them, because
 // those behind one long hold all end at once. It leaves out jobs, and the waits that another fact explains.
 func (v *review) addLongWaits() {
 	explained := map[uint64]bool{}
 	for _, e := range v.eventsOf(events.Expired, events.Deadlock) {
 		explained[e.Token] = true
 	}
-	var list []history.Event
-	for _, e := range v.events {
-		isLong := e.Topic() == history.TopicWait && e.Waited >= longQueueWait.Milliseconds() && endOf(&e) >= v.From
+	long := slices.DeleteFunc(slices.Clone(v.waits), func(e *history.Event) bool {
 		isExplained := e.Cause != nil && (explained[e.Cause.Token] || e.Cause.Kind == events.CauseNoLeader)
-		if isLong && !isExplained && !v.past.IsJob(e.Key) {
-			list = append(list, e)
-		}
+		return e.Waited < longQueueWait.Milliseconds() || isExplained || v.past.Jobs[e.Key] != nil
+	})
+	for place, list := range byPlace(long, v.patternOf) {
+		f, longest := factAt("waits", place, list), longestOf(list)
+		f.Title, f.Unit = titleLongWaits, "wait"
+		f.AtLeast = v.past.Others.Omitted > 0
+		f.Summary = "Up to " + spokenMillis(longest.Waited) + causeOf(longest) + "."
+		f.Headline = "Clients waited a long time for " + keysOf(&f)
+		f.Detail = waitStory(longest)
+		f.Links = append(f.Links, waitEvidence(longest))
+		v.addEvents(f, longest)
 	}
-	if len(list) == 0 {
-		return
-	}
+}
 
-	longest := slices.MaxFunc(list, func(x, y history.Event) int { return cmp.Compare(x.Waited, y.Waited) })
-	f := factOf("waits", list)
-	f.Cover(endOf(&longest)-longest.Waited, endOf(&longest))
-	f.Headline = "Clients waited a long time for " + keysOf(list)
-	f.Detail = fmt.Sprintf("%s waited %s for %s", clientsOf([]history.Event{longest}), spokenMillis(longest.Waited), longest.Key)
-	if cause := longest.Cause.Shown(); cause != nil {
-		f.Detail += ", because " + cause.Text
+func longestOf(waits []*history.Event) *history.Event {
+	return slices.MaxFunc(waits, func(x, y *history.Event) int { return cmp.Compare(x.Waited, y.Waited) })
+}
+
+func waitStory(e *history.Event) string {
+	return fmt.Sprintf("%s waited %s for %s%s.", clientOf(e), spokenMillis(e.Waited), e.Key, causeOf(e))
+}
+
+func waitEvidence(e *history.Event) recent.Link {
+	return timeOf(e).Evidence(showHolders, "key", "key", e.Key)
+}
+
+// causeOf returns a clause that explains a wait, or "".
+func causeOf(e *history.Event) string {
+	if e.Cause == nil {
+		return ""
 	}
-	f.Detail += "."
-	v.addEvents(f, &longest)
+	return ", because " + e.Cause.Text()
 }
 
 // rejectionTexts explains the rejections by a limit or a rule. The others are part of a leader change, or show in a job's state.
@@ -118,18 +94,24 @@ var rejectionTexts = map[string]string{
 	service.RefusedWaiterQuota.String(): "the namespace's waiter quota was reached",
 }
 
-// addRejections adds one fact for each reason. It has no count, because the history keeps only the first rejections of a flood.
+// addRejections adds one fact for each reason, because a limit affects all keys alike.
 func (v *review) addRejections() {
-	byReason := map[string][]history.Event{}
+	byReason := map[string][]*history.Event{}
 	for _, e := range v.eventsOf(events.Busy, events.Rejected) {
 		if reason := rejectionTexts[e.Text]; reason != "" {
 			byReason[reason] = append(byReason[reason], e)
 		}
 	}
 	for reason, list := range byReason {
-		f := factOf("rejected", list)
+		patterns := namesIn(list, v.patternOf)
+		f := factAt("rejected", firstOf(patterns), list)
+		f.Title, f.Unit, f.Summary = "Requests rejected", "request", capitalized(reason)+"."
+		f.AtLeast = v.past.Others.Omitted > 0
 		f.Headline = "Acquires were rejected because " + reason
-		f.Detail = fmt.Sprintf("They were for %s, and came from %s.", keysOf(list), clientsOf(list))
-		v.addEvents(f, &list[0])
+		f.Detail = fmt.Sprintf("They were for %s, and came from %s.", keysOf(&f), clientsOf(list))
+		f.Place = reason
+		f.LinkTo("Show the history", "history", "kind", string(history.TopicRejection), "id", list[0].ID())
+		f.Links = append(f.Links, recent.Link(showLimits))
+		v.Facts = append(v.Facts, f)
 	}
 }

@@ -44,13 +44,15 @@ func (v *review) addInterruptions() {
 		pause := time.Duration(next.From-last.Until) * time.Microsecond
 		isHandOver := pause < maxHandOver && v.wasPlanned(last)
 		isNoticeable := at >= 0 || next.Node != last.Node
-		if next.From/1000 < v.From || isHandOver || !isNoticeable {
+		o := recent.Occurrence{From: min(last.Until, next.From) / 1000, To: next.From / 1000, Count: 1}
+		if !o.Overlaps(v.From, v.To) || isHandOver || !isNoticeable {
 			continue
 		}
 
 		count++
 		hadCrash = hadCrash || !last.Ended
-		f.Cover(min(last.Until, next.From)/1000, next.From/1000)
+		f.Add(o)
+		f.Where = last.Node
 		if next.Node != last.Node {
 			changes++
 			story = next.Node + " took over from " + last.Node
@@ -67,8 +69,13 @@ func (v *review) addInterruptions() {
 		return
 	}
 
+	f.Title, f.Unit, f.Summary = titleOutage, "time", "Another node took over at once."
+	if lost > 0 {
+		f.Summary = "No locks were granted for " + recent.Spoken(lost) + "."
+	}
 	f.Headline = "The server stopped granting locks" + recent.Repeatedly(count)
 	if changes == count {
+		f.Title = "Unplanned failover"
 		f.Headline = "The leader changed unexpectedly" + recent.Repeatedly(count)
 	}
 	f.Severe, f.Detail = lost > 0, interruptionDetail(story, count, lost)
@@ -88,7 +95,7 @@ func interruptionDetail(story string, count int, lost time.Duration) string {
 	if count > 1 {
 		story, total = "the last time, "+story, total+" in total"
 	}
-	text := strings.ToUpper(story[:1]) + story[1:] + "."
+	text := capitalized(story) + "."
 	if lost > 0 {
 		text += " No locks were granted for " + total + "."
 	}
@@ -100,34 +107,36 @@ func (v *review) wasPlanned(t history.Term) bool {
 	if t.Why == node.ErrDraining.Error() || t.Why == recent.ShutDown {
 		return true
 	}
-	return slices.ContainsFunc(v.events, func(e history.Event) bool {
+	return slices.ContainsFunc(v.events[events.Action], func(e *history.Event) bool {
 		isNear := time.UnixMicro(e.At).Sub(time.UnixMicro(t.Until)).Abs() <= plannedWithin
-		return isNear && e.Kind == events.Action && slices.Contains(handOverActions, e.Operator.Complete(e.Text).Action)
+		return isNear && slices.Contains(handOverActions, e.Operator.Complete(e.Text).Action)
 	})
 }
 
 // addNodesDown adds one fact for each node that was down, except for a planned restart.
 func (v *review) addNodesDown(slots recent.Slots) {
-	byNode := map[string][]history.Event{}
+	byNode := map[string][]*history.Event{}
 	for _, e := range v.eventsOf(events.NodeDown) {
-		isPlanned := wasStopped(&e, slots) && e.Held < recent.MaxRestart.Milliseconds()
-		if !isPlanned && v.isCredible(&e) {
+		isPlanned := wasStopped(e, slots) && e.Held < recent.MaxRestart.Milliseconds()
+		if !isPlanned && v.isCredible(e) {
 			byNode[e.Client] = append(byNode[e.Client], e)
 		}
 	}
 	for id, list := range byNode {
 		f, last := factOf("node", list), list[0]
-		longest := slices.MaxFunc(list, func(x, y history.Event) int { return cmp.Compare(x.Held, y.Held) })
+		longest := slices.MaxFunc(list, func(x, y *history.Event) int { return cmp.Compare(x.Held, y.Held) })
 		length := spokenMillis(longest.Held)
 		if len(list) > 1 {
 			length = "up to " + length
 		}
 		f.Headline = "Node " + id + " went down" + recent.Repeatedly(len(list))
 		f.Detail = fmt.Sprintf("For %s, it was %s.", length, last.Text)
-		if wasStopped(&last, slots) {
+		f.Name("Node down", id, "time")
+		f.Summary, f.Current = f.Detail, last.Ongoing
+		if wasStopped(last, slots) {
 			f.Detail += " It had been stopped on purpose."
 		}
-		isRestart := func(e history.Event) bool { return e.Client == id && e.At/1000 >= f.From }
+		isRestart := func(e *history.Event) bool { return e.Client == id && e.At/1000 >= f.From }
 		switch {
 		case last.Ongoing:
 			f.Detail += " It isn't back yet."
@@ -156,8 +165,8 @@ func (v *review) isCredible(down *history.Event) bool {
 		return true
 	}
 	middle := down.At + 1000*down.Held/2
-	witnessWasDown := slices.ContainsFunc(v.events, func(e history.Event) bool {
-		return e.Kind == events.NodeDown && e.Client == witness && e.At <= middle && middle/1000 <= endOf(&e)
+	witnessWasDown := slices.ContainsFunc(v.events[events.NodeDown], func(e *history.Event) bool {
+		return e.Client == witness && e.At <= middle && middle/1000 <= timeOf(e).To
 	})
 	anotherServed := slices.ContainsFunc(v.past.Leaderships, func(t history.Term) bool { return t.Node != witness && t.From <= middle && middle <= t.Until })
 	witnessWasLeader := slices.ContainsFunc(v.past.Leaderships, func(t history.Term) bool {

@@ -2,98 +2,133 @@ package diagnosis
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/recent"
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
 const (
-	// maxPatternFacts is how many changes of key patterns get a fact of their own. One more has the older ones.
-	maxPatternFacts = 15
 	// maxChangeLines is how many programs a fact describes, and maxLineChanges how many changes of each.
 	maxChangeLines = 3
 	maxLineChanges = 3
-	// minSlowdown is how long holds or waits must be slower to be a fact. A busy machine causes shorter slowdowns.
-	minSlowdown = 30 * time.Second
 	// changeSlack is how far apart the times of two changes may be that have one cause.
 	changeSlack = 20 * time.Second
 	// minCountGap is the shortest gap in the request counts that is reported. Each leader change leaves a shorter one.
 	minCountGap = 30 * time.Second
 )
 
-// changeKinds are the kinds of changes that a fact describes, the most telling one first. A new rate only helps to explain the others.
-var changeKinds = []string{"failed", "hold", "wait", "cancelled", "rate"}
-
-var changeHeadlines = map[string]string{
-	"failed":    "Requests for %s began to fail",
-	"hold":      "Locks on %s were held much longer",
-	"wait":      "Waits for %s became much longer",
-	"cancelled": "Clients began to cancel their requests for %s",
+// changeKind has the words for one kind of change. Its rows have no count if unit is empty.
+type changeKind struct {
+	kind                   string
+	fell                   bool
+	problem, neutral, unit string
 }
 
-// addChanges adds a fact for each time in which the requests for a key pattern fared worse than before.
+// changeKinds has the most telling kind first. It lacks expiries, which come from the history.
+var changeKinds = []changeKind{
+	{"failed", false, "Requests failed", "More failed requests", "request"},
+	{"hold", true, "Locks released at once", "Shorter holds", "hold"},
+	{"hold", false, "Locks held much longer", "Longer holds", "hold"},
+	{"wait", false, titleLongWaits, "Longer waits", "wait"},
+	{"cancelled", false, "Requests cancelled", "More cancellations", "request"},
+	{"commit", false, recent.SlowCommits, "Slower commits", ""},
+	{"rate", true, "Requests dropped", "Fewer requests", ""},
+	{"rate", false, "Requests surged", "More requests", ""},
+}
+
+// indexOfKind returns a change's index in changeKinds, or -1.
+func indexOfKind(c requests.Change) int {
+	return slices.IndexFunc(changeKinds, func(k changeKind) bool { return k.kind == c.Kind && k.fell == c.Fell })
+}
+
+// addChanges adds a fact for each kind of change and key pattern. The largest incident of each explains it.
 func (v *review) addChanges() {
-	var slowServer []requests.Span
-	for _, o := range v.past.Outages {
-		slowServer = append(slowServer, requests.Span{From: o.From / 1000, To: o.To / 1000})
+	for _, group := range groupChanges(v.withoutFalseBlame(v.past.Requests.Changes)) {
+		if !v.isExplained(group[0]) {
+			v.addOrJoin(v.changeFact(group))
+		}
 	}
-	v.Facts = append(v.Facts, changeFacts(v.past.Changes, slowServer)...)
 
 	var missing recent.Fact
-	for _, g := range v.past.CountGaps {
+	for _, g := range v.past.Requests.Gaps {
 		if g.To-max(g.From, v.From) >= minCountGap.Milliseconds() {
 			missing.Cover(g.From, g.To)
 		}
 	}
 	v.addGap(missing.From, missing.To, "Request counts are missing.")
+	if step := v.past.Requests.Step; step > time.Minute.Milliseconds() {
+		v.addGap(v.From, v.To, "Requests are compared in steps of "+spokenMillis(step)+", which can hide brief changes.")
+	}
 }
 
-// changeFacts doesn't blame a program for what happened only while the server was slow or down.
-func changeFacts(changes []requests.Change, slowServer []requests.Span) (facts []recent.Fact) {
+// withoutFalseBlame removes the holders from the changes that happened only while the server was slow or down.
+func (v *review) withoutFalseBlame(changes []requests.Change) []requests.Change {
+	var slowServer []requests.Span
+	for _, o := range v.past.Outages {
+		slowServer = append(slowServer, requests.Span{From: o.From / 1000, To: o.To / 1000})
+	}
 	for _, c := range changes {
 		if c.Kind == "commit" {
 			slowServer = append(slowServer, c.Span)
 		}
 	}
-	isSideEffect := func(c requests.Change) bool {
-		return slices.ContainsFunc(slowServer, func(s requests.Span) bool { return liesWithin(c.Span, s) })
-	}
-
-	type incident struct {
-		main  requests.Change
-		group []requests.Change
-	}
-	var incidents []incident
-	for _, group := range groupChanges(changes) {
-		main := slices.IndexFunc(group, func(c requests.Change) bool {
-			isLasting := c.To-c.From >= minSlowdown.Milliseconds()
-			return c.Kind == "failed" || changeHeadlines[c.Kind] != "" && isLasting && !isSideEffect(c)
-		})
-		if main >= 0 {
-			incidents = append(incidents, incident{group[main], group})
+	changes = slices.Clone(changes)
+	for i, c := range changes {
+		if slices.ContainsFunc(slowServer, func(s requests.Span) bool { return liesWithin(c.Span, s) }) {
+			changes[i].Holder = ""
 		}
 	}
-	slices.SortStableFunc(incidents, func(x, y incident) int {
-		return cmp.Or(cmp.Compare(y.main.To, x.main.To), cmp.Compare(y.main.From, x.main.From))
+	return changes
+}
+
+// isExplained reports whether a fact from the nodes' measurements or from the history already says more than a change.
+func (v *review) isExplained(c requests.Change) bool {
+	return slices.ContainsFunc(v.Facts, func(f recent.Fact) bool {
+		hasItsCommits := c.Kind == "commit" && (f.Kind == "disk" || f.Kind == "commits")
+		hasItsWaits := !c.Harmful && (c.Kind == "wait" || c.Kind == "hold") && f.Kind == "waits" && f.Place == c.Pattern
+		return (hasItsCommits || hasItsWaits) && f.HappenedIn(c.From, c.To)
 	})
+}
 
-	var further []requests.Change
-	for _, in := range incidents {
-		if len(facts) < maxPatternFacts {
-			facts = append(facts, changeFact(in.main, in.group, isSideEffect(in.main)))
-		} else {
-			further = append(further, in.main)
+// addOrJoin adds a fact, or adds its times to the one with the same row. A time that both have counts once.
+func (v *review) addOrJoin(f recent.Fact) {
+	at := slices.IndexFunc(v.Facts, func(other recent.Fact) bool { return other.ID() == f.ID() })
+	if at < 0 {
+		v.Facts = append(v.Facts, f)
+		return
+	}
+	first := &v.Facts[at]
+	for _, o := range slices.DeleteFunc(f.Occurrences, func(o recent.Occurrence) bool { return first.HappenedIn(o.From, o.To) }) {
+		first.Add(o)
+	}
+	if f.Where != first.Where {
+		first.Where = first.Place
+	}
+	if !strings.Contains(first.Detail, anotherTime) {
+		first.Detail += anotherTime + f.Detail
+	}
+	first.Current = first.Current || f.Current
+	first.Keys, first.Programs = union(first.Keys, f.Keys), union(first.Programs, f.Programs)
+	first.AddLinks(f.Links)
+}
+
+// anotherTime introduces the second story in a fact's detail, which is also the last.
+const anotherTime = "\nAlso in this range:\n"
+
+// union returns the names of both lists, without empty ones.
+func union(names, more []string) []string {
+	for _, name := range more {
+		if name != "" && !slices.Contains(names, name) {
+			names = append(names, name)
 		}
 	}
-	if len(further) > 0 {
-		facts = append(facts, furtherChanges(further))
-	}
-	return facts
+	return names
 }
 
 func liesWithin(inner, outer requests.Span) bool {
@@ -101,18 +136,18 @@ func liesWithin(inner, outer requests.Span) bool {
 	return inner.From >= outer.From-slack && inner.To <= outer.To+slack
 }
 
-// groupChanges groups the changes of one pattern at one time. The groups and their members are in the order of changeKinds.
+// groupChanges groups the changes of one pattern at one time. Harmful changes come first, and then the order of changeKinds applies.
 func groupChanges(changes []requests.Change) (groups [][]requests.Change) {
-	rank := func(c requests.Change) int { return slices.Index(changeKinds, c.Kind) }
-	changes = slices.DeleteFunc(slices.Clone(changes), func(c requests.Change) bool { return rank(c) < 0 })
-	slices.SortStableFunc(changes, func(x, y requests.Change) int {
-		return cmp.Or(cmp.Compare(rank(x), rank(y)), cmp.Compare(y.Count, x.Count))
-	})
+	rank := func(c requests.Change) int {
+		if c.Harmful {
+			return indexOfKind(c)
+		}
+		return len(changeKinds) + indexOfKind(c)
+	}
+	changes = slices.DeleteFunc(slices.Clone(changes), func(c requests.Change) bool { return indexOfKind(c) < 0 })
+	slices.SortStableFunc(changes, func(x, y requests.Change) int { return cmp.Or(rank(x)-rank(y), cmp.Compare(y.Count, x.Count)) })
 	for _, c := range changes {
-		at := slices.IndexFunc(groups, func(group []requests.Change) bool {
-			first := group[0]
-			return first.Pattern == c.Pattern && (liesWithin(c.Span, first.Span) || liesWithin(first.Span, c.Span))
-		})
+		at := slices.IndexFunc(groups, func(group []requests.Change) bool { return belongsTo(c, group[0]) })
 		if at < 0 {
 			at, groups = len(groups), append(groups, nil)
 		}
@@ -121,18 +156,102 @@ func groupChanges(changes []requests.Change) (groups [][]requests.Change) {
 	return groups
 }
 
-func changeFact(main requests.Change, group []requests.Change, isSideEffect bool) recent.Fact {
-	f := recent.Fact{Kind: "requests", From: main.From, To: main.To}
-	f.Headline = fmt.Sprintf(changeHeadlines[main.Kind], main.Pattern)
-	if main.Key != "" && main.Key != main.Pattern {
-		f.Headline += ", mostly for " + main.Key
-	}
-	f.LinkTo("Show the requests", "contention", "pattern", main.Pattern)
-	if isSideEffect {
-		f.Detail = main.Program + ": " + main.Text // that names the server as a possible cause
-		return f
-	}
+// belongsTo reports whether a change is a part of the incident that main stands for. One that outlasts it needs its own row.
+func belongsTo(c, main requests.Change) bool {
+	outlasts := c.Ongoing && c.To > main.To+changeSlack.Milliseconds()
+	isAtSameTime := liesWithin(c.Span, main.Span) || liesWithin(main.Span, c.Span)
+	return placeOfChange(c) == placeOfChange(main) && isAtSameTime && !outlasts
+}
 
+func placeOfChange(c requests.Change) string {
+	if c.Pattern == "*" {
+		return c.Program
+	}
+	return c.Pattern
+}
+
+// changeFact describes an incident, whose first change stands for it.
+func (v *review) changeFact(group []requests.Change) recent.Fact {
+	main := group[0]
+	words := changeKinds[indexOfKind(main)]
+	f := recent.Fact{Kind: "requests", Detail: changeDetail(group)}
+	f.Name(words.problem, placeOfChange(main), words.unit)
+	if !main.Harmful {
+		f.Title, f.Neutral = words.neutral, true
+	}
+	f.Where, f.Who = cmp.Or(main.Key, f.Place), cmp.Or(main.Client, main.Program)
+	f.Headline = f.Title + ": " + cmp.Or(f.Where, "all keys")
+	f.Summary, f.Current = main.Text, main.Ongoing
+	for _, c := range group {
+		isCounted := indexOfKind(c) == indexOfKind(main) && !slices.Contains(f.Programs, c.Program)
+		if isCounted {
+			addSteps(&f, c)
+		}
+		f.Keys, f.Programs = union(f.Keys, []string{c.Pattern, c.Key}), union(f.Programs, []string{c.Program})
+	}
+	f.LinkTo("Show the requests", "requests", "pattern", main.Pattern, "program", main.Program)
+	v.addCause(&f, group)
+	return f
+}
+
+func addSteps(f *recent.Fact, c requests.Change) {
+	f.Cover(c.From, c.To)
+	if f.Unit == "" {
+		f.Add(recent.Occurrence{From: c.From, To: c.To})
+		return
+	}
+	for i, count := range c.Steps {
+		from := c.From + int64(i)*c.Step
+		if count > 0 {
+			f.Add(recent.Occurrence{From: from, To: min(from+c.Step-1, c.To), Count: count})
+		}
+	}
+}
+
+// addCause adds to the fact about an incident what is known about its cause.
+func (v *review) addCause(f *recent.Fact, group []requests.Change) {
+	main := group[0]
+	if example := v.exampleOf(main); example != nil {
+		f.Detail += "\nFor example, " + waitStory(example)
+		f.Links = append(f.Links, waitEvidence(example))
+		if limit := example.Details.For(example.Kind).WaitLimit; limit > 0 {
+			f.Summary += " The wait limit was " + spokenMillis(limit) + "."
+		}
+	} else if main.Key != "" {
+		f.Links = append(f.Links, recent.Occurrence{From: main.From, To: main.To}.Evidence(showHolders, "key", "key", main.Key))
+	}
+	if main.Holder != "" {
+		f.Summary += " The holder was mostly " + main.Holder + "."
+		f.Programs = union(f.Programs, []string{grouping.Program(main.Holder)})
+	}
+	if at := slices.IndexFunc(group, func(c requests.Change) bool { return c.Rollout != 0 }); at >= 0 {
+		f.Summary += " It began with a rollout."
+		f.Detail += "\nNew clients of " + group[at].Program + " appeared at that time."
+	}
+}
+
+// exampleOf returns the timeout or wait of median length that the history has for a change, or nil.
+func (v *review) exampleOf(c requests.Change) *history.Event {
+	var list []*history.Event
+	for _, e := range v.waits {
+		isOfKind := c.Kind == "wait" || c.Kind == "failed" && e.Kind == events.Timeout
+		isInTime := c.From <= e.At/1000 && e.At/1000 <= c.To
+		if isOfKind && isInTime && grouping.Match(cmp.Or(c.Key, c.Pattern), e.Key) && programOf(e) == c.Program {
+			list = append(list, e)
+		}
+	}
+	if len(list) == 0 {
+		return nil
+	}
+	slices.SortFunc(list, func(x, y *history.Event) int { return cmp.Compare(x.Waited, y.Waited) })
+	return list[len(list)/2]
+}
+
+// changeDetail has a line for each program, and ends with those that held the locks.
+func changeDetail(group []requests.Change) string {
+	if group[0].Kind == "commit" {
+		return group[0].Text + " Check the nodes' disks, CPU load and network."
+	}
 	var victims, others []string
 	for _, changes := range byProgram(group) {
 		first := changes[0]
@@ -143,8 +262,7 @@ func changeFact(main requests.Change, group []requests.Change, isSideEffect bool
 			others = append(others, programLine(changes))
 		}
 	}
-	f.Detail = strings.Join(slices.Concat(victims, others), "\n")
-	return f
+	return strings.Join(slices.Concat(victims, others), "\n")
 }
 
 // byProgram returns the changes of each of a group's first programs.
@@ -185,15 +303,4 @@ func programLine(changes []requests.Change) string {
 		}
 	}
 	return line
-}
-
-func furtherChanges(changes []requests.Change) recent.Fact {
-	f, patterns := recent.Fact{Kind: "requests", Headline: "More requests failed or became slower"}, map[string]int{}
-	for _, c := range changes {
-		f.Cover(c.From, c.To)
-		patterns[c.Pattern]++
-	}
-	f.Detail = "They were for " + recent.List(recent.ByCount(patterns)) + "."
-	f.LinkTo("Show the requests", "contention")
-	return f
 }

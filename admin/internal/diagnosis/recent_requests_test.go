@@ -5,39 +5,43 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ticketing-io/ticketing/internal/recent"
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
-func TestChangesAreGroupedAndNeverBlameAProgramForASlowServer(t *testing.T) {
-	change := func(kind, pattern string, from, to int64) requests.Change {
-		return requests.Change{Span: requests.Span{From: 1000 * from, To: 1000 * to}, Kind: kind, Pattern: pattern, Holder: "syncd"}
-	}
-	changes := []requests.Change{
-		change("rate", "cart:*", 100, 160), change("wait", "cart:*", 100, 170), change("failed", "cart:*", 110, 160),
-		change("commit", "", 300, 360), change("wait", "user:*", 300, 370), change("failed", "tenant/*", 310, 370),
-		change("hold", "order:*", 500, 560),
-		change("hold", "order:*", 700, 710), change("rate", "user:*", 700, 800),
-	}
-	facts := changeFacts(changes, nil)
-	if len(facts) != 3 {
-		t.Fatalf("got %+v, want facts about cart:*, tenant/* and order:*", facts)
-	}
-	if f := facts[2]; !strings.Contains(f.Detail, "syncd") || f.Link.Page != "contention?from=110000&pattern=cart%3A%2A&to=160000" {
-		t.Errorf("the failures of cart:*: got %+v", f)
-	}
-	if f := facts[1]; strings.Contains(f.Detail, "syncd") {
-		t.Errorf("the failures during slow commits: got %+v", f)
-	}
+func changeFacts(changes []requests.Change) []recent.Fact {
+	v := newReview(&Past{Requests: &requests.Report{Changes: changes}})
+	v.addChanges()
+	return v.Facts
+}
 
-	for i := range 50 {
-		changes = append(changes, change("failed", fmt.Sprint("pattern", i), 100, 160))
+func TestChangesAreGroupedAndOnlyHarmfulOnesAreProblems(t *testing.T) {
+	change := func(kind, pattern string, from, to int64, harmful bool) requests.Change {
+		span := requests.Span{From: 1000 * from, To: 1000 * to}
+		return requests.Change{Span: span, Kind: kind, Pattern: pattern, Harmful: harmful, Steps: []int64{7}, Step: 1000}
 	}
-	facts = changeFacts(changes, nil)
-	if len(facts) != maxPatternFacts+1 {
-		t.Fatalf("a bad quarter of an hour has %d facts", len(facts))
+	var got []string
+	for _, f := range changeFacts([]requests.Change{
+		change("rate", "cart:*", 100, 160, false), change("wait", "cart:*", 100, 170, true), change("failed", "cart:*", 110, 160, true),
+		change("failed", "cart:*", 500, 560, true), change("wait", "user:*", 300, 370, false),
+	}) {
+		got = append(got, fmt.Sprintln(f.Headline, f.Neutral, f.Row(0, 600_000).Count, f.Links[0].Page))
 	}
-	if newest, merged := facts[0], facts[maxPatternFacts]; !strings.Contains(newest.Headline, "order:*") || merged.To != 160_000 {
-		t.Errorf("only the oldest changes may be merged: got %+v and %+v", newest, merged)
+	want := "Requests failed: cart:* false 14 requests?incident=110000-160000&pattern=cart%3A%2A\n" +
+		"Longer waits: user:* true 7 requests?incident=300000-370000&pattern=user%3A%2A\n"
+	if strings.Join(got, "") != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestAHolderIsNotBlamedForASlowServer(t *testing.T) {
+	span := requests.Span{From: 300_000, To: 360_000}
+	facts := changeFacts([]requests.Change{
+		{Span: span, Kind: "commit", Harmful: true},
+		{Span: span, Kind: "failed", Pattern: "tenant/*", Holder: "syncd", Harmful: true},
+	})
+	if len(facts) != 2 || strings.Contains(fmt.Sprint(facts), "syncd") {
+		t.Errorf("got %+v", facts)
 	}
 }
 
@@ -47,7 +51,7 @@ func TestAFactHasOneLinePerProgramAndEndsWithTheHolder(t *testing.T) {
 		{Kind: "failed", Program: "web-* shop", Client: "web-2 shop", Holder: "db-1 sync", Count: 80, Text: "80 failed."},
 		{Kind: "rate", Program: "db-* sync", Client: "db-1 sync", Text: "Requests rose."},
 		{Kind: "wait", Program: "export", Client: "export", Text: "Waits rose."},
-	}, nil)
+	})
 	want := "web-* shop: 80 failed. This mostly affected web-2 shop. The holder was mostly db-1 sync.\n" +
 		"export: Waits rose.\n" +
 		"db-* sync: 213 failed. This mostly affected db-1 sync. The holder was mostly the same client. Requests rose."

@@ -1,41 +1,39 @@
-// Admission on the page Overview: whether the server accepts new acquires, how close its limits are, and why it rejected any.
-import { html, Badge, Key, Who } from './ui.js';
-import { count } from './format.js';
+// Admission on the page Overview: whether the server accepts new acquires, and how close its limits are.
+import { html, Badge } from './ui.js';
 import { Gauge, hardLimit, isNear, limitName } from './gauge.js';
-import { countedReasons, rejectionOf } from './rejections.js';
-import { href } from './state.js';
-import { mineParameter } from './team.js';
+import { href, outage, overview } from './state.js';
 import { useApi } from './parts/data.js';
-import { Time } from './parts/time.js';
 
-/** How often the limits are requested, in ms. */
-const interval = 2000;
+/** How often the limit of a queue is requested, in ms. The overview has all figures that change. */
+const interval = 60000;
 
-/** The time in which the card explains rejections. For older ones, it links to the page Cluster. */
-const recent = '1h';
+/** @typedef {{tone: string, state: string, says: string, limits: Api.Limit[]}} Admission */
 
-/** How many rejections of the history the card looks at. */
-const searchedEntries = 200;
+/** @returns {Admission | null} null until the overview arrives */
+export function useAdmission() {
+  const data = overview.value?.data;
+  const capacity = useApi('/admission', data && !outage.value ? {} : null, interval).data?.capacity;
+  if (!data) return null;
+  const { limits: gates = [], locks, connections } = data;
+  const queue = capacity && locks ? [hardLimit('key_waiters', locks.longest_queue, capacity.waiters_per_key)] : [];
+  const limits = [...gates, ...queue, hardLimit('connections', connections.open, connections.limit)];
+  return { ...stateOf(data, gates, limits), limits };
+}
 
-/** How often they are requested while the server rejects nothing more, in ms. */
-const historyInterval = 10000;
+/** @param {{of: Admission}} props */
+export function AdmissionState({ of: { tone, state, says } }) {
+  return html`<span class="admission-state data">
+    <a href=${href('/cluster', { show: 'limits' })} title="Show the limits"><${Badge} kind=${tone}>Admission ${state}<//></a>
+    <span class="muted">${says}</span>
+  </span>`;
+}
 
-/** @param {{of: Api.Overview}} props */
-export function Admission({ of: overview }) {
-  const admission = useApi('/admission', {}, interval).data;
-  const { limits: gates, locks, connections } = overview;
-  if (!gates || !locks) return null;
-
-  const queue = admission && hardLimit('key_waiters', locks.longest_queue, admission.capacity.waiters_per_key);
-  const limits = [...gates, ...(queue ? [queue] : []), hardLimit('connections', connections.open, connections.limit)];
-  const { tone, state, says } = stateOf(overview, gates, limits);
-  return html`<section class="card admission">
-    <header>
-      <h2>Admission</h2><${Badge} kind=${tone}>${state}<//><span>${says}</span>
-      <a class="more" href="#/cluster?show=limits">Show the limits</a>
-    </header>
+/** Shows the limits only while one of them is near. @param {{of: Admission}} props */
+export function NearLimits({ of: { limits } }) {
+  if (!limits.some(isNear)) return null;
+  return html`<section class="card admission data">
+    <header><h2>Admission</h2><a class="more" href=${href('/cluster', { show: 'limits' })}>Show the limits</a></header>
     <div class="gauges">${limits.map((limit) => html`<${Gauge} key=${limit.name} of=${limit} />`)}</div>
-    ${admission && html`<${Rejections} of=${admission} />`}
   </section>`;
 }
 
@@ -65,59 +63,4 @@ function stateOf({ health, node }, gates, limits) {
     };
   if (near.length > 0) return { tone: 'warn', state: 'open', says: `Close to a limit: ${names(near)}.` };
   return { tone: 'ok', state: 'open', says: 'New lock requests are accepted.' };
-}
-
-/** Explains recent rejections, because a burst is usually over when somebody looks. @param {{of: Api.Admission}} props */
-function Rejections({ of: { rejected, totals_since: since } }) {
-  const total = countedReasons(rejected).reduce((sum, reason) => sum + rejected[reason], 0);
-  const query = { kind: 'rejection', since: recent, limit: searchedEntries, ...mineParameter() };
-  const polled = useApi('/activity', total > 0 ? query : null, historyInterval, String(total));
-  const isAnswered = polled.data !== null || polled.problem !== null;
-  if (total === 0 || !isAnswered) return null;
-
-  const events = polled.data?.entries.map(({ event }) => event) ?? [];
-  const reasons = [...new Set(events.map(({ text }) => text))].filter((reason) => rejected[reason] > 0);
-  const explained = reasons.reduce((sum, reason) => sum + rejected[reason], 0);
-  const start = since ? html`<${Time} at=${since} />` : 'the leader started';
-  const others = html`<li><p class="muted">
-    ${acquires(total - explained)} rejected${explained > 0 && ' for other reasons'} since ${start}.${' '}
-    <a href="#/cluster?show=limits">Show why</a>
-  </p></li>`;
-  const items = reasons.map((reason) => {
-    const recorded = events.filter(({ text }) => text === reason);
-    return html`<${Reason} key=${reason} recorded=${recorded} total=${rejected[reason]} start=${start} />`;
-  });
-  return html`<ul class="rejections" aria-label="Rejected acquires">${items}${total > explained && others}</ul>`;
-}
-
-/** Returns the newest event of the key that has the most. @param {Api.PastEvent[]} events the newest first */
-function typicalOf(events) {
-  /** @type {Map<string, number>} */
-  const counts = new Map();
-  for (const { key } of events) counts.set(key, (counts.get(key) ?? 0) + 1);
-  const most = Math.max(...counts.values());
-  return events.find(({ key }) => counts.get(key) === most) ?? events[0];
-}
-
-/** @param {number} n */
-function acquires(n) {
-  return n === 1 ? '1 acquire was' : `${count(n)} acquires were`;
-}
-
-/**
- * @param {{recorded: Api.PastEvent[], total: number, start: Content}} props
- *   recorded: the rejections with one reason that the history has kept, the newest first; start: since when the total counts
- */
-function Reason({ recorded, total, start }) {
-  const [latest, typical] = [recorded[0], typicalOf(recorded)];
-  const { name, why, advice } = rejectionOf(latest.text);
-  return html`<li>
-    <p><b>${name}: ${acquires(total)} rejected</b> <span class="muted">since ${start}</span></p>
-    <p>${why} <span class="muted">${advice}</span></p>
-    <div class="latest">
-      <span class="muted">Last recorded at <${Time} at=${latest.at_ms} />. Most affected:</span>
-      <${Key} of=${typical.key} /><span class="muted">with clients such as</span><${Who} of=${typical} brief />
-    </div>
-    <a class="button" href=${href('/history', { kind: 'rejection', since: recent })}>Show the rejections</a>
-  </li>`;
 }

@@ -9,7 +9,7 @@ import { matches } from './parts/match.js';
 import { pageOrder } from './parts/order.js';
 import { table } from './parts/table.js';
 import { Time } from './parts/time.js';
-import { Gaps } from './recent.js';
+import { Gaps } from './problems/gaps.js';
 import { ReleaseAll } from './release.js';
 import { hasRole, href } from './state.js';
 

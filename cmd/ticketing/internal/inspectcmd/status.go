@@ -48,13 +48,13 @@ func newStatus(p *cli.Program) *cobra.Command {
 		}
 		o = viewOfRefusedNode(ctx, c.Remote, o)
 		addLocalNode(o, c.OwnNode)
-		text := statusText(o, c.Hints)
+		var hour lastHour
 		asJSON, _ := cmd.Flags().GetBool("json")
 		isForScript := asJSON || canRestart
 		if o.Health.State != api.StateUnavailable && !isForScript {
-			text += askRecent(ctx, c.Remote)
+			hour = askLastHour(ctx, c.Remote)
 		}
-		if err := c.Show(o, text); err != nil {
+		if err := c.Show(o, statusText(o, &hour, c.Hints)); err != nil {
 			return err
 		}
 		switch {
@@ -142,7 +142,7 @@ func addLocalNode(o *api.Overview, own string) {
 }
 
 // statusText returns the output of status without --json.
-func statusText(o *api.Overview, hints cli.Hints) string {
+func statusText(o *api.Overview, hour *lastHour, hints cli.Hints) string {
 	var b strings.Builder
 	verdict := cmp.Or(view.Verdicts[o.Health.State], cli.Printable(o.Health.State))
 	ofJobs := jobsVerdict(o)
@@ -153,6 +153,7 @@ func statusText(o *api.Overview, hints cli.Hints) string {
 		verdict = "DEADLOCK: the server works, but clients wait for each other"
 	}
 	fmt.Fprintln(&b, verdict)
+	hour.printProblems(&b, time.Local)
 	for i, problem := range o.Health.Problems {
 		fmt.Fprintf(&b, "\n%d. %s\n   %s\n", i+1, cli.Printable(problem.Message), hintText(problem.Hint, hints))
 	}
@@ -165,35 +166,56 @@ func statusText(o *api.Overview, hints cli.Hints) string {
 	}
 	b.WriteString("\n")
 	if len(o.Members) > 0 {
-		view.PrintMembers(&b, o.Members)
+		view.PrintMembersBriefly(&b, o.Members)
 		b.WriteString("\n")
 	}
-	printNumbers(&b, o, hints)
+	printNumbers(&b, o, hour, hints)
 	if o.Node.Outage != "" {
 		return b.String()
 	}
 	view.PrintNamespaces(&b, "FULLEST NAMESPACES", o.Namespaces, o.TotalsSince)
-	if len(o.Contended) > 0 {
-		view.PrintKeys(&b, "\nBUSIEST KEYS", o.Contended)
-	}
-	if len(o.Standbys) > 0 {
-		view.PrintKeys(&b, "\nKEYS WITH STANDBYS", o.Standbys)
-	}
-	if len(o.Contended)+len(o.Standbys) == 0 {
-		b.WriteString("\nno waiters\n")
-	}
-	long := slices.DeleteFunc(slices.Clone(o.LongestHeld), func(k table.Form) bool { return view.Millis(k.HeldFor) < minHeldLong })
-	if len(long) > 0 {
-		view.PrintKeys(&b, "\nHELD LONGEST", long)
-	}
+	printNotableKeys(&b, o)
 	return b.String()
+}
+
+// printNotableKeys prints the keys with the most waiters, those with standbys, and those that have been held for long.
+func printNotableKeys(b *strings.Builder, o *api.Overview) {
+	has := func(list []table.Form, key string) bool {
+		return slices.ContainsFunc(list, func(k table.Form) bool { return k.Key == key })
+	}
+	keys := slices.Concat(o.Contended, o.Standbys)
+	for _, k := range o.LongestHeld {
+		if view.Millis(k.HeldFor) >= minHeldLong && !has(keys, k.Key) {
+			keys = append(keys, k)
+		}
+	}
+	if len(keys) == 0 {
+		return
+	}
+
+	t := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
+	defer t.Flush()
+	fmt.Fprintln(t, "\nKEY\tWAITERS\tHELD FOR\tHOLDER")
+	for _, k := range keys {
+		waiters, held, holder := fmt.Sprint(k.Waiters), "-", "-"
+		if has(o.Standbys, k.Key) {
+			waiters += " standing by"
+		}
+		if k.Held {
+			held, holder = view.Measured(k.HeldFor), cli.Printable(cmp.Or(k.Client, k.Address))
+		}
+		if k.Holders > 1 {
+			holder += fmt.Sprintf(" and %d more", k.Holders-1)
+		}
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", cli.Printable(k.Key), waiters, held, holder)
+	}
 }
 
 // hintText returns a hint from the server as the user should see it.
 func hintText(hint string, hints cli.Hints) string { return hints.Complete(cli.Printable(hint)) }
 
-// printNumbers prints the numbers of an overview: locks, limits, connections and rates.
-func printNumbers(b *strings.Builder, o *api.Overview, hints cli.Hints) {
+// printNumbers prints the numbers of an overview: locks, limits, connections and requests.
+func printNumbers(b *strings.Builder, o *api.Overview, hour *lastHour, hints cli.Hints) {
 	t := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
 	defer t.Flush()
 	n := &o.Node
@@ -220,25 +242,35 @@ func printNumbers(b *strings.Builder, o *api.Overview, hints cli.Hints) {
 	if o.Backup != nil {
 		fmt.Fprintf(t, "last backup\t%s\n", backupText(o.Backup))
 	}
-	for _, l := range o.Limits {
-		state := "accepting"
-		if l.Rejecting {
-			state = "REJECTING"
-		}
-		fmt.Fprintf(t, "%s limit\t%s, %d of %d, %d rejected since %s\n",
-			cli.Printable(l.Name), state, l.Use, l.Limit, l.Rejected, view.TotalsSinceText(o.TotalsSince))
-	}
+	printAdmission(t, o)
 	if o.Locks.JobRecords.Limit > 0 {
 		fmt.Fprintf(t, "jobs limit\t%d of %d\n", o.Locks.JobRecords.Use, o.Locks.JobRecords.Limit)
 	}
 	if o.Locks.WatchedRecords.Limit > 0 {
 		fmt.Fprintf(t, "watched limit\t%d of %d\n", o.Locks.WatchedRecords.Use, o.Locks.WatchedRecords.Limit)
 	}
-	fmt.Fprintf(t, "connections\t%d of %d\n", o.Connections.Open, o.Connections.Limit)
-	fmt.Fprintf(t, "per second\t%.1f granted, %.1f released, %.1f renewed, %.1f expired, %.1f timed out, %.1f busy (last 10 s)\n",
-		o.Rates.Granted, o.Rates.Released, o.Rates.Renewed, o.Rates.Expired, o.Rates.Timeout, o.Rates.Busy)
-	if o.Waits.P50 != nil && o.Waits.P99 != nil {
-		fmt.Fprintf(t, "wait time\tp50 up to %s, p99 up to %s (last minute)\n", view.Measured(*o.Waits.P50), view.Measured(*o.Waits.P99))
+	fmt.Fprintf(t, "connections\t%d of %d on this node's lock port\n", o.Connections.Open, o.Connections.Limit)
+	hour.printRequests(t)
+}
+
+// printAdmission prints one row for all limits, and one more for each that has rejected acquires.
+func printAdmission(w io.Writer, o *api.Overview) {
+	if len(o.Limits) == 0 {
+		return
+	}
+	var uses []string
+	for _, l := range o.Limits {
+		uses = append(uses, fmt.Sprintf("%d of %d %s", l.Use, l.Limit, cli.Printable(l.Name)))
+	}
+	fmt.Fprintf(w, "limits\t%s\n", strings.Join(uses, ", "))
+	for _, l := range o.Limits {
+		state := "accepting"
+		if l.Rejecting {
+			state = "REJECTING"
+		}
+		if l.Rejecting || l.Rejected > 0 {
+			fmt.Fprintf(w, "%s limit\t%s, %d rejected since %s\n", cli.Printable(l.Name), state, l.Rejected, view.TotalsSinceText(o.TotalsSince))
+		}
 	}
 }
 
@@ -271,5 +303,5 @@ func oldestWaitText(o *api.Overview) string {
 	return view.Measured(o.Locks.LongestWait) + " without standbys"
 }
 
-// minHeldLong is the minimum time for which a lock is held before status lists it under HELD LONGEST.
+// minHeldLong is the minimum time for which a lock is held before status lists it.
 const minHeldLong = time.Minute

@@ -28,6 +28,7 @@ const historyMemory = 64 << 20
 func (s *sizedServer) fillHistory() {
 	const rounds, pause = 400_000, 20 * time.Millisecond
 	past, at := history.New(historyMemory), time.Now().Add(-rounds*pause)
+	past.Merge(&history.Part{Began: at.UnixMicro()})
 	for i := range uint64(rounds) {
 		at = at.Add(pause)
 		key, holder := fmt.Sprintf("%032x%032x", rand.Uint64(), rand.Uint64()), lock.Holder{Name: "shop", Addr: "10.0.0.7:4711"}

@@ -41,7 +41,7 @@ export function Jobs() {
     const here = { ...subject, q, state };
     const nothing = html`<${NoJobs} list=${list} subject=${subject} />`;
     return html`<section class="card flush">
-        ${entries.length === 0 ? nothing : html`<${List} entries=${entries} subject=${subject} filter=${{ q, state }} />`}
+        ${entries.length === 0 ? nothing : html`<${JobList} entries=${entries} subject=${subject} filter=${{ q, state }} />`}
       </section>
       <div class="toolbar below">
         ${after && html`<a class="button" href=${href('/jobs', here)}>First page</a>`}
@@ -117,7 +117,7 @@ function Heading({ of: { machine, line }, counts, children }) {
 }
 
 /** @param {{entries: Api.JobEntry[], subject: Subject, filter: {q: string, state: string}}} props */
-function List({ entries, subject, filter }) {
+export function JobList({ entries, subject, filter }) {
   const singles = entries.filter((e) => !e.line).map((e) => e.job);
   const hasTicks = entries.some((e) => e.job.schedule);
   const list = table({

@@ -14,14 +14,7 @@ import (
 func PrintMembers(b *strings.Builder, list []api.Member) {
 	t := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "MEMBER\tROLE\tHEALTH\tINDEX\tBEHIND\tLEVEL\tRAFT\tCLIENT\tADMIN")
-	voters, healthy := 0, 0
 	for _, m := range list {
-		if m.Votes() {
-			voters++
-			if m.Health == api.Healthy || m.Health == api.Draining {
-				healthy++
-			}
-		}
 		log := fmt.Sprintf("%d\t%d\t%d", m.Applied, m.Lag, m.Level)
 		if m.Level == 0 { // the member has not answered yet
 			log = "-\t-\t-"
@@ -30,6 +23,30 @@ func PrintMembers(b *strings.Builder, list []api.Member) {
 			cli.Printable(m.Raft), cli.Printable(cmp.Or(m.Client, "-")), cli.Printable(cmp.Or(m.Admin, "-")))
 	}
 	t.Flush()
+	printTolerance(b, list)
+}
+
+// PrintMembersBriefly is PrintMembers without the details of the log, and with only one address.
+func PrintMembersBriefly(b *strings.Builder, list []api.Member) {
+	t := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(t, "MEMBER\tROLE\tHEALTH\tRAFT")
+	for _, m := range list {
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", cli.Printable(m.ID), cli.Printable(m.Role), HealthOf(&m), cli.Printable(m.Raft))
+	}
+	t.Flush()
+	printTolerance(b, list)
+}
+
+func printTolerance(b *strings.Builder, list []api.Member) {
+	voters, healthy := 0, 0
+	for _, m := range list {
+		if m.Votes() {
+			voters++
+			if m.Health == api.Healthy || m.Health == api.Draining {
+				healthy++
+			}
+		}
+	}
 	needed := voters/2 + 1
 	fmt.Fprintf(b, "\nhealthy voters: %d of %d, quorum: %d, tolerated failures: %d\n", healthy, voters, needed, max(healthy-needed, 0))
 }

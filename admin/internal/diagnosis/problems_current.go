@@ -1,0 +1,95 @@
+package diagnosis
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/backups"
+	"github.com/ticketing-io/ticketing/internal/recent"
+)
+
+// The titles that current and past problems share.
+const (
+	titleDeadlock  = "Deadlock"
+	titleLongWaits = "Long waits"
+	titleOutage    = "No locks granted"
+)
+
+// noticeTitles has the title for the cause in a notice's name.
+var noticeTitles = map[string]string{
+	causeNode:           "Node not healthy",
+	causeNonvoter:       "Node without a vote",
+	causeQuorum:         "No fault tolerance",
+	causeSuperseded:     "Cluster replaced",
+	causeNetwork:        "Nodes can't connect",
+	causeDisplaced:      "Data directory changed",
+	causeDataIsBack:     "Earlier data is back",
+	causeDiskSpace:      "Low disk space",
+	causeLimit:          "Limit reached",
+	causeNamespaces:     "Namespaces differ",
+	causeCredentials:    "Credentials differ",
+	causeSecret:         "Secret refused",
+	causeCertificate:    "Certificate expiry",
+	causeCA:             "CA expiry",
+	causeReload:         "Reload failed",
+	causeReceiver:       "Notifications fail",
+	kindAuditFailing:    "Audit log fails",
+	kindLostRecords:     "Data loss",
+	kindTokensAhead:     "Fencing tokens ahead",
+	kindUndone:          "Data rolled back",
+	KindBehind:          "Bundle outdated",
+	KindLostGrants:      "Unknown locks in use",
+	KindRestartDue:      "Restart needed",
+	KindReturned:        "Settings rolled back",
+	KindStranger:        "Foreign node",
+	KindUnconfirmed:     "Credentials unconfirmed",
+	backups.KindStopped: "Backups stopped",
+}
+
+// fact returns the concern as a fact that lasts until now, a Unix time in ms.
+func (c *Concern) fact(now int64) recent.Fact {
+	first := c.Lines[0]
+	cause, subject, _ := strings.Cut(first.Name, "/")
+	if first.hasCause(causeCertificate, causeCA) { // their subject is the urgency
+		subject = ""
+	}
+
+	f := recent.Fact{Kind: c.Kind, Severe: c.Severe}
+	f.Current, f.Summary = true, first.Message
+	f.Title = cmp.Or(c.title, c.titleOfKind(), noticeTitles[cause], capitalized(c.Label))
+	f.Where, f.Who = cmp.Or(c.where, c.Key, subject), c.who
+	f.Place = c.Kind + "/" + cmp.Or(first.Name, f.Where)
+	if c.Key != "" {
+		f.Keys = []string{c.Key}
+	}
+	if c.Incident != nil {
+		f.Place = c.Incident.ID + "/" + f.Place
+		f.Add(recent.Occurrence{From: c.Incident.Since.UnixMilli(), To: now})
+	}
+	if isGroup := c.Incident != nil && c.Key == ""; isGroup {
+		f.Summary = c.Headline
+	}
+	for _, l := range c.Links {
+		f.Links = append(f.Links, recent.Link(l))
+	}
+	return f
+}
+
+func (c *Concern) titleOfKind() string {
+	switch c.Kind {
+	case "outage":
+		return titleOutage
+	case "queue":
+		return titleLongWaits
+	case "job", "line":
+		return jobTitle(c.Label)
+	case "machine":
+		return "Host " + c.Label
+	case "machines":
+		return "Hosts " + c.Label
+	}
+	return ""
+}
+
+// capitalized is only for our own words, never for a name.
+func capitalized(text string) string { return strings.ToUpper(text[:1]) + text[1:] }

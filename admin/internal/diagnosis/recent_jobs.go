@@ -1,0 +1,95 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/recent"
+)
+
+// jobTitle returns the title of the row for a job's state.
+func jobTitle(state string) string {
+	if state == jobs.Failing.Words() {
+		return "Job failed"
+	}
+	return "Job " + state
+}
+
+// placeOfJob is the same for the jobs of one crontab entry on all hosts.
+func placeOfJob(j *jobs.Status) string { return cmp.Or(j.Line, j.Key) }
+
+// addFailedRuns adds a fact for each job with failed runs. A run that was interrupted, as in a deploy, isn't one.
+func (v *review) addFailedRuns() {
+	failed := slices.DeleteFunc(v.eventsOf(events.Released, events.Watched), func(e *history.Event) bool {
+		wasStopped := e.Stopped || e.Details.For(e.Kind).Outcome == lock.Interrupted.String()
+		return e.Topic() != history.TopicFailure || wasStopped || v.past.Jobs[e.Key] == nil
+	})
+	for place, list := range byPlace(failed, func(e *history.Event) string { return placeOfJob(v.past.Jobs[e.Key]) }) {
+		f, last := factAt("job", place, list), list[0]
+		f.Title, f.Unit = jobTitle(jobs.Failing.Words()), "run"
+		f.AtLeast = v.past.Others.OmittedFailures > 0
+		f.Summary = "The last failed run " + endingOf(last) + " after " + spokenMillis(last.Held) + "."
+		f.Headline = recent.Count(len(list), "run") + " failed: " + keysOf(&f)
+		f.Detail = "This affected " + clientsOf(list) + "."
+		f.Links = append(f.Links, recent.NewLink("Show the run", "run", "key", last.Key, "token", decimal(last.Token)))
+		v.addEvents(f, last)
+	}
+}
+
+func endingOf(run *history.Event) string {
+	switch d := run.Details.For(run.Kind); {
+	case d.ExitCode != 0:
+		return fmt.Sprintf("ended with exit code %d", d.ExitCode)
+	case d.Signal != 0:
+		return fmt.Sprintf("was ended by signal %d", d.Signal)
+	case d.Outcome == lock.TimedOut.String():
+		return "was stopped at its time limit"
+	}
+	return "ended"
+}
+
+// endedIncident is a past incident of a job.
+type endedIncident struct {
+	recent.Occurrence
+	job *jobs.Status
+}
+
+// addEndedIncidents adds the past problems of jobs that left no failed run in the history, such as a job that wasn't started.
+func (v *review) addEndedIncidents() {
+	byCause := map[jobs.State][]endedIncident{}
+	for key, j := range v.past.Jobs {
+		for _, in := range v.past.IncidentsOf(key) {
+			o := recent.Occurrence{From: in.Began().UnixMilli(), To: in.End.Milliseconds(), Count: 1}
+			if in.End != 0 && in.Cause != jobs.Failing && o.Overlaps(v.From, v.To) {
+				byCause[in.Cause] = append(byCause[in.Cause], endedIncident{o, j})
+			}
+		}
+	}
+	for cause, all := range byCause {
+		slices.SortFunc(all, func(x, y endedIncident) int {
+			return cmp.Or(cmp.Compare(y.To, x.To), cmp.Compare(x.job.Key, y.job.Key))
+		})
+		for place, list := range byPlace(all, func(in endedIncident) string { return placeOfJob(in.job) }) {
+			v.Facts = append(v.Facts, incidentFact(cause, place, list))
+		}
+	}
+}
+
+func incidentFact(cause jobs.State, place string, list []endedIncident) recent.Fact {
+	f, last := recent.Fact{Kind: "job"}, list[0]
+	for _, in := range list {
+		f.Add(in.Occurrence)
+	}
+	f.Name(jobTitle(cause.Words()), place, "incident")
+	f.Keys = []string{last.job.Key}
+	f.Summary = "The last incident ended after " + spokenMillis(last.To-last.From) + "."
+	f.Headline = f.Title + ": " + place
+	f.Detail = fmt.Sprintf("The job %s had the state %q.", jobs.Title(last.job.Job), cause.Words())
+	f.LinkTo("Show the job", "job", "key", last.job.Key)
+	return f
+}

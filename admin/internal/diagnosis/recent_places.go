@@ -1,0 +1,114 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/grouping"
+	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/requests"
+)
+
+const (
+	// maxPlaces is in how many places one kind of problem gets a fact of its own. One more has the rest.
+	maxPlaces = 10
+	// maxNamedKeys is how many keys a sentence names before it uses their pattern.
+	maxNamedKeys = 3
+	// maxFactNames limits the keys and the programs by which a fact can be found.
+	maxFactNames = 20
+
+	// elsewhere is the place of the problems beyond maxPlaces. No key contains a space.
+	elsewhere = "other keys"
+)
+
+// byPlace groups a list that has the newest first. The places with the newest problems keep their names.
+func byPlace[T any](list []T, placeOf func(T) string) iter.Seq2[string, []T] {
+	groups := map[string][]T{}
+	for _, element := range list {
+		place := placeOf(element)
+		if groups[place] == nil && len(groups) >= maxPlaces {
+			place = elsewhere
+		}
+		groups[place] = append(groups[place], element)
+	}
+	return maps.All(groups)
+}
+
+// patternsByProgram returns the patterns under which each program's requests are counted, the longest first.
+func patternsByProgram(report *requests.Report) map[string][]string {
+	patterns := map[string][]string{}
+	for i := range report.Rows {
+		row := &report.Rows[i]
+		patterns[row.Program] = append(patterns[row.Program], row.Pattern)
+	}
+	for _, list := range patterns {
+		slices.SortFunc(list, func(x, y string) int { return cmp.Or(len(y)-len(x), cmp.Compare(x, y)) })
+	}
+	return patterns
+}
+
+// patternOf returns the pattern of an event's key, as the request counts show it.
+func (v *review) patternOf(e *history.Event) string {
+	for _, pattern := range v.patterns[programOf(e)] {
+		if grouping.Match(pattern, e.Key) {
+			return pattern
+		}
+	}
+	return grouping.Pattern(e.Key, "")
+}
+
+func programOf(e *history.Event) string { return grouping.Program(clientOf(e)) }
+
+func clientOf(e *history.Event) string {
+	return grouping.Client(lock.Holder{Name: e.Client, Addr: e.Address})
+}
+
+func keyOf(e *history.Event) string { return e.Key }
+
+// namesIn returns the different names of some events, the most frequent first.
+func namesIn(list []*history.Event, nameOf func(*history.Event) string) []string {
+	counts := map[string]int{}
+	for _, e := range list {
+		counts[nameOf(e)]++
+	}
+	return recent.ByCount(counts)
+}
+
+func clientsOf(list []*history.Event) string { return recent.List(namesIn(list, clientOf)) }
+
+// factAt returns a fact about the events in one place. It names the key or the client if there is only one.
+func factAt(kind, place string, list []*history.Event) recent.Fact {
+	f := factOf(kind, list)
+	keys, clients, programs := namesIn(list, keyOf), namesIn(list, clientOf), namesIn(list, programOf)
+	f.Place, f.Where, f.Who = place, place, firstOf(programs)
+	if len(keys) == 1 {
+		f.Where = keys[0]
+	}
+	if len(clients) == 1 {
+		f.Who = clients[0]
+	}
+	f.Keys = slices.Clone(keys[:min(len(keys), maxFactNames)])
+	f.Programs = programs[:min(len(programs), maxFactNames)]
+	return f
+}
+
+// keysOf names a fact's keys in a sentence.
+func keysOf(f *recent.Fact) string {
+	if len(f.Keys) > maxNamedKeys {
+		return f.Place
+	}
+	return recent.List(f.Keys)
+}
+
+// firstOf returns the first name, and counts the others.
+func firstOf(names []string) string {
+	if len(names) == 1 {
+		return names[0]
+	}
+	return fmt.Sprintf("%s and %d more", names[0], len(names)-1)
+}

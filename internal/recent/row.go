@@ -1,0 +1,81 @@
+package recent
+
+import (
+	"fmt"
+	"slices"
+)
+
+// chartParts is into how many parts a row's chart divides the list's range.
+const chartParts = 48
+
+// Brief is the short form of a fact, which Overview and "ticketing status" show in a row.
+// admin/api/openapi.yaml describes its fields under ProblemRow.
+type Brief struct {
+	Title    string   `json:"title"`
+	Where    string   `json:"where"`
+	Who      string   `json:"who,omitempty"`
+	Summary  string   `json:"summary"`
+	Current  bool     `json:"current,omitempty"`
+	Neutral  bool     `json:"neutral,omitempty"`
+	Unit     string   `json:"unit,omitempty"`
+	AtLeast  bool     `json:"at_least,omitempty"`
+	Keys     []string `json:"keys,omitempty"`
+	Programs []string `json:"programs,omitempty"`
+	Links    []Link   `json:"links,omitempty"`
+
+	// Place identifies the row together with Title. Unlike Where, it stays the same when a second key of a pattern is affected.
+	Place       string       `json:"-"`
+	Occurrences []Occurrence `json:"-"`
+}
+
+// Row is one kind of problem in one place.
+type Row struct {
+	ID     string `json:"id"`
+	Kind   string `json:"kind"`
+	Severe bool   `json:"severe,omitempty"`
+	Brief
+	Detail string  `json:"detail,omitempty"`
+	From   int64   `json:"from_ms,omitempty"`
+	To     int64   `json:"to_ms,omitempty"`
+	Count  int64   `json:"count,omitempty"`
+	Chart  []int64 `json:"chart,omitempty"`
+}
+
+// Occurrence is a time in which a problem happened. Count is 0 if there is nothing to count.
+type Occurrence struct{ From, To, Count int64 }
+
+// Overlaps reports whether the occurrence reaches into a range.
+func (o Occurrence) Overlaps(from, to int64) bool { return o.From <= to && o.To >= from }
+
+// Evidence links to a page that shades the occurrence, and shows some time around it. params are as in NewLink.
+func (o Occurrence) Evidence(text, page string, params ...string) Link {
+	return NewLink(text, page, append([]string{"incident", fmt.Sprintf("%d-%d", o.From, o.To)}, params...)...)
+}
+
+// ID identifies the fact's row in every range.
+func (b *Brief) ID() string { return b.Title + "/" + b.Place }
+
+// HappenedIn reports whether an occurrence reaches into a range.
+func (b *Brief) HappenedIn(from, to int64) bool {
+	return slices.ContainsFunc(b.Occurrences, func(o Occurrence) bool { return o.Overlaps(from, to) })
+}
+
+// Row returns the fact's row in the list for a range. Only the occurrences in that range are counted.
+func (f *Fact) Row(from, to int64) Row {
+	r := Row{ID: f.ID(), Kind: f.Kind, Severe: f.Severe, Brief: f.Brief, Detail: f.Detail, From: f.From, To: f.To}
+	partOf := func(at int64) int64 { return min(max(0, (at-from)*chartParts/max(1, to-from)), chartParts-1) }
+	for _, o := range f.Occurrences {
+		if !o.Overlaps(from, to) {
+			continue
+		}
+		if r.Chart == nil {
+			r.Chart = make([]int64, chartParts)
+		}
+		r.Count += o.Count
+		first, last := partOf(o.From), partOf(o.To)
+		for i := first; i <= last; i++ {
+			r.Chart[i] += max(1, o.Count/(last-first+1))
+		}
+	}
+	return r
+}

@@ -1,0 +1,109 @@
+// The four charts at the top of Overview.
+import { html } from '../ui.js';
+import { span } from '../contention/text.js';
+import { count, duration, rate } from '../format.js';
+import { arrival, useApi } from '../parts/data.js';
+import { presets } from '../parts/range.js';
+import { Trend } from '../parts/trend.js';
+import { href, overview } from '../state.js';
+import { chosenTeam } from '../team.js';
+
+/** How often the waiters of the last 15 minutes and of the last 24 hours are requested, in ms. */
+const intervals = { '15m': 5000, '24h': 60000 };
+
+/** A chart with more points than this adds up neighbours, because single steps are mostly noise. */
+const maxPoints = 90;
+
+/** @param {{of: Api.ProblemList, requests: Api.Requests}} props */
+export function Charts({ of: list, requests }) {
+  const { from_ms: from, to_ms: to } = list;
+  const kept = list.now_ms - from <= presets['15m'].ms + intervals['24h'] ? '15m' : '24h';
+  const history = useApi('/history', { span: kept }, intervals[kept]);
+  const common = { from, to, rollouts: requests.rollouts, outages: history.data?.outages ?? [] };
+  const figures = [...requestFigures(requests), waiterFigure(history, list)];
+  return html`<div class="vitals data">
+    ${figures.map(
+      ({ name, link, figure, note, ...chart }) => html`<section class="card" key=${name}>
+        <h2><a href=${link}>${name}</a></h2>
+        <p><b>${figure}</b> <span class="muted">${note}</span></p>
+        <${Trend} label=${name} ...${common} ...${chart} />
+      </section>`,
+    )}
+  </div>`;
+}
+
+/** @param {number} perSecond */
+function rateText(perSecond) {
+  if (perSecond === 0 || perSecond >= 1) return `${rate(perSecond)} /s`;
+  return 60 * perSecond >= 1 ? `${rate(60 * perSecond)} /min` : `${rate(3600 * perSecond)} /h`;
+}
+
+/** @param {Api.Requests} report */
+function requestFigures({ series, step_ms: step, from: start, counted_ms: counted, total }) {
+  const joined = Math.max(1, Math.ceil(series.length / maxPoints));
+  const groups = Array.from({ length: Math.ceil(series.length / joined) }, (_, i) =>
+    series.slice(i * joined, (i + 1) * joined),
+  );
+  /** @typedef {Api.Requests['series']} Points */
+  /** @type {(points: Points, name: 'requests' | 'failed' | 'counted_ms') => number} */
+  const sum = (points, name) => points.reduce((all, point) => all + point[name], 0);
+  const chart = (/** @type {(points: Points) => number} */ value) => ({
+    link: href('/requests'),
+    start,
+    step: joined * step,
+    values: groups.map((points) => (sum(points, 'counted_ms') > 0 ? value(points) : null)),
+  });
+  const perSecond = (/** @type {'requests' | 'failed'} */ name) =>
+    chart((points) => (1000 * sum(points, name)) / Math.max(step / 2, sum(points, 'counted_ms')));
+
+  const failed = sum(series, 'failed');
+  const share = (100 * failed) / Math.max(1, total.requests);
+  const figures = [
+    {
+      name: 'Requests',
+      figure: rateText((1000 * total.requests) / counted),
+      note: `${count(total.requests)} in total`,
+      text: rateText,
+      ...perSecond('requests'),
+    },
+    {
+      name: 'Failed',
+      figure: share > 0 && share < 0.1 ? '<0.1 %' : `${rate(share)} %`,
+      note: `${count(failed)} in total`,
+      text: rateText,
+      tone: 'warn',
+      ...perSecond('failed'),
+    },
+    {
+      name: 'Wait time',
+      figure: span(total.wait.p99_ms),
+      note: `p99, longest ${duration(total.wait.max_ms)}`,
+      text: (/** @type {number} */ ms) => `mean ${span(ms)}`,
+      least: 10,
+      ...chart((points) => Math.max(...points.map((point) => point.wait_ms))),
+    },
+  ];
+  return counted > 0 ? figures : figures.map((figure) => ({ ...figure, figure: '–', note: 'not known' }));
+}
+
+/** @param {import('../parts/data.js').Polled<Api.History>} history @param {Api.ProblemList} list */
+function waiterFigure({ data, at }, { from_ms: from, to_ms: to }) {
+  const locks = overview.value?.data.locks;
+  const values = data?.series.waiters ?? [];
+  const step = data?.step_ms ?? 1000;
+  const start = arrival(at) - (data?.age_ms ?? 0) - values.length * step;
+  const first = Math.max(0, Math.floor((from - start) / step));
+  const end = Math.max(0, Math.ceil((to - start) / step));
+  const hasStandbys = Boolean(overview.value?.data.standbys);
+  return {
+    name: chosenTeam() ? 'Waiters in all namespaces' : 'Waiters',
+    link: href('/keys', { contended: '1', sort: 'waiters', order: 'desc' }),
+    figure: locks ? count(locks.waiters) : '–',
+    note: hasStandbys ? 'now, including standbys' : 'now',
+    text: count,
+    least: 4,
+    start: start + first * step,
+    step,
+    values: values.slice(first, end),
+  };
+}

@@ -1,0 +1,115 @@
+// The list of problems for the page's time range. The server writes, groups and orders the rows.
+import { useState } from '../../vendor/hooks.mjs';
+import { html, Badge, Loading } from '../ui.js';
+import { isTrial } from '../appliance-state.js';
+import { Concerns } from '../attention.js';
+import { count } from '../format.js';
+import { useApi } from '../parts/data.js';
+import { rangeParams } from '../parts/range.js';
+import { pageRange } from '../parts/range-picker.js';
+import { Time } from '../parts/time.js';
+import { href, isOverviewCurrent, outage, overview } from '../state.js';
+import { chosenTeam, mineParameter } from '../team.js';
+import { Gaps } from './gaps.js';
+import { Row } from './row.js';
+
+/** @typedef {import('../parts/data.js').Polled<Api.ProblemList>} PolledProblems */
+
+/** How often the list is requested, in ms. A new current problem doesn't wait for that. */
+const interval = 5000;
+
+/** How many rows each part of the list shows at first. */
+const firstRows = { incidents: 9, earlier: 15, changes: 6 };
+
+/** How much later than the range the records may begin without a note, in ms. The browser's clock can be off. */
+const lateBegin = 30000;
+
+function currentConcerns() {
+  return (chosenTeam() ?? overview.value?.data)?.attention?.items ?? [];
+}
+
+/** Polls the list. Without a leader, this node's copy answers. @param {Record<string, string>} [more] parameters */
+export function useProblems(more = {}) {
+  const query = { ...rangeParams(pageRange()), ...mineParameter(), local: outage.value ? '1' : '', ...more };
+  const concerns = currentConcerns().map(({ kind, key, severe }) => `${kind} ${key} ${severe}`);
+  return useApi('/problems', query, interval, `${isOverviewCurrent()} ${concerns}`);
+}
+
+/**
+ * The rows about one subject, for other pages than Overview.
+ * @param {{pattern?: string, program?: string, only?: 'locks' | 'server'}} props pattern: can also be a key
+ */
+export function Problems({ pattern = '', program = '', only }) {
+  const polled = useProblems({ pattern, program, only: only ?? '' });
+  return polled.data?.rows.length ? html`<${ProblemList} of=${polled} />` : null;
+}
+
+/** @param {{of: PolledProblems}} props */
+export function ProblemList({ of: { data: list, problem } }) {
+  const isCurrent = !problem && (!overview.value || isOverviewCurrent());
+  if (!list) return isCurrent ? html`<${Loading} />` : html`<${Unlisted} problem=${problem} />`;
+  const { rows } = list;
+  const problems = rows.filter((row) => !row.neutral);
+  const current = problems.filter((row) => row.current);
+  const earlier = problems.filter((row) => !row.current);
+  const changes = rows.filter((row) => row.neutral);
+  const incidents = current.filter((row) => row.concern?.incident);
+  const tally = `${current.length || 'none'} now, ${earlier.length || 'none'} earlier`;
+  const isClear = problems.length === 0 && isCurrent && list.complete && !isTrial();
+  const beginsLate = list.from_ms > pageRange().from + lateBegin;
+  return html`<section class="card flush problem-list ${isCurrent ? '' : 'old'}" aria-labelledby="problems">
+    <header>
+      <h2 id="problems">Problems</h2>
+      ${problems.length > 0 && isCurrent && html`<span class="tally">${tally}</span>`}
+      ${isClear && html`<${AllClear} hasGaps=${list.gaps.length > 0} />`}
+      ${!isCurrent && html`<span class="not-known"><${Badge}>out of date<//> The leader is not responding.</span>`}
+      ${beginsLate && html`<span class="muted">The records begin at <${Time} at=${list.from_ms} />.</span>`}
+      <a class="more" href=${href('/history')}>Show all events</a>
+    </header>
+    ${problems.length > 0 && html`<${Headings} />`}
+    <${Rows} of=${current} folded=${incidents.slice(firstRows.incidents)} list=${list} />
+    <${Rows} of=${earlier} folded=${earlier.slice(firstRows.earlier)} list=${list} />
+    ${changes.length > 0 && html`<h3>Other changes</h3>`}
+    <${Rows} of=${changes} folded=${changes.slice(firstRows.changes)} list=${list} />
+    <${Gaps} of=${list.gaps} />
+  </section>`;
+}
+
+/** @param {{hasGaps: boolean}} props */
+function AllClear({ hasGaps }) {
+  const where = chosenTeam() ? ' in your namespaces' : '';
+  if (hasGaps) return html`<span>None${where} now, and none in the records that exist.</span>`;
+  return html`<span class="all-clear"><${Badge} kind="ok">No problems${where}<//></span>`;
+}
+
+function Headings() {
+  return html`<div class="line headings" aria-hidden="true">
+    <span>What</span><span>Where</span><span>Evidence</span><span>When</span>
+    <span class="amount">Count</span><span class="last">Last</span>
+  </div>`;
+}
+
+/** @param {{of: Api.ProblemRow[], folded: Api.ProblemRow[], list: Api.ProblemList}} props */
+function Rows({ of: rows, folded, list }) {
+  const [showsAll, setShowsAll] = useState(false);
+  if (rows.length === 0) return null;
+  const shown = rows.filter((row) => showsAll || !folded.includes(row));
+  const more = html`<footer>
+    <button type="button" class="small" onClick=${() => setShowsAll(true)}>Show ${count(folded.length)} more</button>
+  </footer>`;
+  return html`<ul>${shown.map((row) => html`<${Row} key=${row.id} of=${row} list=${list} />`)}</ul>
+    ${shown.length < rows.length && more}`;
+}
+
+/** Shows the current problems from the overview, which older leaders send too. @param {{problem: PolledProblems['problem']}} props */
+function Unlisted({ problem }) {
+  const why =
+    problem?.status === 404 ? 'the leader runs an older version' : (problem?.message ?? 'the leader is not responding');
+  return html`<section class="card flush problem-list" aria-labelledby="problems">
+    <header>
+      <h2 id="problems">Problems</h2>
+      <span class="not-known"><${Badge}>not known<//> Earlier problems can't be listed: ${why}</span>
+    </header>
+    <${Concerns} list=${currentConcerns()} />
+  </section>`;
+}

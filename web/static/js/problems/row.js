@@ -1,0 +1,87 @@
+// One row of the list of problems. It opens to the explanation and the actions.
+import { useState } from '../../vendor/hooks.mjs';
+import { html, Key } from '../ui.js';
+import { Actions, Cause } from '../attention.js';
+import { counted } from '../contention/text.js';
+import { keyText } from '../format.js';
+import { Time } from '../parts/time.js';
+import { href } from '../state.js';
+
+/** The height of a row's chart and of its lowest bar, in px. */
+const chartHeight = 20;
+const leastBar = 5;
+
+/** @param {{of: Api.ProblemRow, list: Api.ProblemList}} props */
+export function Row({ of: row, list }) {
+  const [isOpen, setOpen] = useState(Boolean(row.concern) && ['outage', 'nodes'].includes(row.kind));
+  const amount = row.count && row.unit ? `${row.at_least ? '≥ ' : ''}${counted(row.count, row.unit)}` : '';
+  return html`<li data-row data-kind=${row.kind} class="${toneOf(row)} ${row.current ? 'current' : ''}">
+    <div class="line">
+      <button type="button" class="what" aria-expanded=${isOpen} onClick=${() => setOpen(!isOpen)}>${row.title}</button>
+      <${Where} of=${row} />
+      <p class="summary">${keyText(row.summary)}</p>
+      <${When} of=${row.chart} />
+      <span class="amount">${amount}</span>
+      <span class="last">${row.current ? html`<b>now</b>` : html`<${Time} at=${row.to_ms ?? list.now_ms} />`}</span>
+    </div>
+    ${isOpen && html`<${Explanation} of=${row} />`}
+  </li>`;
+}
+
+/** @param {Api.ProblemRow} row */
+function toneOf({ severe, neutral }) {
+  if (neutral) return 'neutral';
+  return severe ? 'severe' : 'harmful';
+}
+
+/** A link without a time of its own keeps the page's range. @param {Api.FactLink} link */
+function addressOf({ page }) {
+  const [path, query] = `/${page}`.split('?');
+  const params = Object.fromEntries(new URLSearchParams(query));
+  return params.incident ? `#/${page}` : href(path, params);
+}
+
+/** The place leads straight to the best evidence. @param {{of: Api.ProblemRow}} props */
+function Where({ of: { where, who, links: [best] = [] } }) {
+  const name = where && html`<${Key} of=${where} whole link=${false} />`;
+  return html`<div class="where">
+    ${name && best ? html`<a href=${addressOf(best)} title=${best.text}>${name}</a>` : name}
+    ${who && who !== where && html`<small title=${keyText(who)}>${keyText(who)}</small>`}
+  </div>`;
+}
+
+/** The explanation has the same times as text. @param {{of?: number[]}} props */
+function When({ of: parts }) {
+  if (!parts) return html`<span class="when"></span>`;
+  const most = Math.max(...parts);
+  const heightOf = (/** @type {number} */ part) => Math.max(leastBar, (chartHeight * part) / most);
+  const bars = parts.map((part, i) => (part ? `M${i} ${chartHeight}v${-heightOf(part)}h.8V${chartHeight}z` : ''));
+  return html`<svg class="when" viewBox="0 0 ${parts.length} ${chartHeight}" preserveAspectRatio="none" aria-hidden="true">
+    <path d=${bars.join('')} />
+  </svg>`;
+}
+
+/** @param {{of: Api.ProblemRow}} props */
+function Explanation({ of: row }) {
+  const { concern, detail, links = [] } = row;
+  const lacksIncident = concern && row.kind === 'job' && !row.severe;
+  return html`<div class="explanation">
+    ${concern?.headline && html`<b class="headline">${keyText(concern.headline)}</b>`}
+    ${concern && html`<${Cause} of=${concern} />`}
+    ${detail?.split('\n').map((line) => html`<p>${keyText(line)}</p>`)}
+    ${lacksIncident && html`<p class="muted">No incident has been opened yet.</p>`}
+    <div class="acts">
+      ${links.map((link) => html`<a class="button" href=${addressOf(link)}>${link.text}</a>`)}
+      ${concern && html`<${Actions} of=${concern} />`}
+      <span class="muted"><${Period} of=${row} /></span>
+    </div>
+  </div>`;
+}
+
+/** @param {{of: Api.ProblemRow}} props */
+function Period({ of: { from_ms: from, to_ms: to = 0, current } }) {
+  if (!from) return null;
+  if (current) return html`First seen at <${Time} at=${from} />`;
+  if (to - from < 1000) return html`At <${Time} at=${from} />`;
+  return html`From <${Time} at=${from} /> to <${Time} at=${to} />`;
+}
