@@ -3,7 +3,7 @@ import { useEffect, useMemo, useRef, useState } from '../../vendor/hooks.mjs';
 import { html } from '../ui.js';
 import { count } from '../format.js';
 import { useKeys } from '../keyboard.js';
-import { feedState } from '../state.js';
+import { evidenceLink, feedState } from '../state.js';
 import { useApi } from '../parts/data.js';
 import { useRollouts } from '../parts/marks.js';
 import { rangeParams } from '../parts/range.js';
@@ -90,19 +90,27 @@ function Lanes({ recording, state, range, listed }) {
   </button>`;
   return html`<header>
       <h2>Locks over time</h2>
-      <span class="muted">${scene.isFitted && 'Zoomed in. Nothing is recorded in the rest of the range.'}</span>
+      <span class="muted">${scene.isFitted && 'Zoomed in on the recorded holds'}</span>
       ${scene.isFitted || !fits ? zoom : range.since !== '1m' && watch}
     </header>
     <div class="data">
-      ${stored && html`<${Findings} lanes=${scene.lanes} />`}
+      ${stored && html`<${Findings} lanes=${scene.lanes} isComplete=${scene.isComplete} />`}
       <${Picture} scene=${scene} rollouts=${rollouts}>
-        ${emptyText(stored, hasGap)}
+        ${emptyText(stored, hasGap)} ${stored && html`<${LastHold} of=${state} />`}
       <//>
     </div>
     <footer>
       <${Legend} hasGap=${hasGap} />${(range.since || paused) && pause}
       <${Caveats} recording=${recording} state=${state} scene=${scene} stored=${stored} />
     </footer>`;
+}
+
+/** Leads out of a range without holds. @param {{of: Api.Key}} props */
+function LastHold({ of: { row, grants, now_ms: now = serverTime() } }) {
+  if (grants.length === 0) return null;
+  const end = now - grants[0].ago_ms;
+  const start = end - grants[0].held_for_ms;
+  return html`<a href=${evidenceLink('/key', { key: row.key }, start, end)}>Show its last hold, at <${Time} at=${start} /></a>`;
 }
 
 /** Returns the text for a picture without lanes. @param {Api.Timeline | null} stored @param {boolean} hasGap */

@@ -49,8 +49,8 @@ function tile({ title, tone = '', turns, span }) {
   </a>`;
 }
 
-/** @param {{lanes: import('./layout.js').Lane[]}} props */
-export function Findings({ lanes }) {
+/** @param {{lanes: import('./layout.js').Lane[], isComplete: boolean}} props */
+export function Findings({ lanes, isComplete }) {
   const findings = useMemo(() => {
     const turns = lanes.flatMap((lane) => lane.turns);
     const holds = turns.filter((turn) => turn.token);
@@ -63,6 +63,9 @@ export function Findings({ lanes }) {
   }, [lanes]);
   if (findings.length === 0) return null;
   const hasOnlyHolds = findings.length === 1 && findings[0].turns[0].token !== '';
-  const calm = html`<div><b>No contention</b>No failed request or wait of ${duration(leastWait)} is recorded.</div>`;
+  const calm = html`<div>
+    <b>No recorded waits</b>
+    ${isComplete ? `No request failed, or waited for ${duration(leastWait)} or more.` : 'The record of this range is incomplete.'}
+  </div>`;
   return html`<div class="key-findings">${findings.map(tile)}${hasOnlyHolds && calm}</div>`;
 }

@@ -98,7 +98,7 @@ const troubles = [
   ['outage', 'outage'],
   ['deadlock', 'deadlock'],
   ['failure', 'failed run'],
-  ['lost', 'expired or lost lock'],
+  ['lost', 'expired, lost or forced lock'],
 ];
 
 /** @param {Record<string, number>} counts by topic */
@@ -106,7 +106,7 @@ function conclusion(counts) {
   const found = troubles
     .filter(([topic]) => counts[topic] > 0)
     .map(([topic, noun]) => `${count(counts[topic])} ${noun}${counts[topic] === 1 ? '' : 's'}`);
-  if (found.length > 0) return `This time had ${new Intl.ListFormat('en-GB').format(found)}.`;
+  if (found.length > 0) return found.join(' · ');
   return counts.wait > 0 ? 'Some clients waited long or gave up.' : 'No outage, failed run or expired lock is listed.';
 }
 

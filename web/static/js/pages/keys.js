@@ -4,9 +4,10 @@ import { count, duration } from '../format.js';
 import { feed, rows, changeParams, currentPage, feedState, href, overview } from '../state.js';
 import { step, useKeys } from '../keyboard.js';
 import { table } from '../parts/table.js';
-import { answered } from '../parts/data.js';
+import { answered, arrival } from '../parts/data.js';
 import { patternFor } from '../parts/match.js';
 import { pageRange } from '../parts/range-picker.js';
+import { Time } from '../parts/time.js';
 import { ageOf, LeaseLeft, NoLocks, usePastKeys } from '../locks.js';
 import { TimelineList, useTimeline } from '../timeline.js';
 import { onlyMine } from '../team.js';
@@ -72,6 +73,13 @@ export function Keys() {
     if (scroll.current) scroll.current.scrollTop = 0;
   }, [queryText]);
 
+  // The list shrinks only for another filter. Short locks would otherwise make the card below it jump all the time.
+  useEffect(() => scroll.current?.style.setProperty('min-height', null), [queryText]);
+  useEffect(() => {
+    const box = scroll.current;
+    if (box && loaded.query === queryText && feed.table.matched > 0) box.style.minHeight = `min(55vh, ${box.offsetHeight}px)`;
+  }, [loaded]);
+
   const rowHeight = phone.matches ? 52 : 32;
   const { matched, total, seq } = feed.table;
   const list = feed.table.sorted(query);
@@ -112,7 +120,7 @@ export function Keys() {
     const from = Math.max(0, Math.min(top - 15, matched - renderedRows) - first);
     return keyTable(list.slice(from, from + renderedRows), { first: first + from, total: matched, rowHeight }, sortBy);
   };
-  const counted = filtered ? `${count(matched)} of ${count(total)} keys` : `${count(total)} active keys`;
+  const counted = filtered ? `${count(matched)} of ${count(total)} keys` : `${count(total)} active ${total === 1 ? 'key' : 'keys'}`;
   const showsPast = !pageRange().since && !query.mine;
   return html`<${Title} title="Keys" question=${html`<${Conclusion} />`} />
     <div class="stack">
@@ -164,7 +172,7 @@ function PastKeys({ of: { polled, keys } }) {
       { name: 'Last holder', kind: 'name', from: 'tablet', cell: (k) => html`<${Who} of=${k.last ?? {}} brief />` },
       { name: 'Held for', kind: 'num', from: 'desktop', cell: ({ last }) => (last ? duration(last.held_for_ms) : '–') },
       { name: 'Result', cell: ({ last }) => (last ? html`<${Result} of=${{ ...last, kind: last.end }} />` : '–') },
-      { name: 'When', kind: 'num', cell: (k) => `${duration(ageOf(k))} ago` },
+      { name: 'When', kind: 'num', cell: (k) => html`<${Time} at=${arrival(polled.at) - ageOf(k)} />` },
     ],
   });
   const hasMore = polled.data && polled.data.matched > polled.data.keys.length;
