@@ -225,7 +225,7 @@ func (a *API) routes() []route {
 		get("/keys", a.keys, "q", "match", "held", "cooling", "contended", "expiring_ms", "sort", "order", "limit", "after", "mine"),
 		get("/key", a.key, "key", "skip_holders", "after_holder"),
 		get("/search", a.search, "q", "match", "limit", "mine", "recent"),
-		get("/jobs", a.jobs, "q", "state", "machine", "line", "group", "sort", "limit", "after", "mine").with(needsCopy),
+		get("/jobs", a.jobs, "q", "search", "state", "machine", "line", "group", "sort", "limit", "after", "mine").with(needsCopy),
 		get("/job", a.job, "key").with(needsCopy),
 		get("/run", a.runDetails, "key", "token").with(needsCopy),
 		only(access.Operator, get("/run/output", a.runOutput, "key", "token")).with(needsHistory).forTeams(),

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -74,8 +75,8 @@ func (a *API) jobs(w http.ResponseWriter, r *http.Request) error {
 		return badRequest("group must be line")
 	}
 	filter := jobs.Filter{
-		Text: v.Get("q"), State: jobs.State(v.Get("state")), Machine: v.Get("machine"), Line: v.Get("line"),
-		ByKey: sort == "key", Grouped: group != "",
+		Text: cmp.Or(v.Get("search"), v.Get("q")), State: jobs.State(v.Get("state")), Machine: v.Get("machine"), Line: v.Get("line"),
+		ByKey: sort == "key", Grouped: group != "", Wildcards: v.Get("search") != "",
 	}
 	filter.Within, err = a.listedKeys(r)
 	if err != nil {

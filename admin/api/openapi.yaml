@@ -257,6 +257,11 @@ paths:
           description: >-
             only jobs that have this text in their key, their label, or the path of a file that declares them (such as a
             crontab)
+        - name: search
+          in: query
+          required: false
+          schema: {type: string}
+          description: "replaces q; it finds keys in any case, and `*` matches any text"
         - name: state
           in: query
           required: false

@@ -38,9 +38,9 @@ func (t *Trace) delay() time.Duration {
 
 // mentions reports whether a part of a trace's row matches a text, in any case.
 func (t *Trace) mentions(text string) bool {
-	pattern := "*" + strings.ToLower(text) + "*"
-	parts := []string{t.ID, t.Key, t.Outcome, endOutcomes[t.name()], t.attribute("ticketing.client"), t.attribute("ticketing.wait_cause_text")}
-	return slices.ContainsFunc(parts, func(part string) bool { return grouping.Match(pattern, strings.ToLower(part)) })
+	client := t.attribute("ticketing.client")
+	parts := []string{t.ID, t.Key, t.Outcome, endOutcomes[t.name()], client, grouping.Program(client), t.attribute("ticketing.wait_cause_text")}
+	return slices.ContainsFunc(parts, func(part string) bool { return grouping.Finds(strings.ToLower(text), part) })
 }
 
 // traceOrders are the values of the parameter order. Of two equal traces, the newer comes first.

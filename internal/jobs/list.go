@@ -10,6 +10,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 )
 
 const (
@@ -34,6 +35,8 @@ type Filter struct {
 	Line    string      // see Site
 	ByKey   bool        // otherwise the most urgent come first, and a job whose state changes can move to another page
 	Grouped bool        // the list has Entries instead of Rows
+
+	Wildcards bool // Text finds keys in any case, and "*" matches any text
 }
 
 // Query selects a page of jobs.
@@ -122,6 +125,11 @@ func (f Filter) covers(j *Status) bool {
 
 func (f Filter) hasState(j *Status) bool { return f.State == "" || f.State == j.State }
 
+func (f Filter) hasText(j *Status) bool {
+	isFound := f.Wildcards && grouping.Finds(strings.ToLower(f.Text), j.Key)
+	return isFound || strings.Contains(j.Key, f.Text) || Mentions(j.Job, f.Text)
+}
+
 func (f Filter) apply(all []*Status, now time.Time) *listing {
 	l := &listing{made: now, states: Count(nil)}
 	var found []*Status // in any state
@@ -134,7 +142,7 @@ func (f Filter) apply(all []*Status, now time.Time) *listing {
 			continue
 		}
 		l.states[j.State]++
-		if !strings.Contains(j.Key, f.Text) && !Mentions(j.Job, f.Text) {
+		if !f.hasText(j) {
 			continue
 		}
 		found = append(found, j)

@@ -15,7 +15,7 @@ const activeRows = 6;
 const cardRows = 9;
 
 /** How many past keys are requested, and how often, in ms. */
-const pastRows = 30;
+export const pastRows = 20;
 const pastInterval = 5000;
 
 /** Polls the keys that were used last, the newest first. @param {import('./api.js').Query} [search] */

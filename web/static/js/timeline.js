@@ -30,7 +30,7 @@ export function whyLink(key, token) {
 }
 
 /** Returns the page's range. It widens the default range if that would miss the last grant. @param {number} idle ms since then */
-export function timelineRange(idle) {
+export function useTimelineRange(idle) {
   const range = pageRange();
   const { query } = currentPage();
   const isDefault = Object.keys(chosenRange(query)).length === 0 && !query.has('id');

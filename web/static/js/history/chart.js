@@ -87,6 +87,6 @@ export function WaitChart({ of: whole, title, waits, chosen, onOpen }) {
     return html`<a key=${event.id} data-mark class="wait ${event.id === chosen ? 'chosen' : ''}" onClick=${() => onOpen(event)}
       style=${{ ...place, height: `${(100 * event.waited_ms) / longest}%` }} title=${describe(entryOf(event))[0]}></a>`;
   });
-  const scale = longest > 0 ? `${title}, up to ${duration(longest)}` : 'No long wait is listed';
+  const scale = longest > 0 ? `${title}, up to ${duration(longest)}` : title;
   return html`<${Frame} of=${ground} label=${title} scale=${scale}>${bars}<//>`;
 }

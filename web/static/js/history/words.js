@@ -21,7 +21,7 @@ export const topics = {
   leader: { label: 'Leaders', tone: 'accent' },
   action: { label: 'Actions', tone: 'accent' },
   rejection: { label: 'Rejections', tone: 'warn' },
-  wait: { label: 'Long waits', tone: 'warn' },
+  wait: { label: 'Waits and timeouts', tone: 'warn' },
   other: { label: 'Other', tone: 'warn' },
 };
 

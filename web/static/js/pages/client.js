@@ -6,7 +6,7 @@ import { back, feed, currentPage } from '../state.js';
 import { useKeys } from '../keyboard.js';
 import { answered, useNoFeed } from '../parts/data.js';
 import { table } from '../parts/table.js';
-import { TimelineList, timelineRange, useTimeline } from '../timeline.js';
+import { TimelineList, useTimelineRange, useTimeline } from '../timeline.js';
 import { ClientWaits } from '../client-waits.js';
 import { ReleaseAllButton } from '../release.js';
 import { mayOperate } from '../team.js';
@@ -23,7 +23,7 @@ export function ClientPage() {
     },
   });
   const { data } = answer;
-  const timeline = useTimeline({ client: name }, timelineRange(data ? idleTime(data) : 0));
+  const timeline = useTimeline({ client: name }, useTimelineRange(data ? idleTime(data) : 0));
   const hasPileUps = !currentPage().query.has('result');
   const mayRelease = data?.held.some((row) => mayOperate(row.key));
   const head = html`<${Name} of=${name} whole />`;

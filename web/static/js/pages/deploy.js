@@ -3,7 +3,7 @@ import { useEffect, useMemo, useRef, useState } from '../../vendor/hooks.mjs';
 import { html, Title, Trouble, Badge, Empty, Loading, Name } from '../ui.js';
 import { Dialog, ActionDialog, save } from '../dialog.js';
 import { get, post, download, Problem } from '../api.js';
-import { hasRole, currentPage, notify, replaceParams } from '../state.js';
+import { hasRole, currentPage, notify, changeParams } from '../state.js';
 import { changes, decode, encode, initialSpec, requestOf, unanswered, withTarget } from '../deploy/spec.js';
 import {
   ClusterCard,
@@ -83,7 +83,7 @@ function Form({ alone, defaults }) {
   useEffect(() => {
     // An effect runs after the next frame. It must not bring back a user who has left by then.
     const isOpen = alone || location.hash.startsWith('#/deploy');
-    if (isOpen) replaceParams('/deploy', { spec: encode(spec) });
+    if (isOpen) changeParams({ spec: encode(spec) });
   }, [spec]);
   useEffect(() => {
     if (given && !decode(given)) notify('The link is invalid. The form shows the defaults.', true);

@@ -24,7 +24,7 @@ export function Jobs() {
   const names = ['q', 'state', 'after', 'machine', 'line'];
   const [q, state, after, machine, line] = names.map((name) => currentPage().query.get(name) ?? '');
   const subject = { machine, line };
-  const answer = useJobs({ q, state, after, ...subject, limit: pageRows, ...mineParameter() });
+  const answer = useJobs({ search: q, state, after, ...subject, limit: pageRows, ...mineParameter() });
   const counts = useRef(/** @type {Record<string, number>} */ ({})); // the filters stay while another list loads
   counts.current = answer.data?.states ?? counts.current;
   useNoFeed();

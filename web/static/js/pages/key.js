@@ -14,7 +14,7 @@ import { pastEvent } from '../history/entry.js';
 import { LanesCard } from '../lanes/card.js';
 import { useRecording } from '../lanes/record.js';
 import { rangeText } from '../parts/range.js';
-import { TimelineList, timelineRange, useTimeline } from '../timeline.js';
+import { TimelineList, useTimelineRange, useTimeline } from '../timeline.js';
 
 /** How often the key's state is requested without an event, in ms. Joining the queue causes no event. */
 const pollInterval = 1000;
@@ -59,7 +59,7 @@ export function KeyPage() {
   });
 
   const idle = data ? idleTime(data) : 0;
-  const range = timelineRange(idle);
+  const range = useTimelineRange(idle);
   const timeline = useTimeline({ key }, range);
   const recording = useRecording(key, answer, timeline.paged.polled);
   const listed = html`<span class="muted">${rangeText(range, Date.now())}</span>`;

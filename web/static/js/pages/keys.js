@@ -8,7 +8,7 @@ import { answered, arrival } from '../parts/data.js';
 import { patternFor } from '../parts/match.js';
 import { pageRange } from '../parts/range-picker.js';
 import { Time } from '../parts/time.js';
-import { ageOf, LeaseLeft, NoLocks, usePastKeys } from '../locks.js';
+import { ageOf, LeaseLeft, NoLocks, pastRows, usePastKeys } from '../locks.js';
 import { TimelineList, useTimeline } from '../timeline.js';
 import { onlyMine } from '../team.js';
 
@@ -175,7 +175,7 @@ function PastKeys({ of: { polled, keys } }) {
       { name: 'When', kind: 'num', cell: (k) => html`<${Time} at=${arrival(polled.at) - ageOf(k)} />` },
     ],
   });
-  const hasMore = polled.data && polled.data.matched > polled.data.keys.length;
+  const hasMore = keys.length === pastRows;
   return html`<section class="card flush past-keys">
     <header><h2>Recently used</h2><span class="muted">${hasMore && 'Search to find older keys.'}</span></header>
     ${answered(polled, () => list)}
