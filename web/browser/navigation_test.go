@@ -126,7 +126,7 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 		w.button("Back to now")
 		w.click(".strip .job-alerts[href='#/']")
 		w.await(concern("etl"))
-		w.to("/jobs")
+		w.to("/jobs?q=E*l")
 		w.await("document.querySelector('[data-job=etl]')")
 		check := func(bars string) {
 			w.await(fmt.Sprintf("document.querySelectorAll(%q).length >= %d", bars, len(runs)))

@@ -14,6 +14,7 @@ import { pastEvent } from '../history/entry.js';
 import { LanesCard } from '../lanes/card.js';
 import { useRecording } from '../lanes/record.js';
 import { rangeText } from '../parts/range.js';
+import { Problems } from '../problems/list.js';
 import { TimelineList, useTimelineRange, useTimeline } from '../timeline.js';
 
 /** How often the key's state is requested without an event, in ms. Joining the queue causes no event. */
@@ -79,6 +80,7 @@ export function KeyPage() {
     ${goneTrace && html`<p class="banner">The server no longer has this trace, so this page shows the lock at that time.</p>`}
     ${id && html`<${Chosen} key=${id} id=${id} lockKey=${key} />`}
     <${LanesCard} recording=${recording} state=${data} timeline=${timeline} />
+    <div class="key-problems"><${Problems} pattern=${key} /></div>
     <div class="grid aside">
       <div class="stack span-4">${content}</div>
       <div class="stack span-8">

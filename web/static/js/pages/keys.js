@@ -77,7 +77,8 @@ export function Keys() {
   useEffect(() => scroll.current?.style.setProperty('min-height', null), [queryText]);
   useEffect(() => {
     const box = scroll.current;
-    if (box && loaded.query === queryText && feed.table.matched > 0) box.style.minHeight = `min(55vh, ${box.offsetHeight}px)`;
+    if (box && loaded.query === queryText && feed.table.matched > 0)
+      box.style.minHeight = `min(55vh, ${box.offsetHeight}px)`;
   }, [loaded]);
 
   const rowHeight = phone.matches ? 52 : 32;
@@ -120,7 +121,9 @@ export function Keys() {
     const from = Math.max(0, Math.min(top - 15, matched - renderedRows) - first);
     return keyTable(list.slice(from, from + renderedRows), { first: first + from, total: matched, rowHeight }, sortBy);
   };
-  const counted = filtered ? `${count(matched)} of ${count(total)} keys` : `${count(total)} active ${total === 1 ? 'key' : 'keys'}`;
+  const counted = filtered
+    ? `${count(matched)} of ${count(total)} keys`
+    : `${count(total)} active ${total === 1 ? 'key' : 'keys'}`;
   const showsPast = !pageRange().since && !query.mine;
   return html`<${Title} title="Keys" question=${html`<${Conclusion} />`} />
     <div class="stack">
