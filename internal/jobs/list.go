@@ -10,7 +10,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
-	"github.com/ticketing-io/ticketing/internal/grouping"
+	names "github.com/ticketing-io/ticketing/internal/grouping"
 )
 
 const (
@@ -126,7 +126,7 @@ func (f Filter) covers(j *Status) bool {
 func (f Filter) hasState(j *Status) bool { return f.State == "" || f.State == j.State }
 
 func (f Filter) hasText(j *Status) bool {
-	isFound := f.Wildcards && grouping.Finds(strings.ToLower(f.Text), j.Key)
+	isFound := f.Wildcards && names.Finds(strings.ToLower(f.Text), j.Key)
 	return isFound || strings.Contains(j.Key, f.Text) || Mentions(j.Job, f.Text)
 }
 
