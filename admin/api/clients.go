@@ -43,9 +43,10 @@ type clientLocks struct {
 
 // keyCount counts holds or waits, and names the oldest.
 type keyCount struct {
-	Count int    `json:"count"`
-	Key   string `json:"key"`
-	For   int64  `json:"for_ms"`
+	Count    int    `json:"count"`
+	Key      string `json:"key"`
+	For      int64  `json:"for_ms"`
+	Standbys int    `json:"standbys,omitempty"` // a part of Count
 }
 
 func (c keyCount) with(key string, age time.Duration) keyCount {
@@ -60,7 +61,10 @@ func (c clientLocks) holding(key string, age time.Duration) clientLocks {
 	return clientLocks{c.Held.with(key, age), c.Waiting}
 }
 
-func (c clientLocks) awaiting(key string, age time.Duration) clientLocks {
+func (c clientLocks) awaiting(key string, age time.Duration, isStandby bool) clientLocks {
+	if isStandby {
+		c.Waiting.Standbys++
+	}
 	return clientLocks{c.Held, c.Waiting.with(key, age)}
 }
 

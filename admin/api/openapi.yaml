@@ -5191,6 +5191,9 @@ components:
       required: [count, key, for_ms]
       properties:
         count: {type: integer}
+        standbys:
+          type: integer
+          description: "how many of the waits are those of standbys"
         key: {type: string}
         for_ms: {type: integer}
     FailedConnections:

@@ -93,7 +93,7 @@ func (a *API) currentUsage() Usage {
 			for i := range queue {
 				name := usage.ClientOf(queue[i].Holder)
 				waiters.Add(k.Key, name)
-				clients[name] = clients[name].awaiting(k.Key, queue[i].Waited)
+				clients[name] = clients[name].awaiting(k.Key, queue[i].Waited, queue[i].Standby)
 			}
 		}
 	})

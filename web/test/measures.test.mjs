@@ -47,6 +47,16 @@ test('one slow pod stands out among 200 new ones', () => {
   );
 });
 
+test('new pods are compared with the old ones, even if they are the majority', () => {
+  const pods = [row({}), ...[1, 2, 3].map(() => row({ hold: 2 }, { requests: 0 }))];
+  assert.deepEqual(highlights(pods[0], pods), []);
+  assert.deepEqual(highlights(pods[1], pods), ['hold usually 50 ms']);
+});
+
+test('a slow holder is not marked for a wait that is shorter than its holds', () => {
+  assert.deepEqual(highlights(row({ hold: 14000, wait: 1900 }, { requests: 0 })), []);
+});
+
 test('all rates are per second', () => {
   assert.deepEqual([0, 0.001, 0.045, 1.94, 1200].map(perSecond), ['0/s', '<0.01/s', '0.04/s', '1.9/s', '1,200/s']);
 });

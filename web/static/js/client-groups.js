@@ -51,5 +51,6 @@ function unusualOf(clients) {
 function sumOf(list) {
   if (list.length === 0) return undefined;
   const [oldest] = list.toSorted((a, b) => b.for_ms - a.for_ms);
-  return { ...oldest, count: list.reduce((sum, each) => sum + each.count, 0) };
+  const standbys = list.reduce((sum, each) => sum + (each.standbys ?? 0), 0);
+  return { ...oldest, standbys, count: list.reduce((sum, each) => sum + each.count, 0) };
 }

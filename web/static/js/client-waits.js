@@ -1,7 +1,7 @@
 // The waiting that a client has caused, apart from its own.
 import { html, Key } from './ui.js';
 import { counted } from './contention/text.js';
-import { duration, hostOf, programOf } from './format.js';
+import { duration, hostOf, keyText, programOf } from './format.js';
 import { longWait } from './history/words.js';
 import { usePaged } from './parts/paged.js';
 import { rangeParams } from './parts/range.js';
@@ -44,8 +44,12 @@ export function ClientWaits({ of: timeline, name }) {
   const victim =
     worstOwn &&
     html`<div class="own">
-      <p class="conclusion"><b>${worstCaused ? 'It also' : 'This client'} waited</b> ${worst(worstOwn)}.</p>
+      <p class="conclusion"><b>This client waited</b> ${worst(worstOwn)}${worstOwn.cause && `, because ${keyText(worstOwn.cause.text)}`}.</p>
       <${TimelineChart} of=${single} title="Its own waits" />
     </div>`;
-  return html`<section class="card flush client-waits">${culprit}${victim}</section>`;
+  const isMostlyVictim = (worstOwn?.waited_ms ?? 0) > (worstCaused?.waited_ms ?? 0);
+  return html`<section class="card flush client-waits">
+    ${isMostlyVictim ? [victim, culprit] : [culprit, victim]}
+    ${paged.next && html`<p class="unknown">This covers only the client’s latest requests in the time range.</p>`}
+  </section>`;
 }

@@ -104,6 +104,9 @@ export function ClientList({ of: { clients, total, nodes, knows_locks: knowsLock
 /** @param {Api.KeyCount} [of] */
 function keyCount(of) {
   if (!of) return html`<div class="key-count muted">–</div>`;
+  if (of.standbys === of.count) {
+    return html`<div class="key-count"><${Key} of=${of.key} /><span class="muted">${counted(of.count, 'standby')}</span></div>`;
+  }
   const others = of.count > 1 && html`<b>+${count(of.count - 1)}</b>`;
   return html`<div class="key-count"><${Key} of=${of.key} /><span class="muted">${duration(of.for_ms)}</span>${others}</div>`;
 }

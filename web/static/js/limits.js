@@ -32,6 +32,7 @@ function Usage({ of: { limits, in_flight: inFlight, capacity } }) {
   return html`<section class="card limits">
     <div class="gauges">${all.map((limit) => limit && html`<${Gauge} of=${limit} />`)}</div>
     <p class="muted detail">
+      ${overview.value?.data.node.clustered && 'These are the leader’s figures. '}
       ${http > 0 && `Each node’s HTTP API accepts another ${count(http)} connections. `}
       Releases are never rejected; ${count(releases.in_use)} of ${count(releases.limit)} are in flight.
     </p>
@@ -56,5 +57,5 @@ function Rejected({ of: { rejected, totals_since: since } }) {
     ],
   });
   return html`<section class="card flush below"><header><h2>Rejected acquires</h2>
-    <span class="muted">since ${since ? html`<${Time} at=${since}/>` : 'the leader started'}</span></header>${rows}</section>`;
+    <span class="muted">since ${since ? html`<${Time} at=${since}/>` : 'the leader started'}, counting each retry</span></header>${rows}</section>`;
 }

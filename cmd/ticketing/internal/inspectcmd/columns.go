@@ -14,7 +14,7 @@ const (
 	// widestColumn is the widest cell that other rows are aligned with.
 	widestColumn = 40
 	// continuation indents the last cell of a row if it needs its own line.
-	continuation = "          "
+	continuation = "            "
 )
 
 // printParagraph escapes a text, and breaks it at spaces.

@@ -33,6 +33,8 @@ func eventName(e *api.TimelineEvent) string {
 	kind := events.Kind(e.Kind)
 	hasOutcome := e.Outcome != "" && (kind == events.Released || kind == events.Watched)
 	switch {
+	case kind == events.Released && e.GaveUp:
+		return "lost"
 	case hasOutcome && e.Outcome == lock.Signalled.String():
 		return "failed"
 	case hasOutcome:

@@ -152,6 +152,19 @@ func TestHistoryFoldsRepeatsInTheConsolesWords(t *testing.T) {
 	clitest.Golden(t, "history-repeats", foldedText(&all, now, foldByKey)+"---\n"+timelineText(&all, now))
 }
 
+func TestHistoryTellsExpiredLocksFromLostOnes(t *testing.T) {
+	inTime := &history.Late{Request: "release", By: 2000, InTime: true}
+	for want, e := range map[string]api.TimelineEvent{
+		"expired: last heard from 57s before the expiry":            {Kind: "expired", Silence: 57_000, LastHeard: "…", Details: events.Details{Outcome: "lost"}},
+		"expired: release came 2s late, its work had ended in time": {Kind: "expired", Late: inTime},
+		"lost: its holder gave the lock up":                         {Kind: "released", Details: events.Details{GaveUp: true}, Late: new(history.Late)},
+	} {
+		if got := eventName(&e) + ": " + details(&e); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 func TestManyGapsAreSummedUp(t *testing.T) {
 	timeline := api.Timeline{Now: 500_000, From: 500_000}
 	for i := range int64(400) {

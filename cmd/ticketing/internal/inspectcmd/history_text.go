@@ -128,7 +128,7 @@ func printLateHolders(b *strings.Builder, list []api.TimelineEvent, at func(ago 
 	var overlaps, others []string
 	explained := map[string]bool{}
 	for _, e := range list {
-		if e.Late == nil || explained[e.Token] {
+		if e.Late == nil || e.Late.InTime || explained[e.Token] {
 			continue
 		}
 		explained[e.Token] = true
@@ -146,7 +146,7 @@ func printLateHolders(b *strings.Builder, list []api.TimelineEvent, at func(ago 
 		printParagraph(b, "", text)
 	}
 	if len(all) > explainedLosses {
-		fmt.Fprintf(b, "\nThe table has all %d late holders, of which %d may have overlapped with another.\n", len(all), len(overlaps))
+		fmt.Fprintf(b, "\nThe table has all %d such locks, of which %d may have overlapped with another.\n", len(all), len(overlaps))
 	}
 }
 
@@ -155,7 +155,12 @@ func lateFacts(e *api.TimelineEvent) (list []string) {
 	if e.Late == nil || events.Kind(e.Kind) == events.NotCurrent {
 		return nil
 	}
-	list = append(list, e.Late.Request+" came "+view.Measured(e.Late.By)+" late")
+	if events.Kind(e.Kind) != events.Released {
+		list = append(list, e.Late.Request+" came "+view.Measured(e.Late.By)+" late")
+	}
+	if e.Late.InTime {
+		list = append(list, "its work had ended in time")
+	}
 	if o := e.Late.Overlap; o != nil {
 		list = append(list, "may have overlapped with "+cmp.Or(o.Client, o.Address))
 	}
@@ -255,6 +260,9 @@ func totalsText(t *api.Timeline) string {
 		text += triesText(sum.FailedTries) + ", "
 	}
 	text += fmt.Sprintf("%d timed out, %d rejected", sum.Timeout, sum.Rejected)
+	if sum.Rejected > 0 {
+		text += " (counting each retry)"
+	}
 	if longest > 0 {
 		text += ".\nThe longest wait took " + view.Measured(longest)
 	}
@@ -273,6 +281,12 @@ func details(e *api.TimelineEvent) string {
 		return triesText(e.Tries.Count)
 	}
 	list := grantFacts(e)
+	if e.GaveUp {
+		list = append(list, "its holder gave the lock up")
+	}
+	if e.WaitLimit > 0 {
+		list = append(list, "wait limit "+view.Measured(e.WaitLimit))
+	}
 	if e.Errored {
 		list = append(list, "ended with an error")
 	}
@@ -291,6 +305,9 @@ func details(e *api.TimelineEvent) string {
 		list = append(list, "lasted "+view.Measured(e.HeldFor))
 	default:
 		list = append(list, "held for "+view.Measured(e.HeldFor))
+	}
+	if e.LastHeard != "" {
+		list = append(list, "last heard from "+view.Measured(e.Silence)+" before the expiry")
 	}
 	if o := e.Outage; o != nil && e.Key != "" {
 		list = append(list, "possibly because of an outage of "+view.Measured(o.To-o.From))

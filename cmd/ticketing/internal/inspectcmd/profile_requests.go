@@ -41,6 +41,7 @@ func printRequests(b *strings.Builder, r *requests.Report, pattern string) {
 	if !isInseparable {
 		printParagraph(b, "", outcomesText(r))
 	}
+	fmt.Fprintf(b, "This covers %s.\n", spanText(r.Span))
 	printCoverage(b, r, pattern)
 	printSpans(b, "Requests are unknown", r.Gaps)
 	printSpans(b, `Small rows were merged into "other"`, r.Merged)
@@ -56,7 +57,7 @@ func printRequests(b *strings.Builder, r *requests.Report, pattern string) {
 
 func outcomesText(r *requests.Report) string {
 	total := &r.Total
-	text := fmt.Sprintf("From %s, %d of %s failed", spanText(r.Span), total.Failed(), cli.Plural(int(total.Requests), "request"))
+	text := fmt.Sprintf("%d of %s failed", total.Failed(), cli.Plural(int(total.Requests), "request"))
 	if total.Failed() > 0 {
 		text += fmt.Sprintf(" (%s, %s, %d rejected)", triesText(uint64(total.FailedTries)), cli.Plural(int(total.Timeouts), "timeout"), total.Rejected)
 	}
@@ -139,11 +140,11 @@ func printChanges(b *strings.Builder, changes []requests.Change) {
 	}
 }
 
-// printRequestRows puts the rows with the most expired locks, failures and the longest holds first, so that the limit doesn't hide them.
+// printRequestRows puts the rows with the most expired locks, failures and the longest times first, so that the limit doesn't hide them.
 func printRequestRows(b *strings.Builder, who string, list []requests.Row) {
 	worstFirst := slices.SortedStableFunc(slices.Values(list), func(x, y requests.Row) int {
 		f, g := &x.Current, &y.Current
-		return cmp.Or(cmp.Compare(g.Expired, f.Expired), cmp.Compare(g.Failed(), f.Failed()), cmp.Compare(g.Hold.P50, f.Hold.P50))
+		return cmp.Or(cmp.Compare(g.Expired, f.Expired), cmp.Compare(g.Failed(), f.Failed()), cmp.Compare(g.Wait.P99+g.Hold.P50, f.Wait.P99+f.Hold.P50))
 	})
 	var rows [][]string
 	for _, row := range worstFirst {

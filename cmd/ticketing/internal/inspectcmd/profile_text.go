@@ -27,10 +27,14 @@ var otherCauses = map[string]struct{ name, subject string }{
 // An older server may lack the waiting of a pattern, or all requests; c or r is then nil.
 func profileText(c *api.Contention, r *requests.Report, pattern string) string {
 	var b strings.Builder
-	if c != nil {
+	hasCause := c != nil && (c.Top != nil || len(c.Causes) > 0)
+	if hasCause {
 		printParagraph(&b, "", topSentence(c, pattern))
 	}
 	printRequests(&b, r, pattern)
+	if c != nil && !hasCause {
+		fmt.Fprintf(&b, "\n%s\n", topSentence(c, pattern))
+	}
 	if c != nil {
 		printCauses(&b, c, r)
 	}

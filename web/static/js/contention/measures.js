@@ -1,7 +1,7 @@
 // The figures of a table of requests, and which of them are unusual. No side effects.
 import { count, percent, perSecond, span } from '../format.js';
 
-/** @typedef {{program: string, current: Api.RequestFigures, previous: Api.RequestFigures}} Counted */
+/** @typedef {{program: string, pattern?: string, current: Api.RequestFigures, previous: Api.RequestFigures}} Counted */
 
 /**
  * @typedef {object} Measure
@@ -107,7 +107,7 @@ export const measures = [
     help: '99 % of the requests waited less. A figure links to the key with the longest wait',
     ...time('wait', 'p99_ms'),
     least: 100,
-    isHigh: ({ current }) => current.wait.p99_ms >= highWait,
+    isHigh: ({ current }) => current.wait.p99_ms >= Math.max(highWait, current.hold.p50_ms),
     key: (f) => f.wait.key,
   },
   {
@@ -143,16 +143,27 @@ function differs({ least, mayFall, samples }, now, usual) {
   return exceeds(now, usual) || (Boolean(mayFall) && exceeds(usual, now));
 }
 
-/** Returns the median of each program's clients. @param {Measure} measure @param {Counted[]} clients @param {number} ms */
-function typicalReadings(measure, clients, ms) {
-  const programs = [...new Set(clients.map((client) => client.program))];
-  const median = (/** @type {string} */ program) => {
-    const copies = clients.filter((client) => client.program === program);
-    const readings = copies.flatMap((client) => read(measure, client.current, ms) ?? []);
-    readings.sort((a, b) => a.value - b.value);
-    return readings.length >= leastCopies ? readings[Math.floor((readings.length - 1) / 2)] : undefined;
+/** Clients are compared with the copies of their program that use the same pattern. @param {Counted} client */
+const groupOf = ({ pattern, program }) => `${pattern} ${program}`;
+
+/**
+ * Returns the median of each group of clients. It prefers the previous period, because a bad deploy may have reached most of them.
+ * @param {Measure} measure one that doesn't depend on the counted time
+ * @param {Counted[]} clients
+ */
+function typicalReadings(measure, clients) {
+  /** @param {Api.RequestFigures[]} list @param {number} least @param {string} name */
+  const median = (list, least, name) => {
+    const readings = list.flatMap((figures) => read(measure, figures, 0) ?? []).sort((a, b) => a.value - b.value);
+    return readings.length >= least ? { ...readings[Math.floor((readings.length - 1) / 2)], name } : undefined;
   };
-  return new Map(programs.map((program) => [program, median(program)]));
+  const typical = (/** @type {string} */ group) => {
+    const copies = clients.filter((client) => groupOf(client) === group);
+    const before = copies.map((client) => client.previous);
+    const now = copies.map((client) => client.current);
+    return median(before, 1, 'usually') ?? median(now, leastCopies, 'others');
+  };
+  return new Map([...new Set(clients.map(groupOf))].map((group) => [group, typical(group)]));
 }
 
 /** @typedef {{value?: number, isUnusual: boolean, comparison?: string}} Verdict */
@@ -165,19 +176,22 @@ function typicalReadings(measure, clients, ms) {
  * @returns {(row: Counted) => Verdict}
  */
 export function judgeOf(measure, { counted_ms: ms, previous }, clients) {
-  const typical = typicalReadings(measure, clients ?? [], ms);
+  const typical = typicalReadings(measure, clients ?? []);
   const isClientRate = clients && measure.id === 'requests'; // it changes whenever pods come and go
   return (row) => {
     const now = read(measure, row.current, ms);
-    if (!now || isClientRate) return { value: now?.value, isUnusual: false };
+    if (isClientRate) return { value: now?.value, isUnusual: false };
+
+    const before = row.previous.requests > 0 ? read(measure, row.previous, previous.counted_ms) : undefined;
+    const was = before && `was ${measure.text(before.value)}`;
+    if (!now) return { isUnusual: false, comparison: before?.value ? was : undefined };
 
     const { value } = now;
-    const before = row.previous.requests > 0 && read(measure, row.previous, previous.counted_ms);
     if (before && differs(measure, now, before))
-      return { value, isUnusual: true, comparison: `was ${measure.text(before.value)}` };
-    const others = typical.get(row.program);
+      return { value, isUnusual: true, comparison: was };
+    const others = typical.get(groupOf(row));
     if (others && differs(measure, now, others))
-      return { value, isUnusual: true, comparison: `others ${measure.text(others.value)}` };
+      return { value, isUnusual: true, comparison: `${others.name} ${measure.text(others.value)}` };
     return { value, isUnusual: measure.isHigh?.(row) ?? false };
   };
 }

@@ -53,9 +53,9 @@ export function RequestRows({ of: report, title, rows: all, names, clients, brie
   const order = pageOrder(Object.fromEntries(ranks));
   const weight = (/** @type {Row} */ row) => {
     const unusual = figures.map(({ judge }) => judge(row)).filter((verdict) => verdict.isUnusual);
-    return Number(unusual.length > 0) + Number(unusual.some((verdict) => verdict.comparison));
+    return unusual.length + unusual.filter((verdict) => verdict.comparison).length;
   };
-  const unusualFirst = [2, 1, 0].flatMap((wanted) => all.filter((row) => weight(row) === wanted));
+  const unusualFirst = all.toSorted((a, b) => weight(b) - weight(a));
   const [rows, more] = useFirst(order.sorted(unusualFirst), brief ? briefRows : firstRows);
 
   /** @type {import('../parts/table.js').Column<Row>[]} */

@@ -1,7 +1,7 @@
 // Requests: how each program's lock requests went, and who made whom wait.
 import { html, Empty, Key, Title } from '../ui.js';
 import { count, percent, span } from '../format.js';
-import { currentPage } from '../state.js';
+import { currentPage, href } from '../state.js';
 import { mineParameter } from '../team.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { rangeParams } from '../parts/range.js';
@@ -62,6 +62,7 @@ function Path({ pattern, program }) {
   const one = html`<b>${pattern ? keys : programName(program)}</b>`;
   return html`<nav class="selection" aria-label="Selection">
     <a href=${linkTo({})}>All requests</a>${separator}${pattern && program ? both : one}
+    ${pattern && html`<a class="more" href=${pattern.includes('*') ? href('/keys', { q: pattern }) : href('/key', { key: pattern })}>Show the holds</a>`}
   </nav>`;
 }
 
@@ -70,16 +71,20 @@ function Outcomes({ of: report }) {
   const { total } = report;
   if (total.requests + total.expired === 0) return null;
 
+  const hasGaps = report.gaps.some((gap) => gap.to > report.known_since);
   const failed = failedOf(total);
   const programs = programsOf(report);
   const main = programs.length > 1 && programs.find((row) => row.program && 2 * failedOf(row.current) > failed);
   const where = main && html`, ${count(failedOf(main.current))} of them in <b>${programName(main.program)}</b>`;
+  const blocker = report.blockers.find((row) => row.holder && 2 * (row.failed_tries + row.timeouts) > failed);
+  const why = blocker?.holder && html`, mostly because <b>${programName(blocker.holder)}</b> held the lock`;
   const requests = counted(total.requests, 'request');
-  const failures = html`<b>${count(failed)}</b> of ${requests} failed (${percent(failed / total.requests)})${where}.`;
+  const failures = html`<b>${count(failed)}</b> of ${requests} failed (${percent(failed / total.requests)})${where}${why}.`;
   return html`<p>
     ${failed > 0 ? failures : `${requests}, and none failed.`}
     ${total.expired > 0 && html` <b>${counted(total.expired, 'lock')}</b> expired.`}
     ${total.wait.max_ms > 0 && ` The longest wait took ${span(total.wait.max_ms)}.`}
+    ${hasGaps && html` <span class="muted">A part of this time is unknown.</span>`}
   </p>`;
 }
 
