@@ -81,6 +81,7 @@ var rights = map[string]right{
 	"GET release-preview": {role: access.Viewer},
 	"GET appliances":      {role: access.Viewer},
 	"GET cluster":         {role: access.Viewer},
+	"GET nodes":           {role: access.Viewer},
 	"GET traces":          {role: access.Viewer},
 	"GET traces/{id}":     {role: access.Viewer},
 	"GET events":          {role: access.Viewer, query: "?renewals=x"}, // invalid, so that the stream ends at once

@@ -33,7 +33,7 @@ func eventName(e *api.TimelineEvent) string {
 	kind := events.Kind(e.Kind)
 	hasOutcome := e.Outcome != "" && (kind == events.Released || kind == events.Watched)
 	switch {
-	case kind == events.Released && e.GaveUp:
+	case kind == events.Released && e.GaveUp && !hasOutcome:
 		return "lost"
 	case hasOutcome && e.Outcome == lock.Signalled.String():
 		return "failed"

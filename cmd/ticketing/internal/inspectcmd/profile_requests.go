@@ -95,7 +95,7 @@ func selectedChanges(r *requests.Report) []requests.Change {
 		isSelected := c.Selected || r.Pattern == "" || c.Pattern == "" || c.Pattern == r.Pattern // a server before 0.8.0 marks none
 		switch {
 		case !isSelected:
-		case c.Kind != "rate":
+		case c.Harmful:
 			problems = append(problems, c)
 		default:
 			others = append(others, c)

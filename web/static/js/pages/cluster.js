@@ -7,6 +7,7 @@ import { Limits } from '../limits.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { table } from '../parts/table.js';
+import { Problems } from '../problems/list.js';
 import { hasRole, href, outage, overview } from '../state.js';
 import { spareText, clusterHealth } from '../members.js';
 import { UnknownVitals, vitalColumns } from '../vitals.js';
@@ -45,7 +46,7 @@ export function Cluster() {
     </${Title}>
     ${draining && drainingNote}
     <${Upgrade} onAct=${openDialog} />
-    ${content}
+    <div class="stack cluster">${content}${!outage.value && html`<${Problems} only="server" />`}</div>
     ${appliance && html`<${Appliances} />`}
     ${hasRole('admin') && appliance && html`<${Appliance} id=${id} onAct=${openDialog} />`}
     ${answer.data && !outage.value && html`<${Limits} />`}

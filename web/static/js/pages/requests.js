@@ -6,6 +6,7 @@ import { mineParameter } from '../team.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { rangeParams } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
+import { Problems } from '../problems/list.js';
 import { Charts } from '../contention/chart.js';
 import { Blockers, BusiestKeys } from '../contention/details.js';
 import { failedOf } from '../contention/measures.js';
@@ -107,7 +108,7 @@ function Counts({ of: report, pattern, program, q }) {
   if (programsOf(report).length === 0) return report.wider?.length ? null : html`${programs}<${Charts} of=${report} />`;
 
   const charts = html`<${Charts} of=${report} />`;
-  const problems = null;
+  const problems = html`<${Problems} only="locks" pattern=${pattern} program=${program} />`;
   if (!pattern && !program) return html`${programs}${charts}${problems}`;
   return html`${problems}${charts}
     ${pattern ? programs : html`<${Patterns} of=${report} program=${program} q=${q} />`}
