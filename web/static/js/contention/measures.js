@@ -187,8 +187,7 @@ export function judgeOf(measure, { counted_ms: ms, previous }, clients) {
     if (!now) return { isUnusual: false, comparison: before?.value ? was : undefined };
 
     const { value } = now;
-    if (before && differs(measure, now, before))
-      return { value, isUnusual: true, comparison: was };
+    if (before && differs(measure, now, before)) return { value, isUnusual: true, comparison: was };
     const others = typical.get(groupOf(row));
     if (others && differs(measure, now, others))
       return { value, isUnusual: true, comparison: `${others.name} ${measure.text(others.value)}` };

@@ -74,7 +74,11 @@ export function Waiting(props) {
     label: 'Causes of waiting',
     rows,
     columns: [
-      { name: 'Caused by', kind: 'key', cell: (row) => html`${causeCell(row)}<div class="narrow">${keyText(row.pattern)}</div>` },
+      {
+        name: 'Caused by',
+        kind: 'key',
+        cell: (row) => html`${causeCell(row)}<div class="narrow">${keyText(row.pattern)}</div>`,
+      },
       { name: 'Pattern', kind: 'name', from: 'tablet', cell: patternLink },
       { name: 'Who waited', from: 'desktop', cell: waitersText },
       { name: 'Waiting', kind: 'num', cell: (row) => span(row.wait_ms), help: 'The time of all its waiters together' },
