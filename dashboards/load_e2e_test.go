@@ -174,7 +174,7 @@ func (l *knownLoad) playSingle() {
 func (l *knownLoad) playLocks(leader *fakeNode) {
 	const held = 2 * time.Second
 	acquire(leader, 10, service.AcquireEvent{Result: service.AcquireGranted, Token: 1, Waited: 20 * time.Millisecond, Namespace: billing})
-	acquire(leader, 2, service.AcquireEvent{Result: service.AcquireTimedOut, Waited: 3 * time.Second, Namespace: billing})
+	acquire(leader, 2, service.AcquireEvent{Result: service.AcquireTimedOut, Wait: 3 * time.Second, Waited: 3 * time.Second, Namespace: billing})
 	acquire(leader, 3, service.AcquireEvent{Result: service.AcquireBusy, Refused: service.RefusedKeyWaiters, Namespace: data})
 	acquire(leader, 1, service.AcquireEvent{Result: service.AcquireRejected, Refused: service.RefusedLockQuota, Namespace: billing})
 	acquire(l.c, 4, service.AcquireEvent{Result: service.AcquireRedirected}) // four of these asked a follower first

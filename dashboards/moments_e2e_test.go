@@ -94,11 +94,11 @@ var busy = moment{name: "busy", job: clusterJob, at: 74 * time.Minute, shows: ma
 	"Jobs by state":                 "failing = 2; late = 2; overdue = 1; running = 1",
 	"Firing alerts":                 twoJobsFail,
 	"Ready":                         "a = ready: green; b = ready: green; c = ready: green",
-	"Acquires by outcome":           "busy = 3 /s; granted = 10 /s; rejected = 1 /s; timeout = 2 /s",
+	"Acquires by outcome":           "busy = 3 /s; granted = 10 /s; rejected = 1 /s; taken = 2 /s",
 	"Wait time of granted acquires": "10 ms to 25 ms = 10 /s",
 	"How grants end":                "expired = 2 /s; forced = 1 /s; released = 7 /s",
 
-	"Failed acquires":              "busy = 18.8%; rejected = 6.25%; timeout = 12.5%", // of 16
+	"Failed acquires":              "rejected = 25%; timeout = 12.5%", // of 16
 	"Expired and lost locks":       "expired = 2 /s; lost = 1 /s",
 	"Failed acquires by namespace": "billing/* = 3 /s; data/* = 3 /s",
 	"Lost locks by namespace":      "billing/* = 1 /s",
@@ -179,7 +179,7 @@ var zoomedIn = moment{name: "zoomed in", job: clusterJob, at: busy.at + 5*time.S
 }}
 
 var oneTeam = moment{name: "one team", job: clusterJob, at: busy.at, namespace: "billing/*", shows: map[string]string{
-	"Acquires by outcome":    "granted = 10 /s; rejected = 1 /s; timeout = 2 /s",
+	"Acquires by outcome":    "granted = 10 /s; rejected = 1 /s; taken = 2 /s",
 	"Failed acquires":        "rejected = 7.69%; timeout = 15.4%", // of 13
 	"Wait time percentiles":  busy.shows["Wait time percentiles"],
 	"Expired and lost locks": busy.shows["Expired and lost locks"],

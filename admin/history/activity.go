@@ -200,8 +200,7 @@ func (q *ActivityQuery) finds(text string) bool {
 	if !q.Wildcards {
 		return strings.Contains(strings.ToLower(text), q.Text)
 	}
-	withoutPID := events.Program(text)
-	return grouping.Finds(q.Text, text) || withoutPID != text && grouping.Finds(q.Text, withoutPID)
+	return grouping.Finds(q.Text, text)
 }
 
 func (q *ActivityQuery) hasText(e *Event) bool {

@@ -9,8 +9,8 @@ func namespaces() []*dashboard.Panel {
 	noQuota := named("0 * "+ofLeader("ticketing_keys_held", ""), "prefix", "no quota is set")
 	return []*dashboard.Panel{
 		graph(byNamespace(11, 8, "Grants", perSecond, "Granted acquires per second.", eventsOf(metric+"grants_total")), bars),
-		graph(byNamespace(100, 8, "Failed acquires", perSecond, "Acquires per second that timed out, were rejected or have an unknown result.",
-			eventsOf(acquiresTotal, unsuccessful)), bars, failures),
+		graph(byNamespace(100, 8, "Failed acquires", perSecond, "Failed tries, timeouts and rejections per second.",
+			eventsOf(failuresTotal)), bars, failures),
 		graph(byNamespace(101, 8, "p99 wait", seconds, "99% of the granted acquires waited less than this. Standbys aren't included."+estimated,
 			timesOf(percentile(99, waitSeconds, "prefix", selected))), logarithmic),
 

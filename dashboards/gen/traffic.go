@@ -4,32 +4,32 @@ import "github.com/grafana/grafana-foundation-sdk/go/dashboard"
 
 // The metrics of each namespace's locks.
 const (
+	failuresTotal  = "ticketing_namespace_failures_total"
 	acquiresTotal  = "ticketing_namespace_acquires_total"
 	lostLocksTotal = "ticketing_namespace_lost_locks_total"
 	waitSeconds    = "ticketing_namespace_wait_duration_seconds" // without standbys
 	holdSeconds    = "ticketing_namespace_hold_duration_seconds"
 )
 
-// Matchers for the outcome of an acquire.
-const (
-	// finished leaves out the acquires that continue at another node, which counts them again.
-	finished = `outcome!~"redirected|interrupted"`
-	// unsuccessful leaves out what the client or an admin has asked for, such as a cancellation or a paused job.
-	unsuccessful = `outcome=~"timeout|busy|rejected|unknown|exhausted"`
-)
+// finished leaves out the acquires that continue at another node, which counts them again.
+const finished = `outcome!~"redirected|interrupted"`
+
+var failureColors = map[string]string{"failed_try": "yellow", "timeout": warning, "rejected": bad}
 
 var outcomeColors = map[string]string{
-	"granted": good, "reclaimed": "light-green", "timeout": "yellow", "skipped": quiet, "cancelled": "light-blue", "disconnected": grey,
+	"granted": good, "reclaimed": "light-green", "taken": "yellow", "skipped": quiet, "cancelled": "light-blue", "disconnected": grey,
 	"busy": bad, "unknown": "dark-red", "rejected": warning, "exhausted": "dark-orange", "paused": "light-purple",
 }
 
 // traffic shows the rate, the errors and the latency of the selected namespaces.
 func traffic() []*dashboard.Panel {
 	byOutcome := withLeader(rate(acquiresTotal, "outcome", selected, finished))
+	byOutcome = `label_replace(` + byOutcome + `, "outcome", "taken", "outcome", "timeout")` // that label also covers tries and standbys
 	return []*dashboard.Panel{
 		graph(panel{
 			id: 17, title: "Acquires by outcome", unit: perSecond, width: 6, height: 7, more: contentionUID,
 			about: "Finished acquires per second. Each call counts once, however often its client polls. " +
+				"taken: a failed try, a timeout, or a standby that wasn't needed. " +
 				"skipped: the job's scheduled run had already succeeded. reclaimed: granted during a failover.",
 			queries: []query{{expr: nonZero(byOutcome, "outcome"), legend: "{{outcome}}"}},
 		}, bars, colored(outcomeColors)),
@@ -42,7 +42,7 @@ func traffic() []*dashboard.Panel {
 		graph(panel{
 			id: 108, title: "Expired and lost locks", unit: perSecond, width: 6, height: 7, more: contentionUID,
 			about: "expired: the lease ran out, because the holder crashed, stalled or let it run out on purpose. " +
-				"lost: the holder of an expired lock later tried to renew or release it, so it may have worked without the lock.",
+				"lost: the holder was still at work when its lock expired, or when its library gave the lock up.",
 			queries: []query{
 				{expr: withLeader(rate("ticketing_namespace_expiries_total", "", selected)), legend: "expired"},
 				{expr: withLeader(rate(lostLocksTotal, "", selected)), legend: "lost"},
@@ -53,13 +53,13 @@ func traffic() []*dashboard.Panel {
 
 func failedAcquires() *dashboard.Panel {
 	all := withLeader(rate(acquiresTotal, "", selected, finished))
-	shares := rate(acquiresTotal, "outcome", selected, unsuccessful) + " / on () group_left () " + all
+	shares := rate(failuresTotal, "reason", selected) + " / on () group_left () " + all
 	return graph(panel{
 		id: 106, title: "Failed acquires", unit: ratio, width: 6, height: 7, more: contentionUID,
-		about: "Share of the acquires that failed. timeout: the lock didn't become free in time. busy: the server has reached a limit. " +
-			"rejected: by the rules of a namespace or a job. unknown: the leader changed, and the lock may be held until its lease ends.",
-		queries: []query{{expr: nonZeroWhile(shares, all, "outcome"), legend: "{{outcome}}"}},
-	}, bars, colored(outcomeColors))
+		about: "Share of the acquires that failed. failed_try: the lock was taken, and the client didn't want to wait. " +
+			"timeout: the client waited in vain. rejected: by a limit or a rule, or because the leader changed. Standbys aren't included.",
+		queries: []query{{expr: nonZeroWhile(shares, all, "reason"), legend: "{{reason}}"}},
+	}, bars, colored(failureColors))
 }
 
 var percentileColors = map[string]string{"median": good, "p90": quiet, "p99": "purple"}

@@ -7,11 +7,11 @@ import (
 )
 
 // Finds reports whether the text in a search box finds a name. A pattern must match the whole name, and any other text a part of it.
-// The text must be in lower case, and the name's case is ignored.
+// The text must be in lower case, and the name's case is ignored. A pattern needn't match a client's process ID.
 func Finds(text, name string) bool {
 	name = strings.ToLower(name)
 	if IsPattern(text) {
-		return Match(text, name)
+		return Match(text, name) || Match(text, lock.Holder{Name: name}.Program())
 	}
 	return strings.Contains(name, text)
 }

@@ -117,7 +117,22 @@ func (r *rule) follow(values []ratio, first int, usual float64) episode {
 	if onlyPauses {
 		return episode{}
 	}
+	if direction < 0 && r.isDuration() {
+		e.trimToShrunk(values)
+	}
 	return e
+}
+
+// trimToShrunk leaves out the steps at both ends in which only some durations had shrunk. The others would dominate the mean.
+func (e *episode) trimToShrunk(values []ratio) {
+	isMixed := func(v ratio) bool { return shrinkFactor*v.value() > e.usual }
+	for e.first < e.end && isMixed(values[e.first]) {
+		e.first++
+	}
+	for e.first < e.end && isMixed(values[e.end-1]) {
+		e.end--
+	}
+	e.ratio = sumOf(values[e.first:e.end])
 }
 
 // isChange reports whether an episode stands out from the ordinary steps before it.

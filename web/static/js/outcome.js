@@ -5,7 +5,7 @@ import { rejectionOf } from './rejections.js';
 
 /**
  * @typedef {{outcome?: string, exit_code?: number, signal?: number, slots?: number, note?: string,
- *   released_by?: Api.Releaser, errored?: boolean}} Details
+ *   released_by?: Api.Releaser, errored?: boolean, gave_up?: boolean}} Details
  */
 
 /** @type {Record<string, [tone: string, explanation: string]>} */
@@ -19,7 +19,8 @@ const outcomes = {
     'Warning: the command succeeded, but its child processes had to be stopped. Their work may be incomplete.',
   ],
   interrupted: ['bad', 'The work was told to stop, or could not renew its lease, so it doesn’t count as a success.'],
-  lost: ['bad', 'The lease expired before a renewal or a release arrived.'],
+  expired: ['bad', 'The lease ran out before a renewal or a release arrived.'],
+  lost: ['bad', 'The holder couldn’t renew its lease, and gave up the lock while it was still at work.'],
 };
 
 /** These replace the outcomes for a watched run. @type {Record<string, [tone: string, explanation: string]>} */
@@ -37,11 +38,18 @@ const errored = { name: 'error', tone: 'warn', means: 'The code that held the lo
  */
 export function resultOf(e) {
   if (e.errored && !e.outcome) return errored;
-  const outcome = e.outcome ?? (e.kind === 'expired' ? 'lost' : ''); // an older leader sends none
+  const outcome = outcomeOf(e);
   const known = (e.kind === 'watched' && withoutResult[outcome]) || outcomes[outcome];
   const [tone, means] = known ?? [kinds[e.kind] ?? '', reasonOf(e)];
   const name = outcome ? outcomeName(outcome) : kindName(e.kind);
   return { name, tone, means, code: codeOf(e) };
+}
+
+/** The API gives every expiry the outcome "lost", even if its holder had crashed. @param {Details & {kind: string}} e */
+function outcomeOf({ kind, outcome, gave_up }) {
+  const expired = kind === 'expired' || (outcome === 'lost' && kind !== 'watched');
+  if (expired) return 'expired';
+  return outcome ?? (gave_up ? 'lost' : '');
 }
 
 /** @param {string} outcome */

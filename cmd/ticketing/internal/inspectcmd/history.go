@@ -14,6 +14,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/grouping"
 )
@@ -49,7 +50,7 @@ func newHistory(p *cli.Program) *cobra.Command {
 	}
 	fs := cmd.Flags()
 	when.add(fs)
-	cli.TextVar(fs, &client, "client", "NAME", "show only this client; pass its name, with or without the [PID] at the end, or its IP address")
+	cli.TextVar(fs, &client, "client", "NAME", "show only this client; pass its name, with or without the [PID] at the end, its IP address, or a pattern with *")
 	return admincli.Command(p, cmd, func(ctx context.Context, c *admincli.Call) error {
 		if _, _, err := when.resolve(time.Now()); err != nil {
 			return cli.UsageFault(cmd, err)
@@ -148,6 +149,10 @@ func openHistory(ctx context.Context, r *admincli.Remote, filter url.Values, whe
 	query := maps.Clone(filter)
 	query.Set("since", h.span)
 	if err := r.Get(ctx, "/timeline", query, &h.first); err != nil {
+		if admincli.IsUnknownParameter(err) {
+			return nil, cli.NewFault(exitcode.Error, err, "The server is older than 0.8.0, and can't search for a pattern.",
+				"Name one key or client, or upgrade all nodes. To find the matching keys, run: ticketing locks list --past --match PATTERN")
+		}
 		return nil, err
 	}
 	if h.isOld() {

@@ -222,3 +222,14 @@ func TestCountsThatAreGoneAreNotZero(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestHistorySearchesForPatternsAndPrograms(t *testing.T) {
+	for want, args := range map[string][2]string{
+		"client=web-1&key=order%3A1": {"order:1", "web-1"}, "match=order%3A%2A&program=web-%2A+app": {"order:*", "web-* app"},
+		"key=a%3Fb&program=unnamed": {"a?b", "unnamed"},
+	} {
+		if got := historyFilter(args[:1], args[1]).Encode(); got != want {
+			t.Errorf("%q: got %s, want %s", args, got, want)
+		}
+	}
+}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
@@ -37,7 +36,7 @@ func showList(ctx context.Context, c *admincli.Call, query url.Values, machine s
 
 	var table jobTable
 	summary, err := readEntries(ctx, c.Remote, query, machine, table.add)
-	if isUnknownParameter(err) {
+	if admincli.IsUnknownParameter(err) {
 		table = jobTable{isUngrouped: true}
 		summary, err = readPages(ctx, c.Remote, query, table.add)
 	}
@@ -95,17 +94,12 @@ func readEntries(ctx context.Context, r *admincli.Remote, filter url.Values, mac
 	query.Set("machine", machine)
 	summary, err := readPages(ctx, r, query, visit)
 	isIgnored := err == nil && summary.Machine != machine
-	if isIgnored || isUnknownParameter(err) {
+	if isIgnored || admincli.IsUnknownParameter(err) {
 		err = errors.New("the server or its leader is too old for --machine, which needs 0.5.0")
 		todo := "Upgrade all nodes first. Until then, this lists the host's wrapped crontab entries: " + matchCommand("@"+machine)
 		return jobs.List{}, cli.NewFault(exitcode.Error, err, "Nothing was changed.", todo)
 	}
 	return summary, err
-}
-
-func isUnknownParameter(err error) bool {
-	p, ok := errors.AsType[*answer.Problem](err)
-	return ok && p.Code == answer.BadRequest && strings.HasPrefix(p.Message, "unknown parameter")
 }
 
 // outline returns an entry whose job has only the fields that determine its place in a list.
