@@ -165,8 +165,8 @@ func wholeMinutes(from, to int64) journal.Span {
 
 func isHold(r *journal.Record) bool { return r.Kind.IsHold() }
 
-// recordsOfClient returns the condition for the records of a query's keys and client. It remembers its last answer for each name and host.
-func (q *Query) recordsOfClient() func(*journal.Record) bool {
+// wantedRecords returns the condition for the records of a query's keys and client. It remembers its last answer for each name and host.
+func (q *Query) wantedRecords() func(*journal.Record) bool {
 	type answer struct {
 		port    uint16
 		matches bool
@@ -192,7 +192,7 @@ func (q *Query) recordsOfClient() func(*journal.Record) bool {
 // addJournal adds the grants and ends that a page of a key's or a client's timeline needs, and enough more to show that another
 // page follows.
 func (s *Store) addJournal(to *reading, q *Query) {
-	ofClient := q.recordsOfClient()
+	ofClient := q.wantedRecords()
 	f := journal.Filter{
 		Key: q.Key, Hint: q.hint(), Span: journal.Span{From: q.Since, To: q.endOfPage()},
 		Where: func(r *journal.Record) bool { return isHold(r) && ofClient(r) },

@@ -131,7 +131,7 @@ func (s *Store) completeCounts(t *Timeline, q *Query) {
 	if q.Program != nil {
 		program.Client = func(h lock.Holder) bool { return q.Program(lock.Holder{Name: events.Program(h.Name), Addr: h.Addr}) }
 	}
-	t.Tries = s.countTries(journal.Filter{Key: q.Key, Hint: q.hint(), Span: wholeMinutes(q.Since, q.Until), Where: program.recordsOfClient()})
+	t.Tries = s.countTries(journal.Filter{Key: q.Key, Hint: q.hint(), Span: wholeMinutes(q.Since, q.Until), Where: program.wantedRecords()})
 }
 
 func (q *Query) selectsKeys() bool { return q.Key != "" || q.Match != "" }

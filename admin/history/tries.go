@@ -67,7 +67,7 @@ func (s *Store) triesCompleteSince(from, to int64) (since int64) {
 
 // addTriesTo is like addJournal, for the failed tries.
 func (s *Store) addTriesTo(to *reading, q *Query) {
-	f := journal.Filter{Series: journal.OfTries, Key: q.Key, Where: q.recordsOfClient(), Span: wholeMinutes(q.Since, q.endOfPage())}
+	f := journal.Filter{Series: journal.OfTries, Key: q.Key, Where: q.wantedRecords(), Span: wholeMinutes(q.Since, q.endOfPage())}
 	f.Hint = q.hint()
 	if q.target() != "" {
 		minute, found := minuteOfID(q.ID)

@@ -134,6 +134,9 @@ func printLateHolders(b *strings.Builder, list []api.TimelineEvent, at func(ago 
 		explained[e.Token] = true
 		lost := at(e.Ago + e.At - (e.Late.At - e.Late.By))
 		text := fmt.Sprintf("At %s, %s lost %s. %s", lost, cmp.Or(e.Client, e.Address), e.Key, e.Late.Text)
+		if e.Late.InTime {
+			text = fmt.Sprintf("At %s, the lock of %s on %s ended. %s", lost, cmp.Or(e.Client, e.Address), e.Key, e.Late.Text)
+		}
 		if e.Late.Overlap != nil {
 			overlaps = append(overlaps, text)
 		} else {

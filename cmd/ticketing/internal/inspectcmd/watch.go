@@ -20,6 +20,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
@@ -189,6 +190,9 @@ func (e *eventJSON) line(now time.Time) string {
 	}
 	if e.Cooldown > 0 {
 		part("  cooling down for %s", view.Millis(e.Cooldown).String())
+	}
+	if kind == events.Watched && e.Outcome == lock.Lost.String() {
+		part("  %s", "no result")
 	}
 	part("  %s", strings.Join(view.GrantFacts(&e.Details), "  "))
 	part("  %s", e.Text)

@@ -88,6 +88,7 @@ func GrantFacts(d *events.Details) (list []string) {
 		list = append(list, fmt.Sprintf("ended by signal %d", d.Signal))
 	case d.Outcome == lock.CutShort.String():
 		list = append(list, "cut short (warning: its child processes had to be stopped)")
+	case d.Outcome == lock.Lost.String(): // every expiry has this outcome, even if its holder had crashed
 	case d.Outcome != "":
 		list = append(list, strings.ReplaceAll(d.Outcome, "_", " "))
 	}
