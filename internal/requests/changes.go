@@ -4,9 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"time"
-
-	"github.com/ticketing-io/ticketing/internal/base/scope"
 )
 
 const (
@@ -25,20 +22,6 @@ const (
 	emptyHold     = 20e3
 	harmfulCommit = 250e3
 )
-
-// ChangesIn returns the changes in a query's range and scope, the newest first, and the times whose requests are unknown.
-func (s *Store) ChangesIn(q Query) (changes []Change, gaps []Span) {
-	s.reading.Lock()
-	defer s.reading.Unlock()
-	r := s.newReading(q)
-	changes, _ = s.changes(r)
-	return changes, r.period().Gaps
-}
-
-// Recent is ChangesIn for a range that ends now.
-func (s *Store) Recent(from time.Time, within scope.Scope) (changes []Change, gaps []Span) {
-	return s.ChangesIn(Query{From: from, To: time.Now(), Within: within})
-}
 
 // finding is an episode of one row, with what explains it.
 type finding struct {

@@ -8,12 +8,10 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/base/scope"
 )
 
 func (l *leader) recent() []Change {
-	changes, _ := l.Recent(time.Now().Add(-15*time.Minute), scope.Scope{})
-	return changes
+	return l.since(time.Now().Add(-15*time.Minute), "").Changes
 }
 
 // burstEvery returns one second of steady locks, with some failed tries at each multiple of a period.

@@ -171,8 +171,7 @@ func TestOnlyIncidentsAreChanges(t *testing.T) {
 		during(10*time.Minute, usual)
 
 		var got []string
-		changes, _ := l.Recent(time.Now().Add(-15*time.Minute), scope.Scope{})
-		for _, c := range changes {
+		for _, c := range l.recent() {
 			at := func(t int64) time.Duration { return time.UnixMilli(t).Sub(start).Round(time.Minute) }
 			got = append(got, fmt.Sprintf("%v-%v %s %s|%s|%s|%s", at(c.From), at(c.To), c.Kind, c.Pattern, c.Key, c.Client, c.Holder))
 		}
