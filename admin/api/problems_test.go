@@ -75,7 +75,7 @@ func TestAProblemOfManyPodsIsOneRowInEveryRangeThatHasIt(t *testing.T) {
 		const row = "earlier | Locks expired | order:* | web-* shop | 20"
 		got := w.wantRows("since=24h", row)
 		incident := fmt.Sprintf("key?incident=%d-", start.Add(time.Minute).UnixMilli())
-		if r := got.Rows[0]; r.Chart[0] != 20 || !strings.HasPrefix(r.Links[0].Page, incident) {
+		if r := got.Rows[0]; r.Chart[0] == 0 || r.Chart[1] != 0 || !strings.HasPrefix(r.Links[0].Page, incident) {
 			t.Errorf("got %+v, want a bar at the start, and a link to the hold", r)
 		}
 		if !slices.ContainsFunc(got.Gaps, func(g recent.Gap) bool { return strings.Contains(g.Text, "only for the last hour") }) {
@@ -109,7 +109,7 @@ func TestLaterExpiriesDoNotPushOutAPossibleOverlap(t *testing.T) {
 			w.acquire(w.pod("crashing"), fmt.Sprint("file:", i), 0)
 			time.Sleep(10 * time.Second)
 		}
-		w.wantRows("since=24h&pattern=ledger", "earlier | Work may have overlapped | ledger | frozen | 1 | A release arrived 10 s late")
+		w.wantRows("since=24h&pattern=ledger", "earlier | Possible overlap | ledger | frozen | 1 | A release arrived 10 s late")
 		w.wantRows("since=24h&mine=1")
 	})
 }

@@ -63,7 +63,6 @@ func (b *Brief) HappenedIn(from, to int64) bool {
 // Row returns the fact's row in the list for a range. Only the occurrences in that range are counted.
 func (f *Fact) Row(from, to int64) Row {
 	r := Row{ID: f.ID(), Kind: f.Kind, Severe: f.Severe, Brief: f.Brief, Detail: f.Detail, From: f.From, To: f.To}
-	partOf := func(at int64) int64 { return min(max(0, (at-from)*chartParts/max(1, to-from)), chartParts-1) }
 	for _, o := range f.Occurrences {
 		if !o.Overlaps(from, to) {
 			continue
@@ -72,10 +71,18 @@ func (f *Fact) Row(from, to int64) Row {
 			r.Chart = make([]int64, chartParts)
 		}
 		r.Count += o.Count
-		first, last := partOf(o.From), partOf(o.To)
-		for i := first; i <= last; i++ {
-			r.Chart[i] += max(1, o.Count/(last-first+1))
-		}
+		o.draw(r.Chart, from, to)
 	}
 	return r
+}
+
+// draw spreads the occurrence over the parts of a range's chart, in hundredths of its count.
+func (o Occurrence) draw(chart []int64, from, to int64) {
+	width := (to-from)/chartParts + 1
+	for at := max(o.From, from); at <= min(o.To, to); {
+		part := (at - from) / width
+		end := min(from+(part+1)*width, o.To+1)
+		chart[part] += max(1, 100*max(1, o.Count)*(end-at)/(o.To+1-o.From))
+		at = end
+	}
 }

@@ -122,7 +122,7 @@ func TestDemoShowsEachScene(t *testing.T) {
 	d.visit("/job?key=backup-database", says("main tbody", `succeeded.*failed with exit code 1`))
 
 	t.Log("a burst closes admission")
-	explainsRejections := says("[data-kind=rejected]", `The server had too many waiters.*\d+ requests`)
+	explainsRejections := says("[data-kind=rejected]", `The server had too many waiters.*\d+ attempts`)
 	d.visit("/history?q=flash-sale", says("main tbody tr", `web-1 flash-sale was rejected.*waiters`))
 	d.visit("/", explainsRejections)
 	// A killed leader loses its last two seconds, and the next sale is ten minutes away, so this one must be over.

@@ -3,8 +3,10 @@ package diagnosis
 import (
 	"cmp"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/ticketing-io/ticketing/internal/backups"
+	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
@@ -69,6 +71,11 @@ func (c *Concern) fact(now int64) recent.Fact {
 	if isGroup := c.Incident != nil && c.Key == ""; isGroup {
 		f.Summary = c.Headline
 	}
+	mayBeginWithClient := c.Kind == "queue" || c.Kind == "deadlock" || c.Label == jobs.Conflict.Words()
+	if !mayBeginWithClient {
+		f.Summary = capitalized(f.Summary)
+	}
+	f.Summary = strings.TrimSuffix(f.Summary, ".") + "."
 	for _, l := range c.Links {
 		f.Links = append(f.Links, recent.Link(l))
 	}
@@ -92,4 +99,7 @@ func (c *Concern) titleOfKind() string {
 }
 
 // capitalized is only for our own words, never for a name.
-func capitalized(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
+func capitalized(text string) string {
+	_, size := utf8.DecodeRuneInString(text)
+	return strings.ToUpper(text[:size]) + text[size:]
+}

@@ -18,7 +18,7 @@ type lossKind struct {
 
 var (
 	overlapped = lossKind{
-		Kind: "overlap", title: "Work may have overlapped",
+		Kind: "overlap", title: "Possible overlap",
 		headline: "LOCKS ended early, and work may have overlapped", detail: "This affected CLIENTS.",
 	}
 	forced = lossKind{ // it doesn't name the admin, because that needs the role operator
@@ -84,6 +84,9 @@ func (v *review) addLoss(kind lossKind, place string, list []*history.Event) {
 		holder = " For example, " + clientOf(worst)
 	}
 	f.Detail = strings.Replace(kind.detail, "CLIENTS", clientsOf(list), 1) + holder + lossStory(worst)
+	if kind == overlapped {
+		f.Detail += "\nCheck the data that both clients wrote, unless your database checks fencing tokens."
+	}
 
 	hold := timeOf(worst)
 	hold.From -= worst.Held
@@ -124,12 +127,12 @@ func lossStory(e *history.Event) string {
 	if e.Held > 0 {
 		story += " for " + spokenMillis(e.Held)
 	}
-	story = strings.TrimSuffix(story+". "+e.LastHeard(), " ")
+	story += "."
 	switch {
 	case e.Late != nil:
 		story += " " + e.Late.Text
 	case !e.GaveUp():
-		story += " No later release is recorded."
+		story = strings.TrimSuffix(story+" "+e.LastHeard(), " ") + " No later release is recorded."
 	}
 	if source := e.Details.For(e.Kind).Source; source != "" {
 		story += " The lock was acquired in " + source + "."

@@ -94,7 +94,8 @@ var rejectionTexts = map[string]string{
 	service.RefusedWaiterQuota.String(): "the namespace's waiter quota was reached",
 }
 
-// addRejections adds one fact for each reason, because a limit affects all keys alike.
+// addRejections adds one fact for each reason, because a limit affects all keys alike. A request that its library
+// retries counts as several attempts.
 func (v *review) addRejections() {
 	byReason := map[string][]*history.Event{}
 	for _, e := range v.eventsOf(events.Busy, events.Rejected) {
@@ -105,7 +106,7 @@ func (v *review) addRejections() {
 	for reason, list := range byReason {
 		patterns := namesIn(list, v.patternOf)
 		f := factAt("rejected", firstOf(patterns), list)
-		f.Title, f.Unit, f.Summary = "Requests rejected", "request", capitalized(reason)+"."
+		f.Title, f.Unit, f.Summary = "Requests rejected", "attempt", capitalized(reason)+"."
 		f.AtLeast = v.past.Others.Omitted > 0
 		f.Headline = "Acquires were rejected because " + reason
 		f.Detail = fmt.Sprintf("They were for %s, and came from %s.", keysOf(&f), clientsOf(list))

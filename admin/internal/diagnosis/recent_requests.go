@@ -224,6 +224,10 @@ func (v *review) addCause(f *recent.Fact, group []requests.Change) {
 		f.Summary += " The holder was mostly " + main.Holder + "."
 		f.Programs = union(f.Programs, []string{grouping.Program(main.Holder)})
 	}
+	isOfHolder := func(c requests.Change) bool { return c.Kind == "hold" && !c.Fell && isHolder(c.Program, group[:1]) }
+	if at := slices.IndexFunc(group, isOfHolder); at > 0 {
+		f.Summary += " " + group[at].Text
+	}
 	if at := slices.IndexFunc(group, func(c requests.Change) bool { return c.Rollout != 0 }); at >= 0 {
 		f.Summary += " It began with a rollout."
 		f.Detail += "\nNew clients of " + group[at].Program + " appeared at that time."

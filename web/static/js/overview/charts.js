@@ -34,8 +34,8 @@ export function Charts({ of: list, requests }) {
 
 /** @param {number} perSecond */
 function rateText(perSecond) {
-  if (perSecond === 0 || perSecond >= 1) return `${rate(perSecond)} /s`;
-  return 60 * perSecond >= 1 ? `${rate(60 * perSecond)} /min` : `${rate(3600 * perSecond)} /h`;
+  if (perSecond === 0 || perSecond >= 1) return `${rate(perSecond)}/s`;
+  return 60 * perSecond >= 1 ? `${rate(60 * perSecond)}/min` : `${rate(3600 * perSecond)}/h`;
 }
 
 /** @param {Api.Requests} report */
@@ -78,7 +78,7 @@ function requestFigures({ series, step_ms: step, from: start, counted_ms: counte
       name: 'Wait time',
       figure: span(total.wait.p99_ms),
       note: `p99, longest ${duration(total.wait.max_ms)}`,
-      text: (/** @type {number} */ ms) => `mean ${span(ms)}`,
+      text: (/** @type {number} */ ms) => `${span(ms)} mean`,
       least: 10,
       ...chart((points) => Math.max(...points.map((point) => point.wait_ms))),
     },

@@ -1,5 +1,6 @@
 // The list of problems for the page's time range. The server writes, groups and orders the rows.
 import { useState } from '../../vendor/hooks.mjs';
+import { useSignal } from '../../vendor/signals.mjs';
 import { html, Badge, Loading } from '../ui.js';
 import { isTrial } from '../appliance-state.js';
 import { Concerns } from '../attention.js';
@@ -46,6 +47,7 @@ export function Problems({ pattern = '', program = '', only }) {
 
 /** @param {{of: PolledProblems}} props */
 export function ProblemList({ of: { data: list, problem } }) {
+  const toggled = useSignal({});
   const isCurrent = !problem && (!overview.value || isOverviewCurrent());
   if (!list) return isCurrent ? html`<${Loading} />` : html`<${Unlisted} problem=${problem} />`;
   const { rows } = list;
@@ -67,10 +69,10 @@ export function ProblemList({ of: { data: list, problem } }) {
       <a class="more" href=${href('/history')}>Show all events</a>
     </header>
     ${problems.length > 0 && html`<${Headings} />`}
-    <${Rows} of=${current} folded=${incidents.slice(firstRows.incidents)} list=${list} />
-    <${Rows} of=${earlier} folded=${earlier.slice(firstRows.earlier)} list=${list} />
+    <${Rows} of=${current} folded=${incidents.slice(firstRows.incidents)} toggled=${toggled} />
+    <${Rows} of=${earlier} folded=${earlier.slice(firstRows.earlier)} toggled=${toggled} />
     ${changes.length > 0 && html`<h3>Other changes</h3>`}
-    <${Rows} of=${changes} folded=${changes.slice(firstRows.changes)} list=${list} />
+    <${Rows} of=${changes} folded=${changes.slice(firstRows.changes)} toggled=${toggled} />
     <${Gaps} of=${list.gaps} />
   </section>`;
 }
@@ -89,15 +91,15 @@ function Headings() {
   </div>`;
 }
 
-/** @param {{of: Api.ProblemRow[], folded: Api.ProblemRow[], list: Api.ProblemList}} props */
-function Rows({ of: rows, folded, list }) {
+/** @param {{of: Api.ProblemRow[], folded: Api.ProblemRow[], toggled: Parameters<typeof Row>[0]['toggled']}} props */
+function Rows({ of: rows, folded, toggled }) {
   const [showsAll, setShowsAll] = useState(false);
   if (rows.length === 0) return null;
   const shown = rows.filter((row) => showsAll || !folded.includes(row));
   const more = html`<footer>
     <button type="button" class="small" onClick=${() => setShowsAll(true)}>Show ${count(folded.length)} more</button>
   </footer>`;
-  return html`<ul>${shown.map((row) => html`<${Row} key=${row.id} of=${row} list=${list} />`)}</ul>
+  return html`<ul>${shown.map((row) => html`<${Row} key=${row.id} of=${row} toggled=${toggled} />`)}</ul>
     ${shown.length < rows.length && more}`;
 }
 

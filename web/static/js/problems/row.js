@@ -1,5 +1,4 @@
 // One row of the list of problems. It opens to the explanation and the actions.
-import { useState } from '../../vendor/hooks.mjs';
 import { html, Key } from '../ui.js';
 import { Actions, Cause } from '../attention.js';
 import { counted } from '../contention/text.js';
@@ -11,18 +10,26 @@ import { href } from '../state.js';
 const chartHeight = 20;
 const leastBar = 5;
 
-/** @param {{of: Api.ProblemRow, list: Api.ProblemList}} props */
-export function Row({ of: row, list }) {
-  const [isOpen, setOpen] = useState(Boolean(row.concern) && ['outage', 'nodes'].includes(row.kind));
+/**
+ * @param {{of: Api.ProblemRow, toggled: import('../../vendor/signals.mjs').Signal<Record<string, boolean>>}} props
+ *   toggled: the rows that the user has opened or closed. The list keeps them, so that a row stays open when its problem ends.
+ */
+export function Row({ of: row, toggled }) {
+  const name = `${row.title} ${row.where || row.id}`;
+  const startsOpen = Boolean(row.concern) && ['outage', 'nodes'].includes(row.kind);
+  const isOpen = toggled.value[name] ?? startsOpen;
+  const toggle = () => {
+    toggled.value = { ...toggled.value, [name]: !isOpen };
+  };
   const amount = row.count && row.unit ? `${row.at_least ? '≥ ' : ''}${counted(row.count, row.unit)}` : '';
   return html`<li data-row data-kind=${row.kind} class="${toneOf(row)} ${row.current ? 'current' : ''}">
     <div class="line">
-      <button type="button" class="what" aria-expanded=${isOpen} onClick=${() => setOpen(!isOpen)}>${row.title}</button>
+      <button type="button" class="what" aria-expanded=${isOpen} onClick=${toggle}>${row.title}</button>
       <${Where} of=${row} />
       <p class="summary">${keyText(row.summary)}</p>
       <${When} of=${row.chart} />
       <span class="amount">${amount}</span>
-      <span class="last">${row.current ? html`<b>now</b>` : html`<${Time} at=${row.to_ms ?? list.now_ms} />`}</span>
+      <span class="last">${row.current ? html`<b>now</b>` : html`<${Time} at=${row.to_ms} />`}</span>
     </div>
     ${isOpen && html`<${Explanation} of=${row} />`}
   </li>`;
