@@ -141,11 +141,11 @@ func (a *API) collectPast(within scope.Scope, from, to, now time.Time) *diagnosi
 		}
 	}
 	lost, others := p.HistoryQueries(history.ActivityQuery{Within: within, Holders: a.holdingsOf})
-	p.Lost = store.Activity(lost)
+	p.Lost = store.Unusual(lost)
 	if p.Lost.More > 0 {
 		p.EarlierOverlaps = a.overlapsIn(within, lost.From, p.Lost.More)
 	}
-	p.Others = store.Activity(others)
+	p.Others = store.Unusual(others)
 	p.Outages = store.Outages(1000 * p.From)
 	p.HistoryBegan, _ = store.Reach()
 	return p

@@ -109,6 +109,8 @@ func (f *finding) isHarmful() bool {
 		return false
 	case f.fell():
 		return f.holdsVanished()
+	case f.figure == holdFigure && f.outlier() != nil: // if one long hold harms anybody, their waits or failures say so
+		return false
 	case f.figure == commitFigure && f.value() < harmfulCommit:
 		return false
 	}

@@ -211,13 +211,11 @@ func addSteps(f *recent.Fact, c requests.Change) {
 // addCause adds to the fact about an incident what is known about its cause.
 func (v *review) addCause(f *recent.Fact, group []requests.Change) {
 	main := group[0]
-	if example := v.exampleOf(main); example != nil {
-		f.Detail += "\nFor example, " + waitStory(example)
-		f.Links = append(f.Links, waitEvidence(example))
-		if limit := example.Details.For(example.Kind).WaitLimit; limit > 0 {
-			f.Summary += " The wait limit was " + spokenMillis(limit) + "."
-		}
-	} else if main.Key != "" {
+	example := v.exampleOf(main)
+	switch {
+	case example != nil:
+		addExample(f, example)
+	case main.Key != "":
 		f.Links = append(f.Links, recent.Occurrence{From: main.From, To: main.To}.Evidence(showHolders, "key", "key", main.Key))
 	}
 	if main.Holder != "" {
@@ -231,6 +229,26 @@ func (v *review) addCause(f *recent.Fact, group []requests.Change) {
 	if at := slices.IndexFunc(group, func(c requests.Change) bool { return c.Rollout != 0 }); at >= 0 {
 		f.Summary += " It began with a rollout."
 		f.Detail += "\nNew clients of " + group[at].Program + " appeared at that time."
+	}
+}
+
+// addExample adds what only a single wait can tell. If the fact is about one key, that key's timeline is its best evidence.
+func addExample(f *recent.Fact, wait *history.Event) {
+	f.Detail += "\nFor example, " + waitStory(wait)
+	f.Links = append(f.Links, waitEvidence(wait))
+	if f.Where == wait.Key {
+		slices.Reverse(f.Links)
+	}
+
+	cause := cmp.Or(wait.Cause, new(events.Cause))
+	limit := wait.Details.For(wait.Kind).WaitLimit
+	switch {
+	case cause.Writer != "":
+		f.Summary += " Readers were queued behind a waiting writer."
+	case cause.Slots > 0:
+		f.Summary += " All slots were in use."
+	case limit > 0:
+		f.Summary += " The wait limit was " + spokenMillis(limit) + "."
 	}
 }
 

@@ -30,7 +30,7 @@ func overviewPolls(since string) map[string]time.Duration {
 		"/node":                               2 * time.Second,
 		"/overview":                           2 * time.Second,
 		"/problems?requests=1&since=" + since: 5 * time.Second,
-		"/search?limit=30":                    5 * time.Second,
+		"/search?recent=1&limit=30":           5 * time.Second,
 		"/history?span=24h":                   time.Minute,
 		"/admission":                          time.Minute,
 	}
