@@ -1,6 +1,13 @@
 package grouping
 
-import "testing"
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+)
 
 func TestMatch(t *testing.T) {
 	for _, test := range []struct {
@@ -28,6 +35,8 @@ func TestPatterns(t *testing.T) {
 		{"3fa9c1ex", "", "*fa*c*ex"},
 		{"team1/job-9", "team1/", "team1/job-*"},
 		{"größe-1", "", "größe-*"},
+		{"cart_01HZX3K9QWERTYV5B7N8M2P4RS", "", "cart_*"},
+		{"SynchronizeS3BucketsNightly", "", "SynchronizeS*BucketsNightly"},
 		{"12", "", "*"},
 	} {
 		if got := Pattern(c[0], c[1]); got != c[2] {
@@ -43,6 +52,147 @@ func TestProgram(t *testing.T) {
 	} {
 		if got := Program(client); got != want {
 			t.Errorf("%q: got %q, want %q", client, got, want)
+		}
+	}
+}
+
+func TestCommon(t *testing.T) {
+	for texts, want := range map[string]string{
+		"": "", "17": "17", "a b": "", "stock:ab stock:ac": "stock:*", "a:invoice b:invoice": "*:invoice", "a:b a:x:b": "a:*",
+		"crm/a/contact/1 crm/b/contact/2": "crm/*/contact/*", "mail:a@x.com mail:b@y.com": "mail:*", "größe-a grüße-a": "*-a",
+	} {
+		if got := Common(strings.Fields(texts)); got != want {
+			t.Errorf("%q: got %q, want %q", texts, got, want)
+		}
+	}
+}
+
+var web = Owner{Program: "web"}
+
+// keyOf replaces each N in a form by a new name, and each T by one of 60 tenants.
+func keyOf(form string, random *rand.Rand) string {
+	name := func(random *rand.Rand) string {
+		return strings.Map(func(rune) rune { return 'g' + random.Int32N(20) }, "......")
+	}
+	for strings.Contains(form, "N") {
+		form = strings.Replace(form, "N", name(random), 1)
+	}
+	tenant := random.Uint64N(60)
+	return strings.ReplaceAll(form, "T", name(rand.New(rand.NewPCG(tenant/3, 0)))+[]string{"-labs", "-foods", "-press"}[tenant%3])
+}
+
+func TestEachKindOfKeyKeepsItsWords(t *testing.T) {
+	forms := map[string]string{
+		"T:invoice": "*:invoice", "T:export": "*:export", "signup:N.N@N.com": "signup:*", "rollup:2027-01-01": "rollup:*-*-*",
+		"cart_N": "cart_*", "order_N": "order_*", "N-sync": "*-sync", "N-draft-N": "*-draft-*", "leader": "leader",
+		"crm/T/contact/7": "crm/*/contact/*", "crm/T/deal/7": "crm/*/deal/*", "wiki/T/page/N": "wiki/*/page/*",
+		"shop:cart:N": "shop:cart:*", "shop:user:N": "shop:user:*", "shop:order:7": "shop:order:*",
+		"lock:cart_N": "lock:cart_*", "lock:user_N": "lock:user_*", "import:/mnt/T/N.csv": "import:/mnt/*/*.csv",
+	}
+	list := slices.Sorted(maps.Keys(forms))
+	for seed := range uint64(5) {
+		var l Learner
+		random := rand.New(rand.NewPCG(seed, 0))
+		for range 200 {
+			for range 40 {
+				g := Group{web, Pattern(keyOf(list[random.IntN(len(list))], random), "")}
+				l.See(Group{web, l.Wildcards.Apply(g)}, 1)
+			}
+			l.Learn()
+		}
+		for form, want := range forms {
+			pattern := Pattern(keyOf(form, random), "")
+			if got := l.Wildcards.Apply(Group{web, pattern}); got != want {
+				t.Errorf("seed %d: %s became %s, want %s", seed, pattern, got, want)
+			}
+			if got := l.Wildcards.Apply(Group{Owner{Program: "other"}, pattern}); got != pattern {
+				t.Errorf("seed %d: another program's %s became %s", seed, pattern, got)
+			}
+		}
+	}
+}
+
+func TestAFewNamesAndDozensOfKindsStay(t *testing.T) {
+	for form, count := range map[string]int{"job:N": manyNames - 2, "shop:N:*": manyKinds - 2, "N": manyKinds - 2} {
+		var l Learner
+		random := rand.New(rand.NewPCG(1, 0))
+		l.See(Group{web, strings.ReplaceAll(form, "N", "*")}, 1)
+		for range count {
+			l.See(Group{web, keyOf(form, random)}, 1)
+		}
+		if l.Learn() {
+			t.Errorf("%s: learned %v", form, l.Wildcards)
+		}
+	}
+}
+
+func TestLearningForOneProgramKeepsTheWildcardsOfOthers(t *testing.T) {
+	var l Learner
+	for _, o := range []Owner{web, {Program: "other"}} {
+		l.Adopt(Group{o, "user:*"})
+		l.Learn()
+	}
+	if got := l.Wildcards.Apply(Group{web, "user:alice"}); got != "user:*" {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestAFilterNamesWhatItCannotSeparate(t *testing.T) {
+	var l Learner
+	l.Adopt(Group{web, "crm/*/contact/*"})
+	l.Adopt(Group{web, "*:invoice"})
+	l.Learn()
+	for typed, want := range map[string]string{
+		"crm/*":           "[crm/*/contact/* crm/leader] []",
+		"crm/acme/*":      "[] [crm/*/contact/*]",
+		"order:*":         "[order:* order:new] []",
+		"order:1*":        "[] [order:*]",
+		"order:n*":        "[order:new] []",
+		"order:new":       "[order:new] []",
+		"order:17":        "[] [order:*]",
+		"order:old":       "[] []",
+		"acme:*":          "[] [*:invoice]",
+		"files/a/b/*.csv": "[] [files/**]",
+		"files/*":         "[files/**] []",
+		"nothing/*":       "[] []",
+	} {
+		f := Filter{Text: typed, Wildcards: l.Wildcards}
+		var selected []string
+		for _, pattern := range []string{"crm/*/contact/*", "crm/leader", "order:*", "order:new", "*:invoice", "files/**"} {
+			f.See(Group{web, pattern})
+			if f.Selects(pattern) {
+				selected = append(selected, pattern)
+			}
+		}
+		if got := fmt.Sprint(selected, f.Wider()); got != want {
+			t.Errorf("%s: got %s, want %s", typed, got, want)
+		}
+	}
+}
+
+func TestEveryPatternMatchesItsKeys(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 0))
+	letters := []rune("ab1é:/-.*?@")
+	text := func() string {
+		return strings.Map(func(rune) rune { return letters[random.IntN(len(letters))] }, "........"[random.IntN(8):])
+	}
+	var l Learner
+	weights := Weights{}
+	for range 3000 {
+		key := text()
+		g := Group{web, Pattern(key, "")}
+		l.See(g, 1)
+		l.Learn()
+		weights[g]++
+		for _, pattern := range []string{g.Pattern, g.Prefix(), l.Wildcards.Apply(g), Common([]string{text(), key})} {
+			if pattern != "" && !Match(pattern, key) {
+				t.Fatalf("%q doesn't match %q", pattern, key)
+			}
+		}
+	}
+	for g, pattern := range weights.Fold(100) {
+		if pattern != "" && !Match(pattern, g.Pattern) {
+			t.Fatalf("%q doesn't match %q", pattern, g.Pattern)
 		}
 	}
 }

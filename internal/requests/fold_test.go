@@ -1,0 +1,131 @@
+package requests
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/service"
+)
+
+// path returns a file's key that has too little in common with others to be learned.
+func path(random *rand.Rand) string {
+	key := "import:/mnt/"
+	for range 8 {
+		key += word(random)[:2] + string(":/|#="[random.IntN(5)])
+	}
+	return key
+}
+
+func TestAFullTableMergesPodsAndRareKeysBeforeABusyRow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, start, random := newLeader(t), time.Now(), rand.New(rand.NewPCG(1, 2))
+		during(2*time.Second, func() {
+			for pod := range 1200 {
+				l.lock("importer", "import:leader", ms)
+				l.lock("importer", path(random), ms)
+				l.fail(fmt.Sprint("web-", pod), "order:1", fmt.Sprint("batch-", pod))
+			}
+			l.lock("billing", "order:2", ms)
+		})
+		r := l.since(start, "")
+		var got []string
+		for _, row := range r.Rows {
+			got = append(got, fmt.Sprint(row.Program, " ", row.Pattern, " ", row.Current.Requests))
+		}
+		slices.Sort(got)
+		want := []string{"billing order:* 2", "importer import:** 2400", "importer import:leader 2400", "web-* order:* 2400"}
+		if !slices.Equal(got, want) || len(r.Merged) == 0 {
+			t.Errorf("got %q, merged in %v", got, r.Merged)
+		}
+		if top := l.since(start, "order:*").Blockers[0]; top.Holder != "batch-*" {
+			t.Errorf("got %+v", top)
+		}
+		if r := l.since(start, "import:/mnt/*"); !slices.Equal(r.Wider, []string{"import:**"}) {
+			t.Errorf("got the wider patterns %q", r.Wider)
+		}
+	})
+}
+
+func TestProgramsKeepExactTotalsWithTheLongestNames(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, start, random := newLeader(t), time.Now(), rand.New(rand.NewPCG(1, 2))
+		for range MaxPrograms {
+			name := strings.Repeat(word(random), 20)
+			for i := range 200 {
+				l.commit = time.Duration(math.Pow(1.1, float64(i))) * time.Microsecond
+				l.lock(fmt.Sprint(name, "-", i%3), fmt.Sprint(name[i%5:], ":", i), l.commit)
+			}
+		}
+		time.Sleep(time.Minute)
+		follower := New()
+		copyAll(t, follower, l.Store)
+		programs := follower.since(start.Add(-100*time.Hour), "").Programs
+		isWrong := func(p ProgramRow) bool { return p.Program == "" || p.Current.Granted != 200 }
+		if len(programs) != MaxPrograms || slices.ContainsFunc(programs, isWrong) {
+			t.Errorf("got %+v", programs)
+		}
+	})
+}
+
+func TestTalliesAndReportsStayWithinTheirLimits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, start := newLeader(t), time.Now()
+		during(3*time.Second, func() {
+			for range maxClients {
+				l.lock(fmt.Sprint("web-", l.token), "k", ms)
+			}
+		})
+		for _, program := range l.spare.programs {
+			if n := len(program.patterns["k"].clients); n > maxClients+1 {
+				t.Errorf("the tally has %d clients", n)
+			}
+		}
+		if r := l.since(start, "k"); len(r.Clients) > maxRows || r.Total.Granted != 3*maxClients {
+			t.Errorf("got %d clients with %+v", len(r.Clients), r.Total)
+		}
+	})
+}
+
+func TestANewLeaderKeepsThePatternsOfTheLast(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		old, start, random := newLeader(t), time.Now(), rand.New(rand.NewPCG(1, 2))
+		for range 50 {
+			old.fail(podA, "user:"+word(random), podB)
+			old.fail(podA, "order:1", podB)
+		}
+		old.stop()
+		time.Sleep(time.Second)
+		l := newLeader(t)
+		copyAll(t, l.Store, old.Store)
+		l.lock(podA, "user:alice", ms)
+		l.lock(podA, "order:undefined", ms)
+		if got := l.since(start, "").Programs[0].Patterns; !slices.Equal(got, []string{"user:*", "order:*", "order:undefined"}) {
+			t.Errorf("got %q", got)
+		}
+	})
+}
+
+func TestAProgramsRowHasEachOutcomeOfBothPeriods(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLeader(t)
+		during(25*time.Second, func() {
+			l.Acquired(&service.AcquireEvent{Key: "a", Result: service.AcquireTimedOut, Wait: time.Second, Waited: time.Second})
+			l.Acquired(&service.AcquireEvent{Key: "b", Result: service.AcquireCancelled, Wait: time.Second})
+			l.Acquired(&service.AcquireEvent{Key: "c", Result: service.AcquireGranted, Token: 1, Waited: time.Hour, StoodBy: true})
+		})
+		r := l.since(time.Now().Add(-5*time.Second), "")
+		each := func(n int64) Outcomes { return Outcomes{Requests: 3 * n, Granted: n, Timeouts: n, Cancelled: n} }
+		if p := r.Programs[0]; p.Current.Outcomes != each(5) || p.Previous.Outcomes != each(10) || p.Current.Wait.Max != 1000 {
+			t.Errorf("got %+v", p)
+		}
+		if r.Previous.Counted != 10*second || r.Previous.To != r.From {
+			t.Errorf("got the previous period %+v", r.Previous)
+		}
+	})
+}
