@@ -53,11 +53,16 @@ type world struct {
 
 func newWorld(t testing.TB) *world {
 	t.Helper()
-	past := history.New(1 << 20)
+	return newWorldOf(t, 1<<20, 100, func() bool { return true })
+}
+
+func newWorldOf(t testing.TB, historyBytes int, firstToken uint64, serves func() bool) *world {
+	t.Helper()
+	past := history.New(historyBytes)
 	recorder, kept := events.New(past.Add), runs.New(4<<20)
 	counts := requests.New()
-	go counts.Run(t.Context(), func() bool { return true })
-	s := service.New(local.New(100), service.Config{Profile: true, Limits: service.DefaultLimits(), Observer: observer{recorder, kept, counts}})
+	go counts.Run(t.Context(), serves)
+	s := service.New(local.New(firstToken), service.Config{Profile: true, Limits: service.DefaultLimits(), Observer: observer{recorder, kept, counts}})
 	log, err := audit.Open(filepath.Join(t.TempDir(), "audit.jsonl"))
 	if err != nil {
 		t.Fatal(err)

@@ -40,25 +40,27 @@ func (all servers) pileUp(t *testing.T, key string) {
 	waiters.Wait()
 }
 
+// lead makes a node the leader.
+func (all servers) lead(t *testing.T, i int) {
+	testenv.Await(t, all[i].ID+" to lead", func() bool {
+		all.operate(t, testenv.Program(t), "members", "transfer-leader", all[i].ID)
+		return all[i].LeaderAddr() == all[i].Addr && all[i].Ready()
+	})
+}
+
 func TestHistoryIsCopiedToAndFromANodeOf030(t *testing.T) {
 	t.Parallel()
 	all, current := newCluster(t, t.TempDir()), testenv.Program(t)
 	launch(all[0], current)
 	all[1:].start(released.Program(t, released.V0_3))
-	lead := func(i int) {
-		testenv.Await(t, all[i].ID+" to lead", func() bool {
-			all.operate(t, current, "members", "transfer-leader", all[i].ID)
-			return all[i].LeaderAddr() == all[i].Addr && all[i].Ready()
-		})
-	}
 	const holder = "(holder at that time: reindex)"
 	const sentence = "reindex held new for at least "
 
-	lead(0)
+	all.lead(t, 0)
 	all.pileUp(t, "new")
 	all.awaitAdmin(t, sentence, "history")
 
-	lead(1)
+	all.lead(t, 1)
 	all.pileUp(t, "old")
 	out := all.awaitAdmin(t, holder, "history", "new", "--since", "10m", "--until", "1ms")
 	if !strings.Contains(out, "older than 0.4.0") || strings.Contains(out, "  pile-up  ") {
@@ -66,7 +68,7 @@ func TestHistoryIsCopiedToAndFromANodeOf030(t *testing.T) {
 	}
 	all.awaitAdmin(t, "waits ended", "profile", "--since", "10m", "--until", "1ms")
 
-	lead(0)
+	all.lead(t, 0)
 	out = all.awaitAdmin(t, " 3 timed out", "history", "old")
 	if strings.Contains(out, "because") || strings.Count(out, holder) != 3 {
 		t.Errorf("the waits that 0.3.0 recorded must have their holder, but no cause: %s", out)
