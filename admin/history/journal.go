@@ -34,8 +34,11 @@ func (s *Store) Journal() (table interface {
 }
 
 // recordOf returns a record with the fields that all kinds have.
-func recordOf(kind journal.Kind, e *events.Event, at int64) journal.Record {
-	r := journal.Record{Kind: kind, Key: e.Key, From: at - e.Held.Microseconds(), To: at, Token: e.Token, Owner: e.Owner}
+func recordOf(kind journal.Kind, e *events.Event, at int64) (r journal.Record) {
+	// A literal would be copied twice for every lock.
+	r.Kind, r.Key = kind, e.Key
+	r.From, r.To = at-e.Held.Microseconds(), at
+	r.Token, r.Owner = e.Token, e.Owner
 	r.Name = e.Holder.Name
 	r.SetAddress(e.Holder.Addr)
 	return r
@@ -100,7 +103,7 @@ func isPlainHold(e *events.Event) bool {
 // An entry keeps a quiet key's last holders for longer than the journal does. But with a key for each order, entries would only
 // evict each other, and cost most of the history's CPU time.
 func (s *Store) admitKey(e *events.Event, at int64) bool {
-	if !isPlainHold(e) || s.keys[e.Key] != nil {
+	if !isPlainHold(e) {
 		return true
 	}
 	s.intake.turn(minuteOf(at))

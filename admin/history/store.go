@@ -177,13 +177,17 @@ func (s *Store) add(e *events.Event, at int64) {
 		s.keep(eventOf(e, at))
 		return
 	}
-	hasEntry := s.admitKey(e, at)
-	if !hasEntry {
-		s.addWithoutEntry(e, at)
-		return
+	k := s.keys[e.Key]
+	if k == nil {
+		getsEntry := s.admitKey(e, at)
+		if !getsEntry {
+			s.addWithoutEntry(e, at)
+			return
+		}
+		k = s.key(e.Key)
 	}
+	k.leaveShare()
 
-	k := s.key(e.Key)
 	before := k.size()
 	ended := k.record(e, at, s.stamp)
 	if ended {
@@ -328,11 +332,12 @@ func (k *key) leaveShare() {
 func (s *Store) changed(k *key, before int) {
 	k.stamp = s.stamp
 	s.recent.MoveToFront(k.entry)
-	s.inKeys += k.size() - before
+	growth := k.size() - before
+	s.inKeys += growth
 	part := k.share
 	if part != nil {
 		part.MoveToFront(k.inShare)
-		part.bytes += k.size() - before
+		part.bytes += growth
 	}
 	for part != nil && part.bytes > part.limit {
 		s.evict(part.Back().Value.(*key))

@@ -13,8 +13,11 @@ func (h Holder) Program() string {
 		return strings.Trim(h.Addr[:port], "[]")
 	}
 	rest, closed := strings.CutSuffix(h.Name, "]")
-	open := strings.LastIndexByte(rest, '[')
-	hasID := closed && open > 0 && open < len(rest)-1 && strings.Trim(rest[open+1:], "0123456789") == ""
+	open := len(rest) - 1
+	for open > 0 && '0' <= rest[open] && rest[open] <= '9' {
+		open--
+	}
+	hasID := closed && open > 0 && open < len(rest)-1 && rest[open] == '['
 	if !hasID {
 		return h.Name
 	}

@@ -61,6 +61,9 @@ func (e *encoder) pack(r *Record) []byte {
 
 func headOf(r *Record) uint64 {
 	head := uint64(r.Kind) | flagIf(r.Port != 0, portFlag) | flagIf(r.Errored, erroredFlag) | flagIf(r.Standby, standbyFlag)
+	if !r.hasOptional() { // most holds
+		return head
+	}
 	for i, n := range r.numbers() {
 		head |= flagIf(*n != 0, firstNumber<<i)
 	}

@@ -80,6 +80,21 @@ func TestEveryFieldIsStored(t *testing.T) {
 	}
 }
 
+func TestAnOptionalFieldIsStoredWithoutTheOthers(t *testing.T) {
+	for i := range numberFields + textFields {
+		j, r := New(mib), Record{Key: "k", From: start, To: start}
+		if i < numberFields {
+			*r.numbers()[i] = 1
+		} else {
+			*r.texts()[i-numberFields] = "x"
+		}
+		j.Add(&r)
+		if got := all(j, Filter{}); !slices.Equal(got, []Record{r}) {
+			t.Errorf("got %+v, want %+v", got, r)
+		}
+	}
+}
+
 func TestEachMissingHoldIsInAGap(t *testing.T) {
 	const holds = 6000
 	endOf := func(token int) int64 { return start + int64(token)*second/50 }

@@ -78,6 +78,13 @@ func (r *Record) texts() [textFields]*string {
 	return [...]*string{&r.Source, &r.Outcome, &r.Note, &r.ReleaserName, &r.ReleaserAddress}
 }
 
+// hasOptional reports whether any of the numbers or texts is set, much faster than a loop over them.
+func (r *Record) hasOptional() bool {
+	numbers := r.Waited | r.Count | r.Renewals | r.Slots | r.Cooldown | r.Lease | r.ExitCode | r.Signal
+	length := len(r.Source) + len(r.Outcome) + len(r.Note) + len(r.ReleaserName) + len(r.ReleaserAddress)
+	return numbers != 0 || length > 0
+}
+
 // SetAddress sets Host and Port. An address without a usual port is kept whole in Host.
 func (r *Record) SetAddress(address string) {
 	r.Host, r.Port = address, 0
