@@ -98,7 +98,7 @@ func isPlainHold(e *events.Event) bool {
 	return e.Kind == events.Released && !e.Unusual && !hasResult && e.Cooldown == 0 && e.Held < events.SlowWait/2
 }
 
-// admitKey reports whether the key of an event has an entry, or may get one.
+// admitKey reports whether the key of an event, which has no entry, may get one.
 //
 // An entry keeps a quiet key's last holders for longer than the journal does. But with a key for each order, entries would only
 // evict each other, and cost most of the history's CPU time.
