@@ -1,13 +1,15 @@
 package api
 
 import (
-	"flag"
+	"cmp"
 	"fmt"
 	"math"
 	"math/rand/v2"
 	"net/url"
+	"os"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -16,11 +18,11 @@ import (
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
-var applications = flag.Uint64("applications", 2, "how many applications TestEveryViewAgreesWithTheClients generates")
-
 // Each application is healthy through a failover, and then has an incident. With an odd seed, one more program fills the tables.
 func TestEveryViewAgreesWithTheClients(t *testing.T) {
-	for seed := range *applications {
+	first, _ := strconv.ParseUint(os.Getenv("SEED"), 10, 64)
+	runs, _ := strconv.ParseUint(os.Getenv("RUNS"), 10, 64)
+	for seed := first; seed < first+cmp.Or(runs, 2); seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { testViews(t, seed) })
 		})
