@@ -51,9 +51,9 @@ func (l *Labels) group() grouping.Group {
 	return grouping.Group{Owner: owner, Pattern: l.Pattern}
 }
 
-// ofProgram returns the labels of all waiting for the holder's program on a pattern.
-func (l *Labels) ofProgram(pattern string) Labels {
-	return Labels{Namespace: l.Namespace, Pattern: pattern, Holder: grouping.Program(l.Holder), Cause: l.Cause, Standby: l.Standby}
+// ofPrograms returns the labels with another pattern and waiter, and with programs in the place of clients.
+func (l *Labels) ofPrograms(pattern, waiter string) Labels {
+	return Labels{l.Namespace, pattern, grouping.Program(l.Holder), grouping.Program(waiter), l.Cause, l.Standby}
 }
 
 // kind combines Cause and Standby, which no folding removes.

@@ -27,13 +27,10 @@ var levels = [...]struct {
 }{
 	{func(l Labels) Labels { return l }, 4},
 	{func(l Labels) Labels { l.Waiter = grouping.Program(l.Waiter); return l }, 2},
-	{func(l Labels) Labels {
-		l.Waiter, l.Holder = grouping.Program(l.Waiter), grouping.Program(l.Holder)
-		return l
-	}, 2},
-	{func(l Labels) Labels { return l.ofProgram(l.Pattern) }, 1},
-	{func(l Labels) Labels { return l.ofProgram(l.group().Prefix()) }, 1},
-	{func(l Labels) Labels { return l.ofProgram("") }, 4},
+	{func(l Labels) Labels { return l.ofPrograms(l.Pattern, l.Waiter) }, 2},
+	{func(l Labels) Labels { return l.ofPrograms(l.Pattern, "") }, 1},
+	{func(l Labels) Labels { return l.ofPrograms(l.group().Prefix(), l.Waiter) }, 1},
+	{func(l Labels) Labels { return l.ofPrograms("", "") }, 4},
 	{func(l Labels) Labels { l.Waiter, l.Holder = "", ""; return l }, 1},
 	{func(l Labels) Labels { l.Waiter, l.Pattern, l.Holder = "", "", ""; return l }, 1},
 }

@@ -92,10 +92,23 @@ func (w Weights) Fold(limit int) Folding {
 		if kept+len(sets) > limit && kept > 0 {
 			continue
 		}
+		w.addEquallyRare(sets, ranked[:kept])
 		for _, groups := range sets {
 			f.merge(groups)
 		}
 		return f
+	}
+}
+
+// addEquallyRare adds the groups that only chance has kept out of their prefix's large set. Their room is better spent on clients.
+func (w Weights) addEquallyRare(sets map[Group][]Group, kept []Group) {
+	for prefix, groups := range byPrefix(kept) {
+		set := sets[prefix]
+		if prefix.Pattern == "" || len(set) < manyNames {
+			continue
+		}
+		isHeavier := func(g Group) bool { return w[g] > w[set[0]] || w[g] >= busyFactor }
+		sets[prefix] = append(set, slices.DeleteFunc(groups, isHeavier)...)
 	}
 }
 

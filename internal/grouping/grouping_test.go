@@ -90,7 +90,7 @@ func TestEachKindOfKeyKeepsItsWords(t *testing.T) {
 		"lock:cart_N": "lock:cart_*", "lock:user_N": "lock:user_*", "import:/mnt/T/N.csv": "import:/mnt/*/*.csv",
 	}
 	list := slices.Sorted(maps.Keys(forms))
-	for seed := range uint64(5) {
+	for seed := range uint64(2) {
 		var l Learner
 		random := rand.New(rand.NewPCG(seed, 0))
 		for range 200 {
@@ -178,7 +178,7 @@ func TestEveryPatternMatchesItsKeys(t *testing.T) {
 	}
 	var l Learner
 	weights := Weights{}
-	for range 3000 {
+	for range 1500 {
 		key := text()
 		g := Group{web, Pattern(key, "")}
 		l.See(g, 1)

@@ -30,9 +30,12 @@ func (g Group) ownPart() string { return strings.TrimPrefix(g.Pattern, g.Namespa
 
 // IsLearnedFrom reports whether a key that was counted in the group has a name where the pattern has a "*".
 func (g Group) IsLearnedFrom(key string) bool {
+	if key == "" || !IsPattern(g.Pattern) || g.IsRest() {
+		return false
+	}
 	var buffer [128]byte
 	plain := AppendPattern(buffer[:0], key, g.Namespace)
-	return key != "" && string(plain) != g.Pattern && !g.IsRest() && covers(g.Pattern, plain)
+	return string(plain) != g.Pattern && covers(g.Pattern, plain)
 }
 
 // rule is a learned pattern, whose stars stand for any part of a segment.

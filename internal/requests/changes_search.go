@@ -1,6 +1,7 @@
 package requests
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/internal/grouping"
@@ -33,6 +34,7 @@ type watchedRow struct {
 type watchedProgram struct {
 	total      *watchedRow
 	patterns   []*watchedRow
+	withStars  []*watchedRow // of patterns
 	isSelected bool
 	fleet
 }
@@ -58,6 +60,9 @@ func (r *reading) watch() *watch {
 		hasRoom := len(w.rows)-len(w.programs) < maxWatched
 		if p != nil && hasRoom && !l.isRest() {
 			p.patterns = append(p.patterns, w.addRow(l))
+			if grouping.IsPattern(l[patternLabel]) {
+				p.withStars = append(p.withStars, w.rows[l])
+			}
 		}
 	}
 	for _, b := range r.context {
@@ -96,7 +101,7 @@ func (w *watch) relatedTo(id labels) []*watchedRow {
 	if known {
 		return list
 	}
-	for _, row := range w.rows {
+	for _, row := range w.candidatesFor(id) {
 		if row.isRelatedTo(id) {
 			list = append(list, row)
 		}
@@ -105,6 +110,20 @@ func (w *watch) relatedTo(id labels) []*watchedRow {
 		w.related[id] = list
 	}
 	return list
+}
+
+// candidatesFor returns the watched rows that can be related to a row. A full table has thousands of single keys, which need few comparisons.
+func (w *watch) candidatesFor(id labels) []*watchedRow {
+	p := w.programs[id[programLabel]]
+	switch {
+	case id.isRest():
+		return slices.Collect(maps.Values(w.rows))
+	case p == nil:
+		return nil
+	case grouping.IsPattern(id[patternLabel]):
+		return p.patterns
+	}
+	return p.withStars
 }
 
 func (row *watchedRow) isRelatedTo(other labels) bool {
