@@ -592,14 +592,18 @@ paths:
         - name: sample
           in: query
           required: false
-          schema: {type: string, enum: ["0", "1"]}
+          schema:
+            type: string
+            enum: ["0", "1"]
           description: >-
             set to 1 to get about `limit` events from the whole range instead of a page: first the failures, and then each
             client's longest holds and waits, spread over the range
         - name: result
           in: query
           required: false
-          schema: {type: string, enum: [released, succeeded, failed, expired, timeout, rejected, failed_tries]}
+          schema:
+            type: string
+            enum: [released, succeeded, failed, expired, timeout, rejected, failed_tries]
           description: "only the events with this result"
         - name: local
           in: query
@@ -1349,12 +1353,16 @@ paths:
         - name: search
           in: query
           required: false
-          schema: {type: string, maxLength: 512}
+          schema:
+            type: string
+            maxLength: 512
           description: "a part of the key, client, result, reason or ID; `*` matches any text"
         - name: order
           in: query
           required: false
-          schema: {type: string, enum: [newest, slowest, failures]}
+          schema:
+            type: string
+            enum: [newest, slowest, failures]
           description: "list both the newest and the slowest traces, with these first"
         - name: local
           in: query

@@ -35,7 +35,7 @@ func TestANameAndATimeLeadToTheEvidence(t *testing.T) {
 	w.awaitText("too many holds to draw")
 
 	t.Log("a count filters the list, and a finding shades its time")
-	w.button("1 timed out")
+	w.button("1 timeout")
 	w.await("document.querySelectorAll('.entries tbody tr').length === 1")
 	w.clickMoving(".key-findings .warn")
 	w.await("document.querySelector('.lanes .incident-mark')")

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pastEvent } from '../static/js/history/entry.js';
+import { incidentOf, pastEvent } from '../static/js/history/entry.js';
 import {
   axisOf,
   barsOf,
@@ -338,6 +338,12 @@ test('live events never push out the stored events of the range', () => {
   recording.addRange([event('expired', 1000, { token: '1' })]);
   for (let i = 2; i < mostTurns + 10; i++) recording.addLive(event('released', 1000 + i, { token: String(i) }));
   assert.ok(recording.turns.has('granted-1') && !recording.turns.has('granted-2'));
+});
+
+test('an incident is the wait or the hold of its event, and a pile-up is only its waits', () => {
+  assert.deepEqual(incidentOf(event('timeout', 9000, { waited_ms: 1000 })), [8000, 9000]);
+  assert.deepEqual(incidentOf(event('expired', 9000, { held_for_ms: 2000, late: { at_ms: 9500 } })), [7000, 9500]);
+  assert.deepEqual(incidentOf(event('pile_up', 9000, { held_for_ms: 8000, pile_up: { from_ms: 6000 } })), [6000, 9000]);
 });
 
 test('a label gives way only to an earlier one that is shown', () => {

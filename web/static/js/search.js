@@ -52,7 +52,8 @@ function choiceOf(found) {
   const { kind, name, label, trace, live, at_ms: used } = found;
   const isName = kind === 'program' || kind === 'client';
   const shown = isName ? html`<${Name} of=${name} />` : html`<${Key} of=${trace?.key ?? name} link=${false} />`;
-  const age = used ? `${duration(Date.now() - used)} ago` : '';
+  const hasExactTime = kind === 'key' || kind === 'job';
+  const age = used && hasExactTime ? `${duration(Date.now() - used)} ago` : '';
   return { kind, link: linkOf(found), name: [shown, label && html`<${Name} of=${label} />`], note: live ? 'now' : age };
 }
 

@@ -54,6 +54,7 @@ const beforeLoss = 60000;
 export function incidentOf(event) {
   const { at_ms: at, held_for_ms: held, kind, late } = event;
   if (lastingKinds.includes(kind)) return [at, endOf(event)];
+  if (event.pile_up) return [startOf(event), at]; // the hold that it names can end later
   if (late) return [at - Math.min(held, beforeLoss), Math.max(at, late.at_ms)];
   return [Math.min(startOf(event), at - held), at];
 }

@@ -1,8 +1,12 @@
 // The counts of a key or a program, with the time that they cover.
 import { html, Name } from '../ui.js';
-import { count, duration } from '../format.js';
+import { count } from '../format.js';
 import { changeParams, currentPage } from '../state.js';
+import { pageRange } from '../parts/range-picker.js';
 import { Time } from '../parts/time.js';
+
+/** The server counts whole minutes. */
+const minute = 60000;
 
 /** Each count filters the timeline below it. @param {{of: Api.Totals, now: number}} props now: when they were received */
 export function Totals({ of: totals, now }) {
@@ -14,7 +18,7 @@ export function Totals({ of: totals, now }) {
     [totals.expired, 'expired', 'bad', 'expired'],
     [unreported, 'released', '', 'released'],
     [totals.failed_tries ?? 0, totals.failed_tries === 1 ? 'failed try' : 'failed tries', 'warn', 'failed_tries'],
-    [totals.timeout, 'timed out', 'warn', 'timeout'],
+    [totals.timeout, totals.timeout === 1 ? 'timeout' : 'timeouts', 'warn', 'timeout'],
     [totals.rejected, 'rejected', 'warn', 'rejected'],
   ];
   const chosen = currentPage().query.get('result');
@@ -28,9 +32,13 @@ export function Totals({ of: totals, now }) {
   if (badges.length === 0) return null;
 
   const program = totals.program && html`, all processes of <${Name} of=${totals.program} whole />`;
-  const covered = totals.whole_range ? '' : ` (only the last ${duration(totals.since_ms)} are counted)`;
+  const covered = totals.whole_range ? '' : ' (earlier counts are not known)';
+  const { since, to } = pageRange();
+  const start = html`<${Time} at=${now - totals.since_ms} />`;
+  const end = minute * (Math.floor(to / minute) + 1);
+  const period = since || end > now ? html`since ${start}` : html`from ${start} to <${Time} at=${end} />`;
   return html`<p class="totals">
     ${badges}
-    <span class="muted">since <${Time} at=${now - totals.since_ms} />${covered}${program}</span>
+    <span class="muted">${period}${covered}${program}</span>
   </p>`;
 }

@@ -124,7 +124,7 @@ export function Keys() {
   const counted = filtered
     ? `${count(matched)} of ${count(total)} keys`
     : `${count(total)} active ${total === 1 ? 'key' : 'keys'}`;
-  const showsPast = !pageRange().since && !query.mine;
+  const showsPast = !pageRange().since && !query.mine && !v.q.includes(' '); // no key has a space
   return html`<${Title} title="Keys" question=${html`<${Conclusion} />`} />
     <div class="stack">
       ${showsPast && html`<${HoldsThen} q=${v.q} />`}
@@ -144,7 +144,7 @@ function Conclusion() {
   const { locks, contended: [busiest] = [] } = overview.value?.data ?? {};
   if (onlyMine() || !locks) return 'Current and recent locks';
   if (locks.held === 0 && !busiest) return 'No lock is held right now.';
-  const held = locks.held === 1 ? '1 lock is held' : `${count(locks.held)} locks are held`;
+  const held = locks.held === 1 ? '1 lock is held now' : `${count(locks.held)} locks are held now`;
   if (!busiest) return `${held}, and no client is waiting.`;
   return html`${held}. The longest queue is for <${Key} of=${busiest.key} whole link=${false} />.`;
 }

@@ -139,7 +139,7 @@ function List(props) {
       },
       { name: 'Client', kind: 'name', from: 'tablet', cell: (trace) => html`<${Who} of=${trace} brief />` },
       { name: 'Result', from: 'desktop', cell: result },
-      { name: 'Reason', class: 'why', from: 'desktop', cell: cause, title: cause },
+      { name: 'Reason', class: 'why', from: 'desktop', cell: cause },
       { name: 'Duration', kind: 'num', cell: took },
     ],
   });

@@ -109,7 +109,7 @@ export function answered(polled, show) {
  * @param {{of: Polled<Data>, children: (data: Data) => Content}} props
  */
 function Answer({ of: { data, problem }, children: show }) {
-  // The status bar shows connection problems. Show other errors here.
+  // The header shows connection problems. Show other errors here.
   const isConnectionLost = Boolean(data) && (problem?.status === 0 || stale.value);
   const trouble = problem && !isConnectionLost && !serverProblem.value ? html`<${Trouble} of=${problem} />` : null;
   if (!data) return trouble ?? html`<${Loading} />`;
