@@ -1,7 +1,9 @@
 package client
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -13,6 +15,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 // These tests cover the arguments of all calls.
@@ -341,4 +344,24 @@ func TestWaitReadyReportsUnreadableToken(t *testing.T) {
 		defer cancel()
 		wantText(l, b.WaitReady(ctx), "vault sealed")
 	})
+}
+
+func TestAUsableServiceNameReplacesTheProgramInTheDefaultName(t *testing.T) {
+	var examples []struct{ Value, Program string }
+	data, err := os.ReadFile("../clients/testdata/service-names.json")
+	if err == nil {
+		err = json.Unmarshal(data, &examples)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	var library, command Config
+	clienthook.SetCommand(&command)
+	own := filepath.Base(os.Args[0])
+	for _, e := range examples {
+		t.Setenv("OTEL_SERVICE_NAME", e.Value)
+		if library.program() != cmp.Or(e.Program, own) || command.program() != own {
+			t.Errorf("%q: got %q, and %q in a command", e.Value, library.program(), command.program())
+		}
+	}
 }

@@ -114,3 +114,32 @@ func BenchmarkUntracedLock(b *testing.B) {
 		use()
 	}
 }
+
+func TestTheTelemetrySaysWhatHappenedToALostLock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		set := unsampled(t, slog.New(slog.NewTextHandler(&log, nil)))
+		s, c := startService(t, set.Service())
+		s.Acquire(c, service.Acquire{Key: "current", Lease: time.Minute})
+		s.Acquire(c, service.Acquire{Key: "expired", Lease: 2 * time.Second})
+		<-time.After(5 * time.Second)
+		s.ReleaseWith(c, 1, "current", 1, &wire.Fields{GaveUp: true, Idle: time.Second})
+		s.ReleaseWith(c, 2, "expired", 2, &wire.Fields{GaveUp: true, Idle: 4 * time.Second})
+		if err := set.Shutdown(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+
+		all := log.String() + scrape(set)
+		for _, recorded := range set.Traces().Recent() {
+			all += recorded.Spans[0].Error
+		}
+		for _, want := range []string{
+			`namespace_lost_locks_total{prefix="*"} 2.0`, "lock lost: its holder could not renew it", "late_by=3s work_ended_in_time=true",
+			"the holder could not renew the lock", "the holder's work had ended in time",
+		} {
+			if !strings.Contains(all, want) {
+				t.Errorf("missing: %s", want)
+			}
+		}
+	})
+}

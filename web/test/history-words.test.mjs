@@ -31,7 +31,7 @@ test('only the server names the cause of a wait, and the standbys', () => {
   assert.equal(sentence({ holder, cause }), 'checkout waited 12 s because there was no leader');
   assert.equal(sentence({ holder }), 'checkout waited 12 s (holder at that time: restock)');
   assert.equal(sentence({ cooldown_after: holder }), 'checkout waited 12 s (cooldown at that time, after restock)');
-  assert.equal(sentence({}), 'checkout waited 12 s, for an unknown reason');
+  assert.equal(sentence({}), 'checkout waited 12 s (the cause isn’t recorded)');
   assert.equal(sentence({ cause, standby: true }), 'checkout waited 12 s as a standby because there was no leader');
   assert.deepEqual(headingOf(wait({ standby: true })), ['Standby', '']);
 });
@@ -40,4 +40,16 @@ test('the end of a poll is not called interrupted, but a stopped run is', () => 
   const poll = wait({ kind: 'interrupted' });
   assert.doesNotMatch([...headingOf(poll), ...describe(poll)].join(' '), /interrupted/i);
   assert.match(sentence({ kind: 'released', outcome: 'interrupted' }), /was interrupted/);
+});
+
+test('a lock that was given up is lost, although its release succeeded', () => {
+  const lost = { kind: 'released', gave_up: true, held_for_ms: 12000 };
+  assert.deepEqual(headingOf(wait(lost)), ['Lock lost', 'bad']);
+  assert.equal(sentence(lost), 'checkout lost the lock, and released it after 12 s');
+});
+
+test('a timeout names its limit, and an expiry the last sign of its holder', () => {
+  const heard = 'Its holder was last heard from when it acquired the lock, 15 s before the expiry.';
+  assert.equal(describe(wait({ kind: 'expired', last_heard: heard }))[1], heard);
+  assert.equal(describe(wait({ kind: 'timeout', wait_limit_ms: 5 }))[1], 'Its wait limit was 5\u00a0ms.');
 });

@@ -106,3 +106,10 @@ func TestAnOverlapNeverPagesAndStaysInItsNamespace(t *testing.T) {
 		}
 	})
 }
+
+func TestAnOverlapIsMailedWithoutWaitingForADigest(t *testing.T) {
+	inWorld(t, []config.Target{mailReceiver("smtp://relay.example", "ops@example.com")}, func(w *world) {
+		w.lose("k", "shop")
+		w.wantMails(time.Minute, "possible overlap: shop lost a lock")
+	})
+}

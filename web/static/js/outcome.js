@@ -31,12 +31,14 @@ const withoutResult = {
 
 /** An error only marks a hold, so it doesn't get the colour of a failed run. */
 const errored = { name: 'error', tone: 'warn', means: 'The code that held the lock ended with an error.', code: '' };
+const gaveUp = { name: 'lost', tone: 'bad', means: 'Its holder couldn’t renew it in time, and gave it up.', code: '' };
 
 /**
  * Returns the result of an event: its name, its code, the class of its colour, and what it means.
  * @param {Details & {kind: string, text?: string}} e
  */
 export function resultOf(e) {
+  if (e.gave_up && e.kind === 'released' && !e.outcome) return gaveUp;
   if (e.errored && !e.outcome) return errored;
   const outcome = outcomeOf(e);
   const known = (e.kind === 'watched' && withoutResult[outcome]) || outcomes[outcome];

@@ -11,7 +11,7 @@ import { rememberClicked } from './history/chosen.js';
 import { Gap, Gaps, ListEnd, Omitted } from './history/gaps.js';
 import { keyLink, KeyThen, Lateness, openLink, openRow } from './history/list.js';
 import { Totals } from './history/totals.js';
-import { longWait, repeatsText, triesText, waitText } from './history/words.js';
+import { limitText, longWait, repeatsText, triesText, waitText } from './history/words.js';
 import { answered } from './parts/data.js';
 import { usePaged } from './parts/paged.js';
 import { chosenRange, presetFor, rangeParams } from './parts/range.js';
@@ -183,6 +183,8 @@ function subjectCell({ first, last, overlapped }, ofClient) {
     ${first.waited_ms > 0 && html`<div class="waited detail ${tone}">waited ${waitText(first)}</div>`}
     ${first.tries && html`<div class="muted detail">found the lock unavailable${repeatsText(first)}</div>`}
     ${last.source && html`<div class="muted detail">acquired in <code>${keyText(last.source)}</code></div>`}
+    ${first.wait_limit_ms && html`<div class="muted detail">${limitText(first)}</div>`}
+    ${last.last_heard && html`<div class="muted detail">${keyText(last.last_heard)}</div>`}
     <${Lateness} of=${last.late} />
     ${lateHolder && html`<div class="detail overlapped">may have overlapped with ${lateHolder}</div>`}
     ${first.pile_up_id && html`<div class="piled detail">waited ${piledFor}in a pile-up</div>`}

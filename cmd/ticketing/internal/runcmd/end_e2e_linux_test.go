@@ -64,6 +64,19 @@ func TestRunStopsTheCommandBeforeTheLeaseExpires(t *testing.T) {
 	}
 }
 
+func TestRunTellsTheServerThatItsCommandOutlastedTheLock(t *testing.T) {
+	t.Parallel()
+	s, admin := clitest.ConsoleServer(t)
+	r := startRun(t, s, "k", "--lease", "250s", "--", "sh", "-c", "echo ready; exec sleep 600")
+	r.AwaitStdout("ready")
+	if forced := clitest.Run(t, admin, "locks", "release", "k", "--yes"); forced.Code != 0 {
+		t.Fatal(forced)
+	}
+	testenv.Await(t, "the late release in the history", func() bool {
+		return strings.Contains(clitest.Run(t, admin, "history", "k", "--json").Stdout, `"gave_up"`)
+	})
+}
+
 // After --timeout, run sends TERM and then KILL. It renews the lock until the command has ended.
 func TestRunStopsTheCommandAfterTheTimeout(t *testing.T) {
 	t.Parallel()

@@ -42,7 +42,7 @@ const headings = {
   not_current: ['Stale token', 'warn'],
   pile_up: ['Pile-up', 'warn'],
   failed_tries: ['Failed tries', 'warn'],
-  timeout: ['Gave up', 'warn'],
+  timeout: ['Timeout', 'warn'],
   cancelled: ['Gave up', 'warn'],
   disconnected: ['Gave up', 'warn'],
   busy: ['Rejected', 'warn'],
@@ -93,6 +93,7 @@ export function headingOf({ event }) {
   if (event.standby) return ['Standby', ''];
   if (event.kind === 'watched' && event.outcome === 'lost') return ['Run lost', 'bad'];
   if (isFailure(event)) return ['Run failed', 'bad'];
+  if (event.kind === 'released' && event.gave_up) return ['Lock lost', 'bad'];
   if (event.kind === 'granted') return event.waited_ms >= longWait ? ['Long wait', 'warn'] : ['Granted', ''];
   const { name, tone } = resultOf(event);
   return headings[event.kind] ?? [name[0].toUpperCase() + name.slice(1), /** @type {Tone} */ (tone)];
@@ -123,7 +124,18 @@ export function waitText({ waited_ms: waited, cause, standby, holder, cooldown_a
   if (cause) return `${text} because ${keyText(cause.text)}`;
   if (holder) return `${text} (holder at that time: ${nameOf(holder)})`;
   if (last) return `${text} (cooldown at that time, after ${nameOf(last)})`;
-  return waited >= longWait ? `${text}, for an unknown reason` : text;
+  return waited >= longWait ? `${text} (the cause isn’t recorded)` : text;
+}
+
+/** Says how long a client that timed out was willing to wait, or returns ''. @param {Api.PastEvent} event */
+export function limitText({ wait_limit_ms: limit }) {
+  return limit ? `Its wait limit was ${length(limit)}.` : '';
+}
+
+/** Says what is known about the holder of an expired lock. @param {Entry} entry */
+function expiryText({ event, seq }) {
+  if (event.last_heard) return keyText(event.last_heard);
+  return event.outage || event.late || seq ? '' : silentExpiry;
 }
 
 /** Counts failed tries. @param {number} n */
@@ -195,6 +207,8 @@ function describeAction(action, line) {
 function describeRelease(event) {
   const who = nameOf(event);
   const held = length(event.held_for_ms);
+  if (event.gave_up)
+    return [`${who} lost the lock, and released it after ${held}`, 'It couldn’t renew the lock in time.'];
   if (event.outage && event.outcome === 'failed')
     return [`${who} had an error, or had to give up its work, after ${held}`, ''];
   if (event.outage) return [`${who} had to give up its work after ${held}`, ''];
@@ -251,7 +265,7 @@ export function describe(entry) {
     case 'cooldown_ended':
       return ['An admin ended the cooldown', ''];
     case 'expired':
-      return [`The lock of ${who} expired after ${held}`, event.outage || event.late || entry.seq ? '' : silentExpiry];
+      return [`The lock of ${who} expired after ${held}`, expiryText(entry)];
     case 'forced':
       return [`An admin force-released the lock of ${who} after ${held}`, ''];
     case 'not_current':
@@ -277,7 +291,7 @@ export function describe(entry) {
     case 'cancelled':
       return [
         event.waited_ms > 0 ? `${who} gave up after waiting ${waited}` : `${who} found the lock already held`,
-        text,
+        joined([limitText(event), text]),
       ];
     case 'disconnected':
       return [`${who} disconnected after waiting ${waited}`, ''];
@@ -303,6 +317,6 @@ export function describe(entry) {
 /** @param {Api.PastEvent} event */
 function pileUpText({ pile_up: pileUp }) {
   if (!pileUp) return '';
-  const gaveUp = pileUp.timeouts > 0 && `${count(pileUp.timeouts)} gave up`;
+  const gaveUp = pileUp.timeouts > 0 && `${count(pileUp.timeouts)} timed out`;
   return joined([`The longest wait was ${length(pileUp.longest_wait_ms)}`, gaveUp]);
 }

@@ -39,7 +39,9 @@ export function turnText(turn, isOngoing) {
   const result = end.outcome ? `Result: ${[name, code].filter(Boolean).join(', ')}.` : '';
   const hold = `${who} held the lock for ${duration(turn.until - turn.decided)} from ${at(turn.decided)}.`;
   const source = end.source && `It was acquired in ${keyText(end.source)}.`;
-  const sentences = [hold, endings[end.kind] ?? result, end.errored && means, keyText(end.late?.text ?? ''), source];
+  const remark = (end.errored || end.gave_up) && means;
+  const loss = [end.last_heard, end.late?.text].map((text = '') => keyText(text));
+  const sentences = [hold, endings[end.kind] ?? result, remark, ...loss, source];
   return `${sentences.filter(Boolean).join(' ')}${wait}`;
 }
 
