@@ -271,7 +271,7 @@ type Result struct {
 	Renewals uint64        // how often the grant was renewed
 	Stop     *Stop         // nil unless an operator has asked it to stop
 
-	// These are set only for a release with a report.
+	// These are set only for a holder's release.
 	Lease     time.Duration // as requested last
 	Unrenewed time.Duration // how much of it has passed
 }

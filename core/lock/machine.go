@@ -282,9 +282,7 @@ func (m *Machine) release(c *Command) Result {
 		return Result{Status: Refused}
 	}
 	r := m.result(g, Released)
-	if c.Report.Ending != 0 {
-		r.Lease, r.Unrenewed = g.lease, max(0, g.lease-(g.DueAt()-m.clock.now))
-	}
+	r.Lease, r.Unrenewed = g.lease, max(0, g.lease-(g.DueAt()-m.clock.now))
 	r.Job = m.endRun(g, cmp.Or(c.Report, Report{Ending: Finished}), c.Wall)
 	r.Left = m.end(g, afterRelease, c.Cooldown, c.Wall)
 	return r

@@ -106,7 +106,7 @@ func (n *naive) command(c *Command) Result {
 		delete(n.current, c.Key)
 		return Result{
 			Status: Released, Owner: g.Owner, Holder: g.Holder, Held: n.now - g.Since, Renewals: g.Renewals,
-			Stop: g.Stop, Job: n.jobs[c.Key] == g.Token,
+			Stop: g.Stop, Job: n.jobs[c.Key] == g.Token, Lease: g.Lease, Unrenewed: max(0, g.Lease-(g.Deadline-n.now)),
 		}
 	case c.Kind == KindRenew && held && g.Token == c.Token:
 		g.Lease, g.Deadline = c.Lease, max(g.Deadline, n.now+c.Lease)

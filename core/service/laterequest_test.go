@@ -191,12 +191,16 @@ func TestALockThatWasGivenUpIsLostOnceAndNotAnError(t *testing.T) {
 		w := newWorld(t, DefaultLimits(), &rec)
 		c := w.named("shop")
 		c.acquire(1, "k", 0, time.Minute)
+		w.sleep(time.Second)
 		for range 2 {
 			w.s.ReleaseWith(c.session, 2, "k", 1, &wire.Fields{GaveUp: true, Errored: true})
 		}
 		_, lost := rec.lateRequests()
 		if first := rec.releases[0]; lost != 1 || !first.Current || first.Errored {
 			t.Errorf("got %d lost locks and %+v", lost, first)
+		}
+		if first := rec.releases[0]; first.Lease != time.Minute || first.Unrenewed != time.Second {
+			t.Errorf("the history can't find the outage without the lease: %+v", first)
 		}
 	})
 }

@@ -67,9 +67,9 @@ func TestRunStopsTheCommandBeforeTheLeaseExpires(t *testing.T) {
 func TestRunTellsTheServerThatItsCommandOutlastedTheLock(t *testing.T) {
 	t.Parallel()
 	s, admin := clitest.ConsoleServer(t)
-	r := startRun(t, s, "k", "--lease", "250s", "--", "sh", "-c", "echo ready; exec sleep 600")
-	r.AwaitStdout("ready")
-	if forced := clitest.Run(t, admin, "locks", "release", "k", "--yes"); forced.Code != 0 {
+	r := startRun(t, s, "k", "--lease", "250s", "--", "sh", "-c", "echo token=$TICKETING_FENCING_TOKEN; exec sleep 600")
+	token := fmt.Sprint(r.announced("token"))
+	if forced := clitest.Run(t, admin, "locks", "release", "k", "--token", token); forced.Code != 0 {
 		t.Fatal(forced)
 	}
 	testenv.Await(t, "the late release in the history", func() bool {
