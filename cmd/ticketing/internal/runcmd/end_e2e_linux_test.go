@@ -67,7 +67,7 @@ func TestRunStopsTheCommandBeforeTheLeaseExpires(t *testing.T) {
 func TestRunTellsTheServerThatItsCommandOutlastedTheLock(t *testing.T) {
 	t.Parallel()
 	s, admin := clitest.ConsoleServer(t)
-	r := startRun(t, s, "k", "--lease", "250s", "--", "sh", "-c", "echo token=$TICKETING_FENCING_TOKEN; exec sleep 600")
+	r := startRun(t, s, "k", "--lease", "250s", "--", "sh", "-c", "echo token=$TICKETING_FENCE; exec sleep 600")
 	token := fmt.Sprint(r.announced("token"))
 	if forced := clitest.Run(t, admin, "locks", "release", "k", "--token", token); forced.Code != 0 {
 		t.Fatal(forced)

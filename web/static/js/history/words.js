@@ -83,7 +83,7 @@ const deeds = {
 
 /** Whether a holder reported something else than a success. @param {Api.PastEvent} event */
 function isFailure(event) {
-  return ['released', 'watched'].includes(event.kind) && resultOf(event).tone === 'bad';
+  return ['released', 'watched'].includes(event.kind) && Boolean(event.outcome) && resultOf(event).tone === 'bad';
 }
 
 /** Returns the short name of an entry and its colour. @param {Entry} entry @returns {[string, Tone]} */
