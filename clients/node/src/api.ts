@@ -76,6 +76,8 @@ export interface Attempt {
   poll?: number;
   /** How late the answer may be. */
   timeout: number;
+  /** Asks the node to confirm the request, and replaces the timeout if it does. */
+  slowTimeout?: number;
   /** Earlier attempts have failed. */
   isRepeat?: boolean;
   /** Keeps the connection open after the timeout, and gets an answer that arrives then. */

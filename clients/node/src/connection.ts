@@ -92,6 +92,11 @@ export class Connection {
     this.#socket.write(request);
   }
 
+  /** Whether a part of the response has arrived, such as "100 Continue". */
+  get hasInput(): boolean {
+    return this.#received !== '';
+  }
+
   /** Ends the connection, and its request with the error. */
   close(error?: Error): void {
     if (this.#isClosed) return;

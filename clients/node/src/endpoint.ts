@@ -18,6 +18,9 @@ const PROOF = {
   ready: 'ready',
 } as const;
 
+/** A running node answers this at once with "100 Continue", however slow its disk is. */
+const EXPECT_CONTINUE = 'Expect: 100-continue\r\n';
+
 type Exchange = Omit<Attempt, 'operation'> & { operation: keyof typeof PROOF };
 
 export interface Reply extends Answer, Partial<Sighting> {
@@ -114,10 +117,14 @@ export class Endpoint {
   }
 
   #exchange(connection: Connection, exchange: Exchange, resolve: (reply: Reply) => void): void {
-    const { operation, signal, poll = 0, timeout } = exchange;
+    const { operation, signal, poll = 0, timeout, slowTimeout = 0 } = exchange;
     const sent = now();
     const giveUp = () => connection.close(new SilenceError(sent));
-    const cancelTimer = after(poll + timeout, giveUp);
+    let cancelTimer = after(poll + timeout, () => {
+      const getsMoreTime = slowTimeout > timeout && connection.hasInput;
+      if (getsMoreTime) cancelTimer = after(sent + poll + slowTimeout - now(), giveUp);
+      else giveUp();
+    });
     const ignoreSignal = onAbort(signal, giveUp);
     connection.send(this.#format(exchange), (result) => {
       cancelTimer();
@@ -130,9 +137,10 @@ export class Endpoint {
   }
 
   /** No header has a line break: the token, the identity and the trace context are checked where they are read. */
-  #format({ operation, fields, headers = {} }: Exchange): string {
+  #format({ operation, fields, headers = {}, slowTimeout }: Exchange): string {
     let head = `${this.#path}${operation} HTTP/1.1\r\n${this.#hostHeader}`;
     for (const name of Object.keys(headers)) head += `${name}: ${headers[name]}\r\n`;
+    if (slowTimeout) head += EXPECT_CONTINUE;
     if (operation === 'ready') return `GET ${head}\r\n`;
     const body = JSON.stringify(fields);
     return `POST ${head}${this.#postHeaders}Content-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
@@ -160,6 +168,7 @@ function parse(operation: keyof typeof PROOF, { status, headers, text }: Respons
   if (hasCode && (status < 500 || NODE_FAILURES.includes(code))) return { ...reply, code, message: String(message) };
 
   if (status === 400 && text.includes('HTTPS')) return failure('protocol', 'the server requires TLS: use https://');
+  if (status === 417) return failure('unknown', 'a proxy rejects the Expect header'); // the next attempt has none
   const mayBeCutOff = [200, 408, 409, 410, 429].includes(status) || status >= 500;
   const problem = `status ${status} without an answer of the lock API: check the URL and any proxy`;
   return failure(mayBeCutOff ? 'unknown' : 'protocol', problem);

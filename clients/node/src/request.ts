@@ -25,6 +25,7 @@ export class Request {
   readonly #open = new Set<Aborter>(); // closes each unanswered attempt, the oldest first
   #latest: Answer[] = []; // the last failures, one for each URL
   #timeouts = 0;
+  #wasLate = false; // the previous attempt
   #final?: Answer;
   #onFinal?: (answer: Answer) => void;
 
@@ -49,10 +50,11 @@ export class Request {
     const { operation, headers } = this;
     const began = now();
     const timeout = Math.min(this.#timeout(), limit);
+    const slowTimeout = Math.min(this.#slowTimeout(), limit);
     const signal = this.#openAttempt();
     const onAnswer = isExclusive(operation) ? undefined : (late: Answer) => this.#offer(late, signal);
     const isRepeat = this.failures > 0;
-    const attempt = { operation, fields, headers, poll, timeout, signal, onAnswer, isRepeat };
+    const attempt = { operation, fields, headers, poll, timeout, slowTimeout, signal, onAnswer, isRepeat };
     const answer = await new Promise<Answer>((resolve, reject) => {
       this.#onFinal = resolve;
       this.servers.send(attempt).then(resolve, reject);
@@ -62,8 +64,10 @@ export class Request {
     if (!staysOpen) this.#open.delete(signal);
 
     const hasFailed = isTemporary(answer);
-    if (hasFailed && now() - began >= timeout) this.#timeouts++;
-    const isPrompt = !hasFailed && now() - began < poll + FIRST_TIMEOUT;
+    const hasTimedOut = hasFailed && now() - began >= timeout;
+    if (hasTimedOut) this.#timeouts++;
+    this.#wasLate = hasTimedOut || now() - began >= poll + FIRST_TIMEOUT;
+    const isPrompt = !hasFailed && !this.#wasLate;
     if (isPrompt && operation === 'acquire') this.#timeouts = 0;
     this.failures = hasFailed ? this.failures + 1 : 0;
     this.#latest = hasFailed ? [...this.#latest, answer].slice(-this.servers.urls.length) : [];
@@ -93,12 +97,18 @@ export class Request {
     for (const attempt of this.#open) attempt.abort();
   }
 
-  /** Returns how late an answer may be. An acquire closes a silent attempt, so its retries need more time. */
+  /** Returns how long a node may stay silent beyond the poll. */
   #timeout(): number {
-    if (this.operation !== 'acquire') return FIRST_TIMEOUT * 2 ** Math.floor(this.#timeouts / MIN_ROUND);
-    const { lateness } = this.servers;
-    const expected = this.#timeouts > 0 ? lateness?.recent : lateness?.unavoidable;
-    return Math.max(FIRST_TIMEOUT * 2 ** this.#timeouts, 2 * (expected ?? 0));
+    const usual = FIRST_TIMEOUT * 2 ** Math.floor(this.#timeouts / MIN_ROUND);
+    if (this.operation !== 'acquire') return usual;
+    return Math.max(usual, 2 * (this.servers.lateness?.unavoidable ?? 0));
+  }
+
+  /** Returns how late a running node may be, or 0. Only an acquire needs this, because it closes a late attempt. */
+  #slowTimeout(): number {
+    const isRetry = this.operation === 'acquire' && this.#timeouts > 0 && this.#wasLate;
+    if (!isRetry) return 0;
+    return Math.max(FIRST_TIMEOUT * 2 ** this.#timeouts, 2 * (this.servers.lateness?.recent ?? 0));
   }
 
   /** Returns an attempt's signal. At the limit it replaces the newest, since a slow server answers the oldest first. */

@@ -23,6 +23,7 @@ class Network {
   sent = { acquire: [], renew: [], release: [], cancel: [] };
   open = new Set();
   mostOpen = 0;
+  rejectsExpect = false;
   locks = new Locks({ urls: 'http://locks.invalid', logger: { warn() {} } });
 
   constructor(t) {
@@ -48,10 +49,14 @@ class Network {
       this.mostOpen = Math.max(this.mostOpen, this.open.size);
       this.sent[operation].push(this.clock);
       const delays = this.delays[operation];
+      const expects = request.includes('Expect: 100-continue');
+      if (expects && this.rejectsExpect) return close({ status: 417, headers: new Map(), text: '' });
+      connection.hasInput = expects && delays[0] !== FROZEN;
       setTimeout(() => close({ status: 200, headers: new Map(), text }), delays[0]);
       if (delays.length > 1) delays.shift();
     };
-    return { send, close };
+    const connection = { send, close, hasInput: false };
+    return connection;
   }
 
   /** Lets time pass until a promise has settled. */
@@ -83,9 +88,15 @@ test('acquires adapt to a slow node, and have one attempt open', async (t) => {
 test('an acquire leaves a frozen node after a second although its disk was slow, and forgets that later', async (t) => {
   const network = new Network(t);
   await network.timeToAcquire([4000]);
-  assertAbout(await network.timeToAcquire([FROZEN, 0]), FIRST_POLL + 1000);
+  assertAbout(await network.timeToAcquire([FROZEN, FROZEN, FROZEN, 0]), 3 * (FIRST_POLL + 1000));
   await network.run(sleep(10_000));
-  assertAbout(await network.timeToAcquire([FROZEN, FROZEN, 0]), 2 * FIRST_POLL + 1000 + 2000);
+  assertAbout(await network.timeToAcquire([5000, 5000, 0]), 2 * FIRST_POLL + 1000 + 2000);
+});
+
+test('an acquire gets through a proxy that rejects the Expect header', async (t) => {
+  const network = new Network(t);
+  network.rejectsExpect = true;
+  assert.ok((await network.timeToAcquire([1500])) < 7000);
 });
 
 test('on a slow network, the second lock takes one round trip', async (t) => {

@@ -1,8 +1,10 @@
 """A client gets through to a slow node, and still leaves a frozen one."""
 
 import asyncio
+import json
 import math
 import threading
+from contextlib import closing
 from dataclasses import dataclass, field
 
 import pytest
@@ -24,6 +26,7 @@ class Network:
     delays: list[float] = field(default_factory=list)
     open: set["Connection"] = field(default_factory=set)
     most_open: int = 0
+    rejects_expect: bool = False
 
     def wait(self, connections: list["Connection"], timeout: float) -> None:
         first_answer = min(connection.answers_at for connection in connections)
@@ -36,6 +39,7 @@ class Network:
             answer = request.send({}, hold=hold)
             if answer.code == "ok":
                 return answer
+            assert not request.refusal()
         pytest.fail("no answer has counted")
 
     def time_of(self, op: str, *delays: float, hold: float = 0) -> float:
@@ -51,15 +55,21 @@ class Connection:
         self.network = network
         self.answers_at = FROZEN
 
-    def send(self, *request: object) -> None:
+    def send(self, method: str, path: str, headers: bytes, body: bytes) -> None:
         network = self.network
-        self.answers_at = network.clock + network.delays[0]
+        self.expects = _transport.EXPECT_CONTINUE in headers
+        self.response, self.answers_at = SUCCESS, network.clock + network.delays[0]
+        if self.expects and network.rejects_expect:
+            self.response, self.answers_at = b"HTTP/1.0 417 Expectation Failed\r\n\r\n", network.clock
         network.delays = network.delays[1:] or network.delays
         network.open.add(self)
         network.most_open = max(network.most_open, len(network.open))
 
     def receive(self) -> _http.Response | None:
-        return _http._parse(SUCCESS, closed=True) if self.network.clock >= self.answers_at else None
+        return _http._parse(self.response, closed=True) if self.network.clock >= self.answers_at else None
+
+    def has_input(self) -> bool:
+        return self.expects and self.answers_at != FROZEN
 
     def close(self) -> None:
         self.network.open.remove(self)
@@ -84,10 +94,29 @@ def test_acquires_adapt_to_a_slow_node_and_have_one_attempt_open(network):
 def test_neither_a_long_poll_nor_an_old_late_answer_lengthens_a_retry(network):
     network.time_of("acquire", 4)
     network.time_of("acquire", 10, hold=10)
-    assert network.time_of("acquire", FROZEN, FROZEN, 0) == 0.5 + 1
+    assert network.time_of("acquire", 5, 5, 0) == 0.5 + 1
 
 
-def test_a_waiter_on_a_slow_network_stays_patient(network):
+def test_an_acquire_gets_through_a_proxy_that_rejects_the_expect_header(network):
+    network.rejects_expect = True
+    assert network.time_of("acquire", 0.75) == 3 * 0.5 + 0.75
+
+
+def test_a_real_server_confirms_a_request_before_it_decides(server, key):
+    transport = Locks(server)._real
+    url = transport.config.urls[0]
+    headers = b"Content-Type: application/json\r\n" + _transport.EXPECT_CONTINUE
+    connection = _http.Connection(url, transport.config.source.credentials(url).tls, TIMEOUT, 0)
+    with closing(connection):
+        with Locks(server).hold(key):
+            connection.send("POST", "/v1/acquire", headers, json.dumps({"key": key, "wait": "1m"}).encode())
+            _http.wait_readable([connection], TIMEOUT)
+            assert connection.receive() is None
+            assert connection.has_input()
+        assert connection.await_response(TIMEOUT).head.status == 200
+
+
+def test_a_waiter_at_a_slow_node_stays_patient(network):
     request = network.transport.request("acquire")
     for _ in range(3):
         network.finish(request, 10 + 1.5, hold=10)
@@ -97,7 +126,7 @@ def test_a_waiter_on_a_slow_network_stays_patient(network):
 @pytest.mark.parametrize("op", ["acquire", "renew"])
 def test_a_frozen_node_is_left_early_although_timeouts_have_adapted(network, op):
     network.time_of("acquire", 4)
-    assert network.time_of(op, FROZEN, 0) == 0.5
+    assert network.time_of(op, FROZEN, FROZEN, FROZEN, 0) == 3 * 0.5
 
 
 @pytest.mark.parametrize("op", ["acquire", "renew"])

@@ -7,6 +7,7 @@ import functools
 import io
 import math
 import os
+import re
 import select
 import socket
 import ssl
@@ -28,6 +29,7 @@ MAX_LOOKUPS = 32  # of one host name at once; a lookup that hangs can't be ended
 LOOKUP_PAUSE = 0.01  # seconds between two looks for room among them
 MAX_HEADS = 32  # whose parsed form is kept
 
+_INTERIM = re.compile(rb"HTTP/1\.[01] 1\d\d")
 _NOT_READY = (BlockingIOError, ssl.SSLWantReadError, ssl.SSLWantWriteError)
 
 _sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
@@ -145,6 +147,10 @@ class Connection:
                 raise ConnectionError("the connection closed without an answer")
         raise HTTPException(f"the answer is longer than {MAX_ANSWER} bytes")
 
+    def has_input(self) -> bool:
+        """Report whether `receive` has read anything since the request, such as "100 Continue"."""
+        return bool(self._received)
+
     def await_response(self, timeout: float) -> Response:
         deadline = now() + timeout
         while not (response := self.receive()):
@@ -247,7 +253,7 @@ def _parse_head(lines: bytes) -> Head:
 
 def _parse(data: bytes, closed: bool) -> Response | None:
     lines, blank, body = data.partition(b"\r\n\r\n")
-    if lines == b"HTTP/1.1 100 Continue":  # a proxy's interim answer
+    while blank and _INTERIM.match(lines):
         data = body
         lines, blank, body = data.partition(b"\r\n\r\n")
     if not b"HTTP/".startswith(data[:5]):

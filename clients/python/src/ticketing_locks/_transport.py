@@ -52,6 +52,9 @@ TEMPORARY = ("busy", "superseded", *NODE_FAILURES)
 # Only a leader gives these answers, so one without an identity proves that its cluster has none.
 DECISIONS = ("ok", "waiting", "held", "done", "period_over", "not_current", "other_cluster")
 
+# A running node answers this at once with "100 Continue", however slow its disk is.
+EXPECT_CONTINUE = b"Expect: 100-continue\r\n"
+
 LOST_DATA = "the server has lost its data, or was restored or replaced, and no longer knows this grant"
 
 X509_EXPIRED = 10  # OpenSSL's X509_V_ERR_CERT_HAS_EXPIRED
@@ -196,6 +199,8 @@ class Request:
         self._hold = 0.0  # how long the server may keep the latest attempt
         self.began = 0.0  # the latest attempt
         self._timed_out = False
+        self._was_late = False  # the previous attempt
+        self._patience = 0.0  # replaces the latest attempt's timeout once its node has confirmed it; 0 doesn't ask
         self._latest: list[Answer] = []  # the last failures, one for each address
         self._pending: list[_Attempt] = []
         self.posted: _Attempt | Answer | None = None
@@ -250,18 +255,20 @@ class Request:
         attempt, self.posted = self.posted, None
         if not attempt:
             self.began, self._hold = now(), hold
+            self._patience = min(self._slow_timeout(), limit)
             attempt = self._attempt(body, hold, self._timeout(limit), limit)
         answer = attempt if isinstance(attempt, Answer) else self._await(attempt)
         self.silences += self._timed_out
         self.new_silences += self._timed_out
+        self._was_late = self._timed_out or now() - self.began >= self._hold + FIRST_TIMEOUT
 
         if answer.code in TEMPORARY:
             self.failures += 1
             self._latest = [*self._latest, answer][-len(self._config.urls) :]
         else:
             self.failures, self._latest = 0, []
-            is_prompt = now() - self.began < self._hold + FIRST_TIMEOUT
-            if is_prompt and self._op != "holders":  # a change ends an observer's poll early, even on a slow network
+            # A change ends an observer's poll early, even on a slow network.
+            if not self._was_late and self._op != "holders":
                 self.new_silences = 0
         if answer.code not in TEMPORARY or self._op == "acquire":
             self._close_pending(keep=0)
@@ -288,13 +295,16 @@ class Request:
         )
 
     def _timeout(self, limit: float) -> float:
-        """Return how late an answer may be. An acquire closes a silent attempt, so its retries need more time."""
+        """Return how long a node may stay silent beyond the poll."""
         usual = max(FIRST_TIMEOUT, 3 * self._transport.latency)
-        is_patient = self._op == "acquire" and self.new_silences > 0
-        if not is_patient:
-            return min(_doubled(usual, self.new_silences // MIN_ROUND), limit)
-        expected = 2 * self._transport.lateness.recent(self.began)
-        return min(max(usual, expected, _doubled(FIRST_TIMEOUT, self.new_silences)), limit)
+        return min(_doubled(usual, self.new_silences // MIN_ROUND), limit)
+
+    def _slow_timeout(self) -> float:
+        """Return how late a running node may be, or 0. Only an acquire needs this, as it closes a late attempt."""
+        is_retry = self._op == "acquire" and self.new_silences > 0 and self._was_late
+        if not is_retry:
+            return 0
+        return max(_doubled(FIRST_TIMEOUT, self.new_silences), 2 * self._transport.lateness.recent(self.began))
 
     def _attempt(self, body: dict[str, Any], hold: float, timeout: float, limit: float) -> _Attempt | Answer:
         """Return the attempt that was sent, or the answer if none could be."""
@@ -343,6 +353,8 @@ class Request:
         common = self._transport.headers(self._token, len(self._config.source.urls) > 1, followed)
         if self._keeps_alive:
             common += KEEP_ALIVE
+        if self._patience:
+            common += EXPECT_CONTINUE
         return common + header_lines(self._own_headers) if self._own_headers else common
 
     def _await(self, latest: _Attempt) -> Answer:
@@ -358,7 +370,11 @@ class Request:
             answer = self._earlier_answer(but=latest) or self._read(latest)
             if answer:
                 return answer
-            if late or self._breaker.tripped:
+            slow_deadline = latest.sent + self._hold + self._patience
+            gets_more_time = self._patience > 0 and deadline < slow_deadline and latest.connection.has_input()
+            if gets_more_time:
+                deadline = slow_deadline
+            elif late or self._breaker.tripped:
                 self._timed_out = True
                 return self._judge(latest.node, Answer("unknown", f"no answer within {now() - latest.sent:.1f} s"))
 
@@ -501,6 +517,6 @@ def _parse(op: str, response: Response, sent: float) -> Answer:
         pass
     if status == 400 and b"HTTPS" in response.body:
         return Answer("protocol", "the server requires TLS: use https://")
-    # An answer that was cut off has one of the API's statuses.
-    code = "unknown" if status in (200, 408, 409, 410, 429) or status >= 500 else "protocol"
+    # An answer that was cut off has one of the API's statuses. With 417, a proxy rejects only EXPECT_CONTINUE.
+    code = "unknown" if status in (200, 408, 409, 410, 417, 429) or status >= 500 else "protocol"
     return Answer(code, f"status {status} without an answer of the lock API: check the URL and any proxy")

@@ -1,6 +1,6 @@
 //! Leaders that answer late, and renewals that were sent twice.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use tokio::{
     task::JoinHandle,
@@ -199,5 +199,36 @@ async fn patience_delays_no_overdue_renewal() {
         broker.cluster().patience.note_answer(secs(5));
         tokio::spawn(serve(node, ready, Duration::ZERO));
         hold.await.unwrap().unwrap();
+    }
+}
+
+/// A session is replaced only after a third of a lease or the learned patience, and a silent one ends after `SILENT_TIME`.
+#[tokio::test(start_paused = true)]
+async fn sessions_that_wait_for_late_answers_do_not_pile_up() {
+    for ready in LEADERS {
+        let net = Net::default();
+        let mut node = net.node(HERE);
+        let broker = net.builder(&[HERE]).connect().unwrap();
+        let mut first = node.session(ready).await;
+        first.announce(IDENTITY_LEVEL, OURS).await;
+        for lease in [1, 3, 15, 60] {
+            let key = format!("k{lease}");
+            tokio::spawn(broker.hold([&key]).lease(secs(lease)).run(async |_| sleep(secs(90)).await));
+            let asked = first.next('A', &key).await;
+            first.send(b'A', &asked, lease).await;
+        }
+        start(broker.hold(["waiter"]));
+        let (began, open) = (Instant::now(), Arc::new(()));
+        let mut most = 0;
+        while began.elapsed() < secs(60) {
+            let (peer, counted) = (node.accept().await, open.clone());
+            most = most.max(Arc::strong_count(&open) - 1);
+            tokio::spawn(async move {
+                answer_late(peer, ready, secs(1000)).await;
+                drop(counted);
+            });
+        }
+        println!("MOST {most}");
+        assert!((2..=10).contains(&most), "{most} sessions");
     }
 }
