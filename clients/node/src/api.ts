@@ -70,6 +70,8 @@ export interface Attempt {
   operation: Operation;
   fields: Fields;
   headers?: Headers;
+  /** Returns further headers, just before the request is written. */
+  freshHeaders?: () => Headers;
   /** Closes the connection. */
   signal?: Signal;
   /** How long the server may wait before it answers. */

@@ -1,6 +1,7 @@
 // The requests for one key of a hold: the acquire, and then renewals and the release, or a cancel.
 
 import { randomUUID } from 'node:crypto';
+import { performance } from 'node:perf_hooks';
 import { onAbort } from './abort';
 import { type Answer, type Body, type Fields, type Headers, NODE_FAILURES, failure, isTemporary } from './api';
 import type { Client, Place } from './client';
@@ -27,6 +28,7 @@ const FIRST_OUTAGE_WARNING = 2 * SECOND;
 const FIRST_WAIT_WARNING = 10 * SECOND;
 const RENEW_PAUSE = 250;
 const DELIVERY = 5 * MINUTE; // for a release or cancel, because leases don't expire while no node serves
+const MIN_IDLE = 100; // a release that is this late says when the work ended
 const MAX_HOLDING = 16;
 
 const TRY_ADVICE =
@@ -65,6 +67,8 @@ export class Claim {
   #stamp?: string;
   #token?: string;
   #hasErrored = false; // the work has thrown
+  #gaveUp = false; // the key was lost before the work ended
+  #returnedAt?: number; // when the work ended, by performance.now
   #mayHold = false; // an attempt may have been granted
   #isUnanswered = false; // an attempt may still arrive at the leader
   #beganAfterWait = false; // only the grace was left for this key
@@ -122,6 +126,8 @@ export class Claim {
   /** Returns "ok", "not_current" for a loss, "gone" if the lock ended after the work, or a failure. */
   release(fields: Fields, hasErrored: boolean): Promise<Answer> {
     this.#hasErrored = hasErrored;
+    this.#gaveUp = this.lease.isLost(this.key);
+    this.#returnedAt = performance.now();
     return this.#deliver('release', { token: this.#token, ...fields }, now() + DELIVERY);
   }
 
@@ -350,7 +356,7 @@ export class Claim {
     const { client, trace } = this.call;
     const fields = { key: this.key, name: client.name, ...own };
     const headers = this.#hasErrored ? { ...trace, 'Ticketing-Errored': 'true' } : trace;
-    const request = new Request(client.servers, operation, undefined, headers);
+    const request = new Request(client.servers, operation, undefined, headers, () => this.#endHeaders());
     let firstSent: number | undefined; // of the first attempt that may have arrived
     let answer: Answer;
     for (;;) {
@@ -369,6 +375,16 @@ export class Claim {
     if (!mayRejectOutput) return answer;
     this.#warn(`releasing without the output: ${answer.message}`);
     return this.#deliver(operation, { ...own, output: undefined }, deadline);
+  }
+
+  /** Says how and when the work ended. The time is rounded down, because too much would hide an overlap. */
+  #endHeaders(): Headers {
+    const headers: Headers = {};
+    if (this.#returnedAt === undefined) return headers;
+    const idle = Math.floor(performance.now() - this.#returnedAt);
+    if (this.#gaveUp) headers['Ticketing-Gave-Up'] = 'true';
+    if (this.#gaveUp || idle >= MIN_IDLE) headers['Ticketing-Idle-Ms'] = String(Math.max(1, idle));
+    return headers;
   }
 
   /** Tells a loss from a lock that is "gone": it ended after the work, by a copy of this release or by expiry. */

@@ -72,14 +72,15 @@ export class Cluster implements Servers {
   }
 
   async #ask(endpoint: Endpoint, route: Route, attempt: Attempt): Promise<Answer> {
-    const { operation, fields, signal, poll, slowTimeout } = attempt;
+    const { operation, fields, signal, poll, slowTimeout, freshHeaders } = attempt;
     const headers: Headers = Object.assign({}, attempt.headers, this.urls.length > 1 && CLUSTER_REQUIRED);
     if (isExclusive(operation) && this.followed !== NONE) headers['Ticketing-Identity'] = this.followed;
     const openFor = operation === 'renew' ? Infinity : ANSWER_TIMEOUT; // the end of the lock closes a renewal
     const timeout = attempt.onAnswer ? openFor : attempt.timeout;
     const { token } = this.#roster;
 
-    const received = await endpoint.send({ operation, fields, headers, signal, poll, timeout, slowTimeout });
+    const exchange = { operation, fields, headers, freshHeaders, signal, poll, timeout, slowTimeout };
+    const received = await endpoint.send(exchange);
     let reply = this.#checkIdentity(attempt, endpoint, route, received);
     if (reply.isTakenBack) await within(Infinity, takeBack(endpoint, fields), signal);
     if (reply.code === 'unauthorized') reply = await this.#checkToken(reply, token, signal);

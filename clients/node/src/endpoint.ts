@@ -137,9 +137,10 @@ export class Endpoint {
   }
 
   /** No header has a line break: the token, the identity and the trace context are checked where they are read. */
-  #format({ operation, fields, headers = {}, slowTimeout }: Exchange): string {
+  #format({ operation, fields, headers = {}, freshHeaders, slowTimeout }: Exchange): string {
     let head = `${this.#path}${operation} HTTP/1.1\r\n${this.#hostHeader}`;
     for (const name of Object.keys(headers)) head += `${name}: ${headers[name]}\r\n`;
+    for (const [name, value] of Object.entries(freshHeaders?.() ?? {})) head += `${name}: ${value}\r\n`;
     if (slowTimeout) head += EXPECT_CONTINUE;
     if (operation === 'ready') return `GET ${head}\r\n`;
     const body = JSON.stringify(fields);

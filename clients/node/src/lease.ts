@@ -51,6 +51,12 @@ export class Lease {
     return this.#loss;
   }
 
+  /** Reports whether this key itself is lost, and not only another one of the hold. */
+  isLost(key: string): boolean {
+    if (!this.#loss) return false;
+    return this.#loss.key === key || this.left(key) <= 0;
+  }
+
   /** Counts a grant or a renewal. A key that has expired stays expired. */
   extend(key: string, validUntil: number): void {
     this.loss();

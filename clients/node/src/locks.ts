@@ -8,7 +8,7 @@ import { AlreadyDoneError, HeldError, LockError } from './errors';
 import { type Work, hold } from './hold';
 import { checkKey } from './key';
 import { type Observation, observe } from './observe';
-import { type ConnectOptions, SEPARATE_OPTIONS, Settings } from './settings';
+import { type ConnectOptions, SEPARATE_OPTIONS, Settings, serviceName } from './settings';
 import { Source, takeEarlyTurn } from './source';
 import { type HoldOptions, Terms, checkIsObject } from './terms';
 import { MINUTE, SECOND, keepAlive } from './time';
@@ -21,7 +21,7 @@ const MAX_NAME = 128; // bytes
 export interface LocksOptions extends ConnectOptions {
   /**
    * The name under which the console shows this client, as one line of up to 128 bytes. The default consists of the
-   * host name, the program and the process ID.
+   * host name, the program (or OTEL_SERVICE_NAME) and the process ID.
    */
   name?: string;
   /**
@@ -161,5 +161,8 @@ function checkWork(work: unknown): asserts work {
 
 function defaultName(): string {
   const printable = (text: string, length: number) => text.replace(/[^!-~]/g, '_').slice(0, length);
-  return `${printable(hostname(), 64)} ${printable(basename(process.argv[1] ?? 'node'), 48)}[${process.pid}]`;
+  const host = printable(hostname(), 64);
+  const program = serviceName() || printable(basename(process.argv[1] ?? 'node'), 48);
+  const pid = `[${process.pid}]`;
+  return `${host} ${program}`.slice(0, MAX_NAME - pid.length) + pid;
 }

@@ -34,6 +34,7 @@ export class Request {
     private readonly operation: Operation,
     signal?: Signal,
     private readonly headers?: Headers,
+    private readonly freshHeaders?: () => Headers,
   ) {
     this.#ignoreSignal = onAbort(signal, () => this.close());
     if (signal?.aborted) this.close();
@@ -47,14 +48,25 @@ export class Request {
   /** Makes one attempt. The server may wait for `poll`, and the answer may be up to `limit` late. */
   async send(fields: Fields, poll = 0, limit = MAX_TIMEOUT): Promise<Answer> {
     if (this.#final) return this.#final;
-    const { operation, headers } = this;
+    const { operation, headers, freshHeaders } = this;
     const began = now();
     const timeout = Math.min(this.#timeout(), limit);
     const slowTimeout = Math.min(this.#slowTimeout(), limit);
     const signal = this.#openAttempt();
     const onAnswer = isExclusive(operation) ? undefined : (late: Answer) => this.#offer(late, signal);
     const isRepeat = this.failures > 0;
-    const attempt = { operation, fields, headers, poll, timeout, slowTimeout, signal, onAnswer, isRepeat };
+    const attempt = {
+      operation,
+      fields,
+      headers,
+      freshHeaders,
+      poll,
+      timeout,
+      slowTimeout,
+      signal,
+      onAnswer,
+      isRepeat,
+    };
     const answer = await new Promise<Answer>((resolve, reject) => {
       this.#onFinal = resolve;
       this.servers.send(attempt).then(resolve, reject);

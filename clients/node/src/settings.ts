@@ -60,6 +60,13 @@ export function variable(name: string): string {
   return trim(process.env[name] ?? '');
 }
 
+/** Returns OTEL_SERVICE_NAME as one word, or "" if it isn't usable. */
+export function serviceName(): string {
+  const name = variable('OTEL_SERVICE_NAME');
+  const isUsable = /^(?!unknown_service)[A-Za-z0-9][A-Za-z0-9._:/@ -]{0,63}$/.test(name);
+  return isUsable ? name.replaceAll(' ', '-') : '';
+}
+
 /** The settings, which follow their files. */
 export class Settings {
   /** The last valid version. */

@@ -1,4 +1,4 @@
-// Which line of the user's code acquires a lock.
+// Which lines of the user's code acquire a lock.
 //
 // A stack trace for each call would add a tenth to the CPU time of a short hold. So in a busy process, most calls take
 // theirs only at the first renewal. V8 then lists the functions that await the call.
@@ -9,7 +9,8 @@ import { SECOND, now } from './time';
 
 const MAX_SOURCE = 96; // bytes
 const EARLY_PER_SECOND = 10;
-const LATE_FRAMES = 8; // those of Node's timers come first
+const MAX_FILES = 3; // the first is often the application's own wrapper
+const MAX_FRAMES = 16;
 
 let earlyLeft = 0;
 let refilledAt = -Infinity;
@@ -28,7 +29,7 @@ export class Source {
   /** Notes who has called a running method or, after `isNeededDuring`, who awaits it. */
   capture(method: (...args: never[]) => unknown): void {
     const limit = Error.stackTraceLimit;
-    Reflect.set(Error, 'stackTraceLimit', this.#wake ? LATE_FRAMES : 1); // doesn't throw if Error is frozen
+    Reflect.set(Error, 'stackTraceLimit', MAX_FRAMES); // doesn't throw if Error is frozen
     try {
       Error.captureStackTrace(this.#trace, method);
     } catch {
@@ -50,7 +51,7 @@ export class Source {
   async headers(): Promise<Headers> {
     this.#wake?.(true);
     await Promise.resolve(); // the woken call goes first
-    const location = locationOf(this.#frames().find(isCaller) ?? '');
+    const location = describe(this.#frames().filter(isCaller));
     if (!location) return {};
     const wellFormed = Buffer.from(location).subarray(-MAX_SOURCE).toString();
     return { 'Ticketing-Source': encodeURIComponent(wellFormed) };
@@ -68,6 +69,29 @@ export class Source {
 /** Reports whether a frame has a line outside Node itself. */
 function isCaller(frame: string): boolean {
   return /:\d+:\d+\)?$/.test(frame) && !/[ (]node:/.test(frame);
+}
+
+/** Returns a text such as "locking.js:4 from orders.js:42", without the outer calls that don't fit. */
+function describe([first = '', ...outer]: string[]): string {
+  let text = locationOf(first);
+  if (!text) return '';
+  const paths = new Set([pathOf(first)]);
+  for (const frame of outer) {
+    const location = locationOf(frame);
+    const isNewFile = location !== '' && !frame.includes('node_modules') && !paths.has(pathOf(frame));
+    if (!isNewFile) continue;
+    const longer = `${text} from ${location}`;
+    const fits = paths.size < MAX_FILES && Buffer.byteLength(longer) <= MAX_SOURCE;
+    if (!fits) break;
+    paths.add(pathOf(frame));
+    text = longer;
+  }
+  return text;
+}
+
+/** Returns a frame's path, from its first slash on. */
+function pathOf(frame: string): string {
+  return frame.replace(/^[^/\\]*|:\d+:\d+\)?$/g, '');
 }
 
 /**

@@ -10,6 +10,7 @@ import { FakeLocks } from 'ticketing-locks/testing';
 import { parseClientFile, readText } from '../dist/client-file.js';
 import { Choice, NONE, objection } from '../dist/identity.js';
 import { shortestGap } from '../dist/terms.js';
+import { serviceName } from '../dist/settings.js';
 
 const load = (path) => JSON.parse(readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8'));
 
@@ -76,4 +77,12 @@ test('the key for a name, which the error for an invalid key points to', async (
     if (name !== key) await assert.rejects(fake.hold(name, assert.fail), { name: 'TypeError', message: /keyFor/ });
   }
   assert.throws(() => keyFor(['a b']), TypeError);
+});
+
+test('only a usable service name replaces the program', (t) => {
+  t.after(() => delete process.env.OTEL_SERVICE_NAME);
+  for (const { value, program } of load('clients/testdata/service-names.json')) {
+    process.env.OTEL_SERVICE_NAME = value;
+    assert.equal(serviceName(), program);
+  }
 });

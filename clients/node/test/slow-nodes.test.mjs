@@ -9,6 +9,7 @@ import { Pool } from '../dist/pool.js';
 const FROZEN = 1e9;
 const STEP = 50;
 const FIRST_POLL = 250;
+const THREE_PAUSES = 150; // between four attempts
 
 const sleep = (time) => new Promise((resolve) => setTimeout(resolve, time));
 
@@ -30,6 +31,7 @@ class Network {
     this.timers = t.mock.timers;
     this.timers.enable({ apis: ['setTimeout'] });
     t.mock.method(performance, 'now', () => this.clock);
+    t.mock.method(Math, 'random', () => 0); // the shortest pauses
     t.mock.method(Date, 'now', () => this.clock);
     t.mock.method(Pool.prototype, 'takeIdle', () => this.#connect());
   }
@@ -88,7 +90,7 @@ test('acquires adapt to a slow node, and have one attempt open', async (t) => {
 test('an acquire leaves a frozen node after a second although its disk was slow, and forgets that later', async (t) => {
   const network = new Network(t);
   await network.timeToAcquire([4000]);
-  assertAbout(await network.timeToAcquire([FROZEN, FROZEN, FROZEN, 0]), 3 * (FIRST_POLL + 1000));
+  assertAbout(await network.timeToAcquire([FROZEN, FROZEN, FROZEN, 0]), 3 * (FIRST_POLL + 1000) + THREE_PAUSES);
   await network.run(sleep(10_000));
   assertAbout(await network.timeToAcquire([5000, 5000, 0]), 2 * FIRST_POLL + 1000 + 2000);
 });

@@ -7,7 +7,7 @@ import { Locks, SERVERS } from '../dist/locks.js';
 import { now } from '../dist/time.js';
 
 /** Runs a call in line 2 of a file, and returns the source in its first renewal. */
-async function sourceOf(call, filename) {
+async function wholeSourceOf(call, filename) {
   let onRenewal;
   const renewal = new Promise((resolve) => (onRenewal = resolve));
   async function send({ operation, headers }) {
@@ -18,6 +18,10 @@ async function sourceOf(call, filename) {
   const locks = new Locks({ [SERVERS]: { urls: ['fake'], send } });
   await runInThisContext(`(locks, work) =>\n${call}`, { filename })(locks, () => renewal);
   return (await renewal)['Ticketing-Source'];
+}
+
+async function sourceOf(call, filename) {
+  return (await wholeSourceOf(call, filename))?.split('%20from%20')[0];
 }
 
 test('each form names the line of its caller', async () => {
@@ -68,4 +72,17 @@ test('a busy process names the line that awaits the hold', async () => {
   const call = '(async () => { await locks.hold("k", work); })\n()';
   const sources = await Promise.all(Array.from({ length: 40 }, () => sourceOf(call, '/srv/orders.js')));
   assert.deepEqual(new Set(sources), new Set(['orders.js%3A2']));
+});
+
+test('the source reaches past a wrapper as far as it fits, also in a busy process', async (t) => {
+  const wrapper = 'async (locks, work) => { await (async () => { await locks.hold("k", work); })(); }';
+  globalThis.withLock = runInThisContext(wrapper, { filename: '/srv/locking.js' });
+  const later = performance.now() + 1000; // the first calls take their stack traces at once again
+  t.mock.method(performance, 'now', () => later);
+  const call = '(async () => { await withLock(locks, work); })()';
+  const sources = await Promise.all(Array.from({ length: 40 }, () => wholeSourceOf(call, '/srv/orders.js')));
+  for (const source of sources) {
+    assert.match(decodeURIComponent(source), /^locking.js:1 from orders.js:2 from source.test.mjs:\d+$/);
+  }
+  assert.equal(await wholeSourceOf(call, `/${'a'.repeat(80)}`), 'locking.js%3A1');
 });

@@ -1,13 +1,16 @@
-"""The line that acquired a lock, and the mark of a block that raised."""
+"""The program and the lines that acquired a lock, and the mark of a block that raised."""
 
+import json
 from contextlib import suppress
 from typing import Any
+from urllib.parse import unquote
 
 import pytest
-from conftest import eventually
+from conftest import ROOT, eventually
 from tooz import coordination
 
 import ticketing_locks as tl
+from ticketing_locks import _client, _source
 
 # Each acquires its lock in line 2.
 FORMS = {
@@ -31,7 +34,7 @@ def test_the_server_learns_the_line_and_that_the_block_raised(proxy: Any, key: s
     names = {"locks": tl.Locks(proxy.address), "driver": driver, "key": key, "work": work}
     with suppress(ArithmeticError, tl.LockLost):  # a busy machine can outlast the lease
         exec(compile(FORMS[form], "/srv/gr\xfc\r\n\udcff.py", "exec"), names)
-    assert header(proxy, "renew", "Ticketing-Source")[0] == "gr%C3%BC%0D%0A%3F.py:2"
+    assert header(proxy, "renew", "Ticketing-Source")[0].startswith("gr%C3%BC%0D%0A%3F.py:2%20from%20test_source.py:")
     assert set(eventually(lambda: proxy.sent("release"))[0]) == {"key", "name", "token"}
     assert header(proxy, "release", "Ticketing-Errored")[0] == "true"
 
@@ -48,3 +51,23 @@ def test_a_renewal_carries_the_trace_context(proxy: Any, key: str) -> None:
     with suppress(tl.LockLost), tl.Locks(proxy.address, traceparent=lambda: trace).hold(key, lease=3):
         eventually(lambda: proxy.sent("renew"))
     assert header(proxy, "renew", "traceparent")[0] == trace
+
+
+@pytest.mark.parametrize(("outer", "end"), [("views.py", " from views.py:1"), ("v" * 60, "")])
+def test_the_source_reaches_past_a_wrapper_as_far_as_it_fits(server: str, outer: str, end: str) -> None:
+    files = {
+        "locking.py": "import contextlib\n@contextlib.contextmanager\ndef locked(): yield locks.hold('k')",
+        "orders.py": "def pay():\n  with locked() as hold: return hold\ndef order(): return pay()",
+        outer: "hold = order()",
+    }
+    names: dict[str, Any] = {"locks": tl.Locks(server)}
+    for name, code in files.items():
+        exec(compile(code, f"/srv/{name}", "exec"), names)
+    headers = _source.source_headers(names["hold"]._source)
+    assert unquote(headers["Ticketing-Source"]) == "locking.py:3 from orders.py:2" + end
+
+
+def test_only_a_usable_service_name_replaces_the_program(monkeypatch: pytest.MonkeyPatch) -> None:
+    for row in json.loads((ROOT / "clients/testdata/service-names.json").read_text()):
+        monkeypatch.setenv("OTEL_SERVICE_NAME", row["value"])
+        assert _client._service_name() == row["program"]

@@ -80,8 +80,9 @@ impl TicketBroker {
     ) -> impl Future<Output = Result<Ticket, Error>> {
         let source = Location::caller(); // an async fn can't know its caller
         async move {
-            let ticket = self.check_and_acquire(key, wait, lease, min_work).await?;
+            let mut ticket = self.check_and_acquire(key, wait, lease, min_work).await?;
             ticket.set_source(source);
+            ticket.in_use = true;
             Ok(ticket)
         }
     }

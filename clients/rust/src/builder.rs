@@ -138,8 +138,8 @@ impl Builder {
         self
     }
 
-    /// Sets the name under which the console shows this client. The default consists of the host name, the program and
-    /// the process ID.
+    /// Sets the name under which the console shows this client. The default consists of the host name, the program
+    /// (or `OTEL_SERVICE_NAME`) and the process ID.
     pub fn name(mut self, name: impl Into<String>) -> Self {
         self.name = Some(name.into());
         self
@@ -284,8 +284,20 @@ fn process_name() -> String {
     let host = std::env::var("COMPUTERNAME").unwrap_or_else(|_| "unknown-host".into());
     let program = std::env::args_os().next().map(PathBuf::from);
     let program = program.as_deref().and_then(|p| p.file_name()).unwrap_or_default().to_string_lossy();
+    let service = std::env::var("OTEL_SERVICE_NAME").unwrap_or_default();
+    let program = service_name(&service).unwrap_or_else(|| program.into_owned());
     let process = format!(" {}[{}]", clean(&program, wire::MAX_KEY / 2), std::process::id());
     clean(&host, wire::MAX_KEY - process.len()) + &process
+}
+
+/// Returns the value of `OTEL_SERVICE_NAME` as one word, if it is usable.
+pub(crate) fn service_name(value: &str) -> Option<String> {
+    const MAX_LENGTH: usize = 64;
+    let name = value.trim_ascii();
+    let starts_well = name.starts_with(|c: char| c.is_ascii_alphanumeric()) && !name.starts_with("unknown_service");
+    let is_plain = name.chars().all(|c| c.is_ascii_alphanumeric() || "._:/@ -".contains(c));
+    let is_usable = starts_well && is_plain && name.len() <= MAX_LENGTH;
+    is_usable.then(|| name.replace(' ', "-"))
 }
 
 fn clean(text: &str, most: usize) -> String {

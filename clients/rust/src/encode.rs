@@ -161,15 +161,15 @@ impl Change {
             Action::Cancel(ref claim) => {
                 Frame { kind: b'C', id, key, claim: Some(claim.secret), ..Frame::default() }.append(out);
             }
-            Action::Release { cooldown, outcome, ref output, ref trace, errored, .. } if self.extended => {
+            Action::Release { cooldown, outcome, ref output, ref trace, work, .. } if self.extended => {
                 let too_new = outcome == Outcome::Interrupted && server.level < SCHEDULE_LEVEL;
                 let outcome = if too_new { Outcome::Signalled } else { outcome };
                 let (cooldown, outcome) = (millis(cooldown), outcome as u64);
                 let room = if server.level >= PAUSE_LEVEL { MAX_OUTPUT } else { 0 };
                 let output = &output.as_bytes()[output.len().saturating_sub(room)..];
-                let errored = errored.into();
+                let frame = Frame { kind: b'R', id, key, token, cooldown, outcome, output, ..Frame::default() };
                 let frame =
-                    Frame { kind: b'R', id, key, token, cooldown, outcome, output, errored, ..Frame::default() };
+                    Frame { errored: work.errored.into(), gave_up: work.gave_up.into(), idle: work.idle(), ..frame };
                 frame.with_trace(trace.as_ref()).append(out);
             }
             Action::Renew { lease, ref trace, source, .. } if self.extended => {

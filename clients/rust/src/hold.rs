@@ -21,6 +21,7 @@ use crate::{
     terms::Terms,
     waiting::Waiting,
     wire::extension::{MAX_LONG_WAIT, Outcome},
+    work_end::WorkEnd,
 };
 
 /// The default lease of a hold. After a holder dies, others wait at most this long.
@@ -64,6 +65,9 @@ pub struct Hold {
 impl TicketBroker {
     /// Prepares to run work while holding one or more locks, as in `broker.hold(["nightly-report"]).run(work).await`.
     /// Most programs should use this method, because it retries after failures and renews the locks for you.
+    ///
+    /// The console shows the line that calls this method. To see the callers of your own wrapper instead, mark it with
+    /// `#[track_caller]`. It must be a plain `fn` that returns the `Hold` or its future, not an `async fn`.
     #[track_caller]
     pub fn hold<I: IntoIterator<Item: Into<String>>>(&self, keys: I) -> Hold {
         Hold::new(self.clone(), keys.into_iter().map(Into::into).collect(), Location::caller())
@@ -218,7 +222,10 @@ impl Hold {
         let mut kept = self.acquire_all(&keys).await.inspect_err(|err| log_pause(err, &self.terms))?;
         let report = |outcome| if self.terms.reports || self.terms.is_run() { outcome } else { Outcome::Unreported };
         // From here on, a minimum holds, and a dropped future is an interruption.
-        kept.iter_mut().for_each(|kept| kept.ticket.plan_release(Duration::ZERO, report(Outcome::Interrupted), ""));
+        for Kept { ticket, .. } in &mut kept {
+            ticket.plan_release(Duration::ZERO, report(Outcome::Interrupted), "");
+            ticket.in_use = true;
+        }
         let lock_of = |key| kept.iter().find(|kept| kept.ticket.key() == key).map(|kept| (*kept.ticket).clone());
         let locks = self.keys.iter().filter_map(|key| lock_of(key.as_str())).collect();
         held.extend(kept.iter().map(|kept| (self.broker.clone(), (*kept.ticket).clone())));
@@ -227,6 +234,7 @@ impl Hold {
             lost = self.first_lost(&kept) => Err(lost),
             stopped = first_stopped(&kept, self.drop_after) => Err(stopped),
         };
+        let returned_at = returned.is_ok().then(Instant::now);
         let errored = returned.as_ref().is_ok_and(is_error);
         let output = returned.as_ref().ok().and_then(output_of).unwrap_or_default();
         let result = returned.and_then(|returned| self.check_undisturbed(&kept).map(|()| returned));
@@ -236,9 +244,11 @@ impl Hold {
             Err(_) => report(Outcome::Failed),
         };
         let cooldown = if outcome == Outcome::Succeeded { self.terms.cooldown } else { Duration::ZERO };
-        kept.iter_mut().for_each(|kept| kept.ticket.plan_release(cooldown, outcome, &output));
-        if errored {
-            kept.iter_mut().for_each(|kept| kept.ticket.note_error());
+        let is_lost = result.as_ref().is_err_and(|err| err.kind() == ErrorKind::Lost);
+        for Kept { ticket, .. } in &mut kept {
+            let gave_up = is_lost && ticket.is_given_up(self.margin());
+            ticket.plan_release(cooldown, outcome, &output);
+            ticket.note_end(WorkEnd { errored, gave_up, returned: returned_at });
         }
         let released = self.release(kept).await;
         match (result, released) {
@@ -473,9 +483,14 @@ impl Hold {
         }
     }
 
+    /// How long before the end of a lease the work is dropped.
+    fn margin(&self) -> Duration {
+        self.lease / 20
+    }
+
     /// Waits until the lease of a lock is about to end.
     async fn first_lost(&self, kept: &[Kept]) -> Error {
-        let margin = self.lease / 20;
+        let margin = self.margin();
         let (at, ()) = first_of(kept.iter().map(|kept| kept.ticket.ending(margin)).collect()).await;
         self.lost(&kept[at].ticket)
     }

@@ -51,6 +51,7 @@ mod unanswered;
 mod waiting;
 mod warning;
 mod wire;
+mod work_end;
 
 pub use broker::TicketBroker;
 pub use builder::Builder;

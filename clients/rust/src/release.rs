@@ -17,6 +17,7 @@ use crate::{
     requests::{Action, Change, Changed, Confirmed},
     unanswered::{Sent, Unanswered},
     wire::extension::Outcome,
+    work_end::WorkEnd,
 };
 
 /// How long `close` tries to cancel a claim without a minimum. Most such claims only waited, and a grant
@@ -49,7 +50,7 @@ impl TicketBroker {
     /// See [`release`](Self::release). After [`ErrorKind::Unsupported`], the lock is still held.
     pub async fn release_with_cooldown(&self, key: &str, token: Token, cooldown: Duration) -> Result<(), Error> {
         let (outcome, output, trace) = (Outcome::Unreported, String::new(), self.trace());
-        let release = Action::Release { token, cooldown, outcome, output, trace, errored: false };
+        let release = Action::Release { token, cooldown, outcome, output, trace, work: WorkEnd::default() };
         self.release_lock(&check_key(key)?, &release, RELEASE_TIME).await
     }
 
@@ -98,7 +99,11 @@ impl TicketBroker {
             Ok(start) if !lock.extend(start.after(Duration::from_secs(lease.into()))) => {
                 // A plain release must not overtake the cooldown or the cancel of a hold.
                 if !lock.is_kept() {
-                    self.release_later(key.clone(), Action::release(token, lock.trace()), RELEASE_TIME);
+                    let mut release = Action::release(token, lock.trace());
+                    if let Action::Release { work, .. } = &mut release {
+                        work.gave_up = lock.end().remaining().is_zero();
+                    }
+                    self.release_later(key.clone(), release, RELEASE_TIME);
                 }
                 return Err(lost("renewed too late; the lock is being released"));
             }

@@ -24,6 +24,7 @@ use crate::{
         Reply,
         extension::{Frame, Outcome, PAUSE_LEVEL, Trace},
     },
+    work_end::WorkEnd,
 };
 
 /// The longest pause between probes.
@@ -232,7 +233,7 @@ pub(crate) enum Failed {
 /// A request that names its grant, and so can be sent twice.
 #[derive(Clone)]
 pub(crate) enum Action {
-    Release { token: Token, cooldown: Duration, outcome: Outcome, output: String, trace: Option<Trace>, errored: bool },
+    Release { token: Token, cooldown: Duration, outcome: Outcome, output: String, trace: Option<Trace>, work: WorkEnd },
     Renew { token: Token, lease: u8, stoppable: bool, trace: Option<Trace>, source: Option<Source> },
     Cancel(Arc<Claim>),
 }
@@ -246,7 +247,7 @@ impl Action {
             outcome: Outcome::Unreported,
             output: String::new(),
             trace,
-            errored: false,
+            work: WorkEnd::default(),
         }
     }
 

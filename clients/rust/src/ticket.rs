@@ -1,10 +1,13 @@
 use std::{fmt, ops::Deref, time::Duration};
 
+use tokio::time::Instant;
+
 use crate::{
-    Error, Lock, TicketBroker, Token,
+    Error, ErrorKind, Lock, TicketBroker, Token,
     broker::{LATER_TIME, RELEASE_TIME, check_lease},
     requests::{Action, Grant},
     wire::extension::Outcome,
+    work_end::WorkEnd,
 };
 
 /// A held lock. Dropping it releases the lock in the background: call [`Ticket::release`] if you
@@ -15,6 +18,8 @@ pub struct Ticket {
     broker: TicketBroker,
     /// Dropping the ticket releases the lock.
     armed: bool,
+    /// The user's code has the lock, and the release doesn't say yet how that ended.
+    pub(crate) in_use: bool,
     /// The request that ends the grant.
     pub(crate) ending: Action,
 }
@@ -39,28 +44,50 @@ impl Ticket {
             }
         }
         broker.held().insert(grant.token, lock.clone());
-        Self { lock, broker, armed: true, ending }
+        Self { lock, broker, armed: true, in_use: false, ending }
     }
 
     /// Has the grant end with a release that has this cooldown, outcome and output.
     pub(crate) fn plan_release(&mut self, cooldown: Duration, outcome: Outcome, output: &str) {
         let trace = self.broker.trace().or_else(|| self.trace());
-        self.ending =
-            Action::Release { token: self.token(), cooldown, outcome, output: output.into(), trace, errored: false };
+        self.ending = Action::Release {
+            token: self.token(),
+            cooldown,
+            outcome,
+            output: output.into(),
+            trace,
+            work: WorkEnd::default(),
+        };
     }
 
-    /// Has the planned release say that the work ended with an error.
-    pub(crate) fn note_error(&mut self) {
-        if let Action::Release { errored, .. } = &mut self.ending {
-            *errored = true;
+    /// Has the planned release say how the work ended.
+    pub(crate) fn note_end(&mut self, end: WorkEnd) {
+        if let Action::Release { work, .. } = &mut self.ending {
+            *work = end;
         }
+        self.in_use = false;
+    }
+
+    /// How the work ends if the user's code lets go of the ticket now.
+    fn end_now(&self) -> WorkEnd {
+        WorkEnd {
+            errored: std::thread::panicking(),
+            gave_up: self.is_given_up(Duration::ZERO),
+            returned: Some(Instant::now()),
+        }
+    }
+
+    /// Reports whether at most `margin` is left of the lease, for another reason than the broker's `close`.
+    pub(crate) fn is_given_up(&self, margin: Duration) -> bool {
+        let is_closed = || self.broker.cluster().problem().is_some_and(|problem| problem.is(ErrorKind::Closed));
+        self.remaining() <= margin && !is_closed()
     }
 
     /// Releases the lock. This takes at most 5 s, including reconnects and retries.
     ///
     /// # Errors
     ///
-    /// - [`ErrorKind::NotCurrent`](crate::ErrorKind::NotCurrent): the lease had expired.
+    /// - [`ErrorKind::NotCurrent`]: the lease had expired.
     /// - Any other kind: the lock may stay locked until its lease expires. You can try again with
     ///   [`TicketBroker::release`].
     ///
@@ -69,6 +96,7 @@ impl Ticket {
     /// If the future is dropped, the lock is released in the background.
     pub async fn release(mut self) -> Result<(), Error> {
         self.plan_release(Duration::ZERO, Outcome::Unreported, "");
+        self.note_end(self.end_now());
         self.end_grant(RELEASE_TIME).await
     }
 
@@ -77,7 +105,7 @@ impl Ticket {
     ///
     /// # Errors
     ///
-    /// See [`release`](Self::release). After [`ErrorKind::Unsupported`](crate::ErrorKind::Unsupported) or
+    /// See [`release`](Self::release). After [`ErrorKind::Unsupported`] or
     /// an invalid duration, the key stays locked until the lease expires.
     ///
     /// # Cancellation safety
@@ -88,6 +116,7 @@ impl Ticket {
         let _running = self.broker.work_in_background();
         self.keep();
         self.plan_release(cooldown, Outcome::Unreported, "");
+        self.note_end(self.end_now());
         self.end_grant(RELEASE_TIME).await
     }
 
@@ -104,8 +133,8 @@ impl Ticket {
     ///
     /// # Errors
     ///
-    /// - [`ErrorKind::NotCurrent`](crate::ErrorKind::NotCurrent): the lock is lost.
-    /// - [`ErrorKind::Indeterminate`](crate::ErrorKind::Indeterminate): no answer; the lease may last longer than
+    /// - [`ErrorKind::NotCurrent`]: the lock is lost.
+    /// - [`ErrorKind::Indeterminate`]: no answer; the lease may last longer than
     ///   [`remaining`](Lock::remaining) says.
     /// - Any other kind: the lease is unchanged.
     ///
@@ -151,8 +180,12 @@ impl Deref for Ticket {
 impl Drop for Ticket {
     fn drop(&mut self) {
         if self.armed {
-            if std::thread::panicking() {
-                self.note_error();
+            if self.in_use {
+                let mut end = self.end_now();
+                if self.is_kept() {
+                    end.returned = None; // the future of a hold was dropped
+                }
+                self.note_end(end);
             }
             if let Action::Release { outcome: outcome @ Outcome::Interrupted, .. } = &mut self.ending
                 && std::thread::panicking()

@@ -271,7 +271,7 @@ mod tests {
     }
 
     fn extended_vectors() -> Vec<Value> {
-        ["extension", "options", "schedule", "pause", "identity", "source"]
+        ["extension", "options", "schedule", "pause", "identity", "source", "loss"]
             .map(|name| vectors(name).as_array().unwrap().clone())
             .concat()
     }
@@ -340,6 +340,8 @@ mod tests {
             age: number("age"),
             source: text(fields, "source"),
             errored: number("errored"),
+            gave_up: number("gave_up"),
+            idle: number("idle"),
             holders: hex(text(fields, "holders")).leak(),
             claim: hex(text(fields, "claim")).try_into().ok(),
             stamp: hex(text(fields, "stamp")).try_into().ok(),

@@ -7,6 +7,7 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
@@ -16,6 +17,8 @@ import (
 type route struct {
 	urls string
 	gate sync.RWMutex
+	// resets ends each earlier connection at its next bytes, which are dropped.
+	resets atomic.Int64
 }
 
 func newRoute(t *testing.T, c *testcluster.Cluster) *route {
@@ -50,17 +53,21 @@ func (r *route) forward(client net.Conn, node string) {
 
 func (r *route) copy(to, from net.Conn) {
 	defer to.Close()
-	io.Copy(to, gatedReader{from, &r.gate})
+	io.Copy(to, gatedReader{from, r, r.resets.Load()})
 }
 
 type gatedReader struct {
-	from io.Reader
-	gate *sync.RWMutex
+	from   io.Reader
+	route  *route
+	resets int64 // the route's count when the connection began
 }
 
 func (g gatedReader) Read(p []byte) (int, error) {
 	n, err := g.from.Read(p)
-	g.gate.RLock()
-	defer g.gate.RUnlock()
+	g.route.gate.RLock()
+	defer g.route.gate.RUnlock()
+	if g.route.resets.Load() != g.resets {
+		return 0, net.ErrClosed
+	}
 	return n, err
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -42,6 +43,7 @@ var runnerSteps = map[string]runnerStep{
 	},
 	"rival release": func(p *play, key, _ string) string { return p.rivalRelease(key, "failed") },
 	"rival succeed": func(p *play, key, _ string) string { return p.rivalRelease(key, "succeeded") },
+	"rival renew":   (*play).rivalRenew,
 	"rival try":     (*play).rivalTry,
 
 	"operator stop":    func(p *play, key, _ string) string { return p.actOnHolder("stop", key) },
@@ -53,10 +55,13 @@ var runnerSteps = map[string]runnerStep{
 
 	"server holders": until((*play).holdersOf),
 	"server waiters": until((*play).waitersOf),
+	"server loss":    until((*play).lossOf),
+	"server program": (*play).programOf,
 	"server record":  (*play).record,
 
-	"network cut":  silent(func(p *play, _ string) { p.mend = p.openRoute().cut() }),
-	"network mend": silent(func(p *play, _ string) { p.mend() }),
+	"network cut":   silent(func(p *play, _ string) { p.mend = p.openRoute().cut() }),
+	"network mend":  silent(func(p *play, _ string) { p.mend() }),
+	"network reset": silent((*play).resetNetwork),
 
 	"burst start":  silent((*play).startBurst),
 	"burst finish": func(p *play, _, _ string) string { return p.finishBurst() },
@@ -120,6 +125,11 @@ func (p *play) rivalRelease(key, outcome string) string {
 	return p.askAsClient("release", object{"key": key, "token": fmt.Sprint(p.tokenOf(key)), "outcome": outcome}).result()
 }
 
+func (p *play) rivalRenew(key, _ string) string {
+	request := object{"key": key, "token": fmt.Sprint(p.tokenOf(key)), "lease": fmt.Sprint(scenarioLongLease, "s")}
+	return p.askAsClient("renew", request).result()
+}
+
 // rivalTry leaves a free key free.
 func (p *play) rivalTry(key, _ string) string {
 	r := p.rivalAcquire(object{"key": key})
@@ -166,6 +176,36 @@ func (p *play) holdersOf(key string) string {
 	return listed(names)
 }
 
+// defaultName matches "HOST PROGRAM[PID]".
+var defaultName = regexp.MustCompile(`^\S+ (\S+)\[\d+\]$`)
+
+func (p *play) programOf(key, _ string) string {
+	r := p.askAsClient("holders", object{"key": key})
+	for _, holder := range r.Holders {
+		if parts := defaultName.FindStringSubmatch(holder.Name); parts != nil {
+			return parts[1]
+		}
+	}
+	return r.body
+}
+
+// lossOf returns what the history says about the work of a holder that has lost the key.
+func (p *play) lossOf(key string) string {
+	for _, e := range p.report("timeline", key).Events {
+		switch {
+		case e.Late.Overlap != nil:
+			return "overlap"
+		case e.GaveUp && e.Late.Running:
+			return "gave-up running"
+		case e.GaveUp:
+			return "gave-up returned"
+		case e.Late.InTime:
+			return "in-time"
+		}
+	}
+	return "none"
+}
+
 func (p *play) waitersOf(key string) string {
 	r := p.askAsOperator("key?key="+url.QueryEscape(key), nil)
 	if r.status != http.StatusOK {
@@ -193,6 +233,11 @@ func (p *play) openRoute() *route {
 		p.routeFile = p.clientFile(p.t, addr, httpAddr, p.cluster.Token())
 	}
 	return p.route
+}
+
+func (p *play) resetNetwork(string) {
+	p.route.resets.Add(1)
+	p.mend()
 }
 
 func (p *play) logged(key string) string {

@@ -250,23 +250,39 @@ type keyReport struct {
 		End, Source string
 		Errored     bool
 	}
-	Events []struct{ Late struct{ Request string } }
+	Events []struct {
+		GaveUp bool `json:"gave_up"`
+		Late   struct {
+			Request string
+			Overlap any
+			Running bool
+			InTime  bool `json:"in_time"`
+		}
+	}
 }
 
-func (p *observedPlay) report(route, key string) (r keyReport) {
+func (p *play) report(route, key string) (r keyReport) {
 	body := p.askAsOperator(route+"?key="+url.QueryEscape(key), nil).body
 	check(p.t, json.Unmarshal([]byte(body), &r))
 	return r
 }
 
-func (p *observedPlay) holderSource(key string) string { return p.report("key", key).Row.Source }
+func (p *observedPlay) holderSource(key string) string {
+	return innermost(p.report("key", key).Row.Source)
+}
+
+// innermost returns a source location without its callers.
+func innermost(source string) string {
+	call, _, _ := strings.Cut(source, " from ")
+	return call
+}
 
 func (p *observedPlay) ends(key string) string {
 	var ends []string
 	for _, g := range p.report("key", key).Grants {
 		text := g.End
 		if g.Source != "" {
-			text += "+" + g.Source
+			text += "+" + innermost(g.Source)
 		}
 		if g.Errored {
 			text += "+errored"

@@ -56,6 +56,7 @@ func newWorld(t *testing.T) *world {
 		}
 	}
 	w.env = append(w.env, clientfile.Env+"="+w.clientFile(t, w.server.Addr, w.server.HTTP, c.Token()))
+	w.env = append(w.env, "OTEL_SERVICE_NAME=order service")
 
 	tick := time.Now().UTC().Add(-time.Minute).Truncate(time.Minute)
 	w.schedule = fmt.Sprintf("%d %d * * *", tick.Minute(), tick.Hour())
@@ -96,7 +97,7 @@ type reply struct {
 
 	Code, Token string
 	Error       struct{ Code string } // of the admin API
-	Holders     []struct{ Token string }
+	Holders     []struct{ Token, Name string }
 	QueueTotal  int                      `json:"queue_total"`
 	LastRun     struct{ Outcome string } `json:"last_run"`
 }

@@ -7,6 +7,7 @@ import time
 from contextlib import suppress
 from dataclasses import dataclass
 from datetime import datetime, timezone
+from functools import partial
 from typing import Any
 
 from ._driver import Driver
@@ -34,6 +35,7 @@ TRY_TIMEOUT = 30  # for finding a server with wait=0
 MAX_RENEW_INTERVAL = 25  # keeps the connection in the pool; a TLS handshake needs the GIL many times
 CALLBACK_WAIT = 1  # how long a release waits for the callbacks of on_end
 RELEASE_RETRIES = 300  # in the background, because leases don't expire while no node serves
+MIN_IDLE = 0.1  # a release that is this late says when the work ended
 OWN_CANCEL = 1  # how long a claim's own thread repeats its cancel, before that joins the client's backlog
 GRACE_PAUSE = 0.1  # between two rounds of attempts after the wait
 MIN_TIMEOUT = 0.5  # for one attempt, however close the caller's deadline is
@@ -133,7 +135,7 @@ class Claim(Driver):
         is_plain = self.accepted and not self._lease.watchers and not self._lease.lost_key
         if not (self.grant and is_plain):
             return False
-        self._releasing = self._transport.request("release", headers=self._final_headers())
+        self._releasing = self._final_request("release")
         self._releasing.post(self._release_fields(self.grant))
         return self._expect(self._releasing)
 
@@ -456,9 +458,11 @@ class Claim(Driver):
 
     # Release.
 
-    def _final_headers(self) -> Headers:
-        trace = self._caller.trace
-        return trace | {"Ticketing-Errored": "true"} if self._lease.ending.errored else trace
+    def _final_request(self, op: str) -> Request:
+        request = self._transport.request(op, headers=self._caller.trace)
+        if op == "release":
+            request.fresh_headers = partial(_release_headers, self._lease, self.key)
+        return request
 
     def _release_fields(self, grant: Grant) -> dict[str, Any]:
         ending = FAILED if self._lease.lost_key else self._lease.ending
@@ -495,7 +499,7 @@ class Claim(Driver):
 
     def _deliver(self, op: str, fields: dict[str, Any], deadline: float, posted: Request | None = None) -> Answer:
         unanswered = False
-        with posted or self._transport.request(op, headers=self._final_headers()) as request:
+        with posted or self._final_request(op) as request:
             while True:
                 if self._lease.inherited():  # under gevent, this thread survives a fork
                     return Answer("unknown", self._lease.loss())
@@ -523,6 +527,21 @@ class Claim(Driver):
         if known is not None and maybe_by_copy and not self._lease.loss():
             log.warning("lock %r: release not confirmed: the leader changed; the lock is free", self.key)
         return Answer("gone", answer.message)
+
+
+def _release_headers(lease: Lease, key: str) -> Headers:
+    """Return how and when the work ended. The time is rounded down, because too much would hide an overlap."""
+    headers = {}
+    gave_up = key in lease.given_up
+    if lease.ending.errored:
+        headers["Ticketing-Errored"] = "true"
+    if gave_up:
+        headers["Ticketing-Gave-Up"] = "true"
+    if lease.returned_at is not None:
+        idle = time.monotonic() - lease.returned_at
+        if gave_up or idle >= MIN_IDLE:
+            headers["Ticketing-Idle-Ms"] = str(max(1, int(idle * 1000)))
+    return headers
 
 
 def _rejects_new_field(answer: Answer, body: dict[str, Any]) -> bool:

@@ -2,8 +2,10 @@
 
 import functools
 import os
+import re
 import socket
 import ssl
+import string
 import sys
 from collections.abc import Callable, Sequence
 from datetime import datetime
@@ -24,6 +26,7 @@ from ._values import Duration, checked_key, checked_keys
 
 DEFAULT_LEASE = 15
 MAX_NAME = 128
+_SERVICE_NAME = re.compile(r"(?!unknown_service)[A-Za-z0-9][A-Za-z0-9._:/@ -]{0,63}")
 
 # While a test has a FakeServer, its function gives each client another transport. The last one counts.
 fakes: list[Callable[[Config], Transport]] = []
@@ -53,7 +56,7 @@ class Locks:
             seconds. Behind a reverse proxy, keep it 5 seconds below the proxy's timeout. The default is TICKETING_POLL,
             or else 10 seconds.
         name: The name under which the console shows this client, as one line of up to 128 bytes. The default consists
-            of the host name, the program and the process ID.
+            of the host name, the program (or OTEL_SERVICE_NAME) and the process ID.
         traceparent: A function that returns the caller's W3C trace context. By default, the library uses
             OpenTelemetry's current span.
     """
@@ -245,6 +248,12 @@ def _process_name() -> str:
 @functools.lru_cache(1)
 def _name_of(command: str, process: int) -> str:
     script = "" if command.startswith("-") else command
-    program = os.path.basename(script.removesuffix(os.sep + "__main__.py")) or "python"
+    program = _service_name() or os.path.basename(script.removesuffix(os.sep + "__main__.py")) or "python"
     name, pid = "".join(filter(str.isprintable, f"{socket.gethostname()} {program}")), f"[{process}]"
     return name.encode()[: MAX_NAME - len(pid)].decode(errors="ignore") + pid
+
+
+def _service_name() -> str:
+    """Return OTEL_SERVICE_NAME as one word, or "" if it isn't usable."""
+    name = os.environ.get("OTEL_SERVICE_NAME", "").strip(string.whitespace)
+    return name.replace(" ", "-") if _SERVICE_NAME.fullmatch(name) else ""

@@ -5,6 +5,7 @@ import math
 import os
 import queue
 import threading
+import time
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
@@ -17,6 +18,7 @@ from ._values import DAY, now
 MARGIN = 1 / 20  # the part of the lease that the work gets for stopping
 TICK = 1  # timers stand still while the machine sleeps, so waits read the clock this often
 PAUSED = "this process paused, or a call kept the GIL or gevent's loop for too long"
+SHUT_DOWN = "the coordinator was stopped"  # a loss that the program itself has asked for, through tooz
 
 Check = Callable[[], bool]
 
@@ -53,6 +55,8 @@ class Lease:
         self.ending = INTERRUPTED  # how the work ended
         self.obstacle = ""  # why the last request failed
         self.lost_key = ""
+        self.given_up: tuple[str, ...] = ()  # the keys that were lost when the work ended
+        self.returned_at: float | None = None  # by time.monotonic; None while any part of the work may still run
         self.stop: Stop | None = None  # it ends neither the lock nor its renewals
         self.stop_seen = False  # the work knows of the stop, so it may be incomplete although it returns
         self.watchers: list[object] = []  # callbacks that must get their turn before the release
@@ -137,8 +141,15 @@ class Lease:
                 self._note_expiry()
             if not self.ended:
                 self.ending = ending
+                self.returned_at = None if ending.broken_off else time.monotonic()
+                self.given_up = self._lost_keys()
             self.ended = True
         self.notify()
+
+    def _lost_keys(self) -> tuple[str, ...]:
+        if not self.lost_key or self._loss == SHUT_DOWN:
+            return ()
+        return tuple(key for key in self._ends if key == self.lost_key or self.left(key) <= 0)
 
     def notify(self) -> None:
         for listener in self.listeners.copy():

@@ -1,5 +1,6 @@
-"""Which line of the user's code acquires a lock."""
+"""Which lines of the user's code acquire a lock."""
 
+import functools
 import os
 import sys
 from types import FrameType
@@ -7,23 +8,47 @@ from urllib.parse import quote
 
 from ._trace import Headers
 
-Source = tuple[str, int] | None  # a path and a line
+Source = dict[str, int]  # a line for each path, the innermost call first
 
 MAX_SOURCE = 96  # bytes
-_ADAPTERS = ("ticketing_locks.", "tooz.", "contextlib.")
+MAX_FILES = 3  # the first is often the application's own wrapper
+MAX_FRAMES = 16
+MAX_MODULES = 1024  # whose package is remembered
+
+_ADAPTERS = frozenset({"ticketing_locks", "tooz", "contextlib"})
+_RUNTIME = _ADAPTERS | sys.stdlib_module_names
 
 
 def find_source() -> Source:
     """Return where the user's code has called the calling function. A frame would keep its variables alive."""
+    source: Source = {}
     frame: FrameType | None = sys._getframe(1).f_back
-    while frame and f"{frame.f_globals.get('__name__')}.".startswith(_ADAPTERS):
+    for _ in range(MAX_FRAMES):
+        if not frame or len(source) == MAX_FILES:
+            break
+        path = frame.f_code.co_filename
+        skipped = _RUNTIME if source else _ADAPTERS
+        is_new_file = path not in source and _package_of(str(frame.f_globals.get("__name__"))) not in skipped
+        if is_new_file:
+            source[path] = frame.f_lineno
         frame = frame.f_back
-    return (frame.f_code.co_filename, frame.f_lineno) if frame else None
+    return source
+
+
+@functools.lru_cache(MAX_MODULES)
+def _package_of(module: str) -> str:
+    return module.partition(".")[0]
 
 
 def source_headers(source: Source) -> Headers:
+    """Return a header such as "locking.py:4 from orders.py:42", without the outer calls that don't fit."""
     if not source:
         return {}
-    path, line = source
-    text = f"{os.path.basename(path)}:{line}".encode(errors="replace")
-    return {"Ticketing-Source": quote(text[-MAX_SOURCE:], safe=":")}
+    calls = [f"{os.path.basename(path)}:{line}".encode(errors="replace") for path, line in source.items()]
+    text = calls[0][-MAX_SOURCE:]
+    for call in calls[1:]:
+        longer = text + b" from " + call
+        if len(longer) > MAX_SOURCE:
+            break
+        text = longer
+    return {"Ticketing-Source": quote(text, safe=":")}

@@ -48,7 +48,7 @@ class Tenure:
         self.transport, self.options, self.keys = transport, options, keys
         self.lease = transport.new_lease(options.lease)
         self.lock: Lock | None = None
-        self.source: Source = None
+        self.source: Source = {}
         self.left_context = False  # only work that outlives the block still has this hold in its context
         self.outer_leases: list[Lease] = []  # of the enclosing holds whose stop ends the wait
         self._name, self._trace = name, trace

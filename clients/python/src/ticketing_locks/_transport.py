@@ -9,7 +9,7 @@ import socket
 import ssl
 import threading
 import weakref
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from http.client import HTTPException
@@ -189,6 +189,7 @@ class Request:
     def __init__(self, transport: Transport, op: str, breaker: Breaker, headers: Headers | None) -> None:
         self.failures = 0  # since the last answer that was not temporary
         self.took_back = False  # a cancel of the claim was sent to a server that this client didn't follow
+        self.fresh_headers: Callable[[], Headers] | None = None  # called just before each attempt is written
         self._transport, self._config = transport, transport.config
         self._op, self._breaker, self._own_headers = op, breaker, headers
         self._url: SplitResult | None = None  # of the last attempt
@@ -355,6 +356,8 @@ class Request:
             common += KEEP_ALIVE
         if self._patience:
             common += EXPECT_CONTINUE
+        if self.fresh_headers:
+            common += header_lines(self.fresh_headers())
         return common + header_lines(self._own_headers) if self._own_headers else common
 
     def _await(self, latest: _Attempt) -> Answer:

@@ -9,6 +9,7 @@ from tooz import coordination, locking, utils
 
 from ._client import DEFAULT_LEASE, Locks
 from ._errors import Error, Held, LockLost, Unavailable
+from ._lease import SHUT_DOWN
 from ._outcome import SUCCEEDED, Ending, is_error
 from ._tenure import Tenure
 from ._values import key_for
@@ -42,7 +43,7 @@ class Driver(coordination.CoordinationDriver):
     def _stop(self) -> None:
         tenures = [tenure for tenure in self._tenures.copy() if not tenure.lease.inherited()]
         for tenure in tenures:
-            tenure.lease.lose(tenure.keys[0], "the coordinator was stopped")
+            tenure.lease.lose(tenure.keys[0], SHUT_DOWN)
             tenure.end()
         for tenure in tenures:
             tenure.finish()

@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use tokio::{
     task::JoinHandle,
-    time::{Instant, sleep, sleep_until},
+    time::{Instant, sleep, sleep_until, timeout},
 };
 
 use super::lab::{Asked, HERE, Net, Node, Peer, acquire, millis, secs, settle, start};
@@ -221,14 +221,15 @@ async fn sessions_that_wait_for_late_answers_do_not_pile_up() {
         let (began, open) = (Instant::now(), Arc::new(()));
         let mut most = 0;
         while began.elapsed() < secs(60) {
-            let (peer, counted) = (node.accept().await, open.clone());
+            let Ok(mut peer) = timeout(secs(1), node.accept()).await else { continue };
+            peer.probes = true;
+            let counted = open.clone();
             most = most.max(Arc::strong_count(&open) - 1);
             tokio::spawn(async move {
                 answer_late(peer, ready, secs(1000)).await;
                 drop(counted);
             });
         }
-        println!("MOST {most}");
         assert!((2..=10).contains(&most), "{most} sessions");
     }
 }

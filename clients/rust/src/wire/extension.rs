@@ -146,6 +146,8 @@ pub(crate) struct Frame<'a> {
     pub age: u64,
     pub source: &'a str,
     pub errored: u64,
+    pub gave_up: u64,
+    pub idle: u64,
 }
 
 impl<'a> Frame<'a> {
@@ -223,6 +225,8 @@ impl<'a> Frame<'a> {
         field(out, 171, number(self.age));
         field(out, 177, text(self.source));
         field(out, 178, number(self.errored));
+        field(out, 179, number(self.gave_up));
+        field(out, 180, number(self.idle));
         let length = (out.len() - start - 3) as u16;
         if self.kind == b'R' && usize::from(length) > MAX_SHORT_REQUEST {
             out[start] = b'Y';
@@ -323,6 +327,8 @@ impl<'a> Frame<'a> {
                 171 => self.age = number()?,
                 177 => self.source = text()?,
                 178 => self.errored = number()?,
+                179 => self.gave_up = number()?,
+                180 => self.idle = number()?,
                 _ => {}
             }
         }

@@ -6,7 +6,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** Runs the cancels of one client in the background. An outage can make any number of callers give up. */
+/** Runs one client's cancels and unanswered releases in the background. An outage can cause any number of them. */
 final class Cancels {
     static final int MAX_RUNNING = 16;
     static final int MAX_QUEUED = 4096;
@@ -20,7 +20,7 @@ final class Cancels {
         threads.allowCoreThreadTimeOut(true);
     }
 
-    /** Queues a cancel, and returns its end. If the queue is full, it calls the second action instead. */
+    /** Queues a request, and returns its end. If the queue is full, it calls the second action instead. */
     CompletableFuture<Void> add(Runnable cancel, Runnable whenFull) {
         try {
             return CompletableFuture.runAsync(cancel, threads);

@@ -7,11 +7,11 @@ import java.util.function.BiConsumer;
  *
  * @param trace the caller's trace context, or null
  * @param source the result of {@link Source#header} in a renewal, and otherwise empty
- * @param errored says in a release that the work has thrown
+ * @param ending how the work ended in a release, and otherwise null
  */
-record Diagnosis(TraceContext trace, String source, boolean errored) {
+record Diagnosis(TraceContext trace, String source, Ending ending) {
     Diagnosis(TraceContext trace) {
-        this(trace, "", false);
+        this(trace, "", null);
     }
 
     void forEachHeader(BiConsumer<String, String> add) {
@@ -24,8 +24,8 @@ record Diagnosis(TraceContext trace, String source, boolean errored) {
         if (!source.isEmpty()) {
             add.accept("Ticketing-Source", source);
         }
-        if (errored) {
-            add.accept("Ticketing-Errored", "true");
+        if (ending != null) {
+            ending.forEachHeader(add);
         }
     }
 }

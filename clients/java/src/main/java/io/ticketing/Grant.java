@@ -7,6 +7,9 @@ import java.util.Optional;
 
 /** The lease on one key. The monitor of its {@link Hold} guards the fields that change. */
 final class Grant {
+    /** How long a release goes on in the background, because leases don't expire while no node serves. */
+    private static final Duration BACKGROUND_TIME = Duration.ofMinutes(5);
+
     final Claim claim;
     /** The server's answer to the acquire. */
     final Answer answer;
@@ -19,6 +22,8 @@ final class Grant {
     private Answer failedRenewal;
     private volatile boolean isStale;
     private volatile boolean hasThrown;
+    private volatile boolean gaveUp;
+    private volatile Deadline returned;
 
     Grant(Transport transport, Terms terms, Claim claim, Answer answer) {
         this.transport = transport;
@@ -83,13 +88,26 @@ final class Grant {
         hasThrown = true;
     }
 
+    /** Makes the release say that the work has ended by now. */
+    void noteReturned() {
+        returned = Deadline.now();
+    }
+
+    /** Makes the release say that the key was lost before the work ended. */
+    void giveUp() {
+        gaveUp = true;
+    }
+
     JsonObject request() {
         JsonObject body = transport.request(key());
         body.addProperty("token", Long.toUnsignedString(token()));
         return body;
     }
 
-    /** Releases the key. The outcome and the output may be null. "not_current" means that the lock was lost. */
+    /**
+     * Releases the key, and goes on in the background after the deadline. The outcome and the output may be null.
+     * "not_current" means that the lock was lost.
+     */
     Answer release(Outcome outcome, String output, Duration cooldown, Deadline deadline) {
         JsonObject body = request();
         if (outcome != null) {
@@ -99,16 +117,33 @@ final class Grant {
             body.addProperty("cooldown", Durations.millis(cooldown));
         }
         TraceContext trace = Optional.ofNullable(Tracing.current()).orElse(claim.trace);
-        Diagnosis diagnosis = new Diagnosis(trace, "", hasThrown && outcome != Outcome.SUCCEEDED);
+        Ending ending = new Ending(hasThrown && outcome != Outcome.SUCCEEDED, gaveUp, returned);
+        Diagnosis diagnosis = new Diagnosis(trace, "", ending);
         Attempts attempts = transport.attempts(Attempts.URGENT);
-        Answer result = output == null ? attempts.finish("release", body, diagnosis, deadline)
-                : releaseWithOutput(attempts, body, output, diagnosis, deadline);
+        Answer result = deliver(attempts, body, output, diagnosis, deadline);
         if (result.is("not_current")) {
             return result.isLost() ? result : explainEnd(result, attempts);
         }
+        if (attempts.canRetry(result)) {
+            releaseLater(body, diagnosis);
+        }
+        return result;
+    }
+
+    /** Leaves out the output, because a proxy's filter may be the reason why no answer came. */
+    private void releaseLater(JsonObject body, Diagnosis diagnosis) {
+        Deadline deadline = Deadline.after(BACKGROUND_TIME);
+        transport.cancels.add(() -> deliver(transport.attempts(Attempts.NORMAL), body, null, diagnosis, deadline),
+                () -> Transport.LOG.log(Level.WARNING,
+                        "release \"{0}\": too many releases are waiting; the key is free within a lease", key()));
+    }
+
+    private Answer deliver(Attempts attempts, JsonObject body, String output, Diagnosis diagnosis, Deadline deadline) {
+        Answer result = output == null ? attempts.finish("release", body, diagnosis, deadline)
+                : releaseWithOutput(attempts, body, output, diagnosis, deadline);
 
         // If the server rejects an option, such as the cooldown of a shared lock, the key must still become free.
-        boolean isRejected = !result.is(Answer.OK) && !result.isTemporary();
+        boolean isRejected = !result.is(Answer.OK) && !result.is("not_current") && !result.isTemporary();
         if (isRejected && !body.equals(request())) {
             attempts.finish("release", request(), diagnosis, deadline);
         }

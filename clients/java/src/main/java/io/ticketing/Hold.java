@@ -55,6 +55,11 @@ final class Hold {
             return new Loss(key, reason, false);
         }
 
+        /** Reports whether a grant itself is lost, and not only another one of the hold. */
+        boolean includes(Grant grant) {
+            return isTimeout || key.equals(grant.key()) || grant.usable().isZero();
+        }
+
         TicketingException exception(Throwable cause) {
             return new TicketingException("hold", key, "lost",
                     reason + "; another holder may have worked at the same time", cause);
@@ -233,7 +238,13 @@ final class Hold {
             return;
         }
         Loss lost = loss(); // doesn't change after the close
+        // Work that was interrupted while it waited for a task or a process leaves that running.
+        boolean wasCutOff = outcome == Outcome.INTERRUPTED || outcome == Outcome.TIMED_OUT;
+        if (owner.isCaller() && !wasCutOff) {
+            grants.forEach(Grant::noteReturned);
+        }
         if (lost != null) {
+            grants.stream().filter(lost::includes).forEach(Grant::giveUp);
             // A lease stands still while a cluster has no leader, so the server may still have the lock.
             Deadline deadline = Deadline.after(RELEASE_TIME);
             Outcome failure = lost.isTimeout() ? Outcome.TIMED_OUT : Outcome.FAILED;
@@ -294,7 +305,8 @@ final class Hold {
         if (lost != null && lost.key().equals(grant.key())) {
             Transport.LOG.log(Level.WARNING, "hold \"{0}\": lock lost: {1}", lost.key(), lost.reason());
         }
-        if (lost != null && lost.isTimeout()) { // if this fails, the lease ends it
+        if (lost != null && lost.isTimeout()) {
+            grant.giveUp();
             grant.release(Outcome.TIMED_OUT, null, Duration.ZERO, Deadline.after(RELEASE_TIME));
         }
     }
@@ -330,7 +342,7 @@ final class Hold {
     /** Repeats a renewal until it succeeds or the hold ends. Also a rejected one, because the token file can change. */
     private void renew(Grant grant, Exchanges copies) throws InterruptedException {
         Attempts attempts = locks.transport.attempts(Attempts.URGENT);
-        Diagnosis diagnosis = new Diagnosis(grant.claim.trace, source.header(), false);
+        Diagnosis diagnosis = new Diagnosis(grant.claim.trace, source.header(), null);
         while (isHeld()) {
             JsonObject renewal = grant.request();
             synchronized (this) {

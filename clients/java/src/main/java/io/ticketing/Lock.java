@@ -171,7 +171,7 @@ public final class Lock implements AutoCloseable {
 
     /**
      * Releases the lock, which takes about 10 seconds at most. If no server answers, the library logs a warning, and
-     * the lock becomes free when its lease expires. Calling this method again does nothing.
+     * keeps trying in the background for 5 minutes. Calling this method again does nothing.
      *
      * <p>For a job with a period or a schedule, this method records the run as failed and logs a warning, because it
      * can't know how the work ended. Use {@link #close(Outcome)} to report a success.

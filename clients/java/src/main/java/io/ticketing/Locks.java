@@ -1,7 +1,5 @@
 package io.ticketing;
 
-import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -253,7 +251,7 @@ public final class Locks {
 
         /**
          * Sets the name under which the console shows this client. A name longer than 128 bytes is cut off. The default
-         * consists of the host name, the program and the process ID.
+         * consists of the host name, the program (or OTEL_SERVICE_NAME) and the process ID.
          */
         public Builder name(String text) {
             name = text;
@@ -377,17 +375,7 @@ public final class Locks {
         }
 
         private String processName() {
-            String program = System.getProperty("sun.java.command", "java").split(" ", 2)[0];
-            String host = variable("HOSTNAME").orElseGet(Builder::hostName);
-            return host + " " + program.replaceAll(".*[/\\\\]", "") + "[" + ProcessHandle.current().pid() + "]";
-        }
-
-        private static String hostName() {
-            try {
-                return InetAddress.getLocalHost().getHostName();
-            } catch (UnknownHostException e) {
-                return "unknown-host";
-            }
+            return ProcessName.of(variable("HOSTNAME"), variable("OTEL_SERVICE_NAME"));
         }
     }
 }

@@ -28,6 +28,11 @@ final class Owner extends Exception {
         isHandedOff = true;
     }
 
+    /** Reports whether the calling thread does the work. A shutdown hook or a listener can close a lock during it. */
+    boolean isCaller() {
+        return isHandedOff || thread == Thread.currentThread();
+    }
+
     /** Reports whether a later acquire is part of the same work. */
     boolean encloses(Owner later) {
         if (thread != later.thread || isHandedOff) {

@@ -4,12 +4,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.net.URLEncoder;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
-/** The line of the user's code that acquired a lock. Only a renewal pays for finding it. */
+/** The lines of the user's code that acquired a lock. Only a renewal pays for finding them. */
 final class Source {
     private static final int MAX_LENGTH = 96;
+    /** The first file is often the application's own wrapper. */
+    private static final int MAX_FILES = 3;
     private static final List<String> FRAMEWORKS = List.of("io.ticketing.", "java.", "jdk.", "sun.", "kotlin.",
             "net.javacrumbs.shedlock.", "org.springframework.", "io.micrometer.", "io.opentelemetry.");
     /** These classes acquire the lock of a method with {@code @SchedulerLock}, before that is on the stack. */
@@ -23,11 +27,11 @@ final class Source {
         this.origin = origin;
     }
 
-    /** Returns the percent-encoded file name and line, or an empty string if they are unknown. */
+    /** Returns a percent-encoded text such as "Locking.java:4 from Orders.java:42", or an empty string. */
     String header() {
         if (header.isEmpty()) {
             try {
-                header = find().map(Source::encode).orElse("");
+                header = URLEncoder.encode(find(), UTF_8).replace("+", "%20");
             } catch (SecurityException e) { // a policy that hides other threads' stacks must not stop the renewals
                 return "";
             }
@@ -35,17 +39,43 @@ final class Source {
         return header;
     }
 
-    private Optional<StackTraceElement> find() {
+    private String find() {
         StackTraceElement[] frames = origin.getStackTrace();
         for (StackTraceElement frame : frames) {
             if (isInterceptor(frame)) {
-                return findAnnotatedMethod(Arrays.stream(frames).filter(Source::isInterceptor).count());
+                long interceptors = Arrays.stream(frames).filter(Source::isInterceptor).count();
+                return findAnnotatedMethod(interceptors).map(Source::location).orElse("");
             }
             if (isUsers(frame)) {
-                return Optional.of(frame);
+                return describe(Arrays.stream(frames).filter(Source::isUsers).toList());
             }
         }
-        return Optional.empty();
+        return "";
+    }
+
+    /** Lists the first frame of each file, without the outer ones that don't fit. */
+    private static String describe(List<StackTraceElement> frames) {
+        String text = location(frames.get(0));
+        Set<String> files = new HashSet<>(Set.of(fileOf(frames.get(0))));
+        for (StackTraceElement frame : frames) {
+            boolean isNewFile = files.add(fileOf(frame));
+            if (!isNewFile) {
+                continue;
+            }
+            String longer = text + " from " + location(frame);
+            boolean fits = files.size() <= MAX_FILES && longer.getBytes(UTF_8).length <= MAX_LENGTH;
+            if (!fits) {
+                break;
+            }
+            text = longer;
+        }
+        return text;
+    }
+
+    /** Returns a frame's package and file name. */
+    private static String fileOf(StackTraceElement frame) {
+        String className = frame.getClassName();
+        return className.substring(0, className.lastIndexOf('.') + 1) + frame.getFileName();
     }
 
     /** Returns the current line of the method that the thread has called through this many interceptors' frames. */
@@ -75,10 +105,9 @@ final class Source {
         return frame.getFileName() != null && frame.getLineNumber() > 0;
     }
 
-    private static String encode(StackTraceElement frame) {
+    private static String location(StackTraceElement frame) {
         String text = frame.getFileName() + ":" + frame.getLineNumber();
         int nameStart = Math.max(text.lastIndexOf('/'), text.lastIndexOf('\\')) + 1;
-        String end = text.substring(Math.max(nameStart, text.length() - MAX_LENGTH));
-        return URLEncoder.encode(end, UTF_8).replace("+", "%20");
+        return text.substring(Math.max(nameStart, text.length() - MAX_LENGTH));
     }
 }

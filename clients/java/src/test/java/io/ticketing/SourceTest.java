@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -43,7 +44,7 @@ class SourceTest {
     @Test
     void runnableNamesTheLineThatCreatedIt() {
         UserCode.job(locks.request(UUID.randomUUID().toString()), this::renewNow).run();
-        assertThat(source).isCompletedWithValue("UserCode.java%3A11");
+        assertThat(source.join()).startsWith("UserCode.java%3A11%20from%20");
     }
 
     @Test
@@ -55,6 +56,20 @@ class SourceTest {
             spring.getBean(UserCode.class).annotated(this::renewNow);
         }
         assertThat(source).isCompletedWithValue("UserCode.java%3A17");
+    }
+
+    private static String sourceOf(String... classes) {
+        Throwable origin = new Throwable();
+        origin.setStackTrace(Stream.of(classes).map(name -> new StackTraceElement(name, "run", name + ".kt", 7))
+                .toArray(StackTraceElement[]::new));
+        return new Source(origin).header().replace("%20", " ").replace("%3A", ":");
+    }
+
+    @Test
+    void sourceReachesPastAWrapperAsFarAsItFits() {
+        assertThat(sourceOf("io.ticketing.Locks", "Locking", "Locking", "java.util.Optional", "Orders", "Web", "Main"))
+                .isEqualTo("Locking.kt:7 from Orders.kt:7 from Web.kt:7");
+        assertThat(sourceOf("Locking", "ü".repeat(40), "Main")).isEqualTo("Locking.kt:7");
     }
 
     @Test

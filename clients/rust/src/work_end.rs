@@ -1,0 +1,27 @@
+//! What a release says about the end of the work.
+
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+/// A release that is this late says when the work ended.
+const MIN_IDLE: Duration = Duration::from_millis(100);
+
+#[derive(Clone, Copy, Default)]
+pub(crate) struct WorkEnd {
+    pub errored: bool,
+    /// The lock was lost before the work ended.
+    pub gave_up: bool,
+    /// When the work returned. A future that was dropped has no such time, because a task that it awaited may still run.
+    pub returned: Option<Instant>,
+}
+
+impl WorkEnd {
+    /// The milliseconds since the work returned, or 0 to say nothing. Rounding up would hide an overlap.
+    pub fn idle(self) -> u64 {
+        match self.returned.map(|returned| returned.elapsed()) {
+            Some(idle) if self.gave_up || idle >= MIN_IDLE => (idle.as_millis() as u64).max(1),
+            _ => 0,
+        }
+    }
+}
