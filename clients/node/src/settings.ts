@@ -17,7 +17,7 @@ export interface ConnectOptions {
   clientFile?: string;
   /**
    * The URL of one server's HTTP API, such as "https://locks.example:5227", or the URLs of the nodes of one cluster.
-   * The default is the environment variable TICKETING_URL.
+   * The default is the environment variable TICKETING_URL, or else a server on this machine.
    */
   urls?: string | readonly string[];
   /** The client token, the secret that lets a program acquire locks. The default is the variable TICKETING_TOKEN. */
@@ -34,6 +34,8 @@ export interface ConnectOptions {
   /** The path of a PEM file with that certificate's private key. The default is the variable TICKETING_CLIENT_KEY. */
   clientKey?: string;
 }
+
+const DEFAULT_ADDRESS = '127.0.0.1:5227';
 
 const VARIABLES = {
   urls: 'TICKETING_URL',
@@ -158,6 +160,9 @@ function fromSeparateSettings(options: ConnectOptions) {
   const textOf = (path: string) => path && readText(path);
 
   const urls = setting('urls').split(',').map(trim).filter(Boolean);
+  // With TICKETING_ADDR, the default could be another server than the one that this machine's other clients use.
+  const namesNoServer = options.urls === undefined && !setting('urls') && !variable('TICKETING_ADDR');
+  if (namesNoServer) urls.push(DEFAULT_ADDRESS);
   if (urls.length === 0) throw new TypeError('no server: set TICKETING_CLIENT_FILE or TICKETING_URL, or pass urls');
   if (options.token && options.tokenFile) throw new TypeError('pass either token or tokenFile');
   const token = setting('token');
