@@ -98,7 +98,7 @@ func showHistory(ctx context.Context, c *admincli.Call, h *historyReader) error 
 	}
 	if len(h.filter) == 0 && !c.AsJSON {
 		hint := c.Hints.Complete(waitersHint(grouped.Events, h.now))
-		return c.Show(nil, foldedText(&grouped, time.UnixMilli(grouped.Now), foldByKey)+hint)
+		return c.Show(nil, historyText(&grouped, time.UnixMilli(grouped.Now), foldedTable(foldByKey))+hint)
 	}
 
 	single, err := h.read(ctx, false)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"text/tabwriter"
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/events"
@@ -118,6 +119,29 @@ func (r repeats) cells(at func(ago int64) string) []string {
 		text = strings.TrimSuffix(fmt.Sprintf("%d times until %s; %s", len(r), at(last.Ago), text), "; ")
 	}
 	return []string{at(first.Ago), eventName(first), cmp.Or(first.Key, "-"), cmp.Or(client, "-"), text}
+}
+
+// An eventTable prints events, which have the newest first. at formats a time in ms before now.
+type eventTable func(b *strings.Builder, list []api.TimelineEvent, at func(ago int64) string)
+
+// archiveTable keeps each event on one line, because a support archive's filter wouldn't recognize a secret that is wrapped.
+func archiveTable(b *strings.Builder, list []api.TimelineEvent, at func(ago int64) string) {
+	w := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
+	defer w.Flush()
+	fmt.Fprintln(w, "TIME\tEVENT\tKEY\tCLIENT\tADDRESS\tDETAILS")
+	for _, e := range slices.Backward(list) {
+		fmt.Fprint(w, at(e.Ago))
+		for _, cell := range []string{eventName(&e), e.Key, e.Client, e.Address, details(&e)} {
+			fmt.Fprint(w, "\t", cli.Printable(cmp.Or(cell, "-")))
+		}
+		fmt.Fprintln(w)
+	}
+}
+
+func foldedTable(fold folding) eventTable {
+	return func(b *strings.Builder, list []api.TimelineEvent, at func(ago int64) string) {
+		printTimeline(b, fold(list), at)
+	}
 }
 
 // printTimeline prints the table. A key that all rows share stands above it.

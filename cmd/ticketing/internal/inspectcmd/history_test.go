@@ -149,7 +149,7 @@ func TestHistoryFoldsRepeatsInTheConsolesWords(t *testing.T) {
 	longKey := strings.Repeat("long/", 25)
 	all.Events = append(all.Events, api.TimelineEvent{Ago: 200_000, Kind: "not_current", Key: longKey, Address: "10.0.0.1:99", Text: "release"})
 	now := time.Date(2030, 5, 9, 12, 0, 0, 0, time.UTC)
-	clitest.Golden(t, "history-repeats", foldedText(&all, now, foldByKey)+"---\n"+timelineText(&all, now))
+	clitest.Golden(t, "history-repeats", historyText(&all, now, foldedTable(foldByKey))+"---\n"+timelineText(&all, now))
 }
 
 func TestHistoryTellsExpiredLocksFromLostOnes(t *testing.T) {
@@ -189,6 +189,22 @@ func TestSupportHidesTheKeysOfAPastDeadlockAndOverlap(t *testing.T) {
 		archive, _ := io.ReadAll(zip)
 		if text := string(archive); !strings.Contains(text, "  deadlock  ") || strings.Contains(text, "payroll") || strings.Contains(text, "ledger") {
 			t.Errorf("got %s", archive)
+		}
+	})
+}
+
+func TestSupportHidesASecretThatHistoryWouldWrap(t *testing.T) {
+	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
+		action := api.TimelineEvent{Kind: "action", Text: "PASSWORD=" + strings.Repeat("sesame ", 30)}
+		f.Node("a").Answers["/timeline?local=1&since=24h"] = api.Timeline{Events: []api.TimelineEvent{action}}
+		r := f.Run("support", "--node", "a.example:5226", "--output", "-")
+		zip, err := gzip.NewReader(strings.NewReader(r.Stdout))
+		if err != nil {
+			t.Fatal(err, r.Stderr)
+		}
+		archive, _ := io.ReadAll(zip)
+		if text := string(archive); !strings.Contains(text, "PASSWORD=") || strings.Contains(text, "sesame") {
+			t.Error("the archive lacks the action, or has its secret")
 		}
 	})
 }

@@ -22,10 +22,10 @@ const datedSpan = 24 * time.Hour
 const explainedLosses = 3
 
 // timelineText returns the output of history without --json.
-func timelineText(t *api.Timeline, now time.Time) string { return foldedText(t, now, foldNeighbors) }
+func timelineText(t *api.Timeline, now time.Time) string { return historyText(t, now, foldedTable(foldNeighbors)) }
 
-// foldedText begins with the conclusion and with what is unknown. In the table, the newest event comes last, as in a log.
-func foldedText(t *api.Timeline, now time.Time, fold folding) string {
+// historyText begins with the conclusion and with what is unknown. In the table, the newest event comes last, as in a log.
+func historyText(t *api.Timeline, now time.Time, table eventTable) string {
 	var b strings.Builder
 	layout := time.TimeOnly
 	if view.Millis(t.From) > datedSpan {
@@ -44,7 +44,7 @@ func foldedText(t *api.Timeline, now time.Time, fold folding) string {
 		b.WriteString("no events are recorded\n")
 	default:
 		b.WriteString("\n")
-		printTimeline(&b, fold(t.Events), at)
+		table(&b, t.Events, at)
 	}
 	return strings.TrimPrefix(b.String(), "\n")
 }

@@ -265,7 +265,7 @@ func (s *supportSource) events(ctx context.Context, to io.Writer) error {
 			t.Events[i].Text = ""
 		}
 	}
-	_, err = io.WriteString(to, timelineText(&t, time.Now().UTC()))
+	_, err = io.WriteString(to, historyText(&t, time.Now().UTC(), archiveTable))
 	return err
 }
 
