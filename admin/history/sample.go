@@ -72,16 +72,23 @@ func (s *sampler[T]) keepLonger(slot sampleSlot, request sampled[T]) {
 	}
 }
 
-// sampleJournal adds a sample of the holds that match a filter.
+// sampleJournal adds a sample of the holds that match a filter. Failures don't compete with the others.
 func (s *Store) sampleJournal(to *reading, f journal.Filter, limit int) {
-	holds := newSampler[journal.Record](limit)
+	ordinary, failures := newSampler[journal.Record](limit), newSampler[journal.Record](limit)
 	for r := range s.journal.Newest(f) {
+		holds := ordinary
+		wentWrong := r.Kind != journal.Released || r.Has(journal.GaveUp) || isFailure(&events.Details{Outcome: r.Outcome})
+		if wentWrong {
+			holds = failures
+		}
 		holds.add(r.Name, endKinds[r.Kind], r.To, max(r.To-r.From, 1000*int64(r.Waited)), *r)
 	}
-	for _, hold := range holds.kept {
-		to.addRecord(&hold.value)
+	for _, holds := range []*sampler[journal.Record]{ordinary, failures} {
+		for _, hold := range holds.kept {
+			to.addRecord(&hold.value)
+		}
 	}
-	to.sampled = holds.dropped
+	to.sampled = ordinary.dropped || failures.dropped
 }
 
 // sample returns at most about limit of some events, in their order. Failures get their room first, up to two thirds of it,
@@ -134,6 +141,6 @@ func (r *reading) sample(all []Event, limit int) []Event {
 
 // wentWrong reports whether an event is a failure. Failed tries are too common for that.
 func (e *Event) wentWrong() bool {
-	isUnusualEnd := e.logged != 0 && slices.Contains(endKinds[:], e.Kind)
+	isUnusualEnd := e.Kind == events.Forced || e.GaveUp()
 	return isUnusualEnd || slices.Contains([]string{"expired", "failed", "timeout", "rejected"}, e.result())
 }

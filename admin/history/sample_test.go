@@ -2,6 +2,7 @@ package history
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -68,6 +69,19 @@ func TestAResultIsListedHoweverManyHoldsFollowedIt(t *testing.T) {
 			if len(got.Events) != want || (got.More != 0) != (want == 30) {
 				t.Errorf("%s: got %d events and next page %d, want %d", result, len(got.Events), got.More, want)
 			}
+		}
+	})
+}
+
+func TestASampleHasAFailureThatOnlyTheJournalKnows(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := buriedIncident()
+		l.token++
+		failed := events.Event{Kind: events.Released, Key: "k", Token: l.token, Holder: client("web[1]"), Details: &events.Details{Outcome: "failed"}}
+		l.journalHold(&failed, ago(0), nil)
+		got := l.Timeline(Query{Key: "k", Limit: 100, Sample: true})
+		if !slices.ContainsFunc(got.Events, func(e Event) bool { return e.Token == failed.Token }) {
+			t.Error("longer holds have pushed the failure out")
 		}
 	})
 }

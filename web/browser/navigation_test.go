@@ -164,6 +164,7 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 			t.Errorf("keyboard: got %v, want the start of the first run", query)
 		}
 		// The parts of a page load one by one, and move the chart until the last is there.
+		handOver(t, s, tokens["viewer"], connect(t, s.Addr), connect(t, s.Addr), "order") // with only jobs, Overview has no charts
 		w.to("/")
 		w.await("document.querySelector('.trend')")
 		w.drag(0.5, 0.999)

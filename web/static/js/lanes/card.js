@@ -57,12 +57,10 @@ function Lanes({ recording, state, range, listed }) {
   const rollouts = useRollouts(range, recording.key);
   const [fits, setFits] = useState(true);
   const reachesPresent = range.since !== '' || range.to > serverTime();
-  const { data: stored } = useApi(
-    '/timeline',
-    listed ? query : null,
-    reachesPresent ? storedInterval : 0,
-    feedState.value,
-  );
+  const round = useRef(Math.floor(performance.now() / storedInterval));
+  const { data: stored } = useApi('/timeline', listed ? query : null, 0, `${feedState.value} ${round.current}`);
+  // A sample is not repeated, because the server reads every hold of the range for it.
+  if (reachesPresent && !stored?.sampled) round.current = Math.floor(performance.now() / storedInterval);
   useMemo(() => {
     if (!stored) return;
     recording.addBeginning(stored);

@@ -64,8 +64,9 @@ export function useApi(route, query, every, again) {
       missed = false;
       let status = 200;
       begun = performance.now();
+      const isHidden = document.hidden;
       try {
-        if (!document.hidden) {
+        if (!isHidden) {
           const data = await get(route, query);
           if (!ended) setState({ data, at: performance.now(), problem: null, path });
         }
@@ -78,7 +79,7 @@ export function useApi(route, query, every, again) {
       }
       if (ended || status === 403) return; // access is denied: don't retry
       if (missed) soon();
-      else if (every || status !== 200) askIn(every || 2000);
+      else if (every || status !== 200 || isHidden) askIn(every || 2000);
     };
     run.current = soon;
     ask();
