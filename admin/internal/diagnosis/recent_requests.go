@@ -34,7 +34,7 @@ type changeKind struct {
 var changeKinds = []changeKind{
 	{"failed", false, "Requests failed", "More failed requests", "request"},
 	{"hold", true, "Locks released at once", "Shorter holds", "hold"},
-	{"hold", false, "Locks held much longer", "Longer holds", "hold"},
+	{"hold", false, "Much longer holds", "Longer holds", "hold"},
 	{"wait", false, titleLongWaits, "Longer waits", "wait"},
 	{"cancelled", false, "Requests cancelled", "More cancellations", "request"},
 	{"commit", false, recent.SlowCommits, "Slower commits", ""},
@@ -160,11 +160,16 @@ func groupChanges(changes []requests.Change) (groups [][]requests.Change) {
 func belongsTo(c, main requests.Change) bool {
 	outlasts := c.Ongoing && c.To > main.To+changeSlack.Milliseconds()
 	isAtSameTime := liesWithin(c.Span, main.Span) || liesWithin(main.Span, c.Span)
-	return placeOfChange(c) == placeOfChange(main) && isAtSameTime && !outlasts
+	isItsWait := main.Pattern == anyKey && c.Kind == "wait" && c.Program == main.Program
+	isInSamePlace := placeOfChange(c) == placeOfChange(main) || isItsWait
+	return isInSamePlace && isAtSameTime && !outlasts
 }
 
+// anyKey is the pattern of a change in a program's total whose keys have nothing in common.
+const anyKey = "*"
+
 func placeOfChange(c requests.Change) string {
-	if c.Pattern == "*" {
+	if c.Pattern == anyKey {
 		return c.Program
 	}
 	return c.Pattern
@@ -188,6 +193,10 @@ func (v *review) changeFact(group []requests.Change) recent.Fact {
 			addSteps(&f, c)
 		}
 		f.Keys, f.Programs = union(f.Keys, []string{c.Pattern, c.Key}), union(f.Programs, []string{c.Program})
+	}
+	if main.Pattern == anyKey && len(f.Keys) > 1 { // the other changes of the incident know better
+		f.Keys = f.Keys[1:]
+		f.Where = f.Keys[0]
 	}
 	f.LinkTo("Show the requests", "requests", "pattern", main.Pattern, "program", main.Program)
 	v.addCause(&f, group)
@@ -226,9 +235,21 @@ func (v *review) addCause(f *recent.Fact, group []requests.Change) {
 	if at := slices.IndexFunc(group, isOfHolder); at > 0 {
 		f.Summary += " " + group[at].Text
 	}
-	if at := slices.IndexFunc(group, func(c requests.Change) bool { return c.Rollout != 0 }); at >= 0 {
-		f.Summary += " It began with a rollout."
-		f.Detail += "\nNew clients of " + group[at].Program + " appeared at that time."
+	if isSlowHold := main.Kind == "hold" && !main.Fell; isSlowHold && main.Client != "" && main.Key == "" {
+		f.Summary += " Either this client's work or its network was slow."
+	}
+	addRollout(f, group)
+}
+
+// addRollout mentions a rollout of the program that is to blame. That of a victim is more likely a coincidence.
+func addRollout(f *recent.Fact, group []requests.Change) {
+	culprit := group[0].Program
+	if group[0].Holder != "" {
+		culprit = grouping.Program(group[0].Holder)
+	}
+	if slices.ContainsFunc(group, func(c requests.Change) bool { return c.Rollout != 0 && c.Program == culprit }) {
+		f.Summary += " It began after a rollout."
+		f.Detail += "\nNew clients of " + culprit + " appeared at about that time."
 	}
 }
 

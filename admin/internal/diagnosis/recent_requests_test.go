@@ -59,3 +59,15 @@ func TestAFactHasOneLinePerProgramAndEndsWithTheHolder(t *testing.T) {
 		t.Errorf("got %+v, want %q", facts, want)
 	}
 }
+
+func TestOnlyARolloutOfTheHolderIsMentioned(t *testing.T) {
+	for holder, want := range map[string]bool{"hooks": true, "billing": false} {
+		facts := changeFacts([]requests.Change{
+			{Kind: "failed", Pattern: anyKey, Program: "hooks", Holder: holder, Rollout: 1, Harmful: true},
+			{Kind: "wait", Pattern: "customer:*", Program: "hooks", Rollout: 1, Harmful: true},
+		})
+		if len(facts) != 1 || facts[0].Where != "customer:*" || strings.Contains(facts[0].Summary, "rollout") != want {
+			t.Errorf("with the holder %s, got %+v", holder, facts)
+		}
+	}
+}

@@ -23,7 +23,7 @@ export function useAdmission() {
 /** @param {{of: Admission}} props */
 export function AdmissionState({ of: { tone, state, says } }) {
   return html`<span class="admission-state data">
-    <a href=${href('/cluster', { show: 'limits' })} title="Show the limits"><${Badge} kind=${tone}>Admission ${state}<//></a>
+    <a href=${href('/cluster', { show: 'limits' })} title="Show the limits"><${Badge} kind=${tone}>${`Admission ${state}`}<//></a>
     <span class="muted">${says}</span>
   </span>`;
 }

@@ -14,12 +14,15 @@ const intervals = { '15m': 5000, '24h': 60000 };
 /** A chart with more points than this adds up neighbours, because single steps are mostly noise. */
 const maxPoints = 90;
 
+/** How many rollouts fit into a chart. */
+const maxRollouts = 4;
+
 /** @param {{of: Api.ProblemList, requests: Api.Requests}} props */
 export function Charts({ of: list, requests }) {
   const { from_ms: from, to_ms: to } = list;
   const kept = list.now_ms - from <= presets['15m'].ms + intervals['24h'] ? '15m' : '24h';
   const history = useApi('/history', { span: kept }, intervals[kept]);
-  const common = { from, to, rollouts: requests.rollouts, outages: history.data?.outages ?? [] };
+  const common = { from, to, rollouts: markedRollouts(requests), outages: history.data?.outages ?? [] };
   const figures = [...requestFigures(requests), waiterFigure(history, list)];
   return html`<div class="vitals data">
     ${figures.map(
@@ -30,6 +33,12 @@ export function Charts({ of: list, requests }) {
       </section>`,
     )}
   </div>`;
+}
+
+/** If there are too many rollouts to read, returns those after which a problem began. @param {Api.Requests} report */
+function markedRollouts({ rollouts = [], changes }) {
+  if (rollouts.length <= maxRollouts) return rollouts;
+  return rollouts.filter(({ at }) => changes.some((change) => change.harmful && change.rollout === at));
 }
 
 /** @param {number} perSecond */

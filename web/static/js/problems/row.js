@@ -18,13 +18,14 @@ export function Row({ of: row, toggled }) {
   const name = `${row.title} ${row.where || row.id}`;
   const startsOpen = Boolean(row.concern) && ['outage', 'nodes'].includes(row.kind);
   const isOpen = toggled.value[name] ?? startsOpen;
-  const toggle = () => {
+  const toggle = (/** @type {Event & {target: Element}} */ event) => {
+    if (event.target.closest('a')) return;
     toggled.value = { ...toggled.value, [name]: !isOpen };
   };
   const amount = row.count && row.unit ? `${row.at_least ? '≥ ' : ''}${counted(row.count, row.unit)}` : '';
   return html`<li data-row data-kind=${row.kind} class="${toneOf(row)} ${row.current ? 'current' : ''}">
-    <div class="line">
-      <button type="button" class="what" aria-expanded=${isOpen} onClick=${toggle}>${row.title}</button>
+    <div class="line" onClick=${toggle}>
+      <button type="button" class="what" aria-expanded=${isOpen}>${row.title}</button>
       <${Where} of=${row} />
       <p class="summary">${keyText(row.summary)}</p>
       <${When} of=${row.chart} />
