@@ -65,7 +65,7 @@ func (a *API) search(w http.ResponseWriter, r *http.Request) error {
 	f.Traces = slices.DeleteFunc(a.findInTrace(q.Q, limit), func(t foundTrace) bool { return !q.Within.Contains(t.Key) })
 	wantsResults := strings.TrimSpace(q.Q) != "" && !r.URL.Query().Has("match")
 	if wantsResults {
-		f.Results, err = a.searchResults(&q, f.Traces)
+		f.Results, err = a.searchResults(r.Context(), &q, f.Traces)
 		if err != nil {
 			return err
 		}

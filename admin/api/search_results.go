@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"context"
 	"maps"
 	"slices"
 	"strings"
@@ -65,7 +66,7 @@ type resultSet struct {
 }
 
 // searchResults returns everything that a text finds, the best result first.
-func (a *API) searchResults(q *table.Query, traces []foundTrace) ([]*searchResult, error) {
+func (a *API) searchResults(ctx context.Context, q *table.Query, traces []foundTrace) ([]*searchResult, error) {
 	text := strings.TrimSpace(q.Q)
 	if strings.Contains(text, " ") { // it isn't a key, so a number in brackets is a process ID
 		text = grouping.Client(lock.Holder{Name: text})
@@ -77,7 +78,10 @@ func (a *API) searchResults(q *table.Query, traces []foundTrace) ([]*searchResul
 		r.fit = fitsExactly
 	}
 	a.findJobs(s)
-	if err := a.findKeys(s); err != nil {
+	if err := a.findKeys(ctx, s); err != nil {
+		return nil, err
+	}
+	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
 	a.findCounted(s)
@@ -99,10 +103,13 @@ func (a *API) findJobs(s *resultSet) {
 }
 
 // findKeys adds the past and the active keys. The journal and the lock table heed case, so they get the text's likely spellings.
-func (a *API) findKeys(s *resultSet) error {
+func (a *API) findKeys(ctx context.Context, s *resultSet) error {
 	matches := func(key string) bool { return s.finds(key) && s.within.Contains(key) }
 	used := a.Memory.History.Keys()
 	for _, spelling := range distinct([]string{s.text, s.lower, strings.ToUpper(s.text)}) {
+		if err := ctx.Err(); err != nil { // the user has typed on
+			return err
+		}
 		q := table.Query{Q: spelling, Within: s.within}
 		if grouping.IsPattern(spelling) {
 			q.Match = table.Glob

@@ -136,7 +136,7 @@ func (r *Recorder) Acquired(e *service.AcquireEvent, trace string) {
 	if note.Unusual {
 		note.Details = note.Details.traced(trace)
 	}
-	reachedLimit := note.Unusual && e.Result == service.AcquireTimedOut && !e.Standby()
+	reachedLimit := kind == outcome.Timeout && !e.Standby()
 	if reachedLimit {
 		note.Details = note.Details.withWaitLimit(e.Wait)
 	}

@@ -76,6 +76,9 @@ func (s *Store) Timeline(q Query) Timeline {
 	for i := range recent {
 		r.add(&recent[i])
 	}
+	if q.Match != "" {
+		s.addMatchingEntries(r, &q)
+	}
 	if q.Current != nil {
 		r.add(new(q.Current.event(q.Key)))
 	}
@@ -184,15 +187,7 @@ func (s *Store) find(q *Query) (t Timeline, r *reading, log []*Event, recent []E
 	switch {
 	case k != nil:
 		k.each(add)
-	case q.Match != "":
-		for _, k := range s.keysMatching(q.Match) {
-			k.each(func(e *Event) {
-				if q.inRange(e) {
-					add(e)
-				}
-			})
-		}
-	case q.Key == "" && q.Client != nil:
+	case !q.selectsKeys() && q.Client != nil:
 		for _, k := range s.keys {
 			k.each(add)
 		}
@@ -208,6 +203,26 @@ func (s *Store) find(q *Query) (t Timeline, r *reading, log []*Event, recent []E
 	}
 	t.Outages = slices.DeleteFunc(s.outages(q.Since), func(o Outage) bool { return o.From > q.Until })
 	return t, r, log, recent
+}
+
+// addMatchingEntries adds the last grants and skips of the keys that match a query's pattern. It locks the store for one key at a
+// time, so that a wide pattern doesn't hold up new events.
+func (s *Store) addMatchingEntries(to *reading, q *Query) {
+	s.mu.Lock()
+	keys := s.keysMatching(q.Match)
+	s.mu.Unlock()
+	var ofKey []Event
+	for _, k := range keys {
+		ofKey = ofKey[:0]
+		s.mu.Lock()
+		k.each(func(e *Event) { ofKey = append(ofKey, *e) })
+		s.mu.Unlock()
+		for i := range ofKey {
+			if e := &ofKey[i]; q.hasKey(e.Key) && q.inRange(e) && q.isOfClient(e) {
+				to.add(e)
+			}
+		}
+	}
 }
 
 // Past returns the last grants of a key that have ended, the newest first.

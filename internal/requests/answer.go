@@ -10,6 +10,7 @@ type Report struct {
 	Programs   []ProgramRow `json:"programs"`
 	Rows       []Row        `json:"rows"`
 	Changes    []Change     `json:"changes"`
+	Unlisted   Span         `json:"-"` // the time of the problems for which Changes has no room
 	Rollouts   []Rollout    `json:"rollouts"`
 	Step       int64        `json:"step_ms"`
 	Series     []Point      `json:"series"`

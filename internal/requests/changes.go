@@ -37,27 +37,27 @@ type finding struct {
 
 func (f *finding) isTotal() bool { return f.row[programLabel] != "" && f.row[patternLabel] == "" }
 
-// changes returns the changes that overlap a reading's window, the newest first, and the rollouts of its selected programs.
-func (s *Store) changes(r *reading) ([]Change, []Rollout) {
+// addChanges adds the changes that overlap a reading's window, the newest first, and the rollouts of its selected programs.
+func (s *Store) addChanges(report *Report, r *reading) {
 	w := r.watch()
 	found := s.withoutOrdinary(r, w.findings())
-	found = mostImportant(withoutDuplicates(found), maxCandidates, (*finding).isSubstantial)
+	found = report.mostImportant(withoutDuplicates(found), maxCandidates, (*finding).isSubstantial)
 	r.explain(found)
 	found = slices.DeleteFunc(found, func(f *finding) bool { return f.mayBeUsualTries() || s.isRoutine(r, f) })
-	found = mostImportant(found, maxChanges, (*finding).isHarmful)
+	found = report.mostImportant(found, maxChanges, (*finding).isHarmful)
 	slices.SortFunc(found, newestFirst)
 
 	rollouts := w.rollouts()
-	changes := []Change{}
+	report.Changes = []Change{}
 	for _, f := range found {
 		c := f.change()
 		c.Ongoing = c.To > r.now-r.step
 		c.To = min(c.To, r.now)
 		c.Step = r.step
 		c.Rollout = rolloutBefore(&c, rollouts)
-		changes = append(changes, c)
+		report.Changes = append(report.Changes, c)
 	}
-	return changes, slices.DeleteFunc(rollouts, func(o Rollout) bool { return !r.has(o.At) || !w.programs[o.Program].isSelected })
+	report.Rollouts = slices.DeleteFunc(rollouts, func(o Rollout) bool { return !r.has(o.At) || !w.programs[o.Program].isSelected })
 }
 
 func newestFirst(a, b *finding) int {
@@ -65,7 +65,8 @@ func newestFirst(a, b *finding) int {
 }
 
 // mostImportant returns at most limit findings. The preferred ones come first, and each figure keeps its newest ones.
-func mostImportant(found []*finding, limit int, isPreferred func(*finding) bool) []*finding {
+// It notes the time of the preferred ones that it leaves out.
+func (r *Report) mostImportant(found []*finding, limit int, isPreferred func(*finding) bool) []*finding {
 	slices.SortFunc(found, newestFirst)
 	ranks := map[*finding]int{}
 	var newer [figureCount]int
@@ -77,7 +78,13 @@ func mostImportant(found []*finding, limit int, isPreferred func(*finding) bool)
 		}
 	}
 	slices.SortStableFunc(found, func(a, b *finding) int { return ranks[a] - ranks[b] })
-	return found[:min(len(found), limit)]
+	limit = min(limit, len(found))
+	for _, f := range found[limit:] {
+		if isPreferred(f) {
+			r.Unlisted = Span{min(cmp.Or(r.Unlisted.From, f.From), f.From), max(r.Unlisted.To, f.To)}
+		}
+	}
+	return found[:limit]
 }
 
 func (f *finding) change() Change {

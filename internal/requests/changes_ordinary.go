@@ -8,6 +8,8 @@ import (
 const (
 	// lookBack is how much earlier time shows whether a new rate or hold is really new.
 	lookBack = 6 * hour
+	// firstPart is the divisor for the time that a row's first level must have had. A slow start isn't what is normal.
+	firstPart = 8
 	// routineFactor is how much the failed tries of a scheduled task can differ from one hour to the next.
 	routineFactor = 1.5
 	// unseenTries is how many more failed tries the time before a change could have had by chance.
@@ -95,7 +97,7 @@ func (f *finding) compareLevel(earlier []ratio, earlierStep, step int64) (wasUsu
 			wasUsual = 2*alike > known
 		}
 	}
-	return wasUsual && 2*alike > known, wasFirst
+	return wasUsual && 2*alike > known, wasFirst && firstPart*alike >= known
 }
 
 // hasLevel reports whether a value is closer to the finding's than to the usual one, and the finding wouldn't stand out from it.
@@ -118,10 +120,13 @@ func (f *finding) isBatch(earlier []ratio) bool {
 	})
 }
 
+func (f *finding) hasOnlyTries() bool {
+	return f.figure == failedFigure && f.total.FailedTries == f.total.Failed()
+}
+
 // mayBeUsualTries reports whether failed tries stand out only because the time before them happened to have few.
 func (f *finding) mayBeUsualTries() bool {
-	onlyTries := f.figure == failedFigure && f.total.FailedTries == f.total.Failed()
-	if !onlyTries {
+	if !f.hasOnlyTries() {
 		return false
 	}
 	e := f.episode
@@ -129,21 +134,22 @@ func (f *finding) mayBeUsualTries() bool {
 	return e.fell() || !rules[failedFigure].isClear(&e)
 }
 
-// isRoutine reports whether a program had about as many failed tries an hour before a burst of failures. Tasks that run every 10 to
+// isRoutine reports whether a program had about as many failed tries an hour before a burst of them. Tasks that run every 10 to
 // 60 minutes are too rare to be seen as a habit.
 func (s *Store) isRoutine(r *reading, f *finding) bool {
-	isBurst := f.figure == failedFigure && !f.sustained && f.To-f.From <= max(minute, r.step)
+	isBurst := f.hasOnlyTries() && f.To-f.From <= max(minute, r.step)
 	if !isBurst || r.step >= hour {
 		return false
 	}
 	slack := min(r.step, minute)
-	var tries int64
+	var extraTries float64
 	for _, b := range s.read(s.window(Span{f.From - hour - slack, f.To - hour + slack})) {
+		extraTries -= f.usual * float64(b.To-b.From)
 		r.each(b, clientsTable, func(l labels, s *sums) {
 			if f.concerns(&l) && l[programLabel] == f.row[programLabel] {
-				tries += s.FailedTries
+				extraTries += float64(s.FailedTries)
 			}
 		})
 	}
-	return isWithin(routineFactor, float64(tries), f.sum)
+	return isWithin(routineFactor, extraTries, f.excess())
 }

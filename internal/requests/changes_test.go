@@ -2,6 +2,7 @@ package requests
 
 import (
 	"math/rand/v2"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -284,6 +285,45 @@ func TestEarlierFailedTriesExcuseOnlyFailures(t *testing.T) {
 		during(time.Minute, l.steady(1, ms))
 		if got := summaries(l.recent()); got != "expired in checkout-* worker.py" {
 			t.Errorf("got %q", got)
+		}
+	})
+}
+
+func TestAWorkerWhoseLongWaitsAllTimeOutIsAProblem(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLeader(t)
+		for range 6 {
+			l.waitFor(podA, "k", time.Minute, service.AcquireTimedOut)
+			time.Sleep(time.Minute)
+		}
+		if got := l.recent(); len(got) != 1 || !got[0].Sustained || got[0].Count != 6 {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
+
+func TestSteadyFailedTriesExcuseNoBurst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLeader(t)
+		during(70*time.Minute, l.burstEvery(time.Second, 1))
+		during(time.Minute, l.burstEvery(time.Second, 4))
+		during(time.Minute, l.burstEvery(time.Second, 1))
+		if got := summaries(l.since(time.Now().Add(-5*time.Hour), "").Changes); !strings.Contains(got, "failed in checkout") {
+			t.Errorf("got %q", got)
+		}
+	})
+}
+
+func TestAReportSaysWhenItLeavesOutProblems(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, start := newLeader(t), time.Now()
+		during(2*time.Minute, l.steady(1, ms))
+		for range maxChanges + 1 {
+			l.Expired(&service.LeaseEvent{Key: "k"})
+			time.Sleep(50 * time.Second)
+		}
+		if r := l.since(start, ""); len(r.Changes) != maxChanges || r.Unlisted.From != start.Add(2*time.Minute).UnixMilli() {
+			t.Errorf("got %d changes, and more in %+v", len(r.Changes), r.Unlisted)
 		}
 	})
 }

@@ -221,20 +221,24 @@ func episodesOf(f figure, values []ratio) []episode {
 	return rare
 }
 
+// timeoutPause is the longest time between two timeouts that keep occurring. It allows for waits of a few minutes.
+const timeoutPause = 3 * minute
+
 // sustainedTimeouts returns the episodes in which timeouts kept occurring, whatever was usual before.
 func sustainedTimeouts(timeouts []ratio, step int64) (found []episode) {
-	const leastRate = 1.0 / minute
-	failed := &rules[failedFigure]
-	for i := 0; i < len(timeouts); i++ {
-		if timeouts[i].value() <= leastRate {
+	for i, v := range timeouts {
+		if v.value()*timeoutPause < 1 {
 			continue
 		}
-		e := failed.follow(timeouts, i, leastRate/failed.factor)
-		e.usual = 0
-		if e.sum >= failed.least && int64(e.end-e.first)*step >= lastingTime {
-			found = append(found, e)
+		continues := len(found) > 0 && int64(i-found[len(found)-1].end)*step < timeoutPause
+		if !continues {
+			found = append(found, episode{first: i})
 		}
-		i = max(i, e.end-1)
+		last := &found[len(found)-1]
+		last.end = i + 1
+		last.ratio = last.plus(v)
 	}
-	return found
+	return slices.DeleteFunc(found, func(e episode) bool {
+		return e.sum < rules[failedFigure].least || int64(e.end-e.first)*step < lastingTime
+	})
 }

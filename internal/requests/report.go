@@ -189,7 +189,7 @@ func (s *Store) Report(q Query) *Report {
 		Period: r.period(), Pattern: cmp.Or(r.standIn, r.Pattern), KnownSince: r.knownSince, Step: r.step,
 		Wider: []string{}, Merged: []Span{}, Clients: []Row{}, Keys: []Key{}, Blockers: []Blocker{},
 	}
-	report.Changes, report.Rollouts = s.changes(r)
+	s.addChanges(report, r)
 	before := s.windowBefore(r.window)
 	earlier := s.read(before)
 	var chosen comparison

@@ -44,6 +44,10 @@ type instance struct {
 	isReplicaSet bool
 }
 
+func (in *instance) isLongRunning() bool {
+	return in.To-in.From >= minLifetime && in.buckets >= lastingSteps
+}
+
 // wasGoneAt reports whether the instance had been silent for unusually long at a time.
 func (in *instance) wasGoneAt(t int64) bool { return t-in.To >= goneFactor*(in.To-in.From)/in.buckets }
 
@@ -133,18 +137,18 @@ func (f *fleet) replacements() (firsts []*instance) {
 	return firsts
 }
 
-// replaces reports whether instances that appeared together are a rollout. A new ReplicaSet always is one. New hosts must have
-// outlived all the long-running ones, or several that make up half of them, because two services can share a program's name.
+// replaces reports whether instances that appeared together are a rollout. A new ReplicaSet must follow a long-running one.
+// New hosts must have outlived all the long-running ones, or several that make up half of them,
+// because two services can share a program's name.
 func replaces(wave, earlier []*instance) bool {
 	first := wave[0]
 	if first.isReplicaSet {
-		return len(earlier) > 0
+		return slices.ContainsFunc(earlier, func(in *instance) bool { return in.isLongRunning() && !in.wasGoneAt(first.From-rolloutPause) })
 	}
 	end := wave[len(wave)-1].From + rolloutPause
 	running, gone := 0, 0
 	for _, in := range earlier {
-		isLongRunning := in.To-in.From >= minLifetime && in.buckets >= lastingSteps
-		if !isLongRunning || in.wasGoneAt(first.From) {
+		if !in.isLongRunning() || in.wasGoneAt(first.From) {
 			continue
 		}
 		running++

@@ -3,6 +3,7 @@ package trace
 import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/outcome"
 )
 
 // class is a group of traces with its own room in memory, so that frequent ones never push out those that people look for later.
@@ -32,13 +33,12 @@ func (q *request) class() class {
 }
 
 func classOfAcquire(e *service.AcquireEvent) class {
-	timedOut := e.Result == service.AcquireTimedOut && e.Wait > 0
 	switch {
 	case e.Refused != 0, faults[e.Result] != "":
 		return failedAcquire
 	case e.StoodBy, e.Standby():
 		return ordinary
-	case timedOut:
+	case outcome.Of(e) == outcome.Timeout:
 		return failedAcquire
 	case e.Waited >= DefaultSlow: // from here on, the history links to the trace
 		return longWait

@@ -62,6 +62,8 @@ func (v *review) addChanges() {
 		}
 	}
 	v.addGap(missing.From, missing.To, "Request counts are missing.")
+	unlisted := v.past.Requests.Unlisted
+	v.addGap(unlisted.From, unlisted.To, "There were more problems with requests than can be listed. Choose a shorter time range.")
 	if step := v.past.Requests.Step; step > time.Minute.Milliseconds() {
 		v.addGap(v.From, v.To, "Requests are compared in steps of "+spokenMillis(step)+", which can hide brief changes.")
 	}
