@@ -197,11 +197,11 @@ func TestEachAttemptOfAReleaseSaysHowLongAgoTheWorkEnded(t *testing.T) {
 			const delay = 2500*time.Millisecond + 900*time.Microsecond
 			a := l.begin(func(ctx context.Context, _ *attempt) {
 				lock, _ := b.Acquire(ctx, "k", 0, 2*time.Second, 0)
-				time.Sleep(work)
+				<-time.After(work)
 				ended, cancel := context.WithCancel(ctx)
 				cancel()
 				lock.Release(ended) // sends nothing
-				time.Sleep(delay)
+				<-time.After(delay)
 				lock.Release(ctx)
 			})
 			p.grantClaim(wire.Fields{})

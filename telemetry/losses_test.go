@@ -134,7 +134,8 @@ func TestTheTelemetrySaysWhatHappenedToALostLock(t *testing.T) {
 			all += recorded.Spans[0].Error
 		}
 		for _, want := range []string{
-			`namespace_lost_locks_total{prefix="*"} 2.0`, "lock lost: its holder could not renew it", "late_by=3s work_ended_in_time=true",
+			`namespace_lost_locks_total{prefix="*"} 1.0`, `namespace_given_up_locks_total{prefix="*"} 1.0`,
+			"lock lost: its holder could not renew it", "late_by=3s work_ended_in_time=true",
 			"the holder could not renew the lock", "the holder's work had ended in time",
 		} {
 			if !strings.Contains(all, want) {

@@ -25,7 +25,6 @@ type optionalParts struct {
 	holderPages       holderPages
 	interventions     interventions
 	exempter          exempter
-	cooler            cooler
 	scanner           scanner
 	connectionLimiter connectionLimiter
 	inspectable       inspectable
@@ -56,7 +55,6 @@ func optionalPartsOf(c *Config) optionalParts {
 	p.holderPages, _ = c.Locks.(holderPages)
 	p.interventions, _ = c.Locks.(interventions)
 	p.exempter, _ = c.Locks.(exempter)
-	p.cooler, _ = c.Locks.(cooler)
 	p.scanner, _ = c.Locks.(scanner)
 	p.connectionLimiter, _ = c.Connections.(connectionLimiter)
 	p.inspectable, _ = c.Appliance.(inspectable)

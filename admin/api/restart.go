@@ -10,7 +10,6 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 const (
@@ -24,20 +23,17 @@ const (
 	restartWait = 12 * time.Second
 )
 
+// IsRestartTurn reports whether an expired lease was a member's turn to restart, which is meant to end that way. Only the
+// server's own sessions have no address.
+func IsRestartTurn(e *service.LeaseEvent) bool { return e.Key == restartKey && e.Holder.Addr == "" }
+
 // exempter is the optional part of Locks that frees a session from the rules of namespaces.
 type exempter interface{ Exempt(*service.Session) }
 
-// cooler is the optional part of Locks that releases a lock with a cooldown.
-type cooler interface {
-	ReleaseWith(c *service.Session, id uint64, key string, token uint64, x *wire.Fields)
-}
+var _ exempter = (*service.Service)(nil)
 
-var (
-	_ exempter = (*service.Service)(nil)
-	_ cooler   = (*service.Service)(nil)
-)
-
-// takeRestartTurn acquires restartKey for a member.
+// takeRestartTurn acquires restartKey for a member. Nothing releases it, because only a lease lasts
+// for its full time whatever the next leader's clock says.
 func (a *API) takeRestartTurn(w http.ResponseWriter, r *http.Request) error {
 	of, err := readAction(w, r, "id")
 	if err != nil {
@@ -47,7 +43,7 @@ func (a *API) takeRestartTurn(w http.ResponseWriter, r *http.Request) error {
 		return answer.Problem{Status: http.StatusNotFound, Code: answer.NotFound, Message: "not a member: " + quoted(of.ID)}.WithHint(answer.NothingChanged, "")
 	}
 	return a.do(w, r, "take-restart-turn", of, func(ctx context.Context) error {
-		answers := make(turnSink, 3) // two answers, and the end of the session
+		answers := make(turnSink, 2) // an answer, and the end of the session
 		session := a.Locks.Open(answers, lock.Holder{Name: "restart of " + of.ID})
 		defer a.Locks.Leave(session)
 		if s := a.optional().exempter; s != nil {
@@ -56,28 +52,11 @@ func (a *API) takeRestartTurn(w http.ResponseWriter, r *http.Request) error {
 		a.Locks.Acquire(session, service.Acquire{Key: restartKey, Wait: restartWait, Lease: restartLease})
 		select {
 		case got := <-answers:
-			if got.Outcome == service.Granted {
-				a.coolDownTurn(ctx, session, got.Token, answers)
-			}
-			return turnProblem(got.Outcome)
+			return turnProblem(got)
 		case <-ctx.Done():
 			return unknown("no confirmation in time: the lock " + restartKey + " may still be acquired")
 		}
 	})
-}
-
-// coolDownTurn replaces the lease of a turn with a cooldown of the same length, so that a planned restart leaves no expired lock.
-// If that fails, the lease keeps the other members waiting.
-func (a *API) coolDownTurn(ctx context.Context, session *service.Session, token uint64, answers turnSink) {
-	locks := a.optional().cooler
-	if locks == nil {
-		return
-	}
-	locks.ReleaseWith(session, 0, restartKey, token, &wire.Fields{Cooldown: restartLease})
-	select {
-	case <-answers:
-	case <-ctx.Done():
-	}
 }
 
 // turnProblem returns the error for an answer, or nil if the lock was granted.
@@ -96,15 +75,15 @@ func turnProblem(got service.Outcome) error {
 	return p
 }
 
-// turnSink receives the answers to an acquire and its release. A zero outcome means that the session has ended.
-type turnSink chan service.Answer
+// turnSink receives the answer to one acquire. A zero outcome means that the session has ended.
+type turnSink chan service.Outcome
 
 // Deliver receives the answer.
 func (s turnSink) Deliver(a service.Answer) {
 	if a.Sent != nil {
 		a.Sent()
 	}
-	s <- a
+	s <- a.Outcome
 }
 
 // Flush does nothing: Deliver has passed on the answer.
@@ -114,4 +93,4 @@ func (s turnSink) Flush() {}
 func (s turnSink) Leader(string) {}
 
 // End receives the end of the session.
-func (s turnSink) End(service.EndReason, string) { s <- service.Answer{} }
+func (s turnSink) End(service.EndReason, string) { s <- 0 }

@@ -22,7 +22,7 @@ const (
 	handOver = 5e3
 	// reconnectTime is how long after an outage a client may need to deliver a request that it sent before, in µs.
 	reconnectTime = 15e6
-	// runOnTime is how long work is assumed to go on that was still running at its release, in µs.
+	// runOnTime is how long work is suspected that was still running at its release, in µs.
 	runOnTime = 15e6
 	// copiesMax is how many copies of a stale release the journal takes.
 	copiesMax = 4
@@ -110,6 +110,7 @@ type loss struct {
 	ended      int64
 	arrivals   map[string]int64 // of the first stale release and renewal
 	workEnded  int64            // at the latest, according to the releases that say so
+	stopped    int64            // the arrival of the first release that was sent after the work, even if its idle time is unusable
 	wasRunning bool             // a release has said that the work may not have ended
 }
 
@@ -152,6 +153,9 @@ func (l *loss) addEvent(e *Event) {
 		l.holder = lock.Holder{Name: e.Client, Addr: e.Address}
 	case e.Kind == events.NotCurrent:
 		l.addArrival(e.Text, e.At, uint64(d.Idle), d.StillRunning)
+		if d.GaveUp && !d.StillRunning {
+			l.stopped = earliest(l.stopped, e.At)
+		}
 		if l.ended == 0 && e.Lease != 0 { // the lock table remembers an expiry whose event was lost with a leader
 			l.addEnd(events.Expired, e.At-1000*(e.Unrenewed-e.Lease), lock.Unlimited)
 		}
@@ -230,6 +234,8 @@ func (s *Store) lateOf(l *loss, current []Holding) *Late {
 	switch {
 	case l.workEnded != 0:
 		workedUntil, late.InTime = l.workEnded, l.workEnded <= l.ended
+	case l.wasRunning && l.stopped != 0:
+		workedUntil = l.stopped
 	case l.wasRunning:
 		workedUntil, late.Running = arrived+runOnTime, true
 	default:
@@ -243,7 +249,7 @@ func (s *Store) lateOf(l *loss, current []Holding) *Late {
 	others, isComplete := s.holdsDuring(l.key, l.ended, workedUntil, current)
 	late.Overlap = l.firstConflict(others)
 	if late.Overlap == nil && isComplete {
-		isComplete = len(gapsIn(s.journalGaps(journal.OfHolds), l.ended, min(arrived, workedUntil))) == 0
+		isComplete = len(gapsIn(s.journalGaps(journal.OfHolds), l.ended, workedUntil)) == 0
 	}
 	late.Text += " " + late.describeOverlap(isComplete)
 	return late
@@ -337,6 +343,8 @@ func (l *Late) describeOverlap(isComplete bool) (text string) {
 	case l.Overlap != nil:
 		who := cmp.Or(l.Overlap.Client, l.Overlap.Address, "another client")
 		text = "Meanwhile, " + who + " had the lock, so their work may have overlapped."
+	case l.Running:
+		text = "It isn't known when the work ended, so it may have overlapped with a later holder's."
 	case isComplete:
 		text = "No conflicting holder is recorded for that time."
 	default:

@@ -254,3 +254,23 @@ func TestAnExpirySaysWhenItsHolderWasLastHeardFrom(t *testing.T) {
 		}
 	}
 }
+
+func TestWorkThatWasStillRunningIsNeverCleared(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := locks{Store: New(mib)}
+		l.expire(0)
+		late := events.Event{Kind: events.NotCurrent, Key: "k", Token: 100, Holder: client("frozen"), Text: release, Unusual: true}
+		late.Details = &events.Details{GaveUp: true, StillRunning: true}
+		l.add(late)
+		time.Sleep(time.Minute)
+		l.hold("k", "next", time.Second)
+		if got := l.late().Text; !strings.HasSuffix(got, "may have overlapped with a later holder's.") {
+			t.Error(got)
+		}
+		late.Details = &events.Details{GaveUp: true}
+		l.add(late)
+		if got := l.late(); got.Overlap == nil {
+			t.Errorf("after the end of the work: got %+v", got)
+		}
+	})
+}

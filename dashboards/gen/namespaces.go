@@ -24,7 +24,7 @@ func namespaces() []*dashboard.Panel {
 			queries: percentiles(holdSeconds),
 		}, logarithmic, colored(percentileColors)),
 
-		graph(byNamespace(103, 6, "Lost locks", perSecond, "Locks per second that their holders gave up, or tried to use after they had expired.",
+		graph(byNamespace(103, 6, "Lost locks", perSecond, "Locks per second that their holders tried to use after they had expired.",
 			eventsOf(lostLocksTotal)), bars, failures),
 		graph(byNamespace(14, 6, "Quota use", ratio, "Locks and waiters as a share of the namespace's quota. At 100%, its acquires are rejected.",
 			withDetail(quotas, "resource")+" or on () "+noQuota), upToOne),

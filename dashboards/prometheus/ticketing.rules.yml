@@ -213,7 +213,7 @@ groups:
           severity: warning
         annotations:
           summary: "Clients of {{ $labels.job }} have lost locks{{ if ne $labels.prefix `*` }} in {{ $labels.prefix }}{{ end }}"
-          description: "In the last 10 minutes, holders gave up locks or came back after their expiry, so two clients may have worked at the same time. The leader's log names the keys and the clients."
+          description: "In the last 10 minutes, locks expired while their holders were still using them, so two clients may have worked at the same time. The leader's log names the keys and the clients."
           runbook: /manual/RUNBOOK#ticketinglockslost in the console, or monitoring/RUNBOOK.md in the bundle
           runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketinglockslost
 

@@ -719,13 +719,13 @@ tests:
           - exp_labels: {job: ticketing, prefix: "a/*", severity: warning}
             exp_annotations:
               summary: "Clients of ticketing have lost locks in a/*"
-              description: "In the last 10 minutes, holders gave up locks or came back after their expiry, so two clients may have worked at the same time. The leader's log names the keys and the clients."
+              description: "In the last 10 minutes, locks expired while their holders were still using them, so two clients may have worked at the same time. The leader's log names the keys and the clients."
               runbook: /manual/RUNBOOK#ticketinglockslost in the console, or monitoring/RUNBOOK.md in the bundle
               runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketinglockslost
           - exp_labels: {job: ticketing, prefix: "*", severity: warning}
             exp_annotations:
               summary: "Clients of ticketing have lost locks"
-              description: "In the last 10 minutes, holders gave up locks or came back after their expiry, so two clients may have worked at the same time. The leader's log names the keys and the clients."
+              description: "In the last 10 minutes, locks expired while their holders were still using them, so two clients may have worked at the same time. The leader's log names the keys and the clients."
               runbook: /manual/RUNBOOK#ticketinglockslost in the console, or monitoring/RUNBOOK.md in the bundle
               runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketinglockslost
 

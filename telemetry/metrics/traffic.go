@@ -43,7 +43,7 @@ func (d *distribution) metric(desc *prometheus.Desc, label string) prometheus.Me
 type trafficCounts struct {
 	acquires                        [service.AcquirePaused + 1]uint64
 	failedTries, timeouts, rejected uint64
-	expiries, lost                  uint64
+	expiries, lost, givenUp         uint64
 	waits, holds                    distribution
 }
 
@@ -72,13 +72,19 @@ func (l *Locks) countLoss(late *service.LateRequest) {
 	}
 	l.buffer.mu.Lock()
 	defer l.buffer.mu.Unlock()
-	l.countInNamespace(late.Namespace, func(c *NamespaceCounts) { c.traffic.lost++ })
+	l.countInNamespace(late.Namespace, func(c *NamespaceCounts) {
+		if late.GaveUp {
+			c.traffic.givenUp++
+		} else {
+			c.traffic.lost++
+		}
+	})
 }
 
 // trafficMetrics are the metrics of trafficCounts.
 type trafficMetrics struct {
-	acquires, failures, expiries, lost sendFunc
-	waits, holds                       *prometheus.Desc
+	acquires, failures, expiries, lost, givenUp sendFunc
+	waits, holds                                *prometheus.Desc
 }
 
 func newTrafficMetrics(c *collector) (m trafficMetrics) {
@@ -90,7 +96,9 @@ func newTrafficMetrics(c *collector) (m trafficMetrics) {
 	m.expiries = c.counter("ticketing_namespace_expiries_total",
 		"Total number of locks in a namespace whose lease expired before the holder released them.", "prefix")
 	m.lost = c.counter("ticketing_namespace_lost_locks_total",
-		"Total number of locks in a namespace that their holder gave up as lost, or tried to renew or release after they had expired. Excludes jobs.", "prefix")
+		"Total number of expired locks in a namespace whose holder later tried to renew or release them. Excludes jobs.", "prefix")
+	m.givenUp = c.counter("ticketing_namespace_given_up_locks_total",
+		"Total number of locks in a namespace that their holder gave up as lost, and released before they expired, as after an outage. Excludes jobs.", "prefix")
 	m.waits = prometheus.NewDesc("ticketing_namespace_wait_duration_seconds",
 		"Time that clients waited before they got a lock in a namespace, in seconds. Excludes standbys.",
 		[]string{"prefix"}, nil)
@@ -109,6 +117,7 @@ func (m *trafficMetrics) collect(ch chan<- prometheus.Metric, c *trafficCounts, 
 	m.failures(ch, float64(c.rejected), label, "rejected")
 	m.expiries(ch, float64(c.expiries), label)
 	m.lost(ch, float64(c.lost), label)
+	m.givenUp(ch, float64(c.givenUp), label)
 	ch <- c.waits.metric(m.waits, label)
 	ch <- c.holds.metric(m.holds, label)
 }

@@ -119,6 +119,12 @@ func (o observers) LeaseRenewed(e *service.RenewEvent) {
 }
 
 func (o observers) LeaseEnded(e *service.LeaseEvent) {
+	if api.IsRestartTurn(e) { // a planned restart must not look like an incident
+		release := service.ReleaseEvent{Key: e.Key, Current: true, End: e.End, Namespace: e.Namespace}
+		release.Expired, release.Lag = false, 0
+		o.ReleaseDecided(&release)
+		return
+	}
 	trace := o.telemetry.Expiry(e)
 	o.events.Expired(e, trace)
 	o.requests.Expired(e)
