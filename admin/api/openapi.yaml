@@ -1256,7 +1256,7 @@ paths:
     get:
       summary: "List each node's version, disk latency, free space and certificate expiry"
       x-role: viewer
-      x-node: leader
+      x-node: local
       parameters:
         - name: local
           in: query

@@ -24,8 +24,9 @@ const prefix = "/api/v1/"
 // kinds has the routes that are not ordinary. A test compares them with x-node in openapi.yaml. Unknown routes are
 // forwarded, because the leader may be newer.
 var kinds = map[string]kind{
-	// Each node has its own state, and /audit asks the other nodes itself.
+	// Each node has its own state, and /audit and /nodes ask the other nodes themselves.
 	"node":          localKind,
+	"nodes":         localKind,
 	"actions/drain": localKind,
 	"audit":         localKind,
 

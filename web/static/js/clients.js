@@ -50,7 +50,10 @@ export function ClientList({ of: { clients, total, nodes, knows_locks: knowsLock
           <${Name} of=${row.name} /><span class="muted detail">${counted(row.clients.length, 'client')}</span>
         </button>`
       : html`<a href=${href('/client', { name: row.name })}><${Name} of=${row.name} /></a>`;
-    const locks = knowsLocks && `, holds ${count(ranks.holds(row))}, waits for ${count(ranks.waits(row))}`;
+    const locks = [
+      row.held && `, holds ${count(row.held.count)}`,
+      row.waiting && `, waits for ${count(row.waiting.count)}`,
+    ];
     return html`${subject}<div class="narrow">${counted(row.connections, 'connection')}${peak(row)}${locks}</div>`;
   };
   // The list doesn't say whose keys a client holds. Its own page does, and offers the release to their team.

@@ -107,7 +107,7 @@ formerPages.set('/key', ({ last, ...params }) =>
 formerPages.set('/keys', ({ match, q = '', ...params }) =>
   match === 'prefix' ? ['/keys', { ...params, q: `${q}*` }] : null,
 );
-formerPages.set('/connections', (params) => ['/clients', params]);
+formerPages.set('/connections', (params) => ['/clients', { ...params, show: 'connections' }]);
 formerPages.set('/namespaces', (params) => ['/clients', { ...params, show: 'namespaces' }]);
 formerPages.set('/admission', (params) => ['/cluster', { ...params, show: 'limits' }]);
 formerPages.set('/audit', (params) => ['/history', { since: '30d', ...params, kind: 'action' }]);

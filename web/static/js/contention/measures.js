@@ -106,7 +106,7 @@ export const measures = [
     name: 'Wait, p99',
     help: '99 % of the requests waited less. A figure links to the key with the longest wait',
     ...time('wait', 'p99_ms'),
-    least: 100,
+    least: 250,
     isHigh: ({ current }) => current.wait.p99_ms >= Math.max(highWait, current.hold.p50_ms),
     key: (f) => f.wait.key,
   },
