@@ -33,18 +33,20 @@ export function ClientWaits({ of: timeline, name }) {
   if (!worstCaused && !worstOwn) return null;
 
   const waits = caused.reduce((sum, event) => sum + (event.pile_up?.waiters ?? 0), 0);
+  const requests = counted(waits, 'request');
+  const because = worstOwn?.cause && `, because ${keyText(worstOwn.cause.text)}`;
   const worst = (/** @type {Api.PastEvent} */ event) =>
     html`up to ${duration(event.waited_ms)} for <${Key} of=${event.key} whole />`;
   const culprit =
     worstCaused &&
     html`<div class="caused">
-      <p class="conclusion"><b>This client made others wait</b> ${worst(worstCaused)}, in at least ${counted(waits, 'request')}.</p>
+      <p class="conclusion"><b>This client made others wait</b> ${worst(worstCaused)}, in at least ${requests}.</p>
       <${TimelineChart} of=${timeline} only=${isCaused} title="Waits behind this client" />
     </div>`;
   const victim =
     worstOwn &&
     html`<div class="own">
-      <p class="conclusion"><b>This client waited</b> ${worst(worstOwn)}${worstOwn.cause && `, because ${keyText(worstOwn.cause.text)}`}.</p>
+      <p class="conclusion"><b>This client waited</b> ${worst(worstOwn)}${because}.</p>
       <${TimelineChart} of=${single} title="Its own waits" />
     </div>`;
   const isMostlyVictim = (worstOwn?.waited_ms ?? 0) > (worstCaused?.waited_ms ?? 0);

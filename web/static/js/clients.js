@@ -54,7 +54,7 @@ export function ClientList({ of: { clients, total, nodes, knows_locks: knowsLock
       row.held && `, holds ${count(row.held.count)}`,
       row.waiting && `, waits for ${count(row.waiting.count)}`,
     ];
-    return html`${subject}<div class="narrow">${counted(row.connections, 'connection')}${peak(row)}${locks}</div>`;
+    return html`${subject}<div class="narrow early">${counted(row.connections, 'connection')}${peak(row)}${locks}</div>`;
   };
   // The list doesn't say whose keys a client holds. Its own page does, and offers the release to their team.
   const release = (/** @type {Row} */ row) =>
@@ -81,7 +81,7 @@ export function ClientList({ of: { clients, total, nodes, knows_locks: knowsLock
       },
       {
         name: 'Waits for',
-        from: 'tablet',
+        from: 'desktop',
         help: 'Its waits, and the longest of them',
         sort: order.by('waits'),
         cell: (row) => use(row.waiting),
@@ -89,7 +89,7 @@ export function ClientList({ of: { clients, total, nodes, knows_locks: knowsLock
       {
         name: 'Connections',
         kind: 'num',
-        from: 'tablet',
+        from: 'desktop',
         sort: order.by('connections'),
         title: (row) => row.nodes?.join(', '),
         cell: (row) => html`${count(row.connections)}<div class="detail">${peak(row)}</div>`,

@@ -57,5 +57,6 @@ function Rejected({ of: { rejected, totals_since: since } }) {
     ],
   });
   return html`<section class="card flush below"><header><h2>Rejected acquires</h2>
-    <span class="muted">since ${since ? html`<${Time} at=${since}/>` : 'the leader started'}, counting each retry</span></header>${rows}</section>`;
+    <span class="muted">since ${since ? html`<${Time} at=${since}/>` : 'the leader started'}, counting each retry</span>
+  </header>${rows}</section>`;
 }

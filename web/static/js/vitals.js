@@ -4,6 +4,7 @@ import { counted, span } from './contention/text.js';
 import { bytes, day, duration } from './format.js';
 
 /** @typedef {import('./parts/data.js').Polled<Api.NodeList>} Nodes */
+/** @typedef {import('./parts/table.js').Column<{id: string}>} Column */
 
 const dayLength = 86400000;
 
@@ -17,7 +18,7 @@ const muted = (text) => html`<span class="muted">${text}</span>`;
  */
 export function vitalColumns({ data, problem }, hasDisk = false) {
   const current = problem ? [] : data?.nodes;
-  /** @type {(name: string, show: (node: Api.NodeVitals) => Content, help?: string) => import('./parts/table.js').Column<{id: string}>} */
+  /** @type {(name: string, show: (node: Api.NodeVitals) => Content, help?: string) => Column} */
   const column = (name, show, help) => ({
     name,
     help,

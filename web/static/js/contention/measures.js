@@ -43,7 +43,7 @@ export function failuresText({ failed_tries: tries, timeouts, rejected }) {
   return parts.filter(Boolean).join(', ');
 }
 
-/** Failed tries are routine for many programs, so they count only without earlier requests to compare with. @param {Counted} row */
+/** Failed tries are often routine, so they count only without earlier requests to compare with. @param {Counted} row */
 function failsOften({ current, previous }) {
   const routine = previous.requests > 0 ? current.failed_tries : 0;
   return failedOf(current) - routine >= Math.max(leastSamples, highShare * current.requests);
@@ -147,7 +147,7 @@ function differs({ least, mayFall, samples }, now, usual) {
 const groupOf = ({ pattern, program }) => `${pattern} ${program}`;
 
 /**
- * Returns the median of each group of clients. It prefers the previous period, because a bad deploy may have reached most of them.
+ * Returns the median of each group of clients. It prefers the previous period, because a bad deploy may be on most of them.
  * @param {Measure} measure one that doesn't depend on the counted time
  * @param {Counted[]} clients
  */

@@ -74,9 +74,9 @@ export function Upgrade({ onAct }) {
 function Single({ nodes, durable }) {
   const says = durable
     ? 'Locks are stored on disk and survive a restart. A cluster of three nodes also survives the loss of a node.'
-    : html`Locks are kept in memory and are lost on restart. To store them on disk, run <code>ticketing serve --data-dir DIR</code>.`;
+    : html`Locks are kept in memory and are lost on restart. To keep them, run <code>ticketing serve --data-dir DIR</code>.`;
   const rows = [{ id: nodes.data?.nodes[0].id ?? '' }];
-  return html`<section class="card flush members blocks">
+  return html`<section class="card flush node-list blocks">
     <header><h2>Single server</h2><span>${says}</span></header>
     ${table({ label: 'This server', rows, columns: vitalColumns(nodes, durable) })}
   </section>`;
@@ -97,7 +97,7 @@ function Members({ of: d, nodes, onAct }) {
     ],
   });
   const total = d.members.length;
-  return html`<section class="card flush members blocks">
+  return html`<section class="card flush node-list blocks">
     <header>
       <h2>${d.leader ? `${total - ill.length} of ${total} nodes healthy` : 'No leader'}</h2>
       <${Badge} kind=${spareTone(spare)}>${spareText(spare)}</${Badge}>

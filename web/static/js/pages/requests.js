@@ -59,11 +59,13 @@ function Unknown({ children }) {
 function Path({ pattern, program }) {
   const keys = html`<${Key} of=${pattern} link=${false} whole />`;
   const separator = html`<span class="muted" aria-hidden="true">›</span>`;
-  const both = html`<a href=${linkTo({ program })}>${programName(program)}</a>${separator}<a href=${linkTo({ pattern })}>${keys}</a>`;
+  const both = html`<a href=${linkTo({ program })}>${programName(program)}</a>${separator}
+    <a href=${linkTo({ pattern })}>${keys}</a>`;
+  const holds = pattern.includes('*') ? href('/keys', { q: pattern }) : href('/key', { key: pattern });
   const one = html`<b>${pattern ? keys : programName(program)}</b>`;
   return html`<nav class="selection" aria-label="Selection">
     <a href=${linkTo({})}>All requests</a>${separator}${pattern && program ? both : one}
-    ${pattern && html`<a class="more" href=${pattern.includes('*') ? href('/keys', { q: pattern }) : href('/key', { key: pattern })}>Show the holds</a>`}
+    ${pattern && html`<a class="more" href=${holds}>Show the holds</a>`}
   </nav>`;
 }
 
@@ -92,11 +94,11 @@ function Outcomes({ of: report }) {
 /** Says so if the figures aren't about exactly the keys that were asked for. @param {{of: Api.Requests, asked: string}} props */
 function Coverage({ of: { pattern = '', wider = [] }, asked }) {
   if (pattern && pattern !== asked) {
-    return html`<p class="muted"><${Key} of=${asked} whole /> isn’t counted separately, so these figures are for its whole pattern.</p>`;
+    return html`<p class="muted"><${Key} of=${asked} whole /> isn’t counted separately, so this is its whole pattern.</p>`;
   }
   if (wider.length === 0) return null;
   const links = wider.map((other, i) => html`${i > 0 && ', '}${patternLink({ pattern: other, namespace: '' })}`);
-  return html`<p class="muted">Matching keys may be counted under ${links}. Those can’t be separated, and aren’t included here.</p>`;
+  return html`<p class="muted">Matching keys may be counted under ${links}, which these figures leave out.</p>`;
 }
 
 /** @param {Selection & {of: Api.Requests, q: string}} props */

@@ -73,7 +73,7 @@ export function useApi(route, query, every, again) {
       } catch (err) {
         if (!(err instanceof Problem)) throw err;
         status = err.status;
-        if (!ended) setState((s) => ({ ...s, problem: err, path }));
+        if (!ended) setState((s) => ({ ...s, data: s.path === path ? s.data : null, problem: err, path }));
       } finally {
         asking = false;
       }
