@@ -49,7 +49,7 @@ var narrowed = map[string][]string{
 	"core/config": {"core/link", "core/loopback", "core/wire", "internal/base"},
 
 	// These packages read the lock table, and must not depend on the client library or on a running node.
-	"internal/jobs":    {"internal/jobs", "core/service", "core/lock", "core/display", "internal/calendar", "internal/base"},
+	"internal/jobs":    {"internal/jobs", "core/service", "core/lock", "core/display", "internal/calendar", "internal/grouping", "internal/base"},
 	"internal/backups": {"core/lock", "internal/base"},
 
 	// The manual and the sign-in know nothing about locks.

@@ -92,7 +92,7 @@ function Lanes({ recording, state, range, listed }) {
       ${scene.isFitted || !fits ? zoom : range.since !== '1m' && watch}
     </header>
     <div class="data">
-      ${stored && html`<${Findings} lanes=${scene.lanes} isComplete=${scene.isComplete} />`}
+      <${Findings} lanes=${scene.lanes} isComplete=${scene.isComplete} isLoaded=${stored !== null} />
       <${Picture} scene=${scene} rollouts=${rollouts}>
         ${emptyText(stored, hasGap)} ${stored && html`<${LastHold} of=${state} />`}
       <//>

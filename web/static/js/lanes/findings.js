@@ -49,8 +49,8 @@ function tile({ title, tone = '', turns, span }) {
   </a>`;
 }
 
-/** @param {{lanes: import('./layout.js').Lane[], isComplete: boolean}} props */
-export function Findings({ lanes, isComplete }) {
+/** @param {{lanes: import('./layout.js').Lane[], isComplete: boolean, isLoaded: boolean}} props */
+export function Findings({ lanes, isComplete, isLoaded }) {
   const findings = useMemo(() => {
     const turns = lanes.flatMap((lane) => lane.turns);
     const holds = turns.filter((turn) => turn.token);
@@ -67,5 +67,5 @@ export function Findings({ lanes, isComplete }) {
     <b>No recorded waits</b>
     ${isComplete ? `No request failed, or waited for ${duration(leastWait)} or more.` : 'The record of this range is incomplete.'}
   </div>`;
-  return html`<div class="key-findings">${findings.map(tile)}${hasOnlyHolds && calm}</div>`;
+  return html`<div class="key-findings" aria-busy=${!isLoaded}>${findings.map(tile)}${hasOnlyHolds && calm}</div>`;
 }

@@ -82,7 +82,8 @@ export function Picture({ scene, rollouts, children }) {
     },
     onPointerCancel: endDrag,
     onPointerLeave: (/** @type {PointerEvent} */ event) => {
-      if (event.pointerType === 'mouse') select({ id: '', byKeyboard: false }); // a finger leaves after every tap
+      // A finger leaves after every tap, and a resting mouse leaves when the page moves.
+      if (event.pointerType === 'mouse') select((last) => (last.byKeyboard ? last : { id: '', byKeyboard: false }));
     },
   });
 
