@@ -55,7 +55,7 @@ export class Locks {
   /**
    * Reads the options and the `TICKETING_*` environment variables, without connecting yet.
    *
-   * @throws TypeError or RangeError if a setting is invalid, or if no server is configured.
+   * @throws TypeError or RangeError if a setting is invalid, or if `urls` or `clientFile` names no server.
    */
   constructor(options: LocksOptions = {}) {
     const { name = defaultName(), poll = DEFAULT_POLL, logger = console } = options;

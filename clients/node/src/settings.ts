@@ -154,15 +154,20 @@ function fromClientFile(path: string) {
   return { name: `the client file ${path}`, files: [path], read };
 }
 
+/** Reports whether the default may be the wrong server, as after `{ urls: process.env.UNSET }`. */
+function triesToNameServer(options: ConnectOptions): boolean {
+  const isPlain = Object.prototype.toString.call(options) === '[object Object]'; // not a URL or a promise
+  const hasVariable = Boolean(variable(VARIABLES.urls) || variable('TICKETING_ADDR'));
+  return !isPlain || hasVariable || 'urls' in options || 'clientFile' in options;
+}
+
 function fromSeparateSettings(options: ConnectOptions) {
   const setting = (name: keyof typeof VARIABLES) => String(options[name] ?? variable(VARIABLES[name]));
   const pathOf = (name: keyof typeof VARIABLES) => setting(name) && checkedPath(name, setting(name));
   const textOf = (path: string) => path && readText(path);
 
   const urls = setting('urls').split(',').map(trim).filter(Boolean);
-  // With TICKETING_ADDR, the default could be another server than the one that this machine's other clients use.
-  const namesNoServer = options.urls === undefined && !setting('urls') && !variable('TICKETING_ADDR');
-  if (namesNoServer) urls.push(DEFAULT_ADDRESS);
+  if (!triesToNameServer(options)) urls.push(DEFAULT_ADDRESS);
   if (urls.length === 0) throw new TypeError('no server: set TICKETING_CLIENT_FILE or TICKETING_URL, or pass urls');
   if (options.token && options.tokenFile) throw new TypeError('pass either token or tokenFile');
   const token = setting('token');

@@ -5,7 +5,10 @@ import { Locks } from 'ticketing-locks';
 test('the local server is the default only if nothing names another one', () => {
   process.env = {};
   assert.match(new Locks().client.servers.urls.join(), /^http:\/\/127.0.0.1:5227\/?$/);
-  assert.throws(() => new Locks({ urls: [] }), /no server/);
+  const unset = [{ urls: [] }, { urls: undefined }, { clientFile: undefined }, { clientFile: '' }];
+  for (const options of [...unset, '', new URL('https://locks.invalid'), Promise.resolve({})]) {
+    assert.throws(() => new Locks(options), /no server/);
+  }
   process.env.TICKETING_ADDR = 'locks.invalid:5225';
   assert.throws(() => new Locks(), /TICKETING_URL/);
 });
