@@ -60,6 +60,7 @@ fn modules_import_only_those_before_them() {
         "claim",
         "places",
         "patience",
+        "work_end",
         "requests",
         "encode",
         "session",
