@@ -1,6 +1,8 @@
 package client
 
 import (
+	"context"
+	"errors"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -12,6 +14,29 @@ import (
 
 // notableIdle is the time after the end of the work from which a release reports that time.
 const notableIdle = 100 * time.Millisecond
+
+// wasCutOff reports whether work has returned the error of a call that a context ended, such as an HTTP request, which may go
+// on at its server. Work that returns its own context's bare error has stopped by itself.
+func wasCutOff(ctx context.Context, err error) bool {
+	if err == nil {
+		return false
+	}
+	cause := context.Cause(ctx)
+	isBareCause := errors.Is(cause, err) // == would panic for a cause that isn't comparable
+	if err == ctx.Err() || isBareCause {
+		return false
+	}
+	return errors.Is(err, cause) || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
+}
+
+// markCutOff keeps the releases of locks from saying that their work has ended, unless the work has released them itself.
+func (b *Broker) markCutOff(locks []*Ticket) {
+	b.mu.Lock()
+	defer b.unlock()
+	for _, t := range locks {
+		t.cutOff = t.workEnded == 0
+	}
+}
 
 // mayDiagnose reports whether the server may be new enough to use these reports. s may be nil. Callers hold b.mu, as for
 // all functions below.
@@ -46,7 +71,7 @@ func (c *call) tellsOfLoss() bool {
 
 // idle returns wire.Fields.Idle. Too long a time would hide an overlap, so it is rounded down, and leaves out any sleep.
 func (t *Ticket) idle(now time.Duration) time.Duration {
-	if t.workEnded == 0 {
+	if t.workEnded == 0 || t.cutOff {
 		return 0
 	}
 	return max(now-t.workEnded, time.Millisecond).Truncate(time.Millisecond)

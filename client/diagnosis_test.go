@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"runtime"
 	"testing"
 	"time"
@@ -231,4 +232,33 @@ func TestAReleaseDuringTheWorkDoesNotSayThatItHasEnded(t *testing.T) {
 		}
 		a.join()
 	})
+}
+
+func TestWorkWhoseCallWasCutOffMayStillBeRunning(t *testing.T) {
+	for name, c := range map[string]struct {
+		end  func(context.Context) error
+		idle time.Duration
+	}{
+		"the context's error": {context.Context.Err, time.Millisecond},
+		"the context's cause": {context.Cause, time.Millisecond},
+		"a request's error":   {func(ctx context.Context) error { return &url.Error{Err: ctx.Err()} }, 0},
+		"a request's cause":   {func(ctx context.Context) error { return &url.Error{Err: context.Cause(ctx)} }, 0},
+		"a call's timeout":    {func(context.Context) error { return context.DeadlineExceeded }, 0},
+	} {
+		inLab(t, func(l *lab) {
+			b, p := l.openAt(wire.FleetLevel)
+			a := l.begin(func(ctx context.Context, _ *attempt) {
+				b.Hold(ctx, []string{"k"}, HoldOptions{}, func(ctx context.Context, _ []*Ticket) error {
+					<-ctx.Done()
+					return c.end(ctx)
+				})
+			})
+			p.grantClaim(wire.Fields{})
+			p.send(extended(answer(wire.OpNotCurrent, p.renewal("k", 7)), wire.Fields{}))
+			if x := p.release("k", 7).Ext; !x.GaveUp || x.Idle != c.idle {
+				l.Errorf("%s: got %+v", name, x)
+			}
+			a.join()
+		})
+	}
 }

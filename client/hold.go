@@ -231,7 +231,11 @@ func (h *holder) hold(ctx context.Context, keys []string, work func(context.Cont
 	defer cancelWhenLostOrStopped(locks, cancel)()
 	defer h.watchAll(locks)()
 	h.warnOfJob(false)
-	end = h.options.endingOf(ctx, work(ctx, inOrder(locks, keys)))
+	result := work(ctx, inOrder(locks, keys))
+	end = h.options.endingOf(ctx, result)
+	if wasCutOff(ctx, result) {
+		b.markCutOff(locks)
+	}
 	h.logIgnoredStop(end)
 	return nil // replaced above
 }

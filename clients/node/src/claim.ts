@@ -68,7 +68,7 @@ export class Claim {
   #token?: string;
   #hasErrored = false; // the work has thrown
   #gaveUp = false; // the key was lost before the work ended
-  #returnedAt?: number; // when the work ended, by performance.now
+  #returnedAt?: number; // by performance.now; unset while any part of the work may still run
   #mayHold = false; // an attempt may have been granted
   #isUnanswered = false; // an attempt may still arrive at the leader
   #beganAfterWait = false; // only the grace was left for this key
@@ -124,10 +124,10 @@ export class Claim {
   }
 
   /** Returns "ok", "not_current" for a loss, "gone" if the lock ended after the work, or a failure. */
-  release(fields: Fields, hasErrored: boolean): Promise<Answer> {
+  release(fields: Fields, hasErrored: boolean, wasCutOff: boolean): Promise<Answer> {
     this.#hasErrored = hasErrored;
     this.#gaveUp = this.lease.isLost(this.key);
-    this.#returnedAt = performance.now();
+    if (!wasCutOff) this.#returnedAt = performance.now();
     return this.#deliver('release', { token: this.#token, ...fields }, now() + DELIVERY);
   }
 
@@ -380,9 +380,9 @@ export class Claim {
   /** Says how and when the work ended. The time is rounded down, because too much would hide an overlap. */
   #endHeaders(): Headers {
     const headers: Headers = {};
+    if (this.#gaveUp) headers['Ticketing-Gave-Up'] = 'true';
     if (this.#returnedAt === undefined) return headers;
     const idle = Math.floor(performance.now() - this.#returnedAt);
-    if (this.#gaveUp) headers['Ticketing-Gave-Up'] = 'true';
     if (this.#gaveUp || idle >= MIN_IDLE) headers['Ticketing-Idle-Ms'] = String(Math.max(1, idle));
     return headers;
   }

@@ -21,6 +21,8 @@ const URGENT_WAIT = 250; // no server has answered the acquire either, or the ne
 
 const PROMPT_GRANT = SECOND; // a run that gets its grant this fast may start, although its period has just ended
 const MAX_OUTPUT = 4096; // bytes
+const MAX_CAUSES = 8; // that are searched for an abort
+const ABORT_NAMES = ['AbortError', 'TimeoutError', 'CanceledError']; // the last is that of axios
 
 /** The function that runs while you hold a lock. The lock is released when it returns or its promise settles. */
 export type Work<T> = (lock: Lock) => T | PromiseLike<T>;
@@ -103,6 +105,20 @@ function stemsFrom(error: unknown, reason: unknown): boolean {
   return error === reason || (error as Error | undefined)?.cause === reason;
 }
 
+/** Reports whether a signal or a timeout rejected the work. A request or child process that it awaited may go on. */
+function isCutOff({ thrownByCheck }: Tenure, { settled, interruption }: Result<unknown>): boolean {
+  if (settled.status === 'fulfilled') return false;
+  let error = settled.reason as Error | undefined;
+  for (let depth = 0; error && depth < MAX_CAUSES; depth++) {
+    if (error === thrownByCheck) return false;
+    if (ABORT_NAMES.includes(error.name)) return true;
+    const isOfLock = error instanceof LockLostError || error instanceof StoppedError; // also of an enclosing one
+    if (isOfLock || error === interruption?.reason) return true;
+    error = error.cause as Error | undefined;
+  }
+  return false;
+}
+
 const isSuccess = (outcome: Outcome) => outcome === 'succeeded' || outcome === 'cut_short';
 
 function outcomeOf({ lease, reported }: Tenure, { settled, interruption }: Result<unknown>): Outcome {
@@ -138,10 +154,11 @@ async function finish<T>({ client, terms }: Call, tenure: Tenure, claims: Claim[
   const outcome = outcomeOf(tenure, result);
   const fields = releaseFields(terms, outcome, result);
   const hasErrored = settled.status === 'rejected' && !isSuccess(outcome);
+  const wasCutOff = isCutOff(tenure, result);
   const needsRecord = isSuccess(outcome) && Boolean(terms.isPeriodic || terms.options.cooldown);
   const usualWait = needsRecord ? REPORT_WAIT : RELEASE_WAIT;
   const release = async (claim: Claim): Promise<Answer & { key: string }> => {
-    const answer = await within(lease.loss() ? CLEANUP_WAIT : usualWait, claim.release(fields, hasErrored));
+    const answer = await within(lease.loss() ? CLEANUP_WAIT : usualWait, claim.release(fields, hasErrored, wasCutOff));
     return { key: claim.key, ...(answer ?? failure('unknown', lease.obstacle || 'no server answered')) };
   };
   const answers = await Promise.all(claims.map(release));

@@ -15,6 +15,8 @@ export interface Tenure {
   lease: Lease;
   grants: Map<string, Body>;
   reported?: Outcome;
+  /** Work that ends with this error has stopped by itself. */
+  thrownByCheck?: unknown;
 }
 
 /** A lock that your work holds. `Locks.hold` passes it to your function, and renews and releases it for you. */
@@ -77,7 +79,9 @@ export class Lock {
    */
   check(): void {
     const { lease } = this.#tenure;
-    if (lease.signal.aborted) throw lease.loss() ?? lease.signal.reason;
+    if (!lease.signal.aborted) return;
+    this.#tenure.thrownByCheck = lease.loss() ?? lease.signal.reason;
+    throw this.#tenure.thrownByCheck;
   }
 
   /**

@@ -10,7 +10,7 @@ from conftest import ROOT, eventually
 from tooz import coordination
 
 import ticketing_locks as tl
-from ticketing_locks import _client, _source
+from ticketing_locks import _claim, _client, _source
 
 # Each acquires its lock in line 2.
 FORMS = {
@@ -44,6 +44,22 @@ def test_a_clean_end_is_no_error(proxy: Any, key: str, end: type[BaseException])
     with suppress(end), tl.Locks(proxy.address).hold(key):
         raise end
     assert set(header(proxy, "release", "Ticketing-Errored")) == {None}
+
+
+@pytest.mark.parametrize("form", FORMS)
+@pytest.mark.parametrize(("end", "returned"), [(ValueError, True), (TimeoutError, False), (KeyboardInterrupt, False)])
+def test_a_block_that_was_cut_off_may_still_be_running(
+    proxy: Any, key: str, monkeypatch: pytest.MonkeyPatch, form: str, end: type[BaseException], returned: bool
+) -> None:
+    def work() -> None:
+        raise end
+
+    monkeypatch.setattr(_claim, "MIN_IDLE", 0)
+    driver = coordination.get_coordinator(f"ticketing://{proxy.address}", b"member")
+    with suppress(end, tl.LockLost):
+        exec(FORMS[form], {"locks": tl.Locks(proxy.address), "driver": driver, "key": key, "work": work})
+    eventually(lambda: proxy.sent("release"))
+    assert bool(header(proxy, "release", "Ticketing-Idle-Ms")[0]) == returned
 
 
 def test_a_renewal_carries_the_trace_context(proxy: Any, key: str) -> None:

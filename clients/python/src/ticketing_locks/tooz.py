@@ -1,5 +1,6 @@
 """A tooz driver for locks, with URLs such as ticketing+https://a:5227,b:5227,c:5227?prefix=cinder/."""
 
+import dataclasses
 import functools
 import threading
 from typing import Any
@@ -10,7 +11,7 @@ from tooz import coordination, locking, utils
 from ._client import DEFAULT_LEASE, Locks
 from ._errors import Error, Held, LockLost, Unavailable
 from ._lease import SHUT_DOWN
-from ._outcome import SUCCEEDED, Ending, is_error
+from ._outcome import SUCCEEDED, Ending, ending_of, is_error
 from ._tenure import Tenure
 from ._values import key_for
 
@@ -95,6 +96,7 @@ class Lock(locking.Lock):
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         try:
             ending = Ending("failed", errored=True) if is_error(error) else SUCCEEDED
+            ending = dataclasses.replace(ending, broken_off=ending_of(error).broken_off)
             # After a release inside the block, another thread may hold the lock.
             self._release(self._own(or_oldest=not hasattr(self._entered, "here")), ending)
         except LockLost as lost:

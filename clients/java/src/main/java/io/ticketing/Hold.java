@@ -398,7 +398,7 @@ final class Hold {
     /** A failed action must stop neither the other actions nor the release. */
     private void runListener(Runnable action) {
         try {
-            action.run();
+            Owner.runAsListener(action);
         } catch (RuntimeException | Error e) {
             Transport.LOG.log(Level.ERROR, "hold " + terms.keys() + ": the action for the end of the lock failed", e);
         }

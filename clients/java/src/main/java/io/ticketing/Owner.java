@@ -10,6 +10,7 @@ import java.util.Arrays;
  */
 final class Owner extends Exception {
     private static final long serialVersionUID = 1;
+    private static final ThreadLocal<Boolean> IN_LISTENER = ThreadLocal.withInitial(() -> false);
 
     private final transient Thread thread = Thread.currentThread();
     private volatile boolean isScoped;
@@ -30,7 +31,31 @@ final class Owner extends Exception {
 
     /** Reports whether the calling thread does the work. A shutdown hook or a listener can close a lock during it. */
     boolean isCaller() {
-        return isHandedOff || thread == Thread.currentThread();
+        if (IN_LISTENER.get()) {
+            return false;
+        }
+        return isHandedOff ? !mayBeShuttingDown() : thread == Thread.currentThread();
+    }
+
+    /** Runs a lock's listener. Meanwhile, the thread doesn't count as the worker of any lock. */
+    static void runAsListener(Runnable action) {
+        boolean wasInListener = IN_LISTENER.get();
+        IN_LISTENER.set(true);
+        try {
+            action.run();
+        } finally {
+            IN_LISTENER.set(wasInListener);
+        }
+    }
+
+    /** The JVM reveals its shutdown only by refusing to change its hooks. Until then, no running thread is a hook. */
+    private static boolean mayBeShuttingDown() {
+        try {
+            Runtime.getRuntime().removeShutdownHook(Thread.currentThread());
+            return false;
+        } catch (IllegalStateException | SecurityException e) {
+            return true;
+        }
     }
 
     /** Reports whether a later acquire is part of the same work. */
