@@ -126,6 +126,7 @@ func (a *API) collectPast(within scope.Scope, from, to, now time.Time) *diagnosi
 		To:          min(to.UnixMilli(), now.UnixMilli()),
 		Now:         now.UnixMilli(),
 		Nodes:       a.nodeIDs(),
+		Namespaces:  convertAll(a.allNamespaces(), func(n Namespace) string { return n.Prefix }),
 		Slots:       a.optional().measurements.Slots(),
 		Leaderships: store.Terms(),
 		Requests:    a.optional().requests.Report(requests.Query{From: from, To: to, Within: within, Trim: true}),
@@ -143,7 +144,7 @@ func (a *API) collectPast(within scope.Scope, from, to, now time.Time) *diagnosi
 	lost, others := p.HistoryQueries(history.ActivityQuery{Within: within, Holders: a.holdingsOf})
 	p.Lost = store.Unusual(lost)
 	if p.Lost.More > 0 {
-		p.EarlierOverlaps = a.overlapsIn(within, lost.From, p.Lost.More)
+		p.EarlierOverlaps = a.overlapsIn(within, lost.From, lost.To)
 	}
 	p.Others = store.Unusual(others)
 	p.Outages = store.Outages(1000 * p.From)
@@ -151,14 +152,24 @@ func (a *API) collectPast(within scope.Scope, from, to, now time.Time) *diagnosi
 	return p
 }
 
-// overlapsIn returns the losses with a possible overlap between two Unix times in µs, the newest first.
-func (a *API) overlapsIn(within scope.Scope, from, to int64) []history.Event {
-	list, _ := a.Memory.History.Overlaps(from, to, a.holdingsOf)
-	for i := range list {
-		list[i].At = 1000 * (list[i].Late.At - list[i].Late.By) // when the lock ended, as in other events
+// maxOverlapSearches limits the calls of history.Store.Overlaps for one review. The review marks their whole range as a gap anyway.
+const maxOverlapSearches = 4
+
+// overlapsIn returns the locks with a possible overlap that ended between two Unix times in µs, the newest first.
+func (a *API) overlapsIn(within scope.Scope, from, to int64) (list []history.Event) {
+	searched, now := from, time.Now().UnixMicro() // the request that reveals an overlap can come much later
+	for i := 0; i < maxOverlapSearches && searched < now; i++ {
+		var found []history.Event
+		found, searched = a.Memory.History.Overlaps(searched, now, a.holdingsOf)
+		for _, e := range found {
+			e.At = 1000 * (e.Late.At - e.Late.By) // when the lock ended, as in other events
+			if within.Contains(e.Key) && from <= e.At && e.At <= to {
+				list = append(list, e)
+			}
+		}
 	}
 	slices.Reverse(list)
-	return slices.DeleteFunc(list, func(e history.Event) bool { return !within.Contains(e.Key) })
+	return list
 }
 
 func (a *API) incidentsOf(key string) []*jobs.Incident {

@@ -5231,11 +5231,17 @@ components:
       additionalProperties: false
       required: [from_ms, to_ms, now_ms, complete, rows, gaps]
       properties:
-        from_ms: {type: integer, description: "later than asked if the records begin later"}
+        from_ms:
+          type: integer
+          description: "later than asked if the records begin later"
         to_ms: {type: integer}
         now_ms: {type: integer}
-        complete: {type: boolean, description: "false if this node doesn't know the current locks and jobs"}
-        only_jobs: {type: boolean, description: "there are jobs, and nothing else seems to acquire locks"}
+        complete:
+          type: boolean
+          description: "false if this node doesn't know the current locks and jobs"
+        only_jobs:
+          type: boolean
+          description: "there are jobs, and nothing else seems to acquire locks"
         rows:
           type: array
           description: "the current problems whatever the range, then the earlier ones, then the neutral changes"
@@ -5250,21 +5256,43 @@ components:
       additionalProperties: false
       required: [id, kind, title, where, summary]
       properties:
-        id: {type: string, description: "stays the same while the row's figures change"}
-        kind: {type: string, description: "as in a Fact or a Concern"}
+        id:
+          type: string
+          description: "stays the same while the row's figures change"
+        kind:
+          type: string
+          description: "as in a Fact or a Concern"
         title: {type: string}
-        where: {type: string, description: "such as a key, a pattern or a node; empty for the whole server"}
-        who: {type: string, description: "the affected client or program, or a job's label"}
+        where:
+          type: string
+          description: "such as a key, a pattern or a node; empty for the whole server"
+        who:
+          type: string
+          description: "the affected client or program, or a job's label"
         summary: {type: string}
-        detail: {type: string, description: "whole sentences, in one or more lines"}
-        current: {type: boolean, description: "it is still going on"}
-        severe: {type: boolean, description: "work may have overlapped, or isn't being done"}
-        neutral: {type: boolean, description: "a change that harmed nobody; it doesn't count as a problem"}
+        detail:
+          type: string
+          description: "whole sentences, in one or more lines"
+        current:
+          type: boolean
+          description: "it is still going on"
+        severe:
+          type: boolean
+          description: "work may have overlapped, or isn't being done"
+        neutral:
+          type: boolean
+          description: "a change that harmed nobody; it doesn't count as a problem"
         from_ms: {type: integer}
         to_ms: {type: integer}
-        count: {type: integer, description: "within the list's range"}
-        unit: {type: string, description: "what count counts, in the singular"}
-        at_least: {type: boolean, description: "the count may be too low, because not every event was kept"}
+        count:
+          type: integer
+          description: "within the list's range"
+        unit:
+          type: string
+          description: "what count counts, in the singular"
+        at_least:
+          type: boolean
+          description: "the count may be too low, because not every event was kept"
         chart:
           type: array
           description: "relative heights for equal parts of the list's range"

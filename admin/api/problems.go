@@ -1,7 +1,9 @@
 package api
 
 import (
+	"context"
 	"net/http"
+	"net/url"
 	"slices"
 	"time"
 
@@ -46,16 +48,19 @@ func (a *API) problems(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	subject := diagnosis.Subject{Area: v.Get("only"), Pattern: v.Get("pattern"), Program: v.Get("program")}
-	if !slices.Contains([]string{"", diagnosis.AreaLocks, diagnosis.AreaJobs, diagnosis.AreaServer}, subject.Area) {
-		return badRequest("only must be locks, jobs or server")
+	subject, err := problemSubject(v)
+	if err != nil {
+		return err
 	}
 
 	q := reviewQuery{within: within, length: to.Sub(from)}
 	if v.Has("to") {
-		q.end = to
+		q.start, q.end = from, to
 	}
-	list := a.problemList(q, subject)
+	list, err := a.problemList(r.Context(), q, subject)
+	if err != nil {
+		return err
+	}
 	if !withRequests {
 		list.Requests = nil
 	}
@@ -63,16 +68,33 @@ func (a *API) problems(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-func (a *API) problemList(q reviewQuery, subject diagnosis.Subject) problemList {
-	asked := a.reviewed.get(q, a.review)
-	latest := a.reviewed.get(reviewQuery{within: q.within, length: latestRange}, a.review)
+func problemSubject(v url.Values) (diagnosis.Subject, error) {
+	s := diagnosis.Subject{Area: v.Get("only"), Pattern: v.Get("pattern"), Program: v.Get("program")}
+	switch {
+	case !slices.Contains([]string{"", diagnosis.AreaLocks, diagnosis.AreaJobs, diagnosis.AreaServer}, s.Area):
+		return s, badRequest("only must be locks, jobs or server")
+	case max(len(s.Pattern), len(s.Program)) > programMax:
+		return s, badRequest("pattern or program is too long")
+	}
+	return s, nil
+}
+
+func (a *API) problemList(ctx context.Context, q reviewQuery, subject diagnosis.Subject) (*problemList, error) {
+	asked, err := a.reviewed.get(ctx, q, a.review)
+	if err != nil {
+		return nil, err
+	}
+	latest, err := a.reviewed.get(ctx, reviewQuery{within: q.within, length: latestRange}, a.review)
+	if err != nil {
+		return nil, err
+	}
 	now := a.attentionOf(q.within)
 	rows := diagnosis.ProblemsOf(now, &asked.Report, &latest.Report)
 	rows = slices.DeleteFunc(rows, func(p diagnosis.Problem) bool { return !subject.Selects(&p) })
-	return problemList{
+	return &problemList{
 		From: asked.From, To: asked.To, Now: time.Now().UnixMilli(), Complete: now.Causes != nil, OnlyJobs: asked.onlyJobs,
 		Rows: convertAll(rows, encodeProblem), Gaps: asked.Gaps, Requests: asked.requests,
-	}
+	}, nil
 }
 
 func (a *API) attentionOf(within scope.Scope) *diagnosis.Attention {
@@ -87,17 +109,20 @@ func (a *API) recent(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	found := a.reviewed.get(reviewQuery{within: within, length: recent.Window}, a.review)
+	found, err := a.reviewed.get(r.Context(), reviewQuery{within: within, length: recent.Window}, a.review)
+	if err != nil {
+		return err
+	}
 	answer.JSON(w, diagnosis.RecentOf(found.Report))
 	return nil
 }
 
 func (a *API) review(q reviewQuery) *review {
 	now := time.Now()
-	to := q.end
+	from, to := q.start, q.end
 	if to.IsZero() {
-		to = now
+		from, to = now.Add(-q.length), now
 	}
-	past := a.collectPast(q.within, to.Add(-q.length), to, now)
+	past := a.collectPast(q.within, from, to, now)
 	return &review{Report: diagnosis.ReviewOf(past), requests: past.Requests, onlyJobs: past.HasOnlyJobs()}
 }

@@ -86,6 +86,7 @@ func TestAProblemOfManyPodsIsOneRowInEveryRangeThatHasIt(t *testing.T) {
 		for _, filter := range []string{"mine=1", "only=server", "pattern=cart:*", "program=billing"} {
 			w.wantRows("since=24h&" + filter)
 		}
+		w.wantRows("from=0&to=253402300799000", row)
 		w.wantRows("since=1h")
 		w.wantRows(rangeOf(start, start.Add(time.Minute)))
 		if before := w.wantRows(rangeOf(start.Add(-time.Hour), start.Add(-time.Minute))); len(before.Gaps) == 0 {
@@ -172,7 +173,7 @@ func TestABadDeployIsListedHalfAnHourLaterButItsRecoveryIsNot(t *testing.T) {
 
 func TestProblemsRejectsInvalidParameters(t *testing.T) {
 	w := newWorld(t)
-	for _, query := range []string{"since=1y", "from=2&to=1", "only=keys", "requests=yes"} {
+	for _, query := range []string{"since=1y", "from=2&to=1", "only=keys", "requests=yes", "program=" + strings.Repeat("x", 2000)} {
 		if got := w.as(access.Viewer, http.MethodGet, "/problems?"+query, ""); got.Code != http.StatusBadRequest {
 			t.Errorf("%s: got %d %s", query, got.Code, got.Body)
 		}
@@ -183,10 +184,10 @@ func TestConsolesShareAReviewUntilItIsTooOld(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var c reviewCache
 		get := func(length time.Duration) *review {
-			return c.get(reviewQuery{length: length}, func(reviewQuery) *review {
+			return must(c.get(t.Context(), reviewQuery{length: length}, func(reviewQuery) *review {
 				time.Sleep(time.Second)
 				return new(review)
-			})
+			}))
 		}
 		hour, day := get(time.Hour), get(24*time.Hour)
 		if hour == day || get(time.Hour) != hour {

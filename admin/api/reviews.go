@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"slices"
 	"sync"
 	"time"
@@ -22,9 +23,9 @@ const (
 
 // reviewQuery selects the keys and the time range of a review.
 type reviewQuery struct {
-	within scope.Scope
-	length time.Duration
-	end    time.Time // zero for a range that ends now
+	within     scope.Scope
+	length     time.Duration
+	start, end time.Time // zero for a range that ends now
 }
 
 // review is what the records say about a time range. It never changes, so callers can share it.
@@ -36,8 +37,9 @@ type review struct {
 
 // reviewCache shares reviews between callers, and computes one at a time.
 type reviewCache struct {
-	mu   sync.Mutex
-	kept []keptReview // the oldest first
+	computing sync.Mutex // callers whose review is kept never wait for it
+	mu        sync.Mutex
+	kept      []keptReview // the oldest first
 }
 
 type keptReview struct {
@@ -46,23 +48,43 @@ type keptReview struct {
 	until time.Time
 }
 
-func (c *reviewCache) get(q reviewQuery, compute func(reviewQuery) *review) *review {
+// lookUp returns nil if no fresh review is kept.
+func (c *reviewCache) lookUp(q reviewQuery) *review {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	began := time.Now()
-	c.kept = slices.DeleteFunc(c.kept, func(k keptReview) bool { return !began.Before(k.until) })
+	now := time.Now()
+	c.kept = slices.DeleteFunc(c.kept, func(k keptReview) bool { return !now.Before(k.until) })
 	at := slices.IndexFunc(c.kept, func(k keptReview) bool { return k.query == q })
-	if at >= 0 {
-		return c.kept[at].review
+	if at < 0 {
+		return nil
+	}
+	return c.kept[at].review
+}
+
+// get fails only if ctx has ended when it is the caller's turn to compute.
+func (c *reviewCache) get(ctx context.Context, q reviewQuery, compute func(reviewQuery) *review) (*review, error) {
+	if kept := c.lookUp(q); kept != nil {
+		return kept, nil
+	}
+	c.computing.Lock()
+	defer c.computing.Unlock()
+	if kept := c.lookUp(q); kept != nil {
+		return kept, nil
+	}
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
 	}
 
+	began := time.Now()
 	found := compute(q)
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	if len(c.kept) == maxReviews {
 		c.kept = slices.Delete(c.kept, 0, 1)
 	}
 	rest := min(reviewRest*time.Since(began), q.maxAge(began))
 	c.kept = append(c.kept, keptReview{found, q, time.Now().Add(rest)})
-	return found
+	return found, nil
 }
 
 func (q reviewQuery) maxAge(now time.Time) time.Duration {

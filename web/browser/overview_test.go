@@ -136,6 +136,9 @@ func TestAnEarlierProblemLeadsToItsEvidenceInOneClick(t *testing.T) {
 	for _, text := range []string{"Admission open", "Wait time", "Locks expired", "file:<b>7"} {
 		w.awaitOnFirstScreen(text)
 	}
+	w.press("j")
+	w.press(enter)
+	w.await("document.querySelector('.explanation')")
 	w.clickMoving("[data-kind=expired]:not(.current) .where a")
 	w.await("location.hash.includes('incident=') && " + says(".key-lanes", "worker-1 import"))
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
@@ -139,6 +140,8 @@ func (s *survey) deadlockConcern(cycle service.Deadlock) Concern {
 	c.title, c.where = titleDeadlock, cycle[0].Holds
 	for _, step := range cycle[:min(len(cycle), deadlockSteps)] {
 		c.addSource(s.Key(step.Holds), step.Token)
+		c.keys = append(c.keys, step.Holds)
+		c.programs = append(c.programs, grouping.ProgramOf(step.Holder))
 	}
 	step, found := stoppableStep(cycle)
 	if !found {

@@ -38,6 +38,7 @@ type Concern struct {
 
 	// These are for its row in the list of problems, if Kind, Label and Key don't say enough.
 	title, where, who string
+	keys, programs    []string
 }
 
 // Command is a command line, with the case in which it helps.

@@ -7,6 +7,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/duration"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
@@ -62,6 +63,8 @@ func (s *survey) queueConcern(w *service.LongWait) Concern {
 		c.Label = fmt.Sprintf("%d waiting", k.Waiters)
 	}
 	c.Links = []PageLink{{"Show the queue", keyPage("key", w.Key)}}
+	c.who = grouping.Client(w.Holder)
+	c.programs = []string{grouping.ProgramOf(w.Holder)}
 	c.addSource(k, w.Cause.Token)
 
 	culpritStillHolds := w.Cause.Kind == service.CauseHolder && k.Held && k.Token == w.Cause.Token

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"math"
 
 	"github.com/ticketing-io/ticketing/admin/history"
@@ -16,6 +17,7 @@ const maxReviewedLosses = 300
 type Past struct {
 	From, To, Now int64 // Unix times in ms
 	Nodes         []string
+	Namespaces    []string // their prefixes
 	Slots         recent.Slots
 
 	HistoryBegan    int64            // Unix time in µs
@@ -52,7 +54,8 @@ func (p *Past) HistoryQueries(q history.ActivityQuery) (lost, others history.Act
 // HasOnlyJobs reports whether there are jobs, and nothing else seems to acquire locks.
 func (p *Past) HasOnlyJobs() bool {
 	for i := range p.Requests.Rows {
-		key := p.Requests.Rows[i].Current.Hold.Key
+		row := &p.Requests.Rows[i]
+		key := cmp.Or(row.Current.Hold.Key, row.Current.Wait.Key, row.Previous.Hold.Key)
 		if key != "" && p.Jobs[key] == nil {
 			return false
 		}

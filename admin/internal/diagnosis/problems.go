@@ -50,8 +50,11 @@ func withLatest(asked, latest *recent.Report) []recent.Fact {
 		isCurrentProblem := f.Current && !f.Neutral
 		wasAveragedAway := coversLatest && f.Kind == "requests" && f.HappenedIn(asked.From, asked.To)
 		switch {
+		case isListed && f.Current: // an earlier incident can have had another cause, so it adds only its times
+			f.Occurrences = facts[at].Occurrences
+			f.Cover(facts[at].From, facts[at].To)
+			facts[at] = f
 		case isListed:
-			facts[at].Current = f.Current
 		case isCurrentProblem, wasAveragedAway:
 			facts = append(facts, f)
 		}
@@ -81,7 +84,7 @@ func continues(current, past *recent.Fact) bool {
 func addPast(current, past *recent.Fact) {
 	current.Cover(past.From, past.To)
 	current.Occurrences, current.Unit, current.AtLeast = past.Occurrences, past.Unit, past.AtLeast
-	current.Who = cmp.Or(current.Who, past.Who)
-	current.Programs, current.Detail = past.Programs, past.Detail
+	current.Programs = union(current.Programs, past.Programs)
+	current.Detail = "Earlier: " + past.Detail
 	current.AddLinks(past.Links)
 }

@@ -61,9 +61,7 @@ func (c *Concern) fact(now int64) recent.Fact {
 	f.Title = cmp.Or(c.title, c.titleOfKind(), noticeTitles[cause], capitalized(c.Label))
 	f.Where, f.Who = cmp.Or(c.where, c.Key, subject), c.who
 	f.Place = c.Kind + "/" + cmp.Or(first.Name, f.Where)
-	if c.Key != "" {
-		f.Keys = []string{c.Key}
-	}
+	f.Keys, f.Programs = union(c.keys, []string{c.Key}), c.programs
 	if c.Incident != nil {
 		f.Place = c.Incident.ID + "/" + f.Place
 		f.Add(recent.Occurrence{From: c.Incident.Since.UnixMilli(), To: now})

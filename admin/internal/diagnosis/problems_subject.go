@@ -22,7 +22,9 @@ type Subject struct {
 
 // Selects reports whether a problem is about the subject.
 func (s Subject) Selects(p *Problem) bool {
-	matches := func(key string) bool { return grouping.Match(s.Pattern, key) || grouping.Match(key, s.Pattern) }
+	matches := func(key string) bool {
+		return grouping.Match(s.Pattern, key) || key != anyKey && grouping.Match(key, s.Pattern)
+	}
 	hasKey := s.Pattern == "" || slices.ContainsFunc(p.Keys, matches)
 	hasProgram := s.Program == "" || slices.Contains(p.Programs, grouping.Program(s.Program))
 	isInArea := s.Area == "" || s.Area == p.area()

@@ -17,6 +17,7 @@ type review struct {
 	events   map[events.Kind][]*history.Event // the newest first
 	waits    []*history.Event
 	patterns map[string][]string // by program
+	counted  map[countedStep]bool
 }
 
 // ReviewOf reports what went wrong or changed in a time range, and which records of that time are missing.
@@ -52,7 +53,7 @@ func RecentOf(r recent.Report) recent.Report {
 func newReview(p *Past) *review {
 	v := &review{
 		Report: recent.Report{From: p.From, To: p.To, Facts: []recent.Fact{}, Gaps: []recent.Gap{}},
-		past:   p, events: map[events.Kind][]*history.Event{}, patterns: patternsByProgram(p.Requests),
+		past:   p, events: map[events.Kind][]*history.Event{}, patterns: patternsByProgram(p.Requests), counted: map[countedStep]bool{},
 	}
 	for _, list := range [][]history.Event{p.Lost.Events, p.Others.Events} {
 		for i := range list {

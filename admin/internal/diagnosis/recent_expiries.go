@@ -106,7 +106,7 @@ func latenessOf(e *history.Event) int64 {
 func lossSummary(e *history.Event) string {
 	switch {
 	case lossKindOf(e) == overlapped && e.Late.Running:
-		return "The holder's code was still running when another client got the lock."
+		return "The holder's code may still have been running when another client got the lock."
 	case lossKindOf(e) == overlapped:
 		return "A " + e.Late.Request + " arrived " + spokenMillis(e.Late.By) + " late, and another client had the lock meanwhile."
 	case e.Kind == events.Forced:

@@ -35,7 +35,7 @@ func (v *review) addFailedRuns() {
 		f.AtLeast = v.past.Others.OmittedFailures > 0
 		f.Summary = "The last failed run " + endingOf(last) + " after " + spokenMillis(last.Held) + "."
 		f.Headline = recent.Count(len(list), "run") + " failed: " + keysOf(&f)
-		f.Detail = "This affected " + clientsOf(list) + "."
+		f.Detail = "Runs failed on " + clientsOf(list) + "."
 		f.Links = append(f.Links, recent.NewLink("Show the run", "run", "key", last.Key, "token", decimal(last.Token)))
 		v.addEvents(f, last)
 	}

@@ -6,6 +6,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -39,7 +40,7 @@ func byPlace[T any](list []T, placeOf func(T) string) iter.Seq2[string, []T] {
 	return maps.All(groups)
 }
 
-// patternsByProgram returns the patterns under which each program's requests are counted, the longest first.
+// patternsByProgram returns the patterns under which each program's requests are counted, the narrowest first.
 func patternsByProgram(report *requests.Report) map[string][]string {
 	patterns := map[string][]string{}
 	for i := range report.Rows {
@@ -47,7 +48,9 @@ func patternsByProgram(report *requests.Report) map[string][]string {
 		patterns[row.Program] = append(patterns[row.Program], row.Pattern)
 	}
 	for _, list := range patterns {
-		slices.SortFunc(list, func(x, y string) int { return cmp.Or(len(y)-len(x), cmp.Compare(x, y)) })
+		slices.SortFunc(list, func(x, y string) int {
+			return cmp.Or(strings.Count(x, "**")-strings.Count(y, "**"), len(y)-len(x), cmp.Compare(x, y))
+		})
 	}
 	return patterns
 }
@@ -59,7 +62,13 @@ func (v *review) patternOf(e *history.Event) string {
 			return pattern
 		}
 	}
-	return grouping.Pattern(e.Key, "")
+	namespace := ""
+	for _, prefix := range v.past.Namespaces {
+		if strings.HasPrefix(e.Key, prefix) {
+			namespace = max(namespace, prefix)
+		}
+	}
+	return grouping.Pattern(e.Key, namespace)
 }
 
 func programOf(e *history.Event) string { return grouping.Program(clientOf(e)) }
@@ -93,6 +102,9 @@ func factAt(kind, place string, list []*history.Event) recent.Fact {
 		f.Who = clients[0]
 	}
 	f.Keys = slices.Clone(keys[:min(len(keys), maxFactNames)])
+	if len(keys) > maxFactNames {
+		f.Keys = append(f.Keys, place)
+	}
 	f.Programs = programs[:min(len(programs), maxFactNames)]
 	return f
 }

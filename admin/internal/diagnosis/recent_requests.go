@@ -30,7 +30,7 @@ type changeKind struct {
 	problem, neutral, unit string
 }
 
-// changeKinds has the most telling kind first. It lacks expiries, which come from the history.
+// changeKinds has the most telling kind first. It lacks expiries, which come from the history. A rate is never a problem.
 var changeKinds = []changeKind{
 	{"failed", false, "Requests failed", "More failed requests", "request"},
 	{"hold", true, "Locks released at once", "Shorter holds", "hold"},
@@ -38,8 +38,8 @@ var changeKinds = []changeKind{
 	{"wait", false, titleLongWaits, "Longer waits", "wait"},
 	{"cancelled", false, "Requests cancelled", "More cancellations", "request"},
 	{"commit", false, recent.SlowCommits, "Slower commits", ""},
-	{"rate", true, "Requests dropped", "Fewer requests", ""},
-	{"rate", false, "Requests surged", "More requests", ""},
+	{"rate", true, "", "Fewer requests", ""},
+	{"rate", false, "", "More requests", ""},
 }
 
 // indexOfKind returns a change's index in changeKinds, or -1.
@@ -98,7 +98,7 @@ func (v *review) isExplained(c requests.Change) bool {
 	})
 }
 
-// addOrJoin adds a fact, or adds its times to the one with the same row. A time that both have counts once.
+// addOrJoin adds a fact, or adds its times to the one with the same row. A current fact tells the story.
 func (v *review) addOrJoin(f recent.Fact) {
 	at := slices.IndexFunc(v.Facts, func(other recent.Fact) bool { return other.ID() == f.ID() })
 	if at < 0 {
@@ -106,7 +106,14 @@ func (v *review) addOrJoin(f recent.Fact) {
 		return
 	}
 	first := &v.Facts[at]
-	for _, o := range slices.DeleteFunc(f.Occurrences, func(o recent.Occurrence) bool { return first.HappenedIn(o.From, o.To) }) {
+	if f.Current && !first.Current {
+		*first, f = f, *first
+	}
+	if f.Kind != first.Kind { // the history and the request counts can have the same waits
+		f.Occurrences = slices.DeleteFunc(f.Occurrences, func(o recent.Occurrence) bool { return first.HappenedIn(o.From, o.To) })
+		first.AtLeast = true
+	}
+	for _, o := range f.Occurrences {
 		first.Add(o)
 	}
 	if f.Where != first.Where {
@@ -115,7 +122,6 @@ func (v *review) addOrJoin(f recent.Fact) {
 	if !strings.Contains(first.Detail, anotherTime) {
 		first.Detail += anotherTime + f.Detail
 	}
-	first.Current = first.Current || f.Current
 	first.Keys, first.Programs = union(first.Keys, f.Keys), union(first.Programs, f.Programs)
 	first.AddLinks(f.Links)
 }
@@ -161,10 +167,11 @@ func groupChanges(changes []requests.Change) (groups [][]requests.Change) {
 // belongsTo reports whether a change is a part of the incident that main stands for. One that outlasts it needs its own row.
 func belongsTo(c, main requests.Change) bool {
 	outlasts := c.Ongoing && c.To > main.To+changeSlack.Milliseconds()
+	isOwnProblem := c.Harmful && c.Kind != main.Kind && (c.Fell || c.To-c.From > 2*(main.To-main.From+changeSlack.Milliseconds()))
 	isAtSameTime := liesWithin(c.Span, main.Span) || liesWithin(main.Span, c.Span)
 	isItsWait := main.Pattern == anyKey && c.Kind == "wait" && c.Program == main.Program
 	isInSamePlace := placeOfChange(c) == placeOfChange(main) || isItsWait
-	return isInSamePlace && isAtSameTime && !outlasts
+	return isInSamePlace && isAtSameTime && !outlasts && !isOwnProblem
 }
 
 // anyKey is the pattern of a change in a program's total whose keys have nothing in common.
@@ -190,9 +197,8 @@ func (v *review) changeFact(group []requests.Change) recent.Fact {
 	f.Headline = f.Title + ": " + cmp.Or(f.Where, "all keys")
 	f.Summary, f.Current = main.Text, main.Ongoing
 	for _, c := range group {
-		isCounted := indexOfKind(c) == indexOfKind(main) && !slices.Contains(f.Programs, c.Program)
-		if isCounted {
-			addSteps(&f, c)
+		if indexOfKind(c) == indexOfKind(main) {
+			v.addSteps(&f, c)
 		}
 		f.Keys, f.Programs = union(f.Keys, []string{c.Pattern, c.Key}), union(f.Programs, []string{c.Program})
 	}
@@ -205,7 +211,13 @@ func (v *review) changeFact(group []requests.Change) recent.Fact {
 	return f
 }
 
-func addSteps(f *recent.Fact, c requests.Change) {
+// countedStep identifies a step of a program in a row. A change within a longer one repeats its steps.
+type countedStep struct {
+	row, program string
+	from         int64
+}
+
+func (v *review) addSteps(f *recent.Fact, c requests.Change) {
 	f.Cover(c.From, c.To)
 	if f.Unit == "" {
 		f.Add(recent.Occurrence{From: c.From, To: c.To})
@@ -213,7 +225,9 @@ func addSteps(f *recent.Fact, c requests.Change) {
 	}
 	for i, count := range c.Steps {
 		from := c.From + int64(i)*c.Step
-		if count > 0 {
+		step := countedStep{f.ID(), c.Program, from}
+		if count > 0 && !v.counted[step] {
+			v.counted[step] = true
 			f.Add(recent.Occurrence{From: from, To: min(from+c.Step-1, c.To), Count: count})
 		}
 	}
@@ -249,7 +263,10 @@ func addRollout(f *recent.Fact, group []requests.Change) {
 	if group[0].Holder != "" {
 		culprit = grouping.Program(group[0].Holder)
 	}
-	if slices.ContainsFunc(group, func(c requests.Change) bool { return c.Rollout != 0 && c.Program == culprit }) {
+	cameFirst := func(c requests.Change) bool {
+		return c.Program == culprit && c.Rollout != 0 && c.Rollout <= group[0].From+changeSlack.Milliseconds()
+	}
+	if slices.ContainsFunc(group, cameFirst) {
 		f.Summary += " It began after a rollout."
 		f.Detail += "\nNew clients of " + culprit + " appeared at about that time."
 	}
@@ -333,6 +350,7 @@ func isHolder(program string, group []requests.Change) bool {
 func programLine(changes []requests.Change) string {
 	named := changes[0].Program
 	line := named + ":"
+	changes = slices.CompactFunc(changes, func(x, y requests.Change) bool { return x.Text == y.Text })
 	for _, c := range changes[:min(len(changes), maxLineChanges)] {
 		line += " " + c.Text
 		if c.Client != "" && c.Client != named {

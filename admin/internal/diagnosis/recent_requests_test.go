@@ -71,3 +71,20 @@ func TestOnlyARolloutOfTheHolderIsMentioned(t *testing.T) {
 		}
 	}
 }
+
+func TestACurrentProblemIsNotBlamedOnAnEarlierHolder(t *testing.T) {
+	failures := func(holder string, from, count int64) requests.Change {
+		span := requests.Span{From: from, To: from + 1000}
+		return requests.Change{Span: span, Kind: "failed", Pattern: "k", Holder: holder, Harmful: true, Count: count, Steps: []int64{count}, Step: 1000}
+	}
+	earlier, current := failures("backup", 1000, 90), failures("reindex", 900_000, 10)
+	current.Ongoing = true
+	latest := recent.Report{To: 901_000, Facts: changeFacts([]requests.Change{earlier, current})}
+	morning := recent.Report{To: 5000, Facts: changeFacts([]requests.Change{earlier})}
+	for count, asked := range map[int64]*recent.Report{100: &latest, 90: &morning} {
+		got := ProblemsOf(new(Attention), asked, &latest)
+		if len(got) != 1 || !got[0].Current || got[0].Count != count || !strings.Contains(got[0].Summary, "reindex") {
+			t.Errorf("got %+v, want %d failures, now behind reindex", got, count)
+		}
+	}
+}

@@ -201,8 +201,13 @@ func printNotableKeys(b *strings.Builder, o *api.Overview) {
 		if has(o.Standbys, k.Key) {
 			waiters += " standing by"
 		}
-		if k.Held {
-			held, holder = view.Measured(k.HeldFor), cli.Printable(cmp.Or(k.Client, k.Address))
+		switch {
+		case k.Cooldown > 0:
+			holder = "(cooling down)"
+		case k.Paused && !k.Held:
+			holder = "(paused)"
+		case k.Held:
+			held, holder = view.Measured(k.HeldFor), cli.Printable(strings.TrimPrefix(k.Client+" at "+k.Address, " at "))
 		}
 		if k.Holders > 1 {
 			holder += fmt.Sprintf(" and %d more", k.Holders-1)

@@ -58,8 +58,24 @@ func askLastHour(ctx context.Context, r *admincli.Remote) (h lastHour) {
 	h.err = r.Get(ctx, "/problems", url.Values{"requests": {"1"}}, &h)
 	problem, _ := errors.AsType[*answer.Problem](h.err)
 	if problem != nil && problem.Status == http.StatusNotFound {
-		h.err = errors.New("the server runs an older version")
+		return askOlderServer(ctx, r)
 	}
+	return h
+}
+
+// askOlderServer returns what a server of 0.7.0 knows.
+func askOlderServer(ctx context.Context, r *admincli.Remote) (h lastHour) {
+	var report recent.Report
+	err := r.Get(ctx, "/recent", nil, &report)
+	if err != nil {
+		return lastHour{err: errors.New("the server runs an older version")}
+	}
+	for _, f := range report.Facts {
+		brief := recent.Brief{Title: f.Headline, Summary: strings.ReplaceAll(f.Detail, "\n", " ")}
+		h.Rows = append(h.Rows, statusRow{Row: recent.Row{Brief: brief, To: f.To}})
+	}
+	earlier := recent.Gap{From: report.To - time.Hour.Milliseconds(), To: report.From, Text: "The server runs an older version."}
+	h.Gaps = append(report.Gaps, earlier)
 	return h
 }
 

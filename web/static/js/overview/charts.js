@@ -2,8 +2,9 @@
 import { html } from '../ui.js';
 import { span } from '../contention/text.js';
 import { count, duration, rate } from '../format.js';
-import { arrival, useApi } from '../parts/data.js';
+import { useApi } from '../parts/data.js';
 import { presets } from '../parts/range.js';
+import { pageRange } from '../parts/range-picker.js';
 import { Trend } from '../parts/trend.js';
 import { href, overview } from '../state.js';
 import { chosenTeam } from '../team.js';
@@ -17,13 +18,13 @@ const maxPoints = 90;
 /** How many rollouts fit into a chart. */
 const maxRollouts = 4;
 
-/** @param {{of: Api.ProblemList, requests: Api.Requests}} props */
-export function Charts({ of: list, requests }) {
+/** @param {{of: Api.ProblemList, requests: Api.Requests, at: number}} props at: when the list arrived */
+export function Charts({ of: list, requests, at }) {
   const { from_ms: from, to_ms: to } = list;
   const kept = list.now_ms - from <= presets['15m'].ms + intervals['24h'] ? '15m' : '24h';
   const history = useApi('/history', { span: kept }, intervals[kept]);
   const common = { from, to, rollouts: markedRollouts(requests), outages: history.data?.outages ?? [] };
-  const figures = [...requestFigures(requests), waiterFigure(history, list)];
+  const figures = [...requestFigures(requests), waiterFigure(history, list, list.now_ms - at)];
   return html`<div class="vitals data">
     ${figures.map(
       ({ name, link, figure, note, ...chart }) => html`<section class="card" key=${name}>
@@ -95,20 +96,26 @@ function requestFigures({ series, step_ms: step, from: start, counted_ms: counte
   return counted > 0 ? figures : figures.map((figure) => ({ ...figure, figure: '–', note: 'not known' }));
 }
 
-/** @param {import('../parts/data.js').Polled<Api.History>} history @param {Api.ProblemList} list */
-function waiterFigure({ data, at }, { from_ms: from, to_ms: to }) {
+/**
+ * @param {import('../parts/data.js').Polled<Api.History>} history @param {Api.ProblemList} list
+ * @param {number} offset from performance.now() to the server's Unix time, in ms
+ */
+function waiterFigure({ data, at }, { from_ms: from, to_ms: to }, offset) {
   const locks = overview.value?.data.locks;
   const values = data?.series.waiters ?? [];
   const step = data?.step_ms ?? 1000;
-  const start = arrival(at) - (data?.age_ms ?? 0) - values.length * step;
+  const start = at + offset - (data?.age_ms ?? 0) - values.length * step;
   const first = Math.max(0, Math.floor((from - start) / step));
   const end = Math.max(0, Math.ceil((to - start) / step));
+  const known = values.slice(first, end).filter((value) => value !== null);
+  const peak = known.length > 0 ? Math.max(...known) : undefined;
+  const [waiters, when] = pageRange().since ? [locks?.waiters, 'now'] : [peak, 'at the peak'];
   const hasStandbys = Boolean(overview.value?.data.standbys);
   return {
     name: chosenTeam() ? 'Waiters in all namespaces' : 'Waiters',
     link: href('/keys', { contended: '1', sort: 'waiters', order: 'desc' }),
-    figure: locks ? count(locks.waiters) : '–',
-    note: hasStandbys ? 'now, including standbys' : 'now',
+    figure: waiters === undefined ? '–' : count(waiters),
+    note: hasStandbys ? `${when}, with standbys` : when,
     text: count,
     least: 4,
     start: start + first * step,

@@ -9,7 +9,7 @@ import { Outage } from '../health.js';
 import { JobsCard } from '../jobs.js';
 import { Locks } from '../locks.js';
 import { Charts } from '../overview/charts.js';
-import { useApi, useNoFeed } from '../parts/data.js';
+import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Time } from '../parts/time.js';
 import { ProblemList, useProblems } from '../problems/list.js';
 import { outage, overview } from '../state.js';
@@ -30,7 +30,7 @@ export function Overview() {
   return html`<div class="overview">
     <${Title} title="Overview">${admission && html`<${AdmissionState} of=${admission} />`}<//>
     <${Trial} />
-    ${requests && html`<${Charts} of=${list} requests=${requests} />`}
+    ${requests && html`<${Charts} of=${list} requests=${requests} at=${problems.at} />`}
     <${ProblemList} of=${problems} />
     <${Upgrade} />
     ${admission && html`<${NearLimits} of=${admission} />`}
@@ -43,10 +43,12 @@ export function Overview() {
 /** Counts the jobs by state. @param {{listed?: boolean}} props listed: also shows the most urgent ones */
 function Jobs({ listed }) {
   const query = { group: 'line', limit: shownJobs, ...mineParameter() };
-  const jobs = useApi('/jobs', listed ? query : null, jobsInterval).data;
+  const jobs = useApi('/jobs', listed ? query : null, jobsInterval);
+  const list = (/** @type {Api.Jobs} */ { entries = [] }) =>
+    html`<div class="card flush"><${JobList} entries=${entries} subject=${{}} filter=${{}} /></div>`;
   if (!overview.value) return null;
   return html`<${JobsCard} counts=${(chosenTeam() ?? overview.value.data).jobs} />
-    ${jobs && html`<div class="card flush data"><${JobList} entries=${jobs.entries} subject=${{}} filter=${{}} /></div>`}`;
+    ${listed && answered(jobs, list)}`;
 }
 
 /** Says who learns of a problem without looking at this page. */

@@ -42,6 +42,7 @@ export function useProblems(more = {}) {
  */
 export function Problems({ pattern = '', program = '', only }) {
   const polled = useProblems({ pattern, program, only: only ?? '' });
+  if (polled.problem) return html`<p class="problem-list muted">Problems can't be listed now.</p>`;
   return polled.data?.rows.length ? html`<${ProblemList} of=${polled} />` : null;
 }
 
@@ -49,6 +50,7 @@ export function Problems({ pattern = '', program = '', only }) {
 export function ProblemList({ of: { data: list, problem } }) {
   const toggled = useSignal({});
   const isCurrent = !problem && (!overview.value || isOverviewCurrent());
+  if (problem && isOverviewCurrent()) return html`<${Unlisted} problem=${problem} />`;
   if (!list) return isCurrent ? html`<${Loading} />` : html`<${Unlisted} problem=${problem} />`;
   const { rows } = list;
   const problems = rows.filter((row) => !row.neutral);

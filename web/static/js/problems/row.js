@@ -42,18 +42,18 @@ function toneOf({ severe, neutral }) {
   return severe ? 'severe' : 'harmful';
 }
 
-/** A link without a time of its own keeps the page's range. @param {Api.FactLink} link */
-function addressOf({ page }) {
+/** A link to the past without a time of its own keeps the page's range. @param {Api.FactLink} link @param {boolean} [isCurrent] */
+function addressOf({ page }, isCurrent) {
   const [path, query] = `/${page}`.split('?');
   const params = Object.fromEntries(new URLSearchParams(query));
-  return params.incident ? `#/${page}` : href(path, params);
+  return params.incident || isCurrent ? `#/${page}` : href(path, params);
 }
 
 /** The place leads straight to the best evidence. @param {{of: Api.ProblemRow}} props */
-function Where({ of: { where, who, links: [best] = [] } }) {
+function Where({ of: { where, who, current, links: [best] = [] } }) {
   const name = where && html`<${Key} of=${where} whole link=${false} />`;
   return html`<div class="where">
-    ${name && best ? html`<a href=${addressOf(best)} title=${best.text}>${name}</a>` : name}
+    ${name && best ? html`<a href=${addressOf(best, current)} title=${best.text}>${name}</a>` : name}
     ${who && who !== where && html`<small title=${keyText(who)}>${keyText(who)}</small>`}
   </div>`;
 }
@@ -79,7 +79,7 @@ function Explanation({ of: row }) {
     ${detail?.split('\n').map((line) => html`<p>${keyText(line)}</p>`)}
     ${lacksIncident && html`<p class="muted">No incident has been opened yet.</p>`}
     <div class="acts">
-      ${links.map((link) => html`<a class="button" href=${addressOf(link)}>${link.text}</a>`)}
+      ${links.map((link) => html`<a class="button" href=${addressOf(link, row.current)}>${link.text}</a>`)}
       ${concern && html`<${Actions} of=${concern} />`}
       <span class="muted"><${Period} of=${row} /></span>
     </div>
