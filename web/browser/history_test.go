@@ -39,7 +39,7 @@ func deadlockUntil(t *testing.T, s *testcluster.Node, enough func() bool) {
 	testenv.Await(t, "the deadlock", enough)
 }
 
-func TestWhatHappenedAtATimeTakesTwoClicks(t *testing.T) {
+func TestHistoryShowsWhatHappenedAtATime(t *testing.T) {
 	s, tokens := startSingle(t, "--data-dir", t.TempDir())
 	has := func(query string) func() bool {
 		return func() bool {

@@ -329,7 +329,12 @@ func TestKeyboardShortcuts(t *testing.T) {
 	w.filter("c")
 	w.await("document.querySelectorAll('tr[data-key]').length === 2") // "a-first" contains no c
 	w.to("/")
-	w.search("second")
+	w.await("document.querySelector('[data-lock]')")
+	w.press("j")
+	w.await("document.activeElement.closest('.overview :is(tr, [data-row])')")
+	w.search("b-*")
+	w.await("location.hash === '#/requests?pattern=b-*'")
+	w.search("b-second")
 	w.await("document.querySelector('.name .key')?.textContent === 'b-second'")
 	w.press("?")
 	w.awaitText("Keyboard shortcuts")

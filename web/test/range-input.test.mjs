@@ -11,6 +11,8 @@ test('a range is read as people write it, in the zone in effect unless it names 
     ['21:00 to 21:03', '20T21:00', '20T21:03'],
     [' 21:00-21:03:30 ', '20T21:00', '20T21:03:30'],
     ['9:00 PM – 9:03 pm', '20T21:00', '20T21:03'],
+    ['9:00 to 9:03 pm', '20T21:00', '20T21:03'],
+    ['11:00 to 1:00 pm', '20T11:00', '20T13:00'],
     ['23:50 to 0:10', '19T23:50', '20T00:10'],
     ['yesterday 9:30 to 10:00', '19T09:30', '19T10:00'],
     ['19:00 to 19:03 UTC', '20T21:00', '20T21:03'],
@@ -27,6 +29,16 @@ test('a range is read as people write it, in the zone in effect unless it names 
 });
 
 test('a text that names no past range is rejected', () => {
-  const texts = ['', 'soon', '25:00', '21:00 to', '21:00 to 21:00', '0m', 'today 23:00', '2031-13-01 1:00', '1:00+99:00'];
+  const texts = [
+    '',
+    'soon',
+    '25:00',
+    '21:00 to',
+    '21:00 to 21:00',
+    '0m',
+    'today 23:00',
+    '2031-13-01 1:00',
+    '1:00+99:00',
+  ];
   for (const text of texts) assert.equal(parseTyped(text, now), undefined, text);
 });

@@ -63,7 +63,7 @@ const copied = /^\/(overview|jobs?|run|cluster|history|timeline|activity|audit)\
 /** The parameters that a leader up to 0.7.0 rejects, and that a page can do without. @type {Record<string, string[]>} */
 const dispensable = {
   '/timeline': ['sample'],
-  '/traces': ['since', 'from', 'to', 'search', 'order'],
+  '/traces': ['since', 'search', 'order'],
   '/search': ['mine', 'recent'],
 };
 

@@ -4,7 +4,7 @@ import { html, Empty, Trouble } from './ui.js';
 import { Concerns } from './attention.js';
 import { Explain } from './explain.js';
 import { clock, keyText } from './format.js';
-import { lastUpdate, thisNode, overview, outage, currentPage, route, stale, serverProblem } from './state.js';
+import { lastUpdate, thisNode, overview, outage, currentPage, route, stale, serverProblem, href } from './state.js';
 import { otherConsoles, groupByHint } from './members.js';
 import { consoleLink } from './signin/provider.js';
 
@@ -67,11 +67,11 @@ function Problems({ list, unavailable }) {
   const title = unavailable ? 'No locks are granted' : 'Needs attention';
   const isAboutLimits = list.every(({ kind = '' }) => limitKinds.includes(kind));
   const members =
-    linksToMembers && html`<a href="#/cluster">${more > 0 ? `${more} more: show` : 'Show'} all members</a>`;
+    linksToMembers && html`<a href=${href('/cluster')}>${more > 0 ? `${more} more: show` : 'Show'} all members</a>`;
   return html`<${Banner} key=${isAboutLimits} label="Health" title=${title} gist=${list[0].message} bad=${unavailable}
     folded=${isAboutLimits || phone.matches}>
     <ul>${items}</ul>
-    ${isAboutLimits ? html`<a href="#/">Show admission on Overview</a>` : members}
+    ${isAboutLimits ? html`<a href=${href('/')}>Show admission on Overview</a>` : members}
   </${Banner}>`;
 }
 

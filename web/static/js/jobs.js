@@ -116,6 +116,6 @@ export function JobsCard({ counts = {} }) {
   return html`<section class="card job-states">
     <h2>Jobs</h2>
     ${links.length > 0 ? links : html`<span class="muted">none yet</span>`}
-    <a class="more" href="#/jobs">${links.length > 0 ? 'Show all jobs' : 'How to add one'}</a>
+    <a class="more" href=${href('/jobs')}>${links.length > 0 ? 'Show all jobs' : 'How to add one'}</a>
   </section>`;
 }

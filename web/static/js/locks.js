@@ -83,7 +83,7 @@ function releasedCells(key, last) {
     key,
     holder: html`<${Who} of=${last} brief />`,
     heldFor: duration(last.held_for_ms),
-    lease: html`<${Result} of=${{ kind: last.end }} /> <span class="muted wide">${duration(last.ago_ms)} ago</span>`,
+    lease: html`<${Result} of=${{ ...last, kind: last.end }} /> <span class="muted wide">${duration(last.ago_ms)} ago</span>`,
   };
 }
 
@@ -126,6 +126,6 @@ export function Locks() {
       <h2>Locks now</h2>${!team && data.locks && html`<${Counts} of=${data.locks} />`}
       <a class="more" href=${href('/keys')}>Show all keys</a>
     </header>
-    ${list}
+    ${list}${past.polled.problem && html`<footer class="muted">The recently released locks could not be loaded.</footer>`}
   </section>`;
 }

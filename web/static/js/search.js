@@ -5,6 +5,7 @@ import { duration } from './format.js';
 import { useKeys } from './keyboard.js';
 import { currentPlace } from './navigation.js';
 import { changeParams, currentPage, href, outage, traceLink } from './state.js';
+import { chosenTeam } from './team.js';
 import { useApi } from './parts/data.js';
 import { chosenRange, presetFor } from './parts/range.js';
 import { pageRange } from './parts/range-picker.js';
@@ -44,7 +45,8 @@ function linkOf({ kind, name, trace, live, at_ms: used }) {
   const [path, parameter] = targets[kind];
   const isChosen = Object.keys(chosenRange(currentPage().query)).length > 0;
   const needsMore = used && !live && !isChosen && used < pageRange().from;
-  return href(path, { [parameter]: name, ...(needsMore && { since: presetFor(Date.now() - used) }) });
+  const key = chosenTeam() && path === '/requests' ? name : ''; // it lifts the team's filter, as any search does
+  return href(path, { key, [parameter]: name, ...(needsMore && { since: presetFor(Date.now() - used) }) });
 }
 
 /** @param {Found} found @returns {Choice} */
@@ -63,7 +65,7 @@ function filtersFor(q) {
   const here = {
     kind: 'filter',
     name: 'Filter this page',
-    link: href(path, { ...Object.fromEntries(query), after: '', q }),
+    link: href(path, { ...Object.fromEntries(query), after: '', match: '', q }),
   };
   const [first, ...others] = [
     currentPlace().page?.searched === true && here,
@@ -82,7 +84,7 @@ function useResults(q) {
   }, [q]);
   const { data, problem } = useApi('/search', asked && !outage.value ? { q: asked, limit: mostResults } : null, 0);
   if (outage.value) return { results: [], status: 'Only History can be searched during an outage.' };
-  if (asked === q && problem) return { results: [], status: `The search failed: ${problem.message}.` };
+  if (asked === q && problem) return { results: [], status: `The search failed: ${problem.message}.`, hasFailed: true };
   if (asked !== q || !data) return { results: [], status: 'Searching…', isPending: true };
   return { results: resultsOf(data), status: 'No known name matches. The server may have forgotten older ones.' };
 }
@@ -94,7 +96,7 @@ export function SearchBox() {
   const [selected, select] = useState(0);
   const [isSubmitted, setSubmitted] = useState(false); // Enter can come before the results
   const q = text.trim();
-  const { results, status, isPending } = useResults(q);
+  const { results, status, isPending, hasFailed } = useResults(q);
   const filters = filtersFor(q);
   const choices = [...results.map(choiceOf), ...filters];
   const isOpen = hasFocus && q !== '';
@@ -113,7 +115,9 @@ export function SearchBox() {
     document.getElementById('main')?.focus({ preventScroll: true });
   };
   useEffect(() => {
-    if (isSubmitted && !isPending) open(choices[selected] ?? choices[0]);
+    if (!isSubmitted || isPending) return;
+    if (hasFailed) setSubmitted(false);
+    else open(choices[selected] ?? choices[0]);
   }, [isSubmitted, isPending]);
 
   /** @param {KeyboardEvent} event */

@@ -190,7 +190,9 @@ const noLeaderHint =
 /** @param {{of: import('./api.js').Problem}} props */
 export function Trouble({ of }) {
   const forbidden = of.status === 403;
-  const hint = of.code === 'no_leader' ? noLeaderHint : of.hint;
+  const isTooNew = of.message.startsWith('unknown parameter');
+  const advice = isTooNew ? 'The leader runs an older version. This view works once it is upgraded.' : of.hint;
+  const hint = of.code === 'no_leader' ? noLeaderHint : advice;
   return html`<div class="banner ${forbidden ? '' : 'bad'}" role="alert">
     <span class="says">${forbidden ? 'Access denied' : of.message}</span> <small>${hint}</small>
     ${of.leader?.admin && html`<a href=${consoleLink(of.leader.admin)}>Open the console of node ${of.leader.id}</a>`}

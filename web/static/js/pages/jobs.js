@@ -89,6 +89,7 @@ function conclusion(counts) {
   const all = sum(Object.keys(counts));
   const bad = sum(Object.keys(counts).filter((name) => states[name] === 'bad'));
   if (all === 0) return 'Did it run, where, and did it succeed?';
+  if (bad === 0 && counts.paused > 0) return `${count(counts.paused)} of ${count(all)} paused.`;
   if (bad === 0) return 'No job is failing or late now.';
   return `${count(bad)} of ${count(all)} ${bad === 1 ? 'needs' : 'need'} attention now.`;
 }

@@ -40,7 +40,7 @@ function view() {
 function queryOf(v) {
   return {
     q: v.q,
-    match: v.q.includes('*') ? 'glob' : 'substring',
+    match: v.q.includes('*') || currentPage().query.get('match') === 'glob' ? 'glob' : 'substring',
     held: v.held === '1',
     contended: v.contended === '1',
     expiring_ms: Number(v.expiring || 0) * 1000,
@@ -136,7 +136,7 @@ export function Keys() {
         <div class="scroll keys" ref=${scroll} onScroll=${onScroll} tabindex="0"
           role="region" aria-label="Keys">${content()}</div>
       </section>
-      ${!showsPast && (v.q || !isUnused) && html`<${PastKeys} of=${past} />`}
+      ${(v.q || !isUnused) && html`<${PastKeys} of=${past} />`}
     </div>`;
 }
 
@@ -162,7 +162,9 @@ function PastKeys({ of: { polled, keys } }) {
     rows: keys,
     rowKey: (k) => k.key,
     keyAttribute: 'data-past',
-    empty: html`<p class="muted none">No key in the history matches. The history forgets old holds.</p>`,
+    empty: html`<p class="muted none">
+      No known key matches. This list is case-sensitive, and the history forgets old holds.
+    </p>`,
     columns: [
       {
         name: 'Key',

@@ -2,7 +2,7 @@
 import { parseWallTime, wallTime } from '../zone.js';
 import { fixedParams, incidentParams, presets } from './range.js';
 
-/** @typedef {{date: string, time: string, zone: string}} Written date and zone are empty unless the text has them */
+/** @typedef {{date: string, time: string, half: string, zone: string}} Written the parts that a text lacks are empty */
 
 /** @type {Record<string, number>} */
 const units = { m: 60000, h: 3600000, d: 86400000 };
@@ -29,13 +29,20 @@ export function parseTyped(typed, now) {
   const [start, end] = parts.map(readTime);
   if (!start || parts.length > 2) return undefined;
   const zone = start.zone || end?.zone || '';
-  const from = candidates({ ...start, zone }, now, now, -1).find((time) => time > 0 && time < now);
+  const from = candidates({ ...inHalfOf(end, start), zone }, now, now, -1).find((time) => time > 0 && time < now);
   if (!from) return undefined;
   if (parts.length === 1) return incidentParams('', from, from);
   if (parts[1] === 'now') return fixedParams(from, now);
 
   const to = end && candidates({ ...end, zone: end.zone || zone }, now, from, 1).find((time) => time >= from);
   return to && to > from ? fixedParams(from, to) : undefined;
+}
+
+/** Lets the start of "9:00 to 9:03 pm" share the end's pm. @param {Written | undefined} end @param {Written} start */
+function inHalfOf(end, start) {
+  const later = readTime(`${start.time} pm`)?.time ?? '';
+  const shares = end?.half === 'pm' && !start.half && later < end.time;
+  return shares ? { ...start, time: later } : start;
 }
 
 /** @param {number} length in ms @param {number} now */
@@ -49,10 +56,15 @@ function lastParams(length, now) {
 function readTime(text) {
   const match = timePattern.exec(text);
   if (!match) return undefined;
-  const [, date = '', hours, minutes, seconds = ':00', half, zone = ''] = match;
+  const [, date = '', hours, minutes, seconds = ':00', half = '', zone = ''] = match;
   const afternoon = half === 'pm' ? 12 : 0;
   const hour = half ? (Number(hours) % 12) + afternoon : hours;
-  return { date, time: `${String(hour).padStart(2, '0')}:${minutes}${seconds}`, zone: zone.replace(/utc|z/, 'Z') };
+  return {
+    date,
+    half,
+    time: `${String(hour).padStart(2, '0')}:${minutes}${seconds}`,
+    zone: zone.replace(/utc|z/, 'Z'),
+  };
 }
 
 /**
