@@ -70,7 +70,7 @@ func TestHistoryIsCopiedToAndFromANodeOf030(t *testing.T) {
 
 	all.lead(t, 0)
 	out = all.awaitAdmin(t, " 3 timed out", "history", "old")
-	if strings.Contains(out, "because") || strings.Count(out, holder) != 3 {
+	if strings.Contains(out, "because") || strings.Count(strings.Join(strings.Fields(out), " "), holder) != 3 {
 		t.Errorf("the waits that 0.3.0 recorded must have their holder, but no cause: %s", out)
 	}
 	all.awaitAdmin(t, ", and 3 waited; 3 timed out", "history", "new")

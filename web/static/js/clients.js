@@ -68,6 +68,7 @@ export function ClientList({ of: { clients, total, nodes, knows_locks: knowsLock
     rowKey: (row) => `${Boolean(row.clients)} ${row.name}`,
     empty: html`<${Empty} title=${q ? 'No client’s name matches' : 'No clients'}>
       <p>A client is listed while it is connected or holds a lock.</p>
+      ${q && html`<a href=${href('/clients', { show: 'connections', q })}>Search addresses and client tokens</a>`}
       <a href=${href('/requests', { q })}>Show earlier requests</a>
     <//>`,
     columns: [
@@ -147,7 +148,7 @@ export function Failures({ of: { failures, gaps, since_ms: since, nodes }, q }) 
     ],
   });
   return html`<section class="card flush failures">
-    <header><h2>Failed connections</h2><span class="muted">since <${Time} at=${since} /></span></header>
+    <header><h2>Failed connections</h2><span class="muted">since <${Time} at=${since} />; earlier ones are unknown</span></header>
     ${list}${more}<${Gaps} of=${gaps} />
   </section>`;
 }

@@ -77,11 +77,11 @@ func foldNeighbors(list []api.TimelineEvent) (rows []repeats) {
 
 // foldByKey combines whatever happened repeatedly to one client on one key. Late holders, admins' actions and deadlocks stay apart.
 func foldByKey(list []api.TimelineEvent) (rows []repeats) {
-	places := map[[4]string]int{}
+	places := map[[5]string]int{}
 	for _, e := range slices.Backward(list) {
-		subject := [4]string{eventName(&e), e.Key, clientOf(&e), e.Text}
+		subject := [5]string{eventName(&e), e.Key, clientOf(&e), e.Text, fmt.Sprint(e.ExitCode, e.Signal)}
 		if e.Cause != nil {
-			subject[3] = fmt.Sprint(e.Cause.Kind)
+			subject[3] = fmt.Sprint(e.Cause.Kind, " ", grouping.Program(e.Cause.Client))
 		}
 		kind := events.Kind(e.Kind)
 		standsAlone := e.Key == "" || e.Late != nil || kind == events.Action || kind.OfDeadlock()
@@ -95,6 +95,7 @@ func foldByKey(list []api.TimelineEvent) (rows []repeats) {
 		}
 		rows[places[subject]] = append(rows[places[subject]], &e)
 	}
+	slices.SortStableFunc(rows, func(a, b repeats) int { return cmp.Compare(b[len(b)-1].Ago, a[len(a)-1].Ago) })
 	return rows
 }
 
@@ -116,9 +117,9 @@ func (r repeats) cells(at func(ago int64) string) []string {
 		text = "the longest: " + text
 	}
 	if len(r) > 1 {
-		text = strings.TrimSuffix(fmt.Sprintf("%d times until %s; %s", len(r), at(last.Ago), text), "; ")
+		text = strings.TrimSuffix(fmt.Sprintf("%d times since %s; %s", len(r), at(first.Ago), text), "; ")
 	}
-	return []string{at(first.Ago), eventName(first), cmp.Or(first.Key, "-"), cmp.Or(client, "-"), text}
+	return []string{at(last.Ago), eventName(first), cmp.Or(first.Key, "-"), cmp.Or(client, "-"), text}
 }
 
 // An eventTable prints events, which have the newest first. at formats a time in ms before now.

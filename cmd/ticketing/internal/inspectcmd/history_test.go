@@ -146,6 +146,7 @@ func TestHistoryFoldsRepeatsInTheConsolesWords(t *testing.T) {
 		run := api.TimelineEvent{Ago: 60_000 * i, Kind: "released", Key: "invoices", Client: fmt.Sprintf("office cron[%d]", i), HeldFor: 3000 - 1000*i, Details: failed}
 		all.Events = append(all.Events, rejected, rejected, run)
 	}
+	all.Events[len(all.Events)-1].ExitCode = 137
 	longKey := strings.Repeat("long/", 25)
 	all.Events = append(all.Events, api.TimelineEvent{Ago: 200_000, Kind: "not_current", Key: longKey, Address: "10.0.0.1:99", Text: "release"})
 	now := time.Date(2030, 5, 9, 12, 0, 0, 0, time.UTC)

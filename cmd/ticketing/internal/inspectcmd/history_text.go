@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/duration"
 )
 
@@ -22,7 +23,9 @@ const datedSpan = 24 * time.Hour
 const explainedLosses = 3
 
 // timelineText returns the output of history without --json.
-func timelineText(t *api.Timeline, now time.Time) string { return historyText(t, now, foldedTable(foldNeighbors)) }
+func timelineText(t *api.Timeline, now time.Time) string {
+	return historyText(t, now, foldedTable(foldNeighbors))
+}
 
 // historyText begins with the conclusion and with what is unknown. In the table, the newest event comes last, as in a log.
 func historyText(t *api.Timeline, now time.Time, table eventTable) string {
@@ -134,9 +137,6 @@ func printLateHolders(b *strings.Builder, list []api.TimelineEvent, at func(ago 
 		explained[e.Token] = true
 		lost := at(e.Ago + e.At - (e.Late.At - e.Late.By))
 		text := fmt.Sprintf("At %s, %s lost %s. %s", lost, cmp.Or(e.Client, e.Address), e.Key, e.Late.Text)
-		if e.Late.InTime {
-			text = fmt.Sprintf("At %s, the lock of %s on %s ended. %s", lost, cmp.Or(e.Client, e.Address), e.Key, e.Late.Text)
-		}
 		if e.Late.Overlap != nil {
 			overlaps = append(overlaps, text)
 		} else {
@@ -334,8 +334,11 @@ func details(e *api.TimelineEvent) string {
 // grantFacts leaves out what the event's name already says.
 func grantFacts(e *api.TimelineEvent) []string {
 	list := slices.DeleteFunc(view.GrantFacts(&e.Details), func(fact string) bool { return fact == spaced(e.Outcome) })
-	if e.ExitCode != 0 {
+	switch {
+	case e.ExitCode != 0:
 		list[0] = fmt.Sprint("exit code ", e.ExitCode)
+	case e.Signal == 0 && e.Outcome == lock.CutShort.String():
+		list[0] = "its child processes had to be stopped"
 	}
 	return list
 }

@@ -4,7 +4,7 @@ import { count, percent, span } from '../format.js';
 import { currentPage, href } from '../state.js';
 import { mineParameter } from '../team.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
-import { rangeParams } from '../parts/range.js';
+import { fixedParams, rangeParams } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
 import { Problems } from '../problems/list.js';
 import { Charts } from '../contention/chart.js';
@@ -30,9 +30,9 @@ export function Requests() {
   const pattern = report?.pattern ?? asked;
   const waiting = useApi('/contention', { ...query, pattern }, every);
 
-  const hasOlderLeader = requests.problem?.status === 404;
+  const hasOlderLeader = requests.problem?.status === 404 || requests.problem?.message === 'program needs a pattern';
   const counts = hasOlderLeader
-    ? html`<${Unknown}>The leader’s version of Ticketing doesn’t count requests.<//>`
+    ? html`<${Unknown}>The leader’s version of Ticketing doesn’t have these counts.<//>`
     : answered(requests, (all) => html`<${Counts} of=${all} pattern=${pattern} program=${program} q=${q} />`);
   const isLoaded = report || requests.problem; // or the last card would jump
   const causes = isLoaded && waiting.data && { of: waiting.data, pattern, program, clients: report?.clients ?? [] };
@@ -45,6 +45,7 @@ export function Requests() {
       </div>
       ${counts}
       ${causes && html`<${Waiting} ...${causes} />`}
+      ${waiting.problem && !waiting.data && html`<p class="muted">The leader couldn’t say who caused the waiting.</p>`}
     </div>`;
 }
 
@@ -61,7 +62,10 @@ function Path({ pattern, program }) {
   const separator = html`<span class="muted" aria-hidden="true">›</span>`;
   const both = html`<a href=${linkTo({ program })}>${programName(program)}</a>${separator}
     <a href=${linkTo({ pattern })}>${keys}</a>`;
-  const holds = pattern.includes('*') ? href('/keys', { q: pattern }) : href('/key', { key: pattern });
+  const { from, to } = pageRange();
+  const holds = pattern.includes('*')
+    ? href('/keys', { q: pattern, ...fixedParams(from, to) })
+    : href('/key', { key: pattern });
   const one = html`<b>${pattern ? keys : programName(program)}</b>`;
   return html`<nav class="selection" aria-label="Selection">
     <a href=${linkTo({})}>All requests</a>${separator}${pattern && program ? both : one}
@@ -103,14 +107,13 @@ function Coverage({ of: { pattern = '', wider = [] }, asked }) {
 
 /** @param {Selection & {of: Api.Requests, q: string}} props */
 function Counts({ of: report, pattern, program, q }) {
+  const problems = html`<${Problems} only="locks" pattern=${pattern} program=${program} />`;
   if (report.counted_ms === 0 && report.total.requests === 0) {
-    return html`<${Unknown}>No leader counted them, or its counts are gone.<//>`;
+    return html`${problems}<${Unknown}>No leader counted them, or its counts are gone.<//>`;
   }
   const programs = html`<${Programs} of=${report} pattern=${pattern} q=${q} />`;
-  if (programsOf(report).length === 0) return report.wider?.length ? null : html`${programs}<${Charts} of=${report} />`;
-
   const charts = html`<${Charts} of=${report} />`;
-  const problems = html`<${Problems} only="locks" pattern=${pattern} program=${program} />`;
+  if (programsOf(report).length === 0) return report.wider?.length ? problems : html`${problems}${programs}${charts}`;
   if (!pattern && !program) return html`${programs}${charts}${problems}`;
   return html`${problems}${charts}
     ${pattern ? programs : html`<${Patterns} of=${report} program=${program} q=${q} />`}
