@@ -181,7 +181,11 @@ func drawEntry(t *rapid.T, m *Machine, first uint64) Entry {
 		e.Elapsed += time.Duration(rapid.Int64Range(-1, 4).Draw(t, "seconds")) * time.Second
 	}
 	e.Elapsed = max(e.Elapsed, 0)
-	switch rapid.IntRange(0, 9).Draw(t, "epoch") {
+	change := rapid.IntRange(0, 9).Draw(t, "epoch")
+	if m.Epoch() == 0 && change < 5 { // nothing is granted before the first epoch
+		change = 9
+	}
+	switch change {
 	case 9, 8:
 		e.First = first + rapid.Uint64Range(0, 20).Draw(t, "later")
 		e.Elapsed = time.Duration(rapid.Int64Range(0, 1e12).Draw(t, "elapsed"))
@@ -191,6 +195,11 @@ func drawEntry(t *rapid.T, m *Machine, first uint64) Entry {
 		e.Epoch++
 	}
 
+	for _, key := range someKeys { // a random command seldom has the key and the token of a live grant
+		if g, isHeld := m.Current(key); isHeld && rapid.IntRange(0, 3).Draw(t, "release") == 3 {
+			e.Commands = append(e.Commands, Command{Kind: KindRelease, Key: key, Token: g.Token})
+		}
+	}
 	for range rapid.IntRange(0, 5).Draw(t, "commands") {
 		e.Commands = append(e.Commands, drawCommand(t, m))
 	}
