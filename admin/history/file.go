@@ -15,6 +15,8 @@ const (
 	// the counts of clients, leaderships, and further kinds and fields of events. Format 3 adds the causes of waits,
 	// tallies, the holds that made others wait, and what each room has lost. Format 4 adds the failures and the counts of watched runs.
 	fileFormat = 4
+	// fileMinor makes that format 4.1, which adds optional fields about lost locks, wait limits and queued writers.
+	fileMinor = 1
 	// heartbeat is how often an idle server saves that it still serves, in µs. After kill -9, an outage seems to begin up
 	// to this much too early.
 	heartbeat = 5e6
@@ -26,7 +28,7 @@ type File struct{ *statefile.File }
 // Open starts to load the history in a directory into s, and then to save its changes. The caller must have
 // locked the directory, and must call Close.
 func Open(s *Store, dir string, log *slog.Logger) *File {
-	spec := statefile.Spec{Name: "history", Format: fileFormat, Limit: s.limit}
+	spec := statefile.Spec{Name: "history", Format: fileFormat, Minor: fileMinor, Limit: s.limit}
 	return &File{statefile.Open(&saver{store: s}, spec, dir, log)}
 }
 

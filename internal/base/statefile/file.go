@@ -38,6 +38,7 @@ var (
 type Spec struct {
 	Name   string // of the content in each record; the file is called "." + Name
 	Format int    // of new records; those of earlier formats are read too
+	Minor  int    // numbers the additions to Format that its earlier readers can ignore
 	Limit  int    // of the file's size in bytes
 }
 

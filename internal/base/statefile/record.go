@@ -26,7 +26,7 @@ var (
 	errNoFormat    = errors.New("the record has no format")
 )
 
-// record has the members "format" and Spec.Name.
+// record has the members "format" and Spec.Name, and may have "minor".
 type record map[string]json.RawMessage
 
 // format returns 0 if the record has no valid one.
@@ -51,6 +51,9 @@ func (e *encoder) encode(spec Spec, part any) (_ []byte, err error) {
 	e.buf.Reset()
 	e.zip.Reset(&e.buf)
 	members := map[string]any{"format": spec.Format, spec.Name: part}
+	if spec.Minor > 0 {
+		members["minor"] = spec.Minor
+	}
 	err = errors.Join(json.NewEncoder(e.zip).Encode(members), e.zip.Close())
 	return e.buf.Bytes(), err
 }

@@ -18,6 +18,9 @@ import (
 // incidentsLoadTime is how long a start waits for the file of the incidents. The node serves its clients meanwhile.
 const incidentsLoadTime = 5 * time.Second
 
+// journalMinor makes the journal's format 1.1, whose records can describe a lost lock.
+const journalMinor = 1
+
 // keptTable is a table that the nodes copy from each other, and that each saves in a file.
 type keptTable struct {
 	statefile.Spec
@@ -28,7 +31,7 @@ type keptTable struct {
 func (i *Instance) tables() []keptTable {
 	journal, format, fileLimit := i.history.Journal()
 	return []keptTable{
-		{statefile.Spec{Name: "journal", Format: format, Limit: fileLimit}, journal},
+		{statefile.Spec{Name: "journal", Format: format, Minor: journalMinor, Limit: fileLimit}, journal},
 		{statefile.Spec{Name: "runs", Format: runs.Format, Limit: 2 * i.Node.Admin.OutputMemory << 20}, i.runs},
 		{statefile.Spec{Name: "profile", Format: contention.Format, Limit: 3 * contention.MaxMemory}, &i.profile.store},
 		{statefile.Spec{Name: requests.Name, Format: requests.Format, Limit: 3 * requests.MaxMemory}, i.requests},
