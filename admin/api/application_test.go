@@ -12,6 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/share"
@@ -186,6 +187,7 @@ func (a *application) run(seconds int, troubled *deployment) {
 		time.Sleep(time.Second)
 		working.Wait()
 	}
+	synctest.Wait()
 }
 
 // calls returns those calls of all deployments for which keep is true.

@@ -285,7 +285,7 @@ func TestAMillionKeysStayBelowTheCap(t *testing.T) {
 		if got := sum[Labels{Pattern: "order-*", Holder: "holder", Waiter: "waiter"}]; got.Waits != keys/2 {
 			t.Errorf("got %+v for the pattern", got)
 		}
-		if got := sum[Labels{Holder: "holder"}]; got.Waits < keys/2*9/10 {
+		if got := sum[Labels{Holder: "holder", Waiter: "waiter"}]; got.Waits < keys/2*9/10 {
 			t.Errorf("got %+v for the holder of the other keys", got)
 		}
 	})

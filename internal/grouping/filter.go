@@ -18,7 +18,6 @@ type Filter struct {
 	Wildcards Wildcards
 
 	selectedAny bool
-	isPrinted   bool // a group has the Text as its pattern
 	undecided   map[Group]bool
 }
 
@@ -41,7 +40,6 @@ func (f *Filter) See(g Group) {
 	switch {
 	case f.Selects(g.Pattern):
 		f.selectedAny = true
-		f.isPrinted = f.isPrinted || g.Pattern == f.Text
 	case hasSeveralKeys && f.undecided == nil:
 		f.undecided = map[Group]bool{g: true}
 	case hasSeveralKeys && len(f.undecided) < maxUndecided:
@@ -85,8 +83,6 @@ func (f *Filter) mayMatchIn(g Group) bool {
 		return overlap(f.Text, g.Pattern)
 	case !IsPattern(f.Text) && !hasNames:
 		return Pattern(f.Text, g.Namespace) == g.Pattern
-	case f.isPrinted: // "order:*" doesn't mean a tenant called "order" in "*:invoice"
-		return hasNames && covers(g.Pattern, []byte(f.Text))
 	}
 	mayMeanID := !f.selectedAny || strings.ContainsAny(f.Text, "0123456789?")
 	return (hasNames || mayMeanID) && overlap(f.Text, g.Pattern)

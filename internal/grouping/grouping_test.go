@@ -145,7 +145,7 @@ func TestAFilterNamesWhatItCannotSeparate(t *testing.T) {
 	for typed, want := range map[string]string{
 		"crm/*":           "[crm/*/contact/* crm/leader] []",
 		"crm/acme/*":      "[] [crm/*/contact/*]",
-		"order:*":         "[order:* order:new] []",
+		"order:*":         "[order:* order:new] [*:invoice]",
 		"order:1*":        "[] [order:*]",
 		"order:n*":        "[order:new] []",
 		"order:new":       "[order:new] []",

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
@@ -32,26 +33,27 @@ func ProgramOf(h lock.Holder) string { return Program(Client(h)) }
 // maxKnownClients limits the results that Program remembers.
 const maxKnownClients = 4096
 
-var known = struct {
-	sync.Mutex
-	programs map[string]string
-}{programs: map[string]string{}}
+// known has no common mutex, because the service must not wait for a search that goes through thousands of clients.
+var known struct {
+	programs sync.Map
+	added    atomic.Uint64
+}
 
 // Program returns the name that all copies of a client share, such as "checkout-* worker.py" for
 // "checkout-7d9f8b6c5d-x2k9p worker.py[7]". The host remains a part of it, because many services run a "main.py".
 func Program(name string) string {
 	client := lock.Holder{Name: name}.Program()
-	known.Lock()
-	defer known.Unlock()
-	if program, isKnown := known.programs[client]; isKnown {
-		return program
+	if program, isKnown := known.programs.Load(client); isKnown {
+		return program.(string)
 	}
-	if len(known.programs) >= maxKnownClients {
-		clear(known.programs)
+	count := known.added.Add(1)
+	if count%maxKnownClients == 0 {
+		known.programs.Clear()
 	}
 	client = strings.Clone(client) // it can be a part of a large block
-	known.programs[client] = deriveProgram(client)
-	return known.programs[client]
+	program := deriveProgram(client)
+	known.programs.Store(client, program)
+	return program
 }
 
 func deriveProgram(client string) string {

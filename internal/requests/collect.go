@@ -174,7 +174,7 @@ func (t *leadership) publish(level int) {
 	b := t.open[level].bucket
 	b.version = t.version
 	for i := range b.tables {
-		b.tables[i] = t.open[level].counted.notable(i).pack(tableLimits[i])
+		b.tables[i] = t.open[level].counted.stored(i).pack(tableLimits[i])
 	}
 	t.store.put(&b)
 }

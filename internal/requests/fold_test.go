@@ -129,3 +129,34 @@ func TestAProgramsRowHasEachOutcomeOfBothPeriods(t *testing.T) {
 		}
 	})
 }
+
+// Version 0.7.0 would list a key once for each of its rows.
+func TestAKeyOfSeveralProgramsIsStoredOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, start := newLeader(t), time.Now()
+		l.fail("web", "order:1", podA)
+		l.fail("batch", "order:1", podA)
+		r := l.Report(Query{From: start, To: start, Program: "web"})
+		if want := []Key{{Key: "order:1", Requests: 2, Failed: 2}}; !slices.Equal(r.Keys, want) {
+			t.Errorf("got %+v", r.Keys)
+		}
+		l.buckets[0][0].each(keysTable, func(row labels, _ *sums) {
+			if row != (labels{patternLabel: "order:*", keyLabel: "order:1"}) {
+				t.Errorf("stored %q", row)
+			}
+		})
+	})
+}
+
+func TestAMergedProgramIsNotReportedAsIdle(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, start, random := newLeader(t), time.Now(), rand.New(rand.NewPCG(1, 2))
+		for range maxTallyPrograms {
+			l.lock(word(random), "k", ms)
+		}
+		l.lock("late", "k", ms)
+		if r := l.Report(Query{From: start, To: start, Program: "late"}); !slices.Equal(r.Wider, []string{""}) {
+			t.Errorf("got %+v beside %q", r.Total, r.Wider)
+		}
+	})
+}

@@ -124,14 +124,42 @@ func (r *reading) resolvePattern() {
 	r.standIn = r.filter.StandIn()
 }
 
-// each calls f for the rows of a bucket's table that are in the scope.
+// each calls f for the rows of a bucket's table that are in the scope. A key has a program only if no other one used its pattern.
 func (r *reading) each(b *bucket, which int, f func(labels, *sums)) {
+	var users map[labels][]string
+	if which == keysTable && len(b.tables[which]) > 0 {
+		users = b.programsByPattern()
+	}
 	b.each(which, func(l labels, s *sums) {
-		if r.Within.Contains(l[namespaceLabel]) {
+		if !r.Within.Contains(l[namespaceLabel]) {
+			return
+		}
+		if which != keysTable {
 			l[patternLabel] = r.wildcards.Apply(l.group())
 			f(l, s)
+			return
+		}
+		programs := users[l.first(programLabel)]
+		for _, program := range programs {
+			l[programLabel] = program
+			l[patternLabel] = r.wildcards.Apply(l.group())
+		}
+		if len(programs) > 1 {
+			l[programLabel] = ""
+		}
+		f(l, s)
+	})
+}
+
+func (b *bucket) programsByPattern() map[labels][]string {
+	programs := map[labels][]string{}
+	b.each(clientsTable, func(l labels, _ *sums) {
+		pattern := l.first(programLabel)
+		if !slices.Contains(programs[pattern], l[programLabel]) {
+			programs[pattern] = append(programs[pattern], l[programLabel])
 		}
 	})
+	return programs
 }
 
 func (r *reading) hasSelection() bool { return r.Pattern != "" || r.Program != "" }
@@ -222,7 +250,7 @@ func (s *Store) Report(q Query) *Report {
 
 // addDetails completes a report that has the rows of a selection.
 func (r *reading) addDetails(report *Report, chosen comparison, earlier []*bucket) {
-	report.Clients, report.Keys, report.Blockers = chosen.clients(), r.keys(), r.blockers()
+	report.Clients, report.Keys, report.Blockers = chosen.clients(), r.keys(chosen.current), r.blockers()
 	report.Wider = slices.DeleteFunc(r.filter.Wider(), func(pattern string) bool { return pattern == report.Pattern })
 	for i := range report.Changes {
 		report.Changes[i].Selected = r.concerns(&report.Changes[i], report.Programs)
@@ -233,6 +261,14 @@ func (r *reading) addDetails(report *Report, chosen comparison, earlier []*bucke
 	isOther := func(_ *bucket, l labels, _ *sums) bool { return !r.selects(l) }
 	others := comparison{r.sum(r.buckets, clientsTable, isOther), r.sum(earlier, clientsTable, isOther)}
 	report.Rows = append(report.Rows, others.rows(programLabel+1)...)
+
+	mayHaveProgram := false
+	for l := range others.current {
+		mayHaveProgram = mayHaveProgram || r.Program != "" && l[programLabel] == ""
+	}
+	if mayHaveProgram && !slices.Contains(report.Wider, "") {
+		report.Wider = append(report.Wider, "")
+	}
 }
 
 // noteMerged adds the time of a bucket to Merged if its row has lost a name. Buckets must come in the order of time.
@@ -252,13 +288,15 @@ func (s *bucketStore) windowBefore(w window) window {
 	return before
 }
 
-// keys returns the busiest keys of the selected pattern, with the requests of all programs, or else those of the selected program.
-func (r *reading) keys() []Key {
+// keys returns the busiest keys of the selected rows' patterns, with the requests of all programs.
+func (r *reading) keys(selected table) []Key {
+	patterns := map[string]bool{}
+	for l := range selected {
+		patterns[l[patternLabel]] = l[patternLabel] != ""
+	}
 	isSelected := func(_ *bucket, l labels, _ *sums) bool {
-		if r.Pattern == "" {
-			return r.selectsProgram(l)
-		}
-		return r.selectsPattern(l) || r.filter.Selects(l[keyLabel])
+		matches := r.Pattern != "" && r.filter.Selects(l[keyLabel])
+		return matches || patterns[l[patternLabel]]
 	}
 	sum := table{}
 	for l, s := range r.sum(r.buckets, keysTable, isSelected) {

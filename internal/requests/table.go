@@ -28,9 +28,6 @@ func (l labels) first(n int) labels {
 	return l
 }
 
-// patternID returns only the namespace and the pattern.
-func (l labels) patternID() labels { return l.first(patternLabel + 1) }
-
 // owner returns only the namespace and the program.
 func (l labels) owner() labels {
 	return labels{namespaceLabel: l[namespaceLabel], programLabel: l[programLabel]}
@@ -102,7 +99,7 @@ func heaviestFirst(weights map[labels]int64) []labels {
 	return list
 }
 
-// The tables of a tableSet. Each has the labels namespace, pattern and program, but version 0.7.0 stored keys without a
+// The tables of a tableSet. Each has the labels namespace, pattern and program, but keys are stored without a
 // program. Their numbers are stored.
 const (
 	clientsTable  = iota // everything, by client
@@ -145,6 +142,19 @@ func (s *tableSet) notable(which int) table {
 		if row.weight() > 1 || l[keyLabel] == l[patternLabel] {
 			keys[l] = row
 		}
+	}
+	return keys
+}
+
+// stored returns a table as a bucket has it.
+func (s *tableSet) stored(which int) table {
+	if which != keysTable {
+		return s[which]
+	}
+	keys := table{}
+	for l, row := range s.notable(which) {
+		l[programLabel] = ""
+		keys.add(l, row)
 	}
 	return keys
 }

@@ -48,6 +48,7 @@ func printRequests(b *strings.Builder, r *requests.Report, pattern string) {
 	printChanges(b, selectedChanges(r))
 	if pattern == "" {
 		printRequestRows(b, "PROGRAM", programRows(r))
+		printFurtherPatterns(b, r.Programs)
 		return
 	}
 	printRequestRows(b, "CLIENT", r.Clients)
@@ -86,6 +87,22 @@ func programRows(r *requests.Report) (rows []requests.Row) {
 		rows = append(rows, requests.Row{Pattern: keys, Program: p.Program, Client: p.Client, Current: p.Current, Previous: p.Previous})
 	}
 	return rows
+}
+
+// printFurtherPatterns names some of the patterns that the programs' rows only count.
+func printFurtherPatterns(b *strings.Builder, programs []requests.ProgramRow) {
+	const perProgram, inAll = 4, 12
+	var further []string
+	for _, p := range programs {
+		for i, pattern := range p.Patterns[:min(len(p.Patterns), perProgram)] {
+			if i > 0 && pattern != "" && !slices.Contains(further, pattern) {
+				further = append(further, pattern)
+			}
+		}
+	}
+	if len(further) > 0 {
+		printParagraph(b, "", "Their other keys include: "+strings.Join(further[:min(len(further), inAll)], ", "))
+	}
 }
 
 // selectedChanges returns the changes that concern the report's pattern, with the problems first.

@@ -46,7 +46,7 @@ func TestProfileLeadsWithItsLargestCause(t *testing.T) {
 	if !strings.HasPrefix(text, first) {
 		t.Errorf("got %s", text)
 	}
-	wantInProfile(t, text, "a:* +1 web-* shop", `(other keys) Time without a leader 2.9s 29 % w\x1b +1`, "Standbys stood by for 1m")
+	wantInProfile(t, text, "a:* +1 web-* shop", "other keys include: b", `(other keys) Time without a leader 2.9s 29 % w\x1b +1`, "Standbys stood by for 1m")
 }
 
 // wantInProfile ignores the layout, except for its width.
