@@ -105,7 +105,7 @@ function Rows({ of: rows, folded, toggled }) {
     ${shown.length < rows.length && more}`;
 }
 
-/** Shows the current problems from the overview, which older leaders send too. @param {{problem: PolledProblems['problem']}} props */
+/** Shows only the current problems, which the overview has too. @param {{problem: PolledProblems['problem']}} props */
 function Unlisted({ problem }) {
   const why =
     problem?.status === 404 ? 'the leader runs an older version' : (problem?.message ?? 'the leader is not responding');

@@ -42,7 +42,7 @@ function toneOf({ severe, neutral }) {
   return severe ? 'severe' : 'harmful';
 }
 
-/** A link to the past without a time of its own keeps the page's range. @param {Api.FactLink} link @param {boolean} [isCurrent] */
+/** A link to the past without a time keeps the page's range. @param {Api.FactLink} link @param {boolean} [isCurrent] */
 function addressOf({ page }, isCurrent) {
   const [path, query] = `/${page}`.split('?');
   const params = Object.fromEntries(new URLSearchParams(query));
