@@ -156,6 +156,7 @@ type API struct {
 	started  time.Time
 	counted  usageCache
 	reviewed reviewCache
+	released recentKeysCache
 	jobPages jobs.Pager
 	stop     chan struct{}
 

@@ -54,7 +54,8 @@ func (a *API) search(w http.ResponseWriter, r *http.Request) error {
 	}
 	now := time.Now()
 	if onlyRecent {
-		answer.JSON(w, a.searchOf(a.recentKeys(&q, limit, now), limit, now))
+		compute := func() Search { return a.searchOf(a.recentKeys(&q, limit, now), limit, now) }
+		answer.JSON(w, a.released.get(r.URL.RawQuery, q.Within, compute))
 		return nil
 	}
 
