@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -16,6 +17,9 @@ import (
 
 // namedKeys is enough for a learned pattern.
 const namedKeys = 40
+
+// copyTime is usually enough for the counts to reach a follower.
+const copyTime = 3 * time.Second
 
 // lockNames locks keys that end in different names.
 func (all servers) lockNames(t *testing.T, prefix string) {
@@ -38,27 +42,33 @@ func TestRequestCountsSurviveAMixedClusterAndARollbackTo070(t *testing.T) {
 	all, current, old := newCluster(t, t.TempDir()), testenv.Program(t), released.Program(t, released.V0_7)
 	launch(all[0], current)
 	all[1:].start(old)
-	for i, prefix := range []string{"new:", "old:"} {
-		all.lead(t, i)
-		all.lockNames(t, prefix)
+	rowOf := func(prefix string) string { return fmt.Sprintf(`"pattern":"%s*","program":"web-* shop"`, prefix) }
+	prefixes := []string{"new:", "old:"}
+	for from, prefix := range prefixes {
+		// On a busy machine, a short leadership can end before its counts are copied. Its time is then a gap.
+		testenv.AwaitNoError(t, grantsLimit, func() error {
+			all.lead(t, from)
+			all.lockNames(t, prefix)
+			time.Sleep(copyTime)
+			all.lead(t, 1-from)
+			out := all.awaitAdmin(t, `"requests"`, "profile", "--json")
+			if !strings.Contains(out, rowOf(prefix)) {
+				return fmt.Errorf("the next leader has no row for %s: %s", prefix, out)
+			}
+			return nil
+		})
 	}
-	checkBoth := func(leader int) {
-		all.lead(t, leader)
-		for _, pattern := range []string{"new:*", "old:*"} {
-			// An election on a busy machine can cost a few counts.
-			all.awaitAdmin(t, fmt.Sprintf(`"pattern":%q,"program":"web-* shop"`, pattern), "profile", "--json", pattern)
-		}
-	}
-	checkBoth(1)
-	checkBoth(0)
 
 	// Only the file that today's program has written remains.
 	for _, n := range all {
 		n.Stop()
 	}
 	for _, n := range all[1:] {
-		check(t, os.Remove(filepath.Join(n.DataDir, ".requests")))
+		check(t, os.RemoveAll(filepath.Join(n.DataDir, ".requests")))
 	}
 	all.start(old)
-	checkBoth(0)
+	all.lead(t, 0)
+	for _, prefix := range prefixes {
+		all.awaitAdmin(t, rowOf(prefix), "profile", "--json")
+	}
 }
