@@ -4438,7 +4438,11 @@ components:
           description: "a lower bound if rows were merged"
         patterns:
           type: array
-          items: {type: string}
+          items:
+            type: object
+            required: [pattern]
+            properties:
+              pattern: {type: string}
           description: "the busiest first"
         current: {$ref: "#/components/schemas/RequestFigures"}
         previous: {$ref: "#/components/schemas/RequestFigures"}

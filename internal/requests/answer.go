@@ -44,12 +44,12 @@ type Row struct {
 
 // ProgramRow has the selected requests of one program. An empty name means "other".
 type ProgramRow struct {
-	Program  string   `json:"program"`
-	Client   string   `json:"client,omitempty"` // if there is only one
-	Clients  int      `json:"clients"`
-	Patterns []string `json:"patterns"` // the busiest first
-	Current  Figures  `json:"current"`
-	Previous Figures  `json:"previous"`
+	Program  string      `json:"program"`
+	Client   string      `json:"client,omitempty"` // if there is only one
+	Clients  int         `json:"clients"`
+	Patterns PatternList `json:"patterns"` // the busiest first
+	Current  Figures     `json:"current"`
+	Previous Figures     `json:"previous"`
 }
 
 // Figures describe some requests.

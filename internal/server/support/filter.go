@@ -75,14 +75,6 @@ func patterns(format string, words ...string) (list []lazy.Regexp) {
 var keys = lazy.MustCompile(
 	`("(?:(?:ticketing\.)?key|pattern|line|machine|label|note)": ?|\b(?:key|line|machine)=)("(?:[^"\\\n]|\\.)*"|[^\s"]+)`)
 
-const quotedText = `"(?:[^"\\\n]|\\.)*"`
-
-var (
-	// patternLists match a list of patterns in JSON, and listItems each one in it.
-	patternLists = lazy.MustCompile(`"(?:patterns|wider)": ?\[(?:\s*` + quotedText + `,?)+`)
-	listItems    = lazy.MustCompile(quotedText)
-)
-
 // Apply returns a text without secrets.
 func (f *Filter) Apply(text []byte) []byte {
 	for _, secret := range f.Secrets {
@@ -96,10 +88,6 @@ func (f *Filter) Apply(text []byte) []byte {
 	if !f.HashKeys {
 		return text
 	}
-	text = patternLists.ReplaceAllFunc(text, func(match []byte) []byte {
-		list := bytes.IndexByte(match, '[')
-		return slices.Concat(match[:list], listItems.ReplaceAllFunc(match[list:], hashed))
-	})
 	return keys.ReplaceAllFunc(text, func(match []byte) []byte {
 		parts := keys.FindSubmatch(match)
 		isJSONWithoutText := parts[1][0] == '"' && parts[2][0] != '"' // such as the number of a line

@@ -131,7 +131,6 @@ func TestFilter(t *testing.T) {
 		`x{key="order-42",line="order-42",machine="order-42"} 1`: `x{key="HASH",line="HASH",machine="HASH"} 1`,
 		`{"machine": "order-42", "line": "order-42"}`:            `{"machine": "HASH", "line": "HASH"}`,
 		`{"label": "order-42", "note": "order-42"}`:              `{"label": "HASH", "note": "HASH"}`,
-		`{"patterns": [ "order-42", "", "order-42" ], "a": "b"}`: `{"patterns": [ "HASH", "", "HASH" ], "a": "b"}`,
 		`{"line": 42} deadline=42`:                               `{"line": 42} deadline=42`,
 	} {
 		got := string(f.Apply([]byte(text)))

@@ -5,14 +5,14 @@ import { matches } from '../parts/match.js';
 import { RequestRows } from './rows.js';
 import { clientLink, counted, linkTo, patternLink, special } from './text.js';
 
-/** @typedef {NonNullable<Api.Requests['programs']>[number] & {pattern?: string}} Program */
+/** @typedef {Omit<NonNullable<Api.Requests['programs']>[number], 'patterns'> & {patterns: string[], pattern?: string}} Program */
 
 /** How many patterns a program's row names. */
 const namedPatterns = 2;
 
 /** A leader before 0.8.0 has only a row for each pattern of a program. @param {Api.Requests} report @returns {Program[]} */
 export function programsOf({ programs, rows, pattern }) {
-  if (programs) return programs;
+  if (programs) return programs.map((row) => ({ ...row, patterns: row.patterns.map((item) => item.pattern) }));
   return rows.filter((row) => !pattern || row.pattern === pattern).map((row) => ({ ...row, patterns: [row.pattern] }));
 }
 
