@@ -104,7 +104,7 @@ func (f *Failure) who() string {
 	case f.HTTP:
 		return "an HTTP client at " + f.Host
 	}
-	return "a lock port client at " + f.Host
+	return "a TCP client at " + f.Host
 }
 
 // number is the same for the slots that the nodes ended together.

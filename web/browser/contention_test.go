@@ -77,9 +77,9 @@ func TestWhoCausedTheWaitingAnHourAgo(t *testing.T) {
 	w := openTab(t)
 	w.signIn(s, tokens["viewer"])
 	w.click("nav a[href='#/requests']")
-	w.await(blameSentence + " === 'import on batch-1 caused 100 % of all waiting, by holding catalog.'")
+	w.await(blameSentence + " === 'batch-1 import caused 100 % of all waiting, by holding catalog.'")
 	w.to(fmt.Sprint("/contention?at=", time.Now().Add(-time.Hour).UnixMilli()))
-	w.await(blameSentence + " === 'checkout on api-0 caused 71 % of all waiting, by holding stock/* for 480 ms on average.'")
+	w.await(blameSentence + " === 'api-0 checkout caused 71 % of all waiting, by holding stock/* for 480 ms on average.'")
 
 	w.awaitText("Nothing is known about this time’s requests") // as after an upgrade
 	w.await(namesIn(".blame") + " === 'api-0 checkout,api-1 <b>restock,api-2 billing,Cooldowns,Other holders'")
@@ -100,7 +100,7 @@ func TestKeyPageLeadsToItsRequests(t *testing.T) {
 	ticket.Close()
 	<-next
 	w.clickMoving(".timeline a[href^='#/requests']")
-	w.await(blameSentence + "?.startsWith('checkout on api-0 caused ') && " + namesIn(".busiest") + " === 'stock/42'")
+	w.await(blameSentence + "?.startsWith('api-0 checkout caused ') && " + namesIn(".busiest") + " === 'stock/42'")
 
 	t.Log("one click leads from a program to its pods, and to the holder that made their tries fail")
 	acquire(t, holder, "cart:7", time.Minute)
@@ -117,6 +117,34 @@ func TestKeyPageLeadsToItsRequests(t *testing.T) {
 	w.clickMoving(".request-rows a[href*='program=web-']")
 	w.await("[...document.querySelectorAll('[data-rows=Clients] .client')].map((name) => name.textContent).join() === 'web-7d9f8b6c5d-qj7wb shop,web-7d9f8b6c5d-x2k9p shop'")
 	w.await(namesIn(".blockers") + " === 'api-0 checkout' && " + namesIn(".busiest") + " === 'cart:7'")
+}
+
+// withRollouts adds eight rollouts to the request counts that the page receives, because real ones take minutes.
+const withRollouts = `(() => {
+	const fetchReal = window.fetch;
+	window.fetch = async (url, init) => {
+		const response = await fetchReal(url, init);
+		if (!response.ok || !url.includes('requests')) return response;
+		const body = await response.json();
+		const report = body.requests ?? body;
+		report.rollouts = [...'abcdefgh'].map((program) => ({ program, at: body.to_ms ?? report.to }));
+		return Response.json(body, { headers: response.headers });
+	};
+	return true;
+})()`
+
+func TestCloseRolloutsShareAReadableLabel(t *testing.T) {
+	s, tokens := startSingle(t)
+	acquire(t, connect(t, s.Addr), "stock/42", time.Minute)
+	w := openTab(t)
+	w.signIn(s, tokens["viewer"])
+	w.await(withRollouts)
+	const labels = `[...document.querySelectorAll('.rollout-label small')]
+		.filter((label) => label.textContent === '8 rollouts' && label.scrollWidth <= label.clientWidth).length`
+	w.click("nav a[href='#/requests']")
+	w.await(labels + " === 1 && document.querySelectorAll('.over-time .rollout-mark').length === 8")
+	w.click("nav a[href='#/']")
+	w.await(labels + " === 4")
 }
 
 // BenchmarkRequestsPage measures the time from a link to the causes of waiting, with more rows in each bucket than it can keep.

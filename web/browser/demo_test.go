@@ -107,7 +107,7 @@ func TestDemoShowsEachScene(t *testing.T) {
 	t.Log("who makes the checkout wait, and when the lease expires")
 	d.visit("/key?key=checkout", says("main", `Expires in [\d.]+ s`)+" && "+says("main", `because office-1 stock-recount h\w+ the lock`))
 	d.await(says(".key-lanes", `office-1 stock-recount`) + " && " + says(".key-lanes", `web-\d checkout`))
-	d.visit("/requests", says("main", `stock-recount on office-1 caused \d+ % of all waiting, by holding checkout`))
+	d.visit("/requests", says("main", `office-1 stock-recount caused \d+ % of all waiting, by holding checkout`))
 	d.visit("/history?q=checkout", says("main", `office-1 stock-recount held checkout for \d+ s, and \d waited`))
 	d.openCheckoutTrace()
 	d.await(says("main", `web-\d checkout waited .* because`))

@@ -149,7 +149,7 @@ func TestJobsAreOneClickAwayAfterARestartOfAllNodes(t *testing.T) {
 	w, axe := openTab(t), loadAxe(t)
 	w.signIn(follows, c.tokens["admin"])
 	w.awaitText("1 overdue")
-	w.click(".job-states .more")
+	w.clickMoving(".job-states .more")
 	w.await(`/succeeded.*ago.*batch-1/s.test(document.querySelector('[data-job="daily-digest"]')?.innerText)`)
 	if keys := eval[[]string](w, "[...document.querySelectorAll('[data-job]')].map((r) => r.dataset.job)"); !slices.Equal(keys[:3], []string{"backup/postgres", "warehouse/export", "billing/send-invoices"}) {
 		t.Errorf("overdue, late and failing jobs must come first: %v", keys)

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { judgeOf, measures } from '../static/js/contention/measures.js';
-import { perSecond } from '../static/js/format.js';
+import { topWithoutOutliers } from '../static/js/contention/scale.js';
+import { percent, perSecond } from '../static/js/format.js';
 
 const report = { counted_ms: 60000, previous: { counted_ms: 30000 } };
 
@@ -24,6 +25,7 @@ function highlights(of, clients) {
 
 test('a steady program has no highlight, even if its tries often fail', () => {
   assert.deepEqual(highlights(row({ failed_tries: 200 }, { failed_tries: 100 })), []);
+  assert.deepEqual(highlights(row({ failed_tries: 200 }, { requests: 0 })), []);
 });
 
 test('holds and rates are highlighted in both directions', () => {
@@ -32,8 +34,8 @@ test('holds and rates are highlighted in both directions', () => {
   assert.deepEqual(highlights(row({ requests: 0 })), ['requests was 10/s']);
 });
 
-test('failures, expiries and long waits need no earlier period', () => {
-  const bad = row({ failed_tries: 55, expired: 1, wait: 2000 }, { requests: 0 });
+test('timeouts, expiries and long waits need no earlier period', () => {
+  const bad = row({ timeouts: 55, expired: 1, wait: 2000 }, { requests: 0 });
   assert.deepEqual(highlights(bad), ['failed is high', 'expired is high', 'wait is high']);
 });
 
@@ -55,6 +57,18 @@ test('new pods are compared with the old ones, even if they are the majority', (
 
 test('a slow holder is not marked for a wait that is shorter than its holds', () => {
   assert.deepEqual(highlights(row({ hold: 14000, wait: 1900 }, { requests: 0 })), []);
+});
+
+test('a small share is not rounded up to one percent', () => {
+  const shown = [0, 0.0004, 0.0051, 0.0099, 0.53].map((part) => percent(part).replace('\u00a0%', ''));
+  assert.deepEqual(shown, ['0', '<0.1', '0.5', '1', '53']);
+});
+
+test('one long hold does not set the scale, but a lasting rise does', () => {
+  const steady = Array(40).fill(200);
+  assert.equal(topWithoutOutliers([...steady, 5600]), 600);
+  assert.equal(topWithoutOutliers([...steady, ...Array(6).fill(5600)]), 5600);
+  assert.equal(topWithoutOutliers([0, 0]), 0);
 });
 
 test('all rates are per second', () => {

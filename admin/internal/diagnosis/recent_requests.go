@@ -251,7 +251,11 @@ func (v *review) addCause(f *recent.Fact, group []requests.Change) {
 	if at := slices.IndexFunc(group, isOfHolder); at > 0 {
 		f.Summary += " " + group[at].Text
 	}
-	if isSlowHold := main.Kind == "hold" && !main.Fell; isSlowHold && main.Client != "" && main.Key == "" {
+	isSlowHold := main.Kind == "hold" && !main.Fell
+	if isSlowHold {
+		f.Detail += "\nA hold includes the network's round trip."
+	}
+	if isSlowHold && main.Client != "" && main.Key == "" {
 		f.Summary += " Either this client's work or its network was slow."
 	}
 	addRollout(f, group)

@@ -56,7 +56,7 @@ export const reasonText = (reason) => reasons[reason] ?? `protocol error: ${reas
 
 /** @param {{http?: boolean, node?: string}} connection */
 export function portText({ http, node }) {
-  return `${http ? 'HTTP' : 'lock port'}${node ? ` on ${node}` : ''}`;
+  return `${http ? 'HTTP' : 'TCP'}${node ? ` on ${node}` : ''}`;
 }
 
 /** @param {{of?: Api.NodeConnections[]}} props */
@@ -109,7 +109,7 @@ function grouped(list) {
 const clientColumns = [
   { name: 'Client', kind: 'key', cell: (c) => html`<${Client} of=${c} /><div class="narrow">${c.address}</div>` },
   { name: 'Address', from: 'tablet', class: 'mono', cell: (c) => c.address },
-  { name: 'Port', from: 'desktop', cell: portText },
+  { name: 'Protocol', from: 'desktop', cell: portText },
 ];
 
 /** @param {{list: Api.Connection[], empty: Content, onAct: (action: import('./dialog.js').Action) => void}} props */

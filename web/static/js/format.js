@@ -57,7 +57,8 @@ export function span(ms) {
 
 /** Formats a part of a whole. @param {number} part from 0 to 1 */
 export function percent(part) {
-  if (part > 0 && part < 0.005) return '<1\u00a0%';
+  if (part > 0 && part < 0.001) return '<0.1\u00a0%';
+  if (part > 0 && part < 0.0095) return `${(100 * part).toFixed(1)}\u00a0%`;
   return `${Math.round(100 * part)}\u00a0%`;
 }
 

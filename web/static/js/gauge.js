@@ -8,7 +8,7 @@ const limitNames = {
   keys: 'Active keys',
   waiters: 'Waiters',
   key_waiters: 'Longest queue',
-  connections: 'Lock port connections',
+  connections: 'TCP client connections',
 };
 
 /** The part of a limit from which it counts as near. A closed limit accepts acquires again below it. */

@@ -53,10 +53,20 @@ export function NoLocks() {
   <//>`;
 }
 
-/** @param {{of: Api.Locks}} props */
-function Counts({ of: { held, waiters, cooling = 0 } }) {
+/** Separates the standbys from the other waiters. @param {Partial<Api.Overview>} data */
+export function waiterCounts({ locks, standbys = [] }) {
+  const onStandby = standbys.reduce((sum, row) => sum + row.waiters, 0);
+  return { waiting: locks && Math.max(0, locks.waiters - onStandby), onStandby };
+}
+
+/** @param {{of: Api.Overview}} props */
+function Counts({ of: data }) {
+  if (!data.locks) return null;
+  const { held, cooling = 0 } = data.locks;
+  const { waiting = 0, onStandby } = waiterCounts(data);
   return html`<a href=${href('/keys', { held: '1', sort: 'held_for', order: 'desc' })}>${count(held)} held</a>
-    <a href=${href('/keys', { contended: '1', sort: 'waiters', order: 'desc' })}>${count(waiters)} waiting</a>
+    <a href=${href('/keys', { contended: '1', sort: 'waiters', order: 'desc' })}>${count(waiting)} waiting</a>
+    ${onStandby > 0 && html`<span class="muted">${count(onStandby)} on standby</span>`}
     ${cooling > 0 && html`<a href=${href('/keys', { cooling: '1' })}>${count(cooling)} cooling down</a>`}`;
 }
 
@@ -123,7 +133,7 @@ export function Locks() {
   });
   return html`<section class="card flush locks">
     <header>
-      <h2>Locks now</h2>${!team && data.locks && html`<${Counts} of=${data.locks} />`}
+      <h2>Locks now</h2>${!team && html`<${Counts} of=${data} />`}
       <a class="more" href=${href('/keys')}>Show all keys</a>
     </header>
     ${list}${past.polled.problem && html`<footer class="muted">The recently released locks could not be loaded.</footer>`}

@@ -59,9 +59,12 @@ function outcomeName(outcome) {
   return outcome === 'signalled' ? 'failed' : outcome.replace('_', ' ');
 }
 
-/** The API calls the end of one attempt "interrupted", but that is the word for a stopped run. @param {string} kind */
+/** Plain words for the API's terms. Here, "interrupted" is the word for a stopped run. @type {Record<string, string>} */
+const kindNames = { interrupted: 'still waiting', reclaimed: 'granted again', exhausted: 'out of fencing tokens' };
+
+/** @param {string} kind */
 export function kindName(kind) {
-  return kind === 'interrupted' ? 'still waiting' : kind.replace('_', ' ');
+  return kindNames[kind] ?? kind.replace('_', ' ');
 }
 
 /** Explains the results of an acquire that aren't obvious. @param {{kind: string, text?: string}} e */

@@ -104,7 +104,7 @@ func TestPprofShowsTheWaitingAcrossAFailOver(t *testing.T) {
 		t.Helper()
 		file := filepath.Join(t.TempDir(), "locks.pb.gz")
 		r := c.Operate(n, "profile", "--pprof", file)
-		if r.Code != exitcode.OK || !strings.HasPrefix(r.Stdout, "checkout on api-0 caused ") {
+		if r.Code != exitcode.OK || !strings.HasPrefix(r.Stdout, "api-0 checkout caused ") {
 			t.Fatalf("profile: %v", r)
 		}
 		t.Log(r.Stdout)

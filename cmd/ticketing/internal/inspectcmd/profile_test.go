@@ -34,7 +34,7 @@ func exampleProfile() *api.Contention {
 
 func TestProfileLeadsWithItsLargestCause(t *testing.T) {
 	c := exampleProfile()
-	const first = "checkout on api-0 caused 71 % of all waiting, by holding stock/* for 480ms on average.\n"
+	const first = "api-0 checkout caused 71 % of all waiting, by holding stock/* for 480ms on average.\n"
 	if text := profileText(c, nil, ""); !strings.HasPrefix(text, first) {
 		t.Errorf("from a server before 0.7.0: %s", text)
 	}

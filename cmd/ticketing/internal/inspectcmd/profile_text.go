@@ -124,9 +124,6 @@ func topSentence(c *api.Contention, pattern string) string {
 		return fmt.Sprintf("%s caused %s of %s, for %s.", subject, share, whole, keys)
 	}
 	who := cli.Printable(cmp.Or(top.Holder, "Many different programs"))
-	if host, command, found := strings.Cut(top.Holder, " "); found {
-		who = cli.Printable(command) + " on " + cli.Printable(host)
-	}
 	if top.MeanHold > 0 {
 		keys += " for " + view.Measured(top.MeanHold) + " on average"
 	}
@@ -134,8 +131,11 @@ func topSentence(c *api.Contention, pattern string) string {
 }
 
 func percent(part float64) string {
-	if part > 0 && part < 0.005 {
-		return "<1 %"
+	if part > 0 && part < 0.001 {
+		return "<0.1 %"
+	}
+	if part > 0 && part < 0.0095 {
+		return fmt.Sprintf("%.1f %%", 100*part)
 	}
 	return fmt.Sprintf("%.0f %%", 100*part)
 }

@@ -4,6 +4,7 @@ import { count, perSecond } from '../format.js';
 import { href } from '../state.js';
 import { fixedParams } from '../parts/range.js';
 import { Scrub } from '../parts/scrub.js';
+import { topWithoutOutliers } from './scale.js';
 import { counted, period, span, time } from './text.js';
 
 /** How many gaps a note names. */
@@ -16,6 +17,7 @@ const namedSpans = 3;
  * @property {(value: number) => string} text
  * @property {number} least the least height of its chart, so that noise stays flat
  * @property {string} [tone]
+ * @property {boolean} [hasOutliers] such as the one long hold of an elected leader
  */
 
 /** @type {Figure[]} */
@@ -30,7 +32,7 @@ const figures = [
   },
   { name: 'Expired locks', of: (p) => p.expired, text: count, least: 0, tone: 'bad' },
   { name: 'Mean wait', of: (p) => p.wait_ms, text: span, least: 20 },
-  { name: 'Mean hold', of: (p) => p.hold_ms, text: span, least: 20 },
+  { name: 'Mean hold', of: (p) => p.hold_ms, text: span, least: 20, hasOutliers: true },
   { name: 'Mean commit', of: (p) => p.commit_ms, text: span, least: 20 },
 ];
 
@@ -38,9 +40,12 @@ const figures = [
 function Strip({ figure, of: { series, from, to, step_ms: step } }) {
   const values = series.map(figure.of);
   const most = Math.max(0, ...values);
-  const top = Math.max(most, figure.least);
+  const top = Math.max(figure.hasOutliers ? topWithoutOutliers(values) : most, figure.least);
   const width = series.length > 100 ? 1 : 1 - series.length / 400;
-  const bars = values.map((value, i) => (value > 0 ? `M${i} 1v-${Math.max(0.05, value / top)}h${width}V1z` : ''));
+  const bars = values.map((value, i) => {
+    if (value > top) return `M${i} 1V.3h${width}V1zM${i} .2V0h${width}V.2z`; // a break shows that the bar is cut off
+    return value > 0 ? `M${i} 1v-${Math.max(0.05, value / top)}h${width}V1z` : '';
+  });
   return html`<div class="figure ${figure.tone ?? ''}">
     <div><b>${figure.name}</b><span class="muted">${most > 0 ? `up to ${figure.text(most)}` : 'none'}</span></div>
     <svg viewBox="0 0 ${(to - from) / step} 1" preserveAspectRatio="none" aria-hidden="true"><path d=${bars.join('')} /></svg>

@@ -43,10 +43,9 @@ export function failuresText({ failed_tries: tries, timeouts, rejected }) {
   return parts.filter(Boolean).join(', ');
 }
 
-/** Failed tries are often routine, so they count only without earlier requests to compare with. @param {Counted} row */
-function failsOften({ current, previous }) {
-  const routine = previous.requests > 0 ? current.failed_tries : 0;
-  return failedOf(current) - routine >= Math.max(leastSamples, highShare * current.requests);
+/** Failed tries are often intended, so only a change makes them unusual. @param {Counted} row */
+function failsOften({ current }) {
+  return current.timeouts + current.rejected >= Math.max(leastSamples, highShare * current.requests);
 }
 
 /** @type {(field: 'wait' | 'hold', part: 'p50_ms' | 'p99_ms' | 'max_ms') => Pick<Measure, 'of' | 'text' | 'samples'>} */
@@ -113,7 +112,7 @@ export const measures = [
   {
     id: 'hold',
     name: 'Typical hold',
-    help: 'The median time from a grant until its release arrived, which includes the network',
+    help: 'The median time from a grant until its release arrived, which includes the network’s round trip',
     ...time('hold', 'p50_ms'),
     least: 20,
     mayFall: true,
@@ -166,7 +165,7 @@ function typicalReadings(measure, clients) {
   return new Map([...new Set(clients.map(groupOf))].map((group) => [group, typical(group)]));
 }
 
-/** @typedef {{value?: number, isUnusual: boolean, comparison?: string}} Verdict */
+/** @typedef {{value?: number, isUnusual: boolean, comparison?: string, rose?: boolean}} Verdict */
 
 /**
  * Returns the function that judges one figure of a row. It compares with the previous period, and a client also with its copies.
@@ -187,10 +186,16 @@ export function judgeOf(measure, { counted_ms: ms, previous }, clients) {
     if (!now) return { isUnusual: false, comparison: before?.value ? was : undefined };
 
     const { value } = now;
-    if (before && differs(measure, now, before)) return { value, isUnusual: true, comparison: was };
+    if (before && differs(measure, now, before))
+      return { value, isUnusual: true, comparison: was, rose: value > before.value };
     const others = typical.get(groupOf(row));
     if (others && differs(measure, now, others))
-      return { value, isUnusual: true, comparison: `${others.name} ${measure.text(others.value)}` };
+      return {
+        value,
+        isUnusual: true,
+        comparison: `${others.name} ${measure.text(others.value)}`,
+        rose: value > others.value,
+      };
     return { value, isUnusual: measure.isHigh?.(row) ?? false };
   };
 }

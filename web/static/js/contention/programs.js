@@ -1,6 +1,6 @@
 // The requests of each program, and those of the selected patterns and clients.
 import { html, Name } from '../ui.js';
-import { count } from '../format.js';
+import { count, keyText } from '../format.js';
 import { matches } from '../parts/match.js';
 import { RequestRows } from './rows.js';
 import { clientLink, counted, linkTo, patternLink, special } from './text.js';
@@ -21,10 +21,10 @@ export function Programs({ of: report, pattern = '', q = '', brief }) {
   const nameCell = (/** @type {Program} */ row) => {
     const link = linkTo({ program: row.program, pattern: row.pattern ?? pattern });
     const name = row.program
-      ? html`<a href=${link}><${Name} of=${row.client ?? row.program} /></a>`
+      ? html`<a href=${link}><${Name} of=${row.client ?? row.program} whole /></a>`
       : special('Other programs');
     const clients = row.clients > 1 && html`<span class="muted detail">${counted(row.clients, 'client')}</span>`;
-    return html`<div class="program">${name}${clients}</div>`;
+    return html`<div class="named">${name}${clients}</div>`;
   };
   const names = [
     { name: 'Program', kind: 'key', class: 'subject', cell: nameCell },
@@ -37,8 +37,10 @@ export function Programs({ of: report, pattern = '', q = '', brief }) {
 /** @param {Program} row */
 function patternsCell({ patterns }) {
   const links = patterns.slice(0, namedPatterns).map((pattern) => patternLink({ pattern, namespace: '' }));
-  const rest = patterns.length - links.length;
-  return html`<div class="program">${links}${rest > 0 && html`<span class="muted detail">+${count(rest)}</span>`}</div>`;
+  const rest = patterns.slice(namedPatterns).map(keyText);
+  const more =
+    rest.length > 0 && html`<span class="muted detail" title=${rest.join('\n')}>+${count(rest.length)}</span>`;
+  return html`<div class="program">${links}${more}</div>`;
 }
 
 /** The patterns of one program. @param {{of: Api.Requests, program: string, q: string}} props */

@@ -1,4 +1,4 @@
-// A table of requests. Its unusual figures are highlighted, and their rows come first.
+// A table of requests. Its unusual figures are highlighted, and their rows come before the busiest.
 import { html, Empty } from '../ui.js';
 import { duration, keyText } from '../format.js';
 import { href } from '../state.js';
@@ -12,6 +12,8 @@ import { period, useFirst } from './text.js';
 /** How many rows the table, and its brief form, show at first. */
 const firstRows = 12;
 const briefRows = 6;
+
+const longerHoldsNote = 'A hold includes the network’s round trip, so a slow network also makes it longer.';
 
 const briefMeasures = ['requests', 'failed', 'expired', 'wait', 'hold'];
 
@@ -55,7 +57,7 @@ export function RequestRows({ of: report, title, rows: all, names, clients, brie
     const unusual = figures.map(({ judge }) => judge(row)).filter((verdict) => verdict.isUnusual);
     return unusual.length + unusual.filter((verdict) => verdict.comparison).length;
   };
-  const unusualFirst = all.toSorted((a, b) => weight(b) - weight(a));
+  const unusualFirst = all.toSorted((a, b) => weight(b) - weight(a) || b.current.requests - a.current.requests);
   const [rows, more] = useFirst(order.sorted(unusualFirst), brief ? briefRows : firstRows);
 
   /** @type {import('../parts/table.js').Column<Row>[]} */
@@ -66,6 +68,8 @@ export function RequestRows({ of: report, title, rows: all, names, clients, brie
     cell: (row) => figureCell(measure, row, judge(row)),
     sort: brief ? undefined : order.by(measure.id),
   }));
+  const hold = figures.find(({ measure }) => measure.id === 'hold');
+  const hasLongerHolds = !brief && rows.some((row) => hold?.judge(row).rose);
   const empty = html`<${Empty} title=${report.total.requests > 0 ? 'None matches' : 'No request was counted in this time'} />`;
   return html`<section class="card flush request-rows blocks" data-rows=${title}>
     <header>
@@ -73,5 +77,6 @@ export function RequestRows({ of: report, title, rows: all, names, clients, brie
       ${brief && html`<a class="more" href=${href('/requests')}>Show the requests</a>`}
     </header>
     ${table({ label: title, rows, columns: [...names, ...columns], empty })}${more}
+    ${hasLongerHolds && html`<footer class="muted detail">${longerHoldsNote}</footer>`}
   </section>`;
 }

@@ -6,6 +6,9 @@ import { currentPage, href } from '../state.js';
 
 export { percent, span } from '../format.js';
 
+/** This many rows over a limit aren't worth a button. */
+const spareRows = 2;
+
 /** Formats a number with its noun. @param {number} n @param {string} noun */
 export function counted(n, noun) {
   return `${count(n)} ${noun}${n === 1 ? '' : 's'}`;
@@ -52,7 +55,7 @@ export function clientLink(client) {
  */
 export function useFirst(all, limit) {
   const [showsAll, setShowsAll] = useState(false);
-  if (showsAll || all.length <= limit) return [all, null];
+  if (showsAll || all.length <= limit + spareRows) return [all, null];
   const showAll = () => setShowsAll(true);
   const button = html`<button type="button" class="small" onClick=${showAll}>Show all ${count(all.length)}</button>`;
   return [all.slice(0, limit), html`<footer>${button}</footer>`];

@@ -1,8 +1,9 @@
 // Who caused the waiting. Unlike the request counts, this includes the waits that haven't ended yet.
+import { useState } from '../../vendor/hooks.mjs';
 import { html, Key, Name } from '../ui.js';
 import { keyText } from '../format.js';
 import { table } from '../parts/table.js';
-import { clientLink, counted, patternLink, percent, period, span, special, useFirst } from './text.js';
+import { clientLink, counted, linkTo, patternLink, percent, period, span, special, useFirst } from './text.js';
 
 /** How many causes the table shows at first, and how many waiting programs of each. */
 const firstRows = 6;
@@ -15,14 +16,6 @@ const otherCauses = {
   handover: 'The server’s commits',
 };
 
-/** Names a program, as in "checkout on api-0". @param {string} name */
-function holderText(name) {
-  if (!name) return 'Many different programs';
-  const space = name.indexOf(' ');
-  const command = html`<b><${Name} of=${name.slice(space + 1)} whole /></b>`;
-  return space < 0 ? command : html`${command} on <${Name} of=${name.slice(0, space)} whole />`;
-}
-
 /** @param {Api.TopCause} top @param {string} whole what its share is a part of */
 function sentence(top, whole) {
   const keys = top.pattern ? html`<b><${Key} of=${top.pattern} link=${false} whole /></b>` : 'many different keys';
@@ -30,7 +23,8 @@ function sentence(top, whole) {
   if (top.cause !== 'holder') return html`<b>${otherCauses[top.cause]}</b> ${caused}, for ${keys}.`;
 
   const average = top.mean_hold_ms ? ` for ${span(top.mean_hold_ms)} on average` : '';
-  return html`${holderText(top.holder)} ${caused}, by holding ${keys}${average}.`;
+  const holder = top.holder ? html`<b><${Name} of=${top.holder} whole /></b>` : 'Many different programs';
+  return html`${holder} ${caused}, by holding ${keys}${average}.`;
 }
 
 /** @param {Api.ProgramCause} row */
@@ -38,7 +32,8 @@ function causeCell({ cause, holder, clients }) {
   if (cause !== 'holder') return special(otherCauses[cause], '');
   if (!holder) return special('Other holders');
   if (clients === 1) return clientLink(holder);
-  return html`<div class="program"><${Name} of=${holder} /><span class="muted detail">${counted(clients, 'client')}</span></div>`;
+  const link = html`<a href=${linkTo({ program: holder })}><${Name} of=${holder} whole /></a>`;
+  return html`<div class="named">${link}<span class="muted detail">${counted(clients, 'client')}</span></div>`;
 }
 
 /** @param {Api.ProgramCause} row */
@@ -67,7 +62,10 @@ export function TopCause(props) {
 /** @param {Props} props */
 export function Waiting(props) {
   const profile = props.of;
-  const [rows, more] = useFirst(concerning(profile.causes ?? [], props), firstRows);
+  const [isSplit, setSplit] = useState(false);
+  const byPattern = concerning(profile.causes ?? [], props);
+  const byProgram = profile.programs ? concerning(profile.programs, props) : byPattern;
+  const [rows, more] = useFirst(isSplit ? byPattern : byProgram, firstRows);
   if (rows.length === 0) return null;
 
   const list = table({
@@ -79,15 +77,26 @@ export function Waiting(props) {
         kind: 'key',
         cell: (row) => html`${causeCell(row)}<div class="narrow">${keyText(row.pattern)}</div>`,
       },
-      { name: 'Pattern', kind: 'name', from: 'tablet', cell: patternLink },
-      { name: 'Who waited', from: 'desktop', cell: waitersText },
+      {
+        name: 'Keys',
+        kind: 'name',
+        from: 'tablet',
+        cell: (row) => (row.pattern || isSplit ? patternLink(row) : special('Various keys', '')),
+      },
+      { name: 'Who waited', from: 'desktop', class: 'waited', cell: waitersText },
       { name: 'Waiting', kind: 'num', cell: (row) => span(row.wait_ms), help: 'The time of all its waiters together' },
       { name: 'Share', kind: 'num', from: 'tablet', cell: (row) => percent(row.share) },
     ],
   });
+  const toggle = html`<button type="button" class="small more" onClick=${() => setSplit(!isSplit)}>
+    ${isSplit ? 'Group by program' : 'Split by key'}
+  </button>`;
   const known = period({ from: Math.max(profile.from, profile.known_since), to: profile.to });
   return html`<section class="card flush blame">
-    <header><h2>Who caused the waiting</h2><span class="muted">${known}, without standbys</span></header>
+    <header>
+      <h2>Who caused the waiting</h2><span class="muted">${known}, without standbys</span>
+      ${byPattern.length > byProgram.length && toggle}
+    </header>
     ${list}${more}
   </section>`;
 }

@@ -1,7 +1,8 @@
 // The four charts at the top of Overview.
 import { html } from '../ui.js';
 import { span } from '../contention/text.js';
-import { count, duration, rate } from '../format.js';
+import { count, duration, percent, perSecond } from '../format.js';
+import { waiterCounts } from '../locks.js';
 import { useApi } from '../parts/data.js';
 import { presets } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
@@ -15,15 +16,12 @@ const intervals = { '15m': 5000, '24h': 60000 };
 /** A chart with more points than this adds up neighbours, because single steps are mostly noise. */
 const maxPoints = 90;
 
-/** How many rollouts fit into a chart. */
-const maxRollouts = 4;
-
 /** @param {{of: Api.ProblemList, requests: Api.Requests, at: number}} props at: when the list arrived */
 export function Charts({ of: list, requests, at }) {
   const { from_ms: from, to_ms: to } = list;
   const kept = list.now_ms - from <= presets['15m'].ms + intervals['24h'] ? '15m' : '24h';
   const history = useApi('/history', { span: kept }, intervals[kept]);
-  const common = { from, to, rollouts: markedRollouts(requests), outages: history.data?.outages ?? [] };
+  const common = { from, to, rollouts: requests.rollouts, outages: history.data?.outages ?? [] };
   const figures = [...requestFigures(requests), waiterFigure(history, list, list.now_ms - at)];
   return html`<div class="vitals data">
     ${figures.map(
@@ -34,18 +32,6 @@ export function Charts({ of: list, requests, at }) {
       </section>`,
     )}
   </div>`;
-}
-
-/** If there are too many rollouts to read, returns those after which a problem began. @param {Api.Requests} report */
-function markedRollouts({ rollouts = [], changes }) {
-  if (rollouts.length <= maxRollouts) return rollouts;
-  return rollouts.filter(({ at }) => changes.some((change) => change.harmful && change.rollout === at));
-}
-
-/** @param {number} perSecond */
-function rateText(perSecond) {
-  if (perSecond === 0 || perSecond >= 1) return `${rate(perSecond)}/s`;
-  return 60 * perSecond >= 1 ? `${rate(60 * perSecond)}/min` : `${rate(3600 * perSecond)}/h`;
 }
 
 /** @param {Api.Requests} report */
@@ -63,26 +49,25 @@ function requestFigures({ series, step_ms: step, from: start, counted_ms: counte
     step: joined * step,
     values: groups.map((points) => (sum(points, 'counted_ms') > 0 ? value(points) : null)),
   });
-  const perSecond = (/** @type {'requests' | 'failed'} */ name) =>
+  const rateOf = (/** @type {'requests' | 'failed'} */ name) =>
     chart((points) => (1000 * sum(points, name)) / Math.max(step / 2, sum(points, 'counted_ms')));
 
   const failed = sum(series, 'failed');
-  const share = (100 * failed) / Math.max(1, total.requests);
   const figures = [
     {
       name: 'Requests',
-      figure: rateText((1000 * total.requests) / counted),
+      figure: perSecond((1000 * total.requests) / counted),
       note: `${count(total.requests)} in total`,
-      text: rateText,
-      ...perSecond('requests'),
+      text: perSecond,
+      ...rateOf('requests'),
     },
     {
       name: 'Failed',
-      figure: share > 0 && share < 0.1 ? '<0.1 %' : `${rate(share)} %`,
+      figure: percent(failed / Math.max(1, total.requests)),
       note: `${count(failed)} in total`,
-      text: rateText,
+      text: perSecond,
       tone: 'warn',
-      ...perSecond('failed'),
+      ...rateOf('failed'),
     },
     {
       name: 'Wait time',
@@ -101,7 +86,7 @@ function requestFigures({ series, step_ms: step, from: start, counted_ms: counte
  * @param {number} offset from performance.now() to the server's Unix time, in ms
  */
 function waiterFigure({ data, at }, { from_ms: from, to_ms: to }, offset) {
-  const locks = overview.value?.data.locks;
+  const { waiting, onStandby } = waiterCounts(overview.value?.data ?? {});
   const values = data?.series.waiters ?? [];
   const step = data?.step_ms ?? 1000;
   const start = at + offset - (data?.age_ms ?? 0) - values.length * step;
@@ -109,14 +94,15 @@ function waiterFigure({ data, at }, { from_ms: from, to_ms: to }, offset) {
   const end = Math.max(0, Math.ceil((to - start) / step));
   const known = values.slice(first, end).filter((value) => value !== null);
   const peak = known.length > 0 ? Math.max(...known) : undefined;
-  const [waiters, when] = pageRange().since ? [locks?.waiters, 'now'] : [peak, 'at the peak'];
-  const hasStandbys = Boolean(overview.value?.data.standbys);
+  const included = onStandby > 0 ? ' with standbys' : ''; // the series doesn't tell them apart
+  const now = onStandby > 0 ? `now, and ${count(onStandby)} on standby` : 'now';
+  const [waiters, note] = pageRange().since ? [waiting, now] : [peak, `at the peak${included}`];
   return {
     name: chosenTeam() ? 'Waiters in all namespaces' : 'Waiters',
     link: href('/keys', { contended: '1', sort: 'waiters', order: 'desc' }),
     figure: waiters === undefined ? '–' : count(waiters),
-    note: hasStandbys ? `${when}, with standbys` : when,
-    text: count,
+    note,
+    text: (/** @type {number} */ n) => count(n) + included,
     least: 4,
     start: start + first * step,
     step,

@@ -27,6 +27,9 @@ export function Overview() {
   const admission = useAdmission();
   const list = problems.data;
   const requests = list?.only_jobs || outage.value ? undefined : list?.requests;
+  const jobs = html`<${Jobs} key="jobs" listed=${list?.only_jobs} />`;
+  const locks = html`<${Locks} key="locks" />`;
+  const cards = list?.only_jobs ? [jobs, locks] : [locks, jobs];
   return html`<div class="overview">
     <${Title} title="Overview">${admission && html`<${AdmissionState} of=${admission} />`}<//>
     <${Trial} />
@@ -35,7 +38,7 @@ export function Overview() {
     <${Upgrade} />
     ${admission && html`<${NearLimits} of=${admission} />`}
     ${requests && requests.rows.length > 0 && html`<${Programs} of=${requests} brief />`}
-    ${outage.value ? html`<${Outage} />` : html`<${Jobs} listed=${list?.only_jobs} /><${Locks} />`}
+    ${outage.value ? html`<${Outage} />` : cards}
     <div class="precautions"><${Notifies} /><${LastBackup} /></div>
   </div>`;
 }

@@ -1,14 +1,19 @@
 // What every chart over time shows beside its data: the incident that a link points to, and rollouts.
+import { useLayoutEffect, useRef, useState } from '../../vendor/hooks.mjs';
 import { html } from '../ui.js';
 import { keyText, moment } from '../format.js';
 import { currentPage, outage } from '../state.js';
 import { useApi } from './data.js';
 import { parseIncident, rangeParams } from './range.js';
+import { rolloutGroups } from './rollouts.js';
 
 /** @typedef {{at: number, program: string}} Rollout */
 
 /** How often rollouts are requested, in ms. */
 const rolloutInterval = 60000;
+
+/** The least width of a readable label, in px. */
+const labelWidth = 96;
 
 /**
  * Polls the rollouts for a page that doesn't show the request counts.
@@ -30,17 +35,32 @@ export function across({ from, to }, start, end) {
 export function Marks({ from, to, rollouts = [] }) {
   const incident = parseIncident(currentPage().query);
   const showsIncident = incident && incident.to >= from && incident.from <= to;
-  const shown = rollouts.filter(({ at }) => at >= from && at <= to).sort((a, b) => a.at - b.at);
-  // A label has the room up to the next marker. Only the first one can use the room before its marker instead.
-  const markers = shown.map(({ at, program }, i) => {
-    const next = shown[i + 1]?.at ?? to;
-    const isBefore = i === 0 && at - from > next - at;
-    const style = isBefore ? across({ from, to }, from, at) : across({ from, to }, at, next);
-    const title = `New clients of ${keyText(program)} appeared at ${moment(new Date(at), new Date())}`;
-    return html`<div class="rollout-mark ${isBefore ? 'before' : ''}" style=${style}>
-      <small title=${title}>rollout: ${keyText(program)}</small>
-    </div>`;
-  });
+  const markers = rollouts.length > 0 && html`<${Rollouts} from=${from} to=${to} rollouts=${rollouts} />`;
   const shaded = showsIncident && across({ from, to }, incident.from, incident.to);
   return html`${shaded && html`<div class="incident-mark" style=${shaded}></div>`}${markers}`;
+}
+
+/** @param {Rollout} rollout */
+const rolloutText = ({ at, program }) =>
+  `New clients of ${keyText(program)} appeared at ${moment(new Date(at), new Date())}`;
+
+/** @param {{from: number, to: number, rollouts: Rollout[]}} props */
+function Rollouts({ rollouts, ...chart }) {
+  const box = useRef(/** @type {HTMLElement | null} */ (null));
+  const [width, setWidth] = useState(0);
+  useLayoutEffect(() => {
+    const observer = new ResizeObserver(([entry]) => setWidth(entry.contentRect.width));
+    if (box.current) observer.observe(box.current);
+    return () => observer.disconnect();
+  }, []);
+
+  const room = ((chart.to - chart.from) * labelWidth) / Math.max(width, labelWidth);
+  const groups = rolloutGroups(rollouts, chart, room).map(({ members, label, start, end }) => {
+    const indent = across({ from: start, to: end }, start, members[0].at).width;
+    return html`${members.map(({ at }) => html`<div class="rollout-mark" style=${across(chart, at, at)}></div>`)}
+      <div class="rollout-label" style=${across(chart, start, end)}>
+        <span style=${{ width: indent }}></span><small title=${members.map(rolloutText).join('\n')}>${label}</small>
+      </div>`;
+  });
+  return html`<div class="rollouts" ref=${box}>${groups}</div>`;
 }
