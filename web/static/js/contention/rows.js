@@ -22,7 +22,7 @@ function figureCell({ name, text, key, detail }, { current }, { value, isUnusual
   const figure = value === undefined ? '–' : text(value);
   const linked = value && key?.(current);
   const shown = linked ? html`<a href=${href('/key', { key: linked })} title=${keyText(linked)}>${figure}</a>` : figure;
-  const notes = [comparison, detail?.(current)].filter(Boolean);
+  const notes = [comparison, ...(detail?.(current).split(', ') ?? [])].filter(Boolean);
   return html`<div class="muted detail label">${name}</div>
     ${isUnusual ? html`<mark>${shown}</mark>` : html`<span class=${value ? '' : 'muted'}>${shown}</span>`}
     ${notes.map((note) => html`<div class="muted detail note">${note}</div>`)}`;

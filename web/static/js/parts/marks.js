@@ -15,6 +15,9 @@ const rolloutInterval = 60000;
 /** The least width of a readable label, in px. */
 const labelWidth = 96;
 
+/** A marker within this many px of the previous one is only a tick, because dense lines would hide the chart. */
+const lineDistance = 12;
+
 /**
  * Polls the rollouts for a page that doesn't show the request counts.
  * @param {import('./range.js').Range} range @param {string} key only of the programs that use it, unless it is empty
@@ -54,10 +57,14 @@ function Rollouts({ rollouts, ...chart }) {
     return () => observer.disconnect();
   }, []);
 
-  const room = ((chart.to - chart.from) * labelWidth) / Math.max(width, labelWidth);
-  const groups = rolloutGroups(rollouts, chart, room).map(({ members, label, start, end }) => {
+  const msPerPixel = (chart.to - chart.from) / Math.max(width, labelWidth);
+  const groups = rolloutGroups(rollouts, chart, labelWidth * msPerPixel).map(({ members, label, start, end }) => {
     const indent = across({ from: start, to: end }, start, members[0].at).width;
-    return html`${members.map(({ at }) => html`<div class="rollout-mark" style=${across(chart, at, at)}></div>`)}
+    const lines = members.map(({ at }, i) => {
+      const isCrowded = i > 0 && at - members[i - 1].at < lineDistance * msPerPixel;
+      return html`<div class="rollout-mark ${isCrowded ? 'crowded' : ''}" style=${across(chart, at, at)}></div>`;
+    });
+    return html`${lines}
       <div class="rollout-label" style=${across(chart, start, end)}>
         <span style=${{ width: indent }}></span><small title=${members.map(rolloutText).join('\n')}>${label}</small>
       </div>`;

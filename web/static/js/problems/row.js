@@ -1,5 +1,5 @@
 // One row of the list of problems. It opens to the explanation and the actions.
-import { html, Key } from '../ui.js';
+import { html, Key, Name } from '../ui.js';
 import { Actions, Cause } from '../attention.js';
 import { counted } from '../contention/text.js';
 import { keyText } from '../format.js';
@@ -54,7 +54,7 @@ function Where({ of: { where, who, current, links: [best] = [] } }) {
   const name = where && html`<${Key} of=${where} whole link=${false} />`;
   return html`<div class="where">
     ${name && best ? html`<a href=${addressOf(best, current)} title=${best.text}>${name}</a>` : name}
-    ${who && who !== where && html`<small title=${keyText(who)}>${keyText(who)}</small>`}
+    ${who && who !== where && html`<small><${Name} of=${who} /></small>`}
   </div>`;
 }
 
