@@ -57,8 +57,8 @@ export function Patterns({ of: report, program, q }) {
   return html`<${RequestRows} of=${report} title="Keys" rows=${rows} names=${names} />`;
 }
 
-/** @param {{of: Api.Requests, q: string}} props */
-export function ClientRows({ of: report, q }) {
+/** @param {{of: Api.Requests, q: string, title?: string}} props */
+export function ClientRows({ of: report, q, title = 'Clients' }) {
   const { clients } = report;
   const hasPatterns = new Set(clients.map((row) => row.pattern)).size > 1;
   const cell = (/** @type {Api.RequestRow} */ row) => html`<div class="program">
@@ -67,5 +67,5 @@ export function ClientRows({ of: report, q }) {
   </div>`;
   const names = [{ name: 'Client', kind: 'key', class: 'subject', cell }];
   const rows = clients.filter((row) => matches(q, row.client, row.program, row.pattern));
-  return html`<${RequestRows} of=${report} title="Clients" rows=${rows} names=${names} clients=${clients} />`;
+  return html`<${RequestRows} of=${report} title=${title} rows=${rows} names=${names} clients=${clients} />`;
 }

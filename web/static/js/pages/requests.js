@@ -4,7 +4,7 @@ import { count, percent, span } from '../format.js';
 import { currentPage, href } from '../state.js';
 import { mineParameter } from '../team.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
-import { fixedParams, rangeParams } from '../parts/range.js';
+import { fixedParams, parseIncident, rangeParams } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
 import { Problems } from '../problems/list.js';
 import { Charts } from '../contention/chart.js';
@@ -105,6 +105,19 @@ function Coverage({ of: { pattern = '', wider = [] }, asked }) {
   return html`<p class="muted">Matching keys may be counted under ${links}, which these figures leave out.</p>`;
 }
 
+/**
+ * Compares the clients during the shaded incident, if there is one, because the time around it would hide a slow client.
+ * @param {Selection & {of: Api.Requests, q: string}} props
+ */
+function Clients({ of: report, pattern, program, q }) {
+  const incident = parseIncident(currentPage().query);
+  const isInRange = incident && report.from < incident.from && incident.from < Math.min(incident.to, report.to);
+  const query = isInRange ? { ...fixedParams(incident.from, incident.to), ...mineParameter(), pattern, program } : null;
+  const during = useApi('/contention/requests', query, 0).data;
+  if (!isInRange || !during?.total.requests) return html`<${ClientRows} of=${report} q=${q} />`;
+  return html`<${ClientRows} of=${during} q=${q} title="Clients during the incident" />`;
+}
+
 /** @param {Selection & {of: Api.Requests, q: string}} props */
 function Counts({ of: report, pattern, program, q }) {
   const problems = html`<${Problems} only="locks" pattern=${pattern} program=${program} />`;
@@ -117,6 +130,6 @@ function Counts({ of: report, pattern, program, q }) {
   if (!pattern && !program) return html`${programs}${charts}${problems}`;
   return html`${problems}${charts}
     ${pattern ? programs : html`<${Patterns} of=${report} program=${program} q=${q} />`}
-    <${ClientRows} of=${report} q=${q} />
+    <${Clients} of=${report} pattern=${pattern} program=${program} q=${q} />
     <div class="pair"><${BusiestKeys} of=${report.keys} /><${Blockers} of=${report.blockers} /></div>`;
 }

@@ -66,7 +66,7 @@ function Rollouts({ rollouts, ...chart }) {
     });
     return html`${lines}
       <div class="rollout-label" style=${across(chart, start, end)}>
-        <span style=${{ width: indent }}></span><small title=${members.map(rolloutText).join('\n')}>${label}</small>
+        <div style=${{ width: indent }}></div><small title=${members.map(rolloutText).join('\n')}>${label}</small>
       </div>`;
   });
   return html`<div class="rollouts" ref=${box}>${groups}</div>`;
