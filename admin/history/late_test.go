@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/internal/journal"
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
@@ -51,6 +52,7 @@ func TestOnlyAConflictingHolderOverlaps(t *testing.T) {
 		"a writer after readers":        {shared, []other{{101, shared, 1, 2}, {102, 0, 3, 4}}, 102},
 		"a semaphore with a spare slot": {2, []other{{101, 2, 1, 2}, {102, 2, 2, 4}}, 0},
 		"a full semaphore":              {2, []other{{101, 2, 1, 2}, {99, 2, -20, 6}}, 101},
+		"another holder's lower limit":  {3, []other{{101, 3, 1, 2}, {99, 2, -20, 6}}, 101},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			l := locks{Store: New(mib)}
@@ -160,12 +162,13 @@ func TestAnOverlapEndsWhenTheWorkDid(t *testing.T) {
 		overlaps bool
 		text     string
 	}{
-		"in time":                  {0, []events.Details{{Idle: 10_800}}, false, "its work had ended in time"},
-		"just too late":            {0, []events.Details{{Idle: 9_999}}, true, "up to 1 ms without the lock"},
-		"before the next holder":   {5 * time.Second, []events.Details{{Idle: 6000}}, false, "No conflicting holder"},
-		"copies that were held up": {0, []events.Details{{Idle: 1}, {Idle: 10_800}, {Idle: 5000}}, false, "in time"},
-		"still running":            {12 * time.Second, []events.Details{running}, true, "may still have been running"},
-		"no longer running":        {12 * time.Second, []events.Details{running, {Idle: 1}}, false, "No conflicting holder"},
+		"in time":                    {0, []events.Details{{Idle: 10_800}}, false, "its work had ended in time"},
+		"just too late":              {0, []events.Details{{Idle: 9_999}}, true, "up to 1 ms without the lock"},
+		"before the next holder":     {5 * time.Second, []events.Details{{Idle: 6000}}, false, "No conflicting holder"},
+		"copies that were held up":   {0, []events.Details{{Idle: 1}, {Idle: 10_800}, {Idle: 5000}}, false, "in time"},
+		"resends that prove nothing": {0, append(make([]events.Details, copiesMax), events.Details{Idle: 10_800}), false, "in time"},
+		"still running":              {12 * time.Second, []events.Details{running}, true, "may still have been running"},
+		"no longer running":          {12 * time.Second, []events.Details{running, {Idle: 1}}, false, "No conflicting holder"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			l := locks{Store: New(mib)}
@@ -273,4 +276,53 @@ func TestWorkThatWasStillRunningIsNeverCleared(t *testing.T) {
 			t.Errorf("after the end of the work: got %+v", got)
 		}
 	})
+}
+
+func TestAStaleReleaseIsLateOnlyIfTheLockWasLost(t *testing.T) {
+	for end, want := range map[events.Kind]int{events.Released: 0, events.Forced: 1} {
+		synctest.Test(t, func(t *testing.T) {
+			l := locks{Store: New(mib), token: 100}
+			l.end(end, "k", "frozen", 100, time.Second)
+			l.hold("k", "next", time.Second)
+			time.Sleep(time.Second)
+			l.stale("k", 100, release)
+			got, _ := l.Overlaps(0, ago(0), func(string) []Holding { return nil })
+			if len(got) != want || want > 0 && !strings.Contains(got[0].Late.Text, "2 s after the forced release") {
+				t.Errorf("%v: got %+v", end, got)
+			}
+			resend := Event{At: ago(0), Kind: events.NotCurrent, Key: "k", Token: 100, Text: release}
+			if e := l.lossOf(&resend, nil); e.isLate() != (want > 0) {
+				t.Errorf("%v: got %+v", end, e)
+			}
+		})
+	}
+}
+
+func TestTooManyLaterReadersLeaveAnOverlapUnknown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := locks{Store: New(16 * mib)}
+		l.expire(lock.Unlimited)
+		for i := range uint64(successorsMax + 1) {
+			time.Sleep(time.Millisecond)
+			l.add(events.Event{Kind: events.Released, Key: "k", Token: 101 + i, Details: &events.Details{Slots: lock.Unlimited}})
+		}
+		l.stale("k", 100, release)
+		if got := l.late().Text; !strings.Contains(got, "It isn't known whether") {
+			t.Error(got)
+		}
+	})
+}
+
+func TestRepeatedStaleRenewalsDoNotFillTheJournal(t *testing.T) {
+	l := locks{Store: New(mib)}
+	for range 10 {
+		l.stale("k", 100, renewal)
+	}
+	records := 0
+	for range l.journal.Oldest(journal.Filter{Key: "k"}) {
+		records++
+	}
+	if records != 1 {
+		t.Errorf("got %d records, want 1", records)
+	}
 }

@@ -60,6 +60,7 @@ func TestCommon(t *testing.T) {
 	for texts, want := range map[string]string{
 		"": "", "17": "17", "a b": "", "stock:ab stock:ac": "stock:*", "a:invoice b:invoice": "*:invoice", "a:b a:x:b": "a:*",
 		"crm/a/contact/1 crm/b/contact/2": "crm/*/contact/*", "mail:a@x.com mail:b@y.com": "mail:*", "größe-a grüße-a": "*-a",
+		"mail:a@eu.corp.com mail:b@us.corp.org": "mail:*",
 	} {
 		if got := Common(strings.Fields(texts)); got != want {
 			t.Errorf("%q: got %q, want %q", texts, got, want)
@@ -194,5 +195,87 @@ func TestEveryPatternMatchesItsKeys(t *testing.T) {
 		if pattern != "" && !Match(pattern, g.Pattern) {
 			t.Fatalf("%q doesn't match %q", pattern, g.Pattern)
 		}
+	}
+}
+
+func TestOnlyAKeyWithoutItsOwnGroupHasAStandIn(t *testing.T) {
+	for typed, want := range map[string]string{"order:17": "order:*", "order:1*": "", "leader": "", "files/a": ""} {
+		f := Filter{Text: typed}
+		for _, pattern := range []string{"order:*", "leader", "files/**"} {
+			f.See(Group{web, pattern})
+		}
+		if got := f.StandIn(); got != want {
+			t.Errorf("%s: got %q, want %q", typed, got, want)
+		}
+	}
+}
+
+func TestAFilterDoesNotNameAGroupThatCannotMatch(t *testing.T) {
+	for typed, pattern := range map[string]string{"*:?": "order:new", "order:1:*": "order:*"} {
+		f := Filter{Text: typed}
+		f.See(Group{web, pattern})
+		if got := f.Wider(); len(got) > 0 {
+			t.Errorf("%s: got %q", typed, got)
+		}
+	}
+}
+
+func TestABusyKeyKeepsItsNameAmongBareNames(t *testing.T) {
+	var l Learner
+	random := rand.New(rand.NewPCG(1, 0))
+	l.See(Group{web, "scheduler"}, busyFactor)
+	for range manyKinds {
+		l.See(Group{web, keyOf("N", random)}, 1)
+	}
+	l.Learn()
+	for pattern, want := range map[string]string{"scheduler": "scheduler", "alice": "*", "": ""} {
+		if got := l.Wildcards.Apply(Group{web, pattern}); got != want {
+			t.Errorf("%q became %q, want %q", pattern, got, want)
+		}
+	}
+}
+
+func TestAWildcardWithAWordComesFirst(t *testing.T) {
+	var l Learner
+	l.Adopt(Group{web, "*:*"})
+	l.Adopt(Group{web, "user:*"})
+	l.Learn()
+	if got := l.Wildcards.Apply(Group{web, "user:alice"}); got != "user:*" {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestLearningGoesOnAfterTooManyPatterns(t *testing.T) {
+	var l Learner
+	for depth := range maxSeen { // no two of these have the same separators
+		l.See(Group{web, "dir" + strings.Repeat("/a", depth/32) + strings.Repeat(":a", depth%32)}, 1)
+	}
+	l.Learn()
+	random := rand.New(rand.NewPCG(1, 0))
+	for range manyNames {
+		l.See(Group{web, keyOf("user:N", random)}, 1)
+	}
+	l.Learn()
+	if got := l.Wildcards.Apply(Group{web, "user:alice"}); got != "user:*" {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestOnlyANameShowsThatAPatternWasLearned(t *testing.T) {
+	for key, want := range map[string]bool{"user:alice": true, "user:17": false, "cart:alice": false, "": false} {
+		if got := (Group{web, "user:*"}).IsLearnedFrom(key); got != want {
+			t.Errorf("%q: got %v", key, got)
+		}
+	}
+}
+
+func TestRareKeysFoldIntoTheirLongestPrefix(t *testing.T) {
+	busy, rare := Group{web, "files/eu/index"}, Group{web, "files/eu/notes"}
+	weights, random := Weights{busy: busyFactor, rare: 1}, rand.New(rand.NewPCG(1, 0))
+	for range manyNames {
+		weights[Group{web, keyOf("files/eu/N", random)}] = 1
+	}
+	if f := weights.FoldRare(); f.Apply(rare) != "files/eu/**" || f.Apply(busy) != busy.Pattern {
+		t.Errorf("got %v", f)
 	}
 }

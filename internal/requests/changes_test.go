@@ -327,3 +327,45 @@ func TestAReportSaysWhenItLeavesOutProblems(t *testing.T) {
 		}
 	})
 }
+
+func TestOneUnusuallyLongHoldIsNotHarmful(t *testing.T) {
+	for longest, harmful := range map[time.Duration]bool{200 * ms: true, time.Minute: false} {
+		synctest.Test(t, func(t *testing.T) {
+			l := newLeader(t)
+			during(2*time.Minute, l.steady(1, 40*ms))
+			during(20*time.Second, l.steady(1, 200*ms)) // these make the change a lasting one
+			l.lock(podA, "k", longest)
+			during(20*time.Second, l.steady(1, 200*ms))
+			if got := l.recent(); len(got) != 1 || got[0].Kind != "hold" || got[0].Harmful != harmful {
+				t.Errorf("with a hold of %v: got %+v", longest, got)
+			}
+		})
+	}
+}
+
+func TestHarmlessChangesDoNotPushOutAProblem(t *testing.T) {
+	problem, newer := &finding{figure: failedFigure, Span: Span{1, 2}}, &finding{figure: rateFigure, Span: Span{3, 4}}
+	if got := new(Report).mostImportant([]*finding{newer, problem}, 1, (*finding).isHarmful); got[0] != problem {
+		t.Errorf("kept %+v", got[0])
+	}
+}
+
+func TestSlowCommitsDoNotExcuseALaterChange(t *testing.T) {
+	commits := &finding{figure: commitFigure, Span: Span{0, minute}}
+	for from, want := range map[int64]bool{50 * second: true, 70 * second: false} {
+		f := finding{figure: waitFigure, Span: Span{from, from + 20*second}}
+		f.noteDisruptions(nil, []*finding{commits}, 10*second)
+		if f.duringSlowCommits != want {
+			t.Errorf("waits from %d ms: excused is %v", from, f.duringSlowCommits)
+		}
+	}
+}
+
+func TestAMergedRowHidesOnlyChangesUnderItsPrefix(t *testing.T) {
+	merged := labels{patternLabel: "files/**", programLabel: "crm"}
+	for pattern, want := range map[string]bool{"files/a": true, "order:*": false} {
+		if got := merged.mayHold(labels{patternLabel: pattern, programLabel: "crm"}); got != want {
+			t.Errorf("%s: got %v", pattern, got)
+		}
+	}
+}

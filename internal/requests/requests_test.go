@@ -440,3 +440,46 @@ func FuzzMerge(f *testing.F) {
 		}
 	})
 }
+
+func TestNamesAreThoseOfRequestsThatEndedHere(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLeader(t)
+		during(time.Minute, func() {
+			l.lock(podA, "order:1", ms)
+			l.lock("export", "report", ms)
+			l.Acquired(&service.AcquireEvent{Key: "cart:1", Holder: lock.Holder{Name: podB}, Result: service.AcquireRedirected})
+		})
+		got := l.Names(scope.Scope{}, func(name string) bool { return name != "report" && name != "export" })
+		for want, names := range map[string]map[string]int64{"order:*": got.Patterns, "checkout-* worker.py": got.Programs, podA: got.Clients} {
+			if len(names) != 1 || names[want] == 0 {
+				t.Errorf("got %v, want only %s", names, want)
+			}
+		}
+	})
+}
+
+func TestACoarseHistogramKeepsItsMedian(t *testing.T) {
+	var h histogram
+	for _, micros := range []int64{1e3, 40e3, 40e3, 40e3, 1e6} {
+		h.observe(micros, "k")
+	}
+	h.coarsen(2)
+	if got := h.quantile(0.5); got < 20e3 || got > 80e3 {
+		t.Errorf("got %d µs, want about 40 ms", got)
+	}
+}
+
+func TestAHolderKeepsItsNameAmongTooManyContendedKeys(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, start := newLeader(t), time.Now()
+		during(time.Second, func() {
+			for i := range 2 * maxContendedKeys {
+				l.fail(podA, fmt.Sprint("order:", i), "export")
+			}
+		})
+		got := l.since(start, "order:*").Blockers
+		if len(got) == 0 || slices.ContainsFunc(got, func(b Blocker) bool { return b.Holder != "export" }) {
+			t.Errorf("got %+v", got)
+		}
+	})
+}

@@ -113,3 +113,46 @@ func TestAnOverlapIsMailedWithoutWaitingForADigest(t *testing.T) {
 		w.wantMails(time.Minute, "possible overlap: shop lost a lock")
 	})
 }
+
+func TestALeaderKeepsOnlyTheNewestOverlapsOfItsOwnTerm(t *testing.T) {
+	now, c := time.Unix(1e9, 0), Config{History: history.New(1 << 20)}
+	found := func(count int, age time.Duration) []overlap {
+		return slices.Repeat([]overlap{{Event: &history.Event{At: now.Add(-age).UnixMicro()}}}, count)
+	}
+	for name, test := range map[string]struct {
+		leads bool
+		term  uint64
+		found []overlap
+		want  int
+	}{
+		"just young enough": {true, 1, found(1, maxEventAge), 1},
+		"too old":           {true, 1, found(1, maxEventAge+time.Second), 0},
+		"too many":          {true, 1, found(maxOverlaps+1, 0), maxOverlaps},
+		"another term":      {true, 2, found(1, 0), 0},
+		"a follower":        {false, 1, found(1, 0), 0},
+	} {
+		s := overlapSearch{term: 1, began: now.Add(-time.Hour), found: test.found}
+		var v view
+		v.now, v.leads, v.state.Term = now, test.leads, test.term
+		s.advance(c, &v)
+		if len(s.found) != test.want {
+			t.Errorf("%s: kept %d, want %d", name, len(s.found), test.want)
+		}
+		if s.advance(c, &v) != nil {
+			t.Errorf("%s: searched again at once", name)
+		}
+	}
+}
+
+func TestOverlapNotesDoNotGrowAFullLedger(t *testing.T) {
+	hints := map[string]time.Duration{lastOverlapNote + "shop": 1}
+	for i := range maxHints + overlapHints - 1 {
+		hints[fmt.Sprint(i)] = 1
+	}
+	f := finder{ledger: new(ledger), view: &view{now: time.Unix(1e9, 0)}}
+	f.Hints = hints
+	f.noteOverlaps("mailer", []overlap{{&history.Event{Late: new(history.Late)}, "mailer"}})
+	if len(hints) > maxHints+overlapHints {
+		t.Errorf("the ledger has grown to %d hints", len(hints))
+	}
+}
