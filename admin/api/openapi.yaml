@@ -4946,6 +4946,11 @@ components:
           type: array
           items:
             type: [number, "null"]
+        peak_waiters:
+          type: array
+          description: "the most waiters during each step; `waiters` counts those at its end"
+          items:
+            type: [number, "null"]
         wait_p50_ms:
           type: array
           items:

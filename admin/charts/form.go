@@ -22,6 +22,7 @@ type Series struct {
 	Connections []*float64 `json:"connections"`
 	P50         []*float64 `json:"wait_p50_ms"`
 	P99         []*float64 `json:"wait_p99_ms"`
+	PeakWaiters []*float64 `json:"peak_waiters"`
 }
 
 // Span returns the span "15m" or "24h", and false for any other name.
@@ -65,6 +66,7 @@ func (s *span) form(now time.Time) Form {
 func (s *Series) all() []*[]*float64 {
 	return []*[]*float64{
 		&s.Granted, &s.Released, &s.Expired, &s.Timeout, &s.Busy, &s.Waiters, &s.Held, &s.Connections, &s.P50, &s.P99,
+		&s.PeakWaiters,
 	}
 }
 
@@ -73,9 +75,11 @@ func (s *Series) add(p *Point) {
 	if p != nil {
 		point := *p // a copy, because the caller reads it without the lock
 		waiters, held, connections := float64(p.Waiters), float64(p.Held), float64(p.Connections)
+		peak := float64(max(p.Waiters, p.PeakWaiters))
 		r := &point.Rates
 		values = []*float64{
 			&r.Granted, &r.Released, &r.Expired, &r.Timeout, &r.Busy, &waiters, &held, &connections, point.Waits.P50, point.Waits.P99,
+			&peak,
 		}
 	}
 	for i, list := range s.all() {

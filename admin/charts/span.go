@@ -13,6 +13,7 @@ type Point struct {
 	Waiters     int   `json:"waiters"` // at the end of the step, like the next two
 	Held        int   `json:"held"`
 	Connections int   `json:"connections"`
+	PeakWaiters int   `json:"peak_waiters"` // among the step's samples; 0 from a node before 0.8.0
 }
 
 // span is a ring of the last points. The step number of a point determines its slot, and missing
@@ -22,6 +23,7 @@ type span struct {
 	points []Point
 	last   int64  // number of the newest point
 	before *timed // first sample of the current step; nil while this node doesn't serve
+	peak   int    // the most waiters in the current step
 }
 
 func newSpan(step time.Duration, points int) span {
@@ -32,16 +34,20 @@ func newSpan(step time.Duration, points int) span {
 func (s *span) number(at time.Time) int64 { return at.Add(early).UnixNano() / int64(s.step) }
 
 func (s *span) take(sample *timed) {
+	s.peak = max(s.peak, sample.Waiters)
 	switch {
 	case !sample.Serving:
 		s.before = nil
+		s.peak = 0
 	case s.before == nil:
 		s.before = sample
 	case s.number(sample.at) != s.number(s.before.at):
 		p := Point{Step: s.number(sample.at) - 1, Rates: rates(s.before, sample), Waits: waits(s.before, sample)}
 		p.Waiters, p.Held, p.Connections = sample.Waiters, sample.Held, sample.Connections
+		p.PeakWaiters = s.peak
 		s.put(p)
 		s.before = sample
+		s.peak = 0
 	}
 }
 

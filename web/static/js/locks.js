@@ -1,5 +1,5 @@
 // The locks that are held now, and those that were released last. Most locks are too short to be seen while they are held.
-import { html, Empty, Key, KeyState, Name, Result, TimeLeft, Who } from './ui.js';
+import { html, Empty, Key, KeyState, Result, TimeLeft, Who } from './ui.js';
 import { count, duration } from './format.js';
 import { renewalNote, timed } from './feed-rows.js';
 import { feed, href, outage, overview, serverNow, tick } from './state.js';
@@ -74,13 +74,13 @@ function Counts({ of: data }) {
 
 /** @param {Timed} row @param {boolean} hasStandbys @returns {Cells} */
 function activeCells(row, hasStandbys) {
-  const source = row.source && html`<span class="muted wider"><${Name} of=${row.source} /></span>`;
+  const source = row.source && html`<div class="acquired-in muted wider" title=${row.source}>${row.source}</div>`;
   const waiters = hasStandbys
     ? html`<span class="muted" title="A standby takes over if the holder fails">${count(row.waiters)} on standby</span>`
     : html`<b>${count(row.waiters)}</b> <span class="muted wide">for up to ${duration(row.oldest_wait_ms)}</span>`;
   return {
     key: row.key,
-    holder: html`<div class="who"><${KeyState} of=${row} />${source}</div>`,
+    holder: html`<div class="who"><${KeyState} of=${row} /></div>${source}`,
     heldFor: row.held ? duration(row.held_for_ms) : '–',
     lease: html`<${LeaseLeft} of=${row} />`,
     waiters: row.waiters > 0 && waiters,

@@ -87,16 +87,17 @@ function requestFigures({ series, step_ms: step, from: start, counted_ms: counte
  */
 function waiterFigure({ data, at }, { from_ms: from, to_ms: to }, offset) {
   const { waiting, onStandby } = waiterCounts(overview.value?.data ?? {});
-  const values = data?.series.waiters ?? [];
+  const values = data?.series.peak_waiters ?? [];
   const step = data?.step_ms ?? 1000;
   const start = at + offset - (data?.age_ms ?? 0) - values.length * step;
   const first = Math.max(0, Math.floor((from - start) / step));
   const end = Math.max(0, Math.ceil((to - start) / step));
   const known = values.slice(first, end).filter((value) => value !== null);
   const peak = known.length > 0 ? Math.max(...known) : undefined;
-  const included = onStandby > 0 ? ' with standbys' : ''; // the series doesn't tell them apart
+  const included = onStandby > 0 ? ' in all' : ''; // the series includes standbys
   const now = onStandby > 0 ? `now, and ${count(onStandby)} on standby` : 'now';
-  const [waiters, note] = pageRange().since ? [waiting, now] : [peak, `at the peak${included}`];
+  const atPeak = onStandby > 0 ? 'at the peak, with standbys' : 'at the peak';
+  const [waiters, note] = pageRange().since ? [waiting, now] : [peak, atPeak];
   return {
     name: chosenTeam() ? 'Waiters in all namespaces' : 'Waiters',
     link: href('/keys', { contended: '1', sort: 'waiters', order: 'desc' }),
