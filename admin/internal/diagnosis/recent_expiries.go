@@ -64,7 +64,7 @@ func (v *review) addLosses() {
 		seen[e.Token] = true
 	}
 	for kind, all := range byKind {
-		for place, list := range byPlace(all, v.patternOf) {
+		for place, list := range v.bySharedPattern(all) {
 			v.addLoss(kind, place, list)
 		}
 	}

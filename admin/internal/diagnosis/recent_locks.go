@@ -28,7 +28,7 @@ func (v *review) addEvents(f recent.Fact, opened *history.Event) {
 // addDeadlocks reports the deadlocks that have ended, because the attention has the current ones.
 func (v *review) addDeadlocks() {
 	ended := slices.DeleteFunc(v.eventsOf(events.Deadlock), func(e *history.Event) bool { return e.Ongoing })
-	for place, list := range byPlace(ended, v.patternOf) {
+	for place, list := range v.bySharedPattern(ended) {
 		f, last := factAt("deadlock", place, list), list[0]
 		f.Title, f.Unit = titleDeadlock, "time"
 		f.Summary = "Clients waited for each other for " + spokenMillis(last.Held) + "."

@@ -18,6 +18,8 @@ import (
 const (
 	// maxPlaces is in how many places one kind of problem gets a fact of its own. One more has the rest.
 	maxPlaces = 10
+	// manyPatterns is from how many patterns on a program's events share a place.
+	manyPatterns = 3
 	// maxNamedKeys is how many keys a sentence names before it uses their pattern.
 	maxNamedKeys = 3
 	// maxFactNames limits the keys and the programs by which a fact can be found.
@@ -38,6 +40,22 @@ func byPlace[T any](list []T, placeOf func(T) string) iter.Seq2[string, []T] {
 		groups[place] = append(groups[place], element)
 	}
 	return maps.All(groups)
+}
+
+// bySharedPattern groups events by their patterns. If a program has events for many patterns that share a word, as keys
+// with names do, those count as one place.
+func (v *review) bySharedPattern(list []*history.Event) iter.Seq2[string, []*history.Event] {
+	byProgram := map[string][]*history.Event{}
+	for _, e := range list {
+		byProgram[programOf(e)] = append(byProgram[programOf(e)], e)
+	}
+	shared := map[string]string{}
+	for program, own := range byProgram {
+		if patterns := namesIn(own, v.patternOf); len(patterns) >= manyPatterns {
+			shared[program] = grouping.Common(patterns)
+		}
+	}
+	return byPlace(list, func(e *history.Event) string { return cmp.Or(shared[programOf(e)], v.patternOf(e)) })
 }
 
 // patternsByProgram returns the patterns under which each program's requests are counted, the narrowest first.

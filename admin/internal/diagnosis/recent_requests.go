@@ -256,7 +256,7 @@ func (v *review) addCause(f *recent.Fact, group []requests.Change) {
 		f.Detail += "\nA hold includes the network's round trip."
 	}
 	if isSlowHold && main.Client != "" && main.Key == "" {
-		f.Summary += " Either this client's work or its network was slow."
+		f.Summary += " It mostly affected one client, whose work or network may have been slow."
 	}
 	addRollout(f, group)
 }
