@@ -14,6 +14,7 @@ type rule struct {
 	warmUp int     // how many steps it takes to know the usual value
 	basis  float64 // and how many durations
 	fall   float64 // the factor by which it must be lower; 0 if a fall is no change
+	slight float64 // a lower mean, in µs, is a change only if the usual value has a solidBasis
 }
 
 var rules = [figureCount]rule{
@@ -23,7 +24,7 @@ var rules = [figureCount]rule{
 	rateFigure:      {kind: "rate", factor: 1.6, least: 30, warmUp: 6, fall: 1.6},
 	commitFigure:    {kind: "commit", factor: 3, least: 2e6, margin: 50e3, warmUp: 3},
 	holdFigure:      {kind: "hold", factor: 2, least: 2e6, margin: 20e3, warmUp: 3, basis: 6, fall: 4},
-	waitFigure:      {kind: "wait", factor: 3, least: 5e6, margin: 20e3, warmUp: 3},
+	waitFigure:      {kind: "wait", factor: 3, least: 5e6, margin: 20e3, warmUp: 3, slight: 250e3},
 }
 
 func (r *rule) isDuration() bool { return r.margin > 0 }
@@ -31,6 +32,8 @@ func (r *rule) isDuration() bool { return r.margin > 0 }
 const (
 	// memory is the weight that the earlier steps keep in the usual value with each new one.
 	memory = 0.97
+	// solidBasis is how many requests show that a program usually doesn't wait. A new program has none, and a few can be lucky.
+	solidBasis = 100
 	// maxLull is how many ordinary steps an episode can contain in a row.
 	maxLull = 2
 	// deviations is how many standard deviations of a random process an episode must be away from the usual value.
@@ -138,7 +141,8 @@ func (e *episode) trimToShrunk(values []ratio) {
 // isChange reports whether an episode stands out from the ordinary steps before it.
 func (r *rule) isChange(e *episode, ordinary []ratio) bool {
 	if !e.fell() {
-		return r.isClear(e)
+		mayBeUsual := e.basis < solidBasis && e.value() < r.slight
+		return !mayBeUsual && r.isClear(e)
 	}
 	low := 0
 	for _, v := range ordinary {
