@@ -524,8 +524,9 @@ paths:
           required: false
           schema:
             type: string
+            enum: [1m, 5m, 15m, 1h, 6h, 24h, 7d, 30d]
             default: 1h
-          description: "time range that ends now, such as 15m or 7d, up to 30d"
+          description: "length of the time range, which ends now"
         - name: from
           in: query
           required: false
@@ -671,8 +672,9 @@ paths:
           required: false
           schema:
             type: string
+            enum: [1m, 5m, 15m, 1h, 6h, 24h, 7d, 30d]
             default: 1h
-          description: "time range that ends now, such as 15m or 7d, up to 30d"
+          description: "length of the time range, which ends now"
         - name: from
           in: query
           required: false
