@@ -588,3 +588,9 @@ func TestSnapshotOfANewerVersionStopsTheNode(t *testing.T) {
 		}
 	}
 }
+
+func (m *mesh) transportOf(addr string) *raft.InmemTransport {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.transports[addr]
+}

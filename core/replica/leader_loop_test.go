@@ -55,7 +55,7 @@ func TestADeposedLeaderStopsServingBeforeItHasStoredTheNewTerm(t *testing.T) {
 		"another member called an election": func(t *testing.T, m *mesh, old, next *meshNode) error {
 			request := raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
 			id, addr := raft.ServerID(next.opts.NodeID), raft.ServerAddress(next.opts.Self.Raft)
-			return m.transports[old.opts.Self.Raft].TimeoutNow(id, addr, &request, &raft.TimeoutNowResponse{})
+			return m.transportOf(old.opts.Self.Raft).TimeoutNow(id, addr, &request, &raft.TimeoutNowResponse{})
 		},
 	} {
 		var mu sync.Mutex
@@ -113,14 +113,14 @@ func TestACandidateFollowsTheLeaderOfItsTermWithoutAWrite(t *testing.T) {
 		leader := m.leader(t)
 		n := m.others(leader)[0]
 		n.disk.blocksTerm.Store(true)
-		addr, fromLeader := n.opts.Self.Raft, m.transports[leader.opts.Self.Raft]
+		addr, fromLeader := n.opts.Self.Raft, m.transportOf(leader.opts.Self.Raft)
 		fromLeader.Disconnect(raft.ServerAddress(addr))
 		time.Sleep(2 * time.Second)
 		if role := n.Status().Role; role != Candidate {
 			t.Fatalf("without heartbeats, it is a %s", role)
 		}
 
-		fromLeader.Connect(raft.ServerAddress(addr), m.transports[addr])
+		fromLeader.Connect(raft.ServerAddress(addr), m.transportOf(addr))
 		time.Sleep(time.Second)
 		if st := n.Status(); !st.Ready {
 			t.Errorf("it is not ready: %s", st.Reason)
