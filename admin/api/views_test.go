@@ -201,6 +201,6 @@ func (v views) checkProblems(program string) {
 		}
 	}
 	if program != "" && !isListed {
-		v.t.Errorf("the timeouts of %s are no problem: %+v", program, list.Rows)
+		v.t.Errorf("the timeouts of %s aren't listed as a problem: %+v", program, list.Rows)
 	}
 }

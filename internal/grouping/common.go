@@ -26,7 +26,7 @@ func generalize(texts []string) string {
 	start := commonStart(texts)
 	end := commonEnd(texts, len(start))
 	middle := func(text string) string { return text[len(start) : len(text)-len(end)] }
-	if strings.Contains(middle(texts[0]), "@") { // the end of an email address is no word of the application
+	if strings.Contains(middle(texts[0]), "@") { // leave out the domain, which email addresses may share by chance
 		end = end[segmentEnd.index(end):]
 	}
 	for _, word := range allWords(middle(texts[0])) {

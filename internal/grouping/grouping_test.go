@@ -15,7 +15,8 @@ func TestMatch(t *testing.T) {
 		want          bool
 	}{
 		{"", "", true}, {"", "a", false}, {"*", "", true}, {"*", "abc", true}, {"a*", "abc", true}, {"a*", "bac", false}, {"*c", "abc", true}, {"a*c", "abc", true},
-		{"a*b*c", "axxbyyc", true}, {"a*b*c", "axxbyy", false}, {"?", "é", true}, {"?", "", false}, {"??", "🎫", false}, {"*?", "日本", true}, {"a?c", "abc", true},
+		{"a*b*c", "axxbyyc", true}, {"a*b*c", "axxbyy", false},
+		{"?", "é", true}, {"?", "", false}, {"??", "🎫", false}, {"*?", "日本", true}, {"a?c", "abc", true},
 		{"**a**", "a", true}, {"*aab", "aaaaab", true}, {"orders/*/eu-?", "orders/7/eu-1", true}, {"[a]", "a", false}, {"[a]", "[a]", true},
 	} {
 		if got := Match(test.pattern, test.text); got != test.want {
@@ -47,7 +48,8 @@ func TestPatterns(t *testing.T) {
 
 func TestProgram(t *testing.T) {
 	for client, want := range map[string]string{
-		"checkout-7d9f8b6c5d-x2k9p worker.py[7]": "checkout-* worker.py", "api-5b8c7f6d94-cq4xz": "api-*", "agent-x2k9p node": "agent-* node", "db-0 python3": "db-* python3",
+		"checkout-7d9f8b6c5d-x2k9p worker.py[7]": "checkout-* worker.py", "api-5b8c7f6d94-cq4xz": "api-*",
+		"agent-x2k9p node": "agent-* node", "db-0 python3": "db-* python3",
 		"report-29123450-x2k9p sh": "report-* sh", "3f2a9c1b7d4e app": "* app", "web-store worker 7": "web-store worker *", "10.0.0.7": unnamed, "": "",
 	} {
 		if got := Program(client); got != want {

@@ -13,7 +13,7 @@ type rule struct {
 	margin float64 // only for durations: the least difference of the means, in µs
 	warmUp int     // how many steps it takes to know the usual value
 	basis  float64 // and how many durations
-	fall   float64 // the factor by which it must be lower; 0 if a fall is no change
+	fall   float64 // the factor by which it must be lower; 0 if decreases aren't reported
 	slight float64 // a lower mean, in µs, is a change only if the usual value has a solidBasis
 }
 

@@ -115,7 +115,8 @@ func TestKeyPageLeadsToItsRequests(t *testing.T) {
 	w.button("Failed")
 	w.await("location.hash.includes('sort=failed') && " + namesIn(".request-rows") + ".startsWith('web-* shop2 clients')")
 	w.clickMoving(".request-rows a[href*='program=web-']")
-	w.await("[...document.querySelectorAll('[data-rows=Clients] .client')].map((name) => name.textContent).join() === 'web-7d9f8b6c5d-qj7wb shop,web-7d9f8b6c5d-x2k9p shop'")
+	w.await("[...document.querySelectorAll('[data-rows=Clients] .client')].map((name) => name.textContent).join() === " +
+		"'web-7d9f8b6c5d-qj7wb shop,web-7d9f8b6c5d-x2k9p shop'")
 	w.await(namesIn(".blockers") + " === 'api-0 checkout' && " + namesIn(".busiest") + " === 'cart:7'")
 }
 

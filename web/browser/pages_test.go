@@ -29,7 +29,8 @@ var allPages = []consolePage{
 	{"requests", "/requests", "document.querySelector('.request-rows td') && document.querySelector('.blame td')"},
 	{"clients", "/clients", "document.querySelector('.client-list tbody tr')"},
 	{"connections", "/clients?show=connections", "document.querySelector('.connections tbody tr')"},
-	{"cluster", "/cluster", "document.querySelector('.node-list')?.innerText.match(/\\d [MGT]iB/g)?.length === 3 && document.querySelectorAll('.gauge').length === 5 && document.body.innerText.includes('tolerates 1 failure')"},
+	{"cluster", "/cluster", "document.querySelector('.node-list')?.innerText.match(/\\d [MGT]iB/g)?.length === 3 && " +
+		"document.querySelectorAll('.gauge').length === 5 && document.body.innerText.includes('tolerates 1 failure')"},
 	{"deploy", "/deploy", "document.querySelectorAll('.file').length > 50 && document.querySelectorAll('.topology circle').length === 3"},
 }
 

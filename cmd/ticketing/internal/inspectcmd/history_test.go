@@ -143,7 +143,10 @@ func TestHistoryFoldsRepeatsInTheConsolesWords(t *testing.T) {
 	for i := range int64(3) {
 		failed := events.Details{Outcome: "failed", ExitCode: 1}
 		rejected := api.TimelineEvent{Ago: 60_000 * i, Kind: "busy", Key: "sale", Client: "web-1 shop[7]", Text: "waiters"}
-		run := api.TimelineEvent{Ago: 60_000 * i, Kind: "released", Key: "invoices", Client: fmt.Sprintf("office cron[%d]", i), HeldFor: 3000 - 1000*i, Details: failed}
+		run := api.TimelineEvent{
+			Ago: 60_000 * i, Kind: "released", Key: "invoices",
+			Client: fmt.Sprintf("office cron[%d]", i), HeldFor: 3000 - 1000*i, Details: failed,
+		}
 		all.Events = append(all.Events, rejected, rejected, run)
 	}
 	all.Events[len(all.Events)-1].ExitCode = 137

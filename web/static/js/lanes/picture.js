@@ -27,7 +27,7 @@ const keyHint = 'The arrow keys select a bar. Enter opens its trace, and Z zooms
 
 /**
  * @param {{scene: Scene, rollouts?: import('../parts/marks.js').Rollout[], children: Content}} props
- *   children: shown if there are no lanes
+ *   The children are shown when the chart is empty.
  */
 export function Picture({ scene, rollouts, children }) {
   const { lanes, spans } = scene;

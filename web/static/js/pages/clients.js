@@ -1,4 +1,4 @@
-// Who uses the server now. The programs come first, and links switch to their connections or namespaces.
+// The Clients page lists the programs that use the server, and has tabs for connections and namespaces.
 import { html, Name, Title } from '../ui.js';
 import { leastUnusual } from '../client-groups.js';
 import { ClientList, Failures } from '../clients.js';

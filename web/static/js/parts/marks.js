@@ -1,4 +1,4 @@
-// What every chart over time shows beside its data: the incident that a link points to, and rollouts.
+// Marks rollouts on a time chart, and shades the incident that a link points to.
 import { useLayoutEffect, useRef, useState } from '../../vendor/hooks.mjs';
 import { html } from '../ui.js';
 import { keyText, moment } from '../format.js';
