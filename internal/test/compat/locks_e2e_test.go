@@ -152,9 +152,10 @@ func (o *observer) jobs() {
 	o.result("locks usage", "")
 	o.result("locks end-cooldown", "cooling")
 	o.result("locks release-all", "--prefix small/")
-	testenv.Await(o.t, "the history", func() bool {
+	// Failed tries are added up first, so they reach the history up to a second after the holds.
+	testenv.Await(o.t, "the hold and the failed try in the history", func() bool {
 		out, _, _ := o.run("history cooling --json")
-		return strings.Contains(out, `"released"`)
+		return strings.Contains(out, `"released"`) && strings.Contains(out, `"failed_tries":`)
 	})
 	o.result("history", "cooling")
 	o.metrics()
