@@ -8,8 +8,9 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// Acquire makes a single attempt to acquire the lock named key. Most programs should use [Broker.Hold] instead, which
-// retries after failures and renews the lease.
+// Acquire makes a single attempt to acquire the lock named key. It doesn't renew the lease, so the lock expires even
+// if your work is still running. Most programs should use [Broker.Hold] instead, or [Broker.Lock] if they acquire and
+// release in separate calls. Both renew the lease, and retry after failures.
 //
 // Acquire waits in the server's queue for up to wait. With a wait of 0, it fails at once if the lock is held. The lock
 // is granted for the duration of lease. Both are rounded up to whole seconds: wait can be 0 to 255 seconds, and lease 1
@@ -81,7 +82,7 @@ func (b *Broker) acquire(ctx context.Context, began time.Duration, trail *timeli
 	ticket := &Ticket{ticketHook: b.hookOfTickets, b: b, key: r.key, trace: r.trace, site: r.site}
 	c.ticket, c.claim, c.trace = ticket, r.claim, r.trace
 	if r.claim != nil {
-		c.level = r.claim.level
+		c.level, ticket.forHandle = r.claim.level, r.claim.forHandle
 	}
 
 	if bad = b.submit(c); bad == nil {

@@ -22,6 +22,8 @@ type claim struct {
 	holding wire.Tokens
 	level   uint8 // that it needs; 0 if a plain acquire can replace it
 
+	forHandle bool
+
 	// These belong to the call of the latest attempt, and to Hold between attempts.
 	mayHold bool     // it may have a grant that no ticket holds
 	sentOn  *session // nil unless the latest attempt was sent with the claim
@@ -37,6 +39,7 @@ const lateAttempt = 100 * time.Millisecond
 
 func (h *holder) newClaim(holding wire.Tokens) *claim {
 	k := &claim{minimum: h.options.Minimum, began: h.b.clock.mono(), terms: h.terms, holding: holding, level: h.options.level()}
+	k.forHandle = h.forHandle
 	if !h.options.Try {
 		k.wait = h.options.Wait
 	}

@@ -14,8 +14,9 @@ const closeTimeout = releaseTimeout
 // returns when all of the broker's goroutines have ended.
 //
 // Pending acquires return ErrClosed, or ErrIndeterminate if the server doesn't answer. Work that runs under Hold sees
-// its context end, and its locks are released when it returns. If some locks couldn't be released, the error says how
-// many, and they stay held until their leases expire.
+// its context end, and its locks are released when it returns. Likewise, Close ends the context of each open [Handle],
+// and waits for its Release. If some locks couldn't be released, the error says how many, and they
+// stay held until their leases expire.
 func (b *Broker) Close() error {
 	b.mu.Lock()
 	first := !b.closing
@@ -115,7 +116,7 @@ func (b *Broker) endAllTickets() {
 	}
 }
 
-// beginHold counts a call of Hold, because Close waits for it. It fails if the broker is closing.
+// beginHold counts a call of Hold or a handle, because Close waits for it. It fails if the broker is closing.
 func (b *Broker) beginHold() error {
 	b.mu.Lock()
 	defer b.unlock()

@@ -16,6 +16,9 @@
 // With [HoldOptions], you can also run a scheduled job on only one of several hosts, or let several clients share a
 // lock. [Broker.Job] wraps such a job for a scheduler, and [Broker.Observe] watches who holds a lock.
 //
+// If your code acquires and releases a lock in separate calls, use [Broker.Lock]. It returns a [Handle], which renews
+// the lease in the same way.
+//
 // # Fencing
 //
 // A lock alone can't protect data. A holder can freeze, lose its lease, and then continue to write although another
@@ -28,7 +31,8 @@
 // # Single attempts
 //
 // [Broker.Acquire] tries to acquire a lock once, with a deadline. Use it if you want to handle failures yourself. It
-// returns a [Ticket], which holds the lock until it is released or its lease expires. [Ticket.Renew] extends the lease.
+// returns a [Ticket], which holds the lock until it is released or its lease expires. Nothing extends that lease
+// unless you call [Ticket.Renew].
 //
 //	ticket, err := broker.Acquire(ctx, "order-42", 5*time.Second, client.DefaultLease, 10*time.Second)
 //	if err != nil { ... }

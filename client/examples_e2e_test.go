@@ -32,7 +32,7 @@ const exampleAddr = `"127.0.0.1:5225"`
 var (
 	exampleKeys = []string{"nightly-import", "hourly-report", "order-42", "key"}
 	takesLock   = regexp.MustCompile(`(?i)\.(hold|acquire)\(`)
-	didWork     = regexp.MustCompile(`token \d+`)
+	didWork     = regexp.MustCompile(`token \d+|unlock returns <nil>`)
 )
 
 // goSupport is compiled with each Go example.
@@ -43,9 +43,37 @@ import "os"
 var testAddr = os.Getenv("ADDR")
 `
 
+// wrapperProgram is completed by the guide's replacement for redsync. Its second round shows that the first has released the lock.
+const wrapperProgram = `package main
+
+import ("context"; "errors"; "log"; "time"; "github.com/ticketing-io/ticketing/client")
+
+func main() {
+	broker, _ := client.Connect(` + exampleAddr + `)
+	for range 2 {
+		ok, unlock, err := Locker{broker}.TryLock(context.Background(), "order-42")
+		if err != nil {
+			log.Fatal(err)
+		}
+		if !ok {
+			log.Fatal("another process has the lock")
+		}
+		log.Print("unlock returns ", unlock())
+	}
+}
+`
+
+var wrapperExample = regexp.MustCompile("(?s)## Replace redsync.*?```go\n(.*?)```")
+
 func TestGoExamplesNeverSkipWorkInSilence(t *testing.T) {
 	t.Parallel()
-	testExamples(t, findExamples(t, "go", "acquire.go"), func(dir, source string) {
+	sources := findExamples(t, "go", "acquire.go")
+	wrapper := wrapperExample.FindStringSubmatch(load(t, "../docs/libraries/go-library.md"))
+	if wrapper == nil {
+		t.Fatal("the guide's replacement for redsync is missing")
+	}
+	sources[wrapperProgram+wrapper[1]] = "the replacement for redsync"
+	testExamples(t, sources, func(dir, source string) {
 		main := save(t, dir, "main.go", strings.ReplaceAll(source, exampleAddr, "testAddr"))
 		testenv.Run(t, "", nil, "go", "build", "-o", filepath.Join(dir, "main"), main, save(t, dir, "support.go", goSupport))
 	})

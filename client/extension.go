@@ -113,7 +113,7 @@ func (s *session) appendExtended(buf []byte, c *call, wait, now time.Duration) [
 		if k.terms != nil {
 			x.Options = *k.terms
 		}
-		x.Holding, x.Stoppable = k.holding, true
+		x.Holding, x.Stoppable = k.holding, !k.forHandle
 		if x.Start != 0 {
 			x.Clock = uint64(max(time.Now().UnixMilli(), 1))
 		}

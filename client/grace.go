@@ -52,7 +52,8 @@ func (h *holder) endOfWait() time.Duration { return min(h.deadline, h.graceStart
 // endOfAttempts returns until when Hold makes attempts. decided says that a server has answered the last one.
 func (h *holder) endOfAttempts(now time.Duration, decided bool) time.Duration {
 	usesGrace := now >= h.graceStart && !decided && h.b.expectsLeader()
-	if usesGrace {
+	isHandleTry := h.forHandle && h.options.Try // it has no wait, so all its attempts fall into the grace
+	if usesGrace || isHandleTry {
 		return h.deadline
 	}
 	return h.endOfWait()

@@ -216,17 +216,7 @@ func (h *holder) hold(ctx context.Context, keys []string, work func(context.Cont
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	end := panicked
-	defer func() { // runs after a panic too
-		lost := findLost(ctx, locks)
-		if lost != nil && end.outcome != TimedOut {
-			end.outcome = Failed
-		}
-		for _, t := range locks {
-			t.errored.Store(end.err != nil)
-		}
-		atRelease := h.release(caller, context.WithoutCancel(caller), locks, h.options.releaseAfter(end))
-		err = h.options.errorAfter(end, cmp.Or(lost, atRelease))
-	}()
+	defer func() { err = h.finish(caller, ctx, locks, end) }() // runs after a panic too
 	defer cancel(nil)
 	defer cancelWhenLostOrStopped(locks, cancel)()
 	defer h.watchAll(locks)()
@@ -240,12 +230,32 @@ func (h *holder) hold(ctx context.Context, keys []string, work func(context.Cont
 	return nil // replaced above
 }
 
+// finish releases the locks after work with the context ctx has ended, and returns the error for the caller.
+func (h *holder) finish(caller, ctx context.Context, locks []*Ticket, end ending) error {
+	lost := findLost(ctx, locks)
+	if lost != nil && end.outcome != TimedOut {
+		end.outcome = Failed
+	}
+	for _, t := range locks {
+		t.errored.Store(end.err != nil)
+	}
+	atRelease := h.release(caller, context.WithoutCancel(caller), locks, h.options.releaseAfter(end))
+	return h.options.errorAfter(end, cmp.Or(lost, atRelease))
+}
+
 // cancelWhenLostOrStopped calls cancel when one of the locks is asked to stop. Until stop is called, it also
 // does so when one is lost.
 func cancelWhenLostOrStopped(locks []*Ticket, cancel context.CancelCauseFunc) (stop func()) {
-	var stops []func() bool
 	for _, t := range locks {
 		t.cancelWhenStopped(cancel)
+	}
+	return cancelWhenLost(locks, cancel)
+}
+
+// cancelWhenLost calls cancel in a new goroutine when one of the locks is lost or the broker is closed, until stop is called.
+func cancelWhenLost(locks []*Ticket, cancel context.CancelCauseFunc) (stop func()) {
+	var stops []func() bool
+	for _, t := range locks {
 		stops = append(stops, context.AfterFunc(t.Context(), func() {
 			switch cause := context.Cause(t.Context()); {
 			case errors.Is(cause, ErrClosed):

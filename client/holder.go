@@ -28,7 +28,7 @@ const (
 	holdRetryLongest = time.Second
 )
 
-// holder acquires and releases the locks for one call of Hold.
+// holder acquires and releases the locks for one call of Hold or Lock.
 type holder struct {
 	b        *Broker
 	keys     []string // in the order in which they are acquired
@@ -43,6 +43,7 @@ type holder struct {
 
 	logger *slog.Logger // for warnings about the job
 
+	forHandle       bool          // it is a call of Lock
 	forScheduler    bool          // it is the call of a Job
 	assumedEnd      time.Duration // with a Job's schedule: when the wait must end at the earliest; 0 after an answer
 	assumesDeadline bool          // deadline is assumedEnd
@@ -375,7 +376,7 @@ func (h *holder) release(caller, ctx context.Context, locks []*Ticket, with Rele
 		if closing { // Close sends the release
 			t.endWork(h.b.clock.mono())
 		}
-		if t.currentState() != ticketHeld {
+		if !t.awaitsRelease() {
 			h.b.releaseLost(t)
 			continue
 		}
@@ -406,7 +407,7 @@ func (h *holder) release(caller, ctx context.Context, locks []*Ticket, with Rele
 }
 
 func (h *holder) releaseOne(caller, ctx context.Context, t *Ticket, with ReleaseOptions) error {
-	if t.currentState() != ticketHeld {
+	if !t.awaitsRelease() {
 		h.b.mu.Lock()
 		h.b.releaseLost(t) // a renewal's answer may have arrived just now
 		h.b.unlock()

@@ -26,8 +26,14 @@ func (c *heldContext) Value(key any) any {
 	return c.Context.Value(key)
 }
 
-// mark returns a context that belongs to the holder of t.
-func (t *Ticket) mark(ctx context.Context) context.Context { return &heldContext{ctx, t} }
+// mark returns a context that belongs to the holder of t. A handle's lock belongs to no context, because any goroutine
+// may release it.
+func (t *Ticket) mark(ctx context.Context) context.Context {
+	if t.forHandle {
+		return ctx
+	}
+	return &heldContext{ctx, t}
+}
 
 // enclosing returns the tokens of the locks that the caller holds. The error is ErrNested if one of
 // them has one of the keys.

@@ -170,7 +170,7 @@ func (b *Broker) granted(c *call, token uint64, now instant) {
 	if floor := c.sess.probe.floor; floor.mono > start.mono {
 		start = floor
 	}
-	t.token, t.stoppable = token, c.claimed && c.sess.level >= wire.PauseLevel
+	t.token, t.stoppable = token, c.claimed && !t.forHandle && c.sess.level >= wire.PauseLevel
 	t.term = b.term
 	t.extend(start, c.lease)
 	if c.sess.durable {

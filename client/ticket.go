@@ -48,6 +48,7 @@ type Ticket struct {
 	shared    bool          // others may hold the key too
 	scheduled bool          // its job depends on the outcome
 	stoppable bool          // the server accepts stop requests for it
+	forHandle bool          // Lock has acquired it
 	tick      time.Time     // of its job's schedule
 	state     atomic.Uint32 // holds a ticketState
 
@@ -70,7 +71,7 @@ type Ticket struct {
 	stop       error       // a StopError once an operator has asked its work to stop
 	onStop     context.CancelCauseFunc
 
-	inHold      bool          // Hold has acquired it
+	inHold      bool          // Hold or Lock has acquired it
 	owesRelease bool          // it is lost, and the server has yet to learn when its work ends
 	gaveUp      bool          // it counted as lost before its work ended
 	cutOff      bool          // its work has returned, but may have left a call running
@@ -86,6 +87,7 @@ const (
 	ticketReleased               // the server answered R
 	ticketNotCurrent             // the lock is lost
 	ticketDetached
+	ticketLapsing // its handle is lost, but the server may still have the lock
 )
 
 // Key returns the key of the lock.
@@ -137,6 +139,12 @@ func (t *Ticket) Remaining() time.Duration {
 }
 
 func (t *Ticket) currentState() ticketState { return ticketState(t.state.Load()) }
+
+// awaitsRelease reports whether the server may have the lock, and nobody has begun to release it.
+func (t *Ticket) awaitsRelease() bool {
+	state := t.currentState()
+	return state == ticketHeld || state == ticketLapsing
+}
 
 // extend moves the end of the lease to lease seconds after start, but never backwards. The
 // server must have started to count no earlier than start (DESIGN.md).

@@ -135,8 +135,8 @@ func (s *Server) operate(name, key string, action func(done func(error))) {
 // Revoke takes a lock away from its holder, as an admin can, and the next waiter gets it. The test fails if the lock
 // isn't held.
 //
-// Brokers from Start and NewBroker notice at once: the ticket ends, and Hold cancels its work and returns
-// client.ErrLost. Other brokers notice at their next renewal or release.
+// Brokers from Start and NewBroker notice at once: the ticket ends, the context of the work or handle is cancelled, and
+// Hold or Handle.Release returns client.ErrLost. Other brokers notice at their next renewal or release.
 func (s *Server) Revoke(key string) {
 	s.t.Helper()
 	grant := s.service.Key(key)

@@ -36,6 +36,20 @@ func TestRevokeStopsTheWorkAndFreesTheKey(t *testing.T) {
 	}
 }
 
+func TestRevokeEndsAHandle(t *testing.T) {
+	broker, server := clienttest.Start(t)
+	handle, err := broker.Lock(t.Context(), []string{"job"}, client.LockOptions{Maximum: time.Hour})
+	if err != nil {
+		t.Fatal(err)
+	}
+	server.Revoke("job")
+	<-handle.Context().Done()
+	err = handle.Release()
+	if !errors.Is(err, client.ErrLost) {
+		t.Errorf("got %v, want ErrLost", err)
+	}
+}
+
 func TestOnlyBrokersOfOneServerShareLocks(t *testing.T) {
 	broker, server := clienttest.Start(t)
 	second := server.NewBroker()

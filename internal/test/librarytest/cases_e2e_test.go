@@ -227,7 +227,7 @@ func (p *play) expand(text string) string {
 		p.openRoute()
 	}
 	lastSecond := fmt.Sprint(p.periodEnd.Unix() - 1)
-	text = strings.NewReplacer("@", p.prefix, "$network", p.routeFile, "$last-second", lastSecond).Replace(text)
+	text = strings.NewReplacer("@", p.prefix, "$network", p.routeFile, "$last-second", lastSecond, "$block", p.lane.block).Replace(text)
 	return p.variables.Replace(text)
 }
 
@@ -280,16 +280,23 @@ func (p *play) complete(letter string, command []string) []string {
 	case "hold":
 		p.calledAt = time.Now()
 		p.asked[letter] = strings.Split(command[1], ",")
-		if !slices.ContainsFunc(command, func(word string) bool { return strings.HasPrefix(word, "lease=") }) {
-			command = append(command, fmt.Sprint("lease=", scenarioLongLease))
-		}
-		return append(command, "form="+p.lane.form)
+		command = withDefault(command, "lease", fmt.Sprint(scenarioLongLease))
+		return withDefault(command, "form", p.lane.form)
 	case "begin", "connect":
 		return append(command, p.lane.access, p.db.url)
 	case "fence":
 		command[1] = p.actors[command[1]].id
 	}
 	return command
+}
+
+// withDefault adds an option to a command that doesn't have it.
+func withDefault(command []string, name, value string) []string {
+	hasOption := slices.ContainsFunc(command, func(word string) bool { return strings.HasPrefix(word, name+"=") })
+	if hasOption {
+		return command
+	}
+	return append(command, name+"="+value)
 }
 
 // noteGrants remembers the tokens of "held TOKENS TICK", and returns that line without them.

@@ -37,6 +37,7 @@ type step struct {
 type language struct {
 	name       string
 	Forms      []string
+	Handles    []string            // further forms; each can be nested with the one at its index in Forms
 	Databases  map[string][]string // by driver or framework
 	Exceptions []exception         `toml:"exception"`
 }
@@ -50,6 +51,7 @@ type exception struct {
 type lane struct {
 	name             string
 	form             string
+	block            string // with a handle: the form that $block stands for
 	access, database string // the driver or framework and its database, or empty
 	cases            []laneCase
 }
@@ -81,6 +83,21 @@ func loadCasesIn(t *testing.T, dir string, files ...string) (cases []tableCase) 
 		cases = append(cases, file.Case...)
 	}
 	return cases
+}
+
+// loadHandleCases returns the cases of handles.toml, and those of holds.toml that it lists.
+func loadHandleCases(t *testing.T) []tableCase {
+	var file struct {
+		Holds []string
+		Case  []tableCase
+	}
+	decodeFile(t, casesDir, "handles.toml", &file)
+	isUnlisted := func(c tableCase) bool { return !slices.Contains(file.Holds, c.Name) }
+	shared := slices.DeleteFunc(loadCases(t, "holds.toml"), isUnlisted)
+	if len(shared) != len(file.Holds) {
+		t.Fatalf("handles.toml lists %d cases, but holds.toml has only %d of them", len(file.Holds), len(shared))
+	}
+	return append(shared, file.Case...)
 }
 
 func loadLanguages(t *testing.T) (languages []*language) {
@@ -125,6 +142,9 @@ func (l *language) lanes(t *testing.T) (lanes []*lane) {
 	holds, fence := loadCases(t, "holds.toml", "jobs.toml"), loadCases(t, "fence.toml")
 	for _, form := range l.Forms {
 		add(&lane{name: form, form: form}, holds)
+	}
+	for i, form := range l.Handles {
+		add(&lane{name: form, form: form, block: l.Forms[i]}, loadHandleCases(t))
 	}
 	add(&lane{name: schedulerForm, form: schedulerForm}, loadCases(t, "scheduler.toml"))
 	for _, access := range slices.Sorted(maps.Keys(l.Databases)) {

@@ -27,6 +27,7 @@ import (
 // driverCalls has the line in which each form's driver calls its library.
 var driverCalls = map[string]struct{ file, text string }{
 	"go/hold/":      {"client/fence/fencetest/driver/hold.go", "broker.Hold("},
+	"go/handle/":    {"client/fence/fencetest/driver/handle.go", "broker.Lock("},
 	"java/run/":     {"clients/java/src/test/java/cases/Holder.java", "request.run("},
 	"java/block/":   {"clients/java/src/test/java/cases/Holder.java", "request.hold("},
 	"node/hold/":    {"clients/node/test/driver.mjs", "client.hold("},
@@ -94,7 +95,7 @@ func (o *observatory) playTogether(t *testing.T, c tableCase) {
 	o.scrape(t)
 	var plays []*observedPlay
 	for _, d := range o.drivers {
-		for _, form := range d.Forms {
+		for _, form := range slices.Concat(d.Forms, d.Handles) {
 			plays = append(plays, o.observe(o.newPlay(t, d, &lane{name: form, form: form}, nil, c.Name)))
 		}
 	}
@@ -214,7 +215,8 @@ func (p *observedPlay) take(s step, rule string) {
 		words = append(words, "trace="+p.trace)
 	}
 	errored := "released+errored"
-	if p.namespace == blindForm {
+	isBlind := p.namespace == blindForm || slices.Contains(p.driver.Handles, p.lane.form)
+	if isBlind {
 		errored = "released"
 	}
 	want := strings.ReplaceAll(s.want, "$errored", errored)

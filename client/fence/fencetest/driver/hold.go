@@ -37,6 +37,7 @@ var holdEndings = []meaning{
 	{client.ErrNotRecorded, "unconfirmed"},
 	{client.ErrNoCooldown, "unconfirmed"},
 	{client.ErrInvalidKey, "invalid"},
+	{client.ErrInvalidOptions, "invalid"},
 	{client.ErrUnsupportedDuration, "invalid"},
 }
 
@@ -66,7 +67,11 @@ func (a *actor) hold(ctx context.Context, broker *client.Broker, command []strin
 		a.print("end", wordFor(a.callJob(ctx, broker, keys[0], holdOptions(given)), holdEndings))
 		return
 	}
-	work := func(ctx context.Context, locks []*client.Ticket) error { return a.work(ctx, broker, locks) }
+	if given["form"] == "handle" {
+		a.print("end", wordFor(a.useHandle(ctx, broker, keys, given), holdEndings))
+		return
+	}
+	work := func(ctx context.Context, locks []*client.Ticket) error { return a.work(ctx, broker, locks, nil) }
 
 	defer func() {
 		if recover() != nil {
@@ -98,7 +103,8 @@ func holdOptions(given map[string]string) client.HoldOptions {
 	return options
 }
 
-func (a *actor) work(ctx context.Context, broker *client.Broker, locks []*client.Ticket) error {
+// work follows the commands for the work. handle is nil in the other forms.
+func (a *actor) work(ctx context.Context, broker *client.Broker, locks []*client.Ticket, handle *client.Handle) error {
 	var tokens []string
 	for _, lock := range locks {
 		tokens = append(tokens, fmt.Sprint(lock.Token()))
@@ -126,6 +132,10 @@ func (a *actor) work(ctx context.Context, broker *client.Broker, locks []*client
 			return ctx.Err()
 		case "hold":
 			a.hold(ctx, broker, command)
+		case "release":
+			a.print("released", wordFor(handle.Release(), holdEndings))
+		case "forget":
+			return errForget
 		default:
 			a.print("unsupported")
 		}
@@ -135,7 +145,7 @@ func (a *actor) work(ctx context.Context, broker *client.Broker, locks []*client
 // callJob calls the function for a scheduler once.
 func (a *actor) callJob(ctx context.Context, broker *client.Broker, key string, options client.HoldOptions) error {
 	job, err := broker.Job(ctx, key, options, func(ctx context.Context, lock *client.Ticket) error {
-		return a.work(ctx, broker, []*client.Ticket{lock})
+		return a.work(ctx, broker, []*client.Ticket{lock}, nil)
 	})
 	if err == nil {
 		job()
