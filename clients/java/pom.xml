@@ -176,6 +176,7 @@
         <version>3.11.2</version>
         <configuration>
           <doclint>all,-missing</doclint>
+          <excludePackageNames>io.ticketing.internal</excludePackageNames>
           <legacyMode>true</legacyMode>
           <quiet>true</quiet>
         </configuration>

@@ -344,6 +344,10 @@ public final class LockRequest {
      *
      * <p>If the request is {@link #stoppable} and an admin stops the work, the same happens with the code
      * {@code stopped}, but the lock stays held until the work has ended.
+     *
+     * @throws IllegalArgumentException if the work returns a reactive type such as {@code Mono} or {@code Flux}, which
+     *     would run only after the release. Return {@code mono.toFuture()} instead, and keep this blocking call off the
+     *     event loop.
      */
     public <T, E extends Exception> T call(Work<T, E> work) throws E, InterruptedException {
         Objects.requireNonNull(work);

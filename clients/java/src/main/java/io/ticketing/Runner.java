@@ -1,5 +1,6 @@
 package io.ticketing;
 
+import io.ticketing.internal.ReactiveResults;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
@@ -31,6 +32,7 @@ final class Runner {
         try {
             runner.start();
             result = work.call(lock);
+            ReactiveResults.refuse(lock.key(), result, "return a Future, as with mono.toFuture()");
             outcome = result instanceof Future<?> future ? runner.await(future) : Outcome.SUCCEEDED;
         } catch (Throwable failure) {
             runner.closeAfter(failure);

@@ -13,9 +13,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.SubmissionPublisher;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.reactivestreams.Publisher;
 
 /** Work learns that its lock has ended, and its caller learns why. These tests use the fake. */
 @Timeout(120)
@@ -40,6 +42,18 @@ class RunTest {
         }
         assertThat(fake.outcomes("k")).containsExactly(
                 Outcome.SUCCEEDED, Outcome.FAILED, Outcome.TIMED_OUT, Outcome.INTERRUPTED, Outcome.FAILED);
+        assertThat(fake.isHeld("k")).isFalse();
+    }
+
+    @Test
+    void reactiveResultIsRefusedAndTheRunHasFailed() {
+        Publisher<String> likeMono = subscriber -> { };
+        var subclassOfFlowPublisher = new SubmissionPublisher<String>() { };
+        for (Object result : List.of(likeMono, subclassOfFlowPublisher)) {
+            assertThat(assertThrows(IllegalArgumentException.class, () -> request.call(lock -> result)))
+                    .hasMessageContaining("toFuture()");
+        }
+        assertThat(fake.outcomes("k")).containsExactly(Outcome.FAILED, Outcome.FAILED);
         assertThat(fake.isHeld("k")).isFalse();
     }
 

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.reactivestreams.Publisher;
 import org.springframework.aop.config.AopConfigUtils;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.sqlite.SQLiteDataSource;
@@ -89,6 +90,15 @@ class ShedLockTest {
                 .hasMessageContaining(key).hasMessageContaining("too_late");
         answered.set(true);
         awaitOtherRuns();
+    }
+
+    @Test
+    void reactiveResultIsRefusedAndTheRunHasFailed() {
+        Publisher<String> likeMono = subscriber -> { };
+        LockingTaskExecutor executor = provider.executor();
+        assertThat(assertThrows(IllegalArgumentException.class, () -> executor.executeWithLock(() -> likeMono, job)))
+                .hasMessageContaining("block()");
+        assertThat(outcomes()).containsExactly("failed");
     }
 
     @Test

@@ -1,7 +1,9 @@
 package io.ticketing.shedlock;
 
 import io.ticketing.Outcome;
+import io.ticketing.internal.ReactiveResults;
 import java.util.Optional;
+import net.javacrumbs.shedlock.core.LockingTaskExecutor.TaskResult;
 import net.javacrumbs.shedlock.core.LockingTaskExecutor.TaskWithResult;
 import net.javacrumbs.shedlock.support.LockException;
 
@@ -31,6 +33,7 @@ final class Invocation {
         T result;
         try {
             result = call.call();
+            invocation.refuseReactive(result);
         } catch (Throwable failure) {
             invocation.noteFailure(failure);
             invocation.end(Outcome.of(failure)).ifPresent(failure::addSuppressed);
@@ -70,6 +73,13 @@ final class Invocation {
         }
         unlocked = true;
         return true;
+    }
+
+    private void refuseReactive(Object result) {
+        if (run != null) {
+            Object value = result instanceof TaskResult<?> wrapped ? wrapped.getResult() : result;
+            ReactiveResults.refuse(run.lock().key(), value, "wait for it inside the job, as with mono.block()");
+        }
     }
 
     private void noteFailure(Throwable failure) {
