@@ -116,7 +116,7 @@ func TestFrozenNodeDelaysTheClientsOnlyBriefly(t *testing.T) {
 		began := time.Now()
 		w.wantFacts("")
 		w.get("/clients", new(clientList))
-		if took := time.Since(began); took > connectionsTime {
+		if took := time.Since(began); took > otherNodesTime {
 			t.Errorf("the answers took %v", took)
 		}
 	})

@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
@@ -62,9 +61,6 @@ type nodeConnections struct {
 	// Clients counts the open connections of the openRows clients that have the most.
 	Clients map[string]int `json:"clients,omitempty"`
 }
-
-// connectionsTime is how long to wait for the connections of the other nodes.
-const connectionsTime = 2 * time.Second
 
 // connectionLimiter is the optional part of Connections whose limit includes the HTTP API.
 type connectionLimiter interface{ ConnectionLimit() int }
@@ -121,17 +117,10 @@ func (a *API) requestedConnections(r *http.Request, filter connectionFilter) (Co
 // allConnections returns the connections of all nodes, or with local=1 of this one.
 func (a *API) allConnections(r *http.Request, filter connectionFilter) ConnectionList {
 	f := a.ownConnections(filter)
-	ctx, cancel := context.WithTimeout(r.Context(), connectionsTime)
-	defer cancel()
-	others := a.nodesToAsk(r)
-	lists := make([]ConnectionList, len(others))
-	var asking sync.WaitGroup
-	for i := range others {
-		asking.Go(func() { lists[i] = a.askForConnections(ctx, &others[i], filter) })
+	ask := func(ctx context.Context, m *replica.MemberState) ConnectionList {
+		return a.askForConnections(ctx, m, filter)
 	}
-	asking.Wait()
-
-	for _, other := range lists {
+	for _, other := range askOthers(a, r, ask) {
 		f.Open, f.Ended, f.Nodes = append(f.Open, other.Open...), append(f.Ended, other.Ended...), append(f.Nodes, other.Nodes...)
 		f.Total += other.Total
 		f.Limit += other.Limit
@@ -214,7 +203,7 @@ func (a *API) closeElsewhere(w http.ResponseWriter, r *http.Request, body *actio
 			continue
 		}
 		return a.do(w, r, "close-connection", body, func(ctx context.Context) error {
-			ctx, cancel := context.WithTimeout(ctx, connectionsTime)
+			ctx, cancel := context.WithTimeout(ctx, otherNodesTime)
 			defer cancel()
 			request, _ := json.Marshal(map[string]string{"connection": body.Connection, "reason": body.Reason}) // strings can be encoded
 			err := a.Post(ctx, m.Member, "/actions/close-connection", request)

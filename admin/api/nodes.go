@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// nodesTime is how long GET /nodes waits for the other nodes.
-	nodesTime = 2 * time.Second
+	// otherNodesTime is how long a request waits for the other nodes.
+	otherNodesTime = 2 * time.Second
 	// latencySpan is the time whose writes make up a disk's latency.
 	latencySpan = time.Minute
 )
@@ -57,18 +57,22 @@ type certificateForm struct {
 
 var certificateStates = map[certs.Stage]string{certs.Valid: "valid", certs.Ending: "ending", certs.Urgent: "urgent", certs.Expired: "expired"}
 
-func (a *API) nodes(w http.ResponseWriter, r *http.Request) error {
-	ctx, cancel := context.WithTimeout(r.Context(), nodesTime)
+// askOthers calls ask for all other nodes at once, and returns the results. A request with local=1 asks none.
+func askOthers[T any](a *API, r *http.Request, ask func(context.Context, *replica.MemberState) T) []T {
+	ctx, cancel := context.WithTimeout(r.Context(), otherNodesTime)
 	defer cancel()
 	others := a.nodesToAsk(r)
-	list := make([]nodeVitals, len(others))
+	results := make([]T, len(others))
 	var asking sync.WaitGroup
 	for i := range others {
-		asking.Go(func() { list[i] = a.askForVitals(ctx, &others[i]) })
+		asking.Go(func() { results[i] = ask(ctx, &others[i]) })
 	}
 	asking.Wait()
+	return results
+}
 
-	list = append(list, a.ownVitals())
+func (a *API) nodes(w http.ResponseWriter, r *http.Request) error {
+	list := append(askOthers(a, r, a.askForVitals), a.ownVitals())
 	slices.SortFunc(list, func(x, y nodeVitals) int { return cmp.Compare(x.ID, y.ID) })
 	answer.JSON(w, nodeList{list})
 	return nil
