@@ -50,7 +50,7 @@ func newHistory(p *cli.Program) *cobra.Command {
 	}
 	fs := cmd.Flags()
 	when.add(fs)
-	cli.TextVar(fs, &client, "client", "NAME", "show only this client; pass its name, with or without the [PID] at the end, its IP address, or a pattern with *")
+	cli.TextVar(fs, &client, "client", "NAME", "show only clients with this name or IP address; * matches any text")
 	return admincli.Command(p, cmd, func(ctx context.Context, c *admincli.Call) error {
 		if _, _, err := when.resolve(time.Now()); err != nil {
 			return cli.UsageFault(cmd, err)
