@@ -232,6 +232,7 @@ func (a *API) routes() []route {
 		only(access.Operator, get("/run/output", a.runOutput, "key", "token")).with(needsHistory).forTeams(),
 		get("/timeline", a.timeline, "key", "client", "since", "from", "to", "group", "id", "in", "before", "limit",
 			"sample", "result", "match", "program").with(needsHistory),
+		get("/holds", a.holdSummary, "key", "match", "client", "program", "since", "from", "to", "mine").with(needsHistory),
 		get("/activity", a.activity, "kind", "key", "prefix", "q", "since", "from", "to", "group", "id", "in", "before", "limit", "mine",
 			"trim", "match", "search").with(needsHistory),
 		get("/client", a.client, "name", "all_nodes"),

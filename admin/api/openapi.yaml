@@ -117,9 +117,11 @@ paths:
           required: false
           schema:
             type: string
-            enum: [substring, prefix, glob]
+            enum: [substring, prefix, glob, any_case]
             default: substring
-          description: "how q is matched; in a glob, * is any text and ? is any character"
+          description: >-
+            how q is matched; in a glob, * is any text and ? is any character. any_case ignores case, and takes q as a glob
+            if it has a *, and otherwise as a substring
         - name: held
           in: query
           required: false
@@ -451,7 +453,7 @@ paths:
           required: false
           schema:
             type: string
-            enum: [substring, prefix, glob]
+            enum: [substring, prefix, glob, any_case]
             default: substring
           description: "how q is matched with keys"
         - name: recent
@@ -604,7 +606,7 @@ paths:
           required: false
           schema:
             type: string
-            enum: [released, succeeded, failed, expired, timeout, rejected, failed_tries]
+            enum: [released, succeeded, failed, expired, timeout, rejected, failed_tries, errored]
           description: "only the events with this result"
         - name: local
           in: query
@@ -619,6 +621,64 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Timeline"}
+        default: {$ref: "#/components/responses/Problem"}
+  /holds:
+    get:
+      summary: "Summarize the holds that have ended, by program and key pattern, with their errors and settings"
+      x-role: viewer
+      x-node: leader
+      parameters:
+        - name: key
+          in: query
+          required: false
+          schema: {type: string}
+          description: "as in /timeline"
+        - name: match
+          in: query
+          required: false
+          schema: {type: string}
+          description: "as in /timeline"
+        - name: client
+          in: query
+          required: false
+          schema: {type: string}
+          description: "as in /timeline"
+        - name: program
+          in: query
+          required: false
+          schema: {type: string}
+          description: "as in /timeline"
+        - name: since
+          in: query
+          required: false
+          schema: {type: string}
+          description: "as in /timeline"
+        - name: from
+          in: query
+          required: false
+          schema: {type: integer}
+          description: "as in /timeline"
+        - name: to
+          in: query
+          required: false
+          schema: {type: integer}
+          description: "as in /timeline"
+        - name: mine
+          in: query
+          required: false
+          schema: {type: string, enum: ["0", "1"]}
+          description: "set to 1 to include only the namespaces that you manage"
+        - name: local
+          in: query
+          required: false
+          schema: {type: string, enum: ["0", "1"]}
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
+      responses:
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Holds"}
         default: {$ref: "#/components/responses/Problem"}
   /activity:
     get:
@@ -4120,6 +4180,99 @@ components:
         bytes:
           type: integer
           description: "the output's length as the client sent it. If it is 4096, the beginning was probably cut off"
+    Holds:
+      description: "a summary of the newest 250,000 matching holds. Its times are Unix milliseconds"
+      type: object
+      additionalProperties: false
+      required: [from_ms, to_ms, rows]
+      properties:
+        from_ms:
+          type: integer
+          description: "the start of the range, or of the records if that is later"
+        to_ms:
+          type: integer
+          description: "the end of the range, or now if that is earlier"
+        rows:
+          type: array
+          items: {$ref: "#/components/schemas/HoldRow"}
+          description: "those with the most holds first"
+        gaps:
+          type: array
+          items: {$ref: "#/components/schemas/HistoryGap"}
+          description: "the times in which holds may be missing"
+    HoldRow:
+      description: "how one program used the keys of one pattern. After 100 rows, the rest share one with empty names"
+      type: object
+      additionalProperties: false
+      required: [program, pattern, holds, errors, settings, longest_break, second_break_ms]
+      properties:
+        program:
+          type: string
+        pattern:
+          type: string
+        holds:
+          $ref: "#/components/schemas/HoldTally"
+        errors:
+          $ref: "#/components/schemas/HoldTally"
+          description: "the holds whose work ended with an error, without the runs of jobs"
+        settings:
+          type: array
+          items: {$ref: "#/components/schemas/HoldSetting"}
+          description: "up to six values of each setting"
+        longest_break:
+          $ref: "#/components/schemas/HistoryGap"
+          description: "the longest time between two holds"
+        second_break_ms:
+          type: integer
+          description: "the length of the second longest"
+    HoldSetting:
+      description: "one value of a setting"
+      type: object
+      additionalProperties: false
+      required: [name, value, seen]
+      properties:
+        name:
+          type: string
+          enum: [slots, lease, wait, source]
+          description: "slots are known for all holds, the lease for a sample, the source after a renewal, and the wait if it failed"
+        value:
+          type: integer
+          description: "milliseconds, or the number of slots, which is 0 for an exclusive lock"
+        source:
+          type: string
+          description: "the file and line that acquired the lock"
+        seen:
+          $ref: "#/components/schemas/HoldTally"
+    HoldTally:
+      description: "when some holds or requests happened, and whose they were"
+      type: object
+      additionalProperties: false
+      required: [from_ms, to_ms, count, chart, clients, client, key, key_count]
+      properties:
+        from_ms:
+          type: integer
+          description: "when the first began"
+        to_ms:
+          type: integer
+          description: "when the last ended"
+        count:
+          type: integer
+        chart:
+          type: array
+          items: {type: integer}
+          description: "how many reach into each sixtieth of the range"
+        clients:
+          type: integer
+          description: "counted up to 2,000"
+        client:
+          type: string
+          description: "the most recent one"
+        key:
+          type: string
+          description: "the key that has the majority, or else any of the keys"
+        key_count:
+          type: integer
+          description: "a lower bound for the count of that key"
     Totals:
       description: >-
         counts of a key, a client or the server. They cover the time from since_ms on, which can be shorter than the

@@ -77,6 +77,7 @@ var rights = map[string]right{
 	"GET namespaces":      {role: access.Viewer},
 	"GET usage":           {role: access.Viewer},
 	"GET contention":      {role: access.Viewer},
+	"GET holds":           {role: access.Viewer},
 	"GET contention/key":  {role: access.Viewer},
 	"GET release-preview": {role: access.Viewer},
 	"GET appliances":      {role: access.Viewer},

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
@@ -139,7 +140,7 @@ func (a *API) pastKeys(q *table.Query, now time.Time) []pastKeyForm {
 		}
 		found[key] = k
 	}
-	for _, use := range append(a.Memory.History.Keys(), a.Memory.History.KeysInJournal(literalOf(q), keyFilter(q))...) {
+	for _, use := range a.usedKeys(q) {
 		add(use.Key, use.At, nil)
 	}
 	for _, j := range a.allJobs() {
@@ -153,12 +154,26 @@ func (a *API) pastKeys(q *table.Query, now time.Time) []pastKeyForm {
 	return list
 }
 
-// literalOf returns a text that all keys contain which match a query.
-func literalOf(q *table.Query) string {
-	if q.Match != table.Glob {
-		return q.Q
+// usedKeys returns the past uses of the keys that match a query. A key can appear several times.
+func (a *API) usedKeys(q *table.Query) []history.Use {
+	matches := keyFilter(q)
+	used := slices.DeleteFunc(a.Memory.History.Keys(), func(use history.Use) bool { return !matches(use.Key) })
+	for _, text := range literalsOf(q) {
+		used = append(used, a.Memory.History.KeysInJournal(text, matches)...)
 	}
-	return grouping.Literal(q.Q)
+	return used
+}
+
+// literalsOf returns the texts to look for in the journal. That search heeds case, so it gets a query's likely spellings.
+func literalsOf(q *table.Query) []string {
+	switch q.Match {
+	case table.Glob:
+		return []string{grouping.Literal(q.Q)}
+	case table.AnyCase:
+		text := grouping.Literal(q.Q)
+		return distinct([]string{text, strings.ToLower(text), strings.ToUpper(text)})
+	}
+	return []string{q.Q}
 }
 
 // foundTrace is a key that has a part in a trace.

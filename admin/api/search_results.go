@@ -102,34 +102,24 @@ func (a *API) findJobs(s *resultSet) {
 	}
 }
 
-// findKeys adds the past and the active keys. The journal and the lock table heed case, so they get the text's likely spellings.
+// findKeys adds the past and the active keys.
 func (a *API) findKeys(ctx context.Context, s *resultSet) error {
-	matches := func(key string) bool { return s.finds(key) && s.within.Contains(key) }
-	used := a.Memory.History.Keys()
-	for _, spelling := range distinct([]string{s.text, s.lower, strings.ToUpper(s.text)}) {
-		if err := ctx.Err(); err != nil { // the user has typed on
-			return err
-		}
-		q := table.Query{Q: spelling, Within: s.within}
-		if grouping.IsPattern(spelling) {
-			q.Match = table.Glob
-		}
-		if !validKey(spelling) {
-			continue
-		}
-		used = append(used, a.Memory.History.KeysInJournal(literalOf(&q), matches)...)
-		active, err := a.Table.Page(q, "", table.MaxRows)
-		if err != nil {
-			return err
-		}
-		for _, row := range active.Rows {
-			s.addKey(row.Key, 0).Live = row.Held || row.Waiters > 0
-		}
+	if err := ctx.Err(); err != nil { // the user has typed on
+		return err
 	}
-	for _, use := range used {
-		if matches(use.Key) {
-			s.addKey(use.Key, use.At/1000)
-		}
+	if !validKey(s.text) {
+		return nil
+	}
+	q := table.Query{Q: s.text, Match: table.AnyCase, Within: s.within}
+	active, err := a.Table.Page(q, "", table.MaxRows)
+	if err != nil {
+		return err
+	}
+	for _, row := range active.Rows {
+		s.addKey(row.Key, 0).Live = row.Held || row.Waiters > 0
+	}
+	for _, use := range a.usedKeys(&q) {
+		s.addKey(use.Key, use.At/1000)
 	}
 	return nil
 }

@@ -148,7 +148,7 @@ func timelineSpan(v url.Values) (time.Duration, error) {
 }
 
 // timelineResults are the valid values of the parameter result.
-var timelineResults = []string{"released", "succeeded", "failed", "expired", "timeout", "rejected", "failed_tries"}
+var timelineResults = []string{"released", "succeeded", "failed", "expired", "timeout", "rejected", "failed_tries", "errored"}
 
 // selectionOf returns the parameters sample and result.
 func selectionOf(v url.Values) (sample bool, result string, err error) {
@@ -200,7 +200,7 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	q := history.Query{Key: v.Get("key"), Since: from, Job: a.jobOf, Holders: a.holdingsOf}
+	q := history.Query{Since: from, Job: a.jobOf, Holders: a.holdingsOf}
 	q.Limit, err = limitOf(v.Get("limit"), timelineRows, timelineRowsMax)
 	if err != nil {
 		return err
@@ -216,15 +216,8 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	q.Match, err = keyPattern(v)
-	if err != nil {
+	if err := selectSubject(&q, v); err != nil {
 		return err
-	}
-	if err := selectClients(&q, v); err != nil {
-		return err
-	}
-	if q.Key != "" && !validKey(q.Key) {
-		return badRequest(messageInvalidKey)
 	}
 	if q.Before, err = pageCursor(v); err != nil {
 		return err
@@ -269,6 +262,18 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 	}
 	answer.JSON(w, f)
 	return nil
+}
+
+// selectSubject applies the parameters key, match, client and program.
+func selectSubject(q *history.Query, v url.Values) (err error) {
+	q.Key = v.Get("key")
+	if q.Key != "" && !validKey(q.Key) {
+		return badRequest(messageInvalidKey)
+	}
+	if q.Match, err = keyPattern(v); err != nil {
+		return err
+	}
+	return selectClients(q, v)
 }
 
 // keyPattern returns the parameter match, or "".

@@ -14,6 +14,8 @@ func (e *Event) result() string {
 		return "failed"
 	case hasOutcome && !isGivenUp(e.Details):
 		return "succeeded"
+	case isEnd && e.Details.For(e.Kind).Errored:
+		return "errored"
 	case e.Kind == events.Forced:
 		return "released"
 	case e.Kind == events.Busy:
@@ -33,7 +35,7 @@ func (q *Query) withResult(f journal.Filter) journal.Filter {
 	}
 	where := f.Where
 	f.Where = func(r *journal.Record) bool {
-		return where(r) && q.hasResult(&Event{Kind: endKinds[r.Kind], Details: &events.Details{Outcome: r.Outcome}})
+		return where(r) && q.hasResult(&Event{Kind: endKinds[r.Kind], Details: &events.Details{Outcome: r.Outcome, Errored: r.Errored}})
 	}
 	return f
 }

@@ -77,7 +77,7 @@ func (s *Store) sampleJournal(to *reading, f journal.Filter, limit int) {
 	ordinary, failures := newSampler[journal.Record](limit), newSampler[journal.Record](limit)
 	for r := range s.journal.Newest(f) {
 		holds := ordinary
-		wentWrong := r.Kind != journal.Released || r.Has(journal.GaveUp) || isFailure(&events.Details{Outcome: r.Outcome})
+		wentWrong := r.Kind != journal.Released || r.Errored || r.Has(journal.GaveUp) || isFailure(&events.Details{Outcome: r.Outcome})
 		if wentWrong {
 			holds = failures
 		}
@@ -142,5 +142,5 @@ func (r *reading) sample(all []Event, limit int) []Event {
 // wentWrong reports whether an event is a failure. Failed tries are too common for that.
 func (e *Event) wentWrong() bool {
 	isUnusualEnd := e.Kind == events.Forced || e.GaveUp()
-	return isUnusualEnd || slices.Contains([]string{"expired", "failed", "timeout", "rejected"}, e.result())
+	return isUnusualEnd || slices.Contains([]string{"expired", "failed", "errored", "timeout", "rejected"}, e.result())
 }

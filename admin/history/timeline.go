@@ -28,7 +28,7 @@ type Query struct {
 	Limit   int
 	// Sample chooses Limit events from the whole range instead of a page: first failures, then each client's longest requests.
 	Sample bool
-	// Result selects the events that one count includes: released, succeeded, failed, expired, timeout, rejected or failed_tries.
+	// Result selects the events that one count includes: released, errored, succeeded, failed, expired, timeout, rejected or failed_tries.
 	Result string
 	// Job returns the record of a job, or nil. Without it, the only watched runs are the failures.
 	Job func(key string) *lock.Job

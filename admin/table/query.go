@@ -13,13 +13,14 @@ import (
 	"github.com/ticketing-io/ticketing/internal/grouping"
 )
 
-// Match says how a query compares its text with keys. All ways are case-sensitive.
+// Match says how a query compares its text with keys. All ways but AnyCase are case-sensitive.
 type Match string
 
 const (
 	Substring Match = "substring"
 	Prefix    Match = "prefix"
-	Glob      Match = "glob" // * matches any text, ? any character
+	Glob      Match = "glob"     // * matches any text, ? any character
+	AnyCase   Match = "any_case" // like Glob if the text has a *, and otherwise like Substring
 )
 
 // Sort is the order of the rows. Equal rows are sorted by key, in both directions. If the order
@@ -59,9 +60,9 @@ func (q *Query) Check() error {
 	switch q.Match {
 	case "":
 		q.Match = Substring
-	case Substring, Prefix, Glob:
+	case Substring, Prefix, Glob, AnyCase:
 	default:
-		return errors.New("match must be substring, prefix or glob")
+		return errors.New("match must be substring, prefix, glob or any_case")
 	}
 	if q.Q == "" {
 		q.Match = Substring // so that queries with the same result are equal
@@ -134,6 +135,8 @@ func (q *Query) MatchesKey(key string) bool {
 		return true
 	case q.Match == Prefix:
 		return strings.HasPrefix(key, q.Q)
+	case q.Match == AnyCase:
+		return grouping.Finds(strings.ToLower(q.Q), key)
 	case q.Match == Glob:
 		return grouping.Match(q.Q, key)
 	}

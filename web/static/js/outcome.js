@@ -20,7 +20,10 @@ const outcomes = {
   ],
   interrupted: ['bad', 'The work was told to stop, or could not renew its lease, so it doesn’t count as a success.'],
   expired: ['bad', 'The lease ran out before a renewal or a release arrived.'],
-  lost: ['bad', 'The holder couldn’t renew its lease, and gave up the lock while it was still at work.'],
+  lost: [
+    'bad',
+    'The holder gave up the lock while it was still at work: it couldn’t renew it, or reached its maximum hold time.',
+  ],
 };
 
 /** These replace the outcomes for a watched run. @type {Record<string, [tone: string, explanation: string]>} */
@@ -31,7 +34,12 @@ const withoutResult = {
 
 /** An error only marks a hold, so it doesn't get the colour of a failed run. */
 const errored = { name: 'error', tone: 'warn', means: 'The code that held the lock ended with an error.', code: '' };
-const gaveUp = { name: 'lost', tone: 'bad', means: 'Its holder couldn’t renew it in time, and gave it up.', code: '' };
+const gaveUp = {
+  name: 'lost',
+  tone: 'bad',
+  means: 'Its holder gave it up, because it couldn’t renew it in time or reached its maximum hold time.',
+  code: '',
+};
 
 /**
  * Returns the result of an event: its name, its code, the class of its colour, and what it means.

@@ -28,6 +28,12 @@ export function Output({ of: { key, run, has_output: hasOutput } }) {
   return html`<${OutputText} query=${{ key, token: run.token }} />`;
 }
 
+/** Loads a run, and shows its output if it has any. @param {{query: {key: string, token: string}, every: number}} props */
+export function OutputOfRun({ query, every }) {
+  const { data } = useApi('/run', query, every);
+  return data?.has_output && html`<${Output} of=${data} />`;
+}
+
 /** @param {{query: {key: string, token: string}}} props */
 function OutputText({ query }) {
   return answered(useApi('/run/output', query, 0), ({ output, bytes }) => {

@@ -121,9 +121,9 @@ function roundUp(ms) {
   return Math.ceil(ms / step) * step;
 }
 
-/** A chart of the durations of a job's recent runs. @param {{of: Api.Job}} props */
-export function Durations({ of: job }) {
-  const { runs, warn_after_ms: slowAfter = 0 } = job;
+/** A chart of the durations of a job's runs. @param {{of: Api.Job, runs: Api.JobRun[]}} props */
+export function Durations({ of: job, runs }) {
+  const { warn_after_ms: slowAfter = 0 } = job;
   // A limit far above all runs would flatten their bars, so it is left out.
   const showsLimit = slowAfter > 0 && slowAfter <= 3.5 * longest(runs);
   const scale = roundUp(Math.max(longest(runs), showsLimit ? slowAfter : 0));

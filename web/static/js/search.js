@@ -37,8 +37,11 @@ function resultsOf({ results, traces = [], keys, programs }) {
   ]);
 }
 
-/** A result opens in the range that the user chose, or else in one that includes its last use. @param {Found} found */
-function linkOf({ kind, name, trace, live, at_ms: used }) {
+/**
+ * A result opens in the range that the user chose, or else in one that includes its last use.
+ * @param {Found} result @param {string} q the text that found it
+ */
+function linkOf({ kind, name, trace, live, at_ms: used }, q) {
   if (trace?.run) return href('/run', { key: trace.key, token: trace.token ?? '' });
   if (kind === 'trace') return traceLink(name, trace ?? {});
 
@@ -46,17 +49,23 @@ function linkOf({ kind, name, trace, live, at_ms: used }) {
   const isChosen = Object.keys(chosenRange(currentPage().query)).length > 0;
   const needsMore = used && !live && !isChosen && used < pageRange().from;
   const key = chosenTeam() && path === '/requests' ? name : ''; // it lifts the team's filter, as any search does
-  return href(path, { key, [parameter]: name, ...(needsMore && { since: presetFor(Date.now() - used) }) });
+  const found = kind === 'key' && q !== name ? q : '';
+  return href(path, { key, [parameter]: name, found, ...(needsMore && { since: presetFor(Date.now() - used) }) });
 }
 
-/** @param {Found} found @returns {Choice} */
-function choiceOf(found) {
+/** @param {Found} found @param {string} q @returns {Choice} */
+function choiceOf(found, q) {
   const { kind, name, label, trace, live, at_ms: used } = found;
   const isName = kind === 'program' || kind === 'client';
   const shown = isName ? html`<${Name} of=${name} />` : html`<${Key} of=${trace?.key ?? name} link=${false} />`;
   const hasExactTime = kind === 'key' || kind === 'job';
   const age = used && hasExactTime ? `${duration(Date.now() - used)} ago` : '';
-  return { kind, link: linkOf(found), name: [shown, label && html`<${Name} of=${label} />`], note: live ? 'now' : age };
+  return {
+    kind,
+    link: linkOf(found, q),
+    name: [shown, label && html`<${Name} of=${label} />`],
+    note: live ? 'now' : age,
+  };
 }
 
 /** Returns the lists that a text can filter, beginning with the current page. @param {string} q @returns {Choice[]} */
@@ -98,7 +107,7 @@ export function SearchBox() {
   const q = text.trim();
   const { results, status, isPending, hasFailed } = useResults(q);
   const filters = filtersFor(q);
-  const choices = [...results.map(choiceOf), ...filters];
+  const choices = [...results.map((found) => choiceOf(found, q)), ...filters];
   const isOpen = hasFocus && q !== '';
   useKeys({ '/': () => field.current?.focus() });
 

@@ -12,6 +12,8 @@ import { Gap, Gaps, ListEnd, Omitted } from './history/gaps.js';
 import { keyLink, KeyThen, Lateness, openLink, openRow } from './history/list.js';
 import { Totals } from './history/totals.js';
 import { limitText, longWait, repeatsText, triesText, waitText } from './history/words.js';
+import { useHolds } from './holds/card.js';
+import { errorsIn } from './holds/unusual.js';
 import { answered } from './parts/data.js';
 import { usePaged } from './parts/paged.js';
 import { chosenRange, presetFor, rangeParams } from './parts/range.js';
@@ -52,7 +54,8 @@ export function useTimeline(subject, range) {
   const result = currentPage().query.get('result');
   const view = result ? { result } : { group: '1' };
   const paged = usePaged('/timeline', { ...subject, ...rangeParams(range), ...view }, isCurrent ? interval : 0);
-  return { subject, range, isCurrent, paged, events: paged.pages.flatMap((page) => page.events) };
+  const holds = useHolds(subject);
+  return { subject, range, isCurrent, paged, holds, events: paged.pages.flatMap((page) => page.events) };
 }
 
 /** Returns when a timeline begins, and from when on the server knows it. @param {Loaded} timeline one with a page */
@@ -79,7 +82,7 @@ export function TimelineList({ of: timeline, held = [], tools, children }) {
     const newest = html`<button type="button" class="small" onClick=${paged.showNewest}>Update</button>`;
     const nothing = known >= range.to ? 'Nothing is known about this time' : 'Nothing is listed for this time';
     return html`${children}
-      ${data.totals && html`<${Totals} of=${data.totals} now=${now} />`}
+      ${data.totals && html`<${Totals} of=${data.totals} errors=${errorsIn(timeline.holds.data)} now=${now} />`}
       ${paged.frozen && isCurrent && html`<${Gap}>Newer entries are not loaded. ${newest}<//>`}
       <${Omitted} count=${data.omitted} />
       <${Missing} of=${data} from=${from} />

@@ -33,6 +33,9 @@ const leastCopies = 3;
 /** @param {Api.RequestFigures} f */
 export const failedOf = (f) => f.failed_tries + f.timeouts + f.rejected;
 
+/** @param {Api.RequestFigures} f */
+export const hasLongWaits = (f) => f.wait.p99_ms >= Math.max(highWait, f.hold.p50_ms);
+
 /** Says how requests have failed. @param {Api.RequestFigures} f */
 export function failuresText({ failed_tries: tries, timeouts, rejected }) {
   const parts = [
@@ -106,7 +109,7 @@ export const measures = [
     help: '99 % of the requests waited less. A figure links to the key with the longest wait',
     ...time('wait', 'p99_ms'),
     least: 250,
-    isHigh: ({ current }) => current.wait.p99_ms >= Math.max(highWait, current.hold.p50_ms),
+    isHigh: ({ current }) => hasLongWaits(current),
     key: (f) => f.wait.key,
   },
   {

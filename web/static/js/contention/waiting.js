@@ -3,6 +3,7 @@ import { useState } from '../../vendor/hooks.mjs';
 import { html, Key, Name } from '../ui.js';
 import { keyText } from '../format.js';
 import { table } from '../parts/table.js';
+import { hasLongWaits } from './measures.js';
 import { clientLink, counted, linkTo, patternLink, percent, period, span, special, useFirst } from './text.js';
 
 /** How many causes the table shows at first, and how many waiting programs of each. */
@@ -50,13 +51,19 @@ function concerning(causes, { program, clients }) {
   return causes.filter(({ holder, waiters }) => !program || names.has(holder) || waiters.includes(program));
 }
 
-/** @param {Props} props */
+/**
+ * Some waiting is normal. So a program's page leads with it only after timeouts, or after long waits for anything but itself.
+ * @param {Props & {total?: Api.RequestFigures}} props
+ */
 export function TopCause(props) {
-  const { programs, causes, top: ofOlderLeader } = props.of;
-  const top = causes ? concerning(programs ?? causes, props)[0] : ofOlderLeader;
-  return (
-    top && html`<p class="sentence">${sentence(top, props.pattern ? 'the waiting for these keys' : 'all waiting')}</p>`
-  );
+  const { of: profile, program, pattern, clients, total } = props;
+  const top = profile.causes ? concerning(profile.programs ?? profile.causes, props)[0] : profile.top;
+  if (!top) return null;
+
+  const isItself = top.holder === program || clients.some((row) => row.client === top.holder);
+  const isNormal = total?.timeouts === 0 && (isItself || !hasLongWaits(total));
+  if (program && isNormal) return null;
+  return html`<p class="sentence">${sentence(top, pattern ? 'the waiting for these keys' : 'all waiting')}</p>`;
 }
 
 /** @param {Props} props */

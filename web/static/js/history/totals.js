@@ -8,14 +8,18 @@ import { Time } from '../parts/time.js';
 /** The server counts whole minutes. */
 const minute = 60000;
 
-/** Each count filters the timeline below it. @param {{of: Api.Totals, now: number}} props now: when they were received */
-export function Totals({ of: totals, now }) {
-  const unreported = totals.grants - totals.succeeded - totals.failed - totals.expired;
+/**
+ * Each count filters the timeline below it.
+ * @param {{of: Api.Totals, errors: number, now: number}} props errors: holds that ended with one; now: when the totals were received
+ */
+export function Totals({ of: totals, errors, now }) {
+  const unreported = Math.max(0, totals.grants - totals.succeeded - totals.failed - totals.expired - errors);
   /** @type {[count: number, name: string, tone: string, result: string][]} */
   const counts = [
     [totals.succeeded + (totals.watched_succeeded ?? 0), 'succeeded', 'ok', 'succeeded'],
     [totals.failed + (totals.watched_failed ?? 0), 'failed', 'bad', 'failed'],
     [totals.expired, 'expired', 'bad', 'expired'],
+    [errors, 'ended with an error', 'warn', 'errored'],
     [unreported, 'released', '', 'released'],
     [totals.failed_tries ?? 0, totals.failed_tries === 1 ? 'failed try' : 'failed tries', 'warn', 'failed_tries'],
     [totals.timeout, totals.timeout === 1 ? 'timeout' : 'timeouts', 'warn', 'timeout'],

@@ -208,7 +208,10 @@ function describeRelease(event) {
   const who = nameOf(event);
   const held = length(event.held_for_ms);
   if (event.gave_up)
-    return [`${who} lost the lock, and released it after ${held}`, 'It couldn’t renew the lock in time.'];
+    return [
+      `${who} lost the lock, and released it after ${held}`,
+      'It couldn’t renew the lock in time, or reached its maximum hold time.',
+    ];
   if (event.outage && event.outcome === 'failed')
     return [`${who} had an error, or had to give up its work, after ${held}`, ''];
   if (event.outage) return [`${who} had to give up its work after ${held}`, ''];

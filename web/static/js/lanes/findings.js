@@ -16,6 +16,8 @@ const troubles = [
   ['Possible overlap', 'bad', ({ end }) => end?.late?.overlap],
   ['Lease expired', 'bad', ({ end }) => end?.kind === 'expired' && !end.late?.overlap],
   ['Lock lost', 'bad', ({ end }) => end?.gave_up && !end.late?.overlap],
+  ['Released by force', 'bad', ({ end }) => end?.kind === 'forced'],
+  ['Ended with an error', 'warn', ({ end }) => end?.errored],
   ['Timeouts', 'warn', ({ acquire }) => acquire.kind === 'timeout' && !acquire.standby],
   ['Rejections', 'warn', ({ acquire }) => acquire.kind === 'busy' || acquire.kind === 'rejected'],
   ['Failed tries', '', ({ acquire }) => acquire.tries],

@@ -8,6 +8,8 @@ import { answered, useNoFeed } from '../parts/data.js';
 import { table } from '../parts/table.js';
 import { TimelineList, useTimelineRange, useTimeline } from '../timeline.js';
 import { ClientWaits } from '../client-waits.js';
+import { HoldsCard } from '../holds/card.js';
+import { Problems } from '../problems/list.js';
 import { ReleaseAllButton } from '../release.js';
 import { mayOperate } from '../team.js';
 import { Open, UnknownNodes, useAllNodes } from '../connections.js';
@@ -30,6 +32,7 @@ export function ClientPage() {
   return html`<${Title} title=${keyText(name)} head=${head} question="Its locks, waits and connections">
       ${mayRelease && html`<${ReleaseAllButton} of=${{ client: name }} onDone=${answer.reload} />`}
     </${Title}>
+    <div class="leading"><${Problems} program=${name} /><${HoldsCard} of=${timeline.holds} by="pattern" /></div>
     ${hasPileUps && html`<${ClientWaits} of=${timeline} name=${name} />`}
     ${answered(answer, (d) => html`<div class="grid">${held(d.held, answer.at)}${waiting(d.waiting)}</div>`)}
     <div class="grid below"><${TimelineList} of=${timeline} /></div>

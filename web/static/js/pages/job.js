@@ -1,6 +1,7 @@
-// The page of a job: its state and the reason, its settings, its recent runs and its incidents.
-import { useState } from '../../vendor/hooks.mjs';
+// The page of a job: its state and the reason, what was unusual in the time range, its runs, its settings and its incidents.
+import { useMemo, useState } from '../../vendor/hooks.mjs';
 import { html, Empty, Key, Title } from '../ui.js';
+import { useFirst } from '../contention/text.js';
 import { ActionDialog } from '../dialog.js';
 import { duration, keyText } from '../format.js';
 import { IncidentNote, Incidents } from '../incidents.js';
@@ -18,19 +19,31 @@ import {
   until,
 } from '../jobs.js';
 import { JobName, LabeledKey, withFile } from '../job-label.js';
+import { isIn, runsOf } from '../job/findings.js';
+import { UnusualRuns, linkToRun } from '../job/unusual.js';
 import { useKeys } from '../keyboard.js';
 import { Machines, SilenceNote } from '../machines.js';
-import { Output } from '../output.js';
+import { OutputOfRun } from '../output.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
+import { rangeParams } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
 import { table } from '../parts/table.js';
+import { Problems } from '../problems/list.js';
 import { Durations, Mark, OutageLink, RunClient, RunLegend, markOf, runLink, runText } from '../runs.js';
 import { back, currentPage, href } from '../state.js';
 import { PauseButton, PauseNote, StopButton, StopNote, targetsOf } from '../stop.js';
 import { mayOperate } from '../team.js';
 
 /** @typedef {import('../parts/facts.js').Fact} Fact */
+
+/** How often the range's events are requested, in ms, and how many. The job's record has the latest runs sooner. */
+const historyInterval = 30000;
+const mostEvents = 2000;
+
+/** How many runs the list shows at first, and how many the chart draws. */
+const firstRuns = 24;
+const drawnRuns = 90;
 
 /** @param {{note?: Content}} props note: shown below the title */
 export function JobPage({ note }) {
@@ -50,14 +63,21 @@ export function JobPage({ note }) {
       ${data && html`<${PauseButton} of=${data} onDone=${reload} />`}
     </${Title}>
     ${note}
-    ${answered(
-      polled,
-      (job) => html`<div class="grid aside">
-        <${Summary} of=${job} />
-        <div class="stack span-8"><${RecentRuns} of=${job} /><${Incidents} of=${job} /></div>
-        <div class="stack span-4"><${Settings} of=${job} onChanged=${reload} /><${Machines} of=${job} /></div>
-      </div>`,
-    )}`;
+    ${answered(polled, (job) => html`<${Sections} of=${job} onChanged=${reload} />`)}`;
+}
+
+/** @param {{of: Api.Job, onChanged: () => void}} props */
+function Sections({ of: job, onChanged }) {
+  const query = { key: job.key, limit: mostEvents, ...rangeParams(pageRange()) };
+  const timeline = useApi('/timeline', query, historyInterval);
+  const runs = useMemo(() => runsOf(job.runs, timeline.data?.events ?? []), [job, timeline.data]);
+  return html`<div class="grid aside job-page">
+    <${Summary} of=${job} />
+    <${UnusualRuns} of=${job} runs=${runs} timeline=${timeline} shownOutput=${unresolvedFailure(job)} />
+    <${Problems} pattern=${job.key} />
+    <div class="stack span-8"><${Runs} of=${job} all=${runs} /><${Incidents} of=${job} /></div>
+    <div class="stack span-4"><${Settings} of=${job} onChanged=${onChanged} /><${Machines} of=${job} /></div>
+  </div>`;
 }
 
 /** @param {{of: Api.Job}} props */
@@ -80,7 +100,7 @@ function Summary({ of: job }) {
     ${job.caveat && html`<p class="order caveat-note">${job.caveat}</p>`}
     <${SilenceNote} of=${job} />
     ${newest?.lost_in && html`<p><${OutageLink} of=${newest} button /></p>`}
-    ${failure && html`<${Failure} key=${failure} query=${{ key: job.key, token: failure }} />`}
+    ${failure && html`<${OutputOfRun} every=${5000} key=${failure} query=${{ key: job.key, token: failure }} />`}
     ${steps && html`<ul class="job-advice" aria-label="What to do">${steps}</ul>`}
   </section>`;
 }
@@ -88,12 +108,6 @@ function Summary({ of: job }) {
 /** Returns the token of the newest run if it has failed. @param {Api.Job} job */
 function unresolvedFailure({ last_run: last, last_failure: failure }) {
   return failure?.token === last?.token ? failure?.token : undefined;
-}
-
-/** @param {{query: {key: string, token: string}}} props */
-function Failure({ query }) {
-  const { data } = useApi('/run', query, 5000);
-  return data?.has_output && html`<${Output} of=${data} />`;
 }
 
 /**
@@ -104,19 +118,27 @@ function Step({ of: { text, command } }) {
   return html`<li>${keyText(text)} ${command && html`<code>${keyText(command)}</code>`}</li>`;
 }
 
-/** @param {{of: Api.Job}} props */
-function RecentRuns({ of: job }) {
-  if (job.runs.length === 0) return html`<${NoRuns} of=${job} />`;
+/**
+ * A range that ends now also lists the earlier runs in the job's record, or a daily job would rarely have any.
+ * @param {{of: Api.Job, all: Api.JobRun[]}} props
+ */
+function Runs({ of: job, all }) {
+  const range = pageRange();
+  const inFixedRange = range.since ? [] : all.filter((run) => isIn(run, range));
+  const [title, runs] = inFixedRange.length > 0 ? ['Runs in this range', inFixedRange] : ['Recent runs', all];
+  const [listed, more] = useFirst(runs.toReversed(), firstRuns);
+  if (runs.length === 0) return html`<${NoRuns} of=${job} />`;
+
+  const drawn = runs.slice(-drawnRuns);
   const started = (/** @type {Api.JobRun} */ run) =>
-    run.token ? html`<a href=${runLink(job.key, run.token)}>${at(job, run.start)}</a>` : at(job, run.start);
+    run.token ? html`<a href=${linkToRun(job.key, run)}>${at(job, run.start)}</a>` : at(job, run.start);
   const outcome = (/** @type {Api.JobRun} */ run) => html`<${Mark} of=${markOf(run)} />${runText(run)}
     ${run.watched && !job.watched && ' (--watch-only)'}
     <${OutageLink} of=${run} />
     ${run.token && html`<div class="narrow">on ${keyText(run.host ?? '')}, ${duration(run.duration_ms)}</div>`}`;
   const rows = table({
-    label: 'Recent runs',
-    rows: job.runs.toReversed(),
-    current: isInFixedRange,
+    label: title,
+    rows: listed,
     rowKey: (run) => run.token ?? `${run.outcome} ${run.start}`,
     columns: [
       { name: 'Started', cell: started },
@@ -127,11 +149,11 @@ function RecentRuns({ of: job }) {
   });
   const chart = html`<section class="card flush">
     <header><h2>Durations</h2></header>
-    <${Durations} of=${job} />
-    <${RunLegend} runs=${job.runs}>Click or drag to see what else happened then.</${RunLegend}>
+    <${Durations} of=${job} runs=${drawn} />
+    <${RunLegend} runs=${drawn}>Click or drag to see what else happened then.</${RunLegend}>
   </section>`;
-  return html`${job.runs.some((run) => run.token) && chart}
-    <section class="card flush job-runs"><header><h2>Recent runs</h2></header>${rows}</section>`;
+  return html`${drawn.some((run) => run.token) && chart}
+    <section class="card flush job-runs"><header><h2>${title}</h2></header>${rows}${more}</section>`;
 }
 
 /** @param {{of: Api.Job}} props */
@@ -249,11 +271,4 @@ function RecordActions({ of: job, onChanged }) {
     ${obstacle && html`<small class="muted">Not available while ${running ? 'running' : 'paused'}</small>`}
     ${dialog && html`<${ActionDialog} ...${dialog} body=${{ key: job.key }} onClose=${() => setDialog(null)} />`}
   </div>`;
-}
-
-/** Whether a run reaches into a past range that the user has chosen. @param {Api.JobRun} run */
-function isInFixedRange(run) {
-  const { since, from, to } = pageRange();
-  const start = Date.parse(run.start);
-  return !since && start <= to && start + run.duration_ms >= from;
 }

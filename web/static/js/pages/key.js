@@ -11,10 +11,13 @@ import { PauseNote, StopButton, StopNote } from '../stop.js';
 import { mayOperate } from '../team.js';
 import { Chosen, closeEntry } from '../history/chosen.js';
 import { pastEvent } from '../history/entry.js';
+import { HoldsCard } from '../holds/card.js';
+import { hasErrorsOrMixedSlots } from '../holds/unusual.js';
 import { LanesCard } from '../lanes/card.js';
 import { useRecording } from '../lanes/record.js';
 import { rangeText } from '../parts/range.js';
 import { Problems } from '../problems/list.js';
+import { RelatedKeys } from '../related-keys.js';
 import { TimelineList, useTimelineRange, useTimeline } from '../timeline.js';
 
 /** How often the key's state is requested without an event, in ms. Joining the queue causes no event. */
@@ -64,6 +67,8 @@ export function KeyPage() {
   const timeline = useTimeline({ key }, range);
   const recording = useRecording(key, answer, timeline.paged.polled);
   const listed = html`<span class="muted">${rangeText(range, Date.now())}</span>`;
+  const usage = html`<${HoldsCard} of=${timeline.holds} by="program" ofKey />`;
+  const leadsWithUsage = hasErrorsOrMixedSlots(timeline.holds.data);
   const hasOneHolder = data?.row.held && !data.row.holders;
   const mayRelease = hasOneHolder && mayOperate(key);
   const mayEndCooldown = data && Boolean(data.row.cooldown_ms) && mayOperate(key);
@@ -79,8 +84,9 @@ export function KeyPage() {
     </${Title}>
     ${goneTrace && html`<p class="banner">The server no longer has this trace, so this page shows the lock at that time.</p>`}
     ${id && html`<${Chosen} key=${id} id=${id} lockKey=${key} />`}
+    <div class="leading"><${RelatedKeys} of=${key} />${leadsWithUsage && usage}</div>
     <${LanesCard} recording=${recording} state=${data} timeline=${timeline} />
-    <div class="key-problems"><${Problems} pattern=${key} /></div>
+    <div class="leading"><${Problems} pattern=${key} />${!leadsWithUsage && usage}</div>
     <div class="grid aside">
       <div class="stack span-4">${content}</div>
       <div class="stack span-8">

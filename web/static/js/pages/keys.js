@@ -5,7 +5,7 @@ import { feed, rows, changeParams, currentPage, feedState, href, overview } from
 import { step, useKeys } from '../keyboard.js';
 import { table } from '../parts/table.js';
 import { answered, arrival } from '../parts/data.js';
-import { patternFor } from '../parts/match.js';
+import { patternFor, spelledAsIn } from '../parts/match.js';
 import { pageRange } from '../parts/range-picker.js';
 import { Time } from '../parts/time.js';
 import { ageOf, LeaseLeft, NoLocks, pastRows, usePastKeys } from '../locks.js';
@@ -51,9 +51,27 @@ function queryOf(v) {
   };
 }
 
+/**
+ * Searches the past keys in any case. A leader before 0.8.0 rejects that, so the answer also tells how to match the active keys.
+ * @param {import('../feed-rows.js').Query} query
+ */
+function useSearch({ q, match: exact }) {
+  const [leader, setLeader] = useState(/** @type {'unknown' | 'current' | 'older'} */ ('unknown'));
+  const match = leader === 'older' || currentPage().query.has('match') ? exact : 'any_case';
+  const past = usePastKeys(q ? { q, match } : undefined);
+  const { data, problem } = past.polled;
+  useEffect(() => {
+    if (!q || match === exact) return;
+    if (problem?.message.startsWith('match must be')) setLeader('older');
+    else if (data) setLeader('current');
+  }, [data, problem]);
+  return { past, match: q && leader === 'current' ? match : exact };
+}
+
 export function Keys() {
   const v = view();
-  const query = queryOf(v);
+  const { past, match } = useSearch(queryOf(v));
+  const query = { ...queryOf(v), match };
   const [offset, setOffset] = useState(0);
   const [top, setTop] = useState(0);
   const scroll = useRef(/** @type {HTMLDivElement | null} */ (null));
@@ -111,7 +129,6 @@ export function Keys() {
   };
   useKeys({ ArrowDown: () => step(1), ArrowUp: () => step(-1) });
 
-  const past = usePastKeys(v.q ? { q: v.q, match: query.match } : undefined);
   const isUnused = past.polled.data !== null && past.keys.length === 0;
   const filtered = Boolean(v.q || v.held || v.cooling || v.contended || v.expiring || query.mine);
   const content = () => {
@@ -124,10 +141,14 @@ export function Keys() {
   const counted = filtered
     ? `${count(matched)} of ${count(total)} keys`
     : `${count(total)} active ${total === 1 ? 'key' : 'keys'}`;
+  const spelled = spelledAsIn(
+    past.keys.map(({ key }) => key),
+    v.q,
+  );
   const showsPast = !pageRange().since && !query.mine && !v.q.includes(' '); // no key has a space
   return html`<${Title} title="Keys" question=${html`<${Conclusion} />`} />
     <div class="stack">
-      ${showsPast && html`<${HoldsThen} q=${v.q} />`}
+      ${showsPast && html`<${HoldsThen} q=${spelled} />`}
       <section class="card flush data">
         <header class="toolbar">
           <h2>Active now</h2>${filters(v, change)}

@@ -6,6 +6,8 @@ import { mineParameter } from '../team.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { fixedParams, parseIncident, rangeParams } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
+import { HoldsCard, useHolds } from '../holds/card.js';
+import { errorsIn } from '../holds/unusual.js';
 import { Problems } from '../problems/list.js';
 import { Charts } from '../contention/chart.js';
 import { Blockers, BusiestKeys } from '../contention/details.js';
@@ -29,19 +31,23 @@ export function Requests() {
   const report = requests.data;
   const pattern = report?.pattern ?? asked;
   const waiting = useApi('/contention', { ...query, pattern }, every);
+  const holds = useHolds(pattern || program ? { ...mineParameter(), match: pattern, program } : null);
 
   const hasOlderLeader = requests.problem?.status === 404 || requests.problem?.message === 'program needs a pattern';
   const counts = hasOlderLeader
     ? html`<${Unknown}>The leader’s version of Ticketing doesn’t have these counts.<//>`
-    : answered(requests, (all) => html`<${Counts} of=${all} pattern=${pattern} program=${program} q=${q} />`);
+    : answered(
+        requests,
+        (all) => html`<${Counts} of=${all} holds=${holds} pattern=${pattern} program=${program} q=${q} />`,
+      );
   const isLoaded = report || requests.problem; // or the last card would jump
   const causes = isLoaded && waiting.data && { of: waiting.data, pattern, program, clients: report?.clients ?? [] };
   return html`<${Title} title="Requests" question="How each program uses its locks" />
     <div class="stack contention">
       ${(pattern || program) && html`<${Path} pattern=${pattern} program=${program} />`}
       <div class="conclusion">
-        ${causes && html`<${TopCause} ...${causes} />`}
-        ${report && html`<${Outcomes} of=${report} /><${Coverage} of=${report} asked=${asked} />`}
+        ${causes && html`<${TopCause} ...${causes} total=${report?.total} />`}
+        ${report && html`<${Outcomes} of=${report} errors=${errorsIn(holds.data)} /><${Coverage} of=${report} asked=${asked} />`}
       </div>
       ${counts}
       ${causes && html`<${Waiting} ...${causes} />`}
@@ -73,8 +79,8 @@ function Path({ pattern, program }) {
   </nav>`;
 }
 
-/** @param {{of: Api.Requests}} props */
-function Outcomes({ of: report }) {
+/** @param {{of: Api.Requests, errors: number}} props errors: the holds that ended with one */
+function Outcomes({ of: report, errors }) {
   const { total } = report;
   if (total.requests + total.expired === 0) return null;
 
@@ -88,7 +94,8 @@ function Outcomes({ of: report }) {
   const requests = counted(total.requests, 'request');
   const failures = html`<b>${count(failed)}</b> of ${requests} failed (${percent(failed / total.requests)})${where}${why}.`;
   return html`<p>
-    ${failed > 0 ? failures : `${requests}, and none failed.`}
+    ${errors > 0 && html`<b>${counted(errors, 'hold')} ended with an error</b> in the holder’s own code. `}
+    ${failed > 0 ? failures : `${requests}, and none was denied its lock.`}
     ${total.expired > 0 && html` <b>${counted(total.expired, 'lock')}</b> expired.`}
     ${total.wait.max_ms > 0 && ` The longest wait took ${span(total.wait.max_ms)}.`}
     ${hasGaps && html` <span class="muted">A part of this time is unknown.</span>`}
@@ -118,8 +125,8 @@ function Clients({ of: report, pattern, program, q }) {
   return html`<${ClientRows} of=${during} q=${q} title="Clients during the incident" />`;
 }
 
-/** @param {Selection & {of: Api.Requests, q: string}} props */
-function Counts({ of: report, pattern, program, q }) {
+/** @param {Selection & {of: Api.Requests, holds: ReturnType<typeof useHolds>, q: string}} props */
+function Counts({ of: report, holds, pattern, program, q }) {
   const problems = html`<${Problems} only="locks" pattern=${pattern} program=${program} />`;
   if (report.counted_ms === 0 && report.total.requests === 0) {
     return html`${problems}<${Unknown}>No leader counted them, or its counts are gone.<//>`;
@@ -128,7 +135,7 @@ function Counts({ of: report, pattern, program, q }) {
   const charts = html`<${Charts} of=${report} />`;
   if (programsOf(report).length === 0) return report.wider?.length ? problems : html`${problems}${programs}${charts}`;
   if (!pattern && !program) return html`${programs}${charts}${problems}`;
-  return html`${problems}${charts}
+  return html`${problems}<${HoldsCard} of=${holds} by=${program ? 'pattern' : 'program'} />${charts}
     ${pattern ? programs : html`<${Patterns} of=${report} program=${program} q=${q} />`}
     <${Clients} of=${report} pattern=${pattern} program=${program} q=${q} />
     <div class="pair"><${BusiestKeys} of=${report.keys} /><${Blockers} of=${report.blockers} /></div>`;

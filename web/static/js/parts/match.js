@@ -24,3 +24,14 @@ function containsInOrder(text, parts) {
 export function patternFor(q) {
   return q.includes('*') ? q : `*${q.slice(0, 126)}*`; // a pattern has at most 128 bytes
 }
+
+/** Returns a search text in the case that some keys use, for a route that heeds case. @param {string[]} keys @param {string} q */
+export function spelledAsIn(keys, q) {
+  const spell = (/** @type {string} */ part) => {
+    if (keys.some((key) => key.includes(part))) return part;
+    const key = keys.find((each) => matches(part, each)) ?? part;
+    const start = key.toLowerCase().indexOf(part.toLowerCase());
+    return key.slice(start, start + part.length);
+  };
+  return q.split('*').map(spell).join('*');
+}

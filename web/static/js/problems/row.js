@@ -59,7 +59,7 @@ function Where({ of: { where, who, current, links: [best] = [] } }) {
 }
 
 /** The explanation has the same times as text. @param {{of?: number[]}} props */
-function When({ of: parts }) {
+export function When({ of: parts }) {
   if (!parts) return html`<span class="when"></span>`;
   const most = Math.max(...parts);
   const heightOf = (/** @type {number} */ part) => Math.max(leastBar, (chartHeight * part) / most);

@@ -1,0 +1,71 @@
+package api
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+func TestTheSummaryOfHoldsShowsWhatANewPodDoesDifferently(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const oldPod, newPod = "pay-7d9f8b6c5d-x2k9p app", "pay-796c54d4f4-2lltp app"
+		w := newWorld(t)
+		token := uint64(0)
+		add := func(pod string, e events.Event) {
+			time.Sleep(time.Second)
+			token++
+			e.At, e.Token, e.Holder = time.Now(), token, lock.Holder{Name: pod + "[1]", Addr: "10.0.0.1:1"}
+			w.api.Memory.History.Add([]events.Event{e}, 0)
+		}
+		for i := range 5 {
+			add(oldPod, events.Event{Kind: events.Released, Key: fmt.Sprint("balance:", i), Lease: time.Minute})
+		}
+		add(oldPod, events.Event{Kind: events.Timeout, Key: "balance:1", Unusual: true, Details: &events.Details{WaitLimit: 4987}})
+		time.Sleep(time.Minute)
+		for range 3 {
+			add(newPod, events.Event{Kind: events.Released, Key: "balance:1", Lease: time.Second, Details: &events.Details{Slots: 20, Errored: true}})
+		}
+		add(newPod, events.Event{Kind: events.FailedTries, Key: "balance:1", Tries: 1})
+		add(newPod, events.Event{Kind: events.Released, Key: "courier:1:balance"})
+		renamed := time.Now().UnixMilli()
+		add("other", events.Event{Kind: events.Released, Key: "balance:2"})
+
+		var got holdsForm
+		w.get("/holds?program=pay-*+app", &got)
+		if len(got.Rows) != 2 {
+			t.Fatalf("got %d rows, want one for each pattern", len(got.Rows))
+		}
+		if row := got.Rows[1]; row.Pattern != "courier:*:balance" || row.Holds.From != renamed || row.Holds.Client != newPod {
+			t.Errorf("the new pattern: got %+v", row)
+		}
+		row := got.Rows[0]
+		if row.Holds.Count != 8 || row.Holds.Clients != 2 || row.Break.To-row.Break.From != 62_000 || row.Usual != 1000 {
+			t.Errorf("the old pattern: got %+v", row)
+		}
+		if row.Errors.Count != 3 || row.Errors.Key != "balance:1" || row.Errors.KeyCount != 3 {
+			t.Errorf("the errors: got %+v", row.Errors)
+		}
+		settings := map[string][]string{}
+		for _, s := range row.Settings {
+			settings[s.Seen.Client] = append(settings[s.Seen.Client], fmt.Sprint(s.Name, " ", s.Number))
+		}
+		for pod, want := range map[string][]string{oldPod: {"slots 0", "lease 60000", "wait 5000"}, newPod: {"slots 20", "lease 1000", "wait 0"}} {
+			if !slices.Equal(settings[pod], want) {
+				t.Errorf("%s: got %q, want %q", pod, settings[pod], want)
+			}
+		}
+
+		for result, want := range map[string]int{"errored": 3, "released": 1} {
+			var listed Timeline
+			w.get("/timeline?key=balance:1&result="+result, &listed)
+			if len(listed.Events) != want {
+				t.Errorf("result=%s: got %d events, want %d", result, len(listed.Events), want)
+			}
+		}
+	})
+}

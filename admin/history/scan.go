@@ -1,0 +1,54 @@
+package history
+
+import (
+	"slices"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/internal/journal"
+)
+
+// Scan visits the ends of a query's holds, the newest first, and then its failed tries and stored timeouts. It reads at most
+// q.Limit holds and as many tries, and returns the times in which holds may be missing. An event is valid only during its visit.
+func (s *Store) Scan(q Query, visit func(*Event)) []Gap {
+	s.mu.Lock()
+	gaps, log := s.crashGaps(), s.log.clone()
+	s.mu.Unlock()
+	gaps = append(gaps, s.journalGaps(journal.OfHolds)...)
+
+	if unread := s.scanJournal(&q, journal.OfHolds, visit); unread != 0 {
+		gaps = append(gaps, Gap{From: q.Since, To: unread})
+	}
+	s.scanJournal(&q, journal.OfTries, visit)
+	for _, e := range slices.Backward(log) {
+		isWanted := e.Kind == events.Timeout && q.inRange(e) && q.hasKey(e.Key) && q.isOfClient(e)
+		if isWanted {
+			visit(e)
+		}
+	}
+	return gapsIn(united(gaps), q.Since, q.Until)
+}
+
+// scanJournal returns the Unix time in µs at which the query's limit has stopped it, or 0.
+func (s *Store) scanJournal(q *Query, series journal.Series, visit func(*Event)) (unread int64) {
+	f := journal.Filter{Series: series, Key: q.Key, Hint: q.hint(), Span: journal.Span{From: q.Since, To: q.Until}, Where: q.wantedRecords()}
+	var e Event
+	var details events.Details
+	read := 0
+	for r := range s.journal.Newest(f) {
+		if read == q.Limit {
+			return r.To
+		}
+		read++
+		details = events.Details{Outcome: r.Outcome, Slots: uint32(r.Slots), Source: r.Source, Errored: r.Errored}
+		e = Event{At: r.To, Key: r.Key, Client: r.Name, Address: r.Address(), Held: (r.To - r.From) / 1000, Lease: int64(r.Lease), Details: &details}
+		switch {
+		case isHold(r):
+			e.Kind = endKinds[r.Kind]
+			visit(&e)
+		case r.Kind == journal.Tries:
+			e.Kind = events.FailedTries
+			visit(&e)
+		}
+	}
+	return 0
+}

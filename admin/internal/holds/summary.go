@@ -1,0 +1,175 @@
+// Package holds summarizes how programs have used their locks in a time range: which keys, when, with which settings, and how
+// often the work ended with an error. It stores nothing, and reads the history's journal for each answer.
+package holds
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/grouping"
+)
+
+const (
+	maxRows = 100 // further programs and patterns share a row without names
+	// maxValues is how many values of one setting a row lists. A wait that comes from a deadline has a new value each time.
+	maxValues = 6
+	// maxNames limits each set of keys, patterns or clients.
+	maxNames = 2000
+)
+
+// Row describes how one program has used the keys of one pattern. admin/api/openapi.yaml explains the fields.
+type Row struct {
+	Program  string     `json:"program"`
+	Pattern  string     `json:"pattern"`
+	Holds    Tally      `json:"holds"`
+	Errors   Tally      `json:"errors"`
+	Settings []*Setting `json:"settings"`
+	Break    Span       `json:"longest_break"`
+	Usual    int64      `json:"second_break_ms"`
+}
+
+// Setting is one value of a setting, with the requests that are known to have had it.
+type Setting struct {
+	value
+	Seen Tally `json:"seen"`
+}
+
+type value struct {
+	Name   string `json:"name"`
+	Number int64  `json:"value"`
+	Source string `json:"source,omitempty"`
+}
+
+type rowID struct{ program, pattern string }
+
+// Summary adds up the events of history.Store.Scan.
+type Summary struct {
+	span     Span
+	known    map[string][]string
+	rows     map[rowID]*Row
+	byPlain  map[rowID]*Row    // by the result of grouping.Pattern
+	programs map[string]string // by client
+}
+
+// NewSummary returns an empty summary of a range. known has the patterns by which to group each program's keys.
+func NewSummary(span Span, known map[string][]string) *Summary {
+	return &Summary{span: span, known: known, rows: map[rowID]*Row{}, byPlain: map[rowID]*Row{}, programs: map[string]string{}}
+}
+
+// Add counts the end of a hold, or notes how long a failed request was willing to wait. Holds must come newest first.
+func (s *Summary) Add(e *history.Event) {
+	client := grouping.Client(lock.Holder{Name: e.Client, Addr: e.Address})
+	u := use{Span: Span{e.At/1000 - e.Held, e.At / 1000}, client: client, key: e.Key, within: s.span}
+	row, d := s.rowOf(&u), e.Details.For(e.Kind)
+	switch {
+	case e.Kind == events.FailedTries:
+		row.note(value{Name: "wait"}, &u)
+	case e.Kind != events.Timeout:
+		row.addHold(&u, &d, e.Lease)
+	case d.WaitLimit > 0:
+		row.note(value{Name: "wait", Number: rounded(d.WaitLimit)}, &u)
+	}
+}
+
+// rounded keeps two significant digits, because a library subtracts the time that it took to connect from its wait.
+func rounded(ms int64) int64 {
+	unit := int64(1)
+	for ms >= 100*unit {
+		unit *= 10
+	}
+	return (ms + unit/2) / unit * unit
+}
+
+func (s *Summary) rowOf(u *use) *Row {
+	program, isKnown := s.programs[u.client]
+	if !isKnown {
+		program = grouping.Program(u.client)
+		remember(s.programs, u.client, program)
+	}
+	plain := rowID{program, grouping.Pattern(u.key, "")}
+	row := s.byPlain[plain]
+	if row != nil && grouping.Match(row.Pattern, u.key) {
+		return row
+	}
+
+	id := rowID{program, cmp.Or(narrowest(s.known[program], u.key), plain.pattern)}
+	if s.rows[id] == nil && len(s.rows) >= maxRows {
+		id = rowID{}
+	}
+	if s.rows[id] == nil {
+		s.rows[id] = &Row{Program: id.program, Pattern: id.pattern, Settings: []*Setting{}}
+	}
+	remember(s.byPlain, plain, s.rows[id])
+	return s.rows[id]
+}
+
+func remember[K comparable, V any](cache map[K]V, k K, v V) {
+	if len(cache) < maxNames {
+		cache[k] = v
+	}
+}
+
+// narrowest returns the longest pattern that matches a key, or "".
+func narrowest(patterns []string, key string) (best string) {
+	for _, pattern := range patterns {
+		if len(pattern) > len(best) && grouping.Match(pattern, key) {
+			best = pattern
+		}
+	}
+	return best
+}
+
+func (r *Row) addHold(u *use, d *events.Details, lease int64) {
+	if r.Holds.Count > 0 {
+		r.addBreak(Span{u.To, r.Holds.From})
+	}
+	r.Holds.add(u)
+	if d.Errored && d.Outcome == "" { // with an outcome, it counts as a failed run
+		r.Errors.add(u)
+	}
+	r.note(value{Name: "slots", Number: int64(d.Slots)}, u)
+	if lease > 0 {
+		r.note(value{Name: "lease", Number: lease}, u)
+	}
+	if d.Source != "" {
+		r.note(value{Name: "source", Source: d.Source}, u)
+	}
+}
+
+func (r *Row) addBreak(idle Span) {
+	if idle.length() > r.Break.length() {
+		r.Break, idle = idle, r.Break
+	}
+	r.Usual = max(r.Usual, idle.length())
+}
+
+func (r *Row) note(v value, u *use) {
+	others := 0
+	for _, setting := range r.Settings {
+		if setting.value == v {
+			setting.Seen.add(u)
+			return
+		}
+		if setting.Name == v.Name {
+			others++
+		}
+	}
+	if others < maxValues {
+		setting := &Setting{value: v}
+		setting.Seen.add(u)
+		r.Settings = append(r.Settings, setting)
+	}
+}
+
+// Rows returns the rows, those with the most holds first.
+func (s *Summary) Rows() []*Row {
+	rows := slices.AppendSeq([]*Row{}, maps.Values(s.rows))
+	slices.SortFunc(rows, func(a, b *Row) int {
+		return cmp.Or(b.Holds.Count-a.Holds.Count, cmp.Compare(a.Pattern, b.Pattern), cmp.Compare(a.Program, b.Program))
+	})
+	return rows
+}

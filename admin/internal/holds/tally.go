@@ -1,0 +1,65 @@
+package holds
+
+// chartParts is into how many parts a chart divides the range.
+const chartParts = 60
+
+// Span is a range of Unix times in ms.
+type Span struct {
+	From int64 `json:"from_ms"`
+	To   int64 `json:"to_ms"`
+}
+
+func (s Span) length() int64 { return s.To - s.From }
+
+// partAt returns the part of the span's chart that is nearest to a time.
+func (s Span) partAt(at int64) int64 {
+	return min(max(0, (at-s.From)*chartParts/max(1, s.length())), chartParts-1)
+}
+
+// use is a hold or a failed request.
+type use struct {
+	Span
+	client, key string
+	within      Span // the summary's range
+}
+
+// Tally says when some holds or requests happened, and whose they were.
+type Tally struct {
+	Span
+	Count    int             `json:"count"`
+	Chart    [chartParts]int `json:"chart"`
+	Clients  int             `json:"clients"`
+	Client   string          `json:"client"`    // the newest
+	Key      string          `json:"key"`       // the most frequent, if one has a majority
+	KeyCount int             `json:"key_count"` // a lower bound
+
+	clients map[string]bool
+	votes   int // for Key, less those for other keys
+}
+
+func (t *Tally) add(u *use) {
+	if t.Count == 0 {
+		t.Span, t.Client, t.clients = u.Span, u.client, map[string]bool{}
+	}
+	t.Count++
+	t.From, t.To = min(t.From, u.From), max(t.To, u.To)
+	for part := u.within.partAt(u.From); part <= u.within.partAt(u.To); part++ {
+		t.Chart[part]++
+	}
+	remember(t.clients, u.client, true)
+	t.Clients = len(t.clients)
+	t.vote(u.key)
+}
+
+// vote is the Boyer-Moore majority vote, which needs no memory for each key.
+func (t *Tally) vote(key string) {
+	switch {
+	case key == t.Key:
+		t.KeyCount++
+		t.votes++
+	case t.votes > 0:
+		t.votes--
+	default:
+		t.Key, t.KeyCount, t.votes = key, 1, 1
+	}
+}

@@ -1,0 +1,45 @@
+package browser
+
+import (
+	"testing"
+	"time"
+)
+
+func TestOneSearchShowsWhatWasUnusual(t *testing.T) {
+	s, tokens := startSingle(t, "--data-dir", t.TempDir())
+	w := openTab(t)
+	w.signIn(s, tokens["operator"])
+
+	t.Log("a program's page has its patterns, and the settings in which its pods differ")
+	oldPod, newPod := connectAs(t, "pay-7d9f8b6c5d-x2k9p app", s.Addr), connectAs(t, "pay-796c54d4f4-2lltp app", s.Addr)
+	acquire(t, oldPod, "balance:20306", time.Minute).Close()
+	acquire(t, newPod, "balance:20307", 2*time.Minute).Close()
+	acquire(t, newPod, "Courier:20306:balance", time.Minute).Close()
+	w.search("pay")
+	w.await("document.querySelector('.holds-summary')?.textContent.includes('Courier:')")
+	w.awaitOnFirstScreen("lease 2")
+
+	t.Log("a key's page names the other keys with its ID")
+	w.search("20306")
+	w.await("document.querySelectorAll('.related-keys a').length === 1")
+
+	t.Log("the filter for keys ignores case")
+	acquire(t, oldPod, "CouRier:7", time.Minute)
+	w.to("/keys?q=courier")
+	w.awaitText("CouRier:7")
+	w.awaitText("Courier:20306:balance")
+
+	t.Log("a job's page leads with a failure and a pause that are over")
+	awaitEnd(runJob(t, s, "echo host key changed; exit 255", "customs", "--overdue", "1h", "--keep-output"))
+	awaitEnd(runJob(t, s, "true", "customs", "--overdue", "1h"))
+	for _, args := range [][]string{{"pause", "--for", "1h", "--reason", "warehouse resize"}, {"resume", "--reason", "done"}} {
+		command := append([]string{"jobs"}, args...)
+		if out, err := manage(t, s, tokens["operator"], append(command, "customs")...).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+	}
+	w.search("customs")
+	for _, text := range []string{"failed with exit code 255", "host key changed", "warehouse resize"} {
+		w.awaitOnFirstScreen(text)
+	}
+}

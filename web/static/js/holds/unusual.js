@@ -1,0 +1,67 @@
+// What stands out in a summary of holds. No side effects.
+import { count, duration, keyText } from '../format.js';
+import { unlimited } from '../outcome.js';
+
+/** A time without holds stands out if it lasts this long in ms, and this many times as long as the usual ones. */
+const leastBreak = 45000;
+const breakFactor = 3;
+
+/** With fewer holds than this, it isn't known which breaks are usual. */
+const leastHolds = 10;
+
+/** @param {{from_ms: number, to_ms: number}} span */
+const lengthOf = (span) => span.to_ms - span.from_ms;
+
+/**
+ * Says whether a row's holds began late, had a break, or stopped early. Time that the records lack doesn't count.
+ * @param {Api.HoldRow} row @param {Api.Holds} summary
+ */
+export function breaksOf({ holds, longest_break: longest, second_break_ms: usual }, summary) {
+  /** @param {number} from @param {number} to @param {number} other the break to compare with */
+  const standsOut = (from, to, other) => {
+    const unknown = (summary.gaps ?? []).map((gap) =>
+      Math.max(0, Math.min(to, gap.to_ms) - Math.max(from, gap.from_ms)),
+    );
+    const known = unknown.reduce((rest, ms) => rest - ms, to - from);
+    return holds.count >= leastHolds && known >= Math.max(leastBreak, breakFactor * other);
+  };
+  return {
+    began: standsOut(summary.from_ms, holds.from_ms, lengthOf(longest)),
+    paused: standsOut(longest.from_ms, longest.to_ms, usual),
+    stopped: standsOut(holds.to_ms, summary.to_ms, lengthOf(longest)),
+  };
+}
+
+/** @param {Api.HoldSetting} setting */
+export function settingText({ name, value, source = '' }) {
+  if (name === 'source') return `acquired in ${keyText(source)}`;
+  if (name === 'lease') return `lease ${duration(value)}`;
+  if (name === 'wait') return value > 0 ? `waits up to ${duration(value)}` : 'doesn’t wait';
+  if (value === unlimited) return 'shared';
+  return value > 1 ? `${count(value)} slots` : 'exclusive';
+}
+
+/** Separates the settings with one value from those with several. Several call sites are normal. @param {Api.HoldRow} row */
+export function settingsOf({ settings }) {
+  const differs = (/** @type {Api.HoldSetting} */ one) =>
+    one.name !== 'source' && settings.some((other) => other.name === one.name && other !== one);
+  const sorted = settings.toSorted((a, b) => a.name.localeCompare(b.name) || a.seen.from_ms - b.seen.from_ms);
+  return { common: sorted.filter((one) => !differs(one)), differing: sorted.filter(differs) };
+}
+
+/** @param {Api.HoldRow} row @param {Api.Holds} summary */
+export function isUnusual(row, summary) {
+  const hasBreak = Object.values(breaksOf(row, summary)).includes(true);
+  return hasBreak || row.errors.count > 0 || settingsOf(row).differing.length > 0;
+}
+
+/** Whether holds ended with errors, or were acquired with different slots or modes. @param {Api.Holds | null} summary */
+export function hasErrorsOrMixedSlots(summary) {
+  const slots = summary?.rows.flatMap((row) => row.settings).filter(({ name }) => name === 'slots');
+  return errorsIn(summary) > 0 || new Set(slots?.map(settingText)).size > 1;
+}
+
+/** Counts the holds that ended with an error. @param {Api.Holds | null} summary */
+export function errorsIn(summary) {
+  return summary?.rows.reduce((sum, row) => sum + row.errors.count, 0) ?? 0;
+}

@@ -1,0 +1,143 @@
+// A job's runs in a time range, and which of them were unusual. No side effects.
+import { resultOf } from '../outcome.js';
+import { isEnd } from '../past.js';
+
+/** @typedef {Api.JobRun & {event?: Api.PastEvent}} Run event: set if only the history knows the run */
+/** @typedef {{from: number, to: number}} Span */
+/** @typedef {Span & {kind: 'failed' | 'slow' | 'short' | 'skipped', runs: Run[]}} Finding runs: the oldest first */
+
+/** A run is slow or short if it differs from the usual one by this factor, and by this many ms. */
+const factor = 3;
+const leastDifference = 2000;
+
+/** How many successful runs it takes to know what is usual. */
+const leastRuns = 4;
+
+/** Hosts that start a job within this many ms are taken to mean the same scheduled time. */
+const sameStart = 20000;
+
+/** @param {Run} run */
+export const startOf = (run) => Date.parse(run.start);
+
+/** One entry can stand for several scheduled times without a run. @param {Run} run */
+const endOf = (run) => (run.periods && run.period_end ? Date.parse(run.period_end) : startOf(run) + run.duration_ms);
+
+/** @param {Run} run @param {Span} range */
+export const isIn = (run, { from, to }) => startOf(run) <= to && endOf(run) >= from;
+
+/** @param {number[]} list */
+const median = (list) => list.toSorted((a, b) => a - b)[Math.floor((list.length - 1) / 2)];
+
+/** @param {Api.PastEvent} event the end of a hold or a watched run @returns {Run} */
+function endedRun(event) {
+  const { kind, client, token, at_ms: end, held_for_ms: length } = event;
+  const { name, code } = resultOf(event);
+  const outcome = /** @type {Run['outcome']} */ (kind === 'forced' ? 'revoked' : (event.outcome ?? 'finished'));
+  const texts = /** @type {Record<string, string>} */ ({
+    revoked: 'released by an admin',
+    finished: 'held the lock, and reported no result',
+    timed_out: 'stopped at its time limit',
+  });
+  const text = texts[outcome] ?? (code ? `${name} with ${code}` : name);
+  const start = new Date(end - length).toJSON();
+  return {
+    outcome,
+    text,
+    token,
+    client,
+    host: client.split(' ')[0],
+    start,
+    duration_ms: length,
+    watched: kind === 'watched',
+    event,
+  };
+}
+
+/**
+ * Returns the start that an event stands for, if it didn't get the lock.
+ * @param {Api.PastEvent} event @param {Run[]} runs @returns {Run[]}
+ */
+function skippedStart(event, runs) {
+  const at = event.at_ms - event.waited_ms;
+  const skip = { start: new Date(at).toJSON(), duration_ms: 0, event };
+  if (event.kind === 'paused') return [{ ...skip, outcome: 'paused', text: 'skipped: the job was paused' }];
+  if (event.kind === 'busy' || event.kind === 'rejected')
+    return [{ ...skip, outcome: 'missed', text: `rejected: ${resultOf(event).means}` }];
+  if (!event.tries && event.kind !== 'timeout') return [];
+
+  const holder = runs.find((run) => run.token && isIn(run, { from: at, to: at }));
+  const why = holder ? `${holder.client} still held the lock` : 'the key was held or cooling down';
+  return [{ ...skip, outcome: 'overlapped', text: `skipped: ${why}` }];
+}
+
+/**
+ * Returns the runs, the oldest first. A job's record has only the latest, so the history supplies the others.
+ * @param {Api.JobRun[]} recorded @param {Api.PastEvent[]} events @returns {Run[]}
+ */
+export function runsOf(recorded, events) {
+  const tokens = new Set(recorded.map((run) => run.token));
+  const ends = events.filter((event) => (isEnd(event) || event.kind === 'watched') && !tokens.has(event.token));
+  const runs = [...ends.map(endedRun), ...recorded];
+  const starts = runs.map(startOf);
+  const series = recorded.filter((run) => run.periods);
+  for (const skip of events.toReversed().flatMap((event) => skippedStart(event, runs))) {
+    const at = startOf(skip);
+    const isInSeries = series.some((run) => isIn(run, { from: at, to: at }));
+    const isSameStart = starts.some((start) => Math.abs(start - at) < sameStart);
+    if (isInSeries || isSameStart) continue;
+    starts.push(at);
+    runs.push(skip);
+  }
+  return runs.sort((a, b) => startOf(a) - startOf(b));
+}
+
+/** Returns the median duration of the successful runs, if there are enough. @param {Run[]} runs */
+export function usualDuration(runs) {
+  const durations = runs.filter((run) => run.outcome === 'succeeded').map((run) => run.duration_ms);
+  return durations.length >= leastRuns ? median(durations) : undefined;
+}
+
+/** @param {Run} run @param {number | undefined} usual @param {number} slowAfter @returns {Finding['kind'] | undefined} */
+function kindOf({ token, outcome, duration_ms: length }, usual, slowAfter) {
+  if (!token) return outcome === 'waiting' ? undefined : 'skipped';
+  if (!['succeeded', 'running', 'finished'].includes(outcome)) return 'failed';
+  const exceeds = (/** @type {number} */ a, /** @type {number} */ b) => a >= Math.max(factor * b, b + leastDifference);
+  if (length > slowAfter || exceeds(length, usual ?? Infinity)) return 'slow';
+  return outcome === 'succeeded' && exceeds(usual ?? 0, length) ? 'short' : undefined;
+}
+
+/**
+ * Groups the unusual runs of a range by what went wrong.
+ * @param {Run[]} runs @param {Span} range @param {number} [slowAfter] the job's own limit, in ms
+ */
+export function findingsOf(runs, range, slowAfter) {
+  const usual = usualDuration(runs);
+  /** @type {Map<string, Finding>} */
+  const groups = new Map();
+  for (const run of runs.filter((each) => isIn(each, range))) {
+    const kind = kindOf(run, usual, slowAfter || Infinity);
+    if (!kind) continue;
+    const name = `${kind} ${run.text}`;
+    const group = groups.get(name) ?? { kind, from: startOf(run), to: 0, runs: [] };
+    group.runs.push(run);
+    group.to = Math.max(group.to, endOf(run));
+    groups.set(name, group);
+  }
+  return [...groups.values()];
+}
+
+/**
+ * Returns the times in which a job that starts at a steady interval has no entry at all.
+ * @param {Run[]} runs @returns {(Span & {usual: number})[]}
+ */
+export function silencesOf(runs) {
+  if (runs.length <= leastRuns) return [];
+  const intervals = runs.slice(1).map((run, i) => startOf(run) - startOf(runs[i]));
+  const usual = median(intervals);
+  const steady = intervals.filter((interval) => Math.abs(interval - usual) < usual / 4);
+  if (usual < sameStart / 2 || steady.length < 0.75 * intervals.length) return [];
+  return intervals.flatMap((_, i) => {
+    const [from, to] = [endOf(runs[i]), startOf(runs[i + 1])];
+    return runs[i].token && to - from > 1.5 * usual ? { from, to, usual } : [];
+  });
+}

@@ -1,0 +1,123 @@
+// The card that says what was unusual about a job in the page's time range.
+import { html, Badge } from '../ui.js';
+import { duration, keyText } from '../format.js';
+import { counted, time, useFirst } from '../contention/text.js';
+import { Gap, Gaps } from '../history/gaps.js';
+import { keyLink } from '../history/list.js';
+import { describe } from '../history/words.js';
+import { OutputOfRun } from '../output.js';
+import { useApi } from '../parts/data.js';
+import { rangeText } from '../parts/range.js';
+import { pageRange } from '../parts/range-picker.js';
+import { runLink, runText, toneOf } from '../runs.js';
+import { findingsOf, isIn, silencesOf, startOf, usualDuration } from './findings.js';
+
+/** @typedef {import('./findings.js').Run} Run */
+/** @typedef {import('./findings.js').Span} Span */
+/** @typedef {Span & {label: string, tone: string, content: Content}} Item */
+/**
+ * @typedef {object} Props
+ * @property {Api.Job} of
+ * @property {Run[]} runs
+ * @property {import('../parts/data.js').Polled<Api.Timeline>} timeline
+ * @property {string} [shownOutput] the token of the run whose output the page already shows
+ */
+
+/** How often the admins' actions are requested, in ms. */
+const interval = 15000;
+
+/** How many items the card shows at first, and how many runs each names. */
+const firstItems = 6;
+const namedRuns = 4;
+
+/** An old run has a page only if it failed. Others open on the key's page. @param {string} key @param {Run} run */
+export function linkToRun(key, { event, token = '', outcome }) {
+  return event && toneOf(outcome) !== 'bad' ? keyLink(event) : runLink(key, token);
+}
+
+/** @param {import('./findings.js').Finding} finding @param {Props} props @returns {Item} */
+function itemOfRuns({ kind, runs, from, to }, { of: { key }, runs: all, shownOutput }) {
+  const last = runs[runs.length - 1];
+  const usual = usualDuration(all);
+  const lengths = runs.map((run) => run.duration_ms);
+  const took = [...new Set([Math.min(...lengths), Math.max(...lengths)].map(duration))].join(' to ');
+  const hosts = new Set(runs.map((run) => keyText(run.host ?? '')));
+  const where = hosts.size > namedRuns ? counted(hosts.size, 'host') : [...hosts].join(', ');
+  const facts = ` on ${where}, for ${took}.${usual === undefined ? '' : ` A successful run usually takes ${duration(usual)}.`}`;
+  const starts = runs.slice(-namedRuns).map((run, i) => {
+    const start = time(startOf(run));
+    return html`${i > 0 && ', '}${run.token ? html`<a href=${linkToRun(key, run)}>${start}</a>` : start}`;
+  });
+  const showsOutput = kind === 'failed' && last.token !== shownOutput;
+  const number = runs.reduce((sum, run) => sum + (run.periods ?? 1), 0);
+  const headings = { slow: 'took longer than expected', short: 'ended much sooner than usual' };
+  const heading = kind === 'slow' || kind === 'short' ? `${headings[kind]} (${runText(last)})` : runText(last);
+  const content = html`<b>${counted(number, 'run')}${last.outcome === 'not_asked' && ':'} ${heading}</b>
+    ${!last.periods && html`<p>${runs.length > namedRuns ? 'Most recently at' : 'At'} ${starts}${last.token ? facts : '.'}</p>`}
+    ${showsOutput && html`<${OutputOfRun} query=${{ key, token: last.token }} every=${0} />`}`;
+  return { from, to, label: kind, tone: kind === 'failed' ? 'bad' : 'warn', content };
+}
+
+/** A pause lasts until its time is over, or until the next pause or resume. @param {Api.ActivityEntry[]} entries the newest first */
+function itemsOfActions(entries) {
+  const done = entries.filter(({ action }) => action?.outcome === 'done');
+  return done.map((entry, i) => {
+    const { at_ms: from, action } = entry;
+    const next = done.slice(0, i).findLast((later) => later.action?.name === 'resume-job' || later.action?.pause_ms);
+    const to = Math.min(from + (action?.pause_ms ?? 0), next?.at_ms ?? Infinity);
+    const [sentence, detail] = describe(entry);
+    const label = action?.name === 'pause-job' ? 'paused' : 'admin';
+    return { from, to, label, tone: 'warn', content: html`<b>${sentence}</b><p>${detail}</p>` };
+  });
+}
+
+/** @param {Span & {usual: number}} silence @returns {Item} */
+function itemOfSilence({ from, to, usual }) {
+  const content = html`<b>No run is recorded for ${duration(to - from)}</b>
+    <p>The job usually starts every ${duration(1000 * Math.round(usual / 1000))}.</p>`;
+  return { from, to, label: 'no runs', tone: '', content };
+}
+
+/** Says which runs the card can't know. @param {Props} props */
+function Unknown({ of: job, timeline: { data, problem } }) {
+  const { from } = pageRange();
+  if (!data) return problem && html`<${Gap}>Only the latest runs are known: ${problem.message}.<//>`;
+  const lacksSuccesses = job.watched && (data.totals?.watched_succeeded ?? 0) > job.runs.length;
+  const oldest = data.next && data.events.at(-1);
+  return html`<${Gaps} of=${data.gaps} from=${from} what="Runs" />
+    ${oldest && html`<${Gap}>Choose a shorter range to include the runs before ${time(oldest.at_ms)}.<//>`}
+    ${lacksSuccesses && html`<${Gap}>Before ${time(startOf(job.runs[0]))}, only the runs that failed are listed.<//>`}`;
+}
+
+/** @param {Props} props */
+export function UnusualRuns(props) {
+  const { of: job, runs, timeline } = props;
+  const range = pageRange();
+  const span = { from: range.from, to: range.since ? Infinity : range.to };
+  const inRange = runs.filter((run) => isIn(run, span));
+  // A pause can have begun long before the range.
+  const actions = useApi('/activity', { key: job.key, kind: 'action', since: '30d' }, interval, job.pause?.until ?? '');
+  const all = [
+    ...findingsOf(runs, span, job.warn_after_ms).map((finding) => itemOfRuns(finding, props)),
+    ...itemsOfActions(actions.data?.entries ?? []),
+    ...(job.watched ? [] : silencesOf(inRange).map(itemOfSilence)),
+  ].filter(({ from, to }) => from <= span.to && to >= span.from);
+  const [items, more] = useFirst(all, firstItems);
+  const rows = items.map(
+    ({ label, tone, content, from, to }) => html`<li key="${label} ${from}">
+      <${Badge} kind=${tone}>${label}<//>
+      <div>${content}</div>
+      <span class="muted">${[...new Set([time(from), time(to)])].join(' to ')}</span>
+    </li>`,
+  );
+  const started = counted(inRange.filter((run) => run.token).length, 'recorded run');
+  const isCalm = all.length === 0 && inRange.length > 0 && timeline.data && actions.data;
+  return html`<section class="card flush job-unusual">
+    <header>
+      <h2>Unusual runs</h2>${isCalm && html`<span>None found.</span>`}
+      <span class="muted">${started} · ${rangeText(range, Date.now())}</span>
+    </header>
+    <ol>${rows}</ol>${more}
+    <${Unknown} ...${props} />
+  </section>`;
+}

@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { findingsOf, runsOf, silencesOf } from '../static/js/job/findings.js';
+
+const minute = 60000;
+const always = { from: 0, to: Infinity };
+const event = (kind, at, more) => ({ kind, at_ms: at, waited_ms: 0, client: 'b1 sync[7]', ...more });
+const run = (n, length = 4000, more = {}) =>
+  event('released', n * minute + length, { token: `${n}`, held_for_ms: length, outcome: 'succeeded', ...more });
+const tried = (n) => event('failed_tries', n * minute + 300, { tries: { count: 1 } });
+const ordinary = [1, 2, 3, 4, 5].map((n) => run(n));
+const found = (events, range = always) =>
+  findingsOf(runsOf([], events), range).map(({ kind, runs }) => `${kind} ${runs.length}: ${runs[0].text}`);
+
+test('a host that loses the race for a run has not skipped one', () => {
+  assert.deepEqual(found([...ordinary, tried(1), tried(2)]), []);
+});
+
+test('a hung run is found with the runs that it kept from starting, however many hosts tried', () => {
+  assert.deepEqual(found([...ordinary, run(6, 150000), tried(6), tried(7), tried(7), tried(8)]), [
+    'slow 1: succeeded',
+    'skipped 2: skipped: b1 sync[7] still held the lock',
+  ]);
+});
+
+test('only the failed and short runs of the range are found', () => {
+  const failure = { outcome: 'failed', exit_code: 255 };
+  const events = [...ordinary, run(6, 10, failure), run(7, 10, failure), run(8, 10)];
+  assert.deepEqual(found(events), ['failed 2: failed with exit code 255', 'short 1: succeeded']);
+  assert.deepEqual(found(events, { from: 0, to: 5.5 * minute }), []);
+});
+
+test('a run in both the record and the history is listed once', () => {
+  assert.equal(runsOf(runsOf([], [run(5)]), ordinary).length, 5);
+  const series = { start: new Date(minute).toJSON(), period_end: new Date(3 * minute).toJSON(), periods: 2 };
+  assert.deepEqual(runsOf([series], [event('paused', minute), event('paused', 2 * minute)]), [series]);
+});
+
+test('a time without runs stands out only for a job that starts steadily', () => {
+  assert.deepEqual(silencesOf(runsOf([], [...ordinary, run(9)])), [
+    { from: 5 * minute + 4000, to: 9 * minute, usual: minute },
+  ]);
+  assert.deepEqual(silencesOf(runsOf([], [run(1), run(2), run(5), run(12), run(14), run(40)])), []);
+});
