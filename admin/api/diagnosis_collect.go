@@ -132,6 +132,7 @@ func (a *API) collectPast(within scope.Scope, from, to, now time.Time) *diagnosi
 		Requests:    a.optional().requests.Report(requests.Query{From: from, To: to, Within: within, Trim: true}),
 		Jobs:        map[string]*jobs.Status{},
 		IncidentsOf: a.incidentsOf,
+		RunsOf:      a.Runs.Of,
 	}
 	if p.From > p.To { // nothing is known about the range
 		p.From = min(from.UnixMilli(), p.To)
@@ -147,6 +148,7 @@ func (a *API) collectPast(within scope.Scope, from, to, now time.Time) *diagnosi
 		p.EarlierOverlaps = a.overlapsIn(within, lost.From, lost.To)
 	}
 	p.Others = store.Unusual(others)
+	p.Holds, p.HoldsSince = store.Holds(within, p.From-diagnosis.HoldsLead.Milliseconds(), p.To, diagnosis.MaxReviewedHolds)
 	p.Outages = store.Outages(1000 * p.From)
 	p.HistoryBegan, _ = store.Reach()
 	return p

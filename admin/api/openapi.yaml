@@ -5103,7 +5103,7 @@ components:
             type: [number, "null"]
         peak_waiters:
           type: array
-          description: "the most waiters during each step; `waiters` counts those at its end"
+          description: "the most waiters during each step, without standbys; `waiters` counts all at its end"
           items:
             type: [number, "null"]
         wait_p50_ms:
@@ -5425,7 +5425,7 @@ components:
           description: "stays the same while the row's figures change"
         kind:
           type: string
-          description: "as in a Fact or a Concern"
+          description: "as in a Fact or a Concern, or `usage` or `action` for a neutral row"
         title: {type: string}
         where:
           type: string
@@ -5437,6 +5437,9 @@ components:
         detail:
           type: string
           description: "whole sentences, in one or more lines"
+        output:
+          type: string
+          description: "the last lines of a failed run's output, for those who may read /run/output; it can have control characters"
         current:
           type: boolean
           description: "it is still going on"

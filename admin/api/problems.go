@@ -5,8 +5,10 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
@@ -32,6 +34,7 @@ type problemList struct {
 type problemRow struct {
 	recent.Row
 	Concern *concern `json:"concern,omitempty"`
+	Output  string   `json:"output,omitempty"`
 }
 
 func (a *API) problems(w http.ResponseWriter, r *http.Request) error {
@@ -64,8 +67,27 @@ func (a *API) problems(w http.ResponseWriter, r *http.Request) error {
 	if !withRequests {
 		list.Requests = nil
 	}
+	a.addRestricted(list.Rows, a.permitOf(r, access.Operator))
 	answer.JSON(w, list)
 	return nil
+}
+
+// outputLines is how many of a run's last lines a row shows.
+const outputLines = 6
+
+// addRestricted adds the admins' names and the runs' output for a user who may see them.
+func (a *API) addRestricted(rows []problemRow, p permit) {
+	for i := range rows {
+		row := &rows[i]
+		if !p.limited() {
+			row.NameAdmins()
+		}
+		if row.Run.Key != "" && p.allows(row.Run.Key) {
+			kept, _ := a.Runs.Find(row.Run.Key, row.Run.Token)
+			lines := strings.Split(strings.TrimSpace(string(kept.Output)), "\n")
+			row.Output = strings.Join(lines[max(0, len(lines)-outputLines):], "\n")
+		}
+	}
 }
 
 func problemSubject(v url.Values) (diagnosis.Subject, error) {

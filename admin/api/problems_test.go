@@ -205,3 +205,65 @@ func TestConsolesShareAReviewUntilItIsTooOld(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyOperatorsSeeAnAdminsNameAndARunsOutput(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		w.failWith("backup", "host key changed")
+		w.acquire(w.pod("planner"), "plan", 0)
+		time.Sleep(20 * time.Second)
+		w.act("force-release", fmt.Sprintf(`{"key":"plan","token":"%d","reason":"looked stale"}`, w.service.Key("plan").Token))
+		time.Sleep(time.Minute)
+		for _, role := range []access.Role{access.Operator, access.Viewer} {
+			got := w.as(role, http.MethodGet, "/problems", "").Body.String()
+			maySee := role == access.Operator
+			for text, want := range map[string]bool{"looked stale": true, "The admin ": maySee, "host key changed": maySee} {
+				if strings.Contains(got, text) != want {
+					t.Errorf("%v sees %q: want %v, got %s", role, text, want, got)
+				}
+			}
+		}
+	})
+}
+
+func TestAShorterLeaseIsListedWithTheExpiryThatItCaused(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		w.work(oldPod, 0, 2*time.Minute)
+		w.service.Acquire(w.pod(newPod), service.Acquire{Key: "order:1", Lease: 15 * time.Second})
+		w.work(oldPod, 0, time.Minute)
+		r := w.wantRows("pattern=order:1", "earlier | Locks expired", "neutral | Lease changed").Rows[0]
+		if !strings.Contains(r.Summary, "never renewed its 15 s lease") || !strings.Contains(r.Detail, "from 1 min to 15 s") {
+			t.Errorf("got %+v", r)
+		}
+		w.wantRows("mine=1")
+	})
+}
+
+func TestTheBusiestPodIsBlamedOnlyIfTheOthersDidNotSlowDown(t *testing.T) {
+	for quietHold, who := range map[time.Duration]string{900 * time.Millisecond: "web-* shop", 40 * time.Millisecond: "web-1 shop"} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newSituation(t)
+			w.work("web-1 shop[1]", 40*time.Millisecond, 5*time.Minute)
+			for range 12 {
+				w.work("web-1 shop[1]", 900*time.Millisecond, 9*time.Second)
+				w.work("web-2 shop[1]", quietHold, time.Second)
+			}
+			r := w.wantRows("", "now | Much longer holds | order:* | "+who).Rows[0]
+			if !strings.Contains(r.Summary, "The request rate was about the same") {
+				t.Errorf("got %q", r.Summary)
+			}
+		})
+	}
+}
+
+func TestAProgramListsOnlyThePatternsThatItUsedInTheRange(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		w.acquire(w.pod(oldPod), "migration", 0)
+		w.work(oldPod, 0, 8*time.Minute)
+		if got := w.wantRows("since=5m&requests=1").Requests.Programs[0].Patterns; len(got) != 1 {
+			t.Errorf("got %q", got)
+		}
+	})
+}

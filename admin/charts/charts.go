@@ -36,6 +36,7 @@ type Sample struct {
 	Bounds []float64
 
 	Waiters, Held, Connections int
+	Standbys                   int // of Waiters
 }
 
 // Rates are events per second.

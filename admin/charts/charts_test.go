@@ -179,17 +179,17 @@ func TestRatesAreNeverNegative(t *testing.T) {
 	}
 }
 
-func TestAShortPileUpShowsInItsLongStep(t *testing.T) {
+func TestAShortPileUpShowsInItsLongStepWithoutStandbys(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var waiters atomic.Int32
-		h := New(func() Sample { return Sample{Serving: true, Waiters: int(waiters.Swap(0))} })
+		h := New(func() Sample { return Sample{Serving: true, Waiters: 2 + int(waiters.Swap(0)), Standbys: 2} })
 		defer h.Close()
 		time.Sleep(31 * time.Second)
 		waiters.Store(9)
 		time.Sleep(2 * longStep)
 		f, _ := h.Span("24h")
 		got := [...]float64{*f.Series.Waiters[0], *f.Series.PeakWaiters[0], *f.Series.PeakWaiters[1]}
-		if got != [...]float64{0, 9, 0} {
+		if got != [...]float64{2, 9, 0} {
 			t.Errorf("got %v", got)
 		}
 	})

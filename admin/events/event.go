@@ -114,6 +114,8 @@ type Event struct {
 	// These accompany Lease.
 	Unrenewed time.Duration // since the last renewal, or the grant
 	Stopped   bool          // an operator had asked the holder to stop
+
+	PlainLease uint32 // Released without a Lease: the lease in ms, which only the journal keeps
 }
 
 // Behind describes a grant that another client waited for.

@@ -1,6 +1,7 @@
 package events
 
 import (
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -177,6 +178,8 @@ func (r *Recorder) addRelease(e *service.ReleaseEvent, trace string) {
 		note := ended(Released, e.Key, &e.End, details.traced(trace), unusual)
 		if e.GaveUp || e.Report.Ending > lock.Succeeded {
 			note.Lease, note.Unrenewed, note.Stopped = e.Lease, e.Unrenewed, e.Stopped
+		} else {
+			note.PlainLease = uint32(min(e.Lease.Milliseconds(), math.MaxUint32))
 		}
 		r.add(&note)
 	default:

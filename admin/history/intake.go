@@ -52,6 +52,7 @@ type usage struct {
 	listed   int
 	tallies  int
 	newKeys  int // that a plain hold has asked an entry for
+	leases   int // of ordinary holds
 	searches int // in the journal, for repeated releases
 	crowds   map[culprit]*crowd
 	programs map[crowdProgram]bool

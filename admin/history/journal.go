@@ -47,7 +47,7 @@ func recordOf(kind journal.Kind, e *events.Event, at int64) (r journal.Record) {
 // journalHold adds the end of a grant to the journal. k is the key's entry, which has recorded that end, or nil.
 func (s *Store) journalHold(e *events.Event, at int64, k *key) {
 	r := recordOf(journal.Kind(slices.Index(endKinds[:], e.Kind)), e, at)
-	r.Renewals, r.Cooldown, r.Lease = e.Renewals, uint64(e.Cooldown.Milliseconds()), uint64(e.Lease.Milliseconds())
+	r.Renewals, r.Cooldown, r.Lease = e.Renewals, uint64(e.Cooldown.Milliseconds()), s.leaseToRecord(e, at)
 	d := e.Details
 	if h := k.find(e.Token); h != nil { // only the grant's own event has its wait and its note
 		r.From, r.Waited, r.Standby = min(h.Granted, at), uint64(h.Waited), k.waitOf(e.Token).Standby

@@ -23,6 +23,23 @@ func (s *Service) LongestWaits() map[string]time.Duration {
 	return longest
 }
 
+// maxStandbys bounds the waiters that Standbys looks at. Standbys wait longest, so they are among the first.
+const maxStandbys = 1024
+
+// Standbys returns how many waiters are standbys.
+func (s *Service) Standbys() (n int) {
+	s.lock(nil)
+	defer s.mu.Unlock()
+	w := s.usage.arrivals.first()
+	for range min(s.usage.arrivals.len, maxStandbys) {
+		if s.profile.standsBy(w) {
+			n++
+		}
+		w = w.inArrivals.next()
+	}
+	return n
+}
+
 func (p *profiler) standsBy(w *waiter) bool {
 	why := p.explain(w, 0)
 	return w.profiled.StandsBy(&why)

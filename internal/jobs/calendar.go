@@ -30,3 +30,27 @@ func daylightShift(zone string) time.Duration {
 	}
 	return a.Sub(b).Abs()
 }
+
+// KnowsTimes reports whether TimesDue is exact for a job. Periods of more than an hour depend on the client's calendar.
+func KnowsTimes(j *lock.Job) bool {
+	if j.Plan.ID != 0 {
+		return parsePlan(&j.Plan).ticks != nil
+	}
+	return j.Period >= time.Second && j.Period <= time.Hour
+}
+
+// TimesDue counts, up to limit, how often a job was due after one Unix time in ms and until another. It is 0 unless KnowsTimes.
+func TimesDue(j *lock.Job, from, to int64, limit int) (n int) {
+	if !KnowsTimes(j) || to <= from {
+		return 0
+	}
+	if j.Plan.ID == 0 {
+		period, offset := j.Period.Milliseconds(), (j.PeriodEnd % j.Period).Milliseconds()
+		return int(min(int64(limit), (to-offset)/period-(from-offset)/period))
+	}
+	ticks := parsePlan(&j.Plan).ticks
+	for at := ticks.Next(time.UnixMilli(from)); n < limit && !at.IsZero() && at.UnixMilli() <= to; at = ticks.Next(at) {
+		n++
+	}
+	return n
+}

@@ -99,6 +99,16 @@ func (f *Fact) Add(o Occurrence) {
 	f.Cover(o.From, o.To)
 }
 
+// AddToSecond is like Add, but joins the occurrence with the previous one if both end in the same second.
+func (f *Fact) AddToSecond(o Occurrence) {
+	if n := len(f.Occurrences); n > 0 && f.Occurrences[n-1].To/1000 == o.To/1000 {
+		o.From = min(o.From, f.Occurrences[n-1].From)
+		o.Count += f.Occurrences[n-1].Count
+		f.Occurrences = f.Occurrences[:n-1]
+	}
+	f.Add(o)
+}
+
 // LinkTo sets Link to a page at the fact's time, and adds that page to Links. params are as in NewLink.
 func (f *Fact) LinkTo(text, page string, params ...string) {
 	whole := Occurrence{From: f.From, To: f.To}

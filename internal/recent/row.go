@@ -3,6 +3,7 @@ package recent
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // chartParts is into how many parts a row's chart divides the list's range.
@@ -26,6 +27,31 @@ type Brief struct {
 	// Place identifies the row together with Title. Unlike Where, it stays the same when a second key of a pattern is affected.
 	Place       string       `json:"-"`
 	Occurrences []Occurrence `json:"-"`
+	// Described is the count that Summary states, or 0. A row whose own count differs says why.
+	Described int64 `json:"-"`
+
+	// Not every user may see these, so the texts leave them out.
+	Admins []string `json:"-"` // who AnAdmin in Summary stands for
+	Run    Run      `json:"-"` // whose output explains the fact
+}
+
+// Run identifies a run.
+type Run struct {
+	Key   string
+	Token uint64
+}
+
+// AnAdmin stands for Brief.Admins in a summary.
+const AnAdmin = "An admin"
+
+// NameAdmins puts the admins' names into the summary.
+func (b *Brief) NameAdmins() {
+	switch {
+	case len(b.Admins) == 1:
+		b.Summary = strings.Replace(b.Summary, AnAdmin, "The admin "+b.Admins[0], 1)
+	case len(b.Admins) > 1:
+		b.Summary = strings.Replace(b.Summary, AnAdmin, "The admins "+List(b.Admins), 1)
+	}
 }
 
 // Row is one kind of problem in one place.
@@ -73,7 +99,27 @@ func (f *Fact) Row(from, to int64) Row {
 		r.Count += o.Count
 		o.draw(r.Chart, from, to)
 	}
+	switch {
+	case f.Described == 0, r.Count == 0:
+	case r.Count < f.Described:
+		r.Summary += fmt.Sprintf(" This range has %d of the %d.", r.Count, f.Described)
+	case r.Count > f.Described:
+		r.Summary += fmt.Sprintf(" Other programs or times add %d.", r.Count-f.Described)
+	}
+	r.Detail = withoutRepeats(r.Detail, r.Summary)
 	return r
+}
+
+// withoutRepeats drops the lines of a detail whose sentences are all in the summary. It ignores a label before a colon.
+func withoutRepeats(detail, summary string) string {
+	isNew := func(sentence string) bool { return !strings.Contains(summary, sentence) }
+	lines := slices.DeleteFunc(strings.Split(detail, "\n"), func(line string) bool {
+		if _, text, hasLabel := strings.Cut(line, ": "); hasLabel {
+			line = text
+		}
+		return !slices.ContainsFunc(strings.Split(line, ". "), isNew)
+	})
+	return strings.Join(lines, "\n")
 }
 
 // draw spreads the occurrence over the parts of a range's chart, in hundredths of its count.

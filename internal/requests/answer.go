@@ -121,6 +121,10 @@ type Change struct {
 	WholeProgram bool  `json:"whole_program,omitempty"` // Pattern is then what the affected keys have in common
 	Rollout      int64 `json:"rollout,omitempty"`       // the time of the program's rollout with which it began
 
+	Single        bool   `json:"-"` // Text is about one long hold or wait
+	OthersAsUsual bool   `json:"-"` // the program had other clients than Client, and their durations didn't change
+	Traffic       string `json:"-"` // a sentence if the request rate is known not to have risen
+
 	// Steps divide Count into steps of Step ms, beginning at From.
 	Steps []int64 `json:"-"`
 	Step  int64   `json:"-"`

@@ -48,12 +48,16 @@ func (s *Store) addChanges(report *Report, r *reading) {
 	slices.SortFunc(found, newestFirst)
 
 	rollouts := w.rollouts()
+	counted := r.around.counted(r.context)
 	report.Changes = []Change{}
 	for _, f := range found {
 		c := f.change()
 		c.Ongoing = c.To > r.now-r.step
 		c.To = min(c.To, r.now)
 		c.Step = r.step
+		if row := w.rows[f.row]; row != nil && f.figure != rateFigure {
+			c.Traffic = f.trafficText(row.ratios(rateFigure, counted, r.step))
+		}
 		c.Rollout = rolloutBefore(&c, rollouts)
 		report.Changes = append(report.Changes, c)
 	}
@@ -90,7 +94,7 @@ func (r *Report) mostImportant(found []*finding, limit int, isPreferred func(*fi
 func (f *finding) change() Change {
 	c := Change{
 		Span: f.Span, Kind: rules[f.figure].kind, Program: f.row[programLabel], Text: f.text() + f.remark(),
-		Harmful: f.isHarmful(), Fell: f.fell(), Sustained: f.sustained, WholeProgram: f.isTotal(),
+		Harmful: f.isHarmful(), Fell: f.fell(), Sustained: f.sustained, WholeProgram: f.isTotal(), Single: f.outlier() != nil,
 	}
 	c.Namespace, c.Pattern = f.place()
 	for _, v := range f.values[f.first:f.end] {

@@ -14,6 +14,7 @@ type explanation struct {
 	total                                        sums
 	ofAllPrograms                                int64 // the figure's sum for the finding's pattern
 	namespaces, patterns, clients, keys, holders shares
+	durations                                    shares // how many each client had
 
 	duringGap, duringSlowCommits bool
 }
@@ -71,6 +72,9 @@ func (f *finding) add(which int, l labels, s *sums) {
 		f.namespaces = f.namespaces.with(l[namespaceLabel], amount)
 		f.patterns = f.patterns.with(l[patternLabel], amount)
 		f.clients = f.clients.with(l[clientLabel], amount)
+		var c cell
+		c.add(s)
+		f.durations = f.durations.with(l[clientLabel], c[f.figure].count)
 	case which == keysTable && f.figure != failedFigure:
 		f.keys = f.keys.with(l[keyLabel], amount)
 	case which == blockersTable && isOwn && f.figure == failedFigure:
@@ -117,6 +121,16 @@ func (f *finding) blame(c *Change) {
 	sum := int64(f.sum)
 	nearlyAll := sum * 4 / 5 // one of two equal pods always has more than half
 	c.Client = f.clients.above(nearlyAll)
+	if rule := &rules[f.figure]; c.Client != "" && rule.isDuration() && f.outlier() == nil {
+		others := ratio{f.sum - float64(f.clients[c.Client]), f.per - float64(f.durations[c.Client])}
+		switch {
+		case others.per < 1:
+		case rule.direction(others, f.usual) > 0 && similarFactor*others.value() > f.value(): // it only had most of the requests
+			c.Client = ""
+		default:
+			c.OthersAsUsual = true
+		}
+	}
 	c.Key = f.keys.above(f.ofAllPrograms - (sum+1)/2)
 	if h := f.outlier(); h != nil {
 		c.Key = h.maxKey

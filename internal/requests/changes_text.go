@@ -3,6 +3,7 @@ package requests
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 )
 
@@ -58,6 +59,22 @@ func (f *finding) remark() string {
 		return " The work may be running without its lock, for example because an await is missing."
 	}
 	return ""
+}
+
+// sameRateFactor is how much two request rates can differ to count as the same.
+const sameRateFactor = 1.3
+
+// trafficText compares the request rate during a finding with the one before. It is empty if the rate rose, or isn't known.
+func (f *finding) trafficText(rates []ratio) string {
+	began := max(0, slices.IndexFunc(rates[:f.first], func(r ratio) bool { return r.sum > 0 }), f.first-leadSteps)
+	before, during := sumOf(rates[began:f.first]).value(), sumOf(rates[f.first:f.end]).value()
+	switch {
+	case during == 0, during >= sameRateFactor*before:
+		return ""
+	case isWithin(sameRateFactor, during, before):
+		return fmt.Sprintf("The request rate was about the same (%s, and %s before).", rateText(during), rateText(before))
+	}
+	return fmt.Sprintf("The request rate didn't rise (%s, and %s before).", rateText(during), rateText(before))
 }
 
 func failureVerb(o *Outcomes) string {

@@ -44,12 +44,19 @@ func (c comparison) clients() []Row {
 	return comparison{c.current.withPatterns(patternOf), c.previous.withPatterns(patternOf)}.rows(labelCount)
 }
 
-// programs returns a row for each program that has one among the rows of the patterns.
+// programs returns a row for each program that has one among the rows of the patterns. Only a program without requests
+// in the range keeps the patterns of the period before.
 func (c comparison) programs(rows []Row) []ProgramRow {
 	patterns := map[string][]string{}
+	isActive := map[string]bool{}
 	for i := range rows {
 		row := &rows[i]
-		if !slices.Contains(patterns[row.Program], row.Pattern) {
+		isActive[row.Program] = isActive[row.Program] || row.Clients > 0
+	}
+	for i := range rows {
+		row := &rows[i]
+		isOutdated := row.Clients == 0 && isActive[row.Program]
+		if !isOutdated && !slices.Contains(patterns[row.Program], row.Pattern) {
 			patterns[row.Program] = append(patterns[row.Program], row.Pattern)
 		}
 	}

@@ -3,15 +3,25 @@ package diagnosis
 import (
 	"cmp"
 	"math"
+	"time"
 
 	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/admin/internal/journal"
 	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/jobs/runs"
 	"github.com/ticketing-io/ticketing/internal/recent"
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
 // maxReviewedLosses is how many expired locks a review looks up in the journal.
 const maxReviewedLosses = 300
+
+const (
+	// MaxReviewedHolds is how many holds a review reads from the journal.
+	MaxReviewedHolds = 50_000
+	// HoldsLead is how much time before the range shows how the programs usually hold their locks.
+	HoldsLead = 15 * time.Minute
+)
 
 // Past has the records of a time range about the servers, and about the keys of one scope.
 type Past struct {
@@ -26,10 +36,14 @@ type Past struct {
 	Leaderships     []history.Term
 	Outages         []history.Outage // since From
 
+	Holds      []*journal.Hold // since HoldsLead before From, the earliest end first
+	HoldsSince int64           // Unix time in ms before which Holds is cut off, or 0
+
 	Requests *requests.Report
 
 	Jobs        map[string]*jobs.Status // by key
 	IncidentsOf func(key string) []*jobs.Incident
+	RunsOf      func(key string) []runs.Run
 }
 
 // HistoryQueries adds to a query the times, topics and limits for Lost and Others.

@@ -64,6 +64,8 @@ func withLatest(asked, latest *recent.Report) []recent.Fact {
 
 func rankOf(f *recent.Fact) int {
 	switch {
+	case f.Neutral && f.Kind == "requests": // what somebody did explains more than a figure that moved
+		return 4
 	case f.Neutral:
 		return 3
 	case f.Current:
@@ -86,5 +88,6 @@ func addPast(current, past *recent.Fact) {
 	current.Occurrences, current.Unit, current.AtLeast = past.Occurrences, past.Unit, past.AtLeast
 	current.Programs = union(current.Programs, past.Programs)
 	current.Detail = "Earlier: " + past.Detail
+	current.Run = past.Run
 	current.AddLinks(past.Links)
 }

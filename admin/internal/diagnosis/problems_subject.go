@@ -22,13 +22,17 @@ type Subject struct {
 
 // Selects reports whether a problem is about the subject.
 func (s Subject) Selects(p *Problem) bool {
-	matches := func(key string) bool {
-		return grouping.Match(s.Pattern, key) || key != anyKey && grouping.Match(key, s.Pattern)
-	}
-	hasKey := s.Pattern == "" || slices.ContainsFunc(p.Keys, matches)
+	hasPattern := s.Pattern == "" || hasKey(p.Keys, s.Pattern)
 	hasProgram := s.Program == "" || slices.Contains(p.Programs, grouping.Program(s.Program))
 	isInArea := s.Area == "" || s.Area == p.area()
-	return isInArea && hasKey && hasProgram
+	return isInArea && hasPattern && hasProgram
+}
+
+// hasKey reports whether any of some keys or patterns matches a wanted one, or is matched by it.
+func hasKey(keys []string, wanted string) bool {
+	return slices.ContainsFunc(keys, func(key string) bool {
+		return grouping.Match(wanted, key) || key != anyKey && grouping.Match(key, wanted)
+	})
 }
 
 func (p *Problem) area() string {

@@ -18,6 +18,11 @@ type review struct {
 	waits    []*history.Event
 	patterns map[string][]string // by program
 	counted  map[countedStep]bool
+	actions  []action
+	pauses   map[string][]action // by key
+
+	holds                                      []*hold
+	holdsOfKey, holdsOfProgram, holdsOfPattern map[string][]*hold
 }
 
 // ReviewOf reports what went wrong or changed in a time range, and which records of that time are missing.
@@ -37,7 +42,11 @@ func ReviewOf(p *Past) recent.Report {
 	v.addRejections()
 	v.addFailedRuns()
 	v.addEndedIncidents()
+	v.addOddRuns()
+	v.addActions()
+	v.addHolds()
 	v.addChanges()
+	v.relateUsage()
 	slices.SortFunc(v.Facts, func(x, y recent.Fact) int {
 		return cmp.Or(cmp.Compare(y.To, x.To), cmp.Compare(x.Headline, y.Headline))
 	})
@@ -64,6 +73,9 @@ func newReview(p *Past) *review {
 			}
 		}
 	}
+	v.actions = actionsOf(v.events[events.Action])
+	v.pauses = v.findPauses()
+	v.indexHolds()
 	return v
 }
 

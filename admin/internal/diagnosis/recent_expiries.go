@@ -21,13 +21,13 @@ var (
 		Kind: "overlap", title: "Possible overlap",
 		headline: "LOCKS ended early, and work may have overlapped", detail: "This affected CLIENTS.",
 	}
-	forced = lossKind{ // it doesn't name the admin, because that needs the role operator
+	forced = lossKind{
 		Kind: "forced", title: "Released by force",
 		headline: "An admin released LOCKS by force", detail: "This affected CLIENTS.",
 	}
 	givenUp = lossKind{
 		Kind: "expired", title: "Locks lost",
-		headline: "Clients gave up LOCKS", detail: "No renewal succeeded in time for CLIENTS.",
+		headline: "Clients gave up LOCKS", detail: "No renewal succeeded in time for CLIENTS, or the maximum hold time was reached.",
 	}
 	endedInOutage = lossKind{
 		Kind: "expired", title: "Locks ended in an outage",
@@ -75,6 +75,13 @@ func (v *review) addLoss(kind lossKind, place string, list []*history.Event) {
 	worst := slices.MaxFunc(list, func(x, y *history.Event) int { return cmp.Compare(latenessOf(x), latenessOf(y)) })
 	f := factAt(kind.Kind, place, list)
 	f.Title, f.Summary, f.Unit = kind.title, lossSummary(worst), "lock"
+	if kind == overlapped && worst.Kind == events.Forced {
+		f.Summary += " " + recent.AnAdmin + " had released it by force."
+	}
+	if worst.Kind == events.Forced {
+		addAdmins(&f, v.actionsBehind(list))
+	}
+	f.Summary += renewalStory(worst)
 	f.Severe = kind == overlapped
 	f.AtLeast = v.past.Lost.More > 0 || v.past.Lost.OmittedFailures > 0
 	f.Headline = strings.Replace(kind.headline, "LOCKS", recent.Count(len(list), "lock"), 1) + ": " + keysOf(&f)
@@ -83,7 +90,7 @@ func (v *review) addLoss(kind lossKind, place string, list []*history.Event) {
 	if len(list) > 1 {
 		holder = " For example, " + clientOf(worst)
 	}
-	f.Detail = strings.Replace(kind.detail, "CLIENTS", clientsOf(list), 1) + holder + lossStory(worst)
+	f.Detail = strings.Replace(kind.detail, "CLIENTS", clientsOf(list), 1) + holder + lossStory(worst) + v.aftermath(worst)
 	if kind == overlapped {
 		f.Detail += "\nCheck the data that both clients wrote, unless your database checks fencing tokens."
 	}
@@ -110,15 +117,45 @@ func lossSummary(e *history.Event) string {
 	case lossKindOf(e) == overlapped:
 		return "A " + e.Late.Request + " arrived " + spokenMillis(e.Late.By) + " late, and another client had the lock meanwhile."
 	case e.Kind == events.Forced:
-		return "An admin released a lock that had been held for " + spokenMillis(e.Held) + "."
+		return recent.AnAdmin + " released a lock that had been held for " + spokenMillis(e.Held) + "."
 	case e.GaveUp():
-		return "The holder couldn't renew its lock, and gave it up."
+		return "The holder gave up its lock, because it couldn't renew it or had reached its maximum hold time."
 	case e.Late != nil && e.Late.InTime:
 		return "The work had ended in time, but its release arrived after the expiry."
 	case e.Late != nil:
 		return "A " + e.Late.Request + " arrived " + spokenMillis(e.Late.By) + " after the expiry."
 	}
-	return cmp.Or(e.LastHeard(), "No renewal or release arrived in time.")
+	return "No release arrived."
+}
+
+// renewalStory says whether a holder had renewed its lease. It returns a sentence with a space before it, or "".
+func renewalStory(e *history.Event) string {
+	switch {
+	case e.Kind == events.Forced && e.Renewals > 0:
+		return " The holder had renewed it " + recent.Count(int(e.Renewals), "time") + "."
+	case e.Kind != events.Expired, e.Lease == 0, e.Outage != nil:
+		return ""
+	case e.Renewals == 0:
+		return " The holder never renewed its " + spokenMillis(e.Lease) + " lease."
+	}
+	return " The holder renewed its " + spokenMillis(e.Lease) + " lease " + recent.Count(int(e.Renewals), "time") + ", and then stopped."
+}
+
+// aftermath returns lines about the process that lost a lock, and about the longest wait for that lock.
+func (v *review) aftermath(e *history.Event) (text string) {
+	later := filtered(v.holdsOfProgram[programOf(e)], func(h *hold) bool { return h.From > e.At/1000 && clientOfHold(h) == clientOf(e) })
+	hasProcessID := e.Client != events.Program(e.Client)
+	switch {
+	case !hasProcessID, len(later) == 0:
+	case slices.ContainsFunc(later, func(h *hold) bool { return h.Client == e.Client }):
+		text = "\nA process with the same name and ID acquired locks afterward."
+	default:
+		text = "\nThat process acquired no more locks, but another one on its host did."
+	}
+	if waits := filtered(v.waits, func(w *history.Event) bool { return w.Cause != nil && w.Cause.Token == e.Token }); len(waits) > 0 {
+		text += "\n" + waitStory(longestOf(waits))
+	}
+	return text
 }
 
 // lossStory continues a sentence that begins with the holder.

@@ -35,10 +35,24 @@ func (v *review) addFailedRuns() {
 		f.AtLeast = v.past.Others.OmittedFailures > 0
 		f.Summary = "The last failed run " + endingOf(last) + " after " + spokenMillis(last.Held) + "."
 		f.Headline = recent.Count(len(list), "run") + " failed: " + keysOf(&f)
-		f.Detail = "Runs failed on " + clientsOf(list) + "."
+		f.Detail = "Runs failed on " + clientsOf(list) + "." + v.successStory(list)
+		f.Run = recent.Run{Key: last.Key, Token: last.Token}
 		f.Links = append(f.Links, recent.NewLink("Show the run", "run", "key", last.Key, "token", decimal(last.Token)))
 		v.addEvents(f, last)
 	}
+}
+
+// successStory compares the failed runs of a job with its successes. Each sentence has a space before it.
+func (v *review) successStory(failed []*history.Event) (text string) {
+	p := v.pastOf(v.past.Jobs[failed[0].Key])
+	between := filtered(p.runs, func(r run) bool { return r.succeeded() && lastOf(failed).At/1000 < r.to && r.to < failed[0].At/1000 })
+	if len(between) > 0 {
+		text = " In between, the job succeeded on " + recent.List(namesIn(between, run.host)) + "."
+	}
+	if p.usual > 0 {
+		text += " A successful run usually takes " + spokenMillis(p.usual) + "."
+	}
+	return text
 }
 
 func endingOf(run *history.Event) string {
@@ -75,12 +89,12 @@ func (v *review) addEndedIncidents() {
 			return cmp.Or(cmp.Compare(y.To, x.To), cmp.Compare(x.job.Key, y.job.Key))
 		})
 		for place, list := range byPlace(all, func(in endedIncident) string { return placeOfJob(in.job) }) {
-			v.Facts = append(v.Facts, incidentFact(cause, place, list))
+			v.Facts = append(v.Facts, v.incidentFact(cause, place, list))
 		}
 	}
 }
 
-func incidentFact(cause jobs.State, place string, list []endedIncident) recent.Fact {
+func (v *review) incidentFact(cause jobs.State, place string, list []endedIncident) recent.Fact {
 	f, last := recent.Fact{Kind: "job"}, list[0]
 	for _, in := range list {
 		f.Add(in.Occurrence)
@@ -91,5 +105,40 @@ func incidentFact(cause jobs.State, place string, list []endedIncident) recent.F
 	f.Headline = f.Title + ": " + place
 	f.Detail = fmt.Sprintf("The job %s had the state %q.", jobs.Title(last.job.Job), cause.Words())
 	f.LinkTo("Show the job", "job", "key", last.job.Key)
+	v.explainIncident(&f, cause, last)
 	return f
+}
+
+// explainIncident replaces a fact's general texts with what the job's runs say about its last incident.
+func (v *review) explainIncident(f *recent.Fact, cause jobs.State, in endedIncident) {
+	p, lasted := v.pastOf(in.job), spokenMillis(in.To-in.From)
+	during := filtered(p.runs, func(r run) bool { return r.from < in.To && r.to > in.From })
+	switch cause {
+	case jobs.Slow:
+		if len(during) > 0 {
+			slowest := []run{slices.MaxFunc(during, byLength)}
+			f.Summary, _ = p.slowStory(slowest)
+			f.Who, f.Detail = slowest[0].host(), p.hostsStory(slowest)
+			if slowest[0].succeeded() {
+				f.Detail += " The slow run succeeded in the end."
+			}
+		}
+		return
+	case jobs.Conflict:
+		f.Summary = "Its hosts disagreed about the schedule, or started it too often, for " + lasted + "."
+		if len(p.Replaced) > 0 {
+			f.Detail = "The last schedules were " + planText(&p.Plan) + " and " + planText(&p.Replaced[0]) + "."
+		}
+		return
+	case jobs.Late:
+		f.Summary = "No host started the job on time. That lasted " + lasted + "."
+	case jobs.Overdue:
+		f.Summary = "The job had no success within its limit of " + recent.Spoken(p.Overdue) + "."
+	case jobs.Missed:
+		f.Summary = "The job was started, but didn't get its lock. That lasted " + lasted + "."
+		if h := longestHold(v.holdsOfKey[p.Key], in.From, in.From+earlyStart); h != nil {
+			f.Summary += fmt.Sprintf(" %s held it for %s.", clientOfHold(h), spokenMillis(h.Length()))
+		}
+	}
+	f.Detail += "\n" + v.gapStory(p, in.Occurrence)
 }

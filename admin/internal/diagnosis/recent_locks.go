@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
@@ -25,19 +24,6 @@ func (v *review) addEvents(f recent.Fact, opened *history.Event) {
 	v.Facts = append(v.Facts, f)
 }
 
-// addDeadlocks reports the deadlocks that have ended, because the attention has the current ones.
-func (v *review) addDeadlocks() {
-	ended := slices.DeleteFunc(v.eventsOf(events.Deadlock), func(e *history.Event) bool { return e.Ongoing })
-	for place, list := range v.bySharedPattern(ended) {
-		f, last := factAt("deadlock", place, list), list[0]
-		f.Title, f.Unit = titleDeadlock, "time"
-		f.Summary = "Clients waited for each other for " + spokenMillis(last.Held) + "."
-		f.Headline = "Clients were in a deadlock" + recent.Repeatedly(len(list))
-		f.Detail = fmt.Sprintf("This cycle lasted %s: %s.", spokenMillis(last.Held), strings.TrimPrefix(last.Text, "deadlock: "))
-		v.addEvents(f, last)
-	}
-}
-
 // addLongWaits adds the waits that needed attention while they lasted. The request counts can miss them, because
 // those behind one long hold all end at once. It leaves out jobs, and the waits that another fact explains.
 func (v *review) addLongWaits() {
@@ -56,6 +42,9 @@ func (v *review) addLongWaits() {
 		f.Summary = "Up to " + spokenMillis(longest.Waited) + causeOf(longest) + "."
 		f.Headline = "Clients waited a long time for " + keysOf(&f)
 		f.Detail = waitStory(longest)
+		if h := longestHold(v.holdsOfKey[longest.Key], timeOf(longest).From, timeOf(longest).To-handOverSlack); h != nil {
+			f.Detail += longestHoldLabel + v.holdStory(h)
+		}
 		f.Links = append(f.Links, waitEvidence(longest))
 		v.addEvents(f, longest)
 	}

@@ -74,19 +74,26 @@ func patternsByProgram(report *requests.Report) map[string][]string {
 }
 
 // patternOf returns the pattern of an event's key, as the request counts show it.
-func (v *review) patternOf(e *history.Event) string {
-	for _, pattern := range v.patterns[programOf(e)] {
-		if grouping.Match(pattern, e.Key) {
+func (v *review) patternOf(e *history.Event) string { return v.patternFor(programOf(e), e.Key) }
+
+func (v *review) patternFor(program, key string) string {
+	for _, pattern := range v.patterns[program] {
+		if grouping.Match(pattern, key) {
 			return pattern
 		}
 	}
+	return v.plainPattern(key)
+}
+
+// plainPattern returns a key's pattern without any learned wildcards.
+func (v *review) plainPattern(key string) string {
 	namespace := ""
 	for _, prefix := range v.past.Namespaces {
-		if strings.HasPrefix(e.Key, prefix) {
+		if strings.HasPrefix(key, prefix) {
 			namespace = max(namespace, prefix)
 		}
 	}
-	return grouping.Pattern(e.Key, namespace)
+	return grouping.Pattern(key, namespace)
 }
 
 func programOf(e *history.Event) string { return grouping.Program(clientOf(e)) }
@@ -97,8 +104,8 @@ func clientOf(e *history.Event) string {
 
 func keyOf(e *history.Event) string { return e.Key }
 
-// namesIn returns the different names of some events, the most frequent first.
-func namesIn(list []*history.Event, nameOf func(*history.Event) string) []string {
+// namesIn returns the different names in a list, the most frequent first.
+func namesIn[T any](list []T, nameOf func(T) string) []string {
 	counts := map[string]int{}
 	for _, e := range list {
 		counts[nameOf(e)]++

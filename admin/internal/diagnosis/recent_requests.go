@@ -50,7 +50,10 @@ func indexOfKind(c requests.Change) int {
 // addChanges adds a fact for each kind of change and key pattern. The largest incident of each explains it.
 func (v *review) addChanges() {
 	for _, group := range groupChanges(v.withoutFalseBlame(v.past.Requests.Changes)) {
-		if !v.isExplained(group[0]) {
+		switch deadlock := v.deadlockBehind(group[0]); {
+		case deadlock != nil && group[0].Kind == "failed":
+			deadlock.Detail += "\n" + programLine(group[:1])
+		case deadlock == nil && !v.isExplained(group[0]):
 			v.addOrJoin(v.changeFact(group))
 		}
 	}
@@ -70,6 +73,7 @@ func (v *review) addChanges() {
 }
 
 // withoutFalseBlame removes the holders from the changes that happened only while the server was slow or down.
+// It blames a program instead of one client if its other clients had slowed down too.
 func (v *review) withoutFalseBlame(changes []requests.Change) []requests.Change {
 	var slowServer []requests.Span
 	for _, o := range v.past.Outages {
@@ -84,10 +88,20 @@ func (v *review) withoutFalseBlame(changes []requests.Change) []requests.Change 
 	for i, c := range changes {
 		if slices.ContainsFunc(slowServer, func(s requests.Span) bool { return liesWithin(c.Span, s) }) {
 			changes[i].Holder = ""
+			continue
+		}
+		allSlowed := func(other requests.Change) bool {
+			isOfHolder := other.Program == grouping.Program(c.Holder) && other.Pattern == c.Pattern
+			return isLongerHold(other) && isOfHolder && other.Client == "" && !other.Single && other.From < c.To && c.From < other.To
+		}
+		if c.Holder != "" && slices.ContainsFunc(changes, allSlowed) {
+			changes[i].Holder = grouping.Program(c.Holder)
 		}
 	}
 	return changes
 }
+
+func isLongerHold(c requests.Change) bool { return c.Kind == "hold" && !c.Fell }
 
 // isExplained reports whether a fact from the nodes' measurements or from the history already says more than a change.
 func (v *review) isExplained(c requests.Change) bool {
@@ -195,7 +209,13 @@ func (v *review) changeFact(group []requests.Change) recent.Fact {
 	}
 	f.Where, f.Who = cmp.Or(main.Key, f.Place), cmp.Or(main.Client, main.Program)
 	f.Headline = f.Title + ": " + cmp.Or(f.Where, "all keys")
-	f.Summary, f.Current = main.Text, main.Ongoing
+	f.Summary, f.Current = main.Text, main.Ongoing && !main.Single
+	if main.Single {
+		f.Unit = ""
+	}
+	if f.Unit == "request" {
+		f.Described = main.Count
+	}
 	for _, c := range group {
 		if indexOfKind(c) == indexOfKind(main) {
 			v.addSteps(&f, c)
@@ -247,18 +267,33 @@ func (v *review) addCause(f *recent.Fact, group []requests.Change) {
 		f.Summary += " The holder was mostly " + main.Holder + "."
 		f.Programs = union(f.Programs, []string{grouping.Program(main.Holder)})
 	}
-	isOfHolder := func(c requests.Change) bool { return c.Kind == "hold" && !c.Fell && isHolder(c.Program, group[:1]) }
+	isOfHolder := func(c requests.Change) bool { return isLongerHold(c) && isHolder(c.Program, group[:1]) }
 	if at := slices.IndexFunc(group, isOfHolder); at > 0 {
 		f.Summary += " " + group[at].Text
 	}
-	isSlowHold := main.Kind == "hold" && !main.Fell
+	v.addHoldEvidence(f, main)
+	isSlowHold := isLongerHold(main)
 	if isSlowHold {
 		f.Detail += "\nA hold includes the network's round trip."
 	}
-	if isSlowHold && main.Client != "" && main.Key == "" {
+	if isSlowHold && main.OthersAsUsual && main.Key == "" {
 		f.Summary += " It mostly affected one client, whose work or network may have been slow."
 	}
+	addTraffic(f, group)
 	addRollout(f, group)
+}
+
+// addTraffic says that there were no more requests than usual, unless another program may have sent them.
+func addTraffic(f *recent.Fact, group []requests.Change) {
+	main := group[0]
+	mayBeFlood := slices.ContainsFunc(group, func(c requests.Change) bool { return c.Kind == "rate" && !c.Fell })
+	switch {
+	case main.Traffic == "", mayBeFlood:
+	case slices.ContainsFunc(group, func(c requests.Change) bool { return isLongerHold(c) && !c.Single && c.Program == main.Program }):
+		f.Summary += " " + main.Traffic
+	default:
+		f.Detail += "\n" + main.Program + ": " + main.Traffic
+	}
 }
 
 // addRollout mentions a rollout of the program that is to blame. That of a victim is more likely a coincidence.

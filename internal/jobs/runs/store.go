@@ -93,6 +93,16 @@ func (s *Store) Find(key string, token uint64) (r Run, found bool) {
 	return s.keys[key][at].Run, true
 }
 
+// Of returns the runs of a key, by token.
+func (s *Store) Of(key string) (found []Run) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, e := range s.keys[key] {
+		found = append(found, e.Run)
+	}
+	return found
+}
+
 // InTrace returns up to most runs that belong to a trace, the last changed one first.
 func (s *Store) InTrace(id string, most int) (found []Run) {
 	s.mu.Lock()

@@ -45,7 +45,7 @@ func sampleOf(t *telemetry.Telemetry, n *node.Node) charts.Sample {
 		Granted: c.Acquires[service.AcquireGranted], Timeout: c.Acquires[service.AcquireTimedOut],
 		Busy: c.Acquires[service.AcquireBusy] + c.Retried, Unknown: c.Acquires[service.AcquireUnknown],
 		Released: c.Released, Renewed: c.Renewed, Expired: c.Expired, Waits: c.Waits, Bounds: c.Bounds,
-		Waiters: st.Waiters, Held: st.Held, Connections: n.Server().Connections(),
+		Waiters: st.Waiters, Standbys: n.Service().Standbys(), Held: st.Held, Connections: n.Server().Connections(),
 	}
 }
 

@@ -127,7 +127,7 @@ func (r *statusRow) headline() string {
 	if r.Who != "" && r.Who != r.Where {
 		text += " (" + r.Who + ")"
 	}
-	if r.Count == 0 {
+	if r.Count == 0 || r.Unit == "" {
 		return text
 	}
 	if r.AtLeast {

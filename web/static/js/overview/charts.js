@@ -94,16 +94,14 @@ function waiterFigure({ data, at }, { from_ms: from, to_ms: to }, offset) {
   const end = Math.max(0, Math.ceil((to - start) / step));
   const known = values.slice(first, end).filter((value) => value !== null);
   const peak = known.length > 0 ? Math.max(...known) : undefined;
-  const included = onStandby > 0 ? ' in all' : ''; // the series includes standbys
   const now = onStandby > 0 ? `now, and ${count(onStandby)} on standby` : 'now';
-  const atPeak = onStandby > 0 ? 'at the peak, with standbys' : 'at the peak';
-  const [waiters, note] = pageRange().since ? [waiting, now] : [peak, atPeak];
+  const [waiters, note] = pageRange().since ? [waiting, now] : [peak, 'at the peak'];
   return {
     name: chosenTeam() ? 'Waiters in all namespaces' : 'Waiters',
     link: href('/keys', { contended: '1', sort: 'waiters', order: 'desc' }),
     figure: waiters === undefined ? '–' : count(waiters),
     note,
-    text: (/** @type {number} */ n) => count(n) + included,
+    text: count,
     least: 4,
     start: start + first * step,
     step,

@@ -1,0 +1,167 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/audit"
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/recent"
+)
+
+// actionSlack is how long after its effect an action can be recorded.
+const actionSlack = 15 * time.Second
+
+// actionWords has the actions that clients can notice. Pauses and forced releases have their own facts.
+var actionWords = map[string]struct{ title, did string }{
+	"stop":               {"Stopped by an admin", "asked the holder to stop"},
+	"end-cooldown":       {"Cooldown ended", "ended the cooldown early"},
+	"drop-waiter":        {"Waiter dropped", "removed a waiter from the queue"},
+	"close-connection":   {"Connection closed", "closed a client's connection"},
+	"reset-job":          {"Job reset", "reset the job, which lets it run again"},
+	"forget-job":         {"Job forgotten", "removed the job or one of its hosts from the records"},
+	"apply-bundle":       {"Settings applied", "applied settings and credentials"},
+	"restore-snapshot":   {"Backup restored", "restored a backup"},
+	"waive-grace-period": {"Grace period waived", "ended the grace period early"},
+	"drain":              {"Node drained", "took a node out of service"},
+	"transfer":           {"Leader changed", "moved the leadership to another node"},
+	"restart-node":       {"Node restarted", "restarted a node"},
+	"install-update":     {"Update installed", "installed an update"},
+	"add-member":         {"Node added", "added a node"},
+	"remove-member":      {"Node removed", "removed a node"},
+}
+
+// action is something that an admin did. A pause lasts until its end.
+type action struct {
+	events.Operator
+	recent.Occurrence
+	key string
+}
+
+// actionsOf returns the actions that weren't rejected, the oldest first.
+func actionsOf(newestFirst []*history.Event) (list []action) {
+	for _, e := range slices.Backward(newestFirst) {
+		if o := e.Operator.Complete(e.Text); o.Outcome != audit.Rejected {
+			list = append(list, action{o, timeOf(e), e.Key})
+		}
+	}
+	return list
+}
+
+// pauseLength returns for how many ms the action paused a job, or 0.
+func (a *action) pauseLength() int64 {
+	first, _, _ := strings.Cut(a.Target, ",")
+	ms, _ := strconv.ParseInt(strings.TrimPrefix(first, "for_ms "), 10, 64)
+	return cmp.Or(a.Pause, ms)
+}
+
+// findPauses returns each job's pauses. A job's record has only the last one, but also if that began long before the range.
+func (v *review) findPauses() map[string][]action {
+	pauses := map[string][]action{}
+	for _, a := range v.actions {
+		earlier, length := pauses[a.key], a.pauseLength()
+		endsEarlier := len(earlier) > 0 && (length > 0 || a.Action == "resume-job")
+		if endsEarlier {
+			earlier[len(earlier)-1].To = min(lastOf(earlier).To, a.From)
+		}
+		if length > 0 {
+			a.To = min(a.From+length, v.past.Now)
+			pauses[a.key] = append(earlier, a)
+		}
+	}
+	for key, j := range v.past.Jobs {
+		if j.Pause.Since == 0 {
+			continue
+		}
+		last := action{Operator: events.Operator{User: j.Pause.By, Reason: j.Pause.Reason}, key: key}
+		last.From, last.To = j.Pause.Since.Milliseconds(), min(j.Pause.Until.Milliseconds(), v.past.Now)
+		earlier := filtered(pauses[key], func(a action) bool { return a.From < last.From-time.Second.Milliseconds() })
+		pauses[key] = append(earlier, last)
+	}
+	return pauses
+}
+
+// addActions adds a neutral fact for each kind of action and reason.
+func (v *review) addActions() {
+	var facts []recent.Fact
+	isInRange := func(a action) bool { return a.Overlaps(v.From, v.To) }
+	for _, list := range groupBy(filtered(v.actions, isInRange), func(a action) string { return a.Action + " " + a.Reason }) {
+		if words, isListed := actionWords[list[0].Action]; isListed {
+			facts = append(facts, actionFact(words.title, words.did, list))
+		}
+	}
+	var pauses []action
+	for _, list := range v.pauses {
+		pauses = append(pauses, filtered(list, isInRange)...)
+	}
+	for _, list := range groupBy(pauses, func(a action) string { return a.Reason }) {
+		facts = append(facts, v.pauseFact(list))
+	}
+	v.addNewest(facts)
+}
+
+func actionFact(title, did string, list []action) recent.Fact {
+	f := recent.Fact{Kind: "action"}
+	for _, a := range list {
+		f.Add(a.Occurrence)
+	}
+	f.Title, f.Place, f.Unit, f.Neutral = title, list[0].Reason, "time", true
+	f.Summary = recent.AnAdmin + " " + did + "."
+	addAdmins(&f, list)
+	f.Keys = slices.DeleteFunc(namesIn(list, func(a action) string { return a.key }), func(key string) bool { return key == "" })
+	if len(f.Keys) > 0 {
+		f.Where = firstOf(f.Keys)
+	}
+	if len(f.Keys) > 1 {
+		f.Detail = "This affected " + recent.List(f.Keys) + "."
+	}
+	f.LinkTo("Show the history", "history", "kind", string(history.TopicAction))
+	return f
+}
+
+// addAdmins adds who carried out some actions, and the last reason.
+func addAdmins(f *recent.Fact, list []action) {
+	f.Admins = namesIn(list, func(a action) string { return a.User })
+	if len(list) > 0 && lastOf(list).Reason != "" {
+		f.Summary += fmt.Sprintf(" The reason was %q.", lastOf(list).Reason)
+	}
+}
+
+func (v *review) pauseFact(list []action) recent.Fact {
+	var longest int64
+	skipped := 0
+	for _, a := range list {
+		longest = max(longest, a.To-a.From)
+		if j := v.past.Jobs[a.key]; j != nil && !j.OnlyWatched {
+			skipped += jobs.TimesDue(j.Job, a.From, a.To, maxCountedTicks)
+		}
+	}
+	keys := namesIn(list, func(a action) string { return a.key })
+	did := fmt.Sprintf("paused %s for %s", recent.List(keys), spokenMillis(longest))
+	goesOn := slices.ContainsFunc(list, func(a action) bool { return a.To == v.past.Now })
+	if goesOn {
+		did = fmt.Sprintf("paused %s %s ago", recent.List(keys), spokenMillis(longest))
+	}
+	f := actionFact("Job paused", did+soSkipped(skipped), list)
+	f.Kind, f.Unit, f.Current = "job", "", goesOn
+	f.Detail = "A paused job doesn't trigger alerts."
+	f.LinkTo("Show the job", "job", "key", keys[0])
+	return f
+}
+
+// actionsBehind returns the actions that caused some forced releases.
+func (v *review) actionsBehind(released []*history.Event) []action {
+	return filtered(v.actions, func(a action) bool {
+		return slices.ContainsFunc(released, func(e *history.Event) bool {
+			hasKey := a.Action == "release-all" || a.Action == "force-release" && a.key == e.Key
+			delay := time.UnixMilli(a.From).Sub(time.UnixMicro(e.At))
+			return e.Kind == events.Forced && hasKey && -time.Second < delay && delay < actionSlack
+		})
+	})
+}

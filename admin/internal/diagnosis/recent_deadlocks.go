@@ -1,0 +1,75 @@
+package diagnosis
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"github.com/ticketing-io/ticketing/internal/grouping"
+	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/requests"
+)
+
+// cycleStep matches a step in a cycleText, which is all that the history keeps of a cycle.
+var cycleStep = lazy.MustCompile(`^(.*) holds ("\S*") and waits for`)
+
+// stepsOf returns a copy of a deadlock's event for each holder and key in its cycle.
+func stepsOf(e *history.Event) (steps []*history.Event) {
+	for text := range strings.SplitSeq(strings.TrimPrefix(e.Text, "deadlock: "), ", while ") {
+		if parts := cycleStep.FindStringSubmatch(text); parts != nil {
+			step := *e
+			step.Client = parts[1]
+			step.Key, _ = strconv.Unquote(parts[2])
+			steps = append(steps, &step)
+		}
+	}
+	if steps == nil {
+		return []*history.Event{e}
+	}
+	return steps
+}
+
+// addDeadlocks adds a fact for each set of programs whose deadlocks have ended. The attention has the current ones.
+func (v *review) addDeadlocks() {
+	ended := slices.DeleteFunc(v.eventsOf(events.Deadlock), func(e *history.Event) bool { return e.Ongoing })
+	programsOf := func(e *history.Event) string { return strings.Join(namesIn(stepsOf(e), programOf), " ") }
+	for programs, list := range byPlace(ended, programsOf) {
+		last := list[0]
+		f := factAt("deadlock", v.patternOf(last), list)
+		if slices.ContainsFunc(v.Facts, func(other recent.Fact) bool { return other.Kind == f.Kind && other.Place == f.Place }) {
+			f.Place += " " + programs
+		}
+		f.Title, f.Unit = titleDeadlock, "time"
+		f.Summary = "Clients waited for each other for " + spokenMillis(last.Held) + "."
+		f.Headline = "Clients were in a deadlock" + recent.Repeatedly(len(list))
+		f.Detail = fmt.Sprintf("This cycle lasted %s: %s.", spokenMillis(last.Held), strings.TrimPrefix(last.Text, "deadlock: "))
+		for _, e := range list[:min(len(list), maxFactNames)] {
+			steps := stepsOf(e)
+			f.Keys, f.Programs = union(f.Keys, namesIn(steps, keyOf)), union(f.Programs, namesIn(steps, programOf))
+		}
+		for _, step := range stepsOf(last) {
+			if h := longestHold(v.holdsOfKey[step.Key], timeOf(last).From, timeOf(last).To); h != nil && h.Source != "" {
+				f.Detail += "\n" + v.holdStory(h)
+			}
+		}
+		v.addEvents(f, last)
+	}
+}
+
+// deadlockBehind returns the fact about the deadlocks that caused a change, or nil.
+func (v *review) deadlockBehind(c requests.Change) *recent.Fact {
+	for i := range v.Facts {
+		f := &v.Facts[i]
+		hasItsKeys := hasKey(f.Keys, c.Pattern) && (c.Pattern != anyKey || slices.Contains(f.Programs, c.Program))
+		hasItsHolder := c.Holder == "" || slices.Contains(f.Programs, grouping.Program(c.Holder))
+		hasItsTime := liesWithin(c.Span, requests.Span{From: f.From - c.Step, To: f.To + c.Step}) && f.HappenedIn(c.From-c.Step, c.To)
+		if f.Kind == "deadlock" && hasItsKeys && hasItsHolder && hasItsTime {
+			return f
+		}
+	}
+	return nil
+}

@@ -1,0 +1,110 @@
+package diagnosis
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/grouping"
+	"github.com/ticketing-io/ticketing/internal/recent"
+)
+
+const (
+	// Errors are a problem if manyErrors of them happen within errorWindow holds of one client or one key. Fewer are part of most programs.
+	manyErrors  = 8
+	errorWindow = 16
+	// errorsGoOn is how long after the last error the problem counts as current.
+	errorsGoOn = 20 * time.Second
+)
+
+// failedOutcomes are those with which a command reports its own failure.
+var failedOutcomes = []string{lock.Failed.String(), lock.Signalled.String(), lock.TimedOut.String()}
+
+func (h *hold) failed() bool { return h.Errored || slices.Contains(failedOutcomes, h.Outcome) }
+
+// errorFacts reports the holds of one program and pattern whose work failed. Jobs have their own facts.
+func (v *review) errorFacts(all []*hold) []recent.Fact {
+	failed := filtered(endedIn(all, v.From, v.To), func(h *hold) bool { return h.failed() && v.past.Jobs[h.Key] == nil })
+	if len(failed) == 0 {
+		return nil
+	}
+	isFrequent := frequentErrors(all)
+	frequent := filtered(failed, func(h *hold) bool { return isFrequent[h] })
+	title := "Occasional errors"
+	if len(frequent) > 0 {
+		title, failed = "Holds ended in errors", alongside(failed, frequent)
+	}
+
+	f, last, during := holdsFact("errors", title, failed), lastOf(failed), alongside(all, failed)
+	f.Neutral = len(frequent) == 0
+	f.Current = !f.Neutral && v.past.Now-last.To < errorsGoOn.Milliseconds()
+	if f.Neutral {
+		during = endedIn(all, v.From, v.To)
+	}
+	f.Summary = fmt.Sprintf("The work under the lock failed in %d of %s.", len(failed), recent.Count(len(during), "hold"))
+	f.Summary += whatErrorsShare(failed, during)
+	f.Detail = whoAcquired(failed) + " The last one was released after " + spokenMillis(last.Length())
+	if last.ExitCode != 0 {
+		f.Detail += fmt.Sprintf(", with exit code %d", last.ExitCode)
+	}
+	f.Detail += "."
+	if before := endedIn(all, 0, failed[0].To-1); len(before) > 0 {
+		f.Detail += fmt.Sprintf("\nBefore that, %d of %s had failed.", len(filtered(before, (*hold).failed)), recent.Count(len(before), "hold"))
+	}
+	f.Run = recent.Run{Key: last.Key, Token: last.Token}
+	v.addRolloutBefore(&f)
+	return []recent.Fact{f}
+}
+
+func frequentErrors(all []*hold) map[*hold]bool {
+	isFrequent := map[*hold]bool{}
+	for _, nameOf := range []func(*hold) string{clientOfHold, keyOfHold} {
+		for _, list := range groupBy(all, nameOf) {
+			var failed []int
+			for i, h := range list {
+				if h.failed() {
+					failed = append(failed, i)
+				}
+			}
+			for ; len(failed) >= manyErrors; failed = failed[1:] {
+				if first, last := failed[0], failed[manyErrors-1]; last-first < errorWindow {
+					isFrequent[list[first]], isFrequent[list[last]] = true, true
+				}
+			}
+		}
+	}
+	return isFrequent
+}
+
+// whatErrorsShare returns sentences about the key and the client that stand out, each with a space before it.
+func whatErrorsShare(failed, all []*hold) (text string) {
+	if len(failed) == 1 {
+		return ""
+	}
+	key := namesIn(failed, keyOfHold)[0]
+	ofKey := len(groupBy(failed, keyOfHold)[key])
+	if 2*ofKey > len(failed) && grouping.IsPattern(failed[0].pattern) {
+		text += fmt.Sprintf(" The same key, %s, failed %d times.", key, ofKey)
+		if len(namesIn(all, keyOfHold)) == 1 {
+			text += " The program acquired no other such key meanwhile."
+		}
+	}
+	if clients := namesIn(all, clientOfHold); len(clients) > 1 && len(namesIn(failed, clientOfHold)) == 1 {
+		text += fmt.Sprintf(" Only one of %d clients had errors.", len(clients))
+	}
+	return text
+}
+
+// foreignReleaseFacts reports the holds of one program and pattern that another program released.
+func (v *review) foreignReleaseFacts(all []*hold) []recent.Fact {
+	list := filtered(endedIn(all, v.From, v.To), func(h *hold) bool { return h.ReleasedBy != "" && grouping.Program(h.ReleasedBy) != h.program })
+	if len(list) == 0 {
+		return nil
+	}
+	f, last := holdsFact(kindUsage, "Released by another program", list), lastOf(list)
+	f.Neutral = true
+	f.Summary = fmt.Sprintf("%s released a lock that %s had acquired.", last.ReleasedBy, clientOfHold(last))
+	f.Detail = v.holdStory(last)
+	return []recent.Fact{f}
+}

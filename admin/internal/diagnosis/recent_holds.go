@@ -1,0 +1,193 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/internal/journal"
+	"github.com/ticketing-io/ticketing/internal/grouping"
+	"github.com/ticketing-io/ticketing/internal/recent"
+)
+
+// hold is a hold from the journal, with the names under which it is grouped.
+type hold struct {
+	*journal.Hold
+	use
+}
+
+// use is a program together with one of its key patterns.
+type use struct{ program, pattern string }
+
+func (h *hold) time() recent.Occurrence { return recent.Occurrence{From: h.From, To: h.To, Count: 1} }
+
+func (h *hold) evidence() recent.Link { return h.time().Evidence(showHolders, "key", "key", h.Key) }
+
+func keyOfHold(h *hold) string     { return h.Key }
+func processOfHold(h *hold) string { return h.Client }
+func clientOfHold(h *hold) string  { return events.Program(h.Client) }
+func programOfHold(h *hold) string { return h.program }
+func patternOfHold(h *hold) string { return h.pattern }
+func sourceOfHold(h *hold) string  { return h.Source }
+
+// indexHolds groups the journal's holds. Each list has the earliest end first.
+func (v *review) indexHolds() {
+	programs, patterns := map[string]string{}, map[use]string{}
+	for _, h := range v.past.Holds {
+		if programs[h.Client] == "" {
+			programs[h.Client] = grouping.Program(h.Client)
+		}
+		plain := use{programs[h.Client], v.plainPattern(h.Key)}
+		if patterns[plain] == "" {
+			patterns[plain] = v.patternFor(plain.program, h.Key)
+		}
+		v.holds = append(v.holds, &hold{h, use{plain.program, patterns[plain]}})
+	}
+	v.holdsOfKey = groupBy(v.holds, keyOfHold)
+	v.holdsOfProgram = groupBy(v.holds, programOfHold)
+	v.holdsOfPattern = groupBy(v.holds, patternOfHold)
+}
+
+// addHolds adds what only the single holds show.
+func (v *review) addHolds() {
+	v.addGap(v.From, v.past.HoldsSince, "Holds weren't checked for errors and changed settings.")
+	var facts []recent.Fact
+	for _, list := range v.holdsOfPattern {
+		facts = append(facts, newProgramFacts(list)...)
+		for _, own := range groupBy(list, programOfHold) {
+			facts = append(facts, v.errorFacts(own)...)
+			facts = append(facts, v.foreignReleaseFacts(own)...)
+			facts = append(facts, settingFacts(own)...)
+		}
+	}
+	for _, list := range v.holdsOfProgram {
+		facts = append(facts, droppedKeyFacts(list)...)
+	}
+	v.addNewest(append(facts, v.spellingFacts()...))
+}
+
+// addNewest adds the newest facts of each title that reach into the range, and notes a gap if it leaves out a problem.
+func (v *review) addNewest(facts []recent.Fact) {
+	slices.SortFunc(facts, func(x, y recent.Fact) int { return cmp.Or(cmp.Compare(y.To, x.To), cmp.Compare(x.Place, y.Place)) })
+	listed := map[string]int{}
+	var unlisted recent.Fact
+	for _, f := range facts {
+		switch {
+		case !f.HappenedIn(v.From, v.To):
+		case listed[f.Title] < maxPlaces:
+			listed[f.Title]++
+			f.Headline = f.Title + ": " + f.Where
+			v.addOrJoin(f)
+		case !f.Neutral:
+			unlisted.Cover(f.From, f.To)
+		}
+	}
+	v.addGap(unlisted.From, unlisted.To, "There were more problems than can be listed. Choose a shorter time range.")
+}
+
+func groupBy[T any, K comparable](list []T, nameOf func(T) K) map[K][]T {
+	groups := map[K][]T{}
+	for _, element := range list {
+		name := nameOf(element)
+		groups[name] = append(groups[name], element)
+	}
+	return groups
+}
+
+func filtered[T any](list []T, isWanted func(T) bool) (wanted []T) {
+	for _, element := range list {
+		if isWanted(element) {
+			wanted = append(wanted, element)
+		}
+	}
+	return wanted
+}
+
+// inOrder returns groups of holds in the order of their first ones.
+func inOrder(groups map[string][]*hold) [][]*hold {
+	return slices.SortedFunc(maps.Values(groups), func(x, y []*hold) int {
+		return cmp.Or(cmp.Compare(x[0].To, y[0].To), cmp.Compare(x[0].Token, y[0].Token))
+	})
+}
+
+// endedIn returns the part of a sorted list that ended in a range.
+func endedIn(list []*hold, from, to int64) []*hold {
+	byEnd := func(h *hold, at int64) int { return cmp.Compare(h.To, at) }
+	first, _ := slices.BinarySearchFunc(list, from, byEnd)
+	length, _ := slices.BinarySearchFunc(list[first:], to+1, byEnd)
+	return list[first : first+length]
+}
+
+// alongside returns the holds of a list that ended between the first and the last of some others.
+func alongside(list, others []*hold) []*hold { return endedIn(list, others[0].To, lastOf(others).To) }
+
+func lastOf[T any](list []T) T { return list[len(list)-1] }
+
+// longestHold returns the longest hold that reaches into a range, or nil.
+func longestHold(list []*hold, from, to int64) (longest *hold) {
+	for _, h := range list {
+		if h.time().Overlaps(from, to) && (longest == nil || h.Length() > longest.Length()) {
+			longest = h
+		}
+	}
+	return longest
+}
+
+// holdsFact returns a fact that counts some holds of one program and pattern.
+func holdsFact(kind, title string, list []*hold) recent.Fact {
+	f, last := recent.Fact{Kind: kind}, lastOf(list)
+	for _, h := range list {
+		f.AddToSecond(h.time())
+	}
+	f.Name(title, last.pattern, "hold")
+	f.Place += " " + last.program
+	f.Who, f.Programs, f.Keys = last.program, []string{last.program}, []string{last.pattern}
+	if len(namesIn(list, clientOfHold)) == 1 {
+		f.Who = clientOfHold(last)
+	}
+	example := last.evidence()
+	if len(namesIn(list, keyOfHold)) == 1 {
+		f.Where, f.Keys = last.Key, []string{last.Key}
+		example = recent.Occurrence{From: f.From, To: f.To}.Evidence(showHolders, "key", "key", last.Key)
+	}
+	f.Links = append(f.Links, example)
+	f.LinkTo("Show the requests", "requests", "program", last.program)
+	return f
+}
+
+// whoAcquired says in a sentence which clients acquired some locks, and where in their code.
+func whoAcquired(list []*hold) string {
+	text := "These locks were acquired by " + recent.List(namesIn(list, clientOfHold))
+	if sources := union(nil, namesIn(list, sourceOfHold)); len(sources) > 0 {
+		text += ", in " + recent.List(sources)
+	}
+	return text + "."
+}
+
+// holdStory describes a hold in whole sentences.
+func (v *review) holdStory(h *hold) string {
+	text := fmt.Sprintf("%s held %s for %s", clientOfHold(h), h.Key, spokenMillis(h.Length()))
+	if h.Renewals > 0 {
+		text += ", and renewed it " + recent.Count(int(h.Renewals), "time")
+	}
+	text += "."
+	if h.Source != "" {
+		text += " It was acquired in " + h.Source
+		if usual := namesIn(v.holdsOfPattern[h.pattern], sourceOfHold)[0]; usual != h.Source && usual != "" {
+			text += ", while most such locks are acquired in " + usual
+		}
+		text += "."
+	}
+	if h.Note != "" {
+		text += fmt.Sprintf(" Its note was %q.", h.Note)
+	}
+	if h.Errored {
+		text += " Its work ended in an error."
+	}
+	if h.Cooldown > 0 {
+		text += " A cooldown of " + spokenMillis(h.Cooldown) + " followed."
+	}
+	return text
+}

@@ -1,0 +1,184 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/admin/internal/journal"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/requests"
+)
+
+// atSecond returns the Unix time in ms of a second in the hour of newHour.
+func atSecond(second int) int64 { return 1_800_000_000_000 + 1000*int64(second) }
+
+func newHour() *Past {
+	return &Past{
+		From: atSecond(0), To: atSecond(3600), Now: atSecond(3600), Requests: new(requests.Report),
+		IncidentsOf: func(string) []*jobs.Incident { return nil },
+	}
+}
+
+// work adds a hold for each second of a range. change may be nil.
+func (p *Past) work(client string, from, to int, change func(second int, h *journal.Hold)) {
+	for s := from; s < to; s++ {
+		h := &journal.Hold{Key: fmt.Sprint("order:", s), Client: client, From: atSecond(s), To: atSecond(s) + 200, Lease: 30_000}
+		h.Token = uint64(len(p.Holds) + 1)
+		if change != nil {
+			change(s, h)
+		}
+		p.Holds = append(p.Holds, h)
+	}
+	slices.SortStableFunc(p.Holds, func(x, y *journal.Hold) int { return cmp.Compare(x.To, y.To) })
+}
+
+// wantRows checks that each row begins with its text. A problem begins with "!".
+func wantRows(t *testing.T, p *Past, want ...string) {
+	t.Helper()
+	var got []string
+	report := ReviewOf(p)
+	for _, r := range ProblemsOf(new(Attention), &report, &report) {
+		line := r.Title + ": " + r.Summary + " " + r.Detail
+		if !r.Neutral {
+			line = "!" + line
+		}
+		got = append(got, line)
+	}
+	if !slices.EqualFunc(got, want, strings.HasPrefix) {
+		t.Errorf("got:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+}
+
+func TestARowSaysWhatANewVersionDidDifferently(t *testing.T) {
+	for want, change := range map[string]func(int, *journal.Hold){
+		"Slots changed: The lock changed from exclusive to 20 slots.":             func(_ int, h *journal.Hold) { h.Slots = 20 },
+		"Slots changed: The lock changed from exclusive to shared.":               func(_ int, h *journal.Hold) { h.Slots = lock.Unlimited },
+		"Lease changed: The lease changed from 30 s to 3 s.":                      func(_ int, h *journal.Hold) { h.Lease = 3000 },
+		"Key changed: New clients acquired eu/order:* instead of order:*.":        func(_ int, h *journal.Hold) { h.Key = "eu/" + h.Key },
+		"Occasional errors: The work under the lock failed in 10 of 1800":         func(s int, h *journal.Hold) { h.Errored = s%20 == 0 },
+		"Released by another program: ops sweep released":                         func(_ int, h *journal.Hold) { h.ReleasedBy = "ops sweep" },
+		"Used by another program: laptop fix acquired locks that only web-* shop": func(_ int, h *journal.Hold) { h.Client = "laptop fix" },
+		"!Holds ended in errors: The work under the lock failed in 200 of 200 holds. The same key, order:7,": func(_ int, h *journal.Hold) {
+			h.Key, h.Errored = "order:7", true
+		},
+	} {
+		p := newHour()
+		p.work("web-1 shop[1]", 0, 600, nil)
+		p.work("web-2 shop[1]", 600, 800, change)
+		p.work("web-3 shop[1]", 800, 1800, nil)
+		wantRows(t, p, want)
+	}
+}
+
+func TestMixedWorkWithADeployHasNoRowUnlessALockIsDropped(t *testing.T) {
+	mixed := func(s int, h *journal.Hold) {
+		if s%100 != 99 {
+			h.Slots = lock.Unlimited
+		}
+		if s%2 == 0 {
+			h.Key = "cart:1"
+		}
+		if isBatch := s >= 500 && s < 530; isBatch {
+			h.Key = "import:1"
+		}
+	}
+	p := newHour()
+	p.work("web-1 shop[1]", 0, 600, mixed)
+	p.work("web-2 shop[1]", 590, 1800, mixed)
+	wantRows(t, p)
+	p.work("web-3 shop[1]", 1800, 1900, func(_ int, h *journal.Hold) { mixed(0, h) })
+	wantRows(t, p, "Lock no longer used: New clients never acquired order:*, although they still acquired cart:*.")
+}
+
+func TestTwoSpellingsAreAProblemOnlyIfTheyMeanOneKey(t *testing.T) {
+	for keys, want := range map[[2]string][]string{
+		{"order:7", "Order/007"}:     {"!One key, two spellings: Two clients held order:7 and Order/007"},
+		{"move:1:2", "move:2:1"}:     nil,
+		{"york:leeds", "leeds:york"}: nil,
+	} {
+		p := newHour()
+		p.work("web shop[1]", 0, 1, func(_ int, h *journal.Hold) { h.Key = keys[0] })
+		p.work("db sync[1]", 0, 1, func(_ int, h *journal.Hold) { h.Key = keys[1] })
+		wantRows(t, p, want...)
+	}
+}
+
+// hourOfJob returns the past of a job that takes 4 seconds each minute. lengths has the exceptions in ms by minute, with -1 for no run.
+func hourOfJob(lengths map[int]int64) *Past {
+	p, j := newHour(), &lock.Job{Key: "sync", Plan: lock.Plan{ID: 1, Text: "* * * * *", Zone: "UTC"}}
+	for minute := range 60 {
+		if lengths[minute] < 0 {
+			continue
+		}
+		p.work("db sync.sh[1]", 60*minute, 60*minute+1, func(_ int, h *journal.Hold) {
+			h.Key, h.To, h.Outcome = j.Key, h.From+cmp.Or(lengths[minute], 4000), lock.Succeeded.String()
+			r := lock.Run{Token: h.Token, Holder: h.Client, Report: lock.Report{Ending: lock.Succeeded}}
+			r.Start, r.End = time.Duration(h.From)*time.Millisecond, time.Duration(h.To)*time.Millisecond
+			j.Runs, j.LastSuccess = append(j.Runs, r), r
+		})
+	}
+	j.Runs = j.Runs[len(j.Runs)-lock.MaxRuns:]
+	p.Jobs = map[string]*jobs.Status{j.Key: {Job: j, Heard: j.LastSuccess.End}}
+	return p
+}
+
+func TestUnusualRunsAreListedAfterTheyHaveLeftTheJobsRecord(t *testing.T) {
+	wantRows(t, hourOfJob(nil))
+	wantRows(t, hourOfJob(map[int]int64{5: 30_000}), "Longer run: One run took 30 s instead of 4 s.")
+	wantRows(t, hourOfJob(map[int]int64{5: 20}), "Shorter run: The job reported success after only 20 ms instead of 4 s.")
+	wantRows(t, hourOfJob(map[int]int64{5: -1, 6: -1}), "Runs missing: No run is recorded for 2 scheduled times.")
+
+	const slow = "!Job slow: One run took 3 min 20 s instead of 4 s, so 3 runs were skipped."
+	p := hourOfJob(map[int]int64{5: 200_000, 6: -1, 7: -1, 8: -1})
+	wantRows(t, p, slow)
+	began := time.Duration(atSecond(360)) * time.Millisecond
+	p.IncidentsOf = func(string) []*jobs.Incident {
+		return []*jobs.Incident{{Cause: jobs.Slow, Since: began, Start: began, End: began + 140*time.Second}}
+	}
+	wantRows(t, p, slow)
+}
+
+func TestAPastPauseExplainsItsSkippedRuns(t *testing.T) {
+	p := hourOfJob(map[int]int64{5: -1, 6: -1})
+	p.Others.Events = []history.Event{
+		{At: 1000 * atSecond(390), Kind: events.Action, Key: "sync", Text: "resume-job, done: "},
+		{
+			At: 1000 * atSecond(270), Kind: events.Action, Key: "sync", Text: "pause-job, done: resize",
+			Operator: &events.Operator{Target: "for_ms 3600000"},
+		},
+	}
+	wantRows(t, p, `Job paused: An admin paused sync for 2 min, so 2 runs were skipped. The reason was "resize".`)
+}
+
+func TestADeadlockIsOneRowWithItsSideEffects(t *testing.T) {
+	const one, other = `web shop[1] holds "van:1" and waits for "round:1"`, `db sync[1] holds "round:1" and waits for "van:1"`
+	p := newHour()
+	p.Others.Events = []history.Event{
+		{At: 1000 * atSecond(90), Kind: events.Deadlock, Key: "van:1", Held: 9000, Text: "deadlock: " + one + ", while " + other},
+		{At: 1000 * atSecond(60), Kind: events.Deadlock, Key: "round:1", Held: 9000, Text: "deadlock: " + other + ", while " + one},
+	}
+	for _, pattern := range []string{"van:*", "round:*", "cart:*"} {
+		span := requests.Span{From: atSecond(60), To: atSecond(90)}
+		p.Requests.Changes = append(p.Requests.Changes, requests.Change{Span: span, Kind: "wait", Pattern: pattern, Text: pattern, Harmful: true})
+	}
+	wantRows(t, p, "!Deadlock", "!Long waits: cart:*")
+}
+
+func TestARowExplainsACountThatDiffersFromItsSentence(t *testing.T) {
+	f := changeFacts([]requests.Change{{
+		Span: requests.Span{From: 1000, To: 3000}, Kind: "failed", Program: "shop",
+		Text: "19 failed.", Count: 19, Steps: []int64{5, 14}, Step: 1000,
+	}})[0]
+	for to, want := range map[int64]string{3000: "19 failed.", 1500: "19 failed. This range has 5 of the 19."} {
+		if r := f.Row(0, to); r.Summary != want || r.Detail != "" {
+			t.Errorf("got %q and %q, want only %q", r.Summary, r.Detail, want)
+		}
+	}
+}

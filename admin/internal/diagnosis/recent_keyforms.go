@@ -1,0 +1,151 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/ticketing-io/ticketing/internal/recent"
+)
+
+const (
+	// A new process has dropped a pattern if it should have used it expectedHolds times, and ran for pauseFactor times its longest pause.
+	expectedHolds = 10
+	pauseFactor   = 3
+	// maxNewProcesses is how many processes of a program are examined, and comparedHolds with how many earlier holds each is compared.
+	maxNewProcesses = 20
+	comparedHolds   = 1000
+)
+
+// keyChange is a pattern that new processes no longer use. added is the one that they use instead, or "".
+type keyChange struct{ dropped, added string }
+
+// droppedKeyFacts reports the patterns that a program used steadily, but that its new processes don't use.
+func droppedKeyFacts(all []*hold) (facts []recent.Fact) {
+	byPattern := groupBy(all, patternOfHold)
+	if len(byPattern) == 1 {
+		return nil
+	}
+	processes := filtered(inOrder(groupBy(all, processOfHold)), func(own []*hold) bool { return len(own) >= expectedHolds })
+	changes, replacements, isAdded := map[keyChange][]*hold{}, map[string]string{}, map[string]bool{}
+	for _, own := range processes[max(0, len(processes)-maxNewProcesses):] {
+		before := endedIn(all, 0, own[0].To-1)
+		c := keyChangeOf(own, before[max(0, len(before)-comparedHolds):])
+		isRollback := isAdded[c.dropped]
+		if c.dropped == "" || isRollback {
+			continue
+		}
+		c.added = cmp.Or(c.added, replacements[c.dropped]) // it is new only for the first process
+		replacements[c.dropped], isAdded[c.added] = c.added, true
+		changes[c] = append(changes[c], own...)
+	}
+	for c, list := range changes {
+		slices.SortFunc(list, func(x, y *hold) int { return cmp.Compare(x.To, y.To) })
+		if c.added != "" {
+			list = byPattern[c.added]
+		}
+		facts = append(facts, c.fact(list, byPattern[c.dropped]))
+	}
+	return facts
+}
+
+// keyChangeOf compares the holds of a process with its program's earlier ones.
+func keyChangeOf(own, before []*hold) (c keyChange) {
+	used, usedBefore := groupBy(own, patternOfHold), groupBy(before, patternOfHold)
+	lifetime := lastOf(own).To - own[0].From
+	for _, pattern := range namesIn(before, patternOfHold) {
+		earlier := usedBefore[pattern]
+		isExpected := len(earlier) >= expectedHolds && len(own)*len(earlier) >= expectedHolds*len(before)
+		wasSteady := pauseFactor*longestPause(earlier, before[0].From, lastOf(before).To) <= min(lifetime, own[0].From-before[0].From)
+		if used[pattern] == nil && isExpected && wasSteady {
+			c.dropped = cmp.Or(c.dropped, pattern)
+		}
+	}
+	for _, pattern := range namesIn(own, patternOfHold) {
+		if usedBefore[pattern] == nil {
+			c.added = cmp.Or(c.added, pattern)
+		}
+	}
+	return c
+}
+
+// longestPause returns the longest time in a range without any of some holds.
+func longestPause(list []*hold, from, to int64) (longest int64) {
+	for _, h := range list {
+		longest, from = max(longest, h.From-from), h.To
+	}
+	return max(longest, to-from)
+}
+
+func (c keyChange) fact(changed, old []*hold) recent.Fact {
+	f := holdsFact(kindUsage, "Key changed", changed)
+	f.Neutral, f.Unit = true, ""
+	f.Place += " " + c.dropped
+	f.Keys = union([]string{c.dropped}, []string{c.added})
+	if c.added == "" {
+		f.Title, f.Where, f.Links = "Lock no longer used", c.dropped, f.Links[1:]
+		f.Summary = fmt.Sprintf("New clients never acquired %s, although they still acquired %s.",
+			c.dropped, recent.List(namesIn(changed, patternOfHold)))
+		f.Detail = "The new clients were " + recent.List(namesIn(changed, clientOfHold)) + ".\nAt other times: " + whoAcquired(old)
+		return f
+	}
+	f.Summary = fmt.Sprintf("New clients acquired %s instead of %s.", c.added, c.dropped)
+	if len(alongside(old, changed)) > 0 {
+		f.Summary += " Both were in use at once, and they don't exclude each other."
+	}
+	f.Detail = whoAcquired(changed) + " One key was " + changed[0].Key + "." + whatRemained(c.dropped, changed, old)
+	return f
+}
+
+// spellingFacts reports the clients that held two spellings of one key at the same time.
+func (v *review) spellingFacts() (facts []recent.Fact) {
+	previous, rivals := map[string]*hold{}, map[*hold]*hold{}
+	var list []*hold
+	for _, h := range endedIn(v.holds, v.From, v.To) {
+		meaning := meaningOf(h.Key)
+		other := previous[meaning]
+		previous[meaning] = h
+		overlaps := other != nil && other.Key != h.Key && other.To > h.From
+		if overlaps && !v.hasRecentlyHeld(h, other.Key) && !v.hasRecentlyHeld(other, h.Key) {
+			rivals[h] = other
+			list = append(list, h)
+		}
+	}
+	patternsOf := func(h *hold) string {
+		return min(h.pattern, rivals[h].pattern) + " " + max(h.pattern, rivals[h].pattern)
+	}
+	for place, overlapping := range groupBy(list, patternsOf) {
+		f, last := holdsFact("spelling", "One key, two spellings", overlapping), lastOf(overlapping)
+		other := rivals[last]
+		f.Place, f.Unit = place, "overlap"
+		f.Keys, f.Programs = union(f.Keys, []string{other.pattern}), union(f.Programs, []string{other.program})
+		f.Summary = fmt.Sprintf("Two clients held %s and %s at the same time. Different keys don't exclude each other.", other.Key, last.Key)
+		f.Detail = v.holdStory(other) + "\n" + v.holdStory(last)
+		facts = append(facts, f)
+	}
+	return facts
+}
+
+// hasRecentlyHeld reports whether a hold's process is among another key's last holders. It then means different things by the two keys.
+func (v *review) hasRecentlyHeld(h *hold, key string) bool {
+	list := v.holdsOfKey[key]
+	return slices.ContainsFunc(list[max(0, len(list)-comparedHolds):], func(other *hold) bool { return other.Client == h.Client })
+}
+
+// meaningOf returns a key without its case, separators and leading zeros. With exactly one number, the order of its words is ignored too.
+func meaningOf(key string) string {
+	words := strings.FieldsFunc(strings.ToLower(key), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+	numbers := 0
+	for i, word := range words {
+		if strings.ContainsFunc(word, unicode.IsDigit) {
+			words[i] = strings.TrimLeft(word, "0")
+			numbers++
+		}
+	}
+	if numbers == 1 {
+		slices.Sort(words)
+	}
+	return strings.Join(words, " ")
+}

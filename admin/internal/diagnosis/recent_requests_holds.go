@@ -1,0 +1,72 @@
+package diagnosis
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/requests"
+)
+
+const longestHoldLabel = "\nThe longest hold: "
+
+// addHoldEvidence adds what the journal knows about the holds during an incident.
+func (v *review) addHoldEvidence(f *recent.Fact, main requests.Change) {
+	ofProgram := v.holdsOfProgram[main.Program]
+	ofPattern := filtered(ofProgram, func(h *hold) bool { return h.pattern == main.Pattern || main.WholeProgram })
+	own := endedIn(ofPattern, main.From, main.To)
+	switch {
+	case main.Kind == "rate" && main.Fell:
+		f.Detail += silenceStory(ofPattern, ofProgram, main)
+		return
+	case main.Kind == "rate", main.Fell:
+		if len(own) > 0 {
+			f.Detail += "\n" + whoAcquired(own) + " They were for " + recent.Count(len(namesIn(own, keyOfHold)), "key") + "."
+		}
+		return
+	}
+
+	rivals := v.holdsOfPattern[main.Pattern]
+	if main.Key != "" {
+		rivals = v.holdsOfKey[main.Key]
+	}
+	if h := longestHold(rivals, main.From, main.To); h != nil {
+		f.Detail += longestHoldLabel + v.holdStory(h)
+		if main.Single {
+			f.Links = slices.Insert(filtered(f.Links, func(l recent.Link) bool { return l.Text != showHolders }), 0, h.evidence())
+		}
+	}
+	if during := endedIn(rivals, main.From, main.To); len(namesIn(during, clientOfHold)) > 1 {
+		f.Detail += "\nHolds by client: " + holdsByClient(during) + "."
+	}
+}
+
+// holdsByClient lists the number and the mean length of each client's holds. Those that held the locks longest come first.
+func holdsByClient(list []*hold) string {
+	counts, totals := map[string]int{}, map[string]int{}
+	for _, h := range list {
+		counts[clientOfHold(h)]++
+		totals[clientOfHold(h)] += int(h.Length())
+	}
+	var parts []string
+	for _, client := range recent.ByCount(totals) {
+		parts = append(parts, fmt.Sprintf("%s (%d, averaging %s)", client, counts[client], spokenMillis(int64(totals[client]/counts[client]))))
+	}
+	return recent.List(parts)
+}
+
+// silenceStory returns a line about the clients that stopped acquiring a pattern when its requests fell, or "".
+func silenceStory(ofPattern, ofProgram []*hold, c requests.Change) string {
+	from, to := c.From+c.Step, c.To-c.Step
+	active := groupBy(endedIn(ofPattern, from, to), clientOfHold)
+	before := endedIn(ofPattern, c.From-settledTime.Milliseconds(), from)
+	silent := filtered(before, func(h *hold) bool { return active[clientOfHold(h)] == nil })
+	if len(silent) == 0 || from >= to {
+		return ""
+	}
+	text := "\n" + recent.List(namesIn(silent, clientOfHold)) + " stopped using these locks. The last key was " + lastOf(silent).Key + "."
+	if rest := endedIn(ofProgram, from, to); len(rest) > 0 {
+		return text + " Meanwhile, " + recent.List(namesIn(rest, clientOfHold)) + " used " + recent.List(namesIn(rest, patternOfHold)) + "."
+	}
+	return text + " The program released no other locks either, so it was idle, stuck, down or working without locks."
+}

@@ -1,0 +1,341 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/recent"
+)
+
+const (
+	// A run is long if it takes longRunFactor times as long as usual, and longRunMargin more.
+	longRunFactor = 3
+	longRunMargin = 15 * time.Second
+	// A run is short if the usual one takes shortRunFactor times as long, and shortRunMargin more.
+	shortRunFactor = 5
+	shortRunMargin = time.Second
+	// earlyStart is how long before its scheduled time a host may start a run, in ms.
+	earlyStart = 2000
+	// maxCountedTicks limits the scheduled times that are counted for one pause or run.
+	maxCountedTicks = 1000
+)
+
+// run is a job's run that has ended. Its times are Unix times in ms.
+type run struct {
+	from, to        int64
+	token           uint64
+	client, outcome string
+}
+
+func (r run) length() int64   { return r.to - r.from }
+func (r run) host() string    { return lock.Holder{Name: r.client}.Host() }
+func (r run) succeeded() bool { return r.outcome == lock.Succeeded.String() }
+
+// jobPast has the known runs of a job.
+type jobPast struct {
+	*jobs.Status
+	runs       []run   // by their start
+	otherHolds []*hold // of its key, by other commands
+	usual      int64   // the median length of a success in ms, or 0
+}
+
+// pastOf completes a job's record, which has only the last runs, with those from the journal and the stored runs.
+func (v *review) pastOf(j *jobs.Status) *jobPast {
+	p := &jobPast{Status: j}
+	for i := range j.Runs {
+		if r := &j.Runs[i]; r.Token != 0 {
+			p.runs = append(p.runs, run{r.Start.Milliseconds(), r.End.Milliseconds(), r.Token, r.Holder, r.Ending.String()})
+		}
+	}
+	recorded := p.runs
+	isForgotten := func(start int64) bool { return len(j.Runs) == lock.MaxRuns && start < j.Runs[0].Start.Milliseconds() }
+	isRecorded := func(token uint64) bool {
+		return slices.ContainsFunc(recorded, func(r run) bool { return r.token == token })
+	}
+	for _, h := range v.holdsOfKey[j.Key] {
+		switch {
+		case isRecorded(h.Token):
+		case isForgotten(h.From) && commandOf(h.Client) == commandOf(cmp.Or(j.LastSuccess.Holder, j.LastFailure.Holder)):
+			p.runs = append(p.runs, run{h.From, h.To, h.Token, h.Client, h.Outcome})
+		default:
+			p.otherHolds = append(p.otherHolds, h)
+		}
+	}
+	if j.OnlyWatched && isForgotten(v.From) {
+		for _, r := range v.past.RunsOf(j.Key) {
+			if r.Watched && r.End != 0 && !isRecorded(r.Token) {
+				p.runs = append(p.runs, run{r.Start, r.End, r.Token, r.Client, r.Ending.String()})
+			}
+		}
+	}
+	slices.SortFunc(p.runs, func(x, y run) int { return cmp.Compare(x.from, y.from) })
+	if successes := filtered(p.runs, run.succeeded); len(successes) > 0 {
+		slices.SortFunc(successes, byLength)
+		p.usual = successes[(len(successes)-1)/2].length()
+	}
+	return p
+}
+
+func byLength(x, y run) int { return cmp.Compare(x.length(), y.length()) }
+
+// commandOf returns a client's name without its host and its process ID.
+func commandOf(client string) string {
+	_, command, _ := strings.Cut(events.Program(client), " ")
+	return command
+}
+
+// timesDue counts the scheduled times between two starts.
+func (p *jobPast) timesDue(from, to int64) int {
+	return jobs.TimesDue(p.Job, from+earlyStart, to+earlyStart, maxCountedTicks)
+}
+
+// skippedBy counts the scheduled times during a run that got no run of their own.
+func (p *jobPast) skippedBy(r run) int {
+	if p.OnlyWatched {
+		return 0
+	}
+	due := jobs.TimesDue(p.Job, r.from+earlyStart, r.to, maxCountedTicks)
+	if next := slices.Index(p.runs, r) + 1; next < len(p.runs) {
+		return max(0, min(due, p.timesDue(r.from, p.runs[next].from)-1))
+	}
+	return due
+}
+
+// soSkipped returns a clause about skipped runs, or "".
+func soSkipped(n int) string {
+	switch {
+	case n == 0:
+		return ""
+	case n == 1:
+		return ", so 1 run was skipped"
+	case n >= maxCountedTicks:
+		return fmt.Sprintf(", so at least %d runs were skipped", n)
+	}
+	return fmt.Sprintf(", so %d runs were skipped", n)
+}
+
+// slowStory describes runs that took too long, and counts the runs that they displaced.
+func (p *jobPast) slowStory(list []run) (text string, skipped int) {
+	longest := slices.MaxFunc(list, byLength).length()
+	text = "One run took " + spokenMillis(longest)
+	if len(list) > 1 {
+		text = fmt.Sprintf("%d runs took up to %s", len(list), spokenMillis(longest))
+	}
+	if p.usual > 0 && p.usual < longest {
+		text += " instead of " + spokenMillis(p.usual)
+	}
+	for _, r := range list {
+		skipped += p.skippedBy(r)
+	}
+	return text + soSkipped(skipped) + ".", skipped
+}
+
+// addOddRuns adds what is unusual about the jobs' runs and schedules, unless a fact about an incident already says it.
+func (v *review) addOddRuns() {
+	var facts []recent.Fact
+	for _, j := range v.past.Jobs {
+		if j.Heard.Milliseconds() >= v.From {
+			p := v.pastOf(j)
+			facts = append(facts, v.oddRunFacts(p)...)
+			facts = append(facts, v.missingRunFacts(p)...)
+			facts = append(facts, scheduleFacts(j)...)
+		}
+	}
+	v.addNewest(facts)
+}
+
+// The titles of the facts about unusual runs.
+const (
+	titleLongRun     = "Longer run"
+	titleShortRun    = "Shorter run"
+	titleOverlapping = "Runs overlapped"
+	titleExtraRun    = "Extra run"
+	titleInterrupted = "Run interrupted"
+	titleCutShort    = "Run cut short"
+)
+
+// oddityOf returns the title for an unusual run, or "". previous is the earlier run that ended last.
+func (p *jobPast) oddityOf(r, previous run) string {
+	bothSucceeded := r.succeeded() && previous.succeeded()
+	switch {
+	case r.outcome == lock.Interrupted.String():
+		return titleInterrupted
+	case r.outcome == lock.CutShort.String():
+		return titleCutShort
+	case r.from+earlyStart < previous.to:
+		return titleOverlapping
+	case p.usual > 0 && r.length() >= max(longRunFactor*p.usual, p.usual+longRunMargin.Milliseconds()):
+		return titleLongRun
+	case r.succeeded() && p.usual >= max(shortRunFactor*r.length(), r.length()+shortRunMargin.Milliseconds()):
+		return titleShortRun
+	case bothSucceeded && p.hadSchedule(previous) && p.timesDue(previous.from, r.from) == 0:
+		return titleExtraRun
+	}
+	return ""
+}
+
+// hadSchedule reports whether the job's current schedule applied to a run.
+func (p *jobPast) hadSchedule(r run) bool {
+	return jobs.KnowsTimes(p.Job) && r.to >= p.Plan.Since.Milliseconds()
+}
+
+func (v *review) oddRunFacts(p *jobPast) (facts []recent.Fact) {
+	byTitle := map[string][]run{}
+	var previous run
+	for _, r := range p.runs {
+		if r.to >= v.From && r.from <= v.To {
+			title := p.oddityOf(r, previous)
+			isListed := title == titleLongRun && v.hadIncident(p.Key, r.from, r.to, jobs.Slow)
+			if title != "" && !isListed {
+				byTitle[title] = append(byTitle[title], r)
+			}
+		}
+		if r.to > previous.to {
+			previous = r
+		}
+	}
+	for title, list := range byTitle {
+		facts = append(facts, p.oddRunFact(title, list))
+	}
+	return facts
+}
+
+func (p *jobPast) oddRunFact(title string, list []run) recent.Fact {
+	var times []recent.Occurrence
+	for _, r := range list {
+		times = append(times, recent.Occurrence{From: r.from, To: r.to, Count: 1})
+	}
+	f, last := jobFact(p.Status, title, times...), lastOf(list)
+	f.Unit, f.Who, f.Detail = "run", firstOf(namesIn(list, run.host)), p.hostsStory(list)
+	f.Run = recent.Run{Key: p.Key, Token: last.token}
+	took := spokenMillis(last.length())
+	switch title {
+	case titleLongRun:
+		story, skipped := p.slowStory(list)
+		f.Summary = story
+		if skipped > 0 {
+			f.Title, f.Neutral = jobTitle(jobs.Slow.Words()), false
+		}
+	case titleShortRun:
+		f.Summary = fmt.Sprintf("The job reported success after only %s instead of %s.", took, spokenMillis(p.usual))
+	case titleOverlapping:
+		f.Summary = "The job started while an earlier run was still going on."
+		if p.OnlyWatched {
+			f.Summary += " It is only watched, so no lock prevents that."
+		}
+	case titleExtraRun:
+		f.Summary = "The job ran again after a success, before its next scheduled time."
+	case titleInterrupted:
+		f.Summary = "The job was interrupted after " + took + ", before it had finished."
+	case titleCutShort:
+		f.Summary = "The command succeeded, but left child processes behind, which were stopped."
+	}
+	return f
+}
+
+// hostsStory says who started some runs, and on which other hosts the job ran.
+func (p *jobPast) hostsStory(list []run) string {
+	text := "It was run by " + recent.List(namesIn(list, func(r run) string { return events.Program(r.client) })) + "."
+	hosts := groupBy(list, run.host)
+	if others := filtered(p.runs, func(r run) bool { return hosts[r.host()] == nil }); len(others) > 0 {
+		text += " Other runs were on " + recent.List(namesIn(others, run.host)) + "."
+	}
+	return text
+}
+
+// jobFact returns a neutral fact about a job.
+func jobFact(j *jobs.Status, title string, times ...recent.Occurrence) recent.Fact {
+	f := recent.Fact{Kind: "job"}
+	for _, o := range times {
+		f.Add(o)
+	}
+	f.Name(title, placeOfJob(j), "")
+	f.Where, f.Keys, f.Neutral = j.Key, []string{j.Key}, true
+	f.LinkTo("Show the job", "job", "key", j.Key)
+	return f
+}
+
+func (v *review) hadIncident(key string, from, to int64, causes ...jobs.State) bool {
+	return slices.ContainsFunc(v.past.IncidentsOf(key), func(in *jobs.Incident) bool {
+		return slices.Contains(causes, in.Cause) && in.Began().UnixMilli() < to && cmp.Or(in.End.Milliseconds(), v.past.Now) > from
+	})
+}
+
+// missingRunFacts reports the scheduled times without a run that no pause, long run or incident explains.
+func (v *review) missingRunFacts(p *jobPast) []recent.Fact {
+	var times []recent.Occurrence
+	total := 0
+	for i := 1; i < len(p.runs); i++ {
+		o := recent.Occurrence{From: p.runs[i-1].to, To: p.runs[i].from}
+		mayLackRecords := o.From < max(v.From, v.past.HoldsSince)
+		if mayLackRecords || o.From > v.To || !p.hadSchedule(p.runs[i-1]) {
+			continue
+		}
+		missing := p.timesDue(o.From, o.To) - 1
+		wasPaused := slices.ContainsFunc(v.pauses[p.Key], func(a action) bool { return a.Overlaps(o.From, o.To) })
+		if missing > 0 && !wasPaused && !v.hadIncident(p.Key, o.From, o.To, jobs.Late, jobs.Missed, jobs.Overdue) {
+			o.Count = int64(missing)
+			times = append(times, o)
+			total += missing
+		}
+	}
+	if total == 0 {
+		return nil
+	}
+	f := jobFact(p.Status, "Runs missing", times...)
+	f.Unit, f.Summary = "run", "No run is recorded for "+recent.Count(total, "scheduled time")+"."
+	f.Detail = v.gapStory(p, lastOf(times))
+	return []recent.Fact{f}
+}
+
+// gapStory says what surrounded a time without runs: who else held the key, and where the job ran before and after.
+func (v *review) gapStory(p *jobPast, gap recent.Occurrence) string {
+	var lines []string
+	if h := longestHold(p.otherHolds, gap.From, gap.To); h != nil {
+		lines = append(lines, v.holdStory(h))
+	}
+	if earlier := endedIn(v.holdsOfKey[p.Key], 0, gap.From+earlyStart); len(earlier) > 0 {
+		if h := lastOf(earlier); h.Cooldown > 0 && h.To+h.Cooldown > gap.From+earlyStart {
+			lines = append(lines, v.holdStory(h))
+		}
+	}
+	if next := slices.IndexFunc(p.runs, func(r run) bool { return r.from > gap.From }); next > 0 {
+		before, after := p.runs[next-1], p.runs[next]
+		lines = append(lines, fmt.Sprintf("The run before was on %s, and took %s. The next one started %s after it, on %s.",
+			before.host(), spokenMillis(before.length()), spokenMillis(after.from-before.from), after.host()))
+	}
+	return strings.Join(lines, "\n")
+}
+
+// scheduleFacts reports when a job got another schedule, or lost its last crontab entry.
+func scheduleFacts(j *jobs.Status) (facts []recent.Fact) {
+	moment := func(at time.Duration) recent.Occurrence {
+		return recent.Occurrence{From: at.Milliseconds(), To: at.Milliseconds()}
+	}
+	next := j.Plan
+	for _, old := range j.Replaced {
+		if next.ID != 0 {
+			f := jobFact(j, "Schedule changed", moment(next.Since))
+			f.Place += " " + decimal(next.ID)
+			f.Summary = "The schedule changed from " + planText(&old) + " to " + planText(&next) + "."
+			facts = append(facts, f)
+		}
+		next = old
+	}
+	if j.Retired {
+		f := jobFact(j, "Job retired", moment(j.Used))
+		f.Summary = "Its last crontab entry was removed, so it is no longer expected to run."
+		facts = append(facts, f)
+	}
+	return facts
+}
+
+func planText(p *lock.Plan) string {
+	return fmt.Sprintf("%q (%s, on %s)", p.Text, p.Zone, lock.Holder{Name: p.Holder}.Host())
+}

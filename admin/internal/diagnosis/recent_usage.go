@@ -1,0 +1,175 @@
+package diagnosis
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/requests"
+)
+
+// kindUsage is the kind of the neutral facts about a change in how programs use their locks.
+const kindUsage = "usage"
+
+const (
+	// settledHolds is how many holds show that a setting is no exception, and settledTime for how long a usage must have been known.
+	settledHolds = 5
+	settledTime  = time.Minute
+	// maxValues is how many values a setting can have. A program with more computes it for each lock.
+	maxValues = 4
+	// rolloutLead is how long before a problem a rollout can have begun to be mentioned.
+	rolloutLead = 90 * time.Second
+)
+
+// setting is something that a program chooses when it acquires a lock. valueOf returns 0 if a hold doesn't show it.
+type setting struct {
+	title, subject string
+	valueOf        func(*hold) int64
+	words          func(int64) string
+}
+
+const titleSlots = "Slots changed"
+
+var settings = []setting{
+	{titleSlots, "The lock", func(h *hold) int64 { return max(1, int64(h.Slots)) }, slotsText},
+	{"Lease changed", "The lease", func(h *hold) int64 { return h.Lease }, spokenMillis},
+}
+
+func slotsText(slots int64) string {
+	switch slots {
+	case 1:
+		return "exclusive"
+	case lock.Unlimited:
+		return "shared"
+	}
+	return fmt.Sprintf("%d slots", slots)
+}
+
+// settingFacts reports the settings that changed among the holds of one program and pattern.
+func settingFacts(all []*hold) (facts []recent.Fact) {
+	for _, s := range settings {
+		known := filtered(all, func(h *hold) bool { return s.valueOf(h) != 0 })
+		byValue := groupBy(known, s.valueOf)
+		if len(byValue) > maxValues {
+			continue
+		}
+		for _, changed := range byValue {
+			before := endedIn(known, 0, changed[0].To-1)
+			if len(before) == 0 {
+				continue
+			}
+			if old := byValue[s.valueOf(lastOf(before))]; replaces(changed, old) {
+				facts = append(facts, s.fact(changed, old, all))
+			}
+		}
+	}
+	return facts
+}
+
+// replaces reports whether some clients switched from one kind of hold to another, as opposed to using both, like readers that also write.
+func replaces(changed, old []*hold) bool {
+	processes := groupBy(changed, processOfHold)
+	usesBoth := func(h *hold) bool { return processes[h.Client] != nil }
+	wasSettled := changed[0].To-old[0].From >= settledTime.Milliseconds()
+	if len(changed) >= settledHolds {
+		old = alongside(old, changed)
+	}
+	return wasSettled && !slices.ContainsFunc(old, usesBoth)
+}
+
+func (s *setting) fact(changed, old, all []*hold) recent.Fact {
+	f := holdsFact(kindUsage, s.title, changed)
+	was, is := s.words(s.valueOf(old[0])), s.words(s.valueOf(changed[0]))
+	f.Neutral, f.Unit = true, ""
+	f.Place += " " + is
+	f.Summary = fmt.Sprintf("%s changed from %s to %s.", s.subject, was, is)
+	if s.title == titleSlots {
+		during, before := mostHolders(alongside(all, changed)), mostHolders(endedIn(all, 0, changed[0].From))
+		f.Summary += fmt.Sprintf(" It had up to %s at once, and %d before.", recent.Count(during, "holder"), before)
+	}
+	f.Detail = whoAcquired(changed) + whatRemained(was, changed, old)
+	return f
+}
+
+// whatRemained says who kept an old value, and whether it returned.
+func whatRemained(was string, changed, old []*hold) (text string) {
+	if kept := alongside(old, changed); len(kept) > 0 {
+		text = fmt.Sprintf("\nFor %s of that time, %s still used the old value (%s).",
+			spokenMillis(lastOf(kept).To-kept[0].From), recent.List(namesIn(kept, clientOfHold)), was)
+	}
+	if lastOf(old).To-lastOf(changed).To >= settledTime.Milliseconds() {
+		text += fmt.Sprintf("\nAfter %s, only the old value was used again.", spokenMillis(lastOf(changed).To-changed[0].From))
+	}
+	return text
+}
+
+// handOverSlack is how far a hold can seem to overlap the previous one, in ms.
+const handOverSlack = 5
+
+// mostHolders returns the largest number of holders that one key had at once.
+func mostHolders(list []*hold) (most int) {
+	for _, ofKey := range groupBy(list, keyOfHold) {
+		starts := make([]int64, len(ofKey))
+		for i, h := range ofKey {
+			starts[i] = h.From + handOverSlack
+		}
+		slices.Sort(starts)
+		for ended, h := range ofKey {
+			started, _ := slices.BinarySearch(starts, h.To)
+			most = max(most, 1, started-ended)
+		}
+	}
+	return most
+}
+
+// newProgramFacts reports the programs that began to acquire the keys of one pattern after others had used them for some time.
+func newProgramFacts(all []*hold) (facts []recent.Fact) {
+	programs := inOrder(groupBy(all, programOfHold))
+	if len(programs) > maxValues {
+		return nil
+	}
+	for _, own := range programs[1:] {
+		before, known := endedIn(all, 0, own[0].To-1), own[0].From-all[0].From
+		isNew := len(before) > 0 && known >= max(2*settledTime.Milliseconds(), pauseFactor*longestPause(own, own[0].From, 0))
+		if !isNew {
+			continue
+		}
+		f, others := holdsFact(kindUsage, titleNewProgram, own), namesIn(before, programOfHold)
+		f.Neutral, f.Programs = true, union(f.Programs, others)
+		f.Summary = fmt.Sprintf("%s acquired locks that only %s had used in the %s before.", f.Who, recent.List(others), spokenMillis(known))
+		f.Detail = whoAcquired(own) + " The longest hold took " + spokenMillis(longestHold(own, f.From, f.To).Length()) + "."
+		if its, theirs := max(1, own[0].Slots), max(1, lastOf(before).Slots); its != theirs {
+			f.Detail += fmt.Sprintf(" Its setting (%s) differed from theirs (%s).", slotsText(int64(its)), slotsText(int64(theirs)))
+		}
+		facts = append(facts, f)
+	}
+	return facts
+}
+
+const titleNewProgram = "Used by another program"
+
+// addRolloutBefore mentions a rollout of a fact's program with which the fact began.
+func (v *review) addRolloutBefore(f *recent.Fact) {
+	cameFirst := func(o requests.Rollout) bool {
+		return o.Program == f.Programs[0] && o.At <= f.From && f.From-o.At <= rolloutLead.Milliseconds()
+	}
+	if !f.Neutral && slices.ContainsFunc(v.past.Requests.Rollouts, cameFirst) {
+		f.Summary += " It began after a rollout."
+	}
+}
+
+// relateUsage repeats a change of usage in the facts about the same keys that began with it.
+func (v *review) relateUsage() {
+	for _, change := range filtered(v.Facts, func(f recent.Fact) bool { return f.Kind == kindUsage }) {
+		for i := range v.Facts {
+			f := &v.Facts[i]
+			sharesKey := slices.ContainsFunc(change.Keys, func(key string) bool { return hasKey(f.Keys, key) })
+			beganWithIt := change.From-changeSlack.Milliseconds() <= f.From && f.From <= min(change.To, change.From+rolloutLead.Milliseconds())
+			if f.Kind != kindUsage && sharesKey && beganWithIt {
+				f.Detail += "\nAt the same time: " + change.Summary
+			}
+		}
+	}
+}
