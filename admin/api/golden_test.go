@@ -132,7 +132,8 @@ func TestGoldenAnswersHaveEveryKindOfProblem(t *testing.T) {
 		"recent":    kindsInSource(t, literal, rules+"recent*.go", "../../internal/recent/*.go"),
 	} {
 		for _, kind := range kinds {
-			if !regexp.MustCompile(`"(kind|name)": "` + kind + `["/]`).MatchString(recorded[part]) {
+			isAlwaysNeutral := kind == "usage" || kind == "action" // only /problems has them
+			if !isAlwaysNeutral && !regexp.MustCompile(`"(kind|name)": "`+kind+`["/]`).MatchString(recorded[part]) {
 				t.Errorf("no golden answer has the kind %q in its %s: add a situation", kind, part)
 			}
 		}

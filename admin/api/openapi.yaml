@@ -5437,9 +5437,14 @@ components:
         detail:
           type: string
           description: "whole sentences, in one or more lines"
-        output:
-          type: string
-          description: "the last lines of a failed run's output, for those who may read /run/output; it can have control characters"
+        output_of:
+          type: object
+          description: "the parameters of /run/output for a run that explains the row; only for those who may read it"
+          additionalProperties: false
+          required: [key, token]
+          properties:
+            key: {type: string}
+            token: {type: string}
         current:
           type: boolean
           description: "it is still going on"

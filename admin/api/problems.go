@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
@@ -33,8 +32,8 @@ type problemList struct {
 
 type problemRow struct {
 	recent.Row
-	Concern *concern `json:"concern,omitempty"`
-	Output  string   `json:"output,omitempty"`
+	Concern  *concern    `json:"concern,omitempty"`
+	OutputOf *recent.Run `json:"output_of,omitempty"`
 }
 
 func (a *API) problems(w http.ResponseWriter, r *http.Request) error {
@@ -72,20 +71,15 @@ func (a *API) problems(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// outputLines is how many of a run's last lines a row shows.
-const outputLines = 6
-
-// addRestricted adds the admins' names and the runs' output for a user who may see them.
+// addRestricted adds the admins' names and the runs with output, for a user who may see them.
 func (a *API) addRestricted(rows []problemRow, p permit) {
 	for i := range rows {
 		row := &rows[i]
 		if !p.limited() {
 			row.NameAdmins()
 		}
-		if row.Run.Key != "" && p.allows(row.Run.Key) {
-			kept, _ := a.Runs.Find(row.Run.Key, row.Run.Token)
-			lines := strings.Split(strings.TrimSpace(string(kept.Output)), "\n")
-			row.Output = strings.Join(lines[max(0, len(lines)-outputLines):], "\n")
+		if kept, _ := a.Runs.Find(row.Run.Key, row.Run.Token); len(kept.Output) > 0 && p.allows(kept.Key) {
+			row.OutputOf = &row.Run
 		}
 	}
 }

@@ -37,8 +37,8 @@ type Brief struct {
 
 // Run identifies a run.
 type Run struct {
-	Key   string
-	Token uint64
+	Key   string `json:"key"`
+	Token uint64 `json:"token,string"`
 }
 
 // AnAdmin stands for Brief.Admins in a summary.
@@ -104,7 +104,7 @@ func (f *Fact) Row(from, to int64) Row {
 	case r.Count < f.Described:
 		r.Summary += fmt.Sprintf(" This range has %d of the %d.", r.Count, f.Described)
 	case r.Count > f.Described:
-		r.Summary += fmt.Sprintf(" Other programs or times add %d.", r.Count-f.Described)
+		r.Summary += fmt.Sprintf(" There were %d more at other times or in other programs.", r.Count-f.Described)
 	}
 	r.Detail = withoutRepeats(r.Detail, r.Summary)
 	return r

@@ -122,6 +122,7 @@ type Change struct {
 	Rollout      int64 `json:"rollout,omitempty"`       // the time of the program's rollout with which it began
 
 	Single        bool   `json:"-"` // Text is about one long hold or wait
+	OnlyTries     bool   `json:"-"` // all failures were failed tries
 	OthersAsUsual bool   `json:"-"` // the program had other clients than Client, and their durations didn't change
 	Traffic       string `json:"-"` // a sentence if the request rate is known not to have risen
 

@@ -94,7 +94,8 @@ func (r *Report) mostImportant(found []*finding, limit int, isPreferred func(*fi
 func (f *finding) change() Change {
 	c := Change{
 		Span: f.Span, Kind: rules[f.figure].kind, Program: f.row[programLabel], Text: f.text() + f.remark(),
-		Harmful: f.isHarmful(), Fell: f.fell(), Sustained: f.sustained, WholeProgram: f.isTotal(), Single: f.outlier() != nil,
+		Harmful: f.isHarmful(), Fell: f.fell(), Sustained: f.sustained, WholeProgram: f.isTotal(),
+		Single: f.outlier() != nil, OnlyTries: f.hasOnlyTries(),
 	}
 	c.Namespace, c.Pattern = f.place()
 	for _, v := range f.values[f.first:f.end] {

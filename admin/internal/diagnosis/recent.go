@@ -13,13 +13,14 @@ import (
 // review builds the report about a Past.
 type review struct {
 	recent.Report
-	past     *Past
-	events   map[events.Kind][]*history.Event // the newest first
-	waits    []*history.Event
-	patterns map[string][]string // by program
-	counted  map[countedStep]bool
-	actions  []action
-	pauses   map[string][]action // by key
+	past       *Past
+	events     map[events.Kind][]*history.Event // the newest first
+	waits      []*history.Event
+	patterns   map[string][]string // by program
+	counted    map[countedStep]bool
+	actions    []action
+	pauses     map[string][]action            // by key
+	deadlocked map[string][]recent.Occurrence // by key
 
 	holds                                      []*hold
 	holdsOfKey, holdsOfProgram, holdsOfPattern map[string][]*hold
@@ -46,6 +47,7 @@ func ReviewOf(p *Past) recent.Report {
 	v.addActions()
 	v.addHolds()
 	v.addChanges()
+	v.addLongHolds()
 	v.relateUsage()
 	slices.SortFunc(v.Facts, func(x, y recent.Fact) int {
 		return cmp.Or(cmp.Compare(y.To, x.To), cmp.Compare(x.Headline, y.Headline))

@@ -36,6 +36,12 @@ func stepsOf(e *history.Event) (steps []*history.Event) {
 // addDeadlocks adds a fact for each set of programs whose deadlocks have ended. The attention has the current ones.
 func (v *review) addDeadlocks() {
 	ended := slices.DeleteFunc(v.eventsOf(events.Deadlock), func(e *history.Event) bool { return e.Ongoing })
+	v.deadlocked = map[string][]recent.Occurrence{}
+	for _, e := range ended {
+		for _, step := range stepsOf(e) {
+			v.deadlocked[step.Key] = append(v.deadlocked[step.Key], timeOf(e))
+		}
+	}
 	programsOf := func(e *history.Event) string { return strings.Join(namesIn(stepsOf(e), programOf), " ") }
 	for programs, list := range byPlace(ended, programsOf) {
 		last := list[0]
@@ -72,4 +78,9 @@ func (v *review) deadlockBehind(c requests.Change) *recent.Fact {
 		}
 	}
 	return nil
+}
+
+// wasInDeadlock reports whether a key was part of an ended deadlock at some time.
+func (v *review) wasInDeadlock(key string, during recent.Occurrence) bool {
+	return slices.ContainsFunc(v.deadlocked[key], func(o recent.Occurrence) bool { return o.Overlaps(during.From, during.To) })
 }

@@ -23,9 +23,11 @@ var failedOutcomes = []string{lock.Failed.String(), lock.Signalled.String(), loc
 
 func (h *hold) failed() bool { return h.Errored || slices.Contains(failedOutcomes, h.Outcome) }
 
-// errorFacts reports the holds of one program and pattern whose work failed. Jobs have their own facts.
+// errorFacts reports the holds of one program and pattern whose work failed. Jobs and deadlocks have their own facts.
 func (v *review) errorFacts(all []*hold) []recent.Fact {
-	failed := filtered(endedIn(all, v.From, v.To), func(h *hold) bool { return h.failed() && v.past.Jobs[h.Key] == nil })
+	failed := filtered(endedIn(all, v.From, v.To), func(h *hold) bool {
+		return h.failed() && v.past.Jobs[h.Key] == nil && !v.wasInDeadlock(h.Key, h.time())
+	})
 	if len(failed) == 0 {
 		return nil
 	}
@@ -79,7 +81,7 @@ func frequentErrors(all []*hold) map[*hold]bool {
 
 // whatErrorsShare returns sentences about the key and the client that stand out, each with a space before it.
 func whatErrorsShare(failed, all []*hold) (text string) {
-	if len(failed) == 1 {
+	if len(failed) < manyErrors {
 		return ""
 	}
 	key := namesIn(failed, keyOfHold)[0]
@@ -98,7 +100,9 @@ func whatErrorsShare(failed, all []*hold) (text string) {
 
 // foreignReleaseFacts reports the holds of one program and pattern that another program released.
 func (v *review) foreignReleaseFacts(all []*hold) []recent.Fact {
-	list := filtered(endedIn(all, v.From, v.To), func(h *hold) bool { return h.ReleasedBy != "" && grouping.Program(h.ReleasedBy) != h.program })
+	list := filtered(endedIn(all, v.From, v.To), func(h *hold) bool {
+		return h.ReleasedBy != "" && grouping.Program(h.ReleasedBy) != h.program
+	})
 	if len(list) == 0 {
 		return nil
 	}

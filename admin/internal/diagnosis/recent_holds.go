@@ -68,6 +68,32 @@ func (v *review) addHolds() {
 	v.addNewest(append(facts, v.spellingFacts()...))
 }
 
+// longHoldFactor is how many times as long as nearly all other holds of its pattern a long hold takes.
+const longHoldFactor = 10
+
+// addLongHolds adds the renewed holds of a minute or more that no other fact covers. The request counts miss those of rarely used keys.
+func (v *review) addLongHolds() {
+	var facts []recent.Fact
+	for _, all := range v.holdsOfPattern {
+		h := longestHold(all, v.From, v.To)
+		if h == nil || h.Length() < settledTime.Milliseconds() || v.past.Jobs[h.Key] != nil {
+			continue
+		}
+		similar := len(filtered(all, func(other *hold) bool { return longHoldFactor*other.Length() > h.Length() }))
+		isCovered := slices.ContainsFunc(v.Facts, func(f recent.Fact) bool { return hasKey(f.Keys, h.Key) && f.HappenedIn(h.From, h.To) })
+		if similar >= settledHolds || isCovered || h.Renewals == 0 {
+			continue
+		}
+		f := holdsFact("requests", "Long hold", []*hold{h})
+		f.Neutral, f.Summary = true, v.holdStory(h)
+		if later := endedIn(v.holdsOfKey[h.Key], h.To+1, v.past.Now); len(later) > 0 {
+			f.Detail = recent.Count(len(later), "hold") + " followed. " + whoAcquired(later)
+		}
+		facts = append(facts, f)
+	}
+	v.addNewest(facts)
+}
+
 // addNewest adds the newest facts of each title that reach into the range, and notes a gap if it leaves out a problem.
 func (v *review) addNewest(facts []recent.Fact) {
 	slices.SortFunc(facts, func(x, y recent.Fact) int { return cmp.Or(cmp.Compare(y.To, x.To), cmp.Compare(x.Place, y.Place)) })

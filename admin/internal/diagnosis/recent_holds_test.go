@@ -164,6 +164,8 @@ func TestADeadlockIsOneRowWithItsSideEffects(t *testing.T) {
 		{At: 1000 * atSecond(90), Kind: events.Deadlock, Key: "van:1", Held: 9000, Text: "deadlock: " + one + ", while " + other},
 		{At: 1000 * atSecond(60), Kind: events.Deadlock, Key: "round:1", Held: 9000, Text: "deadlock: " + other + ", while " + one},
 	}
+	p.Others.Events = append(p.Others.Events, history.Event{At: 1000 * atSecond(69), Kind: events.Timeout, Key: "van:1", Waited: 10_000})
+	p.work("web shop[1]", 68, 69, func(_ int, h *journal.Hold) { h.Key, h.Errored = "van:1", true })
 	for _, pattern := range []string{"van:*", "round:*", "cart:*"} {
 		span := requests.Span{From: atSecond(60), To: atSecond(90)}
 		p.Requests.Changes = append(p.Requests.Changes, requests.Change{Span: span, Kind: "wait", Pattern: pattern, Text: pattern, Harmful: true})
@@ -181,4 +183,31 @@ func TestARowExplainsACountThatDiffersFromItsSentence(t *testing.T) {
 			t.Errorf("got %q and %q, want only %q", r.Summary, r.Detail, want)
 		}
 	}
+}
+
+func TestOneSlowdownExplainsEachBurstOfFailures(t *testing.T) {
+	facts := changeFacts([]requests.Change{
+		{Span: requests.Span{From: 1e5, To: 9e5}, Kind: "hold", Program: "web-* shop", Text: "Holds rose.", Harmful: true},
+		{Span: requests.Span{From: 2e5, To: 3e5}, Kind: "failed", Program: "web-* shop", Holder: "web-1 shop", Harmful: true},
+	})
+	if got := facts[0].Summary; !strings.HasSuffix(got, "mostly web-* shop. Holds rose.") {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestAnUnusualHoldOfAQuietKeyIsANeutralRow(t *testing.T) {
+	p := hourOfJob(nil)
+	p.Holds[5].Waited = 40_000
+	p.work("ops migrate[1]", 10, 11, func(_ int, h *journal.Hold) { h.To, h.Renewals, h.Source = h.From+180_000, 9, "up.py:3" })
+	wantRows(t, p, "Run delayed: The job waited up to 40 s",
+		"Long hold: ops migrate held order:10 for 3 min, and renewed it 9 times. It was acquired in up.py:3.")
+}
+
+func TestChangesToAJobsScheduleOrKeyAreListed(t *testing.T) {
+	p := hourOfJob(nil)
+	j, at := p.Jobs["sync"], time.Duration(atSecond(600))*time.Millisecond
+	j.Plan.Since, j.Replaced = at, []lock.Plan{{ID: 2, Text: "0 * * * *", Zone: "UTC", Holder: "db sync.sh"}}
+	p.Jobs["sync-v2"] = &jobs.Status{Job: &lock.Job{Key: "sync-v2", Created: at, Runs: j.Runs[:1]}, Heard: at}
+	wantRows(t, p, "New job key: sync.sh began to run under this key. Before, it had only used sync.",
+		`Schedule changed: The schedule changed from "0 * * * *" (UTC, on db) to "* * * * *"`)
 }

@@ -33,7 +33,7 @@ func (v *review) addLongWaits() {
 	}
 	long := slices.DeleteFunc(slices.Clone(v.waits), func(e *history.Event) bool {
 		isExplained := e.Cause != nil && (explained[e.Cause.Token] || e.Cause.Kind == events.CauseNoLeader)
-		return e.Waited < longQueueWait.Milliseconds() || isExplained || v.past.Jobs[e.Key] != nil
+		return e.Waited < longQueueWait.Milliseconds() || isExplained || v.past.Jobs[e.Key] != nil || v.wasInDeadlock(e.Key, timeOf(e))
 	})
 	for place, list := range byPlace(long, v.patternOf) {
 		f, longest := factAt("waits", place, list), longestOf(list)

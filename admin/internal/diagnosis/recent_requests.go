@@ -95,7 +95,7 @@ func (v *review) withoutFalseBlame(changes []requests.Change) []requests.Change 
 			return isLongerHold(other) && isOfHolder && other.Client == "" && !other.Single && other.From < c.To && c.From < other.To
 		}
 		if c.Holder != "" && slices.ContainsFunc(changes, allSlowed) {
-			changes[i].Holder = grouping.Program(c.Holder)
+			changes[i].Holder, changes[i].Client = grouping.Program(c.Holder), ""
 		}
 	}
 	return changes
@@ -108,7 +108,8 @@ func (v *review) isExplained(c requests.Change) bool {
 	return slices.ContainsFunc(v.Facts, func(f recent.Fact) bool {
 		hasItsCommits := c.Kind == "commit" && (f.Kind == "disk" || f.Kind == "commits")
 		hasItsWaits := !c.Harmful && (c.Kind == "wait" || c.Kind == "hold") && f.Kind == "waits" && f.Place == c.Pattern
-		return (hasItsCommits || hasItsWaits) && f.HappenedIn(c.From, c.To)
+		hasItsKey := !c.Harmful && c.Single && !f.Neutral && hasKey(f.Keys, c.Key)
+		return (hasItsCommits || hasItsWaits || hasItsKey) && f.HappenedIn(c.From-c.Step, c.To)
 	})
 }
 
@@ -133,7 +134,10 @@ func (v *review) addOrJoin(f recent.Fact) {
 	if f.Where != first.Where {
 		first.Where = first.Place
 	}
-	if !strings.Contains(first.Detail, anotherTime) {
+	if f.Who != first.Who && len(first.Programs) > 0 {
+		first.Who = first.Programs[0]
+	}
+	if f.Detail != "" && !strings.Contains(first.Detail, anotherTime) {
 		first.Detail += anotherTime + f.Detail
 	}
 	first.Keys, first.Programs = union(first.Keys, f.Keys), union(first.Programs, f.Programs)
@@ -175,7 +179,18 @@ func groupChanges(changes []requests.Change) (groups [][]requests.Change) {
 		}
 		groups[at] = append(groups[at], c)
 	}
+	for i, group := range groups {
+		groups[i] = append(group, filtered(changes, func(c requests.Change) bool { return alsoExplains(c, group) })...)
+	}
 	return groups
+}
+
+// alsoExplains reports whether a change has a cause that a group of failures lacks. One slowdown or flood can cause several such groups.
+func alsoExplains(c requests.Change, group []requests.Change) bool {
+	main := group[0]
+	isCause := isLongerHold(c) && !c.Single || c.Kind == "rate" && !c.Fell
+	isKnown := slices.ContainsFunc(group, func(own requests.Change) bool { return own.Kind == c.Kind && own.Program == c.Program })
+	return main.Kind == "failed" && isCause && !isKnown && placeOfChange(c) == placeOfChange(main) && liesWithin(main.Span, c.Span)
 }
 
 // belongsTo reports whether a change is a part of the incident that main stands for. One that outlasts it needs its own row.
@@ -272,7 +287,8 @@ func (v *review) addCause(f *recent.Fact, group []requests.Change) {
 		f.Summary += " " + group[at].Text
 	}
 	v.addHoldEvidence(f, main)
-	isSlowHold := isLongerHold(main)
+	f.Detail += v.earlierWaitStory(main, example)
+	isSlowHold := isLongerHold(main) && !main.Single
 	if isSlowHold {
 		f.Detail += "\nA hold includes the network's round trip."
 	}
@@ -283,12 +299,14 @@ func (v *review) addCause(f *recent.Fact, group []requests.Change) {
 	addRollout(f, group)
 }
 
-// addTraffic says that there were no more requests than usual, unless another program may have sent them.
+// addTraffic says whether the affected program sent more requests than usual, unless another program did.
 func addTraffic(f *recent.Fact, group []requests.Change) {
 	main := group[0]
-	mayBeFlood := slices.ContainsFunc(group, func(c requests.Change) bool { return c.Kind == "rate" && !c.Fell })
+	flood := slices.IndexFunc(group, func(c requests.Change) bool { return c.Kind == "rate" && !c.Fell })
 	switch {
-	case main.Traffic == "", mayBeFlood:
+	case flood > 0 && group[flood].Program == main.Program && !main.OnlyTries: // failed tries cause retries
+		f.Summary += " " + group[flood].Text
+	case main.Traffic == "", flood >= 0:
 	case slices.ContainsFunc(group, func(c requests.Change) bool { return isLongerHold(c) && !c.Single && c.Program == main.Program }):
 		f.Summary += " " + main.Traffic
 	default:

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/recent"
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
@@ -69,4 +71,26 @@ func silenceStory(ofPattern, ofProgram []*hold, c requests.Change) string {
 		return text + " Meanwhile, " + recent.List(namesIn(rest, clientOfHold)) + " used " + recent.List(namesIn(rest, patternOfHold)) + "."
 	}
 	return text + " The program released no other locks either, so it was idle, stuck, down or working without locks."
+}
+
+// earlierWaitStory returns a line if a program used to wait longer than its failed requests did, which suggests a lower wait limit.
+// timeout is one of the failures, or nil.
+func (v *review) earlierWaitStory(c requests.Change, timeout *history.Event) string {
+	var limit, longest int64
+	if timeout != nil {
+		limit = timeout.Details.For(timeout.Kind).WaitLimit
+	}
+	for _, h := range endedIn(v.holdsOfProgram[c.Program], 0, c.From) {
+		if grouping.Match(c.Pattern, h.Key) {
+			longest = max(longest, h.Waited)
+		}
+	}
+	switch {
+	case c.Rollout == 0, longest <= limit:
+	case c.OnlyTries:
+		return "\nThe failed requests didn't wait at all. Before the rollout, requests took up to " + spokenMillis(longest) + " and succeeded."
+	case limit > 0:
+		return "\nBefore the rollout, requests took up to " + spokenMillis(longest) + " and succeeded, so the wait limit may have been lowered."
+	}
+	return ""
 }

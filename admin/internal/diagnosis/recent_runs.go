@@ -144,6 +144,8 @@ func (v *review) addOddRuns() {
 			p := v.pastOf(j)
 			facts = append(facts, v.oddRunFacts(p)...)
 			facts = append(facts, v.missingRunFacts(p)...)
+			facts = append(facts, v.delayFacts(p)...)
+			facts = append(facts, v.newJobFacts(p)...)
 			facts = append(facts, scheduleFacts(j)...)
 		}
 	}
@@ -265,77 +267,4 @@ func (v *review) hadIncident(key string, from, to int64, causes ...jobs.State) b
 	return slices.ContainsFunc(v.past.IncidentsOf(key), func(in *jobs.Incident) bool {
 		return slices.Contains(causes, in.Cause) && in.Began().UnixMilli() < to && cmp.Or(in.End.Milliseconds(), v.past.Now) > from
 	})
-}
-
-// missingRunFacts reports the scheduled times without a run that no pause, long run or incident explains.
-func (v *review) missingRunFacts(p *jobPast) []recent.Fact {
-	var times []recent.Occurrence
-	total := 0
-	for i := 1; i < len(p.runs); i++ {
-		o := recent.Occurrence{From: p.runs[i-1].to, To: p.runs[i].from}
-		mayLackRecords := o.From < max(v.From, v.past.HoldsSince)
-		if mayLackRecords || o.From > v.To || !p.hadSchedule(p.runs[i-1]) {
-			continue
-		}
-		missing := p.timesDue(o.From, o.To) - 1
-		wasPaused := slices.ContainsFunc(v.pauses[p.Key], func(a action) bool { return a.Overlaps(o.From, o.To) })
-		if missing > 0 && !wasPaused && !v.hadIncident(p.Key, o.From, o.To, jobs.Late, jobs.Missed, jobs.Overdue) {
-			o.Count = int64(missing)
-			times = append(times, o)
-			total += missing
-		}
-	}
-	if total == 0 {
-		return nil
-	}
-	f := jobFact(p.Status, "Runs missing", times...)
-	f.Unit, f.Summary = "run", "No run is recorded for "+recent.Count(total, "scheduled time")+"."
-	f.Detail = v.gapStory(p, lastOf(times))
-	return []recent.Fact{f}
-}
-
-// gapStory says what surrounded a time without runs: who else held the key, and where the job ran before and after.
-func (v *review) gapStory(p *jobPast, gap recent.Occurrence) string {
-	var lines []string
-	if h := longestHold(p.otherHolds, gap.From, gap.To); h != nil {
-		lines = append(lines, v.holdStory(h))
-	}
-	if earlier := endedIn(v.holdsOfKey[p.Key], 0, gap.From+earlyStart); len(earlier) > 0 {
-		if h := lastOf(earlier); h.Cooldown > 0 && h.To+h.Cooldown > gap.From+earlyStart {
-			lines = append(lines, v.holdStory(h))
-		}
-	}
-	if next := slices.IndexFunc(p.runs, func(r run) bool { return r.from > gap.From }); next > 0 {
-		before, after := p.runs[next-1], p.runs[next]
-		lines = append(lines, fmt.Sprintf("The run before was on %s, and took %s. The next one started %s after it, on %s.",
-			before.host(), spokenMillis(before.length()), spokenMillis(after.from-before.from), after.host()))
-	}
-	return strings.Join(lines, "\n")
-}
-
-// scheduleFacts reports when a job got another schedule, or lost its last crontab entry.
-func scheduleFacts(j *jobs.Status) (facts []recent.Fact) {
-	moment := func(at time.Duration) recent.Occurrence {
-		return recent.Occurrence{From: at.Milliseconds(), To: at.Milliseconds()}
-	}
-	next := j.Plan
-	for _, old := range j.Replaced {
-		if next.ID != 0 {
-			f := jobFact(j, "Schedule changed", moment(next.Since))
-			f.Place += " " + decimal(next.ID)
-			f.Summary = "The schedule changed from " + planText(&old) + " to " + planText(&next) + "."
-			facts = append(facts, f)
-		}
-		next = old
-	}
-	if j.Retired {
-		f := jobFact(j, "Job retired", moment(j.Used))
-		f.Summary = "Its last crontab entry was removed, so it is no longer expected to run."
-		facts = append(facts, f)
-	}
-	return facts
-}
-
-func planText(p *lock.Plan) string {
-	return fmt.Sprintf("%q (%s, on %s)", p.Text, p.Zone, lock.Holder{Name: p.Holder}.Host())
 }

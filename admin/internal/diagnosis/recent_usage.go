@@ -136,7 +136,7 @@ func newProgramFacts(all []*hold) (facts []recent.Fact) {
 		if !isNew {
 			continue
 		}
-		f, others := holdsFact(kindUsage, titleNewProgram, own), namesIn(before, programOfHold)
+		f, others := holdsFact(kindUsage, "Used by another program", own), namesIn(before, programOfHold)
 		f.Neutral, f.Programs = true, union(f.Programs, others)
 		f.Summary = fmt.Sprintf("%s acquired locks that only %s had used in the %s before.", f.Who, recent.List(others), spokenMillis(known))
 		f.Detail = whoAcquired(own) + " The longest hold took " + spokenMillis(longestHold(own, f.From, f.To).Length()) + "."
@@ -147,8 +147,6 @@ func newProgramFacts(all []*hold) (facts []recent.Fact) {
 	}
 	return facts
 }
-
-const titleNewProgram = "Used by another program"
 
 // addRolloutBefore mentions a rollout of a fact's program with which the fact began.
 func (v *review) addRolloutBefore(f *recent.Fact) {

@@ -35,20 +35,14 @@ export function OutputOfRun({ query, every }) {
 }
 
 /** @param {{query: {key: string, token: string}}} props */
-function OutputText({ query }) {
+export function OutputText({ query }) {
   return answered(useApi('/run/output', query, 0), ({ output, bytes }) => {
-    const note = bytes >= maxOutput ? `the last ${maxOutput / 1024} KiB` : '';
-    return html`<${OutputFigure} of=${output} note=${note} />`;
+    const parts = outputParts(output).map(({ text, escape }) =>
+      escape ? html`<span class="escape">${text}</span>` : text,
+    );
+    return html`<figure class="output">
+      <figcaption>Output${bytes >= maxOutput && html`<span class="muted">, the last ${maxOutput / 1024} KiB</span>`}</figcaption>
+      <div tabindex="0" role="region" aria-label="Output"><pre>${parts}</pre></div>
+    </figure>`;
   });
-}
-
-/** @param {{of: string, note: string}} props note: which part of the output this is */
-export function OutputFigure({ of: output, note }) {
-  const parts = outputParts(output).map(({ text, escape }) =>
-    escape ? html`<span class="escape">${text}</span>` : text,
-  );
-  return html`<figure class="output">
-    <figcaption>Output${note && html`<span class="muted">, ${note}</span>`}</figcaption>
-    <div tabindex="0" role="group" aria-label="Output"><pre>${parts}</pre></div>
-  </figure>`;
 }

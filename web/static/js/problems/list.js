@@ -20,7 +20,7 @@ import { Row } from './row.js';
 const interval = 5000;
 
 /** How many rows each part of the list shows at first. */
-const firstRows = { incidents: 9, earlier: 15, changes: 15 };
+const firstRows = { incidents: 9, earlier: 20, changes: 15 };
 
 /** How much later than the range the records may begin without a note, in ms. The browser's clock can be off. */
 const lateBegin = 30000;

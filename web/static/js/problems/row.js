@@ -3,7 +3,7 @@ import { html, Key, Name } from '../ui.js';
 import { Actions, Cause } from '../attention.js';
 import { counted } from '../contention/text.js';
 import { keyText } from '../format.js';
-import { OutputFigure } from '../output.js';
+import { OutputText } from '../output.js';
 import { Time } from '../parts/time.js';
 import { href } from '../state.js';
 
@@ -78,7 +78,7 @@ function Explanation({ of: row }) {
     ${concern?.headline && html`<b class="headline">${keyText(concern.headline)}</b>`}
     ${concern && html`<${Cause} of=${concern} />`}
     ${detail?.split('\n').map((line) => html`<p>${keyText(line)}</p>`)}
-    ${row.output && html`<${OutputFigure} of=${row.output} note="the last lines" />`}
+    ${row.output_of && html`<${OutputText} query=${row.output_of} />`}
     ${lacksIncident && html`<p class="muted">No incident has been opened yet.</p>`}
     <div class="acts">
       ${links.map((link) => html`<a class="button" href=${addressOf(link, row.current)}>${link.text}</a>`)}
