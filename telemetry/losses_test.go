@@ -135,7 +135,7 @@ func TestTheTelemetrySaysWhatHappenedToALostLock(t *testing.T) {
 		}
 		for _, want := range []string{
 			`namespace_lost_locks_total{prefix="*"} 1.0`, `namespace_given_up_locks_total{prefix="*"} 1.0`,
-			"lock lost: its holder could not renew it", "late_by=3s work_ended_in_time=true",
+			"lock lost: its holder gave it up", "late_by=3s work_ended_in_time=true",
 			"the holder could not renew the lock", "the holder's work had ended in time",
 		} {
 			if !strings.Contains(all, want) {
