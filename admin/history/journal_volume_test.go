@@ -37,7 +37,7 @@ func (l *locks) shop(random *rand.Rand, length time.Duration) {
 			pod := random.IntN(12)
 			batch[i] = events.Event{
 				At: time.Now().Add(time.Duration(i) * 20 * time.Millisecond), Kind: events.Released, Key: key, Token: l.token, Owner: l.token / 12,
-				Held: time.Duration(20_000+random.IntN(80_000)) * time.Microsecond,
+				Held: time.Duration(20_000+random.IntN(80_000)) * time.Microsecond, PlainLease: 30_000,
 				Holder: lock.Holder{
 					Name: fmt.Sprintf("checkout-7d9f8b6c5d-%05d worker.py[1]", pod), Addr: fmt.Sprintf("10.244.17.%d:%d", 100+pod, 32768+random.IntN(28000)),
 				},

@@ -180,6 +180,9 @@ func TestLongestWaitsLeaveOutStandbys(t *testing.T) {
 			w.sleep(time.Second)
 			w.post(2+claim, waitADay)
 		}
+		if got := w.s.Standbys(); got != 1 {
+			t.Errorf("got %d standbys, want 1", got)
+		}
 		want := map[string]time.Duration{"": time.Second}
 		if got := w.s.LongestWaits(); !maps.Equal(got, want) {
 			t.Errorf("got %v, want %v", got, want)

@@ -102,12 +102,18 @@ func (f *Fact) Row(from, to int64) Row {
 	switch {
 	case f.Described == 0, r.Count == 0:
 	case r.Count < f.Described:
-		r.Summary += fmt.Sprintf(" This range has %d of the %d.", r.Count, f.Described)
+		r.Summary = withRemark(r.Summary, fmt.Sprintf("%d of them in this range", r.Count))
 	case r.Count > f.Described:
-		r.Summary += fmt.Sprintf(" There were %d more at other times or in other programs.", r.Count-f.Described)
+		r.Summary = withRemark(r.Summary, fmt.Sprintf("and %d more at other times or in other programs", r.Count-f.Described))
 	}
-	r.Detail = withoutRepeats(r.Detail, r.Summary)
+	r.Detail = withoutRepeats(f.Detail, f.Summary)
 	return r
+}
+
+// withRemark adds a remark in parentheses to a text's first sentence.
+func withRemark(text, remark string) string {
+	first, rest, _ := strings.Cut(text+" ", ". ")
+	return strings.TrimSpace(first + " (" + remark + "). " + rest)
 }
 
 // withoutRepeats drops the lines of a detail whose sentences are all in the summary. It ignores a label before a colon.

@@ -33,7 +33,7 @@ func (v *review) errorFacts(all []*hold) []recent.Fact {
 	}
 	isFrequent := frequentErrors(all)
 	frequent := filtered(failed, func(h *hold) bool { return isFrequent[h] })
-	title := "Occasional errors"
+	title := "Some errors"
 	if len(frequent) > 0 {
 		title, failed = "Holds ended in errors", alongside(failed, frequent)
 	}

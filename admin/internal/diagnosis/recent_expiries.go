@@ -124,6 +124,8 @@ func lossSummary(e *history.Event) string {
 		return "The work had ended in time, but its release arrived after the expiry."
 	case e.Late != nil:
 		return "A " + e.Late.Request + " arrived " + spokenMillis(e.Late.By) + " after the expiry."
+	case e.Outage != nil:
+		return cmp.Or(e.LastHeard(), "No renewal or release arrived in time.")
 	}
 	return "No release arrived."
 }
@@ -146,7 +148,9 @@ func (v *review) aftermath(e *history.Event) (text string) {
 	later := filtered(v.holdsOfProgram[programOf(e)], func(h *hold) bool { return h.From > e.At/1000 && clientOfHold(h) == clientOf(e) })
 	hasProcessID := e.Client != events.Program(e.Client)
 	switch {
-	case !hasProcessID, len(later) == 0:
+	case !hasProcessID, e.Late != nil, e.Kind != events.Expired, e.At/1000 < v.past.HoldsSince:
+	case len(later) == 0:
+		text = "\nThis range has no later hold by that client."
 	case slices.ContainsFunc(later, func(h *hold) bool { return h.Client == e.Client }):
 		text = "\nA process with the same name and ID acquired locks afterward."
 	default:

@@ -62,7 +62,7 @@ func TestARowSaysWhatANewVersionDidDifferently(t *testing.T) {
 		"Slots changed: The lock changed from exclusive to shared.":               func(_ int, h *journal.Hold) { h.Slots = lock.Unlimited },
 		"Lease changed: The lease changed from 30 s to 3 s.":                      func(_ int, h *journal.Hold) { h.Lease = 3000 },
 		"Key changed: New clients acquired eu/order:* instead of order:*.":        func(_ int, h *journal.Hold) { h.Key = "eu/" + h.Key },
-		"Occasional errors: The work under the lock failed in 10 of 1800":         func(s int, h *journal.Hold) { h.Errored = s%20 == 0 },
+		"Some errors: The work under the lock failed in 10 of 1800":               func(s int, h *journal.Hold) { h.Errored = s%20 == 0 },
 		"Released by another program: ops sweep released":                         func(_ int, h *journal.Hold) { h.ReleasedBy = "ops sweep" },
 		"Used by another program: laptop fix acquired locks that only web-* shop": func(_ int, h *journal.Hold) { h.Client = "laptop fix" },
 		"!Holds ended in errors: The work under the lock failed in 200 of 200 holds. The same key, order:7,": func(_ int, h *journal.Hold) {
@@ -135,6 +135,10 @@ func TestUnusualRunsAreListedAfterTheyHaveLeftTheJobsRecord(t *testing.T) {
 	wantRows(t, hourOfJob(map[int]int64{5: 20}), "Shorter run: The job reported success after only 20 ms instead of 4 s.")
 	wantRows(t, hourOfJob(map[int]int64{5: -1, 6: -1}), "Runs missing: No run is recorded for 2 scheduled times.")
 
+	zoomed := hourOfJob(nil)
+	zoomed.To, zoomed.Holds = atSecond(590), zoomed.Holds[:10]
+	wantRows(t, zoomed)
+
 	const slow = "!Job slow: One run took 3 min 20 s instead of 4 s, so 3 runs were skipped."
 	p := hourOfJob(map[int]int64{5: 200_000, 6: -1, 7: -1, 8: -1})
 	wantRows(t, p, slow)
@@ -168,7 +172,8 @@ func TestADeadlockIsOneRowWithItsSideEffects(t *testing.T) {
 	p.work("web shop[1]", 68, 69, func(_ int, h *journal.Hold) { h.Key, h.Errored = "van:1", true })
 	for _, pattern := range []string{"van:*", "round:*", "cart:*"} {
 		span := requests.Span{From: atSecond(60), To: atSecond(90)}
-		p.Requests.Changes = append(p.Requests.Changes, requests.Change{Span: span, Kind: "wait", Pattern: pattern, Text: pattern, Harmful: true})
+		c := requests.Change{Span: span, Kind: "wait", Pattern: pattern, Text: pattern, Harmful: true}
+		p.Requests.Changes = append(p.Requests.Changes, c)
 	}
 	wantRows(t, p, "!Deadlock", "!Long waits: cart:*")
 }
@@ -178,7 +183,7 @@ func TestARowExplainsACountThatDiffersFromItsSentence(t *testing.T) {
 		Span: requests.Span{From: 1000, To: 3000}, Kind: "failed", Program: "shop",
 		Text: "19 failed.", Count: 19, Steps: []int64{5, 14}, Step: 1000,
 	}})[0]
-	for to, want := range map[int64]string{3000: "19 failed.", 1500: "19 failed. This range has 5 of the 19."} {
+	for to, want := range map[int64]string{3000: "19 failed.", 1500: "19 failed (5 of them in this range)."} {
 		if r := f.Row(0, to); r.Summary != want || r.Detail != "" {
 			t.Errorf("got %q and %q, want only %q", r.Summary, r.Detail, want)
 		}
@@ -210,4 +215,17 @@ func TestChangesToAJobsScheduleOrKeyAreListed(t *testing.T) {
 	p.Jobs["sync-v2"] = &jobs.Status{Job: &lock.Job{Key: "sync-v2", Created: at, Runs: j.Runs[:1]}, Heard: at}
 	wantRows(t, p, "New job key: sync.sh began to run under this key. Before, it had only used sync.",
 		`Schedule changed: The schedule changed from "0 * * * *" (UTC, on db) to "* * * * *"`)
+}
+
+func BenchmarkReviewOfHolds(b *testing.B) {
+	const pods = 20
+	p := newHour()
+	for pod := range pods {
+		p.work(fmt.Sprintf("web-%d shop[1]", pod), 0, MaxReviewedHolds/pods, func(_ int, h *journal.Hold) {
+			h.Key = "order:" + decimal(h.Token)
+		})
+	}
+	for b.Loop() {
+		ReviewOf(p)
+	}
 }

@@ -271,10 +271,15 @@ func (v *review) addSteps(f *recent.Fact, c requests.Change) {
 // addCause adds to the fact about an incident what is known about its cause.
 func (v *review) addCause(f *recent.Fact, group []requests.Change) {
 	main := group[0]
-	example := v.exampleOf(main)
+	waits := v.waitsOf(main)
+	var example *history.Event
 	switch {
-	case example != nil:
+	case len(waits) > 0:
+		example = waits[len(waits)/2]
 		addExample(f, example)
+		if main.Kind == "failed" && int64(len(waits)) < main.Count {
+			f.Detail += "\nHistory lists fewer timeouts, because it joins retries into one wait and keeps only some events of a busy minute."
+		}
 	case main.Key != "":
 		f.Links = append(f.Links, recent.Occurrence{From: main.From, To: main.To}.Evidence(showHolders, "key", "key", main.Key))
 	}
@@ -302,14 +307,15 @@ func (v *review) addCause(f *recent.Fact, group []requests.Change) {
 // addTraffic says whether the affected program sent more requests than usual, unless another program did.
 func addTraffic(f *recent.Fact, group []requests.Change) {
 	main := group[0]
+	slowdown := slices.IndexFunc(group, func(c requests.Change) bool { return isLongerHold(c) && !c.Single && c.Program == main.Program })
 	flood := slices.IndexFunc(group, func(c requests.Change) bool { return c.Kind == "rate" && !c.Fell })
 	switch {
 	case flood > 0 && group[flood].Program == main.Program && !main.OnlyTries: // failed tries cause retries
 		f.Summary += " " + group[flood].Text
-	case main.Traffic == "", flood >= 0:
-	case slices.ContainsFunc(group, func(c requests.Change) bool { return isLongerHold(c) && !c.Single && c.Program == main.Program }):
-		f.Summary += " " + main.Traffic
-	default:
+	case flood >= 0:
+	case slowdown >= 0 && group[slowdown].Traffic != "":
+		f.Summary += " " + group[slowdown].Traffic
+	case main.Traffic != "":
 		f.Detail += "\n" + main.Program + ": " + main.Traffic
 	}
 }
@@ -349,9 +355,8 @@ func addExample(f *recent.Fact, wait *history.Event) {
 	}
 }
 
-// exampleOf returns the timeout or wait of median length that the history has for a change, or nil.
-func (v *review) exampleOf(c requests.Change) *history.Event {
-	var list []*history.Event
+// waitsOf returns the timeouts or waits that the history has for a change, the shortest first.
+func (v *review) waitsOf(c requests.Change) (list []*history.Event) {
 	for _, e := range v.waits {
 		isOfKind := c.Kind == "wait" || c.Kind == "failed" && e.Kind == events.Timeout
 		isInTime := c.From <= e.At/1000 && e.At/1000 <= c.To
@@ -359,11 +364,8 @@ func (v *review) exampleOf(c requests.Change) *history.Event {
 			list = append(list, e)
 		}
 	}
-	if len(list) == 0 {
-		return nil
-	}
 	slices.SortFunc(list, func(x, y *history.Event) int { return cmp.Compare(x.Waited, y.Waited) })
-	return list[len(list)/2]
+	return list
 }
 
 // changeDetail has a line for each program, and ends with those that held the locks.
