@@ -23,7 +23,7 @@ func TestTheSummaryOfHoldsShowsWhatANewPodDoesDifferently(t *testing.T) {
 			w.api.Memory.History.Add([]events.Event{e}, 0)
 		}
 		for i := range 5 {
-			add(oldPod, events.Event{Kind: events.Released, Key: fmt.Sprint("balance:", i), Lease: time.Minute})
+			add(oldPod, events.Event{Kind: events.Released, Key: fmt.Sprint("balance:", i), Lease: time.Minute, Held: time.Duration(i%3) * time.Millisecond})
 		}
 		add(oldPod, events.Event{Kind: events.Timeout, Key: "balance:1", Unusual: true, Details: &events.Details{WaitLimit: 4987}})
 		time.Sleep(time.Minute)
@@ -49,6 +49,9 @@ func TestTheSummaryOfHoldsShowsWhatANewPodDoesDifferently(t *testing.T) {
 		}
 		if row.Errors.Count != 3 || row.Errors.Key != "balance:1" || row.Errors.KeyCount != 3 {
 			t.Errorf("the errors: got %+v", row.Errors)
+		}
+		if row.Longest.Key != "balance:2" || row.Held != 4 {
+			t.Errorf("got %d ms in all, and the longest hold %+v", row.Held, row.Longest)
 		}
 		settings := map[string][]string{}
 		for _, s := range row.Settings {

@@ -4204,7 +4204,7 @@ components:
       description: "how one program used the keys of one pattern. After 100 rows, the rest share one with empty names"
       type: object
       additionalProperties: false
-      required: [program, pattern, holds, errors, settings, longest_break, second_break_ms]
+      required: [program, pattern, holds, errors, settings, longest_break, second_break_ms, held_ms, longest]
       properties:
         program:
           type: string
@@ -4225,6 +4225,15 @@ components:
         second_break_ms:
           type: integer
           description: "the length of the second longest"
+        held_ms:
+          type: integer
+          description: "the length of all holds together"
+        longest:
+          $ref: "#/components/schemas/HoldTally"
+          description: "the longest hold"
+        longest_source:
+          type: string
+          description: "the file and line that acquired it, if it was renewed"
     HoldSetting:
       description: "one value of a setting"
       type: object
@@ -4233,14 +4242,11 @@ components:
       properties:
         name:
           type: string
-          enum: [slots, lease, wait, source]
-          description: "slots are known for all holds, the lease for a sample, the source after a renewal, and the wait if it failed"
+          enum: [slots, lease, wait]
+          description: "slots are known for all holds, the lease for a sample, and the wait if it failed"
         value:
           type: integer
           description: "milliseconds, or the number of slots, which is 0 for an exclusive lock"
-        source:
-          type: string
-          description: "the file and line that acquired the lock"
         seen:
           $ref: "#/components/schemas/HoldTally"
     HoldTally:

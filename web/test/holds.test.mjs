@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { breaksOf, settingText, settingsOf } from '../static/js/holds/unusual.js';
+import { breaksOf, hasLongHold, settingText, settingsOf } from '../static/js/holds/unusual.js';
 
 const minutes = (from, to) => ({ from_ms: from * 60000, to_ms: to * 60000 });
 const hour = minutes(0, 60);
@@ -22,12 +22,12 @@ test('regular breaks and missing records do not stand out', () => {
 
 test('only a setting with several values differs', () => {
   const setting = (name, value) => ({ name, value, seen: hour });
-  const settings = [
-    setting('slots', 0),
-    setting('slots', 20),
-    setting('lease', 1),
-    setting('source'),
-    setting('source'),
-  ];
+  const settings = [setting('slots', 0), setting('slots', 20), setting('lease', 1)];
   assert.deepEqual(settingsOf({ settings }).differing.map(settingText), ['exclusive', '20 slots']);
+});
+
+test('a long hold stands out only among short ones', () => {
+  const row = { holds: { count: 100 }, longest: minutes(1, 4) };
+  assert.ok(hasLongHold({ ...row, held_ms: 4 * 60000 }));
+  assert.ok(!hasLongHold({ ...row, held_ms: 100 * 60000 }));
 });

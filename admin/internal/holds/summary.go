@@ -30,6 +30,9 @@ type Row struct {
 	Settings []*Setting `json:"settings"`
 	Break    Span       `json:"longest_break"`
 	Usual    int64      `json:"second_break_ms"`
+	Held     int64      `json:"held_ms"`
+	Longest  Tally      `json:"longest"`
+	Source   string     `json:"longest_source,omitempty"`
 }
 
 // Setting is one value of a setting, with the requests that are known to have had it.
@@ -41,7 +44,6 @@ type Setting struct {
 type value struct {
 	Name   string `json:"name"`
 	Number int64  `json:"value"`
-	Source string `json:"source,omitempty"`
 }
 
 type rowID struct{ program, pattern string }
@@ -128,15 +130,17 @@ func (r *Row) addHold(u *use, d *events.Details, lease int64) {
 		r.addBreak(Span{u.To, r.Holds.From})
 	}
 	r.Holds.add(u)
+	r.Held += u.length()
+	if u.length() > r.Longest.length() {
+		r.Longest, r.Source = Tally{}, d.Source
+		r.Longest.add(u)
+	}
 	if d.Errored && d.Outcome == "" { // with an outcome, it counts as a failed run
 		r.Errors.add(u)
 	}
 	r.note(value{Name: "slots", Number: int64(d.Slots)}, u)
 	if lease > 0 {
 		r.note(value{Name: "lease", Number: lease}, u)
-	}
-	if d.Source != "" {
-		r.note(value{Name: "source", Source: d.Source}, u)
 	}
 }
 

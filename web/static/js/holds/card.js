@@ -1,7 +1,7 @@
 // Which keys each program held in the page's range, when, and with which settings.
 import { useRef } from '../../vendor/hooks.mjs';
 import { html, Key } from '../ui.js';
-import { count } from '../format.js';
+import { count, duration, keyText } from '../format.js';
 import { evidenceLink } from '../state.js';
 import { clientLink, counted, linkTo, patternLink, programName, time, useFirst } from '../contention/text.js';
 import { Gaps } from '../history/gaps.js';
@@ -10,7 +10,7 @@ import { rangeParams } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
 import { table } from '../parts/table.js';
 import { When } from '../problems/row.js';
-import { breaksOf, isUnusual, settingText, settingsOf } from './unusual.js';
+import { breaksOf, hasLongHold, isUnusual, lengthOf, settingText, settingsOf, usualHold } from './unusual.js';
 
 /** @typedef {{subject: Content, facts: Content, seen: Api.HoldTally, times: Content, tone?: string}} Line */
 
@@ -20,7 +20,7 @@ const slowInterval = 60000;
 const manyHolds = 10000;
 
 /** How many programs or patterns the card shows at first, unless more are unusual. */
-const firstRows = 4;
+const firstRows = 6;
 
 /** Polls the summary of the page's range. @param {import('../api.js').Query | null} subject */
 export function useHolds(subject) {
@@ -65,6 +65,21 @@ function errorLine(errors) {
   };
 }
 
+/** @param {Api.HoldRow} row @returns {Line} */
+function longHoldLine(row) {
+  const { longest, longest_source: source } = row;
+  const link = evidenceLink('/key', { key: longest.key }, longest.from_ms, longest.to_ms);
+  const where = source ? `Acquired in ${keyText(source)}. ` : '';
+  return {
+    subject: html`<mark>longest hold ${duration(lengthOf(longest))}</mark>`,
+    facts: html`on <a href=${link}><${Key} of=${longest.key} link=${false} whole /></a>
+      <div class="muted detail">${where}The others averaged ${duration(usualHold(row))}.</div>`,
+    seen: longest,
+    times: spanText(longest),
+    tone: 'warn',
+  };
+}
+
 /**
  * Marks all values but the first one that was used. Only the slots are known for every hold.
  * @param {Api.HoldSetting} setting @param {Api.HoldSetting[]} all @returns {Line}
@@ -86,6 +101,7 @@ function linesOf(row, summary, subject) {
   return [
     { subject, facts, seen: row.holds, times: timesOf(row, summary) },
     ...errors,
+    ...(hasLongHold(row) ? [longHoldLine(row)] : []),
     ...differing.map((one) => settingLine(one, differing)),
   ];
 }
@@ -133,7 +149,7 @@ export function HoldsCard({ of: { data: summary, problem }, by, ofKey }) {
     ],
   });
   return html`<section class="card flush holds-summary blocks">
-    <header><h2>Lock usage</h2><span class="muted">${spanText(summary)}, without the locks that are still held</span></header>
+    <header><h2>Lock usage</h2><span class="muted">${spanText(summary)}, without current holds</span></header>
     ${list}${more}
     <${Gaps} of=${summary.gaps} from=${summary.from_ms} what="Holds" />
   </section>`;

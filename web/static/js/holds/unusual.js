@@ -1,16 +1,20 @@
 // What stands out in a summary of holds. No side effects.
-import { count, duration, keyText } from '../format.js';
+import { count, duration } from '../format.js';
 import { unlimited } from '../outcome.js';
 
 /** A time without holds stands out if it lasts this long in ms, and this many times as long as the usual ones. */
 const leastBreak = 45000;
 const breakFactor = 3;
 
-/** With fewer holds than this, it isn't known which breaks are usual. */
+/** A hold stands out if it lasts this long in ms, and this many times as long as the others on average. */
+const leastLongHold = 3000;
+const holdFactor = 15;
+
+/** With fewer holds than this, it isn't known what is usual. */
 const leastHolds = 10;
 
 /** @param {{from_ms: number, to_ms: number}} span */
-const lengthOf = (span) => span.to_ms - span.from_ms;
+export const lengthOf = (span) => span.to_ms - span.from_ms;
 
 /**
  * Says whether a row's holds began late, had a break, or stopped early. Time that the records lack doesn't count.
@@ -32,19 +36,26 @@ export function breaksOf({ holds, longest_break: longest, second_break_ms: usual
   };
 }
 
+/** Returns the average length of a row's holds without the longest, in ms. @param {Api.HoldRow} row */
+export const usualHold = (row) => (row.held_ms - lengthOf(row.longest)) / (row.holds.count - 1);
+
+/** @param {Api.HoldRow} row */
+export function hasLongHold(row) {
+  return row.holds.count >= leastHolds && lengthOf(row.longest) >= Math.max(leastLongHold, holdFactor * usualHold(row));
+}
+
 /** @param {Api.HoldSetting} setting */
-export function settingText({ name, value, source = '' }) {
-  if (name === 'source') return `acquired in ${keyText(source)}`;
+export function settingText({ name, value }) {
   if (name === 'lease') return `lease ${duration(value)}`;
   if (name === 'wait') return value > 0 ? `waits up to ${duration(value)}` : 'doesn’t wait';
   if (value === unlimited) return 'shared';
   return value > 1 ? `${count(value)} slots` : 'exclusive';
 }
 
-/** Separates the settings with one value from those with several. Several call sites are normal. @param {Api.HoldRow} row */
+/** Separates the settings with one value from those with several. @param {Api.HoldRow} row */
 export function settingsOf({ settings }) {
   const differs = (/** @type {Api.HoldSetting} */ one) =>
-    one.name !== 'source' && settings.some((other) => other.name === one.name && other !== one);
+    settings.some((other) => other.name === one.name && other !== one);
   const sorted = settings.toSorted((a, b) => a.name.localeCompare(b.name) || a.seen.from_ms - b.seen.from_ms);
   return { common: sorted.filter((one) => !differs(one)), differing: sorted.filter(differs) };
 }
@@ -52,7 +63,7 @@ export function settingsOf({ settings }) {
 /** @param {Api.HoldRow} row @param {Api.Holds} summary */
 export function isUnusual(row, summary) {
   const hasBreak = Object.values(breaksOf(row, summary)).includes(true);
-  return hasBreak || row.errors.count > 0 || settingsOf(row).differing.length > 0;
+  return hasBreak || hasLongHold(row) || row.errors.count > 0 || settingsOf(row).differing.length > 0;
 }
 
 /** Whether holds ended with errors, or were acquired with different slots or modes. @param {Api.Holds | null} summary */

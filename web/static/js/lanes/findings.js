@@ -17,6 +17,7 @@ const troubles = [
   ['Lease expired', 'bad', ({ end }) => end?.kind === 'expired' && !end.late?.overlap],
   ['Lock lost', 'bad', ({ end }) => end?.gave_up && !end.late?.overlap],
   ['Released by force', 'bad', ({ end }) => end?.kind === 'forced'],
+  ['Released by another client', '', ({ end }) => end?.released_by],
   ['Ended with an error', 'warn', ({ end }) => end?.errored],
   ['Timeouts', 'warn', ({ acquire }) => acquire.kind === 'timeout' && !acquire.standby],
   ['Rejections', 'warn', ({ acquire }) => acquire.kind === 'busy' || acquire.kind === 'rejected'],
