@@ -20,10 +20,11 @@ test('regular breaks and missing records do not stand out', () => {
   assert.deepEqual(breaks(minutes(20, 60), minutes(21, 21.1), 0.1, { ...hour, gaps: [minutes(0, 20)] }), []);
 });
 
-test('only a setting with several values differs', () => {
+test('a setting is shared only if one value is known for all requests', () => {
   const setting = (name, value) => ({ name, value, seen: hour });
   const settings = [setting('slots', 0), setting('slots', 20), setting('lease', 1)];
   assert.deepEqual(settingsOf({ settings }).differing.map(settingText), ['exclusive', '20 slots']);
+  assert.deepEqual(settingsOf({ settings: [setting('wait', 0)] }).common, []);
 });
 
 test('a long hold stands out only among short ones', () => {

@@ -52,10 +52,13 @@ export function settingText({ name, value }) {
   return value > 1 ? `${count(value)} slots` : 'exclusive';
 }
 
-/** Separates the settings with one value from those with several. @param {Api.HoldRow} row */
+/**
+ * Separates the settings that all requests share from the others. A wait is known only if it failed, so it never counts as shared.
+ * @param {Api.HoldRow} row
+ */
 export function settingsOf({ settings }) {
   const differs = (/** @type {Api.HoldSetting} */ one) =>
-    settings.some((other) => other.name === one.name && other !== one);
+    one.name === 'wait' || settings.some((other) => other.name === one.name && other !== one);
   const sorted = settings.toSorted((a, b) => a.name.localeCompare(b.name) || a.seen.from_ms - b.seen.from_ms);
   return { common: sorted.filter((one) => !differs(one)), differing: sorted.filter(differs) };
 }
