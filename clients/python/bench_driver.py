@@ -8,8 +8,8 @@ import itertools
 import os
 import sys
 import time
-from collections.abc import Callable
-from contextlib import AbstractAsyncContextManager, AbstractContextManager
+from collections.abc import Callable, Iterator
+from contextlib import AbstractAsyncContextManager, AbstractContextManager, ExitStack, contextmanager
 from typing import Any
 
 import redis
@@ -18,13 +18,21 @@ import redis.asyncio
 from ticketing_locks import Locks
 
 REDIS_LEASE = 30  # seconds
+PAUSE = int(os.environ.get("BENCH_PAUSE_MS", "0")) / 1000
+KEYS_PER_CALL = int(os.environ.get("BENCH_KEYS_PER_CALL", "1"))
 
 Hold = Callable[[str], AbstractContextManager[object]]
 AsyncHold = Callable[[str], AbstractAsyncContextManager[object]]
 
 
+def keys_of_call(key: str) -> list[str]:
+    return [f"{key}:{number}" for number in range(KEYS_PER_CALL)]
+
+
 def open_ticketing() -> tuple[Hold, AsyncHold]:
     locks = Locks()
+    if KEYS_PER_CALL > 1:
+        return lambda key: locks.hold(keys_of_call(key)), locks.hold
     return locks.hold, locks.hold
 
 
@@ -32,7 +40,19 @@ def open_redis() -> tuple[Hold, AsyncHold]:
     where: dict[str, Any] = {"host": "127.0.0.1", "port": int(os.environ["REDIS_PORT"])}
     where |= {"ssl": True, "ssl_ca_certs": os.environ["REDIS_CA"]}
     plain, awaited = redis.Redis(**where), redis.asyncio.Redis(**where)
-    return lambda key: plain.lock(key, timeout=REDIS_LEASE), lambda key: awaited.lock(key, timeout=REDIS_LEASE)
+
+    def hold_one(key: str) -> AbstractContextManager[object]:
+        lock: AbstractContextManager[object] = plain.lock(key, timeout=REDIS_LEASE)
+        return lock
+
+    @contextmanager
+    def hold_all(key: str) -> Iterator[None]:
+        with ExitStack() as stack:
+            for each in keys_of_call(key):
+                stack.enter_context(hold_one(each))
+            yield
+
+    return hold_all if KEYS_PER_CALL > 1 else hold_one, lambda key: awaited.lock(key, timeout=REDIS_LEASE)
 
 
 def with_new_keys(hold: Hold, hold_async: AsyncHold) -> tuple[Hold, AsyncHold]:
@@ -45,6 +65,8 @@ def repeat(hold: Hold, end: float) -> int:
     while time.monotonic() < end:
         with hold("python"):
             locks += 1
+        if PAUSE:
+            time.sleep(PAUSE)
     return locks
 
 

@@ -34,6 +34,15 @@ done
 start_one_node
 export REDIS_CA=$ca REDIS_PORT=${redis_addr#*:}
 
+# compare CALLERS: print the rows of the current language.
+compare() {
+  bounded "$work/libraries" -callers "$1" -rounds "$rounds" -time "${seconds}s" \
+    -warm-up "${BENCH_WARM_UP:-$warm_up}s" -servers "${pids[ticketing-1]}" -peer-servers "${pids[redis]}" \
+    "${language^}" "${driver[@]}" ticketing -- "$peer" "${driver[@]}" redis
+  cat "$work/err" >&2
+  cat "$work/out"
+}
+
 echo "$(machine), Redis $(redis_version); medians of $rounds rounds of $seconds s."
 echo
 "$work/libraries" -heading
@@ -41,9 +50,11 @@ for language in "${languages[@]}"; do
   say "measuring: $language"
   warm_up=2
   "use_$language" "$work/$language"
-  bounded "$work/libraries" -callers "${BENCH_CALLERS:-1,32}" -rounds "$rounds" -time "${seconds}s" \
-    -warm-up "${BENCH_WARM_UP:-$warm_up}s" -servers "${pids[ticketing-1]}" -peer-servers "${pids[redis]}" \
-    "${language^}" "${driver[@]}" ticketing -- "$peer" "${driver[@]}" redis
-  cat "$work/err" >&2
-  cat "$work/out"
+  compare "${BENCH_CALLERS:-1,32}"
+  if [[ $language == python ]]; then
+    BENCH_PAUSE_MS=10 compare 1
+  fi
+  if [[ $language == python || $language == node ]]; then
+    BENCH_KEYS_PER_CALL=10 compare 1
+  fi
 done

@@ -7,12 +7,15 @@ import Redlock from 'redlock';
 import { Locks } from 'ticketing-locks';
 
 const REDIS_LEASE = 30_000;
+const KEYS_PER_CALL = Number(process.env.BENCH_KEYS_PER_CALL ?? 1);
+
+const keysOf = (key) => (KEYS_PER_CALL > 1 ? Array.from({ length: KEYS_PER_CALL }, (_, n) => `${key}:${n}`) : [key]);
 
 /** Each system returns a function that holds a key while some work runs. */
 const SYSTEMS = {
   ticketing() {
     const locks = new Locks();
-    return (key, work) => locks.hold(key, work);
+    return (key, work) => locks.hold(keysOf(key), work);
   },
 
   redis() {
@@ -20,7 +23,7 @@ const SYSTEMS = {
     const redlock = new Redlock([
       new Redis({ enableAutoPipelining: true, host: '127.0.0.1', port: Number(process.env.REDIS_PORT), tls }),
     ]);
-    return (key, work) => redlock.using([key], REDIS_LEASE, work);
+    return (key, work) => redlock.using(keysOf(key), REDIS_LEASE, work);
   },
 };
 

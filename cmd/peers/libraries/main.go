@@ -105,15 +105,27 @@ func (p *plan) run(out io.Writer) error {
 		if err != nil {
 			return err
 		}
-		workload := strconv.Itoa(callers)
-		if os.Getenv("BENCH_KEY") != "" { // the drivers inherit it
-			workload += " on one key"
-		}
+		workload := describeWorkload(callers)
 		for _, d := range p.drivers[:len(p.drivers)-1] {
 			fmt.Fprintf(out, "| %s | %s | %s | %s |\n", d.system, p.peer().system, workload, compare(measured[d], measured[p.peer()]))
 		}
 	}
 	return nil
+}
+
+// describeWorkload returns the cell with the number of callers. It adds the settings that the drivers inherit from the environment.
+func describeWorkload(callers int) string {
+	workload := strconv.Itoa(callers)
+	if os.Getenv("BENCH_KEY") != "" {
+		workload += " on one key"
+	}
+	if pause := os.Getenv("BENCH_PAUSE_MS"); pause != "" {
+		workload += ", pausing " + pause + " ms"
+	}
+	if keys := os.Getenv("BENCH_KEYS_PER_CALL"); keys != "" {
+		workload += ", with " + keys + " keys"
+	}
+	return workload
 }
 
 // measureRounds lets the drivers take turns, in random order.
