@@ -1,11 +1,14 @@
 """The driver for the table of cases. clients/cases/README.md describes its commands."""
 
 import asyncio
+import gc
 import math
 import os
 import queue
 import sys
 import threading
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from contextvars import ContextVar
 from datetime import UTC, datetime
 
@@ -40,7 +43,8 @@ def client(file: str | None) -> tl.Locks:
     return clients.get(file) or clients.setdefault(file, tl.Locks(client_file=file, traceparent=trace.get))
 
 
-def hold_of(keys, *words):
+def call_of(keys, *words):
+    """Call the library, and return its hold, its handle, or the coroutine that acquires a handle."""
     given = dict(word.split("=", 1) for word in words)
     options = {name: int(given[word]) for word, name in NUMBERS.items() if word in given}
     options |= {name: True for name in ("shared", "job", "again", "stoppable") if name in given}
@@ -53,7 +57,22 @@ def hold_of(keys, *words):
     if "schedule" in given or "period" in given:
         options["zone"] = "UTC"
     trace.set(given.get("trace"))
-    return client(given.get("client")).hold(keys.split(","), **options)
+    locks = client(given.get("client"))
+    maximum = int(given["maximum"]) if "maximum" in given else None
+
+    async def acquire():
+        return await locks.acquire_async(keys.split(","), maximum=maximum, **options)
+
+    if given["form"] == "handle-async":
+        return acquire()
+    if given["form"] == "handle":
+        return locks.acquire(keys.split(","), maximum=maximum, **options)
+    return locks.hold(keys.split(","), **options)
+
+
+def release_in_another_thread(handle):
+    with ThreadPoolExecutor(1) as pool:
+        pool.submit(handle.release).result()
 
 
 def end_of(error):
@@ -74,6 +93,20 @@ class Actor:
         tokens = ",".join(str(lock.tokens[key]) for key in keys.split(","))
         self.say("held", tokens, int(lock.tick.timestamp()) if lock.tick else "-")
 
+    @contextmanager
+    def reporting_release(self):
+        try:
+            yield
+        except tl.LockLost:
+            self.say("released lost")
+        else:
+            self.say("released ok")
+
+    def end_normally(self):
+        if not self.lock:  # the handle was forgotten
+            gc.collect()
+        self.say("end ok")
+
     def obey(self, lock, command):
         if command in FAILURES:
             raise FAILURES[command]("the work failed")
@@ -82,7 +115,7 @@ class Actor:
 
 
 class Thread(Actor):
-    """The forms "with" and "scheduler", and transactions."""
+    """The forms "with", "handle" and "scheduler", and transactions."""
 
     def start(self, function, words):
         self.commands = queue.SimpleQueue()
@@ -96,16 +129,24 @@ class Thread(Actor):
 
     def hold(self, words):
         try:
-            hold = hold_of(*words[1:])
-            if "form=scheduler" in words:
-                hold.for_scheduler(lambda: self.work(tl.current_lock(), words[1]))()
+            if "form=handle" in words:
+                self.use_handle(call_of(*words[1:]), words[1])
+            elif "form=scheduler" in words:
+                call_of(*words[1:]).for_scheduler(lambda: self.work(tl.current_lock(), words[1]))()
             else:
-                with hold as lock:
+                with call_of(*words[1:]) as lock:
                     self.work(lock, words[1])
         except Exception as error:
             self.say("end", end_of(error))
         else:
-            self.say("end ok")
+            self.end_normally()
+
+    def use_handle(self, handle, keys):
+        try:
+            self.work(handle, keys)
+        finally:
+            if self.lock:
+                release_in_another_thread(handle)
 
     def work(self, lock, keys):
         self.begin_work(lock, keys)
@@ -114,6 +155,12 @@ class Thread(Actor):
                 self.hold(words)
             elif words[0] == "await":
                 lock.sleep(math.inf)
+            elif words[0] == "release":
+                with self.reporting_release():
+                    release_in_another_thread(lock)
+            elif words[0] == "forget":
+                self.lock = None
+                return
             else:
                 self.obey(lock, words[0])
 
@@ -124,7 +171,7 @@ class Thread(Actor):
 
 
 class Task(Actor):
-    """The form "async"."""
+    """The forms "async" and "handle-async"."""
 
     def start(self, words):
         self.commands, self.cancellation = asyncio.Queue(), None
@@ -141,12 +188,22 @@ class Task(Actor):
 
     async def hold(self, words):
         try:
-            async with hold_of(*words[1:]) as lock:
-                await self.work(lock, words[1])
+            if "form=handle-async" in words:
+                await self.use_handle(await call_of(*words[1:]), words[1])
+            else:
+                async with call_of(*words[1:]) as lock:
+                    await self.work(lock, words[1])
         except (Exception, asyncio.CancelledError) as error:
             self.say("end", end_of(error))
         else:
-            self.say("end ok")
+            self.end_normally()
+
+    async def use_handle(self, handle, keys):
+        try:
+            await self.work(handle, keys)
+        finally:
+            if self.lock:
+                await asyncio.create_task(handle.release_async())
 
     async def work(self, lock, keys):
         self.begin_work(lock, keys)
@@ -154,7 +211,13 @@ class Task(Actor):
             if words[0] == "hold":
                 await self.hold(words)
             elif words[0] == "await":
-                await self.await_cancellation()
+                await self.await_cancellation(lock)
+            elif words[0] == "release":
+                with self.reporting_release():
+                    await asyncio.create_task(lock.release_async())
+            elif words[0] == "forget":
+                self.lock = None
+                return
             else:
                 self.obey(lock, words[0])
 
@@ -165,7 +228,9 @@ class Task(Actor):
             except asyncio.CancelledError as error:
                 self.cancellation = error
 
-    async def await_cancellation(self):
+    async def await_cancellation(self, lock):
+        if isinstance(lock, tl.Handle):
+            await lock.cancel_on_end(loop.create_future())
         if self.cancellation:
             raise self.cancellation
         await asyncio.Event().wait()
@@ -176,7 +241,7 @@ for line in sys.stdin:
     name, *words = line.rstrip("\n").split(" ")
     if name in actors:
         actors[name].send(words)
-    elif "form=async" in words:
+    elif "form=async" in words or "form=handle-async" in words:
         actors[name] = Task(name)
         actors[name].start(words)
     elif words[0] in ("hold", "begin", "connect"):

@@ -8,10 +8,10 @@ from contextlib import ExitStack
 from typing import Any
 
 import pytest
-from conftest import TIMEOUT, Proxy, eventually, refuse
+from conftest import TIMEOUT, Proxy, eventually, fails, refuse
 
 import ticketing_locks as tl
-from ticketing_locks import _claim, _lease, _outage, _turns
+from ticketing_locks import _claim, _lease, _outage, _tenure, _turns
 
 
 @pytest.fixture(autouse=True)
@@ -114,6 +114,7 @@ def test_a_call_for_a_held_key_soon_makes_room(proxy: Proxy, key: str, other: Ca
 
 def test_a_job_behind_endless_waiters_gives_up(proxy: Proxy, key: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(_claim, "TRY_TIMEOUT", 0)
+    monkeypatch.setattr(_claim, "LATE_TURN", 0)
     proxy.always["acquire"] = lambda _: None
     with ThreadPoolExecutor() as pool, ExitStack() as cleanup:
         cleanup.callback(proxy.always.clear)
@@ -121,6 +122,29 @@ def test_a_job_behind_endless_waiters_gives_up(proxy: Proxy, key: str, monkeypat
         eventually(lambda: proxy.requests)
         job = pool.submit(proxy.locks.hold(key + "/job", once_per=1, zone="UTC")(list))
         assert isinstance(job.exception(TIMEOUT), tl.Unavailable)
+
+
+@pytest.mark.parametrize("form", ["thread", "task"])
+@pytest.mark.parametrize("wait", [0, 0.01])
+def test_a_short_wait_without_a_turn_fails_unsent(
+    proxy: Proxy, key: str, monkeypatch: pytest.MonkeyPatch, form: str, wait: float
+) -> None:
+    monkeypatch.setattr(_claim, "TRY_TIMEOUT", 0)
+    monkeypatch.setattr(_claim, "LATE_TURN", 0.05)
+    monkeypatch.setattr(_tenure, "GRACE", TIMEOUT)
+    proxy.always["acquire"] = lambda _: None
+    with ThreadPoolExecutor() as pool, ExitStack() as cleanup:
+        cleanup.callback(proxy.always.clear)
+        pool.submit(proxy.locks.hold(key)(list))
+        eventually(lambda: proxy.requests)
+        with pytest.raises(tl.Unavailable, match="never sent"):
+            use(proxy.locks.hold(key + "/short", wait=wait), form)
+        await_line(1)
+    assert {body["key"] for _, body, _ in proxy.requests} == {key}
+
+
+def test_a_try_behind_waiters_for_its_key_is_held(locks: tl.Locks, key: str, crowd: ThreadPoolExecutor) -> None:
+    fails(tl.Held, locks.hold(key, wait=0))
 
 
 def test_an_outage_behind_a_proxy_piles_up_no_connections(proxy: Proxy, monkeypatch: pytest.MonkeyPatch) -> None:

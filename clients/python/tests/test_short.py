@@ -69,6 +69,18 @@ def test_a_short_hold_needs_two_requests_and_no_thread_or_connection(busy, proxy
     assert (threads, connections) == ([], [])
 
 
+def test_a_main_thread_that_pauses_between_locks_keeps_its_keeper(
+    locks: tl.Locks, key: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    clock = _keeper.now()
+    monkeypatch.setattr(_keeper, "now", lambda: clock)
+    threads = record(monkeypatch, _threads.Thread)
+    for _ in range(2 * _keeper.BUSY_AFTER):
+        use(locks, key)
+        clock += 0.01
+    assert sum(thread.name == "ticketing keeper" for thread in threads) <= _keeper.BUSY_AFTER
+
+
 def test_a_refused_try_needs_no_thread(busy, warm, key, other, monkeypatch):
     threads = record(monkeypatch, _threads.Thread)
     fails(tl.Held, warm.hold(key, wait=0))

@@ -24,6 +24,7 @@ from ._errors import (
     Unavailable,
     Unconfirmed,
 )
+from ._handle import Handle
 from ._hold import Hold
 from ._lease import Stop
 from ._lock import Lock
@@ -36,6 +37,7 @@ __version__ = "0.8.0"
 __all__ = [
     "AlreadyDone",
     "Error",
+    "Handle",
     "Held",
     "Hold",
     "Holder",

@@ -32,6 +32,8 @@ CROWDED_POLL = 0.01  # replaces it in a burst, so that a call for a held key soo
 POLL_GROWTH = 3  # a poll is at most this multiple of the wait so far, because a node can freeze during it
 MAX_WAIT = 365 * DAY  # of one request
 TRY_TIMEOUT = 30  # for finding a server with wait=0
+HANDLE_TRY_TIMEOUT = 3  # the same for a handle
+LATE_TURN = 2  # how long after its wait a call can still get its turn; the rest of the grace is for the answer
 MAX_RENEW_INTERVAL = 25  # keeps the connection in the pool; a TLS handshake needs the GIL many times
 CALLBACK_WAIT = 1  # how long a release waits for the callbacks of on_end
 RELEASE_RETRIES = 300  # in the background, because leases don't expire while no node serves
@@ -49,6 +51,8 @@ TRY_ADVICE = (
     f"; wait=0 looks for a server for up to {TRY_TIMEOUT} seconds: "
     "to give up sooner, pass a short positive wait, such as wait=0.2"
 )
+
+NOT_SENT = "the request was never sent, because too many of this client's calls were still waiting for a server"
 
 MAX_HOLDING = 16
 MAX_NAMED_HOLDERS = 3
@@ -73,7 +77,7 @@ class Caller:
     started_at: datetime
     limit: WaitLimit
     ancestors: frozenset[int]  # the tokens of processes that started this one under a lock
-    gives_up_at: float  # within the grace after an explicit wait; otherwise infinite
+    gives_up_at: float  # within the grace after an explicit wait or a handle's try; otherwise infinite
     is_task: bool
 
 
@@ -93,6 +97,7 @@ class Claim(Driver):
         self._may_hold = False  # an attempt may have been granted
         self._unanswered = False  # an attempt may still arrive at the leader
         self._is_crowded = False  # it had to wait for other acquires, and no server has answered it yet
+        self._is_late_release = False
         self._ancestors_checked = not caller.ancestors
         self._report_after: float = FIRST_REPORT
         self._warn_at = caller.began + FIRST_WARNING
@@ -101,6 +106,10 @@ class Claim(Driver):
         self._acquiring = self._transport.request("acquire", self._breaker, caller.trace)
         self._body = self._acquire_fields(holding)
         self._releasing: Request | None = None
+
+    @property
+    def awaits_turn(self) -> bool:
+        return self._is_crowded and self.awaits_thread
 
     # The caller's steps.
 
@@ -120,6 +129,13 @@ class Claim(Driver):
             self._breaker.trip()
             self._lease.notify()  # in case a signal has interrupted the lease's end
             self.hand_over()
+
+    def start_late_release(self) -> "Claim":
+        """Return a new claim that releases this one's grant. The claims of a lost handle don't wait for its release."""
+        claim = Claim(self._caller, self._lease, self.key, [])
+        claim.grant, claim.accepted, claim._is_late_release = self.grant, True, True
+        claim._begin(self._caller.is_task)
+        return claim
 
     def _post_acquire(self) -> bool:
         has_turn = self._key_line.join(self.hand_over)
@@ -177,22 +193,41 @@ class Claim(Driver):
 
         Thousands of handshakes at once would leave no CPU time for renewals. A call for a held key leaves the second
         line after a short poll, so it doesn't keep other keys waiting.
+
+        When its wait is over, a call skips the first line, because only a server can say that the key is held. No call
+        skips the second.
         """
         if self.grant or self._acquiring.posted:
             return False
         self._stuck_at = math.inf
         limit = self._caller.limit.seconds
-        must_wait = self._stand_in(self._key_line, limit)
-        if not must_wait:
-            must_wait = self._stand_in(self._start_line, min(limit, self._give_up_after()))
-            self._is_crowded |= must_wait
-        return must_wait
+        has_turn = self._stand_in(self._key_line, limit)
+        is_wait_over = self._lease.over() or self._waited() >= limit
+        if not (has_turn or is_wait_over):
+            return True
+
+        limit = self._give_up_after() + LATE_TURN
+        has_turn = self._stand_in(self._start_line, limit)
+        self._is_crowded |= not has_turn
+        is_too_late = self._is_crowded and self._waited() >= limit
+        if is_too_late or self._lease.over():
+            self._end_unsent()
+            return False
+        return not has_turn
 
     def _stand_in(self, line: Line, limit: float) -> bool:
-        """Report whether the claim must wait for its turn. When the call has lasted for `limit`, it needs none."""
+        """Report whether the claim has its turn. The keeper looks again when the call has lasted for `limit`."""
         self.due = self._caller.began + limit  # first, so that it can't overwrite the time of a later hand_over
-        has_turn = line.join(self.hand_over)
-        return not (has_turn or self._lease.over() or self._waited() >= limit)
+        return line.join(self.hand_over)
+
+    def _end_unsent(self) -> None:
+        self._leave_lines()
+        self.error = Unavailable(self.key, NOT_SENT, "busy")
+        self._end()
+
+    def _leave_lines(self) -> None:
+        self._start_line.leave(self.hand_over)
+        self._key_line.leave(self.hand_over)
 
     # The thread.
 
@@ -210,10 +245,14 @@ class Claim(Driver):
             lease.notify()
         try:
             # Even a lost lock is released only after the work.
-            lease.wait(lambda: lease.ended or lease.inherited())
-            if self.grant and self.accepted:
+            lease.wait(lambda: lease.ended or lease.inherited() or lease.is_lost_handle())
+            if lease.is_lost_handle() and not self._is_late_release:  # its release may never come
+                lease.log_handle_loss(lease.lost_key, lease.loss())
+            elif self.grant and self.accepted:
                 lease.wait(lambda: not lease.watchers, CALLBACK_WAIT)
                 self.release = self._release(self.grant)
+                if lease.is_handle and self.release.code == "not_current":
+                    lease.log_handle_loss(self.key, self.release.message)
             elif self._may_hold or self._acquiring.posted:
                 self._cancel()
         finally:
@@ -231,7 +270,8 @@ class Claim(Driver):
 
     def _give_up_after(self) -> float:
         """Return how long the call may take while no server answers."""
-        return min(self._caller.limit.seconds or TRY_TIMEOUT, max(self._options.period, TRY_TIMEOUT))
+        try_timeout = HANDLE_TRY_TIMEOUT if self._options.is_handle else TRY_TIMEOUT
+        return min(self._caller.limit.seconds or try_timeout, max(self._options.period, TRY_TIMEOUT))
 
     def _attempt_limit(self) -> float:
         """Return how late an answer may be. The first silent attempt leaves the caller time for another node."""
@@ -246,8 +286,7 @@ class Claim(Driver):
             with self._acquiring as request:
                 return self._acquire(request)
         finally:
-            self._start_line.leave(self.hand_over)
-            self._key_line.leave(self.hand_over)
+            self._leave_lines()
 
     def _acquire(self, request: Request) -> Grant:
         """Wait for the grant. Only the first of a client's waiters for the key logs why it takes long."""
@@ -293,7 +332,7 @@ class Claim(Driver):
             if has_tried_enough or ends_in_conflict:
                 raise answer.give_up(self.key)
             if now() >= self._warn_at and not lease.ended and self._key_line.is_first(self.hand_over):
-                advice = TRY_ADVICE if options.wait == 0 else ""
+                advice = TRY_ADVICE if options.wait == 0 and not options.is_handle else ""
                 log.warning("lock %r: still trying: %s%s", self.key, answer.message, advice)
                 self._warn_at = now() + NEXT_WARNING
             longest_pause = GRACE_PAUSE if uses_grace and late_failures else give_up_after - self._waited()
@@ -423,13 +462,13 @@ class Claim(Driver):
     # Renew.
 
     def _renew(self, request: Request, grant: Grant) -> None:
-        """Renew until the work ends, even after a stop, or if the hold has lost another of its keys."""
+        """Renew until the work ends, even after a stop, or if a block has lost another of its keys."""
         lease, key = self._lease, self.key
         body = {**self._common, "token": str(grant.token), "lease": millis(lease.length)}
         due = max(lease.length * 2 / 3, lease.length * (1 - MARGIN) - MAX_RENEW_INTERVAL)
 
         def stopped() -> bool:
-            return lease.ended or lease.inherited() or lease.left(key) <= 0
+            return lease.ended or lease.inherited() or lease.left(key) <= 0 or lease.is_lost_handle()
 
         while True:
             lease.wait(lambda: stopped() or lease.left(key) <= due, lease.left(key) - due)
@@ -445,7 +484,7 @@ class Claim(Driver):
             else:
                 lease.obstacle = answer.message
                 lease.wait(stopped, request.pause(0.25) if answer.code in TEMPORARY else 0.25)
-        if lease.loss() and lease.lost_key == key:
+        if lease.loss() and lease.lost_key == key and not lease.is_handle:
             log.warning("lock %r: lost: %s", key, lease.loss())
 
     def _note_stop(self, answer: Answer) -> None:

@@ -13,11 +13,12 @@ from typing import Any, Literal
 
 from ._calls import KeyFunction, Keys
 from ._config import Config
+from ._handle import Handle, acquire_handle, acquire_handle_async
 from ._hold import Hold
 from ._input import File
 from ._observe import Holder, Observer, look
-from ._options import Options, calendar_fields, checked_options, period_length
-from ._source import find_source
+from ._options import Options, calendar_fields, checked_options, handle_options, period_length
+from ._source import Source, find_source
 from ._tenure import Tenure
 from ._threads import settle
 from ._trace import current_traceparent, trace_headers
@@ -214,6 +215,54 @@ class Locks:
             options.check_keys(keys)
         return Hold(self._new_tenure, options, keys, find_source(), scheduled_at if callable(scheduled_at) else None)
 
+    def acquire(
+        self,
+        key: Keys,
+        *,
+        maximum: Duration | None,
+        wait: Duration | None = None,
+        lease: Duration = DEFAULT_LEASE,
+        slots: int = 1,
+        shared: bool = False,
+        note: str = "",
+    ) -> Handle:
+        """Acquire a lock, and return a `Handle` that keeps it until you call `release`.
+
+        Use this where a lock is acquired and released in separate calls, and otherwise prefer `hold`, which can't
+        forget the release. This call never raises `Nested`, so it waits even for a lock that its caller holds.
+
+        Args:
+            maximum: How long the library renews the lock, or None for no limit. After that time, the lock counts as
+                lost, and becomes free when its lease runs out. Without a limit, a handle that you forget to release
+                keeps its lock until the process exits.
+            wait: How long to wait for the lock. None waits without a limit. With 0, the call gives up at once if the
+                lock is held, and after about 3 seconds during an outage.
+
+        The other arguments are the same as for `hold`.
+
+        Raises:
+            Held: The lock was still unavailable when `wait` ran out.
+            Unavailable: No server granted or refused the lock in time.
+            Error: The base class of these exceptions and of the rarer ones, such as `Rejected`.
+        """
+        options = handle_options(maximum, wait, lease, slots, shared, note)
+        return acquire_handle(self._new_tenure(options, checked_keys(key), find_source()))
+
+    async def acquire_async(
+        self,
+        key: Keys,
+        *,
+        maximum: Duration | None,
+        wait: Duration | None = None,
+        lease: Duration = DEFAULT_LEASE,
+        slots: int = 1,
+        shared: bool = False,
+        note: str = "",
+    ) -> Handle:
+        """Like `acquire`, but for asyncio. Unlike in an `async with` block, a lost lock doesn't cancel the task."""
+        options = handle_options(maximum, wait, lease, slots, shared, note)
+        return await acquire_handle_async(self._new_tenure(options, checked_keys(key), find_source()))
+
     def holders(self, key: str) -> list[Holder]:
         """Return the current holders of a lock, without acquiring it. If there are more than 64, return the oldest 64.
 
@@ -235,10 +284,10 @@ class Locks:
     def _transport(self) -> Transport:
         return fakes[-1](self._real.config) if fakes else self._real
 
-    def _new_tenure(self, options: Options, keys: Sequence[str]) -> Tenure:
+    def _new_tenure(self, options: Options, keys: Sequence[str], source: Source) -> Tenure:
         options.check_keys(keys)
         trace = trace_headers(self._traceparent())
-        return Tenure(self._transport(), options, keys, self._name or _process_name(), trace)
+        return Tenure(self._transport(), options, keys, self._name or _process_name(), trace, source)
 
 
 def _process_name() -> str:

@@ -52,7 +52,10 @@ class Driver(ABC):
 
     @abstractmethod
     def _line_up(self) -> bool:
-        """Report whether the claim must wait without a thread, until `hand_over` is called or it is `due` again."""
+        """Report whether the claim must wait without a thread, until `hand_over` is called or it is `due` again.
+
+        It may also end a claim that has sent nothing.
+        """
 
     @property
     def awaits_thread(self) -> bool:
@@ -175,7 +178,7 @@ class Driver(ABC):
             return
         try:
             self._is_handed_over, self._awaited = True, None
-            needs_thread = not (self._has_ended or self._is_driven)
+            needs_thread = not (self._has_ended or self._has_thread or self._is_driven)
             must_wait = self._line_up() if needs_thread else False
         finally:
             self._mutex.release()
@@ -183,7 +186,7 @@ class Driver(ABC):
             return
 
         self.due = now() + TICK  # for the next attempt, unless the claim has left the keeper by then
-        if self._has_ended:  # a signal has interrupted _end
+        if self._has_ended:  # a signal may have interrupted _end
             self._keeper.remove(self)
         elif not self._has_thread:
             self._start_thread()
@@ -195,7 +198,7 @@ class Driver(ABC):
     def _start_thread(self) -> None:
         def run() -> None:
             with self._mutex:
-                if self._is_driven:  # a keeper and its successor have each started a thread
+                if self._is_driven or self._has_ended:  # the keeper has failed, and its successor was faster
                     return
                 self._is_driven, self._thread = True, thread
             self._keeper.remove(self)

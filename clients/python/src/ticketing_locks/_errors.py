@@ -86,8 +86,10 @@ class Rejected(Error):
 
 
 class Nested(Error):
-    """The call would wait for a lock that its own caller holds. Locks aren't reentrant, so that wait would
-    never end.
+    """The call would wait for a lock that its own caller holds. Locks aren't reentrant, so that wait would never end.
+
+    A task that was started inside a block may outlive it, so it first waits for 4 seconds, or for its shorter `wait`.
+    It gets this error only if the block still holds the lock by then.
     """
 
 

@@ -49,7 +49,7 @@ class Hold:
 
     def __init__(
         self,
-        new_tenure: Callable[[Options, Sequence[str]], Tenure],
+        new_tenure: Callable[[Options, Sequence[str], Source], Tenure],
         options: Options,
         keys: Sequence[str] | KeyFunction,
         source: Source,
@@ -64,9 +64,7 @@ class Hold:
         raise TypeError("cannot pickle or copy a Hold: pass the Locks and the key, and call hold() there")
 
     def _tenure_of(self, keys: Sequence[str]) -> Tenure:
-        tenure = self._new_tenure(self._options, keys)
-        tenure.source = self._source
-        return tenure
+        return self._new_tenure(self._options, keys, self._source)
 
     def _prepare(self) -> Tenure:
         if callable(self._keys):

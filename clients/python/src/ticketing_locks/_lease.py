@@ -1,6 +1,7 @@
 """The state that the work of one hold shares with the threads that renew its keys."""
 
 import asyncio
+import logging
 import math
 import os
 import queue
@@ -15,9 +16,12 @@ from ._errors import Stopped
 from ._outcome import INTERRUPTED, Ending
 from ._values import DAY, now
 
+log = logging.getLogger("ticketing_locks")
+
 MARGIN = 1 / 20  # the part of the lease that the work gets for stopping
 TICK = 1  # timers stand still while the machine sleeps, so waits read the clock this often
 PAUSED = "this process paused, or a call kept the GIL or gevent's loop for too long"
+AT_MAXIMUM = "the handle has reached its maximum: release it sooner, or pass a greater maximum"
 SHUT_DOWN = "the coordinator was stopped"  # a loss that the program itself has asked for, through tooz
 
 Check = Callable[[], bool]
@@ -51,6 +55,7 @@ class Lease:
 
     def __init__(self, length: float) -> None:
         self.length = length
+        self.is_handle = False  # the program has received a handle for it
         self.ended = False  # the work is over, or will never start
         self.ending = INTERRUPTED  # how the work ended
         self.obstacle = ""  # why the last request failed
@@ -61,8 +66,10 @@ class Lease:
         self.stop_seen = False  # the work knows of the stop, so it may be incomplete although it returns
         self.watchers: list[object] = []  # callbacks that must get their turn before the release
         self._ends: dict[str, float] = {}  # of the granted keys
-        self._first_end = math.inf  # the earliest of them
+        self._maximum_at = math.inf  # of a handle
+        self._first_end = math.inf  # the earliest of these times
         self._loss = ""
+        self._is_loss_logged = False
         self._pid = os.getpid()
         self._mutex = threading.RLock()
         self.listeners: list[Callable[[], object]] = []
@@ -74,7 +81,7 @@ class Lease:
         return key in self._ends
 
     def left(self, key: str | None = None) -> float:
-        """Return the seconds that one key has left, or the key that ends first."""
+        """Return the seconds that one key has left, or the hold as a whole."""
         return (self._ends[key] if key else self._first_end) - now()
 
     def loss(self) -> str:
@@ -89,7 +96,25 @@ class Lease:
         with self._mutex:
             if self.left() <= 0:
                 key = min(self._ends, key=self._ends.__getitem__)
-                self.lose(key, f"the lease was not renewed in time: {self.obstacle or PAUSED}")
+                expiry = f"the lease was not renewed in time: {self.obstacle or PAUSED}"
+                self.lose(key, AT_MAXIMUM if self._maximum_at <= self._ends[key] else expiry)
+
+    def become_handle(self, maximum: float) -> None:
+        """Start counting toward a handle's maximum."""
+        with self._mutex:
+            self.is_handle, self._maximum_at = True, now() + maximum
+            self._first_end = min(self._first_end, self._maximum_at)
+        self.notify()
+
+    def is_lost_handle(self) -> bool:
+        return self.is_handle and not self.inherited() and bool(self.loss())
+
+    def log_handle_loss(self, key: str, reason: str) -> None:
+        """Log an error, but only once, however many threads find the loss."""
+        with self._mutex:
+            was_logged, self._is_loss_logged = self._is_loss_logged, True
+        if not was_logged:
+            log.error("lock %r: lost: %s", key, reason)
 
     def over(self) -> bool:
         return self.ended or bool(self.loss())
@@ -97,7 +122,9 @@ class Lease:
     def known_end(self) -> str:
         """Return why the lock has ended, or "". A forked child knows only what happened before the fork."""
         loss = self._loss if self.inherited() else self.loss()
-        return loss or ("its block has ended" if self.ended else "")
+        if loss or not self.ended:
+            return loss
+        return "its handle was released" if self.is_handle else "its block has ended"
 
     def must_stop(self) -> bool:
         return self.over() or self.stop is not None
@@ -124,7 +151,7 @@ class Lease:
                 self._note_expiry()
             if self._ends.get(key, math.inf) > clock:
                 self._ends[key], self.obstacle = valid_until - self.length * MARGIN, ""
-                self._first_end = min(self._ends.values())
+                self._first_end = min(self._maximum_at, *self._ends.values())
 
     def lose(self, key: str, reason: str) -> None:
         with self._mutex:
@@ -149,6 +176,8 @@ class Lease:
     def _lost_keys(self) -> tuple[str, ...]:
         if not self.lost_key or self._loss == SHUT_DOWN:
             return ()
+        if self._loss == AT_MAXIMUM:
+            return tuple(self._ends)
         return tuple(key for key in self._ends if key == self.lost_key or self.left(key) <= 0)
 
     def notify(self) -> None:

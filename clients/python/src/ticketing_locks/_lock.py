@@ -58,7 +58,7 @@ class Lock:
         """The server's warning that the job's schedule or period may be misconfigured, or "". It is also logged."""
 
     def __repr__(self) -> str:
-        return f"<Lock {self.key!r} token={self.token}>"
+        return f"<{type(self).__name__} {self.key!r} token={self.token}>"
 
     def __reduce__(self) -> NoReturn:
         raise TypeError(
@@ -109,7 +109,7 @@ class Lock:
         if stop and not self._lease.loss():
             raise stop_error(stop)
         if self._lease.over():
-            raise LockLost(self._lease.lost_key or self.key, f"lost: {self._lease.loss() or 'its block has ended'}")
+            raise LockLost(self._lease.lost_key or self.key, f"lost: {self._lease.loss() or self._lease.known_end()}")
 
     def sleep(self, duration: Duration) -> None:
         """Sleep like `time.sleep`, but raise `LockLost` or `Stopped` as soon as the work must end."""

@@ -2,13 +2,14 @@
 
 import asyncio
 import re
+import threading
 import weakref
 from contextvars import ContextVar, Token
 
 from ._errors import Nested
 from ._input import variable
 from ._lock import Lock
-from ._tenure import Tenure
+from ._tenure import NOT_REENTRANT, Tenure
 
 MAX_TOKEN = 2**64 - 1
 
@@ -62,11 +63,16 @@ def leave(tenure: Tenure, entry: Entry, error: BaseException | None) -> None:
 
 
 def check(tenure: Tenure, blocks_thread: bool) -> tuple[list[int], list[int]]:
-    """Raise Nested if the caller would wait for itself, and note the enclosing holds whose stop ends its wait.
+    """Raise Nested if the caller would wait for itself, and note the enclosing holds that can end its wait.
 
     Return the tokens that it keeps while it waits, and the tokens of the processes that started this one.
     """
-    _check_loop(tenure, blocks_thread)
+    tenure.thread_id = threading.get_ident()
+    loop = _running_loop()
+    if loop:
+        task = asyncio.current_task(loop)
+        tenure.task_id = id(task) if task else 0  # a reference would keep an abandoned task, and its lock, alive
+        _check_loop(tenure, loop, blocks_thread)
     holding = _tokens_of_run()
     ancestors = holding.copy()
     for outer in _enclosing():
@@ -79,17 +85,29 @@ def check(tenure: Tenure, blocks_thread: bool) -> tuple[list[int], list[int]]:
             if tenure.options.wait:
                 ancestors += outer.lock.tokens.values()
         elif not outer.lease.over():
-            for key in set(outer.keys).intersection(tenure.keys):
-                raise Nested(key, "locks are not reentrant: call the inner function directly, or use another key")
-            holding += outer.lock.tokens.values()
+            common_keys = set(outer.keys).intersection(tenure.keys)
+            if not common_keys:
+                holding += outer.lock.tokens.values()
+            elif _runs_inside(tenure, outer):
+                raise Nested(min(common_keys), NOT_REENTRANT)
+            else:  # with its tokens, the server would report a deadlock
+                tenure.parent_leases.append(outer.lease)
     return holding, ancestors
 
 
-def _check_loop(tenure: Tenure, blocks_thread: bool) -> None:
+def _runs_inside(inner: Tenure, outer: Tenure) -> bool:
+    """Report whether the outer block can't end first, because it is in the same task, or runs that task's loop."""
+    return outer.thread_id == inner.thread_id and outer.task_id in (0, inner.task_id)
+
+
+def _running_loop() -> asyncio.AbstractEventLoop | None:
     try:
-        loop = asyncio.get_running_loop()
+        return asyncio.get_running_loop()
     except RuntimeError:
-        return
+        return None
+
+
+def _check_loop(tenure: Tenure, loop: asyncio.AbstractEventLoop, blocks_thread: bool) -> None:
     neighbours = _on_loop.get(loop)
     if neighbours is None:
         neighbours = _on_loop[loop] = set()

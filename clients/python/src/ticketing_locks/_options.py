@@ -26,6 +26,8 @@ class Options:
     keep_output: bool
     stop_breaks_off: bool  # a stop may end the block at a point that the program has not chosen
     for_scheduler: bool = False  # the wait ends before the scheduler's next call
+    is_handle: bool = False
+    maximum: float = math.inf  # of a handle
 
     def due_at(self, scheduled_at: datetime) -> "Options":
         return replace(self, fields=self.fields | due_fields(scheduled_at))
@@ -80,8 +82,36 @@ def checked_options(
     if "zone" in fields:
         fields["skip_paused"] = True
 
-    wait = math.inf if wait is None else seconds("wait", wait, 0, math.inf)
-    return Options(seconds("lease", lease, 1, 250), wait, cooldown, period, fields, keep_output, bool(stoppable))
+    return Options(_lease_seconds(lease), _wait_seconds(wait), cooldown, period, fields, keep_output, bool(stoppable))
+
+
+@lru_cache(MAX_REMEMBERED, typed=True)
+def handle_options(
+    maximum: Duration | None, wait: Duration | None, lease: Duration, slots: int, shared: bool, note: str
+) -> Options:
+    """Return the options for the arguments of `Locks.acquire`."""
+    limit = math.inf if maximum is None else seconds("maximum", maximum, -math.inf, math.inf)
+    if limit <= 0:
+        raise ValueError(f"invalid maximum {maximum!r}: use a positive duration, or None for no limit")
+    return Options(
+        lease=_lease_seconds(lease),
+        wait=_wait_seconds(wait),
+        cooldown=0,
+        period=math.inf,
+        fields=sharing_fields(slots, shared) | note_fields(note),
+        keep_output=False,
+        stop_breaks_off=False,
+        is_handle=True,
+        maximum=limit,
+    )
+
+
+def _lease_seconds(lease: Duration) -> float:
+    return seconds("lease", lease, 1, 250)
+
+
+def _wait_seconds(wait: Duration | None) -> float:
+    return math.inf if wait is None else seconds("wait", wait, 0, math.inf)
 
 
 @lru_cache(MAX_REMEMBERED)  # before Python 3.12, cached_property has a mutex, which a fork could leave locked

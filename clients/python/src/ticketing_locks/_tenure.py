@@ -8,10 +8,9 @@ import threading
 from collections.abc import Iterator, Sequence
 from datetime import datetime, timezone
 
-from ._claim import TRY_TIMEOUT, Caller, Claim
-from ._errors import LockLost, PeriodOver, Stopped, Unavailable, Unconfirmed
+from ._claim import HANDLE_TRY_TIMEOUT, NOT_SENT, TRY_TIMEOUT, Caller, Claim
+from ._errors import Held, LockLost, Nested, PeriodOver, Stopped, Unavailable, Unconfirmed
 from ._exit import is_exiting, outlives_main_thread
-from ._keeper import current_keeper
 from ._lease import Check, Lease, stop_error
 from ._lock import Grant, Lock, Work
 from ._next_tick import WaitLimit
@@ -28,9 +27,11 @@ log = logging.getLogger("ticketing_locks")
 
 # In seconds.
 GRACE = 3  # a call returns at the latest this long after an explicit, positive wait
+HANDLE_TRY_GRACE = 0.8  # replaces it after a handle's try
 GRACE_CLEANUP = 0.4  # the last part of the grace is for the cancels, and no longer for an answer
 GRACE_MARGIN = 0.2  # the end of that part is left for the delays of a busy machine
 LATE_ANSWER = 5  # how long the caller waits for an answer after a try, or after a wait that follows from a schedule
+NESTED_WAIT = 4  # how long a task waits for a key that the block which started it holds
 SHORT_WAIT = 0.05  # a longer wait must not take a thread away from its pool
 STUCK_CHECK = 5  # how often a waiting caller looks whether the library's thread makes progress
 PROMPT_GRANT = 1  # a run that gets its grant this fast may start, although its period has just ended
@@ -40,21 +41,32 @@ CLEANUP_WAIT = 1  # the same if the result is already an error
 EXIT_PATIENCE = 5  # how long a scheduler's call looks for a server if the program is exiting
 HURRIED_WAIT = 0.3  # replaces LATE_ANSWER and CLEANUP_WAIT just before a scheduler's next call
 
+NOT_REENTRANT = "locks are not reentrant: call the inner function directly, or use another key"
 SKIPPED_AT_EXIT = "skipped, because the program is exiting and the job would have to wait for its lock"
 
 
+def _longest_call(options: Options) -> float:
+    """Return the wait together with its grace, or infinity if the call has no such limit."""
+    if options.wait:
+        return options.wait + GRACE
+    return HANDLE_TRY_TIMEOUT + HANDLE_TRY_GRACE if options.is_handle else math.inf
+
+
 class Tenure:
-    def __init__(self, transport: Transport, options: Options, keys: Sequence[str], name: str, trace: Headers) -> None:
+    def __init__(
+        self, transport: Transport, options: Options, keys: Sequence[str], name: str, trace: Headers, source: Source
+    ) -> None:
         self.transport, self.options, self.keys = transport, options, keys
         self.lease = transport.new_lease(options.lease)
         self.lock: Lock | None = None
-        self.source: Source = {}
         self.left_context = False  # only work that outlives the block still has this hold in its context
         self.outer_leases: list[Lease] = []  # of the enclosing holds whose stop ends the wait
-        self._name, self._trace = name, trace
+        self.parent_leases: list[Lease] = []  # of other tasks' enclosing holds that have one of these keys
+        self.thread_id = self.task_id = 0  # of the code that entered the block; task_id is 0 outside a task
+        self._name, self._trace, self._source = name, trace, source
         self._began, self._started_at = now(), datetime.now(timezone.utc)
         self._limit = WaitLimit(options, self._started_at)
-        self._grace_end = self._began + options.wait + GRACE if options.wait else math.inf
+        self._grace_end = self._began + _longest_call(options)
         self._yields_to_exit = options.for_scheduler and not outlives_main_thread()
         self._claims: list[Claim] = []
         self._work: Work | None = None
@@ -81,7 +93,7 @@ class Tenure:
         assert self.lock
         return self.lock
 
-    async def acquire_async(self, holding: Sequence[int], ancestors: Sequence[int]) -> Lock:
+    async def acquire_async(self, holding: Sequence[int] = (), ancestors: Sequence[int] = ()) -> Lock:
         self.options = for_task(self.options)
         for condition in self._steps(holding, ancestors, is_task=True):
             await self._claims[-1].collect_async()
@@ -101,10 +113,21 @@ class Tenure:
     def _parts(self, condition: Check) -> Iterator[tuple[Check, float]]:
         """Divide the wait for a condition into parts. Once the claim has a thread, the caller looks at it regularly."""
         claim = self._claims[-1]
+        if self.parent_leases:
+            yield condition, min(self._began + NESTED_WAIT, self._deadline) - now()
+            if not condition():
+                self._check_parents()
         yield lambda: condition() or not claim.awaits_thread, self._deadline - now()
         while not condition() and now() < self._deadline:
             claim.warn_if_stuck()
             yield condition, min(STUCK_CHECK, self._deadline - now())
+
+    def _check_parents(self) -> None:
+        """Raise Nested if a block that has started this task still holds one of the missing keys."""
+        for key in self.keys:
+            parent_holds_it = any(parent.has(key) and not parent.over() for parent in self.parent_leases)
+            if parent_holds_it and not self.lease.has(key):
+                raise Nested(key, f"the block that started this task or thread still holds it, and {NOT_REENTRANT}")
 
     def _must_poll(self) -> bool:
         """Report whether the wait can end without a notification. Thousands of polling callers starve renewals."""
@@ -124,7 +147,7 @@ class Tenure:
             self.options,
             self._name,
             self._trace,
-            self.source,
+            self._source,
             self._began,
             self._started_at,
             self._limit,
@@ -145,6 +168,8 @@ class Tenure:
                     break
                 if self._delays_exit() and not claim.error:  # even with a grant: the exit would wait for the work
                     raise Unavailable(key, SKIPPED_AT_EXIT, "unknown")
+                if isinstance(claim.error, Held):  # the caller would skip its work, and never see the mistake
+                    self._check_parents()
                 if not claim.grant:
                     raise claim.error or Unavailable(key, self._explain_timeout(len(grants), asked_at), "unknown")
                 grants[key], tokens = claim.grant, [*tokens, claim.grant.token]
@@ -167,7 +192,7 @@ class Tenure:
             return self.lease.obstacle
         earlier_keys_took_longer = acquired > 0 and asked_at - self._began > now() - asked_at
         if not earlier_keys_took_longer:
-            return "no server answered"
+            return NOT_SENT if self._claims[-1].awaits_turn else "no server answered"
         return (
             f"the wait was too short for {len(self.keys)} keys, which are acquired one by one: "
             f"the time ran out after {acquired} of them; pass a longer wait, or hold fewer keys"
@@ -197,6 +222,8 @@ class Tenure:
         self._check_period(grants[self.keys[0]], started_at)
         for claim in self._claims:
             claim.accepted = True
+        if self.options.is_handle:
+            self.lease.become_handle(self.options.maximum)
         self._work = Work(self.lease, grants, self.options.is_job)
         self.lock = Lock(self._work, self.keys[0])
 
@@ -259,6 +286,10 @@ class Tenure:
         self._ended = True
         self.lease.end(ending)
 
+    def start_late_releases(self) -> None:
+        """Prepare the `finish` of a lost handle, whose claims have ended without a release."""
+        self._claims += [claim.start_late_release() for claim in self._claims]
+
     def _hand_over(self) -> None:
         for claim in self._claims:
             claim.abandon()
@@ -273,7 +304,6 @@ class Tenure:
             raise
         if must_settle():
             settle(self._time_left())
-            current_keeper().note_return()
 
     async def finish_async(self) -> None:
         try:
