@@ -26,14 +26,16 @@ import (
 
 // driverCalls has the line in which each form's driver calls its library.
 var driverCalls = map[string]struct{ file, text string }{
-	"go/hold/":      {"client/fence/fencetest/driver/hold.go", "broker.Hold("},
-	"go/handle/":    {"client/fence/fencetest/driver/handle.go", "broker.Lock("},
-	"java/run/":     {"clients/java/src/test/java/cases/Holder.java", "request.run("},
-	"java/block/":   {"clients/java/src/test/java/cases/Holder.java", "request.hold("},
-	"node/hold/":    {"clients/node/test/driver.mjs", "client.hold("},
-	"python/with/":  {"clients/python/cases/driver.py", ".hold(keys"},
-	"python/async/": {"clients/python/cases/driver.py", ".hold(keys"},
-	"rust/run/":     {"clients/rust/examples/scenario/hold.rs", ".hold(keys"},
+	"go/hold/":             {"client/fence/fencetest/driver/hold.go", "broker.Hold("},
+	"go/handle/":           {"client/fence/fencetest/driver/handle.go", "broker.Lock("},
+	"java/run/":            {"clients/java/src/test/java/cases/Holder.java", "request.run("},
+	"java/block/":          {"clients/java/src/test/java/cases/Holder.java", "request.hold("},
+	"node/hold/":           {"clients/node/test/driver.mjs", "client.hold("},
+	"python/with/":         {"clients/python/cases/driver.py", ".hold(keys"},
+	"python/async/":        {"clients/python/cases/driver.py", ".hold(keys"},
+	"python/handle/":       {"clients/python/cases/driver.py", ".acquire(keys"},
+	"python/handle-async/": {"clients/python/cases/driver.py", ".acquire_async(keys"},
+	"rust/run/":            {"clients/rust/examples/scenario/hold.rs", ".hold(keys"},
 }
 
 // blindForm can't see that its block has thrown.
