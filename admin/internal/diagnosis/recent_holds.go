@@ -35,7 +35,9 @@ func sourceOfHold(h *hold) string  { return h.Source }
 // indexHolds groups the journal's holds. Each list has the earliest end first.
 func (v *review) indexHolds() {
 	programs, patterns := map[string]string{}, map[use]string{}
-	for _, h := range v.past.Holds {
+	holds := make([]hold, len(v.past.Holds))
+	v.holds, v.holdsOfKey = make([]*hold, len(holds)), make(map[string][]*hold, len(holds))
+	for i, h := range v.past.Holds {
 		if programs[h.Client] == "" {
 			programs[h.Client] = grouping.Program(h.Client)
 		}
@@ -43,9 +45,10 @@ func (v *review) indexHolds() {
 		if patterns[plain] == "" {
 			patterns[plain] = v.patternFor(plain.program, h.Key)
 		}
-		v.holds = append(v.holds, &hold{h, use{plain.program, patterns[plain]}})
+		holds[i] = hold{h, use{plain.program, patterns[plain]}}
+		v.holds[i] = &holds[i]
+		v.holdsOfKey[h.Key] = append(v.holdsOfKey[h.Key], v.holds[i])
 	}
-	v.holdsOfKey = groupBy(v.holds, keyOfHold)
 	v.holdsOfProgram = groupBy(v.holds, programOfHold)
 	v.holdsOfPattern = groupBy(v.holds, patternOfHold)
 }

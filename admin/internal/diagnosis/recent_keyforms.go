@@ -101,7 +101,7 @@ func (c keyChange) fact(changed, old []*hold) recent.Fact {
 
 // spellingFacts reports the clients that held two spellings of one key at the same time.
 func (v *review) spellingFacts() (facts []recent.Fact) {
-	previous, rivals := map[string]*hold{}, map[*hold]*hold{}
+	previous, rivals := make(map[string]*hold, len(v.holdsOfKey)), map[*hold]*hold{}
 	var list []*hold
 	for _, h := range endedIn(v.holds, v.From, v.To) {
 		meaning := meaningOf(h.Key)

@@ -51,6 +51,9 @@ func slotsText(slots int64) string {
 func settingFacts(all []*hold) (facts []recent.Fact) {
 	for _, s := range settings {
 		known := filtered(all, func(h *hold) bool { return s.valueOf(h) != 0 })
+		if !slices.ContainsFunc(known, func(h *hold) bool { return s.valueOf(h) != s.valueOf(known[0]) }) {
+			continue
+		}
 		byValue := groupBy(known, s.valueOf)
 		if len(byValue) > maxValues {
 			continue
