@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/internal/bundle/collector"
+	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
 )
 
 // addedFile is a file that the operator adds to the bundle, because the Spec has no secrets. Each node gets a copy.
@@ -31,12 +32,12 @@ type addedFile struct {
 // addedFiles returns the files that the operator can add for the settings of all nodes.
 func (s *Spec) addedFiles() []addedFile {
 	set := s.chosen(&Node{})
-	return slices.Concat(webhookFiles(set), oidcFiles(set), []addedFile{s.collectorHeaders()})
+	return slices.Concat(webhookFiles(set), oidcFiles(set), []addedFile{s.collectorHeaders(), proxyPassword()})
 }
 
 // isAddedSecret reports whether a file's name is that of a secret which the operator adds.
 func isAddedSecret(name string) bool {
-	return name == oidcSecretFile || name == collector.HeadersFile || webhookSecretName.MatchString(name)
+	return name == oidcSecretFile || name == collector.HeadersFile || name == proxyPasswordFile || webhookSecretName.MatchString(name)
 }
 
 // addedNames checks that each setting names a file of the bundle, or one that the nodes have themselves.
@@ -86,6 +87,9 @@ func (m *maker) reportMissing(f *addedFile) error {
 	if f.required {
 		return errors.New(f.missing)
 	}
+	if misnamed := f.name + ".txt"; m.keep.lookup(misnamed) != nil { // some editors append this
+		m.out.Notes = append(m.out.Notes, Note{misnamed, "is ignored: rename it to " + f.name + ", and render again"})
+	}
 	wasRemoved := m.before.hash(f.name) != ""
 	isWanted := f.expected || wasRemoved
 	if f.used && isWanted {
@@ -106,6 +110,9 @@ func (m *maker) copiedFiles() (names []string) {
 		if m.out.File(nodeDir(m.s.Nodes[0].ID)+"/"+f.name) != nil {
 			names = append(names, f.name)
 		}
+	}
+	if m.s.Outbound != nil {
+		names = append(names, outbound.File)
 	}
 	return names
 }

@@ -106,6 +106,7 @@ func (c *checker) note(field, format string, args ...any) {
 func (c *checker) all() {
 	c.head()
 	c.clientTLS()
+	c.outbound()
 	if c.settingsFit() {
 		c.shared = c.s.loadSections()
 		c.settings()
@@ -173,11 +174,7 @@ func (c *checker) clientTLS() {
 	if t.CA != "" && !c.s.ownCertificates() {
 		c.fault("client_tls.ca", "only the mode %s uses your own CA: remove it, or change client_tls.mode", TLSOwn)
 	} else if t.CA != "" {
-		if _, err := parseCertificates([]byte(t.CA)); err != nil {
-			c.fault("client_tls.ca", "%v", err)
-		} else if strings.Contains(t.CA, "PRIVATE KEY") {
-			c.fault("client_tls.ca", "contains a private key: remove it, and treat the key as compromised")
-		}
+		c.caText("client_tls.ca", t.CA)
 	}
 	if t.Mode == TLSOff && t.ClientCertificates {
 		c.fault("client_tls.client_certificates", "client certificates require TLS")
@@ -190,6 +187,15 @@ func (c *checker) clientTLS() {
 		return
 	}
 	c.note("client_tls.mode", "clients connect without TLS: anyone on the network can read, take and release locks")
+}
+
+// caText checks a field that contains CA certificates.
+func (c *checker) caText(field, text string) {
+	if _, err := parseCertificates([]byte(text)); err != nil {
+		c.fault(field, "%v: paste the certificate's text from -----BEGIN CERTIFICATE----- on, without indentation", err)
+	} else if strings.Contains(text, "PRIVATE KEY") {
+		c.fault(field, "contains a private key: remove it, and treat the key as compromised")
+	}
 }
 
 // count checks the number of nodes.

@@ -141,3 +141,17 @@ func TestAReplacedAPIKeyStaysSecretAndRestartsTheNodes(t *testing.T) {
 		}
 	}
 }
+
+func TestAPastedCollectorURLLosesItsPathAndAMisnamedKeyGetsANote(t *testing.T) {
+	s := specOf("a")
+	s.OTLPEndpoint = collectorURL + "/otlp/v1/traces/ "
+	b := render(t, s, Options{})
+	b.put(collector.HeadersFile+".txt", modeSecret, []byte(collectorKey))
+	b = render(t, s, Options{Keep: b})
+	if env := string(b.File("nodes/a/" + collector.EnvFile)); !strings.HasSuffix(env, "="+collectorURL+"/otlp\n") {
+		t.Errorf("got %q", env)
+	}
+	if !slices.ContainsFunc(b.Notes, func(n Note) bool { return n.Field == "otlp-headers.txt" }) {
+		t.Errorf("got the notes %v", b.Notes)
+	}
+}

@@ -285,7 +285,8 @@ func checkLargeFile(dir, name string) error {
 		return fmt.Errorf("%s %w: it has files, but no %s", dir, ErrNotABundle, manifestFile)
 	}
 	manifest, _ := input.ReadBytes(filepath.Join(dir, manifestFile), maxFileSize) // the walk reports its error
-	parts := append(manifestFiles(manifest), manifestFile, SpecFile, webhookFile, oidcSecretFile, oidcCAFile, collector.HeadersFile)
+	parts := append(manifestFiles(manifest), manifestFile, SpecFile, webhookFile, oidcSecretFile, oidcCAFile, collector.HeadersFile,
+		proxyPasswordFile)
 	if slices.Contains(parts, name) || strings.HasSuffix(name, ".pem") {
 		return fmt.Errorf("%s is too large: the limit is %d bytes; correct it, or move it out of the bundle", filepath.Join(dir, name), maxFileSize)
 	}

@@ -25,7 +25,9 @@ const (
 const (
 	// manifestFormat is increased when older programs would misread a manifest, or harm its cluster. Format 2 adds
 	// Removed, and format 3 Revision, which they would drop.
-	manifestFormat = collectorFormat
+	manifestFormat = outboundFormat
+	// outboundFormat is only for bundles with a company's CA or proxy, which older programs would drop.
+	outboundFormat = 6
 	// collectorFormat is only for bundles with a collector's API key or with network settings for all appliances,
 	// which older programs would drop.
 	collectorFormat = 5
@@ -88,14 +90,22 @@ func sum(data []byte) string {
 	return hex.EncodeToString(hash[:])
 }
 
+// format returns the oldest format that can describe the bundle.
+func (m *maker) format() int {
+	switch {
+	case m.s.Outbound != nil, m.out.lookup(proxyPasswordFile) != nil:
+		return outboundFormat
+	case m.out.lookup(collector.HeadersFile) != nil, m.s.sharesNetwork():
+		return collectorFormat
+	}
+	return checksFormat
+}
+
 // manifest adds MANIFEST.json. If no file has changed, it keeps the earlier creation time.
 func (m *maker) manifest(version string) error {
-	doc := manifest{Format: checksFormat, Cluster: m.s, Made: m.now, By: "ticketing " + version, Certificates: []manifestCert{}, Removed: m.removedNodes()}
+	doc := manifest{Format: m.format(), Cluster: m.s, Made: m.now, By: "ticketing " + version, Certificates: []manifestCert{}, Removed: m.removedNodes()}
 	doc.AppliesSetup, doc.Revision, doc.Copy = m.appliesSetup(), m.revision, m.nextCopy()
 	doc.Newcomers, doc.Outdated = m.newcomers, m.outdated
-	if m.out.lookup(collector.HeadersFile) != nil || m.s.sharesNetwork() {
-		doc.Format = collectorFormat
-	}
 	for i := range m.out.Files {
 		f := &m.out.Files[i]
 		if f.Path == m.conversion.ownObjects {

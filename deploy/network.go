@@ -100,8 +100,11 @@ func (c *checker) gatewayAndDNS(at, gateway string, servers []string) {
 		c.fault(at+"gateway", "invalid address %q: use the IP address of the router", gateway)
 	}
 	for i, server := range servers {
+		field := fmt.Sprintf("%sdns[%d]", at, i)
 		if err := volume.CheckServer(server); err != nil {
-			c.fault(fmt.Sprintf("%sdns[%d]", at, i), "%v", err)
+			c.fault(field, "%v", err)
+		} else if loopback.Is(server) {
+			c.note(field, "%s is the appliance itself: use your network's name server, which \"resolvectl dns\" shows on Ubuntu", server)
 		}
 	}
 }

@@ -92,7 +92,7 @@ func Render(s Spec, o Options) (*Bundle, error) {
 	m.revision = m.lastRevision()
 	m.noteRemoved()
 	for _, step := range []func() error{
-		m.borrowCAKeys, m.authorities, m.setCAKeysAside, m.tokens, m.credentials, m.withdrawOperators, m.webhook, m.addFiles,
+		m.borrowCAKeys, m.authorities, m.setCAKeysAside, m.tokens, m.credentials, m.withdrawOperators, m.webhook, m.addFiles, m.outbound,
 		m.nodes, m.clients, m.admins, m.otherTargets, m.revise, m.firstBootFiles, m.documents, m.spec,
 	} {
 		if err := step(); err != nil {

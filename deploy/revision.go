@@ -143,6 +143,13 @@ func (b *Bundle) hasUnrenderedSecret(m *manifest) bool {
 			return true
 		}
 	}
+	passwordHash := ""
+	if password := b.lookup(proxyPasswordFile); password != nil {
+		passwordHash = sum(password.Data)
+	}
+	if passwordHash != m.hash(proxyPasswordFile) { // the nodes have no copy to compare it with
+		return true
+	}
 	for _, n := range m.Cluster.Nodes {
 		for _, item := range m.Files {
 			copied := b.lookup(nodeDir(n.ID) + "/" + item.Path)

@@ -15,8 +15,10 @@ import (
 	"github.com/ticketing-io/ticketing/core/loopback"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
 	"github.com/ticketing-io/ticketing/internal/base/legacy"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/bundle/collector"
 )
 
 // SpecFile is the name of the file that contains a Spec.
@@ -65,6 +67,8 @@ type Spec struct {
 	NameConstraints bool     `toml:"name_constraints,omitempty" json:"name_constraints,omitempty"`
 
 	ClientTLS ClientTLS `toml:"client_tls" json:"client_tls"`
+	// Outbound has a company's CA and proxy. It may be nil.
+	Outbound *Outbound `toml:"outbound,omitempty" json:"outbound,omitempty"`
 	// Settings are further settings of all servers, in the form of ticketing.toml.
 	Settings map[string]any `toml:"settings,omitempty" json:"settings,omitempty"`
 	Nodes    []Node         `toml:"node" json:"node"`
@@ -191,12 +195,35 @@ func ParseSpec(data []byte) (Spec, error) {
 	}
 	if decode, ok := errors.AsType[*toml.DecodeError](err); ok {
 		row, _ := decode.Position()
-		return Spec{}, Faults{{line(row), strings.TrimPrefix(decode.Error(), "toml: ") + input.TOMLHint(data, row)}}
+		return Spec{}, Faults{{line(row), decodeText(decode) + input.TOMLHint(data, row)}}
 	}
 	if err != nil {
 		return Spec{}, Faults{{"", err.Error()}}
 	}
 	return s.current().withDefaults().withInitial(initial), nil
+}
+
+// wrongType matches the TOML library's error for a value of the wrong type, and the Go type that it needs.
+var wrongType = lazy.MustCompile(`^cannot decode TOML .* of type \*?(\S+)`)
+
+// decodeText returns the text of an error in cluster.toml, without the names of Go types.
+func decodeText(err *toml.DecodeError) string {
+	text := strings.TrimPrefix(err.Error(), "toml: ")
+	match := wrongType.FindStringSubmatch(text)
+	if match == nil {
+		return text
+	}
+	switch needed := match[1]; {
+	case needed == "[]string":
+		return `the value must be a list: put it in brackets, as in ["a"] or ["a", "b"]`
+	case needed == "string":
+		return "the value must be one text in quotes"
+	case needed == "bool":
+		return "the value must be true or false, without quotes"
+	case strings.HasPrefix(needed, "int"):
+		return "the value must be a whole number, without quotes"
+	}
+	return "this key is the name of a section: see the example in ticketing help generate init"
 }
 
 func line(row int) string { return "line " + strconv.Itoa(row) }
@@ -238,6 +265,10 @@ func (s Spec) withDefaults() Spec {
 	s.Settings = withIntegers(s.Settings).(map[string]any)
 	fill(&s.Namespace, s.Name)
 	fill(&s.ClientTLS.Mode, TLSGenerated)
+	s.OTLPEndpoint = collector.BaseURL(s.OTLPEndpoint)
+	if s.Outbound.isEmpty() {
+		s.Outbound = nil
+	}
 	s.Nodes = append([]Node(nil), s.Nodes...)
 	for i := range s.Nodes {
 		n := &s.Nodes[i]

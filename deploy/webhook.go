@@ -7,6 +7,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
 )
 
 const (
@@ -41,6 +42,9 @@ func webhookFiles(set map[string]any) []addedFile {
 		if !webhookSecretName.MatchString(name) {
 			f.misnamed = "name a file in the bundle's directory, such as webhook-billing: " +
 				"its name must be webhook- and up to 56 lower-case letters, digits, hyphens and underscores"
+		}
+		if name == outbound.File {
+			f.misnamed = "the generator uses this name itself: choose another one"
 		}
 		list = append(list, f)
 	}

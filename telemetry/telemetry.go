@@ -151,6 +151,9 @@ func (t *Telemetry) tracing() metrics.Tracing {
 	}
 }
 
+// ExportFailure says why the last traces didn't reach the collector, or returns "".
+func (t *Telemetry) ExportFailure() string { return t.tracer.Exporter().LastFailure() }
+
 // Metrics returns the handler for scrapes.
 func (t *Telemetry) Metrics() http.Handler { return t.metrics.Handler() }
 

@@ -47,6 +47,7 @@ type action struct {
 	Cooldowns  string `json:"cooldowns"`
 	UpToToken  string `json:"up_to_token"`
 	Confirm    string `json:"confirm"`
+	Receiver   string `json:"receiver"`
 
 	// Milliseconds, as a number or a string.
 	PauseMs json.Number `json:"pause_ms"`
@@ -57,6 +58,7 @@ type action struct {
 	excluded string // the number of selected locks outside the user's namespaces, if any
 
 	added, revoked string // credentials, once a bundle is validated
+	failed         string // the receivers that didn't accept a test
 }
 
 // target returns the fields that say what the action changes, for the audit log.
@@ -68,6 +70,7 @@ func (a *action) target() map[string]string {
 		"prefix": a.Prefix, "cooldowns": a.Cooldowns, "up_to_token": a.UpToToken, "released": a.released,
 		"excluded": a.excluded, "pause_ms": a.PauseMs.String(), "for_ms": a.ForMs.String(),
 		"added": a.added, "revoked": a.revoked, "confirm": a.Confirm, "machine": a.Machine,
+		"receiver": a.Receiver, "failed": a.failed,
 	} {
 		if value != "" {
 			t[name] = value
@@ -103,9 +106,10 @@ func readAction(w http.ResponseWriter, r *http.Request, fields ...string) (*acti
 	if err := safedecode.Settings.JSON(data, &a); err != nil {
 		return nil, badRequest("all fields must be strings, and those that end in _ms numbers")
 	}
-	hasEmptyMachine := given["machine"] != nil && a.Machine == "" // an unset variable must not widen the action to the whole job
-	if hasEmptyMachine {
-		return nil, badRequest("machine must not be empty")
+	for name, value := range map[string]string{"machine": a.Machine, "receiver": a.Receiver} {
+		if given[name] != nil && value == "" { // an unset variable must not widen the action to all of them
+			return nil, badRequest(name + " must not be empty")
+		}
 	}
 	for name, value := range a.target() {
 		if !utf8.ValidString(value) || len(value) > maxReason {

@@ -135,6 +135,10 @@ type Config struct {
 	WebhookError func() error
 	// Receivers returns the webhook's receivers, and whether it has a heartbeat URL. It may be nil.
 	Receivers func() (list []config.Receiver, heartbeat bool)
+	// TestReceivers sends a test notification to a receiver, or to all for "". Its error is an *answer.Problem. It may be nil.
+	TestReceivers func(ctx context.Context, name string) ([]ReceiverTest, error)
+	// ExportFailure says why the last traces didn't reach the collector, or returns "". It may be nil.
+	ExportFailure func() string
 	// Notified returns what a receiver of the webhook knows, or nil unless its version is greater than after. It may be nil.
 	Notified func(receiver string, after int64) json.RawMessage
 	// BackupLog records when backups are stored. It is nil if the locks are only in memory.
@@ -288,6 +292,7 @@ func (a *API) routes() []route {
 		act("download-backup", a.downloadBackup).with(needsNothing),
 		get("/appliances", a.appliances).with(needsNothing),
 		act("download-support", a.downloadSupport).with(needsNothing),
+		act("test-receiver", a.testReceiver).with(needsNothing),
 		post("/deploy/check", a.deploy(func(d *Deploy) handler { return d.check })).with(needsNothing),
 		post("/deploy/bundle", a.deploy(func(d *Deploy) handler { return d.bundle })).with(needsNothing),
 	}

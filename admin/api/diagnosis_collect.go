@@ -65,6 +65,9 @@ func (a *API) collectShownServer(stats *Stats, members []replica.MemberState) *d
 	if a.WebhookError != nil {
 		s.WebhookError = a.WebhookError()
 	}
+	if a.ExportFailure != nil {
+		s.ExportFailure = a.ExportFailure()
+	}
 	return s
 }
 

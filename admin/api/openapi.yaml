@@ -2685,6 +2685,65 @@ paths:
                 type: string
                 format: binary
         default: {$ref: "#/components/responses/Problem"}
+  /actions/test-receiver:
+    post:
+      summary: "Send a test notification from this node to a configured receiver"
+      x-role: admin
+      x-node: local
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
+                receiver:
+                  type: string
+                  minLength: 1
+                  description: "a receiver's name, or `heartbeat`; the default is all receivers, without the heartbeat"
+      responses:
+        "200":
+          description: "each receiver's result, even if it failed; this can take 35 seconds"
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [node, results]
+                properties:
+                  node:
+                    type: string
+                    description: "the node that sent the test; empty on a single server"
+                  results:
+                    type: array
+                    items:
+                      type: object
+                      additionalProperties: false
+                      required: [receiver, format]
+                      properties:
+                        receiver: {type: string}
+                        format:
+                          type: string
+                          description: "`GET` for the heartbeat"
+                        status:
+                          type: integer
+                          description: "the HTTP or SMTP status; absent without a response"
+                        answer:
+                          type: string
+                          description: "the start of the response, without the receiver's secrets"
+                        error:
+                          type: string
+                          description: "absent if the receiver accepted the notification"
+                        advice:
+                          type: string
+                          description: "what to do about the error"
+        default: {$ref: "#/components/responses/Problem"}
   /deploy/check:
     post:
       summary: "Preview the bundle for a cluster.toml, without secrets"

@@ -18,6 +18,7 @@ import (
 // snapshots, or that describe the outage. Every other route must refuse.
 var trueInAnOutage = []string{
 	"/node", "/overview", "/cluster", "/history", "/memory", "/notified", "/connections", "/traces", "/traces/{id}", "/audit", "/config", "/openapi.yaml",
+	"/actions/test-receiver",
 	"/clients", "/actions/close-connection", "/actions/drain", "/actions/waive-grace-period", "/deploy/check", "/deploy/bundle",
 	"/actions/install-update", "/actions/configure-appliance", "/backups", "/actions/download-backup",
 	"/bundle", "/actions/apply-bundle", "/actions/restart-node", "/appliances", "/nodes", "/actions/download-support",

@@ -46,6 +46,7 @@ var kinds = map[string]kind{
 	// These are about this machine.
 	"appliances":                  localKind,
 	"actions/download-support":    localKind,
+	"actions/test-receiver":       localKind,
 	"backups":                     localKind,
 	"actions/download-backup":     localKind,
 	"actions/install-update":      localKind,

@@ -50,7 +50,8 @@ func (c *checker) mailReceiver(at string, r *Receiver) {
 	if r.Format != FormatEmail {
 		hasMailSettings := r.To != nil || r.From != "" || r.CAFile != ""
 		if hasMailSettings {
-			c.fault(at+".format", "only the format %s has the settings to, from and ca_file; remove them, or set that format", FormatEmail)
+			c.fault(at+".format", "only the format %s has the settings to, from and ca_file; remove them, or set that format; "+
+				"a webhook's CA belongs under [outbound] in cluster.toml", FormatEmail)
 		}
 		return
 	}

@@ -74,7 +74,7 @@ func (c *Client) readDiscovery(ctx context.Context) (*provider, error) {
 		return nil, fmt.Errorf("its issuer is %q, but admin.oidc.issuer is %q", mismatch.Discovered, mismatch.Provided)
 	}
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
-		return nil, errors.New("its certificate is from an unknown CA, which admin.oidc.ca must name")
+		return nil, errors.New("its certificate is from an unknown CA, which admin.oidc.ca must name, or outbound.ca in cluster.toml")
 	}
 	if err != nil {
 		return nil, err
@@ -108,10 +108,10 @@ func isSecure(u *url.URL) bool {
 
 // newWebClient returns the client for all calls to the provider. It follows no redirect, because that could lead
 // the client secret to another host.
-func newWebClient(ca *x509.CertPool) *http.Client {
+func newWebClient(c *Config) *http.Client {
 	transport := &http.Transport{
-		Proxy:                  http.ProxyFromEnvironment,
-		TLSClientConfig:        &tls.Config{RootCAs: ca, MinVersion: tls.VersionTLS12},
+		Proxy:                  c.Proxy,
+		TLSClientConfig:        &tls.Config{RootCAs: c.CA, MinVersion: tls.VersionTLS12},
 		TLSHandshakeTimeout:    callTime,
 		DisableKeepAlives:      true,
 		MaxResponseHeaderBytes: maxResponseHeader,

@@ -42,6 +42,8 @@ type Config struct {
 	GroupsClaim  string
 	// NeedsGroups and NeedsEmail make the client ask for the user's information if the ID token lacks these claims.
 	NeedsGroups, NeedsEmail bool
+	// Proxy is that of http.Transport. It may be nil.
+	Proxy func(*http.Request) (*url.URL, error)
 }
 
 // Client is the client of one provider. It contacts the provider only during a sign-in, and keeps no connection.
@@ -58,7 +60,7 @@ type Client struct {
 // New returns a Client.
 func New(c Config) *Client {
 	return &Client{
-		config: c, web: newWebClient(c.CA),
+		config: c, web: newWebClient(&c),
 		finishing: make(chan struct{}, maxFinishing), discovering: make(chan struct{}, 1),
 	}
 }

@@ -12,9 +12,6 @@ import (
 
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/codes"
-	"go.opentelemetry.io/otel/exporters/otlp/otlptrace"
-	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc"
-	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp"
 	"go.opentelemetry.io/otel/sdk/instrumentation"
 	"go.opentelemetry.io/otel/sdk/resource"
 	sdk "go.opentelemetry.io/otel/sdk/trace"
@@ -50,28 +47,19 @@ type Exporter struct {
 	warned     bool         // a warning of the collector was logged; only used by ExportSpans
 	lost       atomic.Uint64
 	failures   atomic.Uint64
+
+	lastFailure atomic.Value // a string from summarize
 }
 
 // NewExporter returns an exporter for one of the OTLP protocols. The standard OTEL_EXPORTER_OTLP_*
 // and OTEL_RESOURCE_ATTRIBUTES variables configure it. It connects in the background, and logs when
 // the collector stops accepting traces and when it accepts them again.
 func NewExporter(ctx context.Context, protocol string, batches BatchSettings, s Service, log *slog.Logger) (*Exporter, error) {
-	var client otlptrace.Client
-	switch protocol {
-	case ProtocolGRPC:
-		client = otlptracegrpc.NewClient(otlptracegrpc.WithRetry(grpcRetries))
-	case ProtocolHTTP:
-		client = otlptracehttp.NewClient(otlptracehttp.WithEncoding(otlptracehttp.EncodingProtobuf))
-	case ProtocolJSON:
-		client = otlptracehttp.NewClient(otlptracehttp.WithEncoding(otlptracehttp.EncodingJSON))
-	default:
-		return nil, fmt.Errorf("export traces: unknown protocol: %q", protocol)
-	}
 	r, err := describe(ctx, s)
 	if err != nil { // the error contains the value, which may be secret
 		log.Warn("invalid OTEL_RESOURCE_ATTRIBUTES: ignoring entries that are not name=value")
 	}
-	collector, err := otlptrace.New(ctx, client)
+	collector, err := newCollectorClient(ctx, protocol)
 	if err != nil {
 		return nil, fmt.Errorf("export traces: %w", err)
 	}
@@ -176,6 +164,7 @@ func (e *Exporter) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) er
 		e.log.Info("trace export recovered")
 	}
 	e.failing = err != nil
+	e.lastFailure.Store(summarize(err))
 	e.wrongPort = e.failing && (e.wrongPort || wrongPort)
 	return nil // the failure is logged and counted
 }

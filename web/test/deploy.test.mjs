@@ -187,3 +187,16 @@ test('a change of the target leaves no value in a hidden field', () => {
     { field: 'node[1].hosts[0]', value: 'locks2' },
   ]);
 });
+
+test('pasted values are sent without spaces and trailing commas, but key prefixes stay', () => {
+  const admin = [{ name: 'eve', role: 'viewer', manages: ['', 'a '] }];
+  const { spec } = requestOf({ ...initialSpec(), gateway: '10.0.0.1 ', dns: ['10.0.0.2', ''], admin }, '');
+  assert.deepEqual(spec, { ...initialSpec(), gateway: '10.0.0.1', dns: ['10.0.0.2'], admin });
+});
+
+test('a link has the proxy and the CA, but no password or private key', () => {
+  const outbound = { proxy: 'proxy:3128', no_proxy: ['corp'], ca: 'a certificate' };
+  assert.deepEqual(decode(encode({ ...initialSpec(), outbound })).outbound, outbound);
+  const mistakes = { proxy: 'http://me:hunter2@proxy', ca: 'PRIVATE KEY hunter2' };
+  assert.doesNotMatch(JSON.stringify(decode(encode({ ...initialSpec(), outbound: mistakes }))), /hunter2/);
+});

@@ -70,6 +70,8 @@ func HealthOf(s *Server) Health {
 func ShownHealthOf(s *Server) Health {
 	h := HealthOf(s)
 	s.addFailedWebhook(&h)
+	s.addFailedExport(&h)
+	s.addApplianceWarnings(&h)
 	s.addLostGrants(&h)
 	s.addTokensAhead(&h)
 	return h

@@ -26,6 +26,9 @@ const (
 	causeReload      = "reload"
 	causeDeadlock    = "deadlock"
 	causeReceiver    = "receiver"
+	causeCollector   = "collector"
+	causeUpdate      = "update"
+	causeClock       = "clock"
 )
 
 // noticeName returns a value of Notice.Name. The subject can be "", as the ID of a single server is.

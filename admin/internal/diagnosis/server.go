@@ -39,8 +39,9 @@ type Server struct {
 	IsAppliance  bool
 
 	// Only ShownHealthOf reads these.
-	WebhookError error
-	LostGrants   []*replica.LostGrants // the members' recent reports
+	WebhookError  error
+	ExportFailure string                // why the last traces didn't reach the collector
+	LostGrants    []*replica.LostGrants // the members' recent reports
 }
 
 // nodeFacts are the facts of one node.

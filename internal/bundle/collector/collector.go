@@ -24,7 +24,7 @@ const (
 	// HeadersFile has the value of OTEL_EXPORTER_OTLP_HEADERS, which is a secret.
 	HeadersFile = "otlp-headers"
 	// HeadersFormat says what HeadersFile must contain.
-	HeadersFormat = "write one line of NAME=VALUE pairs with commas between them, such as x-api-key=KEY, and write a percent sign as %25"
+	HeadersFormat = "write each header as NAME=VALUE, such as x-api-key=KEY; in a value, write a percent sign as %25 and a comma as %2C"
 
 	endpointVariable = "OTEL_EXPORTER_OTLP_ENDPOINT"
 	tracesVariable   = "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"
@@ -34,27 +34,11 @@ const (
 	maxFile = 64 << 10
 )
 
-var (
-	header     = lazy.MustCompile(`^ *[\w.-]+ *=[ -~]+$`)
-	assignment = lazy.MustCompile(`^(OTEL_\w+)=["']?([^\x00]*?)["']?$`)
-)
+var assignment = lazy.MustCompile(`^(OTEL_\w+)=["']?([^\x00]*?)["']?$`)
 
 // Env returns the content of EnvFile.
 func Env(endpoint string) []byte {
 	return []byte("# Environment variables of the service.\n" + endpointVariable + "=" + endpoint + "\n")
-}
-
-// ValidHeaders reports whether a text follows HeadersFormat.
-func ValidHeaders(text []byte) bool {
-	value := input.Trim(string(text))
-	for pair := range strings.SplitSeq(value, ",") {
-		_, err := url.PathUnescape(pair) // the exporter drops a header that it can't decode
-		if err != nil || !header.MatchString(pair) {
-			return false
-		}
-	}
-	hasVariableName := strings.HasPrefix(value, headersVariable) // pasted from a vendor's instructions
-	return !hasVariableName
 }
 
 // Variables returns the OTEL_* variables that the files in a node's directory set, and that the environment lacks.
@@ -118,10 +102,11 @@ func readHeaders(file string) (string, error) {
 	if err != nil || len(text) == 0 {
 		return "", err
 	}
-	if !ValidHeaders(text) {
+	headers := parseHeaders(string(text))
+	if headers == "" {
 		return "", fmt.Errorf("%s is invalid: %s", file, HeadersFormat)
 	}
-	return input.Trim(string(text)), nil
+	return headers, nil
 }
 
 func readOptional(file string) ([]byte, error) {

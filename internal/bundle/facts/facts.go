@@ -43,6 +43,10 @@ type Facts struct {
 	// LowSpaceDir is a directory whose disk is low on space, and LowSpaceMiB is what is free there. Versions before 0.8.0 send neither.
 	LowSpaceDir string `json:"low_space_dir,omitempty"`
 	LowSpaceMiB int64  `json:"low_space_mib,omitempty"`
+	// FailedBuild is an appliance's update that didn't start, so that the previous build runs again.
+	FailedBuild string `json:"failed_build,omitempty"`
+	// ClockUnsynchronized means that an appliance has been without a time server for longer than a boot takes.
+	ClockUnsynchronized bool `json:"clock_unsynchronized,omitempty"`
 }
 
 // CredentialRevision returns the revision of the node's credentials. It is zero if that is unknown, also for nil.

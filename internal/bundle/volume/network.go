@@ -53,7 +53,8 @@ func (n Network) Text() string {
 	} else {
 		lines = append(lines, "Address="+n.Address)
 	}
-	if n.Gateway != "" {
+	isOnLink := isGatewayOnLink(n.Gateway, n.Address)
+	if n.Gateway != "" && !isOnLink {
 		lines = append(lines, "Gateway="+n.Gateway)
 	}
 	for _, server := range n.DNS {
@@ -63,6 +64,9 @@ func (n Network) Text() string {
 		lines = append(lines, "Domains="+strings.Join(n.SearchDomains, " "))
 	}
 
+	if isOnLink {
+		lines = append(lines, "", "[Route]", "Gateway="+n.Gateway, "GatewayOnLink=yes")
+	}
 	if n.Address == "" {
 		lines = append(lines, "", "[DHCPv4]", "ClientIdentifier=mac") // as without this file, so that the address stays
 		if len(n.DNS) > 0 {
@@ -108,7 +112,7 @@ func CheckGateway(gateway, address string) error {
 		return fmt.Errorf("gateway %.80q names an interface: use %s", gateway, ip.WithZone(""))
 	case ip.Is6() && ip.IsLinkLocalUnicast(): // reachable from any subnet
 		return nil
-	case !subnet.Contains(ip):
+	case !subnet.Contains(ip) && !isGatewayOnLink(gateway, address):
 		return fmt.Errorf("gateway %s is outside the subnet %s: use a router in that subnet, or correct the address", ip, subnet.Masked())
 	case !isAssignable(ip, subnet):
 		return fmt.Errorf("gateway %s is a reserved address: use the IP address of the router", ip)
@@ -116,6 +120,15 @@ func CheckGateway(gateway, address string) error {
 		return fmt.Errorf("gateway %s is an appliance's own address: use the IP address of the router", ip)
 	}
 	return nil
+}
+
+// isGatewayOnLink reports whether a gateway must be declared as directly reachable. Hosting providers assign addresses such as
+// 203.0.113.5/32, whose subnet has no room for a router.
+func isGatewayOnLink(gateway, address string) bool {
+	ip, isValid := parseIP(gateway)
+	subnet, _ := netip.ParsePrefix(address)
+	isAlwaysReachable := ip.Is6() && ip.IsLinkLocalUnicast()
+	return isValid && subnet.IsSingleIP() && ip.Is4() == subnet.Addr().Is4() && !isAlwaysReachable
 }
 
 // CheckServer returns an error unless a text is an IP address for a DNS server.

@@ -17,6 +17,8 @@ const (
 	Backups       = "backups"
 	Bundle        = "bundle"
 	Certificates  = "certificates"
+	Clock         = "clock"
+	Collector     = "collector"
 	Connections   = "connections"
 	Credentials   = "credentials"
 	Deadlock      = "deadlock"
@@ -48,6 +50,7 @@ const (
 	Stranger      = "stranger"
 	TokensAhead   = "tokens-ahead"
 	Undone        = "undone"
+	Update        = "update"
 	Victims       = "victims"
 )
 
@@ -65,6 +68,8 @@ var Sections = [...]struct{ Topic, Section string }{
 	{Backups, runbook + "#ticketingbackupmissing"},
 	{Bundle, operate + "#when-a-node-misses-a-change"},
 	{Certificates, operate + "#renew-certificates"},
+	{Clock, "docs/operate/appliance.md#check-on-it-and-download-backups"},
+	{Collector, "docs/observe/monitoring.md#send-traces-to-a-collector"},
 	{Connections, cures + "#connection-limit-reached"},
 	{Credentials, runbook + "#ticketingcredentialsdiffer"},
 	{Deadlock, runbook + "#ticketingdeadlock"},
@@ -96,6 +101,7 @@ var Sections = [...]struct{ Topic, Section string }{
 	{Stranger, cures + "#a-node-is-refused"},
 	{TokensAhead, cures + "#fencing-tokens-are-ahead-of-the-clock"},
 	{Undone, cures + "#a-restore-was-undone"},
+	{Update, "docs/operate/appliance.md#update-it"},
 	{Victims, "docs/observe/console.md#victims-of-an-outage"},
 }
 

@@ -31,6 +31,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
 	"github.com/ticketing-io/ticketing/internal/manual"
 	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
 	"github.com/ticketing-io/ticketing/internal/server/recorder"
@@ -70,7 +71,7 @@ func startConsole(ctx context.Context, i *Instance) (c *console, link string, er
 	if err != nil {
 		return nil, "", fmt.Errorf("admin.credentials_file: %w", err)
 	}
-	provider, err := providerOf(cfg)
+	provider, err := providerOf(cfg, i.Outbound)
 	if err != nil {
 		return nil, "", err
 	}
@@ -153,6 +154,7 @@ func (c *console) build(i *Instance) {
 		Finalize: n.Finalize, Waive: n.WaiveGracePeriod, Generator: i.Generator, Update: i.Update, Appliance: i.Appliance,
 		Version: i.fullVersion(), Attend: c.access.Attend, Logger: i.Logger, ConfigFile: i.File,
 		WebhookError: i.notifier.LastError, Notified: i.notifier.Ledger, Receivers: i.receivers,
+		TestReceivers: i.testReceivers, ExportFailure: i.telemetry.ExportFailure,
 		ClusterName: i.clusterName,
 		Bundles:     i.Files, Operator: forward.Operator, RemovedMembers: n.RemovedMembers, Disagreement: i.disagreement,
 	}
@@ -286,12 +288,12 @@ func (c *console) reloadable(conf *tls.Config) *tls.Config {
 
 // reload replaces the certificate, the host names, the credentials and the identity provider. After an error, the old
 // ones stay in effect.
-func (c *console) reload(cfg *config.Config) error {
+func (c *console) reload(cfg *config.Config, network *outbound.Network) error {
 	conf, err := cfg.AdminTLS()
 	if err != nil {
 		return err
 	}
-	provider, err := providerOf(cfg)
+	provider, err := providerOf(cfg, network)
 	if err != nil {
 		return err
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/diskspace"
 	"github.com/ticketing-io/ticketing/internal/base/statefile"
 	"github.com/ticketing-io/ticketing/internal/bundle/facts"
+	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
 	"github.com/ticketing-io/ticketing/internal/jobs/board"
 	"github.com/ticketing-io/ticketing/internal/jobs/incidents"
 	"github.com/ticketing-io/ticketing/internal/jobs/runs"
@@ -46,8 +47,9 @@ const (
 // Config configures an Instance.
 type Config struct {
 	Node      config.Config
-	File      string // absolute path of the configuration file, or ""
-	Files     Files  // nil in a server without a configuration to manage
+	Outbound  *outbound.Network // at the start; may be nil
+	File      string            // absolute path of the configuration file, or ""
+	Files     Files             // nil in a server without a configuration to manage
 	Version   string
 	Revision  string
 	Generator api.Generator         // renders bundles for the console
@@ -99,6 +101,7 @@ type Instance struct {
 	notifier  notifier
 	failed    atomic.Bool
 	config    atomic.Pointer[config.Config]
+	network   *outbound.Current
 
 	catchUp     *catchup.CatchUp // nil outside a cluster
 	stopCatchUp func()
@@ -106,11 +109,16 @@ type Instance struct {
 
 	space           atomic.Pointer[diskspace.Reading]
 	stopSpaceChecks func()
+
+	applianceFaults     atomic.Pointer[applianceFaults] // nil until there is one
+	stopApplianceChecks func()
 }
 
 // Start starts a server. It fails with an EnvironmentError, or as node.Start does.
 func Start(ctx context.Context, c Config) (*Instance, error) {
-	t, err := telemetry.Setup(ctx, telemetry.Config{
+	network := new(outbound.Current)
+	network.Store(c.Outbound)
+	t, err := telemetry.Setup(outbound.NewContext(ctx, network), telemetry.Config{
 		Node: c.Node, Version: c.Version, Revision: c.Revision, Env: c.Env, Console: c.Traces, Logger: c.Logger,
 	})
 	if err != nil {
@@ -118,6 +126,7 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 	}
 	past := history.New(c.Node.Admin.HistoryMemory << 20)
 	i := &Instance{Config: c, telemetry: t, history: past, events: events.New(past.Add), runs: runs.New(c.Node.Admin.OutputMemory << 20)}
+	i.network = network
 	i.incidents = incidents.New()
 	i.requests = requests.New()
 	i.config.Store(&c.Node)
@@ -132,6 +141,7 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 	i.stopSpaceChecks = i.startSpaceChecks()
 	i.PublishFacts()
 	i.stopCatchUp = i.startCatchUp()
+	i.stopApplianceChecks = i.startApplianceChecks()
 	i.startProfile()
 	if dir := support.DataDir(&c.Node); dir != "" { // the node has checked and locked it
 		i.backups = backups.OpenLog(dir, c.Logger)
@@ -207,17 +217,18 @@ func (i *Instance) Ping() {
 }
 
 // Reload applies those settings that can change while the server runs.
-func (i *Instance) Reload(cfg config.Config) error {
+func (i *Instance) Reload(cfg config.Config, network *outbound.Network) error {
 	targets, err := cfg.WebhookTargets()
 	if err != nil {
 		return err
 	}
-	if err := i.console.reload(&cfg); err != nil {
+	if err := i.console.reload(&cfg, network); err != nil {
 		return err
 	}
 	if err := i.node.Reload(cfg); err != nil {
 		return err
 	}
+	i.network.Store(network)
 	i.configureWebhook(&cfg, targets)
 	i.config.Store(&cfg)
 	return nil
@@ -230,6 +241,7 @@ func (i *Instance) SetReloadFailed(failed bool) { i.node.SetReloadFailed(failed)
 func (i *Instance) Close(ctx context.Context) error {
 	i.stopCatchUp()
 	i.stopSpaceChecks()
+	i.stopApplianceChecks()
 	i.notifier.stop()
 	i.stopBoard()
 	i.announceShutdown(ctx)

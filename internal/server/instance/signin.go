@@ -1,6 +1,7 @@
 package instance
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/url"
@@ -9,11 +10,12 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
 	"github.com/ticketing-io/ticketing/internal/openid"
 )
 
 // providerOf returns the identity provider of a configuration, or nil. It reads files, but doesn't contact the provider.
-func providerOf(cfg *config.Config) (*access.Provider, error) {
+func providerOf(cfg *config.Config, network *outbound.Network) (*access.Provider, error) {
 	settings := &cfg.Admin.OIDC
 	if settings.Issuer == "" {
 		return nil, nil
@@ -24,7 +26,8 @@ func providerOf(cfg *config.Config) (*access.Provider, error) {
 	}
 
 	client := openid.Config{
-		Issuer: settings.Issuer, ClientID: settings.ClientID, ClientSecret: files.ClientSecret, CA: files.CA,
+		Issuer: settings.Issuer, ClientID: settings.ClientID, ClientSecret: files.ClientSecret,
+		CA: cmp.Or(files.CA, network.Roots()), Proxy: network.Proxy,
 		Scopes: settings.Scopes, GroupsClaim: settings.GroupsClaim,
 	}
 	var grants []access.Grant

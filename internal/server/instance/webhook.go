@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/server/notify"
 	"github.com/ticketing-io/ticketing/internal/server/support"
@@ -43,7 +44,7 @@ func (i *Instance) startWebhook() error {
 			FilePrefix: i.ledgerPrefix(), State: i.node.State, Members: i.node.Members, Health: i.console.api.Health,
 			History: i.console.api.Memory.History, Holders: i.console.api.Holdings, Jobs: i.jobs.Look,
 			Ping: i.Ping, Ask: i.console.forward.Ask, Logger: i.Logger,
-			KeepRuns: i.runs.Keep, Past: i.jobs.Past,
+			KeepRuns: i.runs.Keep, Past: i.jobs.Past, Transport: i.network,
 		})
 	})
 	return nil
@@ -59,11 +60,16 @@ func (i *Instance) configureWebhook(cfg *config.Config, targets config.Targets) 
 
 // receivers is api.Config.Receivers.
 func (i *Instance) receivers() (list []config.Receiver, heartbeat bool) {
-	targets := i.notifier.Targets()
+	targets := i.notifier.Settings().Targets
 	for _, t := range targets.Receivers {
 		list = append(list, t.Receiver)
 	}
 	return list, targets.HeartbeatURL != ""
+}
+
+// testReceivers is api.Config.TestReceivers.
+func (i *Instance) testReceivers(ctx context.Context, name string) ([]api.ReceiverTest, error) {
+	return notify.Try(ctx, i.network, i.notifier.Settings(), name)
 }
 
 // keepLinkedRuns must precede the loading of the runs, which evicts older ones.

@@ -20,6 +20,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
 	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
@@ -244,7 +245,7 @@ func (m *machine) tree() map[string]string {
 
 type fakeServer struct{ m *machine }
 
-func (s fakeServer) Reload(cfg config.Config) error {
+func (s fakeServer) Reload(cfg config.Config, _ *outbound.Network) error {
 	s.m.reloading.Lock()
 	defer s.m.reloading.Unlock()
 	s.m.config = cfg

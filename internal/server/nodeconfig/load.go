@@ -9,6 +9,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
 	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
@@ -17,6 +18,7 @@ type Loaded struct {
 	Config      config.Config
 	Warnings    config.Warnings
 	Credentials []access.Credential
+	Outbound    *outbound.Network // may be nil
 	// Revision is that of the received files, or else that of the installed ones. In a pod, it is that of the credentials.
 	// It may be zero.
 	Revision revision.Revision
@@ -179,6 +181,9 @@ func (l *Loaded) load(sources config.Sources) (err error) {
 		fault := faultOf(err)
 		fault.Key, fault.Source = "admin.credentials_file", sources.File
 		return config.Faults{fault}
+	}
+	if err := l.loadOutbound(); err != nil {
+		return config.Faults{faultOf(err)}
 	}
 	return nil
 }

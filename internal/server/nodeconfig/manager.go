@@ -15,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/bundle/facts"
+	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
 	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
@@ -26,7 +27,7 @@ var errBusy = errors.New("the node is starting, restarting or applying another c
 // Server is the running server that a Manager configures.
 type Server interface {
 	// Reload applies the settings that can change while the server runs. After an error, nothing has changed.
-	Reload(config.Config) error
+	Reload(config.Config, *outbound.Network) error
 	// SetReloadFailed records the result of a reload for the health.
 	SetReloadFailed(failed bool)
 	// PublishFacts calls Manager.Describe, and tells the other nodes.
@@ -133,7 +134,7 @@ func (m *Manager) hasLostFiles(l *Loaded) bool {
 func (m *Manager) use(l *Loaded, err error) error {
 	if err == nil {
 		LogWarnings(m.log, l.Warnings)
-		err = m.server.Reload(l.Config)
+		err = m.server.Reload(l.Config, l.Outbound)
 	}
 	m.server.SetReloadFailed(err != nil)
 	if err != nil {

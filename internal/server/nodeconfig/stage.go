@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
 	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
@@ -57,6 +58,7 @@ func (l *Loaded) stage(files map[string][]byte) (*record, error) {
 	all := map[string][]byte{}
 	maps.Copy(all, l.received)
 	maps.DeleteFunc(all, func(name string, _ []byte) bool { return l.contents[name] == nil }) // no setting names them
+	delete(all, outbound.File)
 	maps.Copy(all, files)
 	r.Files, err = l.stageFiles(all)
 	return r, err
@@ -64,7 +66,7 @@ func (l *Loaded) stage(files map[string][]byte) (*record, error) {
 
 // isInstalled reports whether these are the files that were installed.
 func (l *Loaded) isInstalled(files map[string][]byte) (bool, error) {
-	same := true
+	same := bytes.Equal(l.installation.content(outbound.File), files[outbound.File]) // its absence counts too
 	for name, data := range files {
 		original, err := l.installation.original(name)
 		if err != nil {

@@ -53,7 +53,10 @@ func (a Answer) Advice(format string) string {
 	case format == config.FormatEmail:
 		return a.mailAdvice()
 	case a.Status == 0:
-		return "Check that the receiver is up and that the server can reach it. Look at DNS, firewalls, HTTPS_PROXY and its certificate."
+		return "Check that the receiver is up and that the server can reach it. Look at DNS, firewalls and its certificate. " +
+			"A company's CA or proxy belongs under [outbound] in cluster.toml."
+	case a.Status == http.StatusProxyAuthRequired:
+		return "The proxy rejects the server. Check the user in the proxy's URL, and the bundle's file proxy-password."
 	case a.RetryAfter > 0:
 		return "Wait: the receiver has asked for a pause of " + a.RetryAfter.String() + ". If that keeps happening, check its rate limit."
 	case a.Status == http.StatusTooManyRequests:
@@ -64,7 +67,7 @@ func (a Answer) Advice(format string) string {
 		return "The server doesn't follow redirects. Set the final URL" + reload
 	case format == config.FormatPagerDuty && a.Status != http.StatusNotFound:
 		return "Check the integration key in routing_key_file, and the account's region. Correct them" + reload
-	case a.Status == http.StatusUnauthorized, a.Status == http.StatusForbidden, a.Status == http.StatusProxyAuthRequired:
+	case a.Status == http.StatusUnauthorized, a.Status == http.StatusForbidden:
 		return "The URL's secret is wrong or revoked, or isn't allowed to post there. Set a valid URL" + reload
 	case a.Status == http.StatusNotFound, a.Status == http.StatusGone:
 		return "The URL is wrong, or its webhook or channel no longer exists. Set a valid URL" + reload

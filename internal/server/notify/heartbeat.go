@@ -65,7 +65,7 @@ func (n *Notifier) beat(ctx context.Context, c Config) {
 // losesAlerts reports whether a receiver has not accepted its messages for too long, and no working receiver learns of that.
 // The heartbeat's service is then the only one left that can alert somebody.
 func (n *Notifier) losesAlerts(now time.Time) bool {
-	receivers, failures := n.Targets().Receivers, n.failures()
+	receivers, failures := n.Settings().Receivers, n.failures()
 	for name, s := range n.currentSenders() {
 		failed, since := failures[name], s.blockedSince.Load()
 		isBlocked := failed != nil && since != nil && hasLasted(*since, now, maxUndeliveredTime)

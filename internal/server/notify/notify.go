@@ -51,7 +51,7 @@ type Config struct {
 	Ping func()
 	// Ask sends a GET request to another node and decodes its answer.
 	Ask       func(ctx context.Context, to replica.Member, path string, query url.Values, into any) error
-	Transport http.RoundTripper // nil for the default; if it has DialContext, mail uses that
+	Transport http.RoundTripper // nil for the default; it can also be a companyNetwork, or a dialer for mail
 	Logger    *slog.Logger
 }
 
@@ -76,13 +76,13 @@ type Notifier struct {
 // Configure sets or replaces the settings. Call it before Run.
 func (n *Notifier) Configure(s Settings) { n.settings.Store(&s) }
 
-// Targets returns those of the current settings, or none before Configure.
-func (n *Notifier) Targets() config.Targets {
+// Settings returns the current settings, which are empty before Configure.
+func (n *Notifier) Settings() Settings {
 	settings := n.settings.Load()
 	if settings == nil {
-		return config.Targets{}
+		return Settings{}
 	}
-	return settings.Targets
+	return *settings
 }
 
 // Run posts until the context ends.

@@ -3,6 +3,7 @@ package notify
 import (
 	"bytes"
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -19,6 +20,12 @@ const (
 	// maxError limits the text of an error in bytes. It can quote a response that is not HTTP.
 	maxError = 400
 )
+
+// companyNetwork is a transport from package outbound.
+type companyNetwork interface {
+	Proxy(*http.Request) (*url.URL, error)
+	Roots() *x509.CertPool
+}
 
 // post sends JSON or a mail to a receiver, or a GET request if the body is nil. Its answer and its error contain no secret.
 func post(ctx context.Context, transport http.RoundTripper, t config.Target, body []byte) (Answer, error) {
@@ -39,6 +46,7 @@ func post(ctx context.Context, transport http.RoundTripper, t config.Target, bod
 		req.Header.Set("Content-Type", "application/json")
 	}
 	req.Close = true
+	hidden := append(secretsOf(t), proxySecrets(transport, req)...)
 
 	// Following a redirect could turn the POST into a GET that succeeds.
 	client := http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
@@ -47,17 +55,30 @@ func post(ctx context.Context, transport http.RoundTripper, t config.Target, bod
 		err = withoutHost(e.Err, req.URL.Hostname())
 	}
 	if err != nil {
-		return Answer{}, errors.New(shorten(secretsOf(t).hide(plainText(err.Error())), maxError))
+		return Answer{}, errors.New(shorten(hidden.hide(plainText(err.Error())), maxError))
 	}
 	defer res.Body.Close()
 
 	text, _ := io.ReadAll(io.LimitReader(res.Body, maxAnswer)) // the status decides, even if the body breaks off
-	answer := Answer{Status: res.StatusCode, Body: secretsOf(t).hide(plainText(string(text)))}
+	answer := Answer{Status: res.StatusCode, Body: hidden.hide(plainText(string(text)))}
 	if res.StatusCode/100 != 2 {
 		answer.RetryAfter = retryAfter(res.Header, time.Now())
 		return answer, fmt.Errorf("HTTP status %d", res.StatusCode)
 	}
 	return answer, nil
+}
+
+// proxySecrets returns the login for a request's proxy, whose error page may repeat it.
+func proxySecrets(transport http.RoundTripper, req *http.Request) secrets {
+	network, isCompany := transport.(companyNetwork)
+	if !isCompany {
+		return nil
+	}
+	proxy, _ := network.Proxy(req) // the request fails with the same error
+	if proxy == nil || proxy.User == nil {
+		return nil
+	}
+	return secretsOf(config.Target{URL: "http://" + proxy.User.String() + "@"})
 }
 
 // withoutHost hides the host in an error, because some services have the secret there.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -54,6 +55,7 @@ type mailSession struct {
 	dialer   dialer
 	target   config.Target
 	server   *url.URL
+	roots    *x509.CertPool // for a target without its own CA; nil for the system's
 	client   *smtp.Client
 	skipsTLS bool // because STARTTLS has failed
 
@@ -76,6 +78,9 @@ func sendMail(ctx context.Context, transport http.RoundTripper, t config.Target,
 	own, dials := transport.(dialer)
 	if dials {
 		s.dialer = own
+	}
+	if network, isCompany := transport.(companyNetwork); isCompany {
+		s.roots = network.Roots()
 	}
 	err = s.run(ctx, message)
 	mayUsePlainText := server.User == nil && !s.needsTLS()
@@ -135,7 +140,7 @@ func (s *mailSession) needsTLS() bool {
 }
 
 func (s *mailSession) tlsConfig() *tls.Config {
-	return &tls.Config{ServerName: s.server.Hostname(), RootCAs: s.target.CA, InsecureSkipVerify: !s.needsTLS()}
+	return &tls.Config{ServerName: s.server.Hostname(), RootCAs: cmp.Or(s.target.CA, s.roots), InsecureSkipVerify: !s.needsTLS()}
 }
 
 func (s *mailSession) greet(ctx context.Context, conn net.Conn) (err error) {
@@ -300,7 +305,7 @@ func (a Answer) mailAdvice() string {
 			"Port 465 needs smtps://, and ports 25 and 587 need smtp://."
 	case a.step == stepTLS:
 		return "Check that the mail server has TLS on this port, and that its certificate has the URL's host name. " +
-			"For a private CA, set ca_file." + reload
+			"For a private CA, set ca_file, or outbound.ca in cluster.toml." + reload
 	case a.step == stepLogin:
 		return "Check the user and the password in the URL. Leave them out for a relay that needs none." + reload
 	case a.step == stepSender, a.step == stepRecipient:

@@ -3,14 +3,68 @@ package notify
 import (
 	"context"
 	"crypto/rand"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/core/config"
 )
 
-// Try posts a test message to a receiver, and returns its answer without the receiver's secrets. If the message
-// opens an incident that would not end by itself, a second one closes it.
-func Try(ctx context.Context, t config.Target, o Origin) (Answer, error) {
+// Try sends a test to the receiver with a name, or for "" to all receivers at once. It calls the heartbeat URL only by its name,
+// because that call says that the server works. If no receiver matches, the error is an *answer.Problem.
+func Try(ctx context.Context, transport http.RoundTripper, s Settings, name string) ([]api.ReceiverTest, error) {
+	if name == config.HeartbeatName && s.HeartbeatURL != "" {
+		got, err := post(ctx, transport, heartbeatTarget(s.HeartbeatURL), nil)
+		return []api.ReceiverTest{resultOfTest(name, http.MethodGet, got, err)}, nil
+	}
+	isOther := func(t config.Target) bool { return name != "" && t.Name != name }
+	chosen := slices.DeleteFunc(slices.Clone(s.Receivers), isOther)
+	if len(chosen) == 0 {
+		return nil, receiverNotFound(s.Targets, name)
+	}
+
+	results := make([]api.ReceiverTest, len(chosen))
+	var running sync.WaitGroup
+	for i, t := range chosen {
+		running.Go(func() {
+			got, err := tryReceiver(ctx, transport, t, s.Origin)
+			results[i] = resultOfTest(t.Name, t.Format, got, err)
+		})
+	}
+	running.Wait()
+	return results, nil
+}
+
+func receiverNotFound(targets config.Targets, name string) error {
+	var names []string
+	for _, t := range targets.Receivers {
+		names = append(names, t.Name)
+	}
+	if targets.HeartbeatURL != "" {
+		names = append(names, config.HeartbeatName)
+	}
+	message, hint := fmt.Sprintf("unknown receiver %.80q", name), "Use one of: "+strings.Join(names, ", ")
+	if name == "" || names == nil {
+		message, hint = "the configuration has no receiver", "Add the file webhook-url to the bundle and apply it, or set webhook.url_file."
+	}
+	return &answer.Problem{Status: http.StatusNotFound, Code: answer.NotFound, Message: message, Hint: hint}
+}
+
+func resultOfTest(name, format string, got Answer, err error) api.ReceiverTest {
+	result := api.ReceiverTest{Receiver: name, Format: format, Status: got.Status, Answer: got.Body}
+	if err != nil {
+		result.Error, result.Advice = err.Error(), got.Advice(format)
+	}
+	return result
+}
+
+// tryReceiver posts a test message. If that opens an incident that would not end by itself, a second message closes it.
+func tryReceiver(ctx context.Context, transport http.RoundTripper, t config.Target, o Origin) (Answer, error) {
 	f, now := formats[t.Format], time.Now().UTC().Truncate(time.Millisecond)
 	e := event{
 		Subject: subject{topicTest, rand.Text()}, Phase: opens, Kind: kindTest, State: kindTest, Time: now, Since: now, Cluster: o.Cluster,
@@ -21,18 +75,13 @@ func Try(ctx context.Context, t config.Target, o Origin) (Answer, error) {
 	}
 	send := func() (Answer, error) {
 		body, _ := f.next(batch{ID: rand.Text(), Events: []event{e}}, t, o)
-		return post(ctx, nil, t, body)
+		return post(ctx, transport, t, body)
 	}
 
-	answer, err := send()
+	got, err := send()
 	if err == nil && f.pages && !f.forgets {
 		e.Phase = closes
-		answer, err = send()
+		got, err = send()
 	}
-	return answer, err
-}
-
-// TryHeartbeat requests the heartbeat URL once, and returns the answer without the URL's secrets.
-func TryHeartbeat(ctx context.Context, address string) (Answer, error) {
-	return post(ctx, nil, heartbeatTarget(address), nil)
+	return got, err
 }

@@ -59,11 +59,9 @@ func (p *pastTime) Set(text string) error {
 			return nil
 		}
 	}
-	for _, layout := range dateLayouts {
-		if t, err := time.ParseInLocation(layout, strings.Replace(text, "T", " ", 1), time.Local); err == nil && !t.IsZero() {
-			p.at = t
-			return nil
-		}
+	p.at = parseDate(text, time.Local)
+	if !p.at.IsZero() {
+		return nil
 	}
 
 	ago, err := input.Duration(strings.TrimSuffix(text, " ago"))
@@ -78,6 +76,24 @@ func (p *pastTime) Set(text string) error {
 	}
 	p.ago = ago
 	return nil
+}
+
+// parseDate returns the time in a text with a date, or zero. As in the output of other commands, the text may end in UTC or in the
+// local zone's abbreviation. Other abbreviations are ambiguous.
+func parseDate(text string, local *time.Location) time.Time {
+	if len(text) > len(time.DateOnly) && text[len(time.DateOnly)] == 'T' {
+		text = strings.Replace(text, "T", " ", 1)
+	}
+	for _, layout := range dateLayouts {
+		for _, zone := range []string{"", " -07", " -0700", " MST"} { // some zones have only their offset as an abbreviation
+			t, err := time.ParseInLocation(layout+zone, text, local)
+			hasKnownOffset := zone != " MST" || t.Location() == local || t.Location() == time.UTC
+			if err == nil && hasKnownOffset {
+				return t
+			}
+		}
+	}
+	return time.Time{}
 }
 
 func (p *pastTime) isRelative() bool { return p.clock == nil && p.at.IsZero() }

@@ -59,6 +59,22 @@ func TestTimeRanges(t *testing.T) {
 	}
 }
 
+func TestAPrintedTimeCanBePasted(t *testing.T) {
+	want := time.Date(2027, 1, 1, 20, 25, 5, 0, time.UTC)
+	for name, minutes := range map[string]int{"CET": 60, "-03": -180, "+0545": 345} {
+		local := time.FixedZone(name, minutes*60)
+		for _, zone := range []*time.Location{local, time.UTC} {
+			text := want.In(zone).Format(time.DateTime + " MST")
+			if got := parseDate(text, local); !got.Equal(want) {
+				t.Errorf("%s in %s: got %s", text, name, got)
+			}
+		}
+		if got := parseDate("2027-01-01 20:25:05 IST", local); !got.IsZero() {
+			t.Errorf("an unknown zone was guessed: %s", got)
+		}
+	}
+}
+
 func FuzzTimeRange(f *testing.F) {
 	f.Add("12:00", "5m")
 	f.Add("2030-05-07T12:00:00+01:00", "@1904500000")

@@ -144,7 +144,7 @@ func (s *serving) start(ctx context.Context) error {
 		s.stderr.ReportWith(newLogger)
 		s.log = newLogger(s.stderr)
 		nodeconfig.LogWarnings(s.log, slices.Concat(s.unknownEnv, l.Warnings))
-		c.Node, c.Logger, c.Marker = l.Config, s.log, l.Marker()
+		c.Node, c.Outbound, c.Logger, c.Marker = l.Config, l.Outbound, s.log, l.Marker()
 		s.server, err = instance.Start(ctx, c)
 		if err != nil {
 			return nil, nil, startFault(l.Config, err)

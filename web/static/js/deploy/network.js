@@ -1,4 +1,4 @@
-// The network settings that all appliances of a cluster share.
+// The network settings that all nodes of a cluster share.
 import { html } from '../ui.js';
 import { binder, Field, ListField } from './form.js';
 
@@ -16,6 +16,23 @@ export function NetworkCard({ spec, faults, set }) {
       <${ListField} label="Time servers" ...${bind('time_servers')}
         placeholder=${hasStatic ? 'Debian’s, on the internet' : 'from DHCP, or else Debian’s'} />
       <${Field} label="Syslog server" ...${bind('syslog_server')} placeholder="none" hint="such as tcp://logs.example.com:514" />
+    </div>
+  </section>`;
+}
+
+/** @param {import('./form.js').Props} props */
+export function OutboundCard({ spec, faults, set }) {
+  const outbound = spec.outbound ?? {};
+  const bind = binder(outbound, 'outbound.', faults, (fields) => set({ outbound: { ...outbound, ...fields } }));
+  return html`<section class="card">
+    <header><h2>Company proxy and CA</h2><span class="muted">for notifications, single sign-on and traces</span></header>
+    <div class="form">
+      <${Field} label="Proxy" ...${bind('proxy')} placeholder="none" hint="such as proxy.example.com:3128" />
+      <${ListField} label="No proxy for" ...${bind('no_proxy')} hint="domains, addresses or subnets" />
+      <div class="whole">
+        <${Field} label="Company CA certificate" ...${bind('ca')} rows=${3} placeholder="-----BEGIN CERTIFICATE-----"
+          hint="The nodes trust it only for these services, in addition to the public CAs." />
+      </div>
     </div>
   </section>`;
 }

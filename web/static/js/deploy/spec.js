@@ -6,7 +6,7 @@
  *   settings?: Settings}} Node
  * @typedef {{name: string, target?: string, image?: string, namespace?: string, otlp_endpoint?: string, metrics?: boolean,
  *   http?: boolean, time_servers?: string[], syslog_server?: string, certificate_days?: number,
- *   gateway?: string, dns?: string[], search_domains?: string[],
+ *   gateway?: string, dns?: string[], search_domains?: string[], outbound?: {proxy?: string, no_proxy?: string[], ca?: string},
  *   client_tls: {mode?: string, allow_plaintext?: boolean, client_certificates?: boolean, ca?: string},
  *   settings?: Settings, node: Node[], client: {name: string}[], admin: User[]}} Spec
  * @typedef {{namespace?: Rules[], admin?: {oidc?: Provider}, max_waiters?: number, max_total_waiters?: number,
@@ -124,7 +124,22 @@ export function unanswered(spec) {
  * @param {string} webhookURL a secret, which is why it is not part of the spec and its link
  */
 export function requestOf(spec, webhookURL) {
-  return { spec: lean(spec), init: true, webhook_url: webhookURL };
+  return { spec: lean(trimmed(spec)), init: true, webhook_url: webhookURL };
+}
+
+/** The fields in which white space counts, and in which an empty text stands for the namespace of all other keys. */
+const keyPrefixFields = ['prefix', 'manages'];
+
+/**
+ * Removes what comes along with pasted values: the white space around a text, and the empty entry after a trailing comma.
+ * @param {unknown} value
+ * @returns {unknown}
+ */
+function trimmed(value) {
+  if (typeof value === 'string') return value.trim();
+  if (Array.isArray(value)) return value.map(trimmed).filter((entry) => entry !== '');
+  if (!isObject(value)) return value;
+  return Object.fromEntries(Object.entries(value).map(([k, v]) => [k, keyPrefixFields.includes(k) ? v : trimmed(v)]));
 }
 
 /** @param {Spec} spec @returns {Provider | undefined} */
@@ -194,6 +209,8 @@ export function encode(spec) {
   if (String(providerOf(spec)?.issuer).includes('@')) shown = withProvider(shown, { ...providerOf(spec), issuer: '' });
   if (shown.client_tls.ca?.includes('PRIVATE KEY')) delete shown.client_tls.ca;
   if (shown.otlp_endpoint?.includes('@')) delete shown.otlp_endpoint;
+  if (shown.outbound?.ca?.includes('PRIVATE KEY')) shown.outbound = without(shown.outbound, ['ca']);
+  if (shown.outbound?.proxy?.includes('@')) shown.outbound = without(shown.outbound, ['proxy']);
   const bytes = new TextEncoder().encode(JSON.stringify(lean(shown)));
   return btoa(Array.from(bytes, (b) => String.fromCharCode(b)).join(''))
     .replaceAll('+', '-')
@@ -236,6 +253,7 @@ function specOf(got) {
     target: String(got.target ?? ''),
     client_tls: { mode: 'generated', ...(isObject(got.client_tls) && got.client_tls) },
     ...Object.fromEntries(networkLists.filter((name) => name in got).map((name) => [name, strings(got[name])])),
+    ...('outbound' in got && { outbound: outboundOf(got.outbound) }),
     node: nodes.map((n) => ({
       ...n,
       id: String(n.id ?? ''),
@@ -251,6 +269,12 @@ function specOf(got) {
       ...(Boolean(a.manages) && { manages: strings(a.manages) }),
     })),
   };
+}
+
+/** @param {unknown} got @returns {Spec['outbound']} */
+function outboundOf(got) {
+  if (!isObject(got)) return undefined;
+  return { proxy: strings([got.proxy])[0], no_proxy: strings(got.no_proxy), ca: strings([got.ca])[0] };
 }
 
 /** Returns a list of objects, or null if it is something else. A missing list is empty. @param {unknown} list */

@@ -73,6 +73,7 @@ const deeds = {
   'restore-snapshot': 'restored a backup',
   'download-backup': 'downloaded a backup',
   'download-support': 'downloaded a support archive',
+  'test-receiver': 'sent a test notification',
   'waive-grace-period': 'waived the grace period',
   generate: 'created a bundle',
   'apply-bundle': 'applied a bundle',

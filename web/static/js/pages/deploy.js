@@ -14,7 +14,7 @@ import {
   PeopleCard,
   RestCard,
 } from '../deploy/form.js';
-import { NetworkCard } from '../deploy/network.js';
+import { NetworkCard, OutboundCard } from '../deploy/network.js';
 import { ProviderCard } from '../deploy/provider.js';
 import { Copy, Files, Findings, Picture, Snippets } from '../deploy/preview.js';
 
@@ -132,6 +132,7 @@ function Form({ alone, defaults }) {
         <${NotificationsCard} url=${webhookURL} faults=${faults} onChange=${setWebhookURL} />
         <${NamespacesCard} ...${props} />
         <${ProviderCard} ...${props} />
+        <${OutboundCard} ...${props} />
         <${RestCard} ...${props} />
       </form>
       ${isComplete ? beside : html`<${Unanswered} />`}
