@@ -22,6 +22,7 @@ const TRY_TIMEOUT = 30 * SECOND; // for finding a server with a wait of 0
 const GRACE = 3 * SECOND; // a call with a limited wait returns at most this long after it
 const GRACE_MARGIN = 400; // it gives up this much earlier, because many calls may end at once
 const GRACE_PAUSE = 100; // the longest pause between two attempts after the wait
+const MIN_ANSWER_TIME = SECOND; // a queued call isn't sent with less time left, because giving up costs a connection
 const PERIOD_MARGIN = SECOND; // a wait ends this long before its period, so that the scheduler's next call can start
 const MIN_PERIOD_WAIT = 2 * SECOND; // for finding a server at the very end of a period
 const FIRST_OUTAGE_WARNING = 2 * SECOND;
@@ -34,6 +35,10 @@ const MAX_HOLDING = 16;
 const TRY_ADVICE =
   `with wait: 0, a call looks for a server for up to ${TRY_TIMEOUT / SECOND} seconds; ` +
   'to fail sooner, use a short positive wait such as wait: 200';
+
+const UNSENT =
+  "not sent, because this client's earlier calls are still unanswered: " +
+  'check the servers, make fewer calls at once, or use a longer wait';
 
 /** The failures of a cluster that is alive, and may soon have a new leader. */
 const FAILOVER = ['no_leader', 'unknown'];
@@ -97,7 +102,7 @@ export class Claim {
     try {
       if (place.turn) await within(this.#waitLeft(), place.turn, this.lease.signal);
       this.#start = client.joinStarts();
-      if (this.#start?.turn) await within(this.#waitLeft(), this.#start.turn, this.lease.signal);
+      if (this.#start?.turn) await this.#awaitStart(this.#start.turn);
       const grant = await this.#awaitGrant(request, [...this.#ancestors, ...holding], place.isFirst);
       this.#token = grant.body.token;
       this.#count(grant);
@@ -139,12 +144,32 @@ export class Claim {
     return this.call.terms.options.again ? Infinity : this.#periodEnd - PERIOD_MARGIN - Date.now();
   }
 
+  /** Returns how long a job may still look for a server. */
+  #searchLeft(): number {
+    return Math.max(this.#periodLeft(), MIN_PERIOD_WAIT - this.#waited());
+  }
+
   #waitLeft(): number {
     return Math.max(0, Math.min(this.call.terms.wait - this.#waited(), this.#periodLeft()));
   }
 
   #warn(message: string): void {
     this.call.client.warn(`lock ${JSON.stringify(this.key)}: ${message}`);
+  }
+
+  /** Waits for the turn to send the first attempt, even beyond the caller's wait. It throws if that comes too late. */
+  async #awaitStart(turn: Promise<void>): Promise<void> {
+    const tryLeft = this.call.terms.wait === 0 ? TRY_TIMEOUT - this.#waited() : Infinity;
+    const callLeft = Math.min(timeLeft(this.call) - MIN_ANSWER_TIME, tryLeft);
+    const searchLeft = this.#searchLeft();
+    const limit = Math.min(callLeft, searchLeft);
+    const deadline = now() + limit;
+    const isInTime = turn.then(() => now() < deadline); // timers are late in an overloaded process
+    const maySend = await within(limit, isInTime, this.lease.signal);
+    this.lease.signal.throwIfAborted();
+    if (maySend) return;
+    if (searchLeft < callLeft) throw new PeriodOverError(this.key, 'period_over', UNSENT);
+    throw new UnavailableError(this.key, 'unreachable', UNSENT);
   }
 
   /** Only the first of a client's waiters for the key logs why it takes long. */
@@ -169,7 +194,7 @@ export class Claim {
       // A failover gets the whole grace.
       if (this.#waited() >= giveUpAfter) lateFailures++;
       if (this.call.terms.wait > 0 && FAILOVER.includes(answer.code)) lateFailures = 0;
-      const isPeriodOver = this.#periodLeft() <= 0 && this.#waited() >= MIN_PERIOD_WAIT;
+      const isPeriodOver = this.#searchLeft() <= 0;
       const endsInConflict = answer.isConflict && (isPeriodOver || lateFailures > 0);
       if (endsInConflict) throw this.#undecided();
       if (isPeriodOver) {
@@ -181,8 +206,7 @@ export class Claim {
         this.#warn(`still trying: ${answer.message}${advice}`);
         this.#outageWarning = now() + MINUTE;
       }
-      const periodLeft = Math.max(this.#periodLeft(), MIN_PERIOD_WAIT - this.#waited());
-      await request.pause(Math.min(Math.max(giveUpAfter - this.#waited(), GRACE_PAUSE), periodLeft));
+      await request.pause(Math.min(Math.max(giveUpAfter - this.#waited(), GRACE_PAUSE), this.#searchLeft()));
     }
   }
 
@@ -217,7 +241,7 @@ export class Claim {
     if (terms.isPeriodic) fields.clock = new Date().toISOString();
     if (terms.isPeriodic && !fields.scheduled_at) fields.started_at = new Date(startedAt).toISOString();
 
-    const limit = Math.max(this.#periodLeft(), MIN_PERIOD_WAIT - waited, 0) + PERIOD_MARGIN / 2;
+    const limit = Math.max(this.#searchLeft(), 0) + PERIOD_MARGIN / 2;
     const sent = await within(limit, request.send(fields, Math.min(wait, poll)));
     const answer = sent ?? failure('unknown', 'no server answered before the end of the period');
     const { code, body } = answer;
