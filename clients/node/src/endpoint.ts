@@ -6,7 +6,7 @@ import { KEEP_ALIVE, Outage } from './outage';
 import { Pool, type Taker } from './pool';
 import { NotHttpError, type Response } from './response';
 import type { Version } from './settings';
-import { after, now } from './time';
+import { after, endOfTurn, now } from './time';
 
 /** The field that proves a success. A proxy's page can have status 200 too. */
 const PROOF = {
@@ -43,6 +43,7 @@ export class Endpoint {
   readonly #path: string;
   readonly #hostHeader: string;
   readonly #postHeaders: string;
+  #unanswered = 0; // requests
 
   constructor(url: string, { tls, token, urls }: Version) {
     const parsed = new URL(url);
@@ -74,8 +75,22 @@ export class Endpoint {
     return reply.code === 'ok' ? { identity: reply.identity ?? NONE, age: reply.age } : undefined;
   }
 
-  /** Sends one request. It never rejects. */
-  send(exchange: Exchange): Promise<Reply> {
+  /**
+   * Sends one request. It never rejects.
+   *
+   * Concurrent requests leave together at the end of the event loop's turn, so that the server can write them to disk
+   * together. Renewals don't wait for that, because a turn can be long in an overloaded process.
+   */
+  async send(exchange: Exchange): Promise<Reply> {
+    const joinsBatch = this.#unanswered > 0 && exchange.operation !== 'renew';
+    this.#unanswered++;
+    if (joinsBatch) await endOfTurn();
+    const reply = await this.#sendNow(exchange);
+    this.#unanswered--;
+    return reply;
+  }
+
+  #sendNow(exchange: Exchange): Promise<Reply> {
     if (exchange.signal?.aborted) return Promise.resolve(failure('unreachable', 'the request was cancelled'));
     const hasTurn = this.#outage.takeTurn();
     if (hasTurn) this.#pool.rotate();

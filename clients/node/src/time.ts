@@ -53,6 +53,19 @@ export function after(time: number, callback: () => void): () => void {
   };
 }
 
+let turnEnd: Promise<void> | undefined;
+
+/** Resolves when the event loop has handled the input that is ready. All callers of one turn resume together. */
+export function endOfTurn(): Promise<void> {
+  turnEnd ??= new Promise((resolve) => {
+    setImmediate(() => {
+      turnEnd = undefined;
+      resolve();
+    });
+  });
+  return turnEnd;
+}
+
 /** Returns the result of a promise, or undefined once the time is up or the signal aborts. */
 export function within<T>(time: number, promise: Promise<T>, signal?: Signal): Promise<T | undefined> {
   if (signal?.aborted) return Promise.resolve(undefined);

@@ -10,10 +10,11 @@ import * as net from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { Locks, UnavailableError } from 'ticketing-locks';
 import { Endpoint } from '../dist/endpoint.js';
+import { Pool } from '../dist/pool.js';
 import { Settings } from '../dist/settings.js';
 import { keepAlive } from '../dist/time.js';
 
@@ -113,6 +114,22 @@ test('200 simultaneous requests of a warm client open no connection', async (t) 
     assert.ok((await replies).every(({ code }) => code === 'ok'));
   }
   assert.equal(sockets.length, 200);
+});
+
+test('concurrent requests leave together, but a single request or a renewal leaves at once', async (t) => {
+  const sent = [];
+  const connection = { send: (request) => sent.push(/v1\/(\w+)/.exec(request)[1]) };
+  t.mock.method(Pool.prototype, 'takeIdle', () => connection);
+  const endpoint = endpointOf({ urls: 'http://127.0.0.1' });
+  const send = (operation, signal) => void endpoint.send({ operation, fields: {}, timeout: Infinity, signal });
+  const caller = new AbortController();
+  for (const operation of ['acquire', 'release', 'cancel', 'renew']) send(operation);
+  send('acquire', caller.signal);
+  assert.deepEqual(sent.splice(0), ['acquire', 'renew']);
+
+  caller.abort();
+  await nextTurn();
+  assert.deepEqual(sent, ['release', 'cancel']);
 });
 
 test('a handshake that outlasts its request serves a later one', async (t) => {
