@@ -2,12 +2,11 @@ import * as dns from 'node:dns';
 import * as net from 'node:net';
 import * as tls from 'node:tls';
 import { type Response, parseResponse } from './response';
+import { IS_NODE } from './runtime';
 import { after } from './time';
 
 /** The codes of a failed check of a certificate. Deno doesn't set authorizationError for them. */
 const UNTRUSTED = /^(CERT_|UNABLE_TO_)|SELF_SIGNED/;
-
-const IS_NODE = !process.versions.bun && !process.versions.deno;
 
 /** All sockets read into this buffer, because each copies its bytes out at once. */
 const READ_BUFFER = Buffer.alloc(16 * 1024);

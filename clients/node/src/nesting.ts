@@ -9,10 +9,14 @@ import type { Client } from './client';
 import { HeldError, NestedError } from './errors';
 import type { Lease } from './lease';
 import type { Tenure } from './lock';
+import { IS_NODE } from './runtime';
 import { SECOND, after } from './time';
 
 const NESTED_WAIT = 4 * SECOND; // Jest and Vitest give up on a test after 5 s
 const ADVICE = 'locks are not reentrant, so call the work directly, or use another key';
+
+/** Before Node 24, an enabled AsyncLocalStorage slows down every promise in the process. */
+const IS_CONTEXT_COSTLY = IS_NODE && parseInt(process.versions.node) < 24;
 
 interface Hold {
   client: Client;
@@ -23,12 +27,19 @@ interface Hold {
 const context = new AsyncLocalStorage<Hold[]>();
 /** The enclosing holds that have caused a warning. Each causes only one, however many calls it starts. */
 const warned = new WeakSet<Hold>();
+/** How many holds are running, in all contexts. */
+let running = 0;
 
 const isRunning = ({ tenure }: Hold) => !tenure.lease.ended.aborted;
 const runningHolds = () => (context.getStore() ?? []).filter(isRunning);
 
 /** Calls the work of a hold, so that the calls which it starts can find that hold. */
 export function enclose<T>(hold: Hold, work: () => T): T {
+  running++;
+  hold.tenure.lease.ended.listen(() => {
+    running--;
+    if (running === 0 && IS_CONTEXT_COSTLY) context.disable(); // until the next run
+  });
   return context.run([...runningHolds(), hold], work);
 }
 
