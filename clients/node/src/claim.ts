@@ -19,6 +19,7 @@ const CROWDED_POLL = 10; // replaces it in a burst, so that a call for a held ke
 const POLL_GROWTH = 3; // a poll is at most this multiple of the wait so far, because a node can freeze during it
 const MAX_WAIT = 365 * DAY; // of one request
 const TRY_TIMEOUT = 30 * SECOND; // for finding a server with a wait of 0
+const HANDLE_TRY_TIMEOUT = 3 * SECOND; // the same for a handle, whose try usually runs in a request handler
 const GRACE = 3 * SECOND; // a call with a limited wait returns at most this long after it
 const GRACE_MARGIN = 400; // it gives up this much earlier, because many calls may end at once
 const GRACE_PAUSE = 100; // the longest pause between two attempts after the wait
@@ -60,10 +61,11 @@ export function timeWaited({ client, began, startedAt }: Call): number {
   return client.servers.isFake ? Math.max(waited, Date.now() - startedAt) : waited;
 }
 
-/** Returns how long a call may still take unless its work starts. Only an explicit, positive wait limits that. */
+/** Returns how long a call may still take unless its work starts. A `hold` has this limit only with a positive wait. */
 export function timeLeft(call: Call): number {
-  const { wait } = call.terms;
-  return wait > 0 ? wait + GRACE - GRACE_MARGIN - timeWaited(call) : Infinity;
+  const { wait, isHandle } = call.terms;
+  if (wait > 0) return wait + GRACE - GRACE_MARGIN - timeWaited(call);
+  return isHandle ? HANDLE_TRY_TIMEOUT - timeWaited(call) : Infinity;
 }
 
 export class Claim {
@@ -202,7 +204,8 @@ export class Claim {
       }
       if (lateFailures > request.round || timeLeft(this.call) <= 0) throw this.#undecided();
       if (now() >= this.#outageWarning && isFirst()) {
-        const advice = this.call.terms.wait === 0 ? `; ${TRY_ADVICE}` : '';
+        const isLongTry = this.call.terms.wait === 0 && !this.call.terms.isHandle;
+        const advice = isLongTry ? `; ${TRY_ADVICE}` : '';
         this.#warn(`still trying: ${answer.message}${advice}`);
         this.#outageWarning = now() + MINUTE;
       }
@@ -300,7 +303,7 @@ export class Claim {
 
   /** Throws if the wait is for a process that started this one. Only the server knows whether that still holds. */
   async #checkAncestors(): Promise<void> {
-    if (this.#ancestors.length === 0) return;
+    if (this.#ancestors.length === 0 || this.call.terms.isHandle) return;
     const { holders, count } = await this.#look();
     if (!holders) return;
     const theirs = holders.filter(({ token }) => this.#ancestors.includes(token));

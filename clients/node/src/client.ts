@@ -26,6 +26,7 @@ export class Client {
     readonly name: string,
     readonly poll: number,
     readonly warn: (message: string) => void,
+    readonly logError: (message: string) => void,
   ) {}
 
   /** Joins the waiters for a key. */

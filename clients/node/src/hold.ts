@@ -27,7 +27,33 @@ const ABORT_NAMES = ['AbortError', 'TimeoutError', 'CanceledError']; // the last
 /** The function that runs while you hold a lock. The lock is released when it returns or its promise settles. */
 export type Work<T> = (lock: Lock) => T | PromiseLike<T>;
 
-export async function hold<T>(client: Client, terms: Terms, work: Work<T>, source: Source): Promise<T> {
+/** @internal A call that holds all of its keys. */
+export interface Acquired {
+  call: Call;
+  tenure: Tenure;
+  claims: Claim[];
+  /** Disconnects the caller's signal from the lock's signal. */
+  ignoreSignal(): void;
+  /** Ends the renewals, and aborts the lock's signal. */
+  leave(): void;
+}
+
+/** @internal */
+export function hold<T>(client: Client, terms: Terms, work: Work<T>, source: Source): Promise<T> {
+  return acquireAll(client, terms, source, async (acquired) => {
+    const result = await run(acquired, work);
+    acquired.leave();
+    return finish(acquired, result);
+  });
+}
+
+/** @internal Acquires all keys or none. It calls `use` itself, so that nothing can abort after its last check. */
+export async function acquireAll<T>(
+  client: Client,
+  terms: Terms,
+  source: Source,
+  use: (acquired: Acquired) => T | Promise<T>,
+): Promise<T> {
   const call = { client, terms, trace: traceHeaders(), source, began: now(), startedAt: Date.now() };
   const { signal } = terms.options;
   const nesting = new Nesting(client, terms.keys);
@@ -41,7 +67,8 @@ export async function hold<T>(client: Client, terms: Terms, work: Work<T>, sourc
     try {
       for (const claim of claims) {
         const acquire = claim.acquire([...nesting.tokens(), ...tokensOf(tenure)]);
-        tenure.grants.set(claim.key, await nesting.watch(claim.key, lease, acquire));
+        const grant = await (terms.isHandle ? acquire : nesting.watch(claim.key, lease, acquire));
+        tenure.grants.set(claim.key, grant);
       }
       lease.signal.throwIfAborted();
       checkPeriod(call, tenure.grants.get(terms.keys[0]));
@@ -56,13 +83,12 @@ export async function hold<T>(client: Client, terms: Terms, work: Work<T>, sourc
       continue;
     }
 
-    const result = await run(call, tenure, work);
-    leave();
-    return finish(call, tenure, claims, result);
+    return use({ call, tenure, claims, ignoreSignal, leave });
 
     function leave() {
       ignoreSignal();
-      lease.end(terms.keys[0]);
+      const advice = terms.isHandle ? 'before you call release' : 'inside the function of hold';
+      lease.end(terms.keys[0], `released: await all work ${advice}`);
       client.leases.delete(lease);
     }
   }
@@ -91,7 +117,8 @@ interface Result<T> {
   interruption?: { reason: unknown };
 }
 
-async function run<T>({ client, terms }: Call, tenure: Tenure, work: Work<T>): Promise<Result<T>> {
+async function run<T>({ call, tenure }: Acquired, work: Work<T>): Promise<Result<T>> {
+  const { client, terms } = call;
   const start = async () => work(new Lock(tenure, terms.keys[0]));
   const [settled] = await Promise.allSettled([enclose({ client, tenure }, start)]);
   const { stop } = tenure.lease;
@@ -147,8 +174,9 @@ function releaseFields({ isJob, options }: Terms, outcome: Outcome, { settled }:
   return fields;
 }
 
-/** Releases the keys, and returns the work's value or throws. A loss wins over all other errors. */
-async function finish<T>({ client, terms }: Call, tenure: Tenure, claims: Claim[], result: Result<T>): Promise<T> {
+/** @internal Releases the keys, and returns the work's value or throws. A loss wins over all other errors. */
+export async function finish<T>({ call, tenure, claims }: Acquired, result: Result<T>): Promise<T> {
+  const { client, terms } = call;
   const { lease } = tenure;
   const { settled, interruption } = result;
   const outcome = outcomeOf(tenure, result);

@@ -13,9 +13,10 @@ export {
   UnavailableError,
   UnconfirmedError,
 } from './errors';
+export { Handle } from './handle';
 export type { Work } from './hold';
 export { keyFor } from './key';
 export { Lock, type Outcome } from './lock';
 export { Locks, type LocksOptions } from './locks';
 export type { Observation } from './observe';
-export type { HoldOptions } from './terms';
+export type { AcquireOptions, HoldOptions } from './terms';

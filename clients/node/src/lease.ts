@@ -3,6 +3,7 @@ import { LockLostError, type StoppedError } from './errors';
 import { TICK, after, now } from './time';
 
 const MARGIN = 1 / 20; // the part of the lease that the work gets for stopping
+const MAXIMUM_REACHED = 'the handle has reached its maximum: release it sooner, or raise the maximum';
 
 /**
  * The count of a hold's time. The loss of one key is the loss of the hold, and a lost lock stays lost.
@@ -15,9 +16,12 @@ export class Lease {
   readonly ended = new Aborter();
   /** Why the last request failed, or "". */
   obstacle = '';
+  /** Called once, when the lock is lost. */
+  onLoss = (loss: LockLostError) => this.warn(loss.message);
   readonly #ends = new Map<string, number>();
   readonly #work = new Aborter();
   #loss?: LockLostError;
+  #untilMaximum = () => Infinity;
   #cancelTimer = () => {};
 
   constructor(
@@ -41,9 +45,21 @@ export class Lease {
     return (end ?? Infinity) - now();
   }
 
+  /** Returns how long the work may go on without another renewal. */
+  remaining(): number {
+    return Math.min(this.left(), this.#untilMaximum());
+  }
+
+  /** Sets a handle's maximum, as a function that returns the time until then. */
+  limit(untilMaximum: () => number): void {
+    this.#untilMaximum = untilMaximum;
+    this.#watch();
+  }
+
   /** Reads the clock, and returns the loss if there is one. */
   loss(): LockLostError | undefined {
     for (const key of this.#ends.keys()) {
+      if (this.#untilMaximum() <= 0) this.lose(key, MAXIMUM_REACHED);
       if (this.left(key) > 0) continue;
       const reason = this.obstacle || 'this process was paused, or its event loop was blocked';
       this.lose(key, `the lease was not renewed in time: ${reason}`);
@@ -54,7 +70,7 @@ export class Lease {
   /** Reports whether this key itself is lost, and not only another one of the hold. */
   isLost(key: string): boolean {
     if (!this.#loss) return false;
-    return this.#loss.key === key || this.left(key) <= 0;
+    return this.#loss.key === key || this.left(key) <= 0 || this.#untilMaximum() <= 0;
   }
 
   /** Counts a grant or a renewal. A key that has expired stays expired. */
@@ -69,8 +85,8 @@ export class Lease {
   lose(key: string, reason: string): void {
     if (this.#loss || this.ended.aborted) return;
     this.#loss = new LockLostError(key, 'lost', `lost: ${reason}`);
-    this.warn(this.#loss.message);
     this.#work.abort(() => this.#loss);
+    this.onLoss(this.#loss);
   }
 
   askToStop(stop: StoppedError): void {
@@ -86,17 +102,16 @@ export class Lease {
   }
 
   /** Ends the renewals, and tells whatever the work has left running. */
-  end(key: string): void {
+  end(key: string, message: string): void {
     this.loss();
     this.#cancelTimer();
     this.ended.abort();
-    const message = 'released: await all work inside the function of hold';
     this.#work.abort(() => new LockLostError(key, 'released', message));
   }
 
   #watch(): void {
     this.#cancelTimer();
     if (this.loss() || this.ended.aborted) return;
-    this.#cancelTimer = after(Math.min(this.left(), TICK), () => this.#watch());
+    this.#cancelTimer = after(Math.min(this.remaining(), TICK), () => this.#watch());
   }
 }

@@ -70,7 +70,7 @@ export class Lock {
    */
   get remaining(): number {
     const { lease } = this.#tenure;
-    return lease.loss() || lease.ended.aborted ? 0 : Math.max(0, lease.left());
+    return lease.loss() || lease.ended.aborted ? 0 : Math.max(0, lease.remaining());
   }
 
   /**

@@ -5,12 +5,13 @@ import type { Servers } from './api';
 import { Client } from './client';
 import { Cluster } from './cluster';
 import { AlreadyDoneError, HeldError, LockError } from './errors';
-import { type Work, hold } from './hold';
+import { Handle } from './handle';
+import { type Work, acquireAll, hold } from './hold';
 import { checkKey } from './key';
 import { type Observation, observe } from './observe';
 import { type ConnectOptions, SEPARATE_OPTIONS, Settings, serviceName } from './settings';
 import { Source, takeEarlyTurn } from './source';
-import { type HoldOptions, Terms, checkIsObject } from './terms';
+import { type AcquireOptions, type HoldOptions, Terms, checkIsObject, handleTerms } from './terms';
 import { MINUTE, SECOND, keepAlive } from './time';
 
 const DEFAULT_POLL = 10 * SECOND; // it fits a proxy's timeout of 15 s
@@ -29,8 +30,8 @@ export interface LocksOptions extends ConnectOptions {
    * milliseconds. The default is 10 seconds. Behind a reverse proxy, keep it 5 seconds below the proxy's timeout.
    */
   poll?: number;
-  /** Receives the library's warnings. The default is `console`. */
-  logger?: { warn(message: string): unknown };
+  /** Receives the library's warnings. A handle's loss goes to `error` if that exists. The default is `console`. */
+  logger?: { warn(message: string): unknown; error?(message: string): unknown };
 }
 
 const OPTIONS = ['clientFile', ...SEPARATE_OPTIONS, 'name', 'poll', 'logger'];
@@ -66,12 +67,14 @@ export class Locks {
       throw new TypeError(`invalid name: use one line of up to ${MAX_NAME} bytes`);
     }
     if (typeof logger?.warn !== 'function') throw new TypeError('invalid logger: pass an object with the method warn');
-    const warn = (message: string) => {
-      const log = async () => logger.warn(`ticketing: ${message}`);
+    const logAt = (level: 'warn' | 'error') => (message: string) => {
+      const log = async () => logger[level]?.(`ticketing: ${message}`);
       log().catch(() => {}); // a broken logger must not end the renewals or the process
     };
+    const warn = logAt('warn');
+    const logError = typeof logger.error === 'function' ? logAt('error') : warn;
     const servers = (options as { [SERVERS]?: Servers })[SERVERS] ?? new Cluster(new Settings(options), warn);
-    this.client = new Client(servers, name, poll, warn);
+    this.client = new Client(servers, name, poll, warn, logError);
   }
 
   /**
@@ -100,6 +103,29 @@ export class Locks {
     const needsSource = takeEarlyTurn() || (await source.isNeededDuring(result));
     if (needsSource) source.capture(Locks.prototype.hold);
     return await result;
+  }
+
+  /**
+   * Acquires the lock for one key or several, and returns a handle that renews it until you call `release`. Use it
+   * where your code acquires and releases in separate calls. Otherwise prefer `hold`, which can't forget the release.
+   *
+   * If `options.wait` runs out, the call rejects with a `HeldError` when the lock is held, and with an
+   * `UnavailableError` when no server has answered. It never rejects with a `NestedError`, so a call for a key that
+   * your own code holds waits like any other.
+   *
+   * @example
+   * const handle = await locks.acquire('order-42', { maximum: 60_000 });
+   * try {
+   *   await charge(42, { signal: handle.signal });
+   * } finally {
+   *   await handle.release();
+   * }
+   */
+  async acquire(keys: string | readonly string[], options: AcquireOptions): Promise<Handle> {
+    const terms = handleTerms(keys, options);
+    const source = new Source();
+    source.capture(Locks.prototype.acquire); // by the first renewal, nothing awaits this call
+    return await keepAlive(acquireAll(this.client, terms, source, (acquired) => new Handle(acquired)));
   }
 
   /**

@@ -86,6 +86,22 @@ export interface HoldOptions {
   cooldown?: number;
 }
 
+/** The options of `acquire`. All durations are in milliseconds. */
+export interface AcquireOptions extends Pick<HoldOptions, 'lease' | 'slots' | 'shared' | 'note'> {
+  /**
+   * How many milliseconds you may hold the lock, or Infinity for no limit. After that time, the lock counts as lost and
+   * is no longer renewed, so a forgotten handle frees its keys within one more lease.
+   */
+  maximum: number;
+  /**
+   * How many milliseconds to wait for the lock. By default there is no limit. With 0, the call gives up at once if the
+   * lock is held, and after 3 seconds during an outage.
+   */
+  wait?: number;
+  /** Aborting this signal ends the wait for the lock. It has no effect once the lock is acquired. */
+  signal?: AbortSignal;
+}
+
 const DEFAULT_LEASE = 15 * SECOND;
 const EARLY = 6 * SECOND; // how early a scheduler may fire
 const SIX_FIELDS = /^\s*[\d*][^\s;]*(\s+[^\s;]+){5}/; // the form of node-cron and NestJS; the server checks the rest
@@ -115,6 +131,8 @@ const RULES: Record<keyof HoldOptions, string | [number, number]> = {
   cooldown: [0, 7 * DAY],
 };
 
+const HANDLE_OPTIONS = ['maximum', 'wait', 'lease', 'signal', 'slots', 'shared', 'note'];
+
 export const duration = (time: number) => `${Math.ceil(time)}ms`;
 
 /** A number or a signal in place of the options has no fields, so it would be ignored in silence. */
@@ -123,12 +141,25 @@ export function checkIsObject(options: unknown): void {
   throw new TypeError('invalid options: pass an object with named options');
 }
 
-/** The checked arguments of a hold. */
+/** Checks the arguments of `acquire`. */
+export function handleTerms(keys: string | readonly string[], options: Partial<AcquireOptions> = {}): Terms {
+  checkIsObject(options);
+  const unknown = Object.keys(options).find((name) => !HANDLE_OPTIONS.includes(name));
+  if (unknown) throw new TypeError(`unknown option ${unknown}: acquire accepts ${HANDLE_OPTIONS.join(', ')}`);
+  const { maximum, ...common } = options;
+  if (typeof maximum === 'number' && maximum > 0) return new Terms(keys, common, maximum);
+  const advice = 'pass how many milliseconds the lock may be held, or Infinity for no limit';
+  throw new RangeError(`invalid maximum ${inspect(maximum)}: ${advice}`);
+}
+
+/** The checked arguments of a hold or a handle. */
 export class Terms {
   readonly keys: [string, ...string[]];
   readonly options: HoldOptions;
   readonly lease: number;
   readonly wait: number;
+  readonly maximum: number;
+  readonly isHandle: boolean;
   readonly isJob: boolean;
   /** The job has a schedule or a period. */
   readonly isPeriodic: boolean;
@@ -137,7 +168,8 @@ export class Terms {
   readonly #period?: number;
   readonly #zone?: string;
 
-  constructor(keys: string | readonly string[], options: HoldOptions) {
+  /** Only a handle passes a maximum. */
+  constructor(keys: string | readonly string[], options: HoldOptions, maximum?: number) {
     const [first, ...others] = new Set<string>(Array.isArray(keys) ? keys : [keys]);
     this.keys = [first ?? '', ...others];
     this.keys.forEach(checkKey);
@@ -149,6 +181,8 @@ export class Terms {
     this.options = { ...options };
     this.lease = options.lease ?? DEFAULT_LEASE;
     this.wait = options.wait ?? Infinity;
+    this.maximum = maximum ?? Infinity;
+    this.isHandle = maximum !== undefined;
     this.isPeriodic = schedule !== undefined || oncePer !== undefined;
     const impliesJob = overdue || warnAfter || alertAfter || options.keepOutput || options.cooldown;
     this.isJob = Boolean(options.job || this.isPeriodic || impliesJob);

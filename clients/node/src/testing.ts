@@ -4,9 +4,11 @@ import { EventEmitter, once } from 'node:events';
 import { type Answer, type Attempt, type Body, type Servers } from './api';
 import { StoppedError } from './errors';
 import { calendarMistake } from './fake-calendar';
+import type { Handle } from './handle';
 import type { Outcome } from './lock';
 import { Locks, type LocksOptions, SERVERS } from './locks';
-import { DAY, now, within } from './time';
+import type { AcquireOptions } from './terms';
+import { DAY, after, now, within } from './time';
 
 /** The fields of the requests that the fake reads. */
 interface Fields {
@@ -73,6 +75,10 @@ class FakeServer implements Servers {
     return { token, valid_ms: Infinity, exclusive: slotsOf(fields) === 1, durable: true, tick };
   }
 
+  revoke(name: string, token: string | undefined): void {
+    this.change(name, { grants: this.key(name).grants.filter((grant) => grant.token !== token) });
+  }
+
   async send({ operation, fields: untyped, poll = 0, signal }: Attempt): Promise<Answer> {
     const fields = untyped as unknown as Fields;
     const key = this.key(fields.key);
@@ -114,7 +120,7 @@ class FakeServer implements Servers {
     if (outcome) key.outcomes.push(outcome);
     if (!grant) return answer('not_current');
     if (grant.zone && (outcome === 'succeeded' || outcome === 'cut_short')) key.isDone = true;
-    this.change(name, { grants: key.grants.filter((other) => other !== grant) });
+    this.revoke(name, grant.token);
     return answer('ok');
   }
 }
@@ -122,7 +128,7 @@ class FakeServer implements Servers {
 /**
  * An in-memory replacement for `Locks`, for unit tests that shouldn't need a server.
  *
- * Its locks exclude each other as real ones do, but waiters get them in no particular order. Leases never expire, and
+ * Its locks exclude each other as real ones do, but waiters get them in no particular order. Renewals never fail, and
  * `cooldown` and `minimum` have no effect. A job that has succeeded is skipped until you call `nextPeriod`.
  */
 export class FakeLocks extends Locks {
@@ -134,11 +140,24 @@ export class FakeLocks extends Locks {
     this.#server = server;
   }
 
+  /** Works like `Locks.acquire`. Fake timers advance the `maximum`, and a lost handle's keys are free a lease later. */
+  override async acquire(keys: string | readonly string[], options: AcquireOptions): Promise<Handle> {
+    const handle = await super.acquire(keys, options);
+    const { lease, grants } = handle.tenure;
+    const expire = () => grants.forEach(({ token }, key) => this.#server.revoke(key, token));
+    const expireIfLost = () => {
+      if (lease.loss()) after(lease.length, expire);
+    };
+    if (lease.ended.aborted) expireIfLost();
+    else lease.ended.listen(expireIfLost);
+    return handle;
+  }
+
   /** Simulates another client that holds the lock, until you call the returned function. The lock must be free. */
   occupy(key: string): () => void {
     if (this.#server.key(key).grants.length > 0) throw new Error(`cannot occupy "${key}": it is held`);
     const { token } = this.#server.grant({ key, name: 'another client' });
-    return () => this.#server.change(key, { grants: this.#server.key(key).grants.filter((g) => g.token !== token) });
+    return () => this.#server.revoke(key, token);
   }
 
   /** Makes the holders of a key lose their lock. Their `lock.signal` has aborted by the time this call returns. */

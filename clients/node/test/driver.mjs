@@ -2,6 +2,9 @@
 
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { ROOT_CONTEXT, context, trace } from '@opentelemetry/api';
 import * as library from 'ticketing-locks';
 
@@ -85,11 +88,13 @@ async function work(task, keys, lock) {
   task.print('held', keys.map((key) => lock.of(key).token).join(), lock.tick ? String(lock.tick / 1000) : '-');
   for (;;) {
     const [command, ...words] = await task.next();
-    if (command === 'return') return;
+    if (command === 'return' || command === 'forget') return command;
     if (command === 'fail' || command === 'panic') throw new WorkError('the work failed');
     if (command === 'timeout') throw new DOMException('the work timed out', 'TimeoutError');
     if (command === 'hold') {
       await hold(task, words);
+    } else if (command === 'release') {
+      task.print('released', await lock.release().then(() => 'ok', endingOf));
     } else if (command === 'check' || command === 'await') {
       if (command === 'await' && !lock.signal.aborted) await once(lock.signal, 'abort');
       lock.check();
@@ -117,6 +122,27 @@ function contextOf(traceparent) {
   return trace.setSpanContext(ROOT_CONTEXT, { traceId, spanId, traceFlags: Number(flags) });
 }
 
+async function collectGarbage() {
+  await nextTurn(); // the caller's variables are gone by then
+  setFlagsFromString('--expose-gc');
+  runInNewContext('gc()');
+}
+
+async function holdHandle(task, client, keys, { signal, lease, wait, slots, shared }, seconds = Infinity) {
+  const handle = await client.acquire(keys, { signal, lease, wait, slots, shared, maximum: seconds * 1000 });
+  let lastCommand;
+  try {
+    lastCommand = await work(task, keys, handle);
+  } finally {
+    if (lastCommand === 'forget') {
+      task.lock = undefined;
+      void collectGarbage();
+    } else {
+      await handle.release();
+    }
+  }
+}
+
 async function hold(task, [list, ...settings]) {
   const keys = list.split(',');
   const given = Object.fromEntries(settings.map((setting) => setting.split(/=(.*)/s)));
@@ -125,7 +151,9 @@ async function hold(task, [list, ...settings]) {
   try {
     const client = given.client ? clientOf(given.client) : locks;
     active = given.trace ? contextOf(given.trace) : ROOT_CONTEXT;
-    await (given.form === 'scheduler' ? client.scheduled(keys[0], options, run)() : client.hold(keys, options, run));
+    if (given.form === 'handle') await holdHandle(task, client, keys, options, given.maximum);
+    else if (given.form === 'scheduler') await client.scheduled(keys[0], options, run)();
+    else await client.hold(keys, options, run);
     task.print('end ok');
   } catch (error) {
     task.print('end', endingOf(error));

@@ -20,8 +20,8 @@ const logger = { warn() {} };
 const locks = new Locks({ urls: url, logger });
 
 /** Runs a module in a process of its own, which must end by itself, and returns its output. */
-async function run(source) {
-  const options = { env: { TICKETING_URL: url }, cwd: new URL('..', import.meta.url), timeout: 60_000 };
+async function run(source, serverUrl = url) {
+  const options = { env: { TICKETING_URL: serverUrl }, cwd: new URL('..', import.meta.url), timeout: 60_000 };
   const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', source], options);
   return stdout;
 }
@@ -49,11 +49,52 @@ test('import and require give the same classes', () => {
   assert.equal(createRequire(import.meta.url)('ticketing-locks').HeldError, HeldError);
 });
 
-test("the guide's examples run, and their process then ends", async () => {
+/** Returns the code in those sections of the guide whose heading matches. */
+function examples(heading) {
   const guide = readFileSync(new URL('../../../docs/libraries/node-library.md', import.meta.url), 'utf8');
-  const withoutFence = guide.replace(/^## Protect a database\n.*?(?=^## |$(?!\n))/ms, '');
-  const output = await run([...withoutFence.matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code).join('\n'));
+  const sections = guide.split(/^## /m).filter((section) => heading.test(section));
+  return [...sections.join('').matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code).join('\n');
+}
+
+test("the guide's examples run, and their process then ends", async () => {
+  const output = await run(examples(/^(?!Protect a database|Replace redlock)/));
   assert.match(output, /^working with .* \d+\n\d+n\nbuilding .*T02:00:00.000Z\n0 holders\n\[ 'failed' \]\n$/);
+});
+
+test("the guide's wrapper returns null for a held lock, and an open handle lets the process end", async () => {
+  const output = await run(`${examples(/^Replace redlock/)}
+    const first = await acquireLock('order 7');
+    const second = await acquireLock('order 7');
+    await releaseLock(second);
+    await releaseLock(first);
+    const third = await acquireLock('order 7');
+    console.log(second, third.token > first.token);`);
+  assert.equal(output, 'null true\n');
+});
+
+test("the guide's wrapper passes an outage's error on", async (t) => {
+  const outage = await scripted(t, () => [503, { code: 'no_leader' }]);
+  const call = "await acquireLock('order 7').catch((error) => console.log(error.name));";
+  assert.equal(await run(examples(/^Replace redlock/) + call, outage.url), 'UnavailableError\n');
+});
+
+test("promises aren't tracked after the last hold, and later holds still detect nesting", async () => {
+  const output = await run(`
+    import { executionAsyncResource } from 'node:async_hooks';
+    import { setImmediate as nextTurn } from 'node:timers/promises';
+    import { FakeLocks } from 'ticketing-locks/testing';
+    const locks = new FakeLocks({ logger: { warn: () => console.log('nested') } });
+    for (const key of ['a', 'b']) {
+      await locks.hold(key, async () => {
+        await locks.hold('other', () => {});
+        await nextTurn();
+        await locks.hold(key, { wait: 0 }, () => {}).catch(() => {});
+      });
+      await nextTurn();
+      await nextTurn();
+      console.log(executionAsyncResource() instanceof Promise ? 'tracked' : 'untracked');
+    }`);
+  assert.equal(output, 'nested\nuntracked\n'.repeat(2));
 });
 
 test('check sees a loss right after a blocked event loop', async () => {

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { LockLostError, Locks } from 'ticketing-locks';
+import { LockLostError, Locks, UnavailableError } from 'ticketing-locks';
 import { Pool } from '../dist/pool.js';
 
 const FROZEN = 1e9;
@@ -22,6 +22,7 @@ class Network {
   /** Each attempt of an operation gets the next delay, and the last delay repeats. */
   delays = { acquire: [0], renew: [0], release: [0], cancel: [0] };
   sent = { acquire: [], renew: [], release: [], cancel: [] };
+  requests = [];
   open = new Set();
   mostOpen = 0;
   rejectsExpect = false;
@@ -50,6 +51,7 @@ class Network {
       this.open.add(onResult);
       this.mostOpen = Math.max(this.mostOpen, this.open.size);
       this.sent[operation].push(this.clock);
+      this.requests.push(request);
       const delays = this.delays[operation];
       const expects = request.includes('Expect: 100-continue');
       if (expects && this.rejectsExpect) return close({ status: 417, headers: new Map(), text: '' });
@@ -71,6 +73,12 @@ class Network {
       this.timers.tick(STEP);
     }
     return promise;
+  }
+
+  /** Makes calls for different keys at once, and returns how each has ended. */
+  burst(count, options) {
+    const call = (_, i) => this.locks.hold(`k${i}`, options, () => 'ok').catch(String);
+    return this.run(Promise.all(Array.from({ length: count }, call)));
   }
 
   timeToAcquire(delays, options = {}) {
@@ -132,3 +140,54 @@ for (const answered of [0, 1]) {
     assert.deepEqual([network.mostOpen, network.open.size], [8, 0]);
   });
 }
+
+test('short waits are sent 64 at a time, and those that get no turn fail unsent', async (t) => {
+  const network = new Network(t);
+  network.delays.acquire = [1000];
+  const endings = await network.burst(200, { wait: 200 });
+  assert.deepEqual(endings.slice(0, 128), Array(128).fill('ok'));
+  for (const ending of endings.slice(128)) assert.match(ending, /^UnavailableError: .* not sent/);
+  assert.deepEqual([network.sent.acquire.length, network.sent.cancel.length], [128, 0]);
+});
+
+test('a burst of tries takes turns too', async (t) => {
+  const network = new Network(t);
+  network.delays.acquire = [500];
+  assert.deepEqual(await network.burst(100, { wait: 0 }), Array(100).fill('ok'));
+  assert.equal(network.sent.acquire.filter((time) => time < 500).length, 64);
+});
+
+test("a try and a job keep their time limits behind other calls' endless waits", async (t) => {
+  const network = new Network(t);
+  network.delays.acquire = [FROZEN];
+  const others = Array.from({ length: 64 }, () => network.locks.hold('other', () => {}));
+  assert.match(String(await network.burst(1, { wait: 0 })), /^UnavailableError: .* not sent/);
+  assertAbout(network.clock, 30_000);
+  assert.match(String(await network.burst(1, { oncePer: 'minute', zone: 'UTC' })), /^PeriodOverError: .* not sent/);
+  assertAbout(network.clock, 59_000);
+
+  network.delays.acquire = [0];
+  await network.run(Promise.all(others));
+});
+
+test("a handle's try gives up after 3 s, and cancels its claim", async (t) => {
+  const network = new Network(t);
+  network.delays.acquire = [FROZEN];
+  await assert.rejects(network.run(network.locks.acquire('k', { wait: 0, maximum: Infinity })), UnavailableError);
+  assertAbout(network.clock, 3000);
+  assert.equal(network.sent.cancel.length, 1);
+});
+
+test('a handle sends nothing from its maximum until its first release, from which it counts as idle', async (t) => {
+  const network = new Network(t);
+  const handle = await network.run(network.locks.acquire('k', { maximum: 6000 }));
+  await network.run(sleep(14_000));
+  assert.deepEqual([network.sent.renew.length, network.sent.release.length], [1, 0]);
+
+  network.delays.release = [FROZEN, 0];
+  const second = sleep(500).then(() => handle.release());
+  await network.run(Promise.all([assert.rejects(handle.release(), /maximum/), second, sleep(2000)]));
+  const [, idle] = /Gave-Up: true\r\nTicketing-Idle-Ms: (\d+)/.exec(network.requests.at(-1));
+  assertAbout(Number(idle), 1000);
+  assert.equal(network.sent.release.length, 2);
+});

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runInThisContext } from 'node:vm';
 import { Locks, SERVERS } from '../dist/locks.js';
-import { now } from '../dist/time.js';
+import { keepAlive, now } from '../dist/time.js';
 
 /** Runs a call in line 2 of a file, and returns the source in its first renewal. */
 async function wholeSourceOf(call, filename) {
@@ -71,6 +71,12 @@ test('a busy process does not name the code around a framework that awaits the h
 test('a busy process names the line that awaits the hold', async () => {
   const call = '(async () => { await locks.hold("k", work); })\n()';
   const sources = await Promise.all(Array.from({ length: 40 }, () => sourceOf(call, '/srv/orders.js')));
+  assert.deepEqual(new Set(sources), new Set(['orders.js%3A2']));
+});
+
+test('a handle names the line that acquired it, also in a busy process', async () => {
+  const call = 'locks.acquire("k", { maximum: Infinity })\n.then((handle) => work().then(() => handle.release()))';
+  const sources = await keepAlive(Promise.all(Array.from({ length: 40 }, () => sourceOf(call, '/srv/orders.js'))));
   assert.deepEqual(new Set(sources), new Set(['orders.js%3A2']));
 });
 

@@ -86,7 +86,7 @@ export class Fence {
     const query = transactionQuery(transaction);
     const [first, ...more] = eachKey([locks].flat());
     if (!first) {
-      const error = new TypeError('fence: pass the lock that the work has got from hold, or an array of such locks');
+      const error = new TypeError('fence: pass the lock from hold or acquire, or an array of such locks');
       await seal(query, error);
       throw error;
     }

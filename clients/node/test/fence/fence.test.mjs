@@ -61,6 +61,15 @@ test('a check covers each key of each hold', async (t) => {
   assert.equal(rows.length, 3);
 });
 
+test('a handle passes the check until it is released', async (t) => {
+  const client = await begin(t);
+  const handle = await locks.acquire('handle', { maximum: Infinity });
+  await fence.check(client, handle);
+  await client.query('COMMIT');
+  await handle.release();
+  await assert.rejects(fence.check(await begin(t), handle), fences.StaleError);
+});
+
 test('a loss ends the wait, and spares the other session', async (t) => {
   const frozen = await freeze(t, 'loss');
   const client = await begin(t);
