@@ -31,6 +31,7 @@ var driverCalls = map[string]struct{ file, text string }{
 	"java/run/":            {"clients/java/src/test/java/cases/Holder.java", "request.run("},
 	"java/block/":          {"clients/java/src/test/java/cases/Holder.java", "request.hold("},
 	"node/hold/":           {"clients/node/test/driver.mjs", "client.hold("},
+	"node/handle/":         {"clients/node/test/driver.mjs", "client.acquire("},
 	"python/with/":         {"clients/python/cases/driver.py", ".hold(keys"},
 	"python/async/":        {"clients/python/cases/driver.py", ".hold(keys"},
 	"python/handle/":       {"clients/python/cases/driver.py", ".acquire(keys"},
