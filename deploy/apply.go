@@ -54,7 +54,7 @@ func (b *Bundle) Contents() (*Contents, error) {
 	tokens, _ := b.tokens() // without a file of tokens, the nodes reject the bundle
 	c.Tokens, c.Namespaces, c.ClientsHaveCA = slices.Sorted(maps.Keys(tokens)), s.keyNamespaces(), s.clientsHaveCA()
 	if s.ClientTLS.Mode == TLSGenerated {
-		c.ServiceCA = b.serviceCAs()
+		c.ServiceCA = b.trustedCAs(ServiceCA)
 	}
 	for i, n := range s.Nodes {
 		raft, client, admin := s.addresses(i)
@@ -70,10 +70,10 @@ func (b *Bundle) Contents() (*Contents, error) {
 	return c, nil
 }
 
-// serviceCAs returns the service CA in PEM form, and the other one during its rotation.
-func (b *Bundle) serviceCAs() (all []byte) {
+// trustedCAs returns ClusterCA or ServiceCA in PEM form, together with its successor or predecessor during a rotation.
+func (b *Bundle) trustedCAs(ca string) (all []byte) {
 	for _, suffix := range []string{"", "-next", "-old"} {
-		all = append(all, b.text(caFile(ServiceCA, suffix))...)
+		all = append(all, b.text(caFile(ca, suffix))...)
 	}
 	return all
 }

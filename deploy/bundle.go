@@ -44,7 +44,12 @@ type Bundle struct {
 
 	caKeysDir string // Options.CAKeys
 	caKeys    []File // belong there
+
+	moves []move
 }
+
+// move is a file that Write renames first. No manifest lists it, so it would otherwise stay where a render finds it.
+type move struct{ from, to string }
 
 // put adds or replaces a file.
 func (b *Bundle) put(name string, mode fs.FileMode, data []byte) {

@@ -174,7 +174,20 @@ func AddAdmin(b *Bundle, a Admin, o Options) (Change, error) {
 	}
 	hasCA := c.Bundle.lookup(adminDir(a.Name)+"/ca.pem") != nil
 	c.Steps = append(c.Steps, s.withDefaults().userSteps(a, hasCA)...)
+	if c.Bundle.lookup(adminDir(a.Name)+"/operator-key.pem") != nil && c.Bundle.canApply(&s) {
+		c.Steps = append(c.Steps, s.withDefaults().ownBundleSteps(a.Name)...)
+	}
 	return c, nil
+}
+
+// ownBundleSteps returns the steps after which a new admin changes the cluster without sharing a bundle.
+func (s Spec) ownBundleSteps(name string) []string {
+	node := shellQuoted(joinPort(s.publicHost(&s.Nodes[0]), s.Nodes[0].RaftPort))
+	return []string{
+		fmt.Sprintf("To change the cluster, %s creates a bundle there:", name) + nextLine +
+			fmt.Sprintf("ticketing generate pull %s --node %s --cert operator.pem --key operator-key.pem --ca cluster-ca.pem", s.Name, node),
+		fmt.Sprintf("Delete admin-token and operator-key.pem in DIR/%s, so that nobody else can act as %s.", adminDir(name), name),
+	}
 }
 
 // userSteps returns the steps that give a new user the console and the commands.
@@ -242,6 +255,7 @@ func RemoveAdmin(b *Bundle, name string, o Options) (Change, error) {
 		return Change{}, fmt.Errorf("no user %q in the bundle", name)
 	}
 
+	wasAdmin := s.isAdmin(name)
 	s.Admins = slices.Delete(s.Admins, i, i+1)
 	c, err := updateSpec(b, s, o)
 	if err != nil {
@@ -251,8 +265,17 @@ func RemoveAdmin(b *Bundle, name string, o Options) (Change, error) {
 		return Change{}, fmt.Errorf("%s has the only operator certificate in the bundle, and nobody could apply the change: "+
 			"add --ca-keys, so that the other users with the role admin get one", name)
 	}
+	if wasAdmin {
+		c.Bundle.Warnings = append(c.Bundle.Warnings, Note{adminDir(name), formerAdminWarning})
+	}
 	return c, nil
 }
+
+// formerAdminWarning names the access that RemoveAdmin can't end.
+const formerAdminWarning = `was removed, but this admin may have kept other credentials:
+- Any bundle, even a pulled one, has the client tokens and the receivers' secrets. Replace those.
+- A copy of somebody else's bundle also has keys and admin tokens, which still give full access. Replace the CAs and those tokens too.
+The manual has the steps under "Revoke access when somebody leaves".`
 
 // hasOperator reports whether a user's directory has an operator certificate.
 func (b *Bundle) hasOperator() bool {

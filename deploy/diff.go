@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/internal/bundle/description"
 	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
@@ -57,7 +58,7 @@ func differ(before, after *Bundle, name string) (d Difference, ok bool) {
 		return d, after.before == nil || slices.Contains(manifestFiles(before.File(manifestFile)), name)
 	case bytes.Equal(a.Data, b.Data) && a.Mode == b.Mode:
 		return d, false
-	case path.Base(name) == revision.MadeFile: // it changes with the revision, which is listed
+	case path.Base(name) == revision.MadeFile, path.Base(name) == description.File: // they change with other files, which are listed
 		return d, false
 	}
 	d.What = "changed"

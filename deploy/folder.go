@@ -86,6 +86,11 @@ func (b *Bundle) Write(dir string) error {
 			return errors.Join(err, root.RemoveAll(unfinishedDir))
 		}
 	}
+	for _, m := range b.moves {
+		if err := errors.Join(root.MkdirAll(path.Dir(m.to), modeDir), root.Rename(m.from, m.to)); err != nil {
+			return err
+		}
+	}
 	if err := root.Rename(unfinishedDir, finishedDir); err != nil {
 		return err
 	}

@@ -158,7 +158,7 @@ func (b *Bundle) signsOfCluster(s *Spec, file []byte) []byte {
 		}
 	}
 
-	lines := strings.Split(string(onlyCertificates(b.serviceCAs())), "\n")
+	lines := strings.Split(string(onlyCertificates(b.trustedCAs(ServiceCA))), "\n")
 	for i, line := range lines {
 		if strings.HasPrefix(line, "-----END") && i >= 2 {
 			signs = append(signs, lines[i-2]) // the last full line, which is part of the signature

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"github.com/ticketing-io/ticketing/internal/bundle/description"
 )
 
 // Secrets that Masked hides. Generated tokens are replaced by a fingerprint, so that a changed token is
@@ -26,7 +27,7 @@ func (f *File) Masked() string {
 	if !f.Secret() && !secretName(f.Path) {
 		return string(f.Data)
 	}
-	if base := originalBase(f.Path); path.Ext(base) == ".iso" || isAddedSecret(base) {
+	if base := originalBase(f.Path); path.Ext(base) == ".iso" || base == description.File || isAddedSecret(base) {
 		return "(not shown)\n"
 	}
 	text := keyBody.ReplaceAllString(string(f.Data), "${1}(not shown)\n${2}")

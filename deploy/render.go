@@ -51,6 +51,7 @@ type change struct {
 	heir   string // ID of the node that replaces it
 
 	fromCopy bool // the Spec is from a file outside the bundle
+	pull     bool // Options.Keep is from a description, whose revision and certificates stay as they are
 }
 
 // Render creates the bundle of a Spec. It returns Faults if the Spec is invalid, lacks a node of
@@ -93,7 +94,7 @@ func Render(s Spec, o Options) (*Bundle, error) {
 	m.noteRemoved()
 	for _, step := range []func() error{
 		m.borrowCAKeys, m.authorities, m.setCAKeysAside, m.tokens, m.credentials, m.withdrawOperators, m.webhook, m.addFiles, m.outbound,
-		m.nodes, m.clients, m.admins, m.otherTargets, m.revise, m.firstBootFiles, m.documents, m.spec,
+		m.nodes, m.clients, m.admins, m.otherTargets, m.revise, m.spec, m.describe, m.firstBootFiles, m.documents,
 	} {
 		if err := step(); err != nil {
 			return nil, m.explainMissingCAKey(err)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/bundle/collector"
+	"github.com/ticketing-io/ticketing/internal/bundle/description"
 	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
@@ -40,7 +41,8 @@ func (b *Bundle) Revision() (revision.Revision, error) {
 // the installation. Neither do the files that contain the revision itself, or its date.
 func inRevision(name string) bool {
 	isOfNode := strings.HasPrefix(name, "nodes/") || strings.HasPrefix(name, "pods/")
-	hasRevision := slices.Contains([]string{revision.File, revision.MadeFile, cloudInitFile, volumeFile, kustomizationFile}, path.Base(name))
+	withRevision := []string{revision.File, revision.MadeFile, description.File, cloudInitFile, volumeFile, kustomizationFile}
+	hasRevision := slices.Contains(withRevision, path.Base(name))
 	return isOfNode && !hasRevision && !strings.HasSuffix(name, "-key.pem")
 }
 
@@ -55,7 +57,7 @@ func (m *manifest) revisedHashes() map[string]string {
 	return hashes
 }
 
-// revise gives each node the revision: a new one if any node's files have changed.
+// revise gives each node the revision: a new one if any node's files or the described Spec have changed.
 func (m *maker) revise() error {
 	hashes := map[string]string{}
 	for _, f := range m.out.Files {
@@ -65,7 +67,8 @@ func (m *maker) revise() error {
 	}
 
 	isSame := maps.Equal(hashes, m.before.revisedHashes()) && slices.Equal(m.withdrawn, m.revision.Withdrawn)
-	isNew := m.revision.IsZero() || !isSame
+	describesOtherSpec := m.s.takesApply() && !sameSpec(m.s, m.before.Cluster)
+	isNew := !m.change.pull && (m.revision.IsZero() || !isSame || describesOtherSpec)
 	if isNew {
 		m.revision = m.revision.Next()
 		m.revision.Withdrawn = m.withdrawn

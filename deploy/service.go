@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"github.com/ticketing-io/ticketing/internal/bundle/description"
 )
 
 // unit is the data for the templates of a node's service.
@@ -116,7 +117,8 @@ func (m *maker) firstBootFile(n *Node) error {
 		return m.applianceVolume(n, files)
 	}
 
-	// EC2 accepts 16 KiB of user data. Files that are compressed one by one don't fit.
+	// EC2 accepts 16 KiB of user data. Files that are compressed one by one don't fit, and neither does the description.
+	files = slices.DeleteFunc(files, func(f File) bool { return f.Path == description.File })
 	for i, f := range files {
 		if f.Path == installFile && m.edited[dir+installFile] == "" {
 			files[i].Data = shellLayout.ReplaceAll(f.Data, nil)

@@ -150,6 +150,11 @@ func (m *maker) authority(name string) (*trust, error) {
 // and need no replacement. If the operator has handed out the certificate and removed it from the
 // bundle, it is created again only if the CA key is available.
 func (m *maker) certificate(t *trust, certFile, keyFile string, want leaf, handedOver bool) error {
+	if m.change.pull {
+		m.keepFile(certFile)
+		m.keepFile(keyFile)
+		return nil
+	}
 	kept := m.keep.text(certFile)
 	replaced := m.change.renew || m.change.ca == t.name && m.change.step == CASwitch
 	if kept != nil && !replaced {

@@ -38,17 +38,34 @@ func hashOf(token string) string {
 // metricsToken is the file with Prometheus' token.
 const metricsToken = "monitoring/metrics-token"
 
-// credentials collects the existing console users and creates tokens for new ones.
-func (m *maker) credentials() error {
-	existing := map[string]credential{}
-	for _, id := range m.keep.below("nodes") {
+// tokenFileOf returns the file with a user's admin token.
+func tokenFileOf(name, role string) string {
+	if role == "metrics" {
+		return metricsToken
+	}
+	return adminDir(name) + "/admin-token"
+}
+
+// credentials returns the console users in the nodes' files, by name.
+func (b *Bundle) credentials() (map[string]credential, error) {
+	users := map[string]credential{}
+	for _, id := range b.below("nodes") {
 		var file credentialFile
-		if err := safedecode.Settings.TOML(m.keep.text(nodeDir(id)+"/admin-credentials"), &file); err != nil {
-			return fmt.Errorf("%s/admin-credentials: %w", nodeDir(id), err)
+		if err := safedecode.Settings.TOML(b.text(nodeDir(id)+"/admin-credentials"), &file); err != nil {
+			return nil, fmt.Errorf("%s/admin-credentials: %w", nodeDir(id), err)
 		}
 		for _, c := range file.Credentials {
-			existing[c.Name] = c
+			users[c.Name] = c
 		}
+	}
+	return users, nil
+}
+
+// credentials collects the existing console users and creates tokens for new ones.
+func (m *maker) credentials() error {
+	existing, err := m.keep.credentials()
+	if err != nil {
+		return err
 	}
 	users := m.s.Admins
 	if m.s.metrics() {
@@ -63,10 +80,7 @@ func (m *maker) credentials() error {
 		}
 	}
 	for _, user := range users {
-		file := adminDir(user.Name) + "/admin-token"
-		if user.Role == "metrics" {
-			file = metricsToken
-		}
+		file := tokenFileOf(user.Name, user.Role)
 		c, known := existing[user.Name]
 		token := input.Trim(string(m.keep.text(file)))
 		switch {
@@ -131,10 +145,14 @@ func (m *maker) admins() error {
 				"The console works without it, but \"ticketing apply\" doesn't. To create it, render the bundle with --ca-keys"})
 			continue
 		}
-		want := leaf{m.s.Name + " operator " + a.Name, nil, link.OperatorURI + a.Name, []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}
-		if err := m.certificate(m.cluster, dir+"operator.pem", dir+"operator-key.pem", want, false); err != nil {
+		if err := m.certificate(m.cluster, dir+"operator.pem", dir+"operator-key.pem", m.s.operatorLeaf(a.Name), false); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// operatorLeaf describes an admin's operator certificate.
+func (s *Spec) operatorLeaf(name string) leaf {
+	return leaf{s.Name + " operator " + name, nil, link.OperatorURI + name, []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/base/input"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/bundle/description"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 )
 
@@ -173,7 +174,7 @@ func (v *verifier) modes() {
 // secretName reports whether files with this name are secret.
 func secretName(name string) bool {
 	base := originalBase(name)
-	if strings.HasSuffix(base, "-key.pem") || isAddedSecret(base) {
+	if strings.HasSuffix(base, "-key.pem") || isAddedSecret(base) || base == description.File {
 		return true
 	}
 	return slices.Contains([]string{"token", "tokens", "admin-token", "metrics-token", "admin-credentials", cloudInitFile, clientfile.Name, "secret.yaml", "metrics-secret.yaml"}, base)

@@ -33,6 +33,8 @@ type Configured struct {
 	Done        bool     `json:"done"`
 	Changed     []string `json:"changed"`      // files of the node
 	NeedRestart []string `json:"need_restart"` // settings that are stored, but not in effect yet
+	// NeedInstall are the changed files that take effect only when the machine starts with the ISO attached.
+	NeedInstall []string `json:"need_install,omitempty"`
 }
 
 // Backups are the daily backups of an appliance, newest first.

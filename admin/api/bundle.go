@@ -101,6 +101,8 @@ type BundlePlan struct {
 	NeedRestart []string `json:"need_restart"`
 	// NeedInstall are the files that differ from the installed ones, and that only install.sh can replace.
 	NeedInstall []string `json:"need_install"`
+	// NeedKey are the certificates that the node doesn't take, because neither it nor the request has their keys.
+	NeedKey []string `json:"need_key,omitempty"`
 }
 
 // SettingChange is a setting with its old and its new value. A missing value is empty.
@@ -184,6 +186,36 @@ func (a *API) applyBundle(w http.ResponseWriter, r *http.Request) error {
 	}
 	if err == nil {
 		answer.JSON(w, plan)
+	}
+	return err
+}
+
+// describer is a Bundles that keeps the cluster's description. Bundles itself is released, so it can't gain a method.
+type describer interface {
+	Description() ([]byte, error)
+}
+
+// pullBundle sends the cluster's description, which contains secrets. The audit log has each attempt.
+func (a *API) pullBundle(w http.ResponseWriter, r *http.Request) error {
+	body, err := readAction(w, r)
+	if err != nil {
+		return err
+	}
+	var description []byte
+	err = a.perform(r, "pull-bundle", body, func(context.Context) error {
+		_, err := a.operatorOf(r)
+		if err != nil {
+			return err
+		}
+		node, ok := a.Bundles.(describer)
+		if !ok {
+			return &answer.Problem{Status: http.StatusConflict, Code: answer.Rejected, Message: "this server doesn't keep a description"}
+		}
+		description, err = node.Description()
+		return err
+	})
+	if err == nil {
+		answer.JSON(w, map[string][]byte{"description": description})
 	}
 	return err
 }

@@ -68,6 +68,30 @@ func TestApplyNeedsAnOperatorAndTheAuditLog(t *testing.T) {
 	}
 }
 
+func (*fakeBundles) Description() ([]byte, error) { return []byte("secret"), nil }
+
+func TestPullNeedsAnOperatorAndTheAuditLog(t *testing.T) {
+	w := newWorld(t)
+	var chain []*x509.Certificate
+	w.api.Bundles, w.api.Operator = &fakeBundles{}, func(context.Context) []*x509.Certificate { return chain }
+	pull := func(want int) {
+		t.Helper()
+		got := w.as(access.Admin, http.MethodPost, "/actions/pull-bundle", `{"reason":"test"}`)
+		hasSecret := strings.Contains(got.Body.String(), "c2VjcmV0")
+		if got.Code != want || hasSecret != (want == http.StatusOK) {
+			t.Errorf("got %d %s, want %d", got.Code, got.Body, want)
+		}
+	}
+	pull(http.StatusForbidden)
+	chain = []*x509.Certificate{{}}
+	pull(http.StatusOK)
+	if lines := w.auditLines(); len(lines) != 4 || lines[1].Outcome != audit.Rejected || lines[3].Outcome != audit.Done {
+		t.Errorf("audit log: %v", lines)
+	}
+	w.api.Audit = nil
+	pull(http.StatusInternalServerError)
+}
+
 func TestRestartKeepsTheMajority(t *testing.T) {
 	for healths, allowed := range map[string]bool{
 		"healthy":                         true,

@@ -2570,6 +2570,41 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/BundlePlan"}
         default: {$ref: "#/components/responses/Problem"}
+  /actions/pull-bundle:
+    post:
+      summary: "Get the description from which `ticketing generate pull` recreates the bundle"
+      description: >-
+        The description contains the client tokens and the receivers' secrets. You must connect to the cluster port with an
+        operator certificate, and the setting `cluster.allow_apply` must be on.
+      x-role: admin
+      x-node: local
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
+      responses:
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [description]
+                properties:
+                  description:
+                    type: string
+                    description: "the node's file description.json.gz, in base64"
+        default: {$ref: "#/components/responses/Problem"}
   /actions/restart-node:
     post:
       summary: "Drain this node and start it again with its current settings"
@@ -2889,6 +2924,10 @@ components:
           type: array
           items: {type: string}
           description: "settings that are stored, but not in effect yet"
+        need_install:
+          type: array
+          items: {type: string}
+          description: "changed files that take effect only when the machine starts with the ISO attached"
     Bundle:
       type: object
       additionalProperties: false
@@ -3009,6 +3048,10 @@ components:
           type: array
           items: {type: string}
           description: "settings that take effect only after a restart"
+        need_key:
+          type: array
+          items: {type: string}
+          description: "certificates that the node doesn't take, because neither it nor the request has their keys"
         need_install:
           type: array
           items: {type: string}

@@ -21,7 +21,7 @@ var trueInAnOutage = []string{
 	"/actions/test-receiver",
 	"/clients", "/actions/close-connection", "/actions/drain", "/actions/waive-grace-period", "/deploy/check", "/deploy/bundle",
 	"/actions/install-update", "/actions/configure-appliance", "/backups", "/actions/download-backup",
-	"/bundle", "/actions/apply-bundle", "/actions/restart-node", "/appliances", "/nodes", "/actions/download-support",
+	"/bundle", "/actions/apply-bundle", "/actions/pull-bundle", "/actions/restart-node", "/appliances", "/nodes", "/actions/download-support",
 }
 
 // aboutThePast lists the routes that answer in an outage with local=1.

@@ -123,6 +123,7 @@ var rights = map[string]right{
 	"POST actions/download-backup":     {role: access.Admin},
 	"POST actions/download-support":    {role: access.Admin},
 	"POST actions/apply-bundle":        {role: nobody, body: `{"reason":"a test"}`},
+	"POST actions/pull-bundle":         {role: nobody, body: `{"reason":"a test"}`},
 	"POST actions/restart-node":        {role: nobody, body: `{"reason":"a test"}`},
 	"POST actions/test-receiver":       {role: access.Admin, body: `{"reason":"a test"}`},
 	"POST deploy/check":                {role: access.Admin},

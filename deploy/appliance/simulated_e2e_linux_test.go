@@ -158,6 +158,30 @@ func TestManageSimulated(t *testing.T) {
 	}
 }
 
+func TestSimulatedApplianceTakesARevocationWithoutKeys(t *testing.T) {
+	s := newSimulated(t)
+	s.render("", "")
+	s.attach("first")
+	s.boot()
+	s.must("cd locks/admins/ops; ticketing generate pull ../../../pulled --node " + s.host +
+		" --cert operator.pem --key operator-key.pem --ca cluster-ca.pem")
+	s.must("ticketing generate add-client pulled billing --apply; test ! -e pulled/nodes/a/appliance.iso", "done")
+
+	t.Log("a new collector waits for a restart, but the revocation doesn't")
+	s.must(`sed -i '1i otlp_endpoint = "http://` + s.host + `:4318"' pulled/cluster.toml; ticketing generate render pulled`)
+	s.must("! ticketing generate remove-client pulled app --apply", "updated node a", "INCOMPLETE", "ticketing.env")
+	const isRevoked = "pulled/clients/billing/acquire.sh key -- true && ! first/clients/app/acquire.sh key -- true"
+	s.must(isRevoked)
+	s.boot() // with the first ISO
+	s.must(isRevoked)
+
+	t.Log("the admin who has the keys makes the ISO")
+	s.must("ticketing generate pull locks; configure", "REVOKE   client token app", "restart it to apply: ticketing.env")
+	s.attach("locks")
+	s.boot()
+	s.must("ticketing apply pulled", "up to date")
+}
+
 // postsToWebhook turns the webhook on. The receiver rejects the post, which status must show.
 func (s *simulated) postsToWebhook() {
 	receiver := httptest.NewServer(http.NotFoundHandler())

@@ -10,6 +10,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 )
 
 // MaxSize is the size of the largest volume in bytes. A usual one has less than a tenth of that.
@@ -25,6 +27,29 @@ const archiveName = "NODE.TAR"
 
 // Image returns the volume with a tar archive.
 func Image(archive []byte) []byte { return isoImage(Label, archiveName, archive) }
+
+// Pack returns a volume with files, by their paths.
+func Pack(files map[string][]byte) ([]byte, error) {
+	var archive bytes.Buffer
+	w := tar.NewWriter(&archive)
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		err := w.WriteHeader(&tar.Header{Name: name, Mode: 0o600, Size: int64(len(files[name])), Typeflag: tar.TypeReg})
+		if err == nil {
+			_, err = w.Write(files[name])
+		}
+		if err != nil {
+			return nil, fmt.Errorf("pack %.80q: %w", name, err)
+		}
+	}
+	if err := w.Close(); err != nil {
+		return nil, err
+	}
+	image := Image(archive.Bytes())
+	if len(image) > MaxSize {
+		return nil, fmt.Errorf("the files are too large for an appliance: the limit is %d bytes", MaxSize)
+	}
+	return image, nil
+}
 
 // Volume is the content of an image.
 type Volume struct {

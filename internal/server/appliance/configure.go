@@ -17,6 +17,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/internal/base/durable"
+	"github.com/ticketing-io/ticketing/internal/bundle/description"
 	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 	"github.com/ticketing-io/ticketing/internal/bundle/volume"
 	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
@@ -41,9 +42,10 @@ func path(name string) string { return filepath.Join(os.Getenv("DESTDIR"), name)
 
 // outcome is the answer of Configure.
 type outcome struct {
-	Stored  bool     // the new files have replaced the old ones, even if there is an error
-	Changed []string // names of files
-	Error   string
+	Stored   bool     // the new files have replaced the old ones, even if there is an error
+	Changed  []string // names of files
+	NeedBoot []string // see needBoot
+	Error    string
 }
 
 // Configure validates a volume from the server, replaces the node's files with its files, and writes the
@@ -55,7 +57,7 @@ func Configure(ctx context.Context, from io.Reader, to io.Writer) error {
 		o.Changed, err = store(v, certs.Now())
 	}
 	if err == nil {
-		o.Stored = true
+		o.Stored, o.NeedBoot = true, needBoot(v.Files)
 		err = errors.Join(durable.SyncDir(filepath.Dir(path(configDir))), ApplyServices(ctx))
 	}
 	if err != nil {
@@ -73,9 +75,9 @@ func store(v volume.Volume, now time.Time) (changed []string, err error) {
 		return nil, err
 	}
 	files := maps.Clone(old)
-	maps.DeleteFunc(files, func(name string, _ []byte) bool { return nodeconfig.Accepted(name) })
+	maps.DeleteFunc(files, func(name string, _ []byte) bool { return isData(name) && !isInKeyPair(old, name) })
 	for name, data := range v.Files {
-		if !nodeconfig.Accepted(name) {
+		if !isData(name) {
 			continue
 		}
 		files[name] = data
@@ -102,6 +104,15 @@ func store(v volume.Volume, now time.Time) (changed []string, err error) {
 		}
 	}
 	return changed, exchange(next, dir)
+}
+
+// isData reports whether root takes a file from a volume that the server has passed on.
+func isData(name string) bool { return nodeconfig.Accepted(name) || name == description.File }
+
+// isInKeyPair reports whether a file is one of the node's keys, or its certificate. These stay if a volume lacks them.
+func isInKeyPair(files map[string][]byte, name string) bool {
+	const keySuffix = "-key.pem"
+	return strings.HasSuffix(name, keySuffix) || files[strings.TrimSuffix(name, ".pem")+keySuffix] != nil
 }
 
 // superseded returns supersededFile for a new volume. It includes the attached volume, which may have been

@@ -69,21 +69,32 @@ func (m *Machine) Configure(ctx context.Context, image []byte) (api.Configured, 
 	if err != nil {
 		return api.Configured{}, err
 	}
-	return api.Configured{Done: true, Changed: append([]string{}, o.Changed...), NeedRestart: restart}, nil
+	return api.Configured{Done: true, Changed: append([]string{}, o.Changed...), NeedRestart: restart, NeedInstall: o.NeedBoot}, nil
 }
 
-// Unpack returns the files in the volume of a request. Only the volume has those of the operating system.
+// imageOf returns the volume of a request. A bundle without the node's keys has none, so the request's files become one.
+func imageOf(request map[string][]byte) ([]byte, error) {
+	if image, ok := request[volumeFile]; ok {
+		return image, nil
+	}
+	return volume.Pack(request)
+}
+
+// Unpack returns the files that Install would pass to root.
 func (*Machine) Unpack(request map[string][]byte) (map[string][]byte, error) {
-	image, ok := request[volumeFile]
-	if !ok {
-		return nil, errors.New(volumeFile + " is missing: this node is an appliance, so render the bundle with that target")
+	image, err := imageOf(request)
+	if err != nil {
+		return nil, err
 	}
 	v, err := volume.Read(bytes.NewReader(image))
 	if err != nil {
 		return nil, err
 	}
-	return v.Files, checkSystem(v)
+	return v.Files, checkServices(v)
 }
+
+// NeedBoot returns the changed files that only setup installs.
+func (*Machine) NeedBoot(files map[string][]byte) []string { return needBoot(files) }
 
 // Install has root store the volume of a request.
 func (m *Machine) Install(ctx context.Context, request map[string][]byte) (stored bool, err error) {
@@ -91,7 +102,11 @@ func (m *Machine) Install(ctx context.Context, request map[string][]byte) (store
 		return false, errBusy
 	}
 	defer m.busy.Unlock()
-	o, err := storeAsRoot(ctx, request[volumeFile])
+	image, err := imageOf(request)
+	if err != nil {
+		return false, nodeconfig.Rejected(err.Error())
+	}
+	o, err := storeAsRoot(ctx, image)
 	return o.Stored, err
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/config"
@@ -24,11 +25,25 @@ func validate(dir, next string, v volume.Volume, now time.Time) error {
 		return withCure(nodeconfig.FixedError{What: "a single server into a node of a cluster"})
 	}
 	loaded, err := nodeconfig.LoadInstalled(config.Sources{File: filepath.Join(next, nodeconfig.SettingsFile)})
-	return withCure(cmp.Or(nodeconfig.CheckUpload(old, loaded, err, now), checkSystem(v)))
+	return withCure(cmp.Or(nodeconfig.CheckUpload(old, loaded, err, now), checkAddress(old, loaded, v), checkServices(v)))
 }
 
-// checkSystem returns an error if the operating system can't take its files from a volume while it runs.
-func checkSystem(v volume.Volume) error {
+// checkAddress returns an error if a volume moves the node to an address that it gets only at its next start. Until then,
+// clients would reject its new certificates.
+func checkAddress(old, next *nodeconfig.Loaded, v volume.Volume) error {
+	isUnchanged := func(m config.Member) bool {
+		return m.ID == old.Config.Cluster.NodeID && slices.Contains(old.Config.Cluster.Members, m)
+	}
+	moves := !slices.ContainsFunc(next.Config.Cluster.Members, isUnchanged)
+	if moves && slices.Contains(needBoot(v.Files), volume.NetworkFile) {
+		return nodeconfig.FixedError{What: "the node's address"}
+	}
+	return nil
+}
+
+// needBoot returns the changed files that the operating system can't take while it runs. They don't keep the other files
+// from being stored, because a revocation must not wait for a restart.
+func needBoot(files map[string][]byte) (names []string) {
 	installed := map[string]string{
 		volume.NetworkFile:    path(networkFile),
 		nodeconfig.EnvFile:    filepath.Join(path(configDir), nodeconfig.EnvFile),
@@ -36,10 +51,15 @@ func checkSystem(v volume.Volume) error {
 	}
 	for name, file := range installed {
 		data, _ := os.ReadFile(file) // most nodes have none of them
-		if !bytes.Equal(data, v.Files[name]) {
-			return nodeconfig.FixedError{What: name}
+		if !bytes.Equal(data, files[name]) {
+			names = append(names, name)
 		}
 	}
+	slices.Sort(names)
+	return names
+}
+
+func checkServices(v volume.Volume) error {
 	_, _, err := volume.ParseServices(v.Files[volume.ServicesFile])
 	return err
 }

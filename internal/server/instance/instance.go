@@ -72,6 +72,7 @@ type Files interface {
 	api.Bundles
 	catchup.Files
 	Describe(*facts.Facts)
+	Description() ([]byte, error)
 	Withdrawn(operator *x509.Certificate) bool
 }
 

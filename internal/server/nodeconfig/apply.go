@@ -7,11 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/bundle/description"
 )
 
 // insecureKey is fixed for an apply too, because only the owner of a machine may open it to everybody.
@@ -29,22 +31,38 @@ func (m *Manager) Apply(ctx context.Context, request api.BundleRequest, operator
 	}
 	defer m.sweep()
 
-	next, err := m.prepare(request.Files, operator)
+	running := m.running.Load()
+	files, keyless := running.withoutKeylessCertificates(request.Files)
+	next, err := m.prepare(files, operator)
 	if err != nil {
 		return api.BundlePlan{}, m.rejected(err)
 	}
-	plan := planOf(m.running.Load(), next)
+	plan := planOf(running, next)
+	if running.lacksDescription(next.Revision, files[description.File]) {
+		plan.Files = append(plan.Files, description.File)
+	}
 	plan.NeedRestart = m.needRestart(next)
-	plan.NeedInstall = next.installation.uninstalled(request.Files)
+	plan.NeedInstall = m.needInstall(next, files)
+	plan.NeedKey = keyless
 	if request.DryRun {
 		return plan, nil
 	}
 
-	if err := m.commit(ctx, next, request.Files); err != nil {
+	if err := m.commit(ctx, next, files); err != nil {
 		return api.BundlePlan{}, err
 	}
 	plan.Done = true
 	return plan, nil
+}
+
+// needInstall returns the files of a request that only an installation can put into effect.
+func (m *Manager) needInstall(next *Loaded, files map[string][]byte) []string {
+	names := next.installation.uninstalled(files)
+	if m.appliance != nil {
+		names = append(names, m.appliance.NeedBoot(files)...)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 func (m *Manager) checkAllowed() error {
@@ -130,6 +148,9 @@ func (l *Loaded) withBundleNames(err error) error {
 
 // commit puts a validated configuration into effect, for this run of the server and for later ones.
 func (m *Manager) commit(ctx context.Context, next *Loaded, request map[string][]byte) (result error) {
+	if err := next.store.addDescription(next.Revision.ID, request[description.File]); err != nil {
+		return Unfinished(fmt.Errorf("store the description: %w", err))
+	}
 	r := next.record
 	if m.appliance != nil {
 		stored, err := m.appliance.Install(ctx, request)
@@ -155,6 +176,9 @@ func (m *Manager) commit(ctx context.Context, next *Loaded, request map[string][
 	l, err := load(m.sources)
 	if err := m.use(l, err); err != nil {
 		return Unfinished(fmt.Errorf("the configuration is stored, but not in effect: %w", err))
+	}
+	if err := l.store.sweepDescriptions(l.Revision.ID); err != nil {
+		m.log.Warn("cannot delete unused files in the data directory", "error", err)
 	}
 	return nil
 }

@@ -56,10 +56,10 @@ func checkDescent(own, sent revision.Revision) error {
 	case sent.Cluster != own.Cluster:
 		return errors.New("the files are from the bundle of another cluster")
 	case own.Descends(sent):
-		return fmt.Errorf("the bundle is outdated: it has revision %s, and this node already has %s; use the newest copy of the bundle", sent, own)
+		return fmt.Errorf("the bundle is outdated: it has revision %s, and this node already has %s; run ticketing generate pull", sent, own)
 	}
 	return fmt.Errorf("revision %s of the bundle does not descend from this node's revision %s: "+
-		"another copy of the bundle was applied; repeat your changes in that copy", sent, own)
+		"another copy of the bundle was applied; run ticketing generate pull, and repeat your changes", sent, own)
 }
 
 // checkPaths returns an error if the server would read another file than before, unless it is one of the bundle.

@@ -38,6 +38,8 @@ type Server interface {
 type Appliance interface {
 	// Unpack returns the node's files from those of a request, or an error if the appliance can't take them.
 	Unpack(request map[string][]byte) (map[string][]byte, error)
+	// NeedBoot returns the changed files that the appliance installs only from an attached volume, when it starts.
+	NeedBoot(files map[string][]byte) []string
 	// Install replaces the installed files by those of a request. It can fail after it has stored them.
 	// Its error is an *answer.Problem.
 	Install(ctx context.Context, request map[string][]byte) (stored bool, err error)

@@ -185,14 +185,19 @@ func (s store) writeRecord(r *record) error {
 }
 
 func (s store) write(name string, data []byte) error {
-	err := os.Mkdir(s.path(""), 0o700)
-	if err != nil && !errors.Is(err, fs.ErrExist) {
-		return err
-	}
-	if err := durable.SyncDir(string(s)); err != nil {
+	if err := s.makeDir(storeDir); err != nil {
 		return err
 	}
 	return durable.WriteFile(s.path(name), data)
+}
+
+// makeDir creates a directory in the data directory, unless it exists.
+func (s store) makeDir(name string) error {
+	err := os.Mkdir(filepath.Join(string(s), name), 0o700)
+	if err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	return durable.SyncDir(string(s))
 }
 
 // markReceived creates or deletes receivedFile.
@@ -217,14 +222,18 @@ func (s store) sweep(keep ...*record) error {
 			needed[f.Stored] = true
 		}
 	}
+	return sweepDir(s.path(""), needed)
+}
 
-	entries, err := os.ReadDir(s.path(""))
+// sweepDir deletes all files in a directory except the needed ones.
+func sweepDir(dir string, needed map[string]bool) error {
+	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	for _, entry := range entries {
 		if !needed[entry.Name()] {
-			err = errors.Join(err, os.Remove(s.path(entry.Name())))
+			err = errors.Join(err, os.Remove(filepath.Join(dir, entry.Name())))
 		}
 	}
 	return err

@@ -37,7 +37,7 @@ func (l *Loaded) refusalOf(bundle installation, merged map[string][]byte) *Refus
 		for _, what := range l.revived(bundle, merged) {
 			r.Reason += "\n  would become valid: " + what
 		}
-		r.Cure = "Use the current bundle, because this one would undo its changes."
+		r.Cure = `Use the current bundle, because this one would undo its changes. "ticketing generate pull" fetches it.`
 	case len(rotated) > 0 && l.takesApplyOf(next):
 		r.Reason = rotationText(rotated)
 		r.Cure = `When the client's machines have their new files, run "ticketing apply", and then install again.`

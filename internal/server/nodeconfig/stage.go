@@ -2,10 +2,12 @@ package nodeconfig
 
 import (
 	"bytes"
+	"crypto/tls"
 	"fmt"
 	"maps"
 	"slices"
 
+	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
 	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
@@ -32,6 +34,26 @@ func acceptedOf(all map[string][]byte) (map[string][]byte, revision.Revision, er
 	}
 	sent, err := revision.Parse(files[revision.File])
 	return files, sent, err
+}
+
+// withoutKeylessCertificates removes the certificates whose key is neither among the files nor on the node, and names them.
+// A node that has missed a renewal can then still take a revocation from an admin who doesn't have the new keys.
+func (l *Loaded) withoutKeylessCertificates(all map[string][]byte) (files map[string][]byte, removed []string) {
+	files = maps.Clone(all)
+	for _, keyName := range slices.Sorted(maps.Keys(l.contents)) {
+		name := pairOf(keyName)
+		if name == keyName || files[keyName] != nil {
+			continue
+		}
+		cert := cleanPEM(files[name])
+		_, invalid := certs.Parse(cert) // validation reports that
+		_, mismatch := tls.X509KeyPair(cert, cleanPEM(l.contents[keyName]))
+		if invalid == nil && mismatch != nil {
+			delete(files, name)
+			removed = append(removed, name)
+		}
+	}
+	return files, removed
 }
 
 // stage stores new files, and returns the record that would put them into effect. Files that are missing, such

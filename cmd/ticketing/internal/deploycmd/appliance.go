@@ -98,9 +98,14 @@ func newApplianceConfigure(p *cli.Program) *cobra.Command {
 		text := "the node already has this configuration"
 		if len(result.Changed) > 0 {
 			text = "applied: " + cli.Printable(strings.Join(result.Changed, ", "))
+		} else if len(result.NeedInstall) > 0 {
+			text = "nothing has changed yet"
 		}
 		if len(result.NeedRestart) > 0 {
 			text += "\nrestart the machine to apply: " + cli.Printable(strings.Join(result.NeedRestart, ", "))
+		}
+		if len(result.NeedInstall) > 0 {
+			text += "\nattach this file to the machine, and restart it to apply: " + cli.Printable(strings.Join(result.NeedInstall, ", "))
 		}
 		return c.Show(result, text)
 	})

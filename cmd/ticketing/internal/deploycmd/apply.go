@@ -24,9 +24,8 @@ const defaultApplyTimeout = 2 * time.Minute
 
 // applyFlags are the flags of apply. The zero value has the defaults, except for timeout.
 type applyFlags struct {
+	operatorFlags
 	dryRun, asJSON, skipSteps bool
-	operator, cert, key, ca   string
-	reason                    string
 	timeout                   time.Duration
 	mayRevoke                 func(token string) bool // see rollout.Rollout
 	spareHolders              bool                    // the same
@@ -39,8 +38,8 @@ func newApply(p *cli.Program) *cobra.Command {
 		Short: "Update a running cluster to match its bundle",
 		Args:  cli.ExactArgs("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if (f.cert == "") != (f.key == "") {
-				return cli.UsageFault(cmd, errors.New("--cert and --key must be used together"))
+			if err := f.check(cmd); err != nil {
+				return err
 			}
 			if f.timeout <= 0 {
 				return cli.UsageFault(cmd, errors.New("--timeout must be positive"))
@@ -50,17 +49,12 @@ func newApply(p *cli.Program) *cobra.Command {
 	}
 	fs := cmd.Flags()
 	fs.BoolVar(&f.dryRun, "dry-run", false, "validate and show the changes, but don't make them")
-	cli.TextVar(fs, &f.operator, "operator", "NAME", "authenticate with the certificate of this admin from the bundle")
-	cli.TextVar(fs, &f.cert, "cert", "FILE", "authenticate with this PEM certificate instead of one from the bundle")
-	cli.TextVar(fs, &f.key, "key", "FILE", "private key for --cert, in PEM format")
-	cli.TextVar(fs, &f.ca, "ca", "FILE", "the cluster's CA certificate in PEM format (default: the one in the bundle)")
+	f.register(cmd)
 	fs.BoolVar(&f.skipSteps, "skip-steps", false,
 		"replace a client's token, or the CA that clients trust, in one step, even though that locks out clients that still have the old one")
 	cli.DurationVar(fs, &f.timeout, "timeout", defaultApplyTimeout, "how long to wait for a node to restart or catch up")
-	cli.TextVar(fs, &f.reason, "reason", "TEXT", "reason to record in the audit log (default: the command's name)")
 	cli.JSONFlag(cmd, &f.asJSON)
 	cli.KeepInHints(fs, cli.ApplyFlags, "operator", "cert", "key", "ca")
-	cli.NotBoth(cmd, "operator", "cert")
 	return cmd
 }
 
@@ -80,7 +74,7 @@ func (f *applyFlags) apply(ctx context.Context, p *cli.Program, dir string) erro
 		return f.printKubectl(p, dir)
 	}
 
-	cluster, err := f.connect(ctx, p, dir, contents)
+	cluster, err := f.connect(ctx, p, dir, contents, "ticketing apply")
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
@@ -35,14 +37,34 @@ type bundleCluster struct {
 	reason   string
 }
 
-// connect returns the cluster of a bundle. It doesn't send a request yet.
-func (f *applyFlags) connect(ctx context.Context, p *cli.Program, dir string, c *deploy.Contents) (*bundleCluster, error) {
+// operatorFlags say who acts on a bundle's cluster, and why.
+type operatorFlags struct{ operator, cert, key, ca, reason string }
+
+func (f *operatorFlags) register(cmd *cobra.Command) {
+	fs := cmd.Flags()
+	cli.TextVar(fs, &f.operator, "operator", "NAME", "authenticate with the certificate of this admin from the bundle")
+	cli.TextVar(fs, &f.cert, "cert", "FILE", "authenticate with this PEM certificate instead of one from the bundle")
+	cli.TextVar(fs, &f.key, "key", "FILE", "private key for --cert, in PEM format")
+	cli.TextVar(fs, &f.ca, "ca", "FILE", "the cluster's CA certificate in PEM format (default: the one in the bundle)")
+	cli.TextVar(fs, &f.reason, "reason", "TEXT", "reason to record in the audit log (default: the command's name)")
+	cli.NotBoth(cmd, "operator", "cert")
+}
+
+func (f *operatorFlags) check(cmd *cobra.Command) error {
+	if (f.cert == "") != (f.key == "") {
+		return cli.UsageFault(cmd, errors.New("--cert and --key must be used together"))
+	}
+	return nil
+}
+
+// connect returns the cluster of a bundle. It doesn't send a request yet. command is the default reason for the audit log.
+func (f *operatorFlags) connect(ctx context.Context, p *cli.Program, dir string, c *deploy.Contents, command string) (*bundleCluster, error) {
 	r, operator, err := admincli.OverBundle(ctx, p, dir, c, f.operator, link.Files{Cert: f.cert, Key: f.key, CA: f.ca})
 	if err != nil {
 		return nil, err
 	}
 	r.Once = true // the rollout repeats requests itself
-	return &bundleCluster{r, operator, c, cmp.Or(f.reason, "ticketing apply")}, nil
+	return &bundleCluster{r, operator, c, cmp.Or(f.reason, command)}, nil
 }
 
 func (c *bundleCluster) close() {
@@ -80,6 +102,20 @@ func (c *bundleCluster) Send(ctx context.Context, id string, dryRun bool) (plan 
 	}
 	err = c.node(id).Ask(ctx, request, adminclient.Decode(&plan))
 	return plan, err
+}
+
+// Description returns the description that a node keeps.
+func (c *bundleCluster) Description(ctx context.Context, id string) ([]byte, error) {
+	body, err := json.Marshal(admincli.Fields{"reason": c.reason})
+	if err != nil {
+		return nil, err
+	}
+	var pulled struct {
+		Description []byte `json:"description"`
+	}
+	request := &adminclient.Request{Path: "/actions/pull-bundle", Query: admincli.LocalQuery, Body: body, Timeout: adminclient.RequestTimeout}
+	err = c.node(id).Ask(ctx, request, adminclient.Decode(&pulled))
+	return pulled.Description, err
 }
 
 // HasForeignCA begins a TLS handshake as a client would. A port that it can't reach proves nothing.

@@ -11,7 +11,7 @@ import (
 func newGenerate(p *cli.Program) *cobra.Command {
 	var flags pageFlags
 	cmd := cli.Group("generate", "Create and change a cluster's configuration (its bundle)",
-		newGenerateInit(p), newGenerateRender(p), newGenerateInstaller(p), newGenerateVerify(p), newGenerateDiff(p),
+		newGenerateInit(p), newGenerateRender(p), newGeneratePull(p), newGenerateInstaller(p), newGenerateVerify(p), newGenerateDiff(p),
 		newGenerateAddClient(p), newGenerateRemoveClient(p), newGenerateAddAdmin(p), newGenerateRemoveAdmin(p),
 		newGenerateAddNode(p), newGenerateRemoveNode(p), newGenerateRenew(p), newGenerateRotateToken(p), newGenerateRotateCA(p),
 		newGenerateRequest(p), newGenerateMerge(p))

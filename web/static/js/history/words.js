@@ -77,6 +77,7 @@ const deeds = {
   'waive-grace-period': 'waived the grace period',
   generate: 'created a bundle',
   'apply-bundle': 'applied a bundle',
+  'pull-bundle': 'pulled the bundle',
   'configure-appliance': 'configured the appliance',
   'install-update': 'installed an update',
   'restart-node': 'restarted a node',

@@ -54,6 +54,10 @@ func (f *Flags) connectBundle(cmd *cobra.Command, p *cli.Program) (*Remote, erro
 	return r, nil
 }
 
+// guessedOperator is only a note, because scripts rely on the choice of the first admin.
+const guessedOperator = "note: the audit log will name %s, the first of several admins whose keys are in this bundle. " +
+	"If that isn't you, create your own bundle with \"ticketing generate pull\".\n"
+
 // OverBundle returns a client for all nodes of the bundle in dir, and the name of the operator. The bundle has
 // the files that are empty in files. wanted is for ChooseOperator.
 func OverBundle(ctx context.Context, p *cli.Program, dir string, c *deploy.Contents, wanted string, files link.Files) (*Remote, string, error) {
@@ -62,6 +66,10 @@ func OverBundle(ctx context.Context, p *cli.Program, dir string, c *deploy.Conte
 		chosen, err := ChooseOperator(c.Operators, wanted, userName(p))
 		if err != nil {
 			return nil, "", err
+		}
+		isGuess := wanted == "" && len(c.Operators) > 1 && chosen.Name != userName(p)
+		if isGuess {
+			fmt.Fprintf(p.Stderr, guessedOperator, cli.Printable(chosen.Name))
 		}
 		operator, files.Cert, files.Key = chosen.Name, filepath.Join(dir, chosen.Cert), filepath.Join(dir, chosen.Key)
 	}

@@ -92,6 +92,13 @@ func (p *Plan) chooseSteps(b *Bundle) {
 				Hint:    "Install the node again:\n" + b.Install(n.Member),
 			})
 		}
+		if files := n.Changes.NeedKey; len(files) > 0 {
+			p.Obstacles = append(p.Obstacles, Problem{
+				Node:    n.ID,
+				Message: fmt.Sprintf("node %s keeps its old %s, because this bundle lacks the new keys", n.ID, strings.Join(files, ", ")),
+				Hint:    "Ask the admin who replaced the certificates to pull and apply. If their keys are lost, renew the certificates.",
+			})
+		}
 	}
 	wait, isStarting := errors.AsType[*firstStart](p.noLeader)
 	if errors.Is(p.noLeader, errOutdatedFounders) || isStarting && p.AwaitsRestore() {

@@ -114,13 +114,17 @@ func (r *Rollout) Prepare(ctx context.Context) *Plan {
 	return p
 }
 
-// survey asks all nodes of the bundle at once. The result is ordered by ID.
 func (r *Rollout) survey(ctx context.Context) []Node {
-	nodes := make([]Node, len(r.Bundle.Nodes))
+	return survey(ctx, r.Cluster.State, r.Bundle.Nodes)
+}
+
+// survey asks all nodes at once. The result is ordered by ID.
+func survey(ctx context.Context, stateOf func(context.Context, string) (api.Bundle, error), members []config.Member) []Node {
+	nodes := make([]Node, len(members))
 	var wg sync.WaitGroup
-	for i, member := range r.Bundle.Nodes {
+	for i, member := range members {
 		wg.Go(func() {
-			state, err := r.Cluster.State(ctx, member.ID)
+			state, err := stateOf(ctx, member.ID)
 			nodes[i] = Node{Member: member, State: state, Err: err}
 		})
 	}
@@ -201,12 +205,16 @@ func (b *Bundle) objection(n *Node) (message, hint string) {
 				"If the node got the wrong installer, install it again:\n" + b.Replace(n.Member)
 	case has.Descends(b.Revision):
 		return fmt.Sprintf("has revision %s, which is newer than this bundle", has),
-			"This copy is outdated, and could bring back revoked credentials. Get the current bundle, and make your change there."
+			"This copy is outdated, and could bring back revoked credentials. " + b.pullAdvice()
 	}
 	return fmt.Sprintf("has revision %s, from another copy of this bundle", has),
-		"Each copy has changes that the other lacks. If the other one is right, make your change there.\n" +
-			"If this one is right, install the node again. That undoes the other copy's changes, also its revocations:\n" +
+		"Each copy has changes that the other lacks. " + b.pullAdvice() + "\n" +
+			"To undo the other copy's changes instead, including its revocations, install the node again:\n" +
 			b.Replace(n.Member)
+}
+
+func (b *Bundle) pullAdvice() string {
+	return "Pull the cluster's revision, and then repeat your change:\nticketing generate pull " + b.Dir
 }
 
 // validate lets all reachable members check their files. A new node has no contact with the cluster yet,

@@ -106,7 +106,7 @@ func (r *Rollout) verify(ctx context.Context) (problems []Problem) {
 			p = *r.Bundle.returned(n.ID, n.State)
 		case n.Revision().ID != r.Bundle.Revision.ID:
 			p.Message = fmt.Sprintf("node %s now has revision %s", n.ID, n.Revision())
-			p.Hint = "Another admin has changed it at the same time. Get the current bundle, and apply that."
+			p.Hint = "Another admin has changed it at the same time. To see how, run: ticketing generate pull " + r.Bundle.Dir
 		case len(n.State.NeedRestart) > 0:
 			p.Message = fmt.Sprintf("node %s still needs a restart for %s", n.ID, strings.Join(n.State.NeedRestart, ", "))
 		default:

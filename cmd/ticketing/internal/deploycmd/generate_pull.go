@@ -1,0 +1,176 @@
+package deploycmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/bundles"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/deploycmd/rollout"
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
+)
+
+// maxFetchRounds limits how often a pull follows a description to the nodes that it lists.
+const maxFetchRounds = 5
+
+// pullFlags are the flags of "generate pull".
+type pullFlags struct {
+	operatorFlags
+	node string
+}
+
+func newGeneratePull(p *cli.Program) *cobra.Command {
+	var f pullFlags
+	cmd := &cobra.Command{
+		Use:   "pull DIR",
+		Short: "Update or recreate a bundle from the running cluster",
+		Args:  cli.ExactArgs("DIR"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := f.check(cmd); err != nil {
+				return err
+			}
+			return bundles.Fault(args[0], f.pull(cmd, p, args[0]))
+		},
+	}
+	f.register(cmd)
+	cli.TextVar(cmd.Flags(), &f.node, "node", "HOST:PORT", "cluster address of a node to ask first (default: the nodes in the bundle)")
+	return cmd
+}
+
+func (f *pullFlags) pull(cmd *cobra.Command, p *cli.Program, dir string) error {
+	local, err := deploy.Load(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		local, err = &deploy.Bundle{}, nil
+	}
+	if err != nil {
+		return err
+	}
+
+	o := deploy.PullOptions{Version: p.Version}
+	contents := &deploy.Contents{}
+	switch {
+	case len(local.Files) > 0:
+		contents, err = local.Contents()
+	case f.node == "" || f.cert == "" || f.ca == "":
+		err = cli.UsageFault(cmd, fmt.Errorf("%s has no bundle yet: to create it, set --node, --cert, --key and --ca", dir))
+	default:
+		o.Cert, o.Key, err = f.readPair()
+	}
+	if err != nil {
+		return err
+	}
+	if contents.Target == deploy.TargetKubernetes {
+		return errors.New("pods don't keep a description, because they get their files from Secrets: get the bundle from your colleagues")
+	}
+
+	fetched, err := f.fetch(cmd.Context(), p, dir, contents)
+	if problem, ok := errors.AsType[*rollout.Problem](err); ok {
+		return cli.NewFault(exitcode.Error, err, "Nothing was changed.", problem.Hint)
+	}
+	if err != nil {
+		return err
+	}
+	pulled, err := deploy.Pull(local, fetched.Data, o)
+	if err != nil {
+		return err
+	}
+	if pulled != local {
+		if err := pulled.Write(dir); err != nil {
+			return err
+		}
+	}
+	printPull(p, dir, local, pulled, fetched)
+	return nil
+}
+
+func (f *pullFlags) readPair() (cert, key []byte, err error) {
+	cert, errCert := input.ReadPEM(f.cert)
+	key, errKey := input.ReadPEM(f.key)
+	return cert, key, errors.Join(errCert, errKey)
+}
+
+// fetch asks the known nodes, and then those that their description lists, until it finds no newer one.
+// It replaces the members in contents.
+func (f *pullFlags) fetch(ctx context.Context, p *cli.Program, dir string, contents *deploy.Contents) (*rollout.Fetched, error) {
+	if f.node != "" {
+		contents.Members, contents.OnLoopback = []config.Member{{Raft: withClusterPort(f.node)}}, false
+	}
+	var known *rollout.Fetched
+	for range maxFetchRounds {
+		cluster, err := f.connect(ctx, p, dir, contents, "ticketing generate pull")
+		if err != nil {
+			return nil, err
+		}
+		f.operator = cluster.operator // so that a guess is reported only once
+		known, err = rollout.Fetch(ctx, cluster, contents.Members, known)
+		cluster.close()
+		if err != nil {
+			return nil, err
+		}
+
+		described, err := describedContents(known.Data)
+		if err != nil {
+			return nil, err
+		}
+		if slices.Equal(described.Members, contents.Members) {
+			return known, nil
+		}
+		contents.Members, contents.OnLoopback = described.Members, described.OnLoopback
+	}
+	return nil, errors.New("the cluster's members keep changing: pull again later")
+}
+
+func describedContents(description []byte) (*deploy.Contents, error) {
+	b, err := deploy.Pull(nil, description, deploy.PullOptions{})
+	if err != nil {
+		return nil, err
+	}
+	return b.Contents()
+}
+
+// withClusterPort adds the default port to an address that has none.
+func withClusterPort(address string) string {
+	if _, _, err := net.SplitHostPort(address); err == nil {
+		return address
+	}
+	return net.JoinHostPort(strings.Trim(address, "[]"), strconv.Itoa(config.DefaultClusterPort))
+}
+
+// printPull prints what a pull has changed. The warnings come last, where people look.
+func printPull(p *cli.Program, dir string, local, pulled *deploy.Bundle, fetched *rollout.Fetched) {
+	had, _ := local.Revision() // a new bundle has none
+	name, warnings := cli.Printable(dir), fetched.Warnings
+	switch {
+	case revision.Follows(had, fetched.Revision):
+		fmt.Fprintf(p.Stdout, "Nothing was changed: %s has revision %s, which is ahead of the cluster's %s.\n", name, had, fetched.Revision)
+		fmt.Fprintf(p.Stdout, "To send your changes to the nodes, run: %s apply %s\n", programName(), name)
+	case pulled == local:
+		fmt.Fprintf(p.Stdout, "%s is up to date: it has the cluster's revision %s\n", name, had)
+	default:
+		fmt.Fprintf(p.Stdout, "Pulled revision %s from node %s into %s.\n", fetched.Revision, cli.Printable(fetched.From), name)
+		for _, line := range deploy.Summarize(local, pulled) {
+			fmt.Fprintf(p.Stdout, "  %s\n", cli.Printable(line))
+		}
+		printNotes(p, newNotes(local, pulled))
+		printWarnings(p.Stderr, dir, pulled.Warnings)
+		hadOwnChanges := !had.IsZero() && (local.Unrendered() || !fetched.Revision.Descends(had))
+		if hadOwnChanges {
+			warnings = append(warnings, "your own changes never reached the cluster, and were set aside. Repeat them, especially any revocation")
+		}
+	}
+	for _, warning := range warnings {
+		fmt.Fprintf(p.Stderr, "\nWARNING: %s.\n", cli.Printable(warning))
+	}
+}

@@ -1,0 +1,69 @@
+package rollout
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/bundle/description"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
+)
+
+// describingNode is a node of a Source.
+type describingNode struct {
+	has, describes revision.Revision
+	taken          int
+	unconfirmed    string
+	err            error
+}
+
+// describingPair is a Source with the nodes a and b.
+type describingPair [2]describingNode
+
+func (p describingPair) State(_ context.Context, id string) (api.Bundle, error) {
+	n := p[id[0]-'a']
+	return api.Bundle{Node: id, Revision: &n.has, TakenRevision: n.taken, Unconfirmed: n.unconfirmed}, n.err
+}
+
+func (p describingPair) Description(_ context.Context, id string) ([]byte, error) {
+	n := p[id[0]-'a']
+	if n.describes.IsZero() {
+		return nil, errors.New("it has none")
+	}
+	return description.Description{Revision: n.describes}.Encode()
+}
+
+func TestFetchRefusesADescriptionThatANodeIsAheadOf(t *testing.T) {
+	first := revision.First()
+	second, fork := first.Next(), first.Next()
+	at := func(r revision.Revision) describingNode { return describingNode{has: r, describes: r} }
+	down := describingNode{err: errors.New("down")}
+	withdrawn := describingNode{err: &answer.Problem{Code: answer.Forbidden, Message: "withdrawn"}}
+
+	for want, nodes := range map[string]describingPair{
+		"got 2 from b []":                          {at(first), at(second)},
+		"got 1 from b []":                          {{has: first}, at(first)},
+		"got 1 from a [a node that didn't answer":  {at(first), down},
+		"got 1 from a [no node can confirm":        {{has: first, describes: first, unconfirmed: "lost"}, {has: first, unconfirmed: "lost"}},
+		"from node b: it has none":                 {at(first), {has: second}},
+		"from node b: it describes revision 1":     {at(first), {has: second, describes: first}},
+		"node b has the credentials of revision 2": {at(first), {has: first, describes: first, taken: 2}},
+		"different copies":                         {at(second), at(fork)},
+		"node b refuses: withdrawn":                {at(first), withdrawn},
+		"no node is reachable":                     {down, down},
+	} {
+		f, err := Fetch(t.Context(), nodes, []config.Member{{ID: "a"}, {ID: "b"}}, nil)
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = fmt.Sprintf("got %d from %s %v", f.Revision.Number, f.From, f.Warnings)
+		}
+		if !strings.Contains(got, want) {
+			t.Errorf("%s, want %q", got, want)
+		}
+	}
+}

@@ -1,0 +1,71 @@
+package nodeconfig
+
+import (
+	"bytes"
+	"fmt"
+	"path/filepath"
+
+	"github.com/ticketing-io/ticketing/internal/base/durable"
+	"github.com/ticketing-io/ticketing/internal/bundle/description"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
+)
+
+// descriptionsDir has the received descriptions, named by the IDs of their revisions. It isn't in storeDir, where
+// version 0.7.0 deletes what the record doesn't list.
+const descriptionsDir = ".descriptions"
+
+// Description returns the description that came with the files in effect. Its error is an *answer.Problem.
+func (m *Manager) Description() ([]byte, error) {
+	if err := m.acquireSoon(); err != nil {
+		return nil, Rejected(err.Error())
+	}
+	defer m.release()
+	if m.checkAllowed() != nil {
+		return nil, Rejected("this node doesn't accept ticketing apply, so it doesn't hand out its description either")
+	}
+
+	l := m.running.Load()
+	data, err := l.description()
+	if err != nil {
+		return nil, Rejected("cannot read the description: " + err.Error())
+	}
+	if data == nil {
+		return nil, Rejected(fmt.Sprintf("revision %s came without a description", l.Revision))
+	}
+	return data, nil
+}
+
+// description returns the received or installed description of l.Revision, or nil.
+func (l *Loaded) description() ([]byte, error) {
+	data, err := readOptional(l.store.descriptionPath(l.Revision.ID))
+	if data == nil && l.Revision.ID == l.installation.revision.ID {
+		return readOptional(l.installation.path(description.File))
+	}
+	return data, err
+}
+
+// lacksDescription reports whether a node that already has a revision still needs the description that was sent with it.
+func (l *Loaded) lacksDescription(sent revision.Revision, data []byte) bool {
+	stored, _ := l.description() // an unreadable one is replaced
+	return sent.ID == l.Revision.ID && len(data) > 0 && !bytes.Equal(stored, data)
+}
+
+func (s store) descriptionPath(id string) string {
+	return filepath.Join(string(s), descriptionsDir, id)
+}
+
+// addDescription stores the description of a revision. It does nothing for an empty one, as from an older bundle.
+func (s store) addDescription(id string, data []byte) error {
+	if len(data) == 0 {
+		return nil
+	}
+	if err := s.makeDir(descriptionsDir); err != nil {
+		return err
+	}
+	return durable.WriteFile(s.descriptionPath(id), data)
+}
+
+// sweepDescriptions deletes the descriptions of all other revisions.
+func (s store) sweepDescriptions(id string) error {
+	return sweepDir(s.descriptionPath(""), map[string]bool{id: true})
+}

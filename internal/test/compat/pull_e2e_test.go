@@ -1,0 +1,66 @@
+//go:build e2e && unix
+
+package compat
+
+import (
+	"log/slog"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
+)
+
+// idleServer accepts every configuration.
+type idleServer struct{}
+
+func (idleServer) Reload(config.Config) error { return nil }
+func (idleServer) SetReloadFailed(bool)       {}
+func (idleServer) PublishFacts()              {}
+
+// startInstalledNode returns the Manager of the node on the recorded machine.
+func startInstalledNode(t *testing.T) *nodeconfig.Manager {
+	data := t.TempDir()
+	node := nodeconfig.NewManager(config.Sources{
+		File: must(filepath.Abs("machine/etc/ticketing/ticketing.toml")), Flags: map[string]string{"cluster.data_dir": data},
+	}, nil)
+	check(t, node.Start(func(l *nodeconfig.Loaded) (nodeconfig.Server, *slog.Logger, error) {
+		if l.Config.Cluster.DataDir != data {
+			t.Fatalf("the node would write to %s", l.Config.Cluster.DataDir)
+		}
+		return idleServer{}, slog.New(slog.DiscardHandler), nil
+	}))
+	return node
+}
+
+func TestBundlesOfAllReleasesCanBeAppliedAndPulled(t *testing.T) {
+	eachRelease(t, func(t *testing.T) {
+		if !must(deploy.Renew(must(deploy.Load("changing")), deploy.Options{})).StartsWithApply() {
+			change(t, "changing", render) // releases before 0.3.0 need one more installation
+			install(t)
+		}
+		node := startInstalledNode(t)
+		operator := certs.Authorities([]byte(read(t, "changing/admins/alice/operator.pem")))
+		apply := func(b *deploy.Bundle) api.BundlePlan {
+			t.Helper()
+			plan, err := node.Apply(t.Context(), api.BundleRequest{Files: must(b.Contents()).Files["a"]}, operator)
+			check(t, err)
+			return plan
+		}
+		apply(must(deploy.Load("changing")))
+		apply(change(t, "changing", render).Bundle)
+
+		pulled := must(deploy.Pull(nil, must(node.Description()), deploy.PullOptions{}))
+		if plan := apply(pulled); len(plan.Files) > 0 || plan.NeedKey != nil {
+			t.Errorf("the pulled bundle changes the node: %+v", plan)
+		}
+		plan := apply(must(deploy.RemoveClient(pulled, "batch", deploy.Options{})).Bundle)
+		if len(plan.Added) > 0 || !slices.Equal(plan.Revoked, []api.BundleCredential{{Kind: api.ClientCredential, Name: "batch"}}) {
+			t.Errorf("got the plan %+v", plan)
+		}
+	})
+}
