@@ -68,9 +68,10 @@ func (m *maker) revise() error {
 
 	isSame := maps.Equal(hashes, m.before.revisedHashes()) && slices.Equal(m.withdrawn, m.revision.Withdrawn)
 	describesOtherSpec := m.s.takesApply() && !sameSpec(m.s, m.before.Cluster)
-	isNew := !m.change.pull && (m.revision.IsZero() || !isSame || describesOtherSpec)
+	hasChanged := m.revision.IsZero() || !isSame || describesOtherSpec || m.change.overruled != nil
+	isNew := hasChanged && !m.change.pull
 	if isNew {
-		m.revision = m.revision.Next()
+		m.revision = revision.Overruling(m.revision, m.change.overruled)
 		m.revision.Withdrawn = m.withdrawn
 	}
 	for _, n := range m.s.Nodes {
@@ -78,6 +79,20 @@ func (m *maker) revise() error {
 		m.out.put(nodeDir(n.ID)+"/"+revision.MadeFile, modeOpen, revision.EncodeMade(m.madeAt(n.ID, isNew)))
 	}
 	return nil
+}
+
+// Overrule returns a bundle that nodes accept although they have revisions from other copies. Applying it undoes the changes of
+// those copies, including their revocations. Each of others is the content of a node's revision.json.
+func Overrule(b *Bundle, others [][]byte, o Options) (*Bundle, error) {
+	var c change
+	for _, data := range others {
+		r, err := revision.Parse(data)
+		if err != nil {
+			return nil, err
+		}
+		c.overruled = append(c.overruled, r)
+	}
+	return rerender(b, o, c)
 }
 
 // madeAt returns the date of a node's files. A service installs a copy of them, so each revision is a new installer.

@@ -64,6 +64,20 @@ func (r Revision) Next() Revision {
 	return Revision{Format: Format, Cluster: r.Cluster, Number: r.Number + 1, ID: newID(), Ancestors: ancestors, Withdrawn: r.Withdrawn}
 }
 
+// Overruling returns a new revision that descends from r and from the revisions of other copies, so that nodes with any of them
+// accept it. It has only the withdrawals of r.
+func Overruling(r Revision, others []Revision) Revision {
+	next := r.Next()
+	for _, other := range others {
+		isKnown := func(id string) bool { return slices.Contains(next.Ancestors, id) }
+		added := slices.DeleteFunc(append([]string{other.ID}, other.Ancestors...), isKnown)
+		next.Ancestors = slices.Insert(next.Ancestors, 1, added...)
+		next.Number = max(next.Number, other.Number+1)
+	}
+	next.Ancestors = next.Ancestors[:min(len(next.Ancestors), MaxAncestors)]
+	return next
+}
+
 func newID() string {
 	id := make([]byte, idBytes)
 	rand.Read(id) // never fails

@@ -26,7 +26,7 @@ func (idleServer) PublishFacts()              {}
 func startInstalledNode(t *testing.T) *nodeconfig.Manager {
 	data := t.TempDir()
 	node := nodeconfig.NewManager(config.Sources{
-		File: must(filepath.Abs("machine/etc/ticketing/ticketing.toml")), Flags: map[string]string{"cluster.data_dir": data},
+		File: must(filepath.Abs("machine/etc/ticketing/ticketing.toml")), Flags: map[string]string{"cluster-data-dir": data},
 	}, nil)
 	check(t, node.Start(func(l *nodeconfig.Loaded) (nodeconfig.Server, *slog.Logger, error) {
 		if l.Config.Cluster.DataDir != data {

@@ -133,7 +133,14 @@ func loadRendered(dir string) (*deploy.Contents, rollout.Bundle, error) {
 	}
 	return contents, rollout.Bundle{
 		Dir: dir, Revision: current, Nodes: contents.Members, Removed: contents.Removed, AddNodeFlags: addNodeFlags(b, contents.Target),
-		Install: func(n config.Member) string { return installAdvice(contents.Target, filepath.Clean(dir), n, "") },
+		Install: func(n config.Member) string {
+			advice := installAdvice(contents.Target, filepath.Clean(dir), n, "")
+			lacksISO := contents.Target == deploy.TargetAppliance && contents.Files[n.ID]["appliance.iso"] == nil
+			if lacksISO {
+				advice += ". Only a bundle with the node's keys has that file, so ask its owner to pull"
+			}
+			return advice
+		},
 		Upgrade: func(n config.Member) string {
 			return installAdvice(contents.Target, filepath.Clean(dir), n, " -s -- --restart")
 		},

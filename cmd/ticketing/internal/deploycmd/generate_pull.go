@@ -28,7 +28,7 @@ const maxFetchRounds = 5
 // pullFlags are the flags of "generate pull".
 type pullFlags struct {
 	operatorFlags
-	node string
+	node, prefer string
 }
 
 func newGeneratePull(p *cli.Program) *cobra.Command {
@@ -46,6 +46,7 @@ func newGeneratePull(p *cli.Program) *cobra.Command {
 	}
 	f.register(cmd)
 	cli.TextVar(cmd.Flags(), &f.node, "node", "HOST:PORT", "cluster address of a node to ask first (default: the nodes in the bundle)")
+	cli.TextVar(cmd.Flags(), &f.prefer, "prefer", "ID", "if the nodes have conflicting copies of the bundle, continue with this node's")
 	return cmd
 }
 
@@ -92,7 +93,28 @@ func (f *pullFlags) pull(cmd *cobra.Command, p *cli.Program, dir string) error {
 		}
 	}
 	printPull(p, dir, local, pulled, fetched)
-	return nil
+	if fetched.Overruled == nil {
+		return nil
+	}
+	return f.overrule(cmd.Context(), p, dir, pulled, fetched.Overruled)
+}
+
+// overrule makes the bundle acceptable to the nodes that have other copies, and shows what an apply would undo there.
+func (f *pullFlags) overrule(ctx context.Context, p *cli.Program, dir string, b *deploy.Bundle, others [][]byte) error {
+	b, err := deploy.Overrule(b, others, renderOptions(p))
+	if err == nil {
+		err = b.Write(dir)
+	}
+	if err != nil {
+		return cli.NewFault(exitcode.Error, err, "The bundle was pulled, but some nodes will still refuse it.", "Fix that, and pull again.")
+	}
+
+	fmt.Fprintln(p.Stdout)
+	preview := applyFlags{operatorFlags: f.operatorFlags, dryRun: true, timeout: defaultApplyTimeout}
+	err = preview.apply(ctx, p, dir)
+	fmt.Fprintf(p.Stderr, "\nWARNING: this plan undoes the other copy's changes, so a credential that it adds may have been revoked there.\n"+
+		"Repeat the changes that you need, and then run: %s apply %s\n", programName(), cli.Printable(dir))
+	return err
 }
 
 func (f *pullFlags) readPair() (cert, key []byte, err error) {
@@ -114,7 +136,7 @@ func (f *pullFlags) fetch(ctx context.Context, p *cli.Program, dir string, conte
 			return nil, err
 		}
 		f.operator = cluster.operator // so that a guess is reported only once
-		known, err = rollout.Fetch(ctx, cluster, contents.Members, known)
+		known, err = rollout.Fetch{Source: cluster, Members: contents.Members, Prefer: f.prefer, Known: known}.Run(ctx)
 		cluster.close()
 		if err != nil {
 			return nil, err
@@ -157,7 +179,7 @@ func printPull(p *cli.Program, dir string, local, pulled *deploy.Bundle, fetched
 		fmt.Fprintf(p.Stdout, "Nothing was changed: %s has revision %s, which is ahead of the cluster's %s.\n", name, had, fetched.Revision)
 		fmt.Fprintf(p.Stdout, "To send your changes to the nodes, run: %s apply %s\n", programName(), name)
 	case pulled == local:
-		fmt.Fprintf(p.Stdout, "%s is up to date: it has the cluster's revision %s\n", name, had)
+		fmt.Fprintf(p.Stdout, "%s is up to date: it has revision %s, like node %s\n", name, had, cli.Printable(fetched.From))
 	default:
 		fmt.Fprintf(p.Stdout, "Pulled revision %s from node %s into %s.\n", fetched.Revision, cli.Printable(fetched.From), name)
 		for _, line := range deploy.Summarize(local, pulled) {
@@ -167,7 +189,8 @@ func printPull(p *cli.Program, dir string, local, pulled *deploy.Bundle, fetched
 		printWarnings(p.Stderr, dir, pulled.Warnings)
 		hadOwnChanges := !had.IsZero() && (local.Unrendered() || !fetched.Revision.Descends(had))
 		if hadOwnChanges {
-			warnings = append(warnings, "your own changes never reached the cluster, and were set aside. Repeat them, especially any revocation")
+			warnings = append(warnings, "your own changes never reached the cluster, and were set aside. Repeat them. "+
+				"Any credential that you revoked or rotated in them is still valid")
 		}
 	}
 	for _, warning := range warnings {

@@ -56,6 +56,20 @@ func TestTwoAdminsShareAClusterByPulling(t *testing.T) {
 
 	t.Log("the other bundle still has the rotated admin token")
 	h.exits(0, update, "REVOKE   client token app", "replace  admin token admin", "admins/admin/admin-token")
+	h.run("ticketing generate add-client locks leaked --apply; cd bob; " + update)
+
+	t.Log("each of them reaches only some nodes, so the revisions fork")
+	h.run("for n in b c; do ssh root@$n.example.com systemctl stop ticketing; done")
+	h.exits(exitcode.Degraded, "ticketing generate remove-client bob/locks leaked --apply", "updated node a")
+	h.run("ssh root@a.example.com systemctl stop ticketing; ssh root@b.example.com systemctl start ticketing")
+	h.exits(exitcode.Degraded, "ticketing generate add-client locks shop --apply", "updated node b")
+	h.run("for n in a c; do ssh root@$n.example.com systemctl start ticketing; done")
+	h.await("ticketing locks list --bundle locks", "")
+	h.exits(exitcode.Error, update, "conflicting copies", "--prefer b")
+	h.exits(0, update+" --prefer b", "add      client token leaked (on a", "may have been revoked there")
+	h.exits(0, "ticketing generate remove-client locks leaked --apply", "done: all 3 nodes")
+
+	t.Log("bob leaves")
 	h.exits(0, "ticketing generate remove-admin locks bob --apply", "may have kept other credentials")
 	h.exits(exitcode.Error, "cd bob; "+update, "was withdrawn")
 	nothingIsRevived := func() {

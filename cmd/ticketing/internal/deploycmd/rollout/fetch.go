@@ -25,23 +25,71 @@ type Fetched struct {
 	Data     []byte
 	Revision revision.Revision
 	From     string // the ID of the node that had it
+	// Overruled has the encoded revisions of the nodes whose copy of the bundle conflicts with the preferred one.
+	Overruled [][]byte
 	// Warnings give the reasons why a newer description could exist.
 	Warnings []string
 }
 
-// Fetch returns a description that no reachable node is ahead of. It doesn't need a leader. known is the result of an earlier
-// call for other nodes, or nil. The error is a *Problem.
-//
-// A member without an ID is only an address to start from. Its description may be outdated, but it lists the nodes to ask next.
-func Fetch(ctx context.Context, source Source, members []config.Member, known *Fetched) (*Fetched, error) {
-	all := survey(ctx, source.State, members)
-	var nodes []Node
-	var warnings []string
+// Fetch finds a cluster's newest description. It doesn't need a leader.
+type Fetch struct {
+	Source Source
+	// Members are the nodes to ask. One without an ID is only an address to start from: its description may be outdated,
+	// but it lists the nodes to ask next.
+	Members []config.Member
+	// Prefer is the ID of the node that wins if the nodes have conflicting copies of the bundle. Without it, that is an error.
+	Prefer string
+	// Known is the result for other Members, or nil.
+	Known *Fetched
+}
+
+// Run returns a description that no reachable node is ahead of. Its error is a *Problem.
+func (f Fetch) Run(ctx context.Context) (*Fetched, error) {
+	nodes, warnings, err := f.reachable(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if nodes[0].ID == "" {
+		return f.fetchRevision(ctx, nodes, nodes[0].Revision())
+	}
+
+	newest, err := f.newest(nodes)
+	if err != nil {
+		return nil, err
+	}
+	fetched, err := f.fetchRevision(ctx, nodes, newest)
+	if err != nil {
+		return nil, err
+	}
+	for _, n := range nodes {
+		conflicts := !n.Revision().IsZero() && !fetched.Revision.Descends(n.Revision())
+		switch {
+		case n.State.TakenRevision > max(fetched.Revision.Number, nodes[0].Revision().Number):
+			return nil, n.newerCredentialsProblem(fetched)
+		case conflicts && f.Prefer == "":
+			return nil, n.conflictProblem(fetched)
+		case conflicts:
+			fetched.Overruled = append(fetched.Overruled, n.Revision().Encode())
+		}
+	}
+
+	confirms := func(n Node) bool { return fetched.Revision.Descends(n.Revision()) && n.State.Unconfirmed == "" }
+	if !slices.ContainsFunc(nodes, confirms) {
+		warnings = append(warnings, "no node can confirm that this revision is the newest, as after a loss of data. "+
+			"It may contain revoked credentials, so ask your colleagues for a newer bundle before you apply it")
+	}
+	fetched.Warnings = warnings
+	return fetched, nil
+}
+
+// reachable returns the nodes that answer, with the highest revision first, and a warning for each other one.
+func (f Fetch) reachable(ctx context.Context) (nodes []Node, warnings []string, err error) {
+	all := survey(ctx, f.Source.State, f.Members)
 	for _, n := range all {
 		switch {
 		case n.Forbidden() != nil:
 			message := "node " + cmp.Or(n.ID, n.Raft) + " refuses: " + n.Forbidden().Message
-			return nil, &Problem{Node: n.ID, Message: message, Hint: n.Forbidden().Hint}
+			return nil, nil, &Problem{Node: n.ID, Message: message, Hint: n.Forbidden().Hint}
 		case n.Err != nil:
 			warnings = append(warnings, fmt.Sprintf("a node that didn't answer may have a newer revision: %v", n.Err))
 		default:
@@ -49,89 +97,78 @@ func Fetch(ctx context.Context, source Source, members []config.Member, known *F
 		}
 	}
 	if nodes == nil {
-		return nil, &Problem{
-			Message: fmt.Sprintf("no node is reachable: %v", all[0].Err),
-			Hint:    "Check that the nodes run, and that this machine may connect to their cluster ports. If they have moved, name one with --node.",
+		hint := "Check that the nodes run, and that this machine may connect to them. If they have moved, name one with --node."
+		if all[0].Distrusts() {
+			hint = "If a colleague has replaced the cluster CA, ask for your new files, and name them with --cert, --key and --ca."
+		}
+		return nil, nil, &Problem{Message: fmt.Sprintf("no node is reachable: %v", all[0].Err), Hint: hint}
+	}
+	slices.SortStableFunc(nodes, func(a, b Node) int { return cmp.Compare(b.Revision().Number, a.Revision().Number) })
+	return nodes, warnings, nil
+}
+
+// newest returns the highest revision that descends from the preferred node's. So preferring an outdated node undoes nothing.
+func (f Fetch) newest(nodes []Node) (revision.Revision, error) {
+	if f.Prefer == "" {
+		return nodes[0].Revision(), nil
+	}
+	i := slices.IndexFunc(nodes, func(n Node) bool { return n.ID == f.Prefer })
+	for _, n := range nodes {
+		if i >= 0 && n.Revision().Descends(nodes[i].Revision()) {
+			return n.Revision(), nil
 		}
 	}
+	return revision.Revision{}, &Problem{Message: fmt.Sprintf("no node %q has reported a revision", f.Prefer), Hint: "Prefer another node."}
+}
 
-	slices.SortStableFunc(nodes, func(a, b Node) int { return cmp.Compare(b.Revision().Number, a.Revision().Number) })
-	newest, err := fetchNewest(ctx, source, nodes, known)
+// fetchRevision returns the description of a revision or a later one. It tries each node that has that revision.
+func (f Fetch) fetchRevision(ctx context.Context, nodes []Node, wanted revision.Revision) (*Fetched, error) {
+	if f.Known != nil && f.Known.Revision.Descends(wanted) {
+		return &Fetched{Data: f.Known.Data, Revision: f.Known.Revision, From: f.Known.From}, nil
+	}
+	problem := &Problem{
+		Hint: "The nodes need version 0.8.0 or later. Ask the admin who has the newest bundle to run: ticketing generate render DIR --apply",
+	}
+	for _, n := range nodes {
+		if n.Revision().ID != wanted.ID {
+			continue
+		}
+		fetched, err := n.fetch(ctx, f.Source)
+		if err == nil {
+			return fetched, nil
+		}
+		problem.Node, problem.Message = n.ID, fmt.Sprintf("cannot get the description from node %s: %v", n.State.Node, err)
+	}
+	return nil, problem
+}
+
+func (n *Node) fetch(ctx context.Context, source Source) (*Fetched, error) {
+	data, err := source.Description(ctx, n.ID)
 	if err != nil {
 		return nil, err
 	}
-	for _, n := range nodes {
-		if n.ID == "" {
-			continue
-		}
-		if err := n.checkNotAhead(newest.Revision); err != nil {
-			return nil, err
-		}
-	}
-	isConfirmed := slices.ContainsFunc(nodes, func(n Node) bool { return n.Revision().ID == newest.Revision.ID && n.State.Unconfirmed == "" })
-	if !isConfirmed {
-		warnings = append(warnings, "no node can confirm that this revision is the newest, as after a loss of data. "+
-			"It may contain revoked credentials, so ask your colleagues for a newer bundle before you apply it")
-	}
-	newest.Warnings = warnings
-	return &newest, nil
-}
-
-// fetchNewest returns the description of the first node's revision, unless known is as new. Any node with that revision may have it.
-func fetchNewest(ctx context.Context, source Source, nodes []Node, known *Fetched) (Fetched, error) {
-	isKnown := known != nil && known.Revision.Number >= nodes[0].Revision().Number
-	if isKnown {
-		return *known, nil
-	}
-
-	var failure error
-	for _, n := range nodes {
-		if n.Revision().ID != nodes[0].Revision().ID {
-			continue
-		}
-		f, err := n.fetch(ctx, source)
-		if err == nil {
-			return f, nil
-		}
-		failure = cmp.Or(failure, err)
-	}
-	return Fetched{}, &Problem{
-		Node: nodes[0].ID, Message: fmt.Sprintf("cannot get the description from node %s: %v", nodes[0].State.Node, failure),
-		Hint: "The nodes need version 0.8.0 or later. Ask the admin who has the newest bundle to run: ticketing generate render DIR --apply",
-	}
-}
-
-func (n *Node) fetch(ctx context.Context, source Source) (Fetched, error) {
-	data, err := source.Description(ctx, n.ID)
-	if err != nil {
-		return Fetched{}, err
-	}
 	d, err := description.Parse(data)
 	if err != nil {
-		return Fetched{}, err
+		return nil, err
 	}
 	if !d.Revision.Descends(n.Revision()) { // an older installer leaves the file in place
-		return Fetched{}, fmt.Errorf("it describes revision %s, but the node has %s", d.Revision, n.Revision())
+		return nil, fmt.Errorf("it describes revision %s, but the node has %s", d.Revision, n.Revision())
 	}
-	return Fetched{Data: data, Revision: d.Revision, From: n.State.Node}, nil
+	return &Fetched{Data: data, Revision: d.Revision, From: n.State.Node}, nil
 }
 
-// checkNotAhead returns a *Problem if the node has files or credentials that a revision lacks.
-func (n *Node) checkNotAhead(described revision.Revision) error {
-	has := n.Revision()
-	switch {
-	case n.State.TakenRevision > described.Number:
-		const message = "node %s has the credentials of revision %d, but the newest reachable description is of revision %d"
-		return &Problem{
-			Node: n.ID, Message: fmt.Sprintf(message, n.State.Node, n.State.TakenRevision, described.Number),
-			Hint: "It could bring back revoked credentials. Start the nodes that are down, or ask the admin who made that change to apply it again.",
-		}
-	case !has.IsZero() && !described.Descends(has):
-		const message = "the nodes have different copies of the bundle: revision %s doesn't descend from revision %s of node %s"
-		return &Problem{
-			Node: n.ID, Message: fmt.Sprintf(message, described, has, n.State.Node),
-			Hint: `Agree with your colleagues on one copy, run "ticketing apply" with it, and follow the advice.`,
-		}
+func (n *Node) newerCredentialsProblem(f *Fetched) *Problem {
+	const message = "node %s has the credentials of revision %d, but the newest reachable description is of revision %d"
+	return &Problem{
+		Node: n.ID, Message: fmt.Sprintf(message, n.ID, n.State.TakenRevision, f.Revision.Number),
+		Hint: "It could bring back revoked credentials. Start the nodes that are down, or ask the admin who made that change to apply it again.",
 	}
-	return nil
+}
+
+func (n *Node) conflictProblem(f *Fetched) *Problem {
+	const message = "the nodes have conflicting copies of the bundle: node %s has revision %s, and node %s has %s"
+	return &Problem{
+		Node: n.ID, Message: fmt.Sprintf(message, f.From, f.Revision, n.ID, n.Revision()),
+		Hint: fmt.Sprintf("Choose one by adding --prefer %s or --prefer %s. That shows what the other copy would lose.", f.From, n.ID),
+	}
 }

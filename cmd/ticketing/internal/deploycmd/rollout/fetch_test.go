@@ -25,6 +25,8 @@ type describingNode struct {
 // describingPair is a Source with the nodes a and b.
 type describingPair [2]describingNode
 
+var pairMembers = []config.Member{{ID: "a"}, {ID: "b"}}
+
 func (p describingPair) State(_ context.Context, id string) (api.Bundle, error) {
 	n := p[id[0]-'a']
 	return api.Bundle{Node: id, Revision: &n.has, TakenRevision: n.taken, Unconfirmed: n.unconfirmed}, n.err
@@ -53,11 +55,11 @@ func TestFetchRefusesADescriptionThatANodeIsAheadOf(t *testing.T) {
 		"from node b: it has none":                 {at(first), {has: second}},
 		"from node b: it describes revision 1":     {at(first), {has: second, describes: first}},
 		"node b has the credentials of revision 2": {at(first), {has: first, describes: first, taken: 2}},
-		"different copies":                         {at(second), at(fork)},
+		"--prefer a or --prefer b":                 {at(second), at(fork)},
 		"node b refuses: withdrawn":                {at(first), withdrawn},
 		"no node is reachable":                     {down, down},
 	} {
-		f, err := Fetch(t.Context(), nodes, []config.Member{{ID: "a"}, {ID: "b"}}, nil)
+		f, err := Fetch{Source: nodes, Members: pairMembers}.Run(t.Context())
 		got := fmt.Sprint(err)
 		if err == nil {
 			got = fmt.Sprintf("got %d from %s %v", f.Revision.Number, f.From, f.Warnings)
@@ -65,5 +67,15 @@ func TestFetchRefusesADescriptionThatANodeIsAheadOf(t *testing.T) {
 		if !strings.Contains(got, want) {
 			t.Errorf("%s, want %q", got, want)
 		}
+	}
+}
+
+func TestPreferringAnOutdatedNodeUndoesNothing(t *testing.T) {
+	first := revision.First()
+	second := first.Next()
+	nodes := describingPair{{has: first, describes: first}, {has: second, describes: second}}
+	f, err := Fetch{Source: nodes, Members: pairMembers, Prefer: "a"}.Run(t.Context())
+	if err != nil || f.Revision.ID != second.ID || f.Overruled != nil {
+		t.Errorf("got %+v, %v", f, err)
 	}
 }
