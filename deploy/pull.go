@@ -235,7 +235,7 @@ func (p *puller) checkMountedKeys(out *Bundle) error {
 // setAside adds a copy of each local secret and each unapplied change that the new bundle lacks.
 func (p *puller) setAside(out *Bundle) {
 	dir := path.Join(asideDir, fmt.Sprintf("revision-%d-%.8s", p.before.Revision.Number, p.before.Revision.ID))
-	var names []string
+	hasFiles := false
 	for _, f := range p.local.Files {
 		stays := out.lookup(f.Path) != nil && bytes.Equal(out.text(f.Path), p.local.text(f.Path))
 		if stays || !p.isIrreplaceable(f.Path) {
@@ -243,14 +243,18 @@ func (p *puller) setAside(out *Bundle) {
 		}
 		saved := p.local.unusedName(path.Join(dir, f.Path), "")
 		out.put(saved, modeSecret, f.Data)
-		names = append(names, f.Path)
+		hasFiles = true
+		isOwnCredential := isPrivate(f.Path) && strings.HasPrefix(f.Path, adminDir(""))
+		if isOwnCredential {
+			out.Notes = append(out.Notes, Note{f.Path, "is no longer valid, and was set aside"})
+		}
 		if p.before.hash(f.Path) == "" {
 			out.moves = append(out.moves, move{f.Path, saved})
 		}
 	}
-	if names != nil {
-		text := "has your files that no longer match the cluster. Don't copy tokens back, because they would become valid again: "
-		out.Notes = append(out.Notes, Note{dir, text + strings.Join(names, ", ")})
+	if hasFiles {
+		const text = "has your files that no longer match the cluster. Don't copy tokens back, because they would become valid again"
+		out.Notes = append(out.Notes, Note{dir, text})
 	}
 }
 

@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"bytes"
+	"crypto/rand"
 	"fmt"
 	"os"
 	"path"
@@ -270,5 +271,26 @@ func TestPullAfterAColleagueReplacedCertificates(t *testing.T) {
 	renewed := bundleOf(t)(Renew(mounted, nextDay))
 	if _, err := Pull(mounted, renewed.File(describedAt), PullOptions{}); err == nil || !strings.Contains(err.Error(), "can't start") {
 		t.Errorf("with keys that containers mount: got %v", err)
+	}
+}
+
+func TestAnOversizedDescriptionDoesNotBlockARevocation(t *testing.T) {
+	t.Parallel()
+	s := specOf("a")
+	s.ClientTLS.ClientCertificates = true
+	for i := len(s.Clients); i < maxClients; i++ {
+		s.Clients = append(s.Clients, Client{fmt.Sprint("client-", i)})
+	}
+	if size := len(render(t, s, Options{}).File(describedAt)); size == 0 || size > description.MaxBytes/4 {
+		t.Errorf("with the most clients, the description has %d bytes", size)
+	}
+
+	b := render(t, specOf("a"), Options{})
+	noise := make([]byte, description.MaxBytes)
+	rand.Read(noise)
+	b = b.with(oidcCAFile, slices.Concat(b.File(caFile(ServiceCA, "")), encodeBlock("NOISE", noise)))
+	b = bundleOf(t)(RemoveClient(b, "web", nextDay))
+	if b.File(describedAt) != nil || !strings.Contains(fmt.Sprint(b.Notes), "nobody can pull") {
+		t.Errorf("got the notes %v", b.Notes)
 	}
 }

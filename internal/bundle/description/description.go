@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 	"github.com/ticketing-io/ticketing/internal/bundle/revision"
@@ -67,9 +68,9 @@ func Parse(data []byte) (Description, error) {
 		return Description{}, ErrTooLarge
 	}
 	var doc document
-	text, err := gzip.NewReader(bytes.NewReader(data))
+	text, err := unpack(data)
 	if err == nil {
-		err = safedecode.Settings.ReadJSON(text, maxUnpacked, &doc)
+		err = safedecode.Settings.JSON(text, &doc)
 	}
 	if err != nil {
 		return Description{}, fmt.Errorf("the description is damaged: %w", err)
@@ -81,4 +82,17 @@ func Parse(data []byte) (Description, error) {
 		return Description{}, fmt.Errorf("the description has an invalid revision: %w", err)
 	}
 	return doc.Description, nil
+}
+
+// unpack reads to the end, where gzip has its checksum.
+func unpack(data []byte) ([]byte, error) {
+	r, err := gzip.NewReader(bytes.NewReader(data))
+	if err != nil {
+		return nil, err
+	}
+	text, err := io.ReadAll(io.LimitReader(r, maxUnpacked+1))
+	if len(text) > maxUnpacked {
+		return nil, ErrTooLarge
+	}
+	return text, err
 }

@@ -60,17 +60,17 @@ func TestInvalidConfigurationChangesNothing(t *testing.T) {
 		}
 	}
 	for want, v := range map[string]volume.Volume{
-		"for node b, but this is node a":   b,
-		"another bundle":                   foreign,
-		"ticketing.toml:1":                 edited(a, nodeconfig.SettingsFile, "", "log_level = 'loud'\n"),
-		"cannot change cluster.data_dir":   edited(a, nodeconfig.SettingsFile, "/var/lib/ticketing", "/var/lib/ticketing/empty"),
-		"cannot change admin.listen":       edited(a, nodeconfig.SettingsFile, "':5280'", "':8080'"),
-		"cannot change the node's address": edited(edited(a, volume.NetworkFile, "", "[Match]"), nodeconfig.SettingsFile, "a.example", "10.0.0.9"),
-		"must be the relative path":        edited(a, nodeconfig.SettingsFile, "'tokens'", "'../ticketing/tokens'"),
-		"does not match":                   edited(a, "tls/admin-key.pem", "", string(b.Files["tls/admin-key.pem"])),
-		"invalid line":                     edited(a, "tokens", "", "a b c\n"),
-		"no admin token has the role":      edited(a, "admin-credentials", "'admin'", "'viewer'"),
-		"unsupported format 2":             edited(a, volume.ServicesFile, "", `{"format":2}`),
+		"for node b, but this is node a": b,
+		"another bundle":                 foreign,
+		"ticketing.toml:1":               edited(a, nodeconfig.SettingsFile, "", "log_level = 'loud'\n"),
+		"cannot change cluster.data_dir": edited(a, nodeconfig.SettingsFile, "/var/lib/ticketing", "/var/lib/ticketing/empty"),
+		"cannot change admin.listen":     edited(a, nodeconfig.SettingsFile, "':5280'", "':8080'"),
+		"cannot change cluster.members":  edited(a, nodeconfig.SettingsFile, "a.example", "10.0.0.9"),
+		"must be the relative path":      edited(a, nodeconfig.SettingsFile, "'tokens'", "'../ticketing/tokens'"),
+		"does not match":                 edited(a, "tls/admin-key.pem", "", string(b.Files["tls/admin-key.pem"])),
+		"invalid line":                   edited(a, "tokens", "", "a b c\n"),
+		"no admin token has the role":    edited(a, "admin-credentials", "'admin'", "'viewer'"),
+		"unsupported format 2":           edited(a, volume.ServicesFile, "", `{"format":2}`),
 	} {
 		rejects(v, time.Now(), want)
 	}

@@ -25,20 +25,7 @@ func validate(dir, next string, v volume.Volume, now time.Time) error {
 		return withCure(nodeconfig.FixedError{What: "a single server into a node of a cluster"})
 	}
 	loaded, err := nodeconfig.LoadInstalled(config.Sources{File: filepath.Join(next, nodeconfig.SettingsFile)})
-	return withCure(cmp.Or(nodeconfig.CheckUpload(old, loaded, err, now), checkAddress(old, loaded, v), checkServices(v)))
-}
-
-// checkAddress returns an error if a volume moves the node to an address that it gets only at its next start. Until then,
-// clients would reject its new certificates.
-func checkAddress(old, next *nodeconfig.Loaded, v volume.Volume) error {
-	isUnchanged := func(m config.Member) bool {
-		return m.ID == old.Config.Cluster.NodeID && slices.Contains(old.Config.Cluster.Members, m)
-	}
-	moves := !slices.ContainsFunc(next.Config.Cluster.Members, isUnchanged)
-	if moves && slices.Contains(needBoot(v.Files), volume.NetworkFile) {
-		return nodeconfig.FixedError{What: "the node's address"}
-	}
-	return nil
+	return withCure(cmp.Or(nodeconfig.CheckUpload(old, loaded, err, now), checkServices(v)))
 }
 
 // needBoot returns the changed files that the operating system can't take while it runs. They don't keep the other files

@@ -31,7 +31,7 @@ func TestApplyTakesEffectAndSurvivesARestart(t *testing.T) {
 	plan := m.apply(next)
 	preview.Done = true
 	want := `{true [ticketing.toml tokens] [{max_waiters 1024 7} {namespace  "billing/": clients [billing]}] ` +
-		`[client token billing] [client token old] [] [] [max_waiters] []}`
+		`[client token billing] [client token old] [] [] [max_waiters] [] []}`
 	want = strings.Replace(want, "1024", plan.Settings[0].From, 1)
 	if fmt.Sprint(plan) != want || fmt.Sprint(preview) != want {
 		t.Errorf("got %v after %v, want %s", plan, preview, want)
@@ -46,7 +46,7 @@ func TestApplyTakesEffectAndSurvivesARestart(t *testing.T) {
 	}
 
 	stored := m.tree()
-	if again := m.apply(next); fmt.Sprint(again) != "{true [] [] [] [] [] [] [] []}" || !maps.Equal(stored, m.tree()) {
+	if again := m.apply(next); fmt.Sprint(again) != "{true [] [] [] [] [] [] [] [] []}" || !maps.Equal(stored, m.tree()) {
 		t.Errorf("a repeated apply has changed something: %v", again)
 	}
 }

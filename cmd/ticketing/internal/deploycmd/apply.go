@@ -175,7 +175,7 @@ func installAdvice(target, dir string, n config.Member, options string) string {
 	return fmt.Sprintf("ticketing serve --config %s/nodes/%s/ticketing.toml", dir, n.ID)
 }
 
-// replaceAdvice is installAdvice for a node that has the files of another bundle, or of another copy.
+// replaceAdvice is installAdvice for a node that has the files of another bundle.
 func replaceAdvice(target, dir string, n config.Member) string {
 	advice := installAdvice(target, dir, n, " -s -- --replace")
 	if target == deploy.TargetAppliance {

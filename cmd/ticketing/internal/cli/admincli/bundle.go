@@ -56,7 +56,7 @@ func (f *Flags) connectBundle(cmd *cobra.Command, p *cli.Program) (*Remote, erro
 
 // guessedOperator is only a note, because scripts rely on the choice of the first admin.
 const guessedOperator = "note: the audit log will name %s, the first of several admins whose keys are in this bundle. " +
-	"If that isn't you, create your own bundle with \"ticketing generate pull\".\n"
+	"Hand the others their operator-key.pem, and delete it here. They can then use \"ticketing generate pull\".\n"
 
 // OverBundle returns a client for all nodes of the bundle in dir, and the name of the operator. The bundle has
 // the files that are empty in files. wanted is for ChooseOperator.

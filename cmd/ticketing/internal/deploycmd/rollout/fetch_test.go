@@ -55,7 +55,7 @@ func TestFetchRefusesADescriptionThatANodeIsAheadOf(t *testing.T) {
 		"from node b: it has none":                 {at(first), {has: second}},
 		"from node b: it describes revision 1":     {at(first), {has: second, describes: first}},
 		"node b has the credentials of revision 2": {at(first), {has: first, describes: first, taken: 2}},
-		"--prefer a or --prefer b":                 {at(second), at(fork)},
+		"conflicting copies":                       {at(second), at(fork)},
 		"node b refuses: withdrawn":                {at(first), withdrawn},
 		"no node is reachable":                     {down, down},
 	} {

@@ -208,9 +208,7 @@ func (b *Bundle) objection(n *Node) (message, hint string) {
 			"This copy is outdated, and could bring back revoked credentials. " + b.pullAdvice()
 	}
 	return fmt.Sprintf("has revision %s, from another copy of this bundle", has),
-		"Each copy has changes that the other lacks. " + b.pullAdvice() + "\n" +
-			"To undo the other copy's changes instead, including its revocations, install the node again:\n" +
-			b.Replace(n.Member)
+		"Each copy has changes that the other lacks. " + b.pullAdvice()
 }
 
 func (b *Bundle) pullAdvice() string {

@@ -28,7 +28,7 @@ type Bundle struct {
 	Unverified bool
 	// Install returns how to give a node its files without apply, for advice. Upgrade also starts the new program.
 	Install, Upgrade func(config.Member) string
-	// Replace is Install for a node that has the files of another bundle, or of another copy.
+	// Replace is Install for a node that has the files of another bundle.
 	Replace func(config.Member) string
 	// Restart returns how to restart a node on its machine, for advice.
 	Restart func(config.Member) string

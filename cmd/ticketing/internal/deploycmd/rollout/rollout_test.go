@@ -95,7 +95,7 @@ var failures = []scenario{
 	spoil("no revision", "not installed from a bundle", func(_ *world, c *fakeNode) { c.state.Revision = nil }),
 	spoil("another cluster", "from another bundle", func(_ *world, c *fakeNode) { c.state.Revision = new(revision.First()) }),
 	spoil("a diverged copy", "from another copy", func(w *world, c *fakeNode) { c.state.Revision = new(w.base.Next()) }),
-	spoil("a diverged copy with more changes", "revocations:\ninstall c", func(w *world, c *fakeNode) {
+	spoil("a diverged copy with more changes", "ticketing generate pull locks", func(w *world, c *fakeNode) {
 		c.state.Revision = new(w.base.Next().Next())
 	}),
 	{"an outdated copy", "a b c", func(w *world) *files {
