@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/internal/test/released"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
@@ -172,14 +173,23 @@ func TestSimulatedApplianceTakesARevocationWithoutKeys(t *testing.T) {
 	s.must("! ticketing generate remove-client pulled app --apply", "updated node a", "INCOMPLETE", "ticketing.env")
 	const isRevoked = "pulled/clients/billing/acquire.sh key -- true && ! first/clients/app/acquire.sh key -- true"
 	s.must(isRevoked)
-	s.boot() // with the first ISO
-	s.must(isRevoked)
+	current, earlier := s.program, released.Program(t, released.V0_7)
+	for _, s.program = range []string{earlier, current} {
+		s.boot() // with the first ISO
+		s.must(isRevoked)
+	}
 
 	t.Log("the admin who has the keys makes the ISO")
 	s.must("ticketing generate pull locks; configure", "REVOKE   client token app", "restart it to apply: ticketing.env")
 	s.attach("locks")
 	s.boot()
 	s.must("ticketing apply pulled", "up to date")
+
+	t.Log("version 0.7.0 takes an ISO that has a description")
+	s.must("ticketing generate add-client locks shop")
+	s.program = earlier
+	s.boot()
+	s.must("configure", "applied: tokens")
 }
 
 // postsToWebhook turns the webhook on. The receiver rejects the post, which status must show.
