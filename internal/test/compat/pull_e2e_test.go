@@ -15,12 +15,12 @@ import (
 	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
 )
 
-// idleServer accepts every configuration.
-type idleServer struct{}
+// acceptingServer accepts every configuration.
+type acceptingServer struct{}
 
-func (idleServer) Reload(config.Config) error { return nil }
-func (idleServer) SetReloadFailed(bool)       {}
-func (idleServer) PublishFacts()              {}
+func (acceptingServer) Reload(config.Config) error { return nil }
+func (acceptingServer) SetReloadFailed(bool)       {}
+func (acceptingServer) PublishFacts()              {}
 
 // startInstalledNode returns the Manager of the node on the recorded machine.
 func startInstalledNode(t *testing.T) *nodeconfig.Manager {
@@ -32,7 +32,7 @@ func startInstalledNode(t *testing.T) *nodeconfig.Manager {
 		if l.Config.Cluster.DataDir != data {
 			t.Fatalf("the node would write to %s", l.Config.Cluster.DataDir)
 		}
-		return idleServer{}, slog.New(slog.DiscardHandler), nil
+		return acceptingServer{}, slog.New(slog.DiscardHandler), nil
 	}))
 	return node
 }
