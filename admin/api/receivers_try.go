@@ -41,7 +41,8 @@ func (a *API) testReceiver(w http.ResponseWriter, r *http.Request) error {
 	err = a.perform(r, "test-receiver", body, func(ctx context.Context) (err error) {
 		if a.TestReceivers == nil {
 			return &answer.Problem{
-				Status: http.StatusConflict, Code: answer.Rejected, Message: "this server can't send notifications", Hint: "Use ticketing serve.",
+				Status: http.StatusConflict, Code: answer.Rejected, Message: "this server can't send notifications",
+				Hint: "Run ticketing webhook test on its machine.",
 			}
 		}
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), ReceiverTestTime)
