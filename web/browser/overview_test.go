@@ -13,7 +13,7 @@ import (
 )
 
 // currentRows selects the current problems, also in a banner.
-const currentRows = ".problem-list li.current, .concerns > li"
+const currentRows = ".problem-list li.current:not(.neutral), .concerns > li"
 
 // problemRow returns an expression for the row that contains a text. It opens the rows, so that their explanations count.
 func problemRow(rows, text string) string {
