@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/jobs/runs"
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
@@ -135,7 +136,7 @@ func (a *API) collectPast(within scope.Scope, from, to, now time.Time) *diagnosi
 		Requests:    a.optional().requests.Report(requests.Query{From: from, To: to, Within: within, Trim: true}),
 		Jobs:        map[string]*jobs.Status{},
 		IncidentsOf: a.incidentsOf,
-		RunsOf:      a.Runs.Of,
+		RunsOf:      func(key string) []runs.Run { return runs.Of(a.Runs, key) },
 	}
 	if p.From > p.To { // nothing is known about the range
 		p.From = min(from.UnixMilli(), p.To)
@@ -151,7 +152,7 @@ func (a *API) collectPast(within scope.Scope, from, to, now time.Time) *diagnosi
 		p.EarlierOverlaps = a.overlapsIn(within, lost.From, lost.To)
 	}
 	p.Others = store.Unusual(others)
-	p.Holds, p.HoldsSince = store.Holds(within, p.From-diagnosis.HoldsLead.Milliseconds(), p.To, diagnosis.MaxReviewedHolds)
+	p.Holds, p.HoldsSince = store.Holds(within.Contains, p.From-diagnosis.HoldsLead.Milliseconds(), p.To, diagnosis.MaxReviewedHolds)
 	p.Outages = store.Outages(1000 * p.From)
 	p.HistoryBegan, _ = store.Reach()
 	return p

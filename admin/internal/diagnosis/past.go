@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/history"
-	"github.com/ticketing-io/ticketing/admin/internal/journal"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/jobs/runs"
 	"github.com/ticketing-io/ticketing/internal/recent"
@@ -36,7 +35,7 @@ type Past struct {
 	Leaderships     []history.Term
 	Outages         []history.Outage // since From
 
-	Holds      []*journal.Hold // since HoldsLead before From, the earliest end first
+	Holds      []*history.Hold // since HoldsLead before From, the earliest end first
 	HoldsSince int64           // Unix time in ms before which Holds is cut off, or 0
 
 	Requests *requests.Report

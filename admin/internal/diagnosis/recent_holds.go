@@ -7,14 +7,14 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/admin/events"
-	"github.com/ticketing-io/ticketing/admin/internal/journal"
+	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
 // hold is a hold from the journal, with the names under which it is grouped.
 type hold struct {
-	*journal.Hold
+	*history.Hold
 	use
 }
 

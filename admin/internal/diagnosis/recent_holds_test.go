@@ -10,7 +10,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
-	"github.com/ticketing-io/ticketing/admin/internal/journal"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/requests"
@@ -27,16 +26,16 @@ func newHour() *Past {
 }
 
 // work adds a hold for each second of a range. change may be nil.
-func (p *Past) work(client string, from, to int, change func(second int, h *journal.Hold)) {
+func (p *Past) work(client string, from, to int, change func(second int, h *history.Hold)) {
 	for s := from; s < to; s++ {
-		h := &journal.Hold{Key: fmt.Sprint("order:", s), Client: client, From: atSecond(s), To: atSecond(s) + 200, Lease: 30_000}
+		h := &history.Hold{Key: fmt.Sprint("order:", s), Client: client, From: atSecond(s), To: atSecond(s) + 200, Lease: 30_000}
 		h.Token = uint64(len(p.Holds) + 1)
 		if change != nil {
 			change(s, h)
 		}
 		p.Holds = append(p.Holds, h)
 	}
-	slices.SortStableFunc(p.Holds, func(x, y *journal.Hold) int { return cmp.Compare(x.To, y.To) })
+	slices.SortStableFunc(p.Holds, func(x, y *history.Hold) int { return cmp.Compare(x.To, y.To) })
 }
 
 // wantRows checks that each row begins with its text. A problem begins with "!".
@@ -57,15 +56,15 @@ func wantRows(t *testing.T, p *Past, want ...string) {
 }
 
 func TestARowSaysWhatANewVersionDidDifferently(t *testing.T) {
-	for want, change := range map[string]func(int, *journal.Hold){
-		"Slots changed: The lock changed from exclusive to 20 slots.":             func(_ int, h *journal.Hold) { h.Slots = 20 },
-		"Slots changed: The lock changed from exclusive to shared.":               func(_ int, h *journal.Hold) { h.Slots = lock.Unlimited },
-		"Lease changed: The lease changed from 30 s to 3 s.":                      func(_ int, h *journal.Hold) { h.Lease = 3000 },
-		"Key changed: New clients acquired eu/order:* instead of order:*.":        func(_ int, h *journal.Hold) { h.Key = "eu/" + h.Key },
-		"Some errors: The work under the lock failed in 10 of 1800":               func(s int, h *journal.Hold) { h.Errored = s%20 == 0 },
-		"Released by another program: ops sweep released":                         func(_ int, h *journal.Hold) { h.ReleasedBy = "ops sweep" },
-		"Used by another program: laptop fix acquired locks that only web-* shop": func(_ int, h *journal.Hold) { h.Client = "laptop fix" },
-		"!Holds ended in errors: The work under the lock failed in 200 of 200 holds. The same key, order:7,": func(_ int, h *journal.Hold) {
+	for want, change := range map[string]func(int, *history.Hold){
+		"Slots changed: The lock changed from exclusive to 20 slots.":             func(_ int, h *history.Hold) { h.Slots = 20 },
+		"Slots changed: The lock changed from exclusive to shared.":               func(_ int, h *history.Hold) { h.Slots = lock.Unlimited },
+		"Lease changed: The lease changed from 30 s to 3 s.":                      func(_ int, h *history.Hold) { h.Lease = 3000 },
+		"Key changed: New clients acquired eu/order:* instead of order:*.":        func(_ int, h *history.Hold) { h.Key = "eu/" + h.Key },
+		"Some errors: The work under the lock failed in 10 of 1800":               func(s int, h *history.Hold) { h.Errored = s%20 == 0 },
+		"Released by another program: ops sweep released":                         func(_ int, h *history.Hold) { h.ReleasedBy = "ops sweep" },
+		"Used by another program: laptop fix acquired locks that only web-* shop": func(_ int, h *history.Hold) { h.Client = "laptop fix" },
+		"!Holds ended in errors: The work under the lock failed in 200 of 200 holds. The same key, order:7,": func(_ int, h *history.Hold) {
 			h.Key, h.Errored = "order:7", true
 		},
 	} {
@@ -78,7 +77,7 @@ func TestARowSaysWhatANewVersionDidDifferently(t *testing.T) {
 }
 
 func TestMixedWorkWithADeployHasNoRowUnlessALockIsDropped(t *testing.T) {
-	mixed := func(s int, h *journal.Hold) {
+	mixed := func(s int, h *history.Hold) {
 		if s%100 != 99 {
 			h.Slots = lock.Unlimited
 		}
@@ -93,7 +92,7 @@ func TestMixedWorkWithADeployHasNoRowUnlessALockIsDropped(t *testing.T) {
 	p.work("web-1 shop[1]", 0, 600, mixed)
 	p.work("web-2 shop[1]", 590, 1800, mixed)
 	wantRows(t, p)
-	p.work("web-3 shop[1]", 1800, 1900, func(_ int, h *journal.Hold) { mixed(0, h) })
+	p.work("web-3 shop[1]", 1800, 1900, func(_ int, h *history.Hold) { mixed(0, h) })
 	wantRows(t, p, "Lock no longer used: New clients never acquired order:*, although they still acquired cart:*.")
 }
 
@@ -104,8 +103,8 @@ func TestTwoSpellingsAreAProblemOnlyIfTheyMeanOneKey(t *testing.T) {
 		{"york:leeds", "leeds:york"}: nil,
 	} {
 		p := newHour()
-		p.work("web shop[1]", 0, 1, func(_ int, h *journal.Hold) { h.Key = keys[0] })
-		p.work("db sync[1]", 0, 1, func(_ int, h *journal.Hold) { h.Key = keys[1] })
+		p.work("web shop[1]", 0, 1, func(_ int, h *history.Hold) { h.Key = keys[0] })
+		p.work("db sync[1]", 0, 1, func(_ int, h *history.Hold) { h.Key = keys[1] })
 		wantRows(t, p, want...)
 	}
 }
@@ -117,7 +116,7 @@ func hourOfJob(lengths map[int]int64) *Past {
 		if lengths[minute] < 0 {
 			continue
 		}
-		p.work("db sync.sh[1]", 60*minute, 60*minute+1, func(_ int, h *journal.Hold) {
+		p.work("db sync.sh[1]", 60*minute, 60*minute+1, func(_ int, h *history.Hold) {
 			h.Key, h.To, h.Outcome = j.Key, h.From+cmp.Or(lengths[minute], 4000), lock.Succeeded.String()
 			r := lock.Run{Token: h.Token, Holder: h.Client, Report: lock.Report{Ending: lock.Succeeded}}
 			r.Start, r.End = time.Duration(h.From)*time.Millisecond, time.Duration(h.To)*time.Millisecond
@@ -169,7 +168,7 @@ func TestADeadlockIsOneRowWithItsSideEffects(t *testing.T) {
 		{At: 1000 * atSecond(60), Kind: events.Deadlock, Key: "round:1", Held: 9000, Text: "deadlock: " + other + ", while " + one},
 	}
 	p.Others.Events = append(p.Others.Events, history.Event{At: 1000 * atSecond(69), Kind: events.Timeout, Key: "van:1", Waited: 10_000})
-	p.work("web shop[1]", 68, 69, func(_ int, h *journal.Hold) { h.Key, h.Errored = "van:1", true })
+	p.work("web shop[1]", 68, 69, func(_ int, h *history.Hold) { h.Key, h.Errored = "van:1", true })
 	for _, pattern := range []string{"van:*", "round:*", "cart:*"} {
 		span := requests.Span{From: atSecond(60), To: atSecond(90)}
 		c := requests.Change{Span: span, Kind: "wait", Pattern: pattern, Text: pattern, Harmful: true}
@@ -203,7 +202,7 @@ func TestOneSlowdownExplainsEachBurstOfFailures(t *testing.T) {
 func TestAnUnusualHoldOfAQuietKeyIsANeutralRow(t *testing.T) {
 	p := hourOfJob(nil)
 	p.Holds[5].Waited = 40_000
-	p.work("ops migrate[1]", 10, 11, func(_ int, h *journal.Hold) { h.To, h.Renewals, h.Source = h.From+180_000, 9, "up.py:3" })
+	p.work("ops migrate[1]", 10, 11, func(_ int, h *history.Hold) { h.To, h.Renewals, h.Source = h.From+180_000, 9, "up.py:3" })
 	wantRows(t, p, "Run delayed: The job waited up to 40 s",
 		"Long hold: ops migrate held order:10 for 3 min, and renewed it 9 times. It was acquired in up.py:3.")
 }
@@ -221,7 +220,7 @@ func BenchmarkReviewOfHolds(b *testing.B) {
 	const pods = 20
 	p := newHour()
 	for pod := range pods {
-		p.work(fmt.Sprintf("web-%d shop[1]", pod), 0, MaxReviewedHolds/pods, func(_ int, h *journal.Hold) {
+		p.work(fmt.Sprintf("web-%d shop[1]", pod), 0, MaxReviewedHolds/pods, func(_ int, h *history.Hold) {
 			h.Key = "order:" + decimal(h.Token)
 		})
 	}

@@ -93,8 +93,8 @@ func (s *Store) Find(key string, token uint64) (r Run, found bool) {
 	return s.keys[key][at].Run, true
 }
 
-// Of returns the runs of a key, by token.
-func (s *Store) Of(key string) (found []Run) {
+// Of returns the runs of a key, by token. As a method, it would become part of the released API.
+func Of(s *Store, key string) (found []Run) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, e := range s.keys[key] {
