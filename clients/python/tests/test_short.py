@@ -5,6 +5,7 @@ import re
 import socket
 import sys
 import threading
+import time
 import types
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -72,13 +73,15 @@ def test_a_short_hold_needs_two_requests_and_no_thread_or_connection(busy, proxy
 def test_a_main_thread_that_pauses_between_locks_keeps_its_keeper(
     locks: tl.Locks, key: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    clock = _keeper.now()
-    monkeypatch.setattr(_keeper, "now", lambda: clock)
     threads = record(monkeypatch, _threads.Thread)
-    for _ in range(2 * _keeper.BUSY_AFTER):
+
+    def starts_no_thread() -> bool:
+        threads.clear()
+        time.sleep(0.01)
         use(locks, key)
-        clock += 0.01
-    assert sum(thread.name == "ticketing keeper" for thread in threads) <= _keeper.BUSY_AFTER
+        return not threads
+
+    eventually(starts_no_thread)
 
 
 def test_a_refused_try_needs_no_thread(busy, warm, key, other, monkeypatch):

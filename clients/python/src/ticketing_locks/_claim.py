@@ -33,7 +33,7 @@ POLL_GROWTH = 3  # a poll is at most this multiple of the wait so far, because a
 MAX_WAIT = 365 * DAY  # of one request
 TRY_TIMEOUT = 30  # for finding a server with wait=0
 HANDLE_TRY_TIMEOUT = 3  # the same for a handle
-LATE_TURN = 2  # how long after its wait a call can still get its turn; the rest of the grace is for the answer
+LATE_TURN = 1.5  # how long after its wait a call can still get its turn; the rest of the grace is for the answer
 MAX_RENEW_INTERVAL = 25  # keeps the connection in the pool; a TLS handshake needs the GIL many times
 CALLBACK_WAIT = 1  # how long a release waits for the callbacks of on_end
 RELEASE_RETRIES = 300  # in the background, because leases don't expire while no node serves
