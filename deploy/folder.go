@@ -53,11 +53,11 @@ func (b *Bundle) Write(dir string) error {
 	if err := os.MkdirAll(dir, modeDir); err != nil {
 		return err
 	}
-	lock, err := lockDir(dir)
+	unlock, err := lockDir(dir)
 	if err != nil {
 		return err
 	}
-	defer lock.Close()
+	defer unlock()
 
 	earlier, err := loadLocked(dir)
 	if err != nil {
@@ -181,17 +181,17 @@ func Load(dir string) (*Bundle, error) {
 	if _, err := os.Lstat(dir); err != nil { // callers recognize a missing bundle by this error
 		return nil, err
 	}
-	lock, err := lockDir(dir)
+	unlock, err := lockDir(dir)
 	if err != nil {
 		return nil, err
 	}
-	defer lock.Close()
+	defer unlock()
 	return loadLocked(dir)
 }
 
-// lockDir locks a bundle's directory until the returned file is closed. Without that, Load would take a running
+// lockDir locks a bundle's directory until unlock is called. Without that, Load would take a running
 // Write for an interrupted one, and two Writes would mix their files.
-func lockDir(dir string) (*os.File, error) {
+func lockDir(dir string) (unlock func(), err error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return nil, err
@@ -204,10 +204,13 @@ func lockDir(dir string) (*os.File, error) {
 
 	deadline := time.Now().Add(maxLockWait)
 	for {
-		mayProceed := tryLock(file)
+		release, mayProceed := tryLock(file)
 		switch {
 		case mayProceed:
-			return file, nil
+			return func() {
+				release()
+				file.Close()
+			}, nil
 		case time.Now().After(deadline):
 			file.Close()
 			return nil, fmt.Errorf("%s is in use by another command: end that one, and run this one again", dir)
@@ -280,6 +283,9 @@ func loadLocked(dir string) (*Bundle, error) {
 	}
 	if len(b.Files) > 0 && b.File(manifestFile) == nil {
 		return nil, fmt.Errorf("%s %w: it has files, but no %s", dir, ErrNotABundle, manifestFile)
+	}
+	if !hasFileModes {
+		b.restoreModes()
 	}
 	return b, b.checkLinks(dir, links)
 }

@@ -1,8 +1,8 @@
-//go:build !unix
+//go:build !unix && !windows
 
 package deploy
 
 import "os"
 
 // tryLock does nothing: this system can't lock a directory.
-func tryLock(*os.File) bool { return true }
+func tryLock(*os.File) (unlock func(), ok bool) { return func() {}, true }

@@ -16,7 +16,7 @@ func TestLoadAndWriteLeaveARunningWriteAlone(t *testing.T) {
 	b := render(t, specOf("a"), Options{})
 	dir := writeBundle(t, b)
 	synctest.Test(t, func(t *testing.T) {
-		running, err := lockDir(dir)
+		unlock, err := lockDir(dir)
 		staged := filepath.Join(dir, finishedDir, "notes")
 		err = errors.Join(err, os.Mkdir(filepath.Dir(staged), modeDir), os.WriteFile(staged, []byte("new"), modeSecret))
 		if err != nil {
@@ -33,7 +33,7 @@ func TestLoadAndWriteLeaveARunningWriteAlone(t *testing.T) {
 			t.Error(err)
 		}
 
-		time.AfterFunc(maxLockWait/2, func() { running.Close() })
+		time.AfterFunc(maxLockWait/2, unlock)
 		if loadFiles(t, dir)["notes"] != "new" {
 			t.Error("Load has not completed the change after its command has ended")
 		}

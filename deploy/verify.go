@@ -158,6 +158,10 @@ func (v *verifier) edits() {
 
 // modes checks that only the owner can read secret files.
 func (v *verifier) modes() {
+	if !hasFileModes {
+		v.note(v.dir, "permissions aren't checked on Windows: keep the bundle in a folder that only you can read")
+		return
+	}
 	n := 0
 	for i := range v.b.Files {
 		f := &v.b.Files[i]

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -128,6 +129,9 @@ func userDir() string {
 // serverDirs returns the directories of all servers that the user may manage. Root may manage
 // those of all users, and its own come before theirs.
 func (m machine) serverDirs() []socketDir {
+	if runtime.GOOS == "windows" { // any user could create systemDir there
+		return []socketDir{{m.own, m.uid}}
+	}
 	dirs := []socketDir{{m.own, m.uid}, {m.system, anyOwner}}
 	if m.uid != 0 {
 		return dirs

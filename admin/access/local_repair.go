@@ -5,10 +5,14 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"runtime"
 )
 
 // isPrivate reports whether only the owner of a file, and root, can access it.
-func isPrivate(info fs.FileInfo) bool { return info.Mode().Perm()&0o077 == 0 }
+// isPrivate reports whether only its owner can enter a directory. Windows has no file modes, but a temporary directory for each user.
+func isPrivate(info fs.FileInfo) bool {
+	return runtime.GOOS == "windows" || info.Mode().Perm()&0o077 == 0
+}
 
 // repair reclaims the directory if other users can access it. In a container, it is part of the data volume, which "chmod -R"
 // and Kubernetes' fsGroup open to the group.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"runtime"
 
 	"github.com/ticketing-io/ticketing/internal/base/input"
 )
@@ -48,6 +49,9 @@ func (c *checker) readSecret(key, name string) (data []byte, ok bool) {
 }
 
 func (c *checker) warnExposed(key, name string) {
+	if runtime.GOOS == "windows" { // it has no file modes
+		return
+	}
 	if info, err := os.Stat(name); err == nil && info.Mode()&0o006 != 0 {
 		c.warn(key, "all users of this machine can access file %q; run chmod o-rw on it", name)
 	}

@@ -31,8 +31,8 @@ func (r *release) file(suffix string) string {
 	return filepath.Join(r.out, "ticketing-"+r.version+suffix)
 }
 
-// program returns the path of the program for an architecture.
-func (r *release) program(arch string) string { return r.file("-linux-" + arch) }
+// program returns the path of the Linux program for an architecture.
+func (r *release) program(arch string) string { return r.programFor(platform{"linux", arch}) }
 
 // noticesFile returns the path of the notices, which are the same for all architectures.
 func (r *release) noticesFile() string { return r.file("-notices.txt") }
@@ -71,7 +71,7 @@ func build(out string, onlyImage bool) error {
 	r := &release{strings.TrimSpace(string(version)), date, out, work}
 	steps := []func() error{r.programs, r.notices, r.documents, r.packages, r.image, r.nodeLibrary, r.materials, r.checksums}
 	if onlyImage {
-		architectures = []string{"amd64"}
+		architectures, workstations = []string{"amd64"}, nil
 		steps = []func() error{r.programs, r.notices, r.image}
 	}
 	for _, step := range steps {

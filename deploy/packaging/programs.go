@@ -11,14 +11,37 @@ import (
 // not the directory that they were built in.
 const sameFlags = "GOFLAGS=-trimpath -buildvcs=auto"
 
-// programs builds a static program for each architecture.
-func (r *release) programs() error {
+// platform is an operating system and an architecture, as Go names them.
+type platform struct{ system, arch string }
+
+// workstations are the platforms on which admins only run commands. They get a program, but no package.
+var workstations = []platform{{"darwin", "arm64"}, {"darwin", "amd64"}, {"windows", "amd64"}}
+
+// platforms returns all platforms that get a program.
+func platforms() (list []platform) {
 	for _, arch := range architectures {
-		path, err := filepath.Abs(r.program(arch))
+		list = append(list, platform{"linux", arch})
+	}
+	return append(list, workstations...)
+}
+
+// programFor returns the path of a platform's program.
+func (r *release) programFor(p platform) string {
+	path := r.file("-" + p.system + "-" + p.arch)
+	if p.system == "windows" {
+		path += ".exe"
+	}
+	return path
+}
+
+// programs builds the program for each platform.
+func (r *release) programs() error {
+	for _, p := range platforms() {
+		path, err := filepath.Abs(r.programFor(p))
 		if err != nil {
 			return err
 		}
-		env := []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + arch, sameFlags}
+		env := []string{"CGO_ENABLED=0", "GOOS=" + p.system, "GOARCH=" + p.arch, sameFlags}
 		if err := run(source, env, "go", "build", "-ldflags=-s -w", "-o", path, "./cmd/ticketing"); err != nil {
 			return err
 		}
@@ -29,8 +52,8 @@ func (r *release) programs() error {
 // notices writes the licenses and notices of what the programs contain.
 func (r *release) notices() error {
 	var programs []string
-	for _, arch := range architectures {
-		programs = append(programs, r.program(arch))
+	for _, p := range platforms() {
+		programs = append(programs, r.programFor(p))
 	}
 	text, err := notices.Of(source, programs...)
 	if err != nil {
