@@ -53,7 +53,12 @@ func (v *verifier) edited(name string) bool {
 
 // provided reports whether a file comes from the operator's CA.
 func (v *verifier) provided(name string) bool {
-	return v.spec.ownCertificates() && (strings.HasSuffix(name, serverCert) || strings.HasSuffix(name, serverKey))
+	for i := range v.spec.Nodes {
+		if p, ok := v.b.provided(&v.spec, i); ok && (name == p.file || name == p.keyFile) {
+			return true
+		}
+	}
+	return false
 }
 
 // renewal says how to replace a certificate that expires.

@@ -106,6 +106,7 @@ func (c *checker) note(field, format string, args ...any) {
 func (c *checker) all() {
 	c.head()
 	c.clientTLS()
+	c.consoleTLS()
 	c.outbound()
 	if c.settingsFit() {
 		c.shared = c.s.loadSections()

@@ -100,7 +100,7 @@ func (m *maker) nodeCertificates(i int) error {
 	if m.s.scheme() == "http" {
 		return nil
 	}
-	return m.certificate(m.service, dir+adminCert, dir+adminKey, leaf{m.s.Name + " console " + n.ID, names, "", server}, false)
+	return m.consoleCertificate(dir, leaf{m.s.Name + " console " + n.ID, names, "", server})
 }
 
 // signedHere reports whether the service CA signed a certificate of the earlier bundle.

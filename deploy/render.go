@@ -106,6 +106,8 @@ func Render(s Spec, o Options) (*Bundle, error) {
 	m.noteUnpublished()
 	m.noteStrandedClients()
 	m.noteRevivedOperators()
+	m.noteUnusableCertificates()
+	m.noteNewConsoleCA()
 	err = m.manifest(version)
 	m.saveEdits()
 	m.saveRemovedSecrets()

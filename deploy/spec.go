@@ -67,6 +67,8 @@ type Spec struct {
 	NameConstraints bool     `toml:"name_constraints,omitempty" json:"name_constraints,omitempty"`
 
 	ClientTLS ClientTLS `toml:"client_tls" json:"client_tls"`
+	// ConsoleTLS allows a company's certificate for the console. It may be nil.
+	ConsoleTLS *ConsoleTLS `toml:"console_tls,omitempty" json:"console_tls,omitempty"`
 	// Outbound has a company's CA and proxy. It may be nil.
 	Outbound *Outbound `toml:"outbound,omitempty" json:"outbound,omitempty"`
 	// Settings are further settings of all servers, in the form of ticketing.toml.

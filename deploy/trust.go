@@ -169,6 +169,13 @@ func (m *maker) certificate(t *trust, certFile, keyFile string, want leaf, hande
 			m.keepFile(keyFile)
 			return nil
 		}
+		hasOnlyExpired := usable && m.now.After(series.End()) && want.fits(series.At(m.now), poolOf(t.file), series.End())
+		if hasOnlyExpired && t.signer == nil { // an admin without the CA key must still be able to revoke a token
+			m.out.Notes = append(m.out.Notes, Note{certFile, "has expired: run ticketing generate renew with --ca-keys"})
+			m.keepFile(certFile)
+			m.keepFile(keyFile)
+			return nil
+		}
 	}
 	switch {
 	case t.signer == nil && kept == nil && handedOver && !replaced:

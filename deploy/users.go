@@ -133,7 +133,7 @@ func (m *maker) serverCA() []byte {
 func (m *maker) admins() error {
 	for _, a := range m.s.Admins {
 		dir := adminDir(a.Name) + "/"
-		if ca := m.serverCA(); ca != nil {
+		if ca := m.consoleCA(); ca != nil {
 			m.out.put(dir+"ca.pem", modeOpen, ca)
 		}
 		if a.Role != "admin" {

@@ -253,8 +253,8 @@ func TestProvidedCertificatesPassVerify(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := verify(t, e.dir, testTime)
-	if r.Faults != nil || !slices.ContainsFunc(r.Checked, func(c string) bool { return strings.HasPrefix(c, "42 TLS handshakes") }) {
-		t.Errorf("want no faults and 42 handshakes, got %v\n%v", r.Faults, r.Checked)
+	if r.Faults != nil || !slices.ContainsFunc(r.Checked, func(c string) bool { return strings.HasPrefix(c, "36 TLS handshakes") }) {
+		t.Errorf("want no faults and 36 handshakes, got %v\n%v", r.Faults, r.Checked)
 	}
 }
 

@@ -24,7 +24,7 @@ func (v *verifier) certificates() {
 	both := []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
 	n := 0
 	verify := func(file, key string, roots *x509.CertPool, uri string, usages []x509.ExtKeyUsage, hosts []string) {
-		if v.b.text(file) != nil {
+		if v.b.text(file) != nil && !v.provided(file) {
 			n++
 			v.certificate(file, key, roots, uri, usages, hosts)
 		}
@@ -36,16 +36,13 @@ func (v *verifier) certificates() {
 			v.fault(dir+nodeCert, "missing: the node can't connect to the others")
 		}
 		verify(dir+nodeCert, dir+nodeKey, cluster, link.NodeURI+node.ID, both, nil)
-		roots := service
-		if v.spec.ownCertificates() {
-			roots = nil // the CAs of the system, which can't be checked here
-			if ca := v.spec.ClientTLS.CA; ca != "" {
-				roots = poolOf([]byte(ca))
-			}
+		if p, ok := v.b.provided(&v.spec, i); ok {
+			n++
+			v.providedCertificate(p)
 		}
 		server := []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
-		verify(dir+serverCert, dir+serverKey, roots, "", server, v.spec.names(i))
-		verify(dir+adminCert, dir+adminKey, roots, "", server, v.spec.names(i))
+		verify(dir+serverCert, dir+serverKey, service, "", server, v.spec.names(i))
+		verify(dir+adminCert, dir+adminKey, service, "", server, v.spec.names(i))
 	}
 	for _, name := range v.b.below("clients") {
 		dir := clientDir(name) + "/"
@@ -98,12 +95,12 @@ func (v *verifier) times(file string, start, end time.Time) {
 	}
 }
 
-// certificate checks one certificate file: the certificate that is in use, and those of its series that follow.
-func (v *verifier) certificate(file, keyFile string, roots *x509.CertPool, uri string, usages []x509.ExtKeyUsage, hosts []string) {
+// series checks the dates and the key of a certificate file, and returns its content, or nil if it is invalid.
+func (v *verifier) series(file, keyFile string) *certs.Series {
 	series, err := certs.Parse(v.b.text(file))
 	if err != nil {
 		v.fault(file, "%v", err)
-		return
+		return nil
 	}
 	v.times(file, series.Start(), series.End())
 	if key := v.b.text(keyFile); key == nil {
@@ -113,7 +110,26 @@ func (v *verifier) certificate(file, keyFile string, roots *x509.CertPool, uri s
 	} else if err != nil {
 		v.fault(keyFile, "doesn't match %s: %v", file, err)
 	}
+	return series
+}
 
+// providedCertificate checks only what clients need, because the admin's CA decides what else a certificate contains.
+func (v *verifier) providedCertificate(p providedCertificate) {
+	series := v.series(p.file, p.keyFile)
+	if series == nil {
+		return
+	}
+	faults, doubts := p.check(series, v.Now)
+	v.Faults = append(v.Faults, faults...)
+	v.Notes = append(v.Notes, doubts...)
+}
+
+// certificate checks one generated file: the certificate that is in use, and those of its series that follow.
+func (v *verifier) certificate(file, keyFile string, roots *x509.CertPool, uri string, usages []x509.ExtKeyUsage, hosts []string) {
+	series := v.series(file, keyFile)
+	if series == nil {
+		return
+	}
 	trusted := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool(), CurrentTime: v.Now}
 	for _, c := range series.Chain {
 		trusted.Intermediates.AddCert(c)
@@ -127,7 +143,7 @@ func (v *verifier) certificate(file, keyFile string, roots *x509.CertPool, uri s
 	}
 }
 
-// leaf checks the identity, names, usages and chain of one certificate. Without roots, it skips the last two.
+// leaf checks the identity, names, usages and chain of one certificate.
 func (v *verifier) leaf(file string, cert *x509.Certificate, want leaf, trusted x509.VerifyOptions) {
 	uri, usages, hosts := want.uri, want.usages, want.hosts
 	identity := ""
@@ -139,24 +155,13 @@ func (v *verifier) leaf(file string, cert *x509.Certificate, want leaf, trusted 
 	if identity != uri {
 		v.fault(file, "wrong identity %q: must be %q", identity, uri)
 	}
-	if trusted.Roots == nil {
-		for _, host := range hosts {
-			if err := cert.VerifyHostname(strings.TrimPrefix(host, "*.")); err != nil && !strings.HasPrefix(host, "*.") {
-				v.fault(file, "not valid for host %s", host)
-			}
-		}
-		return
-	}
 	for _, usage := range usages {
 		if err := certs.CheckUsage(usage, cert); err != nil {
 			v.fault(file, "%v", err)
 			continue
 		}
 		for _, host := range append([]string{""}, hosts...) {
-			if strings.HasPrefix(host, "*.") {
-				host = "any" + strings.TrimPrefix(host, "*")
-			}
-			trusted.DNSName, trusted.KeyUsages = host, []x509.ExtKeyUsage{usage}
+			trusted.DNSName, trusted.KeyUsages = exampleHost(host), []x509.ExtKeyUsage{usage}
 			if _, err := cert.Verify(trusted); err != nil {
 				v.fault(file, "%v", err)
 			}
@@ -211,13 +216,17 @@ type handshakeCheck = func(file, what string, server, client *tls.Config, wanted
 
 func (v *verifier) clientHandshakes(node *Node, server *tls.Config, check handshakeCheck) {
 	file := nodeDir(node.ID) + "/" + serverCert
+	hosts := node.Hosts
+	if v.spec.ownCertificates() {
+		hosts = hosts[:1] // the others are aliases, which a provided certificate may lack
+	}
 	for _, name := range v.b.below("clients") {
 		ca := v.b.text(clientDir(name) + "/ca.pem")
 		if ca == nil {
 			continue
 		}
 		cert := v.pair(clientDir(name)+"/client.pem", clientDir(name)+"/client-key.pem")
-		for _, host := range node.Hosts {
+		for _, host := range hosts {
 			if cert != nil || !v.spec.ClientTLS.ClientCertificates { // otherwise, the certificate was handed out
 				check(file, "client "+name+" to "+host, server, v.client(host, ca, cert), true)
 			}

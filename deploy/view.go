@@ -177,7 +177,7 @@ func (m *maker) monitoring() error {
 	if !m.s.metrics() {
 		return nil
 	}
-	if ca := m.serverCA(); ca != nil {
+	if ca := m.consoleCA(); ca != nil {
 		m.out.put("monitoring/ca.pem", modeOpen, ca)
 	}
 	if err := m.dashboards(); err != nil {

@@ -51,6 +51,8 @@ type Problem struct {
 	UnknownRoute bool `json:"unknown_route,omitempty"`
 	// RemovedNode is the node that could not forward the request, because the leader rejects it as removed.
 	RemovedNode string `json:"removed_node,omitempty"`
+	// Undoes has one line for each change that a refused upload would undo.
+	Undoes string `json:"undoes,omitempty"`
 }
 
 // The effects of a Problem.

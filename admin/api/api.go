@@ -284,7 +284,7 @@ func (a *API) routes() []route {
 		post(backups.ConfirmPath, a.snapshotStored).with(needsState),
 		post("/actions/restore-snapshot", a.restoreSnapshot, "reason", "without_grace_period").with(needsLogOrNone),
 		post("/actions/install-update", a.installUpdate, "reason").with(needsNothing),
-		post("/actions/configure-appliance", a.configureAppliance, "reason").with(needsNothing),
+		post("/actions/configure-appliance", a.configureAppliance, "reason", "refuse_older").with(needsNothing),
 		only(access.Operator, get("/bundle", a.bundle)).with(needsNothing),
 		act("apply-bundle", a.applyBundle).with(needsNothing),
 		act("pull-bundle", a.pullBundle).with(needsNothing),

@@ -28,6 +28,12 @@ type Appliance interface {
 	Backups() fs.FS
 }
 
+// undoGuard is an Appliance that recognizes outdated files.
+type undoGuard interface {
+	// ConfigureUnlessOlder is Configure, but it refuses a file that doesn't descend from the node's revision. See answer.Problem.Undoes.
+	ConfigureUnlessOlder(ctx context.Context, image []byte) (Configured, error)
+}
+
 // Configured is the answer to a new configuration.
 type Configured struct {
 	Done        bool     `json:"done"`
@@ -35,6 +41,8 @@ type Configured struct {
 	NeedRestart []string `json:"need_restart"` // settings that are stored, but not in effect yet
 	// NeedInstall are the changed files that take effect only when the machine starts with the ISO attached.
 	NeedInstall []string `json:"need_install,omitempty"`
+	// Undone describes the changes that an outdated file has undone.
+	Undone []string `json:"undone,omitempty"`
 }
 
 // Backups are the daily backups of an appliance, newest first.
@@ -74,10 +82,18 @@ func (a *API) configureAppliance(w http.ResponseWriter, r *http.Request) error {
 	if a.Appliance == nil {
 		return noAppliance("Change its files and reload it instead.")
 	}
+	configure := a.Appliance.Configure
+	if r.URL.Query().Has("refuse_older") {
+		guard := a.optional().undoGuard
+		if guard == nil {
+			return badRequest("this appliance doesn't support refuse_older")
+		}
+		configure = guard.ConfigureUnlessOlder
+	}
 	of.ID = fmt.Sprintf("sha256:%x", sha256.Sum256(image))
 	var result Configured
 	err = a.perform(r, "configure-appliance", of, func(ctx context.Context) (err error) {
-		result, err = a.Appliance.Configure(ctx, image)
+		result, err = configure(ctx, image)
 		return err
 	})
 	if err == nil {

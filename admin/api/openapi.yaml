@@ -2508,6 +2508,10 @@ paths:
             minLength: 1
             maxLength: 500
           description: "your reason for the action, which is recorded in the audit log"
+        - name: refuse_older
+          in: query
+          schema: {type: string, enum: ["1"]}
+          description: "refuse a file that lacks the node's latest changes, and list them in the error's `undoes`"
       requestBody:
         required: true
         content:
@@ -2920,6 +2924,10 @@ components:
           type: array
           items: {type: string}
           description: "the node's files that changed"
+        undone:
+          type: array
+          items: {type: string}
+          description: "what the file has undone, if it lacked the node's latest changes"
         need_restart:
           type: array
           items: {type: string}
@@ -3182,6 +3190,9 @@ components:
         unknown_route:
           type: boolean
           description: "true if the code is `not_found` because the server doesn't have this route"
+        undoes:
+          type: string
+          description: "with `refuse_older`: what the file would undo, with one sentence on each line"
         removed_node:
           type: string
           description: >-

@@ -28,6 +28,7 @@ type optionalParts struct {
 	scanner           scanner
 	connectionLimiter connectionLimiter
 	inspectable       inspectable
+	undoGuard         undoGuard
 	backupLog         *backups.Log
 
 	// These have empty substitutes. An empty store reports all times as unknown.
@@ -58,6 +59,7 @@ func optionalPartsOf(c *Config) optionalParts {
 	p.scanner, _ = c.Locks.(scanner)
 	p.connectionLimiter, _ = c.Connections.(connectionLimiter)
 	p.inspectable, _ = c.Appliance.(inspectable)
+	p.undoGuard, _ = c.Appliance.(undoGuard)
 	p.backupLog, _ = c.BackupLog.(*backups.Log)
 
 	if finder, ok := c.Locks.(deadlockFinder); ok {

@@ -192,6 +192,34 @@ func TestSimulatedApplianceTakesARevocationWithoutKeys(t *testing.T) {
 	s.must("configure", "applied: tokens")
 }
 
+func TestSimulatedApplianceSaysWhatAnOlderISOUndoes(t *testing.T) {
+	s := newSimulated(t)
+	s.render("", "")
+	s.attach("first")
+	s.boot()
+	uploadInConsole := func(bundle string) string {
+		return `sed 's/^/Authorization: Bearer /' locks/admins/ops/admin-token | curl -sS --noproxy '*' --cacert locks/admins/ops/ca.pem \
+			-H @- -H 'Content-Type: application/octet-stream' --data-binary @` + bundle + `/nodes/a/appliance.iso \
+			"https://$host:5280/api/v1/actions/configure-appliance?reason=test&refuse_older=1"`
+	}
+
+	t.Log("a newer file revokes a token, and brings a company's certificate for the console")
+	s.must(`openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=company -addext subjectAltName=IP:$host \
+			-keyout locks/nodes/a/tls/admin-key.pem | tee company.pem > locks/nodes/a/tls/admin.pem
+		printf "[console_tls]\nca = '''\n%s\n'''\n" "$(cat company.pem)" >> locks/cluster.toml; ticketing generate render locks
+		ticketing generate add-client locks billing; ticketing generate remove-client locks app`)
+	s.must(uploadInConsole("locks"), `"done":true`)
+	s.must("ticketing locks list --admin https://$host:5280 --credential-file locks/admins/ops/admin-token --ca company.pem")
+
+	s.must(uploadInConsole("first"), `"undoes"`, "to revision 1", `app\" becomes valid`, `billing\" stops working`, "tls/admin.pem")
+	s.must("cp -a first diverged; ticketing generate add-client diverged other; "+uploadInConsole("diverged"), "another copy")
+	s.must("ticketing generate render cluster.toml --out foreign; "+uploadInConsole("foreign"), "lose contact with its cluster")
+	s.must("locks/clients/billing/acquire.sh key -- true && ! first/clients/app/acquire.sh key -- true")
+
+	s.must("as ops appliance configure first/nodes/a/appliance.iso", `"app" becomes valid`, "applied:")
+	s.must("first/clients/app/acquire.sh key -- true")
+}
+
 // postsToWebhook turns the webhook on. The receiver rejects the post, which status must show.
 func (s *simulated) postsToWebhook() {
 	receiver := httptest.NewServer(http.NotFoundHandler())

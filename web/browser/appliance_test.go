@@ -14,6 +14,13 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
+// refuseAsOlder answers like a node with a newer revision. The test's nodes don't come from a bundle.
+const refuseAsOlder = `{
+	const send = fetch, error = {code: 'rejected', message: 'outdated', hint: '', undoes: 'The old client token <app> becomes valid.'};
+	window.fetch = async (url, init) => String(url).includes('refuse_older') ? Response.json({error}, {status: 409}) : send(url, init);
+	true;
+}`
+
 // The test stands in for the appliance's configuration service. The node has no leader.
 func TestManageAnAppliance(t *testing.T) {
 	t.Parallel()
@@ -63,11 +70,18 @@ func TestManageAnAppliance(t *testing.T) {
 
 	b.button("Configure appliance…")
 	b.fill("dialog input[name=reason]", "yearly renewal")
-	for _, step := range [][2]string{{"cluster.toml", "Nothing was sent"}, {"appliance.iso", "is for node n2"}, {"appliance.iso", "Configuration applied."}} {
+	for _, step := range [][2]string{{"cluster.toml", "Nothing was sent"}, {"appliance.iso", "is for node n2"}} {
 		b.do(chromedp.SetUploadFiles("dialog input[type=file]", []string{root + "/run/" + step[0]}, chromedp.ByQuery))
 		b.click("dialog button[type=submit]:enabled")
 		b.awaitText(step[1])
 	}
+	b.do(evaluate(refuseAsOlder))
+	b.click("dialog button[type=submit]:enabled")
+	b.awaitText("The old client token <app> becomes valid.")
+	b.await(`document.querySelector('dialog button[type=submit]').disabled`)
+	b.click("dialog input[name=undo]")
+	b.click("dialog button[type=submit]:enabled")
+	b.awaitText("Configuration applied.")
 
 	b.downloads(root)
 	b.button("Download…")

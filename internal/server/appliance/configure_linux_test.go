@@ -74,8 +74,18 @@ func TestInvalidConfigurationChangesNothing(t *testing.T) {
 	} {
 		rejects(v, time.Now(), want)
 	}
-	rejects(a, time.Now().AddDate(20, 0, 0), "correct the clock")
-	rejects(a, time.Now().AddDate(0, -1, 0), "correct the clock")
+	renewed := edited(a, "tls/admin.pem", "", "# renewed\n")
+	rejects(renewed, time.Now().AddDate(20, 0, 0), "correct the clock")
+	rejects(renewed, time.Now().AddDate(0, -1, 0), "correct the clock")
+}
+
+func TestExpiredCertificatesInUseDoNotBlockARevocation(t *testing.T) {
+	a, _ := newVolumes(t)
+	installFiles(t, a)
+	changed, err := store(edited(a, "tokens", "tkc_", "new_"), time.Now().AddDate(20, 0, 0))
+	if err != nil || strings.Join(changed, " ") != "tokens" {
+		t.Errorf("got %v, %v", changed, err)
+	}
 }
 
 func TestUploadBringsOnlyData(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"net"
 	"os"
+	"strings"
 	"sync"
 	"time"
 
@@ -37,6 +38,8 @@ func Here() bool {
 type Machine struct {
 	// Reload makes the server read its files again, and returns the settings that need a restart.
 	Reload func(context.Context) ([]string, error)
+	// Undoes is nodeconfig.Manager.Undoes.
+	Undoes func(files map[string][]byte) ([]string, error)
 	// ConfigFile is the server's configuration file.
 	ConfigFile string
 
@@ -51,10 +54,40 @@ func (*Machine) Backups() fs.FS { return os.DirFS(path(backupDir)) }
 
 // Configure has root store a volume, and reloads the server.
 func (m *Machine) Configure(ctx context.Context, image []byte) (api.Configured, error) {
+	return m.configure(ctx, image, true)
+}
+
+// ConfigureUnlessOlder is Configure, but it refuses a volume that would undo changes, and lists them.
+func (m *Machine) ConfigureUnlessOlder(ctx context.Context, image []byte) (api.Configured, error) {
+	return m.configure(ctx, image, false)
+}
+
+// undoneBy lists the changes that a volume would undo.
+func (m *Machine) undoneBy(image []byte) ([]string, error) {
+	v, err := volume.Read(bytes.NewReader(image))
+	if err != nil {
+		return nil, nil // root refuses it
+	}
+	return m.Undoes(v.Files)
+}
+
+func (m *Machine) configure(ctx context.Context, image []byte, mayUndo bool) (api.Configured, error) {
 	if !m.busy.TryLock() {
 		return api.Configured{}, errBusy
 	}
 	defer m.busy.Unlock()
+
+	undone, err := m.undoneBy(image)
+	switch {
+	case mayUndo: // only root decides
+	case err != nil:
+		return api.Configured{}, nodeconfig.Rejected(withCure(err).Error())
+	case undone != nil:
+		refusal := nodeconfig.Rejected("this file lacks the node's latest changes")
+		refusal.Undoes = strings.Join(undone, "\n")
+		return api.Configured{}, refusal
+	}
+
 	o, err := storeAsRoot(ctx, image)
 	if !o.Stored {
 		return api.Configured{}, err
@@ -69,7 +102,8 @@ func (m *Machine) Configure(ctx context.Context, image []byte) (api.Configured, 
 	if err != nil {
 		return api.Configured{}, err
 	}
-	return api.Configured{Done: true, Changed: append([]string{}, o.Changed...), NeedRestart: restart, NeedInstall: o.NeedBoot}, nil
+	changed := append([]string{}, o.Changed...)
+	return api.Configured{Done: true, Changed: changed, Undone: undone, NeedRestart: restart, NeedInstall: o.NeedBoot}, nil
 }
 
 // imageOf returns the volume of a request. A bundle without the node's keys has none, so the request's files become one.

@@ -1,6 +1,7 @@
 package nodeconfig
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/x509"
 	"errors"
@@ -107,11 +108,13 @@ func checkGrowth(next *Loaded) error {
 func checkCertificates(old, next *Loaded, now time.Time) error {
 	cfg := &next.Config
 	for _, file := range []string{cfg.Cluster.Cert, cfg.Admin.Cert, cfg.TLS.Cert} {
+		name := next.nameOf(file)
+		isInUse := bytes.Equal(old.contents[name], next.contents[name]) // even if it has expired, it must not block a revocation
 		s, err := certs.Parse(next.pem(file))
-		if err != nil {
+		if err != nil || isInUse {
 			continue
 		}
-		err = checkTerm(next.nameOf(file), s, now)
+		err = checkTerm(name, s, now)
 		if err != nil {
 			return fmt.Errorf("%w, but the node's time is %s: renew it, or correct the clock", err, now.UTC().Format(time.RFC3339))
 		}

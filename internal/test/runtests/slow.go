@@ -95,6 +95,7 @@ var needs = map[string]string{
 	"core/node":              "python3-venv",
 	"dashboards":             "prometheus, npm",
 	"deploy":                 "cargo",
+	"deploy/appliance":       "curl, openssl, the git history",
 	"deploy/packaging":       "root, podman, runc, gcc",
 	"internal/test/compat":   "the git history, python3, a JDK, Maven",
 	"internal/test/librarytest": "root, ip, the git history, a JDK, Maven, cargo, gcc, python3, " +

@@ -2,13 +2,17 @@
 
 /** The error of a failed request, with the server's message and hint. */
 export class Problem extends Error {
-  /** @param {number} status @param {{code: string, message: string, hint: string, leader?: {id: string, admin: string}}} error */
+  /**
+   * @param {number} status
+   * @param {{code: string, message: string, hint: string, leader?: {id: string, admin: string}, undoes?: string}} error
+   */
   constructor(status, error) {
     super(error.message);
     this.status = status;
     this.code = error.code;
     this.hint = error.hint;
     this.leader = error.leader;
+    this.undoes = error.undoes?.split('\n');
   }
 }
 

@@ -52,6 +52,7 @@ const configure = (id) => ({
     offset: 32808,
     magic: 'TICKETING ',
     wrong: 'not the appliance.iso of a bundle',
+    mayBeOlder: true,
   },
   done: (/** @type {Api.Configured} */ r) =>
     (r.changed.length || r.need_install ? 'Configuration applied.' : 'The node already has this configuration.') +
@@ -61,8 +62,7 @@ const configure = (id) => ({
       The node validates the file, and applies its client tokens, admin tokens, certificates, time servers and syslog server
       without a restart. Locks stay held.
     </p>
-    <p><b>Client tokens and admin tokens that are not in the file stop working.</b> Repeat this in the console of each node.</p>
-    <p>Choose the newest file, because an old one brings back tokens that you have revoked.</p>`,
+    <p><b>Client tokens and admin tokens that are not in the file stop working.</b> Repeat this in the console of each node.</p>`,
 });
 /** @param {string} [id] */
 const update = (id) => ({

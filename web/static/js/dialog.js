@@ -92,9 +92,11 @@ export function ActionDialog({
   const [problem, setProblem] = useState(/** @type {Problem | null} */ (null));
   const [acting, setActing] = useState(false);
   const [uploaded, setUploaded] = useState(/** @type {File | undefined} */ (undefined));
+  const [mayUndo, setMayUndo] = useState(false);
   const ready =
     reason.trim() !== '' &&
     (!upload || uploaded) &&
+    (!problem?.undoes || mayUndo) &&
     (typed === undefined || confirmed === typed) &&
     fields.every((f) => f.optional || (values[f.name] ?? '').trim() !== '');
 
@@ -107,9 +109,11 @@ export function ActionDialog({
     try {
       const sent = { ...body, ...values, reason: reason.trim() };
       let answer;
-      if (upload && uploaded)
-        answer = await post(`${path}?reason=${encodeURIComponent(sent.reason)}`, await checked(uploaded, upload));
-      else if (file) save(await download(path, sent), file);
+      if (upload && uploaded) {
+        const query = new URLSearchParams({ reason: sent.reason });
+        if (upload.mayBeOlder && !mayUndo) query.set('refuse_older', '1');
+        answer = await post(`${path}?${query}`, await checked(uploaded, upload));
+      } else if (file) save(await download(path, sent), file);
       else answer = await send(path, sent);
       notify(typeof done === 'string' ? done : done(/** @type {Answer} */ (answer)));
       onDone?.();
@@ -119,11 +123,16 @@ export function ActionDialog({
       setProblem(err);
     } finally {
       setActing(false);
+      setMayUndo(false);
     }
   };
   /** @param {(text: string) => void} set */
   const typing = (set) => (/** @type {Typed} */ e) => set(e.currentTarget.value);
-  const choose = (/** @type {Typed} */ e) => setUploaded(e.currentTarget.files?.[0]);
+  const choose = (/** @type {Typed} */ e) => {
+    setUploaded(e.currentTarget.files?.[0]);
+    setProblem(null);
+    setMayUndo(false);
+  };
   const ownFields = fields.map(
     ({ name, label, hint }) => html`<label class="field">
       ${label}
@@ -141,7 +150,7 @@ export function ActionDialog({
     <form style=${{ padding: 0 }} onSubmit=${act}>
       ${children}
       ${ownFields}
-      ${upload && html`<label class="field">${upload.label}<input type="file" name="file" onChange=${choose} /></label>`}
+      ${upload && html`<label class="field">${upload.label}<input type="file" name="file" disabled=${acting} onChange=${choose} /></label>`}
       ${typed !== undefined && confirmation}
       <label class="field">
         Reason
@@ -150,6 +159,7 @@ export function ActionDialog({
         <small>Recorded in the audit log with your name.</small>
       </label>
       ${problem && html`<p class="wrong" role="alert">${problem.message}. <span class="muted">${problem.hint}</span></p>`}
+      ${problem?.undoes && html`<${Undoes} changes=${problem.undoes} accepted=${mayUndo} onAccept=${setMayUndo} />`}
       <div class="buttons">
         <button type="button" onClick=${onClose}>Cancel</button>
         <button type="submit" class="primary ${harmless ? '' : 'danger'}" disabled=${!ready || acting}>
@@ -160,7 +170,25 @@ export function ActionDialog({
   </${Dialog}>`;
 }
 
-/** @typedef {{label: string, offset: number, magic: string, wrong: string}} Upload a file that has the text magic at an offset */
+/**
+ * Lists what an outdated file would undo, and asks for a confirmation.
+ * @param {{changes: string[], accepted: boolean, onAccept: (accepted: boolean) => void}} props
+ */
+function Undoes({ changes, accepted, onAccept }) {
+  return html`<div class="says">
+    <p>If you apply it anyway:</p>
+    <ul>${changes.map((change) => html`<li>${change}</li>`)}</ul>
+    <label class="check">
+      <input type="checkbox" name="undo" checked=${accepted} onChange=${() => onAccept(!accepted)} />
+      <b>Apply this outdated file</b>
+    </label>
+  </div>`;
+}
+
+/**
+ * A file that has the text magic at an offset. With mayBeOlder, the server first checks whether it would undo changes.
+ * @typedef {{label: string, offset: number, magic: string, wrong: string, mayBeOlder?: boolean}} Upload
+ */
 
 /** Rejects a wrong file at once: a browser would send all of it first. @param {File} file @param {Upload} upload */
 async function checked(file, { offset, magic, wrong }) {

@@ -95,6 +95,10 @@ func newApplianceConfigure(p *cli.Program) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		if len(result.Undone) > 0 {
+			fmt.Fprintf(p.Stderr, "warning: this file lacks the node's latest changes. If that was a mistake, send the newest one.\n  %s\n",
+				cli.Printable(strings.Join(result.Undone, "\n  ")))
+		}
 		text := "the node already has this configuration"
 		if len(result.Changed) > 0 {
 			text = "applied: " + cli.Printable(strings.Join(result.Changed, ", "))

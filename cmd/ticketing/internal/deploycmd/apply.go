@@ -18,6 +18,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/deploycmd/rollout"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/base/certs"
 )
 
 const defaultApplyTimeout = 2 * time.Minute
@@ -51,7 +52,7 @@ func newApply(p *cli.Program) *cobra.Command {
 	fs.BoolVar(&f.dryRun, "dry-run", false, "validate and show the changes, but don't make them")
 	f.register(cmd)
 	fs.BoolVar(&f.skipSteps, "skip-steps", false,
-		"replace a client's token, or the CA that clients trust, in one step, even though that locks out clients that still have the old one")
+		"allow changes that lock out clients: replacing their token or their CA in one step, or installing a certificate that they reject")
 	cli.DurationVar(fs, &f.timeout, "timeout", defaultApplyTimeout, "how long to wait for a node to restart or catch up")
 	cli.JSONFlag(cmd, &f.asJSON)
 	cli.KeepInHints(fs, cli.ApplyFlags, "operator", "cert", "key", "ca")
@@ -133,6 +134,10 @@ func loadRendered(dir string) (*deploy.Contents, rollout.Bundle, error) {
 	}
 	return contents, rollout.Bundle{
 		Dir: dir, Revision: current, Nodes: contents.Members, Removed: contents.Removed, AddNodeFlags: addNodeFlags(b, contents.Target),
+		CheckCertificates: func(id string, files []string) ([]string, []string) {
+			faults, warnings := b.CheckCertificates(id, files, certs.Now())
+			return textsOf(faults), textsOf(warnings)
+		},
 		Install: func(n config.Member) string {
 			advice := installAdvice(contents.Target, filepath.Clean(dir), n, "")
 			lacksISO := contents.Target == deploy.TargetAppliance && contents.Files[n.ID]["appliance.iso"] == nil
@@ -148,6 +153,13 @@ func loadRendered(dir string) (*deploy.Contents, rollout.Bundle, error) {
 		Restart: func(n config.Member) string { return restartAdvice(contents.Target, filepath.Clean(dir), n) },
 		Tokens:  contents.Tokens, Namespaces: contents.Namespaces, Unverified: !contents.ClientsHaveCA,
 	}, nil
+}
+
+func textsOf(list []deploy.Fault) (texts []string) {
+	for _, item := range list {
+		texts = append(texts, item.String())
+	}
+	return texts
 }
 
 // addNodeFlags returns the flags that "generate add-node" needs for a new machine, apart from the IDs.

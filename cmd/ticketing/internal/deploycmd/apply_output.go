@@ -34,6 +34,7 @@ type applyReport struct {
 	Nodes    []applyNode       `json:"nodes"`
 	Steps    []applyStep       `json:"steps"`
 	Problems []rollout.Problem `json:"problems"`
+	Warnings []string          `json:"warnings,omitempty"`
 	// Affected are the connections whose token the bundle revokes.
 	Affected []rollout.Connection `json:"affected_connections,omitempty"`
 	// ShutOut has the parts of the change that shut out clients. With ShutOutIncomplete, it may lack clients.
@@ -98,6 +99,10 @@ func (o *applyOutput) plan(plan *rollout.Plan) {
 
 	o.print("cluster %s, revision %s, operator %s\n\n", o.report.Cluster, o.bundle.Revision, o.report.Operator)
 	o.print("%s\n", planText(plan))
+	o.report.Warnings = plan.Warnings
+	for _, warning := range plan.Warnings {
+		fmt.Fprintf(o.p.Stderr, "warning: %s\n", cli.Printable(warning))
+	}
 }
 
 func (o *applyOutput) addSteps(steps []rollout.Step) {

@@ -132,7 +132,7 @@ func (s *serving) start(ctx context.Context) error {
 	if appliance.Here() {
 		machine := &appliance.Machine{ConfigFile: c.File}
 		s.files = nodeconfig.NewManager(s.sources, machine)
-		machine.Reload, c.Appliance = s.files.Reload, machine
+		machine.Reload, machine.Undoes, c.Appliance = s.files.Reload, s.files.Undoes, machine
 	} else {
 		s.files = nodeconfig.NewManager(s.sources, nil)
 	}

@@ -39,6 +39,8 @@ type Plan struct {
 	// Obstacles allow the steps, but the cluster won't match the bundle afterwards. An unreachable node must not
 	// keep the others from revoking a token.
 	Obstacles []Problem
+	// Warnings name the new certificates that clients may reject.
+	Warnings []string
 	// ShutOut has the parts of the change that shut out clients, and Affected the connections whose token it revokes.
 	// With AffectedUnknown, both may lack clients.
 	ShutOut         []Exclusion

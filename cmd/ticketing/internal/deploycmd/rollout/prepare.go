@@ -31,7 +31,7 @@ const (
 type Rollout struct {
 	Bundle  Bundle
 	Cluster Cluster
-	// SkipSteps allows replacing a token or the service CA at once.
+	// SkipSteps allows replacing a token or the service CA at once, and installing a certificate that clients would reject.
 	SkipSteps bool
 	// MayRevoke reports whether the client token with a name may be revoked. If it is nil, all may.
 	MayRevoke func(token string) bool
@@ -94,6 +94,9 @@ func (r *Rollout) Prepare(ctx context.Context) *Plan {
 		}
 	}
 	p.Refusals = r.validate(ctx, p)
+	if p.Refusals == nil {
+		p.Refusals = r.checkCertificates(p)
+	}
 	if p.Refusals != nil {
 		return p
 	}

@@ -26,6 +26,8 @@ type Bundle struct {
 	Namespaces []config.Namespace
 	// Unverified is set if the clients' files have no CA. Such clients connect only to the addresses in their file.
 	Unverified bool
+	// CheckCertificates returns why clients will reject the certificates among some of a node's files, and why they may.
+	CheckCertificates func(id string, files []string) (faults, warnings []string)
 	// Install returns how to give a node its files without apply, for advice. Upgrade also starts the new program.
 	Install, Upgrade func(config.Member) string
 	// Replace is Install for a node that has the files of another bundle.

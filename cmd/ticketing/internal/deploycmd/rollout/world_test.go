@@ -101,6 +101,7 @@ func (w *world) install(id string, r revision.Revision) {
 // bundle returns the next revision with these nodes, and installs those that are new.
 func (w *world) bundle(ids, removed string) *files {
 	f := &files{Bundle: Bundle{Dir: "locks", Revision: w.base.Next(), Removed: strings.Fields(removed)}}
+	f.CheckCertificates = func(string, []string) (faults, warnings []string) { return nil, nil }
 	f.Install = func(n config.Member) string { return "install " + n.ID }
 	f.Replace = func(n config.Member) string { return "install " + n.ID + " --replace" }
 	f.Restart = func(n config.Member) string { return "restart " + n.ID }

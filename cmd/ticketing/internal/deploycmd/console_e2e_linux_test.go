@@ -1,0 +1,64 @@
+//go:build e2e
+
+package deploycmd
+
+import (
+	"testing"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/released"
+)
+
+const issueConsoleCertificate = `set -e
+issue() {
+  name=$1; shift
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout $name.key -out $name.pem -subj /CN=$name "$@"
+}
+issue root
+issue issuing -CA root.pem -CAkey root.key
+issue console -CA issuing.pem -CAkey issuing.key -addext basicConstraints=CA:FALSE -addext 'subjectAltName=DNS:*.example.com'
+printf "[console_tls]\nca = '''\n%s\n'''\n" "$(cat root.pem)" >> locks/cluster.toml`
+
+func TestConsoleGetsACompanyCertificate(t *testing.T) {
+	t.Parallel()
+	need.Tool(t, "openssl")
+	need.Tool(t, "curl")
+	h := newHosts(t, "a.example.com", "b.example.com", "c.example.com")
+	h.installProgram()
+	onEach := func(command string) { h.run("set -e; for n in a b c; do " + command + "; done") }
+	h.run("ticketing generate init locks --host a.example.com --host b.example.com --host c.example.com --target systemd")
+	h.run("ticketing generate add-client locks leaked; cp locks/clients/app/client.json old.json; cp locks/monitoring/ca.pem old.pem")
+	onEach("scp /usr/local/bin/ticketing root@$n.example.com:/usr/local/bin/ticketing")
+	onEach("ticketing generate installer locks $n --no-program | ssh root@$n.example.com sh")
+	const list = "ticketing locks list --admin https://$n.example.com:5280 --credential-file locks/admins/admin/admin-token --ca "
+	const lock = "ticketing run job --client-file old.json -- echo granted"
+	h.await(lock, "granted")
+
+	t.Log("only the last node's file lacks the intermediate certificate, and no node changes")
+	h.run(issueConsoleCertificate)
+	onEach("cat console.pem issuing.pem > locks/nodes/$n/tls/admin.pem; cp console.key locks/nodes/$n/tls/admin-key.pem")
+	h.run("cp console.pem locks/nodes/c/tls/admin.pem")
+	h.exits(exitcode.Refused, "ticketing generate render locks --apply", "1. nodes/c/tls/admin.pem", "append the intermediate")
+	onEach(list + "old.pem")
+
+	t.Log("once it is installed, it doesn't block a revocation")
+	h.exits(0, "ticketing apply locks --skip-steps", "warning: nodes/c/tls/admin.pem")
+	h.exits(0, "ticketing generate remove-client locks leaked --apply", "done: all 3 nodes")
+
+	t.Log("an admin without the key repairs the chain")
+	h.exits(0, "ticketing generate pull copy --node a.example.com:5226 --ca locks/ca/cluster-ca.pem "+
+		"--cert locks/admins/admin/operator.pem --key locks/admins/admin/operator-key.pem")
+	h.exits(0, "cat issuing.pem >> copy/nodes/c/tls/admin.pem; ticketing generate render copy --apply", "done: all 3 nodes")
+	h.exits(0, "ticketing generate verify copy")
+	onEach(list + "root.pem; " + list + "locks/admins/admin/ca.pem; ssh root@$n.example.com ticketing locks list")
+	onEach(`sed 's/^/Authorization: Bearer /' locks/monitoring/metrics-token |
+		curl -fsS --noproxy '*' -H @- --cacert locks/monitoring/ca.pem https://$n.example.com:5280/metrics`)
+	h.await(lock, "granted")
+
+	t.Log("0.7.0 serves it too")
+	h.run("ssh root@a.example.com systemctl stop ticketing")
+	h.run("scp " + released.Program(t, released.V0_7) + " root@a.example.com:/usr/local/bin/ticketing")
+	h.run("ssh root@a.example.com systemctl start ticketing")
+	h.await("n=a; "+list+"root.pem && echo listed", "listed")
+}

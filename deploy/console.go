@@ -1,0 +1,62 @@
+package deploy
+
+import (
+	"slices"
+)
+
+const consoleCAField = "console_tls.ca"
+
+// ConsoleTLS lets admins replace a node's tls/admin.pem and tls/admin-key.pem with a certificate from their own CA.
+// The nodes' settings and the clients' CA stay the same.
+type ConsoleTLS struct {
+	// CA is the root CA of those certificates in PEM form. Commands and Prometheus verify the console with it.
+	CA string `toml:"ca,multiline" json:"ca"`
+}
+
+// consoleTLS validates the section of that name.
+func (c *checker) consoleTLS() {
+	switch {
+	case c.s.ConsoleTLS == nil:
+	case c.s.ownCertificates():
+		c.fault("console_tls", "the console already uses the certificate that you provide for clients: remove this section")
+	case c.s.scheme() == "http":
+		c.fault("console_tls", "the console of a local cluster without TLS uses plain HTTP: remove this section, or change client_tls.mode")
+	default:
+		c.caText(consoleCAField, c.s.ConsoleTLS.CA)
+	}
+}
+
+// consoleCertificate keeps the console certificate that an admin has put into a node's directory, or else adds a generated one.
+func (m *maker) consoleCertificate(dir string, generated leaf) error {
+	note := func(text string) { m.out.Notes = append(m.out.Notes, Note{dir + adminCert, text}) }
+	isForeign := m.keep.isForeign(dir + adminCert)
+	if isForeign && m.s.ConsoleTLS != nil {
+		m.keepFile(dir + adminCert)
+		m.keepFile(dir + adminKey)
+		if m.change.renew {
+			note("wasn't renewed, because it comes from your own CA")
+		}
+		return nil
+	}
+	if isForeign {
+		note("is replaced with a generated certificate. To use your own, set " + consoleCAField + " in " + SpecFile)
+	}
+	return m.certificate(m.service, dir+adminCert, dir+adminKey, generated, false)
+}
+
+// consoleCA is serverCA for the console's users. It keeps the service CA, so that the nodes can switch one at a time.
+func (m *maker) consoleCA() []byte {
+	if m.s.ConsoleTLS == nil {
+		return m.serverCA()
+	}
+	return slices.Concat(m.serverCA(), onlyCertificates([]byte(m.s.ConsoleTLS.CA)))
+}
+
+// noteNewConsoleCA reminds the admin of the copies that a new CA makes outdated.
+func (m *maker) noteNewConsoleCA() {
+	isNew := m.s.ConsoleTLS != nil && !sameValue(m.s.ConsoleTLS, m.before.Cluster.ConsoleTLS)
+	if isNew && m.keep.File(manifestFile) != nil {
+		m.out.Notes = append(m.out.Notes, Note{consoleCAField, "is new. Before you apply its certificates, " +
+			"give Prometheus the new monitoring/ca.pem, and anyone who uses --admin the new admins/NAME/ca.pem"})
+	}
+}
