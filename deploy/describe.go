@@ -80,7 +80,7 @@ func describedFiles(d *description.Description) (*Bundle, error) {
 	b := &Bundle{}
 	for _, name := range slices.Sorted(maps.Keys(d.Files)) {
 		if !isDescribed(name) {
-			return nil, fmt.Errorf("the description has the unexpected file %.80q: a newer version made it, or somebody has tampered with it", name)
+			return nil, fmt.Errorf("the description has the unexpected file %.80q: a newer version made it, or it was tampered with", name)
 		}
 		b.put(name, modeSecret, []byte(d.Files[name]))
 	}

@@ -12,15 +12,16 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
 	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
 )
 
 // acceptingServer accepts every configuration.
 type acceptingServer struct{}
 
-func (acceptingServer) Reload(config.Config) error { return nil }
-func (acceptingServer) SetReloadFailed(bool)       {}
-func (acceptingServer) PublishFacts()              {}
+func (acceptingServer) Reload(config.Config, *outbound.Network) error { return nil }
+func (acceptingServer) SetReloadFailed(bool)                          {}
+func (acceptingServer) PublishFacts()                                 {}
 
 // startInstalledNode returns the Manager of the node on the recorded machine.
 func startInstalledNode(t *testing.T) *nodeconfig.Manager {

@@ -58,7 +58,9 @@ func (f *operatorFlags) check(cmd *cobra.Command) error {
 }
 
 // connect returns the cluster of a bundle. It doesn't send a request yet. command is the default reason for the audit log.
-func (f *operatorFlags) connect(ctx context.Context, p *cli.Program, dir string, c *deploy.Contents, command string) (*bundleCluster, error) {
+func (f *operatorFlags) connect(
+	ctx context.Context, p *cli.Program, dir string, c *deploy.Contents, command string,
+) (*bundleCluster, error) {
 	r, operator, err := admincli.OverBundle(ctx, p, dir, c, f.operator, link.Files{Cert: f.cert, Key: f.key, CA: f.ca})
 	if err != nil {
 		return nil, err

@@ -83,7 +83,7 @@ func TestAnInstallerFromAnOutdatedCopyRevivesNoToken(t *testing.T) {
 	h.rejects("copy", "former")
 
 	t.Log("the current bundle is lost, and the copy takes its place")
-	h.exits(exitcode.Refused, "ticketing generate remove-client copy former --apply", "installer copy a | ssh root@a sh"+withReplace)
+	h.exits(exitcode.Refused, "ticketing generate remove-client copy former --apply", "ticketing generate pull copy")
 	h.exits(0, installLine("copy", "a")+withReplace, "WARNING")
 	h.await("ticketing apply copy", "up to date")
 	h.accepts("copy", "other")
