@@ -122,6 +122,11 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 		}
 	})
 
+	openJob := func() {
+		w.to("/job?key=etl")
+		w.await("document.querySelector('.job-page .problem-list')") // it loads last, and moves the chart
+	}
+
 	subtest("the header leads to a failing job, whose bars are durations", func(t *testing.T) {
 		w.button("Back to now")
 		w.click(".strip .job-alerts[href='#/']")
@@ -138,19 +143,19 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 			}
 		}
 		check("td > .runs .run")
-		w.to("/job?key=etl")
+		openJob()
 		check(".durations .run")
 		w.click(".job-runs tbody a")
 		w.await(fmt.Sprintf("location.hash === '#/run?key=etl&token=%s'", runs[19].Token))
 	})
 
 	subtest("a click, a drag and the keyboard choose a time", func(t *testing.T) {
-		w.to("/job?key=etl")
+		openJob()
 		w.drag(0.125, 0.125)
 		if query := w.awaitHistory(); !timeOf(query, "at").Equal(runs[2].Start) || query.Get("key") != "etl" {
 			t.Errorf("click: got %v, want the start of the third run", query)
 		}
-		w.to("/job?key=etl")
+		openJob()
 		w.drag(0.475, 0.125)
 		if query := w.awaitHistory(); query.Get("incident") != fmt.Sprintf("%d-%d", runs[2].Start.UnixMilli(), runs[9].Start.UnixMilli()) {
 			t.Errorf("drag: got %v, want the third to the tenth run", query)

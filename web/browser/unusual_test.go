@@ -3,6 +3,8 @@ package browser
 import (
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/client"
 )
 
 func TestOneSearchShowsWhatWasUnusual(t *testing.T) {
@@ -11,7 +13,8 @@ func TestOneSearchShowsWhatWasUnusual(t *testing.T) {
 	w.signIn(s, tokens["operator"])
 
 	t.Log("a program's page has its patterns, and the settings in which its pods differ")
-	oldPod, newPod := connectAs(t, "pay-7d9f8b6c5d-x2k9p app", s.Addr), connectAs(t, "pay-796c54d4f4-2lltp app", s.Addr)
+	oldPod := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: "pay-7d9f8b6c5d-x2k9p app"})
+	newPod := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: "pay-796c54d4f4-2lltp app"})
 	acquire(t, oldPod, "balance:20306", time.Minute).Close()
 	acquire(t, newPod, "balance:20307", 2*time.Minute).Close()
 	acquire(t, newPod, "Courier:20306:balance", time.Minute).Close()
