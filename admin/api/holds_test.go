@@ -27,8 +27,9 @@ func TestTheSummaryOfHoldsShowsWhatANewPodDoesDifferently(t *testing.T) {
 		}
 		add(oldPod, events.Event{Kind: events.Timeout, Key: "balance:1", Unusual: true, Details: &events.Details{WaitLimit: 4987}})
 		time.Sleep(time.Minute)
+		details := &events.Details{Slots: 20, Errored: true}
 		for range 3 {
-			add(newPod, events.Event{Kind: events.Released, Key: "balance:1", Lease: time.Second, Details: &events.Details{Slots: 20, Errored: true}})
+			add(newPod, events.Event{Kind: events.Released, Key: "balance:1", Lease: time.Second, Details: details})
 		}
 		add(newPod, events.Event{Kind: events.FailedTries, Key: "balance:1", Tries: 1})
 		add(newPod, events.Event{Kind: events.Released, Key: "courier:1:balance"})
@@ -57,7 +58,8 @@ func TestTheSummaryOfHoldsShowsWhatANewPodDoesDifferently(t *testing.T) {
 		for _, s := range row.Settings {
 			settings[s.Seen.Client] = append(settings[s.Seen.Client], fmt.Sprint(s.Name, " ", s.Number))
 		}
-		for pod, want := range map[string][]string{oldPod: {"slots 0", "lease 60000", "wait 5000"}, newPod: {"slots 20", "lease 1000", "wait 0"}} {
+		wanted := map[string][]string{oldPod: {"slots 0", "lease 60000", "wait 5000"}, newPod: {"slots 20", "lease 1000", "wait 0"}}
+		for pod, want := range wanted {
 			if !slices.Equal(settings[pod], want) {
 				t.Errorf("%s: got %q, want %q", pod, settings[pod], want)
 			}

@@ -666,12 +666,16 @@ paths:
         - name: mine
           in: query
           required: false
-          schema: {type: string, enum: ["0", "1"]}
+          schema:
+            type: string
+            enum: ["0", "1"]
           description: "set to 1 to include only the namespaces that you manage"
         - name: local
           in: query
           required: false
-          schema: {type: string, enum: ["0", "1"]}
+          schema:
+            type: string
+            enum: ["0", "1"]
           description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
       responses:
         "200":

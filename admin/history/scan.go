@@ -40,7 +40,8 @@ func (s *Store) scanJournal(q *Query, series journal.Series, visit func(*Event))
 		}
 		read++
 		details = events.Details{Outcome: r.Outcome, Slots: uint32(r.Slots), Source: r.Source, Errored: r.Errored}
-		e = Event{At: r.To, Key: r.Key, Client: r.Name, Address: r.Address(), Held: (r.To - r.From) / 1000, Lease: int64(r.Lease), Details: &details}
+		e = Event{At: r.To, Key: r.Key, Client: r.Name, Address: r.Address(), Details: &details}
+		e.Held, e.Lease = (r.To-r.From)/1000, int64(r.Lease)
 		switch {
 		case isHold(r):
 			e.Kind = endKinds[r.Kind]

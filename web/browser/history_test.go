@@ -108,7 +108,7 @@ func TestHistoryShowsWhatHappenedAtATime(t *testing.T) {
 	// The job that lost its lock, and its run, lead to the outage.
 	w.to("/job?key=election")
 	w.await("document.querySelector('.verdict a[href*=\"id=outage-\"]')")
-	w.click(".job-runs tbody a[href^='#/run']")
+	w.clickMoving(".job-runs tbody a[href^='#/run']")
 	w.await("document.querySelector('.run-facts')")
 	w.click(`.verdict a[href*="id=outage-"]`)
 	w.await(headline + "?.startsWith('No locks were granted')")

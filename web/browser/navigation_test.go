@@ -145,7 +145,7 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 		check("td > .runs .run")
 		openJob()
 		check(".durations .run")
-		w.click(".job-runs tbody a")
+		w.clickMoving(".job-runs tbody a")
 		w.await(fmt.Sprintf("location.hash === '#/run?key=etl&token=%s'", runs[19].Token))
 	})
 

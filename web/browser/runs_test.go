@@ -159,7 +159,7 @@ func TestANotificationLeadsToTheReasonOfAFailure(t *testing.T) {
 	w.click(".job-now a")
 	w.await("location.hash.startsWith('#/job?') && document.querySelector('.job-runs')")
 	w.awaitOnFirstScreen(reason)
-	w.click(".job-runs tbody a")
+	w.clickMoving(".job-runs tbody a")
 	w.click(`.run-facts a[href*="` + exampleTrace + `"]`)
 	w.await("document.querySelector('.waterfall')")
 	w.search(exampleTrace)

@@ -114,7 +114,7 @@ func TestDeclaredAndWatchedJobsAreShownAndStopped(t *testing.T) {
 	w.awaitText("it triggers no alerts, but still runs")
 	w.awaitText("stopped by")
 
-	w.click(".job-runs tbody a")
+	w.clickMoving(".job-runs tbody a")
 	w.await(fact("Lock") + "?.startsWith('none') && document.querySelector('.output')")
 	if eval[bool](w, `/Waited/.test(document.querySelector('.run-facts').innerText) || !!document.querySelector('.run-facts a[href*=client]')`) {
 		t.Error("the page of a watched run has a wait or a link to a client")
@@ -130,7 +130,7 @@ func TestAWatchedRunOpensItsOwnEntryInHistory(t *testing.T) {
 	}
 	for key, story := range map[string]string{"backup": "failed with exit code 3", "cleanup": "succeeded after"} {
 		w.to("/job?key=" + key)
-		w.click(".job-runs tbody a")
+		w.clickMoving(".job-runs tbody a")
 		w.click(".run-facts header a")
 		w.await(fmt.Sprintf(`/%s.*%s/s.test(document.querySelector('#chosen-entry')?.innerText)`, key, story))
 		w.awaitText("failed with exit code 4")

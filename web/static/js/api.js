@@ -67,9 +67,12 @@ const copied = /^\/(overview|jobs?|run|cluster|history|timeline|activity|audit)\
 /** The parameters that a leader up to 0.7.0 rejects, and that a page can do without. @type {Record<string, string[]>} */
 const dispensable = {
   '/timeline': ['sample'],
-  '/traces': ['since', 'search', 'order'],
+  '/traces': ['since', 'from', 'to', 'search', 'order'],
   '/search': ['mine', 'recent'],
 };
+
+/** The answers to requests that had to do without such a parameter. */
+export const simplified = new WeakSet();
 
 /** @typedef {Record<string, string | number | undefined>} Query empty parameters are left out */
 
@@ -100,12 +103,16 @@ export async function get(route, query = {}) {
   } catch (err) {
     if (!(err instanceof Problem)) throw err;
     const unknown = dispensable[route]?.find((name) => query[name] && err.message === `unknown parameter: "${name}"`);
-    if (unknown) return get(route, { ...query, [unknown]: undefined });
+    if (unknown) {
+      const answer = await get(route, { ...query, [unknown]: undefined });
+      simplified.add(answer);
+      return answer;
+    }
     if (query.search && err.message === 'unknown parameter: "search"')
       return get(route, { ...query, search: undefined, q: query.search });
     const leaderMayNotTrim = err.status === 400 && query.trim; // 0.5.0 rejects this parameter
     if (leaderMayNotTrim) return get(route, { ...query, trim: undefined });
-    const leaderMayBeOlder = err.status === 400 && 'group' in query; // 0.3.0 rejects this parameter
+    const leaderMayBeOlder = err.status === 400 && ('group' in query || 'result' in query); // older versions reject these
     const ownNodeMayKnow = copied.test(route) && (err.status >= 500 || leaderMayBeOlder);
     if (!ownNodeMayKnow) throw err;
     return ask('GET', pathOf(route, { ...query, local: 1 }), (r) => r.json());

@@ -52,12 +52,23 @@ function concerning(causes, { program, clients }) {
 }
 
 /**
+ * Returns the program that caused the most waiting. If it used various keys, prefers a pattern that explains most of it.
+ * @param {Api.ProgramCause[]} causes @param {Props} props
+ */
+function largestCause(causes, props) {
+  const [ofPattern] = concerning(causes, props);
+  const [ofProgram] = concerning(props.of.programs ?? causes, props);
+  const saysMore = ofPattern && ofProgram && !ofProgram.pattern && 2 * ofPattern.share > ofProgram.share;
+  return saysMore ? ofPattern : ofProgram;
+}
+
+/**
  * Some waiting is normal. So a program's page leads with it only after timeouts, or after long waits for anything but itself.
  * @param {Props & {total?: Api.RequestFigures}} props
  */
 export function TopCause(props) {
   const { of: profile, program, pattern, clients, total } = props;
-  const top = profile.causes ? concerning(profile.programs ?? profile.causes, props)[0] : profile.top;
+  const top = profile.causes ? largestCause(profile.causes, props) : profile.top;
   if (!top) return null;
 
   const isItself = top.holder === program || clients.some((row) => row.client === top.holder);

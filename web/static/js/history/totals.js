@@ -10,7 +10,8 @@ const minute = 60000;
 
 /**
  * Each count filters the timeline below it.
- * @param {{of: Api.Totals, errors: number, now: number}} props errors: holds that ended with one; now: when the totals were received
+ * @param {{of: Api.Totals, errors: number, now: number}} props
+ * errors: holds that ended with one; now: when the totals were received
  */
 export function Totals({ of: totals, errors, now }) {
   const unreported = Math.max(0, totals.grants - totals.succeeded - totals.failed - totals.expired - errors);

@@ -106,9 +106,12 @@ function linesOf(row, summary, subject) {
   ];
 }
 
-/** @param {Line} line */
-function clientsCell({ seen: { clients, client } }) {
-  return clients === 1 ? clientLink(client) : clients > 1 && counted(clients, 'client');
+/** A marked line names one of its clients, which shows the deployment that they belong to. @param {Line} line */
+function clientsCell({ seen: { clients, client }, tone = 'plain' }) {
+  if (clients === 0) return null;
+  if (clients === 1) return clientLink(client);
+  if (tone === 'plain') return counted(clients, 'client');
+  return html`${clientLink(client)}<div class="muted detail">and ${count(clients - 1)} more</div>`;
 }
 
 /**

@@ -53,7 +53,8 @@ export function settingText({ name, value }) {
 }
 
 /**
- * Separates the settings that all requests share from the others. A wait is known only if it failed, so it never counts as shared.
+ * Separates the settings that all requests share from the others.
+ * A wait is known only if it failed, so it never counts as shared.
  * @param {Api.HoldRow} row
  */
 export function settingsOf({ settings }) {

@@ -58,7 +58,10 @@ function itemOfRuns({ kind, runs, from, to }, { of: { key }, runs: all, shownOut
   return { from, to, label: kind, tone: kind === 'failed' ? 'bad' : 'warn', content };
 }
 
-/** A pause lasts until its time is over, or until the next pause or resume. @param {Api.ActivityEntry[]} entries the newest first */
+/**
+ * A pause lasts until its time is over, or until the next pause or resume.
+ * @param {Api.ActivityEntry[]} entries the newest first
+ */
 function itemsOfActions(entries) {
   const done = entries.filter(({ action }) => action?.outcome === 'done');
   return done.map((entry, i) => {

@@ -39,8 +39,9 @@ function Conclusion({ of: { clients, total, failures, nodes } }) {
   const programs = new Set(clients.map((client) => client.program || client.name));
   const connections = nodes.reduce((sum, node) => sum + node.open, 0);
   const noun = nodes.some((node) => node.error) ? 'known connection' : 'connection';
-  const size = html`<b>${counted(total, 'client')}</b> of ${total > clients.length && 'at least '}
-    ${counted(programs.size, 'program')}
+  const knowsPrograms = clients.some((client) => client.program); // a leader before 0.8.0 names none
+  const ofPrograms = ` of ${total > clients.length ? 'at least ' : ''}${counted(programs.size, 'program')}`;
+  const size = html`<b>${counted(total, 'client')}</b>${knowsPrograms && ofPrograms}
     ${total === 1 ? ' has ' : ' have '}${counted(connections, noun)}${nodes.length > 1 && ' to all nodes together'}.`;
   return html`<div class="conclusion">
     ${failures.length > 0 && html`<${LastFailure} of=${failures} />`}

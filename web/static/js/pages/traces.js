@@ -1,6 +1,7 @@
 // The traces that the leader has in memory.
 import { useRef, useState } from '../../vendor/hooks.mjs';
 import { html, Empty, Key, Title, Who } from '../ui.js';
+import { simplified } from '../api.js';
 import { count, duration, keyText } from '../format.js';
 import { useKeys } from '../keyboard.js';
 import { changeParams, currentPage, evidenceLink, traceLink } from '../state.js';
@@ -56,6 +57,7 @@ export function Traces() {
       html`<button type="button" aria-pressed=${name === order}
         onClick=${() => changeParams({ order: name, slowest: '' })}>${text}</button>`,
   );
+  const isSimplified = polled.data && simplified.has(polled.data);
   const traces = polled.data?.traces.filter(isListed) ?? [];
   const list = answered(polled, ({ tracing, traces: all }) => {
     if (!tracing) return html`<${Empty} title="Tracing is disabled"><p>OTEL_SDK_DISABLED is set.</p><//>`;
@@ -72,6 +74,7 @@ export function Traces() {
       <${Scope} of=${filters} />
       <${Follow} following=${following} onClick=${toggleFollow} />
     </div>
+    ${isSimplified && html`<p class="banner">The leader runs an older version, which ignores the time range and the order.</p>`}
     <section class="card flush traces">${list}</section>`;
 }
 

@@ -42,7 +42,8 @@ export function useProblems(more = {}) {
  */
 export function Problems({ pattern = '', program = '', only }) {
   const polled = useProblems({ pattern, program, only: only ?? '' });
-  if (polled.problem) return html`<p class="problem-list muted">Problems can't be listed now.</p>`;
+  const when = polled.problem?.status === 404 ? 'while the leader runs an older version' : 'now';
+  if (polled.problem) return html`<p class="problem-list muted">Problems can't be listed ${when}.</p>`;
   return polled.data?.rows.length ? html`<${ProblemList} of=${polled} />` : null;
 }
 
