@@ -80,6 +80,12 @@ final class Acquisition {
             return Deadline.min(Deadline.min(share, graceEnd.left().plusSeconds(1)), untilStartBy());
         }
 
+        /** Returns how long a call may wait to be sent. A later attempt would only cost a connection and a cancel. */
+        Duration forThrottle() {
+            Duration useful = Deadline.max(end.left().minus(SHORT_ATTEMPT), Duration.ZERO);
+            return Deadline.min(Deadline.min(useful, graceEnd.left()), untilStartBy());
+        }
+
         /** Returns the end of the retries. A node that falls silent often shows only as the election that follows. */
         Deadline endOfRetries(Answer last, boolean hadSilence) {
             boolean mayBeElecting = last.is("no_leader") || last.is(Answer.UNKNOWN);
@@ -297,8 +303,7 @@ final class Acquisition {
     }
 
     private Attempt sendThrottled(Claim claim, Duration poll, Deadline yieldEnd) throws InterruptedException {
-        Duration left = Deadline.min(limits.graceEnd().left(), limits.untilStartBy());
-        boolean maySend = locks.throttle.enter(Deadline.min(left, yieldEnd.left()));
+        boolean maySend = locks.throttle.enter(Deadline.min(limits.forThrottle(), yieldEnd.left()));
         if (!maySend) {
             return new Attempt(Throttle.notSent(), true);
         }

@@ -45,7 +45,11 @@ final class Attempts {
     Answer send(String operation, JsonObject body, Diagnosis diagnosis, Duration poll, Duration limit)
             throws InterruptedException {
         try (Exchanges single = new Exchanges()) {
-            return send(single, operation, body, diagnosis, poll, limit);
+            Answer answer = send(single, operation, body, diagnosis, poll, limit);
+            if (single.isFirstUnsent()) { // it needs no cancel, which would compete with the renewals in a burst
+                return Answer.failure(Kind.SILENCE, Answer.UNREACHABLE, answer.message(), null);
+            }
+            return answer;
         }
     }
 
@@ -117,7 +121,9 @@ final class Attempts {
 
     /** Reports whether another attempt can help. A wrong setting at one address leaves the others. */
     boolean canRetry(Answer last) {
-        return last.isTemporary() && mismatches < transport.scout.addresses().size();
+        // The first test keeps a burst's unsent calls away from the scout's monitor, which the renewals need.
+        boolean hasUsableAddress = mismatches == 0 || mismatches < transport.scout.addresses().size();
+        return last.isTemporary() && hasUsableAddress;
     }
 
     /** Sleeps before the next attempt, for a random time so that clients don't retry in step. */

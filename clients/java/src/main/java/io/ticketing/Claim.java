@@ -30,7 +30,8 @@ final class Claim {
     private final Locks locks;
     private final Terms terms;
     private final JsonObject body;
-    private String secret = UUID.randomUUID().toString();
+    /** Null before the first attempt. A whole burst at the random generator would block a renewal's TLS handshake. */
+    private String secret;
     private boolean isQueued;
     private boolean mayHold;
 
@@ -40,7 +41,7 @@ final class Claim {
         this.key = key;
         this.terms = terms;
         attempts = locks.transport.attempts(Attempts.NORMAL);
-        body = request();
+        body = locks.transport.request(key);
         terms.options().entrySet().forEach(option -> body.add(option.getKey(), option.getValue()));
         body.addProperty("lease", terms.leaseWithin(terms.maximum()));
         if (!holding.isEmpty()) {
@@ -63,6 +64,9 @@ final class Claim {
     Answer attempt(Duration waitLeft, Duration longestPoll, Duration limit) throws InterruptedException {
         Deadline waitEnd = Deadline.after(waitLeft);
         Deadline end = Deadline.after(limit);
+        if (secret == null) {
+            chooseSecret();
+        }
         Answer answer = send(waitLeft, longestPoll, limit);
         if (!rejectsNewField(answer)) {
             return answer;
@@ -70,6 +74,11 @@ final class Claim {
         locks.transport.noteOldServer();
         dropNewFields();
         return send(waitEnd.left(), longestPoll, end.left());
+    }
+
+    private void chooseSecret() {
+        secret = UUID.randomUUID().toString();
+        body.addProperty("claim", secret);
     }
 
     /** The code is "unsupported" if only the leader is old. */
@@ -105,8 +114,7 @@ final class Claim {
             default -> earlierMayHold;
         };
         if (answer.flag(Transport.TAKEN_BACK)) { // that cancel may still be on its way, and would end a later grant
-            secret = UUID.randomUUID().toString();
-            body.addProperty("claim", secret);
+            chooseSecret();
         }
         isQueued = answer.is("waiting");
         answer.text("stamp").ifPresent(stamp -> body.addProperty("stamp", stamp));

@@ -9,6 +9,11 @@ interface Exchange extends AutoCloseable {
     /** Returns the answer, or nothing at the deadline. In that case, another call continues the exchange. */
     Optional<Answer> await(Deadline end) throws InterruptedException;
 
+    /** Reports whether it is certain that no byte of the request has been sent so far. */
+    default boolean isUnsent() {
+        return false;
+    }
+
     /** Abandons the request if it has no answer. */
     @Override
     void close();
@@ -20,6 +25,11 @@ interface Exchange extends AutoCloseable {
             @Override
             public Optional<Answer> await(Deadline end) throws InterruptedException {
                 return inner.await(end).map(change);
+            }
+
+            @Override
+            public boolean isUnsent() {
+                return inner.isUnsent();
             }
 
             @Override

@@ -81,6 +81,11 @@ final class Exchanges implements AutoCloseable {
         return Optional.ofNullable(decision.getNow(null));
     }
 
+    /** Reports whether the first copy has timed out before it had a connection, and hasn't been resumed. */
+    boolean isFirstUnsent() {
+        return suspended != null && suspended.isUnsent();
+    }
+
     /** Lets the first copy go on in the background, if it has timed out. */
     void resume() {
         if (suspended != null) {

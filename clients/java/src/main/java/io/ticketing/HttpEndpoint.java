@@ -119,6 +119,11 @@ final class HttpEndpoint implements Endpoint {
             }
         }
 
+        @Override
+        public boolean isUnsent() {
+            return call == null || call.sent() == null;
+        }
+
         private void prepareCall() {
             call = new HttpCall(dialer, pool, access.tls(), this::encode);
             plan = outage.plan(urlCount.getAsInt());

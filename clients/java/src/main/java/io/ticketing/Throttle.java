@@ -15,9 +15,22 @@ final class Throttle {
 
     private final Semaphore permits = new Semaphore(MAX_UNANSWERED, true);
 
-    /** Waits for up to a time, and reports whether the caller may send. If so, it must call {@link #leave}. */
+    /**
+     * Waits for up to a time, and reports whether the caller may send. If so, it must call {@link #leave}. A caller
+     * that wakes up after that time, as in a starved process, passes its turn on.
+     */
     boolean enter(Duration time) throws InterruptedException {
-        return permits.tryAcquire(time.toNanos(), TimeUnit.NANOSECONDS);
+        boolean hasRoom = permits.tryAcquire(0, TimeUnit.NANOSECONDS); // without a timeout, it would jump the queue
+        if (hasRoom) {
+            return true;
+        }
+        Deadline end = Deadline.after(time);
+        boolean hasTurn = permits.tryAcquire(time.toNanos(), TimeUnit.NANOSECONDS);
+        if (hasTurn && end.passed()) {
+            leave();
+            return false;
+        }
+        return hasTurn;
     }
 
     void leave() {

@@ -7,9 +7,13 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.google.gson.JsonObject;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -88,6 +92,30 @@ class BurstTest {
             lock.check();
         }
         assertThat(server.isHeld("k")).isFalse();
+    }
+
+    @Test
+    void callWhoseTurnComesInItsLastSecondIsNotSent() throws Exception {
+        fillThrottle();
+        Future<?> call = Transport.THREADS.submit(
+                () -> fails("unreachable", () -> locks.request("k").tryHold(ofMillis(1))));
+        Server.await(() -> call.isDone() || !locks.throttle.limitPoll(ofSeconds(1)).equals(ofSeconds(1)));
+        Thread.sleep(2000);
+        locks.throttle.leave();
+        call.get();
+        assertThat(sent).isEmpty();
+    }
+
+    @Test
+    void attemptThatGetsNoConnectionNeedsNoCancel() throws Exception {
+        try (var silent = new ServerSocket(0, 16, InetAddress.getByName("127.0.0.1"))) {
+            Locks stalled = Locks.builder().urls("https://127.0.0.1:" + silent.getLocalPort()).build();
+            var terms = new Terms(List.of("k"), new JsonObject(), ofSeconds(15), ZERO, Deadline.FOREVER, ZERO, null,
+                    false, false);
+            var claim = new Claim(stalled, "k", terms, List.of());
+            assertThat(claim.attempt(ZERO, ZERO, ofMillis(100)).code()).isEqualTo("unreachable");
+            assertThat(claim.cancel()).isDone();
+        }
     }
 
     @Test
