@@ -51,6 +51,18 @@ func TestTheCompanysCAAndProxyReachTheNodesOfEachTarget(t *testing.T) {
 	}
 }
 
+func TestAPullRecreatesTheOutboundSettings(t *testing.T) {
+	s := teamSpec(TargetAppliance)
+	b := render(t, s, Options{})
+	s.Outbound = &Outbound{Proxy: "me@proxy.example.com:3128", CA: string(b.File("nodes/a/" + clusterCAs))}
+	b.put(proxyPasswordFile, modeSecret, []byte("s3cret\r\n"))
+	b = render(t, s, Options{Keep: b})
+	const name = "nodes/b/" + outbound.File
+	if pulled := pull(t, nil, b); string(pulled.File(name)) != string(b.File(name)) || pulled.Unrendered() {
+		t.Errorf("the bundle needs a render, or has other settings: %s", pulled.File(name))
+	}
+}
+
 func TestAnInstallationAddsAndRemovesTheProxy(t *testing.T) {
 	s, root := specOf("a", TargetDeb), t.TempDir()
 	var b *Bundle

@@ -190,7 +190,8 @@ test('a change of the target leaves no value in a hidden field', () => {
 
 test('pasted values are sent without spaces and trailing commas, but key prefixes stay', () => {
   const admin = [{ name: 'eve', role: 'viewer', manages: ['', 'a '] }];
-  const { spec } = requestOf({ ...initialSpec(), gateway: '10.0.0.1 ', dns: ['10.0.0.2', ''], admin }, '');
+  const client = [{ name: 'app' }, { name: '' }];
+  const { spec } = requestOf({ ...initialSpec(), gateway: '10.0.0.1 ', dns: ['10.0.0.2', ''], admin, client }, '');
   assert.deepEqual(spec, { ...initialSpec(), gateway: '10.0.0.1', dns: ['10.0.0.2'], admin });
 });
 

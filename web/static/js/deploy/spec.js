@@ -124,7 +124,8 @@ export function unanswered(spec) {
  * @param {string} webhookURL a secret, which is why it is not part of the spec and its link
  */
 export function requestOf(spec, webhookURL) {
-  return { spec: lean(trimmed(spec)), init: true, webhook_url: webhookURL };
+  const client = spec.client.filter((c) => c.name !== ''); // after a trailing comma
+  return { spec: lean(trimmed({ ...spec, client })), init: true, webhook_url: webhookURL };
 }
 
 /** The fields in which white space counts, and in which an empty text stands for the namespace of all other keys. */
