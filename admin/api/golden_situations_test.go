@@ -97,7 +97,7 @@ func (s *situation) serve(pause time.Duration, id, whyEnded string) {
 func (s *situation) addOwnProblems() {
 	now := time.Now().UTC()
 	s.state.ReloadFailed = true
-	s.state.Facts = &facts.Facts{LowSpaceDir: "/data", LowSpaceMiB: 300}
+	s.state.Facts = &facts.Facts{LowSpaceDir: "/data", LowSpaceMiB: 300, FailedBuild: "0.8.0.2", ClockUnsynchronized: true}
 	s.state.Records.LostAt = now
 	s.state.Records.Undone = &replica.Undone{At: now, Copy: s.state.Clustered}
 	s.state.TokenTime = now.Add(time.Hour)
@@ -105,6 +105,7 @@ func (s *situation) addOwnProblems() {
 	s.state.LimitsReached = limits.Jobs + " " + limits.Burst(limits.Handshakes)
 	s.api.Expiring = func() time.Time { return now.Add(time.Hour) }
 	s.api.WebhookError = func() error { return errors.Join(errDisk, failedPost{errors.New("receiver chat: 410")}) }
+	s.api.ExportFailure = func() string { return "HTTP status 401" }
 	s.api.auditFailure.Store(&errDisk)
 	s.api.BackupLog = stoppedBackups(s.test)
 	s.rewire()
