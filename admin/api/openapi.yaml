@@ -2514,7 +2514,9 @@ paths:
           description: "your reason for the action, which is recorded in the audit log"
         - name: refuse_older
           in: query
-          schema: {type: string, enum: ["1"]}
+          schema:
+            type: string
+            enum: ["1"]
           description: "refuse a file that lacks the node's latest changes, and list them in the error's `undoes`"
       requestBody:
         required: true
