@@ -294,3 +294,24 @@ func TestAnOversizedDescriptionDoesNotBlockARevocation(t *testing.T) {
 		t.Errorf("got the notes %v", b.Notes)
 	}
 }
+
+func TestPullKeepsACompanysProxyAndConsoleCertificate(t *testing.T) {
+	t.Parallel()
+	other := specOf("a")
+	other.Name = "company"
+	company := render(t, other, Options{})
+	ca := string(company.File(caFile(ServiceCA, "")))
+
+	s := teamSpec(TargetAppliance)
+	b := render(t, s, Options{}).with("proxy-password", []byte("secret\n"))
+	for _, name := range []string{"nodes/a/" + adminCert, "nodes/a/" + adminKey} {
+		b = b.with(name, company.File(name))
+	}
+	s.ConsoleTLS, s.Outbound = &ConsoleTLS{CA: ca}, &Outbound{CA: ca, Proxy: "http://locks@proxy.example.com:3128"}
+	b = render(t, s, Options{Keep: b})
+
+	got, _ := render(t, s, Options{Keep: pull(t, nil, b)}).Revision()
+	if want, _ := b.Revision(); got.ID != want.ID {
+		t.Error("the pulled bundle gives the nodes other files")
+	}
+}
