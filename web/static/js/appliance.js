@@ -56,7 +56,9 @@ const configure = (id) => ({
   },
   done: (/** @type {Api.Configured} */ r) =>
     (r.changed.length || r.need_install ? 'Configuration applied.' : 'The node already has this configuration.') +
-    (r.need_install ? ` To finish, attach the ISO to the machine and restart it, which installs ${r.need_install.join(', ')}.` : '') +
+    (r.need_install
+      ? ` To finish, attach the ISO to the machine and restart it, which installs ${r.need_install.join(', ')}.`
+      : '') +
     (r.need_restart.length ? ` Restart the machine to apply ${r.need_restart.join(', ')}.` : ''),
   says: html`<p>
       The node validates the file, and applies its client tokens, admin tokens, certificates, time servers and syslog server
