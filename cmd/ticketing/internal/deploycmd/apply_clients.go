@@ -10,7 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/deploycmd/rollout"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/rollout"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 )

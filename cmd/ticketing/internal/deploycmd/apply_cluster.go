@@ -19,7 +19,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/deploycmd/rollout"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/rollout"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/deploy"

@@ -9,8 +9,8 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/rollout"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/deploycmd/rollout"
 )
 
 // The results of apply.

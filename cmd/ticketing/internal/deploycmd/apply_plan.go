@@ -10,8 +10,8 @@ import (
 	"text/tabwriter"
 
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/rollout"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/deploycmd/rollout"
 	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/bundles"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/deploycmd/rollout"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/rollout"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/internal/base/input"
