@@ -217,6 +217,12 @@ func RotateToken(b *Bundle, client string, o Options) (Change, error) {
 		fmt.Sprintf("When all nodes have it, switch the client to the new token: ticketing generate rotate-token DIR %s --finish", client))
 }
 
+// RestartRotation is RotateToken for a client whose second token may have been lost. It replaces that token if there is one.
+func RestartRotation(b *Bundle, client string, o Options) (Change, error) {
+	out, err := rerender(b, o, change{token: client, again: true})
+	return withInstallStep(out, err, false)
+}
+
 // FinishToken gives a client the token that RotateToken added, and removes the old one from the
 // nodes.
 func FinishToken(b *Bundle, client string, o Options) (Change, error) {

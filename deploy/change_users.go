@@ -52,8 +52,11 @@ func (s *Spec) deliverStep(client string) string {
 }
 
 // namespaceTables returns the tables [[settings.namespace]]. A change of a table changes the Spec.
-func (s *Spec) namespaceTables() (tables []map[string]any) {
-	list, _ := s.Settings[namespaceSetting].([]any)
+func (s *Spec) namespaceTables() []map[string]any { return tablesOf(s.Settings[namespaceSetting]) }
+
+// tablesOf returns the tables in a setting that is a list.
+func tablesOf(setting any) (tables []map[string]any) {
+	list, _ := setting.([]any)
 	for _, item := range list {
 		if table, ok := item.(map[string]any); ok {
 			tables = append(tables, table)

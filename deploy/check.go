@@ -114,6 +114,7 @@ func (c *checker) all() {
 		c.namespaces()
 		c.receivers()
 		c.oidc()
+		c.consoleChanges()
 	}
 	c.count()
 	for i := range c.s.Nodes {

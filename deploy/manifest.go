@@ -93,7 +93,7 @@ func sum(data []byte) string {
 // format returns the oldest format that can describe the bundle.
 func (m *maker) format() int {
 	switch {
-	case m.s.Outbound != nil, m.s.ConsoleTLS != nil, m.out.lookup(proxyPasswordFile) != nil:
+	case m.s.Outbound != nil, m.s.ConsoleTLS != nil, m.s.ConsoleChanges, m.out.lookup(proxyPasswordFile) != nil:
 		return outboundFormat
 	case m.out.lookup(collector.HeadersFile) != nil, m.s.sharesNetwork():
 		return collectorFormat

@@ -43,6 +43,7 @@ type Options struct {
 type change struct {
 	renew  bool   // all leaf certificates
 	token  string // name of a client that gets a second token
+	again  bool   // that token replaces an earlier second one
 	finish string // name of a client whose old token is removed
 	user   string // name of a console user, or metricsUser, whose credentials are replaced
 	ca     string // clusterCA or serviceCA
@@ -222,7 +223,7 @@ func (m *maker) tokens() error {
 		return fmt.Errorf("the name %q is too long for a second token: the limit is %d bytes; "+
 			"add a client with a shorter name, move the jobs to it, and remove this one", name, link.MaxID-len(newSuffix))
 	}
-	if name := m.change.token; name != "" && existing[name+newSuffix] != "" {
+	if name := m.change.token; name != "" && existing[name+newSuffix] != "" && !m.change.again {
 		return fmt.Errorf("client %q already has a new token: finish that first with --finish", name)
 	}
 	if name := m.change.finish; name != "" && existing[name+newSuffix] == "" {

@@ -46,6 +46,8 @@ type Spec struct {
 	Metrics *bool `toml:"metrics,omitempty" json:"metrics,omitempty"`
 	// HTTP turns on the HTTP API for locks.
 	HTTP bool `toml:"http,omitempty" json:"http,omitempty"`
+	// ConsoleChanges lets admins change the clients, users and receivers in the console.
+	ConsoleChanges bool `toml:"console_changes,omitempty" json:"console_changes,omitempty"`
 	// CertificateDays is how long new certificates are valid. The default is five years and three months.
 	CertificateDays int `toml:"certificate_days,omitempty" json:"certificate_days,omitempty"`
 	// Gateway is the router of the appliances that have a static address.

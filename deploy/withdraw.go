@@ -79,7 +79,7 @@ func (m *maker) formerAdmins() []string {
 		}
 	}
 	for _, name := range m.keep.below("admins") {
-		cert := m.keptOperator(name)
+		cert := m.keep.operator(name)
 		if cert != nil && !m.withdrawn.Covers(name, cert.NotBefore) {
 			names = append(names, name)
 		}
@@ -90,9 +90,9 @@ func (m *maker) formerAdmins() []string {
 	return slices.Compact(names)
 }
 
-// keptOperator returns a user's operator certificate in the earlier bundle, or nil.
-func (m *maker) keptOperator(name string) *x509.Certificate {
-	list, err := parseCertificates(m.keep.text(adminDir(name) + "/operator.pem"))
+// operator returns a user's operator certificate, or nil.
+func (b *Bundle) operator(name string) *x509.Certificate {
+	list, err := parseCertificates(b.text(adminDir(name) + "/operator.pem"))
 	if err != nil {
 		return nil
 	}
@@ -103,7 +103,7 @@ func (m *maker) keptOperator(name string) *x509.Certificate {
 // may be from a machine whose clock is ahead.
 func (m *maker) lastOperatorStart(name string) time.Time {
 	start := m.issueTime(link.OperatorURI + name).Add(-clockSlack)
-	if cert := m.keptOperator(name); cert != nil && cert.NotBefore.After(start) {
+	if cert := m.keep.operator(name); cert != nil && cert.NotBefore.After(start) {
 		return cert.NotBefore.UTC()
 	}
 	return start

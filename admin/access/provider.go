@@ -196,7 +196,7 @@ func (a *Access) finishSignIn(w http.ResponseWriter, r *http.Request) {
 		answer.JSON(w, outcomeForm{Outcome: outcomeNoGrant, Sent: sentFormOf(who.Issuer, &sent)})
 		return
 	}
-	if err := a.beginSession(w, r, &session{user: user, person: who}); err != nil {
+	if err := a.beginSession(w, r, &session{user: user, person: who, freshUntil: freshUntil(sent.Authenticated)}); err != nil {
 		a.refuseSignIn(w, r, &answer.Problem{
 			Status: http.StatusConflict, Code: answer.Rejected, Message: "sign-in failed: " + err.Error(), Hint: providerHint,
 		})

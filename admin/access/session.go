@@ -40,6 +40,8 @@ type session struct {
 	ended   chan struct{}
 	timer   *time.Timer
 
+	freshUntil time.Time // see FreshFor
+
 	// Only for the copy of another node's session.
 	home      string
 	confirmed time.Time // when the home was last asked
@@ -47,7 +49,7 @@ type session struct {
 
 // begin starts a session for a credential. It returns false if the credential has been removed in the meantime.
 func (a *Access) begin(w http.ResponseWriter, r *http.Request, h *holder) bool {
-	return a.beginSession(w, r, &session{user: h.user(), by: h}) == nil
+	return a.beginSession(w, r, &session{user: h.user(), by: h, freshUntil: time.Now().Add(freshTime)}) == nil
 }
 
 // beginSession starts a session and sets its cookie. It ends the browser's earlier sessions, which a sign-out

@@ -50,6 +50,7 @@ type lane struct {
 // sharedForm is a session as its home describes it.
 type sharedForm struct {
 	AgeMs      int64   `json:"age_ms"`
+	FreshMs    int64   `json:"fresh_ms,omitempty"` // see FreshFor
 	Person     *person `json:"person,omitempty"`
 	Credential string  `json:"credential,omitempty"` // see Credential.fingerprint
 }
@@ -134,6 +135,7 @@ func (a *Access) copyOf(home string, form *sharedForm) *session {
 	now := time.Now()
 	age := time.Duration(form.AgeMs) * time.Millisecond
 	s := &session{home: home, person: form.Person, began: now.Add(-age), used: now, confirmed: now, ended: make(chan struct{})}
+	s.freshUntil = now.Add(time.Duration(form.FreshMs) * time.Millisecond)
 	if form.Person != nil {
 		s.user = a.provider.userOf(form.Person)
 		return s
@@ -257,7 +259,7 @@ func (a *Access) showShared(w http.ResponseWriter, r *http.Request) {
 		})
 		return
 	}
-	form := sharedForm{AgeMs: time.Since(s.began).Milliseconds(), Person: s.person}
+	form := sharedForm{AgeMs: time.Since(s.began).Milliseconds(), FreshMs: s.freshFor().Milliseconds(), Person: s.person}
 	if s.by != nil {
 		form.Credential = s.by.fingerprint()
 	}

@@ -17,6 +17,7 @@ const (
 	BadRequest      Code = "bad_request"
 	Unauthenticated Code = "unauthenticated"
 	Forbidden       Code = "forbidden"
+	SignInAgain     Code = "sign_in_again" // the action needs a more recent sign-in
 	NotFound        Code = "not_found"
 	StaleToken      Code = "stale_token" // the key has a new grant with another token
 	InProgress      Code = "in_progress" // a grant of the key is in progress

@@ -57,8 +57,9 @@ type action struct {
 	released string // the number of locks, once the action has released them
 	excluded string // the number of selected locks outside the user's namespaces, if any
 
-	added, revoked string // credentials, once a bundle is validated
-	failed         string // the receivers that didn't accept a test
+	added, revoked  string // credentials, once a bundle is validated
+	change, pending string // a change from the console, and the nodes that still lack it
+	failed          string // the receivers that didn't accept a test
 }
 
 // target returns the fields that say what the action changes, for the audit log.
@@ -70,7 +71,7 @@ func (a *action) target() map[string]string {
 		"prefix": a.Prefix, "cooldowns": a.Cooldowns, "up_to_token": a.UpToToken, "released": a.released,
 		"excluded": a.excluded, "pause_ms": a.PauseMs.String(), "for_ms": a.ForMs.String(),
 		"added": a.added, "revoked": a.revoked, "confirm": a.Confirm, "machine": a.Machine,
-		"receiver": a.Receiver, "failed": a.failed,
+		"receiver": a.Receiver, "failed": a.failed, "change": a.change, "pending": a.pending,
 	} {
 		if value != "" {
 			t[name] = value

@@ -28,6 +28,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/backups"
+	"github.com/ticketing-io/ticketing/internal/bundle/edit"
 	"github.com/ticketing-io/ticketing/internal/contention"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/jobs/runs"
@@ -294,6 +295,13 @@ func (a *API) routes() []route {
 		get("/appliances", a.appliances).with(needsNothing),
 		act("download-support", a.downloadSupport).with(needsNothing),
 		act("test-receiver", a.testReceiver).with(needsNothing),
+		only(access.Admin, get("/settings/changes", a.editStatus)).with(needsNothing),
+		post("/settings/preview", a.previewChange).with(needsNothing),
+		act("change-settings", a.changeSettings).with(needsNothing),
+		act("finish-settings", a.finishSettings).with(needsNothing),
+		act("download-description", a.downloadDescription).with(needsNothing),
+		post(edit.OfferPath, a.receiveSettings).with(needsNothing),
+		post(edit.DescriptionPath, a.shareDescription).with(needsNothing),
 		post("/deploy/check", a.deploy(func(d *Deploy) handler { return d.check })).with(needsNothing),
 		post("/deploy/bundle", a.deploy(func(d *Deploy) handler { return d.bundle })).with(needsNothing),
 	}

@@ -56,6 +56,8 @@ type Bundle struct {
 	Source   string             `json:"source"`
 	// TakenRevision is the number of the later revision whose credentials the node has taken from another node, or 0.
 	TakenRevision int `json:"taken_revision,omitempty"`
+	// Copy is "needed" if the node's newest revision came from a console, and "made" once an admin has fetched it from this node.
+	Copy string `json:"copy,omitempty"`
 	// NeedRestart are the settings that differ from those with which the node has started.
 	NeedRestart []string `json:"need_restart"`
 	// Returned says why the node could not start with the settings of Revision, and uses its previous ones.
@@ -241,16 +243,16 @@ func readBundleRequest(w http.ResponseWriter, r *http.Request) (request BundleRe
 const maxListed = 1000
 
 // listOf returns credentials as one text. If they are too many, it ends with the number of the others.
-func listOf(credentials []BundleCredential) string {
+func listOf[T any](credentials []T) string {
 	var names []string
 	size := 0
 	for i, c := range credentials {
-		size += len(c.String())
+		size += len(fmt.Sprint(c))
 		if size > maxListed {
 			names = append(names, fmt.Sprintf("and %d more", len(credentials)-i))
 			break
 		}
-		names = append(names, c.String())
+		names = append(names, fmt.Sprint(c))
 	}
 	return strings.Join(names, ", ")
 }

@@ -1701,10 +1701,10 @@ paths:
                   description: "URL of the console, which ends in a slash"
                 prompt:
                   type: string
-                  enum: ["", silent, another]
+                  enum: ["", silent, another, login]
                   description: >-
                     `silent` asks the provider to sign the user in without showing a page. `another` asks it to let the
-                    user choose an account
+                    user choose an account, and `login` to authenticate the user again
       responses:
         "200":
           description: "the URL to send the browser to"
@@ -2580,6 +2580,199 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/BundlePlan"}
         default: {$ref: "#/components/responses/Problem"}
+  /settings/changes:
+    get:
+      summary: "Find out whether the console can change the settings"
+      description: >-
+        The node asks the other nodes for their revisions.
+      x-role: admin
+      x-node: local
+      responses:
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [enabled, revision, pending, unreachable, needs_copy, forked, fresh_ms]
+                properties:
+                  enabled: {type: boolean}
+                  revision: {type: integer, description: "the newest one; 0 if editing is off"}
+                  pending: {type: array, items: {type: string}, description: "the nodes that aren't known to have the revision"}
+                  unreachable: {type: array, items: {type: string}}
+                  needs_copy: {type: boolean, description: "nobody has pulled or downloaded the console's last change"}
+                  forked: {type: boolean, description: "two nodes have conflicting revisions"}
+                  problem: {$ref: "#/components/schemas/ConsoleChangeProblem"}
+                  fresh_ms: {type: integer, description: "how much longer your sign-in is recent enough for a change"}
+        default: {$ref: "#/components/responses/Problem"}
+  /settings/preview:
+    post:
+      summary: "Show what a change would do"
+      description: >-
+        All reachable nodes validate the change, but none stores it.
+      x-role: admin
+      x-node: local
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [change]
+              properties:
+                change: {$ref: "#/components/schemas/ConsoleChange"}
+      responses:
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [base, summary, warnings, unreachable]
+                properties:
+                  base: {type: string, description: "the ID of the revision that the change builds on"}
+                  summary: {type: array, items: {type: string}}
+                  warnings: {type: array, items: {type: string}}
+                  unreachable: {type: array, items: {type: string}}
+        default: {$ref: "#/components/responses/Problem"}
+  /actions/change-settings:
+    post:
+      summary: "Change a client, a user or a receiver"
+      description: >-
+        This needs `console_changes = true` in cluster.toml, and a majority of the nodes. Send an admin token, or use a session
+        for which you authenticated in the last 5 minutes. The status is 200 as soon as any node may have the change.
+      x-role: admin
+      x-node: local
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [change, base, reason]
+              properties:
+                change: {$ref: "#/components/schemas/ConsoleChange"}
+                base: {type: string, description: "from the preview"}
+                reason: {type: string, minLength: 1, maxLength: 500}
+      responses:
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ConsoleChangeResult"}
+        default: {$ref: "#/components/responses/Problem"}
+  /actions/finish-settings:
+    post:
+      summary: "Bring the newest revision to the nodes that lack it"
+      description: >-
+        This has the same conditions as `change-settings`.
+      x-role: admin
+      x-node: local
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason]
+              properties:
+                reason: {type: string, minLength: 1, maxLength: 500}
+      responses:
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ConsoleChangeResult"}
+        default: {$ref: "#/components/responses/Problem"}
+  /actions/download-description:
+    post:
+      summary: "Download the description for `ticketing generate pull --from`"
+      description: >-
+        This has the same conditions as `change-settings`, except for the majority.
+        The file contains the client tokens and the receivers' secrets.
+      x-role: admin
+      x-node: local
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason]
+              properties:
+                reason: {type: string, minLength: 1, maxLength: 500}
+      responses:
+        "200":
+          description: "OK"
+          content:
+            application/gzip:
+              schema: {type: string, format: binary}
+        default: {$ref: "#/components/responses/Problem"}
+  /actions/receive-settings:
+    post:
+      summary: "Take a change from another node's console"
+      description: >-
+        Only the cluster's members can send this request, and only with `console_changes = true`.
+      x-role: admin
+      x-node: local
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [step, description]
+              properties:
+                step: {type: string, enum: [check, stage, commit]}
+                description: {type: string, description: "in base64"}
+                user: {type: string}
+                reason: {type: string}
+      responses:
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                properties:
+                  kept: {type: array, items: {type: string}, description: "the edits on the node that stay in effect"}
+        default: {$ref: "#/components/responses/Problem"}
+  /settings/description:
+    post:
+      summary: "Get this node's description for another node's console"
+      description: >-
+        Only the cluster's members can send this request, and only with `console_changes = true`.
+      x-role: admin
+      x-node: local
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                for_copy: {type: boolean, description: "an admin is downloading it"}
+      responses:
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [description]
+                properties:
+                  description: {type: string, description: "in base64"}
+        default: {$ref: "#/components/responses/Problem"}
   /actions/pull-bundle:
     post:
       summary: "Get the description from which `ticketing generate pull` recreates the bundle"
@@ -2942,6 +3135,53 @@ components:
           type: array
           items: {type: string}
           description: "changed files that take effect only when the machine starts with the ISO attached"
+    ConsoleChange:
+      type: object
+      additionalProperties: false
+      required: [kind, name]
+      properties:
+        kind:
+          type: string
+          enum:
+            - add-client
+            - rotate-token
+            - finish-rotation
+            - remove-client
+            - add-user
+            - remove-user
+            - add-receiver
+            - change-receiver
+            - remove-receiver
+        name: {type: string}
+        namespaces: {type: array, items: {type: string}, description: "prefixes of existing namespaces"}
+        role: {type: string, description: "of a new user"}
+        format: {type: string, description: "of a receiver, like the following fields"}
+        url: {type: string, description: "omit this and routing_key to keep both; format, to and from must then stay"}
+        routing_key: {type: string}
+        to: {type: array, items: {type: string}}
+        from: {type: string}
+    ConsoleChangeProblem:
+      type: object
+      additionalProperties: false
+      required: [message, hint]
+      properties:
+        message: {type: string}
+        hint: {type: string}
+    ConsoleChangeResult:
+      type: object
+      additionalProperties: false
+      required: [revision, pending]
+      properties:
+        revision: {type: integer}
+        pending: {type: array, items: {type: string}, description: "the nodes that aren't known to have the revision"}
+        problem: {$ref: "#/components/schemas/ConsoleChangeProblem"}
+        secret:
+          type: object
+          additionalProperties: false
+          required: [file, text]
+          properties:
+            file: {type: string, description: "client.json or admin-token"}
+            text: {type: string, description: "only this answer contains it"}
     Bundle:
       type: object
       additionalProperties: false
@@ -2983,6 +3223,10 @@ components:
         source:
           type: string
           enum: [installed, received]
+        copy:
+          type: string
+          enum: [needed, made]
+          description: "`needed` if the newest revision came from a console, and `made` once an admin has fetched it from this node"
         taken_revision:
           type: integer
           description: >-
@@ -3179,6 +3423,7 @@ components:
             - too_large
             - too_many
             - audit_failed
+            - sign_in_again
           description: >-
             a machine-readable error code. `unknown` means that the request may or may not have taken effect
         message:

@@ -7,6 +7,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/backups"
 	"github.com/ticketing-io/ticketing/internal/base/diskspace"
+	"github.com/ticketing-io/ticketing/internal/bundle/edit"
 	"github.com/ticketing-io/ticketing/internal/recent"
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
@@ -29,6 +30,7 @@ type optionalParts struct {
 	connectionLimiter connectionLimiter
 	inspectable       inspectable
 	undoGuard         undoGuard
+	editor            edit.Editor
 	backupLog         *backups.Log
 
 	// These have empty substitutes. An empty store reports all times as unknown.
@@ -62,6 +64,9 @@ func optionalPartsOf(c *Config) optionalParts {
 	p.undoGuard, _ = c.Appliance.(undoGuard)
 	p.backupLog, _ = c.BackupLog.(*backups.Log)
 
+	if b, ok := c.Bundles.(interface{ Editor() edit.Editor }); ok {
+		p.editor = b.Editor()
+	}
 	if finder, ok := c.Locks.(deadlockFinder); ok {
 		p.deadlocks = finder.Deadlocks
 	}

@@ -22,6 +22,8 @@ var trueInAnOutage = []string{
 	"/clients", "/actions/close-connection", "/actions/drain", "/actions/waive-grace-period", "/deploy/check", "/deploy/bundle",
 	"/actions/install-update", "/actions/configure-appliance", "/backups", "/actions/download-backup",
 	"/bundle", "/actions/apply-bundle", "/actions/pull-bundle", "/actions/restart-node", "/appliances", "/nodes", "/actions/download-support",
+	"/settings/changes", "/settings/preview", "/settings/description", "/actions/change-settings",
+	"/actions/finish-settings", "/actions/download-description", "/actions/receive-settings",
 }
 
 // aboutThePast lists the routes that answer in an outage with local=1.

@@ -129,6 +129,14 @@ var rights = map[string]right{
 	"POST deploy/check":                {role: access.Admin},
 	"POST deploy/bundle":               {role: access.Admin},
 
+	"GET settings/changes":              {role: access.Admin},
+	"POST settings/preview":             {role: access.Admin},
+	"POST actions/change-settings":      {role: access.Admin, body: `{"reason":"a test"}`},
+	"POST actions/finish-settings":      {role: access.Admin, body: `{"reason":"a test"}`},
+	"POST actions/download-description": {role: access.Admin, body: `{"reason":"a test"}`},
+	"POST actions/receive-settings":     {role: nobody},
+	"POST settings/description":         {role: nobody},
+
 	"POST actions/stop-expecting-backups": {role: access.Admin},
 }
 

@@ -58,6 +58,15 @@ var kinds = map[string]kind{
 	"actions/pull-bundle":  localKind,
 	"actions/restart-node": localKind,
 
+	// Only the node that has authenticated an admin knows how long ago that was.
+	"settings/changes":             localKind,
+	"settings/preview":             localKind,
+	"settings/description":         localKind,
+	"actions/change-settings":      localKind,
+	"actions/finish-settings":      localKind,
+	"actions/download-description": localKind,
+	"actions/receive-settings":     localKind,
+
 	"actions/snapshot":         snapshot,
 	"actions/restore-snapshot": snapshot,
 	"feed":                     feed,
@@ -95,7 +104,8 @@ func (k kind) maxBody() int64 {
 // uploads reports whether a request brings files to this node. Its handler limits the size.
 func uploads(r *http.Request) bool {
 	switch r.URL.Path {
-	case prefix + "actions/install-update", prefix + "actions/configure-appliance", prefix + "actions/apply-bundle":
+	case prefix + "actions/install-update", prefix + "actions/configure-appliance", prefix + "actions/apply-bundle",
+		prefix + "actions/receive-settings":
 		return true
 	}
 	return false

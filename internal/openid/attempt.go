@@ -27,7 +27,7 @@ type Attempt struct {
 // NewAttempt starts a sign-in whose answer goes to redirectURL. An unknown prompt counts as IfNeeded.
 func NewAttempt(redirectURL string, prompt Prompt) Attempt {
 	secret := rand.Text()
-	if prompt == Silent || prompt == AnotherAccount {
+	if prompt == Silent || prompt == AnotherAccount || prompt == Login {
 		secret += "-" + string(prompt)
 	}
 	return Attempt{secret: secret, began: time.Now().Unix(), redirectURL: redirectURL}

@@ -82,6 +82,7 @@ const (
 	IfNeeded       Prompt = ""
 	Silent         Prompt = "silent"  // never; Finish then may return ErrNeedsUser
 	AnotherAccount Prompt = "another" // also if the user is signed in there
+	Login          Prompt = "login"   // the user must authenticate again; see User.Authenticated
 )
 
 // ErrNeedsUser means that a silent sign-in is not possible, usually because the user is not signed in at the provider.
@@ -97,13 +98,18 @@ func (c *Client) Start(ctx context.Context, a Attempt) (string, error) {
 	}
 
 	options := []oauth2.AuthCodeOption{oidc.Nonce(a.nonce()), oauth2.S256ChallengeOption(a.verifier())}
-	switch prompt := a.prompt(); {
+	prompt := a.prompt()
+	asksAgain := prompt == AnotherAccount || prompt == Login
+	switch {
 	case prompt == Silent:
 		options = append(options, oauth2.SetAuthURLParam("prompt", "none"))
-	case prompt == AnotherAccount && c.config.Issuer == googleIssuer: // Google doesn't document the value login
+	case asksAgain && c.config.Issuer == googleIssuer: // Google doesn't document the value login
 		options = append(options, oauth2.SetAuthURLParam("prompt", "select_account"))
-	case prompt == AnotherAccount:
+	case asksAgain:
 		options = append(options, oauth2.SetAuthURLParam("prompt", "login"))
+	}
+	if prompt == Login { // this obliges the provider to send auth_time
+		options = append(options, oauth2.SetAuthURLParam("max_age", "0"))
 	}
 	return c.oauth(p, a).AuthCodeURL(a.State(), options...), nil
 }
@@ -181,11 +187,15 @@ func (c *Client) redeem(ctx context.Context, a Attempt, code string) (User, erro
 		return User{}, fmt.Errorf("invalid ID token: %w", err)
 	}
 
+	authTime, hasAuthTime := sent["auth_time"].(float64) // before the user's information is added
 	var incomplete error
 	if c.lacksClaims(sent) && p.UserInfoEndpoint() != "" {
 		incomplete = addUserInfo(ctx, p, tokens, sent)
 	}
 	user := c.userOf(sent)
+	if hasAuthTime && a.prompt() == Login {
+		user.Authenticated = time.Unix(int64(authTime), 0)
+	}
 	user.Incomplete = c.printable(incomplete)
 	return user, nil
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"golang.org/x/oauth2"
 )
@@ -24,6 +25,8 @@ type User struct {
 	Groups        []string
 	// TooManyGroups means that the provider left the groups out, as Microsoft Entra does above 200.
 	TooManyGroups bool
+	// Authenticated is when the user last authenticated at the provider. It is zero unless the prompt was Login and the ID token says it.
+	Authenticated time.Time
 	// Incomplete is why the user's information could not be read. The fields then have only the claims of the ID token.
 	Incomplete error
 }

@@ -96,7 +96,7 @@ func startConsole(ctx context.Context, i *Instance) (c *console, link string, er
 	c.access = access.New(access.Config{
 		Credentials: credentials, Local: local, TLS: tlsConfig != nil, Suffix: cookieSuffix(cfg, addr),
 		Hosts: consoleHosts(cfg, tlsConfig), Base: base, Logger: i.Logger,
-		Provider: provider, Cluster: sessionHomes{node: i.node, console: c},
+		Provider: provider, Cluster: otherNodes{node: i.node, console: c},
 	})
 	c.build(i)
 	c.serveCommands(ctx, i, addr)
@@ -157,6 +157,9 @@ func (c *console) build(i *Instance) {
 		TestReceivers: i.testReceivers, ExportFailure: i.telemetry.ExportFailure,
 		ClusterName: i.clusterName,
 		Bundles:     i.Files, Operator: forward.Operator, RemovedMembers: n.RemovedMembers, Disagreement: i.disagreement,
+	}
+	if i.NewEditor != nil {
+		config.Bundles = filesWithEditor{i.Files, i.NewEditor(otherNodes{n, c}.call)}
 	}
 	if i.backups != nil {
 		config.BackupLog = i.backups

@@ -22,6 +22,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/backups"
 	"github.com/ticketing-io/ticketing/internal/base/diskspace"
 	"github.com/ticketing-io/ticketing/internal/base/statefile"
+	"github.com/ticketing-io/ticketing/internal/bundle/edit"
 	"github.com/ticketing-io/ticketing/internal/bundle/facts"
 	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
 	"github.com/ticketing-io/ticketing/internal/jobs/board"
@@ -60,6 +61,9 @@ type Config struct {
 	Traces    io.Writer // receives the traces of the exporter "console"; it may block, or be nil
 	Logger    *slog.Logger
 	Level     *slog.LevelVar
+
+	// NewEditor returns what carries out changes from the console. It may be nil.
+	NewEditor func(edit.Call) edit.Editor
 
 	// EarlierLife, HasServed and Marker are those of node.Signs.
 	EarlierLife func() string

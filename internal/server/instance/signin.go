@@ -45,13 +45,13 @@ func providerOf(cfg *config.Config, network *outbound.Network) (*access.Provider
 	return &access.Provider{Client: openid.New(client), Grants: grants}, nil
 }
 
-// sessionHomes lets a console ask the other nodes about their sessions.
-type sessionHomes struct {
+// otherNodes lets a console ask the other nodes about their sessions, and send them its changes.
+type otherNodes struct {
 	node    *node.Node
 	console *console
 }
 
-func (h sessionHomes) member(id string) (replica.Member, bool) {
+func (h otherNodes) member(id string) (replica.Member, bool) {
 	for _, m := range h.node.Members() {
 		if m.ID == id {
 			return m.Member, true
@@ -61,13 +61,13 @@ func (h sessionHomes) member(id string) (replica.Member, bool) {
 }
 
 // Has implements access.Cluster.
-func (h sessionHomes) Has(id string) bool {
+func (h otherNodes) Has(id string) bool {
 	_, ok := h.member(id)
 	return ok
 }
 
 // Send implements access.Cluster.
-func (h sessionHomes) Send(ctx context.Context, id, method, path string, query url.Values, into any) error {
+func (h otherNodes) Send(ctx context.Context, id, method, path string, query url.Values, into any) error {
 	to, ok := h.member(id)
 	if !ok {
 		return fmt.Errorf("node %s is not a member", id)

@@ -29,6 +29,11 @@ func (m *Manager) Apply(ctx context.Context, request api.BundleRequest, operator
 	if err := m.checkAllowed(); err != nil {
 		return api.BundlePlan{}, m.rejected(err)
 	}
+	return m.apply(ctx, request, operator)
+}
+
+// apply is Apply for a caller that has acquired the Manager. operator is nil for a change from the console.
+func (m *Manager) apply(ctx context.Context, request api.BundleRequest, operator []*x509.Certificate) (api.BundlePlan, error) {
 	defer m.sweep()
 
 	running := m.running.Load()

@@ -152,8 +152,11 @@ func (l *Loaded) hasSigned(chain []*x509.Certificate) bool {
 // pem returns what a file of certificates contained when the configuration was loaded.
 func (l *Loaded) pem(path string) []byte { return cleanPEM(l.contents[l.nameOf(path)]) }
 
-// checkOperator returns an error if the operator with a certificate chain would lose access.
+// checkOperator returns an error if the operator with a certificate chain would lose access. Without a chain, any admin must remain.
 func checkOperator(old, next *Loaded, chain []*x509.Certificate) error {
+	if chain == nil {
+		return checkAdminRemains(next)
+	}
 	name := operatorName(chain[0])
 	if old.withdraws(chain[0]) { // while the request was on its way
 		return fmt.Errorf("the certificate of the operator %s was withdrawn", name)

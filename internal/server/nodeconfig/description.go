@@ -7,6 +7,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/internal/base/durable"
 	"github.com/ticketing-io/ticketing/internal/bundle/description"
+	"github.com/ticketing-io/ticketing/internal/bundle/edit"
 	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
@@ -14,8 +15,12 @@ import (
 // version 0.7.0 deletes what the record doesn't list.
 const descriptionsDir = ".descriptions"
 
-// Description returns the description that came with the files in effect. Its error is an *answer.Problem.
-func (m *Manager) Description() ([]byte, error) {
+// Description returns the node's newest description for an admin who takes it out of the cluster. Its error is an *answer.Problem.
+func (m *Manager) Description() ([]byte, error) { return m.NewestDescription(true) }
+
+// NewestDescription returns the description of the credentials in effect if the node has it, or else that of its files.
+// With forCopy, it records that an admin has a copy. Its error is an *answer.Problem.
+func (m *Manager) NewestDescription(forCopy bool) ([]byte, error) {
 	if err := m.acquireSoon(); err != nil {
 		return nil, Rejected(err.Error())
 	}
@@ -25,12 +30,22 @@ func (m *Manager) Description() ([]byte, error) {
 	}
 
 	l := m.running.Load()
-	data, err := l.description()
+	id := l.CredentialRevision().ID
+	data, err := readOptional(l.store.descriptionPath(id))
+	if data == nil {
+		id = l.Revision.ID
+		data, err = l.description()
+	}
 	if err != nil {
 		return nil, Rejected("cannot read the description: " + err.Error())
 	}
 	if data == nil {
 		return nil, Rejected(fmt.Sprintf("revision %s came without a description", l.Revision))
+	}
+	if forCopy {
+		if err := l.store.mark(id, edit.CopyMade); err != nil {
+			m.log.Warn("cannot record that an admin has the description; the console may keep asking for a copy", "error", err)
+		}
 	}
 	return data, nil
 }
@@ -65,7 +80,11 @@ func (s store) addDescription(id string, data []byte) error {
 	return durable.WriteFile(s.descriptionPath(id), data)
 }
 
-// sweepDescriptions deletes the descriptions of all other revisions.
-func (s store) sweepDescriptions(id string) error {
-	return sweepDir(s.descriptionPath(""), map[string]bool{id: true})
+// sweepDescriptions deletes the descriptions and marks of all other revisions.
+func (s store) sweepDescriptions(ids ...string) error {
+	needed := map[string]bool{}
+	for _, id := range ids {
+		needed[id], needed[markName(id, edit.CopyNeeded)], needed[markName(id, edit.CopyMade)] = true, true, true
+	}
+	return sweepDir(s.descriptionPath(""), needed)
 }

@@ -231,7 +231,7 @@ func (m *Manager) Status() api.Bundle {
 		Returned: l.Returned(), Unconfirmed: l.Unconfirmed(),
 	}
 	if !l.Revision.IsZero() {
-		status.Revision = &l.Revision
+		status.Revision, status.Copy = &l.Revision, l.copyState()
 	}
 	if l.HasTaken() {
 		status.TakenRevision = l.CredentialRevision().Number

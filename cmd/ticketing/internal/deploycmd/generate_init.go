@@ -28,7 +28,7 @@ type initFlags struct {
 	hosts, clients, admins  []string
 	gateways, dns, domains  []string
 	certificates, plaintext bool
-	http                    bool
+	http, consoleChanges    bool
 }
 
 func newGenerateInit(p *cli.Program) *cobra.Command {
@@ -66,6 +66,7 @@ func newGenerateInit(p *cli.Program) *cobra.Command {
 	fs.BoolVar(&f.plaintext, "allow-plaintext", false, "with --tls off: let clients on other machines connect without TLS")
 	fs.BoolVar(&f.http, "http", false,
 		"turn on the HTTP API, which clients in Python, Java and other languages use (on by default if you pass DIR and use TLS)")
+	fs.BoolVar(&f.consoleChanges, "console-changes", false, "let admins change clients, users and receivers in the console")
 	cli.TextVar(fs, &f.webhookFile, "webhook-url-file", "FILE", "file that contains the URL to send notifications to; use - for stdin")
 	f.registerCAKeys(cmd)
 	return cmd
@@ -187,7 +188,7 @@ func (f *initFlags) spec(http *bool) (deploy.Spec, error) {
 	if err != nil {
 		return deploy.Spec{}, err
 	}
-	s := deploy.Spec{Name: cmp.Or(f.name, "locks"), Target: f.target, Nodes: nodes}
+	s := deploy.Spec{Name: cmp.Or(f.name, "locks"), Target: f.target, Nodes: nodes, ConsoleChanges: f.consoleChanges}
 	s.ClientTLS = deploy.ClientTLS{Mode: f.tls, ClientCertificates: f.certificates, AllowPlaintext: f.plaintext}
 	if err := f.setNetwork(&s); err != nil {
 		return deploy.Spec{}, err

@@ -19,6 +19,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/bundle/description"
 	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
@@ -28,7 +29,7 @@ const maxFetchRounds = 5
 // pullFlags are the flags of "generate pull".
 type pullFlags struct {
 	operatorFlags
-	node, prefer string
+	node, prefer, from string
 }
 
 func newGeneratePull(p *cli.Program) *cobra.Command {
@@ -47,6 +48,9 @@ func newGeneratePull(p *cli.Program) *cobra.Command {
 	f.register(cmd)
 	cli.TextVar(cmd.Flags(), &f.node, "node", "HOST:PORT", "cluster address of a node to ask first (default: the nodes in the bundle)")
 	cli.TextVar(cmd.Flags(), &f.prefer, "prefer", "ID", "if the nodes have conflicting copies of the bundle, continue with this node's")
+	cli.TextVar(cmd.Flags(), &f.from, "from", "FILE", "use a description that you downloaded from the console, instead of asking the nodes")
+	cli.NotBoth(cmd, "from", "node")
+	cli.NotBoth(cmd, "from", "prefer")
 	return cmd
 }
 
@@ -61,12 +65,13 @@ func (f *pullFlags) pull(cmd *cobra.Command, p *cli.Program, dir string) error {
 
 	o := deploy.PullOptions{Version: p.Version}
 	contents := &deploy.Contents{}
+	canConnect := f.node != "" && f.cert != "" && f.ca != ""
 	switch {
 	case len(local.Files) > 0:
 		contents, err = local.Contents()
-	case f.node == "" || f.cert == "" || f.ca == "":
+	case f.from == "" && !canConnect:
 		err = cli.UsageFault(cmd, fmt.Errorf("%s has no bundle yet: to create it, set --node, --cert, --key and --ca", dir))
-	default:
+	case f.cert != "":
 		o.Cert, o.Key, err = f.readPair()
 	}
 	if err != nil {
@@ -126,6 +131,9 @@ func (f *pullFlags) readPair() (cert, key []byte, err error) {
 // fetch asks the known nodes, and then those that their description lists, until it finds no newer one.
 // It replaces the members in contents.
 func (f *pullFlags) fetch(ctx context.Context, p *cli.Program, dir string, contents *deploy.Contents) (*rollout.Fetched, error) {
+	if f.from != "" {
+		return readDownload(f.from)
+	}
 	if f.node != "" {
 		contents.Members, contents.OnLoopback = []config.Member{{Raft: withClusterPort(f.node)}}, false
 	}
@@ -154,8 +162,22 @@ func (f *pullFlags) fetch(ctx context.Context, p *cli.Program, dir string, conte
 	return nil, errors.New("the cluster's members keep changing: pull again later")
 }
 
-func describedContents(description []byte) (*deploy.Contents, error) {
-	b, err := deploy.Pull(nil, description, deploy.PullOptions{})
+// readDownload reads a description from a file. The result names no node.
+func readDownload(file string) (*rollout.Fetched, error) {
+	data, err := input.ReadBytes(file, description.MaxBytes)
+	if err != nil {
+		return nil, err
+	}
+	d, err := description.Parse(data)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w; if your browser has unpacked the file, compress it again with gzip", file, err)
+	}
+	const warning = "a download lacks the changes that were made after it. If you are restoring the cluster, repeat any later revocations"
+	return &rollout.Fetched{Data: data, Revision: d.Revision, Warnings: []string{warning}}, nil
+}
+
+func describedContents(data []byte) (*deploy.Contents, error) {
+	b, err := deploy.Pull(nil, data, deploy.PullOptions{})
 	if err != nil {
 		return nil, err
 	}
@@ -174,14 +196,18 @@ func withClusterPort(address string) string {
 func printPull(p *cli.Program, dir string, local, pulled *deploy.Bundle, fetched *rollout.Fetched) {
 	had, _ := local.Revision() // a new bundle has none
 	name, warnings := cli.Printable(dir), fetched.Warnings
+	source, owner := "node "+cli.Printable(fetched.From), "cluster"
+	if fetched.From == "" {
+		source, owner = "the download", "download"
+	}
 	switch {
 	case revision.Follows(had, fetched.Revision):
-		fmt.Fprintf(p.Stdout, "Nothing was changed: %s has revision %s, which is ahead of the cluster's %s.\n", name, had, fetched.Revision)
+		fmt.Fprintf(p.Stdout, "Nothing was changed: %s has revision %s, which is ahead of the %s's %s.\n", name, had, owner, fetched.Revision)
 		fmt.Fprintf(p.Stdout, "To send your changes to the nodes, run: %s apply %s\n", programName(), name)
 	case pulled == local:
-		fmt.Fprintf(p.Stdout, "%s is up to date: it has revision %s, like node %s\n", name, had, cli.Printable(fetched.From))
+		fmt.Fprintf(p.Stdout, "%s is up to date: it has revision %s, like %s\n", name, had, source)
 	default:
-		fmt.Fprintf(p.Stdout, "Pulled revision %s from node %s into %s.\n", fetched.Revision, cli.Printable(fetched.From), name)
+		fmt.Fprintf(p.Stdout, "Pulled revision %s from %s into %s.\n", fetched.Revision, source, name)
 		for _, line := range deploy.Summarize(local, pulled) {
 			fmt.Fprintf(p.Stdout, "  %s\n", cli.Printable(line))
 		}

@@ -24,9 +24,11 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/settings"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/servecmd/editor"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/bundle/edit"
 	"github.com/ticketing-io/ticketing/internal/server/appliance"
 	"github.com/ticketing-io/ticketing/internal/server/instance"
 	"github.com/ticketing-io/ticketing/internal/server/logqueue"
@@ -145,6 +147,9 @@ func (s *serving) start(ctx context.Context) error {
 		s.log = newLogger(s.stderr)
 		nodeconfig.LogWarnings(s.log, slices.Concat(s.unknownEnv, l.Warnings))
 		c.Node, c.Outbound, c.Logger, c.Marker = l.Config, l.Outbound, s.log, l.Marker()
+		c.NewEditor = func(call edit.Call) edit.Editor {
+			return &editor.Editor{Self: l.Config.Cluster.NodeID, Version: s.version, Files: s.files, Call: call}
+		}
 		s.server, err = instance.Start(ctx, c)
 		if err != nil {
 			return nil, nil, startFault(l.Config, err)

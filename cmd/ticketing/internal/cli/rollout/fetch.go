@@ -84,7 +84,7 @@ func (f Fetch) Run(ctx context.Context) (*Fetched, error) {
 
 // reachable returns the nodes that answer, with the highest revision first, and a warning for each other one.
 func (f Fetch) reachable(ctx context.Context) (nodes []Node, warnings []string, err error) {
-	all := survey(ctx, f.Source.State, f.Members)
+	all := Survey(ctx, f.Source.State, f.Members)
 	for _, n := range all {
 		switch {
 		case n.Forbidden() != nil:
@@ -121,26 +121,34 @@ func (f Fetch) newest(nodes []Node) (revision.Revision, error) {
 	return revision.Revision{}, &Problem{Message: fmt.Sprintf("no node %q has reported a revision", f.Prefer), Hint: "Prefer another node."}
 }
 
-// fetchRevision returns the description of a revision or a later one. It tries each node that has that revision.
+// fetchRevision returns the description of a revision or a later one. It tries each node that has that revision,
+// and those that have taken later credentials, because the console stores its description on all nodes before it updates one.
 func (f Fetch) fetchRevision(ctx context.Context, nodes []Node, wanted revision.Revision) (*Fetched, error) {
+	var best *Fetched
 	if f.Known != nil && f.Known.Revision.Descends(wanted) {
-		return &Fetched{Data: f.Known.Data, Revision: f.Known.Revision, From: f.Known.From}, nil
+		best = &Fetched{Data: f.Known.Data, Revision: f.Known.Revision, From: f.Known.From}
 	}
 	problem := &Problem{
 		Hint: "The nodes need version 0.8.0 or later. Ask the admin who has the newest bundle to run: ticketing generate render DIR --apply\n" +
 			`If that bundle is lost, see "Apply refuses or stops" in the manual.`,
 	}
 	for _, n := range nodes {
-		if n.Revision().ID != wanted.ID {
+		hasWanted := best == nil && n.Revision().ID == wanted.ID
+		mayHaveLater := best != nil && n.State.TakenRevision > best.Revision.Number
+		if !hasWanted && !mayHaveLater {
 			continue
 		}
 		fetched, err := n.fetch(ctx, f.Source)
-		if err == nil {
-			return fetched, nil
+		if err != nil {
+			problem.Node, problem.Message = n.ID, fmt.Sprintf("cannot get the description from node %s: %v", n.State.Node, err)
+		} else if best == nil || fetched.Revision.Descends(best.Revision) {
+			best = fetched
 		}
-		problem.Node, problem.Message = n.ID, fmt.Sprintf("cannot get the description from node %s: %v", n.State.Node, err)
 	}
-	return nil, problem
+	if best == nil {
+		return nil, problem
+	}
+	return best, nil
 }
 
 func (n *Node) fetch(ctx context.Context, source Source) (*Fetched, error) {

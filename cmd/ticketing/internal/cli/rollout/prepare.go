@@ -118,11 +118,11 @@ func (r *Rollout) Prepare(ctx context.Context) *Plan {
 }
 
 func (r *Rollout) survey(ctx context.Context) []Node {
-	return survey(ctx, r.Cluster.State, r.Bundle.Nodes)
+	return Survey(ctx, r.Cluster.State, r.Bundle.Nodes)
 }
 
-// survey asks all nodes at once. The result is ordered by ID.
-func survey(ctx context.Context, stateOf func(context.Context, string) (api.Bundle, error), members []config.Member) []Node {
+// Survey asks all nodes at once. The result is ordered by ID, which is the order of the updates.
+func Survey(ctx context.Context, stateOf func(context.Context, string) (api.Bundle, error), members []config.Member) []Node {
 	nodes := make([]Node, len(members))
 	var wg sync.WaitGroup
 	for i, member := range members {

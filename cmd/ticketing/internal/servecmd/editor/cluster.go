@@ -1,0 +1,173 @@
+package editor
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/rollout"
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/bundle/edit"
+)
+
+// surveyTime is how long a node has to report its revision before it counts as unreachable.
+const surveyTime = 5 * time.Second
+
+// cluster has the states of the bundle's nodes, in the order of the updates.
+type cluster []rollout.Node
+
+// Status implements edit.Editor.
+func (e *Editor) Status(ctx context.Context) edit.Status {
+	c, err := e.survey(ctx)
+	status := edit.Status{
+		Enabled: err == nil, Revision: c.newest(), Pending: append(c.behind(c.newest()), c.unreachable()...),
+		Unreachable: c.unreachable(), NeedsCopy: c.needsCopy(), Forked: c.checkFork() != nil,
+	}
+	if p, ok := errors.AsType[*answer.Problem](cmp.Or(err, c.check())); ok {
+		status.Problem = &edit.Problem{Message: p.Message, Hint: p.Remedy}
+	}
+	return status
+}
+
+// survey asks all nodes for their states. It fails if editing is off.
+func (e *Editor) survey(ctx context.Context) (cluster, error) {
+	spec, err := e.editableSpec()
+	if err != nil {
+		return nil, err
+	}
+	var members []config.Member
+	for _, n := range spec.Nodes {
+		members = append(members, config.Member{ID: n.ID})
+	}
+	ctx, cancel := context.WithTimeout(ctx, surveyTime)
+	defer cancel()
+	return rollout.Survey(ctx, e.stateOf, members), nil
+}
+
+func (e *Editor) stateOf(ctx context.Context, id string) (state api.Bundle, err error) {
+	if id == e.Self {
+		return e.Files.Status(), nil
+	}
+	err = e.Call(ctx, id, "/bundle", nil, &state)
+	return state, err
+}
+
+// open returns the nodes and their newest description, if the console may change them now.
+func (e *Editor) open(ctx context.Context) (cluster, *rollout.Fetched, error) {
+	c, err := e.survey(ctx)
+	if err := cmp.Or(err, c.check()); err != nil {
+		return nil, nil, err
+	}
+	newest, err := source{editor: e, nodes: c}.fetch(ctx)
+	return c, newest, err
+}
+
+func (c cluster) idsOf(matches func(n *rollout.Node) bool) []string {
+	ids := []string{}
+	for _, n := range c {
+		if matches(&n) {
+			ids = append(ids, n.ID)
+		}
+	}
+	return ids
+}
+
+func (c cluster) reachable() []string {
+	return c.idsOf(func(n *rollout.Node) bool { return n.Err == nil })
+}
+
+func (c cluster) unreachable() []string {
+	return c.idsOf(func(n *rollout.Node) bool { return n.Err != nil })
+}
+
+// behind returns the reachable nodes whose files are older than a revision.
+func (c cluster) behind(number int) []string {
+	return c.idsOf(func(n *rollout.Node) bool { return n.Err == nil && n.Revision().Number < number })
+}
+
+// newest returns the number of the newest revision whose credentials a reachable node has.
+func (c cluster) newest() (number int) {
+	for _, n := range c {
+		number = max(number, credentialNumber(&n))
+	}
+	return number
+}
+
+func credentialNumber(n *rollout.Node) int { return max(n.Revision().Number, n.State.TakenRevision) }
+
+func (c cluster) needsCopy() bool {
+	isReported := func(state string) bool {
+		return slices.ContainsFunc(c, func(n rollout.Node) bool { return credentialNumber(&n) == c.newest() && n.State.Copy == state })
+	}
+	return isReported(edit.CopyNeeded) && !isReported(edit.CopyMade)
+}
+
+// check returns an error if a change could undo an earlier one.
+func (c cluster) check() error {
+	confirmed := c.idsOf(func(n *rollout.Node) bool { return n.Err == nil && n.State.Unconfirmed == "" })
+	switch {
+	case 2*len(c.reachable()) <= len(c):
+		return rejected(fmt.Sprintf("the console needs a majority, but reaches only %d of %d nodes", len(c.reachable()), len(c)),
+			"Start the other nodes. To revoke a token meanwhile, use ticketing generate, which doesn't need a majority.")
+	case 2*len(confirmed) <= len(c):
+		return rejected("too many nodes have lost their data, and may have credentials that were revoked",
+			"Run ticketing apply with the newest bundle. To update that from a download, run: ticketing generate pull DIR --from FILE")
+	}
+	return c.checkFork()
+}
+
+func (c cluster) checkFork() error {
+	for i, a := range c {
+		for _, b := range c[i+1:] {
+			first, second := a.Revision(), b.Revision()
+			areCompatible := first.IsZero() || second.IsZero() || first.Descends(second) || second.Descends(first)
+			if areCompatible {
+				continue
+			}
+			return rejected(fmt.Sprintf("two changes conflict: node %s has revision %s, and node %s has %s", a.ID, first, b.ID, second),
+				"Choose one node's revision, and repeat the changes that it lacks: ticketing generate pull DIR --prefer NODE")
+		}
+	}
+	return nil
+}
+
+// source is the rollout.Source for nodes that were just surveyed.
+type source struct {
+	editor  *Editor
+	nodes   cluster
+	request edit.DescriptionRequest
+}
+
+func (s source) fetch(ctx context.Context) (*rollout.Fetched, error) {
+	fetch := rollout.Fetch{Source: s}
+	for _, n := range s.nodes {
+		fetch.Members = append(fetch.Members, n.Member)
+	}
+	newest, err := fetch.Run(ctx)
+	if p, ok := errors.AsType[*rollout.Problem](err); ok {
+		return nil, rejected(p.Message, p.Hint)
+	}
+	return newest, err
+}
+
+// State repeats the survey's answer, so that a dead node delays a change only once.
+func (s source) State(_ context.Context, id string) (api.Bundle, error) {
+	n := s.nodes[slices.IndexFunc(s.nodes, func(n rollout.Node) bool { return n.ID == id })]
+	return n.State, n.Err
+}
+
+// Description implements rollout.Source.
+func (s source) Description(ctx context.Context, id string) (_ []byte, err error) {
+	var d edit.Description
+	if id == s.editor.Self {
+		d, err = s.editor.Describe(s.request)
+	} else {
+		err = s.editor.Call(ctx, id, edit.DescriptionPath, s.request, &d)
+	}
+	return d.Data, err
+}

@@ -1,0 +1,191 @@
+package editor
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/display"
+	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/bundle/description"
+	"github.com/ticketing-io/ticketing/internal/bundle/edit"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
+)
+
+// draft is a change that exists only in memory.
+type draft struct {
+	options       deploy.Options
+	before, after *deploy.Bundle
+	spec          deploy.Spec // of before
+
+	revision    revision.Revision
+	description []byte
+	secret      *edit.Secret // may be nil
+}
+
+// draft makes a change to a description. Its error is an *answer.Problem.
+func (e *Editor) draft(base []byte, c edit.Change) (_ *draft, err error) {
+	defer func() { err = explained(err) }()
+	d := &draft{options: deploy.Options{Version: e.Version}}
+	d.spec, err = specIfEditable(base)
+	if err != nil {
+		return nil, err
+	}
+	d.before, err = e.pull(base)
+	if err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(d.checkTarget(c), d.checkNamespaces(c.Namespaces)); err != nil {
+		return nil, err
+	}
+	changed, err := d.render(c)
+	if err != nil {
+		return nil, err
+	}
+
+	d.after = changed.Bundle
+	files, err := e.ownFiles(d.after)
+	if err != nil {
+		return nil, err
+	}
+	d.description = files[description.File]
+	d.revision, err = d.after.Revision()
+	if err != nil {
+		return nil, err
+	}
+	d.secret, err = d.newSecret(c)
+	return d, err
+}
+
+// explained turns the generator's error into an answer. It leaves out the positions in cluster.toml, which the admin can't see.
+func explained(err error) error {
+	if _, isAnswer := errors.AsType[*answer.Problem](err); isAnswer || err == nil {
+		return err
+	}
+	faults, ok := errors.AsType[deploy.Faults](err)
+	if !ok {
+		return rejected(err.Error(), "")
+	}
+	var texts []string
+	for _, f := range faults {
+		texts = append(texts, f.Text)
+	}
+	return rejected(strings.Join(texts, "; "), "")
+}
+
+// checkTarget refuses the changes that the generator would take for something else, or that need a private key.
+func (d *draft) checkTarget(c edit.Change) error {
+	isClient := slices.Contains(d.spec.Clients, deploy.Client{Name: c.Name})
+	isUser := slices.ContainsFunc(d.spec.Admins, func(a deploy.Admin) bool { return a.Name == c.Name })
+	rotates := c.Kind == edit.RotateToken || c.Kind == edit.FinishRotation
+	hasCertificates := d.spec.ClientTLS.ClientCertificates
+	command := "Run: ticketing generate pull DIR && ticketing generate " + c.Kind + " DIR " + display.ShellWord(c.Name)
+	switch {
+	case c.Kind == edit.AddClient && isClient, c.Kind == edit.AddUser && isUser:
+		return fmt.Errorf("the name %q is already in use", c.Name)
+	case rotates && !isClient, c.Kind == edit.RemoveUser && !isUser:
+		return fmt.Errorf("%s doesn't list %.80q, so the console can't change it", deploy.SpecFile, c.Name)
+	case c.Kind == edit.RemoveClient && isClient && len(d.spec.Clients) == 1:
+		return rejected("a cluster needs at least one client", "Add another client first.")
+	case c.Kind == edit.AddClient && hasCertificates:
+		return rejected("a new client needs a certificate, and the nodes don't have the CA's key", command+" --ca-keys KEYS --apply")
+	case c.Kind == edit.RotateToken && hasCertificates:
+		return rejected("the new "+clientfile.Name+" needs the client's key, which the nodes don't have", command+" --apply")
+	}
+	return nil
+}
+
+// checkNamespaces refuses unknown prefixes. The generator would create a namespace, which can shut out running jobs.
+func (d *draft) checkNamespaces(prefixes []string) error {
+	contents, err := d.before.Contents()
+	if err != nil {
+		return err
+	}
+	for _, prefix := range prefixes {
+		exists := slices.ContainsFunc(contents.Namespaces, func(n config.Namespace) bool { return n.Prefix == prefix })
+		if !exists && prefix != "" { // a receiver uses "" for the keys outside all namespaces
+			return rejected(fmt.Sprintf("no namespace has the prefix %.80q", prefix), "Add it to "+deploy.SpecFile+" first.")
+		}
+	}
+	return nil
+}
+
+func (d *draft) render(c edit.Change) (deploy.Change, error) {
+	receiver := deploy.Receiver{
+		Name: c.Name, Format: cmp.Or(c.Format, config.FormatSlack), URL: strings.TrimSpace(c.URL),
+		RoutingKey: strings.TrimSpace(c.RoutingKey), Namespaces: c.Namespaces, To: c.To, From: c.From,
+	}
+	switch c.Kind {
+	case edit.AddClient:
+		return deploy.AddClient(d.before, deploy.Client{Name: c.Name}, c.Namespaces, d.options)
+	case edit.RotateToken:
+		return deploy.RestartRotation(d.before, c.Name, d.options)
+	case edit.FinishRotation:
+		return deploy.FinishToken(d.before, c.Name, d.options)
+	case edit.RemoveClient:
+		return deploy.RemoveClient(d.before, c.Name, d.options)
+	case edit.AddUser:
+		user := deploy.Admin{Name: c.Name, Role: c.Role}
+		if len(c.Namespaces) > 0 {
+			user.Manages = &c.Namespaces
+		}
+		return deploy.AddAdmin(d.before, user, d.options)
+	case edit.RemoveUser:
+		return deploy.RemoveAdmin(d.before, c.Name, d.options)
+	case edit.AddReceiver:
+		return deploy.AddReceiver(d.before, receiver, d.options)
+	case edit.ChangeReceiver:
+		return deploy.ChangeReceiver(d.before, receiver, d.options)
+	case edit.RemoveReceiver:
+		return deploy.RemoveReceiver(d.before, c.Name, d.options)
+	}
+	return deploy.Change{}, fmt.Errorf("unknown kind of change %.40q", c.Kind)
+}
+
+// newSecret returns the credential that a change has created, or nil.
+func (d *draft) newSecret(c edit.Change) (*edit.Secret, error) {
+	secretIn := func(b *deploy.Bundle, dir, file string) *edit.Secret {
+		return &edit.Secret{File: file, Text: string(b.File(path.Join(dir, c.Name, file)))}
+	}
+	switch c.Kind {
+	case edit.AddClient:
+		return secretIn(d.after, "clients", clientfile.Name), nil
+	case edit.AddUser:
+		return secretIn(d.after, "admins", "admin-token"), nil
+	case edit.RotateToken: // only the rotation's last step writes the new token into the client's file
+		finished, err := deploy.FinishToken(d.after, c.Name, d.options)
+		return secretIn(finished.Bundle, "clients", clientfile.Name), err
+	}
+	return nil, nil
+}
+
+// warnings returns the consequences that the summary doesn't show.
+func (d *draft) warnings(c edit.Change) []string {
+	isAdmin := slices.ContainsFunc(d.spec.Admins, func(a deploy.Admin) bool { return a.Name == c.Name && a.Role == "admin" })
+	switch {
+	case c.Kind == edit.RemoveClient:
+		return []string{"Programs that still use this token will lose their locks."}
+	case c.Kind == edit.FinishRotation:
+		return []string{"Programs that still use the old token will lose their locks."}
+	case c.Kind == edit.RotateToken && d.isRotating(c.Name):
+		return []string{"This replaces the new token of the unfinished rotation. Programs that already use it will lose their locks."}
+	case c.Kind == edit.AddUser && c.Role == "admin":
+		return []string{"To use ticketing apply too, this admin needs an operator certificate. " +
+			"Create it with: ticketing generate pull DIR && ticketing generate render DIR --ca-keys KEYS --apply"}
+	case c.Kind == edit.RemoveUser && isAdmin:
+		return []string{"This admin may have kept a bundle or a download, with the client tokens and the receivers' secrets. " +
+			`See "Revoke access when somebody leaves" in the manual.`}
+	}
+	return []string{}
+}
+
+func (d *draft) isRotating(client string) bool {
+	contents, err := d.before.Contents()
+	return err == nil && slices.Contains(contents.Tokens, client+".new")
+}

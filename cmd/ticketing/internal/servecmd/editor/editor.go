@@ -1,0 +1,178 @@
+// Package editor carries out the changes that admins make on the console's Settings page. See DESIGN.md.
+package editor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"sync"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/bundle/edit"
+	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
+)
+
+const (
+	finishHint = "Finish the change on the Settings page."
+	applyHint  = "Try again. If the node still refuses, run: ticketing generate pull DIR && ticketing apply DIR"
+)
+
+// Files is the part of nodeconfig.Manager that an Editor uses.
+type Files interface {
+	Status() api.Bundle
+	NewestDescription(forCopy bool) ([]byte, error)
+	ApplyFromConsole(ctx context.Context, step edit.Step, render nodeconfig.Render) (api.BundlePlan, error)
+}
+
+// Editor implements edit.Editor. It keeps no state.
+type Editor struct {
+	Self    string // the node's ID
+	Version string
+	Files   Files
+	Call    edit.Call
+}
+
+// Preview implements edit.Editor.
+func (e *Editor) Preview(ctx context.Context, c edit.Change) (edit.Preview, error) {
+	cluster, newest, err := e.open(ctx)
+	if err != nil {
+		return edit.Preview{}, err
+	}
+	d, err := e.draft(newest.Data, c)
+	if err != nil {
+		return edit.Preview{}, err
+	}
+	kept, err := e.offerToAll(ctx, cluster.reachable(), edit.Offer{Step: edit.Check, Description: d.description})
+	return edit.Preview{
+		Base: newest.Revision.ID, Summary: append([]string{}, deploy.Summarize(d.before, d.after)...),
+		Warnings: append(d.warnings(c), kept...), Unreachable: cluster.unreachable(),
+	}, err
+}
+
+// Apply implements edit.Editor.
+func (e *Editor) Apply(ctx context.Context, c edit.Change, base string, by edit.Author) (edit.Result, error) {
+	cluster, newest, err := e.open(ctx)
+	if err != nil {
+		return edit.Result{}, err
+	}
+	if newest.Revision.ID != base {
+		return edit.Result{}, rejected("the settings have changed since your preview", "Review your change again.")
+	}
+	d, err := e.draft(newest.Data, c)
+	if err != nil {
+		return edit.Result{}, err
+	}
+	result, err := e.spread(ctx, cluster.reachable(), d.description, by)
+	if err != nil {
+		return edit.Result{}, err
+	}
+	result.Revision, result.Secret = d.revision.Number, d.secret
+	result.Pending = append(result.Pending, cluster.unreachable()...)
+	return result, nil
+}
+
+// Finish implements edit.Editor.
+func (e *Editor) Finish(ctx context.Context, by edit.Author) (edit.Result, error) {
+	cluster, newest, err := e.open(ctx)
+	if err != nil {
+		return edit.Result{}, err
+	}
+	result, err := e.spread(ctx, cluster.behind(newest.Revision.Number), newest.Data, by)
+	result.Revision = newest.Revision.Number
+	result.Pending = append(result.Pending, cluster.unreachable()...)
+	return result, err
+}
+
+// Download implements edit.Editor. It doesn't need a majority, because a copy matters most when nodes are being lost.
+func (e *Editor) Download(ctx context.Context) (description []byte, revision int, err error) {
+	cluster, err := e.survey(ctx)
+	if err != nil {
+		return nil, 0, err
+	}
+	if err := cluster.checkFork(); err != nil {
+		return nil, 0, err
+	}
+	newest, err := source{e, cluster, edit.DescriptionRequest{ForCopy: true}}.fetch(ctx)
+	if err != nil {
+		return nil, 0, err
+	}
+	return newest.Data, newest.Revision.Number, nil
+}
+
+// spread stages a description on the nodes, and then updates them in order until one fails. After an error, no node uses it.
+func (e *Editor) spread(ctx context.Context, ids []string, description []byte, by edit.Author) (edit.Result, error) {
+	offer := edit.Offer{Author: by, Step: edit.Stage, Description: description}
+	if _, err := e.offerToAll(ctx, ids, offer); err != nil {
+		return edit.Result{}, err
+	}
+
+	offer.Step = edit.Commit
+	for i, id := range ids {
+		_, err := e.offer(ctx, id, offer)
+		if err == nil {
+			continue
+		}
+		if i == 0 && isRefusal(err) {
+			return edit.Result{}, nodeProblem(id, err)
+		}
+		problem := &edit.Problem{Message: fmt.Sprintf("node %s hasn't confirmed the change: %v", id, err), Hint: finishHint}
+		if i == 0 {
+			problem.Hint = "The change may be lost. When that node answers again, check the Settings page, and finish or repeat the change."
+		}
+		return edit.Result{Pending: slices.Clone(ids[i:]), Problem: problem}, nil
+	}
+	return edit.Result{Pending: []string{}}, nil
+}
+
+// offerToAll sends an offer to the nodes at once. It returns a sentence for each local edit that a node would keep.
+func (e *Editor) offerToAll(ctx context.Context, ids []string, o edit.Offer) (kept []string, err error) {
+	receipts, errs := make([]edit.Receipt, len(ids)), make([]error, len(ids))
+	var wg sync.WaitGroup
+	for i, id := range ids {
+		wg.Go(func() { receipts[i], errs[i] = e.offer(ctx, id, o) })
+	}
+	wg.Wait()
+
+	for i, id := range ids {
+		if errs[i] != nil {
+			return nil, nodeProblem(id, errs[i])
+		}
+		for _, text := range receipts[i].Kept {
+			kept = append(kept, fmt.Sprintf("Node %s keeps a local edit: %s.", id, text))
+		}
+	}
+	return kept, nil
+}
+
+func (e *Editor) offer(ctx context.Context, id string, o edit.Offer) (receipt edit.Receipt, err error) {
+	if id == e.Self {
+		return e.Receive(ctx, o)
+	}
+	err = e.Call(ctx, id, edit.OfferPath, o, &receipt)
+	return receipt, err
+}
+
+// isRefusal reports whether a node has answered that it changed nothing.
+func isRefusal(err error) bool {
+	p, ok := errors.AsType[*answer.Problem](err)
+	return ok && p.Code != answer.Unknown
+}
+
+func nodeProblem(id string, err error) error {
+	p, answered := errors.AsType[*answer.Problem](err)
+	switch {
+	case !answered:
+		return rejected(fmt.Sprintf("node %s didn't answer: %v", id, err), "Try again.")
+	case p.Code == answer.NotFound:
+		return rejected("node "+id+" runs a version before 0.8.0", "Upgrade it, or make the change with ticketing generate.")
+	}
+	return rejected(fmt.Sprintf("node %s refuses the change: %v", id, err), applyHint)
+}
+
+func rejected(message, remedy string) error {
+	return answer.Problem{Status: http.StatusConflict, Code: answer.Rejected, Message: message}.WithHint(answer.NothingChanged, remedy)
+}
