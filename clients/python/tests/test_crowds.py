@@ -143,6 +143,34 @@ def test_a_short_wait_without_a_turn_fails_unsent(
     assert {body["key"] for _, body, _ in proxy.requests} == {key}
 
 
+def test_a_blocked_loop_piles_up_no_grants_and_delays_no_thread(proxy: Proxy, key: str) -> None:
+    async def main() -> None:
+        tasks = [asyncio.create_task(proxy.locks.acquire_async(f"{key}/{n}", maximum=None)) for n in range(3)]
+        await asyncio.sleep(0)
+        eventually(lambda: proxy.sent("acquire"))
+        use(proxy.locks.hold(key), "thread")
+        assert {body["key"] for body in proxy.sent("acquire")} == {key, f"{key}/0"}
+        for handle in await asyncio.wait_for(asyncio.gather(*tasks), TIMEOUT):
+            await handle.release_async()
+
+    proxy.headers["Connection"] = "close"  # a call with an idle connection wouldn't stand in line
+    proxy.once["acquire"] = lambda send: (await_line(3), send())[1]
+    asyncio.run(main())
+
+
+def test_a_task_that_waits_for_a_held_key_makes_room_in_its_loop(
+    proxy: Proxy, key: str, other: Callable[[], object]
+) -> None:
+    async def main() -> None:
+        waiter, free = (asyncio.create_task(proxy.locks.hold(name)(asyncio.sleep)(0)) for name in (key, key + "/free"))
+        await asyncio.wait_for(free, TIMEOUT)
+        other()
+        await waiter
+
+    proxy.headers["Connection"] = "close"
+    asyncio.run(main())
+
+
 def test_a_try_behind_waiters_for_its_key_is_held(locks: tl.Locks, key: str, crowd: ThreadPoolExecutor) -> None:
     fails(tl.Held, locks.hold(key, wait=0))
 

@@ -1,5 +1,6 @@
 """The requests for one key of a hold: acquire, renew, and then release or cancel."""
 
+import asyncio
 import logging
 import math
 import os
@@ -52,7 +53,7 @@ TRY_ADVICE = (
     "to give up sooner, pass a short positive wait, such as wait=0.2"
 )
 
-NOT_SENT = "the request was never sent, because too many of this client's calls were still waiting for a server"
+NOT_SENT = "the request was never sent, because too many of this client's calls were already in progress"
 
 MAX_HOLDING = 16
 MAX_NAMED_HOLDERS = 3
@@ -78,7 +79,7 @@ class Caller:
     limit: WaitLimit
     ancestors: frozenset[int]  # the tokens of processes that started this one under a lock
     gives_up_at: float  # within the grace after an explicit wait or a handle's try; otherwise infinite
-    is_task: bool
+    loop: asyncio.AbstractEventLoop | None  # if the caller is a task
 
 
 class Claim(Driver):
@@ -103,6 +104,7 @@ class Claim(Driver):
         self._warn_at = caller.began + FIRST_WARNING
         self._stuck_at = math.inf
         self._key_line, self._start_line = Line((self._transport.config, key)), Line(self._transport.config)
+        self._loop_line: Line | None = None  # once the claim has joined it
         self._acquiring = self._transport.request("acquire", self._breaker, caller.trace)
         self._body = self._acquire_fields(holding)
         self._releasing: Request | None = None
@@ -114,8 +116,13 @@ class Claim(Driver):
     # The caller's steps.
 
     def start(self) -> None:
-        self._begin(self._caller.is_task)
+        self._begin(is_task=self._caller.loop is not None)
         self._step(self._post_acquire)
+
+    def leave_loop_line(self) -> None:
+        """Make room for the event loop's next call."""
+        if self._loop_line:
+            self._loop_line.leave(self.hand_over)
 
     def finish(self) -> None:
         """Start the release or the cancel, after the lease has ended. The caller must then collect the answer."""
@@ -134,7 +141,7 @@ class Claim(Driver):
         """Return a new claim that releases this one's grant. The claims of a lost handle don't wait for its release."""
         claim = Claim(self._caller, self._lease, self.key, [])
         claim.grant, claim.accepted, claim._is_late_release = self.grant, True, True
-        claim._begin(self._caller.is_task)
+        claim._begin(is_task=self._caller.loop is not None)
         return claim
 
     def _post_acquire(self) -> bool:
@@ -189,13 +196,12 @@ class Claim(Driver):
     # The keeper.
 
     def _line_up(self) -> bool:
-        """Stand in the key's line, and then in that of the client's acquires that no server has answered yet.
+        """Stand in the key's line, then in the event loop's, and then in that of the client's unanswered acquires.
 
-        Thousands of handshakes at once would leave no CPU time for renewals. A call for a held key leaves the second
-        line after a short poll, so it doesn't keep other keys waiting.
+        Thousands of handshakes at once would leave no CPU time for renewals. A call for a held key leaves the last two
+        lines after a short poll, so it doesn't keep other keys waiting.
 
-        When its wait is over, a call skips the first line, because only a server can say that the key is held. No call
-        skips the second.
+        When its wait is over, a call skips the key's line, because only a server can say that the key is held.
         """
         if self.grant or self._acquiring.posted:
             return False
@@ -207,7 +213,9 @@ class Claim(Driver):
             return True
 
         limit = self._give_up_after() + LATE_TURN
-        has_turn = self._stand_in(self._start_line, limit)
+        has_turn = self._stand_in_loop_line(limit)
+        if has_turn:
+            has_turn = self._stand_in(self._start_line, limit)
         self._is_crowded |= not has_turn
         is_too_late = self._is_crowded and self._waited() >= limit
         if is_too_late or self._lease.over():
@@ -220,8 +228,16 @@ class Claim(Driver):
         self.due = self._caller.began + limit  # first, so that it can't overwrite the time of a later hand_over
         return line.join(self.hand_over)
 
+    def _stand_in_loop_line(self, limit: float) -> bool:
+        """Like `_stand_in`. A task keeps this turn until it sees its result, so a busy loop doesn't pile up grants."""
+        if not self._caller.loop:
+            return True
+        self._loop_line = Line((self._transport.config, self._caller.loop))
+        return self._stand_in(self._loop_line, limit)
+
     def _end_unsent(self) -> None:
         self._leave_lines()
+        self.leave_loop_line()
         self.error = Unavailable(self.key, NOT_SENT, "busy")
         self._end()
 
@@ -246,6 +262,7 @@ class Claim(Driver):
         try:
             # Even a lost lock is released only after the work.
             lease.wait(lambda: lease.ended or lease.inherited() or lease.is_lost_handle())
+            self.leave_loop_line()  # in case the task was cancelled
             if lease.is_lost_handle() and not self._is_late_release:  # its release may never come
                 lease.log_handle_loss(lease.lost_key, lease.loss())
             elif self.grant and self.accepted:
@@ -297,6 +314,8 @@ class Claim(Driver):
             if answer.code not in NODE_FAILURES:
                 self._start_line.leave(self.hand_over)
                 self._is_crowded = False
+            if answer.code in ("waiting", "busy"):
+                self.leave_loop_line()
             if self._is_usable(answer):
                 return self._use_grant(answer)
             if _rejects_new_field(answer, body):

@@ -153,7 +153,7 @@ class Tenure:
             self._limit,
             frozenset(ancestors),
             self._grace_end - GRACE_CLEANUP,
-            is_task,
+            asyncio.get_running_loop() if is_task else None,
         )
         while True:
             grants: dict[str, Grant] = {}
@@ -163,6 +163,7 @@ class Tenure:
                 self._claims.append(claim)
                 claim.start()
                 yield self._decided
+                claim.leave_loop_line()
                 self._check_stops()
                 if self._ended or self.lease.over():
                     break
