@@ -13,7 +13,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
-	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 // This file decides what the console may change. See cmd/ticketing/internal/servecmd/editor/DESIGN.md.
@@ -81,7 +80,7 @@ func (b *Bundle) fixedParts() (fixedParts, error) {
 
 	for _, f := range b.Files {
 		base := path.Base(f.Path)
-		isEditable := webhookSecretName.MatchString(f.Path) || base == revision.MadeFile
+		isEditable := webhookSecretName.MatchString(f.Path)
 		isCoveredAbove := base == SpecFile || base == "tokens" || base == "admin-credentials"
 		switch {
 		case !isDescribed(f.Path), isEditable, isCoveredAbove:

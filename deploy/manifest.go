@@ -26,7 +26,7 @@ const (
 	// manifestFormat is increased when older programs would misread a manifest, or harm its cluster. Format 2 adds
 	// Removed, and format 3 Revision, which they would drop.
 	manifestFormat = outboundFormat
-	// outboundFormat is only for bundles with a company's CA or proxy, which older programs would drop.
+	// outboundFormat is only for bundles with [outbound], [console_tls] or console_changes, which older programs would drop.
 	outboundFormat = 6
 	// collectorFormat is only for bundles with a collector's API key or with network settings for all appliances,
 	// which older programs would drop.

@@ -9,7 +9,7 @@ import (
 const freshTime = 5 * time.Minute
 
 // FreshFor returns how much longer the user of a request counts as having just authenticated, or 0. A request with an admin token
-// always counts. Certificates, the local socket, forwarded requests and silent sign-ins never do.
+// always counts. Certificates, the local socket, forwarded requests, one-time codes and silent sign-ins never do.
 func FreshFor(ctx context.Context) time.Duration {
 	p, _ := ctx.Value(proofKey{}).(proof)
 	switch {

@@ -49,7 +49,12 @@ type session struct {
 
 // begin starts a session for a credential. It returns false if the credential has been removed in the meantime.
 func (a *Access) begin(w http.ResponseWriter, r *http.Request, h *holder) bool {
-	return a.beginSession(w, r, &session{user: h.user(), by: h, freshUntil: time.Now().Add(freshTime)}) == nil
+	s := &session{user: h.user(), by: h}
+	usesCode := h.Name == ScreenName || h.Hash == linkCredential.Hash
+	if !usesCode {
+		s.freshUntil = time.Now().Add(freshTime)
+	}
+	return a.beginSession(w, r, s) == nil
 }
 
 // beginSession starts a session and sets its cookie. It ends the browser's earlier sessions, which a sign-out

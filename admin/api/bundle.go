@@ -56,7 +56,7 @@ type Bundle struct {
 	Source   string             `json:"source"`
 	// TakenRevision is the number of the later revision whose credentials the node has taken from another node, or 0.
 	TakenRevision int `json:"taken_revision,omitempty"`
-	// Copy is "needed" if the node's newest revision came from a console, and "made" once an admin has fetched it from this node.
+	// Copy is "needed" if the node's newest revision came from a console, "made" once an admin has fetched it here, or "unknown".
 	Copy string `json:"copy,omitempty"`
 	// NeedRestart are the settings that differ from those with which the node has started.
 	NeedRestart []string `json:"need_restart"`

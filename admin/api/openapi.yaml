@@ -3225,7 +3225,7 @@ components:
           enum: [installed, received]
         copy:
           type: string
-          enum: [needed, made]
+          enum: [needed, made, unknown]
           description: "`needed` if the newest revision came from a console, and `made` once an admin has fetched it from this node"
         taken_revision:
           type: integer

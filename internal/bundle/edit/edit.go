@@ -144,6 +144,7 @@ type Description struct {
 
 // What a node knows about a revision's copy outside the cluster.
 const (
-	CopyNeeded = "needed" // the revision came from a console
-	CopyMade   = "made"   // an admin has pulled or downloaded it from this node
+	CopyNeeded  = "needed"  // the revision came from a console
+	CopyMade    = "made"    // an admin has pulled or downloaded it from this node
+	CopyUnknown = "unknown" // neither; versions before 0.8.0 report nothing
 )

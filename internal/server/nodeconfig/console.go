@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
@@ -13,6 +14,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/durable"
 	"github.com/ticketing-io/ticketing/internal/bundle/description"
 	"github.com/ticketing-io/ticketing/internal/bundle/edit"
+	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
 	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
@@ -42,8 +44,14 @@ func (m *Manager) ApplyFromConsole(ctx context.Context, step edit.Step, render R
 		return api.BundlePlan{}, nil
 	}
 	plan, err := m.apply(ctx, api.BundleRequest{Files: files, DryRun: true}, nil)
-	if err != nil || step == edit.Check {
-		return plan, err
+	if err != nil {
+		return api.BundlePlan{}, err
+	}
+	if others := otherEffects(&plan); others != nil {
+		return api.BundlePlan{}, Rejected("it would also change " + strings.Join(others, ", "))
+	}
+	if step == edit.Check {
+		return plan, nil
 	}
 	if err := running.stageDescription(sent.ID, files[description.File]); err != nil {
 		return api.BundlePlan{}, Rejected("cannot store the description: " + err.Error())
@@ -67,6 +75,24 @@ func (l *Loaded) rendered(render Render) (files map[string][]byte, sent revision
 	}
 	sent, err = revision.Parse(files[revision.File])
 	return files, sent, err
+}
+
+// otherEffects returns the settings and files in a plan that the console may not change. Even an allowed description can
+// have such effects, because another version of the program may have rendered the files in use.
+func otherEffects(plan *api.BundlePlan) (names []string) {
+	editable := []string{"namespace", "webhook.receiver", "webhook.url_file", "webhook.cluster_name"}
+	for _, s := range plan.Settings {
+		if !slices.Contains(editable, s.Key) {
+			names = append(names, s.Key)
+		}
+	}
+	for _, name := range plan.Files {
+		isReceiverSecret := strings.HasPrefix(name, "webhook-") && name != outbound.File
+		if !isMerged(name) && !isReceiverSecret {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // stageDescription stores the description of a change from the console before any node uses it.
@@ -109,5 +135,5 @@ func (l *Loaded) copyState() string {
 			return state
 		}
 	}
-	return ""
+	return edit.CopyUnknown
 }

@@ -18,6 +18,8 @@ import (
 // surveyTime is how long a node has to report its revision before it counts as unreachable.
 const surveyTime = 5 * time.Second
 
+var errOldVersion = errors.New("it runs a version before 0.8.0")
+
 // cluster has the states of the bundle's nodes, in the order of the updates.
 type cluster []rollout.Node
 
@@ -54,6 +56,9 @@ func (e *Editor) stateOf(ctx context.Context, id string) (state api.Bundle, err 
 		return e.Files.Status(), nil
 	}
 	err = e.Call(ctx, id, "/bundle", nil, &state)
+	if err == nil && state.Copy == "" { // it takes the new credentials from the others, so it must not block a revocation
+		err = errOldVersion
+	}
 	return state, err
 }
 
@@ -83,6 +88,16 @@ func (c cluster) reachable() []string {
 
 func (c cluster) unreachable() []string {
 	return c.idsOf(func(n *rollout.Node) bool { return n.Err != nil })
+}
+
+// versionWarnings explains why nodes that run count as unreachable.
+func (c cluster) versionWarnings() (warnings []string) {
+	for _, n := range c {
+		if errors.Is(n.Err, errOldVersion) {
+			warnings = append(warnings, fmt.Sprintf("Node %s gets only the tokens and users for now, because %v.", n.ID, n.Err))
+		}
+	}
+	return warnings
 }
 
 // behind returns the reachable nodes whose files are older than a revision.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/display"
@@ -89,6 +90,8 @@ func (d *draft) checkTarget(c edit.Change) error {
 	switch {
 	case c.Kind == edit.AddClient && isClient, c.Kind == edit.AddUser && isUser:
 		return fmt.Errorf("the name %q is already in use", c.Name)
+	case c.Kind == edit.AddUser && c.Name == access.ScreenName:
+		return fmt.Errorf("the name %q is reserved for an appliance's sign-in code", c.Name)
 	case rotates && !isClient, c.Kind == edit.RemoveUser && !isUser:
 		return fmt.Errorf("%s doesn't list %.80q, so the console can't change it", deploy.SpecFile, c.Name)
 	case c.Kind == edit.RemoveClient && isClient && len(d.spec.Clients) == 1:
@@ -163,29 +166,4 @@ func (d *draft) newSecret(c edit.Change) (*edit.Secret, error) {
 		return secretIn(finished.Bundle, "clients", clientfile.Name), err
 	}
 	return nil, nil
-}
-
-// warnings returns the consequences that the summary doesn't show.
-func (d *draft) warnings(c edit.Change) []string {
-	isAdmin := slices.ContainsFunc(d.spec.Admins, func(a deploy.Admin) bool { return a.Name == c.Name && a.Role == "admin" })
-	switch {
-	case c.Kind == edit.RemoveClient:
-		return []string{"Programs that still use this token will lose their locks."}
-	case c.Kind == edit.FinishRotation:
-		return []string{"Programs that still use the old token will lose their locks."}
-	case c.Kind == edit.RotateToken && d.isRotating(c.Name):
-		return []string{"This replaces the new token of the unfinished rotation. Programs that already use it will lose their locks."}
-	case c.Kind == edit.AddUser && c.Role == "admin":
-		return []string{"To use ticketing apply too, this admin needs an operator certificate. " +
-			"Create it with: ticketing generate pull DIR && ticketing generate render DIR --ca-keys KEYS --apply"}
-	case c.Kind == edit.RemoveUser && isAdmin:
-		return []string{"This admin may have kept a bundle or a download, with the client tokens and the receivers' secrets. " +
-			`See "Revoke access when somebody leaves" in the manual.`}
-	}
-	return []string{}
-}
-
-func (d *draft) isRotating(client string) bool {
-	contents, err := d.before.Contents()
-	return err == nil && slices.Contains(contents.Tokens, client+".new")
 }

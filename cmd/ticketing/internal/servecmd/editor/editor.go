@@ -11,7 +11,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/api"
-	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/internal/bundle/edit"
 	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
 )
@@ -48,8 +47,8 @@ func (e *Editor) Preview(ctx context.Context, c edit.Change) (edit.Preview, erro
 	}
 	kept, err := e.offerToAll(ctx, cluster.reachable(), edit.Offer{Step: edit.Check, Description: d.description})
 	return edit.Preview{
-		Base: newest.Revision.ID, Summary: append([]string{}, deploy.Summarize(d.before, d.after)...),
-		Warnings: append(d.warnings(c), kept...), Unreachable: cluster.unreachable(),
+		Base: newest.Revision.ID, Summary: d.summary(c),
+		Warnings: append(d.warnings(c), slices.Concat(kept, cluster.versionWarnings())...), Unreachable: cluster.unreachable(),
 	}, err
 }
 
@@ -163,12 +162,8 @@ func isRefusal(err error) bool {
 }
 
 func nodeProblem(id string, err error) error {
-	p, answered := errors.AsType[*answer.Problem](err)
-	switch {
-	case !answered:
+	if _, answered := errors.AsType[*answer.Problem](err); !answered {
 		return rejected(fmt.Sprintf("node %s didn't answer: %v", id, err), "Try again.")
-	case p.Code == answer.NotFound:
-		return rejected("node "+id+" runs a version before 0.8.0", "Upgrade it, or make the change with ticketing generate.")
 	}
 	return rejected(fmt.Sprintf("node %s refuses the change: %v", id, err), applyHint)
 }

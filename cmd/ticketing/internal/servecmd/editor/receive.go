@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"path"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
@@ -73,12 +74,32 @@ func (e *Editor) checked(own, offered []byte) (*deploy.Bundle, error) {
 	if _, err := specIfEditable(own); err != nil {
 		return nil, err
 	}
+	offered, err := withDatesOf(own, offered)
+	if err != nil {
+		return nil, err
+	}
 	before, errBefore := e.pull(own)
 	after, errAfter := e.pull(offered)
 	if err := cmp.Or(errBefore, errAfter); err != nil {
 		return nil, err
 	}
 	return after, deploy.CheckConsoleChange(before, after, time.Now())
+}
+
+// withDatesOf returns the offered description with the node's own dates. A render renews them, and a node that was installed
+// with a new date wouldn't wait for the locks of a cluster that has lost its data.
+func withDatesOf(own, offered []byte) ([]byte, error) {
+	before, errBefore := description.Parse(own)
+	after, errAfter := description.Parse(offered)
+	if err := cmp.Or(errBefore, errAfter); err != nil {
+		return nil, err
+	}
+	for name := range after.Files {
+		if path.Base(name) == revision.MadeFile {
+			after.Files[name] = before.Files[name]
+		}
+	}
+	return after.Encode()
 }
 
 func (e *Editor) pull(data []byte) (*deploy.Bundle, error) {

@@ -1,0 +1,65 @@
+package editor
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/bundle/edit"
+)
+
+// summary returns the lines of a preview. They are the generator's, except where those would name files or call a renamed token revoked.
+func (d *draft) summary(c edit.Change) []string {
+	switch c.Kind {
+	case edit.FinishRotation:
+		return []string{"REVOKE   the old client token " + c.Name}
+	case edit.AddReceiver:
+		return []string{"add      " + receiverText(c)}
+	case edit.ChangeReceiver:
+		return []string{"change   " + receiverText(c)}
+	case edit.RemoveReceiver:
+		return []string{"remove   receiver " + c.Name}
+	}
+	return deploy.Summarize(d.before, d.after)
+}
+
+func receiverText(c edit.Change) string {
+	details := "all events"
+	if len(c.Namespaces) > 0 {
+		details = fmt.Sprintf("namespaces %q", c.Namespaces)
+	}
+	if len(c.To) > 0 {
+		details += fmt.Sprintf(", to %q", c.To)
+	}
+	if c.URL != "" || c.RoutingKey != "" {
+		details += ", with a new secret"
+	}
+	return fmt.Sprintf("receiver %s (%s, %s)", c.Name, cmp.Or(c.Format, config.FormatSlack), details)
+}
+
+// warnings returns the consequences that the summary doesn't show.
+func (d *draft) warnings(c edit.Change) []string {
+	isAdmin := slices.ContainsFunc(d.spec.Admins, func(a deploy.Admin) bool { return a.Name == c.Name && a.Role == "admin" })
+	switch {
+	case c.Kind == edit.RemoveClient:
+		return []string{"Programs that still use this token will lose their locks."}
+	case c.Kind == edit.FinishRotation:
+		return []string{"Programs that still use the old token will lose their locks."}
+	case c.Kind == edit.RotateToken && d.isRotating(c.Name):
+		return []string{"This replaces the new token of the unfinished rotation. Programs that already use it will lose their locks."}
+	case c.Kind == edit.AddUser && c.Role == "admin":
+		return []string{"To use ticketing apply too, this admin needs an operator certificate. " +
+			"Create it with: ticketing generate pull DIR && ticketing generate render DIR --ca-keys KEYS --apply"}
+	case c.Kind == edit.RemoveUser && isAdmin:
+		return []string{"This admin may have kept a bundle or a download, with the client tokens and the receivers' secrets. " +
+			`See "Revoke access when somebody leaves" in the manual.`}
+	}
+	return []string{}
+}
+
+func (d *draft) isRotating(client string) bool {
+	contents, err := d.before.Contents()
+	return err == nil && slices.Contains(contents.Tokens, client+".new")
+}
