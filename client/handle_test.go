@@ -58,6 +58,9 @@ func TestAtItsMaximumAHandleIsLostBeforeItsKeysAreFree(t *testing.T) {
 		var losses lossLog
 		b := l.broker(l.realCluster().expose(""), losses.attach)
 		h := l.lock(b, time.Minute, "k", "j")
+		if first := h.Tickets()[0]; first.Key() != "k" || first.Token() != h.Token() {
+			l.Errorf("the first ticket has %q and %d, and the handle %d", first.Key(), first.Token(), h.Token())
+		}
 		began := time.Now()
 		<-h.Context().Done()
 		wantBetween(l, "the hold", time.Since(began), time.Minute, time.Minute)

@@ -55,7 +55,7 @@ func (t *Tracer) lostTrace(q *request) *Trace {
 func lossText(late *service.LateRequest) string {
 	switch {
 	case late.GaveUp:
-		return "the holder could not renew the lock in time, and gave it up"
+		return "the holder could not renew the lock in time, or reached its maximum"
 	case late.InTime():
 		return "the lease expired before the release arrived, but the holder's work had ended in time"
 	}
