@@ -39,14 +39,16 @@ type LockOptions struct {
 // of its locks by force. The loss is logged as an error, to Config.Logger or else to [slog.Default]. The renewals then end,
 // so the locks become free at the release, or when their lease runs out.
 type Handle struct {
-	holder *holder
-	locks  []*Ticket // in the caller's order
-	ctx    context.Context
-	cancel context.CancelCauseFunc
+	holder  *holder
+	locks   []*Ticket     // in the caller's order
+	began   time.Duration // on the broker's clock
+	maximum time.Duration
+	ctx     context.Context
+	cancel  context.CancelCauseFunc
 
 	mu           sync.Mutex // decides whether a loss or the release comes first
 	isReleased   bool
-	maximum      *time.Timer
+	timer        *time.Timer
 	stopWatching func()
 }
 
@@ -75,9 +77,9 @@ func (b *Broker) Lock(ctx context.Context, keys []string, options LockOptions) (
 		return nil, err
 	}
 
-	handle := &Handle{holder: h, locks: inOrder(locks, keys)}
+	handle := &Handle{holder: h, locks: inOrder(locks, keys), began: b.clock.mono(), maximum: options.Maximum}
 	handle.ctx, handle.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
-	handle.watch(options.Maximum)
+	handle.watch()
 	return handle, nil
 }
 
@@ -117,6 +119,10 @@ func (h *Handle) Context() context.Context { return h.ctx }
 // client may have worked at the same time. If no server answers within 5 seconds, the release continues in the
 // background. Further calls do nothing, and return nil.
 func (h *Handle) Release() error {
+	held := h.holder.b.clock.mono() - h.began
+	if held >= h.maximum { // after a freeze, the timer may not have fired yet
+		h.reachMaximum()
+	}
 	isFirst := h.markReleased()
 	if !isFirst {
 		return nil
@@ -140,14 +146,15 @@ func (h *Handle) markReleased() (isFirst bool) {
 }
 
 // watch interrupts the handle at its maximum, when a lock is lost, or when the broker is closed.
-func (h *Handle) watch(maximum time.Duration) {
+func (h *Handle) watch() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.stopWatching = cancelWhenLost(h.locks, h.interrupt)
-	h.maximum = time.AfterFunc(maximum, func() {
-		cause := fmt.Errorf("%w of %s", errMaximum, maximum)
-		h.interrupt(&lostError{key: h.locks[0].key, cause: cause})
-	})
+	h.timer = time.AfterFunc(h.maximum, h.reachMaximum)
+}
+
+func (h *Handle) reachMaximum() {
+	h.interrupt(&lostError{key: h.locks[0].key, cause: fmt.Errorf("%w of %s", errMaximum, h.maximum)})
 }
 
 // interrupt tells the work to stop. cause is a loss or ErrClosed.
@@ -167,7 +174,7 @@ func (h *Handle) interrupt(cause error) {
 
 // endContext cancels the context, and undoes watch. Callers hold h.mu.
 func (h *Handle) endContext(cause error) {
-	h.maximum.Stop()
+	h.timer.Stop()
 	h.stopWatching()
 	h.cancel(cause)
 }

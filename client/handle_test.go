@@ -105,7 +105,7 @@ func TestReleasesThatRaceWithTheMaximumReportAndLogALossOnce(t *testing.T) {
 			releases.Wait()
 			l.wantFree(b, "k", true)
 		}
-		if n := reported.Load(); n != losses.Load() || n < rounds/3 || n > 2*rounds/3 {
+		if n := reported.Load(); n != losses.Load() || n != 2*rounds/3 {
 			l.Errorf("%d losses were reported, and %d logged", n, losses.Load())
 		}
 	})

@@ -32,7 +32,7 @@ final class Runner {
         try {
             runner.start();
             result = work.call(lock);
-            ReactiveResults.refuse(lock.key(), result, "return a Future, as with mono.toFuture()");
+            ReactiveResults.refuse(lock.key(), result, "return a Future: mono.toFuture() or flux.then().toFuture()");
             outcome = result instanceof Future<?> future ? runner.await(future) : Outcome.SUCCEEDED;
         } catch (Throwable failure) {
             runner.closeAfter(failure);

@@ -78,7 +78,7 @@ final class Invocation {
     private void refuseReactive(Object result) {
         if (run != null) {
             Object value = result instanceof TaskResult<?> wrapped ? wrapped.getResult() : result;
-            ReactiveResults.refuse(run.lock().key(), value, "wait for it inside the job, as with mono.block()");
+            ReactiveResults.refuse(run.lock().key(), value, "wait for it in the job: mono.block() or flux.blockLast()");
         }
     }
 
