@@ -37,7 +37,7 @@ func TestOneSearchShowsWhatWasUnusual(t *testing.T) {
 	awaitEnd(runJob(t, s, "true", "customs", "--overdue", "1h"))
 	for _, args := range [][]string{{"pause", "--for", "1h", "--reason", "warehouse resize"}, {"resume", "--reason", "done"}} {
 		command := append([]string{"jobs"}, args...)
-		if out, err := manage(t, s, tokens["operator"], append(command, "customs")...).CombinedOutput(); err != nil {
+		if out, err := manage(t, s, tokens["admin"], append(command, "customs")...).CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
 	}
