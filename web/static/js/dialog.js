@@ -133,6 +133,7 @@ export function ActionDialog({
     setProblem(null);
     setMayUndo(false);
   };
+  const fileInput = html`<input type="file" name="file" disabled=${acting} onChange=${choose} />`;
   const ownFields = fields.map(
     ({ name, label, hint }) => html`<label class="field">
       ${label}
@@ -150,7 +151,7 @@ export function ActionDialog({
     <form style=${{ padding: 0 }} onSubmit=${act}>
       ${children}
       ${ownFields}
-      ${upload && html`<label class="field">${upload.label}<input type="file" name="file" disabled=${acting} onChange=${choose} /></label>`}
+      ${upload && html`<label class="field">${upload.label}${fileInput}</label>`}
       ${typed !== undefined && confirmation}
       <label class="field">
         Reason
