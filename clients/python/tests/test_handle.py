@@ -137,6 +137,25 @@ def test_the_fake_grants_refuses_and_loses_handles(locks: tl.Locks, key: str) ->
         pytest.raises(tl.LockLost, handle.release)
 
 
+def test_the_fake_frees_a_forgotten_handle_when_its_lease_runs_out(
+    locks: tl.Locks, key: str, suspend: Callable[[float], None]
+) -> None:
+    with FakeServer():
+        forgotten = locks.acquire(key, maximum=0.01, lease=250)
+        eventually(has_no_threads)
+        pytest.raises(tl.Held, locks.acquire, key, maximum=None, wait=0)
+        suspend(250)
+        successor = locks.acquire(key, maximum=None, wait=0, lease=250)
+        pytest.raises(tl.LockLost, forgotten.release).match("maximum")
+        successor.release()
+
+
+def test_a_call_that_runs_as_its_own_task_names_no_line_of_asyncio(locks: tl.Locks, key: str) -> None:
+    handle = asyncio.run(locks.acquire_async(key, maximum=None))
+    handle.release()
+    assert handle._tenure._source == {}
+
+
 def test_the_guide_replaces_a_redis_lock(proxy: Proxy, key: str, monkeypatch: pytest.MonkeyPatch) -> None:
     page = (ROOT / "docs/libraries/python-library.md").read_text()
     example: dict[str, Any] = {"locks": proxy.locks}

@@ -15,7 +15,7 @@ MAX_FILES = 3  # the first is often the application's own wrapper
 MAX_FRAMES = 16
 MAX_MODULES = 1024  # whose package is remembered
 
-_ADAPTERS = frozenset({"ticketing_locks", "tooz", "contextlib"})
+_ADAPTERS = frozenset({"ticketing_locks", "tooz", "contextlib", "asyncio"})
 _RUNTIME = _ADAPTERS | sys.stdlib_module_names
 
 
@@ -26,9 +26,12 @@ def find_source() -> Source:
     for _ in range(MAX_FRAMES):
         if not frame or len(source) == MAX_FILES:
             break
-        path = frame.f_code.co_filename
+        path, module = frame.f_code.co_filename, str(frame.f_globals.get("__name__"))
+        is_own_task = not source and module == "asyncio.events"  # the stack doesn't show who has created the task
+        if is_own_task:
+            break
         skipped = _RUNTIME if source else _ADAPTERS
-        is_new_file = path not in source and _package_of(str(frame.f_globals.get("__name__"))) not in skipped
+        is_new_file = path not in source and _package_of(module) not in skipped
         if is_new_file:
             source[path] = frame.f_lineno
         frame = frame.f_back

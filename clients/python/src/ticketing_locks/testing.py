@@ -32,6 +32,11 @@ class _Grant:
     periodic: bool = False
     minimum_end: float = 0
     stoppable: bool = False
+    lease: Lease | None = None
+
+    def has_expired(self, key: str) -> bool:
+        """Only a lost handle's lease runs out, because its release may never come."""
+        return self.lease is not None and self.lease.is_lost_handle() and self.lease.left(key) <= 0
 
 
 @dataclass
@@ -50,8 +55,8 @@ class FakeServer:
     """An in-memory lock server for unit tests.
 
     Inside its `with` block, every `Locks` object in the process uses the fake, including those that already exist. Its
-    locks exclude each other as real ones do, but waiters get them in no particular order. Leases never expire, and a
-    job that has succeeded is skipped until you call `next_period`.
+    locks exclude each other as real ones do, but waiters get them in no particular order. A lease expires only if its
+    handle is lost. A job that has succeeded is skipped until you call `next_period`.
     """
 
     def __init__(self) -> None:
@@ -143,18 +148,23 @@ class FakeServer:
             self._leases = [*(other for other in self._leases if not other.ended), lease]
 
     def _key(self, key: str) -> _Key:
-        return self._keys.setdefault(key, _Key())
+        """Return a key's state, after dropping its expired grants."""
+        state = self._keys.setdefault(key, _Key())
+        current = [grant for grant in state.grants if not grant.has_expired(key)]
+        if len(current) < len(state.grants):
+            state.grants, state.version = current, state.version + 1
+        return state
 
     def _set_grants(self, key: str, grants: list[_Grant]) -> None:
         state = self._key(key)
         state.grants, state.version = grants, state.version + 1
         self._changed.notify_all()
 
-    def _answer(self, op: str, body: dict[str, Any]) -> Answer:
+    def _answer(self, op: str, body: dict[str, Any], lease: Lease | None) -> Answer:
         with self._changed:
             state = self._key(body["key"])
             if op == "acquire":
-                return self._acquire(state, body)
+                return self._acquire(state, body, lease)
             if op == "holders":
                 return self._holders(state, body)
             if op == "cancel":
@@ -162,9 +172,9 @@ class FakeServer:
                 return Answer("ok", "ok")
             if op == "release":
                 return self._release(state, body)
-            return Answer("ok", "ok", valid_until=now() + _seconds(body, "lease"))  # only `lose` ends a lease
+            return Answer("ok", "ok", valid_until=now() + _seconds(body, "lease"))  # a renewal never fails
 
-    def _acquire(self, state: _Key, body: dict[str, Any]) -> Answer:
+    def _acquire(self, state: _Key, body: dict[str, Any], lease: Lease | None) -> Answer:
         slots = MAX_SLOTS if body.get("shared") else body.get("slots", 1)
         periodic, wait = "zone" in body, _seconds(body, "wait")
 
@@ -186,7 +196,7 @@ class FakeServer:
 
         token, minimum_end = next(self._tokens), now() + _seconds(body, "minimum")
         grant = _Grant(token, body["name"], body.get("note", ""), slots, body["claim"], periodic, minimum_end)
-        grant.stoppable = "stoppable" in body
+        grant.stoppable, grant.lease = "stoppable" in body, lease
         self._set_grants(body["key"], [*state.grants, grant])
         fields = {"token": token, "exclusive": slots == 1, "durable": True}
         if "schedule" in body:
@@ -220,6 +230,7 @@ class _FakeTransport(Transport):
     def __init__(self, config: Config, server: FakeServer) -> None:
         super().__init__(config)
         self.server = server
+        self.lease: Lease | None = None  # each call has its own transport
 
     def request(self, op: str, breaker: Breaker | None = None, headers: Headers | None = None) -> Request:
         return _FakeRequest(self, op, breaker or Breaker(), headers)
@@ -228,9 +239,9 @@ class _FakeTransport(Transport):
         return isinstance(other, _FakeTransport) and other.server is self.server
 
     def new_lease(self, length: float) -> Lease:
-        lease = super().new_lease(length)
-        self.server._follow(lease)
-        return lease
+        self.lease = super().new_lease(length)
+        self.server._follow(self.lease)
+        return self.lease
 
 
 class _FakeRequest(Request):
@@ -240,4 +251,4 @@ class _FakeRequest(Request):
         """Post nothing, because this server has no connections."""
 
     def _attempt(self, body: dict[str, Any], hold: float, timeout: float, limit: float) -> Answer:
-        return self._transport.server._answer(self._op, body)
+        return self._transport.server._answer(self._op, body, self._transport.lease)
