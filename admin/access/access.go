@@ -109,6 +109,13 @@ func New(c Config) *Access {
 	return a
 }
 
+// Credentials returns the configured credentials, including expired ones.
+func (a *Access) Credentials() []Credential {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.Clone(a.config.Credentials)
+}
+
 // SetCredentials replaces the credentials. It ends the sessions and WebSockets of those that were
 // removed or changed.
 func (a *Access) SetCredentials(list []Credential) {

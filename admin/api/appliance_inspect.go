@@ -36,7 +36,8 @@ type ApplianceState struct {
 	DiskBytes uint64          `json:"disk_bytes,omitempty"`
 	Clock     string          `json:"clock,omitempty"` // synchronized or unsynchronized
 	Update    *UpdateProgress `json:"update,omitempty"`
-	Error     string          `json:"error,omitempty"` // why the node's state is unknown
+	Restart   string          `json:"restart,omitempty"` // waiting for its turn, or failed
+	Error     string          `json:"error,omitempty"`   // why the node's state is unknown
 }
 
 type appliancesForm struct {

@@ -1557,6 +1557,19 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/Audit"}
         default: {$ref: "#/components/responses/Problem"}
+  /settings:
+    get:
+      summary: "List who has access and what is configured, without any secret"
+      description: "The settings are this node's. The connections and deliveries are those of all nodes. Empty lists are left out."
+      x-role: admin
+      x-node: local
+      responses:
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Inventory"}
+        default: {$ref: "#/components/responses/Problem"}
   /config:
     get:
       summary: "Get the effective configuration, without secrets"
@@ -2876,6 +2889,32 @@ paths:
                 type: string
                 format: binary
         default: {$ref: "#/components/responses/Problem"}
+  /actions/restart-appliance:
+    post:
+      summary: "Restart this appliance's machine in its turn"
+      description: "The appliance waits up to 10 minutes until all other nodes are healthy. `/appliances` shows the state of the request."
+      x-role: admin
+      x-node: local
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason]
+              properties:
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
+      responses:
+        "200":
+          description: "the restart is requested"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
+        default: {$ref: "#/components/responses/Problem"}
   /appliances:
     get:
       summary: "List the version, disk space and clock state of each appliance in the cluster"
@@ -3331,6 +3370,81 @@ components:
         appliances:
           type: array
           items: {$ref: "#/components/schemas/ApplianceState"}
+    Inventory:
+      type: object
+      additionalProperties: false
+      required: [changed_by, since]
+      properties:
+        changed_by: {type: string, enum: [files, install, apply], description: "how a change reaches this node outside the console"}
+        client_tokens: {type: array, items: {$ref: "#/components/schemas/InventoryToken"}}
+        users: {type: array, items: {$ref: "#/components/schemas/InventoryUser"}}
+        receivers: {type: array, items: {$ref: "#/components/schemas/InventoryReceiver"}}
+        namespaces: {type: array, items: {$ref: "#/components/schemas/InventoryNamespace"}}
+        limits: {type: array, items: {$ref: "#/components/schemas/InventoryLimit"}}
+        certificates: {type: array, items: {$ref: "#/components/schemas/InventoryCertificate"}}
+        since: {type: string, format: date-time, description: "the latest start of a node; earlier activity may be forgotten"}
+        unanswered: {type: array, items: {type: string}, description: "the nodes whose activity is missing"}
+    InventoryToken:
+      type: object
+      additionalProperties: false
+      required: [name, connections]
+      properties:
+        name: {type: string, description: "the new token of a rotation ends in `.new`"}
+        connections: {type: integer}
+        last_seen: {type: string, format: date-time, description: "when a connection last closed"}
+    InventoryUser:
+      type: object
+      additionalProperties: false
+      required: [name, role]
+      properties:
+        name: {type: string}
+        grant: {type: string, description: "for single sign-on, the kind of condition whose value is `name`"}
+        role: {type: string}
+        manages: {type: array, items: {type: string}}
+        expires: {type: string, format: date-time}
+    InventoryReceiver:
+      type: object
+      additionalProperties: false
+      required: [name, format]
+      properties:
+        name: {type: string}
+        format: {type: string, description: "empty for the heartbeat"}
+        namespaces: {type: array, items: {type: string}}
+        to: {type: array, items: {type: string}}
+        from: {type: string}
+        last_delivery: {$ref: "#/components/schemas/InventoryDelivery"}
+    InventoryDelivery:
+      type: object
+      additionalProperties: false
+      required: [at]
+      properties:
+        at: {type: string, format: date-time}
+        error: {type: string}
+    InventoryNamespace:
+      type: object
+      additionalProperties: false
+      required: [prefix]
+      properties:
+        prefix: {type: string}
+        clients: {type: array, items: {type: string}, description: "absent if all but the observers are allowed"}
+        observers: {type: array, items: {type: string}}
+        max_locks: {type: integer}
+        max_waiters: {type: integer}
+    InventoryLimit:
+      type: object
+      additionalProperties: false
+      required: [setting, value]
+      properties:
+        setting: {type: string}
+        value: {type: integer}
+    InventoryCertificate:
+      type: object
+      additionalProperties: false
+      required: [use, expires, due]
+      properties:
+        use: {type: string}
+        expires: {type: string, format: date-time}
+        due: {type: boolean, description: "it's time to renew it"}
     ApplianceState:
       type: object
       description: "the machine of one node; unknown fields are absent"
@@ -3353,6 +3467,10 @@ components:
           type: string
           enum: [synchronized, unsynchronized]
         update: {$ref: "#/components/schemas/UpdateProgress"}
+        restart:
+          type: string
+          enum: [waiting, failed]
+          description: "a requested restart is waiting for its turn, or didn't get one"
         error:
           type: string
           description: "why the node's state is unknown"

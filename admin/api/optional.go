@@ -10,6 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/bundle/edit"
 	"github.com/ticketing-io/ticketing/internal/recent"
 	"github.com/ticketing-io/ticketing/internal/requests"
+	"github.com/ticketing-io/ticketing/internal/server/inventory"
 )
 
 // deadlockFinder is the optional part of Locks that finds deadlocks.
@@ -28,6 +29,7 @@ type optionalParts struct {
 	exempter          exempter
 	scanner           scanner
 	connectionLimiter connectionLimiter
+	restartable       restartable
 	inspectable       inspectable
 	undoGuard         undoGuard
 	editor            edit.Editor
@@ -38,6 +40,7 @@ type optionalParts struct {
 	cuts         func() []replica.Cut
 	strangers    func() []replica.Stranger
 	diskSpace    func() diskspace.Reading
+	inventory    func() inventory.Inventory
 	requests     *requests.Store
 	measurements *recent.Store
 }
@@ -60,6 +63,7 @@ func optionalPartsOf(c *Config) optionalParts {
 	p.exempter, _ = c.Locks.(exempter)
 	p.scanner, _ = c.Locks.(scanner)
 	p.connectionLimiter, _ = c.Connections.(connectionLimiter)
+	p.restartable, _ = c.Appliance.(restartable)
 	p.inspectable, _ = c.Appliance.(inspectable)
 	p.undoGuard, _ = c.Appliance.(undoGuard)
 	p.backupLog, _ = c.BackupLog.(*backups.Log)
@@ -79,6 +83,10 @@ func optionalPartsOf(c *Config) optionalParts {
 	p.diskSpace = func() diskspace.Reading { return diskspace.Reading{} }
 	if n, ok := c.Node.(interface{ DiskSpace() diskspace.Reading }); ok {
 		p.diskSpace = n.DiskSpace
+	}
+	p.inventory = func() inventory.Inventory { return inventory.Inventory{} }
+	if n, ok := c.Node.(interface{ Inventory() inventory.Inventory }); ok {
+		p.inventory = n.Inventory
 	}
 
 	if tables := c.Memory.Tables; tables != nil {

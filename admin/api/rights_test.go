@@ -93,6 +93,7 @@ var rights = map[string]right{
 	"GET bundle":          {role: access.Operator},
 	"GET memory":          {role: access.Admin},
 	"GET notified":        {role: access.Admin},
+	"GET settings":        {role: access.Admin},
 	"GET backups":         {role: access.Admin},
 
 	"GET run/output":             {role: access.Operator, teams: true, prepare: withOutput},
@@ -120,6 +121,7 @@ var rights = map[string]right{
 	"POST actions/restore-snapshot":    {role: access.Admin},
 	"POST actions/install-update":      {role: access.Admin},
 	"POST actions/configure-appliance": {role: access.Admin},
+	"POST actions/restart-appliance":   {role: access.Admin},
 	"POST actions/download-backup":     {role: access.Admin},
 	"POST actions/download-support":    {role: access.Admin},
 	"POST actions/apply-bundle":        {role: nobody, body: `{"reason":"a test"}`},

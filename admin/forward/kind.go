@@ -24,10 +24,11 @@ const prefix = "/api/v1/"
 // kinds has the routes that are not ordinary. A test compares them with x-node in openapi.yaml. Unknown routes are
 // forwarded, because the leader may be newer.
 var kinds = map[string]kind{
-	// Each node has its own state, and /audit and /nodes ask the other nodes themselves.
+	// Each node has its own state, and /audit, /nodes and /settings ask the other nodes themselves.
 	"node":          localKind,
 	"nodes":         localKind,
 	"actions/drain": localKind,
+	"settings":      localKind,
 	"audit":         localKind,
 
 	// Each node has its own sessions.
@@ -49,6 +50,7 @@ var kinds = map[string]kind{
 	"actions/test-receiver":       localKind,
 	"backups":                     localKind,
 	"actions/download-backup":     localKind,
+	"actions/restart-appliance":   localKind,
 	"actions/install-update":      localKind,
 	"actions/configure-appliance": localKind,
 

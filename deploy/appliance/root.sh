@@ -33,7 +33,8 @@ for network in 10-bundle 20-screen; do # names resolve in the same way, whicheve
 done
 : > "$root/etc/machine-id" # systemd writes a new one on first start
 
-units enable appliance-setup appliance-screen appliance-configure.socket appliance-update.path appliance-fallback.timer ticketing nftables systemd-networkd systemd-resolved systemd-timesyncd
+units enable appliance-setup appliance-screen appliance-configure.socket appliance-update.path appliance-restart.path \
+  appliance-fallback.timer ticketing nftables systemd-networkd systemd-resolved systemd-timesyncd
 # A new version is confirmed when the server has started. systemd knows that from its readiness.
 mkdir -p "$root/usr/lib/systemd/system/boot-complete.target.requires"
 ln -s ../ticketing.service "$root/usr/lib/systemd/system/boot-complete.target.requires/"

@@ -133,9 +133,9 @@ func (s *story) awaitText(read func() string, want string) {
 // browse signs in to the console in Chromium, and plays a scene of web/browser/booted_test.go. Downloads go to the admin's directory.
 func (s *story) browse(scene, secret string) {
 	s.t.Helper()
-	s.must(fmt.Sprintf(`CONSOLE=https://$host:5280 SECRET=%q PICTURES=%q nsenter --net --target %d \
+	s.must(fmt.Sprintf(`CONSOLE=https://$host:5280 SECRET=%q PICTURES=%q DESKTOP=%s nsenter --net --target %d \
 		"$BUILD/appliance-test/browser.test" -test.v -test.run '^%s$'`,
-		secret, s.picturePrefix(), s.desktop, scene), "--- PASS: "+scene)
+		secret, s.picturePrefix(), s.address(2), s.desktop, scene), "--- PASS: "+scene)
 }
 
 // adminToken returns the token of the admin ops.

@@ -27,7 +27,7 @@ func TestManageAnAppliance(t *testing.T) {
 	root, image := t.TempDir(), strings.Repeat("\x00", 32808)+"TICKETING "+strings.Repeat("\x00", 64<<10)
 	for name, content := range map[string]string{
 		"run/appliance.iso": image, "run/cluster.toml": "name", "var/lib/ticketing-update/keep": "", "var/lib/ticketing-backup/friday.snapshot": "locks",
-		"ticketing-build": "0.7.0.20270315120000\n",
+		"ticketing-build": "0.7.0.20270315120000\n", "run/ticketing/keep": "",
 	} {
 		os.MkdirAll(filepath.Dir(filepath.Join(root, name)), 0o700)
 		if err := os.WriteFile(filepath.Join(root, name), []byte(content), 0o600); err != nil {
@@ -59,6 +59,8 @@ func TestManageAnAppliance(t *testing.T) {
 	b.signIn(c.Nodes[0], c.tokens["admin"])
 	b.to("/deploy")
 	b.await(`document.querySelector('[name=target]')?.value === 'appliance' && !document.querySelector('[name$=_port]')`)
+	b.await(`document.querySelector('[name=console_changes]').checked`)
+	b.awaitText("This page creates a new cluster.")
 	b.to("/cluster")
 	b.awaitText("Appliance of node n1")
 	b.awaitText("friday")
@@ -93,6 +95,12 @@ func TestManageAnAppliance(t *testing.T) {
 		return string(data) == "locks"
 	})
 	b.awaitText("The state of node n2 is unknown")
+
+	b.await("!document.querySelector('dialog')")
+	b.button("Restart…")
+	b.fill("dialog input[name=reason]", "larger disk")
+	b.click("dialog button[type=submit]:enabled")
+	b.awaitText("Node n1 is waiting for its turn to restart.")
 }
 
 func TestATrialLeadsToTheDeployPage(t *testing.T) {

@@ -162,6 +162,37 @@ func TestBootedUpdate(t *testing.T) {
 	b.picture("accepted")
 }
 
+func TestBootedAddClient(t *testing.T) {
+	b := openBooted(t, "Admin token")
+	page := openSettings(b.tab, os.Getenv("SECRET"), transferTime)
+	page.addClient(b.dir)
+	page.connectReceiver(os.Getenv("DESKTOP"))
+	b.picture("settings")
+}
+
+func TestBootedRevoke(t *testing.T) {
+	b := openBooted(t, "Admin token")
+	openSettings(b.tab, os.Getenv("SECRET"), transferTime).revokeWithoutNodeC()
+	b.picture("revoked")
+}
+
+func TestBootedFinish(t *testing.T) {
+	b := openBooted(t, "Admin token")
+	page := openSettings(b.tab, os.Getenv("SECRET"), transferTime)
+	page.finishOnNodeC()
+	page.downloadCopy(b.dir)
+	b.picture("finished")
+}
+
+func TestBootedRestart(t *testing.T) {
+	b := openBooted(t, "Admin token")
+	b.expects("ERR_CONNECTION")
+	b.to("/cluster")
+	b.button("Restart…")
+	b.confirm("restart")
+	b.awaitText("Restart requested.")
+}
+
 func TestBootedFallback(t *testing.T) {
 	b := openBooted(t, "Admin token")
 	b.to("/cluster")

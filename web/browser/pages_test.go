@@ -31,6 +31,7 @@ var allPages = []consolePage{
 	{"connections", "/clients?show=connections", "document.querySelector('.connections tbody tr')"},
 	{"cluster", "/cluster", "document.querySelector('.node-list')?.innerText.match(/\\d [MGT]iB/g)?.length === 3 && " +
 		"document.querySelectorAll('.gauge').length === 5 && document.body.innerText.includes('tolerates 1 failure')"},
+	{"settings", "/settings", "document.querySelector('.settings td .badge.ok') && document.body.innerText.includes('Editing is off')"},
 	{"deploy", "/deploy", "document.querySelectorAll('.file').length > 50 && document.querySelectorAll('.topology circle').length === 3"},
 }
 

@@ -14,7 +14,7 @@ import (
 
 // State returns the build, the disk space and the clock's state. It leaves out what it can't read.
 func (*Machine) State() api.ApplianceState {
-	s := api.ApplianceState{Update: LastUpdate()}
+	s := api.ApplianceState{Update: LastUpdate(), Restart: restartState()}
 	s.Build, s.Built = Build()
 	free, size, err := diskSpace(path(updateDir)) // on the data partition, like the locks
 	if err == nil {

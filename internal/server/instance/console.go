@@ -145,7 +145,7 @@ func (c *console) build(i *Instance) {
 	counted := newClusterTotals(i.ownTotals)
 	memory := share.Memory{History: i.history, Charts: c.charts, Tables: i.tablesByName(), Totals: counted}
 	config := api.Config{
-		Locks: locksWithBoard{n.Service(), i.jobs}, Connections: n.Clients(), Node: nodeWithDisk{n, i},
+		Locks: locksWithBoard{n.Service(), i.jobs}, Connections: n.Clients(), Node: nodeWithInventory{nodeWithDisk{n, i}, i, c.access},
 		Table: c.table, Events: c.events, Memory: memory,
 		Contention: i.profile.Profile, Runs: i.runs, LogURL: func() string { return i.config.Load().Admin.LogURL },
 		Refused: func() map[string]uint64 { return counted.current().Rejected }, TotalsSince: counted.since,

@@ -30,6 +30,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/jobs/runs"
 	"github.com/ticketing-io/ticketing/internal/requests"
 	"github.com/ticketing-io/ticketing/internal/server/catchup"
+	"github.com/ticketing-io/ticketing/internal/server/inventory"
 	"github.com/ticketing-io/ticketing/internal/server/support"
 	"github.com/ticketing-io/ticketing/telemetry"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
@@ -97,6 +98,7 @@ type Instance struct {
 	incidents *incidents.Store
 	runs      *runs.Store
 	vitals    vitals
+	sightings inventory.Sightings
 	backups   *backups.Log // nil without a data directory
 	profile   profiler
 	requests  *requests.Store
@@ -135,6 +137,7 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 	i.incidents = incidents.New()
 	i.requests = requests.New()
 	i.config.Store(&c.Node)
+	i.sightings.Configure(c.Node.ClientTokens)
 	i.space.Store(new(diskspace.Reading))
 	signs := &node.Signs{EarlierLife: c.EarlierLife, HasServed: c.HasServed, Marker: c.Marker}
 	options := node.Options{Logger: c.Logger, Level: c.Level, Signs: signs}
@@ -235,6 +238,7 @@ func (i *Instance) Reload(cfg config.Config, network *outbound.Network) error {
 	}
 	i.network.Store(network)
 	i.configureWebhook(&cfg, targets)
+	i.sightings.Configure(cfg.ClientTokens)
 	i.config.Store(&cfg)
 	return nil
 }

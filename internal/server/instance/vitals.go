@@ -15,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/server/inventory"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
 )
 
@@ -31,21 +32,23 @@ type vitals struct {
 	store recent.Store
 }
 
-// connectionObserver passes the events of both ports to the metrics and to the meter.
+// connectionObserver passes the events of both ports to the metrics, the meter and the inventory.
 type connectionObserver struct {
 	*metrics.Connections
-	meter *recent.Meter
+	meter     *recent.Meter
+	sightings *inventory.Sightings
 }
 
 func (o connectionObserver) ClientLeft(c server.ClosedConnection) {
 	o.meter.ClientLeft(c)
+	o.sightings.ClientLeft(c)
 	if c.HTTP && c.Err != nil {
 		o.HTTPHandshakeFailed()
 	}
 }
 
 func (i *Instance) connectionObserver() server.Observer {
-	return connectionObserver{i.telemetry.Server().(*metrics.Connections), &i.vitals.meter}
+	return connectionObserver{i.telemetry.Server().(*metrics.Connections), &i.vitals.meter, &i.sightings}
 }
 
 // replicaObserver passes the times of the log to the metrics and to the meter.

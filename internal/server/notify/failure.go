@@ -5,8 +5,10 @@ import (
 	"maps"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/server/inventory"
 )
 
 // failure is a request that has failed. It implements api.WebhookFailure.
@@ -37,14 +39,19 @@ func (f *failure) Advice() string {
 }
 
 // lastFailure holds the result of the last request to a URL: nil after a success.
-type lastFailure struct{ atomic.Pointer[failure] }
+type lastFailure struct {
+	atomic.Pointer[failure]
+	delivery atomic.Pointer[inventory.Delivery] // also set after a success, and kept after a leader change
+}
 
 func (l *lastFailure) set(f failure) {
 	if f.err == nil {
 		l.Store(nil)
+		l.delivery.Store(&inventory.Delivery{At: time.Now()})
 		return
 	}
 	l.Store(&f)
+	l.delivery.Store(&inventory.Delivery{At: time.Now(), Error: f.err.Error()})
 }
 
 // LastError joins an api.WebhookFailure for each receiver whose last request has failed, and for the heartbeat. It contains

@@ -148,6 +148,7 @@ func (s *sender) retarget(t config.Target) {
 		s.cluster.attempts, s.cluster.retryAt = 0, time.Time{}
 		s.quietUntil, s.deferred = time.Time{}, nil
 		s.last.Store(nil)
+		s.last.delivery.Store(nil)
 	}
 	s.target, s.address, s.format = t, address, formats[t.Format]
 }

@@ -16,8 +16,9 @@ export class Problem extends Error {
   }
 }
 
-/** Timeouts in milliseconds, for requests, for uploaded files, and for a download that receives nothing. */
+/** Timeouts in milliseconds, for requests, for slow actions, for uploaded files, and for a download that receives nothing. */
 const answerTime = 20000,
+  slowTime = 90000,
   uploadTime = 600000,
   silenceTime = 140000;
 
@@ -31,8 +32,7 @@ const unanswered = {
 /**
  * @template T
  * @param {string} method @param {string} path @param {(response: Response) => T | Promise<T>} read @param {object} [body]
- * @param {{headers?: Record<string, string>, signal?: AbortSignal}} [options] headers of a request without a body;
- *   a signal instead of the timeout
+ * @param {{headers?: Record<string, string>, signal?: AbortSignal}} [options] a signal instead of the timeout
  * @returns {Promise<T>}
  */
 async function ask(method, path, read, body, { headers, signal } = {}) {
@@ -41,10 +41,10 @@ async function ask(method, path, read, body, { headers, signal } = {}) {
   const init = { method, headers, credentials: 'same-origin', cache: 'no-store', signal };
   if (body instanceof Blob) {
     init.body = body;
-    init.headers = { 'Content-Type': 'application/octet-stream' };
+    init.headers = { ...headers, 'Content-Type': 'application/octet-stream' };
   } else if (body) {
     init.body = JSON.stringify(body);
-    init.headers = { 'Content-Type': 'application/json' };
+    init.headers = { ...headers, 'Content-Type': 'application/json' };
   }
   let response;
   try {
@@ -126,6 +126,16 @@ export async function get(route, query = {}) {
  */
 export async function post(path, body) {
   return ask('POST', path, (r) => r.json(), body);
+}
+
+/**
+ * Posts an action that waits for other nodes or services.
+ * @param {string} path @param {object} body
+ * @param {{token?: string, read?: (response: Response) => Promise<unknown>}} [options] token: an admin token instead of the session
+ */
+export async function postSlow(path, body, { token, read = (r) => r.json() } = {}) {
+  const headers = token ? { Authorization: `Bearer ${token}` } : undefined;
+  return ask('POST', path, read, body, { headers, signal: AbortSignal.timeout(slowTime) });
 }
 
 /**

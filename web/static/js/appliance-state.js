@@ -83,9 +83,13 @@ function clockState(a) {
 /** Explains what is unknown or needs attention. @param {Api.ApplianceState[]} list */
 function notesOn(list) {
   const notes = [];
-  for (const { id, error, update } of list) {
+  for (const { id, error, update, restart } of list) {
     if (error) notes.push(`The state of node ${id} is unknown, because ${error}.`);
-    if (update) notes.push(updateText(id ? `Node ${id}` : 'The appliance', update));
+    const who = id ? `Node ${id}` : 'The appliance';
+    if (update) notes.push(updateText(who, update));
+    if (restart === 'waiting') notes.push(`${who} is waiting for its turn to restart.`);
+    if (restart === 'failed')
+      notes.push(`${who} didn’t get its turn to restart. Try again when all nodes are healthy.`);
   }
   if (list.some(isLow)) notes.push('Disk space is low. Enlarge the virtual disk, and restart the machine.');
   if (list.some((a) => a.clock === 'unsynchronized')) {

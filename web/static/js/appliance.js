@@ -35,6 +35,7 @@ export function Appliance({ id, onAct }) {
         <button type="button" onClick=${() => onAct(support(id))}>Support archive…</button>
         ${id && html`<button type="button" onClick=${() => onAct(configure(id))}>Configure appliance…</button> `}
         <button type="button" onClick=${() => onAct(update(id))}>Update appliance…</button>
+        <button type="button" onClick=${() => onAct(restart(id))}>Restart…</button>
       </span>
     </header>
     ${list}
@@ -78,6 +79,19 @@ const update = (id) => ({
     The appliance verifies the file, installs it and restarts. If the new version doesn't start, it returns to this one.
     ${id && ' Before it restarts, it waits until all other nodes are healthy.'}
   </p>`,
+});
+/** @param {string} [id] */
+const restart = (id) => ({
+  title: id ? `Restart the appliance of node ${id}` : 'Restart this appliance',
+  path: '/actions/restart-appliance',
+  body: {},
+  button: 'Restart',
+  done: 'Restart requested.',
+  says: html`<p>Locks stay held, but this console is unavailable until the machine is back.</p>
+    <p>
+      In a cluster, the appliance first waits up to 10 minutes until all other nodes are healthy and none is restarting.
+      A single appliance restarts at once, and can’t grant or renew locks in the meantime.
+    </p>`,
 });
 /** @param {string} [id] */
 const support = (id) => ({

@@ -39,7 +39,8 @@ export function Dialog({ title, onClose, closedby, children }) {
  * @property {object} body
  * @property {Content} says
  * @property {string} button
- * @property {string | ((answer: Answer) => string)} done the message after a success
+ * @property {string} [cancel] the label of the other button
+ * @property {string | ((answer: Answer) => string)} [done] the message after a success
  * @property {string} [typed] the text that confirms a dangerous action
  * @property {string} [typedName] what that text is
  * @property {string} [file] saves the response under this name
@@ -74,6 +75,7 @@ export function ActionDialog({
   body,
   says,
   button,
+  cancel = 'Cancel',
   typed,
   typedName,
   done,
@@ -115,7 +117,7 @@ export function ActionDialog({
         answer = await post(`${path}?${query}`, await checked(uploaded, upload));
       } else if (file) save(await download(path, sent), file);
       else answer = await send(path, sent);
-      notify(typeof done === 'string' ? done : done(/** @type {Answer} */ (answer)));
+      if (done) notify(typeof done === 'string' ? done : done(/** @type {Answer} */ (answer)));
       onDone?.();
       onClose();
     } catch (err) {
@@ -162,7 +164,7 @@ export function ActionDialog({
       ${problem && html`<p class="wrong" role="alert">${problem.message}. <span class="muted">${problem.hint}</span></p>`}
       ${problem?.undoes && html`<${Undoes} changes=${problem.undoes} accepted=${mayUndo} onAccept=${setMayUndo} />`}
       <div class="buttons">
-        <button type="button" onClick=${onClose}>Cancel</button>
+        <button type="button" onClick=${onClose}>${cancel}</button>
         <button type="submit" class="primary ${harmless ? '' : 'danger'}" disabled=${!ready || acting}>
           ${acting ? 'Working…' : button}
         </button>

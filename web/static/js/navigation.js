@@ -15,6 +15,7 @@ import { Keys } from './pages/keys.js';
 import { Overview } from './pages/overview.js';
 import { Requests } from './pages/requests.js';
 import { RunPage } from './pages/run.js';
+import { Settings } from './pages/settings.js';
 import { TracePage } from './pages/trace.js';
 import { Traces } from './pages/traces.js';
 
@@ -84,6 +85,11 @@ export const sections = [
     name: 'Cluster',
     icon: 'M8 2v4M8 6l-5 6M8 6l5 6M6 2h4M1 12h4M11 12h4',
     pages: [{ path: '/cluster', show: Cluster, inOutage: true }],
+  },
+  {
+    name: 'Settings',
+    icon: 'M2 4.5h6M12 4.5h2M8 4.5a2 2 0 104 0 2 2 0 00-4 0M2 11.5h2M8 11.5h6M4 11.5a2 2 0 104 0 2 2 0 00-4 0',
+    pages: [{ path: '/settings', show: Settings, inOutage: true }],
   },
   {
     name: 'Deploy',

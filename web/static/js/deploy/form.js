@@ -250,6 +250,12 @@ export function EncryptionCard({ spec, faults, set }) {
 export function PeopleCard({ spec, faults, set }) {
   const setClients = (/** @type {string[]} */ names) => set({ client: names.map((name) => ({ name })) });
   const add = () => set({ admin: [...spec.admin, { name: '', role: 'viewer' }] });
+  const offersEditing = spec.console_changes || !['compose', 'kubernetes'].includes(spec.target ?? '');
+  const editing = html`<div class="whole">
+    <${Check} name="console_changes" label="Let admins make changes in the console" checked=${Boolean(spec.console_changes)}
+      hint="They can then add and remove clients, users and receivers on the Settings page."
+      onChange=${(/** @type {boolean} */ on) => set({ console_changes: on || undefined })} />
+  </div>`;
   return html`<section class="card">
     <header><h2>Clients and users</h2></header>
     <${Wrong} of="client" faults=${faults} />
@@ -262,6 +268,7 @@ export function PeopleCard({ spec, faults, set }) {
       </div>
       ${spec.admin.map((_, i) => html`<${UserFields} key=${i} index=${i} spec=${spec} faults=${faults} set=${set} />`)}
       <button type="button" class="small" onClick=${add}>Add user</button>
+      ${offersEditing && editing}
     </div>
   </section>`;
 }

@@ -5,7 +5,7 @@
  *   admin_port?: number, http_port?: number, data_dir?: string, address?: string, gateway?: string, dns?: string[],
  *   settings?: Settings}} Node
  * @typedef {{name: string, target?: string, image?: string, namespace?: string, otlp_endpoint?: string, metrics?: boolean,
- *   http?: boolean, time_servers?: string[], syslog_server?: string, certificate_days?: number,
+ *   http?: boolean, time_servers?: string[], syslog_server?: string, certificate_days?: number, console_changes?: boolean,
  *   gateway?: string, dns?: string[], search_domains?: string[], outbound?: {proxy?: string, no_proxy?: string[], ca?: string},
  *   client_tls: {mode?: string, allow_plaintext?: boolean, client_certificates?: boolean, ca?: string},
  *   settings?: Settings, node: Node[], client: {name: string}[], admin: User[]}} Spec
@@ -78,10 +78,15 @@ export function withNodes(spec, count) {
 export function withTarget(spec, target) {
   if (target === spec.target) return spec;
   if (target === 'appliance') {
-    return { ...without(spec, ['image', 'namespace']), target, node: spec.node.map(toAppliance) };
+    return {
+      ...without(spec, ['image', 'namespace']),
+      target,
+      console_changes: true,
+      node: spec.node.map(toAppliance),
+    };
   }
   const node = spec.target === 'appliance' ? spec.node.map(fromAppliance) : spec.node;
-  return { ...without(spec, ['gateway', ...networkLists, 'syslog_server']), target, node };
+  return { ...without(spec, ['gateway', ...networkLists, 'syslog_server', 'console_changes']), target, node };
 }
 
 /** The lists that only appliances have. */

@@ -83,6 +83,7 @@ const deeds = {
   'download-description': 'downloaded the cluster’s description',
   'pull-bundle': 'pulled the bundle',
   'configure-appliance': 'configured the appliance',
+  'restart-appliance': 'asked an appliance to restart',
   'install-update': 'installed an update',
   'restart-node': 'restarted a node',
 };

@@ -3,7 +3,7 @@ import { useEffect, useMemo, useRef, useState } from '../../vendor/hooks.mjs';
 import { html, Title, Trouble, Badge, Empty, Loading, Name } from '../ui.js';
 import { Dialog, ActionDialog, save } from '../dialog.js';
 import { get, post, download, Problem } from '../api.js';
-import { hasRole, currentPage, notify, changeParams } from '../state.js';
+import { hasRole, currentPage, notify, changeParams, href, thisNode } from '../state.js';
 import { changes, decode, encode, initialSpec, requestOf, unanswered, withTarget } from '../deploy/spec.js';
 import {
   ClusterCard,
@@ -121,6 +121,7 @@ function Form({ alone, defaults }) {
         Create bundle${alone ? '' : '…'}
       </button>
     </${Title}>
+    ${thisNode.value?.clustered && html`<${NewCluster} />`}
     ${problem && html`<${Trouble} of=${problem} />`}
     <div class="deploy">
       <form onSubmit=${(/** @type {Event} */ e) => e.preventDefault()}>
@@ -144,6 +145,16 @@ function Form({ alone, defaults }) {
     }
     ${made && html`<${Made} spec=${spec} onClose=${() => setMade(false)} />`}
     ${dialog === 'toml' && html`<${TomlDialog} toml=${preview?.toml ?? ''} onClose=${close} />`}`;
+}
+
+function NewCluster() {
+  return html`<div class="banner reminder">
+    <div>
+      This page creates a new cluster.
+      <small>Its bundle has new tokens and certificates, so don’t use it to change the cluster that you’re signed in to.</small>
+    </div>
+    <a class="button" href=${href('/settings')}>Open Settings</a>
+  </div>`;
 }
 
 function copyLink() {

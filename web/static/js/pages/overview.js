@@ -12,6 +12,7 @@ import { Charts } from '../overview/charts.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Time } from '../parts/time.js';
 import { ProblemList, useProblems } from '../problems/list.js';
+import { SettingsReminders } from '../settings/reminders.js';
 import { outage, overview } from '../state.js';
 import { chosenTeam, mineParameter } from '../team.js';
 import { Upgrade } from './cluster.js';
@@ -36,6 +37,7 @@ export function Overview() {
     ${requests && html`<${Charts} of=${list} requests=${requests} at=${problems.at} />`}
     <${ProblemList} of=${problems} />
     <${Upgrade} />
+    <${SettingsReminders} />
     ${admission && html`<${NearLimits} of=${admission} />`}
     ${requests && requests.rows.length > 0 && html`<${Programs} of=${requests} brief />`}
     ${outage.value ? html`<${Outage} />` : cards}

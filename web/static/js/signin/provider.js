@@ -79,7 +79,7 @@ function showPage(page) {
   route.value = location.hash.slice(1) || '/';
 }
 
-/** Goes to the provider. @param {'' | 'silent' | 'another'} prompt */
+/** Goes to the provider. @param {'' | 'silent' | 'another' | 'login'} prompt */
 export async function goToProvider(prompt) {
   progress.value = { leaving: true };
   try {

@@ -1,0 +1,47 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/server/inventory"
+)
+
+// inventory answers with this node's settings, and with the activity on all nodes. It doesn't need a leader.
+func (a *API) inventory(w http.ResponseWriter, r *http.Request) error {
+	own := a.optional().inventory()
+	own.ChangedBy, own.Since = a.changedBy(), a.started
+	for _, other := range askOthers(a, r, a.askForInventory) {
+		own.AddActivity(&other)
+		own.Unanswered = append(own.Unanswered, other.Unanswered...)
+	}
+	answer.JSON(w, own)
+	return nil
+}
+
+func (a *API) askForInventory(ctx context.Context, m *replica.MemberState) (other inventory.Inventory) {
+	unanswered := inventory.Inventory{Unanswered: []string{m.ID}}
+	if m.Health == replica.Unreachable {
+		return unanswered
+	}
+	if err := a.Ask(ctx, m.Member, "/settings", nil, &other); err != nil {
+		return unanswered
+	}
+	return other
+}
+
+func (a *API) changedBy() string {
+	if a.Bundles == nil {
+		return inventory.ByFiles
+	}
+	status := a.Bundles.Status()
+	switch {
+	case status.Revision == nil:
+		return inventory.ByFiles
+	case status.Allowed:
+		return inventory.ByApply
+	}
+	return inventory.ByInstall
+}

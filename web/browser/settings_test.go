@@ -1,0 +1,176 @@
+package browser
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/cdproto/security"
+
+	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
+)
+
+const editableSpec = `name = "locks"
+console_changes = true
+http = true
+client = [{name = "app"}]
+admin = [{name = "ops", role = "admin"}]
+settings.cluster = {heartbeat_timeout = "3s", election_timeout = "3s", leader_lease_timeout = "3s"}
+`
+
+const editableNode = `[[node]]
+id = %q
+hosts = ["127.0.0.1"]
+listen = "127.0.0.1"
+data_dir = "data"
+client_port = %d
+raft_port = %d
+http_port = %d
+admin_port = %d
+`
+
+// startEditable starts the nodes a, b and c from a bundle that allows changes in the console, and returns the bundle's directory.
+func startEditable(t *testing.T) (bundle string, nodes []*testcluster.Node) {
+	needBrowser(t)
+	dir, program, spec := t.TempDir(), testenv.Program(t), editableSpec
+	bundle = filepath.Join(dir, "locks")
+	for _, id := range []string{"a", "b", "c"} {
+		port := testenv.FreePort(t)
+		spec += fmt.Sprintf(editableNode, id, testenv.FreePort(t), testenv.FreePort(t), testenv.FreePort(t), port)
+		n := testcluster.NewServer(t, program)
+		n.Config, n.Flags = filepath.Join(bundle, "nodes", id, "ticketing.toml"), nil
+		n.AdminURL = fmt.Sprint("https://127.0.0.1:", port)
+		nodes = append(nodes, n)
+	}
+	testenv.Run(t, ".", nil, program, "generate", "render", writeFile(t, filepath.Join(dir, "cluster.toml"), spec), "--out", bundle)
+	for _, n := range nodes {
+		n.Start()
+	}
+	return bundle, nodes
+}
+
+const holdOrder = `
+import sys
+from ticketing_locks import Locks
+with Locks(client_file=sys.argv[1]).hold("order-42", wait=30):
+    print("got the lock")
+`
+
+// Outputs of holdOrder.
+const (
+	gotLock      = "got the lock"
+	tokenRefused = "Rejected"
+)
+
+func checkPython(t *testing.T, clientFile, want string) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, need.Tool(t, "python3"), "-B", "-c", holdOrder, clientFile)
+	cmd.Env = append(os.Environ(), "PYTHONPATH=../../clients/python/src")
+	out, err := cmd.CombinedOutput()
+	if !strings.Contains(string(out), want) {
+		t.Fatalf("want %q, got %v\n%s", want, err, out)
+	}
+}
+
+func readSecret(t *testing.T, path ...string) string {
+	t.Helper()
+	data, err := os.ReadFile(filepath.Join(path...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.TrimSpace(string(data))
+}
+
+// ageSignIn refuses actions without an admin token, as a node does five minutes after the sign-in.
+const ageSignIn = `{
+	const send = fetch, error = {code: 'sign_in_again', message: 'the sign-in is too old', hint: ''};
+	const isRefused = (url, init) => url.includes('/actions/') && !init.headers.Authorization;
+	window.fetch = async (url, init) => isRefused(url, init) ? Response.json({error}, {status: 403}) : send(url, init);
+	true;
+}`
+
+func TestAnAdminManagesAClusterInTheBrowser(t *testing.T) {
+	t.Parallel()
+	bundle, nodes := startEditable(t)
+	token := readSecret(t, bundle, "admins/ops/admin-token")
+	b := openTab(t)
+	b.expects("502", "503", "WebSocket")
+	b.do(security.SetIgnoreCertificateErrors(true))
+	checkPython(t, filepath.Join(bundle, "clients/app/client.json"), gotLock)
+	b.signIn(nodes[0], token)
+	p := openSettings(b, token, timeout)
+	p.shows("up to date")
+
+	t.Log("a new client gets a lock, and a new receiver gets a test")
+	first := p.addClient(t.TempDir())
+	checkPython(t, first, gotLock)
+	p.connectReceiver("127.0.0.1")
+	p.await(`!/(not|none) since/.test(document.querySelector('.settings').innerText)`)
+
+	t.Log("the page's data contains no secret")
+	p.do(evaluate(`fetch('api/v1/settings').then((r) => r.text()).then((text) => { window.answer = text; })`))
+	p.await("window.answer?.includes('chat')")
+	for _, secret := range []string{token, receiverSecret, readSecret(t, bundle, "clients/app/token"), "sha256"} {
+		if answer := eval[string](b, "answer"); strings.Contains(answer, secret) {
+			t.Errorf("%q is in %s", secret, answer)
+		}
+	}
+
+	t.Log("the old token works until the rotation is finished")
+	p.choose("Rotate billing")
+	p.confirm("billing.new")
+	second := p.saveSecret(t.TempDir(), "client.json")
+	checkPython(t, first, gotLock)
+	p.choose("Finish rotation billing")
+	p.shows("still use the old token")
+	p.accessible(t, loadAxe(t), themes[0])
+	p.confirm("Revoke old token")
+	p.await("!document.querySelector('dialog')")
+	checkPython(t, first, tokenRefused)
+	checkPython(t, second, gotLock)
+
+	t.Log("the token is revoked while a node is down")
+	nodes[2].Kill()
+	p.revokeWithoutNodeC()
+	checkPython(t, second, tokenRefused)
+	nodes[2].Start()
+	p.finishOnNodeC()
+	p.downloadCopy(t.TempDir())
+
+	t.Log("after an old sign-in, a change needs the right admin token")
+	p.expects("401")
+	p.do(evaluate(ageSignIn))
+	p.button("Add user…")
+	p.set("name", "kim")
+	p.button("Review")
+	p.confirm("Add user: kim")
+	p.set("token", "mistyped")
+	p.button("Add user")
+	p.await("/token/.test(document.querySelector('dialog .wrong')?.innerText)")
+	p.confirm("Your admin token")
+	viewer := readSecret(t, p.saveSecret(t.TempDir(), "admin-token"))
+
+	t.Log("the new user can sign in, but can't see the settings")
+	b.signIn(nodes[1], viewer)
+	b.to("/settings")
+	b.awaitText("Only users with the admin role can see the settings.")
+}
+
+func TestSettingsShowTheCommandWhereEditingIsOff(t *testing.T) {
+	t.Parallel()
+	s, tokens := startSingle(t)
+	b := openTab(t)
+	b.signIn(s, tokens["admin"])
+	b.to("/settings")
+	b.awaitText("No client tokens are set")
+	b.clickMoving(`button[aria-label="Remove the-viewer"]`)
+	b.awaitText("ticketing admin credential remove the-viewer --file FILE")
+}

@@ -1,0 +1,134 @@
+// Settings: who has access and what is configured, with the routine changes.
+import { useState } from '../../vendor/hooks.mjs';
+import { html, Badge, Title } from '../ui.js';
+import { isTrial, Trial } from '../appliance-state.js';
+import { Dialog, save } from '../dialog.js';
+import { answered, useApi, useNoFeed } from '../parts/data.js';
+import { Facts } from '../parts/facts.js';
+import { ChangeDialog, CommandDialog, OutcomeDialog } from '../settings/change.js';
+import { Confirm } from '../settings/confirm.js';
+import { Certificates, Limits, Namespaces, SideCard } from '../settings/fixed.js';
+import { Clients, Receivers, Users } from '../settings/lists.js';
+import { Reminders } from '../settings/reminders.js';
+import { nodesText, titleOf } from '../settings/words.js';
+import { hasRole, notify } from '../state.js';
+
+/** @typedef {import('../settings/lists.js').Request} Request */
+/** @typedef {import('../settings/change.js').Outcome} Outcome */
+/** @typedef {import('../settings/reminders.js').Status} Status */
+
+/** How often the page is refreshed, in ms. */
+const interval = 5000;
+/** A sign-in counts as recent if it leaves this many ms for filling in a dialog. */
+const dialogTime = 60000;
+/** The tasks that the console can't carry out, even where editing is on. */
+const commandTasks = ['edit', 'renew', 'enable'];
+
+export function Settings() {
+  useNoFeed();
+  const denied = html`<div class="banner" role="alert">Only users with the admin role can see the settings.</div>`;
+  return html`<${Title} title="Settings" question="Who has access, and what is configured" />
+    ${hasRole('admin') ? html`<${AdminView} />` : denied}`;
+}
+
+function AdminView() {
+  const inventory = useApi('/settings', {}, interval);
+  const status = useApi('/settings/changes', {}, interval);
+  const [task, open] = useState(/** @type {Request | 'finish' | 'copy' | null} */ (null));
+  const [outcome, setOutcome] = useState(/** @type {Outcome | null} */ (null));
+  const close = () => {
+    open(null);
+    inventory.reload();
+    status.reload();
+  };
+  /** @param {Outcome} next */
+  const conclude = (next) => {
+    close();
+    if (next.result.secret || next.result.problem) setOutcome(next);
+    else announce(next.result);
+  };
+  const cards = (/** @type {Api.Inventory} */ of) => html`<div class="settings">
+    <div class="stack">${[Clients, Users, Receivers].map((Card) => html`<${Card} of=${of} open=${open} />`)}</div>
+    <div class="stack">
+      ${answered(status, (now) => html`<${Editing} of=${of} status=${now} open=${open} />`)}
+      ${[Namespaces, Limits, Certificates].map((Card) => html`<${Card} of=${of} open=${open} />`)}
+    </div>
+  </div>`;
+  const dialog =
+    task &&
+    status.data &&
+    html`<${TaskDialog} task=${task} inventory=${inventory.data} status=${status.data} onClose=${close} onOutcome=${conclude} />`;
+  return html`<${Trial} />
+    ${status.data && html`<${Reminders} of=${status.data} onAct=${open} />`}
+    ${answered(inventory, cards)}
+    ${outcome ? html`<${OutcomeDialog} ...${outcome} onClose=${() => setOutcome(null)} />` : dialog}`;
+}
+
+/** @param {Api.ConsoleChangeResult} result */
+function announce({ revision, pending, problem }) {
+  if (problem) notify(`The change is incomplete, because ${problem.message}.`, true);
+  else if (pending.length > 0) notify(`Revision ${revision} is in effect, except on ${nodesText(pending)}.`);
+  else notify(`Revision ${revision} is in effect on all nodes.`);
+}
+
+/** @param {{of: Api.Inventory, status: Status, open: (task: Request | 'copy') => void}} props */
+function Editing({ of, status, open }) {
+  if (!status.enabled) {
+    const button = of.changed_by === 'apply' ? 'Turn on…' : '';
+    return html`<${SideCard} title="Editing is off" button=${button} onClick=${() => open({ kind: 'enable', name: '' })}>
+      <p class="muted">The buttons on this page show you how to make each change.</p>
+    <//>`;
+  }
+  const hasReachedAll = status.pending.length === 0 && !status.forked;
+  const lag = status.forked ? 'in conflict' : `unconfirmed on ${status.pending.join(', ')}`;
+  const facts = [
+    ['Revision', status.revision],
+    ['Nodes', hasReachedAll ? html`<${Badge} kind="ok">up to date<//>` : html`<${Badge} kind="warn">${lag}<//>`],
+  ];
+  return html`<${SideCard} title="Configuration" button="Download…" onClick=${() => open('copy')}><${Facts} of=${facts} /><//>`;
+}
+
+/**
+ * @param {{task: Request | 'finish' | 'copy', inventory: Api.Inventory, status: Status, onClose: () => void,
+ *   onOutcome: (outcome: Outcome) => void}} props
+ */
+function TaskDialog({ task, inventory, status, onClose, onOutcome }) {
+  const common = { isFresh: status.fresh_ms > dialogTime, onClose };
+  if (task === 'finish') return html`<${Confirm} ...${finish(status)} ...${common} />`;
+  if (task === 'copy') return html`<${Confirm} ...${copy(status)} ...${common} />`;
+  if (isTrial()) {
+    return html`<${Dialog} title=${titleOf(task)} onClose=${onClose}>
+      <p>A trial’s settings are fixed. Set the appliance up for production on the Deploy page first.</p>
+      <div class="buttons"><button type="button" class="primary" onClick=${onClose}>Close</button></div>
+    <//>`;
+  }
+  const needsCommand = !status.enabled || commandTasks.includes(task.kind);
+  if (needsCommand) return html`<${CommandDialog} task=${task} inventory=${inventory} onClose=${onClose} />`;
+  return html`<${ChangeDialog} initial=${task} inventory=${inventory} onOutcome=${onOutcome} ...${common} />`;
+}
+
+/** @param {Status} status */
+const finish = ({ revision }) => ({
+  title: 'Finish the last change',
+  path: '/actions/finish-settings',
+  button: 'Finish',
+  harmless: true,
+  says: html`<p>This sends revision ${revision} to the nodes that don’t have it yet. They don’t need a restart.</p>`,
+  read: async (/** @type {Response} */ response) => announce(await response.json()),
+});
+
+/** @param {Status} status */
+function copy({ revision }) {
+  const file = `description-${revision}.json.gz`;
+  return {
+    title: 'Download a copy of the settings',
+    path: '/actions/download-description',
+    button: 'Download',
+    done: 'Copy downloaded. Keep it with your bundle.',
+    harmless: true,
+    says: html`<p>The file contains the client tokens and the receivers’ secrets. <b>Store it as you store passwords.</b></p>
+      <p>Before you rebuild the cluster, update your bundle from it:</p>
+      <pre class="raw wrapped">ticketing generate pull BUNDLE --from ${file}</pre>`,
+    read: async (/** @type {Response} */ response) => save(await response.blob(), file),
+  };
+}

@@ -1,0 +1,141 @@
+// The dialogs of a change: its form, its preview and its result, or the commands where editing is off.
+import { useEffect, useState } from '../../vendor/hooks.mjs';
+import { html, Loading } from '../ui.js';
+import { postSlow, Problem } from '../api.js';
+import { Copy } from '../deploy/preview.js';
+import { Dialog, save } from '../dialog.js';
+import { stepsOf } from './commands.js';
+import { Confirm, ProviderPrompt } from './confirm.js';
+import { ClientFields, ReceiverFields, UserFields } from './forms.js';
+import { connectionsText, newSuffix, nodesText, taskNames, titleOf } from './words.js';
+
+/** @typedef {{base: string, summary: string[], warnings: string[], unreachable: string[]}} Preview */
+/** @typedef {{change: Api.ConsoleChange, result: Api.ConsoleChangeResult}} Outcome */
+
+/** @type {Partial<Record<Api.ConsoleChange['kind'], typeof ClientFields>>} */
+const forms = {
+  'add-client': ClientFields,
+  'add-user': UserFields,
+  'add-receiver': ReceiverFields,
+  'change-receiver': ReceiverFields,
+};
+
+/**
+ * @param {{initial: Api.ConsoleChange, inventory: Api.Inventory, isFresh: boolean, onClose: () => void,
+ *   onOutcome: (outcome: Outcome) => void}} props onOutcome: also called if the dialog was closed while the change ran
+ */
+export function ChangeDialog({ initial, inventory, isFresh, onClose, onOutcome }) {
+  const [typed, setTyped] = useState(initial);
+  const [review, setReview] = useState(/** @type {{busy?: boolean, problem?: Problem, preview?: Preview}} */ ({}));
+  const Fields = forms[initial.kind];
+  const change = { ...typed, name: typed.name.trim(), to: typed.to?.filter(Boolean) };
+  const { busy, problem, preview } = review;
+
+  /** @param {Event} [event] */
+  const check = async (event) => {
+    event?.preventDefault();
+    setReview({ busy: true });
+    try {
+      setReview({ preview: /** @type {Preview} */ (await postSlow('/settings/preview', { change })) });
+    } catch (err) {
+      if (!(err instanceof Problem)) throw err;
+      if (err.code === 'unanswered') err.hint = 'Nothing was changed. Try again.';
+      setReview({ problem: err });
+    }
+  };
+  useEffect(() => {
+    if (!Fields) check();
+  }, []);
+
+  if (preview) {
+    const says = html`<${Plan} of=${preview} connections=${closedBy(change, inventory)} />`;
+    const read = async (/** @type {Response} */ response) => onOutcome({ change, result: await response.json() });
+    return html`<${Confirm} title=${titleOf(change)} path="/actions/change-settings" body=${{ change, base: preview.base }}
+      says=${says} button=${taskNames[change.kind]} harmless=${Boolean(Fields) || change.kind === 'rotate-token'} isFresh=${isFresh}
+      read=${read} cancel=${Fields && 'Back'} onClose=${Fields ? () => setReview({}) : onClose} />`;
+  }
+
+  // The preview must match what is sent, so the fields don't change while it's being made.
+  const set = (/** @type {object} */ fields) => setTyped((before) => ({ ...before, ...(!busy && fields) }));
+  const prefixes = (inventory.namespaces ?? []).map((n) => n.prefix);
+  return html`<${Dialog} title=${titleOf(initial)} onClose=${onClose}>
+    <form class="bare" onSubmit=${check}>
+      ${Fields && !isFresh && html`<${ProviderPrompt} />`}
+      ${Fields ? html`<${Fields} change=${typed} set=${set} prefixes=${prefixes} />` : !problem && html`<${Loading} />`}
+      ${problem && html`<${Wrong} of=${problem} />`}
+      <div class="buttons">
+        <button type="button" onClick=${onClose}>Cancel</button>
+        ${Fields && html`<button type="submit" class="primary" disabled=${busy || !change.name}>${busy ? 'Checking…' : 'Review'}</button>`}
+      </div>
+    </form>
+  <//>`;
+}
+
+/** Counts the open connections whose token a change revokes. @param {Api.ConsoleChange} change @param {Api.Inventory} inventory */
+function closedBy({ kind, name }, { client_tokens: tokens = [] }) {
+  /** @type {Record<string, string[] | undefined>} */
+  const revoked = {
+    'remove-client': [name, name + newSuffix],
+    'finish-rotation': [name],
+    'rotate-token': [name + newSuffix],
+  };
+  return tokens.filter((t) => revoked[kind]?.includes(t.name)).reduce((sum, t) => sum + t.connections, 0);
+}
+
+/** @param {{of: Preview, connections: number}} props */
+function Plan({ of: { summary, warnings, unreachable }, connections }) {
+  const notes = [
+    ...warnings,
+    connections > 0 && `This closes ${connectionsText(connections)}.`,
+    unreachable.length > 0 &&
+      `The console can’t reach ${nodesText(unreachable)}. You can finish the change there later.`,
+  ].filter(Boolean);
+  return html`<p>This takes effect at once, without a restart:</p>
+    <pre class="raw wrapped">${summary.join('\n') || 'No setting changes.'}</pre>
+    ${notes.length > 0 && html`<div class="note warn">${notes.map((text) => html`<p>${text}</p>`)}</div>`}`;
+}
+
+/** @param {{of: {message: string, hint: string}}} props */
+function Wrong({ of }) {
+  return html`<p class="wrong" role="alert">${of.message}. <span class="muted">${of.hint}</span></p>`;
+}
+
+/** What to do with the secret of a change. @type {Record<string, string>} */
+const secretUses = {
+  'add-client': 'Give this file to the application, and set TICKETING_CLIENT_FILE to its path.',
+  'rotate-token':
+    'Both tokens work for now. Give this file to all of the client’s programs, and then choose “Finish rotation”.',
+  'add-user': 'Give this admin token to the user, who signs in with it.',
+};
+
+/** Offers a new secret, or says why a change is incomplete. @param {Outcome & {onClose: () => void}} props */
+export function OutcomeDialog({ change, result: { secret, problem, pending }, onClose }) {
+  const offer =
+    secret &&
+    html`<p>${secretUses[change.kind]}</p>
+      <div class="copyable">
+        <code>${secret.file}</code>
+        <${Copy} text=${secret.text.trim()} />
+        <button type="button" class="small primary" onClick=${() => save(new Blob([secret.text], { type: 'application/octet-stream' }), secret.file)}>Download</button>
+      </div>
+      <div class="note warn"><b>Save it now. The console won’t offer it again.</b></div>`;
+  return html`<${Dialog} title=${problem ? 'The change is incomplete' : `New token for ${change.name}`} onClose=${onClose}>
+    ${problem && html`<${Wrong} of=${problem} />`}
+    ${offer}
+    ${pending.length > 0 && html`<p>The change is still pending on ${nodesText(pending)}.</p>`}
+    <div class="buttons"><button type="button" onClick=${onClose}>Close</button></div>
+  <//>`;
+}
+
+/** @param {{task: import('./lists.js').Request, inventory: Api.Inventory, onClose: () => void}} props */
+export function CommandDialog({ task, inventory, onClose }) {
+  const steps = stepsOf(inventory.changed_by, task.kind, task.name).map(
+    ({ says, text }) => html`<li>
+      ${says}${text && html`<div class="copyable"><code>${text}</code><${Copy} text=${text} /></div>`}
+    </li>`,
+  );
+  return html`<${Dialog} title=${titleOf(task)} onClose=${onClose}>
+    <ol class="command-steps">${steps}</ol>
+    <div class="buttons"><button type="button" class="primary" onClick=${onClose}>Close</button></div>
+  <//>`;
+}

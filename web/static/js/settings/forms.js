@@ -1,0 +1,80 @@
+// The fields of a new client or user, and of a receiver.
+import { html } from '../ui.js';
+import { binder, Check, Choice, Field, ListField } from '../deploy/form.js';
+import { formatNames, prefixText } from './words.js';
+
+/**
+ * @typedef {object} Props
+ * @property {Api.ConsoleChange} change
+ * @property {(fields: Partial<Api.ConsoleChange>) => void} set
+ * @property {string[]} prefixes of all namespaces
+ */
+
+/** @param {Props} props */
+export function ClientFields(props) {
+  const bind = binder(props.change, '', [], props.set);
+  return html`<${Field} label="Name" ...${bind('name')} placeholder="billing" hint="The application that will use the token." />
+    <${Prefixes} ...${props} legend="Allow it in these namespaces" />`;
+}
+
+const roles = [
+  { value: 'viewer', name: 'viewer: sees locks and jobs' },
+  { value: 'operator', name: 'operator: also sees job output and the audit log' },
+  { value: 'admin', name: 'admin: can change everything' },
+  { value: 'metrics', name: 'metrics: only for Prometheus' },
+];
+
+/** @param {Props} props */
+export function UserFields(props) {
+  const { change, set } = props;
+  const canManage = change.role === 'viewer' || change.role === 'operator';
+  return html`<${Field} label="Name" ...${binder(change, '', [], set)('name')} hint="The audit log shows this name." />
+    <${Choice} label="Role" name="role" value=${change.role} options=${roles}
+      onChange=${(/** @type {Api.ConsoleChange['role']} */ role) => set({ role, namespaces: [] })} />
+    ${canManage && html`<${Prefixes} ...${props} legend="Let the user stop jobs and release locks in" />`}`;
+}
+
+const formats = Object.entries(formatNames).map(([value, name]) => ({ value, name }));
+
+/** The secret of each format. @type {Record<string, {member: 'url' | 'routing_key', label: string, placeholder?: string}>} */
+const secrets = {
+  slack: { member: 'url', label: 'Webhook URL', placeholder: 'https://hooks.slack.com/services/…' },
+  teams: { member: 'url', label: 'Workflow URL' },
+  pagerduty: { member: 'routing_key', label: 'Integration key' },
+  alertmanager: { member: 'url', label: 'URL', placeholder: 'https://HOST:9093/api/v2/alerts' },
+  email: { member: 'url', label: 'Mail server URL', placeholder: 'smtps://USER:PASSWORD@HOST' },
+};
+
+/** @param {Props} props */
+export function ReceiverFields(props) {
+  const { change, set, prefixes } = props;
+  const bind = binder(change, '', [], set);
+  const isNew = change.kind === 'add-receiver';
+  const { member, ...secret } = secrets[change.format ?? 'slack'];
+  const hint = isNew
+    ? 'This is a secret, so the console won’t show it again.'
+    : 'Leave it empty to keep it. A new destination needs it again.';
+  const setFormat = (/** @type {Api.ConsoleChange['format']} */ format) =>
+    set({ format, url: '', routing_key: '', to: [], from: '' });
+  const addresses = html`<${ListField} label="To" ...${bind('to')} placeholder="ops@example.com" />
+    <${Field} label="From (optional)" ...${bind('from')} />`;
+  const endpoint = html`<${Field} label="Events URL (optional)" ...${bind('url')} hint="Only for an account outside the US region." />`;
+  const withOtherKeys = prefixes.length > 0 ? [...new Set([...prefixes, ''])] : [];
+  return html`${isNew && html`<${Field} label="Name" ...${bind('name')} placeholder="ops" />`}
+    <${Choice} label="Type" name="format" value=${change.format} options=${formats} onChange=${setFormat} />
+    <${Field} ...${secret} ...${bind(member)} type="password" hint=${hint} />
+    ${change.format === 'email' && addresses}
+    ${change.format === 'pagerduty' && endpoint}
+    <${Prefixes} ...${props} prefixes=${withOtherKeys} legend="Send only the job alerts of" hint="Choose none to send all alerts." />`;
+}
+
+/** @param {Props & {legend: string, hint?: string}} props */
+function Prefixes({ change: { namespaces = [] }, set, prefixes, legend, hint }) {
+  if (prefixes.length === 0) return null;
+  const boxes = prefixes.map((prefix) => {
+    const others = namespaces.filter((chosen) => chosen !== prefix);
+    return html`<${Check} name="namespace" label=${prefixText(prefix)} checked=${namespaces.includes(prefix)}
+      onChange=${(/** @type {boolean} */ on) => set({ namespaces: on ? [...others, prefix] : others })} />`;
+  });
+  return html`<fieldset class="choices"><legend>${legend}</legend>${boxes}${hint && html`<small class="muted">${hint}</small>`}</fieldset>`;
+}

@@ -1,0 +1,199 @@
+// The lists of the Settings page that an admin can edit: clients, users and receivers.
+import { useState } from '../../vendor/hooks.mjs';
+import { html, Badge, Name } from '../ui.js';
+import { postSlow, Problem } from '../api.js';
+import { day, keyText } from '../format.js';
+import { table } from '../parts/table.js';
+import { Time } from '../parts/time.js';
+import { session } from '../state.js';
+import { connectionsText, formatNames, newSuffix, nodesText, prefixText, taskNames } from './words.js';
+
+/** @typedef {Omit<Api.ConsoleChange, 'kind'> & {kind: import('./commands.js').Task}} Request */
+/** @typedef {{of: Api.Inventory, open: (request: Request) => void}} Props */
+
+/** @param {{title: string, about: string, add: Request, open: Props['open'], children: Content}} props */
+function List({ title, about, add, open, children }) {
+  return html`<section class="card flush" aria-label=${title}>
+    <header>
+      <div><h2>${title}</h2><p class="muted">${about}</p></div>
+      <button type="button" onClick=${() => open(add)}>${taskNames[add.kind]}…</button>
+    </header>
+    ${children}
+  </section>`;
+}
+
+/** @param {string} label @param {Request} request @param {Props['open']} open */
+function rowButton(label, request, open) {
+  const tone = request.kind.startsWith('remove') ? 'removes' : '';
+  return html`<button type="button" class="small ${tone}" aria-label="${label} ${request.name}" onClick=${() => open(request)}>${label}…</button>`;
+}
+
+/** @param {string} name @param {Content} detail */
+function named(name, detail) {
+  return html`<b><${Name} of=${name} whole /></b>${detail && html`<small>${detail}</small>`}`;
+}
+
+/** @param {string} text */
+function remark(text) {
+  return html`<p class="remark muted">${text}</p>`;
+}
+
+/** @param {Api.Inventory} inventory @param {string} what is incomplete */
+function missingNodes({ unanswered }, what) {
+  return unanswered && remark(`The ${what} of ${nodesText(unanswered)} are unknown.`);
+}
+
+/** @param {Props} props */
+export function Clients({ of, open }) {
+  const { client_tokens: tokens = [], namespaces = [] } = of;
+  const successorOf = (/** @type {Api.InventoryToken} */ { name }) => tokens.find((t) => t.name === name + newSuffix);
+  const successors = tokens.map(successorOf);
+  /** @param {Api.InventoryToken} token */
+  const identity = ({ name }) => {
+    const listedIn = namespaces.filter((n) => n.clients?.includes(name));
+    return named(name, listedIn.map((n) => prefixText(n.prefix)).join(', '));
+  };
+  /** @param {Api.InventoryToken} token */
+  const seen = ({ connections, last_seen: at }) => {
+    if (connections > 0) return html`<${Badge} kind="ok">${connectionsText(connections)}<//>`;
+    return at ? html`<${Time} at=${at} />` : html`<span class="muted">not since <${Time} at=${of.since} /></span>`;
+  };
+  /** @param {Api.InventoryToken} token */
+  const activity = (token) => {
+    const next = successorOf(token);
+    return next ? html`<div>Old token: ${seen(token)}</div><div>New token: ${seen(next)}</div>` : seen(token);
+  };
+  /** @param {Api.InventoryToken} token */
+  const buttons = (token) => [
+    successorOf(token) && rowButton('Finish rotation', { kind: 'finish-rotation', name: token.name }, open),
+    rowButton('Rotate', { kind: 'rotate-token', name: token.name }, open),
+    rowButton('Revoke', { kind: 'remove-client', name: token.name }, open),
+  ];
+  const list = table({
+    label: 'Clients',
+    box: false,
+    rows: tokens.filter((t) => !successors.includes(t)),
+    rowKey: (t) => t.name,
+    empty: remark('No client tokens are set, so programs can acquire locks without one.'),
+    columns: [
+      { name: 'Name', cell: identity },
+      { name: 'Last seen', cell: activity },
+      { name: 'Actions', kind: 'actions', cell: buttons },
+    ],
+  });
+  return html`<${List} title="Clients" about="Applications that can acquire locks" add=${{ kind: 'add-client', name: '' }} open=${open}>
+    ${list}${missingNodes(of, 'connections')}
+  <//>`;
+}
+
+/** @param {Props} props */
+export function Users({ of: { users = [] }, open }) {
+  /** @param {Api.InventoryUser} user */
+  const button = ({ name, grant }) => {
+    if (grant) return rowButton('Change', { kind: 'edit', name }, open);
+    const isMe = name === session.value?.user && !session.value.identity;
+    return isMe ? html`<span class="muted">you</span>` : rowButton('Remove', { kind: 'remove-user', name }, open);
+  };
+  /** @param {Api.InventoryUser} user */
+  const rights = ({ role, manages }) => html`<${Badge}>${role}<//>
+    ${manages && html`<small>manages ${manages.map(prefixText).join(', ')}</small>`}`;
+  const list = table({
+    label: 'Users',
+    box: false,
+    rows: users,
+    empty: remark('No users are set up. Only the one-time link signs you in.'),
+    columns: [
+      { name: 'Name', cell: (u) => named(u.name, signInText(u)) },
+      { name: 'Role', cell: rights },
+      { name: 'Actions', kind: 'actions', cell: button },
+    ],
+  });
+  const add = { kind: 'add-user', name: '', role: 'viewer' };
+  return html`<${List} title="Users" about="People who can sign in to this console" add=${add} open=${open}>${list}<//>`;
+}
+
+/** @param {Api.InventoryUser} user */
+function signInText({ grant, expires }) {
+  if (grant) return `single sign-on, by ${grant}`;
+  return expires && `valid until ${day(new Date(expires), true)}`;
+}
+
+/** @typedef {{busy?: boolean, error?: string, answer?: string, advice?: string}} Test */
+
+/** @param {string} receiver @returns {Promise<Test>} */
+async function sendTest(receiver) {
+  try {
+    const answer = await postSlow('/actions/test-receiver', { receiver, reason: 'test from the Settings page' });
+    return /** @type {{results: Test[]}} */ (answer).results[0];
+  } catch (err) {
+    if (!(err instanceof Problem)) throw err;
+    return { error: err.message, advice: err.hint };
+  }
+}
+
+/** @param {Test} test */
+function testResult({ busy, error, answer, advice }) {
+  if (busy) return html`<${Badge}>Sending a test…<//>`;
+  if (!error) return html`<${Badge} kind="ok">Test delivered<//>`;
+  const details = [error, answer, advice].map((text) => text && html`<small>${text}</small>`);
+  return html`<${Badge} kind="bad">Test failed<//>${details}`;
+}
+
+/** @param {Props} props */
+export function Receivers({ of, open }) {
+  const [tests, setTests] = useState(/** @type {Map<string, Test>} */ (new Map()));
+  /** @param {string} name */
+  const test = async (name) => {
+    const show = (/** @type {Test} */ state) => setTests((before) => new Map(before).set(name, state));
+    show({ busy: true });
+    show(await sendTest(name));
+  };
+  /** A test's result says nothing about the changed receiver. @param {Request} request */
+  const edit = (request) => {
+    setTests(new Map());
+    open(request);
+  };
+  /** @param {Api.InventoryReceiver} receiver */
+  const delivery = ({ name, last_delivery: last }) => {
+    const tested = tests.get(name);
+    const time = last
+      ? html`<${Time} at=${last.at} />`
+      : html`<span class="muted">none since <${Time} at=${of.since} /></span>`;
+    return html`${time}${last?.error && html` <${Badge} kind="bad">failed<//><small>${last.error}</small>`}
+      <div role="status">${tested && testResult(tested)}</div>`;
+  };
+  /** @param {Api.InventoryReceiver} receiver */
+  const buttons = ({ name, format, namespaces, to, from }) => [
+    html`<button type="button" class="small" aria-label="Send test to ${name}" disabled=${tests.get(name)?.busy} onClick=${() => test(name)}>Send test</button>`,
+    format &&
+      rowButton(
+        'Change',
+        /** @type {Request} */ ({ kind: 'change-receiver', name, format, namespaces, to, from }),
+        edit,
+      ),
+    format && rowButton('Remove', { kind: 'remove-receiver', name }, edit),
+  ];
+  const list = table({
+    label: 'Receivers',
+    box: false,
+    rows: of.receivers ?? [],
+    rowKey: (r) => r.name,
+    empty: remark('No notifications are set up. Add a receiver for Slack, Teams, PagerDuty, Alertmanager or email.'),
+    columns: [
+      { name: 'Name', cell: (r) => named(r.name, destinationText(r)) },
+      { name: 'Last delivery', cell: delivery },
+      { name: 'Actions', kind: 'actions', cell: buttons },
+    ],
+  });
+  const add = { kind: 'add-receiver', name: '', format: 'slack' };
+  return html`<${List} title="Notifications" about="Where alerts are sent" add=${add} open=${open}>
+    ${list}${of.receivers && missingNodes(of, 'deliveries')}
+  <//>`;
+}
+
+/** @param {Api.InventoryReceiver} receiver */
+function destinationText({ format, to, namespaces }) {
+  if (!format) return 'tells an outside service that Ticketing works';
+  const recipients = to ? ` to ${to.map(keyText).join(', ')}` : '';
+  return `${formatNames[format]}${recipients} · ${namespaces?.map(prefixText).join(', ') ?? 'all alerts'}`;
+}

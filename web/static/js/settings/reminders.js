@@ -1,0 +1,68 @@
+// What an admin still has to do after changes: end a fork, update the remaining nodes, and save a copy.
+import { html } from '../ui.js';
+import { useApi } from '../parts/data.js';
+import { hasRole, href, thisNode } from '../state.js';
+import { nodesText } from './words.js';
+
+/** @typedef {Api.Routes['/settings/changes']} Status */
+/** @typedef {{says: string, hint: string, action?: 'finish' | 'copy', bad?: boolean}} Reminder */
+
+/** How often Overview asks for the status, in ms. Each request asks all nodes. */
+const overviewInterval = 30000;
+
+/** @param {Status} status @returns {Reminder[]} */
+function remindersOf({ enabled, problem, forked, pending, unreachable, revision, needs_copy: needsCopy }) {
+  if (!enabled) return [];
+  /** @type {Reminder[]} */
+  const list = problem ? [{ says: `${problem.message}.`, hint: problem.hint, bad: true }] : [];
+  if (forked) return list;
+
+  const behind = pending.filter((id) => !unreachable.includes(id));
+  if (!problem && behind.length > 0) {
+    list.push({
+      says: `The last change is still pending on ${nodesText(behind)}.`,
+      hint: `Finish it, so that all nodes have revision ${revision}.`,
+      action: 'finish',
+    });
+  }
+  if (!problem && unreachable.length > 0) {
+    list.push({
+      says: `The console can’t reach ${nodesText(unreachable)}.`,
+      hint: 'You can still make changes, and finish them there later.',
+    });
+  }
+  if (needsCopy) {
+    list.push({
+      says: 'The latest settings exist only on the nodes.',
+      hint: 'If all disks are lost, your old bundle brings back revoked tokens. Download a copy, or run ticketing generate pull.',
+      action: 'copy',
+    });
+  }
+  return list;
+}
+
+/** @param {Reminder} reminder @param {Content} button */
+function banner({ says, hint, bad }, button) {
+  return html`<div class="banner reminder ${bad ? 'bad' : ''}" role="status">
+    <div><span class="says">${says}</span><small>${hint}</small></div>${button}
+  </div>`;
+}
+
+const labels = { finish: 'Finish…', copy: 'Download a copy…' };
+
+/** @param {{of: Status, onAct: (action: 'finish' | 'copy') => void}} props */
+export function Reminders({ of, onAct }) {
+  return remindersOf(of).map(({ action, ...reminder }) =>
+    banner(reminder, action && html`<button type="button" onClick=${() => onAct(action)}>${labels[action]}</button>`),
+  );
+}
+
+/** The reminders for Overview, which already reports unreachable nodes. */
+export function SettingsReminders() {
+  const mayHaveAny = hasRole('admin') && thisNode.value?.clustered;
+  const status = useApi('/settings/changes', mayHaveAny ? {} : null, overviewInterval).data;
+  if (!status) return null;
+  return remindersOf(status)
+    .filter(({ action }) => action || status.forked)
+    .map((reminder) => banner(reminder, html`<a class="button" href=${href('/settings')}>Open Settings</a>`));
+}

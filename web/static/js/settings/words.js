@@ -1,0 +1,50 @@
+// The texts that the parts of the Settings page share.
+import { count, keyText } from '../format.js';
+
+/** @type {Record<string, string>} */
+export const formatNames = {
+  slack: 'Slack',
+  teams: 'Teams',
+  pagerduty: 'PagerDuty',
+  alertmanager: 'Alertmanager',
+  email: 'Email',
+};
+
+/** @type {Record<import('./commands.js').Task, string>} */
+export const taskNames = {
+  'add-client': 'Add client',
+  'rotate-token': 'Rotate token',
+  'finish-rotation': 'Revoke old token',
+  'remove-client': 'Revoke client',
+  'add-user': 'Add user',
+  'remove-user': 'Remove user',
+  'add-receiver': 'Add receiver',
+  'change-receiver': 'Change receiver',
+  'remove-receiver': 'Remove receiver',
+  edit: 'Change settings',
+  renew: 'Renew certificates',
+  enable: 'Allow changes in the console',
+};
+
+/** During a rotation, this ends the name of the client's new token. */
+export const newSuffix = '.new';
+
+/** @param {{kind: import('./commands.js').Task, name?: string}} task */
+export function titleOf({ kind, name }) {
+  return name ? `${taskNames[kind]}: ${keyText(name)}` : taskNames[kind];
+}
+
+/** @param {string} prefix of a namespace */
+export function prefixText(prefix) {
+  return keyText(prefix) || 'all other keys';
+}
+
+/** @param {string[]} ids */
+export function nodesText(ids) {
+  return `${ids.length === 1 ? 'node' : 'nodes'} ${new Intl.ListFormat('en').format(ids)}`;
+}
+
+/** @param {number} n */
+export function connectionsText(n) {
+  return `${count(n)} ${n === 1 ? 'connection' : 'connections'}`;
+}

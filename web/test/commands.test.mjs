@@ -1,0 +1,26 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { stepsOf } from '../static/js/settings/commands.js';
+
+/** @param {Parameters<typeof stepsOf>} args */
+const commands = (...args) => stepsOf(...args).map((step) => step.text);
+
+test('a cluster that refuses apply gets neither a pull nor --apply', () => {
+  const remove = 'ticketing generate remove-client BUNDLE web';
+  assert.deepEqual(commands('apply', 'remove-client', 'web'), ['ticketing generate pull BUNDLE', `${remove} --apply`]);
+  assert.deepEqual(commands('install', 'remove-client', 'web'), [remove]);
+});
+
+test('the end of a rotation leaves time to hand out the new token', () => {
+  assert.equal(
+    commands('apply', 'finish-rotation', 'web').at(-1),
+    'ticketing generate rotate-token BUNDLE web --finish',
+  );
+});
+
+test('a name stays one word in a shell', () => {
+  assert.equal(
+    commands('files', 'remove-user', "o'neil$")[0],
+    "ticketing admin credential remove 'o'\\''neil$' --file FILE",
+  );
+});
