@@ -230,7 +230,10 @@ func TestActionsAcceptTheDescribedFields(t *testing.T) {
 			if body[field] == "" {
 				body[field] = "n9"
 			}
-			if other, ok := map[string]any{"files": map[string][]byte{"tokens": {1}}, "dry_run": true, "confirm": Waiver}[field]; ok {
+			others := map[string]any{
+				"files": map[string][]byte{"tokens": {1}}, "dry_run": true, "confirm": Waiver, "change": struct{}{}, "description": []byte{1},
+			}
+			if other, ok := others[field]; ok {
 				body[field] = other
 			}
 		}

@@ -17,6 +17,9 @@ import (
 
 // readFromMember is readStrict for a request that must come with a member's certificate.
 func (a *API) readFromMember(w http.ResponseWriter, r *http.Request, into any) error {
+	if err := readStrict(w, r, MaxBundleRequest, into); err != nil {
+		return err
+	}
 	user := access.Of(r.Context())
 	isSender := func(m replica.MemberState) bool { return strings.HasSuffix(user.Name, "@"+m.ID) } // an operator's name has no @
 	if user.Via != access.ViaCertificate || !slices.ContainsFunc(a.Node.Members(), isSender) {
@@ -24,7 +27,7 @@ func (a *API) readFromMember(w http.ResponseWriter, r *http.Request, into any) e
 			Status: http.StatusForbidden, Code: answer.Forbidden, Message: "this request is only for the members of the cluster",
 		}.WithHint(answer.NothingChanged, "Use the console's Settings page.")
 	}
-	return readStrict(w, r, MaxBundleRequest, into)
+	return nil
 }
 
 // receiveSettings performs one step of a change on this node. Only the step that takes effect is audited.

@@ -2611,13 +2611,26 @@ paths:
                 required: [enabled, revision, pending, unreachable, needs_copy, forked, fresh_ms]
                 properties:
                   enabled: {type: boolean}
-                  revision: {type: integer, description: "the newest one; 0 if editing is off"}
-                  pending: {type: array, items: {type: string}, description: "the nodes that aren't known to have the revision"}
-                  unreachable: {type: array, items: {type: string}}
-                  needs_copy: {type: boolean, description: "nobody has pulled or downloaded the console's last change"}
-                  forked: {type: boolean, description: "two nodes have conflicting revisions"}
+                  revision:
+                    type: integer
+                    description: "the newest one; 0 if editing is off"
+                  pending:
+                    type: array
+                    items: {type: string}
+                    description: "the nodes that aren't known to have the revision"
+                  unreachable:
+                    type: array
+                    items: {type: string}
+                  needs_copy:
+                    type: boolean
+                    description: "nobody has pulled or downloaded the console's last change"
+                  forked:
+                    type: boolean
+                    description: "two nodes have conflicting revisions"
                   problem: {$ref: "#/components/schemas/ConsoleChangeProblem"}
-                  fresh_ms: {type: integer, description: "how much longer your sign-in is recent enough for a change"}
+                  fresh_ms:
+                    type: integer
+                    description: "how much longer your sign-in is recent enough for a change"
         default: {$ref: "#/components/responses/Problem"}
   /settings/preview:
     post:
@@ -2646,10 +2659,18 @@ paths:
                 additionalProperties: false
                 required: [base, summary, warnings, unreachable]
                 properties:
-                  base: {type: string, description: "the ID of the revision that the change builds on"}
-                  summary: {type: array, items: {type: string}}
-                  warnings: {type: array, items: {type: string}}
-                  unreachable: {type: array, items: {type: string}}
+                  base:
+                    type: string
+                    description: "the ID of the revision that the change builds on"
+                  summary:
+                    type: array
+                    items: {type: string}
+                  warnings:
+                    type: array
+                    items: {type: string}
+                  unreachable:
+                    type: array
+                    items: {type: string}
         default: {$ref: "#/components/responses/Problem"}
   /actions/change-settings:
     post:
@@ -2669,8 +2690,13 @@ paths:
               required: [change, base, reason]
               properties:
                 change: {$ref: "#/components/schemas/ConsoleChange"}
-                base: {type: string, description: "from the preview"}
-                reason: {type: string, minLength: 1, maxLength: 500}
+                base:
+                  type: string
+                  description: "from the preview"
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
       responses:
         "200":
           description: "OK"
@@ -2694,7 +2720,10 @@ paths:
               additionalProperties: false
               required: [reason]
               properties:
-                reason: {type: string, minLength: 1, maxLength: 500}
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
       responses:
         "200":
           description: "OK"
@@ -2719,13 +2748,18 @@ paths:
               additionalProperties: false
               required: [reason]
               properties:
-                reason: {type: string, minLength: 1, maxLength: 500}
+                reason:
+                  type: string
+                  minLength: 1
+                  maxLength: 500
       responses:
         "200":
           description: "OK"
           content:
             application/gzip:
-              schema: {type: string, format: binary}
+              schema:
+                type: string
+                format: binary
         default: {$ref: "#/components/responses/Problem"}
   /actions/receive-settings:
     post:
@@ -2743,8 +2777,12 @@ paths:
               additionalProperties: false
               required: [step, description]
               properties:
-                step: {type: string, enum: [check, stage, commit]}
-                description: {type: string, description: "in base64"}
+                step:
+                  type: string
+                  enum: [check, stage, commit]
+                description:
+                  type: string
+                  description: "in base64"
                 user: {type: string}
                 reason: {type: string}
       responses:
@@ -2756,7 +2794,10 @@ paths:
                 type: object
                 additionalProperties: false
                 properties:
-                  kept: {type: array, items: {type: string}, description: "the edits on the node that stay in effect"}
+                  kept:
+                    type: array
+                    items: {type: string}
+                    description: "the edits on the node that stay in effect"
         default: {$ref: "#/components/responses/Problem"}
   /settings/description:
     post:
@@ -2773,7 +2814,9 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                for_copy: {type: boolean, description: "an admin is downloading it"}
+                for_copy:
+                  type: boolean
+                  description: "an admin is downloading it"
       responses:
         "200":
           description: "OK"
@@ -2784,7 +2827,9 @@ paths:
                 additionalProperties: false
                 required: [description]
                 properties:
-                  description: {type: string, description: "in base64"}
+                  description:
+                    type: string
+                    description: "in base64"
         default: {$ref: "#/components/responses/Problem"}
   /actions/pull-bundle:
     post:
@@ -3192,12 +3237,23 @@ components:
             - change-receiver
             - remove-receiver
         name: {type: string}
-        namespaces: {type: array, items: {type: string}, description: "prefixes of existing namespaces"}
-        role: {type: string, description: "of a new user"}
-        format: {type: string, description: "of a receiver, like the following fields"}
-        url: {type: string, description: "omit this and routing_key to keep both; format, to and from must then stay"}
+        namespaces:
+          type: array
+          items: {type: string}
+          description: "prefixes of existing namespaces"
+        role:
+          type: string
+          description: "of a new user"
+        format:
+          type: string
+          description: "of a receiver, like the following fields"
+        url:
+          type: string
+          description: "omit this and routing_key to keep both; format, to and from must then stay"
         routing_key: {type: string}
-        to: {type: array, items: {type: string}}
+        to:
+          type: array
+          items: {type: string}
         from: {type: string}
     ConsoleChangeProblem:
       type: object
@@ -3212,15 +3268,22 @@ components:
       required: [revision, pending]
       properties:
         revision: {type: integer}
-        pending: {type: array, items: {type: string}, description: "the nodes that aren't known to have the revision"}
+        pending:
+          type: array
+          items: {type: string}
+          description: "the nodes that aren't known to have the revision"
         problem: {$ref: "#/components/schemas/ConsoleChangeProblem"}
         secret:
           type: object
           additionalProperties: false
           required: [file, text]
           properties:
-            file: {type: string, description: "client.json or admin-token"}
-            text: {type: string, description: "only this answer contains it"}
+            file:
+              type: string
+              description: "client.json or admin-token"
+            text:
+              type: string
+              description: "only this answer contains it"
     Bundle:
       type: object
       additionalProperties: false

@@ -136,8 +136,8 @@ var rights = map[string]right{
 	"POST actions/change-settings":      {role: access.Admin, body: `{"reason":"a test"}`},
 	"POST actions/finish-settings":      {role: access.Admin, body: `{"reason":"a test"}`},
 	"POST actions/download-description": {role: access.Admin, body: `{"reason":"a test"}`},
-	"POST actions/receive-settings":     {role: nobody},
-	"POST settings/description":         {role: nobody},
+	"POST actions/receive-settings":     {role: nobody, body: "{}"},
+	"POST settings/description":         {role: nobody, body: "{}"},
 
 	"POST actions/stop-expecting-backups": {role: access.Admin},
 }

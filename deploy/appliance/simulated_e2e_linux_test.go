@@ -192,6 +192,39 @@ func TestSimulatedApplianceTakesARevocationWithoutKeys(t *testing.T) {
 	s.must("configure", "applied: tokens")
 }
 
+func TestSimulatedApplianceKeepsARevocationFromItsConsole(t *testing.T) {
+	s := newSimulated(t)
+	s.render("console_changes = true", "")
+	s.attach("first")
+	s.boot()
+	const functions = `post() {
+			sed 's/^/Authorization: Bearer /' locks/admins/ops/admin-token |
+				curl -sS --noproxy '*' --cacert locks/admins/ops/ca.pem -H @- -d "$2" "https://$host:5280/api/v1/$1"
+		}
+		change() {
+			base=$(post settings/preview "{\"change\": $1}" | tee -a previews | grep -o '"base":"[^"]*"') || cat previews
+			post actions/change-settings "{\"change\": $1, $base, \"reason\": \"a test\"}"
+		}
+		`
+	s.must(functions+`change '{"kind": "add-client", "name": "billing"}'`, `"pending":[],"secret"`)
+	s.must(functions+`change '{"kind": "add-receiver", "name": "chat", "url": "http://'$host':5280/livez"}'`, `"pending":[]}`)
+	s.must(functions+`change '{"kind": "remove-client", "name": "app"}'`, `"pending":[]}`)
+	s.must(functions + `post actions/download-description '{"reason": "a test"}' > download`)
+
+	s.powerOff()
+	s.must("ticketing generate pull locks --from download", "REVOKE   client token app")
+	const isRevoked = "locks/clients/billing/acquire.sh key -- true && ! first/clients/app/acquire.sh key -- true"
+	for _, s.program = range []string{released.Program(t, released.V0_7), s.program} {
+		s.bootUntil(isRevoked) // with the first ISO
+	}
+
+	t.Log("the updated bundle's ISO replaces lost files")
+	s.powerOff()
+	s.must("rm -r etc/ticketing var/lib/ticketing/.bundle var/lib/ticketing/.descriptions")
+	s.attach("locks")
+	s.bootUntil(isRevoked)
+}
+
 func TestSimulatedApplianceSaysWhatAnOlderISOUndoes(t *testing.T) {
 	s := newSimulated(t)
 	s.render("", "")
