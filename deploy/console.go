@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"fmt"
 	"slices"
 )
 
@@ -42,6 +43,16 @@ func (m *maker) consoleCertificate(dir string, generated leaf) error {
 		note("is replaced with a generated certificate. To use your own, set " + consoleCAField + " in " + SpecFile)
 	}
 	return m.certificate(m.service, dir+adminCert, dir+adminKey, generated, false)
+}
+
+// checkConsoleKeyStays returns an error if a render would destroy a provided key, of which the admin may have no other copy.
+func (m *maker) checkConsoleKeyStays(dir string) error {
+	losesSection := m.before.Cluster.ConsoleTLS != nil && m.s.ConsoleTLS == nil
+	if losesSection && m.keep.isForeign(dir+adminCert) {
+		return fmt.Errorf("%s comes from your own CA, but %s no longer has [console_tls]: "+
+			"add that section again, or move the certificate and its key out of the bundle", dir+adminCert, SpecFile)
+	}
+	return nil
 }
 
 // consoleCA is serverCA for the console's users. It keeps the service CA, so that the nodes can switch one at a time.

@@ -74,6 +74,9 @@ func (m *maker) nodes() error {
 func (m *maker) nodeCertificates(i int) error {
 	n := &m.s.Nodes[i]
 	dir := nodeDir(n.ID) + "/"
+	if err := m.checkConsoleKeyStays(dir); err != nil {
+		return err
+	}
 	both := []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
 	if err := m.certificate(m.cluster, dir+nodeCert, dir+nodeKey, leaf{m.s.Name + " node " + n.ID, nil, link.NodeURI + n.ID, both}, false); err != nil {
 		return err

@@ -135,6 +135,11 @@ func TestConsoleCertificateLeavesClientsAloneAndSurvivesARenewal(t *testing.T) {
 			t.Errorf("%s doesn't have both CAs", file)
 		}
 	}
+
+	s.ConsoleTLS = nil
+	if _, err := Render(s, Options{Keep: b, Now: testTime}); err == nil {
+		t.Error("removing the section has destroyed the provided key")
+	}
 }
 
 func TestExpiredCertificatesDoNotBlockARevocationWithoutCAKeys(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 )
 
 // isPrivate reports whether only the owner of a file, and root, can access it.
-// isPrivate reports whether only its owner can enter a directory. Windows has no file modes, but a temporary directory for each user.
+// Windows has no file modes, but a temporary directory for each user.
 func isPrivate(info fs.FileInfo) bool {
 	return runtime.GOOS == "windows" || info.Mode().Perm()&0o077 == 0
 }

@@ -41,7 +41,7 @@ type Configured struct {
 	NeedRestart []string `json:"need_restart"` // settings that are stored, but not in effect yet
 	// NeedInstall are the changed files that take effect only when the machine starts with the ISO attached.
 	NeedInstall []string `json:"need_install,omitempty"`
-	// Undone describes the changes that an outdated file has undone.
+	// Undone describes the changes that an outdated file has undone. The first one is the revision change.
 	Undone []string `json:"undone,omitempty"`
 }
 
@@ -94,6 +94,9 @@ func (a *API) configureAppliance(w http.ResponseWriter, r *http.Request) error {
 	var result Configured
 	err = a.perform(r, "configure-appliance", of, func(ctx context.Context) (err error) {
 		result, err = configure(ctx, image)
+		if len(result.Undone) > 0 {
+			of.ID += " (" + result.Undone[0] + ")"
+		}
 		return err
 	})
 	if err == nil {

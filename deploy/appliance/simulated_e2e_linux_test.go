@@ -250,6 +250,7 @@ func TestSimulatedApplianceSaysWhatAnOlderISOUndoes(t *testing.T) {
 	s.must("locks/clients/billing/acquire.sh key -- true && ! first/clients/app/acquire.sh key -- true")
 
 	s.must("as ops appliance configure first/nodes/a/appliance.iso", `"app" becomes valid`, "applied:")
+	s.must(`grep '"done"' var/lib/ticketing/audit.jsonl`, "to revision 1")
 	s.must("first/clients/app/acquire.sh key -- true")
 }
 

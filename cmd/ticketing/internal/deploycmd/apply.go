@@ -52,7 +52,7 @@ func newApply(p *cli.Program) *cobra.Command {
 	fs.BoolVar(&f.dryRun, "dry-run", false, "validate and show the changes, but don't make them")
 	f.register(cmd)
 	fs.BoolVar(&f.skipSteps, "skip-steps", false,
-		"allow changes that lock out clients: replacing their token or their CA in one step, or installing a certificate that they reject")
+		"replace a client's token, or the CA that clients trust, in one step, even though that locks out clients that still have the old one")
 	cli.DurationVar(fs, &f.timeout, "timeout", defaultApplyTimeout, "how long to wait for a node to restart or catch up")
 	cli.JSONFlag(cmd, &f.asJSON)
 	cli.KeepInHints(fs, cli.ApplyFlags, "operator", "cert", "key", "ca")

@@ -40,21 +40,27 @@ func TestConsoleGetsACompanyCertificate(t *testing.T) {
 	onEach("cat console.pem issuing.pem > locks/nodes/$n/tls/admin.pem; cp console.key locks/nodes/$n/tls/admin-key.pem")
 	h.run("cp console.pem locks/nodes/c/tls/admin.pem")
 	h.exits(exitcode.Refused, "ticketing generate render locks --apply", "1. nodes/c/tls/admin.pem", "append the intermediate")
+	h.exits(exitcode.Refused, "ticketing apply locks --skip-steps", "append the intermediate")
 	onEach(list + "old.pem")
+	h.exits(0, "cat issuing.pem >> locks/nodes/c/tls/admin.pem; ticketing generate render locks --apply", "done: all 3 nodes")
 
-	t.Log("once it is installed, it doesn't block a revocation")
-	h.exits(0, "ticketing apply locks --skip-steps", "warning: nodes/c/tls/admin.pem")
-	h.exits(0, "ticketing generate remove-client locks leaked --apply", "done: all 3 nodes")
-
-	t.Log("an admin without the key repairs the chain")
+	t.Log("a bundle without keys is checked too")
 	h.exits(0, "ticketing generate pull copy --node a.example.com:5226 --ca locks/ca/cluster-ca.pem "+
 		"--cert locks/admins/admin/operator.pem --key locks/admins/admin/operator-key.pem")
-	h.exits(0, "cat issuing.pem >> copy/nodes/c/tls/admin.pem; ticketing generate render copy --apply", "done: all 3 nodes")
 	h.exits(0, "ticketing generate verify copy")
+	h.run("cp console.pem copy/nodes/c/tls/admin.pem")
+	h.exits(exitcode.Refused, "ticketing generate render copy --apply", "1. nodes/c/tls/admin.pem")
+
+	t.Log("commands, Prometheus and clients work")
 	onEach(list + "root.pem; " + list + "locks/admins/admin/ca.pem; ssh root@$n.example.com ticketing locks list")
 	onEach(`sed 's/^/Authorization: Bearer /' locks/monitoring/metrics-token |
 		curl -fsS --noproxy '*' -H @- --cacert locks/monitoring/ca.pem https://$n.example.com:5280/metrics`)
 	h.await(lock, "granted")
+
+	t.Log("certificates in use don't block a revocation, even if they fail the check")
+	h.run(`sed -i '/-BEGIN/,/-END/d; /^ca = /r old.pem' locks/cluster.toml; ticketing generate render locks`)
+	wantParts(t, h.run("! ticketing generate verify locks"), "unknown authority")
+	h.exits(0, "ticketing generate remove-client locks leaked --apply", "done: all 3 nodes")
 
 	t.Log("0.7.0 serves it too")
 	h.run("ssh root@a.example.com systemctl stop ticketing")

@@ -31,7 +31,7 @@ const (
 type Rollout struct {
 	Bundle  Bundle
 	Cluster Cluster
-	// SkipSteps allows replacing a token or the service CA at once, and installing a certificate that clients would reject.
+	// SkipSteps allows replacing a token or the service CA at once.
 	SkipSteps bool
 	// MayRevoke reports whether the client token with a name may be revoked. If it is nil, all may.
 	MayRevoke func(token string) bool
